@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "broker/login_guard.h"
+#include "broker/sessions/login_guard.h"
 #include "catalogue/users.h"
 #include "threads/thread.h"
 

@@ -2,7 +2,7 @@
  *   1. admit_begin   owner's thread: one well-formed batch, size, codec, CRC
  *   2. admit_judge   pool: decompress, parse, judge each record; pure, any thread
  *   3. the broker's  owner's thread, first in first out per partition: has the view moved, is it a
- *                    duplicate, a replay, is the sequence next (node/broker/produce.c)
+ *                    duplicate, a replay, is the sequence next (node/broker/partitions/produce.c)
  * An uncompressed batch of a topic without contract skips the pool: admit_walk checks its records
  * at once. Duplicates by producer id and sequence are answered by the broker between 1 and 2,
  * before any signature is checked. */

@@ -1,5 +1,5 @@
 /* Loads batches into a partition. During a restore, the broker accepts batches with their
- * original offsets from an operator (node/broker/restore.c). */
+ * original offsets from an operator (node/broker/partitions/restore.c). */
 #include "backup/load.h"
 
 enum { SEND_BYTES = 4 << 20, TIMEOUT_MS = 30000 };

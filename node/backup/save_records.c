@@ -249,7 +249,8 @@ static int read_on(struct copy *c, struct err *err)
     c->open_since_ms = 0;
     if (k->purged_offset != c->purged && (k->purged_offset > next || c->purged > next)) {
         /* Compaction has removed tombstones or markers that were not read yet. What is saved would
-         * bring deleted keys back, so the partition is saved again (as broker/cleaner.c does). */
+         * bring deleted keys back, so the partition is saved again (as broker/partitions/cleaner.c
+         * does). */
         if (c->records.n > 0 || c->p->chunks_n > 0) {
             if (++c->restarts > RESTARTS_MAX)
                 return err_set(err, ERR_CONFLICT,

@@ -1,24 +1,28 @@
 /* The broker's door: routes events, carries the store's operations out as effects. */
-#include "broker/cleaner.h"
-#include "broker/fetch_wait.h"
-#include "broker/fetcher.h"
-#include "broker/groups.h"
-#include "broker/isr.h"
-#include "broker/login.h"
-#include "broker/once_ask.h"
-#include "broker/once_memory.h"
-#include "broker/permissions.h"
-#include "broker/quarantine.h"
-#include "broker/quotas.h"
-#include "broker/rebuild.h"
-#include "broker/repair.h"
-#include "broker/role.h"
-#include "broker/scrub.h"
-#include "broker/sequence.h"
-#include "broker/start.h"
-#include "broker/topics.h"
+#include "broker/coordinators/coordinators.h"
+#include "broker/coordinators/groups.h"
+#include "broker/partitions/cleaner.h"
+#include "broker/partitions/fetch_wait.h"
+#include "broker/partitions/fetcher.h"
+#include "broker/partitions/isr.h"
+#include "broker/partitions/once_ask.h"
+#include "broker/partitions/once_memory.h"
+#include "broker/partitions/partitions.h"
+#include "broker/partitions/quarantine.h"
+#include "broker/partitions/rebuild.h"
+#include "broker/partitions/repair.h"
+#include "broker/partitions/role.h"
+#include "broker/partitions/scrub.h"
+#include "broker/partitions/sequence.h"
+#include "broker/partitions/start.h"
+#include "broker/partitions/topics.h"
+#include "broker/partitions/waiters.h"
+#include "broker/sessions/login.h"
+#include "broker/sessions/nodes.h"
+#include "broker/sessions/permissions.h"
+#include "broker/sessions/quotas.h"
+#include "broker/sessions/sessions.h"
 #include "broker/transactions.h"
-#include "broker/waiters.h"
 
 #include <stdio.h>
 
@@ -32,6 +36,18 @@ static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
 };
 
 /* ---- life ---- */
+
+static struct broker_seeds broker_draw_seeds(struct broker *b)
+{
+    struct broker_seeds s;
+    s.topic_names = broker_random(b);
+    s.seen = broker_random(b);
+    s.topic_ids = broker_random(b);
+    s.quotas = broker_random(b);
+    s.logins = broker_random(b);
+    s.replay = broker_random(b);
+    return s;
+}
 
 int broker_new(struct broker **out, const struct broker_config *config, struct disk *disk,
                const struct store_config *store_config, int64_t now_ms, struct err *err)
@@ -55,19 +71,8 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
     b->now_ms = b->time_ms = b->early_ms = b->late_ms = now_ms;
     b->group_time.now_ms = now_ms;
     b->rng = config->seed;
-    map_init(&b->topics_by_name, broker_random(b));
-    b->seen = access_seen_new(broker_random(b));
-    rights_begin(b);
-    map_init(&b->topics_by_id, broker_random(b));
-    b->cleaner = cleaner_new();
-    b->repairs = repairs_new();
-    b->scrubber = scrubber_new(config, now_ms);
-    txn_ids_init(&b->ids);
-    b->quotas = quota_book_new(broker_random(b));
-    arena_init(&b->replica_arena, 0);
     b->broker_epoch = config->broker_epoch;
     b->lease_until_ms = INT64_MIN;
-    b->groups_require_ms = INT64_MAX;
     if (b->config.replica_lag_ms <= 0)
         b->config.replica_lag_ms = 10000;
     if (b->config.replica_wait_ms <= 0)
@@ -80,12 +85,10 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
         b->config.groups_partitions = BROKER_GROUPS_PARTITIONS;
     if (b->config.transaction_timeout_max_ms <= 0)
         b->config.transaction_timeout_max_ms = BROKER_TXN_TIMEOUT_MAX_MS;
-    b->txn = MEM_NEW(struct transactions);
-    b->txn->next_question = (uint64_t)now_ms << 20; /* an answer to an earlier life fits none */
-    b->logins = logins_new(config, broker_random(b));
-    b->replay = txn_replay_new(config->replay_memory_bytes, broker_random(b));
-    b->once.budget.max_bytes =
-        config->once_memory_bytes ? config->once_memory_bytes : BROKER_ONCE_MEMORY_BYTES;
+    struct broker_seeds seeds = broker_draw_seeds(b);
+    sessions_init(b, &seeds);
+    partitions_init(b, &seeds, &coordinator_hooks);
+    coordinators_init(b, row_group_reply);
     *out = b;
     return 0;
 }
@@ -101,31 +104,17 @@ void broker_free(struct broker *b)
         return;
     while (deadlines_pop(&b->timers, INT64_MAX))
         ;                     /* their owners are freed below, in any order */
-    topics_forget_batches(b); /* which stand in the rows' arenas */
-    conn_free_all(b);
+    topics_forget_batches(b); /* which are in the memory of requests and calls */
+    sessions_free(b);
     groups_free_all(b);
-    transactions_free(b);
+    partitions_free(b);
     catalogue_free_all(b);
-    topics_free_all(b);
-    logins_free(b->logins);
-    cleaner_free(b->cleaner);
-    repairs_free(b->repairs);
-    scrubber_free(b->scrubber);
-    fetchers_free(b);
-    mem_free(b->isr_wish);
-    arena_free(&b->replica_arena);
-    txn_replay_free(b->replay);
-    admit_scratch_free(b->scratch);
-    idmap_free(&b->conns);
-    access_seen_free(b->seen);
-    idmap_free(&b->rows);
-    idmap_free(&b->judging);
     peer_calls_free(&b->peers);
+    txn_out_free(&b->posts.out);
+    txn_out_free(&b->posts.taken);
+    bytes_free(&b->posts.payload);
     deadlines_free(&b->timers);
     idmap_free(&b->reads);
-    deadlines_free(&b->deadlines);
-    deadlines_free(&b->rests);
-    quota_book_free(b->quotas);
     disk_ops_free(&b->ops);
     bytes_free(&b->out);
     view_unref(b->view);
@@ -166,12 +155,7 @@ static void broker_check_store(struct broker *b)
 
 static void broker_tick(struct broker *b)
 {
-    struct deadline *d;
-    while ((d = deadlines_pop(&b->deadlines, b->now_ms))) {
-        struct request_row *row =
-            (struct request_row *)((char *)d - offsetof(struct request_row, deadline));
-        row->handler->expire(b, row);
-    }
+    conn_expire_rows(b);
     broker_timers_fire(b);
     quotas_tick(b);
     login_tick(b);
@@ -185,7 +169,8 @@ static void broker_tick(struct broker *b)
         }
     }
     groups_tick(b);
-    transactions_tick(b);
+    gate_tick(b);
+    txn_shards_tick(b);
 }
 
 /* Memory that expires. Only while there is some is the broker woken for it. */
@@ -195,11 +180,11 @@ static void broker_second(struct broker *b)
     if (b->now_ms < b->second_at_ms)
         return;
     sequence_tick(b);
-    txn_replay_tick(b->replay, b->early_ms);
+    txn_replay_tick(b->partitions.replay, b->early_ms);
     rebuild_second(b);
-    txn_replay_stats(b->replay, &stats);
+    txn_replay_stats(b->partitions.replay, &stats);
     b->second_at_ms = b->now_ms + 1000;
-    b->second_wakes = stats.entries > 0 || b->unnoted;
+    b->second_wakes = stats.entries > 0 || b->partitions.unnoted;
 }
 
 /* ---- the times of what earlier releases have stored: store_times_next ---- */
@@ -240,6 +225,18 @@ static void broker_peer_response(struct broker *b, int32_t node, struct buf *fra
     buf_unref(frame);
 }
 
+static void broker_switch_view(struct broker *b, const struct view *view)
+{
+    nodes_note_left(b, view);
+    topics_switch_view(b, view);
+    quotas_view_moved(b);
+    waiters_tell(b);
+    groups_view_moved(b);
+    broker_effect(b, EFFECT_VIEW_ENFORCED)->version = b->view->version;
+    catalogue_view_moved(b);
+    conn_view_moved(b);
+}
+
 static void broker_route(struct broker *b, const struct event *ev)
 {
     switch (ev->kind) {
@@ -268,9 +265,7 @@ static void broker_route(struct broker *b, const struct event *ev)
         ev->work->done(b, ev->work);
         break;
     case EVENT_VIEW:
-        topics_switch_view(b, ev->view);
-        quotas_view_moved(b);
-        waiters_tell_view(b);
+        broker_switch_view(b, ev->view);
         break;
     case EVENT_CATALOGUE:
         catalogue_answered(b, ev->result);
@@ -350,13 +345,13 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
         do {
             fetch_look_again(b);
             waiters_tell(b);
-        } while (peer_calls_step(b) || b->dirty);
+        } while (peer_calls_step(b) || b->partitions.dirty);
     } while (transactions_step(b));
     isr_flush(b);
     once_memory_step(b);
     broker_look_at_times(b);
     repair_notice(b);
-    if (b->fetchers_dirty || fetchers_deadline_ms(b) <= now_ms)
+    if (b->partitions.fetchers_dirty || fetchers_deadline_ms(b) <= now_ms)
         fetchers_step(b);
     if (!b->failed)
         broker_flush(b);
@@ -366,28 +361,8 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
 
 int64_t broker_deadline_ms(const struct broker *b)
 {
-    int64_t rows = deadlines_next_ms(&b->deadlines), rests = deadlines_next_ms(&b->rests);
-    int64_t store = store_deadline_ms(b->store);
-    int64_t fetch = fetchers_deadline_ms(b);
-    int64_t groups = groups_deadline_ms(b);
-    int64_t logins = login_deadline_ms(b);
-    int64_t least = rows < store ? rows : store;
-    least = rests < least ? rests : least;
-    int64_t timers = deadlines_next_ms(&b->timers);
-    least = timers < least ? timers : least;
-    int64_t times = store_times_deadline_ms(b->store);
-    least = times < least ? times : least;
-    least = groups < least ? groups : least;
-    int64_t transactions = transactions_deadline_ms(b);
-    least = transactions < least ? transactions : least;
-    least = logins < least ? logins : least;
-    least = fetch < least ? fetch : least;
-    int64_t once = once_memory_deadline_ms(b);
-    least = once < least ? once : least;
-    int64_t repair = repair_deadline_ms(b), scrub = scrub_deadline_ms(b);
-    least = repair < least ? repair : least;
-    least = scrub < least ? scrub : least;
-    if (b->led_replicated > 0 && b->isr_sweep_ms < least)
-        least = b->isr_sweep_ms;
-    return b->second_wakes && b->second_at_ms < least ? b->second_at_ms : least;
+    int64_t least = earlier_ms(deadlines_next_ms(&b->timers), sessions_deadline_ms(b));
+    least = earlier_ms(least, partitions_deadline_ms(b));
+    least = earlier_ms(least, coordinators_deadline_ms(b));
+    return b->second_wakes ? earlier_ms(least, b->second_at_ms) : least;
 }

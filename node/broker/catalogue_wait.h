@@ -2,7 +2,10 @@
 #ifndef BROKER_CATALOGUE_WAIT_H
 #define BROKER_CATALOGUE_WAIT_H
 
-#include "broker/conn.h"
+#include "broker/state.h"
+
+struct conn;
+struct request_row;
 
 /* One request to the catalogue on behalf of part `part` of a request row (or of the broker itself).
  */

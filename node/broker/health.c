@@ -1,6 +1,6 @@
 #include "broker/health.h"
-#include "broker/cleaner.h"
-#include "broker/once_memory.h"
+#include "broker/partitions/cleaner.h"
+#include "broker/partitions/once_memory.h"
 
 #include <stdio.h>
 
@@ -32,7 +32,7 @@ static void alarm_once(const struct broker *b, struct broker_health *h)
 static void alarm_replay(const struct broker *b, struct broker_health *h)
 {
     struct txn_replay_stats replay;
-    txn_replay_stats(b->replay, &replay);
+    txn_replay_stats(b->partitions.replay, &replay);
     if (replay.full_refusals > h->replay_full)
         h->replay_full_until_ms = b->now_ms + FULL_ALARM_MS;
     h->replay_full = replay.full_refusals;

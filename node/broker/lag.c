@@ -1,9 +1,9 @@
 /* What is told of groups and of how far they are behind: steps of a walk over those that are
  * coordinated here, and how far the partitions are that are led here. */
-#include "broker/groups.h"
-#include "broker/quarantine.h"
-#include "broker/retry_delay.h"
-#include "broker/unread.h"
+#include "broker/coordinators/groups.h"
+#include "broker/partitions/quarantine.h"
+#include "broker/partitions/retry_delay.h"
+#include "broker/partitions/unread.h"
 
 int16_t broker_group(struct broker *b, struct slice group_id, const struct group_shard **out)
 {
@@ -17,7 +17,7 @@ int16_t broker_group(struct broker *b, struct slice group_id, const struct group
 static struct coordinator *next_coordinator(const struct broker *b, int32_t from)
 {
     struct coordinator *best = NULL;
-    for (struct coordinator *c = b->coordinators; c; c = c->next) {
+    for (struct coordinator *c = b->coordinators.first; c; c = c->next) {
         int32_t at = c->partition->index;
         if (c->state == COORDINATOR_SERVES && at >= from && (!best || at < best->partition->index))
             best = c;
@@ -50,7 +50,7 @@ void broker_groups_in_order(const struct broker *b, struct slice from, bool incl
 {
     struct head *head = NULL;
     size_t n = 0, cap = 0;
-    for (const struct coordinator *c = b->coordinators; c; c = c->next) {
+    for (const struct coordinator *c = b->coordinators.first; c; c = c->next) {
         MEM_ROOM(head, n, cap, 16);
         head[n].shard = c->shard;
         n += c->state == COORDINATOR_SERVES &&

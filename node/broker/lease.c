@@ -1,6 +1,8 @@
 /* The controller confirms this node's view with a lease (EVENT_LEASE). Without a valid lease,
  * other nodes may have become leaders and the rules may have changed. */
 #include "broker/lease.h"
+#include "broker/partitions/partition.h"
+#include "broker/sessions/conn.h"
 
 bool lease_confirmed(const struct broker *b)
 {

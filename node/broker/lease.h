@@ -2,8 +2,10 @@
 #ifndef BROKER_LEASE_H
 #define BROKER_LEASE_H
 
-#include "broker/conn.h"
-#include "broker/partition.h"
+#include "broker/state.h"
+
+struct conn;
+struct partition;
 
 /* Is the controller's lease on this node's view still valid? If not, other nodes may have taken
  * over its partitions. */

@@ -32,6 +32,7 @@ enum {
     BROKER_SPARED_A_MINUTE = 60,
     /* Refused records wait so long for the leader of their quarantine; then the batch comes again.
      */
+    BROKER_FETCH_PART_BYTES = 512, /* of a waiting read, for each partition */
     BROKER_QUARANTINE_WAIT_MS = 5000,
     BROKER_QUARANTINE_SENDER_MS = 600000, /* longer than any connection delays a call */
     /* Before a login that the listener needs: how long a client may take, how much it may send. */

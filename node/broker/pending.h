@@ -12,6 +12,11 @@ struct effect;
 /* The struct of this type in which `field` is embedded at `pointer`. */
 #define OWNER_OF(pointer, type, field) ((type *)(void *)((char *)(pointer)-offsetof(type, field)))
 
+static inline int64_t earlier_ms(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
 struct broker_timer {
     struct deadline due;
     void (*fire)(struct broker *b, struct broker_timer *timer);

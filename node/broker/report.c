@@ -1,14 +1,15 @@
 /* What the broker tells about itself: the report for the catalogue's guards, and metrics. */
-#include "broker/cleaner.h"
+#include "broker/coordinators/groups.h"
 #include "broker/damage.h"
-#include "broker/fetch_wait.h"
-#include "broker/fetcher.h"
-#include "broker/groups.h"
-#include "broker/once_ask.h"
-#include "broker/once_memory.h"
-#include "broker/produce.h"
-#include "broker/retry_delay.h"
-#include "broker/start.h"
+#include "broker/partitions/cleaner.h"
+#include "broker/partitions/fetch_wait.h"
+#include "broker/partitions/fetcher.h"
+#include "broker/partitions/once_ask.h"
+#include "broker/partitions/once_memory.h"
+#include "broker/partitions/produce.h"
+#include "broker/partitions/retry_delay.h"
+#include "broker/partitions/start.h"
+#include "broker/sessions/fetch_session.h"
 #include "broker/transactions.h"
 
 #include <inttypes.h>
@@ -18,7 +19,7 @@ static size_t report_count(const struct broker *b)
 {
     struct map_iter it = {0};
     size_t n = 0;
-    while (map_next(&b->topics_by_id, &it)) {
+    while (map_next(&b->partitions.topics_by_id, &it)) {
         const struct topic_row *t = it.value;
         for (int32_t i = 0; i < t->partitions_n; i++)
             n += t->partition[i] != NULL;
@@ -75,7 +76,7 @@ void broker_report(const struct broker *b, int64_t time_ms, struct arena *a, str
     *out = (struct report){.made_at_ms = time_ms};
     out->partition = arena_alloc(a, (report_count(b) + 1) * sizeof *out->partition);
     struct map_iter it = {0};
-    while (map_next(&b->topics_by_id, &it)) {
+    while (map_next(&b->partitions.topics_by_id, &it)) {
         const struct topic_row *t = it.value;
         struct slice name = arena_copy(a, t->name);
         for (int32_t i = 0; i < t->partitions_n; i++) {
@@ -165,7 +166,7 @@ static void metrics_topics(const struct broker *b, struct bytes *out)
     for (size_t m = 0; m < sizeof metrics / sizeof metrics[0]; m++) {
         struct map_iter it = {0};
         metric_head(out, metrics[m].name, "counter", metrics[m].help);
-        while (map_next(&b->topics_by_id, &it)) {
+        while (map_next(&b->partitions.topics_by_id, &it)) {
             const struct topic_row *t = it.value;
             uint64_t v;
             memcpy(&v, (const char *)&t->counters + metrics[m].at, sizeof v);
@@ -184,7 +185,7 @@ static void metrics_codes(const struct broker *b, struct bytes *out, const char 
     struct bytes label = {0};
     struct map_iter it = {0};
     metric_head(out, name, "counter", help);
-    while (map_next(&b->topics_by_id, &it)) {
+    while (map_next(&b->partitions.topics_by_id, &it)) {
         const struct topic_row *t = it.value;
         uint64_t n[VERDICT_CODE_COUNT];
         memcpy(n, (const char *)&t->counters + at, sizeof n);
@@ -238,7 +239,8 @@ static void metrics_store(const struct broker *b, struct bytes *out)
                store_room(b->store));
     metric_one(out, "writ_replicas", "gauge", "Replicas on this node.", report_count(b));
     metric_one(out, "writ_replicas_unknown", "gauge",
-               "Replicas on the disk whose topic the catalogue does not know.", b->orphan_replicas);
+               "Replicas on the disk whose topic the catalogue does not know.",
+               b->partitions.orphan_replicas);
 }
 
 struct replica_counts {
@@ -269,7 +271,7 @@ static void metrics_replicas(const struct broker *b, struct bytes *out)
     struct replica_counts c = {0};
     struct view_counts all = {0};
     struct map_iter it = {0};
-    while (map_next(&b->topics_by_id, &it)) {
+    while (map_next(&b->partitions.topics_by_id, &it)) {
         const struct topic_row *t = it.value;
         for (int32_t i = 0; i < t->partitions_n; i++)
             if (t->partition[i])
@@ -327,7 +329,7 @@ void broker_metrics(const struct broker *b, struct bytes *out)
     metrics_topics(b, out);
     metrics_verdicts(b, out);
     ladder_metrics(b, out);
-    metric_one(out, "writ_kafka_connections", "gauge", "Kafka connections.", b->conns.n);
+    metric_one(out, "writ_kafka_connections", "gauge", "Kafka connections.", b->sessions.conns.n);
     metric_one(out, "writ_kafka_connections_opened_total", "counter", "Connections opened.",
                m->conns_opened);
     metric_one(out, "writ_kafka_connections_refused_total", "counter",
@@ -345,7 +347,7 @@ void broker_metrics(const struct broker *b, struct bytes *out)
                m->bytes_in);
     metric_one(out, "writ_kafka_sent_bytes_total", "counter", "Bytes of responses.", m->bytes_out);
     metric_one(out, "writ_kafka_requests_pending", "gauge", "Requests awaiting a response.",
-               b->rows.n);
+               b->sessions.rows.n);
     metric_one(out, "writ_fetch_long_polls_total", "counter", "Fetches that had to wait.",
                m->long_polls);
     fetch_print_metrics(b, out);
@@ -353,11 +355,12 @@ void broker_metrics(const struct broker *b, struct bytes *out)
                m->judged_batches);
     metric_one(out, "writ_batches_judged_again_total", "counter",
                "Batches validated again because the catalogue changed.", m->judged_again);
-    metric_one(out, "writ_batches_judging", "gauge", "Batches in the verify pool.", b->judging.n);
+    metric_one(out, "writ_batches_judging", "gauge", "Batches in the verify pool.",
+               b->partitions.judging.n);
     metric_one(out, "writ_corrupt_ranges_total", "counter",
                "Segment ranges not served because of a CRC mismatch.", m->corrupt_ranges);
     struct txn_replay_stats replay;
-    txn_replay_stats(b->replay, &replay);
+    txn_replay_stats(b->partitions.replay, &replay);
     metric_one(out, "writ_replay_memory_bytes", "gauge",
                "Memory of signatures seen within their window.", replay.memory_bytes);
     metric_one(out, "writ_replay_memory_limit_bytes", "gauge", "Its bound.", replay.max_bytes);
@@ -383,7 +386,7 @@ static void check_conn(const struct broker *b, const struct conn *c)
     const struct request_row *last = NULL;
     for (const struct request_row *row = c->first; row; row = row->next) {
         ASSERT(row->conn == c && row->conn_id == c->id);
-        ASSERT(idmap_get(&b->rows, row->id) == row);
+        ASSERT(idmap_get(&b->sessions.rows, row->id) == row);
         /* An answer that is ready has gone out unless an earlier one is missing. */
         ASSERT(row != c->first || row->state == ROW_ACTIVE || c->closing);
         last = row;
@@ -426,7 +429,8 @@ static void check_partition(const struct broker *b, const struct partition *p)
         ASSERT((part->state == PART_QUARANTINING) ==
                (part->away && peer_call_is_pending(part->away)));
         ASSERT((part->state == PART_ASKING) == once_ask_waits(part));
-        ASSERT((part->state == PART_JUDGING) == (idmap_get(&b->judging, part->job_id) == part));
+        ASSERT((part->state == PART_JUDGING) ==
+               (idmap_get(&b->partitions.judging, part->job_id) == part));
     }
     for (const struct produce_part *part = p->ack.first; part; part = part->next) {
         ASSERT(part->partition == p && part->state == PART_APPENDED);
@@ -449,21 +453,21 @@ void broker_check_invariants(const struct broker *b)
 {
     size_t at = 0;
     const struct conn *c;
-    while ((c = idmap_next(&b->conns, &at)))
+    while ((c = idmap_next(&b->sessions.conns, &at)))
         check_conn(b, c);
     struct map_iter it = {0};
-    while (map_next(&b->topics_by_id, &it)) {
+    while (map_next(&b->partitions.topics_by_id, &it)) {
         const struct topic_row *t = it.value;
         ASSERT(t->view && t->partitions_n >= t->view->partitions_n);
         for (int32_t i = 0; i < t->partitions_n; i++)
             if (t->partition[i])
                 check_partition(b, t->partition[i]);
     }
-    ASSERT(b->judging.n <= BROKER_JUDGING_MAX);
-    ASSERT(!b->pool_first || b->judging.n == BROKER_JUDGING_MAX);
-    ASSERT(!b->dirty && !b->changed && b->ops.n == 0);
+    ASSERT(b->partitions.judging.n <= BROKER_JUDGING_MAX);
+    ASSERT(!b->partitions.pool_first || b->partitions.judging.n == BROKER_JUDGING_MAX);
+    ASSERT(!b->partitions.dirty && !b->partitions.changed && b->ops.n == 0);
     peer_calls_check_invariants(b);
     groups_check_invariants(b);
-    txn_replay_check_invariants(b->replay);
+    txn_replay_check_invariants(b->partitions.replay);
     store_check_invariants(b->store);
 }

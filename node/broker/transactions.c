@@ -1,56 +1,19 @@
 #include "broker/transactions.h"
-#include "broker/txn_gate.h"
-#include "broker/txn_markers.h"
-#include "broker/txn_shard.h"
-
-int16_t transactions_find(struct broker *b, struct slice id, struct coordinator **out)
-{
-    int16_t error = groups_find(b, id, false, out);
-    if (error == WIRE_E_INVALID_GROUP_ID)
-        return WIRE_E_INVALID_REQUEST;
-    if (error || !groups_may_be_old(b, *out))
-        return error;
-    *out = NULL; /* it might fence a producer that got a newer epoch from its successor */
-    return WIRE_E_NOT_COORDINATOR;
-}
+#include "broker/coordinators/txn_shard.h"
+#include "broker/partitions/txn_gate.h"
+#include "broker/partitions/txn_markers.h"
+#include "broker/sessions/conn.h"
 
 /* ---- incoming messages ---- */
 
-static void refuse_question(struct broker *b, const struct wire_txn_post *post, int16_t error)
-{
-    struct wire_txn_post answer = *post;
-    if (post->kind < TXN_ASK || post->kind > TXN_DOOM)
-        return;
-    answer.kind = TXN_PERMIT;
-    answer.error_code = error;
-    txn_out_post(&b->txn->out, &answer);
-}
-
-static void coordinator_hear(struct broker *b, struct coordinator *c,
-                             const struct wire_txn_post *post)
-{
-    txn_hear(c->transactions, post, txn_now(b));
-    coordinator_mark(b, c);
-}
-
 static void transactions_hear(struct broker *b, const struct wire_txn_post *post)
 {
-    struct coordinator *c;
-    if (post->kind == TXN_PERMIT) {
+    if (post->kind == TXN_PERMIT)
         gate_hear(b, post);
-    } else if (post->kind == TXN_COMMIT || post->kind == TXN_ABORT) {
+    else if (post->kind == TXN_COMMIT || post->kind == TXN_ABORT)
         markers_hear(b, post);
-    } else if (post->kind == TXN_CANCEL) {
-        for (c = b->coordinators; c; c = c->next)
-            if (c->transactions)
-                coordinator_hear(b, c, post);
-    } else {
-        int16_t error = transactions_find(b, post->transactional_id, &c);
-        if (error)
-            refuse_question(b, post, error);
-        else
-            coordinator_hear(b, c, post);
-    }
+    else
+        txn_shards_hear(b, post);
 }
 
 void transactions_serve(struct broker *b, struct peer_incoming *in)
@@ -82,7 +45,7 @@ static int32_t post_node(const struct broker *b, const struct wire_txn_post *pos
 static void posts_send(struct broker *b, int32_t node, struct wire_txn_post *post, size_t n)
 {
     struct wire_peer_txn_posts all = {.posts = post, .posts_n = (int32_t)n};
-    struct bytes *payload = &b->txn->payload;
+    struct bytes *payload = &b->posts.payload;
     bytes_clear(payload);
     int code = wire_encode_data(WIRE_DATA_peer_txn_posts, 0, &all, payload);
     ASSERT(code == 0);
@@ -128,7 +91,7 @@ static void posts_carry(struct broker *b, struct txn_out *out)
             node[i] = -1;
             transactions_hear(b, post);
         } else if (node[i] < 0) { /* fail now: other batches wait behind this one */
-            refuse_question(b, post, WIRE_E_COORDINATOR_NOT_AVAILABLE);
+            transactions_refuse(b, post, WIRE_E_COORDINATOR_NOT_AVAILABLE);
         }
     }
     posts_send_all(b, out, node);
@@ -136,7 +99,7 @@ static void posts_carry(struct broker *b, struct txn_out *out)
 
 bool transactions_step(struct broker *b)
 {
-    struct transactions *t = b->txn;
+    struct txn_posts *t = &b->posts;
     markers_step(b);
     if (t->out.posts_n == 0 && t->out.woken_n == 0)
         return false;
@@ -145,54 +108,19 @@ bool transactions_step(struct broker *b)
     t->out = empty;
     if (t->taken.posts_n)
         posts_carry(b, &t->taken);
-    for (size_t i = 0; i < t->taken.woken_n; i++) {
-        struct request_row *row = row_by_id(b, t->taken.woken[i]);
-        if (row && row->state == ROW_ACTIVE)
-            row->handler->resume(b, row);
-    }
+    for (size_t i = 0; i < t->taken.woken_n; i++)
+        row_resume(b, t->taken.woken[i]);
     txn_out_clear(&t->taken);
     return true;
 }
 
-/* ---- timers, lifecycle and metrics ---- */
-
-void transactions_tick(struct broker *b)
-{
-    gate_tick(b);
-    for (struct coordinator *c = b->coordinators; c; c = c->next) {
-        if (!c->transactions || txn_coordinator_deadline_ms(c->transactions) > b->now_ms)
-            continue;
-        txn_coordinator_tick(c->transactions, txn_now(b));
-        coordinator_mark(b, c);
-    }
-}
-
-int64_t transactions_deadline_ms(const struct broker *b)
-{
-    int64_t least = deadlines_next_ms(&b->txn->questions_due);
-    for (const struct coordinator *c = b->coordinators; c; c = c->next) {
-        int64_t at = c->transactions ? txn_coordinator_deadline_ms(c->transactions) : INT64_MAX;
-        least = at < least ? at : least;
-    }
-    return least;
-}
-
-void transactions_free(struct broker *b)
-{
-    struct transactions *t = b->txn;
-    gate_free_all(b);
-    markers_free_all(b);
-    txn_out_free(&t->out);
-    txn_out_free(&t->taken);
-    bytes_free(&t->payload);
-    mem_free(t);
-}
+/* ---- metrics ---- */
 
 static uint64_t oldest_open_ms(const struct broker *b)
 {
     int64_t oldest_ms = b->now_ms;
     struct map_iter it = {0};
-    while (map_next(&b->topics_by_id, &it)) {
+    while (map_next(&b->partitions.topics_by_id, &it)) {
         const struct topic_row *t = it.value;
         for (int32_t i = 0; i < t->partitions_n; i++) {
             const struct partition *p = t->partition[i];
@@ -207,8 +135,8 @@ static uint64_t oldest_open_ms(const struct broker *b)
 
 void transactions_metrics(const struct broker *b, struct bytes *out)
 {
-    struct txn_stats all = b->txn->gone, one;
-    for (const struct coordinator *c = b->coordinators; c; c = c->next) {
+    struct txn_stats all = b->coordinators.txns_gone, one;
+    for (const struct coordinator *c = b->coordinators.first; c; c = c->next) {
         if (!c->transactions)
             continue;
         txn_coordinator_stats(c->transactions, &one);
@@ -234,7 +162,7 @@ void transactions_metrics(const struct broker *b, struct bytes *out)
         {"writ_transactions_doomed_total", "counter",
          "Transactions that could not commit because a record was rejected.", all.dooms},
         {"writ_transaction_questions_total", "counter",
-         "Times a partition had to ask a coordinator about a batch.", b->txn->asked},
+         "Times a partition had to ask a coordinator about a batch.", b->partitions.txn.asked},
         {"writ_transaction_oldest_open_seconds", "gauge",
          "How long the oldest open transaction has blocked consumers of a partition led here.",
          oldest_open_ms(b) / 1000},

@@ -2,9 +2,9 @@
 #include "kafka/access.h"
 
 #include "access/rules.h"
-#include "broker/groups.h"
+#include "broker/coordinators/groups.h"
 #include "broker/old_forms.h"
-#include "broker/permissions.h"
+#include "broker/sessions/permissions.h"
 #include "kafka/restoring.h"
 #include "policy/quarantine.h"
 
@@ -34,7 +34,7 @@ static bool is_declared(int16_t api_key, struct access_need need)
 /* A Produce with acks=0 is in no connection's queue. Returns NULL if the connection is gone. */
 static inline struct conn *conn_of(const struct broker *b, const struct request_row *row)
 {
-    return row->conn ? row->conn : idmap_get(&b->conns, row->conn_id);
+    return row->conn ? row->conn : idmap_get(&b->sessions.conns, row->conn_id);
 }
 
 static inline bool is_of_node(const struct conn *c)

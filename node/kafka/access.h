@@ -2,7 +2,7 @@
 #ifndef KAFKA_ACCESS_H
 #define KAFKA_ACCESS_H
 
-#include "broker/conn.h"
+#include "broker/sessions/conn.h"
 #include "policy/access.h"
 
 /* Human-readable message for responses that have an error message field. */

@@ -3,7 +3,7 @@
 #define KAFKA_ACLS_VISIBLE_H
 
 #include "access/acl.h"
-#include "broker/conn.h"
+#include "broker/sessions/conn.h"
 
 /* A client sees the ACLs on resources that it may describe, those about itself, and those that
  * its teams may create. `all` is true for an administrator or if access_lists_all holds. */

@@ -2,8 +2,8 @@
  * immediately (rejected, or nothing to do) or by the catalogue. The response is sent when all
  * items are complete or the client's timeout expires. */
 #include "kafka/admin.h"
-#include "broker/partition.h"
-#include "broker/quotas.h"
+#include "broker/partitions/partition.h"
+#include "broker/sessions/quotas.h"
 #include "kafka/audit.h"
 
 #include "base/log.h"

@@ -23,7 +23,7 @@ void audit_refused(struct audit_refusals *r, const char *kind, struct slice name
     struct broker *b = r->b;
     if (!is_refusal(error) || r->told > BROKER_REFUSALS_AUDITED)
         return;
-    const struct conn *c = idmap_get(&b->conns, r->row->conn_id);
+    const struct conn *c = idmap_get(&b->sessions.conns, r->row->conn_id);
     if (!c || peer_is_node(c->node))
         return;
     if (r->told++ == BROKER_REFUSALS_AUDITED) {
@@ -106,7 +106,7 @@ void audit_done(struct broker *b, const struct request_row *row, enum request_ki
                 const char *target_kind, struct slice name, const struct view_config *value,
                 size_t n)
 {
-    const struct conn *c = idmap_get(&b->conns, row->conn_id);
+    const struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
     if (c && is_anonymous(c))
         anonymous_done(b, row, c, action_of(kind), target_kind, name);
     if (!c || is_anonymous(c))
@@ -139,7 +139,7 @@ static void groups_told(struct broker *b, struct request_row *row, uint32_t n,
 void audit_groups_deleted(struct broker *b, struct request_row *row, const struct slice *group,
                           const int16_t *error, size_t n)
 {
-    const struct conn *c = idmap_get(&b->conns, row->conn_id);
+    const struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
     for (size_t i = 0; c && is_anonymous(c) && i < n; i++)
         if (!error[i])
             anonymous_done(b, row, c, "group.delete", "Group", group[i]);

@@ -2,7 +2,7 @@
 #ifndef KAFKA_AUDIT_H
 #define KAFKA_AUDIT_H
 
-#include "broker/conn.h"
+#include "broker/sessions/conn.h"
 #include "catalogue/request.h"
 
 /* Tracks the rejected changes of one request. */

@@ -1,8 +1,8 @@
 /* The settings that DescribeConfigs shows. Which there are and what they may be is the catalogue's
  * to say (catalogue/config.h). */
 #include "kafka/configs.h"
-#include "broker/conn.h"
-#include "broker/nodes.h"
+#include "broker/sessions/conn.h"
+#include "broker/sessions/nodes.h"
 
 #include <inttypes.h>
 

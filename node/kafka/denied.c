@@ -8,7 +8,7 @@ static uint32_t denied_count(struct broker *b, uint64_t principal, uint64_t what
     struct denial *place = NULL;
     unsigned of_principal = 0;
     for (size_t i = 0; i < BROKER_DENIALS; i++) {
-        struct denial *d = &b->denial[i];
+        struct denial *d = &b->sessions.denial[i];
         bool recent = d->told_ms && b->now_ms - d->told_ms < BROKER_DENIAL_EVERY_MS;
         bool same = d->told_ms && d->principal == principal && d->what == what;
         if (same && recent) {
@@ -30,7 +30,7 @@ static uint32_t denied_count(struct broker *b, uint64_t principal, uint64_t what
 void denied_tell(struct broker *b, const struct request_row *row, enum access_operation operation,
                  enum access_resource resource, struct slice name)
 {
-    const struct conn *c = idmap_get(&b->conns, row->conn_id);
+    const struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
     struct arena *a = &b->fx->arena;
     if (!c)
         return;

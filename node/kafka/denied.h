@@ -3,7 +3,7 @@
 #ifndef KAFKA_DENIED_H
 #define KAFKA_DENIED_H
 
-#include "broker/conn.h"
+#include "broker/sessions/conn.h"
 
 /* Records that the client lacks `operation` on this resource (on any, if name is SLICE_NULL).
  * Repeats are aggregated so that one client cannot fill the ledger; see BROKER_DENIALS. */

@@ -3,8 +3,8 @@
 #ifndef KAFKA_FETCH_H
 #define KAFKA_FETCH_H
 
-#include "broker/fetch_read.h"
-#include "broker/fetch_session.h"
+#include "broker/partitions/fetch_read.h"
+#include "broker/sessions/fetch_session.h"
 
 static inline struct request_row *fetch_row(const struct fetch_part *part)
 {

@@ -2,9 +2,9 @@
  * to redirect the consumer to a follower that is keeping up, which serves records below the high
  * watermark that it knows. A follower that cannot serve redirects the consumer back in the same
  * way, because after an error older librdkafka and Java clients would stay with it for minutes. */
-#include "broker/fetcher.h"
-#include "broker/nodes.h"
-#include "broker/start.h"
+#include "broker/partitions/fetcher.h"
+#include "broker/partitions/start.h"
+#include "broker/sessions/nodes.h"
 #include "kafka/fetch.h"
 
 /* This many consecutive rejections by the leader cannot be explained by a briefly stale view. */

@@ -1,8 +1,8 @@
 /* Fetch: followers. Who may call itself one, whether its log is a beginning of this one, and how
  * far it is. */
-#include "broker/isr.h"
-#include "broker/offsets.h"
-#include "broker/start.h"
+#include "broker/partitions/isr.h"
+#include "broker/partitions/offsets.h"
+#include "broker/partitions/start.h"
 #include "kafka/fetch.h"
 
 /* Only a node of this cluster may call itself a replica, and only as the node that it is: on the

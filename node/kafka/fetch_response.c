@@ -1,10 +1,10 @@
 /* Builds the Fetch response. Records are sent as segment file ranges between the encoded fields. */
-#include "broker/fetch_session.h"
-#include "broker/nodes.h"
-#include "broker/quotas.h"
-#include "broker/stable.h"
-#include "broker/start.h"
-#include "broker/visible.h"
+#include "broker/partitions/stable.h"
+#include "broker/partitions/start.h"
+#include "broker/partitions/visible.h"
+#include "broker/sessions/fetch_session.h"
+#include "broker/sessions/nodes.h"
+#include "broker/sessions/quotas.h"
 #include "kafka/fetch.h"
 #include "log/clean.h"
 
@@ -228,7 +228,9 @@ void fetch_answer(struct broker *b, struct request_row *row)
             struct wire_fetch_response_partition *o = &out->partitions[out->partitions_n];
             fetch_fill(b, part, o, req->topics[i].partitions[j].partition);
             any_error |= part->error != 0;
-            if (work->session && !fetch_session_news(work->session, part, o))
+            if (work->session && !fetch_session_news(work->session, part->session_part,
+                                                     part->error || part->diverges || part->sent_on,
+                                                     part->range.size_bytes > 0, o))
                 continue;
             out->partitions_n++;
         }

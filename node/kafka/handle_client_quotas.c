@@ -73,8 +73,8 @@ static void describe_client_quotas_begin(struct broker *b, struct request_row *r
         row_answer(b, row, &resp);
         return;
     }
-    resp.entries = arena_alloc(&row->arena, (b->quotas_n + 1) * sizeof *resp.entries);
-    for (size_t i = b->view->documents_n - b->quotas_n; i < b->view->documents_n; i++) {
+    resp.entries = arena_alloc(&row->arena, (b->sessions.quotas_n + 1) * sizeof *resp.entries);
+    for (size_t i = b->view->documents_n - b->sessions.quotas_n; i < b->view->documents_n; i++) {
         const struct quota *q = &view_document_at(b->view, i)->document->quota;
         if (quota_is_meant(req, q))
             quota_describe(&row->arena, q, &resp.entries[resp.entries_n++]);
@@ -108,7 +108,7 @@ static const char *quota_entity(const struct wire_alter_client_quotas_request_en
 /* Returns the existing quota for exactly these entity names, or NULL. */
 static const struct quota *quota_there(const struct broker *b, const struct quota *q)
 {
-    for (size_t i = b->view->documents_n - b->quotas_n; i < b->view->documents_n; i++) {
+    for (size_t i = b->view->documents_n - b->sessions.quotas_n; i < b->view->documents_n; i++) {
         const struct quota *old = &view_document_at(b->view, i)->document->quota;
         if (slice_eq(old->principal, q->principal) && slice_eq(old->client_id, q->client_id) &&
             slice_eq(old->address, q->address))

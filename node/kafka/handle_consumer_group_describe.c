@@ -1,6 +1,6 @@
 /* ConsumerGroupDescribe (69): describes groups that use the new protocol. A classic group is
  * reported as not found, and clients then use DescribeGroups. Duplicate IDs get a single result. */
-#include "broker/groups.h"
+#include "broker/coordinators/groups.h"
 #include "kafka/handlers.h"
 
 typedef struct wire_consumer_group_describe_response_group told_group;

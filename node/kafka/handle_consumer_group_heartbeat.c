@@ -1,6 +1,6 @@
 /* ConsumerGroupHeartbeat (68), the new consumer group protocol (KIP-848). The response is sent
  * once the state that it reports is on all in-sync replicas. */
-#include "broker/groups.h"
+#include "broker/coordinators/groups.h"
 #include "kafka/handlers.h"
 
 struct beat_work {
@@ -53,7 +53,7 @@ static void beat_begin(struct broker *b, struct request_row *row)
         return;
     }
     struct beat_work *work = row->work = arena_zalloc(&row->arena, 1, sizeof *work);
-    struct group_call call = groups_call(row, 0);
+    struct group_call call = row_group_call(row, 0);
     work->b = b;
     work->row = row;
     work->may_be_old = groups_may_be_old(b, c);
@@ -62,7 +62,7 @@ static void beat_begin(struct broker *b, struct request_row *row)
     call.may_describe = may_describe;
     call.rights = work;
     group_consumer_heartbeat(c->shard, &call, req, b->now_ms, &row->arena, &work->resp,
-                             &b->group_out);
+                             &b->coordinators.replies);
     groups_called(b, c);
 }
 

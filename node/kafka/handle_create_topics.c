@@ -1,6 +1,6 @@
 /* CreateTopics (19): topics without contract, where governance is off. Elsewhere the answer is 44
  * with the command that registers a contract. */
-#include "broker/nodes.h"
+#include "broker/sessions/nodes.h"
 #include "kafka/admin.h"
 #include "kafka/configs.h"
 #include "kafka/handlers.h"

@@ -1,5 +1,5 @@
 /* DeleteGroups (42): groups without members, each settled by its own coordinator. */
-#include "broker/groups.h"
+#include "broker/coordinators/groups.h"
 #include "kafka/handlers.h"
 
 static void delete_answer(struct broker *b, struct request_row *row)
@@ -39,9 +39,9 @@ static void delete_begin(struct broker *b, struct request_row *row)
         error[i] = access_group(b, row, ACCESS_DELETE, req->groups_names[i], true, &c);
         if (!c)
             continue;
-        struct group_call call = groups_call(row, (uint32_t)i);
+        struct group_call call = row_group_call(row, (uint32_t)i);
         row->left++;
-        group_delete(c->shard, &call, req->groups_names[i], b->now_ms, &b->group_out);
+        group_delete(c->shard, &call, req->groups_names[i], b->now_ms, &b->coordinators.replies);
         groups_called(b, c);
     }
     if (--row->left == 0)

@@ -1,7 +1,7 @@
 /* DeleteRecords (21): raises the start of a log. The answer waits until the journals of all in-sync
  * replicas have it, because a start offset that was told to a client never goes back, also when
  * another replica leads (KIP-107). */
-#include "broker/deletes.h"
+#include "broker/partitions/deletes.h"
 #include "kafka/handlers.h"
 #include "kafka/permits.h"
 #include "kafka/restoring.h"
@@ -51,6 +51,13 @@ static bool is_protected(const struct broker *b, const struct request_row *row,
            (t->view->contract || (topic_needs_second(b, t->name) && !is_redrive(b, row, t)));
 }
 
+static void delete_records_settled(struct broker *b, struct delete_part *part)
+{
+    struct request_row *row = part->owner;
+    if (--row->left == 0)
+        delete_records_answer(b, row);
+}
+
 static void delete_records_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_delete_records_request *req = row->request;
@@ -69,7 +76,8 @@ static void delete_records_begin(struct broker *b, struct request_row *row)
         int16_t told = 0; /* once for all its partitions */
         for (int32_t j = 0; j < in->partitions_n; j++, part++) {
             int16_t error = refused;
-            part->row = row;
+            part->done = delete_records_settled;
+            part->owner = row;
             struct partition *p =
                 refused ? NULL : partition_find(b, t, in->partitions[j].partition_index, &error);
             if (p && is_protected(b, row, t))
@@ -118,7 +126,6 @@ static bool delete_records_abandon(struct broker *b, struct request_row *row)
 
 const struct handler handler_delete_records = {
     .begin = delete_records_begin,
-    .resume = delete_records_answer,
     .expire = delete_records_expire,
     .abandon = delete_records_abandon,
 };

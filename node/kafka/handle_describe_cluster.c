@@ -1,5 +1,5 @@
 /* DescribeCluster (60). */
-#include "broker/nodes.h"
+#include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
 
 enum { ENDPOINT_BROKERS = 1, ENDPOINT_CONTROLLERS = 2 };

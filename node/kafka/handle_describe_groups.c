@@ -1,5 +1,5 @@
 /* DescribeGroups (15). A group that is named again is answered once: its answer may be large. */
-#include "broker/groups.h"
+#include "broker/coordinators/groups.h"
 #include "kafka/handlers.h"
 
 static void describe_one(struct broker *b, struct request_row *row, struct slice id,

@@ -38,7 +38,7 @@ static void describe_log_dirs_begin(struct broker *b, struct request_row *row)
         return;
     }
     struct wire_describe_log_dirs_response_dir dir = wire_describe_log_dirs_response_dir_default;
-    size_t n = req->topics_n >= 0 ? (size_t)req->topics_n : b->topics_by_id.n;
+    size_t n = req->topics_n >= 0 ? (size_t)req->topics_n : b->partitions.topics_by_id.n;
     dir.log_dir = slice_str(b->log_dir);
     dir.total_bytes = b->total_bytes;
     dir.usable_bytes = b->free_bytes;
@@ -46,7 +46,7 @@ static void describe_log_dirs_begin(struct broker *b, struct request_row *row)
     bool all = access_lists_all(b, row, ACCESS_DESCRIBE);
     if (req->topics_n < 0) {
         struct map_iter it = {0};
-        while (map_next(&b->topics_by_id, &it)) {
+        while (map_next(&b->partitions.topics_by_id, &it)) {
             const struct topic_row *t = it.value;
             if (!t->view->kept_until_ms && access_may_list(b, row, all, ACCESS_TOPIC, t->name))
                 describe_topic(row, t, NULL, t->partitions_n, &dir);

@@ -1,6 +1,6 @@
 /* DescribeProducers (61): the idempotent producers that a replica remembers, and their open
  * transactions. Followers also respond, as in Kafka. */
-#include "broker/partition.h"
+#include "broker/partitions/partition.h"
 #include "kafka/handlers.h"
 
 typedef struct wire_describe_producers_response_partition told_partition;

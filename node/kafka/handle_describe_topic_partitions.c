@@ -1,5 +1,5 @@
 /* DescribeTopicPartitions (75): topics with their partitions, page by page. */
-#include "broker/nodes.h"
+#include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
 #include "kafka/permits.h"
 

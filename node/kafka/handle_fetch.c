@@ -7,11 +7,11 @@
  *
  * Consumers see the records below visible_offset. Followers (on the replica listener only) get
  * everything written, even if not yet synced, and report their own progress in the request. */
-#include "broker/fetch_session.h"
 #include "broker/lease.h"
-#include "broker/login.h"
-#include "broker/quotas.h"
-#include "broker/retry_delay.h"
+#include "broker/partitions/retry_delay.h"
+#include "broker/sessions/fetch_session.h"
+#include "broker/sessions/login.h"
+#include "broker/sessions/quotas.h"
 #include "kafka/fetch.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
@@ -319,7 +319,7 @@ static void fetch_begin(struct broker *b, struct request_row *row)
 {
     int32_t follower;
     if (row->no_answer) {
-        fetch_tell(b, row, idmap_get(&b->conns, row->conn_id));
+        fetch_tell(b, row, idmap_get(&b->sessions.conns, row->conn_id));
         row_drop(b, row);
         return;
     }

@@ -2,8 +2,8 @@
  * transactional ID maps to. The cluster's first such request creates that topic. While any node
  * is too old for transactions, they are rejected as that node would reject them, with the
  * controller's reason. */
-#include "broker/groups.h"
-#include "broker/nodes.h"
+#include "broker/coordinators/groups.h"
+#include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
 #include "kafka/unknown_topics.h"
 

@@ -1,5 +1,5 @@
 /* Heartbeat (12). */
-#include "broker/groups.h"
+#include "broker/coordinators/groups.h"
 #include "kafka/handlers.h"
 
 static void heartbeat_begin(struct broker *b, struct request_row *row)

@@ -23,7 +23,7 @@ static void ids_answer(struct broker *b, struct request_row *row, int16_t error,
 /* Requests leave the queue roughly in arrival order, so the search is short. */
 static void ids_unlink(struct broker *b, struct request_row *row)
 {
-    struct request_row *before = NULL, *at = b->ids_first;
+    struct request_row *before = NULL, *at = b->sessions.ids_first;
     while (at && at != row) {
         before = at;
         at = at->wait_next;
@@ -33,19 +33,19 @@ static void ids_unlink(struct broker *b, struct request_row *row)
     if (before)
         before->wait_next = row->wait_next;
     else
-        b->ids_first = row->wait_next;
-    if (b->ids_last == row)
-        b->ids_last = before;
+        b->sessions.ids_first = row->wait_next;
+    if (b->sessions.ids_last == row)
+        b->sessions.ids_last = before;
     row->wait_next = NULL;
 }
 
 static void ids_serve(struct broker *b)
 {
-    while (b->ids_first && txn_ids_left(&b->ids) > 0) {
-        struct request_row *row = b->ids_first;
-        b->ids_first = row->wait_next;
-        if (!b->ids_first)
-            b->ids_last = NULL;
+    while (b->sessions.ids_first && txn_ids_left(&b->sessions.ids) > 0) {
+        struct request_row *row = b->sessions.ids_first;
+        b->sessions.ids_first = row->wait_next;
+        if (!b->sessions.ids_first)
+            b->sessions.ids_last = NULL;
         row->wait_next = NULL;
         init_try(b, row);
     }
@@ -56,12 +56,12 @@ static void ids_arrived(struct broker *b, struct request_row *none, uint32_t par
 
 static void ids_ask(struct broker *b)
 {
-    if (!txn_ids_ask(&b->ids, IDS_LOW))
+    if (!txn_ids_ask(&b->sessions.ids, IDS_LOW))
         return;
     struct request *r = request_new(REQUEST_PRODUCER_IDS);
     r->producer_ids.count = BROKER_PRODUCER_IDS_BLOCK;
     if (!catalogue_ask(b, r, NULL, 0, ids_arrived))
-        txn_ids_asked_in_vain(&b->ids);
+        txn_ids_asked_in_vain(&b->sessions.ids);
 }
 
 static void ids_arrived(struct broker *b, struct request_row *none, uint32_t part,
@@ -70,24 +70,24 @@ static void ids_arrived(struct broker *b, struct request_row *none, uint32_t par
     (void)none;
     (void)part;
     if (r->code == ERR_OK)
-        txn_ids_add(&b->ids, r->first_producer_id, BROKER_PRODUCER_IDS_BLOCK);
+        txn_ids_add(&b->sessions.ids, r->first_producer_id, BROKER_PRODUCER_IDS_BLOCK);
     else
-        txn_ids_asked_in_vain(&b->ids);
+        txn_ids_asked_in_vain(&b->sessions.ids);
     ids_serve(b);
-    if (b->ids_first && r->code == ERR_OK)
+    if (b->sessions.ids_first && r->code == ERR_OK)
         ids_ask(b);
 }
 
 /* Returns false if the request was queued to wait for the next block. */
 static bool ids_take(struct broker *b, struct request_row *row, int64_t *id)
 {
-    txn_ids_drop_below(&b->ids, b->view->producer_ids_from);
-    bool has = txn_ids_left(&b->ids) > 0;
+    txn_ids_drop_below(&b->sessions.ids, b->view->producer_ids_from);
+    bool has = txn_ids_left(&b->sessions.ids) > 0;
     if (has) {
-        *id = txn_ids_take(&b->ids);
+        *id = txn_ids_take(&b->sessions.ids);
     } else {
-        *(b->ids_last ? &b->ids_last->wait_next : &b->ids_first) = row;
-        b->ids_last = row;
+        *(b->sessions.ids_last ? &b->sessions.ids_last->wait_next : &b->sessions.ids_first) = row;
+        b->sessions.ids_last = row;
         row_set_deadline(b, row, BROKER_PRODUCER_IDS_WAIT_MS);
     }
     ids_ask(b);

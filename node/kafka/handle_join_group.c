@@ -1,5 +1,5 @@
 /* JoinGroup (11): answered by the group room when the members are together. */
-#include "broker/groups.h"
+#include "broker/coordinators/groups.h"
 #include "kafka/handlers.h"
 
 static void join_begin(struct broker *b, struct request_row *row)
@@ -14,8 +14,8 @@ static void join_begin(struct broker *b, struct request_row *row)
         row_answer(b, row, &resp);
         return;
     }
-    struct group_call call = groups_call(row, 0);
-    group_join(c->shard, &call, req, b->now_ms, &b->group_out);
+    struct group_call call = row_group_call(row, 0);
+    group_join(c->shard, &call, req, b->now_ms, &b->coordinators.replies);
     groups_called(b, c);
 }
 

@@ -1,5 +1,5 @@
 /* LeaveGroup (13): one member up to version 2, several from version 3 (KIP-345). */
-#include "broker/groups.h"
+#include "broker/coordinators/groups.h"
 #include "kafka/handlers.h"
 
 enum { LEAVE_SEVERAL = 3 };
@@ -21,8 +21,8 @@ static void leave_begin(struct broker *b, struct request_row *row)
         req.members = &only;
         req.members_n = 1;
     }
-    struct group_call call = groups_call(row, 0);
-    group_leave(c->shard, &call, &req, b->now_ms, &row->arena, &resp, &b->group_out);
+    struct group_call call = row_group_call(row, 0);
+    group_leave(c->shard, &call, &req, b->now_ms, &row->arena, &resp, &b->coordinators.replies);
     if (one && resp.error_code == 0 && resp.members_n == 1)
         resp.error_code = resp.members[0].error_code;
     row_answer(b, row, &resp);

@@ -1,6 +1,6 @@
 /* ListConfigResources (74): lists the resources that have settings, for kafka-configs. Version 0
  * lists client metrics subscriptions (KIP-714), which are not supported. */
-#include "broker/nodes.h"
+#include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
 
 enum { TOPIC = 2, BROKER = 4, BROKER_LOGGER = 8, CLIENT_METRICS = 16, GROUP = 32 };

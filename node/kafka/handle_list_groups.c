@@ -1,6 +1,6 @@
 /* ListGroups (16): the groups that this node coordinates. While it loads some of them the answer
  * says so (14), with those that it has. */
-#include "broker/groups.h"
+#include "broker/coordinators/groups.h"
 #include "kafka/handlers.h"
 
 struct list_work {
@@ -57,7 +57,7 @@ static void list_begin(struct broker *b, struct request_row *row)
         .resp = wire_list_groups_response_default,
     };
     broker_groups_each(b, list_one, &w);
-    for (const struct coordinator *c = b->coordinators; c; c = c->next)
+    for (const struct coordinator *c = b->coordinators.first; c; c = c->next)
         if (c->state == COORDINATOR_LOADS)
             w.resp.error_code = WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;
     row_answer(b, row, &w.resp);

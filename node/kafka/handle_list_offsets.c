@@ -1,7 +1,7 @@
 /* ListOffsets (2): the start, the end, the largest timestamp, or the first record at or after a
  * time. For read_committed the log ends at its last stable offset. */
-#include "broker/start.h"
-#include "broker/visible.h"
+#include "broker/partitions/start.h"
+#include "broker/partitions/visible.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 

@@ -1,7 +1,7 @@
 /* Metadata (3): brokers, topics, leaders; and automatic creation of topics where governance is off.
  */
 #include "broker/catalogue_wait.h"
-#include "broker/nodes.h"
+#include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
 #include "kafka/permits.h"
 #include "kafka/restoring.h"

@@ -1,6 +1,6 @@
 /* OffsetCommit (8): answered when the offsets stand on all in-sync replicas. A partition that does
  * not exist is refused alone (3). */
-#include "broker/groups.h"
+#include "broker/coordinators/groups.h"
 #include "kafka/audit.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
@@ -129,8 +129,8 @@ static void commit_begin(struct broker *b, struct request_row *row)
         .restores =
             req->generation_id_or_member_epoch == GROUP_GENERATION_RESTORE && restore_by(b, row),
     };
-    struct group_call call = groups_call(row, 0);
-    group_offset_commit(c->shard, &call, &commit, b->now_ms, &b->group_out);
+    struct group_call call = row_group_call(row, 0);
+    group_offset_commit(c->shard, &call, &commit, b->now_ms, &b->coordinators.replies);
     groups_called(b, c);
 }
 

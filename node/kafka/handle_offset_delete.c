@@ -1,5 +1,5 @@
 /* OffsetDelete (47): committed offsets of topics that nobody in the group reads (KIP-496). */
-#include "broker/groups.h"
+#include "broker/coordinators/groups.h"
 #include "kafka/handlers.h"
 
 struct offset_delete_work {
@@ -70,9 +70,9 @@ static void offset_delete_begin(struct broker *b, struct request_row *row)
         offset_delete_answer(b, row, error);
         return;
     }
-    struct group_call call = groups_call(row, 0);
+    struct group_call call = row_group_call(row, 0);
     group_offset_delete(c->shard, &call, req->group_id, work->item, work->n, b->now_ms,
-                        &b->group_out);
+                        &b->coordinators.replies);
     groups_called(b, c);
 }
 

@@ -1,8 +1,8 @@
 /* OffsetFetch (9): one group up to version 7, several from version 8 (KIP-709), each from its own
  * coordinator on this node. With require_stable an offset that a transaction may still change is
  * not told (KIP-447). */
-#include "broker/groups.h"
-#include "broker/retry_delay.h"
+#include "broker/coordinators/groups.h"
+#include "broker/partitions/retry_delay.h"
 #include "kafka/handlers.h"
 
 enum { FETCH_SEVERAL = 8, FETCH_GROUP_ERROR = 2 };

@@ -1,10 +1,10 @@
 /* Produce (0): a client's write. Checks its permissions, hands its batches to an append
- * (broker/append.h), and gathers the results into one response. */
-#include "broker/nodes.h"
+ * (broker/partitions/append.h), and gathers the results into one response. */
 #include "broker/old_forms.h"
-#include "broker/produce.h"
-#include "broker/quotas.h"
-#include "broker/sequence.h"
+#include "broker/partitions/produce.h"
+#include "broker/partitions/sequence.h"
+#include "broker/sessions/nodes.h"
+#include "broker/sessions/quotas.h"
 #include "kafka/denied.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
@@ -88,7 +88,7 @@ static void produce_finish(struct broker *b, struct append *a)
     const struct wire_produce_request *req = row->request;
     if (req->acks == 0) {
         /* There is no response, so signal an error by closing the connection, as Kafka does. */
-        struct conn *c = idmap_get(&b->conns, row->conn_id);
+        struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
         if (c && produce_any_error(a))
             conn_close(b, c, "a batch that was sent with acks=0 was refused");
         row_drop(b, row);
@@ -212,7 +212,7 @@ static int16_t produce_topic_error(struct broker *b, const struct request_row *r
 static void produce_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_produce_request *req = row->request;
-    struct conn *c = idmap_get(&b->conns, row->conn_id);
+    struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
     struct append *a = produce_new_append(b, row, c);
     quotas_charge(b, c, QUOTA_PRODUCE, row->frame->n);
     if (c) /* throttle now: more may be in the socket, and acks=0 has no response */

@@ -1,5 +1,5 @@
 /* SaslAuthenticate (36): carries one message of the login exchange, repeated until it ends. */
-#include "broker/login.h"
+#include "broker/sessions/login.h"
 #include "kafka/handlers.h"
 
 static void sasl_authenticate_begin(struct broker *b, struct request_row *row)

@@ -1,6 +1,6 @@
 /* SaslHandshake (17): starts a login. A listener without SASL responds with an error, as in
  * Kafka. Without that response, the Java client only reports that it could not reach a node. */
-#include "broker/login.h"
+#include "broker/sessions/login.h"
 #include "kafka/handlers.h"
 
 static void sasl_handshake_begin(struct broker *b, struct request_row *row)

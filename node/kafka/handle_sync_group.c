@@ -1,5 +1,5 @@
 /* SyncGroup (14): answered when the leader's assignment is committed. */
-#include "broker/groups.h"
+#include "broker/coordinators/groups.h"
 #include "kafka/handlers.h"
 
 static void sync_begin(struct broker *b, struct request_row *row)
@@ -16,8 +16,8 @@ static void sync_begin(struct broker *b, struct request_row *row)
         row_answer(b, row, &resp);
         return;
     }
-    struct group_call call = groups_call(row, 0);
-    group_sync(c->shard, &call, req, b->now_ms, &b->group_out);
+    struct group_call call = row_group_call(row, 0);
+    group_sync(c->shard, &call, req, b->now_ms, &b->coordinators.replies);
     groups_called(b, c);
 }
 

@@ -152,10 +152,10 @@ static void list_transactions_begin(struct broker *b, struct request_row *row)
 {
     struct listing l = {.b = b, .row = row, .resp = wire_list_transactions_response_default};
     list_filters(&l);
-    for (const struct coordinator *c = b->coordinators; c; c = c->next)
+    for (const struct coordinator *c = b->coordinators.first; c; c = c->next)
         if (!c->transactions)
             l.resp.error_code = WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;
-    for (const struct coordinator *c = b->coordinators; c && !l.resp.error_code; c = c->next)
+    for (const struct coordinator *c = b->coordinators.first; c && !l.resp.error_code; c = c->next)
         txn_each(c->transactions, list_one, &l);
     if (l.work > BROKER_TXN_PATTERN_WORK) {
         l.resp.error_code = WIRE_E_INVALID_REGULAR_EXPRESSION;

@@ -1,5 +1,5 @@
 /* TxnOffsetCommit (28): the group holds the offsets until the transaction's marker arrives. */
-#include "broker/txn_gate.h"
+#include "broker/partitions/txn_gate.h"
 #include "kafka/handlers.h"
 #include "kafka/transaction.h"
 
@@ -68,9 +68,9 @@ static void commit_resume(struct broker *b, struct request_row *row)
         commit_answer(b, row, error);
         return;
     }
-    struct group_call call = groups_call(row, 0);
+    struct group_call call = row_group_call(row, 0);
     work->commit.number = work->gate.number;
-    group_offset_commit(c->shard, &call, &work->commit, b->now_ms, &b->group_out);
+    group_offset_commit(c->shard, &call, &work->commit, b->now_ms, &b->coordinators.replies);
     groups_called(b, c);
 }
 

@@ -4,8 +4,8 @@
  * alone only if no coordinator has acted after a while. A marker without topics (writ
  * transaction abort) is for this node's coordinators, and its result is one partition of an
  * unnamed topic. */
-#include "broker/groups.h"
-#include "broker/txn_markers.h"
+#include "broker/coordinators/groups.h"
+#include "broker/partitions/txn_markers.h"
 #include "kafka/audit.h"
 #include "kafka/handlers.h"
 #include "kafka/transaction.h"
@@ -42,7 +42,7 @@ static void ask_to_abort(struct broker *b, const asked_marker *m)
     post.kind = TXN_CANCEL;
     post.producer_id = m->producer_id;
     post.producer_epoch = m->producer_epoch;
-    txn_out_post(&b->txn->out, &post);
+    txn_out_post(&b->posts.out, &post);
 }
 
 static struct view_config number_value(struct request_row *row, const char *name, int64_t value)
@@ -145,7 +145,7 @@ static int16_t abort_at_coordinator(struct broker *b, struct request_row *row,
                                     const asked_marker *m)
 {
     struct search s = {.marker = m};
-    for (const struct coordinator *c = b->coordinators; c; c = c->next)
+    for (const struct coordinator *c = b->coordinators.first; c; c = c->next)
         if (c->transactions)
             txn_each(c->transactions, match_ongoing, &s);
     if (!s.id.p) /* the client looks up the coordinator and the state again */

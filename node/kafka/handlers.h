@@ -2,8 +2,8 @@
 #ifndef KAFKA_HANDLERS_H
 #define KAFKA_HANDLERS_H
 
-#include "broker/conn.h"
-#include "broker/partition.h"
+#include "broker/partitions/partition.h"
+#include "broker/sessions/conn.h"
 #include "kafka/access.h"
 #include "kafka/audit.h"
 

@@ -2,8 +2,8 @@
 #ifndef KAFKA_RESTORING_H
 #define KAFKA_RESTORING_H
 
-#include "broker/conn.h"
-#include "broker/partition.h"
+#include "broker/partitions/partition.h"
+#include "broker/sessions/conn.h"
 
 /* Does the request come from an operator who restores a backup? */
 bool restore_by(const struct broker *b, const struct request_row *row);

@@ -15,7 +15,7 @@ static bool unknown_topic_is_due(struct broker *b, struct slice name)
     uint64_t hash = hash_bytes(name, 0);
     struct unknown_topic *free = NULL;
     for (size_t i = 0; i < BROKER_UNKNOWN_TOPICS; i++) {
-        struct unknown_topic *v = &b->unknown[i];
+        struct unknown_topic *v = &b->sessions.unknown[i];
         bool due = v->told_ms == 0 || b->now_ms - v->told_ms >= BROKER_UNKNOWN_EVERY_MS;
         if (v->told_ms && v->name == hash) {
             v->told_ms = due ? b->now_ms : v->told_ms;
@@ -32,7 +32,7 @@ static bool unknown_topic_is_due(struct broker *b, struct slice name)
 static void tell(struct broker *b, const struct request_row *row, struct slice name,
                  const struct view_topic *deleted, const char *why)
 {
-    const struct conn *c = idmap_get(&b->conns, row->conn_id);
+    const struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
     struct arena *a = &b->fx->arena;
     struct rejection j = {
         .time_ms = b->time_ms,
@@ -105,14 +105,14 @@ static bool is_lookup_of_reader(const struct conn *c, const struct request_row *
 void unknown_topic_refused(struct broker *b, const struct request_row *row,
                            enum access_resource resource, struct slice name)
 {
-    const struct conn *c = idmap_get(&b->conns, row->conn_id);
+    const struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
     if (!c)
         return;
     struct access_question q = {.principal = conn_principal(c),
                                 .need = {ACCESS_DESCRIBE, resource},
                                 .name = name,
                                 .host = access_host(c->peer)};
-    access_seen_add(b->seen, &q, 1, b->time_ms);
+    access_seen_add(b->sessions.seen, &q, 1, b->time_ms);
     bool reads = resource == ACCESS_GROUP ||
                  (row->header.api_key == WIRE_METADATA && is_lookup_of_reader(c, row));
     if (!reads) /* a producer gets no further than this */

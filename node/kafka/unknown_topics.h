@@ -2,7 +2,7 @@
 #ifndef KAFKA_UNKNOWN_TOPICS_H
 #define KAFKA_UNKNOWN_TOPICS_H
 
-#include "broker/conn.h"
+#include "broker/sessions/conn.h"
 #include "policy/access.h"
 
 /* Reports that a client requested a missing topic and expected it to be created on first use. */

@@ -1,9 +1,9 @@
 /* writ redrive. The node validates the records, stores the valid ones and appends the others to
- * the quarantine again (node/broker/produce.c). This file submits the quarantine's batches one
- * by one, each with a producer ID and sequence derived from its position there. A batch that is
- * resubmitted, because the response was lost or this program exited, is therefore stored only
- * once. Submitted batches are deleted from the quarantine, so its log start is the only progress
- * state.
+ * the quarantine again (node/broker/partitions/produce.c). This file submits the quarantine's
+ * batches one by one, each with a producer ID and sequence derived from its position there. A batch
+ * that is resubmitted, because the response was lost or this program exited, is therefore stored
+ * only once. Submitted batches are deleted from the quarantine, so its log start is the only
+ * progress state.
  *
  * A group's dead letters are handled in the same way, and go to its first retry topic. */
 #include "read/read.h"

@@ -2,7 +2,7 @@
  * be searched for, and when the rules are made anew. bench_access [RULES] */
 #include "access/rules.h"
 #include "access/seen.h"
-#include "broker/permissions.h"
+#include "broker/sessions/permissions.h"
 #include "catalogue/view.h"
 
 #include <stdio.h>
@@ -65,7 +65,7 @@ int main(int argc, char **argv)
     struct access_rules *rules = compile(list, n);
     printf("%zu rules are made anew in %.1f ms\n", n, (cpu_ns() - from) / 1e6);
     struct view view = {.version = 7, .access = rules};
-    struct broker b = {.view = &view, .seen = access_seen_new(1), .now_ms = 1};
+    struct broker b = {.view = &view, .sessions.seen = access_seen_new(1), .now_ms = 1};
     struct conn c = {.caller = {.principal = "p7"}, .peer = SLICE_LIT("10.0.0.1:5000")};
     struct access_question q = {.principal = SLICE_LIT("p7"),
                                 .need = {ACCESS_WRITE, ACCESS_TOPIC},
@@ -78,7 +78,7 @@ int main(int argc, char **argv)
     q.principal = SLICE_LIT("one");
     ask("searched for, by a principal with all of them", &b, &c, &q, true);
     rights_free(&b, &c);
-    access_seen_free(b.seen);
+    access_seen_free(b.sessions.seen);
     access_unref(rules);
     for (size_t i = 0; i < n; i++)
         document_free(list[i]);

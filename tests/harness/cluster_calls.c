@@ -2,7 +2,7 @@
 #include "harness/cluster_plant.h"
 
 #include "broker/old_forms.h"
-#include "broker/produce.h"
+#include "broker/partitions/produce.h"
 #include "placement/controller.h"
 
 enum {
@@ -17,7 +17,7 @@ enum {
 
 struct delayed {
     uint64_t conn;
-    enum net_direction direction;
+    int direction;
     int64_t at_us;
     struct buf *frame;
 };
@@ -64,8 +64,7 @@ WRAPPED(size_t, controller_below_level, const struct controller *c, enum view_le
 
 /* ---- the network ---- */
 
-static void delay(struct cluster *c, const struct sim_conn *k, enum net_direction direction,
-                  struct buf *frame)
+static void delay(struct cluster *c, const struct sim_conn *k, int direction, struct buf *frame)
 {
     /* The old form does not name the quarantine's epoch, so it must not outlast two elections. */
     bool is_long = cluster_random(c, LONG_DELAY_ONE_IN) == 0 && !has_old_node(c);
@@ -84,8 +83,7 @@ static void count_request(struct cluster *c, struct slice frame)
         cluster_violation(c, "peer calls: the new form is sent while a node runs 0.2.0");
 }
 
-void calls_carry(struct cluster *c, struct sim_conn *k, enum net_direction direction,
-                 struct buf *frame)
+void calls_carry(struct cluster *c, struct sim_conn *k, int direction, struct buf *frame)
 {
     bool is_call = direction == TO_SERVER ? peer_is_call(buf_bytes(frame))
                                           : peer_is_response(buf_bytes(frame));

@@ -24,8 +24,7 @@ enum calls_plant {
 void calls_open(struct cluster *c);
 void calls_close(struct cluster *c);
 /* Takes a frame between two nodes, and sends it now, later, twice or never. */
-void calls_carry(struct cluster *c, struct sim_conn *k, enum net_direction direction,
-                 struct buf *frame);
+void calls_carry(struct cluster *c, struct sim_conn *k, int direction, struct buf *frame);
 void calls_release(struct cluster *c,
                    struct sim_conn *k); /* sends the delayed frames that are due */
 

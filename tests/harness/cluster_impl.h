@@ -9,7 +9,7 @@
 #include "base/codec.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "broker/partition.h" /* the logs, to be compared */
+#include "broker/partitions/partition.h" /* the logs, to be compared */
 #include "catalogue/catalogue.h"
 #include "member/member.h"
 #include "placement/clock.h"
@@ -472,7 +472,7 @@ void clock_heal(struct cluster *c);
 
 /* cluster_net.c: connections */
 struct sim_conn *net_open(struct cluster *c, int server, int client_node);
-enum net_direction { TO_SERVER, TO_CLIENT };
+enum { TO_SERVER, TO_CLIENT };
 void net_put(struct cluster *c, struct sim_conn *k, int direction, struct buf *frame);
 void net_to_server(struct cluster *c, struct sim_conn *k, struct buf *frame);
 void net_send(struct cluster *c, struct sim_node *n, const struct effect *e);

@@ -8,10 +8,10 @@
 #include "harness/exact_plant.h"
 #include "harness/table_plant.h"
 
-#include "broker/groups.h"
-#include "broker/quarantine.h"
-#include "broker/rebuild.h"
-#include "broker/sequence.h"
+#include "broker/coordinators/groups.h"
+#include "broker/partitions/quarantine.h"
+#include "broker/partitions/rebuild.h"
+#include "broker/partitions/sequence.h"
 #include "replica/follower.h"
 #include "replica/leader.h"
 

@@ -2,8 +2,8 @@
 #include "harness/cluster_plant.h"
 
 #include "admit/scratch.h"
-#include "broker/produce.h"
-#include "broker/retry_delay.h"
+#include "broker/partitions/produce.h"
+#include "broker/partitions/retry_delay.h"
 
 bool cluster_plant_is_of_ladder(unsigned number)
 {

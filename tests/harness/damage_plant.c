@@ -1,9 +1,9 @@
 /* Bugs for `cluster_sim --damage` to find; to plant one chooses that mode. */
 #include "harness/damage.h"
 
-#include "broker/fetcher.h"
-#include "broker/repair_state.h"
-#include "broker/scrub.h"
+#include "broker/partitions/fetcher.h"
+#include "broker/partitions/repair_state.h"
+#include "broker/partitions/scrub.h"
 
 static bool planted(enum damage_plant which)
 {
@@ -57,7 +57,7 @@ WRAPPED(void, repair_add, struct repair *r, struct slice bytes)
 WRAPPED(void, scrub_step, struct broker *b)
 {
     if (planted(PLANT_NO_SCRUB))
-        b->scrubber->wake_ms = INT64_MAX;
+        b->partitions.scrubber->wake_ms = INT64_MAX;
     __real_scrub_step(b);
 }
 

@@ -4,7 +4,7 @@
 #include "harness/damage.h"
 #include "harness/exact_txn.h"
 
-#include "broker/stable.h"
+#include "broker/partitions/stable.h"
 
 struct following {
     struct cluster *c;

@@ -1,6 +1,6 @@
 #include "harness/table_plant.h"
 
-#include "broker/cleaner.h"
+#include "broker/partitions/cleaner.h"
 #include "log/clean.h"
 
 static bool planted(enum table_plant which)

@@ -2,6 +2,7 @@
 """layer.py SOURCE BUILD: proves the walls of the house; prints each breach with its place.
 
   includes   who may include whom, by room
+  parts      the parts of the broker use neither the headers nor the state of one another
   calls      nm -u of each pure room against its allow-list
   data       no writable file-scope data in a pure room
   names      no function of one room has the name of another room's: the linker would take either
@@ -58,6 +59,41 @@ def check_includes(root):
                       and m[1] not in walls.MEETING_HEADERS):
                     yield f"{where}: {room} meets the control plane only in " \
                           f"{', '.join(sorted(walls.MEETING_HEADERS))}"
+
+
+def broker_headers(path, broker):
+    """The headers of the broker that a file includes, directly or not, relative to its directory."""
+    found, todo = set(), [path]
+    while todo:
+        with open(todo.pop(), encoding="utf-8") as f:
+            new = set(re.findall(r'#\s*include\s+"broker/([^"]+)"', f.read())) - found
+        found |= new
+        todo += [p for p in (os.path.join(broker, h) for h in new) if os.path.exists(p)]
+    return found
+
+
+def check_parts(root):
+    broker = os.path.join(root, "node", "broker")
+    shared = broker_headers(os.path.join(broker, "state.h"), broker)
+    for room, path in sources(root):
+        part = os.path.relpath(path, broker).split(os.sep)[0]
+        if room != "broker" or os.path.dirname(path) == broker:
+            continue
+        where = os.path.relpath(path, root)
+        if part not in walls.BROKER_PARTS:
+            yield f"{where}: {part} is not in BROKER_PARTS in walls.py"
+            continue
+        for header in sorted(broker_headers(path, broker) - shared):
+            if os.path.dirname(header) not in ("", part) and header not in walls.BROKER_PARTS[part]:
+                yield f"{where}: {part} may not include broker/{header}, not even indirectly"
+        with open(path, encoding="utf-8") as f:
+            for number, line in enumerate(f, 1):
+                for other in re.findall(r"(?:\bb|broker)->(\w+)", line):
+                    if other != part and other in walls.BROKER_PARTS:
+                        yield f"{where}:{number}: {part} may not use the state of {other}"
+    for header in sorted(shared):
+        if os.path.dirname(header) and not header.endswith("state.h"):
+            yield f"node/broker/state.h: includes broker/{header}, which every part then sees"
 
 
 def symbols(archive):
@@ -288,7 +324,7 @@ def update(root, build):
 
 
 def run(root, build):
-    checks = [("includes", check_includes(root)), ("calls", check_calls(build)),
+    checks = [("includes", check_includes(root)), ("parts", check_parts(root)), ("calls", check_calls(build)),
               ("data", check_data(build)), ("names", check_names(build)), ("cycles", check_cycles(build)), ("length", check_length(root)),
               ("documents", check_documents(root, build)), ("papers", check_papers(root)),
               ("paths", check_paths(root))]
@@ -326,6 +362,10 @@ def self_test():
     with tempfile.TemporaryDirectory() as t:
         put(t, "governance/base/up.c", '#include "broker/broker.h"\n')
         put(t, "node/admit/meet.c", '#include "catalogue/catalogue.h"\n')
+        put(t, "node/broker/state.h", '#include "broker/sessions/state.h"\n')
+        put(t, "node/broker/shared.h", '#include "broker/sessions/conn.h"\n')
+        put(t, "node/broker/partitions/p.c", '#include "broker/state.h"\n#include "broker/shared.h"\n'
+                                             "b->sessions.rows; b->partitions.dirty;\n")
         put(t, "node/wire/long.c", "int f(void)\n{\n" + "    ;\n" * 76 + "}\n" + "//\n" * 640)
         source = put(t, "bad.c", "#include <stdio.h>\nint counter;\nvoid f(void) { counter++; puts(\"x\"); }\n")
         subprocess.run(["cc", "-c", source, "-o", f"{t}/bad.o"], check=True)
@@ -347,6 +387,7 @@ def self_test():
             "data": (list(check_data(build)), 1), "names": (list(check_names(build)), 1),
             "cycles": (list(check_cycles(build)), 2), "length": (list(check_length(t)), 2), "documents": (list(check_documents(t, build)), 1),
             "papers": (list(check_papers(t)), 1), "paths": (list(check_paths(t)), 2),
+            "parts": (list(check_parts(t)), 2),
         }
     failed = 0
     for name, (found, n) in wanted.items():

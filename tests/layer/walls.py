@@ -83,6 +83,15 @@ ROOMS = {
 MEETING_HEADERS = {"catalogue/view.h", "catalogue/tokens.h", "catalogue/request.h", "catalogue/report.h"}
 MEETING_ROOMS = {"admit", "broker", "kafka"}
 
+# The parts of node/broker, each a subdirectory with a field of its name in struct broker, and the headers of other
+# parts that each may include. Every part's state.h is visible to all, but only its own part may use that field.
+BROKER_PARTS = {
+    "sessions": [],
+    "partitions": [],
+    # A coordinator keeps its state in a partition's log, and always runs beside that partition.
+    "coordinators": ["partitions/partition.h", "partitions/coordinator_hooks.h"],
+}
+
 # What any pure room may call besides other rooms: functions of their arguments alone.
 PURE_CALLS = r"""
     mem(cpy|move|set|cmp|chr|rchr|mem|ccpy) (str(len|nlen|cmp|ncmp|chr|rchr|str|spn|cspn|pbrk|casecmp|ncasecmp|tod|toll|toull|tol|toul)) stpcpy

@@ -2,8 +2,8 @@
 #include "trio.h"
 
 #include "base/codec.h"
-#include "broker/fetch_read.h"
-#include "broker/produce.h"
+#include "broker/partitions/fetch_read.h"
+#include "broker/partitions/produce.h"
 
 #include <stdio.h>
 

@@ -2,7 +2,7 @@
 #include "governed.h"
 #include "harness/inside.h"
 
-#include "broker/sequence.h"
+#include "broker/partitions/sequence.h"
 
 static struct world *open_world(uint64_t seed, uint64_t *conn)
 {

@@ -1,7 +1,7 @@
 /* Logins through the broker: who gets in, what others hear, what stands open before, and how long
  * it lasts. The client's side of SCRAM is made here of its definition. */
-#include "broker/conn.h"
-#include "broker/login_guard.h"
+#include "broker/sessions/conn.h"
+#include "broker/sessions/login_guard.h"
 #include "harness/client.h"
 #include "sasl/sasl.h"
 
@@ -173,7 +173,7 @@ static bool is_served(struct world *w, uint64_t c)
 
 static const struct conn *conn_of(struct world *w, uint64_t c)
 {
-    return idmap_get(&world_broker(w)->conns, c);
+    return idmap_get(&world_broker(w)->sessions.conns, c);
 }
 
 static void test_scram(void **state)

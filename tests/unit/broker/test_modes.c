@@ -2,9 +2,9 @@
  * quarantine that goes to another topic, and the rest is stored where its producer expects it. */
 #include "governed.h"
 
-#include "broker/conn.h"
 #include "broker/limits.h"
-#include "broker/partition.h"
+#include "broker/partitions/partition.h"
+#include "broker/sessions/conn.h"
 #include "policy/quarantine.h"
 
 #include <stdlib.h>
@@ -310,7 +310,7 @@ static void test_a_former_leader_quarantines_nothing(void **state)
     uint64_t node = world_connect(s.w);
     struct broker *b = world_broker(s.w);
     int32_t epoch = topic_by_name(b, SLICE_LIT("shop.tried"))->view->partition[0].leader_epoch;
-    ((struct conn *)idmap_get(&b->conns, node))->node = 2;
+    ((struct conn *)idmap_get(&b->sessions.conns, node))->node = 2;
     assert_int_equal(send_refused(&s, node, epoch, "now"), 0);
     assert_int_equal(send_refused(&s, node, epoch + 1, "other"), WIRE_E_NOT_LEADER_OR_FOLLOWER);
     assert_int_equal(client_read_all(s.w, s.conn, REFUSED, 0, 0, got, 4), 1);

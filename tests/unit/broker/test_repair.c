@@ -3,10 +3,10 @@
 #include "trio.h"
 
 #include "broker/damage.h"
-#include "broker/rebuild.h"
-#include "broker/repair.h"
-#include "broker/repair_state.h"
-#include "broker/scrub.h"
+#include "broker/partitions/rebuild.h"
+#include "broker/partitions/repair.h"
+#include "broker/partitions/repair_state.h"
+#include "broker/partitions/scrub.h"
 #include "log/repair.h"
 
 #include <errno.h>
@@ -299,7 +299,7 @@ static void test_a_forced_skip_waits_for_a_busy_replica(void **state)
     struct trio *t = filled(3);
     (void)state;
     trio_crash(t, 3, false);
-    t->node[2].broker->repairs->survey_again_ms = trio_now_ms(t) + 15000;
+    t->node[2].broker->partitions.repairs->survey_again_ms = trio_now_ms(t) + 15000;
     plog_suspect(log_of(t, 2), 9, 10);
     flip(t, 1, 9, 70);
     assert_int_equal(broker_scrub(t->node[1].broker, SLICE_NULL, NULL), 0);
@@ -391,7 +391,7 @@ static void test_an_incomplete_replica_sleeps_until_its_log_is_stable(void **sta
         trio_step(t);
     assert_true(plog_stable_offset(p->log) < plog_end_offset(p->log));
     p->incomplete = true;
-    b->repairs->wake_ms = 0;
+    b->partitions.repairs->wake_ms = 0;
     repair_step_all(b);
     assert_true(repair_deadline_ms(b) > b->now_ms);
     for (int i = 0; i < 10000 && plog_stable_offset(p->log) == RECORDS; i++)
@@ -430,7 +430,7 @@ static void test_the_background_scrub_keeps_its_rate(void **state)
     trio_crash(t, 3, false);
     trio_start(t, 3);
     trio_run_ms(t, 10000 + 4000);
-    assert_in_range(t->node[3].broker->scrubber->read_bytes, bytes / 4, bytes * 3 / 4);
+    assert_in_range(t->node[3].broker->partitions.scrubber->read_bytes, bytes / 4, bytes * 3 / 4);
     assert_int_equal(summary(t, 3).found, 0);
     TRIO_UNTIL(t, 6000, summary(t, 3).scrubbed_ms > 0);
     assert_healed(t);

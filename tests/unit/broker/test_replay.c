@@ -1,7 +1,7 @@
 /* Signatures seen before: a retry of the same record is a success, anything else a replay. */
 #include "governed.h"
 
-#include "broker/rebuild.h"
+#include "broker/partitions/rebuild.h"
 
 static const char good[] = "{\"id\":\"a\",\"total\":1}";
 

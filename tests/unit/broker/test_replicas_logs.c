@@ -2,7 +2,7 @@
  * and go, who may call itself one. */
 #include "trio.h"
 
-#include "broker/fetcher.h"
+#include "broker/partitions/fetcher.h"
 
 #include "base/slice.h"
 
@@ -380,16 +380,16 @@ static void test_replica_moves_while_away(void **state)
     t->node[3].ahead = 10;
     trio_start(t, 3);
     trio_run_ms(t, 100);
-    assert_int_equal(t->node[3].broker->orphan_replicas, 1);
+    assert_int_equal(t->node[3].broker->partitions.orphan_replicas, 1);
     t->node[3].epoch += 10;
     t->node[3].ahead = 0;
     trio_publish(t);
     trio_run_ms(t, 100);
-    assert_int_equal(t->node[3].broker->orphan_replicas, 0);
+    assert_int_equal(t->node[3].broker->partitions.orphan_replicas, 0);
     assert_non_null(trio_part(t, 3, 1));
     trio_crash(t, 3, true);
     trio_start(t, 3);
-    assert_int_equal(t->node[3].broker->orphan_replicas, 0);
+    assert_int_equal(t->node[3].broker->partitions.orphan_replicas, 0);
     trio_free(t);
 }
 

@@ -2,7 +2,7 @@
  * size of the journal. */
 #include "transactional.h"
 
-#include "broker/stable.h"
+#include "broker/partitions/stable.h"
 #include "log/clean.h"
 #include "txn/limits.h"
 

@@ -1,7 +1,7 @@
 /* Transaction markers in a replicated partition. The test plays their coordinator. */
 #include "trio.h"
 
-#include "broker/txn_markers.h"
+#include "broker/partitions/txn_markers.h"
 #include "txn/limits.h"
 
 static bool append_marker(struct trio *t, int64_t number)

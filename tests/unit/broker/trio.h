@@ -5,8 +5,8 @@
 #ifndef TRIO_H
 #define TRIO_H
 
-#include "broker/nodes.h"
-#include "broker/start.h"
+#include "broker/partitions/start.h"
+#include "broker/sessions/nodes.h"
 
 #include "catalogue/internal.h"
 #include "harness/sim_disk.h"

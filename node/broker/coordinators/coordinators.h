@@ -1,0 +1,12 @@
+/* Creation and timers of the part that holds coordinators, and its interface to partitions. */
+#ifndef BROKER_COORDINATORS_COORDINATORS_H
+#define BROKER_COORDINATORS_COORDINATORS_H
+
+#include "broker/partitions/coordinator_hooks.h"
+
+extern const struct coordinator_hooks coordinator_hooks;
+
+void coordinators_init(struct broker *b, group_reply_function *deliver);
+int64_t coordinators_deadline_ms(const struct broker *b);
+
+#endif

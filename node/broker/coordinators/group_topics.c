@@ -1,0 +1,55 @@
+/* Gives group coordinators access to the view's topics and group settings. */
+#include "broker/coordinators/groups.h"
+
+static const struct view *view_of(const void *arg)
+{
+    return ((const struct broker *)arg)->view;
+}
+
+static void tell(const struct view_topic *t, struct group_topic *out)
+{
+    *out = (struct group_topic){.name = t->name, .partitions_n = t->partitions_n};
+    memcpy(out->id, t->id.bytes, sizeof out->id);
+}
+
+static uint64_t topics_version(const void *arg)
+{
+    return view_of(arg)->version;
+}
+
+static bool topics_find(const void *arg, struct slice name, struct group_topic *out)
+{
+    const struct view_topic *t = view_topic_by_name(view_of(arg), name);
+    if (!t || t->deleted)
+        return false;
+    tell(t, out);
+    return true;
+}
+
+static size_t topics_count(const void *arg)
+{
+    return view_of(arg)->topics_n;
+}
+
+static void topics_at(const void *arg, size_t i, struct group_topic *out)
+{
+    tell(view_topic_at(view_of(arg), i), out);
+}
+
+static void set_timing(const void *arg, struct slice group_id, struct group_timing *timing)
+{
+    struct view_group g = view_group_of(view_of(arg), group_id);
+    if (g.ms[GROUP_SESSION_TIMEOUT])
+        timing->session_timeout_ms = g.ms[GROUP_SESSION_TIMEOUT];
+    if (g.ms[GROUP_HEARTBEAT_INTERVAL])
+        timing->heartbeat_interval_ms = g.ms[GROUP_HEARTBEAT_INTERVAL];
+}
+
+void groups_show_topics(const struct broker *b, struct group_config *config)
+{
+    static const struct group_topics topics = {topics_version, topics_find, topics_count,
+                                               topics_at};
+    config->topics = &topics;
+    config->set_timing = set_timing;
+    config->topics_arg = b;
+}

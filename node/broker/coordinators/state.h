@@ -1,0 +1,24 @@
+/* The state of group and transaction coordinators. They know a request only by its ID. */
+#ifndef BROKER_COORDINATORS_STATE_H
+#define BROKER_COORDINATORS_STATE_H
+
+#include "group/group.h"
+#include "txn/coordinator.h"
+
+struct broker;
+
+/* Hands a group's reply to the request whose ID it carries. */
+typedef void group_reply_function(struct broker *b, const struct group_reply *reply);
+
+struct coordinators {
+    group_reply_function *deliver;
+    struct coordinator *first; /* owned list */
+    bool dirty;                /* some have something to do */
+    /* When to ask the catalogue for min.insync.replicas 2 on their topic; INT64_MAX: never. */
+    int64_t require_ms;
+    struct group_out replies;       /* of one call into a shard; empty between calls */
+    struct group_stats groups_gone; /* counters of coordinators that have ended */
+    struct txn_stats txns_gone;
+};
+
+#endif

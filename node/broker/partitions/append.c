@@ -1,0 +1,42 @@
+#include "broker/partitions/produce.h"
+
+void append_begin(struct append *a, uint32_t parts_n)
+{
+    a->part = arena_zalloc(a->arena, parts_n, sizeof *a->part);
+    a->parts_n = parts_n;
+    a->holds = parts_n + 1; /* one for the caller */
+    for (struct produce_part *part = a->part; part != a->part + parts_n; part++) {
+        part->append = a;
+        part->acks = a->acks;
+        part->base_offset = part->start_offset = part->append_time_ms = -1;
+    }
+}
+
+/* Clients may not write to topics that the cluster writes itself, and rejected records go to no
+ * other topics. */
+static bool origin_may_write(enum append_origin origin, const struct view_topic *t)
+{
+    if (view_is_ladder(t) && !view_is_rung(t)) /* dead letters: a redrive writes here too */
+        return true;
+    return !t->internal &&
+           (view_is_quarantine(t) ? !append_is_validated(origin) : origin != APPEND_QUARANTINE);
+}
+
+void append_add(struct broker *b, struct produce_part *part, struct partition *p,
+                struct slice records)
+{
+    enum append_origin origin = part->append->origin;
+    const struct view_topic *t = p->topic->view;
+    if (!origin_may_write(origin, t)) {
+        append_fail(b, part, WIRE_E_INVALID_TOPIC_EXCEPTION,
+                    view_is_quarantine(t)
+                        ? "a quarantine accepts only records that its topic rejected"
+                        : "the topic is internal");
+        return;
+    }
+    part->partition = p;
+    if (append_is_validated(origin))
+        produce_admit(b, part, records);
+    else
+        produce_enqueue(b, part, records);
+}

@@ -1,0 +1,63 @@
+/* Appending batches to partitions that this node leads. This is the only way in which records of
+ * a client, a redrive, a restore or a quarantine reach a log, and it knows nothing of the request
+ * or the connection that brought them.
+ *
+ *     append_begin(a, n);                       after filling in the first group of fields
+ *     append_add(b, &a->part[i], p, records);   or append_fail, once for each of the n parts
+ *     append_release(b, a);
+ *
+ * An append cannot be cancelled. `done` is called exactly once, possibly from append_release, when
+ * every part has its result. */
+#ifndef BROKER_PARTITIONS_APPEND_H
+#define BROKER_PARTITIONS_APPEND_H
+
+#include "broker/append_origin.h"
+#include "broker/state.h"
+
+struct partition;
+struct produce_part;
+
+/* For APPEND_QUARANTINE: the partition that rejected the records. */
+struct append_source {
+    int32_t partition, leader_epoch; /* leader_epoch -1: not checked */
+    int64_t transaction;             /* its number; -1: none */
+};
+
+/* Everything here is borrowed, and must remain valid until `done`. */
+struct append {
+    enum append_origin origin;
+    struct buf *buf;     /* holds the batches, whose headers are patched in place */
+    struct arena *arena; /* for the parts and their results */
+    struct slice principal, client_id;
+    struct slice transactional_id; /* NULL: none */
+    uint64_t payer;                /* the connection charged for validation time; 0: none */
+    int16_t acks;                  /* 0, 1 or -1 (all) */
+    bool forbids_zstd;             /* the sender predates KIP-110 */
+    int32_t timeout_ms;            /* how long an appended batch waits for other replicas */
+    bool lists_outcomes;           /* the result describes each record (outcomes.h) */
+    const struct wire_produce_outcome *unconverted; /* records that the sender has found invalid */
+    int32_t unconverted_n;
+    struct append_source source;
+    void (*done)(struct broker *b, struct append *a);
+
+    struct produce_part *part; /* with the results (produce.h) */
+    uint32_t parts_n;
+    uint32_t holds; /* unfinished parts, and other reasons not to call `done` yet */
+    struct broker_timer timer;
+};
+
+void append_begin(struct append *a, uint32_t parts_n);
+void append_add(struct broker *b, struct produce_part *part, struct partition *p,
+                struct slice records);
+/* Completes a part that has no partition. `message` is NULL, or outlives the append. */
+void append_fail(struct broker *b, struct produce_part *part, int16_t error, const char *message);
+
+static inline void append_release(struct broker *b, struct append *a)
+{
+    if (--a->holds > 0)
+        return;
+    broker_timer_stop(b, &a->timer);
+    a->done(b, a);
+}
+
+#endif

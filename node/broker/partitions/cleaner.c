@@ -1,0 +1,365 @@
+/* Runs one compaction round at a time. All partitions that are due are queued, dirtiest first,
+ * and each gets its turn before the queue is rebuilt. */
+#include "broker/partitions/cleaner.h"
+#include "broker/partitions/rebuild.h"
+#include "broker/partitions/stable.h"
+
+#include "base/log.h"
+#include "log/clean.h"
+#include "log/repair.h"
+
+#include <stdlib.h>
+
+struct cleaner_turn {
+    struct topic_id topic;
+    int32_t index;
+    double urgency;
+};
+
+struct cleaner_work {
+    struct work work;
+    struct clean_round *round; /* owned */
+};
+
+struct cleaner {
+    struct cleaner_turn *line; /* owned */
+    size_t line_n, line_cap, line_at;
+    bool busy; /* compacting line[line_at - 1] */
+    int64_t began_ms;
+    uint64_t left_bytes;
+    struct clean_counts before; /* the counts when the round began */
+
+    struct clean_counts counts;
+    uint64_t rounds, failures, busy_ms, recopies;
+};
+
+struct cleaner *cleaner_new(void)
+{
+    return MEM_NEW(struct cleaner);
+}
+
+void cleaner_free(struct cleaner *c)
+{
+    mem_free(c->line);
+    mem_free(c);
+}
+
+/* ---- the rules of a partition ---- */
+
+static bool is_compacted(const struct broker *b, const struct view_topic *t)
+{
+    return t->compaction.on && view_allows(b->view, FEATURE_COMPACTION);
+}
+
+/* At startup, signatures and record IDs are reloaded from the log, so records are not compacted
+ * while the contract still remembers them. */
+static struct clean_rules topic_rules(const struct view_topic *t, bool has_signatures)
+{
+    const struct contract *k = t->governed ? t->contract : NULL;
+    bool remembers = k && (has_signatures || k->signing.required || k->once.id != ONCE_NONE);
+    int64_t least_ms = remembers ? contract_remembers_ms(k) : 0;
+    int64_t min_lag_ms = t->compaction.min_lag_ms;
+    return (struct clean_rules){.min_lag_ms = min_lag_ms > least_ms ? min_lag_ms : least_ms,
+                                .max_lag_ms = t->compaction.max_lag_ms,
+                                .delete_retention_ms = t->compaction.delete_retention_ms,
+                                .dirty_ratio = t->compaction.dirty_ratio};
+}
+
+int64_t cleaner_segment_ms(const struct broker *b, const struct view_topic *t)
+{
+    struct clean_rules rules = topic_rules(t, false);
+    int64_t own = config_own_number(t, "segment.ms"), lag = clean_segment_ms(&rules);
+    int64_t set = own > 0 ? own : store_config_in_force(b->store)->segment_ms;
+    return t->compaction.on && lag < set ? lag : own;
+}
+
+/* A follower that misses a tombstone must copy the whole log again, so the leader keeps
+ * tombstones for live followers. Otherwise a slow copy might never finish. */
+static int64_t purge_below(const struct broker *b, const struct partition *p)
+{
+    struct replica_follower_facts fact[REPLICA_SET_MAX];
+    size_t n = p->lead ? replica_leader_facts(p->lead, fact, REPLICA_SET_MAX) : 0;
+    int64_t below = INT64_MAX, purged = plog_purged_offset(p->log);
+    for (size_t i = 0; i < n; i++) {
+        const struct view_node *node = view_node_by_id(b->view, fact[i].node);
+        if (node && !node->fenced && fact[i].end < below)
+            below = fact[i].end;
+    }
+    return below > purged ? below : purged;
+}
+
+static struct clean_rules partition_rules(const struct broker *b, const struct partition *p)
+{
+    struct clean_rules rules = topic_rules(p->topic->view, p->signed_until_ms > b->early_ms);
+    rules.below = partition_stable_offset(p);
+    rules.purge_below = purge_below(b, p);
+    return rules;
+}
+
+/* No compaction during a restore, which compares the log with the backup. */
+static bool may_clean(const struct broker *b, const struct partition *p)
+{
+    return p && is_compacted(b, p->topic->view) && b->view->restore == RESTORE_NONE &&
+           b->now_ms >= p->clean_again_ms && !plog_has_damage(p->log);
+}
+
+static struct partition *partition_of(const struct broker *b, const struct cleaner_turn *turn)
+{
+    const struct topic_row *t = topic_by_id(b, turn->topic.bytes);
+    return t && turn->index < t->partitions_n ? t->partition[turn->index] : NULL;
+}
+
+/* ---- a round ---- */
+
+static void work_run(struct work *w)
+{
+    clean_round_step(((struct cleaner_work *)w)->round, w->disk);
+}
+
+static void work_free(struct work *w)
+{
+    clean_round_free(((struct cleaner_work *)w)->round);
+    mem_free(w);
+}
+
+static void step(struct broker *b, struct cleaner_work *w)
+{
+    b->partitions.cleaner->left_bytes = clean_round_left_bytes(w->round);
+    w->work =
+        (struct work){.run = work_run, .done = cleaner_worked, .free = work_free, .disk = b->disk};
+    broker_effect(b, EFFECT_WORK)->work = &w->work;
+}
+
+static void tell_aborted(void *arg, int64_t producer_id, int64_t first_offset, int64_t last_offset)
+{
+    clean_round_aborted(arg, producer_id, first_offset, last_offset);
+}
+
+static void tell_producer(void *arg, int64_t producer_id, int64_t oldest_offset)
+{
+    clean_round_producer(arg, producer_id, oldest_offset);
+}
+
+static void begin(struct broker *b, struct partition *p)
+{
+    struct cleaner *c = b->partitions.cleaner;
+    struct clean_rules rules = partition_rules(b, p);
+    struct clean_need need = plog_clean_need(p->log, &rules, b->now_ms);
+    if (!need.supersedes && !need.purges)
+        return;
+    /* Startup resumes from the partition's note, and would wait forever for a removed marker. */
+    if (p->noted_offset < need.end)
+        rebuild_note(b, p);
+    uint64_t memory = b->config.compaction_memory_bytes;
+    struct clean_means means = {
+        .memory_bytes = memory ? memory : BROKER_CLEAN_MEMORY_BYTES,
+        /* The other half is for producers, and for the journal. */
+        .room_bytes = b->free_bytes < 0 ? UINT64_MAX : (uint64_t)b->free_bytes / 2,
+        .step_bytes = b->config.compaction_step_bytes ? b->config.compaction_step_bytes
+                                                      : BROKER_CLEAN_STEP_BYTES};
+    struct slice secret = slice_of(b->config.login_secret, sizeof b->config.login_secret);
+    for (size_t i = 0; i < 2; i++)
+        means.seed[i] = hash_bytes(secret, broker_random(b));
+    struct cleaner_work *w = MEM_NEW(struct cleaner_work);
+    w->round = plog_clean_begin(p->log, &rules, &need, &means, b->now_ms);
+    partition_aborted(p, need.from, need.end, tell_aborted, w->round);
+    txn_each_oldest(p->producers, tell_producer, w->round);
+    c->busy = true;
+    c->began_ms = b->now_ms;
+    c->before = c->counts;
+    step(b, w);
+}
+
+static void begin_next(struct broker *b)
+{
+    struct cleaner *c = b->partitions.cleaner;
+    while (!c->busy && c->line_at < c->line_n && store_clean_prepare(b->store)) {
+        struct partition *p = partition_of(b, &c->line[c->line_at++]);
+        if (may_clean(b, p))
+            begin(b, p);
+    }
+}
+
+static void tell_done(const struct broker *b, const struct partition *p)
+{
+    const struct cleaner *c = b->partitions.cleaner;
+    uint64_t read = c->counts.read_bytes - c->before.read_bytes;
+    log_event(read >= BROKER_CLEAN_TELL_BYTES ? LOG_INFO : LOG_DEBUG, "broker", "compacted",
+              LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+              LOG_I("offset", plog_cleaned_offset(p->log)), LOG_I("read_bytes", read),
+              LOG_I("freed_bytes", c->counts.freed_bytes - c->before.freed_bytes),
+              LOG_I("ms", b->now_ms - c->began_ms));
+}
+
+void cleaner_worked(struct broker *b, struct work *work)
+{
+    struct cleaner *c = b->partitions.cleaner;
+    struct cleaner_work *w = (struct cleaner_work *)work;
+    struct partition *p = partition_of(b, &c->line[c->line_at - 1]);
+    struct err err = {0};
+    enum clean_state state =
+        store_clean_stepped(b->store, w->round, may_clean(b, p), &b->ops, &c->counts, &err);
+    if (state == CLEAN_GOES_ON) {
+        step(b, w);
+        return;
+    }
+    work_free(work);
+    c->busy = false;
+    c->left_bytes = 0;
+    c->busy_ms += (uint64_t)(b->now_ms - c->began_ms);
+    if (state == CLEAN_DONE) {
+        c->rounds++;
+        p->clean_again_ms = 0;
+        tell_done(b, p);
+    } else if (state == CLEAN_FAILED && p) {
+        c->failures++;
+        p->clean_again_ms = b->now_ms + BROKER_CLEAN_AGAIN_MS;
+        log_event(LOG_ERROR, "broker", "compaction has failed, and is tried again later",
+                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+                  LOG_T("why", err.msg));
+    }
+    begin_next(b);
+}
+
+/* ---- the queue ---- */
+
+static int by_urgency(const void *a, const void *b)
+{
+    const struct cleaner_turn *x = a, *y = b;
+    if (x->urgency != y->urgency)
+        return x->urgency > y->urgency ? -1 : 1;
+    int order = memcmp(x->topic.bytes, y->topic.bytes, sizeof x->topic.bytes);
+    return order ? order : (x->index > y->index) - (x->index < y->index);
+}
+
+static void line_up(struct broker *b, const struct partition *p)
+{
+    struct cleaner *c = b->partitions.cleaner;
+    struct clean_rules rules = partition_rules(b, p);
+    struct clean_need need = plog_clean_need(p->log, &rules, b->now_ms);
+    if (!need.supersedes && !need.purges)
+        return;
+    MEM_ROOM(c->line, c->line_n, c->line_cap, 16);
+    c->line[c->line_n++] =
+        (struct cleaner_turn){p->topic->id, p->index, need.dirty_ratio + (double)need.late_ms};
+}
+
+void cleaner_tick(struct broker *b)
+{
+    struct cleaner *c = b->partitions.cleaner;
+    struct map_iter it = {0};
+    if (!c->busy && c->line_at == c->line_n) {
+        c->line_n = c->line_at = 0;
+        while (map_next(&b->partitions.topics_by_id, &it)) {
+            const struct topic_row *t = it.value;
+            for (int32_t i = 0; t->view->compaction.on && i < t->partitions_n; i++)
+                if (may_clean(b, t->partition[i]))
+                    line_up(b, t->partition[i]);
+        }
+        if (c->line_n)
+            qsort(c->line, c->line_n, sizeof *c->line, by_urgency);
+    }
+    begin_next(b);
+}
+
+/* ---- between replicas ---- */
+
+/* Below its purged offset, a log has none of the records that the purged tombstones and markers
+ * applied to. A copy is therefore correct if everything in it below that offset comes from logs
+ * with the same purged offset. A log that ends at or above the leader's purged offset has missed
+ * nothing. */
+bool cleaner_has_missed(struct broker *b, struct partition *p, int64_t leader_purged)
+{
+    int64_t own = plog_purged_offset(p->log), end = plog_end_offset(p->log);
+    if (leader_purged < 0 || leader_purged == own || (leader_purged <= end && own <= end))
+        return false;
+    if (plog_start_wanted(p->log) == end) {
+        plog_set_purged_offset(b->store, p->log, leader_purged);
+        return false;
+    }
+    if (plog_stable_offset(p->log) == end) { /* otherwise this is called again */
+        b->partitions.cleaner->recopies++;
+        log_event(LOG_WARN, "broker",
+                  "its leader has dropped tombstones that this replica lacks: it is copied anew",
+                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index), LOG_I("end", end),
+                  LOG_I("purged", leader_purged));
+    }
+    return true;
+}
+
+/* Lowers the purged offset after an unclean election of a replica that was still being copied. */
+void cleaner_lead(struct broker *b, struct partition *p)
+{
+    if (plog_purged_offset(p->log) > plog_end_offset(p->log))
+        plog_set_purged_offset(b->store, p->log, plog_end_offset(p->log));
+}
+
+/* ---- metrics ---- */
+
+static void gauges_add(const struct broker *b, const struct partition *p, struct cleaner_gauges *g)
+{
+    struct clean_rules rules = partition_rules(b, p);
+    struct clean_need need = plog_clean_need(p->log, &rules, b->now_ms);
+    g->dirty_bytes += need.dirty_bytes;
+    g->due += need.supersedes || need.purges;
+    g->failing += p->clean_again_ms != 0;
+    if ((uint64_t)need.late_ms > g->late_ms) {
+        g->late_ms = (uint64_t)need.late_ms;
+        g->latest = view_topic_name(p->topic->view);
+    }
+}
+
+struct cleaner_gauges cleaner_gauges(const struct broker *b)
+{
+    struct cleaner_gauges g = {0};
+    struct map_iter it = {0};
+    while (map_next(&b->partitions.topics_by_id, &it)) {
+        const struct topic_row *t = it.value;
+        for (int32_t i = 0; is_compacted(b, t->view) && i < t->partitions_n; i++)
+            if (t->partition[i])
+                gauges_add(b, t->partition[i], &g);
+    }
+    return g;
+}
+
+void cleaner_metrics(const struct broker *b, struct bytes *out)
+{
+    const struct cleaner *c = b->partitions.cleaner;
+    struct cleaner_gauges g = cleaner_gauges(b);
+    const struct {
+        const char *name, *type, *help;
+        uint64_t value;
+    } all[] = {
+        {"writ_compaction_dirty_bytes", "gauge",
+         "Uncompacted bytes that are eligible for compaction: closed, replicated and old enough.",
+         g.dirty_bytes},
+        {"writ_compaction_due_replicas", "gauge",
+         "Replicas that are waiting for or undergoing compaction.",
+         g.due ? g.due : c->busy}, /* nothing is due during a round's last step */
+        {"writ_compaction_left_bytes", "gauge",
+         "Bytes that the current compaction round has yet to read.", c->left_bytes},
+        {"writ_compaction_late_milliseconds", "gauge",
+         "The longest time by which any replica exceeds max.compaction.lag.ms.", g.late_ms},
+        {"writ_compaction_failing_replicas", "gauge",
+         "Replicas whose last compaction round failed; see the log.", g.failing},
+        {"writ_compaction_rounds_total", "counter", "Rounds of compaction.", c->rounds},
+        {"writ_compaction_failures_total", "counter", "Compaction rounds that failed.",
+         c->failures},
+        {"writ_compaction_busy_milliseconds_total", "counter",
+         "Time spent in completed compaction rounds.", c->busy_ms},
+        {"writ_compaction_read_bytes_total", "counter", "Bytes read by compaction.",
+         c->counts.read_bytes},
+        {"writ_compaction_written_bytes_total", "counter", "Bytes written by compaction.",
+         c->counts.written_bytes},
+        {"writ_compaction_freed_bytes_total", "counter", "Bytes reclaimed by compaction.",
+         c->counts.freed_bytes},
+        {"writ_compaction_removed_records_total", "counter", "Records removed by compaction.",
+         c->counts.removed_records},
+        {"writ_compaction_purged_records_total", "counter",
+         "Expired tombstones and markers removed by compaction.", c->counts.purged_records},
+        {"writ_compaction_recopies_total", "counter",
+         "Replicas copied again because they missed tombstones or markers.", c->recopies},
+    };
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+        metric_one(out, all[i].name, all[i].type, all[i].help, all[i].value);
+}

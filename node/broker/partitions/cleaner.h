@@ -1,0 +1,29 @@
+/* Compaction of this node's replicas (log/clean.h): scheduling, the partition state that a round
+ * needs, and what replicas exchange about it. Each replica compacts independently. */
+#ifndef BROKER_PARTITIONS_CLEANER_H
+#define BROKER_PARTITIONS_CLEANER_H
+
+#include "broker/partitions/partition.h"
+
+struct cleaner *cleaner_new(void);
+void cleaner_free(struct cleaner *c); /* a step that is under way frees itself */
+
+/* The age at which the topic's segments are closed; 0 means the store's default. */
+int64_t cleaner_segment_ms(const struct broker *b, const struct view_topic *t);
+void cleaner_tick(struct broker *b); /* with each tick of the store */
+void cleaner_worked(struct broker *b, struct work *work);
+
+/* Called on a follower with the leader's purged offset, before it appends the batches of that
+ * response. Returns true if it may hold records whose tombstone or marker it will never get, and
+ * must copy the log again. */
+bool cleaner_has_missed(struct broker *b, struct partition *p, int64_t leader_purged);
+void cleaner_lead(struct broker *b, struct partition *p);
+
+struct cleaner_gauges {
+    uint64_t dirty_bytes, due, failing, late_ms;
+    struct slice latest; /* the topic of late_ms; borrowed from the view */
+};
+struct cleaner_gauges cleaner_gauges(const struct broker *b);
+void cleaner_metrics(const struct broker *b, struct bytes *out);
+
+#endif

@@ -1,0 +1,126 @@
+#include "broker/partitions/fetch_read.h"
+#include "broker/partitions/repair.h"
+#include "broker/partitions/start.h"
+#include "broker/partitions/visible.h"
+
+#include "base/log.h"
+#include "log/clean.h"
+
+int64_t fetch_limit(const struct broker *b, const struct fetch_part *part)
+{
+    const struct fetch_work *work = part->work;
+    struct partition *p = part->partition;
+    return work->follower >= 0 ? plog_written_offset(p->log)
+                               : visible_offset(b, work->skips_delay, p, work->committed);
+}
+
+/* Finds the range that starts at part->from. */
+static void fetch_find(struct broker *b, struct fetch_part *part, int64_t limit)
+{
+    struct partition *p = part->partition;
+    const struct fetch_work *work = part->work;
+    struct err err = {0};
+    if (repair_blocks(p, part->from)) {
+        fetch_unreadable(b, part);
+        return;
+    }
+    uint64_t max = part->room;
+    if (part->from > part->offset && max < BROKER_FETCH_SEARCH_BYTES)
+        max = BROKER_FETCH_SEARCH_BYTES; /* fetch_sift still enforces part->room */
+    int code = work->follower >= 0
+                   ? plog_read_written(b->store, p->log, part->from, max, &part->range, &err)
+                   : plog_read(b->store, p->log, part->from, max, limit, &part->range, &err);
+    if (code == ERR_INVALID) {
+        part->error = WIRE_E_OFFSET_OUT_OF_RANGE;
+    } else if (code) {
+        log_event(LOG_ERROR, "broker", "read failed", LOG_S("topic", p->topic->name),
+                  LOG_I("partition", p->index), LOG_I("offset", part->from), LOG_T("why", err.msg));
+        fetch_unreadable(b, part);
+    }
+    if (part->error || (part->range.first_batch_bytes > part->room && !part->is_first))
+        part->range.size_bytes = 0;
+    if (work->searches >= BROKER_FETCH_SEARCHES && part->from > part->offset)
+        part->range.verified = false; /* resume the search after the reader thread's turn */
+    part->is_sifted = false;
+    part->sifted.pieces_n = 0;
+}
+
+void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room, bool first)
+{
+    struct partition *p = part->partition;
+    const struct fetch_work *work = part->work;
+    int64_t limit = fetch_limit(b, part);
+    uint64_t max = part->max_bytes < 0 ? 0 : (uint64_t)part->max_bytes;
+    part->range = (struct plog_range){0};
+    part->seen_bytes = limit == plog_end_offset(p->log) ? plog_size_bytes(p->log) : UINT64_MAX;
+    part->room = max < room ? max : room;
+    part->is_first = first;
+    /* The offset is below a log start that may not be reported to consumers yet, so wait. */
+    if (part->offset < plog_start_offset(p->log) && work->follower < 0 && start_told(p) < 0) {
+        part->from = part->offset;
+        return;
+    }
+    if (part->offset < plog_start_offset(p->log) || part->offset > plog_end_offset(p->log)) {
+        part->error = WIRE_E_OFFSET_OUT_OF_RANGE;
+        return;
+    }
+    do {
+        fetch_pass_known_gap(part, limit);
+        /* Nothing is visible here yet, so wait. The reader may be ahead of the limit, because a
+         * new leader's high watermark lags. */
+        if (part->from >= limit)
+            return;
+        fetch_find(b, part, limit);
+    } while (fetch_sift(b, part, limit));
+}
+
+void fetch_verify(struct broker *b, struct fetch_part *part)
+{
+    struct partition *p = part->partition;
+    struct err err = {0};
+    if (p && plog_range_is_replaced(p->log, &part->range))
+        part->range.size_bytes = 0; /* compacted meanwhile; the client will retry */
+    if (!p || part->error || part->range.size_bytes == 0 ||
+        store_range_is_verified(b->store, &part->range))
+        return;
+    if (!fetch_role_serves(part) || p->leader_epoch != part->read_epoch) {
+        /* The log may have been truncated since the read, so the data is no longer valid. */
+        part->error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+        part->range.size_bytes = 0;
+        return;
+    }
+    if (plog_verify(b->store, p->log, &part->range, &err) == 0) {
+        part->range.verified = true;
+        return;
+    }
+    if (part->offset < plog_start_offset(p->log)) {
+        part->range.size_bytes = 0; /* removed by retention; the client will retry */
+        return;
+    }
+    b->metrics.corrupt_ranges++;
+    log_event(LOG_ERROR, "broker", "damaged records are not served", LOG_S("topic", p->topic->name),
+              LOG_I("partition", p->index), LOG_I("offset", part->from), LOG_T("why", err.msg));
+    fetch_unreadable(b, part);
+}
+
+bool fetch_read_first(struct broker *b, struct fetch_work *work)
+{
+    uint64_t budget = BROKER_VERIFY_AT_ONCE_BYTES;
+    for (uint32_t i = 0; i < work->parts_n; i++) {
+        struct fetch_part *part = &work->part[i];
+        if (part->range.size_bytes == 0)
+            continue;
+        part->read_epoch =
+            part->partition->leader_epoch; /* its verification may expire meanwhile */
+        if (part->range.size_bytes <= budget) {
+            budget -= part->range.verified ? 0 : part->range.size_bytes;
+            plog_verify_cached(b->store, part->partition->log, &part->range);
+        }
+        if (part->range.verified)
+            continue;
+        fetch_ask_read(b, part);
+        work->reads++;
+    }
+    work->reading = work->reads > 0;
+    return work->reading;
+}

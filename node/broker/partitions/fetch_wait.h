@@ -1,0 +1,99 @@
+/* A read of one or more partitions that may wait for records, or for a range to be read into
+ * memory. It knows nothing of the request or the connection that it serves. Its owner fills in a
+ * fetch_work and its parts, and finds their ranges (fetch_read.h). If there is too little, it
+ * calls fetch_link for each part and starts the timer. `resume` is called when it is worth looking
+ * again. The owner calls fetch_leave before it frees a read that may still be waiting. */
+#ifndef BROKER_PARTITIONS_FETCH_WAIT_H
+#define BROKER_PARTITIONS_FETCH_WAIT_H
+
+#include "broker/partitions/partition.h"
+#include "log/gaps.h"
+
+struct fetch_session;
+struct session_part;
+
+struct fetch_part {
+    struct fetch_work *work;
+    struct session_part *session_part; /* when the work has a session */
+    struct partition *partition;       /* NULL: the part has failed with `error` */
+    struct fetch_part *prev, *next;    /* in the partition's list of waiters */
+    bool waiting;
+    int64_t offset;
+    int64_t from;       /* read position; [offset, from) has no records */
+    int32_t from_epoch; /* leader epoch in which `from` was determined */
+    int64_t max_bytes;
+    uint64_t room;       /* its byte limit in the response */
+    bool is_first;       /* may exceed room: no earlier partition has records */
+    int32_t epoch;       /* the reader's leader epoch; -1: not given */
+    int32_t last_epoch;  /* of the reader's last record; -1: not given */
+    uint64_t seen_bytes; /* plog_size_bytes at the last check; UINT64_MAX: not all was visible */
+    bool diverges;
+    bool has_readers; /* consumers read from the requesting follower */
+    bool sent_on;     /* redirect the consumer to `replica` (KIP-392) */
+    int32_t replica;
+    int64_t start; /* of a follower's log */
+    int32_t diverging_epoch;
+    int64_t diverging_end;
+    int16_t error;
+    struct plog_range range;
+    bool is_sifted;            /* the range has been searched for gaps */
+    struct plog_sifted sifted; /* pieces of range to send (none: all); in the work's arena */
+    uint32_t pieces_cap;
+    struct wire_fetch_response_aborted_transaction *aborted; /* within range; in the work's arena */
+    int32_t aborted_n;
+    struct broker_read read;
+    int32_t read_epoch; /* leader epoch when the read was requested */
+};
+
+_Static_assert(sizeof(struct fetch_part) <= BROKER_FETCH_PART_BYTES,
+               "sessions are charged too little");
+
+struct fetch_work {
+    void (*resume)(struct broker *b, struct fetch_work *work);
+    void *owner;
+    struct arena *arena;       /* borrowed */
+    struct broker_timer timer; /* must run while parts are linked; the owner sets `fire` */
+    int32_t min_bytes;         /* appends resume it only when so many may be available */
+    bool skips_delay;          /* sees records of a retry topic that are not yet due */
+    bool dirty;                /* on the list of reads to resume before the step ends */
+    struct fetch_work *dirty_next;
+    struct fetch_part *part;
+    uint32_t parts_n;
+    uint64_t known_bytes; /* found at the last check, plus later appends */
+    uint32_t reads;       /* EFFECT_READ under way */
+    bool reading;         /* reads were requested; respond when they finish */
+    bool expired;
+    bool hides_gaps; /* for Kafka clients; replicas and Writ's commands get the stored log */
+    uint32_t pieces, searches; /* since all parts were last checked */
+    bool committed;            /* a consumer with isolation.level=read_committed */
+    bool has_rack;             /* a consumer with a rack, which may read from followers */
+    int32_t follower;          /* the requesting follower's node ID; -1: a consumer */
+    uint64_t broker_epoch;
+    uint64_t view_version;         /* of the view that authorized the reader */
+    struct fetch_session *session; /* the connection's, if the response is incremental */
+};
+
+void fetch_mark(struct broker *b, struct fetch_work *work); /* recheck it before the step ends */
+void fetch_link(struct fetch_part *part);                   /* add to its partition's waiters */
+void fetch_unlink_all(struct fetch_work *work);             /* remove all parts from the waiters */
+/* Reads part->range into memory. Completion decrements work->reads, and resumes the work at 0. */
+void fetch_ask_read(struct broker *b, struct fetch_part *part);
+/* The log cannot be read at part->from: the part gets no records, and perhaps an error. */
+void fetch_unreadable(const struct broker *b, struct fetch_part *part);
+/* Does this node's role for the partition allow it to serve this reader? */
+bool fetch_role_serves(const struct fetch_part *part);
+void fetch_leave(struct broker *b, struct fetch_work *work); /* cancels all its waits */
+
+/* ---- partition events (waiters.c) ---- */
+
+/* The stable, written or start offset has moved; or, if `visible`, the high watermark. */
+void fetch_moved(struct broker *b, struct partition *p, bool visible);
+/* Notifies waiting followers of a new log start. */
+void fetch_start_moved(struct broker *b, struct partition *p);
+/* This node's role for the partition has changed, so waiting fetches are rechecked. */
+void fetch_role_moved(struct broker *b, struct partition *p);
+void fetch_repaired(struct broker *b, struct partition *p); /* some damage may be repaired */
+void fetch_fail_all(struct broker *b, struct partition *p, int16_t error);
+void fetch_look_again(struct broker *b); /* resumes marked reads before each step ends */
+
+#endif

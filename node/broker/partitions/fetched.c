@@ -1,0 +1,288 @@
+/* Answers of leaders. Batches go into the log exactly as they came: their bytes stay in the frame,
+ * which the store refers to. Before that each is checked: structure, CRC, place, epoch. */
+#include "broker/partitions/cleaner.h"
+#include "broker/partitions/fetcher.h"
+#include "broker/partitions/offsets.h"
+#include "broker/partitions/rebuild.h"
+#include "broker/partitions/start.h"
+
+#include "base/log.h"
+#include "log/clean.h"
+#include "log/limits.h"
+
+#include <inttypes.h>
+
+static enum replica_error fetched_error(int16_t code)
+{
+    switch (code) {
+    case 0:
+        return REPLICA_E_NONE;
+    case WIRE_E_OFFSET_OUT_OF_RANGE:
+        return REPLICA_E_OUT_OF_RANGE;
+    case WIRE_E_FENCED_LEADER_EPOCH:
+        return REPLICA_E_OLD_EPOCH;
+    case WIRE_E_UNKNOWN_LEADER_EPOCH:
+        return REPLICA_E_NEW_EPOCH;
+    case WIRE_E_NOT_LEADER_OR_FOLLOWER:
+        return REPLICA_E_NOT_LEADER;
+    case WIRE_E_UNKNOWN_TOPIC_ID:
+    case WIRE_E_UNKNOWN_TOPIC_OR_PARTITION:
+        return REPLICA_E_UNKNOWN_TOPIC;
+    case WIRE_E_STALE_BROKER_EPOCH:
+        return REPLICA_E_STALE_BROKER;
+    default:
+        return REPLICA_E_OTHER;
+    }
+}
+
+/* ---- batches ---- */
+
+/* The leader's batch has grown by compaction over this log's end: an empty one takes what is left
+ * of its offsets. An empty log takes the batch as it is. */
+static bool fetched_rest(const struct partition *p, const struct wire_batch *batch,
+                         uint8_t out[WIRE_BATCH_HEADER_BYTES])
+{
+    int64_t end = plog_end_offset(p->log);
+    return batch->base_offset < end && plog_size_bytes(p->log) > 0 &&
+           wire_batch_rest(batch, end, LOG_DECOMPRESS_MAX_BYTES, out);
+}
+
+/* One batch at the front of `rest`. ERR_UNAVAILABLE: no room now. */
+static int fetched_append_one(struct broker *b, struct partition *p, struct buf *frame,
+                              struct slice *rest, struct err *err)
+{
+    struct wire_batch batch;
+    int code = wire_batch_parse(*rest, &batch, err);
+    if (code == 0)
+        code = wire_batch_check(&batch, err);
+    if (code)
+        return code;
+    if (!replica_follower_takes(batch.partition_leader_epoch, p->leader_epoch,
+                                plog_last_epoch(p->log)))
+        return err_set(err, ERR_INVALID,
+                       "a batch of epoch %d after epoch %d from a leader of epoch %d",
+                       batch.partition_leader_epoch, plog_last_epoch(p->log), p->leader_epoch);
+    uint8_t empty[WIRE_BATCH_HEADER_BYTES];
+    struct buf *own = fetched_rest(p, &batch, empty) ? buf_from(empty, sizeof empty) : NULL;
+    code = store_append_replica(b->store, p->log, own ? own : frame,
+                                own ? buf_bytes(own) : batch.bytes, b->now_ms, err);
+    buf_unref(own);
+    if (code)
+        return code;
+    if (!own)
+        rebuild_replicated(b, p, &batch);
+    b->metrics.replica_bytes_in += batch.bytes.n;
+    rest->p += batch.bytes.n;
+    rest->n -= batch.bytes.n;
+    return 0;
+}
+
+static void fetched_append(struct broker *b, struct partition *p, struct slice records,
+                           struct buf *frame)
+{
+    struct err err = {0};
+    int code = 0;
+    bool any = false;
+    while (records.n > 0 && code == 0) {
+        code = fetched_append_one(b, p, frame, &records, &err);
+        any |= code == 0;
+    }
+    if (code == ERR_UNAVAILABLE) { /* the disk is behind: the rest is asked for again */
+        if (!any)
+            fetcher_pause(b, p);
+    } else if (code) {
+        b->metrics.replica_errors++;
+        fetcher_pause(b, p);
+        log_event(LOG_ERROR, "broker", "records of a leader refused",
+                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+                  LOG_I("leader", p->fetcher->node), LOG_I("offset", plog_end_offset(p->log)),
+                  LOG_T("why", err.msg));
+    } else {
+        p->fetch_failures = 0;
+    }
+    if (any)
+        fetcher_appended(b, p);
+}
+
+/* ---- truncation ---- */
+
+static void fetched_tell_loss(struct broker *b, const struct partition *p,
+                              const struct replica_decision *d)
+{
+    b->metrics.truncated_committed++;
+    log_event(LOG_ERROR, "broker", "acknowledged records are taken back",
+              LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+              LOG_I("offset", d->offset), LOG_I("high_watermark", p->high_watermark));
+}
+
+static void fetched_truncate(struct broker *b, struct partition *p,
+                             const struct replica_decision *d)
+{
+    struct err err = {0};
+    int64_t end = plog_end_offset(p->log);
+    if (d->loses_acknowledged)
+        fetched_tell_loss(b, p, d);
+    bool gone = rebuild_before_truncation(b, p, d->offset);
+    if (plog_truncate(b->store, p->log, d->offset, &err)) {
+        log_event(LOG_ERROR, "broker", "the log could not be truncated",
+                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+                  LOG_I("offset", d->offset), LOG_T("why", err.msg));
+        rebuild_truncated(b, p, false); /* the signatures are needed yet */
+        fetcher_pause(b, p);
+        return;
+    }
+    b->metrics.truncations++;
+    log_event(LOG_INFO, "broker", "truncated to its leader's log", LOG_S("topic", p->topic->name),
+              LOG_I("partition", p->index), LOG_I("from", end),
+              LOG_I("to", plog_end_offset(p->log)), LOG_I("epoch", p->leader_epoch));
+    if (p->high_watermark > plog_end_offset(p->log))
+        p->high_watermark = plog_end_offset(p->log);
+    rebuild_truncated(b, p, gone && plog_end_offset(p->log) >= d->offset);
+    fetcher_bar(b, p);
+}
+
+static void fetched_reset(struct broker *b, struct partition *p, int64_t offset)
+{
+    log_event(LOG_INFO, "broker", "begins anew at its leader's log start",
+              LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+              LOG_I("from", plog_end_offset(p->log)), LOG_I("to", offset));
+    plog_reset(b->store, p->log, offset);
+    rebuild_reset(b, p);
+    p->high_watermark = plog_high_watermark(p->log) > 0 ? plog_high_watermark(p->log) : 0;
+    fetcher_bar(b, p);
+}
+
+/* ---- one partition ---- */
+
+/* The partition that was asked about, if it is still followed as it was then: the answer belongs to
+ * that leader epoch and that offset. */
+static struct partition *fetched_partition(const struct fetcher *f, int32_t correlation_id,
+                                           const struct topic_row *t, int32_t index)
+{
+    struct partition *p = t && index >= 0 && index < t->partitions_n ? t->partition[index] : NULL;
+    bool same = p && p->fetcher == f && p->asked &&
+                (int32_t)((uint32_t)correlation_id - (uint32_t)p->asked_in) >= 0 &&
+                plog_end_offset(p->log) == p->told_end && !p->barred && p->fetch_again_ms == 0;
+    return same ? p : NULL;
+}
+
+static void fetched_waits(struct broker *b, struct partition *p, int16_t code)
+{
+    b->metrics.replica_errors++;
+    fetcher_pause(b, p);
+    /* While a topic is made or deleted one node knows of it a moment before the other: that is not
+     * worth a line for each of its partitions. */
+    if (p->fetch_failures == 3 || p->fetch_failures % 64 == 0)
+        log_event(LOG_INFO, "broker", "a leader refuses a fetch", LOG_S("topic", p->topic->name),
+                  LOG_I("partition", p->index), LOG_I("leader", p->fetcher->node),
+                  LOG_I("epoch", p->leader_epoch), LOG_T("error", wire_error_name(code)));
+}
+
+/* Compaction has left this log without something that the leader's needs: it has missed tombstones,
+ * or records go (an unclean election) for which older ones of their keys went before. */
+static bool fetched_is_spoilt(struct broker *b, struct partition *p,
+                              const struct replica_decision *d,
+                              const struct wire_fetch_response_partition *in)
+{
+    if (in->log_start_offset < 0)
+        return false;
+    if (d->step != REPLICA_TRUNCATE)
+        return d->step == REPLICA_APPEND && cleaner_has_missed(b, p, in->purged_offset);
+    bool spoilt = d->loses_acknowledged &&
+                  (p->topic->view->compaction.on || d->offset < plog_cleaned_offset(p->log));
+    if (spoilt && plog_stable_offset(p->log) == plog_end_offset(p->log))
+        fetched_tell_loss(b, p, d);
+    return spoilt;
+}
+
+static void fetched_one(struct broker *b, struct partition *p,
+                        const struct wire_fetch_response_partition *in, struct buf *frame)
+{
+    struct replica_answer a = {
+        .error = fetched_error(in->error_code),
+        .leader_start = in->log_start_offset,
+        .diverges = in->diverging_epoch.epoch >= 0 || in->diverging_epoch.end_offset >= 0,
+        .diverging_epoch = in->diverging_epoch.epoch,
+        .diverging_end = in->diverging_epoch.end_offset,
+    };
+    struct replica_log log = {
+        .start = plog_start_offset(p->log),
+        .end = plog_end_offset(p->log),
+        .last_epoch = plog_last_epoch(p->log),
+        .high_watermark = p->high_watermark,
+    };
+    plog_epoch_end(p->log, a.diverging_epoch, &log.own_epoch, &log.own_end);
+    struct replica_decision d = replica_follower_decide(&a, &log);
+    if (fetched_is_spoilt(b, p, &d, in)) {
+        int64_t start = plog_start_wanted(p->log);
+        bool may_keep = start > a.leader_start && d.step == REPLICA_APPEND;
+        d = (struct replica_decision){.step = REPLICA_RESET,
+                                      .offset = may_keep ? start : a.leader_start};
+    }
+    if ((d.step == REPLICA_TRUNCATE || d.step == REPLICA_RESET) &&
+        plog_stable_offset(p->log) < log.end) {
+        fetcher_bar(b,
+                    p); /* what goes has to be read once more: when it is there, and asked again */
+        return;
+    }
+    switch (d.step) {
+    case REPLICA_APPEND:
+        fetched_append(b, p, in->records, frame);
+        if (in->high_watermark >= 0)
+            p->leader_high_watermark = in->high_watermark;
+        copy_took(b, p, in->records.n);
+        start_follow(b, p, in->log_start_offset, in->held_start_offset);
+        plog_set_held_start(p->log, in->held_start_offset);
+        offsets_watermark(b, p);
+        break;
+    case REPLICA_TRUNCATE:
+        fetched_truncate(b, p, &d);
+        break;
+    case REPLICA_RESET:
+        fetched_reset(b, p, d.offset);
+        break;
+    case REPLICA_WAIT:
+        fetched_waits(b, p, in->error_code);
+        break;
+    }
+}
+
+/* What brought something goes to the end of the line: no partition starves behind a busy one. */
+static void fetched_rotate(struct fetcher *f, struct partition *p)
+{
+    if (f->last == p)
+        return;
+    if (p->fetch_prev)
+        p->fetch_prev->fetch_next = p->fetch_next;
+    else
+        f->first = p->fetch_next;
+    p->fetch_next->fetch_prev = p->fetch_prev;
+    p->fetch_prev = f->last;
+    p->fetch_next = NULL;
+    f->last->fetch_next = p;
+    f->last = p;
+}
+
+bool fetched_take(struct broker *b, struct fetcher *f, int32_t correlation_id,
+                  const struct wire_fetch_response *resp, struct buf *frame)
+{
+    if (resp->error_code) {
+        log_event(LOG_ERROR, "broker", "a leader refuses this node", LOG_I("node", f->node),
+                  LOG_T("error", wire_error_name(resp->error_code)));
+        return false;
+    }
+    for (int32_t i = 0; i < resp->responses_n; i++) {
+        const struct wire_fetch_response_topic *t = &resp->responses[i];
+        const struct topic_row *row = topic_by_id(b, t->topic_id);
+        for (int32_t j = 0; j < t->partitions_n; j++) {
+            const struct wire_fetch_response_partition *in = &t->partitions[j];
+            struct partition *p = fetched_partition(f, correlation_id, row, in->partition_index);
+            if (!p)
+                continue;
+            fetched_one(b, p, in, frame);
+            if (in->records.n > 0)
+                fetched_rotate(f, p);
+        }
+    }
+    return true;
+}

@@ -1,0 +1,91 @@
+/* What the files about fetching from leaders share. */
+#ifndef BROKER_PARTITIONS_FETCHER_H
+#define BROKER_PARTITIONS_FETCHER_H
+
+#include "broker/partitions/partition.h"
+
+/* A partition that the leader's session is to forget. */
+struct fetch_gone {
+    struct topic_id topic;
+    int32_t index;
+};
+
+/* A Fetch to a leader that is not answered yet. */
+struct fetch_sent {
+    int32_t correlation_id;
+    int64_t deadline_ms;
+    bool full; /* it names all and begins a session */
+};
+
+/* All that this node follows from one other node. One Fetch is under way, also while what the last
+ * one brought is written and synced; a second one only to tell the leader of partitions that the
+ * first, which waits there, does not name: the leader then answers the first at once. How far the
+ * disk is, a message without an answer tells meanwhile. */
+enum { FETCHER_SENT_MAX = 2 };
+struct fetcher {
+    struct fetcher *next; /* in the broker's list */
+    int32_t node;
+    struct partition *first, *last; /* in the order of the next request */
+    size_t partitions_n;
+    size_t unsynced_n;       /* partitions with fetched records that are not stable yet */
+    size_t paused_n;         /* partitions in a pause */
+    struct partition *stale; /* of which something is new to the leader */
+    bool open;               /* it has answered on this connection */
+    int32_t session_id;      /* the leader's; 0: none, the next Fetch names all */
+    int32_t session_epoch;   /* of the next Fetch */
+    struct fetch_gone *gone; /* owned */
+    size_t gone_n, gone_cap;
+    struct fetch_sent sent[FETCHER_SENT_MAX];
+    size_t sent_n;
+    int32_t correlation_id;
+    bool changed;      /* partitions that the request under way does not name may be fetched */
+    int64_t again_ms;  /* no request before */
+    int64_t wake_ms;   /* when to look at it again; INT64_MAX: when something happens */
+    uint32_t failures; /* of the connection, in a row */
+};
+
+enum { FETCH_VERSION = 16 };
+
+/* ---- follow.c: the partitions of a fetcher ---- */
+
+void fetcher_follow(struct broker *b, struct partition *p, int32_t node);
+void fetcher_leave(struct broker *b, struct partition *p);
+/* The partition's next fetch waits until its log is stable to its end. */
+void fetcher_bar(struct broker *b, struct partition *p);
+void fetcher_appended(struct broker *b, struct partition *p); /* records that it fetched */
+void fetcher_moved(struct broker *b, struct partition *p);
+void fetcher_changed(struct broker *b, struct fetcher *f); /* there is something new to tell */
+void fetcher_pause(struct broker *b, struct partition *p); /* after an error of one partition */
+void fetcher_rest(struct broker *b, struct partition *p, int64_t until_ms); /* not fetched before */
+/* Ends the pauses that are over. Returns when the next one will be. */
+int64_t fetcher_end_pauses(struct broker *b, struct fetcher *f);
+struct fetcher *fetcher_of(struct broker *b, int32_t node); /* NULL: nothing is followed there */
+
+/* ---- fetcher.c: when to ask ---- */
+
+void fetcher_closed(struct broker *b, int32_t node);
+void fetcher_response(struct broker *b, int32_t node, struct buf *frame); /* takes it */
+void fetchers_step(struct broker *b); /* before the end of each step: sends what can be sent */
+int64_t fetchers_deadline_ms(const struct broker *b);
+void fetchers_free(struct broker *b);
+
+/* ---- fetcher_request.c ---- */
+
+/* A Fetch of all that may be fetched, if there is anything. */
+void fetcher_send(struct broker *b, struct fetcher *f, const struct view_node *to);
+/* While a Fetch is under way: what the disk has done since, if it has done anything. */
+void fetcher_tell(struct broker *b, struct fetcher *f, const struct view_node *to);
+
+/* ---- fetcher_copy.c: replicas that a reassignment adds, held to a rate ---- */
+
+int32_t copy_max_bytes(const struct broker *b, const struct partition *p); /* of one Fetch */
+/* An answer brought so many bytes, 0 too: it may have to rest. */
+void copy_took(struct broker *b, struct partition *p, size_t n);
+
+/* ---- fetched.c: answers of leaders ---- */
+
+/* correlation_id: of the request. False: the answer makes no sense. */
+bool fetched_take(struct broker *b, struct fetcher *f, int32_t correlation_id,
+                  const struct wire_fetch_response *resp, struct buf *frame);
+
+#endif

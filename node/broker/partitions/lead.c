@@ -1,0 +1,55 @@
+/* The state of a partition's leader: what it knows about the followers since the epoch began. */
+#include "broker/partitions/lead.h"
+#include "broker/partitions/cleaner.h"
+#include "broker/partitions/sequence.h"
+#include "broker/partitions/start.h"
+
+#include "base/log.h"
+
+static struct replica_assignment lead_assignment(const struct broker *b, const struct partition *p)
+{
+    const struct view_partition *v = p->view;
+    return (struct replica_assignment){
+        .leader_epoch = v->leader_epoch,
+        .partition_epoch = v->partition_epoch,
+        .replicas = v->replicas,
+        .replicas_n = v->replicas_n,
+        .isr = v->isr,
+        .isr_n = v->isr_n,
+        .min_insync = b->config.borrowed ? 1 : p->topic->view->min_insync_replicas,
+    };
+}
+
+void lead_begin(struct broker *b, struct partition *p)
+{
+    struct replica_assignment a = lead_assignment(b, p);
+    int64_t end = plog_end_offset(p->log);
+    /* Record the start of the epoch even if it gets no records. A follower from an intermediate
+     * epoch learns from it where its own epoch ended (KIP-101). */
+    plog_set_epoch(b->store, p->log, a.leader_epoch);
+    txn_lead(p->producers);
+    sequence_lead(b, p);
+    p->lead =
+        replica_leader_new(b->config.node_id, b->config.replica_lag_ms, &a, p->high_watermark, end,
+                           plog_written_offset(p->log), plog_stable_offset(p->log), b->now_ms);
+    if (plog_held_start(p->log) > p->start_held) /* as known before a restart */
+        p->start_held = plog_held_start(p->log);
+    start_lead(p);
+    cleaner_lead(b, p);
+    log_event(LOG_DEBUG, "broker", "leads", LOG_S("topic", p->topic->name),
+              LOG_I("partition", p->index), LOG_I("epoch", a.leader_epoch), LOG_I("end", end),
+              LOG_I("high_watermark", p->high_watermark));
+}
+
+void lead_assign(struct broker *b, struct partition *p)
+{
+    struct replica_assignment a = lead_assignment(b, p);
+    replica_leader_assign(p->lead, &a, b->now_ms);
+}
+
+void lead_end(struct partition *p)
+{
+    start_resign(p);
+    replica_leader_free(p->lead);
+    p->lead = NULL;
+}

@@ -1,0 +1,12 @@
+/* Starting and ending this node's leadership of a partition (lead.c). Waiters are not notified
+ * here. */
+#ifndef BROKER_PARTITIONS_LEAD_H
+#define BROKER_PARTITIONS_LEAD_H
+
+#include "broker/partitions/partition.h"
+
+void lead_begin(struct broker *b, struct partition *p); /* from the view, starting at the log end */
+void lead_assign(struct broker *b, struct partition *p); /* same epoch, new replicas or ISR */
+void lead_end(struct partition *p);                      /* does nothing if not the leader */
+
+#endif

@@ -1,0 +1,37 @@
+/* Computes a partition's high watermark from its log and from the followers' reports (on a
+ * leader) or the leader's high watermark (on a follower). */
+#include "broker/partitions/offsets.h"
+#include "broker/partitions/rebuild.h"
+#include "broker/partitions/start.h"
+
+static void watermark_rise(struct broker *b, struct partition *p, int64_t offset)
+{
+    if (offset <= p->high_watermark)
+        return;
+    p->high_watermark = offset;
+    plog_set_high_watermark(b->store, p->log, offset);
+    if (p->outcomes)
+        txn_outcomes_settle(p->outcomes, offset);
+    partition_note(b, p, CHANGED_WATERMARK);
+}
+
+void offsets_watermark(struct broker *b, struct partition *p)
+{
+    if (p->lead) {
+        watermark_rise(b, p, replica_leader_high_watermark(p->lead));
+        plog_set_held_start(p->log, start_told(p));
+    } else if (p->leader_high_watermark >= 0) {
+        watermark_rise(
+            b, p,
+            replica_follower_high_watermark(p->leader_high_watermark, plog_stable_offset(p->log)));
+    }
+}
+
+void offsets_moved(struct broker *b, struct partition *p)
+{
+    start_moved(b, p);
+    if (p->lead)
+        replica_leader_moved(p->lead, plog_written_offset(p->log), plog_stable_offset(p->log));
+    offsets_watermark(b, p);
+    rebuild_start_moved(b, p);
+}

@@ -1,0 +1,14 @@
+/* The progress of a partition's offsets (offsets.c). Changes are noted, and waiters.c reports
+ * them. */
+#ifndef BROKER_PARTITIONS_OFFSETS_H
+#define BROKER_PARTITIONS_OFFSETS_H
+
+#include "broker/partitions/partition.h"
+
+/* Updates what depends on the log's own offsets after they have moved (CHANGED_LOG). */
+void offsets_moved(struct broker *b, struct partition *p);
+/* Recomputes the high watermark after a follower's fetch, an ISR change, or a new high watermark
+ * from the leader. */
+void offsets_watermark(struct broker *b, struct partition *p);
+
+#endif

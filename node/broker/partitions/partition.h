@@ -1,0 +1,193 @@
+/* The broker's state for topics and partitions, and functions to look them up. */
+#ifndef BROKER_PARTITIONS_PARTITION_H
+#define BROKER_PARTITIONS_PARTITION_H
+
+#include "broker/state.h"
+
+struct topic_row {
+    const struct view_topic *view; /* of the current view */
+    struct topic_id id;
+    struct slice name;            /* owned copy */
+    bool closed;                  /* no contract in a governed namespace: no writes */
+    struct partition **partition; /* owned array of owned rows, by partition number */
+    int32_t partitions_n;
+    struct topic_counters counters;
+    int64_t spared_from_ms; /* start of spared_told's minute (BROKER_SPARED_A_MINUTE) */
+    uint32_t spared_told;
+    int64_t record_limit_bytes;           /* the contract's, when last compared with the node's */
+    uint64_t once_bytes;                  /* once-memory used by its local replicas */
+    int64_t once_full_ms, once_logged_ms; /* last time once-memory was full; 0: never */
+    uint64_t described_in;                /* request row that already lists it; avoids duplicates */
+};
+
+struct produce_queue {
+    struct produce_part *first, *last;
+};
+
+/* What has changed in a partition. The code that makes a change only records it. waiters.c
+ * notifies the waiters after the event has been processed. */
+enum partition_change {
+    CHANGED_LOG = 1 << 0,       /* the written, stable or start offset */
+    CHANGED_WATERMARK = 1 << 1, /* the high watermark has risen */
+    CHANGED_START = 1 << 2,     /* the log start reported to clients or the leader */
+    CHANGED_WISH = 1 << 3,      /* followers must raise their log start */
+    CHANGED_ROLE = 1 << 4,      /* the leader epoch */
+    CHANGED_ISR = 1 << 5,
+    CHANGED_HEAD = 1 << 6, /* the batch at the head of the admission queue may proceed */
+};
+
+enum partition_role {
+    ROLE_NONE, /* no leader that this node could follow */
+    ROLE_LEADER,
+    ROLE_FOLLOWER,
+};
+
+/* For a retry topic: the first record that was not yet due at the last lookup in the log. */
+struct partition_waiting {
+    int64_t offset, appended_ms; /* appended_ms 0: no such record is known */
+    int64_t found_ms;            /* all earlier records were appended by this time */
+    int32_t epoch;
+};
+
+/* Progress of the repair of a damaged replica (repair.c). */
+struct partition_repair {
+    int64_t found_ms;     /* when damage was last found, or an intact replica was last known */
+    int64_t again_ms;     /* earliest time of the next attempt */
+    int64_t at;           /* the attempt continues with the damage above this offset */
+    int64_t hand_over_ms; /* earliest time to offer the leadership to another replica */
+    /* If not 0, the log up to adopt_until is being replaced by another replica's, because that
+     * replica has compacted away what this one still needs. adopt_at is the progress so far. */
+    int64_t adopt_until, adopt_at, adopt_cleaned;
+    int64_t recheck_next; /* end of the last rechecked range; 0: none */
+    const char *why;      /* static string: what the repair is waiting for */
+    uint32_t attempts;
+    bool rechecked;    /* in this attempt */
+    bool no_overwrite; /* overwriting the damage has failed */
+};
+
+/* Offsets [from, to) in which unread.c has found no record for consumers. */
+struct partition_gap {
+    int64_t from, to;
+    int32_t epoch;
+};
+
+/* In a quarantine: the last call that brought records (quarantine.c). */
+struct partition_sender {
+    int32_t partition, leader_epoch; /* of the partition that rejected them */
+    int32_t correlation_id;
+    int64_t until_ms; /* it is forgotten then */
+};
+
+struct partition {
+    struct topic_row *topic;
+    int32_t index;
+    const struct view_partition *view;
+    struct plog *log;
+    enum partition_role role;
+    int32_t leader_epoch;   /* of the role */
+    int64_t high_watermark; /* as this node knows it; never above the stable offset */
+    /* The log start (start.c). On a leader, the offset to which followers must raise theirs; the
+     * leader raises its own last. On a follower, the value last reported to the leader. */
+    int64_t start_wish;
+    int64_t start_noted;         /* start_told at the last check */
+    int64_t start_held;          /* log start known on every possible leader; -1: unknown */
+    struct replica_leader *lead; /* owned; only on the leader */
+    bool replicated;             /* this is the leader, and it has followers */
+    /* Follower state: */
+    struct fetcher *fetcher; /* for the leader's node; has a list of partitions */
+    struct partition *fetch_prev, *fetch_next;
+    int64_t leader_high_watermark; /* as last reported by the leader; -1: not yet */
+    int64_t readers_until_ms;      /* consumers may read from this replica until then */
+    bool barred;                   /* no fetch until the whole log is stable: may need truncating */
+    bool unsynced;                 /* fetched records are not stable yet */
+    bool asked;                    /* in the leader's session, or in the Fetch that starts one */
+    int32_t asked_in;              /* correlation ID of the first Fetch that reflects told_end */
+    int64_t told_end, told_synced; /* end and stable offset last sent to the leader */
+    bool stale;                    /* on the fetcher's list of partitions with changes to send */
+    struct partition *stale_next;
+    int64_t fetch_again_ms;     /* earliest time of the next fetch; 0: no pause */
+    uint32_t fetch_failures;    /* consecutive */
+    int64_t copy_from, copy_to; /* fetcher_copy.c: this round's range; -1: none yet */
+    bool copy_free;             /* that range is no longer held */
+    struct partition_repair repair;
+    /* Damage prevented the producer and transaction state from being loaded. Until it is loaded,
+     * the replica does not lead and writes no note. */
+    bool incomplete;
+    /* If not 0, that state was loaded without the lost records, while this many offsets were
+     * damaged. No note is written, and the state is reloaded when fewer are damaged. */
+    int64_t gapped;
+    struct txn_producers *producers;
+    struct txn_outcomes *outcomes; /* owned; NULL: no transaction seen */
+    int64_t put_off_ms;            /* when a batch was last deferred; later ones are too */
+    int16_t put_off_error;         /* the error that deferred batches get */
+    uint64_t replay_id;            /* its ID in the replay memory */
+    int64_t replay_window_ms;      /* 0: not governed */
+    int64_t replay_blind_until_ms; /* replay memory incomplete: reject until then */
+    struct once_memory *once;      /* owned; when its contract has `once` */
+    struct once_memory *keys;      /* owned; on a leader that has received idempotency keys */
+    int64_t signed_until_ms;       /* its last signature is remembered until then */
+    int64_t noted_offset;          /* producer state is saved up to here */
+    uint64_t since_note_bytes, note_after_bytes;
+    int64_t clean_again_ms; /* retry time after a failed compaction; 0: no failure */
+    int64_t appended_ms;    /* last append */
+    bool unnoted;           /* on the broker's list of partitions with bytes since the note */
+    struct partition *unnoted_next;
+    struct produce_queue admission; /* first in, first out */
+    struct produce_queue ack;       /* acks=all: appended batches and their duplicates */
+    struct produce_queue ack_local; /* acks=1: appended batches and their duplicates */
+    struct partition_waiting waiting;
+    struct partition_gap gap;
+    struct partition_sender sender;
+    struct fetch_part *waiters;
+    struct delete_part *deletes;     /* DeleteRecords that wait for the journal */
+    struct coordinator *coordinator; /* group coordinator, on a leader of the internal topic */
+    unsigned changed;                /* partition_change bits; not 0: on b->partitions.changed */
+    struct partition *changed_next;
+    bool waits_room; /* on the broker's list of partitions that wait for the store */
+    struct partition *room_next;
+};
+
+static inline void partition_note(struct broker *b, struct partition *p,
+                                  enum partition_change change)
+{
+    if (!p->changed) {
+        p->changed_next = b->partitions.changed;
+        b->partitions.changed = p;
+    }
+    p->changed |= change;
+}
+
+/* Transaction markers of this partition may have become durable. */
+static inline void partition_recheck_markers(struct broker *b, const struct partition *p)
+{
+    b->partitions.txn.markers_moved |= p->outcomes != NULL;
+}
+
+/* For looking into stored batches; made when first needed. */
+static inline struct admit_scratch *broker_scratch(struct broker *b)
+{
+    if (!b->partitions.scratch)
+        b->partitions.scratch = admit_scratch_new();
+    return b->partitions.scratch;
+}
+
+static inline void partition_signed(struct partition *p, int64_t until_ms)
+{
+    p->signed_until_ms = until_ms > p->signed_until_ms ? until_ms : p->signed_until_ms;
+}
+
+struct topic_row *topic_by_name(const struct broker *b, struct slice name);
+struct topic_row *topic_by_id(const struct broker *b, const uint8_t id[16]);
+/* Lookup for clients: excludes soft-deleted topics. */
+struct topic_row *topic_by_id_live(const struct broker *b, const uint8_t id[16]);
+/* Returns the partition that a message refers to, if this node leads it. Includes soft-deleted
+ * topics, because they may be restored. */
+struct partition *txn_led(const struct broker *b, const struct wire_txn_post *post);
+/* Returns the partition if this node leads it, or NULL with the Kafka error in *error. */
+struct partition *partition_find(const struct broker *b, struct topic_row *t, int32_t index,
+                                 int16_t *error);
+/* Applies Kafka's fencing rules (KIP-320). Returns 0, FENCED_LEADER_EPOCH or
+ * UNKNOWN_LEADER_EPOCH. An epoch of -1 skips the check. */
+int16_t partition_check_epoch(const struct partition *p, int32_t epoch);
+
+#endif

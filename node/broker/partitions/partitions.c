@@ -1,0 +1,57 @@
+#include "broker/partitions/partitions.h"
+#include "broker/partitions/cleaner.h"
+#include "broker/partitions/fetcher.h"
+#include "broker/partitions/once_memory.h"
+#include "broker/partitions/repair.h"
+#include "broker/partitions/scrub.h"
+#include "broker/partitions/topics.h"
+#include "broker/partitions/txn_gate.h"
+#include "broker/partitions/txn_markers.h"
+
+void partitions_init(struct broker *b, const struct broker_seeds *seeds,
+                     const struct coordinator_hooks *hooks)
+{
+    struct partitions *all = &b->partitions;
+    const struct broker_config *config = &b->config;
+    all->hooks = hooks;
+    map_init(&all->topics_by_name, seeds->topic_names);
+    map_init(&all->topics_by_id, seeds->topic_ids);
+    all->cleaner = cleaner_new();
+    all->repairs = repairs_new();
+    all->scrubber = scrubber_new(config, b->now_ms);
+    arena_init(&all->replica_arena, 0);
+    /* A response that is meant for an earlier run of this node must match no request. */
+    all->txn.next_question = (uint64_t)b->now_ms << 20;
+    all->replay = txn_replay_new(config->replay_memory_bytes, seeds->replay);
+    all->once.budget.max_bytes =
+        config->once_memory_bytes ? config->once_memory_bytes : BROKER_ONCE_MEMORY_BYTES;
+}
+
+void partitions_free(struct broker *b)
+{
+    struct partitions *all = &b->partitions;
+    gate_free_all(b);
+    markers_free_all(b);
+    topics_free_all(b);
+    cleaner_free(all->cleaner);
+    repairs_free(all->repairs);
+    scrubber_free(all->scrubber);
+    fetchers_free(b);
+    mem_free(all->isr_wish);
+    arena_free(&all->replica_arena);
+    txn_replay_free(all->replay);
+    admit_scratch_free(all->scratch);
+    idmap_free(&all->judging);
+}
+
+int64_t partitions_deadline_ms(const struct broker *b)
+{
+    const struct partitions *all = &b->partitions;
+    int64_t least = earlier_ms(store_deadline_ms(b->store), store_times_deadline_ms(b->store));
+    least = earlier_ms(least, fetchers_deadline_ms(b));
+    least = earlier_ms(least, deadlines_next_ms(&all->txn.questions_due));
+    least = earlier_ms(least, once_memory_deadline_ms(b));
+    least = earlier_ms(least, repair_deadline_ms(b));
+    least = earlier_ms(least, scrub_deadline_ms(b));
+    return all->led_replicated > 0 ? earlier_ms(least, all->isr_sweep_ms) : least;
+}

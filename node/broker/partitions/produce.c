@@ -1,0 +1,622 @@
+/* From a batch to its acknowledgement. Each partition has two queues, both first in, first out:
+ *
+ *   admission   arrived batches, until their verdict is known and those before them have gone on
+ *   ack         appended batches (and duplicates of such), until the high watermark has passed them
+ *               (acks=all), or the disk of this node has them (acks=1: a queue of its own)
+ *
+ * Judging happens in the pool and finishes in any order; the admission queue puts it in order
+ * again, so sequence numbers and offsets follow arrival. */
+#include "broker/lease.h"
+#include "broker/partitions/idempotency.h"
+#include "broker/partitions/once.h"
+#include "broker/partitions/once_ask.h"
+#include "broker/partitions/once_memory.h"
+#include "broker/partitions/outcomes.h"
+#include "broker/partitions/produce_queue.h"
+#include "broker/partitions/quarantine.h"
+#include "broker/partitions/rebuild.h"
+#include "broker/partitions/replays.h"
+#include "broker/partitions/restore.h"
+#include "broker/partitions/sequence.h"
+
+#include <stdio.h>
+
+enum { ADMIT_ZSTD_VERSION = 7 }; /* see admit_begin */
+
+/* ---- the head of the admission queue ---- */
+
+static bool part_needs_judging(const struct broker *b, const struct produce_part *part)
+{
+    bool governed = part->partition->topic->view->governed;
+    /* Judged under the rules in force, or not governed now and then. */
+    return (governed || part->judged_governed) && part->judged_version != b->view->version;
+}
+
+/* Some records of the batch are stored already (replays.c), and the job has the others. */
+static bool part_is_rest(const struct produce_part *part)
+{
+    return part->job && part->job->place;
+}
+
+/* What there is to store: the batch as it came, or what is left of it. *buf holds it. */
+static struct slice part_bytes(const struct produce_part *part, struct buf **buf)
+{
+    const struct admit_job *job = part->job;
+    *buf = job && job->kept ? job->kept : part_is_rest(part) ? job->buf : part->append->buf;
+    return job && job->kept     ? buf_bytes(job->kept)
+           : part_is_rest(part) ? job->batch
+                                : part->batch.bytes;
+}
+
+static size_t part_size_bytes(const struct produce_part *part)
+{
+    struct buf *buf;
+    return part_bytes(part, &buf).n;
+}
+
+void produce_store(struct broker *b, struct produce_part *part, struct buf *buf,
+                   const struct wire_batch *batch)
+{
+    struct partition *p = part->partition;
+    struct topic_row *t = p->topic;
+    struct store_batch in = {
+        .buf = buf,
+        .bytes = batch->bytes,
+        .records_n = wire_batch_offsets(batch),
+        .max_timestamp_ms = batch->max_timestamp,
+        .producer_id = batch->producer_id,
+        .producer_epoch = batch->producer_epoch,
+        .base_sequence = batch->base_sequence,
+    };
+    part->base_offset = store_append(b->store, p->log, &in, p->leader_epoch, b->now_ms);
+    part->needed_offset = part->base_offset + in.records_n;
+    sequence_appended(b, p, batch, part->base_offset);
+    rebuild_appended(b, p, batch->bytes.n);
+    t->counters.batches_in++;
+    t->counters.records_in += (uint64_t)batch->records_count;
+    t->counters.bytes_in += batch->bytes.n;
+}
+
+static void part_append(struct broker *b, struct produce_part *part)
+{
+    struct topic_row *t = part->partition->topic;
+    struct wire_batch left, *batch = &part->batch;
+    struct buf *buf;
+    struct slice bytes = part_bytes(part, &buf);
+    if (bytes.p != batch->bytes.p) {
+        int code = wire_batch_parse(bytes, &left, NULL);
+        ASSERT(code == 0);
+        batch = &left;
+    }
+    if (t->view->log_append_time) {
+        part->append_time_ms = batch->max_timestamp = b->time_ms;
+        wire_batch_set_log_append_time((uint8_t *)batch->bytes.p, batch->bytes.n, b->time_ms);
+    } else {
+        batch->max_timestamp = once_stamp(b, part->partition, batch->max_timestamp);
+        batch->max_timestamp = idempotency_stamp(b, part, batch->max_timestamp);
+        wire_batch_set_max_timestamp((uint8_t *)batch->bytes.p, batch->bytes.n,
+                                     batch->max_timestamp);
+    }
+    produce_store(b, part, buf, batch);
+    once_stored(b, part);
+    idempotency_stored(b, part);
+    outcomes_list_violations(part);
+    if (t->view->governed)
+        produce_count_records(b, part, batch->records_count);
+    if (part_is_rest(
+            part)) { /* clients count from it, and the first new record's offset is right */
+        t->counters.duplicates++;
+        part->base_offset -=
+            part->job->place[0] < part->base_offset ? part->job->place[0] : part->base_offset;
+    }
+    if (part->first_offset >= 0)
+        part->base_offset = part->first_offset;
+    produce_wait(b, part);
+}
+
+/* Refused before it is stored; it is to be sent again. */
+static void part_put_off(struct broker *b, struct produce_part *part, const char *message)
+{
+    sequence_put_off(b, part->partition, &part->batch, WIRE_E_NOT_ENOUGH_REPLICAS);
+    produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS, message);
+}
+
+static void part_is_duplicate(struct broker *b, struct produce_part *part, int64_t base_offset,
+                              int64_t last_offset)
+{
+    part->partition->topic->counters.duplicates++;
+    part->base_offset = base_offset;
+    part->needed_offset = last_offset + 1;
+    outcomes_list_violations(part);
+    produce_wait(b, part);
+}
+
+/* Responds with the list of records that are already stored, and stores none of the others. */
+static void part_has_copies(struct broker *b, struct produce_part *part)
+{
+    if (!outcomes_are_durable(part)) {
+        part_put_off(b, part, "the first copy of a record is not durable yet; try again");
+        return;
+    }
+    for (int32_t i = 0; i < part->outcomes_n; i++)
+        part->partition->topic->counters.repeats +=
+            part->outcome[i].kind == WIRE_OUTCOME_DUPLICATE ||
+            part->outcome[i].kind == WIRE_OUTCOME_REPEATED;
+    sequence_refused(part->partition, &part->batch);
+    produce_refuse(b, part, WIRE_E_INVALID_RECORD, "some records of the batch are already stored");
+}
+
+static bool part_is_shadow(const struct produce_part *part)
+{
+    const struct view_topic *t = part->partition->topic->view;
+    return t->governed && t->contract->mode == MODE_SHADOW;
+}
+
+/* Signatures of the window are checked and remembered; false: not yet, the part keeps its turn. */
+static bool part_check_replay(struct broker *b, struct produce_part *part, bool *append)
+{
+    enum replay_result found = replays_check(b, part);
+    *append = false;
+    if (part_is_shadow(part) &&
+        (found == REPLAY_REFUSED || found == REPLAY_FULL || found == REPLAY_OPEN))
+        found = REPLAY_NONE; /* what was found is told when it is stored */
+    switch (found) {
+    case REPLAY_NONE:
+        *append = true;
+        return true;
+    case REPLAY_RETRY:
+        part_is_duplicate(b, part, part->base_offset, part->needed_offset - 1);
+        return true;
+    case REPLAY_LISTED:
+        part_has_copies(b, part);
+        return true;
+    case REPLAY_REFUSED:
+        sequence_refused(part->partition, &part->batch);
+        produce_refuse_records(b, part, WIRE_E_INVALID_RECORD, part->job->refusal,
+                               part->job->refusals_n);
+        return true;
+    case REPLAY_FULL:
+        produce_log_limit(part, "replay-memory", "the memory for signatures is full");
+        part_put_off(b, part, "the memory for signatures is full; try again");
+        return true;
+    case REPLAY_OPEN:
+        part_put_off(b, part,
+                     "the same signature is in a transaction that has not ended; try again");
+        return true;
+    case REPLAY_AWAY:
+        produce_judge(b, part);
+        return false;
+    case REPLAY_WAIT:
+        if (part->job->stored)
+            produce_judge(b, part); /* without these */
+        return false;
+    }
+    UNREACHABLE();
+}
+
+/* The same for ids. Repeats are left out first: their signatures are nobody's business then. */
+static bool part_check_once(struct broker *b, struct produce_part *part, bool *append)
+{
+    const char *why = NULL;
+    *append = false;
+    switch (once_check(b, part, &why)) {
+    case ONCE_STORE:
+        return part_check_replay(b, part, append);
+    case ONCE_REPEAT:
+        part_is_duplicate(b, part, part->base_offset, part->needed_offset - 1);
+        return true;
+    case ONCE_LISTED:
+        part_has_copies(b, part);
+        return true;
+    case ONCE_JUDGE:
+        produce_judge(b, part);
+        return false;
+    case ONCE_WAIT:
+        return false;
+    case ONCE_PUT_OFF:
+        part_put_off(b, part, why);
+        return true;
+    case ONCE_TOO_MANY:
+        produce_refuse(b, part, WIRE_E_MESSAGE_TOO_LARGE,
+                       "the ids of the batch do not fit into one request (request-max)");
+        return true;
+    }
+    UNREACHABLE();
+}
+
+/* Batches wait for room in the order of their arrival. An error would make the client send them
+ * again, and those behind would overtake them (librdkafka without idempotence has many under way).
+ */
+static void partition_wait_room(struct broker *b, struct partition *p)
+{
+    if (p->waits_room)
+        return;
+    p->waits_room = true;
+    p->room_next = NULL;
+    if (b->partitions.room_last)
+        b->partitions.room_last->room_next = p;
+    else
+        b->partitions.room_first = p;
+    b->partitions.room_last = p;
+}
+
+static void partition_forget_room(struct broker *b, struct partition *p)
+{
+    struct partition *before = NULL;
+    for (struct partition **at = &b->partitions.room_first; *at; at = &(*at)->room_next) {
+        if (*at == p) {
+            *at = p->room_next;
+            if (b->partitions.room_last == p)
+                b->partitions.room_last = before;
+            break;
+        }
+        before = *at;
+    }
+    p->waits_room = false;
+}
+
+static const char disk_full[] = "the disk is full; try again";
+static const char not_enough_replicas[] =
+    "fewer replicas are in sync than min.insync.replicas; try again";
+static const char clock_doubted[] = "this node's clock is not trusted, and by that clock the batch "
+                                    "is too old or too new; try again";
+
+static void part_refuse_stale(struct broker *b, struct produce_part *part)
+{
+    b->metrics.lease_refusals++;
+    sequence_put_off(b, part->partition, &part->batch, WIRE_E_NOT_ENOUGH_REPLICAS);
+    produce_reject_batch(b, part, VERDICT_CATALOGUE_STALE, WIRE_E_NOT_ENOUGH_REPLICAS);
+}
+
+static void part_refuse_large(struct broker *b, struct produce_part *part)
+{
+    char why[200];
+    snprintf(
+        why, sizeof why,
+        "the batch has %zu bytes, but the journal accepts at most %llu: a third of "
+        "journal-file, or less; a larger limits.record or max.message.bytes does not raise that",
+        part_size_bytes(part), (unsigned long long)store_room_max(b->store));
+    produce_refuse(b, part, WIRE_E_MESSAGE_TOO_LARGE, why);
+}
+
+/* All that stands in the way of storing it has been asked, but for its signatures. False: it keeps
+ * its turn. */
+static bool part_store(struct broker *b, struct produce_part *part)
+{
+    const struct admit_job *job = part->job;
+    bool append;
+    if (!part_check_once(b, part, &append))
+        return false;
+    if (append && job && job->away && part->away_set != job->away_set) {
+        replays_forget(b, part); /* they are looked at again when it is stored */
+        if (job->tells_offsets && !job->base_is_final &&
+            job->base_offset != plog_end_offset(part->partition->log)) {
+            part->job->base_is_final = true; /* other batches were stored while it was validated */
+            produce_judge(b, part);
+            return false;
+        }
+        const char *why = quarantine_send(b, part);
+        if (why)
+            part_put_off(b, part, why);
+        return why != NULL;
+    }
+    if (append)
+        part_append(b, part);
+    return true;
+}
+
+static int16_t part_sequence(struct broker *b, struct produce_part *part, struct txn_stored *stored,
+                             const char **message)
+{
+    if (!part_is_redrive(part)) {
+        int16_t error = sequence_check(b, part->partition, &part->batch, stored, message);
+        if (error < 0)
+            stored->base_offset = once_offset_again(b, part, stored->base_offset);
+        return error > 0 && once_is_stored_rest(b, part, stored) ? -1 : error;
+    }
+    if (!part->job->error)
+        produce_tell_returned(part);
+    return sequence_returned(b, part->partition, &part->batch, stored, message);
+}
+
+/* 0: it is in no transaction and need not be, or in one that may write here. */
+static int16_t part_gate(struct broker *b, struct produce_part *part)
+{
+    const struct wire_batch *batch = &part->batch;
+    if (part->gate.id.p)
+        return gate_check(b, part->partition, &part->gate);
+    if (batch->producer_id < 0 || !part->partition->outcomes)
+        return 0;
+    struct txn_writer w = txn_outcomes_writer(part->partition->outcomes, batch->producer_id);
+    return w.last.epoch > batch->producer_epoch ? WIRE_E_PRODUCER_FENCED
+           : w.open_offset >= 0                 ? WIRE_E_INVALID_TXN_STATE
+                                                : 0;
+}
+
+static void part_refuse_gate(struct broker *b, struct produce_part *part, int16_t error)
+{
+    if (error == WIRE_E_COORDINATOR_NOT_AVAILABLE) {
+        part_put_off(b, part,
+                     "the transaction's coordinator does not respond, or too many transactions are "
+                     "open here; try again");
+        return;
+    }
+    sequence_refused(part->partition, &part->batch);
+    if (error == WIRE_E_PRODUCER_FENCED)
+        produce_refuse(b, part, WIRE_E_INVALID_PRODUCER_EPOCH,
+                       "the producer is fenced: another producer has its transactional id, or its "
+                       "transaction has timed out");
+    else
+        produce_refuse(b, part, error, "the partition is not in the producer's open transaction");
+}
+
+/* Its transaction is the one that may write when it arrives, however long it waits then. */
+static int16_t part_enter_transaction(struct broker *b, struct produce_part *part, struct err *why)
+{
+    if (!(part->batch.attributes & WIRE_BATCH_TRANSACTIONAL))
+        return 0;
+    if (!part->append->transactional_id.p || part->acks == 0) {
+        err_set(why, ERR_INVALID,
+                "a transactional batch needs a transactional id and acks other than 0");
+        return WIRE_E_INVALID_TXN_STATE;
+    }
+    part->acks = -1; /* or it could be lost, and the rest commit */
+    part->gate = (struct txn_gate){.id = part->append->transactional_id,
+                                   .producer_id = part->batch.producer_id,
+                                   .epoch = part->batch.producer_epoch,
+                                   .number = -1,
+                                   .answered = gate_wake_part};
+    gate_check(b, part->partition, &part->gate);
+    return 0;
+}
+
+/* The verdict is known and it is this batch's turn. In order: was it stored already (by sequence),
+ * was it refused, is its sequence next, may this node still decide, are enough replicas in sync, is
+ * there room, were its signatures seen. False: not yet. */
+static bool part_decide(struct broker *b, struct produce_part *part)
+{
+    struct partition *p = part->partition;
+    enum append_origin origin = part->append->origin;
+    if (!append_is_validated(origin)) {
+        once_memory_bypassed(p);
+        bool decided =
+            origin == APPEND_RESTORE ? restore_decide(b, part) : quarantine_decide(b, part);
+        if (!decided)
+            partition_wait_room(b, p);
+        return decided;
+    }
+    const struct admit_job *job = part->job;
+    struct txn_stored stored;
+    const char *message = NULL;
+    int16_t gate = part_gate(b, part);
+    if (gate == TXN_WAIT)
+        return false;
+    int16_t sequence = part_sequence(b, part, &stored, &message);
+    const char *why = NULL;
+    enum idempotency_result keys =
+        sequence < 0 || gate ? IDEMPOTENCY_NEW : idempotency_check(b, part, &why);
+    if (keys == IDEMPOTENCY_WAIT)
+        return false;
+    if (origin == APPEND_REDRIVE_DRY_RUN && !job->error) {
+        produce_answer(b, part, 0);
+    } else if (sequence < 0) {
+        part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
+    } else if (gate) {
+        part_refuse_gate(b, part, gate);
+    } else if (keys == IDEMPOTENCY_PUT_OFF) {
+        part_put_off(b, part, why);
+    } else if (keys == IDEMPOTENCY_LISTED) { /* also if the records are no longer valid */
+        part_has_copies(b, part);
+    } else if (job && (job->error || job->away) && produce_may_be_in_time(b, job)) {
+        part_put_off(b, part, clock_doubted);
+    } else if (job && job->error) {
+        sequence_refused(p, &part->batch);
+        if (job->refusals_n)
+            produce_refuse_records(b, part, job->error, job->refusal, job->refusals_n);
+        else
+            produce_refuse(b, part, job->error, job->message);
+    } else if (sequence) {
+        produce_refuse(b, part, sequence, message);
+    } else if (!lease_holds(b, p)) {
+        part_refuse_stale(b, part);
+    } else if (part->acks == -1 && !replica_leader_accepts(p->lead)) {
+        part_put_off(b, part, not_enough_replicas);
+    } else if (store_is_full(b->store)) {
+        part_put_off(b, part, disk_full);
+    } else if (part_size_bytes(part) > store_room_max(b->store)) {
+        part_refuse_large(b, part);
+    } else if (store_room(b->store) < part_size_bytes(part)) {
+        partition_wait_room(b, p);
+        return false;
+    } else {
+        return part_store(b, part);
+    }
+    return true;
+}
+
+/* The head of the queue may go on. */
+static void produce_kick(struct broker *b, struct partition *p)
+{
+    while (p->admission.first && p->admission.first->state == PART_JUDGED) {
+        struct produce_part *part = p->admission.first;
+        if (append_is_validated(part->append->origin) && part_needs_judging(b, part)) {
+            produce_judge(b, part); /* keeps its place */
+            return;
+        }
+        queue_pop(&p->admission);
+        if (!part_decide(b, part)) {
+            queue_push_front(&p->admission, part);
+            return;
+        }
+    }
+}
+
+/* ---- what the queue waits for ---- */
+
+void produce_moved(struct broker *b, struct partition *p)
+{
+    produce_acknowledge(b, p);
+    if (p->admission.first)
+        produce_kick(b, p); /* a retry may have waited for the record that it repeats */
+}
+
+void produce_judged(struct broker *b, struct admit_job *job)
+{
+    struct produce_part *part = produce_take_judged(b, job);
+    if (part)
+        produce_kick(b, part->partition);
+}
+
+void produce_room(struct broker *b)
+{
+    struct partition *p = b->partitions.room_first;
+    b->partitions.room_first = b->partitions.room_last = NULL;
+    while (p) {
+        struct partition *next = p->room_next;
+        p->waits_room = false;
+        produce_kick(b, p);
+        p = next;
+    }
+}
+
+/* ---- the door ---- */
+
+/* What can be said without looking at the batch; 0: go on. */
+static int16_t part_check_topic(struct broker *b, struct produce_part *part,
+                                enum verdict_code *code)
+{
+    const struct topic_row *t = part->partition->topic;
+    if (t->closed) {
+        *code = VERDICT_TOPIC_UNGOVERNED;
+        return WIRE_E_POLICY_VIOLATION;
+    }
+    if (t->view->governed && t->view->contract->mode == MODE_ENFORCE && part->acks == 0) {
+        *code = VERDICT_ACKS_REQUIRED;
+        return WIRE_E_POLICY_VIOLATION;
+    }
+    if (!lease_holds(b, part->partition)) {
+        b->metrics.lease_refusals++;
+        *code = VERDICT_CATALOGUE_STALE;
+        return WIRE_E_NOT_ENOUGH_REPLICAS;
+    }
+    *code = VERDICT_ACCEPTED;
+    if (part->acks == -1 && !replica_leader_accepts(part->partition->lead))
+        return WIRE_E_NOT_ENOUGH_REPLICAS;
+    if (store_is_full(b->store))
+        return WIRE_E_NOT_ENOUGH_REPLICAS;
+    return 0;
+}
+
+void produce_admit(struct broker *b, struct produce_part *part, struct slice records)
+{
+    struct partition *p = part->partition;
+    const struct view_topic *t = p->topic->view;
+    struct err why = {0};
+    enum verdict_code code;
+    /* A contract limits records; only a topic without one limits batches. */
+    int64_t max = t->contract ? b->config.max_request_bytes : t->max_message_bytes;
+    int16_t version = part->append->forbids_zstd ? ADMIT_ZSTD_VERSION - 1 : ADMIT_ZSTD_VERSION;
+    int16_t malformed = admit_begin(records, version, max, &part->batch, &why);
+    if (!malformed)
+        malformed = part_enter_transaction(b, part, &why);
+    /* A retry of what is stored is answered from memory, before anything is asked that may have
+     * changed since: contract, grants, signatures, replicas, room. An operator who puts records
+     * back hears again which of them are still refused, so they are judged first. With `once`
+     * the offset to tell may be that of a first copy, which its ids find. */
+    struct txn_stored stored;
+    if (!malformed && !part_is_redrive(part) && !p->once && !outcomes_are_wanted(part) &&
+        sequence_is_stored(b, p, &part->batch, &stored)) {
+        part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
+        return;
+    }
+    int16_t error = part_check_topic(b, part, &code);
+    if (error && code != VERDICT_ACCEPTED) {
+        if (error == WIRE_E_NOT_ENOUGH_REPLICAS)
+            sequence_put_off(b, p, &part->batch, error);
+        produce_reject_batch(b, part, code, error);
+        return;
+    }
+    if (error) {
+        part_put_off(b, part, store_is_full(b->store) ? disk_full : not_enough_replicas);
+        return;
+    }
+    struct admit_refusal *unconverted = NULL;
+    size_t unconverted_n = malformed ? 0 : outcomes_unconverted(part, &unconverted);
+    if (unconverted_n > 0) {
+        produce_refuse_records(b, part, WIRE_E_INVALID_RECORD, unconverted, unconverted_n);
+        return;
+    }
+    error = malformed;
+    bool plain = !t->governed && !view_is_ladder(t) && !part_is_redrive(part) &&
+                 t->cleanup == CLEANUP_DELETE && wire_batch_codec(&part->batch) == WIRE_CODEC_NONE;
+    if (!error && plain)
+        error = admit_walk(&part->batch, t, b->late_ms, &why);
+    if (error == WIRE_E_INVALID_TIMESTAMP) { /* the pool finds which, and it is said in its turn */
+        plain = false;
+        error = 0;
+    }
+    if (error) {
+        produce_refuse(b, part, error, why.msg);
+        return;
+    }
+    part->state = PART_JUDGED;
+    if (plain && !p->admission.first) {
+        if (!part_decide(b, part))
+            queue_push(&p->admission, part);
+        return;
+    }
+    queue_push(&p->admission, part);
+    if (!plain)
+        produce_judge(b, part);
+}
+
+void produce_enqueue(struct broker *b, struct produce_part *part, struct slice records)
+{
+    struct partition *p = part->partition;
+    part->batch.bytes = records;
+    part->state = PART_JUDGED;
+    queue_push(&p->admission, part);
+    produce_kick(b, p);
+}
+
+void produce_quarantined(struct broker *b, struct produce_part *part, int16_t error)
+{
+    struct partition *p = part->partition;
+    ASSERT(part->state == PART_QUARANTINING && p->admission.first == part);
+    part->state = PART_JUDGED;
+    if (error) {
+        queue_pop(&p->admission);
+        part_put_off(b, part, "the quarantine cannot accept the rejected records now; try again");
+    } else {
+        part->away_set = part->job->away_set;
+    }
+    produce_kick(b, p);
+}
+
+void produce_fail_all(struct broker *b, struct partition *p, int16_t error)
+{
+    produce_leave_pool(b, p);
+    while (p->admission.first) {
+        struct produce_part *part = queue_pop(&p->admission);
+        idmap_remove(&b->partitions.judging,
+                     part->job_id); /* the pool's job comes back to nobody */
+        part->job_id = 0;
+        if (part->away)
+            peer_call_cancel(b, part->away);
+        once_ask_leave(b, part);
+        produce_answer(b, part, error);
+    }
+    while (p->ack_local.first)
+        produce_answer(b, queue_pop(&p->ack_local), error);
+    while (p->ack.first)
+        produce_answer(b, queue_pop(&p->ack), error);
+    partition_forget_room(b, p);
+}
+
+void produce_forget(struct partition *p)
+{
+    for (struct produce_part *part = p->admission.first; part; part = part->next) {
+        admit_job_free(part->job);
+        part->job = NULL;
+    }
+}

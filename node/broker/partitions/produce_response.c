@@ -1,0 +1,320 @@
+/* Records the outcome of a batch in the response and, for a rejection, also in the ledger. */
+#include "broker/partitions/outcomes.h"
+#include "broker/partitions/produce.h"
+#include "broker/partitions/sequence.h"
+#include "broker/partitions/start.h"
+
+#include "base/log.h"
+
+#include <stdio.h>
+
+enum { NAMED_RECORDS_MAX = 20000 }; /* in the response to one batch */
+
+/* Does this outcome permanently reject part of the transaction? A batch that is only too large
+ * does not, because clients split it. */
+static bool dooms(const struct produce_part *part)
+{
+    return part->error == WIRE_E_INVALID_RECORD || part->error == WIRE_E_POLICY_VIOLATION ||
+           (part->error && part->record_errors_n > 0);
+}
+
+void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
+{
+    struct partition *p = part->partition;
+    part->error = error;
+    part->state = PART_ANSWERED;
+    part->start_offset = start_told(p);
+    part->partition = NULL;
+    admit_job_free(part->job);
+    part->job = NULL;
+    if (error)
+        part->base_offset = part->append_time_ms = -1;
+    if (error >= 0 && error < METRIC_ERRORS)
+        b->metrics.produce_error[error]++;
+    if (dooms(part) || error == WIRE_E_MESSAGE_TOO_LARGE || error == WIRE_E_INVALID_TIMESTAMP)
+        sequence_rejected_in_transaction(b, p, &part->batch);
+    if (part->gate.question)
+        gate_leave(b, &part->gate);
+    if (part->gate.id.p && !part->gate.joins && dooms(part))
+        gate_doom(b, p, part);
+    append_release(b, part->append);
+}
+
+void append_fail(struct broker *b, struct produce_part *part, int16_t error, const char *message)
+{
+    part->error = error;
+    part->error_message = message;
+    part->state = PART_ANSWERED;
+    if (error >= 0 && error < METRIC_ERRORS)
+        b->metrics.produce_error[error]++;
+    append_release(b, part->append);
+}
+
+void produce_log_limit(const struct produce_part *part, const char *limit, const char *why)
+{
+    log_limit("broker", limit, why, LOG_S("topic", part->partition->topic->name),
+              LOG_I("partition", part->partition->index), LOG_S("client", part->append->client_id));
+}
+
+void produce_refuse(struct broker *b, struct produce_part *part, int16_t error, const char *message)
+{
+    /* Most clients show only the error code, and these have no entry in the ledger. */
+    if (error == WIRE_E_MESSAGE_TOO_LARGE)
+        produce_log_limit(part, "size of a batch", message);
+    else if (message && strstr(message, WIRE_TOO_MANY_HEADERS))
+        produce_log_limit(part, "headers of a record", message);
+    if (message && message[0])
+        part->error_message = arena_strdup(part->append->arena, slice_str(message));
+    produce_answer(b, part, error);
+}
+
+static struct rejection part_rejection(struct broker *b, const struct produce_part *part,
+                                       const struct view_topic *t, int32_t partition)
+{
+    struct arena *a = &b->fx->arena;
+    return (struct rejection){
+        .time_ms = b->time_ms,
+        .topic = arena_copy(a, t->name),
+        .partition = partition,
+        .batch_index = -1,
+        .principal = arena_copy(a, part->append->principal),
+        .client_id = arena_copy(a, part->append->client_id),
+        .contract_version = t->version,
+        .count = 1,
+    };
+}
+
+static struct rejection record_rejection(struct broker *b, const struct produce_part *part,
+                                         const struct admit_refusal *r)
+{
+    struct arena *a = &b->fx->arena;
+    struct rejection j =
+        part_rejection(b, part, part->partition->topic->view, part->partition->index);
+    j.batch_index = r->batch_index;
+    j.code = r->verdict.code;
+    j.path = arena_copy(a, slice_str(r->verdict.path));
+    j.rule = arena_copy(a, slice_str(r->verdict.rule));
+    j.detail = arena_copy(a, slice_str(r->verdict.detail));
+    j.key_id = arena_copy(a, slice_str(r->key_id));
+    j.correlation_id = arena_copy(a, slice_str(r->correlation_id));
+    j.trace_id = arena_copy(a, slice_str(r->trace_id));
+    memcpy(j.digest, r->digest, sizeof j.digest);
+    return j;
+}
+
+static void part_reject_record(struct broker *b, const struct produce_part *part,
+                               const struct admit_refusal *r, uint32_t neighbours)
+{
+    struct rejection j = record_rejection(b, part, r);
+    j.neighbours = neighbours;
+    part->partition->topic->counters.verdict[r->verdict.code]++;
+    broker_effect(b, EFFECT_REJECTION)->rejection = j;
+}
+
+static bool spared_may_be_told(struct broker *b, struct topic_row *t)
+{
+    if (b->now_ms - t->spared_from_ms >= 60000 || t->spared_told == 0) {
+        t->spared_from_ms = b->now_ms;
+        t->spared_told = 0;
+    }
+    return t->spared_told++ < BROKER_SPARED_A_MINUTE;
+}
+
+static void spared_tell(struct broker *b, const struct produce_part *part, struct rejection j,
+                        uint32_t count)
+{
+    struct topic_row *t = part->partition->topic;
+    bool away = part->job && part->job->away && j.code != VERDICT_ACKS_REQUIRED;
+    (away ? t->counters.quarantined : t->counters.shadow)[j.code] += count;
+    if (!spared_may_be_told(b, t))
+        return;
+    j.outcome = away ? REJECTION_QUARANTINED : REJECTION_SHADOW;
+    j.count = count;
+    broker_effect(b, EFFECT_REJECTION)->rejection = j;
+}
+
+/* Returns how many of the batch's records violated the contract. Also reports them and counts
+ * them by verdict. */
+static uint64_t spared_count(struct broker *b, const struct produce_part *part)
+{
+    const struct admit_job *job = part->job;
+    struct topic_counters *c = &part->partition->topic->counters;
+    uint64_t n = 0, told[VERDICT_CODE_COUNT] = {0};
+    for (size_t i = 0; i < job->refusals_n; i++) /* replayed signatures */
+        spared_tell(b, part, record_rejection(b, part, &job->refusal[i]), 1);
+    for (size_t i = 0; i < job->spared_n; i++) {
+        told[job->spared[i].first.verdict.code] += job->spared[i].count;
+        spared_tell(b, part, record_rejection(b, part, &job->spared[i].first),
+                    job->spared[i].count);
+    }
+    for (int i = 0; i < VERDICT_CODE_COUNT; i++) { /* violations not listed in job->spared */
+        (job->away ? c->quarantined : c->shadow)[i] += job->spared_code[i] - told[i];
+        n += job->spared_code[i];
+    }
+    return n + job->refusals_n - job->spared_twice;
+}
+
+void produce_count_records(struct broker *b, const struct produce_part *part, int32_t n)
+{
+    struct topic_row *t = part->partition->topic;
+    uint64_t spared = part->job ? spared_count(b, part) : 0;
+    uint64_t accepted = (uint64_t)n - (part->job && part->job->away ? 0 : spared);
+    if (part->acks == 0 && accepted) { /* in enforce mode, acks=0 would reject the whole batch */
+        struct rejection j = part_rejection(b, part, t->view, part->partition->index);
+        j.code = VERDICT_ACKS_REQUIRED;
+        j.detail = slice_str(verdict_cause(j.code));
+        spared_tell(b, part, j, (uint32_t)accepted);
+        accepted = 0;
+    }
+    t->counters.verdict[VERDICT_ACCEPTED] += accepted;
+}
+
+/* Adds one record error per kind of violation. Its batch_index holds the number of records. */
+void produce_tell_returned(struct produce_part *part)
+{
+    struct arena *a = part->append->arena;
+    const struct admit_job *job = part->job;
+    uint32_t more[VERDICT_CODE_COUNT];
+    memcpy(more, job->spared_code, sizeof more);
+    part->record_errors_n = part->repeats = 0;
+    for (size_t i = 0; job->repeats && i < job->signatures_n; i++)
+        part->repeats += job->repeats[i];
+    part->record_error =
+        arena_alloc(a, (job->spared_n + VERDICT_CODE_COUNT) * sizeof *part->record_error);
+    for (size_t i = 0; i < job->spared_n + VERDICT_CODE_COUNT; i++) {
+        struct record_error *o = &part->record_error[part->record_errors_n];
+        const struct admit_spared *s = i < job->spared_n ? &job->spared[i] : NULL;
+        enum verdict_code code = s ? s->first.verdict.code : (enum verdict_code)(i - job->spared_n);
+        uint32_t n = s ? s->count : more[code];
+        more[code] -= n;
+        if (n == 0)
+            continue;
+        o->batch_index = (int32_t)n;
+        o->message = slice_str(s ? arena_printf(a, "%s%s%s: %s", verdict_code_name(code),
+                                                s->first.verdict.path[0] ? " at " : "",
+                                                s->first.verdict.path, s->first.verdict.detail)
+                                 : verdict_code_name(code));
+        part->record_errors_n++;
+    }
+}
+
+/* Rejects the whole batch, before any record was examined. */
+void produce_reject_batch(struct broker *b, struct produce_part *part, enum verdict_code code,
+                          int16_t error)
+{
+    struct rejection j =
+        part_rejection(b, part, part->partition->topic->view, part->partition->index);
+    j.code = code;
+    j.detail = slice_str(verdict_cause(code));
+    const char *remedy = verdict_remedy(code);
+    if (code == VERDICT_TOPIC_UNGOVERNED) {
+        remedy = view_adopting(b->view, j.topic)
+                     ? "A policy gives it one when a serializer registers the schema of its values."
+                     : arena_printf(&b->fx->arena, "To fix this: %s.", policy_advice(j.topic));
+        j.detail = slice_str(arena_printf(&b->fx->arena, "%s %s", verdict_cause(code), remedy));
+    }
+    j.count = part->batch.records_count > 0 ? (uint32_t)part->batch.records_count : 1;
+    part->partition->topic->counters.verdict[code] += j.count;
+    broker_effect(b, EFFECT_REJECTION)->rejection = j;
+    char message[384];
+    snprintf(message, sizeof message, "%s: %s %s", verdict_code_name(code), verdict_cause(code),
+             remedy);
+    produce_refuse(b, part, error, message);
+}
+
+/* Recognizes the producers that lose nothing if a valid record fails as an invalid one: Kafka
+ * Connect treats all such errors alike, and Flink's transactional sink fails as a whole. Kafka
+ * Streams is not among them, because its exception handlers skip records by the error's type. */
+static bool is_framework(struct slice client_id)
+{
+    return slice_starts(client_id, SLICE_LIT("connector-producer-")) ||
+           slice_starts(client_id, SLICE_LIT("producer-flink"));
+}
+
+static bool is_streams(struct slice client_id)
+{
+    static const char part[] = "-StreamThread-";
+    return client_id.n && memmem(client_id.p, client_id.n, part, sizeof part - 1);
+}
+
+/* For a record that the response does not list, Java's producer reports a fixed text without the
+ * verdict. Applications rely on that to send the record again. Frameworks never do, and show only
+ * the error of the batch's first record: for them, the other records are listed without a message
+ * of their own, so that they get the response's. */
+static void name_neighbours(struct produce_part *part, int32_t records_n)
+{
+    struct arena *a = part->append->arena;
+    struct record_error *all = arena_alloc(a, (size_t)records_n * sizeof *all);
+    const struct record_error *first = &part->record_error[0];
+    for (int32_t i = 0; i < records_n; i++) {
+        all[i].batch_index = i;
+        all[i].message = SLICE_NULL;
+    }
+    for (int32_t i = 0; i < part->record_errors_n; i++) {
+        if (part->record_error[i].batch_index >= records_n)
+            return; /* records that were already stored have been left out of the batch */
+        all[part->record_error[i].batch_index] = part->record_error[i];
+    }
+    part->error_message = arena_printf(
+        a, "not stored, because another of the %d records in its batch is invalid: %.*s", records_n,
+        SLICE_FMT(first->message));
+    part->record_error = all;
+    part->record_errors_n = records_n;
+}
+
+/* Rejects the batch and lists each rejected record. */
+void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t error,
+                            const struct admit_refusal *refusal, size_t n)
+{
+    struct arena *a = part->append->arena;
+    const struct view_topic *t = part->partition->topic->view;
+    int32_t records_n = part->batch.records_count;
+    uint32_t neighbours = (size_t)records_n > n ? (uint32_t)((size_t)records_n - n) : 0;
+    if (outcomes_are_wanted(part)) /* its producer sends the other records again */
+        neighbours = 0;
+    outcomes_list_refusals(part, WIRE_OUTCOME_REJECTED, refusal, n);
+    part->record_error = arena_alloc(a, n * sizeof *part->record_error);
+    part->record_errors_n = (int32_t)n;
+    for (size_t i = 0; i < n; i++) {
+        char text[768];
+        verdict_text(&refusal[i].verdict, t->name, t->governed ? t->version : 0, text, sizeof text);
+        part->record_error[i].batch_index = refusal[i].batch_index;
+        part->record_error[i].message = arena_copy(a, slice_str(text));
+        if (t->governed || view_is_ladder(t)) /* else Kafka's rule for compacted topics */
+            part_reject_record(b, part, &refusal[i], i ? 0 : neighbours);
+    }
+    struct slice first = part->record_error[0].message;
+    if (n == 1)
+        part->error_message = arena_strdup(a, first);
+    else
+        part->error_message =
+            arena_printf(a, "%zu records refused; the first: %.*s", n, SLICE_FMT(first));
+    if (neighbours && records_n <= NAMED_RECORDS_MAX && is_framework(part->append->client_id))
+        name_neighbours(part, records_n);
+    if (neighbours && is_streams(part->append->client_id)) {
+        /* Without a list, Java gives all records the response's error and message. That error must
+         * not be the one that handlers skip. */
+        part->error_message = arena_printf(
+            a, "none of the %d records in this batch is stored: %.*s", records_n, SLICE_FMT(first));
+        part->record_errors_n = 0;
+        error = WIRE_E_POLICY_VIOLATION;
+    }
+    produce_answer(b, part, error);
+}
+
+void produce_explain_unknown(struct broker *b, struct produce_part *part, struct slice topic,
+                             int32_t partition)
+{
+    const struct view_topic *t = view_topic_by_name(b->view, topic);
+    if (!t || !t->deleted || view_name_ungoverned(b->view, topic)) {
+        append_fail(b, part, WIRE_E_UNKNOWN_TOPIC_OR_PARTITION, NULL);
+        return;
+    }
+    struct rejection j = part_rejection(b, part, t, partition);
+    j.code = VERDICT_TOPIC_DELETED;
+    j.detail = slice_str(verdict_cause(j.code));
+    broker_effect(b, EFFECT_REJECTION)->rejection = j;
+    append_fail(b, part, WIRE_E_POLICY_VIOLATION,
+                arena_printf(part->append->arena, "%s: topic %.*s was deleted",
+                             verdict_code_name(j.code), SLICE_FMT(topic)));
+}

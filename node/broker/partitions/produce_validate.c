@@ -1,0 +1,124 @@
+/* Validation of produced batches. They are sent to the pool and return in any order. */
+#include "broker/partitions/outcomes.h"
+#include "broker/partitions/quarantine.h"
+
+#include <stdio.h>
+
+static void part_send_to_pool(struct broker *b, struct produce_part *part)
+{
+    struct admit_job *job = part->job;
+    part->job = NULL;
+    part->state = PART_JUDGING;
+    part->job_id = job->id = ++b->partitions.next_job_id;
+    /* While the clock is uncertain, try one of the two candidate times and then the other. */
+    job->now_ms = part->other_time ? b->early_ms + b->late_ms - b->time_ms : b->time_ms;
+    idmap_put(&b->partitions.judging, job->id, part);
+    b->metrics.judged_batches++;
+    broker_effect(b, EFFECT_JUDGE)->job = job;
+}
+
+void produce_judge(struct broker *b, struct produce_part *part)
+{
+    const struct partition *p = part->partition;
+    if (!part->job) {
+        part->job = admit_job_new();
+        part->job->buf = buf_ref(part->append->buf);
+        part->job->batch = part->batch.bytes;
+        part->job->conn_id = part->append->payer;
+        snprintf(part->job->principal_text, sizeof part->job->principal_text, "%.*s",
+                 SLICE_FMT(part->append->principal));
+        part->job->principal = slice_str(part->job->principal_text);
+        snprintf(part->job->client_text, sizeof part->job->client_text, "%.*s",
+                 SLICE_FMT(part->append->client_id));
+        part->job->partition = p->index;
+        part->job->redrives = part_is_redrive(part);
+        part->job->lists_violations = outcomes_are_wanted(part);
+        part->job->away_max_bytes = quarantine_max_bytes(b);
+    } else {
+        admit_job_again(part->job);
+        view_unref(part->job->view);
+        b->metrics.judged_again++;
+    }
+    part->job->view = view_ref(b->view);
+    part->job->topic = p->topic->view;
+    const struct contract *k = p->topic->view->contract;
+    part->job->tells_offsets = k && k->retention.cleanup != CLEANUP_DELETE &&
+                               view_allows(b->view, FEATURE_QUARANTINE_OFFSETS);
+    part->job->base_offset = part->job->tells_offsets ? plog_end_offset(p->log) : 0;
+    if (b->partitions.judging.n < BROKER_JUDGING_MAX) {
+        part_send_to_pool(b, part);
+        return;
+    }
+    part->state = PART_WAIT_POOL;
+    part->pool_next = NULL;
+    if (b->partitions.pool_last)
+        b->partitions.pool_last->pool_next = part;
+    else
+        b->partitions.pool_first = part;
+    b->partitions.pool_last = part;
+}
+
+static bool is_by_time(enum verdict_code code)
+{
+    return code == VERDICT_TIMESTAMP_FUTURE || code == VERDICT_TIMESTAMP_PAST ||
+           code == VERDICT_SIGNATURE_FUTURE || code == VERDICT_SIGNATURE_EXPIRED ||
+           code == VERDICT_SIGNATURE_KEY_INACTIVE;
+}
+
+/* Was the batch rejected, or a record marked for quarantine, only because of the clock, while
+ * the clock is uncertain or has been set since the validation? */
+bool produce_may_be_in_time(const struct broker *b, const struct admit_job *job)
+{
+    int64_t set_ms = b->time_ms - job->now_ms;
+    bool was_set = set_ms > GROUP_TIME_SET_MS || set_ms < -GROUP_TIME_SET_MS;
+    if (!b->group_time.doubted && !was_set)
+        return false;
+    for (int i = 0; job->away && i < VERDICT_CODE_COUNT; i++)
+        if (job->spared_code[i] > 0 && is_by_time((enum verdict_code)i))
+            return true;
+    bool doubted = job->refusals_n > 0;
+    for (size_t i = 0; i < job->refusals_n && doubted; i++)
+        doubted = is_by_time(job->refusal[i].verdict.code);
+    return doubted;
+}
+
+struct produce_part *produce_take_judged(struct broker *b, struct admit_job *job)
+{
+    struct produce_part *part = idmap_remove(&b->partitions.judging, job->id);
+    while (b->partitions.pool_first && b->partitions.judging.n < BROKER_JUDGING_MAX) {
+        struct produce_part *next = b->partitions.pool_first;
+        b->partitions.pool_first = next->pool_next;
+        if (!b->partitions.pool_first)
+            b->partitions.pool_last = NULL;
+        part_send_to_pool(b, next);
+    }
+    if (!part) { /* its partition was removed meanwhile */
+        admit_job_free(job);
+        return NULL;
+    }
+    part->job = job;
+    part->job_id = 0;
+    part->judged_version = job->view->version;
+    part->judged_governed = job->topic->governed || view_is_ladder(job->topic);
+    part->batch.max_timestamp = job->max_timestamp_ms;
+    part->state = PART_JUDGED;
+    if (part->other_time || !produce_may_be_in_time(b, job))
+        return part;
+    part->other_time = true;
+    produce_judge(b, part);
+    return NULL;
+}
+
+void produce_leave_pool(struct broker *b, const struct partition *p)
+{
+    struct produce_part **at = &b->partitions.pool_first;
+    b->partitions.pool_last = NULL;
+    while (*at) {
+        if ((*at)->partition == p) {
+            *at = (*at)->pool_next;
+        } else {
+            b->partitions.pool_last = *at;
+            at = &(*at)->pool_next;
+        }
+    }
+}

@@ -1,0 +1,228 @@
+/* Quarantine mode. The leader of a topic's partition sends rejected records to the leader of the
+ * matching quarantine partition, which may be this node, in a peer call. */
+#include "broker/partitions/quarantine.h"
+#include "broker/partitions/sequence.h"
+
+#include "policy/quarantine.h"
+
+#include <stdio.h>
+
+enum {
+    HEAD_BYTES = 1024,         /* left free in the journal */
+    REQUEST_HEAD_BYTES = 2048, /* includes the topic, the principal and the transactional ID */
+};
+
+/* ---- on the topic's leader ---- */
+
+static const struct topic_row *quarantine_of(const struct broker *b, const struct topic_row *t)
+{
+    char name[BROKER_TOPIC_NAME_MAX + 1];
+    struct ladder_name l;
+    if (view_is_rung(t->view) &&
+        view_ladder_name(t->view, &l)) { /* redrive failures stay dead letters */
+        const struct view_topic *dead = view_ladder_topic(b->view, &l, LADDER_DEAD);
+        return dead ? topic_by_name(b, dead->name) : NULL;
+    }
+    int n = snprintf(name, sizeof name, "%.*s" QUARANTINE_SUFFIX, SLICE_FMT(t->name));
+    const struct topic_row *q =
+        n < (int)sizeof name ? topic_by_name(b, slice_of(name, (size_t)n)) : NULL;
+    return q && view_is_quarantine(q->view) && q->view->partitions_n > 0 ? q : NULL;
+}
+
+bool quarantine_exists(const struct broker *b, const struct topic_row *t)
+{
+    return (t->view->contract || view_is_rung(t->view)) && quarantine_of(b, t) != NULL;
+}
+
+size_t quarantine_max_bytes(const struct broker *b)
+{
+    int64_t room = (int64_t)store_room_max(b->store) - HEAD_BYTES;
+    int64_t request = b->config.max_request_bytes - REQUEST_HEAD_BYTES;
+    int64_t most = room < request ? room : request;
+    return most > 0 ? (size_t)most : 0;
+}
+
+static void quarantine_answered(struct broker *b, struct peer_call *call, int16_t error,
+                                struct slice response)
+{
+    (void)response;
+    produce_quarantined(b, call->arg, error);
+}
+
+const char *quarantine_send(struct broker *b, struct produce_part *part)
+{
+    const struct topic_row *q = quarantine_of(b, part->partition->topic);
+    if (!q)
+        return "the topic has no quarantine yet; try again";
+    int32_t index = part->partition->index % q->view->partitions_n;
+    int32_t leader = q->view->partition[index].leader;
+    if (!peer_is_reachable(b, leader))
+        return "the quarantine's partition has no leader; try again";
+    struct wire_peer_quarantine message = {.topic = q->name,
+                                           .partition = index,
+                                           .leader_epoch = q->view->partition[index].leader_epoch,
+                                           .acks = part->acks == 1 ? 1 : -1,
+                                           .from_partition = part->partition->index,
+                                           .from_epoch = part->partition->leader_epoch,
+                                           .transactional_id = part->gate.id,
+                                           .transaction = part->gate.id.p ? part->gate.number : -1,
+                                           .records = buf_bytes(part->job->away)};
+    struct bytes payload = {0};
+    int code = wire_encode_data(WIRE_DATA_peer_quarantine, 0, &message, &payload);
+    ASSERT(code == 0);
+    if (!part->away)
+        part->away = arena_alloc(part->append->arena, sizeof *part->away);
+    *part->away = (struct peer_call){.done = quarantine_answered, .arg = part};
+    part->state = PART_QUARANTINING;
+    peer_call(b, part->away,
+              &(struct peer_request){.kind = PEER_CALL_QUARANTINE,
+                                     .node = leader,
+                                     .principal = part->append->principal,
+                                     .timeout_ms = BROKER_QUARANTINE_WAIT_MS,
+                                     .payload = bytes_slice(&payload)});
+    bytes_free(&payload);
+    return NULL;
+}
+
+/* ---- on the quarantine's leader ---- */
+
+struct quarantine_write {
+    struct append append;
+    struct peer_incoming *in;
+};
+
+static void quarantine_written(struct broker *b, struct append *a)
+{
+    peer_reply(b, OWNER_OF(a, struct quarantine_write, append)->in, a->part->error, SLICE_NULL);
+}
+
+/* A call that its sender has given up may still arrive, for example on an earlier connection. By
+ * then the producer's retry may be stored, and too many batches after it for the sequence numbers
+ * to reveal the duplicate. A partition makes one call at a time, so a call is stale if a later
+ * one has arrived, here or at another leader of the quarantine. */
+static bool quarantine_is_stale(const struct broker *b, struct partition *p,
+                                const struct wire_peer_quarantine *q, int32_t correlation_id)
+{
+    const struct partition_sender *last = &p->sender;
+    if (q->leader_epoch >= 0 && q->leader_epoch < p->leader_epoch)
+        return true;
+    if (correlation_id >= 0 || q->from_epoch < 0) /* it cannot be ordered */
+        return false;
+    if (b->now_ms < last->until_ms && last->partition == q->from_partition &&
+        (q->from_epoch < last->leader_epoch ||
+         (q->from_epoch == last->leader_epoch &&
+          !peer_call_is_later(correlation_id, last->correlation_id))))
+        return true;
+    p->sender = (struct partition_sender){q->from_partition, q->from_epoch, correlation_id,
+                                          b->now_ms + BROKER_QUARANTINE_SENDER_MS};
+    return false;
+}
+
+void quarantine_serve(struct broker *b, struct peer_incoming *in)
+{
+    void *decoded;
+    if (wire_decode_data(WIRE_DATA_peer_quarantine, 0, in->payload, &in->arena, &decoded, NULL)) {
+        peer_reply(b, in, WIRE_E_INVALID_REQUEST, SLICE_NULL);
+        return;
+    }
+    const struct wire_peer_quarantine *q = decoded;
+    struct quarantine_write *w = arena_alloc(&in->arena, sizeof *w);
+    w->in = in;
+    w->append = (struct append){.origin = APPEND_QUARANTINE,
+                                .buf = in->buf,
+                                .arena = &in->arena,
+                                .principal = in->principal,
+                                .client_id = SLICE_LIT("writ-quarantine"),
+                                .transactional_id = q->transactional_id,
+                                .acks = q->acks == 1 ? 1 : -1,
+                                .timeout_ms = in->timeout_ms,
+                                .source = {q->from_partition, q->from_epoch, q->transaction},
+                                .done = quarantine_written};
+    append_begin(&w->append, 1);
+    int16_t error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+    struct topic_row *t = topic_by_name(b, q->topic);
+    bool restoring =
+        t && b->view->restore == RESTORE_BESIDE && view_topic_is_restoring(b->view, t->view);
+    struct partition *p = restoring ? NULL : partition_find(b, t, q->partition, &error);
+    if (p && quarantine_is_stale(b, p, q, in->correlation_id)) {
+        append_fail(b, w->append.part, WIRE_E_FENCED_LEADER_EPOCH, NULL);
+    } else if (p) {
+        append_add(b, w->append.part, p, q->records);
+    } else {
+        sequence_unled(b);
+        append_fail(b, w->append.part, error, NULL);
+    }
+    append_release(b, &w->append);
+}
+
+/* Is the sender still the leader of the topic's partition? A failed leader's request may arrive
+ * long after its successor sent the same records, when sequence numbers no longer reveal the
+ * duplicate. */
+static bool quarantine_is_from_leader(const struct broker *b, const struct produce_part *part)
+{
+    const struct append_source *source = &part->append->source;
+    char room[LADDER_NAME_SIZE];
+    struct ladder_name l;
+    struct slice name;
+    if (source->leader_epoch < 0)
+        return true;
+    if (view_ladder_name(part->partition->topic->view, &l))
+        name = ladder_name_of(&l, 1, room);
+    else if (!quarantine_name(part->partition->topic->name, &name))
+        return false;
+    const struct topic_row *t = topic_by_name(b, name);
+    int32_t i = source->partition;
+    return t && i >= 0 && i < t->view->partitions_n &&
+           t->view->partition[i].leader_epoch == source->leader_epoch;
+}
+
+/* Rejected records belong to the transaction that sent them. */
+static int16_t quarantine_gate(struct broker *b, struct produce_part *part)
+{
+    const struct append *a = part->append;
+    if (!(part->batch.attributes & WIRE_BATCH_TRANSACTIONAL))
+        return 0;
+    if (!a->transactional_id.p || a->source.transaction < 0)
+        return WIRE_E_INVALID_TXN_STATE;
+    if (!part->gate.id.p)
+        part->gate = (struct txn_gate){.id = a->transactional_id,
+                                       .producer_id = part->batch.producer_id,
+                                       .epoch = part->batch.producer_epoch,
+                                       .joins = true,
+                                       .number = a->source.transaction,
+                                       .answered = gate_wake_part};
+    return gate_check(b, part->partition, &part->gate);
+}
+
+/* A producer's retry after a lost response arrives here with the same sequence number. Gaps in
+ * the sequence are normal: those batches had no rejected records. */
+bool quarantine_decide(struct broker *b, struct produce_part *part)
+{
+    struct partition *p = part->partition;
+    struct txn_stored stored;
+    struct err why = {0};
+    int16_t gate;
+    if (wire_batch_parse(part->batch.bytes, &part->batch, &why) ||
+        wire_batch_check(&part->batch, &why)) {
+        produce_refuse(b, part, WIRE_E_INVALID_RECORD, why.msg);
+    } else if (!quarantine_is_from_leader(b, part)) {
+        produce_refuse(b, part, WIRE_E_NOT_LEADER_OR_FOLLOWER, NULL);
+    } else if (sequence_is_stored(b, p, &part->batch, &stored)) {
+        p->topic->counters.duplicates++;
+        part->base_offset = stored.base_offset;
+        part->needed_offset = stored.last_offset + 1;
+        produce_wait(b, part);
+    } else if ((part->acks == -1 && !replica_leader_accepts(p->lead)) || store_is_full(b->store) ||
+               part->batch.bytes.n > store_room_max(b->store)) {
+        produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS, NULL);
+    } else if (store_room(b->store) < part->batch.bytes.n ||
+               (gate = quarantine_gate(b, part)) == TXN_WAIT) {
+        return false;
+    } else if (gate) {
+        produce_refuse(b, part, gate, NULL);
+    } else {
+        produce_store(b, part, part->append->buf, &part->batch);
+        produce_wait(b, part);
+    }
+    return true;
+}

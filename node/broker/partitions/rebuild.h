@@ -1,0 +1,35 @@
+/* Rebuilding of producer state and the replay memory (rebuild.c). */
+#ifndef BROKER_PARTITIONS_REBUILD_H
+#define BROKER_PARTITIONS_REBUILD_H
+
+#include "broker/partitions/partition.h"
+
+void rebuild_producers(struct broker *b, struct partition *p);
+/* If producer state was loaded without some lost records, have they since been restored or
+ * skipped? */
+bool rebuild_gap_closed(struct partition *p);
+void rebuild_replay(struct broker *b, struct partition *p);
+/* Refills the replay memory after the wall clock was set back, because expired signatures count
+ * again. */
+void rebuild_replays(struct broker *b);
+/* Call when a follower has appended a batch, so that it keeps the same state as its leader. */
+void rebuild_replicated(struct broker *b, struct partition *p, const struct wire_batch *batch);
+/* Call before truncating the log at `to`. Forgets the signatures of the removed records, so that
+ * they can be sent again. Returns false if they could not be read. The whole log must be stable. */
+bool rebuild_before_truncation(struct broker *b, struct partition *p, int64_t to);
+/* Call after truncation. Removes all traces of the records from producer state and the replay
+ * memory. */
+void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_gone);
+/* Call when the log restarts at a later offset, skipping records that this node never had. */
+void rebuild_reset(struct broker *b, struct partition *p);
+void rebuild_note(struct broker *b, struct partition *p);
+void rebuild_appended(struct broker *b, struct partition *p, size_t n);
+/* Runs once a second. Saves the state of idle partitions, so that a restart has nothing to scan. */
+void rebuild_second(struct broker *b);
+void rebuild_forget(struct broker *b, struct partition *p);
+/* Call before raising the log start. After a crash, the start must not be past the saved
+ * producer state: a marker between the two would be lost, leaving its transaction open forever. */
+void rebuild_before_start(struct broker *b, struct partition *p, int64_t offset);
+void rebuild_start_moved(struct broker *b, struct partition *p);
+
+#endif

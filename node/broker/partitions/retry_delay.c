@@ -1,0 +1,116 @@
+#include "broker/partitions/retry_delay.h"
+#include "broker/partitions/unread.h"
+
+#include "base/log.h"
+
+/* Records appended by this time are due. While the clock is uncertain, the earlier time is used. */
+static int64_t due_until_ms(const struct broker *b, const struct partition *p)
+{
+    return b->early_ms - view_ladder_delay_ms(p->topic->view);
+}
+
+static bool still_waits(const struct partition *p, int64_t until_ms)
+{
+    const struct partition_waiting *w = &p->waiting;
+    return w->epoch == p->leader_epoch && w->found_ms <= until_ms && until_ms < w->appended_ms &&
+           w->offset >= plog_start_offset(p->log);
+}
+
+/* Returns the first offset in log order that is not due, so that no later record is delivered
+ * early if two leaders' clocks differ. The log is searched once for each batch that becomes due. */
+static int64_t first_waiting(const struct broker *b, struct partition *p)
+{
+    int64_t until_ms = due_until_ms(b, p), offset = -1, appended_ms = -1;
+    struct err err = {0};
+    if (still_waits(p, until_ms))
+        return p->waiting.offset;
+    p->waiting = (struct partition_waiting){0};
+    if (plog_find_time(b->store, p->log, until_ms + 1, &offset, &appended_ms, &err)) {
+        log_event(LOG_ERROR, "broker", "which retries are due cannot be read",
+                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+                  LOG_T("why", err.msg));
+        return plog_start_offset(p->log);
+    }
+    if (offset < 0 || offset >= p->high_watermark) /* it may still be truncated */
+        return p->high_watermark;
+    p->waiting = (struct partition_waiting){.offset = offset,
+                                            .appended_ms = appended_ms,
+                                            .found_ms = until_ms,
+                                            .epoch = p->leader_epoch};
+    return offset;
+}
+
+int64_t ladder_bound(const struct broker *b, struct partition *p, bool skips_delay, int64_t bound)
+{
+    if (!view_is_rung(p->topic->view) || skips_delay)
+        return bound;
+    int64_t waiting = first_waiting(b, p);
+    return waiting < bound ? waiting : bound;
+}
+
+int64_t ladder_due_in_ms(const struct broker *b, const struct partition *p)
+{
+    if (!view_is_rung(p->topic->view))
+        return INT64_MAX;
+    int64_t until_ms = due_until_ms(b, p);
+    return still_waits(p, until_ms) ? p->waiting.appended_ms - until_ms : INT64_MAX;
+}
+
+bool ladder_is_read_whole(const struct broker *b, struct slice topic, struct slice group)
+{
+    char room[LADDER_NAME_SIZE];
+    struct ladder_name l;
+    return view_ladder_origin(b->view, topic, &l) && l.rung != LADDER_DEAD &&
+           slice_eq(ladder_group(&l, room), group);
+}
+
+/* ---- metrics ---- */
+
+/* Counts over the partitions that this node leads. Returns false if it leads none. */
+static bool count_held(const struct broker *b, const struct topic_row *t, uint64_t *n)
+{
+    bool leads = false;
+    *n = 0;
+    for (int32_t i = 0; i < t->partitions_n; i++) {
+        struct partition *p = t->partition[i];
+        if (!p || !p->lead)
+            continue;
+        int64_t from = view_is_rung(t->view) ? first_waiting(b, p) : plog_start_offset(p->log);
+        if (p->outcomes) /* markers and aborted records are not dead letters */
+            from = unread_first(b, p, from, p->high_watermark).offset;
+        *n += from < p->high_watermark ? (uint64_t)(p->high_watermark - from) : 0;
+        leads = true;
+    }
+    return leads;
+}
+
+static void print_held(const struct broker *b, struct bytes *out, bool rungs, const char *name,
+                       const char *help)
+{
+    struct bytes label = {0};
+    struct map_iter it = {0};
+    metric_head(out, name, "gauge", help);
+    while (map_next(&b->partitions.topics_by_name, &it)) {
+        const struct topic_row *t = it.value;
+        struct ladder_name l;
+        uint64_t n;
+        if (view_is_rung(t->view) != rungs || !view_ladder_name(t->view, &l) ||
+            !count_held(b, t, &n))
+            continue;
+        bytes_clear(&label);
+        metric_label(&label, "topic", l.topic);
+        bytes_printf(&label, ",group=\"%.*s\"", SLICE_FMT(l.group));
+        if (rungs)
+            bytes_printf(&label, ",rung=\"%d\"", l.rung);
+        metric_line(out, name, bytes_cstr(&label), n);
+    }
+    bytes_free(&label);
+}
+
+void ladder_metrics(const struct broker *b, struct bytes *out)
+{
+    print_held(b, out, true, "writ_retry_waiting_records",
+               "Retry records that are not yet due, in partitions led here.");
+    print_held(b, out, false, "writ_retry_dead_records",
+               "Dead letters that are kept, in partitions led here.");
+}

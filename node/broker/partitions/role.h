@@ -1,0 +1,14 @@
+/* This node's role for a partition (role.c). */
+#ifndef BROKER_PARTITIONS_ROLE_H
+#define BROKER_PARTITIONS_ROLE_H
+
+#include "broker/partitions/partition.h"
+
+/* Call when the partition's entry in the view has changed. */
+void role_apply(struct broker *b, struct partition *p);
+void role_forget(struct broker *b, struct partition *p); /* the partition is being removed */
+/* Call when the view or this node's broker epoch has changed. Decides whether the node may lead
+ * at all. */
+void role_registration(struct broker *b);
+
+#endif

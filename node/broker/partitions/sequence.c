@@ -1,0 +1,220 @@
+/* Idempotent producers (KIP-98, KIP-360): the partition's memory of sequences, asked in the order
+ * of the admission queue. A refused batch leaves it untouched, so what the producer had sent behind
+ * it is out of order.
+ *
+ * Kafka always answers that with 45, and clients pay for it: librdkafka raises its epoch and sends
+ * again what it has no answer for, which may be stored already (confluentinc/librdkafka #4953), or
+ * ends the producer (#3584, before 2.3.0); others give the error to the application. So 45 is said
+ * only when the gap cannot be one that the cluster has made itself: one batch told to come again,
+ * or lost with its connection, and the ones behind it already here; or this node does not know yet
+ * that another one leads. While that may be, the ones behind it are told to come again too. They
+ * come in order then. */
+#include "broker/partitions/sequence.h"
+#include "broker/lease.h"
+#include "broker/partitions/stable.h"
+
+#include "base/log.h"
+
+struct txn_batch sequence_batch(const struct wire_batch *batch)
+{
+    return (struct txn_batch){
+        .producer_id = batch->producer_id,
+        .epoch = batch->producer_epoch,
+        .base_sequence = batch->base_sequence,
+        .records_n = wire_batch_offsets(batch),
+    };
+}
+
+void sequence_put_off(const struct broker *b, struct partition *p, const struct wire_batch *batch,
+                      int16_t error)
+{
+    if (batch && batch->producer_id >= 0) {
+        struct txn_batch t = {.producer_id = batch->producer_id,
+                              .base_sequence = batch->base_sequence};
+        txn_put_off(p->producers, batch->producer_id);
+        txn_sequence_reused(p->producers, &t);
+    }
+    p->put_off_ms = b->now_ms;
+    p->put_off_error = error;
+}
+
+void sequence_refused(struct partition *p, const struct wire_batch *batch)
+{
+    if (batch->producer_id >= 0)
+        txn_refused(p->producers, batch->producer_id, batch->producer_epoch);
+}
+
+/* The number of the batch's transaction; -1: it is in none that may write here. */
+static int64_t transaction_of(const struct partition *p, const struct wire_batch *batch)
+{
+    if (!(batch->attributes & WIRE_BATCH_TRANSACTIONAL) || !p->outcomes)
+        return -1;
+    return txn_outcomes_permitted(p->outcomes, batch->producer_id, batch->producer_epoch,
+                                  p->leader_epoch);
+}
+
+void sequence_rejected_in_transaction(const struct broker *b, struct partition *p,
+                                      const struct wire_batch *batch)
+{
+    int64_t transaction = transaction_of(p, batch);
+    if (transaction < 0 || batch->base_sequence < 0 || batch->last_offset_delta < 0 ||
+        batch->last_offset_delta == INT32_MAX) /* the batch may be malformed */
+        return;
+    struct txn_batch t = sequence_batch(batch);
+    txn_rejected_in(p->producers, &t, transaction, b->now_ms);
+}
+
+void sequence_unled(struct broker *b)
+{
+    b->partitions.unled_until_ms = b->now_ms + BROKER_GAP_MS;
+}
+
+void sequence_lead(const struct broker *b, struct partition *p)
+{
+    /* Nobody led before the first epoch, so only this node can have sent a batch away. */
+    if (p->leader_epoch > 0 || b->now_ms < b->partitions.unled_until_ms)
+        sequence_put_off(b, p, NULL, WIRE_E_NOT_LEADER_OR_FOLLOWER);
+}
+
+/* For how long has this batch come again, with none of its producer before it? */
+static int64_t insisted_ms(const struct broker *b, struct partition *p, const struct txn_batch *t)
+{
+    return b->now_ms - txn_ahead_since(p->producers, t, b->now_ms, BROKER_GAP_DOUBT_MS);
+}
+
+/* Can what is missing before this batch still come? */
+static bool gap_may_close(const struct broker *b, struct partition *p, const struct txn_batch *t)
+{
+    if (b->now_ms - p->put_off_ms < BROKER_GAP_MS)
+        return true;
+    if (!p->replicated)
+        return false;
+    /* Another node may lead already, and have what is missing here. */
+    p->put_off_error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+    return !lease_confirmed(b) || insisted_ms(b, p, t) < BROKER_GAP_DOUBT_MS;
+}
+
+/* Nothing of this producer is stored, and its sequence is not 0. Either it has written to the
+ * partition before (the topic was made anew, its records are deleted, it was silent for long): any
+ * sequence is as good as 0 then, as in Kafka, and an error would end librdkafka's producer. Or
+ * batches before this one are missing: lost, told to come again, or refused for good. This one must
+ * not be stored then: it would shut out those that still come, and clients give their numbers again
+ * after a refusal, so that a later batch would pass for a duplicate. Only the client knows, and it
+ * sends a batch again when it has the answers to those before it. */
+static bool may_begin_here(const struct broker *b, struct partition *p, const struct txn_batch *t)
+{
+    return lease_confirmed(b) && insisted_ms(b, p, t) >= BROKER_GAP_UNKNOWN_MS;
+}
+
+bool sequence_is_stored(const struct broker *b, struct partition *p, const struct wire_batch *batch,
+                        struct txn_stored *stored)
+{
+    if (batch->producer_id < 0)
+        return false;
+    struct txn_batch t = sequence_batch(batch);
+    return txn_check(p->producers, &t, b->now_ms, stored) == TXN_DUPLICATE;
+}
+
+int16_t sequence_check(struct broker *b, struct partition *p, const struct wire_batch *batch,
+                       struct txn_stored *stored, const char **message)
+{
+    if (batch->producer_id < 0)
+        return 0;
+    static const char early[] =
+        "earlier batches of this producer have not arrived yet; send this one again after them";
+    struct txn_batch t = sequence_batch(batch);
+    enum txn_answer answer = txn_check(p->producers, &t, b->now_ms, stored);
+    if ((answer == TXN_OUT_OF_ORDER || answer == TXN_UNKNOWN_PRODUCER) &&
+        txn_follows_rejected(p->producers, &t, transaction_of(p, batch)))
+        return 0;
+    switch (answer) {
+    case TXN_NEXT:
+        return 0;
+    case TXN_DUPLICATE:
+        return -1;
+    case TXN_OUT_OF_ORDER:
+        if (txn_is_ahead(p->producers, &t) && gap_may_close(b, p, &t)) {
+            *message = early;
+            return p->put_off_error;
+        }
+        if (p->replicated && !lease_confirmed(b)) { /* a new leader may have what is missing */
+            *message = early;
+            return WIRE_E_NOT_LEADER_OR_FOLLOWER;
+        }
+        *message = "the batch's sequence number is not the next one for its producer";
+        return WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER;
+    case TXN_INVALID_EPOCH:
+        *message = "the producer has a newer epoch";
+        return WIRE_E_INVALID_PRODUCER_EPOCH;
+    case TXN_UNKNOWN_PRODUCER:
+        *message = early;
+        return may_begin_here(b, p, &t) ? 0 : WIRE_E_NOT_LEADER_OR_FOLLOWER;
+    case TXN_FULL:
+        log_limit("broker", "producers of a partition", "too many producers write to the partition",
+                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+                  LOG_I("most", TXN_PRODUCERS_MAX));
+        sequence_put_off(b, p, batch, WIRE_E_NOT_ENOUGH_REPLICAS);
+        *message = "too many producers write to this partition; try again";
+        return WIRE_E_NOT_ENOUGH_REPLICAS;
+    }
+    UNREACHABLE();
+}
+
+int16_t sequence_returned(struct broker *b, struct partition *p, const struct wire_batch *batch,
+                          struct txn_stored *stored, const char **message)
+{
+    struct txn_batch t = sequence_batch(batch);
+    switch (txn_check(p->producers, &t, b->now_ms, stored)) {
+    case TXN_DUPLICATE:
+        return -1;
+    case TXN_NEXT:
+    case TXN_UNKNOWN_PRODUCER:
+        return 0;
+    case TXN_OUT_OF_ORDER:
+        if (txn_is_ahead(p->producers, &t))
+            return 0;
+        break;
+    case TXN_INVALID_EPOCH:
+        break;
+    case TXN_FULL:
+        *message = "too many producers write to this partition; try again";
+        return WIRE_E_NOT_ENOUGH_REPLICAS;
+    }
+    *message = "these records were already redriven: another redrive is running";
+    return WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER;
+}
+
+void sequence_appended(struct broker *b, struct partition *p, const struct wire_batch *batch,
+                       int64_t base_offset)
+{
+    struct txn_marker marker;
+    if (batch->producer_id < 0)
+        return;
+    if (batch->attributes & WIRE_BATCH_CONTROL) {
+        if (txn_marker_read(batch, &marker))
+            txn_outcomes_marker(partition_outcomes(b, p), &marker, base_offset, b->now_ms);
+        return;
+    }
+    struct txn_batch t = sequence_batch(batch);
+    txn_record(p->producers, &t, base_offset, -1, b->now_ms);
+    if (batch->attributes & WIRE_BATCH_TRANSACTIONAL && batch->records_count > 0)
+        txn_outcomes_batch(partition_outcomes(b, p), batch->producer_id, base_offset, b->now_ms);
+}
+
+void sequence_tick(struct broker *b)
+{
+    if (b->now_ms < b->partitions.expire_at_ms)
+        return;
+    b->partitions.expire_at_ms = b->now_ms + BROKER_PRODUCER_EXPIRY_EVERY_MS;
+    struct map_iter it = {0};
+    while (map_next(&b->partitions.topics_by_id, &it)) {
+        const struct topic_row *t = it.value;
+        for (int32_t i = 0; i < t->partitions_n; i++) {
+            const struct partition *p = t->partition[i];
+            if (p)
+                txn_expire(p->producers, b->now_ms);
+            if (p && p->outcomes)
+                txn_outcomes_expire(p->outcomes, b->now_ms);
+        }
+    }
+}

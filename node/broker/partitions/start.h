@@ -1,0 +1,25 @@
+/* The log start (start.c). Once reported to a client, it never moves back. */
+#ifndef BROKER_PARTITIONS_START_H
+#define BROKER_PARTITIONS_START_H
+
+#include "broker/partitions/partition.h"
+
+/* These functions notify no waiters. They only record changes (CHANGED_START, CHANGED_WISH). */
+
+/* Returns the log start that may be reported to clients. Returns -1 if this node is not the
+ * leader, or has just become leader and a replica that may lead has not yet reported its own
+ * start. */
+int64_t start_told(const struct partition *p);
+void start_lead(struct partition *p);   /* this node becomes the leader */
+void start_resign(struct partition *p); /* this node stops leading */
+/* For DeleteRecords and retention: raises the start to `offset` once the in-sync replicas have
+ * raised theirs. */
+void start_wish(struct broker *b, struct partition *p, int64_t offset);
+/* Call when a follower has reported its start, the ISR has changed, or this log's start has
+ * moved. */
+void start_moved(struct broker *b, struct partition *p);
+/* Applies the leader's requested start, and the start that all possible leaders hold. */
+void start_follow(struct broker *b, struct partition *p, int64_t wish, int64_t held);
+void start_retain(struct broker *b); /* applies retention to partitions led here */
+
+#endif

@@ -1,0 +1,68 @@
+/* The state of topics and partitions: appends, reads, replication, compaction and repair. Appends
+ * and reads belong to their callers, and are linked into the queues of partitions while they wait.
+ */
+#ifndef BROKER_PARTITIONS_STATE_H
+#define BROKER_PARTITIONS_STATE_H
+
+#include "base/arena.h"
+#include "base/map.h"
+#include "broker/idmap.h"
+#include "broker/partitions/once_state.h"
+#include "timer/deadline.h"
+
+struct fetch_work;
+struct partition;
+struct produce_part;
+
+/* The partitions' side of transactions. */
+struct partition_txns {
+    struct idmap questions; /* requests for permits (txn_gate.c) */
+    struct deadlines questions_due;
+    uint64_t next_question, asked;
+    struct marker_wait *marker; /* owned; not yet replicated (txn_markers.c) */
+    size_t markers_n, markers_cap;
+    bool markers_moved; /* some may be replicated now */
+};
+
+struct partitions {
+    const struct coordinator_hooks *hooks;
+    struct map topics_by_name; /* -> struct topic_row */
+    struct map topics_by_id;
+    bool registered;           /* the view knows this run of the node */
+    uint64_t orphan_replicas;  /* on the disk, and the view does not know their topic */
+    struct cleaner *cleaner;   /* owned */
+    struct repairs *repairs;   /* owned */
+    struct scrubber *scrubber; /* owned */
+
+    /* Both lists are empty between steps. */
+    struct partition *changed; /* partition_note */
+    struct fetch_work *dirty;  /* reads to resume */
+
+    /* Batches in progress, and what is remembered of those that were stored. */
+    struct partition *room_first, *room_last;    /* whose next batch waits for space in the store */
+    struct idmap judging;                        /* job ID -> struct produce_part */
+    struct produce_part *pool_first, *pool_last; /* wait for a place in the pool */
+    uint64_t next_job_id;
+    struct admit_scratch *scratch; /* broker_scratch */
+    struct txn_replay *replay;     /* owned; one for all partitions */
+    uint64_t next_replay_id;
+    struct once_state once;
+    struct partition_txns txn;
+    struct partition *unnoted; /* written to since their producer state was saved */
+    int64_t expire_at_ms;      /* of the next search for idle producers */
+    int64_t unled_until_ms;    /* until then, batches that came before a leadership are retried */
+
+    /* Following other nodes. */
+    struct fetcher *fetchers;
+    bool fetchers_dirty;        /* within a step: some may have something to send */
+    int64_t copy_paid_us;       /* what copies have fetched is within the rate from then on */
+    struct arena replica_arena; /* scratch for one response of a leader */
+
+    /* Leading other nodes. */
+    size_t led_replicated;     /* partitions that this node leads and others follow */
+    struct isr_wish *isr_wish; /* owned; the first isr_sent are with the catalogue */
+    size_t isr_wishes, isr_wish_cap, isr_sent;
+    int64_t isr_sweep_ms; /* of the next search for lagging followers */
+};
+
+#endif

@@ -1,0 +1,286 @@
+/* The view as the broker works with it: a row for each topic, a row for each partition that this
+ * node holds. Switching to another view touches only what differs. */
+#include "broker/partitions/topics.h"
+#include "broker/partitions/cleaner.h"
+#include "broker/partitions/once_memory.h"
+#include "broker/partitions/produce.h"
+#include "broker/partitions/rebuild.h"
+#include "broker/partitions/role.h"
+#include "broker/partitions/waiters.h"
+
+#include "base/log.h"
+
+/* ---- partitions ---- */
+
+static bool partition_is_here(const struct broker *b, const struct view_partition *vp)
+{
+    return view_ids_have(vp->replicas, vp->replicas_n, b->config.node_id);
+}
+
+static void partition_apply(struct broker *b, struct partition *p)
+{
+    const struct view_topic *t = p->topic->view;
+    bool forever = t->cleanup == CLEANUP_COMPACT; /* the newest value of a key stays */
+    p->view = &t->partition[p->index];
+    plog_set_settings(p->log, &(struct plog_settings){
+                                  .retention_ms = forever ? -1 : once_memory_retention_ms(t),
+                                  .retention_bytes = forever ? -1 : t->retention_bytes,
+                                  .segment_bytes = (uint64_t)t->segment_bytes,
+                                  .segment_ms = cleaner_segment_ms(b, t),
+                                  .batch_bytes = (uint64_t)t->max_message_bytes,
+                              });
+    rebuild_replay(b, p);
+    once_memory_apply(b, p);
+    role_apply(b, p);
+}
+
+static struct partition *partition_new(struct broker *b, struct topic_row *t, int32_t index)
+{
+    struct partition *p = MEM_NEW(struct partition);
+    p->topic = t;
+    p->index = index;
+    p->leader_epoch = -1;
+    p->leader_high_watermark = p->start_held = -1;
+    struct plog_id id = {.partition = index};
+    memcpy(id.topic, t->id.bytes, sizeof id.topic);
+    p->log = store_find(b->store, &id);
+    if (!p->log)
+        p->log = store_create(b->store, &id, b->now_ms);
+    plog_set_user(p->log, p);
+    p->replay_id = ++b->partitions.next_replay_id;
+    p->note_after_bytes = BROKER_NOTE_BYTES;
+    rebuild_producers(b, p);
+    partition_apply(b, p);
+    return p;
+}
+
+static void partition_free(struct broker *b, struct partition *p)
+{
+    once_memory_free(b, p);
+    replica_leader_free(p->lead);
+    txn_producers_free(p->producers);
+    txn_outcomes_free(p->outcomes);
+    mem_free(p);
+}
+
+/* error: why whoever waits for it waits in vain. */
+static void partition_remove(struct broker *b, struct partition *p, int16_t error)
+{
+    waiters_dismiss(b, p, error);
+    role_forget(b, p);
+    rebuild_forget(b, p);
+    store_delete(b->store, p->log, &b->ops);
+    partition_free(b, p);
+}
+
+/* ---- topics ---- */
+
+/* A contract cannot know the settings of the nodes, so each node compares them itself. */
+static void topic_check_record_limit(const struct broker *b, struct topic_row *t)
+{
+    int64_t limit = t->view->contract ? t->view->contract->record_limit_bytes : 0;
+    int64_t journal = (int64_t)store_room_max(b->store), request = b->config.max_request_bytes;
+    int64_t most = journal < request ? journal : request;
+    if (limit != t->record_limit_bytes && limit > most)
+        log_event(
+            LOG_WARN, "broker", "limits.record is larger than any batch that this node accepts",
+            LOG_S("topic", t->name), LOG_I("limits_record", limit), LOG_I("batch_bytes", most),
+            LOG_T("raise", journal < request ? "journal-file and journal-group" : "request-max"));
+    t->record_limit_bytes = limit;
+}
+
+static void topic_apply(struct broker *b, struct topic_row *t, const struct view_topic *v)
+{
+    t->view = v;
+    topic_check_record_limit(b, t);
+    if (v->partitions_n > t->partitions_n) {
+        t->partition = mem_realloc(t->partition, (size_t)v->partitions_n * sizeof *t->partition);
+        memset(t->partition + t->partitions_n, 0,
+               (size_t)(v->partitions_n - t->partitions_n) * sizeof *t->partition);
+        t->partitions_n = v->partitions_n;
+    }
+    for (int32_t i = 0; i < v->partitions_n; i++) {
+        struct partition *p = t->partition[i];
+        bool here = partition_is_here(b, &v->partition[i]);
+        if (p && here) {
+            partition_apply(b, p);
+        } else if (here) {
+            t->partition[i] = partition_new(b, t, i);
+        } else if (p) {
+            /* This run has held it under an older view; the new one gives it to others
+             * (reassignment). Only that is reason enough to remove data. */
+            log_event(LOG_INFO, "broker", "replica moved away", LOG_S("topic", t->name),
+                      LOG_I("partition", i));
+            t->partition[i] = NULL;
+            partition_remove(b, p, WIRE_E_NOT_LEADER_OR_FOLLOWER);
+        }
+    }
+}
+
+static struct topic_row *topic_new(struct broker *b, const struct view_topic *v)
+{
+    struct topic_row *t = MEM_NEW(struct topic_row);
+    t->id = v->id;
+    t->name = slice_of(mem_strndup((const char *)v->name.p, v->name.n), v->name.n);
+    map_put(&b->partitions.topics_by_id, slice_of(t->id.bytes, sizeof t->id.bytes), t);
+    if (!v->kept_until_ms)
+        map_put(&b->partitions.topics_by_name, t->name, t);
+    return t;
+}
+
+/* Deleted, but kept: its partitions go on, and no client finds it. Or it is back. Who waits for
+ * something of it gets that still, or its time passes. */
+static void topic_rename(struct broker *b, struct topic_row *t, const struct view_topic *v)
+{
+    struct slice old = t->name;
+    log_event(LOG_INFO, "broker", v->kept_until_ms ? "topic deleted, and kept" : "topic is back",
+              LOG_S("topic", view_topic_name(v)));
+    if (map_get(&b->partitions.topics_by_name, old) == t)
+        map_remove(&b->partitions.topics_by_name, old);
+    t->name = slice_of(mem_strndup((const char *)v->name.p, v->name.n), v->name.n);
+    mem_free((void *)old.p);
+    if (v->kept_until_ms)
+        return;
+    map_put(&b->partitions.topics_by_name, t->name, t);
+    waiters_topic_back(b, t->name);
+}
+
+static void topic_remove(struct broker *b, struct topic_row *t)
+{
+    log_event(LOG_INFO, "broker", "topic removed", LOG_S("topic", view_topic_name(t->view)));
+    /* First of all nobody finds it any more: a request that waited behind one that is answered here
+     * begins at once. */
+    map_remove(&b->partitions.topics_by_id, slice_of(t->id.bytes, sizeof t->id.bytes));
+    if (map_get(&b->partitions.topics_by_name, t->name) == t)
+        map_remove(&b->partitions.topics_by_name, t->name);
+    for (int32_t i = 0; i < t->partitions_n; i++)
+        if (t->partition[i])
+            partition_remove(b, t->partition[i], WIRE_E_UNKNOWN_TOPIC_OR_PARTITION);
+    waiters_topic_gone(b, view_topic_name(t->view));
+    mem_free(t->partition);
+    mem_free((void *)t->name.p);
+    mem_free(t);
+}
+
+/* Was it given to others while this node was away? The view must be of this life: one from before
+ * its registration may be older than the replica. */
+static bool topics_moved_away(const struct broker *b, const struct view_topic *t, int32_t index)
+{
+    return b->partitions.registered && b->broker_epoch != 0 && !t->deleted &&
+           index < t->partitions_n && !partition_is_here(b, &t->partition[index]);
+}
+
+/* Replicas found on the disk whose topic the view knows as deleted, or that it gives to others, go
+ * away: the node died between the view and the removal. Replicas of topics that the view does not
+ * know at all are left alone: the view may be older than the disk, and data is never removed on a
+ * doubt. */
+void topics_remove_orphans(struct broker *b)
+{
+    b->partitions.orphan_replicas = 0;
+    struct plog *next = store_next(b->store, NULL);
+    while (next) {
+        struct plog *log = next;
+        next = store_next(b->store, log);
+        if (plog_user(log))
+            continue;
+        struct topic_id id;
+        memcpy(id.bytes, plog_id(log)->topic, sizeof id.bytes);
+        const struct view_topic *t = view_topic_by_id(b->view, &id);
+        if (t && (t->deleted || topics_moved_away(b, t, plog_id(log)->partition))) {
+            log_event(LOG_INFO, "broker",
+                      t->deleted ? "topic removed" : "replica of an earlier life removed",
+                      LOG_S("topic", view_topic_name(t)),
+                      LOG_I("partition", plog_id(log)->partition));
+            store_delete(b->store, log, &b->ops);
+        } else {
+            b->partitions.orphan_replicas++;
+        }
+    }
+}
+
+static void topics_take(struct broker *b, const struct view *old)
+{
+    struct view_diff changed = {.old = old, .now = b->view}, gone = changed;
+    const struct view_topic *was, *is;
+    while (view_diff_next(&changed, &was, &is)) {
+        struct topic_row *t = is ? topic_by_id(b, is->id.bytes) : NULL;
+        if (t && !slice_eq(t->name, is->name))
+            topic_rename(b, t, is);
+        if (is)
+            topic_apply(b, t ? t : topic_new(b, is), is);
+    }
+    while (view_diff_next(&gone, &was, &is))
+        if (!is)
+            topic_remove(b, topic_by_id(b, was->id.bytes));
+}
+
+static bool same_rules(const struct view *a, const struct view *b)
+{
+    return a->governance == b->governance && a->policies_n == b->policies_n &&
+           (a->policies_n == 0 ||
+            memcmp(a->policy, b->policy, a->policies_n * sizeof *a->policy) == 0);
+}
+
+static void topic_judge(struct topic_row *t, const struct view *v)
+{
+    t->closed = !t->view->contract && !t->view->internal && !view_is_ladder(t->view) &&
+                !view_name_ungoverned(v, t->name);
+}
+
+/* Which topics are closed to writes follows from the policies, too. */
+static void topics_judge(struct broker *b, const struct view *old)
+{
+    struct view_diff changed = {.old = old, .now = b->view};
+    const struct view_topic *was, *is;
+    struct map_iter it = {0};
+    if (old && same_rules(old, b->view)) {
+        while (view_diff_next(&changed, &was, &is))
+            if (is)
+                topic_judge(topic_by_id(b, is->id.bytes), b->view);
+        return;
+    }
+    while (map_next(&b->partitions.topics_by_id, &it))
+        topic_judge(it.value, b->view);
+}
+
+void topics_switch_view(struct broker *b, const struct view *view)
+{
+    const struct view *old = b->view;
+    b->view = view;
+    if (!old)
+        role_registration(b); /* before there are partitions */
+    topics_take(b, old);
+    topics_judge(b, old);
+    role_registration(b);
+    if (!old || b->partitions.orphan_replicas) /* none comes later */
+        topics_remove_orphans(b);
+    /* Only now: removed topics were still described by the old view. */
+    view_unref(old);
+}
+
+void topics_forget_batches(struct broker *b)
+{
+    struct map_iter it = {0};
+    while (map_next(&b->partitions.topics_by_id, &it)) {
+        const struct topic_row *t = it.value;
+        for (int32_t i = 0; i < t->partitions_n; i++)
+            if (t->partition[i])
+                produce_forget(t->partition[i]);
+    }
+}
+
+void topics_free_all(struct broker *b)
+{
+    struct map_iter it = {0};
+    while (map_next(&b->partitions.topics_by_id, &it)) {
+        struct topic_row *t = it.value;
+        for (int32_t i = 0; i < t->partitions_n; i++)
+            if (t->partition[i])
+                partition_free(b, t->partition[i]);
+        mem_free(t->partition);
+        mem_free((void *)t->name.p);
+        mem_free(t);
+    }
+    map_free(&b->partitions.topics_by_id);
+    map_free(&b->partitions.topics_by_name);
+}

@@ -1,0 +1,93 @@
+#include "broker/partitions/unread.h"
+#include "broker/partitions/stable.h"
+
+#include "base/codec.h"
+
+enum { BATCHES_MAX = 10000 }; /* skipped in one search */
+
+enum holds { HOLDS_NONE, HOLDS_RECORD, HOLDS_UNKNOWN };
+
+/* Judging by the header alone, does the batch have a record at `from` or later? */
+static enum holds header_holds(const struct partition *p, const struct wire_batch *batch,
+                               int64_t base_offset, int64_t from)
+{
+    if (batch->records_count == 0 || batch->attributes & WIRE_BATCH_CONTROL ||
+        (batch->attributes & WIRE_BATCH_TRANSACTIONAL &&
+         partition_is_aborted(p, batch->producer_id, base_offset)))
+        return HOLDS_NONE;
+    return from <= base_offset || wire_batch_offsets(batch) == batch->records_count ? HOLDS_RECORD
+                                                                                    : HOLDS_UNKNOWN;
+}
+
+static bool records_reach(struct slice bytes, int64_t from)
+{
+    struct admit_scratch *scratch = admit_scratch_new();
+    struct admit_cursor c;
+    bool found = !admit_cursor_open(&c, scratch, 0, bytes);
+    while (!found && wire_record_next(&c.it, &c.record, NULL) == 1)
+        found = wire_record_offset(&c.batch, &c.record) >= from;
+    admit_scratch_free(scratch);
+    return found;
+}
+
+/* Fast path for the usual case, which avoids reading and verifying a whole batch. */
+static bool is_record_at(const struct broker *b, struct partition *p, int64_t offset)
+{
+    struct plog_range range;
+    struct wire_batch batch;
+    uint8_t h[WIRE_BATCH_HEADER_BYTES];
+    if (plog_read(b->store, p->log, offset, 1, INT64_MAX, &range, NULL) || range.size_bytes == 0 ||
+        b->disk->read(b->disk, range.path, range.position, h, sizeof h) != (int64_t)sizeof h)
+        return false;
+    be32_put(h + 8, WIRE_BATCH_HEADER_BYTES - WIRE_BATCH_PREFIX_BYTES); /* parse the header only */
+    return !wire_batch_parse(slice_of(h, sizeof h), &batch, NULL) && batch.base_offset <= offset &&
+           header_holds(p, &batch, batch.base_offset, offset) == HOLDS_RECORD;
+}
+
+struct search {
+    const struct partition *p;
+    int64_t at, end; /* there is no record before `at` */
+    uint32_t passed;
+    bool found;
+};
+
+static bool search_batch(void *arg, int64_t base_offset, struct slice bytes)
+{
+    struct search *s = arg;
+    struct wire_batch batch;
+    s->at = base_offset > s->at ? base_offset : s->at;
+    if (s->at >= s->end)
+        return false;
+    enum holds holds = wire_batch_parse(bytes, &batch, NULL)
+                           ? HOLDS_RECORD
+                           : header_holds(s->p, &batch, base_offset, s->at);
+    s->found = holds == HOLDS_RECORD || (holds == HOLDS_UNKNOWN && records_reach(bytes, s->at));
+    if (!s->found)
+        s->at = base_offset + wire_batch_offsets(&batch);
+    return !s->found && ++s->passed < BATCHES_MAX;
+}
+
+static bool is_in_gap(const struct partition *p, int64_t offset)
+{
+    return p->gap.epoch == p->leader_epoch && p->gap.from <= offset && offset < p->gap.to;
+}
+
+bool unread_is_known_empty(const struct partition *p, int64_t from, int64_t end)
+{
+    return is_in_gap(p, from) && p->gap.to >= end;
+}
+
+struct unread unread_first(const struct broker *b, struct partition *p, int64_t from, int64_t end)
+{
+    bool resumes = is_in_gap(p, from);
+    struct search s = {.p = p, .at = resumes ? p->gap.to : from, .end = end};
+    if (s.at >= end)
+        return (struct unread){end, true};
+    if (is_record_at(b, p, s.at) || plog_scan(b->store, p->log, s.at, search_batch, &s, NULL) ||
+        s.found)
+        return (struct unread){s.at, s.at < partition_stable_offset(p)};
+    /* All groups that are caught up are in the same gap, so only one gap is cached. */
+    s.at = s.passed < BATCHES_MAX || s.at > end ? end : s.at;
+    p->gap = (struct partition_gap){resumes ? p->gap.from : from, s.at, p->leader_epoch};
+    return (struct unread){s.at, s.at == end};
+}

@@ -1,9 +1,0 @@
-/* Writing of batches from a backup (restore.c). */
-#ifndef BROKER_RESTORE_H
-#define BROKER_RESTORE_H
-
-#include "broker/produce.h"
-
-bool restore_decide(struct broker *b, struct produce_part *part); /* false: no space yet */
-
-#endif

@@ -1,0 +1,149 @@
+/* Connections and their requests (conn.c): the caller's identity and the order of responses. */
+#ifndef BROKER_SESSIONS_CONN_H
+#define BROKER_SESSIONS_CONN_H
+
+#include "broker/state.h"
+#include "policy/caller.h"
+
+struct fetch_session;
+struct login;
+
+struct conn {
+    uint64_t id;
+    uint64_t order;       /* higher for one that was opened later */
+    int32_t node;         /* PEER_CLIENT, PEER_UNPROVEN, or the node of a replica connection */
+    struct slice peer;    /* owned text */
+    struct caller caller; /* the only principal and credential, however authenticated (login.h) */
+    int64_t expires_ms;   /* of that credential, as Unix time; 0: never */
+    uint32_t listener;    /* as in broker_visitor.listener */
+    bool login_needed;    /* only login requests are served until it logs in */
+    bool by_gateway;      /* on behalf of an HTTP client, or of the gateway itself */
+    bool by_api;          /* handed over by the admin listener */
+    bool backs_up;        /* as in broker_visitor */
+    bool administers;     /* by_api, and an administrator in the current view */
+    struct login *login;  /* owned; NULL: no login has begun */
+    struct deadline login_by;
+    int64_t login_until_ms;                          /* deadline to reauthenticate; 0: none */
+    uint32_t login_requests;                         /* requests received before the login */
+    char client_id[64];                              /* of the last request, truncated */
+    char software[BROKER_SOFTWARE_NAME_MAX * 2 + 2]; /* "name/version" from ApiVersions v3+ */
+    struct request_row *first, *last;                /* requests with unsent responses, in order */
+    uint32_t pending;
+    struct fetch_session *session; /* owned; NULL: none */
+    uint32_t sent_on;              /* redirects to a nearer replica (kafka/fetch_nearest.c) */
+    int64_t sent_on_until_ms;      /* when sent_on is reset */
+    struct quota_payer payer;      /* quotas.h */
+    struct deadline rest;          /* reading is paused until then */
+    unsigned rest_kinds;           /* the quotas for which it pauses, as bits */
+    struct rights *rights;         /* owned; NULL until first needed (permissions.c) */
+    bool closing;                  /* EFFECT_CLOSE was emitted; nothing more is sent */
+    bool pumping;
+};
+
+/* c is NULL if the connection is gone. */
+static inline struct slice conn_principal(const struct conn *c)
+{
+    return c ? caller_principal(&c->caller) : SLICE_LIT("anonymous");
+}
+
+/* Is it a Kafka client, as opposed to another node or one of Writ's own commands? */
+static inline bool conn_is_application(const struct conn *c)
+{
+    return c->node == PEER_CLIENT && !c->by_api;
+}
+
+enum row_state {
+    ROW_QUEUED, /* not begun; waits to be first in the list (Fetch) */
+    ROW_ACTIVE, /* begun, response not ready */
+    ROW_DONE,   /* response ready; waits for earlier responses */
+};
+
+struct request_row {
+    uint64_t id; /* never reused */
+    uint64_t conn_id;
+    struct conn *conn;        /* NULL: the connection is gone, or no response is wanted */
+    struct request_row *next; /* in the connection's list, or in the free list */
+    const struct handler *handler;
+    enum row_state state;
+    struct wire_request_header header; /* slices in frame */
+    struct buf *frame;                 /* owned reference; NULL once no longer needed */
+    struct slice body;                 /* of the frame, after the header */
+    struct arena arena;                /* kept when the row is reused */
+    struct deadline deadline;
+    int64_t received_ms;
+    void *request;                 /* decoded, in the arena */
+    void *work;                    /* the handler's state, in the arena */
+    uint32_t left;                 /* parts that are not yet settled */
+    uint32_t catalogue_waits;      /* its pending requests to the catalogue */
+    bool no_answer;                /* not in the connection's list; see handler.unanswered */
+    struct request_row *wait_next; /* in the queue for producer IDs */
+    struct send_part *send;        /* the response, in the arena */
+    size_t send_n;
+    uint64_t send_bytes;
+};
+
+/* The callbacks that handle the requests of one Kafka API. */
+struct handler {
+    bool when_head; /* begin only after the responses to all earlier requests */
+    /* Starts the decoded request in row->request. Responds at once or leaves the row ROW_ACTIVE. */
+    void (*begin)(struct broker *b, struct request_row *row);
+    /* Returns true if the request expects no response, and so is not queued. NULL: all expect
+     * one. */
+    bool (*unanswered)(const struct conn *c, const struct request_row *row);
+    /* Called when all parts of the row are settled, or the row must be rechecked. NULL: the row
+     * never waits for the broker. */
+    void (*resume)(struct broker *b, struct request_row *row);
+    /* Called when a later request of the connection is waiting behind this one. May be NULL. */
+    void (*hurry)(struct broker *b, struct request_row *row);
+    /* Called when the deadline has passed; must respond. NULL: the handler sets no deadline. */
+    void (*expire)(struct broker *b, struct request_row *row);
+    /* Called when the connection is gone; removes the row from all lists. Returns false if the
+     * row must stay until its parts have completed, when it frees itself. NULL: nothing to do. */
+    bool (*abandon)(struct broker *b, struct request_row *row);
+    /* Receives the group module's reply for this row. NULL: the handler does not use that
+     * module. */
+    void (*group_reply)(struct broker *b, struct request_row *row, const struct group_reply *r);
+    /* Called for an unsupported version, with nothing decoded. NULL: the connection is closed. */
+    void (*unknown_version)(struct broker *b, struct request_row *row);
+};
+
+void conn_open(struct broker *b, const struct event *ev);
+/* The connection's listener; NULL for the first listener and for connections of nodes. */
+const struct broker_listener *conn_listener(const struct broker *b, const struct conn *c);
+void conn_view_moved(struct broker *b); /* may disconnect or readmit clients */
+void conn_gone(struct broker *b, uint64_t id);
+void conn_request(struct broker *b, uint64_t id, struct buf *frame);
+void conn_close(struct broker *b, struct conn *c, const char *why); /* EFFECT_CLOSE, once */
+/* The same without a protocol violation; the caller does the logging. `why` must outlive the
+ * step. */
+void conn_end(struct broker *b, struct conn *c, const char *why);
+void conn_expire_rows(struct broker *b); /* those whose deadline has passed */
+void conn_free_all(struct broker *b);
+/* Returns CLUSTER_AUTHORIZATION_FAILED (31) if a client claims to be a replica. Only nodes may,
+ * on the replica port. */
+int16_t conn_check_replica(const struct request_row *row, int32_t replica_id);
+
+/* Encodes `response` and sends it in request order. This may free the row, so do not use it
+ * afterwards. */
+void row_answer(struct broker *b, struct request_row *row, const void *response);
+/* The same, already encoded: parts in the row's arena, with the length prefix. */
+void row_answer_parts(struct broker *b, struct request_row *row, struct send_part *part, size_t n,
+                      uint64_t size_bytes);
+/* Frees a row without responding (acks=0, or its connection is gone). */
+void row_drop(struct broker *b, struct request_row *row);
+void row_set_deadline(struct broker *b, struct request_row *row, int64_t wait_ms);
+struct request_row *row_by_id(const struct broker *b, uint64_t id); /* NULL: gone */
+/* Describes the requester for a group coordinator; the texts are in the row's arena. */
+struct group_call row_group_call(struct request_row *row, uint32_t part);
+/* The completions of coordinators, which know a row only by its ID. It may be gone. */
+void row_group_reply(struct broker *b, const struct group_reply *reply);
+void row_resume(struct broker *b, uint64_t id);
+/* Starts a response in b->out: space for the length, then the header. Finish it with
+ * wire_end_frame(&b->out, 0, cut). */
+void row_begin_answer(struct broker *b, const struct request_row *row);
+static inline struct slice text_or_null(const char *s) /* for error messages in responses */
+{
+    return s ? slice_str(s) : SLICE_NULL;
+}
+
+#endif

@@ -1,0 +1,157 @@
+#include "broker/sessions/quotas.h"
+
+#include "policy/host.h"
+
+/* Clients abandon a request after 30 s, so any longer delay is carried over to later pauses. */
+enum { PAUSE_MAX_MS = 25000 };
+
+static struct quota_rule rule_of(const struct quota *q, char address[HOST_TEXT_BYTES])
+{
+    return (struct quota_rule){.principal = q->principal,
+                               .client_id = q->client_id,
+                               .address = host_normalize(q->address, address),
+                               .rate = {[QUOTA_PRODUCE] = q->produce,
+                                        [QUOTA_FETCH] = q->fetch,
+                                        [QUOTA_REQUESTS] = q->requests,
+                                        [QUOTA_MUTATIONS] = q->mutations,
+                                        [QUOTA_CONNECTIONS] = q->connections}};
+}
+
+/* Returns NULL if the connection has no quota. */
+static struct quota_payer *payer_of(struct broker *b, struct conn *c)
+{
+    if (!c || c->node != PEER_CLIENT || c->administers ||
+        (c->by_gateway && caller_is_root(&c->caller)))
+        return NULL;
+    if (quota_is_empty(b->sessions.quotas) && !c->payer.edition)
+        return NULL;
+    if (quota_is_current(b->sessions.quotas, &c->payer))
+        return &c->payer;
+    char address[HOST_TEXT_BYTES];
+    quota_enter(b->sessions.quotas, &c->payer, conn_principal(c), slice_str(c->client_id),
+                host_normalize(access_host(c->peer), address), b->now_ms);
+    return &c->payer;
+}
+
+void quotas_charge(struct broker *b, struct conn *c, enum quota_kind kind, uint64_t amount)
+{
+    struct quota_payer *p = payer_of(b, c);
+    if (p)
+        quota_charge(p, kind, amount, b->now_ms);
+}
+
+/* Returns the quotas that throttle a request, as bits. As in Kafka, only the request time quota
+ * applies to every request. */
+static unsigned kinds_of(int16_t api_key)
+{
+    switch (api_key) {
+    case WIRE_PRODUCE:
+        return 1u << QUOTA_REQUESTS | 1u << QUOTA_PRODUCE;
+    case WIRE_FETCH:
+        return 1u << QUOTA_REQUESTS | 1u << QUOTA_FETCH;
+    case WIRE_CREATE_TOPICS:
+    case WIRE_DELETE_TOPICS:
+    case WIRE_CREATE_PARTITIONS:
+        return 1u << QUOTA_REQUESTS | 1u << QUOTA_MUTATIONS;
+    default:
+        return 1u << QUOTA_REQUESTS;
+    }
+}
+
+static int32_t pause_ms(struct broker *b, struct conn *c, unsigned kinds)
+{
+    const struct quota_payer *p = payer_of(b, c);
+    int64_t ms = p ? quota_pause_ms(p, kinds, b->now_ms) : 0;
+    return ms < PAUSE_MAX_MS ? (int32_t)ms : PAUSE_MAX_MS;
+}
+
+int32_t quotas_pause_ms(struct broker *b, struct conn *c, int16_t api_key)
+{
+    return pause_ms(b, c, kinds_of(api_key));
+}
+
+uint64_t quotas_fetch_most(struct broker *b, struct conn *c)
+{
+    const struct quota_payer *p = payer_of(b, c);
+    return p ? quota_most(p, QUOTA_FETCH) : UINT64_MAX;
+}
+
+static void rest(struct broker *b, struct conn *c, unsigned kinds)
+{
+    int64_t from_ms = c->rest.place ? c->rest.at_ms : b->now_ms;
+    int64_t until_ms = b->now_ms + pause_ms(b, c, kinds);
+    c->rest_kinds = (c->rest.place ? c->rest_kinds : 0) | kinds;
+    if (until_ms <= from_ms)
+        return;
+    /* Requests already received when the pause began were served, and they extend it. */
+    b->metrics.throttled += !c->rest.place;
+    b->metrics.throttled_ms += (uint64_t)(until_ms - from_ms);
+    deadlines_remove(&b->sessions.rests, &c->rest);
+    deadlines_add(&b->sessions.rests, &c->rest, until_ms);
+}
+
+void quotas_rest(struct broker *b, struct conn *c, int16_t api_key)
+{
+    rest(b, c, kinds_of(api_key));
+}
+
+void quotas_conn_opened(struct broker *b, struct conn *c)
+{
+    quotas_charge(b, c, QUOTA_CONNECTIONS, 1);
+    rest(b, c, 1u << QUOTA_CONNECTIONS);
+}
+
+/* Raising or removing a quota takes effect immediately. */
+static void shorten_rests(struct broker *b)
+{
+    size_t at = 0;
+    for (struct conn *c; (c = idmap_next(&b->sessions.conns, &at));) {
+        if (!c->rest.place)
+            continue;
+        int64_t until_ms = b->now_ms + pause_ms(b, c, c->rest_kinds);
+        if (until_ms >= c->rest.at_ms)
+            continue;
+        deadlines_remove(&b->sessions.rests, &c->rest);
+        deadlines_add(&b->sessions.rests, &c->rest, until_ms);
+    }
+}
+
+void quotas_view_moved(struct broker *b)
+{
+    const struct view *v = b->view;
+    size_t from = v->documents_n, n;
+    uint64_t newest = 0;
+    while (from > 0 && view_document_at(v, from - 1)->kind == DOCUMENT_QUOTA) {
+        const struct view_document *d = view_document_at(v, --from);
+        newest = d->version > newest ? d->version : newest;
+    }
+    n = v->documents_n - from;
+    if (n == b->sessions.quotas_n && newest == b->sessions.quotas_newest)
+        return;
+    struct quota_rule *rule = mem_zalloc(n + 1, sizeof *rule);
+    char *address = mem_zalloc(n + 1, HOST_TEXT_BYTES);
+    for (size_t i = 0; i < n; i++)
+        rule[i] =
+            rule_of(&view_document_at(v, from + i)->document->quota, address + i * HOST_TEXT_BYTES);
+    quota_set_rules(b->sessions.quotas, rule, n, b->now_ms);
+    mem_free(address);
+    mem_free(rule);
+    b->sessions.quotas_n = n;
+    b->sessions.quotas_newest = newest;
+    shorten_rests(b);
+}
+
+void quotas_tick(struct broker *b)
+{
+    struct deadline *d;
+    while ((d = deadlines_pop(&b->sessions.rests, b->now_ms))) {
+        const struct conn *c = (const struct conn *)((char *)d - offsetof(struct conn, rest));
+        broker_effect(b, EFFECT_RESUME)->conn = c->id;
+    }
+}
+
+void quotas_conn_gone(struct broker *b, struct conn *c)
+{
+    deadlines_remove(&b->sessions.rests, &c->rest);
+    quota_leave(&c->payer);
+}

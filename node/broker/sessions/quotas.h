@@ -1,0 +1,24 @@
+/* Client quotas (quota/quota.h): charges usage to clients and pauses them. As in Kafka
+ * (KIP-219), the response reports the pause in throttle_time_ms, and the connection is not read
+ * during it. A quota throttles only its own kind of request. Nodes, and administrators on the
+ * admin listener, have no quota. */
+#ifndef BROKER_SESSIONS_QUOTAS_H
+#define BROKER_SESSIONS_QUOTAS_H
+
+#include "broker/sessions/conn.h"
+
+void quotas_view_moved(struct broker *b);
+/* Charges this amount to the client. */
+void quotas_charge(struct broker *b, struct conn *c, enum quota_kind kind, uint64_t amount);
+/* Returns the pause to report in the response to a request of this API; 0: none. */
+int32_t quotas_pause_ms(struct broker *b, struct conn *c, int16_t api_key);
+/* Returns the limit on the record data that one Fetch may return to the client. */
+uint64_t quotas_fetch_most(struct broker *b, struct conn *c);
+/* Starts the pause. The connection is not read until it ends (EFFECT_RESUME). */
+void quotas_rest(struct broker *b, struct conn *c, int16_t api_key);
+/* Charges a new connection, which may begin with a pause. */
+void quotas_conn_opened(struct broker *b, struct conn *c);
+void quotas_tick(struct broker *b);
+void quotas_conn_gone(struct broker *b, struct conn *c);
+
+#endif

@@ -1,0 +1,33 @@
+#include "broker/sessions/sessions.h"
+#include "broker/sessions/login.h"
+#include "broker/sessions/permissions.h"
+
+void sessions_init(struct broker *b, const struct broker_seeds *seeds)
+{
+    struct sessions *s = &b->sessions;
+    s->seen = access_seen_new(seeds->seen);
+    rights_begin(b);
+    txn_ids_init(&s->ids);
+    s->quotas = quota_book_new(seeds->quotas);
+    s->logins = logins_new(&b->config, seeds->logins);
+}
+
+void sessions_free(struct broker *b)
+{
+    struct sessions *s = &b->sessions;
+    conn_free_all(b);
+    logins_free(s->logins);
+    access_seen_free(s->seen);
+    quota_book_free(s->quotas);
+    idmap_free(&s->conns);
+    idmap_free(&s->rows);
+    deadlines_free(&s->deadlines);
+    deadlines_free(&s->rests);
+}
+
+int64_t sessions_deadline_ms(const struct broker *b)
+{
+    const struct sessions *s = &b->sessions;
+    int64_t least = earlier_ms(deadlines_next_ms(&s->deadlines), deadlines_next_ms(&s->rests));
+    return earlier_ms(least, login_deadline_ms(b));
+}

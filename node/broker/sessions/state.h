@@ -1,0 +1,62 @@
+/* The state of client sessions: connections, their requests, logins and quotas. A connection owns
+ * the order of its requests. A request row owns its frame, and an arena with everything that is
+ * decoded from it or prepared for its response. */
+#ifndef BROKER_SESSIONS_STATE_H
+#define BROKER_SESSIONS_STATE_H
+
+#include "broker/idmap.h"
+#include "broker/limits.h"
+#include "timer/deadline.h"
+#include "txn/ids.h"
+
+struct request_row;
+
+struct node_left {
+    int32_t id;
+    int64_t ms; /* when, by now_ms */
+};
+
+/* A name that a client asked for, and that no topic has (kafka/unknown_topics.c). */
+struct unknown_topic {
+    uint64_t name;   /* its hash */
+    int64_t told_ms; /* 0: the place is free */
+};
+
+/* A denied write that the ledger was told of recently (kafka/denied.c). */
+struct denial {
+    uint64_t principal, what; /* hashes */
+    int64_t told_ms;          /* 0: the place is free */
+    uint32_t untold;          /* repetitions since then */
+};
+
+struct sessions {
+    struct idmap conns;
+    struct idmap rows; /* active requests by ID */
+    struct request_row *free_rows;
+    size_t free_rows_n;
+    uint64_t next_row_id;
+    struct deadlines deadlines;                    /* of rows */
+    size_t fetch_sessions_n, fetch_sessions_bytes; /* of consumers */
+
+    struct logins *logins;    /* owned */
+    const void *credentials;  /* view_credentials_id when connections were last checked */
+    struct access_seen *seen; /* owned: what clients have done */
+    uint64_t seen_kept;       /* access_seen_moves when it was last written, and the time of that */
+    int64_t seen_kept_ms;
+
+    struct quota_book *quotas; /* owned */
+    size_t quotas_n;           /* the number of documents that it was built from */
+    uint64_t quotas_newest;    /* the version of the newest of them */
+    struct deadlines rests;    /* of connections that have exceeded their quota */
+
+    struct node_left left[BROKER_LEFT_NODES]; /* the last nodes that stopped serving */
+    size_t left_at;                           /* the next entry to use */
+
+    /* For the handlers in node/kafka. */
+    struct txn_ids ids;
+    struct request_row *ids_first, *ids_last; /* InitProducerId requests that wait for a block */
+    struct unknown_topic unknown[BROKER_UNKNOWN_TOPICS];
+    struct denial denial[BROKER_DENIALS];
+};
+
+#endif
