@@ -144,6 +144,50 @@ static void put_server(struct document_writer *d, const struct view_node *n)
     put_part(d, 1, slice_str(name));
 }
 
+/* A server for events over HTTP. `base` is a URL without a path. */
+static void put_http_server(struct document_writer *d, const char *name, struct slice base,
+                            const char *description)
+{
+    struct slice scheme =
+        slice_starts(base, SLICE_LIT("https://")) ? SLICE_LIT("https") : SLICE_LIT("http");
+    size_t host_at = scheme.n + strlen("://");
+    struct json_writer w;
+    if (base.n <= host_at)
+        return;
+    json_writer_init(&w, &d->part);
+    json_begin_object(&w);
+    json_member_text(&w, "host", slice_of(base.p + host_at, base.n - host_at));
+    json_member_text(&w, "protocol", scheme);
+    json_member_cstr(&w, "pathname", "/v1/topics");
+    json_member_cstr(&w, "description", description);
+    json_end_object(&w);
+    put_part(d, 1, slice_str(name));
+}
+
+#define HTTP_USAGE                                                                                 \
+    "POST to /v1/topics/TOPIC/records sends records. GET reads them, also as Server-Sent Events "  \
+    "or over a WebSocket."
+
+static void put_http_servers(struct document_writer *d, const struct view *v,
+                             const struct view_node *n)
+{
+    const struct slice prefix = SLICE_LIT(ASYNCAPI_EVENTS_LISTENER);
+    char name[64];
+    int count = 0;
+    const uint8_t *end;
+    for (struct slice rest = n->listeners; (end = slice_find(rest, '\n'));) {
+        struct slice line = slice_of(rest.p, (size_t)(end - rest.p));
+        rest = slice_of(end + 1, rest.n - line.n - 1);
+        if (!slice_starts(line, prefix))
+            continue;
+        (void)snprintf(name, sizeof name, "node-%d-events-%d", n->id, ++count);
+        put_http_server(d, name, slice_of(line.p + prefix.n, line.n - prefix.n), HTTP_USAGE);
+    }
+    (void)snprintf(name, sizeof name, "node-%d-http", n->id);
+    if (v->level >= VIEW_LEVEL_THIRD)
+        put_http_server(d, name, n->admin_url, HTTP_USAGE " This listener requires a login.");
+}
+
 static void put_operation(struct document_writer *d, const struct view *v,
                           const struct view_topic *t, const char *action)
 {
@@ -194,6 +238,9 @@ void asyncapi_write(const struct view *v, const struct asyncapi_scope *scope,
     for (size_t i = 0; i < v->nodes_n; i++)
         if (is_served(&v->node[i]))
             put_server(&d, &v->node[i]);
+    for (size_t i = 0; i < v->nodes_n; i++)
+        if (is_served(&v->node[i]))
+            put_http_servers(&d, v, &v->node[i]);
     end_group(&d);
     begin_group(&d, "channels");
     for (size_t i = 0; i < v->topics_n; i++) {
@@ -239,6 +286,7 @@ void asyncapi_tag(const struct view *v, const struct asyncapi_scope *scope, enum
     hash(c, slice_str(writ_version)); /* another release may write it differently */
     hash(c, slice_str(writ_build));
     hash(c, v->cluster_id);
+    hash(c, slice_of(&v->level, sizeof v->level));
     hash(c, slice_of(&form, sizeof form));
     for (size_t i = 0; i < v->nodes_n; i++) {
         if (!is_served(&v->node[i]))
@@ -246,6 +294,7 @@ void asyncapi_tag(const struct view *v, const struct asyncapi_scope *scope, enum
         hash(c, slice_of(&v->node[i].id, sizeof v->node[i].id));
         hash(c, v->node[i].kafka_host);
         hash(c, v->node[i].admin_url);
+        hash(c, v->node[i].listeners);
         hash(c, slice_of(&v->node[i].kafka_port, sizeof v->node[i].kafka_port));
     }
     for (size_t i = 0; i < v->topics_n; i++) {

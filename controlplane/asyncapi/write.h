@@ -1,11 +1,15 @@
-/* Exports the catalogue as an AsyncAPI 3.0 document. Each node becomes a server, and each topic
- * with a contract becomes a channel with one message and two operations. Fields that AsyncAPI
+/* Exports the catalogue as an AsyncAPI 3.0 document. Each node becomes several servers, and each
+ * topic with a contract becomes a channel with one message and two operations. Fields that AsyncAPI
  * cannot express go into the channel's "x-writ", in the form of a Topic document, so that read.h
  * recovers the same contract. */
 #ifndef ASYNCAPI_WRITE_H
 #define ASYNCAPI_WRITE_H
 
 #include "catalogue/view.h"
+
+/* In view_node.listeners, a line with this prefix has the URL of an events listener. No Kafka
+ * listener can have such a name. */
+#define ASYNCAPI_EVENTS_LISTENER "/events 0 "
 
 enum asyncapi_form { ASYNCAPI_JSON, ASYNCAPI_YAML };
 

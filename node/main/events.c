@@ -2,9 +2,11 @@
 
 #include "address/address.h"
 #include "admin/admin.h"
+#include "asyncapi/write.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "main/issuer.h"
+#include "main/listeners.h"
 #include "main/node.h"
 
 #include <stdio.h>
@@ -74,6 +76,10 @@ static void set_url(struct node *n, size_t i)
     else
         (void)snprintf(e->listener[i].url, sizeof e->listener[i].url, "%s://%s",
                        set->tls ? "https" : "http", address);
+    char *told = n->doors->others_told;
+    size_t at = strlen(told);
+    (void)snprintf(told + at, sizeof n->doors->others_told - at, ASYNCAPI_EVENTS_LISTENER "%s\n",
+                   e->listener[i].url);
 }
 
 int events_open(struct node *n, struct err *err)

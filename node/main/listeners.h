@@ -4,6 +4,7 @@
 #define MAIN_LISTENERS_H
 
 #include "base/json.h"
+#include "gateway/limits.h"
 #include "main/conf_listener.h"
 #include "runtime/runtime.h"
 #include "tlsproxy/tlsproxy.h"
@@ -31,7 +32,7 @@ struct doors {
     char first_host[256];         /* host of kafka-listen */
     int port[CONF_LISTENERS_MAX]; /* bound ports */
     size_t n;
-    char others_told[CONF_LISTENERS_MAX * 300]; /* view_node.listeners */
+    char others_told[(CONF_LISTENERS_MAX + GATEWAY_LISTENERS_MAX) * 320]; /* view_node.listeners */
 };
 
 /* Returns the file descriptors needed per client. With TLS, these are the client's socket and

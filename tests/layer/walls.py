@@ -76,7 +76,7 @@ ROOMS = {
     "main": ("node", False, ["base", "decide", "schema", "sign", "policy", "audit", "catalogue", "placement",
                              "raft", "address", "link", "http", "api", "os", "apiclient", "documents", "cli", "wire", "log", "broker",
                              "threads", "disk", "runtime", "tlsproxy", "oidc", "backup", "read", "recover", "identity", "auditstore", "control", "admin",
-                             "gateway"]),
+                             "asyncapi", "events", "gateway"]),
 }
 
 # node and controlplane meet in these headers only (design: the view, a request, a report).

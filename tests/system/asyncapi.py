@@ -32,6 +32,8 @@ def test_document():
         status, whole, head = n.http("GET", "/v1/asyncapi.json")
         assert status == 200 and list(whole["channels"]) == ["shop.orders", "shop.raw", "stock"]
         assert whole["servers"]["node-1"]["host"] == n.kafka
+        urls = {name: f"{s['protocol']}://{s['host']}" for name, s in whole["servers"].items() if name != "node-1"}
+        assert urls == {"node-1-events-1": n.me["events"], "node-1-http": n.me["admin"]}, urls
         channel = whole["channels"]["shop.orders"]
         message = channel["messages"]["shop.orders"]
         assert message["headers"]["required"] == ["trace", "x-jws-signature"]
