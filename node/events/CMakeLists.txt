@@ -5,6 +5,7 @@ writ_room(NAME events PURE
     feed.c
     filter.c
     item.c
+    origins.c
     read_query.c
     scan.c
     send_cloudevents.c
@@ -19,5 +20,6 @@ writ_room(NAME events PURE
     signer.c
     ticket.c
     value.c
+    websocket.c
   USES catalogue wire timer policy sign schema base
   LIBS libsodium)

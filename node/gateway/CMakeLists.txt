@@ -3,10 +3,10 @@ writ_room(NAME gateway
     call.c
     dispatch.c
     exchange.c
+    frames.c
     gateway.c
     login.c
     loop.c
-    origins.c
     pool.c
     produce.c
     read.c
@@ -25,5 +25,10 @@ writ_room(NAME gateway
     send_routes.c
     subscription.c
     upstream.c
+    websocket.c
+    wslay.c
   USES events admin auditstore runtime net threads quota timer wire api http address catalogue access base
   LIBS libcrypto libsodium libuv)
+
+find_path(WSLAY_INCLUDE_DIR wslay/wslay.h REQUIRED) # the library is loaded at run time
+target_include_directories(writ_gateway SYSTEM PRIVATE ${WSLAY_INCLUDE_DIR})

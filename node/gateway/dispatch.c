@@ -1,10 +1,9 @@
 /* Takes a request from its head to its route's handler, and interrupts handlers when their client,
  * their credential or the node's lease is gone. */
 #include "base/codec.h"
-#include "base/log.h"
 #include "catalogue/tokens.h"
+#include "events/origins.h"
 #include "gateway/internal.h"
-#include "gateway/origins.h"
 #include "threads/thread.h"
 
 #include <inttypes.h>
@@ -125,14 +124,10 @@ static void handle(struct exchange_state *r)
 static void collect_body(struct exchange *x, struct slice piece, bool last)
 {
     struct exchange_state *r = state_of(x);
-    if (x->gateway->bodies_bytes + piece.n > GATEWAY_BODIES_MAX_BYTES) {
-        log_limit("gateway", "request bodies in memory", "a request was rejected",
-                  LOG_I("most", GATEWAY_BODIES_MAX_BYTES));
+    if (!exchange_add_to_body(r, piece)) {
         exchange_problem(x, 503, "busy", "the node is receiving too many request bodies at once");
         return;
     }
-    x->gateway->bodies_bytes += piece.n;
-    bytes_add_slice(&r->body, piece);
     if (!last)
         return;
     x->body = r->body.n ? bytes_slice(&r->body) : SLICE_LIT("");

@@ -79,10 +79,28 @@ struct exchange_state *exchange_new(struct gateway *g, struct http_conn *c,
     return r;
 }
 
-static void drop_request(struct exchange_state *r)
+bool exchange_add_to_body(struct exchange_state *r, struct slice piece)
+{
+    struct gateway *g = r->x.gateway;
+    if (g->bodies_bytes + piece.n > GATEWAY_BODIES_MAX_BYTES) {
+        log_limit("gateway", "request bodies in memory", "a request was rejected",
+                  LOG_I("most", GATEWAY_BODIES_MAX_BYTES));
+        return false;
+    }
+    g->bodies_bytes += piece.n;
+    bytes_add_slice(&r->body, piece);
+    return true;
+}
+
+void exchange_drop_body(struct exchange_state *r)
 {
     r->x.gateway->bodies_bytes -= r->body.n;
     bytes_free(&r->body);
+}
+
+static void drop_request(struct exchange_state *r)
+{
+    exchange_drop_body(r);
     http_head_free(&r->head);
     mem_free(r->response_field);
     r->response_field = NULL;

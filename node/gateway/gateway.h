@@ -16,7 +16,7 @@ struct gateway_listener {
     const char *host;    /* NULL: connections arrive through gateway_take, because they use TLS */
     int port;            /* 0: a free one */
     bool anonymous;      /* requests without a credential are served */
-    const char *origins; /* see origins.h */
+    const char *origins; /* see events/origins.h */
 };
 
 /* All pointers but `tls` are borrowed until gateway_free. */

@@ -107,6 +107,9 @@ struct exchange_state *exchange_new(struct gateway *g, struct http_conn *c,
 void exchange_free(struct exchange_state *r);
 /* Tells the handler, which may free the request before this returns. */
 void exchange_interrupt(struct exchange_state *r, enum exchange_interrupt why);
+/* Returns false if request bodies would take too much memory. */
+bool exchange_add_to_body(struct exchange_state *r, struct slice piece);
+void exchange_drop_body(struct exchange_state *r);
 /* Sends a problem and detaches from the connection, without finishing the exchange. */
 void exchange_reject(struct exchange_state *r, int status, const char *code, const char *detail);
 /* Like exchange_begin, but responds 101. The reader then receives all input of the connection. */

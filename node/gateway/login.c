@@ -3,6 +3,7 @@
 #include "admin/passwords.h"
 #include "api/api.h"
 #include "auditstore/refusals.h"
+#include "events/websocket.h"
 #include "gateway/internal.h"
 #include "threads/thread.h"
 
@@ -113,10 +114,19 @@ static void redeem(struct exchange_state *r, struct slice ticket)
         r->logged_in(r);
 }
 
+static struct slice authorization_of(struct exchange *x)
+{
+    struct slice field = exchange_field(x, "authorization");
+    if (field.n || !x->route->upgrade)
+        return field;
+    struct slice token = websocket_bearer(exchange_field(x, "sec-websocket-protocol"));
+    return token.p ? slice_str(arena_printf(&x->arena, "Bearer %.*s", SLICE_FMT(token))) : field;
+}
+
 void exchange_log_in(struct exchange_state *r, void (*next)(struct exchange_state *r))
 {
     struct exchange *x = &r->x;
-    struct slice authorization = exchange_field(x, "authorization");
+    struct slice authorization = authorization_of(x);
     struct slice ticket = exchange_query(x, "ticket"), bearer = bearer_of(authorization);
     r->logged_in = next;
     if (!ticket.p && slice_starts(bearer, SLICE_LIT(GATEWAY_TICKET_PREFIX)))

@@ -1,7 +1,7 @@
 #include "main/conf_events.h"
 
 #include "address/address.h"
-#include "gateway/origins.h"
+#include "events/origins.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,7 @@ set(slow_cases # too long for tests/run
     "^events_read[.](pages|streams)"
     "^revocation[.]readers" "^approvals[.](joins|nobody)" "^visibility[.]no_"
     "^backup_damage[.](a_survivor|secrets)" "^importing[.]too_many"
-    "^key_files[.]an_unreadable_key" "^local_commands[.]other_nodes" "^rescue_faults[.]"
+    "^events_(gateway|websocket)[.]cluster" "^key_files[.]an_unreadable_key" "^local_commands[.]other_nodes" "^rescue_faults[.]"
     "^upgrading[.]upgrade_goes" "^versions[.]upgrade_replaces" "^rescue[.]one_survivor" "^large[.]the_controller_dies"
     "^backup_history[.]" "^backup_bucket[.]overlapping" "^backup[.]killed" "^openapi[.]requests" "^asyncapi[.]large"
     "^tokens[.]secrets_change" "^backup[.].*drill" "^(retries|deleting|logins|oauth|tls)[.]")
@@ -18,6 +18,7 @@ set(confluent_cases # need confluent-kafka or httpx-sse from PyPI
 set(prometheus_cases # need Prometheus, which tests/run does not install
     "^alarms[.](a_healthy|disks)")
 set(soak_cases # too long for the gate
+    "^events_crowd[.]"
     "^events_read_browser[.]"
     "^alarms[.](consumers|limits|clocks|faults|cluster)")
 set(own_runner backup_s3) # files that a script of the same name runs as a whole

@@ -13,6 +13,7 @@ import json
 import urllib.parse
 
 from cluster import Cluster
+
 from node import Node, wait
 
 

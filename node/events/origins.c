@@ -1,4 +1,4 @@
-#include "gateway/origins.h"
+#include "events/origins.h"
 
 #include <ctype.h>
 

@@ -2,8 +2,8 @@
  *
  * A list is separated by commas. An entry is SCHEME://HOST[:PORT], where PORT may be "*" and HOST
  * may begin with "*." for any subdomain; or "null"; or "*" for every origin. */
-#ifndef GATEWAY_ORIGINS_H
-#define GATEWAY_ORIGINS_H
+#ifndef EVENTS_ORIGINS_H
+#define EVENTS_ORIGINS_H
 
 #include "base/err.h"
 #include "base/slice.h"

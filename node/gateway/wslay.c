@@ -1,0 +1,31 @@
+#include "gateway/wslay.h"
+
+#include "base/log.h"
+
+#include <dlfcn.h>
+
+static bool find(void *library, const char *name, void *function)
+{
+    void *address = dlsym(library, name);
+    memcpy(function, (const void *)&address, sizeof address);
+    return address != NULL;
+}
+
+const struct wslay *wslay_get(void)
+{
+    static struct wslay functions;
+    static bool loaded;
+    if (loaded)
+        return &functions;
+    void *library = dlopen("libwslay.so.1", RTLD_NOW | RTLD_LOCAL);
+    if (!library) /* the copy in the archive */
+        library = dlopen("$ORIGIN/../lib/writ/libwslay.so.1", RTLD_NOW | RTLD_LOCAL);
+    loaded = library != NULL;
+#define X(name) loaded = loaded && find(library, "wslay_event_" #name, (void *)&functions.name);
+    WSLAY_FUNCTIONS(X)
+#undef X
+    if (!loaded)
+        log_limit("gateway", "libwslay", "a WebSocket was rejected because the library is missing",
+                  LOG_T("do", "install it (on Debian: libwslay1)"));
+    return loaded ? &functions : NULL;
+}

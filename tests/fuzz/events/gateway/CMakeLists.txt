@@ -1,0 +1,1 @@
+writ_fuzzer(NAME events_gateway SOURCES fuzz_gateway.c USES events net)
