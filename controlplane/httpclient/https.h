@@ -1,5 +1,6 @@
 /* Blocking requests to one third-party server, through outgoing.h. Redirects are returned to the
- * caller and never followed. */
+ * caller and never followed. If the proxy of the environment fails, the server is tried directly,
+ * with one warning for the process. */
 #ifndef HTTPCLIENT_HTTPS_H
 #define HTTPCLIENT_HTTPS_H
 
@@ -20,6 +21,8 @@ int https_new(const char *url, const char *authorities, struct https **out, stru
 void https_patience(struct https *h, int call_ms, int step_ms);
 /* Sets a callback that is polled five times a second while a call waits; true aborts the call. */
 void https_stopped(struct https *h, bool (*stopped)(void *arg), void *arg);
+/* Sends warnings to the log instead of standard error. */
+void https_warn_in_log(struct https *h);
 /* Signs all requests for S3. The credentials are borrowed. */
 void https_sign(struct https *h, const struct outgoing_s3 *s3);
 void https_free(struct https *h);               /* NULL is allowed */

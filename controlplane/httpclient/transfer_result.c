@@ -110,6 +110,16 @@ static int classify(const struct transfer *t, CURLcode code, struct err *err)
     return rc;
 }
 
+static bool proxy_failed(const struct transfer *t)
+{
+    long status = number(t, CURLINFO_RESPONSE_CODE);
+    if (!t->proxied)
+        return false;
+    if (!t->connected)
+        return number(t, CURLINFO_HTTP_CONNECTCODE) / 100 != 2;
+    return !t->url.tls && (!t->head_ended || status == 403 || status == 407 || status >= 500);
+}
+
 void transfer_finish(struct transfer *t, CURLcode code)
 {
     struct err err = {0};
@@ -122,6 +132,8 @@ void transfer_finish(struct transfer *t, CURLcode code)
         .fields = bytes_slice(&t->fields),
         .body = t->body,
         .retry_after_s = retry_s > 0 && retry_s <= INT32_MAX ? (int)retry_s : 0,
+        .proxy_failed = proxy_failed(t),
+        .proxied = t->proxied,
         .reused = t->connected && number(t, CURLINFO_NUM_CONNECTS) == 0};
     t->r.done(t->r.arg, &response);
     t->body = response.body;

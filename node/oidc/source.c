@@ -113,6 +113,7 @@ static int get(const struct source *s, const char *url, const char *accept, stru
     bytes_printf(&fields, "Accept: %s, */*;q=0.1\r\nConnection: close\r\n", accept);
     if (*s->token_file)
         rc = add_token(s->token_file, &fields, err);
+    https_warn_in_log(h);
     https_patience(h, CALL_MS, STEP_MS);
     https_stopped(h, s->stopped, s->arg);
     if (!rc)
