@@ -50,6 +50,12 @@ struct api_response {
 };
 void api_response_free(struct api_response *r);
 
+/* Where the list of one node stands: entries after this number come next. */
+struct api_cursor {
+    int32_t node;
+    int64_t after;
+};
+
 /* Something that only the running node knows, or does. The shell finds who answers by the operation
  * (node/admin/answers.def) and fills the reply. */
 struct api_question {
@@ -61,6 +67,8 @@ struct api_question {
     int64_t since_ms, until_ms; /* 0: open */
     int64_t after; /* cursor: entries with a larger sequence number (newest first: smaller) */
     bool ascending;
+    const struct api_cursor *cursors; /* of listLogs, whose level is `item` */
+    size_t cursors_n;
     bool by_people; /* not what the cluster does by itself */
     int32_t limit;
     int32_t node;      /* of promoteNode */

@@ -6,12 +6,6 @@
 
 #include <stdio.h>
 
-/* Where the list of one node stands: entries after this number come next. */
-struct api_cursor {
-    int32_t node;
-    int64_t after;
-};
-
 bool api_scope_node(struct api_ctx *x)
 {
     return slice_eq_str(api_query(x, "scope"), "node");
@@ -96,7 +90,7 @@ bool api_part_parse(const struct api_part *part, struct json_doc *doc)
 /* ---- Lists that every node has a part of: merged by time ---- */
 
 /* "1.123_2.55": node.after, joined by "_". */
-static bool take_cursors(struct api_pending *p, struct slice text)
+bool api_take_cursors(struct api_pending *p, struct slice text)
 {
     size_t i = 0;
     p->after = arena_zalloc(&p->arena, API_PARTS_MAX, sizeof *p->after);
@@ -268,7 +262,7 @@ void api_gather_pages(struct api_ctx *x)
         api_pending_free(p);
         return;
     }
-    if (!take_cursors(p, cursor)) {
+    if (!api_take_cursors(p, cursor)) {
         api_problem(x, 400, "query.invalid", "cursor must be a value returned by this API");
         api_pending_free(p);
         return;

@@ -222,6 +222,8 @@ void api_gather_all(struct api_ctx *x, struct api_pending *p, struct slice path,
 void api_gather_one(struct api_ctx *x, struct api_pending *p, int32_t node, struct slice path);
 /* The merged lists of all nodes, newest first or (order=asc) oldest first. */
 void api_gather_pages(struct api_ctx *x);
+/* Parses a cursor into p->after, which has room for API_PARTS_MAX. False: it is invalid. */
+bool api_take_cursors(struct api_pending *p, struct slice text);
 void api_gather_status(struct api_ctx *x);
 /* "missing": ids of the nodes that did not answer. */
 void api_put_missing(struct json_writer *w, const struct api_part *part, size_t n);

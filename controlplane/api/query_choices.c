@@ -14,6 +14,7 @@ const char *const *api_words(const char *parameter, size_t *n)
     static const char *const orders[] = {"asc", "desc"};
     static const char *const scopes[] = {"node"};
     static const char *const modes[] = {"enforce", "quarantine", "shadow", "off", "internal"};
+    static const char *const levels[] = {"debug", "info", "warn", "error"};
     static const char *const purposes[] = {"backup"};
     static const char *const booleans[] = {"true", "false"};
     static const struct {
@@ -24,6 +25,7 @@ const char *const *api_words(const char *parameter, size_t *n)
         {"code", codes, sizeof codes / sizeof codes[0]},
         {"order", orders, 2},
         {"scope", scopes, 1},
+        {"level", levels, 4},
         {"purpose", purposes, 1},
         {"mode", modes, sizeof modes / sizeof modes[0]},
         {"unclean", booleans, 2},

@@ -1,6 +1,7 @@
 /* The route table, from which requests are dispatched and /openapi.json is generated. */
 #include "api/cut.h"
 #include "api/internal.h"
+#include "api/logs.h"
 
 #define LIST_QUERY   "limit cursor"
 #define LEDGER_QUERY "limit position order since until code principal key_id correlation_id scope"
@@ -386,6 +387,10 @@ static const struct api_route routes[] = {
           .response = "RefusalList",
           .summary = "List rejected changes and failed logins, newest first; repeats are one "
                      "entry with a count"),
+    ROUTE("GET", "/v1/logs", api_list_logs, DESCRIBE, AUDIT,
+          .operation = "listLogs", .tag = "audit", .status = 200,
+          .query = "limit position order since until level node request_id correlation_id scope",
+          .response = "LogList", .summary = "List the log lines of all nodes, newest first"),
     ROUTE("GET", "/v1/audit/verify", api_verify_audit, DESCRIBE, AUDIT,
           .operation = "verifyAudit", .tag = "audit", .status = 200,
           .response = "AuditVerification", .summary = "Check the hash chain of the audit log"),

@@ -1,6 +1,8 @@
 /* Commands that operate nodes and the cluster. */
 #include "cli/commands.h"
 
+#include "cli/logs.h"
+
 static const struct cli_option elect_options[] = {
     {"unclean", 0, NULL, "allow a replica that may be missing acknowledged records"},
     {"accept", 0, "GUARD", "override the named guard: loses-records"},
@@ -8,6 +10,18 @@ static const struct cli_option elect_options[] = {
 };
 static const struct cli_option status_options[] = {
     {"check", 0, NULL, "exit with code 1 if there is an alarm, or a node is missing or not ready"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option logs_options[] = {
+    {"follow", 0, NULL, "print the last 10 lines, then new ones as they arrive"},
+    {"since", 0, "TIME",
+     "earliest time: 2026-11-25T09:00:00Z, a date, yesterday, or a duration before now (1h)"},
+    {"until", 0, "TIME", "latest time; a date includes that whole day"},
+    {"level", 0, "LEVEL", "only this level and higher ones: debug, info, warn or error"},
+    {"node", 0, "ID", "only lines of this node"},
+    {"request-id", 0, "ID", "only lines of this request: its ID, or a whole traceparent"},
+    {"correlation-id", 0, "ID", "the same as --request-id"},
+    {"limit", 0, "N", "print the last N lines (default: 100; all with --since or -o)"},
     END_OF_OPTIONS,
 };
 static const struct cli_option scrub_options[] = {
@@ -90,6 +104,13 @@ static const struct cli_command commands[] = {
      "  writ status\n"
      "  writ status --check >/dev/null || echo unhealthy\n"
      "  writ status --data /var/lib/writ\n"},
+    {"logs", "", 0, 0, logs_options, true, true, cli_logs,
+     "show the logs of all nodes, merged by time",
+     "Includes the last lines of a node that is down, which its peers keep. Requires the role "
+     "operator, auditor or administrator.\n\n"
+     "  writ logs --since 1h --level warn\n"
+     "  writ logs --follow --node 2\n"
+     "  writ logs --request-id 4bf92f3577b34da6a3ce929d0e0e4736\n"},
     {"node list", "", 0, 0, NULL, true, true, cli_node_list, "list the nodes of the cluster",
      "  writ node list\n"},
     {"node add", "", 0, 0, add_options, true, true, cli_node_add,

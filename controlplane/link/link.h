@@ -60,6 +60,7 @@ enum link_method {
     LINK_RENEW = 6,   /* a certificate request (PEM) -> the certificate: of the controller */
     LINK_LAG = 7,     /* committed offsets of groups -> how far that node's partitions are */
     LINK_CLOCK = 8,   /* what time it is there: placement/clock.h */
+    LINK_LOGS = 9,    /* log lines of the caller, to be kept as copies */
 };
 
 struct link;

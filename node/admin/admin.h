@@ -38,6 +38,7 @@ struct admin_config {
     const char *ca_cert_pem, *cert_pem;
     struct runtime *runtime;
     struct ledger *ledger;
+    struct logstore *logs;
     struct admin_hooks hooks;
     const char *join_role; /* the setting; may be NULL */
     bool metrics_login;

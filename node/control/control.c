@@ -64,6 +64,7 @@ static void on_raft_closed(void *arg)
 
 static void begin_stop(struct control *c)
 {
+    log_copies_stop(c);
     c->stopping = true;
     if (c->member)
         control_step(c, &(struct member_event){.kind = MEMBER_ON_STOP});
@@ -205,6 +206,7 @@ static void on_tick(uv_timer_t *t)
     renew_tick(c, now_ms);
     keep_tick(c, now_ms);
     lag_tick(c, now_ms);
+    log_copies_tick(c);
     c->show = true;
 }
 
@@ -287,6 +289,7 @@ void control_free(struct control *c)
         ;
     member_effects_free(&c->effects);
     lagging_free(c);
+    mem_free(c->log_copies);
     state_free(c);
     audit_free(c);
     clock_free(c);
@@ -307,6 +310,7 @@ int control_open(struct control **out, const struct control_config *config, stru
     open_loop(c);
     clock_open(c);
     lagging_open(c);
+    log_copies_open(c);
     renew_open(c);
     int rc = audit_open(c, err);
     if (!rc)

@@ -58,8 +58,9 @@ struct control_hooks {
 };
 
 struct control_config {
-    const char *data; /* path of the data folder */
-    int dir_fd;       /* of it; borrowed */
+    struct logstore *logs; /* NULL: log lines are not copied */
+    const char *data;      /* path of the data folder */
+    int dir_fd;            /* of it; borrowed */
     /* Who this node is: borrowed for the control's life. voters: one (this node alone) or the first
      * voters of the cluster; none: it joined and follows as an observer until it is promoted. */
     const struct link_bundle *bundle;

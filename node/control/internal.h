@@ -14,6 +14,7 @@
  *   audit.c      audit records that a snapshot skipped
  *   join.c       responses to joining nodes
  *   renew.c      the node's certificate
+ *   log_copies.c copies of log lines for other nodes
  *   clock.c      wall-clock time
  *   step.c       a step of the core
  *   post.c       messages to this thread */
@@ -39,6 +40,7 @@ struct auditing;
 struct call;
 struct gathering;
 struct lagging;
+struct log_copies;
 struct peering;
 struct renewing;
 struct telling;
@@ -79,6 +81,7 @@ struct control {
     struct auditing *auditing;
     struct gathering *gathering;
     struct lagging *lagging;
+    struct log_copies *log_copies;
     struct peering *peering;
     uint64_t kept_version; /* catalogue_image.c */
     int64_t keep_again_ms;
@@ -217,6 +220,12 @@ void audit_asked(struct control *c, struct slice body, struct link_answer *to);
 void audit_tick(struct control *c, int64_t now_ms);
 void audit_damaged(struct control *c); /* a comparison with the catalogue failed */
 void audit_check_end(struct control *c);
+
+/* log_copies.c */
+void log_copies_open(struct control *c);
+void log_copies_stop(struct control *c); /* no further message is posted */
+void log_copies_tick(struct control *c);
+void log_copies_asked(struct control *c, struct slice body, struct link_answer *to);
 
 /* clock.c */
 void clock_open(struct control *c);

@@ -79,6 +79,9 @@ static void on_call(void *arg, int32_t from, enum link_method method, struct sli
     case LINK_LAG:
         lag_asked(c, body, to);
         break;
+    case LINK_LOGS:
+        log_copies_asked(c, body, to);
+        break;
     case LINK_CLOCK:
         clock_asked(c, to);
         break;

@@ -40,6 +40,7 @@ struct node {
     struct runtime *runtime;
     struct control *control;
     struct ledger *ledger;
+    struct logstore *logs;
     struct waiting_topics waiting;
     struct admin *admin;
     struct oidc *oidc;   /* NULL: no tokens of an issuer are taken */

@@ -8,6 +8,7 @@
 #include "main/listeners.h"
 #include "main/log_file.h"
 #include "main/node.h"
+#include "main/observe.h"
 #include "oidc/oidc.h"
 #include "threads/logger.h"
 #include "threads/thread.h"
@@ -39,6 +40,7 @@ void node_fatal(const char *why)
 {
     log_event(LOG_ERROR, "main", "the node ends at once", LOG_T("why", why),
               LOG_T("do", "fix the cause and start it again: it recovers what it acknowledged"));
+    observe_flush();
     _exit(EXIT_FATAL);
 }
 
@@ -249,6 +251,7 @@ int serve(const struct config *config)
     logger_level(config->log_level, &level);
     log_place_make(config);
     int rc = logger_open(config->log_file, level, (int32_t)config->node, &err);
+    observe_open(n);
     if (!rc) {
         log_warnings(config);
         rc = node_start(n, &err);
@@ -266,9 +269,11 @@ int serve(const struct config *config)
             fprintf(stderr, "writ serve: %s\n", err.msg);
     }
     int status = rc ? exit_status(n, &err) : 0;
+    observe_flush();
     stop(n);
     if (!rc)
         log_event(LOG_INFO, "main", "stopped");
+    observe_close(n);
     mem_free(n);
     close(signal_fd);
     return status;

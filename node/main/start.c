@@ -23,6 +23,7 @@
 #include "main/issuer.h"
 #include "main/listeners.h"
 #include "main/log_file.h"
+#include "main/observe.h"
 #include "policy/limits.h"
 #include "recover/install.h"
 #include "threads/logger.h"
@@ -384,6 +385,7 @@ static int start_control(struct node *n, struct err *err)
         .data = n->folder.path,
         .dir_fd = n->folder.dir_fd,
         .bundle = n->bundle,
+        .logs = n->logs,
         .peers = n->peers,
         .peer_listen = listen,
         .peer_advertise = c->peer_advertise,
@@ -574,6 +576,7 @@ static int start_admin(struct node *n, struct err *err)
                                   .cert_pem = n->bundle->identity.cert_pem,
                                   .runtime = n->runtime,
                                   .ledger = n->ledger,
+                                  .logs = n->logs,
                                   .join_role = n->config.join_role,
                                   .metrics_login = n->config.metrics_login,
                                   .hooks = {.arg = n,
@@ -625,7 +628,9 @@ int node_start(struct node *n, struct err *err)
     admin_set_control(n->admin, n->control);
     admin_set_view(n->admin, control_view(n->control));
     gateway_set_view(n->events_http.gateway, control_view(n->control));
-    rc = control_run(n->control, err);
+    rc = observe_start(n, err);
+    if (!rc)
+        rc = control_run(n->control, err);
     if (!rc)
         rc = gateway_run(n->events_http.gateway, err);
     if (!rc)

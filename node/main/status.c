@@ -4,6 +4,7 @@
 #include "main/issuer.h"
 #include "main/listeners.h"
 #include "main/node.h"
+#include "main/observe.h"
 #include "main/status_backup.h"
 #include "main/status_health.h"
 
@@ -675,6 +676,7 @@ void status_metrics(struct node *n, struct bytes *out)
     cluster_metrics(&f, out);
     http_metrics(n, out);
     issuer_metrics(n, out);
+    observe_metrics(n, out);
     control_lag_metrics(n->control, out);
     const struct view *view = admin_view(n->admin);
     status_backup_metrics(view, thread_wall_ms(), out);

@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/map.h"
 #include "threads/limits.h"
+#include "threads/log_output.h"
 #include "threads/thread.h"
 
 #include <errno.h>
@@ -15,7 +16,11 @@
 /* The process's one log (docs/decisions/0003). */
 static struct {
     pthread_mutex_t lock;
-    int fd;
+    struct {
+        logger_tap *call;
+        void *arg;
+    } tap[LOGGER_TAPS];
+    _Atomic uint64_t dropped_total;
     char path[4096];
     int32_t node_id;
     struct bytes line;
@@ -26,7 +31,7 @@ static struct {
         int64_t since_ms;
         uint32_t lines;
     } limit[LOG_LIMITS];
-} logger = {.lock = PTHREAD_MUTEX_INITIALIZER, .fd = 2};
+} logger = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 static const char *const level_name[] = {"debug", "info", "warn", "error"};
 
@@ -69,10 +74,10 @@ static void write_line(int64_t now_ms, enum log_level level, const char *room, c
         put_field(&w, &fields[i]);
     json_end_object(&w);
     bytes_add_u8(&logger.line, '\n');
-    /* One write, so that lines of several processes on one file do not mix. A log that cannot be
-     * written must not stop the node. */
-    ssize_t rc = write(logger.fd, logger.line.p, logger.line.n);
-    (void)rc;
+    log_output_write(bytes_slice(&logger.line));
+    for (size_t i = 0; i < LOGGER_TAPS; i++)
+        if (logger.tap[i].call)
+            logger.tap[i].call(logger.tap[i].arg, now_ms, level, room, event, fields, n);
     if (logger.line.cap > LOG_LINE_BYTES)
         bytes_free(&logger.line);
 }
@@ -111,10 +116,12 @@ static void sink(void *arg, enum log_level level, const char *room, const char *
             write_line(now_ms, LOG_WARN, "runtime", "log lines dropped", &f, 1);
         }
     }
-    if (logger.in_second++ < LOG_LINES_PER_S || level == LOG_ERROR)
+    if (logger.in_second++ < LOG_LINES_PER_S || level == LOG_ERROR) {
         write_line(now_ms, level, room, event, fields, n);
-    else
+    } else {
         logger.dropped++;
+        logger.dropped_total++;
+    }
     pthread_mutex_unlock(&logger.lock);
 }
 
@@ -131,7 +138,7 @@ int logger_open(const char *path, enum log_level least, int32_t node_id, struct 
         int fd = open_file();
         if (fd < 0)
             return err_set(err, ERR_IO, "cannot open log file %s: %s", path, strerror(errno));
-        logger.fd = fd;
+        log_output_set(fd);
     }
     log_set_sink(sink, NULL, least);
     return 0;
@@ -152,11 +159,7 @@ void logger_reopen(void)
                   LOG_T("why", strerror(errno)));
         return;
     }
-    pthread_mutex_lock(&logger.lock);
-    int old = logger.fd;
-    logger.fd = fd;
-    pthread_mutex_unlock(&logger.lock);
-    close(old);
+    log_output_set(fd);
     log_event(LOG_INFO, "runtime", "log file reopened", LOG_T("path", logger.path));
 }
 
@@ -169,4 +172,22 @@ bool logger_level(const char *name, enum log_level *out)
         return true;
     }
     return false;
+}
+
+const char *logger_level_name(enum log_level level)
+{
+    return level_name[level];
+}
+
+void logger_set_tap(enum logger_place place, logger_tap *tap, void *arg)
+{
+    pthread_mutex_lock(&logger.lock);
+    logger.tap[place].call = tap;
+    logger.tap[place].arg = arg;
+    pthread_mutex_unlock(&logger.lock);
+}
+
+uint64_t logger_dropped(void)
+{
+    return logger.dropped_total;
 }

@@ -14,5 +14,13 @@ void logger_set_node(int32_t node_id);
 /* After a rotation: the same path anew (SIGHUP). Keeps the old file when that fails. */
 void logger_reopen(void);
 bool logger_level(const char *name, enum log_level *out); /* debug, info, warn, error */
+const char *logger_level_name(enum log_level level);
+uint64_t logger_dropped(void); /* lines beyond LOG_LINES_PER_S */
+
+/* Sees every line that is logged, with the log's lock held. It must not block or log. */
+typedef void logger_tap(void *arg, int64_t time_ms, enum log_level level, const char *room,
+                        const char *event, const struct log_field *fields, size_t n);
+enum logger_place { LOGGER_STORE, LOGGER_EXPORT, LOGGER_TAPS };
+void logger_set_tap(enum logger_place place, logger_tap *tap, void *arg); /* NULL: none */
 
 #endif

@@ -2,7 +2,7 @@
 # case runs in tests/run unless one of these patterns gives it another place.
 set(slow_cases # too long for tests/run
     "^events_read[.](pages|streams)"
-    "^revocation[.]readers" "^approvals[.](joins|nobody)" "^visibility[.]no_"
+    "^revocation[.]readers" "^logs[.](fatal|unread)" "^approvals[.](joins|nobody)" "^visibility[.]no_"
     "^backup_damage[.](a_survivor|secrets)" "^importing[.]too_many"
     "^events_(gateway|websocket)[.]cluster" "^key_files[.]an_unreadable_key" "^local_commands[.]other_nodes" "^rescue_faults[.]"
     "^upgrading[.]upgrade_goes" "^versions[.]upgrade_replaces" "^rescue[.]one_survivor" "^large[.]the_controller_dies"
