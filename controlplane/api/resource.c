@@ -13,7 +13,7 @@ void api_put_topic_id(struct json_writer *w, const struct topic_id *id)
 
 const char *api_topic_mode(const struct view_topic *t)
 {
-    if (t->internal)
+    if (t->internal || view_is_object_store(t))
         return "internal";
     if (!t->contract)
         return "off";

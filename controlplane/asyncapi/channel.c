@@ -84,10 +84,13 @@ static void put_headers(struct channel *c)
     const struct contract *k = c->contract;
     struct json_writer *w = c->w;
     bool id = k->once.id == ONCE_HEADER, listed = false;
-    if (!k->headers_required.n && !k->signing.required && !id)
+    bool attached = id && slice_eq_str(k->once.header, ATTACHMENT_HEADER);
+    if (!k->headers_required.n && !k->signing.required && !id && !attachments_are_allowed(k))
         return;
-    for (size_t i = 0; i < k->headers_required.n; i++)
+    for (size_t i = 0; i < k->headers_required.n; i++) {
         listed |= slice_eq(k->headers_required.item[i], k->once.header);
+        attached |= slice_eq_str(k->headers_required.item[i], ATTACHMENT_HEADER);
+    }
     json_name(w, "headers");
     json_begin_object(w);
     json_member_cstr(w, "type", "object");
@@ -105,6 +108,10 @@ static void put_headers(struct channel *c)
     if (id && !listed) /* not in `required`, or import would add it to headers.required */
         put_header(w, k->once.header,
                    "The record's id (required): a record is stored once, however often it is sent");
+    if (attachments_are_allowed(k) && !attached)
+        put_header(w, SLICE_LIT(ATTACHMENT_HEADER),
+                   "The record's attachments, separated by commas: sha256:DIGEST for an object at "
+                   "/v1/topics/{topic}/objects/{digest}, or URL#sha256=DIGEST");
     if (k->signing.required)
         put_header(w, SLICE_LIT(ASYNCAPI_SIGNATURE),
                    "The record's signature: a detached JWS with an Ed25519 key");

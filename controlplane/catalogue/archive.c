@@ -367,6 +367,9 @@ bool archive_definition(struct archive *a, struct slice topic, struct bytes *out
     const struct unit *quarantine = archive_unit(
         a, TABLE_TOPIC,
         slice_str(arena_printf(&a->arena, "%.*s" QUARANTINE_SUFFIX, SLICE_FMT(topic))));
+    const struct unit *store = archive_unit(
+        a, TABLE_TOPIC,
+        slice_str(arena_printf(&a->arena, "%.*s" ATTACHMENT_STORE_SUFFIX, SLICE_FMT(topic))));
     struct bytes list = {0};
     a->pieces++;
     bytes_add_u8(&list, '[');
@@ -375,6 +378,8 @@ bool archive_definition(struct archive *a, struct slice topic, struct bytes *out
     put_saved(a, u, &list);
     if (quarantine && quarantine->parent.n)
         put_saved(a, quarantine, &list);
+    if (store && store->parent.n)
+        put_saved(a, store, &list);
     bytes_printf(out, "{\"state\":%.*s]}\n", SLICE_FMT(bytes_slice(&list)));
     bytes_free(&list);
     return true;

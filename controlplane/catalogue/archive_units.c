@@ -35,6 +35,8 @@ static void describe_topic(struct archive *a, struct unit *u, uint32_t cells)
         return;
     if (mark == VIEW_QUARANTINE_SCHEMA_ID)
         (void)quarantine_name(u->name, &u->parent);
+    else if (mark == VIEW_OBJECT_STORE_SCHEMA_ID)
+        (void)attachment_store_name(u->name, &u->parent);
     else if (ladder_name_parse(u->name, &l))
         u->parent = l.topic;
 }

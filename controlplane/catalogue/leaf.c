@@ -446,6 +446,11 @@ static void settings_of(struct view_topic *t)
     if (!k) {
         for (size_t i = 0; i < t->config_n; i++)
             config_apply(&t->config[i], t);
+        if (view_is_object_store(t)) {
+            t->cleanup = CLEANUP_COMPACT;
+            t->compaction.on = true;
+            t->retention_ms = t->retention_bytes = -1;
+        }
         return;
     }
     t->retention_ms = k->retention.time_ms;

@@ -9,6 +9,7 @@
 #include "catalogue/features.h"
 #include "catalogue/secrets.h"
 #include "policy/access.h"
+#include "policy/attachments.h"
 #include "policy/contract.h"
 #include "policy/judge.h"
 #include "policy/policy.h"
@@ -317,6 +318,23 @@ bool view_topic_is_restoring(const struct view *v, const struct view_topic *t);
 /* Makes the id of a new topic that of such a topic, if such a restore is open. */
 void view_mark_restoring(const struct view *v, struct topic_id *id);
 
+/* ---- object stores (view_objects.c): topics that hold the attachments of another topic ---- */
+
+enum { VIEW_OBJECT_STORE_SCHEMA_ID = -100 }; /* marks such a topic, in place of a schema ID */
+
+static inline bool view_is_object_store(const struct view_topic *t)
+{
+    return t->schema_id == VIEW_OBJECT_STORE_SCHEMA_ID;
+}
+
+/* The topic's object store, which is soft-deleted if the topic is; NULL if it has none. */
+const struct view_topic *view_object_store(const struct view *v, const struct view_topic *t);
+/* The topic with the contract, if `name` is its object store; otherwise NULL. */
+const struct view_topic *view_object_owner(const struct view *v, struct slice name);
+/* The topic whose stored objects the records of `t` may name: `t` itself, or the origin of a retry
+ * topic. NULL if that contract allows no uploads. */
+const struct view_topic *view_attachments_of(const struct view *v, const struct view_topic *t);
+
 /* ---- topics of retry ladders (view_retry.c): they follow the contract of the topic that their
  * records come from ---- */
 
@@ -328,13 +346,13 @@ enum { VIEW_LADDER_SCHEMA_ID = -2 };
 
 static inline bool view_is_ladder(const struct view_topic *t)
 {
-    return t->schema_id <= VIEW_LADDER_SCHEMA_ID;
+    return t->schema_id <= VIEW_LADDER_SCHEMA_ID && !view_is_object_store(t);
 }
 
 /* Of a ladder, and not its dead letters. */
 static inline bool view_is_rung(const struct view_topic *t)
 {
-    return t->schema_id < VIEW_LADDER_SCHEMA_ID;
+    return t->schema_id < VIEW_LADDER_SCHEMA_ID && !view_is_object_store(t);
 }
 
 /* The parts of its name, which they borrow from. False: it is of no ladder. */

@@ -9,6 +9,7 @@ struct slice view_topic_team(const struct view *v, const struct view_topic *t)
 {
     struct ladder_name of;
     if (view_ladder_name(t, &of) ||
+        (view_is_object_store(t) && attachment_store_name(view_topic_name(t), &of.topic)) ||
         (view_is_quarantine(t) && quarantine_name(view_topic_name(t), &of.topic))) {
         const struct view_topic *live = view_topic_live(v, of.topic);
         t = live ? live : view_topic_kept(v, of.topic);
@@ -37,6 +38,9 @@ static struct slice origin_of(const struct view *v, struct slice topic, bool *ha
     *hands_back = view_ladder_origin(v, topic, &l) != NULL;
     if (*hands_back)
         return l.topic;
+    const struct view_topic *owner = view_object_owner(v, topic);
+    if (owner)
+        return owner->name;
     if (!quarantine_name(topic, &l.topic) && !ladder_name_parse(topic, &l))
         return SLICE_NULL;
     const struct view_topic *t = view_topic_live(v, topic);

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "cli/display.h"
 #include "cli/table.h"
+#include "policy/attachments.h"
 
 #include <strings.h>
 
@@ -284,6 +285,9 @@ static const char *mode_note(const cJSON *topic)
     if (mode != NULL && strcmp(mode, "quarantine") == 0)
         return "MODE QUARANTINE: records that violate the contract are written to "
                "TOPIC.quarantine, with the reason in their headers. Producers receive no error.";
+    if (mode != NULL && strcmp(mode, "internal") == 0 &&
+        attachment_store_name(slice_str(answer_text(topic, "name")), &(struct slice){0}))
+        return "This topic holds the attachments of another topic, and follows its contract.";
     return NULL;
 }
 

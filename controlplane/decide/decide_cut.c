@@ -2,6 +2,7 @@
 
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
+#include "decide/plan_objects.h"
 
 /* The brokers' report for each partition, or NULL where there is none. */
 static const struct report_partition **reports_of(struct plan *p, const struct view_topic *t)
@@ -67,7 +68,8 @@ void decide_cut(struct plan *p)
                     SLICE_FMT(p->r->name));
         return;
     }
-    int64_t lost = topic_not_internal(p, t->name) ? count_lost(p, t) : -1;
+    int64_t lost =
+        topic_not_internal(p, t->name) && object_store_is_not(p, t) ? count_lost(p, t) : -1;
     if (lost <= 0)
         return;
     struct slice team = view_topic_team(p->v, t);

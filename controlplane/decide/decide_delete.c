@@ -2,6 +2,7 @@
 #include "catalogue/document_row.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_consent.h"
+#include "decide/plan_objects.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
 #include "decide/soft_delete.h"
@@ -41,6 +42,9 @@ void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bo
     const struct view_topic *refused = quarantine_of_topic(p, t);
     if (refused)
         plan_topic_delete(p, index, refused, guarded);
+    const struct view_topic *store = view_object_store(p->v, t);
+    if (store) /* the topic's guard covers it: objects are kept only for its records */
+        plan_topic_delete(p, index, store, false);
     size_t at = 0;
     for (const struct view_topic *back; (back = ladder_next(p, t, &at));)
         plan_topic_delete(p, index, back, guarded);
@@ -148,7 +152,7 @@ void decide_delete(struct plan *p)
         if (!t && !soft_delete_emptied(p))
             not_found(p);
         else if (t && topic_not_internal(p, t->name) && quarantine_is_free(p, t) &&
-                 plan_condition(p, t->version))
+                 object_store_is_not(p, t) && plan_condition(p, t->version))
             plan_topic_delete(p, -1, t, true);
         return;
     }

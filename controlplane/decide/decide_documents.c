@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "decide/decide_level.h"
 #include "decide/plan_caller.h"
+#include "decide/plan_objects.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
 
@@ -132,10 +133,12 @@ static void plan_one(struct plan *p, size_t i)
         break;
     case DOCUMENT_TOPIC:
         if (quarantine_is_named(p, (int)i, d->document->name) ||
+            object_store_is_named(p, (int)i, d->document->name) ||
             ladder_is_named(p, (int)i, d->document->name))
             break;
         plan_topic(p, (int)i, d);
         plan_quarantine(p, (int)i, &d->document->topic);
+        plan_objects(p, (int)i, &d->document->topic);
         plan_ladders(p, (int)i, &d->document->topic);
         break;
     }

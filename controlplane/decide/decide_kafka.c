@@ -8,6 +8,7 @@
 #include "decide/placing.h"
 #include "decide/plan_compaction.h"
 #include "decide/plan_consent.h"
+#include "decide/plan_objects.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
 #include "decide/soft_delete.h"
@@ -32,7 +33,10 @@ static const struct view_topic *ungoverned(struct plan *p, const char *instead)
                     SLICE_FMT(t->name), instead);
         return NULL;
     }
-    return topic_not_internal(p, t->name) && plan_condition(p, t->version) ? t : NULL;
+    return topic_not_internal(p, t->name) && object_store_is_not(p, t) &&
+                   plan_condition(p, t->version)
+               ? t
+               : NULL;
 }
 
 /* The request's settings as they are kept, in the plan's arena; NULL with the reason set. */

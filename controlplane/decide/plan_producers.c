@@ -123,6 +123,30 @@ static void check_limits(const struct tightening *t)
              arena_printf(a, "records whose time is more than %s from their signature's", limit));
 }
 
+static void check_attachments(const struct tightening *t)
+{
+    const struct contract *was = t->was, *now = t->now;
+    const struct name_list *before = &was->attachments.prefixes,
+                           *after = &now->attachments.prefixes;
+    if (!attachments_are_allowed(now))
+        return;
+    if (!attachments_are_allowed(was))
+        tell(t, "attachments",
+             "records whose header " ATTACHMENT_HEADER " does not name an allowed object");
+    if (attachments_are_stored(was) && !attachments_are_stored(now))
+        tell(t, "attachments.max_size", "records that name a stored object");
+    for (size_t i = 0; i < before->n; i++) {
+        size_t k = 0;
+        while (k < after->n && !slice_starts(before->item[i], after->item[k]))
+            k++;
+        if (k == after->n)
+            tell(t, "attachments.prefixes",
+                 arena_printf(&t->p->arena,
+                              "records with URLs under %.*s that match no remaining prefix",
+                              SLICE_FMT(before->item[i])));
+    }
+}
+
 bool plan_is_judged(const struct plan *p, const struct contract *k)
 {
     return k->mode != MODE_OFF &&
@@ -141,4 +165,5 @@ void plan_producers(struct plan *p, const struct contract *was, const struct con
     check_keys(&t);
     check_headers(&t);
     check_limits(&t);
+    check_attachments(&t);
 }

@@ -167,7 +167,9 @@ bool quarantine_is_free(struct plan *p, const struct view_topic *t)
 
 struct slice quarantine_team(struct plan *p, const struct view_topic *t)
 {
-    return view_is_quarantine(t) || view_is_ladder(t) ? view_topic_team(p->v, t) : SLICE_NULL;
+    return view_is_quarantine(t) || view_is_ladder(t) || view_is_object_store(t)
+               ? view_topic_team(p->v, t)
+               : SLICE_NULL;
 }
 
 /* Records who redrove rejected records, and when. The brokers move the records themselves. */

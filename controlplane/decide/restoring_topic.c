@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "catalogue/archive.h"
 #include "catalogue/config.h"
+#include "decide/plan_objects.h"
 #include "decide/restoring.h"
 #include "decide/soft_delete.h"
 #include "decide/subject_plan.h"
@@ -221,6 +222,8 @@ static bool parent_of(struct slice name, int64_t mark, struct slice *parent)
     struct ladder_name l;
     if (mark == VIEW_QUARANTINE_SCHEMA_ID)
         return quarantine_name(name, parent);
+    if (mark == VIEW_OBJECT_STORE_SCHEMA_ID)
+        return attachment_store_name(name, parent);
     if (!ladder_name_parse(name, &l) || mark != VIEW_LADDER_SCHEMA_ID - l.rung)
         return false;
     *parent = l.topic;
@@ -279,6 +282,9 @@ static const char *obstacle(struct returning *t)
         return arena_printf(&p->arena, "%s", why);
     if (t->document && !restoring_has_team(t->x, t->document->topic.team))
         return "its team does not exist";
+    if (t->document && attachments_are_stored(&t->document->topic) &&
+        object_store_obstacle(p, t->name))
+        return object_store_obstacle(p, t->name);
     return t->document && t->document->topic.mode == MODE_QUARANTINE ? quarantine_obstacle(t)
                                                                      : NULL;
 }

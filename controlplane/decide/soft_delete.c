@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "decide/plan_consent.h"
+#include "decide/plan_objects.h"
 #include "decide/plan_retry.h"
 #include "decide/plan_waiting.h"
 #include "policy/quarantine.h"
@@ -169,6 +170,8 @@ bool soft_delete_emptied(struct plan *p)
     const struct view_topic *t = view_topic_kept(p->v, p->r->name), *q;
     if (!t)
         return false;
+    if (!object_store_is_not(p, t))
+        return true;
     if (!soft_delete_waived(p)) { /* regardless of the current policy */
         outcome_set(p->out, ERR_NOT_FOUND, "topic.kept", "%s", soft_delete_says(p, t->name));
         return true;
@@ -181,6 +184,8 @@ bool soft_delete_emptied(struct plan *p)
                        "permanently delete the topic");
     end_kept(p, t);
     if (q)
+        end_kept(p, q);
+    if ((q = view_object_store(p->v, t)))
         end_kept(p, q);
     size_t at = 0;
     while ((q = ladder_next(p, t, &at)))
@@ -212,9 +217,14 @@ void decide_undelete(struct plan *p)
                     SLICE_FMT(p->r->name));
         return;
     }
+    if (!object_store_is_not(p, t))
+        return;
     if (t->contract)
         plan_owner(p, -1, t->contract->team);
     bring_back(p, t);
+    q = view_object_store(p->v, t);
+    if (q)
+        bring_back(p, q);
     if ((q = kept_quarantine(p, t)))
         bring_back(p, q);
     size_t at = 0;

@@ -81,10 +81,13 @@ int64_t soft_delete_time(struct plan *p, struct slice name)
     struct slice of;
     if (soft_delete_waived(p))
         return 0;
-    /* A quarantine or retry topic is deleted with its parent topic and has the same grace
-     * period. */
+    /* A quarantine, object store or retry topic is deleted with its parent topic and has the same
+     * grace period. */
     struct ladder_name l;
-    if (view_ladder_origin(p->v, name, &l))
+    const struct view_topic *owner = view_object_owner(p->v, name);
+    if (owner)
+        of = owner->name;
+    else if (view_ladder_origin(p->v, name, &l))
         of = l.topic;
     else if (!quarantine_name(name, &of))
         of = name;

@@ -122,6 +122,11 @@ struct contract {
         enum contract_timestamp source;
         int64_t past_ms; /* how far a record's time may lie back; -1: unset, any */
     } timestamp;
+    struct {
+        int64_t max_bytes;         /* of an uploaded object; -1: no uploads */
+        int64_t unused_ms;         /* -1: unset */
+        struct name_list prefixes; /* of URLs in external stores */
+    } attachments;
     int32_t partitions;
     int32_t replicas;
     int32_t min_insync_replicas;

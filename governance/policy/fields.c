@@ -1,6 +1,7 @@
 #include "policy/fields.h"
 
 #include "base/check.h"
+#include "policy/attachments.h"
 #include "policy/limits.h"
 #include "policy/retry.h"
 #include "sign/sign.h"
@@ -266,6 +267,16 @@ static const struct field topic_fields[] = {
      .most = INT64_MAX, .standard = "null", .later = true,
      .about = "Maximum age of a record's timestamp; older records are rejected. Default: no limit, "
               "and records older than `retention.time` are deleted within minutes."},
+    {"attachments.max_size", FIELD_SIZE, AT(contract, attachments.max_bytes), .least = 1,
+     .most = ATTACHMENT_MAX_BYTES, .standard = "null", .later = true,
+     .about = "Allows [uploading objects](attachments.md) up to this size."},
+    {"attachments.unused", FIELD_DURATION, AT(contract, attachments.unused_ms), .least = 1000,
+     .most = INT64_C(365) * 86400000, .standard = "null", .later = true,
+     .about = "How long an object is kept if no record names it. Default: `1d`."},
+    {"attachments.prefixes", FIELD_LIST, AT(contract, attachments.prefixes),
+     .most = ATTACHMENT_PREFIXES_MAX, .item_most = ATTACHMENT_URL_MAX, .standard = "",
+     .later = true, .form = "^[a-z][a-z0-9+.-]*://[^/].*/$",
+     .about = "URL prefixes under which records may name external objects."},
     {"partitions", FIELD_INT, AT(contract, partitions), .least = 1, .most = POLICY_PARTITIONS_MAX,
      .standard = "1", .about = "Number of partitions. It can be increased but not decreased."},
     {"replicas", FIELD_INT, AT(contract, replicas), .least = 1, .most = POLICY_REPLICAS_MAX,

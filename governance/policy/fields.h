@@ -60,7 +60,7 @@ struct field_table {
     size_t n;
 };
 
-enum { FIELDS_MAX = 48, DOCUMENT_ERRORS_MAX = 100 };
+enum { FIELDS_MAX = 64, DOCUMENT_ERRORS_MAX = 100 };
 
 const struct field_table *field_table_of(enum document_kind kind);
 extern const struct field_table grant_table, quota_table;

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "policy/attachments.h"
 #include "policy/policy.h"
 
 #include <stdio.h>
@@ -302,6 +303,23 @@ static enum outcome rule_once(struct judge *j)
     return PASS;
 }
 
+/* Only the broker knows which stored objects exist. It validates again if one is missing. */
+static enum outcome rule_attachments(struct judge *j)
+{
+    size_t count = 0;
+    if (!attachments_are_allowed(j->ctx->contract))
+        return PASS;
+    for (size_t k = 0; k < j->rec->headers_n; k++)
+        if (slice_eq_str(j->rec->headers[k].name, ATTACHMENT_HEADER) &&
+            !attachments_validate(j->ctx->contract, j->rec->headers[k].value,
+                                  j->ctx->missing_objects, &count, j->verdict))
+            return FAIL;
+    if (count > 0 && j->note != NULL)
+        (void)snprintf(j->note, NOTE_SIZE,
+                       "whether a stored object exists is checked when the record is sent");
+    return PASS;
+}
+
 static struct slice signature_name(void)
 {
     return slice_str(SIGN_HEADER_NAME);
@@ -510,7 +528,8 @@ static const struct {
     {"signature.context", rule_context},
     {"value.schema", rule_schema},
     {"signature.verify", rule_verify},
-    {"once", rule_once}, /* the last one: explain shows it only where it is asked for */
+    {"attachments", rule_attachments}, /* explain shows these two only if the contract has them */
+    {"once", rule_once},
 };
 
 enum { RULES = sizeof rules / sizeof rules[0] };
@@ -546,8 +565,12 @@ size_t judge_explain(const struct judge_context *ctx, const struct judge_record 
                      struct judge_scratch *scratch, struct judge_step steps[JUDGE_STEPS_MAX])
 {
     struct judge j = {.ctx = ctx, .rec = rec, .scratch = scratch};
+    size_t n = 0;
     for (size_t i = 0; i < RULES; i++) {
-        struct judge_step *step = &steps[i];
+        if ((rules[i].run == rule_attachments && !attachments_are_allowed(ctx->contract)) ||
+            (rules[i].run == rule_once && ctx->contract->once.id == ONCE_NONE))
+            continue;
+        struct judge_step *step = &steps[n++];
         memset(step, 0, sizeof *step);
         (void)snprintf(step->rule, sizeof step->rule, "%s", rules[i].name);
         j.verdict = &step->verdict;
@@ -559,5 +582,5 @@ size_t judge_explain(const struct judge_context *ctx, const struct judge_record 
         else
             step->outcome = o == FAIL ? JUDGE_FAIL : JUDGE_SKIP;
     }
-    return RULES - (ctx->contract->once.id == ONCE_NONE);
+    return n;
 }

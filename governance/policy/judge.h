@@ -65,6 +65,7 @@ struct judge_context {
     struct schema *(*older_schema)(void *arg, bool is_key, size_t i);
     void *find_schema_arg;
     struct judge_seen *seen;
+    struct slice missing_objects; /* sorted digests of objects that the topic does not have */
 };
 
 /* What the replay memory needs of an accepted signed record. */

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "policy/attachments.h"
 #include "policy/retry.h"
 #include "schema/bundle.h"
 
@@ -194,6 +195,7 @@ static void check_topic(struct parse *p, struct contract *c)
     check_key(p, c);
     once_read(p->errors, c);
     ladder_check(p->errors, c);
+    attachments_check(p->errors, c);
     check_compaction(p, c);
     bool has_schema = c->value.schema_text.n > 0;
     if (c->value.format != SCHEMA_BYTES && !has_schema && !p->cut)

@@ -80,7 +80,15 @@
     X(ACCESS_DENIED, "access.denied",                                                              \
       "Access control denied a write, or a request that precedes one. Only the ledger shows this " \
       "code; the client receives Kafka's authorization error.",                                    \
-      "Check with writ can, and grant the permission.")
+      "Check with writ can, and grant the permission.")                                            \
+    X(OBJECT_MISSING, "object.missing",                                                            \
+      "The record names an object that its topic does not have.",                                  \
+      "Upload the object before sending the record.")                                              \
+    X(OBJECT_INVALID, "object.invalid", "The header writ-object cannot be read.",                  \
+      "Use sha256:DIGEST or URL#sha256=DIGEST; see docs/reference/attachments.md.")                \
+    X(OBJECT_NOT_ALLOWED, "object.not-allowed",                                                    \
+      "The record names an object in a place that the contract does not allow.",                   \
+      "Use a URL under one of attachments.prefixes, without dot segments.")
 
 enum verdict_code {
 #define X(sym, code, cause, remedy) VERDICT_##sym,

@@ -87,9 +87,11 @@ struct admit_job {
      * Owned; NULL: none. */
     bool *repeats;
     int32_t *place; /* of what was left: where it stood in the batch as it came. Owned; NULL: all */
+    struct bytes missing; /* sorted digests of objects that the topic does not have */
 
     /* Results of admit_judge. */
-    int16_t error; /* Kafka error for the whole batch: 10, 29, 76, 87, ...; 0: accepted */
+    struct bytes objects; /* sorted digests of the stored objects that the records name */
+    int16_t error;        /* Kafka error for the whole batch: 10, 29, 76, 87, ...; 0: accepted */
     int64_t max_timestamp_ms; /* of the records, whatever the header says; -1: none has a time */
     char message[256];        /* one sentence when the batch as a whole is refused; else "" */
     struct admit_refusal *refusal; /* owned */
@@ -164,6 +166,10 @@ void admit_idempotency_id(const struct wire_record *record, struct admit_id *out
 typedef void (*admit_id_seen)(void *arg, int32_t offset_delta, const struct admit_id *id);
 int admit_ids(const struct wire_batch *batch, const struct contract *c,
               struct admit_scratch *scratch, admit_id_seen seen, void *arg, struct err *err);
+/* The same for the stored objects that records name. *size_bytes is the decompressed size. */
+typedef void (*admit_object_seen)(void *arg, int32_t offset_delta, const uint8_t *sha256);
+int admit_objects(const struct wire_batch *batch, struct admit_scratch *scratch,
+                  admit_object_seen seen, void *arg, size_t *size_bytes, struct err *err);
 /* A walk over the records of one batch, for comparing a retry with what is stored. `slot` (0 or 1)
  * says which of the scratch's two buffers holds the decompressed records. Going forward costs one
  * pass in all. False: the batch cannot be read, or has no such record. */

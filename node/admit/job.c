@@ -18,6 +18,7 @@ void admit_job_again(struct admit_job *job)
     mem_free(job->violation);
     job->violation = NULL;
     job->violations_n = 0;
+    bytes_free(&job->objects);
     buf_unref(job->away);
     buf_unref(job->kept);
     job->away = job->kept = NULL;
@@ -47,6 +48,7 @@ void admit_job_free(struct admit_job *job)
     mem_free(job->seen);
     mem_free(job->repeats);
     mem_free(job->place);
+    bytes_free(&job->missing);
     mem_free(job);
 }
 

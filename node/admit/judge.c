@@ -229,6 +229,7 @@ static void judge_records(struct admit_job *job, const struct wire_batch *batch,
         return;
     }
     job->principal_granted = judging.ctx.principal_granted;
+    judging.ctx.missing_objects = bytes_slice(&job->missing);
     job->signatures_n = (size_t)batch->records_count;
     job->signature = mem_zalloc(job->signatures_n, sizeof *job->signature);
     if (t->contract->once.id != ONCE_NONE)
@@ -326,6 +327,8 @@ static void judge_job(struct admit_job *job, struct admit_scratch *scratch)
         judge_records(job, &batch, records, scratch);
     else
         judge_structure(job, &batch, records);
+    if (!job->error && view_attachments_of(job->view, job->topic))
+        admit_list_objects(job, &batch, records);
 }
 
 void admit_judge(struct admit_job *job, struct admit_scratch *scratch)

@@ -19,6 +19,10 @@ int admit_leave_out(struct admit_job *job, struct admit_scratch *scratch, struct
 
 void admit_id_of(const struct contract *c, const struct wire_record *record, struct admit_id *out);
 
+/* Fills job->objects. */
+void admit_list_objects(struct admit_job *job, const struct wire_batch *batch,
+                        struct slice records);
+
 /* The whole batch is refused. */
 void admit_fail(struct admit_job *job, int16_t error, const char *message);
 /* Describes a record for which its batch is refused. */

@@ -1,6 +1,8 @@
 #include "backup/parts.h"
 
 #include "base/codec.h"
+#include "policy/attachments.h"
+#include "policy/retry.h"
 
 #include <fnmatch.h>
 
@@ -9,7 +11,7 @@ int parts_fail(const struct err *err)
     return cli_fail(err->code == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err->msg);
 }
 
-bool parts_selected(const struct cli *c, const char *topic)
+static bool matches(const struct cli *c, const char *topic)
 {
     const char *pattern = cli_value_at(c, "topic", 0);
     if (pattern == NULL)
@@ -18,6 +20,19 @@ bool parts_selected(const struct cli *c, const char *topic)
         if (fnmatch(pattern, topic, 0) == 0)
             return true;
     return false;
+}
+
+/* A topic's records are of little use without its objects, so it selects them too. */
+bool parts_selected(const struct cli *c, const char *topic)
+{
+    char owner[LADDER_NAME_SIZE];
+    struct slice of;
+    if (matches(c, topic))
+        return true;
+    if (!attachment_store_name(slice_str(topic), &of))
+        return false;
+    (void)snprintf(owner, sizeof owner, "%.*s", SLICE_FMT(of));
+    return matches(c, owner);
 }
 
 bool parts_has_id(const struct wire_metadata_response_topic *now, const char *id)

@@ -3,6 +3,7 @@
 #include "backup/backup.h"
 
 #include "backup/save.h"
+#include "policy/attachments.h"
 
 #include <fnmatch.h>
 #include <string.h>
@@ -59,6 +60,23 @@ static int read_catalogue(struct save *s)
 
 /* ---- the run ---- */
 
+/* An object's chunks are stored before its index entry, and that before any record that names it.
+ * The ends are taken in the opposite order, so that the backup has the objects of its records. */
+static int take_object_ends(struct save *s, struct err *err)
+{
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < s->topics_n; i++) {
+        const struct save_topic *t = &s->topic[i];
+        struct slice of;
+        if (!attachment_store_name(slice_str(t->name), &of))
+            continue;
+        rc = bounds_ask(&s->reach, t->bound, 1, BOUND_END, err);
+        if (rc == 0)
+            rc = bounds_ask(&s->reach, t->bound + 1, t->partitions_n - 1, BOUND_END, err);
+    }
+    return rc;
+}
+
 /* Determines the group offsets, the transactions, the topics and their end offsets. Groups come
  * first, so that none is ahead of the saved records. */
 static int take_cut(struct save *s, struct err *err)
@@ -78,6 +96,8 @@ static int take_cut(struct save *s, struct err *err)
             rc = bounds_ask(&s->reach, s->bound, s->bounds_n, BOUND_START, err);
         if (rc == 0)
             rc = bounds_ask(&s->reach, s->bound, s->bounds_n, BOUND_END, err);
+        if (rc == 0)
+            rc = take_object_ends(s, err);
         if (rc == 0)
             rc = cut_finish(&s->cut, err);
     }

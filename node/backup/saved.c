@@ -111,7 +111,8 @@ enum governance saved_guess_governance(const struct saved *s, enum governance go
         const struct view_topic *t = view_topic_at(v, i);
         bool by_cluster = policy_governance(v->policy, v->policies_n, t->name, GOVERNANCE_ON) !=
                           policy_governance(v->policy, v->policies_n, t->name, GOVERNANCE_OFF);
-        bool needs_none = t->contract == NULL && !view_is_quarantine(t) && !view_is_ladder(t);
+        bool needs_none = t->contract == NULL && !view_is_quarantine(t) &&
+                          !view_is_object_store(t) && !view_is_ladder(t);
         if (by_cluster && (governance == GOVERNANCE_ON ? needs_none : t->contract != NULL))
             return GOVERNANCE_OPTIONAL;
     }

@@ -4,4 +4,4 @@ set(shared broker.c catalogue_wait.c effects.c health.c idmap.c lag.c lease.c me
 # A new file of a part needs no edit here.
 file(GLOB parts CONFIGURE_DEPENDS sessions/*.c partitions/*.c coordinators/*.c)
 writ_room(NAME broker PURE SOURCES ${shared} ${parts}
-          USES access base policy sasl sign catalogue wire log txn admit replica timer quota group)
+          USES access base policy sasl sign catalogue wire log txn admit replica timer quota objects group)

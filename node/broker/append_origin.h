@@ -10,6 +10,7 @@ enum append_origin {
     APPEND_REDRIVE_DRY_RUN, /* the same records are validated, but not stored */
     APPEND_RESTORE,         /* batches of a backup, at their original offsets (restore.c) */
     APPEND_QUARANTINE,      /* records that another topic has rejected (quarantine.c) */
+    APPEND_OBJECT,          /* chunks, their tombstones and index entries (object_store.h) */
 };
 
 static inline bool append_is_redrive(enum append_origin origin)
@@ -20,7 +21,7 @@ static inline bool append_is_redrive(enum append_origin origin)
 /* Batches of the other origins were validated before, and are stored as they are. */
 static inline bool append_is_validated(enum append_origin origin)
 {
-    return origin != APPEND_RESTORE && origin != APPEND_QUARANTINE;
+    return origin != APPEND_RESTORE && origin != APPEND_QUARANTINE && origin != APPEND_OBJECT;
 }
 
 #endif

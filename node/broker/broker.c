@@ -5,6 +5,8 @@
 #include "broker/partitions/fetch_wait.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/isr.h"
+#include "broker/partitions/object_serve.h"
+#include "broker/partitions/object_store.h"
 #include "broker/partitions/once_ask.h"
 #include "broker/partitions/once_memory.h"
 #include "broker/partitions/partitions.h"
@@ -33,6 +35,9 @@ static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
     [PEER_CALL_ONCE] = once_ask_answer,
     [PEER_CALL_TXN_POSTS] = transactions_serve,
     [PEER_CALL_COPY] = repair_peer_serve,
+    [PEER_CALL_OBJECT_CLAIM] = object_store_serve_claim,
+    [PEER_CALL_OBJECT_SCAN] = object_serve_scan,
+    [PEER_CALL_OBJECT_DROP] = object_serve_drop,
 };
 
 /* ---- life ---- */

@@ -4,6 +4,7 @@
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/fetch_wait.h"
 #include "broker/partitions/fetcher.h"
+#include "broker/partitions/object_store.h"
 #include "broker/partitions/once_ask.h"
 #include "broker/partitions/once_memory.h"
 #include "broker/partitions/produce.h"
@@ -375,6 +376,7 @@ void broker_metrics(const struct broker *b, struct bytes *out)
     transactions_metrics(b, out);
     metrics_store(b, out);
     cleaner_metrics(b, out);
+    object_store_metrics(b, out);
     broker_damage_metrics(b, out);
 }
 

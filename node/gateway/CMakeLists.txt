@@ -7,6 +7,9 @@ writ_room(NAME gateway
     gateway.c
     login.c
     loop.c
+    objects.c
+    objects_download.c
+    objects_upload.c
     pool.c
     produce.c
     read.c
@@ -27,7 +30,7 @@ writ_room(NAME gateway
     upstream.c
     websocket.c
     wslay.c
-  USES events admin auditstore runtime net threads quota timer wire api http address catalogue access base
+  USES events objects admin auditstore runtime net threads quota timer wire api http address catalogue access base
   LIBS libcrypto libsodium libuv)
 
 find_path(WSLAY_INCLUDE_DIR wslay/wslay.h REQUIRED) # the library is loaded at run time

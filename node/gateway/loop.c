@@ -56,6 +56,8 @@ static bool question_is_allowed(void *arg, struct access_need need, struct slice
 bool gateway_allows(const struct gateway *g, const struct caller *c, struct access_need need,
                     struct slice name)
 {
+    if (need.resource == ACCESS_TOPIC && view_object_owner(g->view, name))
+        return false; /* objects are reached through their own topic */
     struct access_question q = {.principal = caller_principal(c),
                                 .host = access_host(slice_str(c->address)),
                                 .root = caller_is_root(c),

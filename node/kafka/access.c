@@ -178,6 +178,16 @@ static bool administrator_may(const struct broker *b, const struct request_row *
 
 /* ---- the decision ---- */
 
+/* An object store has the permissions of its topic. Kafka clients have none, also while access
+ * control is off, so that no subscription by pattern and no mirror receives its chunks. */
+static bool may_on_object_store(const struct broker *b, const struct request_row *row,
+                                struct access_need need, const struct view_topic *owner)
+{
+    const struct conn *c = conn_of(b, row);
+    return (is_of_node(c) || (c && (c->by_api || c->by_gateway))) &&
+           may_by_name(b, row, need, owner->name);
+}
+
 static inline bool may(const struct broker *b, const struct request_row *row,
                        struct access_need need, struct slice name)
 {
@@ -186,6 +196,10 @@ static inline bool may(const struct broker *b, const struct request_row *row,
         return true;
     if (need.resource == ACCESS_TOPIC && view_ladder_origin(b->view, name, &l))
         return may_on_ladder(b, row, need, name, &l);
+    const struct view_topic *owner =
+        need.resource == ACCESS_TOPIC ? view_object_owner(b->view, name) : NULL;
+    if (owner)
+        return may_on_object_store(b, row, need, owner);
     return may_by_name(b, row, need, name);
 }
 

@@ -47,8 +47,8 @@ static bool is_redrive(const struct broker *b, const struct request_row *row,
 static bool is_protected(const struct broker *b, const struct request_row *row,
                          const struct topic_row *t)
 {
-    return !restore_by(b, row) &&
-           (t->view->contract || (topic_needs_second(b, t->name) && !is_redrive(b, row, t)));
+    return !restore_by(b, row) && (t->view->contract || view_is_object_store(t->view) ||
+                                   (topic_needs_second(b, t->name) && !is_redrive(b, row, t)));
 }
 
 static void delete_records_settled(struct broker *b, struct delete_part *part)

@@ -1,5 +1,6 @@
 /* ListOffsets (2): the start, the end, the largest timestamp, or the first record at or after a
  * time. For read_committed the log ends at its last stable offset. */
+#include "broker/partitions/object_store.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/visible.h"
 #include "kafka/handlers.h"
@@ -111,6 +112,8 @@ static int16_t list_partition(struct broker *b, struct request_row *row, struct 
                                                  in->partition_index, &out->error_code);
     if (!p)
         return out->error_code;
+    if (in->object.p && row->conn && row->conn->by_gateway)
+        return object_store_find(p, in->object, &row->arena, &out->object_entry);
     int16_t error = partition_check_epoch(p, in->current_leader_epoch);
     return error ? error : list_one(b, row, p, in->timestamp, out);
 }

@@ -186,8 +186,11 @@ static struct append *produce_new_append(struct broker *b, struct request_row *r
         .lists_outcomes = req->lists_outcomes,
         .unconverted = req->unconverted,
         .unconverted_n = req->unconverted_n,
+        .source.leader_epoch = -1,
         .done = produce_finish,
     };
+    if (req->writes_object && c && c->by_gateway)
+        work->append.origin = APPEND_OBJECT;
     uint32_t parts_n = 0;
     for (int32_t i = 0; i < req->topic_data_n; i++)
         parts_n += (uint32_t)req->topic_data[i].partition_data_n;

@@ -181,6 +181,8 @@ def test_requests_from_the_document() -> None:
         for pattern, methods in api.doc["paths"].items():
             if pattern.startswith(("/topics/", "/v3/", "/kafka/v3/")):
                 continue  # the REST Proxy's routes have their own media types and errors; see events_send.py
+            if "/objects" in pattern:
+                continue  # their bodies are not JSON; see objects.py
             path = re.sub(r"/(\w+)/\{\w+\}", lambda m: f"/{m[1]}/{NAMES[m[1]]}", pattern)
             for method, about in methods.items():
                 if pattern == "/v1/join" or (method == "delete" and pattern != "/v1/groups/{name}"):

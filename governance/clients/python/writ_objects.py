@@ -1,6 +1,6 @@
 """Uploads, fetches and verifies the attachments of Writ's records (docs/how-to/attachments.md). Install it
 (`pip install ./governance/clients/python`) and import `writ_sign.objects`, or copy this file. It needs only the
-standard library. SPDX-License-Identifier: Apache-2.0
+standard library of Python 3.7 or later. SPDX-License-Identifier: Apache-2.0
 
     objects = Objects("http://broker-1:9192", token)
     reference = objects.upload("shop.invoices", "invoice.pdf")         # stored in the cluster
@@ -12,6 +12,8 @@ standard library. SPDX-License-Identifier: Apache-2.0
 For data in your own store, pass `stores=[HttpStore(prefix)]` or `[S3Store(prefix, boto3_client)]` and call
 `upload_external`. A URL in a record is fetched only if it lies under the prefix of one of these stores.
 """
+from __future__ import annotations
+
 import contextlib
 import hashlib
 import http.client
@@ -27,13 +29,12 @@ import urllib.error
 import urllib.parse
 import urllib.request
 import uuid
-from typing import IO, Any, Callable, Dict, Iterable, Iterator, List, NamedTuple, Optional, Sequence, Tuple, Union
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import IO, Any, NamedTuple
 
 __all__ = ["OBJECT_HEADER", "HttpStore", "Mismatch", "NotAllowed", "ObjectError", "Objects", "Reference", "S3Store",
            "references"]
 OBJECT_HEADER = "writ-object"
-Path = Union[str, "os.PathLike[str]"]
-Source = Union[bytes, Path, IO[bytes]]
 
 _PIECE = 1 << 20
 _ATTEMPTS = 4
@@ -46,7 +47,7 @@ _UNSAFE_PATH = re.compile(r"/\.($|[./;])|%(?![0-9a-f]{2})|%(25)*([01][0-9a-f]|2e
 class ObjectError(Exception):
     """An upload or a fetch failed. `status` and `code` are those of the response, if there was one."""
 
-    def __init__(self, message: str, status: Optional[int] = None, code: Optional[str] = None) -> None:
+    def __init__(self, message: str, status: int | None = None, code: str | None = None) -> None:
         super().__init__(message)
         self.status, self.code = status, code
 
@@ -62,17 +63,17 @@ class NotAllowed(ObjectError):
 class Reference(NamedTuple):
     """An object's SHA-256 in hex and, if it is in an external store, its URL."""
     sha256: str
-    url: Optional[str] = None
+    url: str | None = None
 
     def __str__(self) -> str:
         return f"{self.url}#sha256={self.sha256}" if self.url else f"sha256:{self.sha256}"
 
-    def header(self) -> Tuple[str, bytes]:
+    def header(self) -> tuple[str, bytes]:
         """The record header that names the object."""
         return OBJECT_HEADER, str(self).encode()
 
 
-def references(headers: Optional[Iterable[Tuple[str, Union[bytes, str, None]]]]) -> List[Reference]:
+def references(headers: Iterable[tuple[str, bytes | str | None]] | None) -> list[Reference]:
     """The objects that a record's headers name. Raises ObjectError for a malformed reference."""
     found = []
     for name, value in headers or ():
@@ -91,7 +92,7 @@ def _is_plain(url: str) -> bool:
     return not _UNSAFE_CHARACTER.search(url) and not _UNSAFE_PATH.search(url.partition("?")[0])
 
 
-def _checked_prefix(prefix: str, schemes: Tuple[str, ...]) -> str:
+def _checked_prefix(prefix: str, schemes: tuple[str, ...]) -> str:
     if not prefix.startswith(schemes) or not _PREFIX.fullmatch(prefix) or not _is_plain(prefix):
         raise ValueError(f"a prefix begins with {' or '.join(schemes)} and ends with a slash, unlike {prefix!r}")
     return prefix
@@ -114,11 +115,11 @@ def _error_of(response: urllib.error.HTTPError) -> ObjectError:
 
 
 class _Http:
-    def __init__(self, headers: Dict[str, str], context: Optional[ssl.SSLContext], timeout: float) -> None:
+    def __init__(self, headers: dict[str, str], context: ssl.SSLContext | None, timeout: float) -> None:
         self._headers, self._timeout = headers, timeout
         self._opener = urllib.request.build_opener(_NoRedirect, urllib.request.HTTPSHandler(context=context))
 
-    def open(self, url: str, body: Optional[IO[bytes]] = None, size: int = 0) -> Any:
+    def open(self, url: str, body: IO[bytes] | None = None, size: int = 0) -> Any:
         headers = dict(self._headers)
         if body is not None:
             headers.update({"Content-Type": "application/octet-stream", "Content-Length": str(size)})
@@ -135,8 +136,8 @@ class HttpStore:
     """A store that accepts PUT and GET under `prefix`. `presign(method, url)` may return the URL to request, for
     stores that expect a signature in the query."""
 
-    def __init__(self, prefix: str, headers: Optional[Dict[str, str]] = None, *,
-                 presign: Optional[Callable[[str, str], str]] = None, context: Optional[ssl.SSLContext] = None,
+    def __init__(self, prefix: str, headers: dict[str, str] | None = None, *,
+                 presign: Callable[[str, str], str] | None = None, context: ssl.SSLContext | None = None,
                  timeout: float = 60) -> None:
         self.prefix = _checked_prefix(prefix, ("https://", "http://"))
         self._http = _Http(headers or {}, context, timeout)
@@ -157,7 +158,7 @@ class S3Store:
         self._client = client
 
     @staticmethod
-    def _place(url: str) -> Dict[str, str]:
+    def _place(url: str) -> dict[str, str]:
         parts = urllib.parse.urlsplit(url)
         return {"Bucket": parts.netloc, "Key": urllib.parse.unquote(parts.path[1:])}
 
@@ -168,11 +169,8 @@ class S3Store:
         return self._client.get_object(**self._place(url))["Body"]
 
 
-Store = Union[HttpStore, S3Store]
-
-
 @contextlib.contextmanager
-def _rereadable(source: Source) -> Iterator[IO[bytes]]:
+def _rereadable(source: bytes | str | os.PathLike[str] | IO[bytes]) -> Iterator[IO[bytes]]:
     if isinstance(source, (bytes, bytearray, memoryview)):
         yield io.BytesIO(source)
     elif isinstance(source, (str, os.PathLike)):
@@ -187,7 +185,7 @@ def _rereadable(source: Source) -> Iterator[IO[bytes]]:
             yield copy
 
 
-def _measure(data: IO[bytes]) -> Tuple[str, int]:
+def _measure(data: IO[bytes]) -> tuple[str, int]:
     """The digest and size of what is left to read. The position is unchanged."""
     start, digest, size = data.tell(), hashlib.sha256(), 0
     for piece in iter(lambda: data.read(_PIECE), b""):
@@ -221,8 +219,8 @@ def _copy_verified(response: Any, reference: Reference, target: IO[bytes], max_s
 class Objects:
     """`servers` are URLs of admin or events listeners, tried in turn; they are not needed for external stores."""
 
-    def __init__(self, servers: Union[str, Sequence[str]] = (), token: Optional[str] = None, *,
-                 stores: Sequence[Store] = (), max_size: int = 1 << 30, context: Optional[ssl.SSLContext] = None,
+    def __init__(self, servers: str | Sequence[str] = (), token: str | None = None, *,
+                 stores: Sequence[HttpStore | S3Store] = (), max_size: int = 1 << 30, context: ssl.SSLContext | None = None,
                  timeout: float = 120) -> None:
         self._servers = [servers] if isinstance(servers, str) else list(servers)
         self._http = _Http({"Authorization": f"Bearer {token}"} if token else {}, context, timeout)
@@ -243,7 +241,7 @@ class Objects:
                     raise
             time.sleep(min(0.25 * 2 ** n, 2))
 
-    def upload(self, topic: str, source: Source) -> Reference:
+    def upload(self, topic: str, source: bytes | str | os.PathLike[str] | IO[bytes]) -> Reference:
         """Stores bytes, the file at a path, or the rest of an open binary file in the cluster."""
         with _rereadable(source) as data:
             start = data.tell()
@@ -256,7 +254,7 @@ class Objects:
             self._retrying(topic, attempt)
         return Reference(sha256)
 
-    def upload_external(self, source: Source, store: Optional[Store] = None) -> Reference:
+    def upload_external(self, source: bytes | str | os.PathLike[str] | IO[bytes], store: HttpStore | S3Store | None = None) -> Reference:
         """Stores the data under its digest in `store`, or in the first configured store."""
         if store is None and not self._stores:
             raise ObjectError("no external store is configured")
@@ -287,7 +285,7 @@ class Objects:
         self._download(topic, reference, target)
         return target.getvalue()
 
-    def fetch_to(self, topic: str, reference: Reference, path: Path) -> None:
+    def fetch_to(self, topic: str, reference: Reference, path: str | os.PathLike[str]) -> None:
         """Downloads an object in bounded memory. The file appears only after it has been verified."""
         partial = os.path.join(os.path.dirname(os.fspath(path)), f".{uuid.uuid4().hex}.part")
         try:

@@ -16,6 +16,8 @@ void append_begin(struct append *a, uint32_t parts_n)
  * other topics. */
 static bool origin_may_write(enum append_origin origin, const struct view_topic *t)
 {
+    if (view_is_object_store(t) || origin == APPEND_OBJECT)
+        return view_is_object_store(t) && (origin == APPEND_OBJECT || origin == APPEND_RESTORE);
     if (view_is_ladder(t) && !view_is_rung(t)) /* dead letters: a redrive writes here too */
         return true;
     return !t->internal &&

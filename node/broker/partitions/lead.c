@@ -53,3 +53,13 @@ void lead_end(struct partition *p)
     replica_leader_free(p->lead);
     p->lead = NULL;
 }
+
+bool lead_is_settled(const struct partition *p)
+{
+    struct replica_follower_facts f[REPLICA_SET_MAX];
+    size_t n = replica_leader_facts(p->lead, f, REPLICA_SET_MAX);
+    for (size_t i = 0; i < n && i < REPLICA_SET_MAX; i++)
+        if (f[i].in_sync && f[i].end < 0)
+            return false;
+    return replica_leader_accepts(p->lead);
+}

@@ -8,5 +8,9 @@
 void lead_begin(struct broker *b, struct partition *p); /* from the view, starting at the log end */
 void lead_assign(struct broker *b, struct partition *p); /* same epoch, new replicas or ISR */
 void lead_end(struct partition *p);                      /* does nothing if not the leader */
+/* Is it certain that no record missing from this log can reappear? A replica that has not
+ * fetched in this epoch may hold such records and become the next leader. So may a replica
+ * outside the ISR while too few are in sync (KIP-966). */
+bool lead_is_settled(const struct partition *p);
 
 #endif

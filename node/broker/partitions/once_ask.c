@@ -3,6 +3,7 @@
  * transaction's producer ID (8), epoch (2) and number (8), then the IDs, sorted.
  * Response: enum answer (1), then the index (4) and offset (8) of each ID that is stored. */
 #include "broker/partitions/once_ask.h"
+#include "broker/partitions/lead.h"
 #include "broker/partitions/once_memory.h"
 #include "broker/partitions/txn_outcome.h"
 
@@ -55,19 +56,6 @@ static const uint8_t *question_has(const struct once_question *q, const uint8_t 
 
 /* ---- responding side ---- */
 
-/* Is it certain that no record missing from this log can reappear? A replica that has not
- * fetched in this epoch may hold such records and become the next leader. So may a replica
- * outside the ISR while too few are in sync (KIP-966). */
-static bool partition_is_settled(const struct partition *p)
-{
-    struct replica_follower_facts f[REPLICA_SET_MAX];
-    size_t n = replica_leader_facts(p->lead, f, REPLICA_SET_MAX);
-    for (size_t i = 0; i < n && i < REPLICA_SET_MAX; i++)
-        if (f[i].in_sync && f[i].end < 0)
-            return false;
-    return replica_leader_accepts(p->lead);
-}
-
 /* When two partitions want the same ID at the same time, the lower-numbered one goes first. The
  * other's responses become invalid, and it queries again. */
 static bool partition_goes_first(struct partition *p, int32_t asker, struct slice ids)
@@ -98,7 +86,7 @@ static enum answer partition_answer(struct broker *b, struct partition *p, struc
                                     struct bytes *out)
 {
     struct slice ids = slice_of(question.p + QUESTION_HEAD, question.n - QUESTION_HEAD);
-    if (!p || !p->lead || !p->once || !partition_is_settled(p) ||
+    if (!p || !p->lead || !p->once || !lead_is_settled(p) ||
         once_memory_knows(b, p) != ONCE_KNOWS_ALL ||
         partition_goes_first(p, (int32_t)be32_get(question.p + 24), ids))
         return ANSWER_NOT_NOW;

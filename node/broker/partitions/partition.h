@@ -141,6 +141,8 @@ struct partition {
     struct fetch_part *waiters;
     struct delete_part *deletes;     /* DeleteRecords that wait for the journal */
     struct coordinator *coordinator; /* group coordinator, on a leader of the internal topic */
+    struct object_keeper *objects;   /* owned; on the leader of an object index */
+    uint64_t object_scans;           /* sweeps that have begun to scan it (objects/sweep.h) */
     unsigned changed;                /* partition_change bits; not 0: on b->partitions.changed */
     struct partition *changed_next;
     bool waits_room; /* on the broker's list of partitions that wait for the store */

@@ -8,6 +8,8 @@
  * again, so sequence numbers and offsets follow arrival. */
 #include "broker/lease.h"
 #include "broker/partitions/idempotency.h"
+#include "broker/partitions/object_claim.h"
+#include "broker/partitions/object_store.h"
 #include "broker/partitions/once.h"
 #include "broker/partitions/once_ask.h"
 #include "broker/partitions/once_memory.h"
@@ -224,6 +226,19 @@ static bool part_check_once(struct broker *b, struct produce_part *part, bool *a
     UNREACHABLE();
 }
 
+/* The same for the objects that its records name. */
+static bool part_check_objects(struct broker *b, struct produce_part *part, bool *append)
+{
+    enum object_claimed claimed =
+        part->job && part->job->objects.n > 0 ? object_claim(b, part) : OBJECT_CLAIMED;
+    *append = claimed == OBJECT_CLAIMED;
+    if (claimed == OBJECT_CLAIM_MISSING)
+        produce_judge(b, part);
+    if (claimed == OBJECT_CLAIM_FAILED)
+        part_put_off(b, part, "the topic's objects are unavailable; try again");
+    return *append || claimed == OBJECT_CLAIM_FAILED;
+}
+
 /* Batches wait for room in the order of their arrival. An error would make the client send them
  * again, and those behind would overtake them (librdkafka without idempotence has many under way).
  */
@@ -285,7 +300,7 @@ static bool part_store(struct broker *b, struct produce_part *part)
 {
     const struct admit_job *job = part->job;
     bool append;
-    if (!part_check_once(b, part, &append))
+    if (!part_check_objects(b, part, &append) || (append && !part_check_once(b, part, &append)))
         return false;
     if (append && job && job->away && part->away_set != job->away_set) {
         replays_forget(b, part); /* they are looked at again when it is stored */
@@ -370,6 +385,31 @@ static int16_t part_enter_transaction(struct broker *b, struct produce_part *par
     return 0;
 }
 
+static bool part_decide_unvalidated(struct broker *b, struct produce_part *part)
+{
+    struct partition *p = part->partition;
+    bool decided;
+    once_memory_bypassed(p);
+    if (part->append->origin == APPEND_RESTORE)
+        decided = restore_decide(b, part);
+    else if (p->objects)
+        decided = object_store_decide(b, part);
+    else /* an object's chunks are stored as they are, like quarantined records */
+        decided = quarantine_decide(b, part);
+    if (!decided)
+        partition_wait_room(b, p);
+    return decided;
+}
+
+static bool part_finish_dry_run(struct broker *b, struct produce_part *part)
+{
+    bool passed;
+    bool decided = part_check_objects(b, part, &passed);
+    if (passed)
+        produce_answer(b, part, 0);
+    return decided;
+}
+
 /* The verdict is known and it is this batch's turn. In order: was it stored already (by sequence),
  * was it refused, is its sequence next, may this node still decide, are enough replicas in sync, is
  * there room, were its signatures seen. False: not yet. */
@@ -377,14 +417,8 @@ static bool part_decide(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;
     enum append_origin origin = part->append->origin;
-    if (!append_is_validated(origin)) {
-        once_memory_bypassed(p);
-        bool decided =
-            origin == APPEND_RESTORE ? restore_decide(b, part) : quarantine_decide(b, part);
-        if (!decided)
-            partition_wait_room(b, p);
-        return decided;
-    }
+    if (!append_is_validated(origin))
+        return part_decide_unvalidated(b, part);
     const struct admit_job *job = part->job;
     struct txn_stored stored;
     const char *message = NULL;
@@ -397,9 +431,9 @@ static bool part_decide(struct broker *b, struct produce_part *part)
         sequence < 0 || gate ? IDEMPOTENCY_NEW : idempotency_check(b, part, &why);
     if (keys == IDEMPOTENCY_WAIT)
         return false;
-    if (origin == APPEND_REDRIVE_DRY_RUN && !job->error) {
-        produce_answer(b, part, 0);
-    } else if (sequence < 0) {
+    if (origin == APPEND_REDRIVE_DRY_RUN && !job->error)
+        return part_finish_dry_run(b, part);
+    if (sequence < 0) {
         part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
     } else if (gate) {
         part_refuse_gate(b, part, gate);
@@ -548,7 +582,8 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
     }
     error = malformed;
     bool plain = !t->governed && !view_is_ladder(t) && !part_is_redrive(part) &&
-                 t->cleanup == CLEANUP_DELETE && wire_batch_codec(&part->batch) == WIRE_CODEC_NONE;
+                 !attachments_are_stored(t->contract) && t->cleanup == CLEANUP_DELETE &&
+                 wire_batch_codec(&part->batch) == WIRE_CODEC_NONE;
     if (!error && plain)
         error = admit_walk(&part->batch, t, b->late_ms, &why);
     if (error == WIRE_E_INVALID_TIMESTAMP) { /* the pool finds which, and it is said in its turn */
@@ -604,6 +639,7 @@ void produce_fail_all(struct broker *b, struct partition *p, int16_t error)
         if (part->away)
             peer_call_cancel(b, part->away);
         once_ask_leave(b, part);
+        object_claim_cancel(b, part);
         produce_answer(b, part, error);
     }
     while (p->ack_local.first)

@@ -13,7 +13,7 @@ enum part_state {
     PART_JUDGING,
     PART_JUDGED,       /* waits for earlier parts of its partition */
     PART_QUARANTINING, /* waits for the quarantine, and keeps its place */
-    PART_ASKING,       /* waits for an ID query to other partitions, and keeps its place */
+    PART_ASKING,       /* waits for an ID query or an object claim, and keeps its place */
     PART_APPENDED,     /* waits for the disk (acks=1) or the high watermark (acks=all) */
     PART_ANSWERED,
 };
@@ -43,6 +43,7 @@ struct produce_part {
     int64_t first_offset;           /* first copy's offset if all records are repeats; else -1 */
     struct keyed_record *keyed;     /* records with an idempotency key; in the append's arena */
     int32_t keyed_n;
+    struct object_claim *claim; /* in the append's arena, or NULL */
     struct txn_gate gate;
     /* The response. */
     int16_t error;

@@ -5,6 +5,7 @@
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/isr.h"
 #include "broker/partitions/lead.h"
+#include "broker/partitions/object_store.h"
 #include "broker/partitions/offsets.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/waiters.h"
@@ -18,6 +19,7 @@ static void role_resign(struct broker *b, struct partition *p)
         waiters_end(b, p, WIRE_E_NOT_LEADER_OR_FOLLOWER);
         b->partitions.led_replicated -= p->replicated;
     }
+    object_store_resign(b, p);
     lead_end(p);
     p->replicated = false;
     fetcher_leave(b, p);
@@ -29,6 +31,7 @@ static void role_lead(struct broker *b, struct partition *p)
 {
     p->role = ROLE_LEADER;
     lead_begin(b, p);
+    object_store_lead(b, p);
     if (p->topic->view->internal)
         b->partitions.hooks->lead(b, p);
 }

@@ -2,6 +2,7 @@
  * node holds. Switching to another view touches only what differs. */
 #include "broker/partitions/topics.h"
 #include "broker/partitions/cleaner.h"
+#include "broker/partitions/object_store.h"
 #include "broker/partitions/once_memory.h"
 #include "broker/partitions/produce.h"
 #include "broker/partitions/rebuild.h"
@@ -56,6 +57,7 @@ static struct partition *partition_new(struct broker *b, struct topic_row *t, in
 
 static void partition_free(struct broker *b, struct partition *p)
 {
+    object_store_forget(p);
     once_memory_free(b, p);
     replica_leader_free(p->lead);
     txn_producers_free(p->producers);

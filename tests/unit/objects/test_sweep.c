@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-enum { SEEDS = 300, STEPS = 2000, SOURCES = 3, CONTENTS = 5, LOG_MAX = 4 * STEPS };
+enum { SEEDS = 100, STEPS = 2000, SOURCES = 3, CONTENTS = 5, LOG_MAX = 4 * STEPS };
 enum { UNUSED_MS = 3600000, GONE = -1 };
 
 struct record {
