@@ -12,6 +12,7 @@ enum {
         128 << 10, /* else the kernel takes up to 4 MB for a client that never reads */
     LINGER_MS = 2000,
     BODY_CREDIT_MAX_MS = 30000,
+    CONGESTED_WRITE_MS = 2000,
     PATH_MAX_BYTES = 2048,
     LINGER_MAX_BYTES = 16 << 20,
 };
@@ -600,10 +601,14 @@ void http_conn_check_deadline(struct http_conn *c, uint64_t now_ms)
             c->progress_left = left;
             c->progress_ms = now_ms;
         }
-        if (now_ms - c->progress_ms > c->server->limits.write_timeout_ms)
+        bool congested = c->server->limits.streams && http_server_is_congested(c->server);
+        if (now_ms - c->progress_ms >
+            (congested ? CONGESTED_WRITE_MS : c->server->limits.write_timeout_ms))
             http_conn_close(c);
         return;
     }
+    if (c->stream.wants_room) /* the server was congested */
+        http_conn_mark(c);
     if (is_busy(c) || now_ms < c->deadline_ms)
         return;
     if (c->state == HTTP_CONN_HEAD || c->state == HTTP_CONN_BODY)

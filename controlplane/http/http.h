@@ -72,6 +72,7 @@ struct http_limits {
     size_t strange_body_bytes, strange_large_bytes;
     /* If set, this replaces the handler and all of the above (stream.h). */
     const struct http_stream_hooks *streams;
+    size_t max_queued_bytes; /* of its unsent output: see http_server_is_congested */
     /* If is_foreign returns true for a request's head, the connection leaves this server with the
      * request unread, and `transfer` takes it. May be NULL. */
     bool (*is_foreign)(void *arg, const struct http_request *head);

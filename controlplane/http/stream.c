@@ -4,9 +4,8 @@
 #include "base/mem.h"
 
 enum {
-    QUEUE_BYTES = 64 << 10,   /* of one response, above which it is not writable */
-    QUEUES_BYTES = 128 << 20, /* of all; above this, only an empty queue is writable */
-    CHUNK_HEAD_BYTES = 10,    /* eight hexadecimal digits, CR and LF */
+    QUEUE_BYTES = 64 << 10, /* of one response, above which it is not writable */
+    CHUNK_HEAD_BYTES = 10,  /* eight hexadecimal digits, CR and LF */
 };
 
 void http_head_free(struct http_head *h)
@@ -113,8 +112,10 @@ static void close_chunk(struct http_stream *st)
 
 static bool has_room(const struct http_conn *c)
 {
-    return c->state != HTTP_CONN_CLOSED && c->out.n == 0 &&
-           c->stream.queued.n < (c->server->queued_bytes < QUEUES_BYTES ? QUEUE_BYTES : 1);
+    const struct http_server *s = c->server;
+    bool scarce = s->queued_bytes >= s->limits.max_queued_bytes / 4;
+    return c->state != HTTP_CONN_CLOSED && c->out.n == 0 && !http_server_is_congested(s) &&
+           c->stream.queued.n < (scarce ? 1 : QUEUE_BYTES);
 }
 
 bool http_stream_is_writable(struct http_conn *c)
@@ -168,6 +169,11 @@ static void flush(struct http_conn *c)
     }
     if (c->state == HTTP_CONN_BODY || (st->upgraded && !st->paused && st->owner))
         http_conn_resume_input(c);
+}
+
+bool http_server_is_congested(const struct http_server *s)
+{
+    return s->queued_bytes > s->limits.max_queued_bytes;
 }
 
 bool http_server_flush(struct http_server *s)

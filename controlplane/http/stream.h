@@ -45,6 +45,9 @@ bool http_stream_is_writable(struct http_conn *c);
 void http_stream_end(struct http_conn *c);
 void http_stream_cut(struct http_conn *c);
 
+/* Whether responses that clients have not read take so much memory that no more should be created.
+ * No stream is writable, and clients that make no progress are disconnected early. */
+bool http_server_is_congested(const struct http_server *s);
 /* Sends queued output and resumes input. Returns false if there was nothing to do. */
 bool http_server_flush(struct http_server *s);
 

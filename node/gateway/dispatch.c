@@ -282,6 +282,8 @@ static void on_head(void *arg, struct http_conn *c, const struct http_request *h
         exchange_problem(x, 503, "unavailable",
                          "this node has lost contact with the controller and cannot confirm "
                          "permissions");
+    else if (http_server_is_congested(g->http) && slice_eq_str(head->method, "GET"))
+        exchange_problem(x, 503, "busy", "too many responses are waiting for their clients");
     else if (read_query(x, head->query))
         exchange_log_in(r, on_logged_in);
 }

@@ -107,6 +107,7 @@ static void open_loop(struct gateway *g)
 {
     struct api_config api = {.token_required = true, .node_id = g->config.node_id};
     struct http_limits limits = {.streams = &gateway_http_hooks,
+                                 .max_queued_bytes = GATEWAY_OUTPUT_MAX_BYTES,
                                  .is_foreign = is_for_admin,
                                  .transfer = give_back,
                                  .max_connections = g->config.max_connections,

@@ -10,6 +10,7 @@ enum {
     GATEWAY_IDLE_TIMEOUT_MS = 75000, /* longer than the 60 s of common load balancers */
     GATEWAY_WRITE_TIMEOUT_MS = 60000,
     GATEWAY_BODIES_MAX_BYTES = 256 << 20, /* request bodies in memory, of all connections */
+    GATEWAY_OUTPUT_MAX_BYTES = 512 << 20, /* responses that clients have not read yet */
     GATEWAY_QUERY_MAX = 128,              /* parameters of one request */
     GATEWAY_RESPONSE_FIELDS_MAX = 24,
     GATEWAY_PASSWORD_WAIT_MS = 5000, /* for a turn to have a password checked */

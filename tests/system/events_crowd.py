@@ -1,4 +1,5 @@
 """The memory of many idle streams on one node, and that one record reaches them all."""
+import os
 import resource
 import socket
 import ssl
@@ -12,7 +13,7 @@ from tls_door import Authority
 from node import main
 
 RECORDS = "/v1/topics/shop.t/records"
-STREAMS = 10000
+STREAMS = int(os.environ.get("WRIT_STREAMS", "10000"))
 
 
 def read_until(s, text):

@@ -194,6 +194,24 @@ def test_logins() -> None:
             assert [status(ada), status(named), status(basic("ada", "other words"))] == [401, 401, 200]
 
 
+def test_a_busy_stream_ends_with_its_certificate() -> None:
+    with tempfile.TemporaryDirectory() as directory:
+        ca = Authority(directory)
+        own = ca.issue("node", "127.0.0.1")
+        settings = ("events-listen=127.0.0.1:0 tls=on certificates=required", f"tls-certificate={own}", f"tls-key={own}",
+                    f"tls-client-ca={ca.path}", "login-lifetime=3s")
+        context = ssl.create_default_context(cafile=ca.path)
+        context.load_cert_chain(ca.issue("cert"))
+        with EventsNode(*(word for setting in settings for word in ("--set", setting))) as n:
+            n.make_topic("shop.t")
+            with contextlib.closing(stream(n.url(), context=context)):
+                def has_ended():
+                    assert n.events("POST", RECORDS, "{}", token=n.status["token"], admin=True).status == 200
+                    time.sleep(0.1)  # the pace of the records
+                    return n.metric("writ_events_streams") == 0
+                wait(has_ended)
+
+
 def send_during(c, at, fault, prefix):
     """Sends from several connections while `fault` strikes. Returns the values and their offsets."""
     stored, struck = {}, []
