@@ -19,7 +19,7 @@ set(confluent_cases # need confluent-kafka or httpx-sse from PyPI
 set(prometheus_cases # need Prometheus, which tests/run does not install
     "^alarms[.](a_healthy|disks)")
 set(soak_cases # too long for the gate
-    "^events_crowd[.]" "^events_gateway[.]a_busy"
+    "^events_crowd[.]" "^events_websocket_browser[.]" "^events_gateway[.]a_busy"
     "^events_read_browser[.]"
     "^alarms[.](consumers|limits|clocks|faults|cluster)")
 set(own_runner backup_s3) # files that a script of the same name runs as a whole
