@@ -80,12 +80,22 @@ static const struct wire_fetch_response_partition *partition_of(const void *resp
                                                                     : NULL;
 }
 
+static bool has_other_replicas(const struct download *d)
+{
+    const struct view_topic *t =
+        view_topic_by_id(gateway_view(d->transfer.gateway), &d->transfer.store);
+    return t && d->entry.partition < t->partitions_n &&
+           t->partition[d->entry.partition].replicas_n > 1;
+}
+
 /* A new leader's high watermark may not have reached the chunk yet, and a throttled caller gets
  * an empty response. */
 static bool should_fetch_again(void *arg, const void *response)
 {
     const struct wire_fetch_response_partition *p = partition_of(response);
     const struct download *d = arg;
+    if (p && p->error_code == WIRE_E_KAFKA_STORAGE_ERROR)
+        return has_other_replicas(d); /* from which the damage may be repaired */
     if (!p || p->error_code)
         return !p || call_error_is_temporary(p->error_code);
     return p->records.n == 0 && (d->searched == 0 || d->offset < p->high_watermark);
@@ -242,8 +252,9 @@ static void on_fetched(void *arg, const struct call_result *result)
     const struct wire_fetch_response_partition *p =
         result->status == CALL_OK ? partition_of(result->response) : NULL;
     d->transfer.call = NULL;
-    if (p && p->error_code == WIRE_E_OFFSET_OUT_OF_RANGE) {
-        fail_damaged(d, "a chunk is missing");
+    if (p && (p->error_code == WIRE_E_OFFSET_OUT_OF_RANGE ||
+              p->error_code == WIRE_E_KAFKA_STORAGE_ERROR)) {
+        fail_damaged(d, "a chunk is missing or damaged");
         return;
     }
     if (!p || p->error_code || should_fetch_again(d, result->response)) {

@@ -277,6 +277,21 @@ def check_restore(n: node.Node, place: Place) -> None:
         assert not exists(empty, "shop.a", reference)
 
 
+def check_damage(n: node.Node) -> None:
+    """No altered byte is delivered, whether or not the response has begun."""
+    data = content(3, 2 * CHUNK) + b"the end of the third chunk"
+    path = "shop.a/objects/" + put(n, "shop.a", data)
+    [segment] = [f for f in pathlib.Path(n.data).rglob("topics/**/*.log") if data[-26:] in f.read_bytes()]
+    with segment.open("r+b") as f:
+        f.seek(segment.read_bytes().index(data[-26:]))
+        f.write(b"T")
+    assert problem(call(n, "GET", path, headers={"Range": "bytes=-1"})) == (500, "object.damaged")
+    try:
+        assert problem(call(n, "GET", path)) == (500, "object.damaged")
+    except http.client.IncompleteRead as cut:
+        assert data.startswith(cut.partial)
+
+
 def test_one_node() -> None:
     with Place() as place, node.Node() as n:
         apply(n, TEAM, WEB, topic("shop.a", partitions=2), topic("shop.small", {"max_size": 10}), topic("shop.plain", {}),
@@ -292,6 +307,7 @@ def test_one_node() -> None:
         check_signatures(n, place)
         check_restore(n, place)
         check_permissions(n)
+        check_damage(n)
 
 
 def segment_bytes(n: node.Node) -> int:
