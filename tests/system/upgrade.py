@@ -386,7 +386,8 @@ def test_the_level_rises_with_the_last_node_of_0_2_0() -> None:
         assert levels() == [1]
         newer = [[{"kind": "Team", "name": "cdc"}, document] for document in (
             {"kind": "Policy", "name": "cdc", "prefix": "cdc.", "adopt": {"team": "cdc"}},
-            {"kind": "Topic", "name": "rows", "team": "cdc", "value": {"format": "bytes", "tombstones": "allow"}})]
+            {"kind": "Topic", "name": "rows", "team": "cdc", "value": {"format": "bytes", "tombstones": "allow"}},
+            {"kind": "Topic", "name": "files", "team": "cdc", "value": {"format": "bytes"}, "attachments": {"max_size": "1MiB"}})]
         for documents in newer:  # a controller of 0.2.0 does not know the fields
             assert c.http("POST", "/v1/apply", {"documents": documents})[0] in (409, 422)
         c.restart(3)
