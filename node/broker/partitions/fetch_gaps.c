@@ -41,6 +41,11 @@ static bool is_sent_whole(const struct fetch_part *part)
     return fits && !plog_range_may_have_gaps(part->partition->log, r);
 }
 
+bool fetch_needs_sifting(const struct fetch_part *part)
+{
+    return part->work->hides_gaps && !part->is_sifted && !is_sent_whole(part);
+}
+
 static void sift_failed(struct broker *b, struct fetch_part *part, const struct err *err)
 {
     part->range.size_bytes = 0;

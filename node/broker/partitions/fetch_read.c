@@ -116,7 +116,9 @@ bool fetch_read_first(struct broker *b, struct fetch_work *work)
             budget -= part->range.verified ? 0 : part->range.size_bytes;
             plog_verify_cached(b->store, part->partition->log, &part->range);
         }
-        if (part->range.verified)
+        /* A range with gaps is sifted when the read completes, even if it is cached. Other
+         * requests are thus served during the search through a long gap. */
+        if (part->range.verified && !fetch_needs_sifting(part))
             continue;
         fetch_ask_read(b, part);
         work->reads++;

@@ -21,6 +21,8 @@ void fetch_verify(struct broker *b, struct fetch_part *part);
 
 /* Advances part->from past offsets known to have no record, but not beyond `limit`. */
 void fetch_pass_known_gap(struct fetch_part *part, int64_t limit);
+/* Must fetch_sift still run before the part's verified range is sent? */
+bool fetch_needs_sifting(const struct fetch_part *part);
 /* Selects what to send from part->range, once that is verified. Returns true if there is nothing
  * to send, in which case part->from has moved past the range. */
 bool fetch_sift(struct broker *b, struct fetch_part *part, int64_t limit);

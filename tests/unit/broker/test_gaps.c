@@ -64,6 +64,13 @@ static void restart(struct scene *s)
     world_run_ms(s->shop.w, 10000);
 }
 
+/* Lets a fetch verify ranges at once, as if the whole log were in the page cache. */
+static void fill_page_cache(struct scene *s)
+{
+    struct disk *d = sim_disk_disk(world_disk(s->shop.w));
+    d->read_cached = d->read;
+}
+
 struct seen {
     int16_t error;
     int64_t took_ms;
@@ -155,8 +162,11 @@ static void test_every_offset_brings_the_next_record(void **state)
     static const char *const pieces[] = {"x",    "xx", "x..", ".x",
                                          "x.x.", ".",  "...", ". . . . . . . . ."};
     static const int32_t sizes[] = {1, 300, 1 << 20};
-    for (uint64_t seed = 1; seed <= 10; seed++) {
+    for (uint64_t run = 0; run < 14; run++) {
+        uint64_t seed = run % 10 + 1;
         struct scene *s = scene_open(seed, seed % 2 ? 512 : 0);
+        if (run >= 10)
+            fill_page_cache(s);
         append(s, "x");
         for (int i = 0; i < 30; i++)
             append(s, pieces[world_random(s->shop.w, sizeof pieces / sizeof *pieces)]);
@@ -288,6 +298,22 @@ static void test_a_long_gap_is_searched_once(void **state)
     scene_close(s);
 }
 
+static void test_gaps_are_hidden_in_cached_ranges(void **state)
+{
+    (void)state;
+    struct scene *s = scene_open(5, 2048);
+    fill_page_cache(s);
+    append(s, "x");
+    for (int i = 0; i < 300; i++)
+        append(s, ".");
+    append(s, "x . . . x");
+    restart(s);
+    check_offset(s, 1, 1);
+    world_run_ms(s->shop.w, 10000); /* the verification expires */
+    assert_int_equal(fetch(s, 301, 1 << 20).empty_batches, 0);
+    scene_close(s);
+}
+
 static void test_more_pieces_than_one_response_takes(void **state)
 {
     (void)state;
@@ -341,6 +367,7 @@ int main(void)
         cmocka_unit_test(test_the_filler_goes_with_other_records),
         cmocka_unit_test(test_the_last_batch_is_sent_for_its_own_gap),
         cmocka_unit_test(test_a_long_gap_is_searched_once),
+        cmocka_unit_test(test_gaps_are_hidden_in_cached_ranges),
         cmocka_unit_test(test_more_pieces_than_one_response_takes),
         cmocka_unit_test(test_earlier_gaps_cost_nothing),
         cmocka_unit_test(test_damage_in_a_gap_is_not_passed),
