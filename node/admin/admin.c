@@ -208,6 +208,25 @@ void admin_take(struct admin *a, struct http_client *client)
     inbox_send(&a->inbox, MESSAGE_GUEST, 0, client);
 }
 
+struct posted_call {
+    void (*call)(void *arg);
+    void *arg;
+};
+
+void admin_call(struct admin *a, void (*call)(void *arg), void *arg)
+{
+    struct posted_call *posted = MEM_NEW(struct posted_call);
+    *posted = (struct posted_call){call, arg};
+    inbox_send(&a->inbox, MESSAGE_CALL, 0, posted);
+}
+
+static void receive_call(struct admin *a, struct posted_call *posted)
+{
+    if (!a->ended && !a->stopping)
+        posted->call(posted->arg);
+    mem_free(posted);
+}
+
 static void receive_guest(struct admin *a, struct http_client *client)
 {
     if (a->http && !a->ended && !a->stopping)
@@ -292,6 +311,9 @@ static void receive(void *arg, const struct inbox_message *m)
         break;
     case MESSAGE_GUEST:
         receive_guest(a, m->p);
+        break;
+    case MESSAGE_CALL:
+        receive_call(a, m->p);
         break;
     case MESSAGE_RENEWED:
         worker_run(a, renew, mem_free, m->p);

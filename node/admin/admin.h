@@ -52,6 +52,8 @@ int admin_port(const struct admin *a);
 int admin_run(struct admin *a, struct err *err);
 /* Serves a connection that was accepted elsewhere. Callable from any thread. Takes the client. */
 void admin_take(struct admin *a, struct http_client *client);
+/* Runs `call` on the API thread, unless that is stopping. Callable from any thread. */
+void admin_call(struct admin *a, void (*call)(void *arg), void *arg);
 /* Updates the node's certificate and trusted CAs. Callable from any thread; copies both. */
 void admin_renew(struct admin *a, const char *ca_cert_pem, const char *cert_pem);
 /* Installs a view for later calls and takes over the reference. Callable from any thread. */

@@ -97,6 +97,7 @@ enum admin_message {
     MESSAGE_RECEIVED,
     MESSAGE_GUEST,
     MESSAGE_RENEWED,
+    MESSAGE_CALL,
     MESSAGE_STOP
 };
 

@@ -101,7 +101,7 @@ struct admit_job {
     size_t spared_n;
     uint32_t spared_code[VERDICT_CODE_COUNT]; /* records, by what they break */
     uint32_t spared_twice;                    /* so many of them stand under two codes */
-    struct admit_violation *violation;        /* owned; one for each such record, in their order */
+    struct admit_violation *violation;        /* owned; in order, up to the limit of outcomes */
     size_t violations_n;
     /* Mode quarantine, when records break the contract: those, and the batch without them. Owned; a
      * batch each. away_set: which ones they are, never 0. */

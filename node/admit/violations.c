@@ -3,6 +3,7 @@
 #include "admit/scratch.h"
 
 #include "base/mem.h"
+#include "wire/outcome.h"
 
 #include <stdio.h>
 
@@ -15,7 +16,7 @@ static bool is_kind(const struct admit_spared *s, const struct verdict *v)
 static void list_violation(struct admit_job *job, int32_t index, const struct verdict *verdict)
 {
     size_t n = job->violations_n;
-    if (n > 0 && job->violation[n - 1].index == index)
+    if (n > WIRE_OUTCOME_RECORDS_MAX || (n > 0 && job->violation[n - 1].index == index))
         return;
     if ((n & (n - 1)) == 0) /* 0, 1, 2, 4, ...: full */
         job->violation = mem_realloc(job->violation, (n ? 2 * n : 1) * sizeof *job->violation);

@@ -57,6 +57,7 @@ struct broker_config {
     /* It serves a temporary copy of a data directory: its own replica is enough for every
      * partition, and nothing is deleted or compacted. */
     bool borrowed;
+    bool spans;                 /* emit EFFECT_SPAN */
     struct group_config groups; /* all zero: group_config_default; the seed is the broker's */
     int32_t groups_partitions;  /* of __consumer_offsets, when this cluster makes it; 0: 16 */
     int32_t transaction_timeout_max_ms; /* 0: 15 minutes */
@@ -143,6 +144,7 @@ enum effect_kind {
                        * READ_DONE with read_id. The broker then checks its CRCs: a cold disk never
                        * holds the loop */
     EFFECT_REJECTION, /* an entry for the ledger */
+    EFFECT_SPAN,      /* a produced batch that may be traced has its result */
     EFFECT_VIEW_ENFORCED, /* this broker has switched to the view version */
     EFFECT_FATAL,         /* message: the process must end (failed journal) */
     EFFECT_PEER_SEND,  /* part, in order, to the replica port of `node` at host:port; dialled when
@@ -195,20 +197,21 @@ struct effect {
     uint64_t conn;
     struct send_part *part; /* SEND: array in the effects' arena */
     size_t parts_n;
-    struct disk_op op;          /* DISK: taken */
-    struct admit_job *job;      /* JUDGE: taken until it comes back */
-    struct work *work;          /* WORK: the same */
-    struct request *request;    /* CATALOGUE: taken */
-    struct rejection rejection; /* REJECTION: slices in the effects' arena */
-    uint64_t version;           /* VIEW_ENFORCED */
-    uint64_t read_id;           /* READ */
-    bool read_first;            /* READ: others of this node's readers may wait for it */
-    struct plog_range range;    /* READ */
-    uint64_t id;                /* GROUP_DONE */
-    int16_t error;              /* GROUP_DONE: Kafka's code */
-    const char *message;        /* CLOSE, FATAL: why; in the effects' arena */
-    int32_t node;               /* PEER_* */
-    struct slice host;          /* PEER_SEND: in the effects' arena */
+    struct disk_op op;             /* DISK: taken */
+    struct admit_job *job;         /* JUDGE: taken until it comes back */
+    struct work *work;             /* WORK: the same */
+    struct request *request;       /* CATALOGUE: taken */
+    struct rejection rejection;    /* REJECTION: slices in the effects' arena */
+    const struct batch_span *span; /* SPAN: in the effects' arena */
+    uint64_t version;              /* VIEW_ENFORCED */
+    uint64_t read_id;              /* READ */
+    bool read_first;               /* READ: others of this node's readers may wait for it */
+    struct plog_range range;       /* READ */
+    uint64_t id;                   /* GROUP_DONE */
+    int16_t error;                 /* GROUP_DONE: Kafka's code */
+    const char *message;           /* CLOSE, FATAL: why; in the effects' arena */
+    int32_t node;                  /* PEER_* */
+    struct slice host;             /* PEER_SEND: in the effects' arena */
     int32_t port;
     bool no_answer; /* PEER_SEND */
 };

@@ -41,6 +41,9 @@ struct node {
     struct control *control;
     struct ledger *ledger;
     struct logstore *logs;
+    struct otlp *otlp;             /* NULL: nothing is exported */
+    struct bytes otlp_metrics;     /* being collected, while */
+    _Atomic bool collects_metrics; /* this is set */
     struct waiting_topics waiting;
     struct admin *admin;
     struct oidc *oidc;   /* NULL: no tokens of an issuer are taken */

@@ -1,6 +1,8 @@
 #include "main/observe.h"
 
+#include "admin/admin.h"
 #include "logstore/logstore.h"
+#include "otlp/otlp.h"
 #include "threads/log_output.h"
 #include "threads/logger.h"
 
@@ -15,11 +17,49 @@ void observe_open(struct node *n)
 {
     process_logs = n->logs = logstore_new();
     logger_set_tap(LOGGER_STORE, logstore_add, n->logs);
+    n->otlp = n->config.borrowed ? NULL : otlp_new();
+    if (n->otlp != NULL)
+        logger_set_tap(LOGGER_EXPORT, otlp_add_line, n->otlp);
+}
+
+void observe_span(void *node, const struct batch_span *span)
+{
+    const struct node *n = node;
+    otlp_add_batch(n->otlp, span);
+}
+
+/* Metrics for the export are collected as for /metrics: on the API thread, then the data thread. */
+static void with_broker_metrics(void *arg, struct slice text)
+{
+    struct node *n = arg;
+    bytes_add_slice(&n->otlp_metrics, text);
+    otlp_add_metrics(n->otlp, bytes_slice(&n->otlp_metrics));
+    bytes_free(&n->otlp_metrics);
+    n->collects_metrics = false;
+}
+
+static void collect_metrics(void *arg)
+{
+    struct node *n = arg;
+    status_metrics(n, &n->otlp_metrics);
+    if (runtime_runs(n->runtime))
+        runtime_ask_metrics(n->runtime, with_broker_metrics, n);
+    else
+        with_broker_metrics(n, SLICE_NULL);
+}
+
+static void want_metrics(void *arg)
+{
+    struct node *n = arg;
+    if (!n->stopping && !atomic_exchange(&n->collects_metrics, true))
+        admin_call(n->admin, collect_metrics, n);
 }
 
 int observe_start(struct node *n, struct err *err)
 {
-    return logstore_start(n->logs, n->folder.dir_fd, n->folder.node_id, err);
+    struct otlp_config config = {n->folder.node_id, n->folder.cluster_id, want_metrics, n};
+    int rc = logstore_start(n->logs, n->folder.dir_fd, n->folder.node_id, err);
+    return rc != 0 ? rc : otlp_start(n->otlp, &config, err);
 }
 
 void observe_flush(void)
@@ -32,6 +72,9 @@ void observe_flush(void)
 void observe_close(struct node *n)
 {
     logger_set_tap(LOGGER_STORE, NULL, NULL);
+    logger_set_tap(LOGGER_EXPORT, NULL, NULL);
+    otlp_free(n->otlp);
+    bytes_free(&n->otlp_metrics);
     process_logs = NULL;
     logstore_free(n->logs);
     log_output_flush(FLUSH_MS);
@@ -46,4 +89,5 @@ void observe_metrics(const struct node *n, struct bytes *out)
                  "writ_log_lines_dropped_total{place=\"output\"} %" PRIu64 "\n"
                  "writ_log_lines_dropped_total{place=\"store\"} %" PRIu64 "\n",
                  logger_dropped(), log_output_dropped(), logstore_dropped(n->logs));
+    otlp_metrics(n->otlp, out);
 }

@@ -10,6 +10,7 @@
 #include "main/node.h"
 #include "main/observe.h"
 #include "oidc/oidc.h"
+#include "otlp/otlp.h"
 #include "threads/logger.h"
 #include "threads/thread.h"
 
@@ -58,6 +59,7 @@ static void stop(struct node *n)
         admin_stop(n->admin, API_GRACE_MS);
     if (n->runtime)
         runtime_stop(n->runtime, (unsigned)n->config.stop_grace_ms);
+    otlp_stop(n->otlp);
     if (n->control)
         control_stop(n->control);
     if (n->ledger)

@@ -24,6 +24,7 @@
 #include "main/listeners.h"
 #include "main/log_file.h"
 #include "main/observe.h"
+#include "otlp/otlp.h"
 #include "policy/limits.h"
 #include "recover/install.h"
 #include "threads/logger.h"
@@ -337,6 +338,7 @@ static int start_runtime(struct node *n, struct err *err)
                    .scrub_interval_ms = c->scrub_interval_ms,
                    .copy_bytes = c->move_rate_bytes,
                    .lease_checked = n->linked,
+                   .spans = otlp_wants_spans(n->otlp),
                    .borrowed = c->borrowed,
                    .groups = groups_config_of(c),
                    .groups_partitions = (int32_t)c->groups_partitions,
@@ -362,6 +364,7 @@ static int start_runtime(struct node *n, struct err *err)
         .hooks = {.arg = n,
                   .catalogue = on_catalogue,
                   .rejection = on_rejection,
+                  .span = observe_span,
                   .enforced = on_enforced,
                   .fatal = on_fatal},
     };

@@ -260,6 +260,9 @@ static void execute(struct runtime *rt, struct effect *fx)
     case EFFECT_REJECTION:
         hooks->rejection(hooks->arg, &fx->rejection);
         break;
+    case EFFECT_SPAN:
+        hooks->span(hooks->arg, fx->span);
+        break;
     case EFFECT_VIEW_ENFORCED:
         hooks->enforced(hooks->arg, fx->version);
         break;

@@ -187,6 +187,7 @@ static void node_effect(struct cluster *c, struct sim_node *n, struct effect *e)
             c, (struct item){.kind = ITEM_READ, .node = n->at, .life = n->life, .id = e->read_id},
             cluster_between(c, 100, 3000));
         break;
+    case EFFECT_SPAN:
     case EFFECT_REJECTION:
         break;
     case EFFECT_GROUP_DONE:

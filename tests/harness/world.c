@@ -197,6 +197,8 @@ static void world_effect(struct world *w, struct effect *e)
     case EFFECT_READ:
         item_push(w, (struct item){.kind = ITEM_READ, .id = e->read_id}, world_delay(w, 100, 3000));
         break;
+    case EFFECT_SPAN:
+        break;
     case EFFECT_REJECTION:
         world_record_rejection(w, &e->rejection);
         break;

@@ -14,14 +14,16 @@ set(quick_cases # exceptions to the above
     "^oauth[.]clients_log_in$" "^tls[.]three_nodes$")
 set(release_cases # need the programs of earlier releases
     "^upgrade[.]" "_upgrade[.]" "^large[.].*release")
-set(confluent_cases # need confluent-kafka or httpx-sse from PyPI
-    "^events_read_clients[.]" "^new_groups[.]" "^pages_application[.]")
+set(confluent_cases # need packages from PyPI
+    "^otlp(_collector)?[.]" "^events_read_clients[.]" "^new_groups[.]" "^pages_application[.]")
 set(prometheus_cases # need Prometheus, which tests/run does not install
     "^alarms[.](a_healthy|disks)")
 set(soak_cases # too long for the gate
-    "^events_crowd[.]" "^events_websocket_browser[.]" "^events_gateway[.]a_busy"
+    "^otlp_collector[.]" "^events_crowd[.]" "^events_websocket_browser[.]" "^events_gateway[.]a_busy"
     "^events_read_browser[.]"
     "^alarms[.](consumers|limits|clocks|faults|cluster)")
+set(otlp_packages "confluent-kafka==2.16.1 protobuf==7.37.1 opentelemetry-proto==1.45.1 opentelemetry-sdk==1.45.1 \
+opentelemetry-exporter-otlp-proto-http==1.45.1 opentelemetry-instrumentation-confluent-kafka==0.66b1")
 set(own_runner backup_s3) # files that a script of the same name runs as a whole
 
 function(matches_any result text)
@@ -39,7 +41,10 @@ function(add_case file case)
   endforeach()
   set(name system_${file}.${case})
   set(command ${WRIT_PYTHON})
-  if(confluent)
+  if(file MATCHES "^otlp")
+    set(command sh -c "mkdir -p $0 && $1 $0 ${otlp_packages} && exec $0/venv/bin/python $2 $3"
+                ${CMAKE_BINARY_DIR}/clients/otlp ${CMAKE_SOURCE_DIR}/tests/clients/lib/prepare-python)
+  elseif(confluent)
     set(command sh -c "mkdir -p $0 && $1 $0 confluent-kafka==2.16.1 httpx==0.29.0 httpx-sse==0.4.3 && exec $0/venv/bin/python $2 $3"
                 ${CMAKE_BINARY_DIR}/clients/python ${CMAKE_SOURCE_DIR}/tests/clients/lib/prepare-python)
   endif()

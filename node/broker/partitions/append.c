@@ -1,4 +1,5 @@
 #include "broker/partitions/produce.h"
+#include "broker/partitions/span_note.h"
 
 void append_begin(struct append *a, uint32_t parts_n)
 {
@@ -37,6 +38,7 @@ void append_add(struct broker *b, struct produce_part *part, struct partition *p
         return;
     }
     part->partition = p;
+    span_begin(b, part, records);
     if (append_is_validated(origin))
         produce_admit(b, part, records);
     else

@@ -2,6 +2,7 @@
  * watermark has passed them (acks=all), or when they are on this node's disk (acks=1). */
 #include "broker/lease.h"
 #include "broker/partitions/produce_queue.h"
+#include "broker/partitions/span_note.h"
 
 static int64_t part_reached(const struct produce_part *part)
 {
@@ -80,6 +81,7 @@ static void part_set_timeout(struct broker *b, struct produce_part *part)
 void produce_wait(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;
+    span_stored(b, part);
     if (part_reached(part) >= part->needed_offset || part->acks == 0) {
         part_acknowledge(b, part);
         return;

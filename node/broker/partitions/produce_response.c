@@ -2,6 +2,7 @@
 #include "broker/partitions/outcomes.h"
 #include "broker/partitions/produce.h"
 #include "broker/partitions/sequence.h"
+#include "broker/partitions/span_note.h"
 #include "broker/partitions/start.h"
 
 #include "base/log.h"
@@ -37,6 +38,7 @@ void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
         gate_leave(b, &part->gate);
     if (part->gate.id.p && !part->gate.joins && dooms(part))
         gate_doom(b, p, part);
+    span_end(b, part);
     append_release(b, part->append);
 }
 
@@ -216,6 +218,7 @@ void produce_reject_batch(struct broker *b, struct produce_part *part, enum verd
     j.count = part->batch.records_count > 0 ? (uint32_t)part->batch.records_count : 1;
     part->partition->topic->counters.verdict[code] += j.count;
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
+    span_reject_batch(part, code);
     char message[384];
     snprintf(message, sizeof message, "%s: %s %s", verdict_code_name(code), verdict_cause(code),
              remedy);
@@ -272,6 +275,7 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
     uint32_t neighbours = (size_t)records_n > n ? (uint32_t)((size_t)records_n - n) : 0;
     if (outcomes_are_wanted(part)) /* its producer sends the other records again */
         neighbours = 0;
+    span_reject_records(part, refusal, n);
     outcomes_list_refusals(part, WIRE_OUTCOME_REJECTED, refusal, n);
     part->record_error = arena_alloc(a, n * sizeof *part->record_error);
     part->record_errors_n = (int32_t)n;

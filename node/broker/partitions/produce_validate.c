@@ -1,6 +1,7 @@
 /* Validation of produced batches. They are sent to the pool and return in any order. */
 #include "broker/partitions/outcomes.h"
 #include "broker/partitions/quarantine.h"
+#include "broker/partitions/span_note.h"
 
 #include <stdio.h>
 
@@ -32,7 +33,7 @@ void produce_judge(struct broker *b, struct produce_part *part)
                  SLICE_FMT(part->append->client_id));
         part->job->partition = p->index;
         part->job->redrives = part_is_redrive(part);
-        part->job->lists_violations = outcomes_are_wanted(part);
+        part->job->lists_violations = outcomes_are_wanted(part) || part->span;
         part->job->away_max_bytes = quarantine_max_bytes(b);
     } else {
         admit_job_again(part->job);
@@ -102,6 +103,7 @@ struct produce_part *produce_take_judged(struct broker *b, struct admit_job *job
     part->judged_governed = job->topic->governed || view_is_ladder(job->topic);
     part->batch.max_timestamp = job->max_timestamp_ms;
     part->state = PART_JUDGED;
+    span_validated(b, part);
     if (part->other_time || !produce_may_be_in_time(b, job))
         return part;
     part->other_time = true;
