@@ -176,11 +176,12 @@ static void *run(void *arg)
 void logstore_flush(struct logstore *s, int wait_ms)
 {
     int64_t newest = take_queue(s), end_ms = thread_boot_ms() + wait_ms;
-    bool sends;
-    do {
-        sends = wake_sender(s, true);
-    } while ((s->saved < newest || (sends && s->sent < newest)) && thread_boot_ms() < end_ms &&
-             poll(NULL, 0, 2) >= -1);
+    while (thread_boot_ms() < end_ms) {
+        bool sends = wake_sender(s, true);
+        if (s->saved >= newest && (!sends || s->sent >= newest))
+            return;
+        (void)poll(NULL, 0, 2);
+    }
 }
 
 uint64_t logstore_dropped(struct logstore *s)
