@@ -57,23 +57,28 @@ def assert_in_order(sights, told):
 
 
 def test_readme():
-    """The example is at most 15 lines, and its record is rejected for the reason that its comments give."""
+    """The example is at most 15 lines, and its record is rejected for the reason that its comments give. The lines
+    for HTTP then send a record and show it."""
     lines = code("README.md", "## Example", "sh")
     assert lines.count("\n") <= 15, lines
     with Node() as n, tempfile.TemporaryDirectory() as folder:
         server = f"export WRIT_SERVER={n.status['admin'][0]} WRIT_TOKEN={n.status['token']} BOOTSTRAP={n.kafka}"
-        told = typed(f"{server}\n{lines}", folder)
-        assert_in_order(("3 created", "Broker failed to validate record", "payload.invalid", "/total", "must be >= 0"), told)
+        over_http = code("README.md", "## Events over HTTP", "sh")
+        told = typed(f"{server} WRIT_EVENTS={n.status['events']}\n{lines}{over_http}", folder)
+        assert_in_order(("3 created", "Broker failed to validate record", "payload.invalid", "/total", "must be >= 0",
+                         '{"records":[{"partition":0,"offset":0}]}', "\ndata: {", "9.8}"), told)
 
 
 def test_first_contract():
-    """The tutorial, typed from its first command to its last."""
+    """The tutorial, typed from its first command to its last. events_tutorial.py opens its web page."""
+    lines = "".join(blocks("docs/start/first-contract.md", "sh"))
+    assert "kcat" not in lines and "BOOTSTRAP" not in lines
     with tempfile.TemporaryDirectory() as folder:
-        told = typed("".join(blocks("docs/start/first-contract.md", "sh")), folder)
-        assert_in_order(("Applied: 3 created", "Broker failed to validate record", '\n{"total": 9.8}\n', "payload.invalid",
+        told = typed(lines, folder)
+        assert_in_order(("Applied: 3 created", '{"records":[{"partition":0,"offset":0}]}', '"status":422', "must be >= 0",
+                         "\ndata: {", "9.8}", '{"records":[{"partition":0,"offset":1}]}', "payload.invalid",
                          "must be >= 0", "must be number", "1 updated", "breaks-schema", "admin  apply", '"removed":true'),
                         told)
-        assert '{"total": -1}' not in told, told
 
 
 def test_contracts_and_audit():
