@@ -1,5 +1,6 @@
 #include "http/conn.h"
 
+#include "address/sockets.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -53,6 +54,15 @@ static void on_closed(uv_handle_t *h)
     http_server_handle_closed(s);
 }
 
+/* The admin listener's connections have a share of the descriptors to themselves. */
+static void count_open(const struct http_server *s, int delta)
+{
+    if (!s->limits.streams)
+        return;
+    sockets_count(SOCKETS_HTTP, delta);
+    s->limits.streams->counted(s->arg, delta);
+}
+
 void http_conn_close(struct http_conn *c)
 {
     if (c->state == HTTP_CONN_CLOSED)
@@ -69,8 +79,7 @@ void http_conn_close(struct http_conn *c)
     s->free_slot[s->free_n++] = c->slot;
     s->conns_n--;
     http_conn_unmark(c);
-    if (s->limits.streams)
-        s->limits.streams->counted(s->arg, -1);
+    count_open(s, -1);
     uv_close((uv_handle_t *)&c->tcp, on_closed);
 }
 
@@ -534,8 +543,11 @@ static bool enlist(struct http_conn *c, int rc)
     if (!rc && s->free_n == 0)
         log_limit("http", s->limits.max_connections_name,
                   "a new connection was closed because the node has too many",
-                  LOG_I("most", s->limits.max_connections));
-    if (rc || s->free_n == 0 || s->stopping) {
+                  LOG_I("most", s->limits.max_connections),
+                  LOG_T("do", s->limits.streams ? "raise events-max-connections, or add a node"
+                                                : "close idle connections"));
+    if (rc || s->free_n == 0 || s->stopping ||
+        (s->limits.streams && !sockets_admit(SOCKETS_HTTP, 1))) {
         uv_close((uv_handle_t *)&c->tcp, on_refused);
         return false;
     }
@@ -544,8 +556,7 @@ static bool enlist(struct http_conn *c, int rc)
     c->generation = ++s->next_generation;
     if (s->conns_n++ == 0)
         http_server_start_sweep(s);
-    if (s->limits.streams)
-        s->limits.streams->counted(s->arg, 1);
+    count_open(s, 1);
     c->next = s->conns;
     if (s->conns)
         s->conns->prev = c;

@@ -1,6 +1,7 @@
 #include "gateway/upstream.h"
 
 #include "address/address.h"
+#include "address/sockets.h"
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -81,6 +82,7 @@ void upstream_close(struct upstream *u)
 {
     gateway_timer_stop(u->gateway, &u->timer);
     gateway_count(u->gateway, GATEWAY_BROKER_CONNECTIONS, -1);
+    sockets_count(SOCKETS_HTTP, -1);
     if (u->search)
         address_search_drop(u->search);
     drop_socket(u);
@@ -400,6 +402,7 @@ struct upstream *upstream_open(struct gateway *g, int32_t node, const struct cal
     *u = (struct upstream){
         .gateway = g, .handler = handler, .arg = arg, .caller = *caller, .node = node};
     gateway_count(g, GATEWAY_BROKER_CONNECTIONS, 1);
+    sockets_count(SOCKETS_HTTP, 1);
     if (node == g->config.node_id) {
         gateway_timer_start(g, &u->timer, 0, start_local, u);
         return u;

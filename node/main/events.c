@@ -1,6 +1,7 @@
 #include "main/events.h"
 
 #include "address/address.h"
+#include "address/sockets.h"
 #include "admin/admin.h"
 #include "asyncapi/write.h"
 #include "base/check.h"
@@ -11,7 +12,7 @@
 
 #include <stdio.h>
 
-enum { CONNECTIONS_LEAST = 32 };
+enum { RESERVE_PART = 4 }; /* of the descriptors, for Kafka clients and for an events listener */
 
 /* TLS takes a socket and both ends of a socket pair. */
 static unsigned descriptors_each(const struct config *c)
@@ -30,23 +31,24 @@ uint32_t events_prepare(struct node *n, uint64_t available, uint32_t kafka_wants
     struct events *e = &n->events_http;
     int rc = conf_events(c, e->set, &e->n, NULL);
     ASSERT(rc == 0); /* checked with the configuration */
-    /* Kafka clients come first, but an events listener is guaranteed a quarter. */
-    uint64_t wanted = events_descriptors(c), reserved = e->n ? available / 4 : 0;
-    uint64_t rest = available - (reserved < wanted ? reserved : wanted);
-    uint32_t kafka = rest < kafka_wants ? (uint32_t)rest : kafka_wants;
+    uint64_t wanted = events_descriptors(c), part = available / RESERVE_PART;
+    uint64_t for_http = !e->n ? 0 : part < wanted ? part : wanted;
+    uint32_t kafka =
+        available - for_http < kafka_wants ? (uint32_t)(available - for_http) : kafka_wants;
+    /* If Kafka clients can have all they want beside the events, all of that is reserved. */
+    uint64_t spare = available > wanted ? available - wanted : 0;
+    uint64_t for_kafka = spare > part ? spare : part;
+    for_kafka = for_kafka < kafka ? for_kafka : kafka;
+    sockets_share(available, for_kafka, for_http);
+    /* A little more than the descriptors allow, so that the refusal names their limit. */
+    uint64_t possible = available - for_kafka, most = possible + SOCKETS_HTTP_LEAST;
     e->max_connections = (uint32_t)c->events_max_connections;
-    if (available - kafka >= wanted)
-        return kafka;
-    /* The gateway opens one connection to a broker for every eight of its own. */
-    uint64_t possible = (available - kafka) * 8 / (descriptors_each(c) * 8 + 1);
-    possible = possible > CONNECTIONS_LEAST ? possible : CONNECTIONS_LEAST;
-    if (possible >= e->max_connections)
-        return kafka;
-    e->max_connections = (uint32_t)possible;
-    if (e->n)
+    e->max_connections = most < e->max_connections ? (uint32_t)most : e->max_connections;
+    if (e->n && possible / descriptors_each(c) < (uint64_t)c->events_max_connections)
         log_event(LOG_WARN, "main", "the process may open too few files for events-max-connections",
                   LOG_I("events_max_connections", c->events_max_connections),
-                  LOG_I("accepted", possible),
+                  LOG_I("accepted", possible / descriptors_each(c)),
+                  LOG_I("more_files_needed", kafka_wants + wanted - available),
                   LOG_T("do", "raise the limit (LimitNOFILE= of the unit, ulimit -n)"));
     return kafka;
 }

@@ -25,8 +25,8 @@ struct events {
 
 /* The file descriptors that events-max-connections needs. */
 uint64_t events_descriptors(const struct config *c);
-/* Reads the settings and takes the gateway's part of the descriptors that Kafka clients would
- * otherwise have. Returns how many remain for those. */
+/* Reads the settings and shares the `available` descriptors between Kafka clients and the gateway
+ * (address/sockets.h). Returns the most that Kafka clients can have. */
 uint32_t events_prepare(struct node *n, uint64_t available, uint32_t kafka_wants);
 int events_open(struct node *n, struct err *err); /* after the runtime and the TLS listeners */
 void events_status(const struct node *n, struct json_writer *w);

@@ -89,6 +89,7 @@ static void add_admin(struct node *n, char host[256], struct tlsproxy_listener *
                             &certificates); /* already validated */
     *out = (struct tlsproxy_listener){.host = host,
                                       .whom = "the admin API",
+                                      .use = SOCKETS_ADMIN,
                                       .waits = true,
                                       .plain_too = strcmp(c->admin_tls, "optional") == 0,
                                       .certificates = wanted[certificates],
@@ -109,6 +110,7 @@ static size_t add_events(struct node *n, struct tlsproxy_listener door[])
                 (struct tlsproxy_listener){.host = e->set[i].host,
                                            .port = e->set[i].port,
                                            .whom = "events over HTTP",
+                                           .use = SOCKETS_HTTP,
                                            .waits = true,
                                            .certificates = wanted[e->set[i].certificates],
                                            .lifetime_ms = n->config.login_lifetime_ms,

@@ -2,6 +2,7 @@
  * also the output queue and the lanes. net_turn notifies others when a connection has closed. */
 #include "net/conn.h"
 
+#include "address/sockets.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -32,11 +33,16 @@ static uint32_t take_slot(struct net *n)
     return n->slots_n++;
 }
 
-static uint32_t *open_count(const struct conn *c)
+static void count_open(const struct conn *c, int delta)
 {
     struct net_stats *s = &c->net->stats;
     /* Outgoing connections are counted once they are established (peer.c). */
-    return c->kind == CONN_CLIENT ? &s->open : c->kind == CONN_REPLICA ? &s->replica_open : NULL;
+    if (c->kind == CONN_CLIENT) {
+        s->open += (uint32_t)delta;
+        sockets_count(SOCKETS_KAFKA, delta);
+    } else if (c->kind == CONN_REPLICA) {
+        s->replica_open += (uint32_t)delta;
+    }
 }
 
 struct conn *conn_new(struct net *n, int fd, enum conn_kind kind, int32_t node)
@@ -60,8 +66,7 @@ struct conn *conn_new(struct net *n, int fd, enum conn_kind kind, int32_t node)
     c->active_ms = uv_now(n->loop);
     c->poll.data = c;
     n->slot[slot] = c;
-    if (open_count(c))
-        ++*open_count(c);
+    count_open(c, 1);
     return c;
 }
 
@@ -244,11 +249,11 @@ void conn_become_client(struct conn *c, const struct caller *caller)
 {
     struct net *n = c->net;
     note_closed(n, c->id);
-    --*open_count(c);
+    count_open(c, -1);
     c->kind = CONN_CLIENT;
     c->node = PEER_CLIENT;
     c->id = (++n->next_serial << SLOT_BITS) | (c->id & ((1u << SLOT_BITS) - 1));
-    ++*open_count(c);
+    count_open(c, 1);
     conn_greet(c, slice_str(caller->address),
                &(struct broker_visitor){.caller = caller, .by_gateway = true});
 }
@@ -266,8 +271,7 @@ void conn_kill(struct conn *c, const char *why)
         proof_failed(c, why);
     if (c->greeted)
         note_closed(n, c->id);
-    if (open_count(c))
-        --*open_count(c);
+    count_open(c, -1);
     lane_leave(c);
     conn_release(c);
     conn_mark(c); /* net_turn frees it and notifies lane and peer */

@@ -1,6 +1,7 @@
 /* Frames in: what is read, when nothing is, and where whole frames go. */
 #include "net/conn.h"
 
+#include "address/sockets.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/log.h"
@@ -25,6 +26,9 @@ static void serve_forwarded(struct conn *c, struct slice frame)
         c->net->stats.refused++;
         log_limit("runtime", "max-connections", "a connection of another node's gateway was closed",
                   LOG_I("most", c->net->config.max_connections));
+        conn_kill(c, NULL);
+    } else if (!sockets_admit(SOCKETS_KAFKA, 1)) {
+        c->net->stats.refused++;
         conn_kill(c, NULL);
     } else {
         conn_become_client(c, &caller);

@@ -1,6 +1,7 @@
 /* Where connections come in. */
 #include "net/conn.h"
 
+#include "address/sockets.h"
 #include "base/check.h"
 #include "threads/thread.h"
 
@@ -23,16 +24,18 @@ void listen_refuse(struct net *n, enum conn_kind kind, int fd)
                   LOG_T("error", strerror(errno)));
         return;
     }
-    log_limit("runtime", kind == CONN_CLIENT ? "max-connections" : "connections of replicas",
-              "a new connection was closed because the node has too many",
-              LOG_I("most", kind == CONN_CLIENT ? n->config.max_connections : n->replicas_max));
+    if (kind != CONN_CLIENT || s->open >= n->config.max_connections) /* else sockets_admit logged */
+        log_limit("runtime", kind == CONN_CLIENT ? "max-connections" : "connections of replicas",
+                  "a new connection was closed because the node has too many",
+                  LOG_I("most", kind == CONN_CLIENT ? n->config.max_connections : n->replicas_max));
     close(fd);
 }
 
 bool listen_is_full(const struct net *n, enum conn_kind kind)
 {
-    return kind == CONN_CLIENT ? n->stats.open >= n->config.max_connections
-                               : n->stats.replica_open >= n->replicas_max;
+    if (kind != CONN_CLIENT)
+        return n->stats.replica_open >= n->replicas_max;
+    return n->stats.open >= n->config.max_connections || !sockets_admit(SOCKETS_KAFKA, 1);
 }
 
 /* Whoever connects and proves nothing must not keep nodes out. */

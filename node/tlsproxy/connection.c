@@ -131,12 +131,14 @@ struct passage *passage_new(SSL_CTX *ctx, BIO_METHOD *method, const struct door 
     address_text(from, s->peer);
     set_options(fd);
     atomic_fetch_add(&door->stats->open, 1);
+    sockets_count(door->is.use, PASSAGE_DESCRIPTORS);
     return s;
 }
 
 void passage_free(struct passage *s)
 {
     atomic_fetch_sub(&s->door->stats->open, 1);
+    sockets_count(s->door->is.use, -PASSAGE_DESCRIPTORS);
     SSL_free(s->ssl);
     if (s->client.fd >= 0)
         close(s->client.fd);

@@ -10,6 +10,9 @@
 
 #include <openssl/ssl.h>
 
+/* The client's socket and one end of the socket pair. The server counts the other end. */
+enum { PASSAGE_DESCRIPTORS = 2 };
+
 struct passage;
 
 /* Per-thread state and buffers, used by the thread's connections in turn. */

@@ -99,6 +99,11 @@ static void accept_one(struct tlsproxy *f, const struct listening *l, int fd,
         close(fd);
         return;
     }
+    if (!sockets_admit(f->door[l->door].is.use, PASSAGE_DESCRIPTORS + 1)) {
+        atomic_fetch_add(&f->stats.refused, 1);
+        close(fd);
+        return;
+    }
     struct passage *s = passage_new(keys_context(f->keys), f->method, &f->door[l->door], fd, from);
     s->began_ms = f->greeter.scratch.now_ms;
     s->edition = keys_edition(f->keys);

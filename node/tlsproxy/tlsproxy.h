@@ -10,6 +10,7 @@
 #ifndef TLSPROXY_TLSPROXY_H
 #define TLSPROXY_TLSPROXY_H
 
+#include "address/sockets.h"
 #include "base/bytes.h"
 #include "base/err.h"
 
@@ -36,6 +37,7 @@ struct tlsproxy_listener {
     int port;                /* 0: any free port */
     bool waits;              /* accept only after tlsproxy_open */
     bool plain_too;          /* also accept plaintext clients */
+    enum sockets_use use;    /* whose descriptors its connections take */
     enum tlsproxy_certificates certificates;
     /* A client with a certificate must reconnect after this long, or when the certificate
      * expires. 0: only when it expires. */

@@ -114,7 +114,7 @@ def test_chromium_behind_nginx() -> None:
 def test_memory_of_10000_streams() -> None:
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-    with EventsNode("--set", "max-connections=1000") as n:  # leaves file descriptors for the streams
+    with EventsNode() as n:
         n.make_topic("orders", partitions=3)
         apply(n, ANYONE)
         Stream(n, "orders").close()
