@@ -77,3 +77,7 @@ add_executable(bench_transactions EXCLUDE_FROM_ALL bench_transactions.c
                bench_transactions_producer.c bench_topic.c bench_load.c)
 writ_link(bench_transactions USES testlib wire base)
 target_link_libraries(bench_transactions PUBLIC Threads::Threads)
+
+# Events over HTTP; tests/bench/run_http starts it.
+add_executable(bench_http EXCLUDE_FROM_ALL bench_http.c)
+writ_link(bench_http LIBS libssl libcrypto)
