@@ -27,7 +27,7 @@ def read_until(s, text):
 def measure(n, descriptors_each, most_bytes, context=None):
     _, limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
-    count = min(STREAMS, (limit - 5000) * 8 // (descriptors_each * 8 + 1))
+    count = min(STREAMS, (limit - 5000) * 3 // 4 // descriptors_each)
     place = urllib.parse.urlsplit(n.url())
     n.make_topic("shop.t")
 
@@ -52,7 +52,7 @@ def measure(n, descriptors_each, most_bytes, context=None):
 
 
 def test_plaintext() -> None:
-    with EventsNode("--set", "max-connections=100") as n:
+    with EventsNode() as n:
         measure(n, 1, 16000)
 
 
@@ -60,7 +60,7 @@ def test_tls() -> None:
     with tempfile.TemporaryDirectory() as directory:
         ca = Authority(directory)
         own = ca.issue("node", "127.0.0.1")
-        with EventsNode("--set", "max-connections=100", "--set", "events-listen=127.0.0.1:0 tls=on anonymous=on",
+        with EventsNode("--set", "events-listen=127.0.0.1:0 tls=on anonymous=on",
                         "--set", f"tls-certificate={own}", "--set", f"tls-key={own}") as n:
             measure(n, 3, 48000, ssl.create_default_context(cafile=ca.path))
 
