@@ -22,6 +22,14 @@ static const struct {
     [PROXY_STRING] = {"STRING", NULL},
 };
 
+/* Null and numbers below 1 name no schema; clients send them for a field that is not set. */
+static bool is_schema_id(const struct json_doc *doc, uint32_t node)
+{
+    int64_t id;
+    return json_type(doc, node) == JSON_NULL ||
+           (json_int64(doc, node, &id) && id >= INT32_MIN && id <= INT32_MAX);
+}
+
 static struct send_data data_of(struct send_parser *p, struct send_record *r, uint32_t object,
                                 const char *member, enum proxy_type type, uint32_t id_node)
 {
@@ -108,6 +116,10 @@ bool send_parse_proxy_v2(struct send_parser *p)
     if (json_type(&p->doc, 0) != JSON_OBJECT || p->doc.node[0].count > BODY_MEMBERS_MAX)
         return send_reject(p->request, 422, "body.invalid",
                            "the body must be an object with \"records\"");
+    if (!is_schema_id(&p->doc, json_get(&p->doc, 0, "key_schema_id")) ||
+        !is_schema_id(&p->doc, json_get(&p->doc, 0, "value_schema_id")))
+        return send_reject(p->request, 422, "body.invalid",
+                           "\"key_schema_id\" and \"value_schema_id\" must be 32-bit integers");
     return send_read_records(p, json_get(&p->doc, 0, "records"), v2_record);
 }
 
@@ -122,6 +134,10 @@ static struct send_data v3_data(struct send_parser *p, struct send_record *r, ui
         return (struct send_data){0};
     }
     uint32_t name = json_get(doc, object, "type"), id = json_get(doc, object, "schema_id");
+    if (!is_schema_id(doc, id)) {
+        send_fail_member(p, r, "schema_id", "a 32-bit integer");
+        return (struct send_data){0};
+    }
     if (json_type(doc, name) == JSON_NULL) { /* the contract or the schema determines the type */
         struct send_data data = data_of(p, r, object, "data", PROXY_AVRO, id);
         data.type = NULL;

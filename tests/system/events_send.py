@@ -222,7 +222,10 @@ def check_rest_proxy(n):
     schema_id = n.http("POST", "/subjects/plain-value/versions", {"schema": '"long"'})[1]["id"]
     assert v2("plain", "avro", {"value_schema_id": schema_id, "records": [{"value": 1}]}).json["value_schema_id"] == schema_id
     assert values(n, "plain")[-1] == b"\0" + schema_id.to_bytes(4, "big") + b"\x02"
+    assert v2("shop.proxy", "json", {"value_schema_id": "7", "records": [{"value": {"n": 1}}]}).status == 422
     cluster = n.events("POST", "/v3/clusters/x/topics/shop.proxy/records", "{}").json["message"].split()[-1]
+    reply = n.events("POST", f"/v3/clusters/{cluster}/topics/shop.proxy/records", {"value": {"schema_id": {}, "data": {"n": 1}}})
+    assert reply.json["error_code"] == 400 and "schema_id" in reply.json["message"], reply
     body = json.dumps({"key": {"type": "STRING", "data": "}"}, "value": {"type": "JSON", "data": {"n": 3}},
                        "headers": [{"name": "h", "value": "/w=="}]}) + '{"value": {"data": {}}}'
     reply = n.events("POST", f"/kafka/v3/clusters/{cluster}/topics/shop.proxy/records", body)
