@@ -1,8 +1,10 @@
 /* The catalogue as an AsyncAPI document. It is generated on a thread that can run slow work,
- * from the same view as the ETag. */
-#include "api/internal.h"
+ * from the same view as the ETag. The flows are gathered first, and the call then begins again with
+ * them as its body. */
+#include "api/flows.h"
 
 #include "asyncapi/write.h"
+#include "base/check.h"
 
 static void on_document(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {
@@ -33,12 +35,86 @@ static bool may_see(struct api_ctx *x, const struct asyncapi_scope *scope)
     return true;
 }
 
+static void put_observed(struct api_ctx *x, struct json_writer *w, const struct api_topic_flows *of)
+{
+    static const char *const kinds[FLOW_KINDS] = {"producer", "group", "consumer", "http_reader"};
+    const struct flow *last = NULL;
+    for (size_t i = 0; i < of->n && w->out->n < API_PASSED_MAX / 2; i++) {
+        const struct flow *f = of->flow[i];
+        struct slice name = f->id.name.n ? f->id.name : f->id.principal;
+        bool repeats = last && last->id.kind == f->id.kind &&
+                       slice_eq(name, last->id.name.n ? last->id.name : last->id.principal);
+        if (repeats || !api_flow_is_visible(x, f) ||
+            (f->id.kind == FLOW_PRODUCER && f->total.records == 0))
+            continue;
+        last = f;
+        json_begin_object(w);
+        json_member_text(w, "topic", of->topic->name);
+        json_member_cstr(w, "kind", kinds[f->id.kind]);
+        json_member_text(w, "name", name);
+        json_end_object(w);
+    }
+}
+
+static void on_flows(struct api_ctx *x, struct api_pending *p, const struct api_part *part,
+                     size_t n)
+{
+    struct api_field field[API_PASSED_FIELDS];
+    struct api_call call;
+    struct api_flows all;
+    struct bytes body = {0}, first = p->again;
+    struct json_writer w;
+    api_flows_merge(x, p, &all);
+    json_writer_init(&w, &body);
+    json_begin_object(&w);
+    api_put_missing(&w, part, n);
+    json_name(&w, "flows");
+    json_begin_array(&w);
+    for (size_t i = 0; i < x->view->topics_n; i++) {
+        struct api_topic_flows of = api_flows_of(x, &all, view_topic_at(x->view, i));
+        if (of.n > 0 && asyncapi_includes(&(struct asyncapi_scope){.team = p->question.team,
+                                                                   .topic = p->question.name},
+                                          of.topic))
+            put_observed(x, &w, &of);
+    }
+    json_end_array(&w);
+    json_end_object(&w);
+    bool decoded = api_call_decode(bytes_slice(&first), &call, field);
+    ASSERT(decoded);
+    call.body = bytes_slice(&body);
+    p->again = (struct bytes){0};
+    api_call_encode(&call, &x->caller, SLICE_NULL, &p->again);
+    bytes_free(&first);
+    bytes_free(&body);
+    api_flows_free(&all);
+}
+
+static void gather_flows(struct api_ctx *x, const struct asyncapi_scope *scope)
+{
+    struct api_pending *p = api_pending_new(x);
+    struct api_call call = *x->call;
+    call.body = SLICE_NULL;
+    api_call_encode(&call, &x->caller, SLICE_NULL, &p->again);
+    if (scope->team.p)
+        p->question.team = arena_copy(&p->arena, scope->team);
+    if (scope->topic.p)
+        p->question.name = arena_copy(&p->arena, scope->topic);
+    p->on_gathered = on_flows;
+    api_flows_gather(x, p, SLICE_LIT(""), SLICE_LIT(""));
+}
+
 static void get_document(struct api_ctx *x, enum asyncapi_form form)
 {
     struct asyncapi_scope scope = {.team = api_query(x, "team"), .topic = api_query(x, "topic")};
     char digest[ASYNCAPI_TAG_SIZE];
     if (!may_see(x, &scope))
         return;
+    if (x->call->passed_on) { /* begun again by on_flows */
+        scope.observed = x->call->body;
+    } else if (!slice_eq_str(api_query(x, "observed"), "false")) {
+        gather_flows(x, &scope);
+        return;
+    }
     asyncapi_tag(x->view, &scope, form, digest);
     const char *tag = arena_printf(x->arena, "\"%s\"", digest);
     if (api_client_has(x, tag)) {
@@ -53,6 +129,7 @@ static void get_document(struct api_ctx *x, enum asyncapi_form form)
         p->question.team = arena_copy(&p->arena, scope.team);
     if (scope.topic.p)
         p->question.name = arena_copy(&p->arena, scope.topic);
+    p->question.body = arena_copy(&p->arena, scope.observed);
     p->takes_body = true;
     p->on_reply = on_document;
     api_ask(x, p);

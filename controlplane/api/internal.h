@@ -393,6 +393,7 @@ void api_note_backup(struct api_ctx *x);
 void api_end_restore(struct api_ctx *x);
 void api_begin_redrive(struct api_ctx *x);
 void api_get_topic_rights(struct api_ctx *x);
+void api_list_flows(struct api_ctx *x);
 void api_list_changes(struct api_ctx *x);
 void api_get_change(struct api_ctx *x);
 void api_accept_change(struct api_ctx *x);

@@ -24,9 +24,9 @@ static const char *const passed_names[] = {"if-match",    "if-none-match", "idem
                                            "content-type"};
 static const char *const answer_names[] = {"ETag",        "Location",         "Catalogue-Version",
                                            "Retry-After", "WWW-Authenticate", "Allow"};
-static const char *const content_types[] = {"application/json", "application/problem+json",
-                                            "text/plain; version=0.0.4; charset=utf-8",
-                                            REGISTRY_CONTENT_TYPE, REGISTRY_OTHER_CONTENT_TYPE};
+static const char *const content_types[] = {
+    "application/json",    "application/problem+json",  "text/plain; version=0.0.4; charset=utf-8",
+    REGISTRY_CONTENT_TYPE, REGISTRY_OTHER_CONTENT_TYPE, "application/octet-stream"};
 
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
 

@@ -33,6 +33,8 @@ const char *const *api_words(const char *parameter, size_t *n)
         {"resource", access_resource_names, ACCESS_RESOURCES_N},
         {"history", booleans, 2},
         {"own", booleans, 2},
+        {"series", booleans, 2},
+        {"observed", booleans, 2},
         {"force", booleans, 2},
     };
     for (size_t i = 0; i < sizeof parameters / sizeof parameters[0]; i++)

@@ -1,5 +1,5 @@
 /* Lists the principals that may write and read a topic, and the documents that say so. */
-#include "api/internal.h"
+#include "api/flows.h"
 
 #include "policy/quarantine.h"
 
@@ -36,7 +36,7 @@ static bool fits(const struct name_list *patterns, struct slice topic)
 }
 
 /* Cluster-wide roles apply without listing any names. */
-static uint32_t granted(const struct grant *g, struct slice topic)
+uint32_t api_granted(const struct grant *g, struct slice topic)
 {
     bool whole = g->role != ACCESS_ROLE_NONE && g->role != ACCESS_ROLE_OWNER &&
                  g->role != ACCESS_ROLE_PRODUCER && g->role != ACCESS_ROLE_CONSUMER &&
@@ -53,8 +53,8 @@ static uint32_t granted_on_ladder(const struct grant *g, struct slice name,
                                   const struct ladder_name *l)
 {
     char room[LADDER_NAME_SIZE];
-    uint32_t own = granted(g, name);
-    if (!(granted(g, l->topic) & BIT(READ)))
+    uint32_t own = api_granted(g, name);
+    if (!(api_granted(g, l->topic) & BIT(READ)))
         return own & BIT(ALTER);
     bool as_group = g->deny || g->topics.n == 0 || fits(&g->groups, ladder_group(l, room));
     return as_group ? own | BIT(READ) | BIT(WRITE) : own & ~BIT(WRITE);
@@ -63,13 +63,13 @@ static uint32_t granted_on_ladder(const struct grant *g, struct slice name,
 static void put_document(struct json_writer *w, const struct document *d,
                          const struct view_topic *t, struct slice team)
 {
-    uint32_t operations = d->kind == DOCUMENT_GRANT ? granted(&d->grant, t->name) : 0;
+    uint32_t operations = d->kind == DOCUMENT_GRANT ? api_granted(&d->grant, t->name) : 0;
     struct ladder_name l;
     if (d->kind == DOCUMENT_GRANT && view_ladder_name(t, &l))
         operations = granted_on_ladder(&d->grant, t->name, &l);
     else if (d->kind == DOCUMENT_GRANT && d->grant.deny && view_is_quarantine(t) &&
              quarantine_name(t->name, &l.topic))
-        operations |= granted(&d->grant, l.topic) & BIT(READ);
+        operations |= api_granted(&d->grant, l.topic) & BIT(READ);
     if (d->kind == DOCUMENT_PRODUCER && !view_is_ladder(t) &&
         view_producer_granted(&d->producer, t->name))
         put_rule(w, "Producer", d->name, &d->producer.principals, BIT(WRITE), false);

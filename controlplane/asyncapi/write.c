@@ -73,7 +73,7 @@ static void end_group(struct document_writer *d)
     d->first = false;
 }
 
-static bool wanted(const struct asyncapi_scope *s, const struct view_topic *t)
+bool asyncapi_includes(const struct asyncapi_scope *s, const struct view_topic *t)
 {
     struct slice begin = s->topic;
     bool prefix = begin.n && begin.p[begin.n - 1] == '*';
@@ -188,8 +188,27 @@ static void put_http_servers(struct document_writer *d, const struct view *v,
         put_http_server(d, name, n->admin_url, HTTP_USAGE " This listener requires a login.");
 }
 
+/* A writer or reader that the nodes have seen. */
+struct observed {
+    struct slice kind, name;
+};
+
+/* Clients choose these names, so they are reduced to safe characters and kept unique by a hash. */
+static void add_observed_id(struct bytes *id, struct slice topic, const struct observed *o)
+{
+    bytes_add_u8(id, '.');
+    for (size_t i = 0; i < o->name.n && i < 64; i++) {
+        uint8_t c = o->name.p[i];
+        bool safe = (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '.';
+        bytes_add_u8(id, safe ? c : '-');
+    }
+    bytes_printf(id, "-%08x",
+                 (uint32_t)hash_bytes(o->name, hash_bytes(o->kind, hash_bytes(topic, 0))));
+}
+
+/* `o` is NULL for the two operations that every topic has. */
 static void put_operation(struct document_writer *d, const struct view *v,
-                          const struct view_topic *t, const char *action)
+                          const struct view_topic *t, const char *action, const struct observed *o)
 {
     struct slice topic = t->name;
     struct bytes name = {0}, to = {0};
@@ -210,11 +229,39 @@ static void put_operation(struct document_writer *d, const struct view *v,
     json_end_object(&w);
     json_end_array(&w);
     asyncapi_put_tags(&w, v, t->contract);
-    json_end_object(&w);
     bytes_printf(&name, "%s.%.*s", action, SLICE_FMT(topic));
+    if (o) {
+        add_observed_id(&name, topic, o);
+        json_member_text(&w, "title", o->name);
+        json_name(&w, "x-writ-observed");
+        json_begin_object(&w);
+        json_member_text(&w, "kind", o->kind);
+        json_member_text(&w, "name", o->name);
+        json_end_object(&w);
+    }
+    json_end_object(&w);
     put_part(d, 1, bytes_slice(&name));
     bytes_free(&name);
     bytes_free(&to);
+}
+
+static void put_observed(struct document_writer *d, const struct view *v,
+                         const struct asyncapi_scope *scope, const struct json_doc *doc)
+{
+    struct arena a;
+    uint32_t list = json_get(doc, 0, "flows");
+    arena_init(&a, 0);
+    for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
+        uint32_t name = json_get(doc, i, "name");
+        const struct view_topic *t =
+            view_topic_by_name(v, json_raw(doc, json_get(doc, i, "topic")));
+        if (!t || !asyncapi_includes(scope, t) || json_type(doc, name) != JSON_STRING)
+            continue;
+        struct observed o = {json_raw(doc, json_get(doc, i, "kind")), json_string(doc, name, &a)};
+        put_operation(d, v, t, slice_eq_str(o.kind, "producer") ? "send" : "receive", &o);
+        arena_reset(&a);
+    }
+    arena_free(&a);
 }
 
 static int64_t last_change(const struct view *v, const struct asyncapi_scope *scope)
@@ -222,7 +269,7 @@ static int64_t last_change(const struct view *v, const struct asyncapi_scope *sc
     int64_t last = 0;
     for (size_t i = 0; i < v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
-        if (wanted(scope, t) && t->updated_ms > last)
+        if (asyncapi_includes(scope, t) && t->updated_ms > last)
             last = t->updated_ms;
     }
     return last;
@@ -246,7 +293,7 @@ void asyncapi_write(const struct view *v, const struct asyncapi_scope *scope,
     for (size_t i = 0; i < v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         struct json_writer w;
-        if (!wanted(scope, t))
+        if (!asyncapi_includes(scope, t))
             continue;
         json_writer_init(&w, &d.part);
         asyncapi_put_channel(&w, v, t);
@@ -256,12 +303,22 @@ void asyncapi_write(const struct view *v, const struct asyncapi_scope *scope,
     begin_group(&d, "operations");
     for (size_t i = 0; i < v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
-        if (wanted(scope, t)) {
-            put_operation(&d, v, t, "send");
-            put_operation(&d, v, t, "receive");
+        if (asyncapi_includes(scope, t)) {
+            put_operation(&d, v, t, "send", NULL);
+            put_operation(&d, v, t, "receive", NULL);
         }
     }
+    struct json_doc observed = {0};
+    bool has_observed = scope->observed.n && !json_parse(&observed, scope->observed, NULL, NULL);
+    if (has_observed)
+        put_observed(&d, v, scope, &observed);
     end_group(&d);
+    uint32_t missing = has_observed ? json_get(&observed, 0, "missing") : JSON_NONE;
+    if (missing != JSON_NONE && json_first(&observed, missing) != JSON_NONE) {
+        bytes_add_slice(&d.part, json_raw(&observed, missing));
+        put_part(&d, 0, SLICE_LIT("x-writ-missing-nodes"));
+    }
+    json_free(&observed);
     bytes_add_str(out, form == ASYNCAPI_JSON ? "}" : "");
     bytes_free(&d.part);
     json_free(&d.doc);
@@ -286,6 +343,7 @@ void asyncapi_tag(const struct view *v, const struct asyncapi_scope *scope, enum
     hash(c, slice_str(writ_version)); /* another release may write it differently */
     hash(c, slice_str(writ_build));
     hash(c, v->cluster_id);
+    hash(c, scope->observed);
     hash(c, slice_of(&v->level, sizeof v->level));
     hash(c, slice_of(&form, sizeof form));
     for (size_t i = 0; i < v->nodes_n; i++) {
@@ -299,7 +357,7 @@ void asyncapi_tag(const struct view *v, const struct asyncapi_scope *scope, enum
     }
     for (size_t i = 0; i < v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
-        if (!wanted(scope, t))
+        if (!asyncapi_includes(scope, t))
             continue;
         const struct view_document *team =
             view_document_by_name(v, DOCUMENT_TEAM, t->contract->team);

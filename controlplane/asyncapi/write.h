@@ -16,7 +16,12 @@ enum asyncapi_form { ASYNCAPI_JSON, ASYNCAPI_YAML };
 struct asyncapi_scope {
     struct slice team;  /* only this team's topics; NULL: all */
     struct slice topic; /* a name, or a prefix followed by '*'; NULL: all */
+    /* JSON: {"missing": [node, ...], "flows": [{"topic", "kind", "name"}, ...]}. Each flow becomes
+     * a further operation. May be empty. */
+    struct slice observed;
 };
+
+bool asyncapi_includes(const struct asyncapi_scope *scope, const struct view_topic *t);
 
 /* Takes about 20 us per topic and generates the parts sequentially, so call it on a thread that
  * can run slow work. */

@@ -13,6 +13,12 @@ static const struct cli_option reset_options[] = {
     {"dry-run", 0, NULL, "only show the new offsets (default)"},
     END_OF_OPTIONS,
 };
+static const struct cli_option flows_options[] = {
+    {"topic", 't', "TOPIC", "only this topic, or a pattern such as 'shop.*'"},
+    {"team", 0, "TEAM", "only topics of this team"},
+    {"series", 0, NULL, "with -o json or yaml: include the last hour, by the minute"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option list_options[] = {
     {"topic", 't', "TOPIC",
      "list the transactions that are open in this topic, with their start offsets"},
@@ -27,6 +33,13 @@ static const struct cli_option abort_options[] = {
 };
 
 static const struct cli_command commands[] = {
+    {"flows", "[TOPIC]", 0, 1, flows_options, true, true, cli_flows,
+     "show who writes and reads each topic",
+     "Lists the producers, groups, consumers and HTTP readers of the last five weeks, and the "
+     "differences from the documents: unused permissions, topics that nobody reads, and writers "
+     "that are in no document.\n\n"
+     "  writ flows\n"
+     "  writ flows 'shop.*' -o json\n"},
     {"group reset", "GROUP", 1, 1, reset_options, true, true, NULL,
      "reset the offsets of a consumer group",
      "Shows the current and the new offset of each partition. Nothing is changed unless you add "

@@ -144,7 +144,8 @@ static const struct cli_command commands[] = {
     {"describe", "KIND NAME", 2, 2, NULL, true, true, cli_describe,
      "show the details of one object",
      "For a topic, shows the contract, the partitions with their leaders, in-sync replicas and "
-     "lag, and recent rejections. For a consumer group, shows the members and the lag of each "
+     "lag, recent rejections, and who writes and reads it. For a consumer group, shows the members "
+     "and the lag of each "
      "partition, both in records and as the age of the oldest unread record.\n\n"
      "  writ describe topic shop.orders\n"
      "  writ describe group billing\n"},

@@ -369,7 +369,7 @@ int cli_describe(struct cli *c)
     if (rc == 0)
         rc = describe_list(c, "Last refusals (writ rejections --topic NAME has more)", name,
                            "rejections?limit=5", COLUMNS(refused));
-    return rc;
+    return rc == 0 ? cli_describe_flows(c, name) : rc;
 }
 
 int cli_delete(struct cli *c)

@@ -164,6 +164,8 @@ int cli_generate_python(struct cli *c);
 int cli_explain(struct cli *c);
 int cli_get(struct cli *c);
 int cli_describe(struct cli *c);
+int cli_flows(struct cli *c);
+int cli_describe_flows(struct cli *c, const char *topic);
 int cli_delete(struct cli *c);
 int cli_user_add(struct cli *c);
 int cli_user_passwd(struct cli *c);

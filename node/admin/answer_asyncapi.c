@@ -6,7 +6,7 @@
 static int answer(struct ask *a, enum asyncapi_form form)
 {
     const struct api_question *q = a->question;
-    struct asyncapi_scope scope = {.team = q->team, .topic = q->name};
+    struct asyncapi_scope scope = {.team = q->team, .topic = q->name, .observed = q->body};
     asyncapi_write(q->view, &scope, form, &a->reply->body);
     return 0;
 }

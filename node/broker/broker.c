@@ -91,6 +91,7 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
     if (b->config.transaction_timeout_max_ms <= 0)
         b->config.transaction_timeout_max_ms = BROKER_TXN_TIMEOUT_MAX_MS;
     struct broker_seeds seeds = broker_draw_seeds(b);
+    broker_flows_init(b);
     sessions_init(b, &seeds);
     partitions_init(b, &seeds, &coordinator_hooks);
     coordinators_init(b, row_group_reply);
@@ -113,6 +114,7 @@ void broker_free(struct broker *b)
     sessions_free(b);
     groups_free_all(b);
     partitions_free(b);
+    broker_flows_free(b);
     catalogue_free_all(b);
     peer_calls_free(&b->peers);
     txn_out_free(&b->posts.out);
@@ -165,6 +167,7 @@ static void broker_tick(struct broker *b)
     quotas_tick(b);
     login_tick(b);
     rights_tick(b);
+    broker_flows_tick(b);
     if (b->now_ms >= store_deadline_ms(b->store)) {
         store_tick(b->store, b->now_ms, &b->ops, broker_moved, b);
         waiters_tell(b);
@@ -369,5 +372,6 @@ int64_t broker_deadline_ms(const struct broker *b)
     int64_t least = earlier_ms(deadlines_next_ms(&b->timers), sessions_deadline_ms(b));
     least = earlier_ms(least, partitions_deadline_ms(b));
     least = earlier_ms(least, coordinators_deadline_ms(b));
+    least = earlier_ms(least, broker_flows_deadline_ms(b));
     return b->second_wakes ? earlier_ms(least, b->second_at_ms) : least;
 }

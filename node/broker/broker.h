@@ -40,6 +40,8 @@ struct broker_config {
     int64_t fetch_max_bytes;
     uint64_t replay_memory_bytes;  /* bound of the replay memory of signed topics */
     uint64_t once_memory_bytes;    /* ... and of the ids that are stored once; 0: 256 MiB */
+    bool saves_flows;              /* in the data directory */
+    int64_t telemetry_interval_ms; /* at most 5 minutes; 0: telemetry is off */
     int64_t idempotency_window_ms; /* how long idempotency keys are remembered; 0: 15 min */
     uint64_t broker_epoch;         /* of this life's registration; EVENT_EPOCH changes it */
     int64_t replica_lag_ms;        /* a follower that has not caught up for so long leaves the ISR;
@@ -252,6 +254,12 @@ void broker_idle(struct broker *b);
 const struct access_seen *broker_seen(struct broker *b);
 /* At an orderly end: writes it, for the next start. */
 void broker_keep_seen(struct broker *b);
+
+/* Who writes and reads (flows/flows.h), and what clients report. Others on the broker's thread may
+ * add to the tables. */
+struct flows *broker_flows(struct broker *b);
+struct telemetry *broker_telemetry(struct broker *b);
+void broker_save_flows(struct broker *b); /* at a clean shutdown */
 
 /* Facts for report, status and metrics; called on the broker's thread. time_ms: of the day. */
 void broker_report(const struct broker *b, int64_t time_ms, struct arena *a, struct report *out);

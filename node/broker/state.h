@@ -14,6 +14,7 @@
 #include "base/random.h"
 #include "broker/broker.h"
 #include "broker/coordinators/state.h"
+#include "broker/flows.h"
 #include "broker/idmap.h"
 #include "broker/limits.h"
 #include "broker/metrics.h"
@@ -87,6 +88,8 @@ struct broker {
     /* This node among others. */
     uint64_t broker_epoch;  /* 0: nobody else could tell */
     int64_t lease_until_ms; /* on the clock of boot_ms */
+
+    struct broker_flows flows;
 
     /* The three parts. */
     struct sessions sessions;

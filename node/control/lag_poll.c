@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "broker/metrics.h"
 #include "control/group_describe.h"
+#include "control/lag_flows.h"
 
 enum {
     WALK_ROWS = 2048, /* of one turn of the data thread */
@@ -98,6 +99,8 @@ static void publish(struct control *c, struct round *r)
     g->text = text;
     pthread_mutex_unlock(&c->lock);
     bytes_free(&old);
+    if (r->lag->rows_n > 0 && !c->stopping)
+        with_broker(c, lag_flows_apply, lag_flows_new(r->lag, thread_time_ms()));
     lag_free(g->last);
     g->last = r->lag;
     r->lag = NULL;

@@ -15,6 +15,7 @@ writ_room(NAME gateway
     read.c
     read_commits.c
     read_fetch.c
+    read_flows.c
     read_group.c
     read_quota.c
     read_request.c

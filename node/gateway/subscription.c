@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "events/scan.h"
 #include "gateway/read_fetch.h"
+#include "gateway/read_flows.h"
 #include "gateway/read_quota.h"
 #include "gateway/read_start.h"
 
@@ -38,6 +39,8 @@ struct subscription {
     struct read_topic *topic[READ_TOPICS_MAX];
     struct read_start *start; /* NULL: the start is known */
     struct quota_payer payer;
+    struct flow_counts uncounted[READ_TOPICS_MAX];
+    bool counted;
     struct gateway_timer timer;
     LIST_ENTRY(subscription) in_all;
     TAILQ_ENTRY(subscription) in_runnable;
@@ -242,6 +245,8 @@ static size_t offer_record(struct subscription *s, const struct scan_result *fou
         return RECORD_WORK + wire->bytes.n;
     s->delivered++;
     s->delivered_bytes += (int64_t)json.n;
+    s->uncounted[found->topic].records++;
+    s->uncounted[found->topic].bytes += wire->bytes.n;
     s->scan.moved = false;
     (void)read_quotas_charge(&s->service->quotas, &s->payer, &s->exchange->caller, wire->bytes.n,
                              now_of(s));
@@ -405,6 +410,16 @@ static void announce(struct subscription *s)
         send_progress(s);
 }
 
+static void count_flows(struct subscription *s, struct gateway *g, const struct caller *c)
+{
+    for (size_t i = 0; i < s->request.topics_n; i++) {
+        if (s->topic[i]->topic != NULL && (s->uncounted[i].records > 0 || !s->counted))
+            read_flows_count(g, c, s->topic[i]->topic, s->uncounted[i]);
+        s->uncounted[i] = (struct flow_counts){0};
+    }
+    s->counted = true;
+}
+
 static size_t run(struct subscription *s)
 {
     size_t work = RECORD_WORK;
@@ -416,7 +431,9 @@ static size_t run(struct subscription *s)
             s->sink->started(s->arg);
             announce(s);
         }
+        struct caller caller = s->exchange->caller; /* delivering can end the exchange */
         work += deliver(s);
+        count_flows(s, s->service->fetcher.gateway, &caller);
     }
     s->running = false;
     if (s->closed)

@@ -6,6 +6,7 @@
 #include "broker/sessions/nodes.h"
 #include "broker/sessions/quotas.h"
 #include "kafka/fetch.h"
+#include "kafka/reader_flows.h"
 #include "log/clean.h"
 
 /* Used in two passes: first to count the aborted transactions, then to store them. */
@@ -212,6 +213,7 @@ void fetch_answer(struct broker *b, struct request_row *row)
     struct wire_fetch_response resp = wire_fetch_response_default;
     fetch_unlink_all(work);
     fetch_count(b, work, row->conn);
+    reader_flows_fetched(b, row);
     resp.throttle_time_ms = row->conn ? quotas_pause_ms(b, row->conn, WIRE_FETCH) : 0;
     resp.session_id = fetch_session_id(work->session);
     resp.responses = arena_alloc(&row->arena, (size_t)req->topics_n * sizeof *resp.responses);

@@ -8,16 +8,20 @@
  * configs; transaction.version and share.version are left out on purpose. */
 enum { METADATA_VERSION_LEVEL = 21 };
 
-static void api_versions_list(struct request_row *row, struct wire_api_versions_response *resp)
+static void api_versions_list(const struct broker *b, struct request_row *row,
+                              struct wire_api_versions_response *resp)
 {
     resp->api_keys = arena_alloc(&row->arena, wire_apis_n * sizeof *resp->api_keys);
-    resp->api_keys_n = (int32_t)wire_apis_n;
     for (size_t i = 0; i < wire_apis_n; i++) {
         const struct wire_api *api = &wire_api[i];
-        resp->api_keys[i] = wire_api_versions_response_api_default;
-        resp->api_keys[i].api_key = api->key;
-        resp->api_keys[i].min_version = api->first;
-        resp->api_keys[i].max_version = api->last;
+        if (!b->config.telemetry_interval_ms &&
+            (api->key == WIRE_GET_TELEMETRY_SUBSCRIPTIONS || api->key == WIRE_PUSH_TELEMETRY))
+            continue;
+        struct wire_api_versions_response_api *o = &resp->api_keys[resp->api_keys_n++];
+        *o = wire_api_versions_response_api_default;
+        o->api_key = api->key;
+        o->min_version = api->first;
+        o->max_version = api->last;
     }
 }
 
@@ -25,7 +29,7 @@ static void api_versions_answer_unknown(struct broker *b, struct request_row *ro
 {
     struct wire_api_versions_response resp = wire_api_versions_response_default;
     resp.error_code = WIRE_E_UNSUPPORTED_VERSION;
-    api_versions_list(row, &resp);
+    api_versions_list(b, row, &resp);
     row->header.api_version = 0;
     row_answer(b, row, &resp);
 }
@@ -50,7 +54,7 @@ static void api_versions_begin(struct broker *b, struct request_row *row)
         wire_api_versions_response_finalized_feature_default;
     if (row->conn)
         api_versions_remember(row->conn, row->request);
-    api_versions_list(row, &resp);
+    api_versions_list(b, row, &resp);
     supported.name = finalized.name = SLICE_LIT("metadata.version");
     supported.min_version = finalized.min_version_level = 1;
     supported.max_version = finalized.max_version_level = METADATA_VERSION_LEVEL;

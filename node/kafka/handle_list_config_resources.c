@@ -1,5 +1,5 @@
 /* ListConfigResources (74): lists the resources that have settings, for kafka-configs. Version 0
- * lists client metrics subscriptions (KIP-714), which are not supported. */
+ * lists client metrics subscriptions (KIP-714), which cannot be configured. */
 #include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
 

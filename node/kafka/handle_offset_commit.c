@@ -3,6 +3,7 @@
 #include "broker/coordinators/groups.h"
 #include "kafka/audit.h"
 #include "kafka/handlers.h"
+#include "kafka/reader_flows.h"
 #include "kafka/restoring.h"
 #include "wire/client_ids.h"
 
@@ -136,6 +137,10 @@ static void commit_begin(struct broker *b, struct request_row *row)
 
 static void commit_reply(struct broker *b, struct request_row *row, const struct group_reply *r)
 {
+    const struct wire_offset_commit_request *req = row->request;
+    const struct commit_work *work = row->work;
+    if (!r->error && !work->reset && !restore_by(b, row))
+        reader_flows_committed(b, row, req->group_id, work->item, work->n);
     commit_answer(b, row, r->error);
 }
 

@@ -1,6 +1,7 @@
 /* TxnOffsetCommit (28): the group holds the offsets until the transaction's marker arrives. */
 #include "broker/partitions/txn_gate.h"
 #include "kafka/handlers.h"
+#include "kafka/reader_flows.h"
 #include "kafka/transaction.h"
 
 struct commit_work {
@@ -113,6 +114,9 @@ static void commit_begin(struct broker *b, struct request_row *row)
 
 static void commit_reply(struct broker *b, struct request_row *row, const struct group_reply *r)
 {
+    const struct group_commit *commit = &((const struct commit_work *)row->work)->commit;
+    if (!r->error)
+        reader_flows_committed(b, row, commit->group_id, commit->item, commit->items_n);
     commit_answer(b, row, r->error);
 }
 

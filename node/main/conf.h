@@ -53,6 +53,7 @@ struct config {
     int64_t request_max_bytes, fetch_max_bytes, memory_bytes, replay_memory_bytes;
     int64_t once_memory_bytes;
     int64_t idempotency_window_ms;
+    int64_t client_telemetry_ms;
     int64_t compaction_memory_bytes;
     int64_t scrub_rate_bytes, scrub_interval_ms;
     int64_t max_connections, max_pending_requests;

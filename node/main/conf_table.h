@@ -203,6 +203,8 @@ KEY("group-memory", group_memory_bytes, SIZE, "64MiB", MIB(1), GIB(64), NULL,   
     "new group state is rejected.")                                                                \
 KEY("group-lag-interval", group_lag_ms, DURATION, "5s", 0, SECONDS(3600), NULL,                    \
     "How often a node measures the lag of the groups it coordinates, for metrics. 0: never.")      \
+KEY("client-telemetry-interval", client_telemetry_ms, DURATION, "30s", 0, SECONDS(300), NULL,      \
+    "How often Kafka clients push their metrics (KIP-714), for writ flows. 0: never.")             \
 KEY("offsets-retention", offsets_retention_ms, DURATION, "7d", SECONDS(1), DAYS(36500), NULL,      \
     "How long committed offsets are kept after a group loses its last member or stops reading "    \
     "their topic.")                                                                                \

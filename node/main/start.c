@@ -331,6 +331,8 @@ static int start_runtime(struct node *n, struct err *err)
                    .fetch_max_bytes = c->fetch_max_bytes,
                    .replay_memory_bytes = (uint64_t)c->replay_memory_bytes,
                    .once_memory_bytes = (uint64_t)c->once_memory_bytes,
+                   .saves_flows = true,
+                   .telemetry_interval_ms = c->client_telemetry_ms,
                    .idempotency_window_ms = c->idempotency_window_ms,
                    .compaction_memory_bytes = (uint64_t)c->compaction_memory_bytes,
                    .replica_lag_ms = c->replica_lag_ms,

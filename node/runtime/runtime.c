@@ -237,6 +237,7 @@ void runtime_free(struct runtime *rt)
     }
     if (rt->broker) {
         broker_keep_seen(rt->broker);
+        broker_save_flows(rt->broker);
         broker_free(rt->broker);
     }
     for (int q = 0; q < DISK_QUEUES_N; q++)

@@ -8,16 +8,16 @@ set(slow_cases # too long for tests/run
     "^upgrading[.]upgrade_goes" "^versions[.]upgrade_replaces" "^rescue[.]one_survivor" "^large[.]the_controller_dies"
     "^backup_history[.]" "^backup_bucket[.]overlapping" "^backup[.]killed" "^openapi[.]requests" "^asyncapi[.]large"
     "^objects[.](removal|failover)"
-    "^tokens[.]secrets_change" "^backup[.].*drill" "^(retries|deleting|logins|oauth|tls)[.]")
+    "^flows[.]" "^tokens[.]secrets_change" "^backup[.].*drill" "^(retries|deleting|logins|oauth|tls)[.]")
 set(quick_cases # exceptions to the above
     "^retries[.]up_the_ladder_and_back$" "^deleting[.]goes_in_its_time$" "^logins[.]backup_has_users$"
     "^oauth[.]clients_log_in$" "^tls[.]three_nodes$")
 set(release_cases # need the programs of earlier releases
     "^upgrade[.]" "_upgrade[.]" "^large[.].*release")
 set(confluent_cases # need packages from PyPI
-    "^otlp(_collector)?[.]" "^events_read_clients[.]" "^new_groups[.]" "^pages_application[.]")
+    "^otlp(_collector)?[.]" "^events_read_clients[.]" "^flows_telemetry[.]" "^new_groups[.]" "^pages_application[.]")
 set(prometheus_cases # need Prometheus, which tests/run does not install
-    "^alarms[.](a_healthy|disks)")
+    "^alarms[.](a_healthy|disks)" "^dashboard[.]")
 set(soak_cases # too long for the gate
     "^otlp_collector[.]" "^events_crowd[.]" "^events_websocket_browser[.]" "^events_gateway[.]a_busy"
     "^events_read_browser[.]" "^events_(tutorial|openapi)[.]"

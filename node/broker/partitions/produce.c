@@ -14,6 +14,7 @@
 #include "broker/partitions/once_ask.h"
 #include "broker/partitions/once_memory.h"
 #include "broker/partitions/outcomes.h"
+#include "broker/partitions/produce_flows.h"
 #include "broker/partitions/produce_queue.h"
 #include "broker/partitions/quarantine.h"
 #include "broker/partitions/rebuild.h"
@@ -100,6 +101,7 @@ static void part_append(struct broker *b, struct produce_part *part)
                                      batch->max_timestamp);
     }
     produce_store(b, part, buf, batch);
+    produce_flow_stored(b, part, batch);
     once_stored(b, part);
     idempotency_stored(b, part);
     outcomes_list_violations(part);

@@ -6,6 +6,7 @@
 #include "broker/partitions/start.h"
 
 #include "base/log.h"
+#include "broker/partitions/produce_flows.h"
 
 #include <stdio.h>
 
@@ -109,6 +110,7 @@ static void part_reject_record(struct broker *b, const struct produce_part *part
 {
     struct rejection j = record_rejection(b, part, r);
     j.neighbours = neighbours;
+    produce_flow_rejected(b, part, j.key_id, 1);
     part->partition->topic->counters.verdict[r->verdict.code]++;
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
 }
@@ -128,6 +130,8 @@ static void spared_tell(struct broker *b, const struct produce_part *part, struc
     struct topic_row *t = part->partition->topic;
     bool away = part->job && part->job->away && j.code != VERDICT_ACKS_REQUIRED;
     (away ? t->counters.quarantined : t->counters.shadow)[j.code] += count;
+    if (away)
+        produce_flow_rejected(b, part, j.key_id, count);
     if (!spared_may_be_told(b, t))
         return;
     j.outcome = away ? REJECTION_QUARANTINED : REJECTION_SHADOW;
@@ -217,6 +221,7 @@ void produce_reject_batch(struct broker *b, struct produce_part *part, enum verd
     }
     j.count = part->batch.records_count > 0 ? (uint32_t)part->batch.records_count : 1;
     part->partition->topic->counters.verdict[code] += j.count;
+    produce_flow_rejected(b, part, SLICE_NULL, j.count);
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
     span_reject_batch(part, code);
     char message[384];

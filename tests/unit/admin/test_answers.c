@@ -100,6 +100,8 @@ static const char *asked_by(struct api *api, const struct view *view, const stru
                             .controller = 1};
     if (!strcmp(r->method, "DELETE") && !strcmp(r->path, "/v1/damage"))
         call.query = SLICE_LIT("scope=node&topic=t&partition=0&accept=loses-records");
+    /* These ask the node only as a step of gathering. */
+    call.passed_on = strstr(r->path, "/v1/flows") || strstr(r->path, "/v1/asyncapi");
     struct api_outcome out;
     api_call(api, view, &call, &out);
     if (out.next == API_CATALOGUE)

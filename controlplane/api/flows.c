@@ -1,0 +1,173 @@
+/* GET /v1/flows: a page of topics, each with the flows that all nodes have seen on it. Nodes send
+ * each other their encoded tables unfiltered, and the node that responds applies the caller's
+ * permissions. */
+#include "api/flows.h"
+
+#include "base/codec.h"
+#include "flows/encoding.h"
+
+static bool wants_series(struct api_ctx *x)
+{
+    return slice_eq_str(api_query(x, "series"), "true");
+}
+
+static void on_table(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
+{
+    (void)p;
+    (void)r; /* its body becomes the response body */
+    x->resp->status = 200;
+    x->resp->content_type = "application/octet-stream";
+}
+
+static void ask_for_table(struct api_ctx *x)
+{
+    struct api_pending *p = api_pending_new(x);
+    p->question.name = arena_copy(&p->arena, api_query(x, "first"));
+    p->question.item = arena_copy(&p->arena, api_query(x, "last"));
+    p->question.limit = wants_series(x) ? FLOW_MINUTES : FLOW_RATE_MINUTES;
+    p->takes_body = true;
+    p->on_reply = on_table;
+    api_ask(x, p);
+}
+
+void api_flows_gather(struct api_ctx *x, struct api_pending *p, struct slice first,
+                      struct slice last)
+{
+    p->question.until_ms = x->call->now_ms;
+    p->question.force = wants_series(x);
+    api_gather_all(
+        x, p, SLICE_LIT("/v1/flows"),
+        slice_str(arena_printf(x->arena, "first=%.*s&last=%.*s%s", SLICE_FMT(first),
+                               SLICE_FMT(last), p->question.force ? "&series=true" : "")));
+}
+
+void api_flows_merge(struct api_ctx *x, const struct api_pending *p, struct api_flows *out)
+{
+    uint64_t seed = hash_bytes(x->view->cluster_id, (uint64_t)p->question.until_ms);
+    *out = (struct api_flows){.table = flows_new(seed, SIZE_MAX, p->question.until_ms),
+                              .telemetry = telemetry_new(seed, SIZE_MAX),
+                              .now_ms = p->question.until_ms,
+                              .with_series = p->question.force};
+    for (struct api_part *part = p->part; part < p->part + p->parts_n; part++)
+        if (part->status == 200 &&
+            !flows_decode(bytes_slice(&part->body), out->table, out->telemetry))
+            part->status = 0;
+    flows_expire(out->table, out->now_ms);
+    flows_sort(out->table);
+}
+
+void api_flows_free(struct api_flows *all)
+{
+    flows_free(all->table);
+    telemetry_free(all->telemetry);
+}
+
+struct api_topic_flows api_flows_of(struct api_ctx *x, struct api_flows *all,
+                                    const struct view_topic *t)
+{
+    size_t size = flows_size(all->table), from = all->next;
+    while (from < size && slice_cmp(flows_at(all->table, from)->id.topic, t->name) < 0)
+        from++;
+    all->next = from;
+    while (all->next < size && slice_eq(flows_at(all->table, all->next)->id.topic, t->name))
+        all->next++;
+    struct api_topic_flows of = {.topic = t};
+    of.flow = (const struct flow **)arena_zalloc(x->arena, all->next - from + 1, sizeof(void *));
+    for (size_t i = from; i < all->next; i++) {
+        const struct flow *f = flows_at(all->table, i);
+        if (memcmp(f->id.topic_id, t->id.bytes, sizeof t->id.bytes) == 0)
+            of.flow[of.n++] = f;
+    }
+    return of;
+}
+
+bool api_flow_is_visible(const struct api_ctx *x, const struct flow *f)
+{
+    return f->id.kind != FLOW_GROUP ||
+           api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP}, f->id.name);
+}
+
+struct slice api_flow_signer(const struct flow *f)
+{
+    const uint8_t *slash = f->id.kind == FLOW_PRODUCER ? slice_find(f->id.name, '/') : NULL;
+    return slash ? slice_of(f->id.name.p, (size_t)(slash - f->id.name.p)) : SLICE_NULL;
+}
+
+/* The question holds the filters: `name` is the pattern of topics. */
+static bool is_listed(const struct api_ctx *x, const struct api_question *q,
+                      const struct view_topic *t)
+{
+    return !t->internal && !view_is_object_store(t) &&
+           (!q->name.n || access_pattern_fits(q->name, t->name)) &&
+           (!q->team.n || slice_eq(q->team, view_topic_team(x->view, t))) &&
+           api_sees_topic(x, t->name);
+}
+
+static void put_topic(struct api_ctx *x, struct json_writer *w, struct api_flows *all,
+                      const struct view_topic *t)
+{
+    struct api_topic_flows of = api_flows_of(x, all, t);
+    json_begin_object(w);
+    json_member_text(w, "topic", t->name);
+    json_member_text(w, "team", view_topic_team(x->view, t));
+    api_put_flows(x, w, all, &of);
+    api_put_flow_differences(x, w, &of);
+    json_end_object(w);
+}
+
+/* The page goes from p->name to p->item, and question.target is the cursor of the next. */
+static void on_page(struct api_ctx *x, struct api_pending *p, const struct api_part *part, size_t n)
+{
+    struct api_flows all;
+    struct json_writer w;
+    char since[TIME_TEXT_SIZE];
+    api_flows_merge(x, p, &all);
+    api_begin_list(x, &w);
+    for (size_t i = view_topic_find(x->view, p->name); i < x->view->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(x->view, i);
+        if (slice_cmp(t->name, p->item) > 0)
+            break;
+        if (is_listed(x, &p->question, t))
+            put_topic(x, &w, &all, t);
+    }
+    json_end_array(&w);
+    json_member_text(&w, "next", p->question.target);
+    api_put_missing(&w, part, n);
+    struct flows_summary summary = flows_summary(all.table);
+    int64_t oldest_ms = all.now_ms - FLOWS_KEEP_MS;
+    time_text(summary.since_ms > oldest_ms ? summary.since_ms : oldest_ms, since);
+    json_member_cstr(&w, "since", since);
+    json_member_int(&w, "evicted", (int64_t)(summary.evicted & INT64_MAX));
+    json_end_object(&w);
+    api_flows_free(&all);
+}
+
+void api_list_flows(struct api_ctx *x)
+{
+    int32_t limit, taken = 0;
+    struct slice cursor, first = SLICE_LIT("-"), last = first;
+    if (x->call->passed_on && api_scope_node(x)) { /* only a node can make such a call */
+        ask_for_table(x);
+        return;
+    }
+    if (!api_page(x, &limit, &cursor))
+        return;
+    struct api_pending *p = api_pending_new(x);
+    p->question.name = arena_copy(&p->arena, api_query(x, "topic"));
+    p->question.team = arena_copy(&p->arena, api_query(x, "team"));
+    for (size_t i = cursor.n ? view_topic_find(x->view, cursor) : 0; i < x->view->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(x->view, i);
+        if (slice_eq(t->name, cursor) || !is_listed(x, &p->question, t))
+            continue;
+        if (taken++ == limit) {
+            p->question.target = arena_copy(&p->arena, last);
+            break;
+        }
+        first = taken == 1 ? t->name : first;
+        last = t->name;
+    }
+    p->name = arena_copy(&p->arena, first);
+    p->item = arena_copy(&p->arena, last);
+    p->on_gathered = on_page;
+    api_flows_gather(x, p, first, last);
+}

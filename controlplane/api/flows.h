@@ -1,0 +1,49 @@
+/* Who writes and reads each topic: what the files of GET /v1/flows share. */
+#ifndef API_FLOWS_H
+#define API_FLOWS_H
+
+#include "api/internal.h"
+#include "flows/telemetry.h"
+
+/* The merged tables of the nodes, sorted. */
+struct api_flows {
+    struct flows *table;
+    struct telemetry *telemetry;
+    int64_t now_ms;
+    bool with_series;
+    size_t next; /* where api_flows_of continues */
+};
+
+/* The flows of one topic, including those that the caller may not see. */
+struct api_topic_flows {
+    const struct view_topic *topic;
+    const struct flow **flow;
+    size_t n;
+};
+
+/* Asks all nodes about the topics from `first` to `last`; p->on_gathered is set. */
+void api_flows_gather(struct api_ctx *x, struct api_pending *p, struct slice first,
+                      struct slice last);
+void api_flows_merge(struct api_ctx *x, const struct api_pending *p, struct api_flows *out);
+void api_flows_free(struct api_flows *all);
+/* Call it in the order of the topics' names. The result is in x->arena. */
+struct api_topic_flows api_flows_of(struct api_ctx *x, struct api_flows *all,
+                                    const struct view_topic *t);
+bool api_flow_is_visible(const struct api_ctx *x, const struct flow *f);
+/* The name of the signing key's producer; empty if the flow is not identified by a key. */
+struct slice api_flow_signer(const struct flow *f);
+
+/* flows_json.c: the members "producers", "groups", "consumers" and "http_readers". */
+void api_put_flows(struct api_ctx *x, struct json_writer *w, const struct api_flows *all,
+                   const struct api_topic_flows *of);
+
+/* flows_differences.c: the members "declared", "allowed" and "differences". */
+void api_put_flow_differences(struct api_ctx *x, struct json_writer *w,
+                              const struct api_topic_flows *of);
+/* The Producer document that a producer writes as; NULL: none. */
+const struct producer *api_flow_producer(const struct view *v, const struct flow *f);
+
+/* topic_permissions.c: the operations on a topic that a Grant allows or denies, as bits. */
+uint32_t api_granted(const struct grant *g, struct slice topic);
+
+#endif

@@ -1,0 +1,23 @@
+/* This node's flows on a range of topics, and its clients' telemetry, for the node that merges. */
+#include "admin/ask.h"
+
+#include "broker/broker.h"
+#include "flows/encoding.h"
+#include "threads/thread.h"
+
+enum { HISTORY_MAX_BYTES = 3 << 20 }; /* the response must fit into one message between nodes */
+
+int answer_flows(struct ask *a, struct broker *b, struct err *err)
+{
+    const struct api_question *q = a->question;
+    struct flows_selection selection = {.first_topic = q->name,
+                                        .last_topic = q->item,
+                                        .minutes = (unsigned)q->limit,
+                                        .history_max_bytes = HISTORY_MAX_BYTES,
+                                        .telemetry = broker_telemetry(b),
+                                        .generation = 1};
+    (void)err;
+    telemetry_expire(broker_telemetry(b), thread_time_ms());
+    flows_encode(broker_flows(b), &selection, &a->reply->body);
+    return 0;
+}

@@ -1,0 +1,67 @@
+#include "broker/partitions/produce_flows.h"
+
+static struct flow_id producer_of(const struct produce_part *part, struct slice key_id)
+{
+    return (struct flow_id){.kind = FLOW_PRODUCER,
+                            .topic_id = part->partition->topic->view->id.bytes,
+                            .name = key_id,
+                            .principal = part->append->principal,
+                            .client_id = part->append->client_id};
+}
+
+static bool is_stored_with_signature(const struct admit_job *job, size_t i)
+{
+    return job->signature[i].present && !(job->repeats && job->repeats[i]) &&
+           !(job->away && job->seen && job->seen[i]);
+}
+
+/* Counts each run of records with the same signer once, and takes them out of `left`. */
+static void count_signed(struct broker *b, const struct produce_part *part,
+                         struct flow_counts *left)
+{
+    const struct admit_job *job = part->job;
+    for (size_t i = 0; i < job->signatures_n && left->records > 0;) {
+        if (!is_stored_with_signature(job, i)) {
+            i++;
+            continue;
+        }
+        uint64_t hash = job->signature[i].kid_hash;
+        struct flow_counts run = {0};
+        for (; i < job->signatures_n && run.records < left->records &&
+               is_stored_with_signature(job, i) && job->signature[i].kid_hash == hash;
+             i++)
+            run.records++;
+        run.bytes = left->bytes * run.records / left->records;
+        left->records -= run.records;
+        left->bytes -= run.bytes;
+        broker_flows_count(b, part->partition->topic->view,
+                           producer_of(part, broker_flows_key_id(b, hash)), run);
+    }
+}
+
+void produce_flow_stored(struct broker *b, const struct produce_part *part,
+                         const struct wire_batch *stored)
+{
+    struct flow_counts left = {.records = (uint64_t)stored->records_count,
+                               .bytes = stored->bytes.n};
+    if (part->append->origin != APPEND_CLIENT)
+        return;
+    if (part->job && part->job->signed_n > 0)
+        count_signed(b, part, &left);
+    if (left.records > 0)
+        broker_flows_count(b, part->partition->topic->view, producer_of(part, SLICE_NULL), left);
+}
+
+void produce_flow_rejected(struct broker *b, const struct produce_part *part, struct slice key_id,
+                           uint32_t records)
+{
+    struct flow_id id = producer_of(part, key_id);
+    if (part->append->origin != APPEND_CLIENT || records == 0)
+        return;
+    /* The signature may not have been verified, so the claim counts only if this principal has
+     * written with that key before. */
+    if (key_id.n && !flows_find(b->flows.table, &id))
+        id.name = SLICE_NULL;
+    broker_flows_count(b, part->partition->topic->view, id,
+                       (struct flow_counts){.rejected = records});
+}

@@ -1,0 +1,12 @@
+/* Attributes fetches and offset commits to their readers (broker/flows.h). */
+#ifndef KAFKA_READER_FLOWS_H
+#define KAFKA_READER_FLOWS_H
+
+#include "kafka/fetch.h"
+
+void reader_flows_fetched(struct broker *b, const struct request_row *row);
+/* `item` has the outcome of each partition of a commit that has succeeded as a whole. */
+void reader_flows_committed(struct broker *b, const struct request_row *row, struct slice group,
+                            const struct group_commit_item *item, size_t n);
+
+#endif
