@@ -171,6 +171,7 @@ static struct append *produce_new_append(struct broker *b, struct request_row *r
     const struct wire_produce_request *req = row->request;
     struct produce_work *work = row->work = arena_alloc(&row->arena, sizeof *work);
     bool by_api = row->conn && row->conn->by_api;
+    bool by_gateway = c && c->by_gateway;
     work->row = row;
     work->append = (struct append){
         .origin = by_api ? old_form_origin(req, restore_by(b, row)) : APPEND_CLIENT,
@@ -185,11 +186,11 @@ static struct append *produce_new_append(struct broker *b, struct request_row *r
         .timeout_ms = req->timeout_ms,
         .lists_outcomes = req->lists_outcomes,
         .unconverted = req->unconverted,
-        .unconverted_n = req->unconverted_n,
+        .unconverted_n = by_gateway ? req->unconverted_n : 0,
         .source.leader_epoch = -1,
         .done = produce_finish,
     };
-    if (req->writes_object && c && c->by_gateway)
+    if (req->writes_object && by_gateway)
         work->append.origin = APPEND_OBJECT;
     uint32_t parts_n = 0;
     for (int32_t i = 0; i < req->topic_data_n; i++)
