@@ -19,7 +19,7 @@ struct encoder {
 };
 
 /* A member of an object, and the field that it names. */
-struct member {
+struct field_value {
     const struct proto_field *field;
     uint32_t node;
 };
@@ -333,7 +333,7 @@ static bool encode_field(struct encoder *e, const struct proto_field *f, uint32_
 
 static int by_number(const void *a, const void *b)
 {
-    const struct member *x = a, *y = b;
+    const struct field_value *x = a, *y = b;
     return (x->field->number > y->field->number) - (x->field->number < y->field->number);
 }
 
@@ -345,7 +345,7 @@ static int by_value(const void *a, const void *b)
 
 /* Collects the members that have a value, sorted by field number. */
 static bool find_members(struct encoder *e, const struct proto_message *m, uint32_t node,
-                         bool in_any, struct member *list, uint32_t *n)
+                         bool in_any, struct field_value *list, uint32_t *n)
 {
     uint32_t *oneof = arena_zalloc(e->arena, e->doc->node[node].count + 1, sizeof *oneof);
     uint32_t oneofs_n = 0;
@@ -360,7 +360,7 @@ static bool find_members(struct encoder *e, const struct proto_message *m, uint3
         const struct proto_field *f = &m->field[at];
         if (json_type(e->doc, i) == JSON_NULL && !takes_null(f))
             continue;
-        list[(*n)++] = (struct member){f, i};
+        list[(*n)++] = (struct field_value){f, i};
         if (f->oneof > 0)
             oneof[oneofs_n++] = f->oneof;
     }
@@ -382,7 +382,7 @@ static bool encode_fields(struct encoder *e, const struct proto_message *m, uint
     if (json_type(e->doc, node) != JSON_OBJECT)
         return fail(e, node, "message", "must be an object: a %.*s", SLICE_FMT(m->name));
     uint32_t n = 0;
-    struct member *list = arena_zalloc(e->arena, e->doc->node[node].count + 1, sizeof *list);
+    struct field_value *list = arena_zalloc(e->arena, e->doc->node[node].count + 1, sizeof *list);
     if (!find_members(e, m, node, in_any, list, &n))
         return false;
     for (uint32_t i = 0; i < n; i++)

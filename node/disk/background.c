@@ -29,9 +29,9 @@ int background_write_out(struct watch *w, int fd, uint64_t from)
 {
     struct stat st;
     for (off_t at = (off_t)from; !is_pressed(w) && fstat(fd, &st) == 0 && at < st.st_size;
-         at += PACE_WRITE_PIECE_BYTES) {
+         at += THROTTLE_WRITE_PIECE_BYTES) {
         uint64_t start_ns = thread_clock_ns();
-        if (sync_file_range(fd, at, PACE_WRITE_PIECE_BYTES,
+        if (sync_file_range(fd, at, THROTTLE_WRITE_PIECE_BYTES,
                             SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) < 0)
             return errno == ENOSYS || errno == EOPNOTSUPP || errno == EPERM ? 0 : -errno;
         background_rest(w, start_ns);

@@ -31,8 +31,8 @@ static size_t rest(struct compaction_thread *s, size_t bytes)
     uint64_t now_ns = thread_clock_ns();
     uint64_t synced_ns = atomic_load_explicit(&w->synced_ns, memory_order_relaxed);
     uint64_t rest_ns = read_throttle_background_rest_ns(now_ns - s->piece_ns, synced_ns, now_ns);
-    bool alone = synced_ns + PACE_IDLE_MS * UINT64_C(1000000) < now_ns;
-    size_t most = alone ? COMPACTION_ALONE_PIECE_BYTES : PACE_PIECE_BYTES;
+    bool alone = synced_ns + THROTTLE_IDLE_MS * UINT64_C(1000000) < now_ns;
+    size_t most = alone ? COMPACTION_ALONE_PIECE_BYTES : THROTTLE_PIECE_BYTES;
     if (rest_ns) {
         rest_ns *= COMPACTION_REST_TIMES;
         usleep((useconds_t)(rest_ns / 1000));

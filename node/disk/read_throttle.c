@@ -41,7 +41,7 @@ void read_throttle_look(struct read_throttle *p, struct read_throttle_syncs apar
                         struct read_throttle_syncs beside, uint64_t under_way_ns, uint64_t now_ns)
 {
     uint64_t lasts_ns = under_way_ns && under_way_ns < now_ns ? now_ns - under_way_ns : 0;
-    if (now_ns - p->synced_ns > PACE_IDLE_MS * MS)
+    if (now_ns - p->synced_ns > THROTTLE_IDLE_MS * MS)
         p->busy = p->rate = 0;
     if (apart.n != p->seen[0].n || beside.n != p->seen[1].n || lasts_ns)
         p->synced_ns = now_ns;
@@ -52,13 +52,13 @@ void read_throttle_look(struct read_throttle *p, struct read_throttle_syncs apar
 
 bool read_throttle_is_idle(const struct read_throttle *p, uint64_t now_ns)
 {
-    return p->off || !p->synced_ns || now_ns - p->synced_ns > PACE_IDLE_MS * MS ||
-           (p->rate < PACE_IDLE_SYNCS && p->busy * 1000 < PACE_IDLE_BUSY);
+    return p->off || !p->synced_ns || now_ns - p->synced_ns > THROTTLE_IDLE_MS * MS ||
+           (p->rate < THROTTLE_IDLE_SYNCS && p->busy * 1000 < THROTTLE_IDLE_BUSY);
 }
 
 size_t read_throttle_piece_bytes(const struct read_throttle *p, uint64_t now_ns)
 {
-    return read_throttle_is_idle(p, now_ns) ? PACE_IDLE_PIECE_BYTES : PACE_PIECE_BYTES;
+    return read_throttle_is_idle(p, now_ns) ? THROTTLE_IDLE_PIECE_BYTES : THROTTLE_PIECE_BYTES;
 }
 
 /* A journal that syncs half of the time counts as fully busy, since the rest goes to the work
@@ -66,15 +66,15 @@ size_t read_throttle_piece_bytes(const struct read_throttle *p, uint64_t now_ns)
 uint32_t read_throttle_share(const struct read_throttle *p)
 {
     double busy = p->busy < 0.5 ? 2 * p->busy : 1;
-    double most = PACE_SHARE_MOST - busy * (PACE_SHARE_MOST - PACE_SHARE_BUSY);
+    double most = THROTTLE_SHARE_MOST - busy * (THROTTLE_SHARE_MOST - THROTTLE_SHARE_BUSY);
     double apart = p->mean_ns[0], beside = p->mean_ns[1];
     double share = most;
     if (apart <= 0 || beside <= 0)
-        share = PACE_SHARE_FIRST;
+        share = THROTTLE_SHARE_FIRST;
     else if (beside > apart) /* with few syncs, slow ones cost little */
-        share = PACE_SLOWER * apart / (beside - apart) / (busy > 0.1 ? busy : 0.1);
+        share = THROTTLE_SLOWER * apart / (beside - apart) / (busy > 0.1 ? busy : 0.1);
     share = share < most ? share : most;
-    return share < PACE_SHARE_LEAST ? PACE_SHARE_LEAST : (uint32_t)share;
+    return share < THROTTLE_SHARE_LEAST ? THROTTLE_SHARE_LEAST : (uint32_t)share;
 }
 
 void read_throttle_took(struct read_throttle *p, enum read_throttle_reader who, uint64_t took_ns,
@@ -84,10 +84,10 @@ void read_throttle_took(struct read_throttle *p, enum read_throttle_reader who, 
         return;
     uint32_t share = read_throttle_share(p);
     uint64_t rest_ns = took_ns * (1000 - share) / share;
-    if (who == PACE_NODE && rest_ns > took_ns) /* or a follower would never catch up */
+    if (who == THROTTLE_NODE && rest_ns > took_ns) /* or a follower would never catch up */
         rest_ns = took_ns;
-    if (rest_ns > PACE_REST_MOST_MS * MS)
-        rest_ns = PACE_REST_MOST_MS * MS;
+    if (rest_ns > THROTTLE_REST_MOST_MS * MS)
+        rest_ns = THROTTLE_REST_MOST_MS * MS;
     p->free_ns[who] = now_ns + rest_ns;
 }
 
@@ -95,7 +95,7 @@ uint64_t read_throttle_wait_ns(const struct read_throttle *p, enum read_throttle
                                uint64_t since_ns, uint64_t now_ns)
 {
     if (read_throttle_is_idle(p, now_ns) || now_ns >= p->free_ns[who] ||
-        now_ns - since_ns > PACE_PATIENCE_MS * MS)
+        now_ns - since_ns > THROTTLE_PATIENCE_MS * MS)
         return 0;
     return p->free_ns[who] - now_ns;
 }
@@ -103,7 +103,8 @@ uint64_t read_throttle_wait_ns(const struct read_throttle *p, enum read_throttle
 /* Like a follower, background work must keep up with producers, so it gets half of the time. */
 uint64_t read_throttle_background_rest_ns(uint64_t took_ns, uint64_t synced_ns, uint64_t now_ns)
 {
-    if (took_ns < PACE_TRIFLE_US * 1000ull || synced_ns + PACE_IDLE_MS * MS + took_ns < now_ns)
+    if (took_ns < THROTTLE_TRIFLE_US * 1000ull ||
+        synced_ns + THROTTLE_IDLE_MS * MS + took_ns < now_ns)
         return 0;
-    return took_ns < PACE_REST_MOST_MS * MS ? took_ns : PACE_REST_MOST_MS * MS;
+    return took_ns < THROTTLE_REST_MOST_MS * MS ? took_ns : THROTTLE_REST_MOST_MS * MS;
 }

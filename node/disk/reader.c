@@ -56,9 +56,9 @@ struct reader {
     struct fdcache exact; /* for which it does not */
     uint64_t removals_seen;
     struct read_throttle pace;
-    struct queue queue[PACE_READERS_N];
+    struct queue queue[THROTTLE_READERS_N];
     struct stream stream[READER_STREAMS];
-    uint8_t chunk[PACE_IDLE_PIECE_BYTES];
+    uint8_t chunk[THROTTLE_IDLE_PIECE_BYTES];
 };
 
 static void queue_add(struct queue *q, struct job *job)
@@ -99,8 +99,8 @@ static struct job *queue_take(struct queue *q)
 static enum read_throttle_reader stream_who(const struct stream *s)
 {
     if (s->first)
-        return PACE_NODE;
-    return s->asked_bytes > READER_NEAR_BYTES ? PACE_HISTORY : PACE_NEAR;
+        return THROTTLE_NODE;
+    return s->asked_bytes > READER_NEAR_BYTES ? THROTTLE_HISTORY : THROTTLE_NEAR;
 }
 
 /* Whose next range this is; else the place of who has not read for longest. */
@@ -422,8 +422,8 @@ static void forget_history(struct reader *r, uint64_t now_ns, uint64_t *wait_ns)
 static int next_queue(struct reader *r, uint64_t now_ns, uint64_t *wait_ns)
 {
     int found = -1;
-    uint64_t oldest_ns = now_ns - PACE_PATIENCE_MS * 1000000ull;
-    for (int who = 0; who < PACE_READERS_N; who++) {
+    uint64_t oldest_ns = now_ns - THROTTLE_PATIENCE_MS * 1000000ull;
+    for (int who = 0; who < THROTTLE_READERS_N; who++) {
         const struct job *job = r->queue[who].first;
         if (!job)
             continue;
@@ -611,7 +611,7 @@ void reader_stop(struct reader *r)
     pthread_mutex_unlock(&r->lock);
     pthread_cond_signal(&r->wake);
     pthread_join(r->thread, NULL);
-    for (int who = 0; who < PACE_READERS_N; who++)
+    for (int who = 0; who < THROTTLE_READERS_N; who++)
         while (r->queue[who].first)
             mem_free(queue_take(&r->queue[who]));
     while (r->come.first)

@@ -19,11 +19,11 @@ struct reader_config {
 };
 
 struct reader_stats {
-    _Atomic uint64_t read_bytes[PACE_READERS_N]; /* from the disk, beside the journal */
-    _Atomic uint64_t rested_ns;                  /* while somebody waited for records */
-    _Atomic uint64_t delayed_ns;                 /* syncs took so much longer for reads */
-    atomic_bool yielding;                        /* at the last look */
-    _Atomic uint64_t waiting;                    /* ranges that are asked for */
+    _Atomic uint64_t read_bytes[THROTTLE_READERS_N]; /* from the disk, beside the journal */
+    _Atomic uint64_t rested_ns;                      /* while somebody waited for records */
+    _Atomic uint64_t delayed_ns;                     /* syncs took so much longer for reads */
+    atomic_bool yielding;                            /* at the last look */
+    _Atomic uint64_t waiting;                        /* ranges that are asked for */
 };
 
 struct reader;

@@ -257,16 +257,16 @@ static void list_pieces(struct run *r, struct piece *piece)
  * there is none. */
 static bool give_one(struct run *r, struct share *from)
 {
-    const struct modern_topic *in_vain = NULL;
+    const struct modern_topic *exhausted = NULL;
     while (from->pieces) {
         struct part p = from->pieces->part;
         from->pieces = from->pieces->next;
         r->work++;
-        if (p.topic == in_vain)
+        if (p.topic == exhausted)
             continue;
         struct share *to = lightest(r, p.topic);
         if (to->load + 1 >= from->load) {
-            in_vain = p.topic;
+            exhausted = p.topic;
             continue;
         }
         slot_of(p)->target = to->member;

@@ -151,7 +151,7 @@ static char *absolute(const char *path)
     return mem_strdup(whole);
 }
 
-static int start_front(struct node *n, const struct runtime_config *config, struct err *err)
+static int start_proxy(struct node *n, const struct runtime_config *config, struct err *err)
 {
     const struct config *c = &n->config;
     struct doors *d = n->doors;
@@ -166,7 +166,7 @@ static int start_front(struct node *n, const struct runtime_config *config, stru
     d->tls_n = first_events + add_events(n, &door[first_events]);
     if (!d->tls_n)
         return 0;
-    struct tlsproxy_config front = {.certificate = c->tls_certificate,
+    struct tlsproxy_config proxy = {.certificate = c->tls_certificate,
                                     .key = c->tls_key,
                                     .password_file = c->tls_key_password_file,
                                     .client_ca = c->tls_client_ca,
@@ -176,15 +176,15 @@ static int start_front(struct node *n, const struct runtime_config *config, stru
                                     .doors_n = d->tls_n,
                                     .connections_max = config->max_connections};
     if (d->tls_n > d->kafka_n)
-        front.connections_max += n->events_http.max_connections;
-    int rc = tlsproxy_start(&d->front, &front, err);
+        proxy.connections_max += n->events_http.max_connections;
+    int rc = tlsproxy_start(&d->proxy, &proxy, err);
     for (size_t i = 0; i < d->kafka_n && !rc; i++)
-        d->port[of[i]] = tlsproxy_port(d->front, i);
+        d->port[of[i]] = tlsproxy_port(d->proxy, i);
     for (size_t i = 0; i < n->events_http.n && !rc; i++)
         if (n->events_http.set[i].tls)
-            n->events_http.listener[i].tls_port = tlsproxy_port(d->front, first_events++);
+            n->events_http.listener[i].tls_port = tlsproxy_port(d->proxy, first_events++);
     if (admin && !rc) {
-        d->admin_port = tlsproxy_port(d->front, d->kafka_n);
+        d->admin_port = tlsproxy_port(d->proxy, d->kafka_n);
         d->certificate_path = absolute(c->tls_certificate);
     }
     return rc;
@@ -193,25 +193,25 @@ static int start_front(struct node *n, const struct runtime_config *config, stru
 void doors_let_in_admin(struct node *n)
 {
     for (size_t i = n->doors->kafka_n; i < n->doors->tls_n; i++)
-        tlsproxy_open(n->doors->front, i);
+        tlsproxy_open(n->doors->proxy, i);
 }
 
 void doors_let_in(struct node *n)
 {
     for (size_t i = 0; i < n->doors->kafka_n; i++)
-        tlsproxy_open(n->doors->front, i);
+        tlsproxy_open(n->doors->proxy, i);
 }
 
 void doors_stop(struct node *n)
 {
-    if (n->doors && n->doors->front)
-        tlsproxy_stop(n->doors->front);
+    if (n->doors && n->doors->proxy)
+        tlsproxy_stop(n->doors->proxy);
 }
 
 void doors_free(struct node *n)
 {
     if (n->doors) {
-        tlsproxy_free(n->doors->front);
+        tlsproxy_free(n->doors->proxy);
         mem_free(n->doors->certificate_path);
     }
     mem_free(n->doors);
@@ -275,7 +275,7 @@ int doors_open(struct node *n, struct runtime_config *config, struct err *err)
     config->listener = d->listen;
     config->broker.listener = d->told;
     config->broker.listeners_n = d->n;
-    return start_front(n, config, err);
+    return start_proxy(n, config, err);
 }
 
 void doors_opened(struct node *n)
@@ -302,7 +302,7 @@ static void put_certificate(const struct doors *d, struct json_writer *w)
 {
     uint8_t digest[TLSPROXY_DIGEST_BYTES];
     struct bytes hex = {0};
-    tlsproxy_digest(d->front, digest);
+    tlsproxy_digest(d->proxy, digest);
     hex_add(&hex, slice_of(digest, sizeof digest));
     json_member_cstr(w, "tls_certificate", d->certificate_path);
     json_member_text(w, "tls_certificate_sha256", bytes_slice(&hex));
@@ -358,10 +358,10 @@ static void alarm_end(const char *what, int64_t end_ms, int64_t due_ms, const ch
     json_put_cstr(w, text);
 }
 
-static void alarm_not_loaded(const struct tlsproxy *front, struct json_writer *w)
+static void alarm_not_loaded(const struct tlsproxy *proxy, struct json_writer *w)
 {
     char problem[TLSPROXY_PROBLEM_BYTES], text[TLSPROXY_PROBLEM_BYTES + 200];
-    if (!tlsproxy_problem(front, problem))
+    if (!tlsproxy_problem(proxy, problem))
         return;
     (void)snprintf(
         text, sizeof text,
@@ -376,17 +376,17 @@ void doors_alarm(const struct node *n, struct json_writer *w)
     const struct config *c = &n->config;
     int64_t end_ms, due_ms;
     alarm_unknown(n, w);
-    if (!n->doors->front)
+    if (!n->doors->proxy)
         return;
-    alarm_not_loaded(n->doors->front, w);
-    tlsproxy_certificate(n->doors->front, &end_ms, &due_ms);
+    alarm_not_loaded(n->doors->proxy, w);
+    tlsproxy_certificate(n->doors->proxy, &end_ms, &due_ms);
     alarm_end("the certificate for clients", end_ms, due_ms, c->tls_certificate, w);
-    tlsproxy_lists(n->doors->front, &end_ms, &due_ms);
+    tlsproxy_lists(n->doors->proxy, &end_ms, &due_ms);
     alarm_end("a revocation list", end_ms, due_ms, c->tls_client_crl, w);
 }
 
 void doors_metrics(const struct node *n, struct bytes *out)
 {
-    if (n->doors->front)
-        tlsproxy_metrics(n->doors->front, out);
+    if (n->doors->proxy)
+        tlsproxy_metrics(n->doors->proxy, out);
 }

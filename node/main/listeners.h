@@ -19,7 +19,7 @@ struct tls_door {
 };
 
 struct doors {
-    struct tlsproxy *front; /* owned; NULL if no listener uses TLS */
+    struct tlsproxy *proxy; /* owned; NULL if no listener uses TLS */
     size_t kafka_n;         /* Kafka TLS listeners; the admin API's may follow them */
     size_t tls_n;           /* all of them; the events listeners come last */
     int admin_port;         /* port of the admin API's TLS listener; 0: none */

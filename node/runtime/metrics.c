@@ -107,13 +107,13 @@ static void write_disk(const struct runtime *rt, struct bytes *out)
 /* Who waits for whom at the disk. */
 static void write_reading(const struct runtime *rt, struct bytes *out)
 {
-    static const char *const name[PACE_READERS_N] = {"node", "near", "history"};
+    static const char *const name[THROTTLE_READERS_N] = {"node", "near", "history"};
     const struct reader_stats *s = reader_stats(rt->reader);
     bytes_printf(out, "# HELP writ_disk_read_bytes_total Old records read from the disk while "
                       "producers needed it, by reader: followers and the node itself, consumers "
                       "with short reads, and consumers with sustained reads.\n"
                       "# TYPE writ_disk_read_bytes_total counter\n");
-    for (int i = 0; i < PACE_READERS_N; i++)
+    for (int i = 0; i < THROTTLE_READERS_N; i++)
         bytes_printf(out, "writ_disk_read_bytes_total{reader=\"%s\"} %" PRIu64 "\n", name[i],
                      load(&s->read_bytes[i]));
     gauge(out, "writ_disk_reads_waiting", "Pending reads of old records.", load(&s->waiting));

@@ -28,8 +28,8 @@ WRAPPED(int64_t, once_stamp, const struct broker *b, const struct partition *p, 
 WRAPPED(enum once_asked, once_ask, struct broker *b, struct produce_part *part)
 {
     enum once_asked asked = __real_once_ask(b, part);
-    return exact_planted(PLANT_SILENCE_IS_NO) && asked == ONCE_ASKED_IN_VAIN ? ONCE_ASKED_ALL
-                                                                             : asked;
+    return exact_planted(PLANT_SILENCE_IS_NO) && asked == ONCE_ASKED_TIMED_OUT ? ONCE_ASKED_ALL
+                                                                               : asked;
 }
 
 WRAPPED(void, once_ask_answer, struct broker *b, struct peer_incoming *in)

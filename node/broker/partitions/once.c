@@ -53,10 +53,10 @@ static enum txn_outcome firsts_find(struct broker *b, const struct produce_part 
     for (size_t i = 0; i < job->signatures_n && worst == TXN_OUTCOME_COUNTS; i++) {
         const struct admit_id *id = &job->id_of[i];
         int64_t at = id->present ? once_memory_find(b, p, id->bytes) : -1;
-        enum txn_outcome fate =
+        enum txn_outcome outcome =
             at >= 0 && at < end ? txn_outcome_of(b, p, at, &asker) : TXN_OUTCOME_COUNTS;
-        f->offset[i] = at = fate == TXN_OUTCOME_ABORTED ? -1 : at;
-        worst = fate == TXN_OUTCOME_ABORTED ? worst : fate;
+        f->offset[i] = at = outcome == TXN_OUTCOME_ABORTED ? -1 : at;
+        worst = outcome == TXN_OUTCOME_ABORTED ? worst : outcome;
         f->repeats += at >= 0;
         f->most = at < end && at > f->most ? at : f->most;
         if (at >= 0 || !id->present)
@@ -156,10 +156,10 @@ static enum once_result once_find(struct broker *b, struct produce_part *part, s
                                   const char **why)
 {
     const struct view_topic *t = part->partition->topic->view;
-    enum txn_outcome fate = firsts_find(b, part, f);
+    enum txn_outcome outcome = firsts_find(b, part, f);
     *why = in_open;
-    if (fate != TXN_OUTCOME_COUNTS)
-        return fate == TXN_OUTCOME_OPEN ? ONCE_PUT_OFF : ONCE_WAIT;
+    if (outcome != TXN_OUTCOME_COUNTS)
+        return outcome == TXN_OUTCOME_OPEN ? ONCE_PUT_OFF : ONCE_WAIT;
     bool asks = f->news > 0 && t->contract->once.replay == REPLAY_TOPIC && t->partitions_n > 1;
     if (asks) {
         enum once_result result = firsts_ask(b, part, f, why);

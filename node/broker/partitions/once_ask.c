@@ -98,11 +98,11 @@ static enum answer partition_answer(struct broker *b, struct partition *p, struc
             continue;
         if (offset >= p->high_watermark) /* it could still be lost */
             return ANSWER_NOT_NOW;
-        enum txn_outcome fate = txn_outcome_of(b, p, offset, &asker);
-        if (fate == TXN_OUTCOME_ABORTED)
+        enum txn_outcome outcome = txn_outcome_of(b, p, offset, &asker);
+        if (outcome == TXN_OUTCOME_ABORTED)
             continue;
-        if (fate != TXN_OUTCOME_COUNTS)
-            return fate == TXN_OUTCOME_OPEN ? ANSWER_OPEN : ANSWER_NOT_NOW;
+        if (outcome != TXN_OUTCOME_COUNTS)
+            return outcome == TXN_OUTCOME_OPEN ? ANSWER_OPEN : ANSWER_NOT_NOW;
         be32_put(found, (uint32_t)(at / ID));
         be64_put(found + 4, (uint64_t)offset);
         bytes_add(out, found, sizeof found);
@@ -324,7 +324,7 @@ enum once_asked once_ask(struct broker *b, struct produce_part *part)
     if (q->answer == ANSWER_OPEN)
         return ONCE_ASKED_OPEN;
     if (b->now_ms >= q->until_ms)
-        return ONCE_ASKED_IN_VAIN;
+        return ONCE_ASKED_TIMED_OUT;
     q->answer = ANSWER_TOLD; /* stands is false, so the query is repeated after the pause */
     q->pause_ms = q->pause_ms < BROKER_ONCE_PAUSE_MOST_MS ? 2 * q->pause_ms : q->pause_ms;
     q->pause.fire = question_paused;

@@ -10,10 +10,10 @@
 /* ---- requesting side ---- */
 
 enum once_asked {
-    ONCE_ASKED_ALL,    /* all responses are in and valid: see once_ask_found */
-    ONCE_ASKED_WAITS,  /* the part is PART_ASKING until CHANGED_HEAD */
-    ONCE_ASKED_OPEN,   /* an ID is in another producer's open transaction */
-    ONCE_ASKED_IN_VAIN /* timed out */
+    ONCE_ASKED_ALL,   /* all responses are in and valid: see once_ask_found */
+    ONCE_ASKED_WAITS, /* the part is PART_ASKING until CHANGED_HEAD */
+    ONCE_ASKED_OPEN,  /* an ID is in another producer's open transaction */
+    ONCE_ASKED_TIMED_OUT
 };
 /* Call when the part is at the head of its queue. Sends a query unless earlier responses are
  * still valid. */

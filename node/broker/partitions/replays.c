@@ -118,9 +118,9 @@ static bool replay_is_void(struct broker *b, struct partition *p, int64_t offset
 {
     if (offset >= plog_end_offset(p->log) || offset < plog_start_offset(p->log))
         return false;
-    enum txn_outcome fate = txn_outcome_of(b, p, offset, asker);
-    f->open |= fate == TXN_OUTCOME_OPEN;
-    return fate == TXN_OUTCOME_ABORTED;
+    enum txn_outcome outcome = txn_outcome_of(b, p, offset, asker);
+    f->open |= outcome == TXN_OUTCOME_OPEN;
+    return outcome == TXN_OUTCOME_ABORTED;
 }
 
 static struct replay_found replay_insert_all(struct broker *b, struct produce_part *part,

@@ -66,7 +66,7 @@ enum txn_outcome txn_outcome_of(struct broker *b, struct partition *p, int64_t o
 {
     struct wire_batch batch;
     if (asker->of == p && offset >= asker->from && offset <= asker->to)
-        return asker->fate;
+        return asker->outcome;
     if (offset < plog_start_offset(p->log))
         return TXN_OUTCOME_ABORTED;
     if (!is_in_doubt(p, offset))
@@ -78,5 +78,5 @@ enum txn_outcome txn_outcome_of(struct broker *b, struct partition *p, int64_t o
     asker->of = p;
     asker->from = batch.base_offset;
     asker->to = wire_batch_last_offset(&batch);
-    return asker->fate = txn_outcome_of_batch(p, &batch, asker);
+    return asker->outcome = txn_outcome_of_batch(p, &batch, asker);
 }

@@ -19,7 +19,7 @@ struct txn_outcome_asker {
     int16_t producer_epoch;
     const struct partition *of;
     int64_t from, to;
-    enum txn_outcome fate;
+    enum txn_outcome outcome;
 };
 
 struct txn_outcome_asker txn_outcome_asker_of(const struct wire_batch *batch);

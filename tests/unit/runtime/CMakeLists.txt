@@ -16,5 +16,5 @@ writ_test(NAME runtime_faults SOURCES test_faults.c pair.c certificates.c
 writ_test(NAME runtime_names SOURCES test_names.c pair.c certificates.c
           USES runtime base LIBS libuv libcrypto LABELS threads)
 target_link_libraries(test_runtime_names PRIVATE test_resolver)
-writ_test(NAME runtime_pace SOURCES test_pace.c USES runtime base)
+writ_test(NAME runtime_read_throttle SOURCES test_read_throttle.c USES runtime base)
 writ_test(NAME runtime_descriptors SOURCES test_descriptors.c USES runtime base)

@@ -345,7 +345,7 @@ static void test_reader_yields(void **state)
     wait_done(&w, LOOKS + 1);
     assert_int_equal(w.failed, LOOKS);
     /* A reader that was kept from the processor has not seen the sync go on. */
-    bool yielded = atomic_load(&reader_stats(r)->read_bytes[PACE_NEAR]) > 0;
+    bool yielded = atomic_load(&reader_stats(r)->read_bytes[THROTTLE_NEAR]) > 0;
     assert_speed(yielded || !tells[0]);
     for (size_t i = 3; yielded && i < SIZE_MB; i++)
         assert_false(tells[i] && in_memory(mapped, i * MB));

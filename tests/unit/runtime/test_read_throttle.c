@@ -17,7 +17,7 @@ struct play {
     uint64_t pause_ns; /* between two */
     uint64_t piece_ns; /* of reading one piece */
     uint64_t delay_ns; /* of a sync that meets a read */
-    struct read_throttle pace;
+    struct read_throttle throttle;
     struct read_throttle_syncs syncs[2];
     uint64_t now_ns, pieces;
 };
@@ -45,10 +45,11 @@ static void play_for(struct play *p, uint64_t ns)
         if (read_end && p->now_ns >= read_end) {
             read_end = 0;
             p->pieces++;
-            read_throttle_look(&p->pace, p->syncs[0], p->syncs[1], 0, p->now_ns);
-            read_throttle_took(&p->pace, PACE_HISTORY, p->piece_ns, p->now_ns);
+            read_throttle_look(&p->throttle, p->syncs[0], p->syncs[1], 0, p->now_ns);
+            read_throttle_took(&p->throttle, THROTTLE_HISTORY, p->piece_ns, p->now_ns);
         }
-        if (!read_end && !read_throttle_wait_ns(&p->pace, PACE_HISTORY, p->now_ns, p->now_ns))
+        if (!read_end &&
+            !read_throttle_wait_ns(&p->throttle, THROTTLE_HISTORY, p->now_ns, p->now_ns))
             read_end = p->now_ns + p->piece_ns;
     }
 }
@@ -71,9 +72,9 @@ static void test_idle_disk_is_the_readers(void **state)
     (void)state;
     struct read_throttle p = {0};
     assert_true(read_throttle_is_idle(&p, 1000 * MS));
-    assert_int_equal(read_throttle_piece_bytes(&p, 1000 * MS), PACE_IDLE_PIECE_BYTES);
-    read_throttle_took(&p, PACE_HISTORY, MS, 1000 * MS);
-    assert_int_equal(read_throttle_wait_ns(&p, PACE_HISTORY, 0, 1000 * MS), 0);
+    assert_int_equal(read_throttle_piece_bytes(&p, 1000 * MS), THROTTLE_IDLE_PIECE_BYTES);
+    read_throttle_took(&p, THROTTLE_HISTORY, MS, 1000 * MS);
+    assert_int_equal(read_throttle_wait_ns(&p, THROTTLE_HISTORY, 0, 1000 * MS), 0);
     /* The node notes something for itself, once a second. */
     read_throttle_look(&p, (struct read_throttle_syncs){1, MS}, (struct read_throttle_syncs){0}, 0,
                        1001 * MS);
@@ -84,13 +85,14 @@ static void test_idle_disk_is_the_readers(void **state)
     /* Producers have come. */
     read_throttle_look(&p, (struct read_throttle_syncs){12, 12 * MS},
                        (struct read_throttle_syncs){0}, 0, 2021 * MS);
-    read_throttle_took(&p, PACE_HISTORY, MS, 2022 * MS);
-    assert_int_equal(read_throttle_piece_bytes(&p, 2022 * MS), PACE_PIECE_BYTES);
-    assert_true(read_throttle_wait_ns(&p, PACE_HISTORY, 2022 * MS, 2022 * MS) > 0);
-    assert_false(read_throttle_is_idle(&p, (2021 + PACE_IDLE_MS) * MS));
+    read_throttle_took(&p, THROTTLE_HISTORY, MS, 2022 * MS);
+    assert_int_equal(read_throttle_piece_bytes(&p, 2022 * MS), THROTTLE_PIECE_BYTES);
+    assert_true(read_throttle_wait_ns(&p, THROTTLE_HISTORY, 2022 * MS, 2022 * MS) > 0);
+    assert_false(read_throttle_is_idle(&p, (2021 + THROTTLE_IDLE_MS) * MS));
     /* And gone. */
-    assert_true(read_throttle_is_idle(&p, (2022 + PACE_IDLE_MS) * MS));
-    assert_int_equal(read_throttle_wait_ns(&p, PACE_HISTORY, 0, (2022 + PACE_IDLE_MS) * MS), 0);
+    assert_true(read_throttle_is_idle(&p, (2022 + THROTTLE_IDLE_MS) * MS));
+    assert_int_equal(read_throttle_wait_ns(&p, THROTTLE_HISTORY, 0, (2022 + THROTTLE_IDLE_MS) * MS),
+                     0);
 }
 
 static void test_switched_off(void **state)
@@ -99,9 +101,9 @@ static void test_switched_off(void **state)
     struct read_throttle p = {.off = true};
     read_throttle_look(&p, (struct read_throttle_syncs){1000, 1000 * MS},
                        (struct read_throttle_syncs){0}, 0, 1000 * MS);
-    read_throttle_took(&p, PACE_HISTORY, MS, 1000 * MS);
+    read_throttle_took(&p, THROTTLE_HISTORY, MS, 1000 * MS);
     assert_true(read_throttle_is_idle(&p, 1000 * MS));
-    assert_int_equal(read_throttle_wait_ns(&p, PACE_HISTORY, 1000 * MS, 1000 * MS), 0);
+    assert_int_equal(read_throttle_wait_ns(&p, THROTTLE_HISTORY, 1000 * MS, 1000 * MS), 0);
 }
 
 /* A busy journal on a disk where a read costs a sync little, much, and very much. */
@@ -120,7 +122,7 @@ static void test_busy_journal(void **state)
             "a read delays a sync by %4d us: reading has %3d/1000 of the time, syncs take "
             "%3d/1000 longer\n",
             (int)delay_us[i], (int)part, (int)slower);
-        assert_true(part <= PACE_SHARE_BUSY + 10 && part >= PACE_SHARE_LEAST / 2);
+        assert_true(part <= THROTTLE_SHARE_BUSY + 10 && part >= THROTTLE_SHARE_LEAST / 2);
         assert_true(part <= before + 10); /* more harm, less reading */
         assert_true(slower <= 400);
         before = part;
@@ -152,16 +154,16 @@ static void test_nobody_starves(void **state)
         now += 100 * MS;
         read_throttle_look(&p, (struct read_throttle_syncs){i, i * MS},
                            (struct read_throttle_syncs){i, i * 5000 * MS}, 0, now);
-        for (int who = 0; who < PACE_READERS_N; who++) {
+        for (int who = 0; who < THROTTLE_READERS_N; who++) {
             read_throttle_took(&p, (enum read_throttle_reader)who, 20 * MS, now);
             uint64_t wait = read_throttle_wait_ns(&p, (enum read_throttle_reader)who, now, now);
-            assert_true(wait <= (who == PACE_NODE ? 20 : PACE_REST_MOST_MS) * MS);
+            assert_true(wait <= (who == THROTTLE_NODE ? 20 : THROTTLE_REST_MOST_MS) * MS);
             assert_int_equal(read_throttle_wait_ns(&p, (enum read_throttle_reader)who,
-                                                   now - (PACE_PATIENCE_MS + 1) * MS, now),
+                                                   now - (THROTTLE_PATIENCE_MS + 1) * MS, now),
                              0);
         }
     }
-    assert_int_equal(read_throttle_share(&p), PACE_SHARE_LEAST);
+    assert_int_equal(read_throttle_share(&p), THROTTLE_SHARE_LEAST);
 }
 
 /* One sync that does not end is a disk that is needed, not one that is idle. */
@@ -174,8 +176,9 @@ static void test_a_sync_that_hangs(void **state)
         read_throttle_look(&p, (struct read_throttle_syncs){0}, (struct read_throttle_syncs){0},
                            began, now);
         assert_true(now < began + 200 * MS || !read_throttle_is_idle(&p, now));
-        read_throttle_took(&p, PACE_HISTORY, 20 * MS, now);
-        assert_true(read_throttle_wait_ns(&p, PACE_HISTORY, now, now) <= PACE_REST_MOST_MS * MS);
+        read_throttle_took(&p, THROTTLE_HISTORY, 20 * MS, now);
+        assert_true(read_throttle_wait_ns(&p, THROTTLE_HISTORY, now, now) <=
+                    THROTTLE_REST_MOST_MS * MS);
     }
 }
 
@@ -191,7 +194,7 @@ static void test_background_rests(void **state)
     assert_int_equal(read_throttle_background_rest_ns(10 * US, now, now), 0);
     /* Nobody could sync for all the time that the piece took. */
     assert_int_equal(read_throttle_background_rest_ns(3000 * MS, now - 3001 * MS, now),
-                     PACE_REST_MOST_MS * MS);
+                     THROTTLE_REST_MOST_MS * MS);
 }
 
 /* What a sync costs is told by small ones that met nothing else. */
