@@ -263,7 +263,9 @@ static struct timespec timespec_of(uint64_t ns)
 
 static void deliver(const char *path, size_t records, uint64_t step_ns, struct deliveries *d)
 {
-    struct connection *senders = open_senders(SENDERS);
+    /* The server closes a connection that stays unused, so a low rate gets few of them. */
+    size_t senders_n = step_ns * SENDERS > 1000000000U ? 2 : SENDERS;
+    struct connection *senders = open_senders(senders_n);
     uint64_t start_ns = clock_ns(CLOCK_MONOTONIC) + step_ns, due = 0;
     struct itimerspec schedule = {timespec_of(step_ns), timespec_of(start_ns)};
     int timer = timerfd_create(CLOCK_MONOTONIC, 0);
@@ -284,16 +286,15 @@ static void deliver(const char *path, size_t records, uint64_t step_ns, struct d
                 take_events(c, d);
             due += ticks;
         }
-        for (size_t i = 0; i < SENDERS && sent < due && sent < records; i++)
-            if (!senders[i].busy)
-                post_record(&senders[i], path, start_ns + sent++ * step_ns);
+        for (; sent < due && sent < records && !senders[sent % senders_n].busy; sent++)
+            post_record(&senders[sent % senders_n], path, start_ns + sent * step_ns);
         require(due <= records + SILENCE_MS * 1000000ULL / step_ns, "records did not arrive");
         /* On loopback, the server would pay for waking this thread once for each stream. */
         if (d->most > records && ready_n < EVENTS_MAX)
             usleep(NAP_US);
     }
     close(timer);
-    close_all(senders, SENDERS);
+    close_all(senders, senders_n);
 }
 
 static int by_value(const void *a, const void *b)
