@@ -118,7 +118,7 @@ bool api_may_call(struct api_ctx *x, struct slice subject)
         name = api_group_name(x);
     else if (need.resource == ACCESS_SUBJECT)
         name = subject;
-    else if (need.resource != ACCESS_CLUSTER)
+    else if (need.resource != ACCESS_CLUSTER && !x->route->all_names)
         name = x->param[0];
     const char *why =
         is_allowed(x, need, name) ? beyond_token(x, need, name, NULL) : lacks(x, need, name);

@@ -80,6 +80,10 @@ struct api_question {
     const struct caller *caller;
     const struct view *view;              /* of AsyncAPI documents: what they are made of */
     const struct api_groups_page *groups; /* of listGroups */
+    struct {                              /* of getTrace, with the ID as name */
+        struct slice cursor, places;      /* see tracer/tracer.h */
+        bool sees_audit, audit_log;       /* audit_log: and this node has the file */
+    } trace;
 };
 
 /* The groups that listGroups wants: the first `limit` by name that match, and that the caller may

@@ -56,6 +56,7 @@ struct api_route {
     const char *response; /* component schema of the answer, or NULL: no JSON body */
     int status;           /* of success */
     bool conditional;     /* takes If-Match / If-None-Match and Idempotency-Key */
+    bool all_names;       /* the parameter of the path does not name the resource of `need` */
     enum api_where where;
 };
 

@@ -54,7 +54,8 @@ static const char *segment_form(const char *path, struct slice name)
                   strncmp(path, "/v1/changes", 11) == 0 || strstr(path, "/partitions/{id}") != NULL;
     if (slice_eq_str(name, "id") && number)
         return "^[0-9]{1,9}$";
-    bool free_text = strncmp(path, "/v1/", 4) != 0 || strncmp(path, "/v1/groups", 10) == 0;
+    bool free_text = strncmp(path, "/v1/", 4) != 0 || strncmp(path, "/v1/groups", 10) == 0 ||
+                     strncmp(path, "/v1/trace", 9) == 0;
     return free_text ? NULL : "^(?!\\.{1,2}$)[A-Za-z0-9._-]+$";
 }
 

@@ -2,6 +2,7 @@
 #include "api/cut.h"
 #include "api/internal.h"
 #include "api/logs.h"
+#include "api/trace.h"
 
 #define LIST_QUERY   "limit cursor"
 #define LEDGER_QUERY "limit position order since until code principal key_id correlation_id scope"
@@ -358,6 +359,10 @@ static const struct api_route routes[] = {
           .operation = "listRejections", .tag = "audit", .status = 200,
           .query = LEDGER_QUERY " topic", .response = "RejectionList",
           .summary = "List rejected records, newest first"),
+    ROUTE("GET", "/v1/trace/{id}", api_get_trace, DESCRIBE, TOPIC, .all_names = true,
+          .operation = "getTrace", .tag = "audit", .status = 200,
+          .query = "limit trace_cursor since until trace_id", .response = "Trace",
+          .summary = "List everything that carries an ID, oldest first"),
     ROUTE("GET", "/v1/tokens", api_list_tokens, DESCRIBE, SECRET,
           .operation = "listTokens", .tag = "access", .status = 200, .response = "TokenList",
           .summary = "List named API tokens"),

@@ -1,5 +1,6 @@
 /* Commands for records and their signatures. */
 #include "cli/commands.h"
+#include "cli/trace.h"
 
 /* clang-format off */
 #define RECORD_OPTIONS \
@@ -108,6 +109,13 @@ static const struct cli_option rejection_options[] = {
     {"limit", 0, "N", "print at most N entries (default: 100 in a table, otherwise all)"},
     END_OF_OPTIONS,
 };
+static const struct cli_option trace_options[] = {
+    {"since", 0, "TIME", "earliest time: a time, a date, or a duration before now (1h)"},
+    {"until", 0, "TIME", "latest time; a date includes that whole day"},
+    {"limit", 0, "N", "print at most N items (default: 100 in a table, otherwise 1000)"},
+    {"cursor", 0, "CURSOR", "continue after an earlier page"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option cut_options[] = {
     {"before", 0, "PLACE", "an offset, a time, an age such as 3d, or end"},
     {"partition", 0, "NUMBER", "only this partition"},
@@ -159,6 +167,16 @@ static const struct cli_command records[] = {
      "  writ rejections --topic shop.orders --code payload.invalid\n"
      "  writ rejections --since 1h -o json\n"
      "  writ rejections --follow\n"},
+    {"trace", "ID", 1, 1, trace_options, true, true, cli_trace,
+     "show everything that carries an ID, on one time line",
+     "ID is a traceparent or its trace ID, a correlation ID, a CloudEvents ID, or a value that a "
+     "contract names in its field index. Shows records in all topics that you may read, "
+     "rejections, quarantined records, retries, dead letters, log lines and audit records, and "
+     "when each "
+     "consumer group committed past each record. What could not be searched is listed on standard "
+     "error.\n\n"
+     "  writ trace 4bf92f3577b34da6a3ce929d0e0e4736\n"
+     "  writ trace order-1042 --since 2d -o json\n"},
     {"redrive", "TOPIC", 1, 1, redrive_options, true, true, NULL,
      "resubmit quarantined records to their topic",
      "Validates the quarantined records against the current contract and writes those that pass to "

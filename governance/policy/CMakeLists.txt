@@ -1,6 +1,6 @@
 writ_room(NAME policy PURE
           SOURCES access.c advice.c attachments.c caller.c compile.c correlation.c describe.c errors.c fields.c grant.c grant_check.c host.c judge.c retry.c later_fields.c mapping.c parse.c pattern.c policy.c quarantine.c
-                  once.c value.c verdict.c write.c
+                  index.c once.c value.c verdict.c write.c
           USES base schema sign LIBS libpcre2-8)
 
 add_executable(policy_docs policy_docs.c access.c fields.c grant.c verdict.c)

@@ -134,6 +134,7 @@ struct contract {
     enum contract_flush flush;
     enum contract_mode mode;
     struct name_list retry;                 /* delays, each a duration (retry.h) */
+    struct name_list index;                 /* further IDs of a record (index.h) */
     struct name_list tag_names, tag_values; /* parallel */
 };
 

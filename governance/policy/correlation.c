@@ -1,5 +1,6 @@
 #include "policy/correlation.h"
 
+#include "base/codec.h"
 #include "base/map.h"
 
 #include <stdio.h>
@@ -35,4 +36,18 @@ struct slice correlation_trace_id(struct slice traceparent)
     bool is_one = traceparent.n >= BYTES && p[TRACE_AT - 1] == '-' && p[PARENT_AT - 1] == '-' &&
                   p[FLAGS_AT - 1] == '-' && (traceparent.n == BYTES || p[BYTES] == '-');
     return is_one ? slice_of(p + TRACE_AT, CORRELATION_TRACE_BYTES) : SLICE_NULL;
+}
+
+struct slice correlation_canonical(struct slice id)
+{
+    struct slice trace = correlation_trace_id(id);
+    for (size_t i = 0; i < trace.n; i++)
+        if (hex_digit(trace.p[i]) < 0)
+            return id;
+    return trace.p ? trace : id;
+}
+
+uint64_t correlation_key(struct slice canonical, bool is_content)
+{
+    return hash_bytes(canonical, is_content ? 2 : 1);
 }

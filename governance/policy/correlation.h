@@ -14,5 +14,10 @@ bool correlation_is_header(struct slice name);
 void correlation_text(struct slice id, char out[CORRELATION_ID_BYTES]);
 /* Returns the trace ID in a W3C traceparent, borrowed, or SLICE_NULL if the format is wrong. */
 struct slice correlation_trace_id(struct slice traceparent);
+/* The form in which IDs are compared: the trace ID of a traceparent, and any other ID as it is. */
+struct slice correlation_canonical(struct slice id);
+/* The key under which the ledger stores a further ID of a record. IDs from the record's content
+ * have keys of their own, because only those who may read the topic may search for them. */
+uint64_t correlation_key(struct slice canonical, bool is_content);
 
 #endif

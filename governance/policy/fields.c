@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "policy/attachments.h"
+#include "policy/index.h"
 #include "policy/limits.h"
 #include "policy/retry.h"
 #include "sign/sign.h"
@@ -298,6 +299,11 @@ static const struct field topic_fields[] = {
      .about = "Delays, such as `[10s, 1m, 10m]`, after which a record that a consumer returns is "
               "redelivered to its group ([retries](../how-to/retries.md)). Each is between 100ms "
               "and 30d."},
+    {"index", FIELD_LIST, AT(contract, index), .most = INDEX_ITEMS_MAX,
+     .item_most = INDEX_ITEM_MAX_BYTES, .standard = "", .later = true,
+     .form = "^(header:.|(key|(key)?(/([^~/]|~[01])*)+)$)",
+     .about = "Further IDs by which [`writ trace`](../how-to/trace-a-request.md) finds a record: "
+              "`key`, `header:NAME`, or a JSON Pointer such as `/order/id`."},
     {"stale", FIELD_NOT_BUILT,
      .about = "What a node does when its copy of the catalogue is stale."},
     {"tags", FIELD_TAGS, AT(contract, tag_names), AT2(contract, tag_values),

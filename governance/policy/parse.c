@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "policy/attachments.h"
+#include "policy/index.h"
 #include "policy/retry.h"
 #include "schema/bundle.h"
 
@@ -196,6 +197,7 @@ static void check_topic(struct parse *p, struct contract *c)
     once_read(p->errors, c);
     ladder_check(p->errors, c);
     attachments_check(p->errors, c);
+    index_items_check(p->errors, c);
     check_compaction(p, c);
     bool has_schema = c->value.schema_text.n > 0;
     if (c->value.format != SCHEMA_BYTES && !has_schema && !p->cut)

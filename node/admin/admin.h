@@ -39,6 +39,7 @@ struct admin_config {
     struct runtime *runtime;
     struct ledger *ledger;
     struct logstore *logs;
+    struct tracer *tracer;
     struct admin_hooks hooks;
     const char *join_role; /* the setting; may be NULL */
     bool metrics_login;

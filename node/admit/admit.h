@@ -21,6 +21,8 @@ enum {
     ADMIT_REFUSALS_MAX = 100,
     /* Kinds of faults of one batch that are described where nothing is refused for them. */
     ADMIT_SPARED_MAX = 8,
+    ADMIT_TRACED_MAX = 20000, /* quarantined records of one batch that are described one by one */
+    ADMIT_ID_KEYS_MAX = 16,
     /* Decompressed records of one batch. */
     ADMIT_RECORDS_MAX_BYTES = 64 << 20,
     ADMIT_SCRATCH_KEEP_BYTES = 4 << 20, /* of decompressed records, between batches */
@@ -35,6 +37,8 @@ struct admit_refusal {
     char key_id[96];
     char correlation_id[CORRELATION_ID_BYTES];  /* of its correlation-id header; else trace_id */
     char trace_id[CORRELATION_TRACE_BYTES + 1]; /* of its traceparent header */
+    uint64_t id_key[ADMIT_ID_KEYS_MAX];         /* correlation_key of its other IDs */
+    size_t id_keys_n;
 };
 
 /* What the contract's mode lets pass although it breaks the contract: records of one batch with the
@@ -42,6 +46,7 @@ struct admit_refusal {
 struct admit_spared {
     struct admit_refusal first;
     uint32_t count;
+    uint32_t traced; /* of these, the number in admit_job.traced */
 };
 
 /* An invalid record that the contract's mode has let pass. */
@@ -99,6 +104,9 @@ struct admit_job {
     struct admit_spared
         *spared; /* owned; in mode shadow. Kinds beyond the first are only counted */
     size_t spared_n;
+    struct admit_refusal *traced; /* owned; the quarantined records that have an ID */
+    size_t traced_n;
+    struct record_ids *ids; /* owned; only during admit_judge, from the first invalid record on */
     uint32_t spared_code[VERDICT_CODE_COUNT]; /* records, by what they break */
     uint32_t spared_twice;                    /* so many of them stand under two codes */
     struct admit_violation *violation;        /* owned; in order, up to the limit of outcomes */

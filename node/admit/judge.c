@@ -61,7 +61,7 @@ void admit_refuse(struct admit_job *job, const struct wire_record *record,
     memset(r, 0, sizeof *r);
     r->batch_index = admit_place(job, record->index);
     r->verdict = *verdict;
-    admit_describe(r, record);
+    admit_describe_ids(job, r, record);
 }
 
 /* ---- one record ---- */
@@ -335,6 +335,8 @@ void admit_judge(struct admit_job *job, struct admit_scratch *scratch)
 {
     job->max_timestamp_ms = -1;
     judge_job(job, scratch);
+    record_ids_free(job->ids);
+    job->ids = NULL;
     /* One huge batch (or bomb) must not hold its memory for the life of the thread. */
     if (scratch->records[0].cap > ADMIT_SCRATCH_KEEP_BYTES)
         bytes_free(&scratch->records[0]);

@@ -3,6 +3,7 @@
 #define ADMIT_SCRATCH_H
 
 #include "admit/admit.h"
+#include "events/record_ids.h"
 #include "policy/quarantine.h"
 
 struct admit_scratch {
@@ -22,6 +23,9 @@ void admit_id_of(const struct contract *c, const struct wire_record *record, str
 /* Fills job->objects. */
 void admit_list_objects(struct admit_job *job, const struct wire_batch *batch,
                         struct slice records);
+/* Like admit_describe, and also with the record's other IDs. */
+void admit_describe_ids(struct admit_job *job, struct admit_refusal *r,
+                        const struct wire_record *record);
 
 /* The whole batch is refused. */
 void admit_fail(struct admit_job *job, int16_t error, const char *message);

@@ -1,5 +1,6 @@
 /* Tracks invalid records in modes that do not reject them. All are counted, but only the first
- * of each kind is described, because a batch may hold a million with the same violation. */
+ * of each kind is described, because a batch may hold a million with the same violation.
+ * Quarantined records with an ID are the exception. */
 #include "admit/scratch.h"
 
 #include "base/mem.h"
@@ -23,28 +24,72 @@ static void list_violation(struct admit_job *job, int32_t index, const struct ve
     job->violation[job->violations_n++] = (struct admit_violation){index, *verdict};
 }
 
+static size_t read_ids(struct admit_job *job, const struct wire_record *record,
+                       const struct record_id **id)
+{
+    if (!job->ids) {
+        job->ids = record_ids_new();
+        record_ids_select(job->ids, job->view, job->topic);
+    }
+    return record_ids_read(job->ids, record, id);
+}
+
+void admit_describe_ids(struct admit_job *job, struct admit_refusal *r,
+                        const struct wire_record *record)
+{
+    const struct record_id *id;
+    size_t n = read_ids(job, record, &id);
+    admit_describe(r, record);
+    for (size_t i = 0; i < n && r->id_keys_n < ADMIT_ID_KEYS_MAX; i++)
+        if (!slice_eq_str(id[i].text, r->correlation_id) && !slice_eq_str(id[i].text, r->trace_id))
+            r->id_key[r->id_keys_n++] = correlation_key(id[i].text, id[i].is_content);
+}
+
+static void describe(struct admit_job *job, struct admit_refusal *r,
+                     const struct wire_record *record, const struct verdict *verdict)
+{
+    memset(r, 0, sizeof *r);
+    r->batch_index = admit_place(job, record->index);
+    r->verdict = *verdict;
+    admit_describe_ids(job, r, record);
+}
+
+/* A quarantined record with an ID gets its own entry in the ledger, so that it can be found. */
+static bool trace(struct admit_job *job, const struct wire_record *record,
+                  const struct verdict *verdict)
+{
+    const struct contract *c = job->topic->contract;
+    const struct record_id *id;
+    size_t n = job->traced_n;
+    if (!c || c->mode != MODE_QUARANTINE || job->redrives || n == ADMIT_TRACED_MAX ||
+        !read_ids(job, record, &id))
+        return false;
+    if ((n & (n - 1)) == 0) /* 0, 1, 2, 4, ...: full */
+        job->traced = mem_realloc(job->traced, (n ? 2 * n : 1) * sizeof *job->traced);
+    describe(job, &job->traced[job->traced_n++], record, verdict);
+    return true;
+}
+
 void admit_spare(struct admit_job *job, const struct wire_record *record,
                  const struct verdict *verdict)
 {
+    bool traced = trace(job, record, verdict);
+    size_t i = 0;
     job->spared_code[verdict->code]++;
     if (job->lists_violations)
         list_violation(job, admit_place(job, record->index), verdict);
-    for (size_t i = 0; i < job->spared_n; i++) {
-        if (is_kind(&job->spared[i], verdict)) {
-            job->spared[i].count++;
-            return;
-        }
-    }
-    if (job->spared_n == ADMIT_SPARED_MAX)
+    while (i < job->spared_n && !is_kind(&job->spared[i], verdict))
+        i++;
+    if (i == ADMIT_SPARED_MAX)
         return;
     if (!job->spared)
-        job->spared = mem_alloc(ADMIT_SPARED_MAX * sizeof *job->spared);
-    struct admit_spared *s = &job->spared[job->spared_n++];
-    memset(s, 0, sizeof *s);
-    s->count = 1;
-    s->first.batch_index = admit_place(job, record->index);
-    s->first.verdict = *verdict;
-    admit_describe(&s->first, record);
+        job->spared = mem_zalloc(ADMIT_SPARED_MAX, sizeof *job->spared);
+    struct admit_spared *s = &job->spared[i];
+    job->spared_n += i == job->spared_n;
+    if (s->count == 0 || (s->count == s->traced && !traced)) /* the first without its own entry */
+        describe(job, &s->first, record, verdict);
+    s->count++;
+    s->traced += traced;
 }
 
 void admit_seen_verdict(enum verdict_code code, struct verdict *out)

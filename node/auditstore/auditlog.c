@@ -381,8 +381,19 @@ static bool has_principal(const struct json_doc *doc, struct slice want)
             json_string_is(doc, json_get(doc, detail, "registered_by"), want));
 }
 
+/* Avoids parsing most lines in a search by ID. An ID that JSON escapes is not looked for. */
+static bool may_have(struct slice line, struct slice id)
+{
+    for (size_t i = 0; i < id.n; i++)
+        if (id.p[i] < ' ' || id.p[i] > '~' || id.p[i] == '"' || id.p[i] == '\\')
+            return true;
+    return !id.n || memmem(line.p, line.n, id.p, id.n) != NULL;
+}
+
 static bool matches(struct slice line, const struct auditlog_query *q)
 {
+    if (!may_have(line, q->correlation_id))
+        return false;
     struct json_doc doc = {0};
     struct arena arena;
     arena_init(&arena, 0);

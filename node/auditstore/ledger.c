@@ -42,7 +42,7 @@ struct ledger {
     struct ledger_config config;
     char path[4200];
     sqlite3 *db; /* opened with the first need */
-    sqlite3_stmt *insert;
+    sqlite3_stmt *insert, *insert_key;
     int64_t rows_from, aged_ms;
     bool broken;
     pthread_t thread;
@@ -67,7 +67,10 @@ static const char schema[] =
     " client_id TEXT, correlation_id TEXT, outcome TEXT NOT NULL DEFAULT 'refused');"
     "CREATE INDEX IF NOT EXISTS by_topic ON rejection(topic, id);"
     "CREATE INDEX IF NOT EXISTS by_correlation ON rejection(correlation_id, id)"
-    " WHERE correlation_id <> '';";
+    " WHERE correlation_id <> '';"
+    "CREATE TABLE IF NOT EXISTS rejection_key(id INTEGER, key INTEGER, PRIMARY KEY(id, key))"
+    " WITHOUT ROWID;"
+    "CREATE INDEX IF NOT EXISTS by_key ON rejection_key(key);";
 
 static int fail(struct ledger *l, const char *what, struct err *err)
 {
@@ -78,8 +81,9 @@ static int fail(struct ledger *l, const char *what, struct err *err)
 static void close_db(struct ledger *l)
 {
     sqlite3_finalize(l->insert);
+    sqlite3_finalize(l->insert_key);
     sqlite3_close(l->db);
-    l->insert = NULL;
+    l->insert = l->insert_key = NULL;
     l->db = NULL;
 }
 
@@ -107,7 +111,9 @@ static int try_open(struct ledger *l, struct err *err)
                            "contract_version,digest,count,topic,path,rule,detail,key_id,principal,"
                            "client_id,correlation_id,trace_id,outcome,neighbours) "
                            "VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)",
-                           -1, &l->insert, NULL) != SQLITE_OK)
+                           -1, &l->insert, NULL) != SQLITE_OK ||
+        sqlite3_prepare_v2(l->db, "INSERT OR IGNORE INTO rejection_key VALUES(?,?)", -1,
+                           &l->insert_key, NULL) != SQLITE_OK)
         return fail(l, "prepare", err);
     return 0;
 }
@@ -157,6 +163,18 @@ static struct slice *text_of(struct rejection *r, enum text i)
     return at[i];
 }
 
+static void insert_keys(struct ledger *l, struct slice keys)
+{
+    int64_t id = sqlite3_last_insert_rowid(l->db), key;
+    for (size_t at = 0; at + sizeof key <= keys.n; at += sizeof key) {
+        memcpy(&key, keys.p + at, sizeof key);
+        sqlite3_bind_int64(l->insert_key, 1, id);
+        sqlite3_bind_int64(l->insert_key, 2, key);
+        sqlite3_step(l->insert_key);
+        sqlite3_reset(l->insert_key);
+    }
+}
+
 static void insert_row(struct ledger *l, struct rejection *r)
 {
     sqlite3_stmt *s = l->insert;
@@ -174,10 +192,12 @@ static void insert_row(struct ledger *l, struct rejection *r)
     }
     sqlite3_bind_text(s, 8 + TEXTS, outcomes[r->outcome], -1, SQLITE_STATIC);
     sqlite3_bind_int64(s, 9 + TEXTS, r->neighbours);
-    if (sqlite3_step(s) == SQLITE_DONE)
+    if (sqlite3_step(s) == SQLITE_DONE) {
+        insert_keys(l, r->id_keys);
         l->written++;
-    else
+    } else {
         l->failed++;
+    }
 }
 
 static int64_t ask_number(struct ledger *l, const char *sql, int64_t arg)
@@ -195,8 +215,10 @@ static int64_t ask_number(struct ledger *l, const char *sql, int64_t arg)
 
 static void delete_up_to(struct ledger *l, int64_t id)
 {
-    if (id > 0)
-        ask_number(l, "DELETE FROM rejection WHERE id <= ? RETURNING 1", id);
+    if (id <= 0)
+        return;
+    ask_number(l, "DELETE FROM rejection WHERE id <= ? RETURNING 1", id);
+    ask_number(l, "DELETE FROM rejection_key WHERE id <= ?", id);
 }
 
 /* Ids are dense, so the number of rows is the distance of the ends. */
@@ -313,7 +335,7 @@ static bool push(struct ledger *l, struct item *i, unsigned *n, unsigned max)
 void ledger_add(struct ledger *l, const struct rejection *r)
 {
     struct rejection copy = *r;
-    size_t n = 0;
+    size_t n = r->id_keys.n;
     for (int i = 0; i < TEXTS; i++) {
         struct slice *t = text_of(&copy, (enum text)i);
         t->n = t->n > TEXT_MAX ? TEXT_MAX : t->n;
@@ -329,7 +351,10 @@ void ledger_add(struct ledger *l, const struct rejection *r)
         t->p = (const uint8_t *)at;
         at += t->n;
     }
-    if (push(l, item, &l->rows_n, LEDGER_QUEUE_MAX))
+    if (r->id_keys.n)
+        item->rejection.id_keys.p = memcpy(at, r->id_keys.p, r->id_keys.n);
+    if (push(l, item, &l->rows_n,
+             r->outcome == REJECTION_QUARANTINED ? LEDGER_QUEUE_QUARANTINED_MAX : LEDGER_QUEUE_MAX))
         return;
     l->dropped++;
     mem_free(item);
@@ -362,7 +387,7 @@ static void bind_filter(sqlite3_stmt *s, int *at, struct slice v)
 
 /* An id is found as the ledger shows it, as the record had it, and by its traceparent or trace id.
  */
-static void bind_correlation(sqlite3_stmt *s, int *at, struct slice id)
+static void bind_correlation(sqlite3_stmt *s, int *at, struct slice id, bool by_content)
 {
     char stored[CORRELATION_ID_BYTES];
     struct slice trace = correlation_trace_id(id);
@@ -371,6 +396,8 @@ static void bind_correlation(sqlite3_stmt *s, int *at, struct slice id)
     sqlite3_bind_text(s, (*at)++, stored, -1, SQLITE_TRANSIENT);
     bind_filter(s, at, trace.p ? trace : id);
     bind_filter(s, at, trace.p ? trace : id);
+    sqlite3_bind_int64(s, (*at)++, (int64_t)correlation_key(correlation_canonical(id), false));
+    sqlite3_bind_int64(s, (*at)++, (int64_t)correlation_key(correlation_canonical(id), by_content));
 }
 
 static sqlite3_stmt *prepare_find(struct ledger *l, const struct ledger_query *q)
@@ -388,7 +415,8 @@ static sqlite3_stmt *prepare_find(struct ledger *l, const struct ledger_query *q
     if (q->correlation_id.n)
         bytes_add_str(&sql, " AND id IN (SELECT id FROM rejection WHERE correlation_id <> ''"
                             " AND correlation_id IN (?,?,?) UNION SELECT id FROM rejection"
-                            " WHERE trace_id <> '' AND trace_id = ?)");
+                            " WHERE trace_id <> '' AND trace_id = ?"
+                            " UNION SELECT id FROM rejection_key WHERE key IN (?,?))");
     else if (q->correlation_id.p)
         bytes_add_str(&sql, " AND correlation_id = ''");
     if (q->topics.p)
@@ -403,7 +431,7 @@ static sqlite3_stmt *prepare_find(struct ledger *l, const struct ledger_query *q
         for (size_t i = 0; i < sizeof column / sizeof *column; i++)
             bind_filter(s, &at, value[i]);
         if (q->correlation_id.n)
-            bind_correlation(s, &at, q->correlation_id);
+            bind_correlation(s, &at, q->correlation_id, q->by_content);
         bind_filter(s, &at, q->topics);
         sqlite3_bind_int(s, at, q->limit + 1); /* one more, to know whether there is a next page */
     }

@@ -8,6 +8,8 @@
 #include "broker/broker.h"
 
 enum { LEDGER_QUEUE_MAX = 20000, LEDGER_TASKS_MAX = 1000 };
+/* Quarantined records with an ID have an entry each, and arrive by the batch. */
+enum { LEDGER_QUEUE_QUARANTINED_MAX = 200000 };
 
 struct ledger;
 
@@ -27,6 +29,7 @@ struct ledger_query {
     int64_t since_ms, until_ms; /* 0: open */
     int64_t after;              /* -1: none */
     bool ascending;
+    bool by_content; /* correlation_id may also be an ID from the record's key or value */
     int32_t limit;
 };
 /* On the ledger's thread only (from a task): what was added before the task was given is in. Adds

@@ -181,6 +181,7 @@ struct rejection {
     enum verdict_code code;
     struct slice path, rule, detail;
     struct slice key_id, principal, client_id, correlation_id, trace_id;
+    struct slice id_keys; /* an array of uint64_t: correlation_key of its other IDs */
     uint64_t contract_version;
     uint8_t digest[32]; /* SHA-256 of the value */
     uint32_t count;     /* 1; more when like ones of a batch are folded */

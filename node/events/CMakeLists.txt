@@ -7,6 +7,7 @@ writ_room(NAME events PURE
     item.c
     origins.c
     read_query.c
+    record_ids.c
     scan.c
     send_cloudevents.c
     send_convert.c

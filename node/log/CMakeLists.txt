@@ -3,5 +3,5 @@ writ_room(NAME log PURE
                   index_file.c times.c read.c gaps.c truncate.c swap.c store.c journal.c supplement.c checkpoint.c
                   flush.c large.c done.c hole.c overdue.c retain.c replay.c sweep.c recover.c check.c
                   clean_keys.c clean_batch.c clean_step.c clean.c
-                  survey_step.c survey.c scrub.c salvage.c repair_step.c repair.c
+                  survey_step.c survey.c scrub.c salvage.c segment_list.c repair_step.c repair.c
           USES base wire)

@@ -65,6 +65,7 @@ struct config {
     bool journal_direct;
     bool reading_yields;
     int64_t segment_bytes, segment_ms;
+    int64_t index_rate_bytes;
     int64_t ledger_rows, ledger_ms;
     int64_t stop_grace_ms;
     bool borrowed; /* not a key: the temporary node of offline.h */

@@ -286,6 +286,8 @@ KEY("scrub-rate", scrub_rate_bytes, SIZE, "8MiB", 0, GIB(64), NULL,             
 KEY("scrub-interval", scrub_interval_ms, DURATION, "1d", SECONDS(1), DAYS(365), NULL,              \
     "Time from the start of one background scrub to the start of the next. The first one starts "  \
     "within a minute after the node starts.")                                                      \
+KEY("index-rate", index_rate_bytes, SIZE, "256MiB", 0, GIB(64), NULL,                              \
+    "Maximum bytes per second that are read to build the index for writ trace. 0 turns it off.")   \
 SECTION("Rejection ledger")                                                                        \
 KEY("ledger-rows", ledger_rows, NUMBER, "1000000", 1000, 100000000, NULL,                          \
     "Maximum number of rejections kept in the ledger; the oldest are deleted first.")              \

@@ -11,6 +11,7 @@
 #include "main/events.h"
 #include "main/status_waiting.h"
 #include "runtime/runtime.h"
+#include "tracer/tracer.h"
 
 struct admin;
 struct oidc;
@@ -44,6 +45,7 @@ struct node {
     struct otlp *otlp;             /* NULL: nothing is exported */
     struct bytes otlp_metrics;     /* being collected, while */
     _Atomic bool collects_metrics; /* this is set */
+    struct tracer *tracer;
     struct waiting_topics waiting;
     struct admin *admin;
     struct oidc *oidc;   /* NULL: no tokens of an issuer are taken */

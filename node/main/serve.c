@@ -57,6 +57,8 @@ static void stop(struct node *n)
         gateway_stop(gateway, API_GRACE_MS);
     if (n->admin)
         admin_stop(n->admin, API_GRACE_MS);
+    if (n->tracer)
+        tracer_stop(n->tracer);
     if (n->runtime)
         runtime_stop(n->runtime, (unsigned)n->config.stop_grace_ms);
     otlp_stop(n->otlp);
@@ -73,6 +75,8 @@ static void stop(struct node *n)
         gateway_free(gateway);
     if (n->runtime)
         runtime_free(n->runtime);
+    if (n->tracer)
+        tracer_free(n->tracer);
     oidc_stop(n->oidc);
     folder_close(&n->folder);
     if (n->first_view)

@@ -572,6 +572,15 @@ static int find_identity(struct node *n, struct err *err)
     return identity_open(&wants, &n->folder, n->bundle, n->peers, stop_is_wanted, NULL, err);
 }
 
+static int start_tracer(struct node *n, struct err *err)
+{
+    struct tracer_config config = {.runtime = n->runtime,
+                                   .dir_fd = n->folder.dir_fd,
+                                   .rate_bytes =
+                                       n->config.borrowed ? 0 : n->config.index_rate_bytes};
+    return tracer_start(&n->tracer, &config, err);
+}
+
 static int start_admin(struct node *n, struct err *err)
 {
     struct admin_config config = {.listen = doors_admin_is_plain(n) ? n->config.admin_listen : NULL,
@@ -582,6 +591,7 @@ static int start_admin(struct node *n, struct err *err)
                                   .runtime = n->runtime,
                                   .ledger = n->ledger,
                                   .logs = n->logs,
+                                  .tracer = n->tracer,
                                   .join_role = n->config.join_role,
                                   .metrics_login = n->config.metrics_login,
                                   .hooks = {.arg = n,
@@ -616,6 +626,8 @@ int node_start(struct node *n, struct err *err)
         rc = issuer_start(n, err);
     if (!rc)
         rc = start_runtime(n, err);
+    if (!rc)
+        rc = start_tracer(n, err);
     if (!rc)
         rc = events_open(n, err);
     if (!rc)

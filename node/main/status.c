@@ -672,6 +672,8 @@ void status_metrics(struct node *n, struct bytes *out)
             "Rejections dropped because the ledger could not keep up.", (double)ledger.dropped);
     counter(out, "writ_ledger_failed_total", "Rejections that the ledger failed to write.",
             (double)ledger.failed);
+    gauge(out, "writ_index_backlog_bytes", "Stored bytes that the index of IDs does not cover yet.",
+          (double)tracer_backlog_bytes(n->tracer));
     raft_metrics(&f.raft, out);
     cluster_metrics(&f, out);
     http_metrics(n, out);

@@ -101,6 +101,7 @@ static struct rejection record_rejection(struct broker *b, const struct produce_
     j.key_id = arena_copy(a, slice_str(r->key_id));
     j.correlation_id = arena_copy(a, slice_str(r->correlation_id));
     j.trace_id = arena_copy(a, slice_str(r->trace_id));
+    j.id_keys = arena_copy(a, slice_of(r->id_key, r->id_keys_n * sizeof *r->id_key));
     memcpy(j.digest, r->digest, sizeof j.digest);
     return j;
 }
@@ -132,7 +133,8 @@ static void spared_tell(struct broker *b, const struct produce_part *part, struc
     (away ? t->counters.quarantined : t->counters.shadow)[j.code] += count;
     if (away)
         produce_flow_rejected(b, part, j.key_id, count);
-    if (!spared_may_be_told(b, t))
+    bool is_traced = away && count == 1 && (j.correlation_id.n || j.id_keys.n);
+    if (!is_traced && !spared_may_be_told(b, t))
         return;
     j.outcome = away ? REJECTION_QUARANTINED : REJECTION_SHADOW;
     j.count = count;
@@ -149,9 +151,14 @@ static uint64_t spared_count(struct broker *b, const struct produce_part *part)
     for (size_t i = 0; i < job->refusals_n; i++) /* replayed signatures */
         spared_tell(b, part, record_rejection(b, part, &job->refusal[i]), 1);
     for (size_t i = 0; i < job->spared_n; i++) {
-        told[job->spared[i].first.verdict.code] += job->spared[i].count;
-        spared_tell(b, part, record_rejection(b, part, &job->spared[i].first),
-                    job->spared[i].count);
+        uint32_t count = job->spared[i].count - job->spared[i].traced;
+        told[job->spared[i].first.verdict.code] += count;
+        if (count)
+            spared_tell(b, part, record_rejection(b, part, &job->spared[i].first), count);
+    }
+    for (size_t i = 0; i < job->traced_n; i++) {
+        told[job->traced[i].verdict.code]++;
+        spared_tell(b, part, record_rejection(b, part, &job->traced[i]), 1);
     }
     for (int i = 0; i < VERDICT_CODE_COUNT; i++) { /* violations not listed in job->spared */
         (job->away ? c->quarantined : c->shadow)[i] += job->spared_code[i] - told[i];

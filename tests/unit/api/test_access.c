@@ -90,7 +90,8 @@ static void test_every_route(void **state)
         assert_int_equal(seen.need.operation, route[i].need.operation);
         assert_int_equal(seen.need.resource, route[i].need.resource);
         const char *name = route[i].need.resource == ACCESS_SUBJECT ? "{subject}" : "{";
-        bool named = strstr(route[i].path, name) && route[i].need.resource != ACCESS_CLUSTER;
+        bool named = strstr(route[i].path, name) && route[i].need.resource != ACCESS_CLUSTER &&
+                     !route[i].all_names;
         assert_string_equal(seen.name, named ? "n0" : "");
         /* What changes something needs more than to look at it. */
         bool reads = !strcmp(route[i].method, "GET");

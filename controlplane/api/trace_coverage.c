@@ -1,0 +1,171 @@
+/* Works out what a trace could not cover. */
+#include "api/trace.h"
+
+#include "base/map.h"
+
+enum coverage { COVERED, TIMEOUT, DAMAGED, LEADER_MISSING, UNAVAILABLE, COVERAGES };
+
+static const struct {
+    const char *reason, *detail;
+} partition_gaps[COVERAGES] = {
+    [TIMEOUT] = {"timeout", "the search ran out of time, because the index is still being built "
+                            "or too many records have this ID"},
+    [DAMAGED] = {"damaged", "some records are damaged on all replicas that responded"},
+    [LEADER_MISSING] = {"leader-missing",
+                        "only followers were searched, so the newest records may be missing"},
+    [UNAVAILABLE] = {"unavailable", "no replica that has all records responded"},
+};
+
+static const struct {
+    const char *reason, *detail;
+} node_gaps[] = {
+    {"ledger", "could not search all rejections"},
+    {"ledger-dropped", "has failed to record some rejections since it started"},
+    {"audit", "could not search the whole audit log"},
+    {"logs", "could not search all log lines"},
+    {"many-partitions", "could not search more partitions than are listed here"},
+};
+
+bool trace_may_read(const struct api_ctx *x, struct slice topic)
+{
+    return api_sees(x, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, topic);
+}
+
+void trace_put_gap(struct json_writer *w, const char *reason, int32_t node, const char *detail)
+{
+    json_begin_object(w);
+    json_member_cstr(w, "reason", reason);
+    if (node)
+        json_member_int(w, "node", node);
+    json_member_cstr(w, "detail", detail);
+    json_end_object(w);
+}
+
+struct survey {
+    struct api_ctx *x;
+    const struct api_part *part;
+    const struct json_doc *doc;
+    size_t n;
+    struct map gaps; /* key_of -> enum coverage */
+};
+
+static struct slice key_of(struct arena *a, int32_t node, struct slice topic, int64_t partition)
+{
+    return slice_str(arena_printf(a, "%d/%.*s/%lld", node, SLICE_FMT(topic), (long long)partition));
+}
+
+static void read_gaps(struct survey *s, struct json_writer *w, size_t i)
+{
+    struct arena *a = s->x->arena;
+    const struct json_doc *doc = &s->doc[i];
+    int32_t node = s->part[i].node;
+    uint32_t gaps = json_get(doc, 0, "gaps");
+    TRACE_EACH(g, doc, gaps)
+    {
+        struct slice reason = trace_text(doc, g, "reason"), topic = trace_text(doc, g, "topic");
+        if (topic.n) {
+            enum coverage *c = arena_alloc(a, sizeof *c);
+            *c = slice_eq_str(reason, "damaged") ? DAMAGED : TIMEOUT;
+            map_put(&s->gaps, key_of(a, node, topic, trace_number(doc, g, "partition")), c);
+        }
+        for (size_t k = 0; k < sizeof node_gaps / sizeof *node_gaps; k++)
+            if (slice_eq_str(reason, node_gaps[k].reason))
+                trace_put_gap(w, node_gaps[k].reason, node,
+                              arena_printf(a, "node %d %s", node, node_gaps[k].detail));
+    }
+}
+
+static bool has_responded(const struct survey *s, int32_t node)
+{
+    for (size_t i = 0; i < s->n; i++)
+        if (s->part[i].node == node)
+            return s->doc[i].n > 0;
+    return false;
+}
+
+static enum coverage coverage_of(const struct survey *s, const struct view_topic *t, int32_t index)
+{
+    const struct view_partition *p = &t->partition[index];
+    enum coverage best = UNAVAILABLE;
+    for (int32_t i = 0; i < p->isr_n + p->elr_n; i++) {
+        int32_t node = i < p->isr_n ? p->isr[i] : p->elr[i - p->isr_n];
+        if (!has_responded(s, node))
+            continue;
+        const enum coverage *gap =
+            s->gaps.n ? map_get(&s->gaps, key_of(s->x->arena, node, t->name, index)) : NULL;
+        if (!gap)
+            return has_responded(s, p->leader) ? COVERED : LEADER_MISSING;
+        best = *gap < best ? *gap : best;
+    }
+    return best;
+}
+
+static void put_topic(const struct survey *s, struct json_writer *w, const struct view_topic *t)
+{
+    enum coverage *of = arena_zalloc(s->x->arena, (size_t)t->partitions_n + 1, sizeof *of);
+    bool any[COVERAGES] = {false};
+    for (int32_t i = 0; i < t->partitions_n; i++) {
+        of[i] = coverage_of(s, t, i);
+        any[of[i]] = true;
+    }
+    if (t->internal) {
+        if (any[UNAVAILABLE])
+            trace_put_gap(w, "groups", 0, "no node that has the commits of some groups responded");
+        return;
+    }
+    for (enum coverage c = TIMEOUT; c < COVERAGES; c++) {
+        if (!any[c])
+            continue;
+        json_begin_object(w);
+        json_member_cstr(w, "reason", partition_gaps[c].reason);
+        json_member_text(w, "topic", t->name);
+        json_name(w, "partitions");
+        json_begin_array(w);
+        for (int32_t i = 0; i < t->partitions_n; i++)
+            if (of[i] == c)
+                json_put_int(w, i);
+        json_end_array(w);
+        json_member_cstr(w, "detail", partition_gaps[c].detail);
+        json_end_object(w);
+    }
+}
+
+static const char *node_detail(struct api_ctx *x, const struct api_part *part)
+{
+    const char *why = part->status == 404 ? "runs a release that cannot trace"
+                      : part->status      ? "could not search"
+                                          : "did not respond";
+    return arena_printf(x->arena, "node %d %s: the rejections that it recorded are missing",
+                        part->node, why);
+}
+
+void trace_put_not_covered(struct api_ctx *x, struct json_writer *w, const struct api_part *part,
+                           const struct json_doc *doc, size_t n)
+{
+    struct survey s = {.x = x, .part = part, .doc = doc, .n = n};
+    bool hidden = false;
+    map_init(&s.gaps, 0);
+    json_name(w, "not_covered");
+    json_begin_array(w);
+    for (size_t i = 0; i < n; i++) {
+        if (doc[i].n)
+            read_gaps(&s, w, i);
+        else
+            trace_put_gap(w, "node", part[i].node, node_detail(x, &part[i]));
+    }
+    for (size_t i = 0; i < x->view->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(x->view, i);
+        if (view_is_object_store(t))
+            continue;
+        if (t->internal || trace_may_read(x, t->name))
+            put_topic(&s, w, t);
+        else
+            hidden = true;
+    }
+    if (hidden)
+        trace_put_gap(w, "permission", 0, "topics that you may not read were not searched");
+    if (!api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_AUDIT}, SLICE_NULL))
+        trace_put_gap(w, "permission", 0, "you may not read the audit log and the nodes' logs");
+    json_end_array(w);
+    map_free(&s.gaps);
+}

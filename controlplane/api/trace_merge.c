@@ -1,0 +1,180 @@
+/* Merges the nodes' parts of a trace. Every replica reports its records, so most items arrive
+ * several times, with the same position. */
+#include "api/trace.h"
+
+#include "base/mem.h"
+
+#include <stdlib.h>
+
+static struct json_doc *parse_parts(struct api_ctx *x, const struct api_part *part, size_t n)
+{
+    struct json_doc *doc = arena_zalloc(x->arena, n + 1, sizeof *doc);
+    for (size_t i = 0; i < n; i++)
+        if (!api_part_parse(&part[i], &doc[i]))
+            json_free(&doc[i]);
+    return doc;
+}
+
+static void free_parts(struct json_doc *doc, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        json_free(&doc[i]);
+}
+
+/* One element of a node's array, by the key that identifies it on all nodes. */
+struct candidate {
+    struct slice key;
+    const struct json_doc *doc;
+    uint32_t node;
+    int (*prefer)(const struct candidate *a, const struct candidate *b);
+};
+
+struct candidates {
+    struct candidate *item;
+    size_t n, cap;
+};
+
+static int by_key(const void *left, const void *right)
+{
+    const struct candidate *a = left, *b = right;
+    int order = slice_cmp(a->key, b->key);
+    return order ? order : a->prefer(a, b);
+}
+
+static void add_candidates(struct candidates *c, const struct json_doc *doc, uint32_t array,
+                           const char *key,
+                           int (*prefer)(const struct candidate *, const struct candidate *))
+{
+    TRACE_EACH(i, doc, array)
+    {
+        MEM_ROOM(c->item, c->n, c->cap, 64);
+        c->item[c->n++] = (struct candidate){trace_text(doc, i, key), doc, i, prefer};
+    }
+}
+
+/* Sorts them and keeps the preferred one of each key. */
+static void choose(struct candidates *c)
+{
+    size_t kept = 0;
+    if (c->n)
+        qsort(c->item, c->n, sizeof *c->item, by_key);
+    for (size_t i = 0; i < c->n; i++)
+        if (!kept || !slice_eq(c->item[i].key, c->item[kept - 1].key))
+            c->item[kept++] = c->item[i];
+    c->n = kept;
+}
+
+/* A follower may not have seen the end of a transaction yet. */
+static int prefer_decided(const struct candidate *a, const struct candidate *b)
+{
+    return (int)slice_eq_str(trace_text(a->doc, a->node, "transaction"), "open") -
+           (int)slice_eq_str(trace_text(b->doc, b->node, "transaction"), "open");
+}
+
+bool trace_merge_pages(struct api_ctx *x, struct slice id, int32_t limit,
+                       const struct api_part *part, size_t n, struct bytes *out)
+{
+    struct json_doc *doc = parse_parts(x, part, n);
+    struct candidates c = {0};
+    struct json_writer w;
+    bool more = false, has_records = false;
+    int64_t total = 0, shared = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (!doc[i].n)
+            continue;
+        add_candidates(&c, &doc[i], json_get(&doc[i], 0, "items"), "position", prefer_decided);
+        more |= trace_is_true(&doc[i], 0, "more");
+        total += trace_number(&doc[i], 0, "count");
+        int64_t own = trace_number(&doc[i], 0, "shared_count");
+        shared = own > shared ? own : shared;
+    }
+    choose(&c);
+    size_t shown = c.n < (size_t)limit ? c.n : (size_t)limit;
+    json_writer_init(&w, out);
+    json_begin_object(&w);
+    json_member_text(&w, "id", id);
+    json_name(&w, "items");
+    json_begin_array(&w);
+    for (size_t i = 0; i < shown; i++) {
+        json_put_raw(&w, json_raw(c.item[i].doc, c.item[i].node));
+        has_records |= trace_number(c.item[i].doc, c.item[i].node, "offset") >= 0;
+    }
+    json_end_array(&w);
+    json_member_text(&w, "next",
+                     shown && (more || shown < c.n) ? c.item[shown - 1].key : SLICE_NULL);
+    json_member_int(&w, "total", total + shared > (int64_t)c.n ? total + shared : (int64_t)c.n);
+    api_put_missing(&w, part, n);
+    trace_put_not_covered(x, &w, part, doc, n);
+    json_end_object(&w);
+    mem_free(c.item);
+    free_parts(doc, n);
+    return has_records;
+}
+
+/* Every replica of the group's log gives an upper bound for the time, so the earliest is best. */
+static int prefer_earliest(const struct candidate *a, const struct candidate *b)
+{
+    struct slice ta = trace_text(a->doc, a->node, "time"), tb = trace_text(b->doc, b->node, "time");
+    int64_t oa = trace_number(a->doc, a->node, "offset"),
+            ob = trace_number(b->doc, b->node, "offset");
+    int order = ta.n && tb.n ? slice_cmp(ta, tb) : (int)(tb.n > 0) - (int)(ta.n > 0);
+    return order ? order : (int)(ob > oa) - (int)(ob < oa);
+}
+
+/* place[i] is the next element of "places" in doc[i]. */
+static void put_groups(struct bytes *out, const struct json_doc *doc, uint32_t *place, size_t n)
+{
+    struct candidates c = {0};
+    for (size_t i = 0; i < n; i++) {
+        if (place[i] == JSON_NONE)
+            continue;
+        add_candidates(&c, &doc[i], place[i], "group", prefer_earliest);
+        place[i] = json_sibling(&doc[i], json_get(&doc[i], 0, "places"), place[i]);
+    }
+    choose(&c);
+    bytes_add_str(out, ",\"groups\":[");
+    for (size_t i = 0; i < c.n; i++) {
+        bytes_add_str(out, i ? "," : "");
+        bytes_add_slice(out, json_raw(c.item[i].doc, c.item[i].node));
+    }
+    bytes_add_u8(out, ']');
+    mem_free(c.item);
+}
+
+void trace_merge_groups(struct api_ctx *x, const struct json_doc *page, const struct api_part *part,
+                        size_t n, struct bytes *out)
+{
+    struct json_doc *doc = parse_parts(x, part, n);
+    uint32_t *place = arena_zalloc(x->arena, n + 1, sizeof *place);
+    uint32_t items = json_get(page, 0, "items"), gaps = json_get(page, 0, "not_covered");
+    const uint8_t *copied = page->text.p;
+    for (size_t i = 0; i < n; i++) {
+        uint32_t places = doc[i].n ? json_get(&doc[i], 0, "places") : JSON_NONE;
+        place[i] =
+            json_type(&doc[i], places) == JSON_ARRAY ? json_first(&doc[i], places) : JSON_NONE;
+    }
+    /* The page is copied, with insertions before the closing brace or bracket of these values. */
+    TRACE_EACH(i, page, items)
+    {
+        if (trace_number(page, i, "offset") < 0)
+            continue;
+        const uint8_t *end = slice_end(json_raw(page, i)) - 1;
+        bytes_add(out, copied, (size_t)(end - copied));
+        put_groups(out, doc, place, n);
+        copied = end;
+    }
+    const uint8_t *end = slice_end(json_raw(page, gaps)) - 1;
+    bytes_add(out, copied, (size_t)(end - copied));
+    for (size_t i = 0; i < n; i++) {
+        struct json_writer w;
+        if (doc[i].n && !trace_is_true(&doc[i], 0, "partial"))
+            continue;
+        bytes_add_str(out, out->p[out->n - 1] == '[' ? "" : ",");
+        json_writer_init(&w, out);
+        trace_put_gap(&w, "groups", part[i].node,
+                      arena_printf(x->arena, "node %d could not report the commits of all groups",
+                                   part[i].node));
+    }
+    bytes_add(out, end, (size_t)(slice_end(page->text) - end));
+    free_parts(doc, n);
+}

@@ -1,0 +1,40 @@
+#include "policy/index.h"
+
+#include <stdio.h>
+
+/* RFC 6901: a tilde only occurs in "~0" and "~1". */
+static bool is_pointer(struct slice s)
+{
+    for (size_t i = 0; i < s.n; i++)
+        if (s.p[i] == '~' && (i + 1 == s.n || (s.p[i + 1] != '0' && s.p[i + 1] != '1')))
+            return false;
+    return s.n == 0 || s.p[0] == '/';
+}
+
+enum index_source index_item_parse(struct slice item, struct slice *detail)
+{
+    const struct slice header = SLICE_LIT("header:"), key = SLICE_LIT("key");
+    *detail = item;
+    if (slice_starts(item, header)) {
+        *detail = slice_of(item.p + header.n, item.n - header.n);
+        return detail->n ? INDEX_HEADER : INDEX_INVALID;
+    }
+    if (slice_starts(item, key)) {
+        *detail = slice_of(item.p + key.n, item.n - key.n);
+        return is_pointer(*detail) ? INDEX_KEY : INDEX_INVALID;
+    }
+    return item.n && is_pointer(item) ? INDEX_VALUE : INDEX_INVALID;
+}
+
+void index_items_check(struct document_errors *errors, const struct contract *c)
+{
+    for (size_t i = 0; i < c->index.n; i++) {
+        char pointer[32];
+        struct slice detail;
+        (void)snprintf(pointer, sizeof pointer, "/index/%zu", i);
+        if (index_item_parse(c->index.item[i], &detail) == INDEX_INVALID)
+            document_errors_add(errors, "value.invalid", pointer,
+                                "must be key, header:NAME, or a JSON Pointer into the value or "
+                                "the key, such as /order/id or key/id");
+    }
+}

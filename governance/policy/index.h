@@ -1,0 +1,16 @@
+/* The contract field `index`, which names further IDs by which a trace finds a record. */
+#ifndef POLICY_INDEX_H
+#define POLICY_INDEX_H
+
+#include "policy/contract.h"
+
+enum { INDEX_ITEMS_MAX = 8, INDEX_ITEM_MAX_BYTES = 256 };
+
+enum index_source { INDEX_INVALID, INDEX_KEY, INDEX_VALUE, INDEX_HEADER };
+
+/* Parses "key", "key/POINTER", "/POINTER" or "header:NAME". *detail receives the JSON Pointer or
+ * the header's name, borrowed from the item. */
+enum index_source index_item_parse(struct slice item, struct slice *detail);
+void index_items_check(struct document_errors *errors, const struct contract *c);
+
+#endif

@@ -1,0 +1,181 @@
+/* This node's part of a trace: records from the tracer thread, then rejections, audit records and
+ * log lines on the ledger thread. */
+#include "admin/ask.h"
+
+#include "auditstore/auditlog.h"
+#include "auditstore/refusals.h"
+#include "base/codec.h"
+#include "base/mem.h"
+#include "logstore/logstore.h"
+#include "policy/correlation.h"
+#include "tracer/tracer.h"
+
+enum { PAGE_ENTRIES = 1000, PAGES_MAX = 20 /* of each kind of entry */ };
+
+struct trace_ask {
+    struct tracer_job job; /* must be the first member */
+    struct ask *ask;
+    struct timeline timeline;
+};
+
+/* Appends a page of entries to *out, separated by commas. *next is the cursor, before and after. */
+static int find_page(struct ask *a, struct ledger *l, enum timeline_kind kind, int64_t *next,
+                     struct bytes *out)
+{
+    const struct api_question *q = a->question;
+    struct slice id = correlation_canonical(q->name);
+    struct err err;
+    if (kind == TIMELINE_REJECTION) {
+        struct ledger_query query = {.topics = q->topics,
+                                     .correlation_id = id,
+                                     .by_content = true,
+                                     .since_ms = q->since_ms,
+                                     .until_ms = q->until_ms,
+                                     .after = *next,
+                                     .ascending = true,
+                                     .limit = PAGE_ENTRIES};
+        return ledger_find(l, &query, out, next, &err);
+    }
+    if (kind == TIMELINE_DENIAL) {
+        struct refusals_query query = {
+            .correlation_id = id, .after = *next, .ascending = true, .limit = PAGE_ENTRIES};
+        return refusals_find(ledger_refusals(l), &query, out, next, &err);
+    }
+    struct auditlog_query query = {.correlation_id = id, .after = *next, .limit = PAGE_ENTRIES};
+    return auditlog_find(a->config->folder->dir_fd, &query, out, next, &err);
+}
+
+static bool read_time(const struct json_doc *doc, uint32_t entry, int64_t *ms)
+{
+    uint32_t time = json_get(doc, entry, "time");
+    return json_type(doc, time) == JSON_STRING && time_parse(json_raw(doc, time), ms);
+}
+
+static bool add_page(struct timeline *t, enum timeline_kind kind, int32_t node, struct slice array)
+{
+    struct json_doc doc = {0};
+    bool parsed = json_parse(&doc, array, NULL, NULL) == 0;
+    for (uint32_t i = parsed ? json_first(&doc, 0) : JSON_NONE; i != JSON_NONE;
+         i = json_sibling(&doc, 0, i)) {
+        int64_t time_ms, number;
+        if (read_time(&doc, i, &time_ms) &&
+            json_int64(&doc, json_get(&doc, i, kind == TIMELINE_AUDIT ? "seq" : "id"), &number))
+            timeline_add_entry(t, kind, time_ms, node, number, json_raw(&doc, i));
+    }
+    json_free(&doc);
+    return parsed;
+}
+
+static void add_entries(struct ask *a, struct ledger *l, struct timeline *t,
+                        enum timeline_kind kind)
+{
+    int32_t node = kind == TIMELINE_AUDIT ? 0 : a->config->folder->node_id;
+    struct bytes page = {0};
+    int64_t next = -1;
+    bool ok = true;
+    for (int i = 0; ok && i < PAGES_MAX && (i == 0 || next >= 0); i++) {
+        bytes_clear(&page);
+        bytes_add_u8(&page, '[');
+        ok = find_page(a, l, kind, &next, &page) == 0;
+        bytes_add_u8(&page, ']');
+        ok = ok && add_page(t, kind, node, bytes_slice(&page));
+    }
+    if (!ok || next >= 0)
+        timeline_add_gap(t, kind == TIMELINE_REJECTION ? "ledger" : "audit", SLICE_NULL, -1);
+    bytes_free(&page);
+}
+
+/* Adds a page of the log store's response. Returns whether more lines follow after *last. */
+static bool add_log_page(struct timeline *t, struct slice page, struct logstore_position *last)
+{
+    struct json_doc doc = {0};
+    uint32_t root = json_parse(&doc, page, NULL, NULL) == 0 ? 0 : JSON_NONE;
+    uint32_t items = json_get(&doc, root, "items");
+    for (uint32_t i = items == JSON_NONE ? JSON_NONE : json_first(&doc, items); i != JSON_NONE;
+         i = json_sibling(&doc, items, i)) {
+        int64_t time_ms, node;
+        if (!read_time(&doc, i, &time_ms) || !json_int64(&doc, json_get(&doc, i, "node"), &node) ||
+            !json_int64(&doc, json_get(&doc, i, "seq"), &last->seq))
+            continue;
+        last->node = (int32_t)node;
+        timeline_add_entry(t, TIMELINE_LOG, time_ms, last->node, last->seq, json_raw(&doc, i));
+    }
+    bool more = json_type(&doc, json_get(&doc, root, "more")) == JSON_TRUE;
+    json_free(&doc);
+    return more;
+}
+
+/* The store also has the recent lines of other nodes, including those that are down. */
+static void add_log_lines(struct ask *a, struct timeline *t, struct slice id)
+{
+    struct logstore_position last = {0};
+    struct logstore_query q = {
+        .least = LOG_DEBUG, .correlation_id = id, .after = &last, .limit = PAGE_ENTRIES};
+    struct bytes page = {0};
+    bool more = true;
+    for (int i = 0; more && i < PAGES_MAX; i++, q.after_n = 1) {
+        bytes_clear(&page);
+        logstore_find(a->config->logs, &q, &page);
+        more = add_log_page(t, bytes_slice(&page), &last);
+    }
+    if (more)
+        timeline_add_gap(t, "logs", SLICE_NULL, -1);
+    bytes_free(&page);
+}
+
+static void finish(struct trace_ask *x, const struct err *err)
+{
+    struct ask *a = x->ask;
+    timeline_clear(&x->timeline);
+    mem_free(x);
+    ask_done(a, err);
+}
+
+static void on_ledger(void *arg, struct ledger *l)
+{
+    struct trace_ask *x = arg;
+    struct ask *a = x->ask;
+    struct ledger_facts facts;
+    add_entries(a, l, &x->timeline, TIMELINE_REJECTION);
+    ledger_facts(l, &facts);
+    if (facts.dropped || facts.failed)
+        timeline_add_gap(&x->timeline, "ledger-dropped", SLICE_NULL, -1);
+    if (a->question->trace.audit_log)
+        add_entries(a, l, &x->timeline, TIMELINE_AUDIT);
+    if (a->question->trace.sees_audit) {
+        add_entries(a, l, &x->timeline, TIMELINE_DENIAL);
+        add_log_lines(a, &x->timeline, correlation_canonical(a->question->name));
+    }
+    timeline_write(&x->timeline, &a->reply->body);
+    finish(x, NULL);
+}
+
+static void on_searched(struct tracer_job *job, const struct err *err)
+{
+    struct trace_ask *x = (struct trace_ask *)job;
+    struct err busy;
+    if (err || job->places.p) {
+        finish(x, err);
+    } else if (!ledger_run(x->ask->config->ledger, on_ledger, x)) {
+        err_set(&busy, ERR_UNAVAILABLE, "too many searches are pending: try again");
+        finish(x, &busy);
+    }
+}
+
+void answer_trace(struct ask *a)
+{
+    const struct api_question *q = a->question;
+    struct trace_ask *x = MEM_NEW(struct trace_ask);
+    x->ask = a;
+    x->timeline = (struct timeline){.after = q->trace.cursor,
+                                    .since_ms = q->since_ms,
+                                    .until_ms = q->until_ms,
+                                    .limit = (size_t)q->limit};
+    x->job = (struct tracer_job){.id = q->name,
+                                 .topics = q->topics,
+                                 .timeline = &x->timeline,
+                                 .places = q->trace.places,
+                                 .out = &a->reply->body,
+                                 .done = on_searched};
+    tracer_submit(a->config->tracer, &x->job);
+}

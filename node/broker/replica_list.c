@@ -1,0 +1,37 @@
+#include "broker/replica_list.h"
+
+#include "broker/partitions/stable.h"
+
+struct replica_list broker_list_replicas(struct broker *b, struct arena *a)
+{
+    struct replica_list list = {.store_id = store_id(b->store)};
+    size_t most = 1;
+    if (!b->view)
+        return list;
+    list.view = view_ref(b->view);
+    for (struct plog *log = NULL; (log = store_next(b->store, log));)
+        most++;
+    list.replica = arena_alloc(a, most * sizeof *list.replica);
+    for (struct plog *log = NULL; (log = store_next(b->store, log));) {
+        const struct partition *p = plog_user(log);
+        if (p)
+            list.replica[list.n++] = (struct listed_replica){.topic = p->topic->view,
+                                                             .log = plog_list_segments(log, a),
+                                                             .high_watermark = p->high_watermark,
+                                                             .leads = p->role == ROLE_LEADER};
+    }
+    return list;
+}
+
+const char *broker_transaction_state(struct broker *b, const struct plog_id *id,
+                                     int64_t producer_id, int64_t offset)
+{
+    const struct plog *log = store_find(b->store, id);
+    const struct partition *p = log ? plog_user(log) : NULL;
+    if (!p || p->incomplete)
+        return "open";
+    if (partition_is_aborted(p, producer_id, offset))
+        return "aborted";
+    int64_t since = partition_open_since(p, producer_id);
+    return since >= 0 && since <= offset ? "open" : "committed";
+}

@@ -1,0 +1,27 @@
+/* Read-only descriptions of this node's replicas, for searches on other threads. */
+#ifndef BROKER_REPLICA_LIST_H
+#define BROKER_REPLICA_LIST_H
+
+#include "broker/broker.h"
+#include "log/segment_list.h"
+
+struct listed_replica {
+    const struct view_topic *topic;
+    struct plog_segments log;
+    int64_t high_watermark;
+    bool leads;
+};
+
+struct replica_list {
+    const struct view *view; /* a new reference; NULL before the first view */
+    uint64_t store_id;
+    struct listed_replica *replica; /* in the arena */
+    size_t n;
+};
+
+struct replica_list broker_list_replicas(struct broker *b, struct arena *a);
+/* The state of the transaction that wrote this offset: "committed", "aborted" or "open". */
+const char *broker_transaction_state(struct broker *b, const struct plog_id *id,
+                                     int64_t producer_id, int64_t offset);
+
+#endif

@@ -1,0 +1,32 @@
+/* Extracts the IDs by which a trace finds a record: those in well-known headers and CloudEvents
+ * attributes, and those that the contract's field `index` names. */
+#ifndef EVENTS_RECORD_IDS_H
+#define EVENTS_RECORD_IDS_H
+
+#include "catalogue/view.h"
+#include "wire/batch.h"
+
+enum { RECORD_IDS_MAX = 1000 }; /* of one record */
+
+struct record_id {
+    struct slice text;
+    struct slice source; /* the header's name, or the item of `index` */
+    bool is_content;     /* part of the key or value, or named by the contract */
+};
+
+struct record_ids; /* the working memory of one thread */
+struct record_ids *record_ids_new(void);
+void record_ids_free(struct record_ids *x); /* NULL is allowed */
+
+/* The topic whose contract describes the records of t: for a quarantine, retry or dead-letter
+ * topic the original one, otherwise t. */
+const struct view_topic *record_ids_origin(const struct view *v, const struct view_topic *t);
+/* Differs between two versions of a topic if their records may have different IDs. */
+uint64_t record_ids_digest(const struct view *v, const struct view_topic *t);
+/* Selects the topic of the following records. Both are borrowed until then; t may be NULL. */
+void record_ids_select(struct record_ids *x, const struct view *v, const struct view_topic *t);
+/* Returns the number of IDs. They are valid until the next call, and as long as the record. */
+size_t record_ids_read(struct record_ids *x, const struct wire_record *r,
+                       const struct record_id **out);
+
+#endif

@@ -1,0 +1,60 @@
+/* The index of IDs: one file of sorted runs for each segment (docs/internals/trace.md). The files
+ * are derived data and are never synced. Whatever is missing, damaged or outdated is scanned by
+ * searches and rebuilt by index_extend. One thread owns the index and its directory. */
+#ifndef TRACE_INDEX_H
+#define TRACE_INDEX_H
+
+#include "events/record_ids.h"
+#include "log/segment_list.h"
+
+#define INDEX_DIRECTORY "ids"
+
+struct index;
+
+/* A replica, as the owner of the log has last described it. */
+struct index_replica {
+    const struct plog_segments *log;
+    const struct view *view;
+    const struct view_topic *topic; /* NULL: only well-known headers count */
+    uint64_t digest;                /* record_ids_digest */
+};
+
+/* `seed` keys the hash of IDs and must stay the same for the data directory. */
+struct index *index_new(struct disk *disk, uint64_t seed);
+void index_free(struct index *x);
+void index_release_memory(struct index *x); /* frees the working memory */
+
+/* Call index_keep for every replica, then index_sweep to remove the files of all other segments. */
+void index_keep(struct index *x, const struct index_replica *r);
+void index_sweep(struct index *x);
+
+/* Bytes of the i-th segment that a search would have to scan. */
+uint32_t index_backlog_bytes(struct index *x, const struct index_replica *r, size_t i);
+
+struct index_progress {
+    uint64_t read_bytes; /* of the segment */
+    size_t entries;
+    bool failed; /* a batch was unreadable, or the file could not be written */
+};
+/* Indexes about max_bytes more of the i-th segment. Does nothing if the index is complete. */
+struct index_progress index_extend(struct index *x, const struct index_replica *r, size_t i,
+                                   uint32_t max_bytes);
+
+struct index_search {
+    struct slice id; /* correlation_canonical */
+    int64_t below;   /* only offsets from the log start up to this one */
+    void (*found)(void *arg, const struct wire_batch *b, const struct wire_record *record,
+                  const struct record_id *id);
+    bool (*is_late)(void *arg); /* asked before each batch; may be NULL */
+    void *arg;
+};
+enum index_outcome { INDEX_COMPLETE, INDEX_LATE, INDEX_DAMAGED };
+
+/* Together, in this order, these report each matching record of the i-th segment once: first from
+ * the indexed part, and then by scanning the backlog. */
+enum index_outcome index_look_up(struct index *x, const struct index_replica *r, size_t i,
+                                 const struct index_search *q);
+enum index_outcome index_scan(struct index *x, const struct index_replica *r, size_t i,
+                              const struct index_search *q);
+
+#endif

@@ -1,0 +1,140 @@
+#include "trace/record_item.h"
+
+#include "events/signer.h"
+#include "events/value.h"
+#include "policy/quarantine.h"
+
+enum { SHOWN_MAX_BYTES = 1024 }; /* of a key or a header */
+
+static const uint8_t *find_key(void *arg, const char *kid)
+{
+    const struct record_hit *hit = arg;
+    const struct view_key *k = view_key_by_id(hit->view, slice_str(kid));
+    return k ? k->key->public_key : NULL;
+}
+
+static struct schema *no_schema(void *arg, const struct frame_name *name)
+{
+    (void)arg, (void)name;
+    return NULL;
+}
+
+static struct slice header_of(const struct record_hit *hit, const char *name)
+{
+    struct slice value;
+    if (!wire_record_header_find(hit->record, name, &value))
+        return SLICE_NULL;
+    return slice_of(value.p, value.n < SHOWN_MAX_BYTES ? value.n : SHOWN_MAX_BYTES);
+}
+
+static bool has_principal(const struct producer *p, struct slice principal)
+{
+    for (size_t i = 0; i < p->principals.n; i++)
+        if (!principal.n || slice_eq(p->principals.item[i], principal))
+            return true;
+    return false;
+}
+
+/* The log does not store who sent an unsigned record. Returns the only Producer that may write
+ * such records to the topic, if there is exactly one. The principal may be unknown. */
+static const struct producer *granted_producer(const struct view *v, struct slice topic,
+                                               struct slice principal)
+{
+    const struct producer *only = NULL;
+    size_t from, n = view_documents_of(v, DOCUMENT_PRODUCER, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct producer *p = &view_document_at(v, i)->document->producer;
+        if (!has_principal(p, principal) || !view_producer_granted(p, topic))
+            continue;
+        if (only)
+            return NULL;
+        only = p;
+    }
+    return only;
+}
+
+static void put_writer(struct json_writer *w, struct record_hit hit, struct slice principal)
+{
+    const struct view_topic *origin = record_ids_origin(hit.view, hit.topic);
+    struct values values;
+    struct signer signer;
+    values_init(&values, no_schema, NULL);
+    struct sign_record r = values_record(&values, origin->name, hit.record);
+    signer_check(&r, find_key, &hit, &signer);
+    values_free(&values);
+    const struct producer *p = NULL;
+    if (signer.state == SIGNER_VALID)
+        p = view_key_by_id(hit.view, slice_str(signer.kid))->producer;
+    else if (signer.state == SIGNER_NONE && origin->governed &&
+             origin->contract->mode != MODE_SHADOW)
+        p = granted_producer(hit.view, origin->name, principal);
+    json_member_text(w, "producer", p ? p->name : SLICE_NULL);
+    json_member_cstr(w, "producer_from",
+                     !p                             ? NULL
+                     : signer.state == SIGNER_VALID ? "signature"
+                                                    : "grant");
+    json_member_known(w, "producer_id", hit.batch->producer_id);
+    signer_put(w, signer.state, signer.kid);
+}
+
+static void put_quarantined(struct json_writer *w, const struct record_hit *hit)
+{
+    json_member_text(w, "code", header_of(hit, quarantine_header_name[QUARANTINE_CODE]));
+    json_member_text(w, "path", header_of(hit, quarantine_header_name[QUARANTINE_PATH]));
+    json_member_text(w, "detail", header_of(hit, quarantine_header_name[QUARANTINE_DETAIL]));
+    json_member_text(w, "client_id", header_of(hit, quarantine_header_name[QUARANTINE_CLIENT]));
+}
+
+static void put_retry(struct json_writer *w, const struct record_hit *hit,
+                      const struct ladder_name *l)
+{
+    char room[LADDER_NAME_SIZE];
+    struct slice text = header_of(hit, ladder_header_name[LADDER_ATTEMPTS]);
+    int64_t attempts = text.n && text.n < 10 ? 0 : -1;
+    for (size_t i = 0; i < text.n && attempts >= 0; i++)
+        attempts = text.p[i] >= '0' && text.p[i] <= '9' ? attempts * 10 + text.p[i] - '0' : -1;
+    json_member_text(w, "group", ladder_group(l, room));
+    json_member_known(w, "attempts", attempts);
+    json_member_text(w, "reason", header_of(hit, ladder_header_name[LADDER_REASON]));
+    json_member_text(w, "origin", header_of(hit, ladder_header_name[LADDER_ORIGIN]));
+    json_member_text(w, "principal", header_of(hit, ladder_header_name[LADDER_BY]));
+}
+
+void record_item_add(struct timeline *t, const struct record_hit *hit)
+{
+    const struct wire_batch *b = hit->batch;
+    int64_t offset = wire_record_offset(b, hit->record);
+    int64_t time_ms = b->attributes & WIRE_BATCH_LOG_APPEND_TIME
+                          ? b->max_timestamp
+                          : wire_record_timestamp(b, hit->record);
+    struct json_writer w;
+    struct ladder_name l;
+    struct timeline_item *item = timeline_add(t, TIMELINE_RECORD, time_ms, hit->topic->name,
+                                              hit->partition->partition, offset, &w);
+    if (!item)
+        return;
+    item->is_transactional = (b->attributes & WIRE_BATCH_TRANSACTIONAL) != 0;
+    item->partition = *hit->partition;
+    item->producer_id = b->producer_id;
+    item->offset = offset;
+    bool retried = view_ladder_name(hit->topic, &l), quarantined = view_is_quarantine(hit->topic);
+    const char *kind = quarantined ? "quarantined" : "record";
+    json_member_cstr(&w, "kind", !retried ? kind : l.rung == LADDER_DEAD ? "dead-letter" : "retry");
+    json_member_text(&w, "topic", hit->topic->name);
+    json_member_int(&w, "partition", hit->partition->partition);
+    json_member_int(&w, "offset", offset);
+    json_member_text(&w, "matched", hit->id->source);
+    if (hit->record->key.n <= SHOWN_MAX_BYTES)
+        values_put(&w, "key", values_kind(hit->record->key), hit->record->key);
+    if (!hit->record->value.p)
+        json_member_bool(&w, "tombstone", true);
+    struct slice principal = SLICE_NULL;
+    if (quarantined) {
+        principal = header_of(hit, quarantine_header_name[QUARANTINE_PRINCIPAL]);
+        json_member_text(&w, "principal", principal);
+        put_quarantined(&w, hit);
+    } else if (retried) {
+        put_retry(&w, hit, &l);
+    }
+    put_writer(&w, *hit, principal);
+}

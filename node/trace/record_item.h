@@ -1,0 +1,19 @@
+/* Describes a stored record as an item of a trace. */
+#ifndef TRACE_RECORD_ITEM_H
+#define TRACE_RECORD_ITEM_H
+
+#include "events/record_ids.h"
+#include "trace/timeline.h"
+
+struct record_hit {
+    const struct view *view;
+    const struct view_topic *topic;
+    const struct plog_id *partition;
+    const struct wire_batch *batch;
+    const struct wire_record *record;
+    const struct record_id *id;
+};
+
+void record_item_add(struct timeline *t, const struct record_hit *hit);
+
+#endif

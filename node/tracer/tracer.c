@@ -1,0 +1,269 @@
+#include "tracer/tracer.h"
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "threads/thread.h"
+#include "tracer/search.h"
+
+#include <stdatomic.h>
+#include <time.h>
+
+enum {
+    JOBS_MAX = 64,
+    STEP_BYTES = 4 << 20,
+    ROUND_MS = 1000,
+    IDLE_ROUND_MS = 8000,
+    SAVE_COMMITS_MS = 60000,
+    WARN_MS = 600000,
+    /* While records arrive, a smaller backlog is indexed only in every so many rounds. */
+    EAGER_BYTES = 64 << 10,
+    SMALL_ROUNDS = 8,
+    /* While records arrive, the thread rests for a multiple of the duration of a step, which limits
+       its share of both a processor and the disk. */
+    REST_WITH_IDS = 9,
+    REST_WITHOUT_IDS = 32,
+    REST_LEAST_NS = 10000000,
+    REST_MOST_NS = 2000000000,
+};
+
+struct tracer {
+    struct tracer_config config;
+    pthread_t thread;
+    pthread_mutex_t lock;
+    pthread_cond_t wake;
+    struct tracer_job *first, *last;
+    unsigned jobs_n;
+    bool stopping;
+    _Atomic uint64_t backlog_bytes;
+    /* Only the thread uses the rest. */
+    struct search_state state;
+    uint64_t rounds;
+    uint64_t log_sum; /* changes when a log grows */
+    bool is_busy;     /* a log has grown since the previous round */
+    size_t next;      /* the replica with which the next round begins */
+    uint64_t rest_ns; /* that the thread owes */
+    int64_t listed_ms, saved_ms, warned_ms;
+};
+
+/* Waits until the time or a job, and returns the job. *stopping is set if none will follow. */
+static struct tracer_job *wait_for_job(struct tracer *t, uint64_t until_ns, bool *stopping)
+{
+    struct timespec until = {(time_t)(until_ns / 1000000000), (long)(until_ns % 1000000000)};
+    (void)pthread_mutex_lock(&t->lock);
+    while (!t->first && !t->stopping && thread_clock_ns() < until_ns)
+        (void)pthread_cond_timedwait(&t->wake, &t->lock, &until);
+    struct tracer_job *job = t->first;
+    if (job) {
+        t->first = job->next;
+        t->jobs_n--;
+    }
+    *stopping = t->stopping && !job;
+    (void)pthread_mutex_unlock(&t->lock);
+    return job;
+}
+
+static bool is_wanted(struct tracer *t)
+{
+    (void)pthread_mutex_lock(&t->lock);
+    bool wanted = t->first || t->stopping;
+    (void)pthread_mutex_unlock(&t->lock);
+    return wanted;
+}
+
+static bool is_indexed(const struct listed_replica *r)
+{
+    return r->log.n && !r->topic->internal && !view_is_object_store(r->topic);
+}
+
+static bool begin_round(struct tracer *t)
+{
+    struct search_state *s = &t->state;
+    uint64_t sum = 0;
+    if (!search_state_refresh(s))
+        return false;
+    for (size_t i = 0; i < s->list.n; i++) {
+        const struct plog_segments *log = &s->list.replica[i].log;
+        sum += log->n ? (uint64_t)log->segment[log->n - 1].end : 0;
+        if (is_indexed(&s->list.replica[i]))
+            index_keep(s->index, &(struct index_replica){.log = log});
+    }
+    index_sweep(s->index);
+    t->rounds++;
+    t->is_busy = sum != t->log_sum;
+    t->log_sum = sum;
+    (void)search_state_read_commits(s);
+    if (thread_steady_ms() - t->saved_ms >= SAVE_COMMITS_MS) {
+        t->saved_ms = thread_steady_ms();
+        search_state_save_commits(s);
+    }
+    return true;
+}
+
+static void measure_backlog(struct tracer *t)
+{
+    struct search_state *s = &t->state;
+    uint64_t sum = 0;
+    for (size_t i = 0; i < s->list.n; i++) {
+        struct index_replica r = search_state_replica(s, i);
+        for (size_t k = 0; k < r.log->n && is_indexed(&s->list.replica[i]); k++)
+            sum += index_backlog_bytes(s->index, &r, k);
+    }
+    t->backlog_bytes = sum;
+}
+
+static void note_failure(struct tracer *t, const struct index_replica *r)
+{
+    if (t->warned_ms && thread_steady_ms() - t->warned_ms < WARN_MS)
+        return;
+    t->warned_ms = thread_steady_ms();
+    log_event(LOG_INFO, "trace", "indexing of a segment is postponed",
+              LOG_S("topic", r->topic->name), LOG_I("partition", r->log->id.partition),
+              LOG_T("why", "the segment was removed or is damaged, or the disk is full"));
+}
+
+/* Takes one step in the newest segment that needs one. Returns whether it made progress. */
+static bool index_replica(struct tracer *t, size_t i)
+{
+    struct index *x = t->state.index;
+    struct index_replica r = search_state_replica(&t->state, i);
+    bool takes_small = !t->is_busy || t->rounds % SMALL_ROUNDS == 0;
+    for (size_t k = r.log->n; k-- > 0;) {
+        if (!r.log->segment[k].closed && !takes_small &&
+            index_backlog_bytes(x, &r, k) < EAGER_BYTES)
+            continue;
+        uint64_t began_ns = thread_clock_ns();
+        struct index_progress p = index_extend(x, &r, k, STEP_BYTES);
+        if (p.failed)
+            note_failure(t, &r);
+        if (!p.read_bytes)
+            continue;
+        uint64_t by_rate_ns = p.read_bytes * 1000000000 / (uint64_t)t->config.rate_bytes;
+        uint64_t factor = !t->is_busy ? 0 : p.entries ? REST_WITH_IDS : REST_WITHOUT_IDS;
+        uint64_t by_load_ns = (thread_clock_ns() - began_ns) * factor;
+        by_load_ns = by_load_ns < REST_MOST_NS ? by_load_ns : REST_MOST_NS;
+        t->rest_ns += by_rate_ns > by_load_ns ? by_rate_ns : by_load_ns;
+        return !p.failed;
+    }
+    return false;
+}
+
+/* Visits the replicas in turn. Returns true if it stopped before all of them were complete. */
+static bool index_some(struct tracer *t)
+{
+    const struct replica_list *list = &t->state.list;
+    for (size_t complete = 0; complete < list->n;) {
+        t->next = (t->next + 1) % list->n;
+        if (!is_indexed(&list->replica[t->next]) || !index_replica(t, t->next)) {
+            complete++;
+            continue;
+        }
+        complete = 0;
+        if (t->rest_ns >= REST_LEAST_NS || is_wanted(t))
+            return true;
+    }
+    return false;
+}
+
+/* Returns how long to wait before the next call. */
+static uint64_t work(struct tracer *t, int64_t *pause_ms)
+{
+    bool builds = t->config.rate_bytes > 0;
+    if (!t->state.list.view || thread_steady_ms() - t->listed_ms >= ROUND_MS) {
+        t->listed_ms = thread_steady_ms();
+        if (!begin_round(t))
+            return ROUND_MS * UINT64_C(1000000);
+        measure_backlog(t);
+    }
+    if (builds && index_some(t)) {
+        uint64_t rest_ns = t->rest_ns;
+        t->rest_ns = 0;
+        return rest_ns;
+    }
+    t->rest_ns = 0;
+    measure_backlog(t);
+    index_release_memory(t->state.index);
+    *pause_ms = t->is_busy ? ROUND_MS : *pause_ms < IDLE_ROUND_MS ? 2 * *pause_ms : IDLE_ROUND_MS;
+    return (uint64_t)*pause_ms * 1000000;
+}
+
+static void *tracer_main(void *arg)
+{
+    struct tracer *t = arg;
+    int64_t pause_ms = ROUND_MS;
+    uint64_t next_ns = thread_clock_ns() + ROUND_MS * UINT64_C(1000000);
+    thread_yield_to_others();
+    t->saved_ms = thread_steady_ms();
+    for (bool stopping = false; !stopping;) {
+        struct tracer_job *job = wait_for_job(t, next_ns, &stopping);
+        if (job)
+            search_run(&t->state, job);
+        if (!stopping && thread_clock_ns() >= next_ns) {
+            uint64_t wait_ns = work(t, &pause_ms);
+            next_ns = thread_clock_ns() + wait_ns;
+        }
+        plain_disk_close(&t->state.disk);
+    }
+    search_state_save_commits(&t->state);
+    search_state_free(&t->state);
+    return NULL;
+}
+
+int tracer_start(struct tracer **out, const struct tracer_config *config, struct err *err)
+{
+    struct tracer *t = MEM_NEW(struct tracer);
+    pthread_condattr_t steady;
+    t->config = *config;
+    search_state_init(&t->state, config);
+    (void)pthread_mutex_init(&t->lock, NULL);
+    (void)pthread_condattr_init(&steady);
+    (void)pthread_condattr_setclock(&steady, CLOCK_MONOTONIC);
+    (void)pthread_cond_init(&t->wake, &steady);
+    (void)pthread_condattr_destroy(&steady);
+    int rc = thread_start(&t->thread, "writ-tracer", tracer_main, t, err);
+    if (rc)
+        tracer_free(t);
+    else
+        *out = t;
+    return rc;
+}
+
+void tracer_submit(struct tracer *t, struct tracer_job *job)
+{
+    struct err err;
+    job->next = NULL;
+    job->submitted_ms = thread_steady_ms();
+    (void)pthread_mutex_lock(&t->lock);
+    bool queued = !t->stopping && t->jobs_n < JOBS_MAX;
+    if (queued) {
+        *(t->first ? &t->last->next : &t->first) = job;
+        t->last = job;
+        t->jobs_n++;
+        (void)pthread_cond_signal(&t->wake);
+    }
+    (void)pthread_mutex_unlock(&t->lock);
+    if (queued)
+        return;
+    err_set(&err, ERR_UNAVAILABLE, "too many searches are pending: try again");
+    job->done(job, &err);
+}
+
+uint64_t tracer_backlog_bytes(const struct tracer *t)
+{
+    return t->backlog_bytes;
+}
+
+void tracer_stop(struct tracer *t)
+{
+    (void)pthread_mutex_lock(&t->lock);
+    t->stopping = true;
+    (void)pthread_cond_signal(&t->wake);
+    (void)pthread_mutex_unlock(&t->lock);
+    (void)pthread_join(t->thread, NULL);
+}
+
+void tracer_free(struct tracer *t)
+{
+    (void)pthread_cond_destroy(&t->wake);
+    (void)pthread_mutex_destroy(&t->lock);
+    mem_free(t);
+}

@@ -1,0 +1,39 @@
+/* The tracer thread builds the index of IDs and the history of commits in the background, and
+ * searches them (docs/internals/trace.md). */
+#ifndef TRACER_TRACER_H
+#define TRACER_TRACER_H
+
+#include "runtime/runtime.h"
+#include "trace/timeline.h"
+
+struct tracer;
+
+struct tracer_config {
+    struct runtime *runtime;
+    int dir_fd;         /* of the data directory */
+    int64_t rate_bytes; /* of segments indexed per second; 0: no index is built */
+};
+
+/* A search for the records of an ID or, if `places` is set, for the commits past some records. The
+ * caller owns the job and everything it points to, and leaves it alone until `done`. */
+struct tracer_job {
+    struct slice id;
+    struct slice topics; /* their names, each between newlines; NULL: all */
+    struct timeline *timeline;
+    struct slice places; /* "TOPIC:PARTITION:OFFSET", separated by commas */
+    struct bytes *out;   /* for `places`: {"places": [[GROUP, ...], ...], "partial": BOOL} */
+    void (*done)(struct tracer_job *job, const struct err *err); /* NULL: success */
+    struct tracer_job *next;
+    int64_t submitted_ms;
+};
+
+int tracer_start(struct tracer **out, const struct tracer_config *config, struct err *err);
+/* From any thread. Calls job->done exactly once, on the tracer thread or immediately. */
+void tracer_submit(struct tracer *t, struct tracer_job *job);
+/* Bytes of segments that were not indexed at the last check. From any thread. */
+uint64_t tracer_backlog_bytes(const struct tracer *t);
+/* Joins the thread. Call it before runtime_stop. Later jobs fail. */
+void tracer_stop(struct tracer *t);
+void tracer_free(struct tracer *t);
+
+#endif

@@ -1,0 +1,7 @@
+set(log ${CMAKE_CURRENT_SOURCE_DIR}/../log)
+writ_test(NAME trace_index SOURCES test_index.c ${log}/clean_model.c ${log}/log_fixture.c USES trace log harness ARGS 40)
+target_include_directories(test_trace_index PRIVATE ${log})
+add_test(NAME trace_index_long COMMAND test_trace_index 500)
+set_tests_properties(trace_index_long PROPERTIES TIMEOUT 900 LABELS "unit;slow")
+writ_test(NAME trace_commits SOURCES test_commits.c ${log}/log_fixture.c USES trace log harness)
+target_include_directories(test_trace_commits PRIVATE ${log})
