@@ -19,7 +19,7 @@ set(confluent_cases # need packages from PyPI
 set(prometheus_cases # need Prometheus, which tests/run does not install
     "^alarms[.](a_healthy|disks)" "^dashboard[.]")
 set(soak_cases # too long for the gate
-    "^otlp_collector[.]" "^events_crowd[.]" "^events_websocket_browser[.]" "^events_gateway[.]a_busy"
+    "^otlp_collector[.]" "^application_logs[.]" "^events_crowd[.]" "^events_websocket_browser[.]" "^events_gateway[.]a_busy"
     "^events_read_browser[.]" "^events_(tutorial|openapi)[.]"
     "^alarms[.](consumers|limits|clocks|faults|cluster)")
 set(otlp_packages "confluent-kafka==2.16.1 protobuf==7.37.1 opentelemetry-proto==1.45.1 opentelemetry-sdk==1.45.1 \
