@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 static const struct {
@@ -157,16 +158,17 @@ void otlp_read_resource(int32_t node_id, const char *cluster_id, struct bytes *o
 {
     const char *list = variable("OTEL_RESOURCE_ATTRIBUTES"),
                *service = variable("OTEL_SERVICE_NAME");
-    char instance[128], host[256] = "";
+    char instance[128];
+    struct utsname system = {0};
     (void)snprintf(instance, sizeof instance, "%s/%d", cluster_id, node_id);
-    (void)gethostname(host, sizeof host - 1);
+    (void)uname(&system);
     struct {
         const char *name;
         struct slice value;
     } own[] = {{"service.name", SLICE_LIT("writ")},
                {"service.version", slice_str(writ_version)},
                {"service.instance.id", slice_str(instance)},
-               {"host.name", slice_str(host)},
+               {"host.name", slice_str(system.nodename)},
                {"writ.cluster.id", slice_str(cluster_id)}};
     const size_t n = sizeof own / sizeof *own;
     struct slice name, value;
