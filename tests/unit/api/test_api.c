@@ -27,7 +27,7 @@ struct world {
 /* The last answer. */
 struct answer {
     int status;
-    char text[262144];
+    char text[1 << 20];
     char etag[64];
     struct json_doc doc;
 };
