@@ -89,8 +89,10 @@ static void flight_add(struct send_queue *q, struct send_record *r)
 static void flight_fill(struct send_queue *q, size_t max_bytes, struct send_request **done)
 {
     struct send_record **at = &q->first, *passed = NULL;
+    size_t most = q->resend_n ? q->resend_n : SIZE_MAX;
+    q->resend_n = 0;
     q->flight_bytes = WIRE_BATCH_HEADER_BYTES;
-    while (*at && fits(q, *at, max_bytes)) {
+    for (size_t i = 0; i < most && *at && fits(q, *at, max_bytes); i++) {
         struct send_record *r = *at;
         bool waits = r->deferred && q->flight_n > 0;
         r->deferred = false;
@@ -134,9 +136,12 @@ bool send_queue_next(struct send_queue *q, size_t max_bytes, struct bytes *out,
 
 /* ---- Outcomes ---- */
 
-/* Puts the records in flight that have no outcome back at the front of the queue. */
+/* Puts the records in flight that have no outcome back at the front of the queue. No other
+ * record may take the place of a deferred one: it could be deferred in turn, without end. */
 static void flight_return(struct send_queue *q)
 {
+    size_t returned_n = 0;
+    bool defers = false;
     while (q->flight_n > 0) {
         struct send_record *r = q->flight[--q->flight_n];
         if (r->state != SEND_WAITING)
@@ -144,7 +149,10 @@ static void flight_return(struct send_queue *q)
         r->next = q->first;
         q->last = q->first ? q->last : r;
         q->first = r;
+        returned_n++;
+        defers |= r->deferred;
     }
+    q->resend_n = defers ? returned_n : 0;
 }
 
 static void fail_flight(struct send_queue *q, const struct send_problem *problem,

@@ -17,6 +17,7 @@ struct send_queue {
         *flight; /* owned; the records of the batch in flight, which are not queued */
     size_t flight_n, flight_cap;
     size_t flight_bytes;
+    size_t resend_n;    /* the next batch is taken from so many records at the front; 0: any */
     size_t split_bytes; /* the size limit after a batch was too large; 0: none */
 };
 
