@@ -2,8 +2,9 @@
  *
  * Each batch in flight borrows a slot of its partition, which is a producer ID with an epoch and
  * the next sequence number. A slot carries one batch at a time, so a rejected batch never makes
- * another one arrive out of order. If it is unknown whether a batch was stored, its slot continues
- * with a new epoch, which also fences the batch should it still arrive. */
+ * another one arrive out of order. After any failure the slot continues with a new epoch: if the
+ * batch was appended after all, a broker would take another with its numbers for a retry, and
+ * acknowledge it without storing it. The new epoch also fences a batch that is still under way. */
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
@@ -271,7 +272,7 @@ static void on_produced(void *arg, const struct call_result *result)
             start(b);
             return;
         }
-    } else if (b->in_doubt) {
+    } else {
         next_epoch(b);
     }
     release_slot(b);
