@@ -20,6 +20,7 @@ writ_room(NAME events PURE
     send_response.c
     signer.c
     ticket.c
+    topic_schema.c
     value.c
     websocket.c
   USES catalogue wire timer policy sign schema base

@@ -110,6 +110,8 @@ struct send_request {
  * records are SEND_WAITING or SEND_UNCONVERTED. It may compile a schema, and may run on any
  * thread. */
 void send_prepare(struct send_request *r, const struct send_input *in);
+/* Whether the request may name schemas in the registry, which send_prepare then compiles. */
+bool send_may_name_schema(const struct send_input *in);
 void send_request_free(struct send_request *r);
 
 /* Rejects the whole request, and returns false. */

@@ -1,7 +1,7 @@
 /* Converts keys and values that were sent as JSON to the format and framing of the contract. */
 #include "events/send_parse.h"
 
-#include "catalogue/subjects.h"
+#include "events/topic_schema.h"
 
 /* How keys or values are stored. */
 struct target {
@@ -68,7 +68,8 @@ static const struct target *target_of_id(struct converter *c, bool is_key, int32
     if (id == 0 || t->schema_id == id)
         return id ? t : NULL;
     const struct view_schema *s = view_schema_by_id(c->p->in->view, SLICE_LIT(""), id);
-    struct schema *schema = s ? view_schema_compile(c->p->in->view, s) : NULL;
+    bool usable = s && topic_may_use_schema(c->p->in->view, c->p->in->topic, s);
+    struct schema *schema = usable ? view_schema_compile(c->p->in->view, s) : NULL;
     if (!schema)
         return NULL;
     schema_unref(t->schema);

@@ -92,6 +92,12 @@ static enum proxy_type v2_type(struct slice media_type)
     return slice_eq_str(stem, "application/vnd.kafka") ? PROXY_BINARY : PROXY_TYPES;
 }
 
+bool send_may_name_schema(const struct send_input *in)
+{
+    return in->dialect == SEND_PROXY_V3 ||
+           (in->dialect == SEND_PROXY_V2 && v2_type(in->media_type) > PROXY_JSON);
+}
+
 static void v2_record(struct send_parser *p, struct send_record *r, uint32_t object)
 {
     const struct json_doc *doc = &p->doc;

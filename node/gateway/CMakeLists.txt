@@ -19,6 +19,7 @@ writ_room(NAME gateway
     read_group.c
     read_quota.c
     read_request.c
+    read_seen.c
     read_sse.c
     read_start.c
     read_tickets.c

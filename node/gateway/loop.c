@@ -53,6 +53,19 @@ static bool question_is_allowed(void *arg, struct access_need need, struct slice
     return access_allows(&q);
 }
 
+/* Permissions on a retry topic derive from other names, but a deny on its own name applies. */
+static bool is_denied(struct access_question q, struct access_need need, struct slice name)
+{
+    struct access_answer answer;
+    if (!q.rules)
+        return false;
+    q.need = need;
+    q.name = name;
+    q.bounds = NULL;
+    access_decide(&q, &answer);
+    return !answer.allowed && answer.why == ACCESS_BY_GRANT;
+}
+
 bool gateway_allows(const struct gateway *g, const struct caller *c, struct access_need need,
                     struct slice name)
 {
@@ -71,14 +84,19 @@ bool gateway_allows(const struct gateway *g, const struct caller *c, struct acce
     }
     struct ladder_name retry;
     if (need.resource == ACCESS_TOPIC && view_ladder_origin(g->view, name, &retry))
-        return view_ladder_allows(&retry, need, name, question_is_allowed, &q);
+        return !is_denied(q, need, name) &&
+               view_ladder_allows(&retry, need, name, question_is_allowed, &q);
     return question_is_allowed(&q, need, name);
+}
+
+bool gateway_view_is_confirmed(const struct gateway *g)
+{
+    return !g->config.lease_checked || thread_boot_ms() <= atomic_load(&g->lease_until_ms);
 }
 
 bool gateway_lease_has_lapsed(const struct gateway *g)
 {
-    return g->config.lease_checked && g->view->access &&
-           thread_boot_ms() > atomic_load(&g->lease_until_ms);
+    return g->view->access && !gateway_view_is_confirmed(g);
 }
 
 /* ---- Timers ---- */

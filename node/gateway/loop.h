@@ -12,6 +12,8 @@ struct gateway;
 /* The current view, never NULL. It is replaced only between callbacks; take a reference to keep it
  * or any part of it longer. */
 const struct view *gateway_view(const struct gateway *g);
+/* False if the node has lost the controller, so that the view may name former leaders. */
+bool gateway_view_is_confirmed(const struct gateway *g);
 int32_t gateway_node_id(const struct gateway *g);
 int64_t gateway_now_ms(const struct gateway *g); /* monotonic; thread_time_ms is the time of day */
 uint64_t gateway_seed(const struct gateway *g);  /* random, for hash tables */

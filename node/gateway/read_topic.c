@@ -1,7 +1,7 @@
 #include "gateway/read_topic.h"
 
 #include "base/mem.h"
-#include "catalogue/subjects.h"
+#include "events/topic_schema.h"
 #include "policy/quarantine.h"
 
 enum {
@@ -29,31 +29,12 @@ static struct schema *compiled(struct read_topic *t, const struct view_schema *s
     return known->compiled;
 }
 
-static bool has_schema(const struct view_subject *subject, const struct view_schema *s)
-{
-    for (size_t i = 0; subject != NULL && i < subject->versions_n; i++)
-        if (subject->version[i].schema == s)
-            return true;
-    return false;
-}
-
-/* A decoded value reveals its schema's names. With access control, a record must not disclose the
- * schema of another subject in this way. */
-static bool may_use(const struct read_topic *t, const struct view_schema *s)
-{
-    for (int is_key = 0; is_key < 2 && t->view->access != NULL && t->origin != NULL; is_key++)
-        if (has_schema(view_topic_subject(t->view, t->origin, is_key), s) ||
-            has_schema(view_topic_writers(t->view, t->origin, is_key), s))
-            return true;
-    return t->view->access == NULL;
-}
-
 static struct schema *find_schema(void *arg, const struct frame_name *name)
 {
     struct read_topic *t = arg;
     const struct view_schema *s = name->id ? view_schema_by_id(t->view, SLICE_LIT(""), name->id)
                                            : view_schema_by_guid(t->view, name->guid, 0);
-    return s != NULL && may_use(t, s) ? compiled(t, s) : NULL;
+    return s != NULL && topic_may_use_schema(t->view, t->origin, s) ? compiled(t, s) : NULL;
 }
 
 static struct schema *older_schema(void *arg, bool is_key, size_t i)

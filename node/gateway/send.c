@@ -202,8 +202,8 @@ static uint64_t contract_hash(const struct view_topic *t)
 static bool is_quick(const struct operation *op, size_t body_bytes)
 {
     const struct view_topic *t = op->in.topic;
-    if (body_bytes > SEND_INLINE_BYTES || (!t->contract && op->in.dialect != SEND_NATIVE))
-        return false; /* the latter may name a schema in the registry */
+    if (body_bytes > SEND_INLINE_BYTES || send_may_name_schema(&op->in))
+        return false;
     if (!t->contract ||
         (t->contract->value.format <= SCHEMA_JSON && t->contract->key.format <= KEY_JSON))
         return true;

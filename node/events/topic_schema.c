@@ -1,0 +1,19 @@
+#include "events/topic_schema.h"
+
+static bool has_schema(const struct view_subject *subject, const struct view_schema *s)
+{
+    for (size_t i = 0; subject != NULL && i < subject->versions_n; i++)
+        if (subject->version[i].schema == s)
+            return true;
+    return false;
+}
+
+bool topic_may_use_schema(const struct view *v, const struct view_topic *t,
+                          const struct view_schema *s)
+{
+    for (int is_key = 0; is_key < 2 && v->access != NULL && t != NULL; is_key++)
+        if (has_schema(view_topic_subject(v, t, is_key), s) ||
+            has_schema(view_topic_writers(v, t, is_key), s))
+            return true;
+    return v->access == NULL;
+}

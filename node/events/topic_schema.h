@@ -1,0 +1,12 @@
+/* The registered schemas that may be applied to a topic's records. */
+#ifndef EVENTS_TOPIC_SCHEMA_H
+#define EVENTS_TOPIC_SCHEMA_H
+
+#include "catalogue/subjects.h"
+
+/* Decoded values and conversion errors reveal a schema's names, so with access control only the
+ * schemas of the topic's own subjects may be used. `t` may be NULL. */
+bool topic_may_use_schema(const struct view *v, const struct view_topic *t,
+                          const struct view_schema *s);
+
+#endif
