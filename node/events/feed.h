@@ -38,6 +38,7 @@ struct feed_demand {
     bool failed;     /* the last attempt did */
     uint64_t serial; /* of the fetch that is under way; 0: it is in feeds.unsent */
     int64_t not_before_ms;
+    int64_t ahead_since_ms; /* for the shell: its epoch is newer than the view's; 0: not seen */
     LIST_HEAD(, feed_waiter) waiters;
     LIST_ENTRY(feed_demand) in_feed;
     TAILQ_ENTRY(feed_demand) in_unsent;

@@ -19,6 +19,7 @@ enum {
     EXPANSION = 4,                /* how much larger than its fetch a chunk may be */
     DECODED_MAX_BYTES = 32 << 20, /* of one response; the rest is fetched again */
     SWEEP_MS = 1000,
+    VIEW_DELAY_MS = 3000, /* for the view to learn of a leader epoch that a cursor has */
 };
 
 /* One request that is under way. The response lists its partitions in the order of the demands. */
@@ -75,6 +76,23 @@ static void fetch_cancel(struct read_fetch *fetch)
 
 /* ---- responses ---- */
 
+/* A former leader lacks the records that a client has read from its successor. Its response looks
+ * like a truncation, and moving the cursor back would repeat those records. */
+static bool may_be_from_former_leader(struct read_fetcher *f, struct feed_demand *d,
+                                      const struct wire_fetch_response_partition *p)
+{
+    int64_t now_ms = gateway_now_ms(f->gateway);
+    if ((p->error_code != WIRE_E_OFFSET_OUT_OF_RANGE && p->diverging_epoch.end_offset < 0) ||
+        d->at.offset < p->log_start_offset)
+        return false;
+    if (!gateway_view_is_confirmed(f->gateway))
+        return true;
+    if (d->at.epoch <= topic_of(d)->topic->partition[d->feed->partition].leader_epoch)
+        return false;
+    d->ahead_since_ms = d->ahead_since_ms ? d->ahead_since_ms : now_ms;
+    return now_ms - d->ahead_since_ms < VIEW_DELAY_MS;
+}
+
 /* Returns the number of demands that the response has settled. */
 static size_t take_response(struct read_fetch *fetch, const struct wire_fetch_response *response)
 {
@@ -92,10 +110,16 @@ static size_t take_response(struct read_fetch *fetch, const struct wire_fetch_re
             if (p->error_code != 0 && p->error_code != WIRE_E_OFFSET_OUT_OF_RANGE)
                 (void)snprintf(f->why, sizeof f->why, "node %d responds with %s", fetch->node,
                                wire_error_name(p->error_code));
-            if (decoded > DECODED_MAX_BYTES || leader_of(d) != fetch->node)
+            if (decoded > DECODED_MAX_BYTES || leader_of(d) != fetch->node) {
                 feed_demand_again(d);
-            else
+            } else if (may_be_from_former_leader(f, d, p)) {
+                (void)snprintf(f->why, sizeof f->why,
+                               "the cursor is ahead of node %d, which may no longer be the leader",
+                               fetch->node);
+                feed_demand_failed(d, now_ms);
+            } else {
                 decoded += feed_demand_done(d, p, (size_t)partition_bytes(d) * EXPANSION, now_ms);
+            }
         }
     }
     return at;
