@@ -190,6 +190,8 @@ static void on_interrupt(struct exchange *x, enum exchange_interrupt why)
         exchange_cut(x);
         return;
     }
+    if (why == EXCHANGE_STOPPING && ((struct websocket *)x->state)->sends_n > 0)
+        send_stopping(x->gateway);
     read_problem_interrupted(&problem, why);
     on_ended(x->state, &problem);
 }

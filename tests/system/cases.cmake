@@ -4,7 +4,7 @@ set(slow_cases # too long for tests/run
     "^events_read[.](pages|streams)"
     "^revocation[.]readers" "^logs[.](fatal|unread)" "^approvals[.](joins|nobody)" "^visibility[.]no_"
     "^tracing[.]" "^backup_damage[.](a_survivor|secrets)" "^importing[.]too_many"
-    "^events_(gateway|websocket)[.]cluster" "^key_files[.]an_unreadable_key" "^local_commands[.]other_nodes" "^rescue_faults[.]"
+    "^events_(faults|gateway|websocket)[.]cluster" "^key_files[.]an_unreadable_key" "^local_commands[.]other_nodes" "^rescue_faults[.]"
     "^upgrading[.]upgrade_goes" "^versions[.]upgrade_replaces" "^rescue[.]one_survivor" "^large[.]the_controller_dies"
     "^backup_history[.]" "^backup_bucket[.]overlapping" "^backup[.]killed" "^openapi[.]requests" "^asyncapi[.]large"
     "^objects[.](removal|failover)"
