@@ -79,13 +79,28 @@ static void put_header(struct json_writer *w, struct slice name, const char *des
     json_end_object(w);
 }
 
+/* Not in `required`, or import would add them to headers.required. */
+static void put_cloudevent_id(struct json_writer *w, const struct contract *k)
+{
+    static const char *const names[] = {"ce_source", "ce_id"};
+    for (size_t n = 0; n < sizeof names / sizeof *names; n++) {
+        size_t i = 0;
+        while (i < k->headers_required.n && !slice_eq_str(k->headers_required.item[i], names[n]))
+            i++;
+        if (i == k->headers_required.n)
+            put_header(w, slice_str(names[n]),
+                       "Required: an event is stored once for each source and id");
+    }
+}
+
 static void put_headers(struct channel *c)
 {
     const struct contract *k = c->contract;
     struct json_writer *w = c->w;
     bool id = k->once.id == ONCE_HEADER, listed = false;
     bool attached = id && slice_eq_str(k->once.header, ATTACHMENT_HEADER);
-    if (!k->headers_required.n && !k->signing.required && !id && !attachments_are_allowed(k))
+    if (!k->headers_required.n && !k->signing.required && !id && k->once.id != ONCE_CLOUDEVENT &&
+        !attachments_are_allowed(k))
         return;
     for (size_t i = 0; i < k->headers_required.n; i++) {
         listed |= slice_eq(k->headers_required.item[i], k->once.header);
@@ -108,6 +123,8 @@ static void put_headers(struct channel *c)
     if (id && !listed) /* not in `required`, or import would add it to headers.required */
         put_header(w, k->once.header,
                    "The record's id (required): a record is stored once, however often it is sent");
+    if (k->once.id == ONCE_CLOUDEVENT)
+        put_cloudevent_id(w, k);
     if (attachments_are_allowed(k) && !attached)
         put_header(w, SLICE_LIT(ATTACHMENT_HEADER),
                    "The record's attachments, separated by commas: sha256:DIGEST for an object at "

@@ -11,11 +11,13 @@ static void tell_asked(struct plan *p, const struct contract *k)
     plan_impact(p, "once.asked", DOCUMENT_TOPIC, k->name, -1,
                 "a record whose %s%.*s the %s has stored within %s is acknowledged and not stored; "
                 "%s%s",
-                header ? "header " : "key id and jti", SLICE_FMT(k->once.header),
-                wide ? "topic" : "partition", window,
-                header                ? "a record without it violates the contract"
-                : k->signing.required ? "producers choose the jti"
-                                      : "an unsigned record is stored each time",
+                header                          ? "header "
+                : k->once.id == ONCE_CLOUDEVENT ? "CloudEvent source and id"
+                                                : "key id and jti",
+                SLICE_FMT(k->once.header), wide ? "topic" : "partition", window,
+                k->once.id != ONCE_SIGNATURE ? "a record without it violates the contract"
+                : k->signing.required        ? "producers choose the jti"
+                                             : "an unsigned record is stored each time",
                 wide ? "; each write waits for the leaders of all partitions" : "");
 }
 

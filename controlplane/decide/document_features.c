@@ -32,6 +32,7 @@ static bool allows_contract(struct plan *p, const struct contract *k)
     return needs_if(p, k->key.schema_text.n > 0, FEATURE_KEY_SCHEMA) &&
            needs_if(p, k->mode == MODE_SHADOW, FEATURE_SHADOW) &&
            needs_if(p, k->mode == MODE_QUARANTINE, FEATURE_QUARANTINE) &&
+           needs_if(p, k->once.id == ONCE_CLOUDEVENT, FEATURE_ONCE_CLOUDEVENT) &&
            needs_if(p, checked, FEATURE_COMPATIBILITY) &&
            needs_if(p, k->value.unknown_fields, FEATURE_UNKNOWN_FIELDS) &&
            needs_if(p, attachments_are_allowed(k), FEATURE_ATTACHMENTS) &&

@@ -44,7 +44,7 @@ enum contract_flush { FLUSH_SYNC, FLUSH_REPLICATED };
 enum contract_timestamp { TIMESTAMP_UNSET, TIMESTAMP_CREATE, TIMESTAMP_APPEND };
 
 /* By what a record is known as a repeat, and where its first copy is looked for. */
-enum contract_once { ONCE_NONE, ONCE_SIGNATURE, ONCE_HEADER };
+enum contract_once { ONCE_NONE, ONCE_SIGNATURE, ONCE_HEADER, ONCE_CLOUDEVENT };
 enum contract_replay { REPLAY_UNSET, REPLAY_PARTITION, REPLAY_TOPIC };
 
 /* Must the topics of a name space have contracts, and do contracts count? */

@@ -91,6 +91,7 @@ static const struct field_choice key_formats[] = {
 static const struct field_choice once_ids[] = {
     {"signature", ONCE_SIGNATURE, true, "the key id and `jti` of the record's signature"},
     {"header", ONCE_HEADER, true, "the value of `once.header`"},
+    {"cloudevent", ONCE_CLOUDEVENT, true, "the headers `ce_source` and `ce_id` together"},
     END_OF_CHOICES,
 };
 

@@ -279,17 +279,26 @@ static enum outcome rule_headers(struct judge *j)
     return PASS;
 }
 
+static bool has_header_value(const struct judge *j, struct slice name)
+{
+    for (size_t k = 0; k < j->rec->headers_n; k++)
+        if (j->rec->headers[k].value.n > 0 && slice_eq(j->rec->headers[k].name, name))
+            return true;
+    return false;
+}
+
 /* Whether the id was stored before is the broker's question: here only that there is one. */
 static enum outcome rule_once(struct judge *j)
 {
     const struct contract *c = j->ctx->contract;
     struct slice name = c->once.id == ONCE_HEADER ? c->once.header : SLICE_LIT(SIGN_HEADER_NAME);
     char window[TIME_TEXT_SIZE];
-    bool found = c->once.id == ONCE_NONE;
-    for (size_t k = 0; k < j->rec->headers_n && !found; k++)
-        found = j->rec->headers[k].value.n > 0 && slice_eq(j->rec->headers[k].name, name);
-    if (!found && c->once.id == ONCE_HEADER)
-        return fail(j, VERDICT_HEADER_MISSING, "once.header", name,
+    if (c->once.id == ONCE_CLOUDEVENT)
+        name = slice_str(has_header_value(j, SLICE_LIT("ce_source")) ? "ce_id" : "ce_source");
+    bool found = c->once.id == ONCE_NONE || has_header_value(j, name);
+    if (!found && c->once.id != ONCE_SIGNATURE)
+        return fail(j, VERDICT_HEADER_MISSING,
+                    c->once.id == ONCE_HEADER ? "once.header" : "once.id", name,
                     "the contract deduplicates by this header, so it must have a value");
     if (!found)
         return skip(j, "the record is not signed, so it has no id and is stored each time");

@@ -19,7 +19,7 @@ static void read_short_form(struct document_errors *errors, struct contract *c)
     c->signing.replay = REPLAY_UNSET;
     if (replay == REPLAY_UNSET)
         return;
-    if (c->once.id == ONCE_HEADER || c->once.header.n > 0 ||
+    if ((c->once.id != ONCE_NONE && c->once.id != ONCE_SIGNATURE) || c->once.header.n > 0 ||
         (c->once.replay != REPLAY_UNSET && c->once.replay != replay)) {
         document_errors_add(errors, "value.invalid", "/signing/replay",
                             "is shorthand for once and conflicts with it; use once.replay");
@@ -54,16 +54,17 @@ void once_read(struct document_errors *errors, struct contract *c)
         c->once.id = ONCE_HEADER;
     if (c->once.id == ONCE_NONE) {
         if (c->once.window_ms >= 0 || c->once.replay != REPLAY_UNSET)
-            document_errors_add(errors, "field.missing", "/once/id",
-                                "specify what identifies a record: id: signature, or header: NAME");
+            document_errors_add(
+                errors, "field.missing", "/once/id",
+                "specify what identifies a record: id: signature, id: cloudevent, or header: NAME");
         return;
     }
     if (c->once.id == ONCE_HEADER && c->once.header.n == 0)
         document_errors_add(errors, "field.missing", "/once/header",
                             "id: header requires a header name");
-    if (c->once.id == ONCE_SIGNATURE && c->once.header.n > 0)
-        document_errors_add(errors, "value.invalid", "/once/header",
-                            "has no meaning with id: signature");
+    if (c->once.id != ONCE_HEADER && c->once.header.n > 0)
+        document_errors_add(errors, "value.invalid", "/once/header", "has no meaning with id: %s",
+                            c->once.id == ONCE_SIGNATURE ? "signature" : "cloudevent");
     if (slice_eq_str(c->once.header, SIGN_HEADER_NAME))
         document_errors_add(errors, "value.invalid", "/once/header",
                             "changes with every signing; use id: signature");

@@ -26,8 +26,30 @@ static struct slice header_value(const struct wire_record *record, struct slice 
     return value;
 }
 
+/* The source's length separates it from the ID. */
+static void id_of_cloudevent(const struct wire_record *record, struct admit_id *out)
+{
+    struct slice source = header_value(record, SLICE_LIT("ce_source"));
+    struct slice id = header_value(record, SLICE_LIT("ce_id"));
+    crypto_generichash_state h;
+    uint8_t length[4];
+    out->present = source.n > 0 && id.n > 0;
+    if (!out->present)
+        return;
+    be32_put(length, (uint32_t)source.n);
+    crypto_generichash_init(&h, NULL, 0, sizeof out->bytes);
+    crypto_generichash_update(&h, length, sizeof length);
+    crypto_generichash_update(&h, source.p, source.n);
+    crypto_generichash_update(&h, id.p, id.n);
+    crypto_generichash_final(&h, out->bytes, sizeof out->bytes);
+}
+
 void admit_id_of(const struct contract *c, const struct wire_record *record, struct admit_id *out)
 {
+    if (c->once.id == ONCE_CLOUDEVENT) {
+        id_of_cloudevent(record, out);
+        return;
+    }
     bool by_header = c->once.id == ONCE_HEADER;
     struct slice value =
         header_value(record, by_header ? c->once.header : SLICE_LIT(SIGN_HEADER_NAME));

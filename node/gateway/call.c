@@ -130,7 +130,7 @@ static bool choose_node(struct gateway_call *c)
         return false;
     }
     c->result.node = node;
-    if (node == c->gateway->config.node_id || v->level >= VIEW_LEVEL_THIRD)
+    if (node == c->gateway->config.node_id || view_allows(v, FEATURE_HTTP_FORWARDING))
         return true;
     (void)snprintf(c->why, sizeof c->why,
                    "node %d must serve this request, and requests are forwarded only when all "
@@ -207,7 +207,6 @@ struct gateway_call *gateway_call(struct gateway *g, const struct call_request *
     *c = (struct gateway_call){.gateway = g,
                                .caller = *request->caller,
                                .request = *request,
-
                                .to_leader = request->topic != NULL,
                                .done = done,
                                .arg = arg,

@@ -3,6 +3,8 @@ import concurrent.futures
 import gzip
 import json
 import os
+import socket
+import struct
 import subprocess
 import sys
 import urllib.parse
@@ -174,6 +176,7 @@ def check_once(n):
     assert [r.get("duplicate", False) for r in reply.json["records"]] == [False, False, True, False, True]
     assert outcomes(send(n, "shop.once", "1\n2", NDJSON, headers={"id": "x"})) == [3, 4]
     assert outcomes(send(n, "shop.once", "3", headers={"Idempotency-Key": "k"})) == [5]
+    assert outcomes(send(n, "shop.once", [{"value": 1, "headers": {"id": "same"}}] * 2500, ENVELOPE)) == [6] * 2500
     n.make_topic("shop.wide", partitions=2, once={"header": "id", "replay": "topic"})
     replies = [send(n, "shop.wide", "1", query=f"?partition={p}", headers={"id": "a"}) for p in (0, 1)]
     assert replies[1].json == {"records": [{"partition": None, "offset": None, "duplicate": True}]}, replies
@@ -208,6 +211,39 @@ def check_cloudevents(n):
     assert outcomes(reply) == [2, "cloudevent.invalid"], reply
     headers = {"content-type": b"application/avro", **{"ce_" + name: value.encode() for name, value in event.items()}}
     assert [(r.key, r.value, dict(r.headers)) for r in stored(n, "shop.ce")] == [(b"k", PAID_AVRO, headers)] * 3
+
+
+def check_cloudevents_once(n):
+    def events(*pairs):
+        body = [{"specversion": "1.0", "type": "t", "source": source, "id": id_, "data": 1} for source, id_ in pairs]
+        return outcomes(send(n, "shop.events", body, "application/cloudevents-batch+json"))
+    n.make_topic("shop.events", once={"id": "cloudevent"})
+    assert events(("/a", "1"), ("/b", "1"), ("/a", "1"), ("/a1", "2"), ("/a", "12")) == [0, 1, 0, 2, 3]
+    n.produce("shop.events", ["again"], "-H", "ce_source=/b", "-H", "ce_id=1")
+    assert events(("/a", "12"), ("/b", "2")) == [3, 4]
+    reply = send(n, "shop.events", "1", query="?header=ce_id:1")
+    assert (reply.problem, reply.json["path"]) == ((422, "header.missing"), "ce_source"), reply
+
+
+def producer_epoch(n, topic, offset):
+    """Of the batch at this offset of partition 0, by Fetch version 4."""
+    name = struct.pack(">h", len(topic)) + topic.encode()
+    fetch = struct.pack(">hhihiiiibi", 1, 4, 0, 0, -1, 0, 0, 1 << 20, 0, 1) + name + struct.pack(">iiqi", 1, 0, offset, 1 << 20)
+    host, port = n.kafka.rsplit(":", 1)
+    with socket.create_connection((host, int(port)), timeout=100) as s, s.makefile("rb") as f:
+        s.sendall(struct.pack(">i", len(fetch)) + fetch)
+        response = f.read(int.from_bytes(f.read(4), "big"))
+    batch = response[response.index(name) + len(name) + 34:]
+    assert int.from_bytes(batch[:8], "big") == offset
+    return int.from_bytes(batch[51:53], "big")
+
+
+def check_sequence_numbers(n):
+    """A broker can fail a batch after it has appended it, as when its lease lapses or the topic is deleted and brought back.
+    It would acknowledge and drop another batch with the same numbers, so none may follow a failure of any kind."""
+    n.make_topic("shop.numbered", value=ORDER)
+    assert [send(n, "shop.numbered", {"n": i}).status for i in (1, 2, -1, 3)] == [200, 200, 422, 200]
+    assert [producer_epoch(n, "shop.numbered", offset) for offset in range(3)] == [0, 0, 1]
 
 
 def check_rest_proxy(n):
@@ -310,7 +346,8 @@ def check_callers(n):
 def test_one_node():
     with EventsNode("--governance", "optional") as n:
         for check in (check_json, check_many, check_formats, check_envelope, check_modes, check_once, check_limits,
-                      check_cloudevents, check_rest_proxy, check_signing_and_the_command, check_sharing, check_callers):
+                      check_cloudevents, check_cloudevents_once, check_sequence_numbers, check_rest_proxy,
+                      check_signing_and_the_command, check_sharing, check_callers):
             check(n)
 
 
