@@ -425,13 +425,13 @@ static size_t run(struct subscription *s)
     size_t work = RECORD_WORK;
     s->running = true;
     if (!s->must_check || check_topics(s)) {
+        struct caller caller = s->exchange->caller; /* the sink can end the exchange */
         if (!s->started) {
             s->started = true;
             s->opened_ms = now_of(s);
             s->sink->started(s->arg);
             announce(s);
         }
-        struct caller caller = s->exchange->caller; /* delivering can end the exchange */
         work += deliver(s);
         count_flows(s, s->service->fetcher.gateway, &caller);
     }
