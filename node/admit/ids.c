@@ -26,22 +26,17 @@ static struct slice header_value(const struct wire_record *record, struct slice 
     return value;
 }
 
-/* The source's length separates it from the ID. */
 static void id_of_cloudevent(const struct wire_record *record, struct admit_id *out)
 {
     struct slice source = header_value(record, SLICE_LIT("ce_source"));
     struct slice id = header_value(record, SLICE_LIT("ce_id"));
-    crypto_generichash_state h;
-    uint8_t length[4];
-    out->present = source.n > 0 && id.n > 0;
-    if (!out->present)
+    uint8_t both[2][crypto_generichash_BYTES];
+    out->present = false;
+    if (source.n == 0 || id.n == 0)
         return;
-    be32_put(length, (uint32_t)source.n);
-    crypto_generichash_init(&h, NULL, 0, sizeof out->bytes);
-    crypto_generichash_update(&h, length, sizeof length);
-    crypto_generichash_update(&h, source.p, source.n);
-    crypto_generichash_update(&h, id.p, id.n);
-    crypto_generichash_final(&h, out->bytes, sizeof out->bytes);
+    crypto_generichash(both[0], sizeof both[0], source.p, source.n, NULL, 0);
+    crypto_generichash(both[1], sizeof both[1], id.p, id.n, NULL, 0);
+    id_of_bytes(slice_of(both, sizeof both), out);
 }
 
 void admit_id_of(const struct contract *c, const struct wire_record *record, struct admit_id *out)
