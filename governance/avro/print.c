@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+enum form { FORM_STANDARD, FORM_READABLE, FORM_PLAIN };
+
 struct printer {
     struct reader r;
     struct json_writer w;
@@ -14,6 +16,7 @@ struct printer {
     size_t end; /* limit on the output's length */
     bool stopped;
     const struct avro_schema *readable; /* NULL: Avro's own JSON encoding */
+    bool plain;                         /* optional values do not name their branch */
 };
 
 static bool stop(struct printer *p)
@@ -109,6 +112,24 @@ static void print_record(struct printer *p, const struct avro_type *t)
     json_end_object(&p->w);
 }
 
+/* Could a value of this type be an object whose only member has the name of its branch? Without
+ * a wrapper, the encoder would take it for one. `r` is at the value. */
+static bool resembles_wrapper(const struct avro_type *t, struct reader r)
+{
+    struct slice key = SLICE_NULL;
+    uint64_t count = 0;
+    int64_t size;
+    if (t->kind == AVRO_RECORD)
+        return t->n == 1 && slice_eq(t->field[0].name, avro_branch_name(t));
+    return t->kind == AVRO_MAP && read_block(&r, &count, &size) && count == 1 &&
+           read_sized(&r, &key) && slice_eq(key, avro_branch_name(t));
+}
+
+static bool is_optional(const struct avro_type *t)
+{
+    return t->n == 2 && (t->part[0]->kind == AVRO_NULL || t->part[1]->kind == AVRO_NULL);
+}
+
 static void print_union(struct printer *p, const struct avro_type *t)
 {
     int64_t i = 0;
@@ -120,6 +141,10 @@ static void print_union(struct printer *p, const struct avro_type *t)
     }
     if (print_readable(p, branch)) /* {"bytes": 12.34} would mislead */
         return;
+    if (p->plain && is_optional(t) && !resembles_wrapper(branch, p->r)) {
+        print_value(p, branch);
+        return;
+    }
     json_begin_object(&p->w);
     json_name_slice(&p->w, avro_branch_name(branch));
     print_value(p, branch);
@@ -185,14 +210,15 @@ static void print_value(struct printer *p, const struct avro_type *t)
 }
 
 static bool print_whole(const struct avro_schema *s, struct slice value,
-                        struct avro_scratch *scratch, bool readable, struct bytes *out)
+                        struct avro_scratch *scratch, enum form form, struct bytes *out)
 {
     if (avro_judge(s, value, scratch, NULL) != SCHEMA_VALID)
         return false;
     size_t before = out->n;
     struct printer p = {.r = {value.p, slice_end(value)},
                         .end = before + AVRO_PRINT_MAX,
-                        .readable = readable ? s : NULL};
+                        .readable = form != FORM_STANDARD ? s : NULL,
+                        .plain = form == FORM_PLAIN};
     json_writer_init(&p.w, out);
     print_value(&p, s->root);
     bytes_free(&p.text);
@@ -204,11 +230,16 @@ static bool print_whole(const struct avro_schema *s, struct slice value,
 bool avro_print(const struct avro_schema *s, struct slice value, struct avro_scratch *scratch,
                 struct bytes *out)
 {
-    return print_whole(s, value, scratch, false, out);
+    return print_whole(s, value, scratch, FORM_STANDARD, out);
 }
 
 bool avro_print_readable(const struct avro_schema *s, struct slice value,
                          struct avro_scratch *scratch, struct bytes *out)
 {
-    return print_whole(s, value, scratch, true, out);
+    return print_whole(s, value, scratch, FORM_READABLE, out);
+}
+
+bool avro_print_plain(const void *schema, struct slice value, void *scratch, struct bytes *out)
+{
+    return print_whole(schema, value, scratch, FORM_PLAIN, out);
 }

@@ -25,6 +25,8 @@ struct span {
     uint32_t from, to;
 };
 
+enum form { FORM_STANDARD, FORM_READABLE, FORM_PLAIN };
+
 struct printer {
     struct json_writer w;
     struct proto_scratch *scratch;
@@ -32,7 +34,7 @@ struct printer {
     uint32_t n, cap, depth;
     size_t end; /* limit on the output length */
     bool stopped;
-    bool readable; /* human-readable form, not the standard mapping */
+    enum form form;
 };
 
 enum {
@@ -343,8 +345,29 @@ static bool is_empty(const struct printer *p, const struct proto_field *f, struc
     return !f->repeated && !f->presence && last->value == 0 && last->bytes.n == 0;
 }
 
-static void print_fields(struct printer *p, struct span all)
+/* A sender that sets false, 0 or an empty list expects to find it, although it is not stored. */
+static void print_all_fields(struct printer *p, const struct proto_message *m, struct span all)
 {
+    uint32_t at = all.from;
+    for (const struct proto_field *f = m->field; f < m->field + m->n && !p->stopped; f++) {
+        struct span of = {at, at};
+        if (at < all.to && p->item[at].field == f)
+            of = same_field(p, all, at);
+        at = of.to;
+        if (of.from == of.to &&
+            (f->name.p[0] == '[' || (!f->repeated && (f->presence || f->message || f->oneof))))
+            continue;
+        json_name_slice(&p->w, f->json);
+        print_field(p, f, of);
+    }
+}
+
+static void print_fields(struct printer *p, const struct proto_message *m, struct span all)
+{
+    if (p->form == FORM_PLAIN) {
+        print_all_fields(p, m, all);
+        return;
+    }
     for (uint32_t i = all.from; i < all.to && !p->stopped;) {
         struct span of = same_field(p, all, i);
         const struct proto_field *f = p->item[i].field;
@@ -410,7 +433,7 @@ static bool print_any(struct printer *p, const struct proto_message *any, struct
         json_name(&p->w, "value");
         print_message(p, m, in);
     } else {
-        print_fields(p, gather(p, m, in));
+        print_fields(p, m, gather(p, m, in));
     }
     json_end_object(&p->w);
     return true;
@@ -485,9 +508,9 @@ static void print_message(struct printer *p, const struct proto_message *m, stru
     }
     uint32_t base = p->n;
     struct span all = gather(p, m, of);
-    if (!(p->readable && print_readable(p, m, all)) && !print_known(p, m, all)) {
+    if (!(p->form == FORM_READABLE && print_readable(p, m, all)) && !print_known(p, m, all)) {
         json_begin_object(&p->w);
-        print_fields(p, all);
+        print_fields(p, m, all);
         json_end_object(&p->w);
     }
     p->n = base;
@@ -495,12 +518,12 @@ static void print_message(struct printer *p, const struct proto_message *m, stru
 }
 
 static bool print_whole(const struct proto_message *m, struct slice value,
-                        struct proto_scratch *scratch, bool readable, struct bytes *out)
+                        struct proto_scratch *scratch, enum form form, struct bytes *out)
 {
     if (proto_judge(m, value, scratch, NULL, 0, NULL) != SCHEMA_VALID)
         return false;
     size_t before = out->n;
-    struct printer p = {.scratch = scratch, .end = before + PROTO_PRINT_MAX, .readable = readable};
+    struct printer p = {.scratch = scratch, .end = before + PROTO_PRINT_MAX, .form = form};
     json_writer_init(&p.w, out);
     *add_item(&p) = (struct item){.is = {.kind = WIRE_SIZED, .bytes = value}};
     print_message(&p, m, (struct span){0, 1});
@@ -513,11 +536,18 @@ static bool print_whole(const struct proto_message *m, struct slice value,
 bool proto_print(const struct proto_message *m, struct slice value, struct proto_scratch *scratch,
                  struct bytes *out)
 {
-    return print_whole(m, value, scratch, false, out);
+    return print_whole(m, value, scratch, FORM_STANDARD, out);
 }
 
 bool proto_print_readable(const struct proto_message *m, struct slice value,
                           struct proto_scratch *scratch, struct bytes *out)
 {
-    return print_whole(m, value, scratch, true, out);
+    return print_whole(m, value, scratch, FORM_READABLE, out);
+}
+
+bool proto_print_plain(const void *message, struct slice value, void *scratch, struct bytes *out)
+{
+    /* The zero values can make the output too long. */
+    return print_whole(message, value, scratch, FORM_PLAIN, out) ||
+           print_whole(message, value, scratch, FORM_STANDARD, out);
 }

@@ -38,6 +38,8 @@ bool proto_print(const struct proto_message *m, struct slice value, struct proto
                  struct bytes *out);
 bool proto_print_readable(const struct proto_message *m, struct slice value,
                           struct proto_scratch *scratch, struct bytes *out);
+/* The JSON mapping, including the fields without presence that have their zero value. */
+bool proto_print_plain(const void *message, struct slice value, void *scratch, struct bytes *out);
 enum schema_verdict proto_encode(const struct proto_message *m, struct slice json,
                                  struct bytes *out, struct schema_problem *problem);
 

@@ -7,6 +7,7 @@
 #include "protobuf/outline.h"
 #include "protobuf/protobuf.h"
 #include "schema/numbers.h"
+#include "schema/plain.h"
 #include "json/program.h"
 
 #include <stdatomic.h>
@@ -14,16 +15,20 @@
 
 enum { FORMATS_N = SCHEMA_MSGPACK + 1 };
 
+typedef bool print_function(const void *compiled, struct slice payload, void *scratch,
+                            struct bytes *out);
+
 /* To add a format: its room, which fills in a record_format, and its row here. */
 static const struct {
     const char *name;
     const struct record_format *room; /* NULL: bytes, or not built yet */
+    print_function *print_plain;      /* NULL: the format's print */
 } formats[FORMATS_N] = {
-    [SCHEMA_BYTES] = {"bytes", NULL},
-    [SCHEMA_JSON] = {"json", &json_record_format},
-    [SCHEMA_AVRO] = {"avro", &avro_record_format},
-    [SCHEMA_PROTOBUF] = {"protobuf", &proto_record_format},
-    [SCHEMA_MSGPACK] = {"msgpack", &msgpack_record_format},
+    [SCHEMA_BYTES] = {"bytes", NULL, NULL},
+    [SCHEMA_JSON] = {"json", &json_record_format, NULL},
+    [SCHEMA_AVRO] = {"avro", &avro_record_format, avro_print_plain},
+    [SCHEMA_PROTOBUF] = {"protobuf", &proto_record_format, proto_print_plain},
+    [SCHEMA_MSGPACK] = {"msgpack", &msgpack_record_format, NULL},
 };
 
 struct schema {
@@ -325,9 +330,6 @@ enum schema_verdict schema_validate_indexed(const struct schema *s, struct slice
                     : SCHEMA_INVALID;
 }
 
-typedef bool print_function(const void *compiled, struct slice payload, void *scratch,
-                            struct bytes *out);
-
 /* A serializer may write a framed value without its format's encoding. */
 static bool print_framed(const struct schema *s, print_function *print, const void *compiled,
                          struct slice payload, struct schema_scratch *scratch, struct bytes *out)
@@ -341,15 +343,28 @@ static bool print_framed(const struct schema *s, print_function *print, const vo
     return printed;
 }
 
-bool schema_print_readable(const struct schema *s, struct slice *index, struct slice *payload,
-                           struct schema_scratch *scratch, struct bytes *out)
+/* `print` is NULL for the format's standard form. */
+static bool print_with(const struct schema *s, print_function *print, struct slice *index,
+                       struct slice *payload, struct schema_scratch *scratch, struct bytes *out)
 {
     const void *compiled = !s->room ? NULL : index ? indexed(s, index, NULL) : s->compiled;
     if (!compiled || !s->room->print)
         return false;
-    print_function *print = s->room->print_readable ? s->room->print_readable : s->room->print;
+    print = print ? print : s->room->print;
     return index ? print_framed(s, print, compiled, *payload, scratch, out)
                  : print(compiled, *payload, scratch->of[s->format], out);
+}
+
+bool schema_print_readable(const struct schema *s, struct slice *index, struct slice *payload,
+                           struct schema_scratch *scratch, struct bytes *out)
+{
+    return print_with(s, s->room ? s->room->print_readable : NULL, index, payload, scratch, out);
+}
+
+bool schema_print_plain(const struct schema *s, struct slice *index, struct slice *payload,
+                        struct schema_scratch *scratch, struct bytes *out)
+{
+    return print_with(s, formats[s->format].print_plain, index, payload, scratch, out);
 }
 
 bool schema_print_indexed(const struct schema *s, struct slice *index, struct slice *payload,

@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "schema/plain.h"
 
 #include <stdio.h>
 
@@ -59,6 +60,8 @@ static bool print_by(struct values *v, const struct schema *schema, struct slice
     if (schema == NULL || schema_format_of(schema) == SCHEMA_BYTES)
         return false;
     bytes_clear(&v->text);
+    if (schema_format_of(schema) != SCHEMA_JSON && v->plain)
+        return schema_print_plain(schema, index, s, v->scratch, &v->text);
     if (schema_format_of(schema) != SCHEMA_JSON &&
         (v->readable || (v->readable_avro && schema_format_of(schema) == SCHEMA_AVRO)))
         return schema_print_readable(schema, index, s, v->scratch, &v->text);

@@ -30,6 +30,7 @@ struct values {
     struct values_part value, key;
     bool readable;      /* show decimals, dates, etc. in readable form */
     bool readable_avro; /* the same for Avro alone */
+    bool plain;         /* use the form of schema_print_plain instead */
     values_find_schema *find_schema;
     /* The contract's i-th older schema, newest first, or NULL past the last. May be NULL. */
     struct schema *(*older_schema)(void *arg, bool is_key, size_t i);

@@ -107,7 +107,7 @@ struct read_topic *read_topic_new(struct feeds *all, const struct view *v,
     t->id = *id;
     values_init(&t->decoder.values, find_schema, t);
     t->decoder.values.older_schema = older_schema;
-    t->decoder.values.readable_avro = true;
+    t->decoder.values.plain = true;
     t->decoder.find_key = find_key;
     read_topic_update(t, all, v);
     return t;

@@ -1,0 +1,12 @@
+/* Prints values for programs that know JSON but not the topic's format. */
+#ifndef SCHEMA_PLAIN_H
+#define SCHEMA_PLAIN_H
+
+#include "schema/schema.h"
+
+/* Like schema_print_indexed, but index may be NULL. Avro is in its readable form, with optional
+ * values unwrapped, and Protobuf includes zero values. The result can be encoded again. */
+bool schema_print_plain(const struct schema *s, struct slice *index, struct slice *payload,
+                        struct schema_scratch *scratch, struct bytes *out);
+
+#endif
