@@ -181,6 +181,7 @@ bool read_request_parse(struct read_request *r, struct exchange *x, bool paged,
         return false;
     /* A browser that reconnects repeats the URL with which it began. */
     struct slice text = exchange_field(x, "last-event-id");
+    text = text.n > 0 ? text : exchange_query(x, "lastEventId"); /* from an EventSource polyfill */
     text = text.n > 0 ? text : q->cursor;
     if (text.n > 0 && cursor_read(text, &given, &err) != 0)
         return fail(problem, 400, "cursor.invalid", err.msg);
