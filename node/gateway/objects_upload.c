@@ -292,6 +292,13 @@ static int64_t announced_size(const struct exchange *x)
 }
 
 /* Returns false if it has finished the exchange. */
+/* Storing a form would put its boundaries into the object. */
+static bool is_form(struct slice type)
+{
+    struct slice form = SLICE_LIT("multipart/form-data");
+    return type.n >= form.n && slice_eq_nocase(slice_of(type.p, form.n), form);
+}
+
 static bool check_request(struct exchange *x, const struct view_topic *t, struct upload *u)
 {
     struct slice expected = exchange_query(x, "sha256");
@@ -306,6 +313,10 @@ static bool check_request(struct exchange *x, const struct view_topic *t, struct
     else if (coding.n > 0 && !slice_eq_nocase(coding, SLICE_LIT("identity")))
         exchange_problem(x, 415, "encoding.unsupported",
                          "an object is stored as it is sent; omit Content-Encoding");
+    else if (is_form(exchange_field(x, "content-type")))
+        exchange_problem(x, 415, "media-type.unsupported",
+                         "the body must be the file itself, not a form: use curl -T FILE, or pass "
+                         "the File to fetch as the body");
     else if (exchange_field(x, "content-range").p) /* RFC 9110, section 14.5 */
         exchange_problem(x, 400, "object.partial", "an object is uploaded with one request");
     else if (announced_size(x) > t->contract->attachments.max_bytes)
