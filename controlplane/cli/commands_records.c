@@ -132,8 +132,8 @@ static const struct cli_command records[] = {
     {"send", "TOPIC [VALUE...]", 1, CLI_ARGUMENTS_MAX, send_options, true, true, NULL,
      "send records to a topic",
      "Sends each VALUE, or each line of the input, as one record. If the first line is only { or "
-     "[, the whole input is one JSON value. Values are written as JSON and converted to the "
-     "contract's format.\n\n"
+     "[, the input is one or more indented JSON values, as jq prints them. Values are written as "
+     "JSON and converted to the contract's format.\n\n"
      "  writ send shop.orders '{\"id\": \"o-1\", \"total\": 12}' --key o-1\n"
      "  writ send shop.orders --file orders.ndjson\n"
      "  writ send shop.orders --sign shop.key < order.json\n"

@@ -255,6 +255,38 @@ static int add_lines(struct sending *s, struct bytes *input, bool at_end, bool *
     return rc;
 }
 
+/* The length of the first indented value. It ends where a line that closes an object or array is
+ * followed by one that opens another, which cannot happen inside a JSON value. */
+static size_t first_value_length(struct slice text)
+{
+    for (size_t at = 1; at < text.n; at++) {
+        if (text.p[at - 1] != '\n' || (text.p[at] != '}' && text.p[at] != ']'))
+            continue;
+        size_t next = at + 1;
+        while (next < text.n && (text.p[next] == '\r' || text.p[next] == '\n'))
+            next++;
+        if (next < text.n && (text.p[next] == '{' || text.p[next] == '['))
+            return next;
+    }
+    return text.n;
+}
+
+/* Sends input that is not divided into lines: one value, or indented values as jq prints them. */
+static int add_whole(struct sending *s, struct slice text)
+{
+    bool is_one = cli_flag(s->cli, "whole") || cli_flag(s->cli, "raw");
+    size_t n = is_one ? text.n : first_value_length(text);
+    int rc = 0;
+    s->unit = "value";
+    for (; rc == 0 && n < text.n; n = first_value_length(text)) {
+        s->seen++;
+        rc = add(s, slice_of(text.p, n));
+        text = slice_of(text.p + n, text.n - n);
+    }
+    s->seen++;
+    return rc == 0 ? add(s, text) : rc;
+}
+
 /* With an idempotency key, a repeated command must divide its input into the same requests. */
 static bool should_flush(const struct sending *s, int fd)
 {
@@ -280,11 +312,8 @@ static int add_input(struct sending *s, int fd, const char *name)
         if (rc == 0 && should_flush(s, fd))
             rc = flush(s);
     }
-    if (rc == 0 && whole) {
-        s->unit = "value";
-        s->seen++;
-        rc = add(s, bytes_slice(&input));
-    }
+    if (rc == 0 && whole)
+        rc = add_whole(s, bytes_slice(&input));
     bytes_free(&input);
     return rc;
 }
