@@ -9,6 +9,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "gateway/internal.h"
+#include "gateway/read_quota.h"
 #include "wire/batch.h"
 
 enum { PRODUCE_VERSION = 13, INIT_PRODUCER_ID_VERSION = 4, RESTARTS_MAX = 2 };
@@ -54,6 +55,7 @@ struct appender {
     int64_t id[GATEWAY_PRODUCERS_MAX]; /* for the slots of that index in all partitions */
     struct map partitions;
     struct map throttled; /* principal to the time at which its throttling ends */
+    struct quota_stamp quotas;
 };
 
 static void start(struct batch *b);
@@ -68,6 +70,7 @@ static void *appender_open(struct gateway *g)
         p->id[i] = -1;
     map_init(&p->partitions, g->seed);
     map_init(&p->throttled, g->seed);
+    (void)quota_stamp_update(&p->quotas, g->view);
     return p;
 }
 
@@ -77,7 +80,14 @@ static void partition_free(struct partition *part)
     mem_free(part);
 }
 
-/* Forgets the partitions of deleted topics. */
+/* The brokers report the throttling again if it still applies. */
+static void end_throttling(struct appender *p)
+{
+    for (struct map_iter it = {0}; map_next(&p->throttled, &it);)
+        *(int64_t *)it.value = 0;
+}
+
+/* Forgets the partitions of deleted topics, and throttling by quotas that may have changed. */
 static void appender_view_changed(void *state)
 {
     struct appender *p = state;
@@ -92,6 +102,8 @@ static void appender_view_changed(void *state)
     for (size_t at = 0; at < gone.n; at += sizeof key)
         partition_free(map_remove(&p->partitions, slice_of(gone.p + at, sizeof key)));
     bytes_free(&gone);
+    if (quota_stamp_update(&p->quotas, p->gateway->view))
+        end_throttling(p);
 }
 
 static void appender_close(void *state)

@@ -3,15 +3,23 @@
 #include "base/mem.h"
 #include "gateway/client.h"
 
-void read_quotas_update(struct read_quotas *q, struct gateway *g)
+bool quota_stamp_update(struct quota_stamp *stamp, const struct view *v)
 {
-    const struct view *v = gateway_view(g);
-    size_t from = 0, n = view_documents_of(v, DOCUMENT_QUOTA, &from), rules_n = 0;
+    size_t from = 0, n = view_documents_of(v, DOCUMENT_QUOTA, &from);
     uint64_t newest = 0;
     for (size_t i = 0; i < n; i++)
         if (view_document_at(v, from + i)->version > newest)
             newest = view_document_at(v, from + i)->version;
-    if (n == q->rules_n && newest == q->newest)
+    bool changed = n != stamp->documents_n || newest != stamp->newest;
+    *stamp = (struct quota_stamp){n, newest};
+    return changed;
+}
+
+void read_quotas_update(struct read_quotas *q, struct gateway *g)
+{
+    const struct view *v = gateway_view(g);
+    size_t from = 0, n = view_documents_of(v, DOCUMENT_QUOTA, &from), rules_n = 0;
+    if (!quota_stamp_update(&q->stamp, v))
         return;
     struct quota_rule *rule = mem_zalloc(n, sizeof *rule);
     for (size_t i = 0; i < n; i++) {
@@ -26,8 +34,6 @@ void read_quotas_update(struct read_quotas *q, struct gateway *g)
     }
     quota_set_rules(q->book, rule, rules_n, gateway_now_ms(g));
     mem_free(rule);
-    q->rules_n = n;
-    q->newest = newest;
 }
 
 void read_quotas_init(struct read_quotas *q, struct gateway *g)

@@ -6,11 +6,19 @@
 #include "gateway/loop.h"
 #include "quota/quota.h"
 
+/* Identifies a state of the Quota documents. Zero-initialize it. */
+struct quota_stamp {
+    size_t documents_n;
+    uint64_t newest; /* the version of the latest document */
+};
+
 struct read_quotas {
     struct quota_book *book;
-    size_t rules_n;
-    uint64_t newest; /* the version of the latest rule */
+    struct quota_stamp stamp;
 };
+
+/* Returns whether the documents have changed since the last call. */
+bool quota_stamp_update(struct quota_stamp *stamp, const struct view *v);
 
 void read_quotas_init(struct read_quotas *q, struct gateway *g);
 void read_quotas_update(struct read_quotas *q, struct gateway *g);

@@ -3,9 +3,9 @@ import json
 import sys
 
 from events_node import EventsNode
-from events_reader import Stream, page, path_of, values, writ
+from events_reader import Stream, apply, page, path_of, values, writ
 
-from node import main
+from node import main, wait
 
 JSON = {"Content-Type": "application/json"}
 CUSTOMER = {"type": "record", "name": "Customer", "fields": [{"name": "id", "type": ["null", "string"]}]}
@@ -91,10 +91,21 @@ def check_form_upload(n: EventsNode) -> None:
     assert reply.problem == (415, "media-type.unsupported"), reply
 
 
+def check_removed_quota(n: EventsNode) -> None:
+    n.make_topic("shop.quota")
+    apply(n, "{kind: Quota, name: slow, principal: anonymous, produce: 1KiB}")
+    send(n, "shop.quota", "x" * 100000)
+    assert n.events("POST", path_of("shop.quota"), "1", JSON).status == 429
+    writ(n, "delete", "quota", "slow")
+    n.make_topic("shop.later")
+    wait(lambda: n.events("GET", path_of("shop.later")).status == 200)  # the gateway has seen the deletion
+    send(n, "shop.quota", 1)
+
+
 def test_habits() -> None:
     with EventsNode() as n:
         for check in (check_optional_avro_fields, check_protobuf_zero_values, check_output_of_jq,
-                      check_polyfill_reconnects, check_form_upload):
+                      check_polyfill_reconnects, check_form_upload, check_removed_quota):
             check(n)
 
 
