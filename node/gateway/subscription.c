@@ -523,7 +523,7 @@ static bool is_within_quota(struct subscription *s, struct read_problem *problem
     if (pause_s == 0)
         return true;
     exchange_add_field(s->exchange, "Retry-After", "%lld", (long long)pause_s);
-    read_problem_set(problem, 429, "quota.exceeded", "%.*s has exceeded its fetch quota",
+    read_problem_set(problem, 429, "rate.exceeded", "%.*s has exceeded its fetch quota",
                      SLICE_FMT(caller_principal(&s->exchange->caller)));
     return false;
 }

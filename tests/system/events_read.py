@@ -292,7 +292,7 @@ def test_tickets_and_permissions() -> None:
         apply(n, "{kind: Quota, name: slow, principal: eve, fetch: 1KiB}")
         n.produce("other", ["x" * 200000] * 2)
         assert len(values(n, "other", token=tokens["eve"])) == 1 and len(values(n, "other", token=tokens["dan"])) == 2
-        assert n.events("GET", path_of("other"), token=tokens["eve"]).problem == (429, "quota.exceeded")
+        assert n.events("GET", path_of("other"), token=tokens["eve"]).problem == (429, "rate.exceeded")
 
 
 if __name__ == "__main__":
