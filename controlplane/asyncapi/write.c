@@ -184,7 +184,7 @@ static void put_http_servers(struct document_writer *d, const struct view *v,
         put_http_server(d, name, slice_of(line.p + prefix.n, line.n - prefix.n), HTTP_USAGE);
     }
     (void)snprintf(name, sizeof name, "node-%d-http", n->id);
-    if (v->level >= VIEW_LEVEL_THIRD)
+    if (view_allows(v, FEATURE_HTTP_FORWARDING))
         put_http_server(d, name, n->admin_url, HTTP_USAGE " This listener requires a login.");
 }
 
