@@ -576,6 +576,7 @@ static int start_tracer(struct node *n, struct err *err)
 {
     struct tracer_config config = {.runtime = n->runtime,
                                    .dir_fd = n->folder.dir_fd,
+                                   .free_min_bytes = n->config.free_space_min_bytes,
                                    .rate_bytes =
                                        n->config.borrowed ? 0 : n->config.index_rate_bytes};
     return tracer_start(&n->tracer, &config, err);

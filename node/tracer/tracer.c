@@ -6,11 +6,13 @@
 #include "tracer/search.h"
 
 #include <stdatomic.h>
+#include <sys/statvfs.h>
 #include <time.h>
 
 enum {
     JOBS_MAX = 64,
     STEP_BYTES = 4 << 20,
+    FREE_LEAST_BYTES = 64 << 20, /* more than one step writes */
     ROUND_MS = 1000,
     IDLE_ROUND_MS = 8000,
     SAVE_COMMITS_MS = 60000,
@@ -42,6 +44,7 @@ struct tracer {
     bool is_busy;     /* a log has grown since the previous round */
     size_t next;      /* the replica with which the next round begins */
     uint64_t rest_ns; /* that the thread owes */
+    bool lacks_room;  /* and that has been logged */
     int64_t listed_ms, saved_ms, warned_ms;
 };
 
@@ -75,6 +78,17 @@ static bool is_indexed(const struct listed_replica *r)
     return r->log.n && !r->topic->internal && !view_is_object_store(r->topic);
 }
 
+/* Derived files must not use the space that keeps the node writable, so they stop growing when the
+ * disk is nearly full. */
+static bool has_room(const struct tracer *t)
+{
+    struct statvfs v;
+    if (fstatvfs(t->config.dir_fd, &v) < 0)
+        return true;
+    uint64_t free_bytes = (uint64_t)v.f_bavail * v.f_frsize;
+    return free_bytes >= FREE_LEAST_BYTES && free_bytes / 2 >= (uint64_t)t->config.free_min_bytes;
+}
+
 static bool begin_round(struct tracer *t)
 {
     struct search_state *s = &t->state;
@@ -92,7 +106,7 @@ static bool begin_round(struct tracer *t)
     t->is_busy = sum != t->log_sum;
     t->log_sum = sum;
     (void)search_state_read_commits(s);
-    if (thread_steady_ms() - t->saved_ms >= SAVE_COMMITS_MS) {
+    if (thread_steady_ms() - t->saved_ms >= SAVE_COMMITS_MS && has_room(t)) {
         t->saved_ms = thread_steady_ms();
         search_state_save_commits(s);
     }
@@ -164,17 +178,27 @@ static bool index_some(struct tracer *t)
     return false;
 }
 
+static bool may_build(struct tracer *t)
+{
+    if (t->config.rate_bytes == 0)
+        return false;
+    bool room = has_room(t), warns = !room && (t->lacks_room || t->backlog_bytes > 0);
+    if (warns && !t->lacks_room)
+        log_event(LOG_WARN, "trace", "indexing is paused", LOG_T("why", "the disk is nearly full"));
+    t->lacks_room = warns;
+    return room;
+}
+
 /* Returns how long to wait before the next call. */
 static uint64_t work(struct tracer *t, int64_t *pause_ms)
 {
-    bool builds = t->config.rate_bytes > 0;
     if (!t->state.list.view || thread_steady_ms() - t->listed_ms >= ROUND_MS) {
         t->listed_ms = thread_steady_ms();
         if (!begin_round(t))
             return ROUND_MS * UINT64_C(1000000);
         measure_backlog(t);
     }
-    if (builds && index_some(t)) {
+    if (may_build(t) && index_some(t)) {
         uint64_t rest_ns = t->rest_ns;
         t->rest_ns = 0;
         return rest_ns;
@@ -203,7 +227,8 @@ static void *tracer_main(void *arg)
         }
         plain_disk_close(&t->state.disk);
     }
-    search_state_save_commits(&t->state);
+    if (has_room(t))
+        search_state_save_commits(&t->state);
     search_state_free(&t->state);
     return NULL;
 }

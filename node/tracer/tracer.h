@@ -10,8 +10,9 @@ struct tracer;
 
 struct tracer_config {
     struct runtime *runtime;
-    int dir_fd;         /* of the data directory */
-    int64_t rate_bytes; /* of segments indexed per second; 0: no index is built */
+    int dir_fd;             /* of the data directory */
+    int64_t rate_bytes;     /* of segments indexed per second; 0: no index is built */
+    int64_t free_min_bytes; /* the setting free-space-min */
 };
 
 /* A search for the records of an ID or, if `places` is set, for the commits past some records. The
