@@ -167,8 +167,10 @@ static void answer(struct admin *a, const struct flight *f, struct api_response 
     bool reading = !strcmp(f->method, "GET") || !strcmp(f->method, "HEAD");
     if (reading && !strcmp(f->path, "/v1/logs")) /* or following the log would feed it */
         return;
+    /* The ID of a trace can be a record's key or part of its value. */
+    const char *path = strncmp(f->path, "/v1/trace/", 10) == 0 ? "/v1/trace/-" : f->path;
     log_event(reading && r->status < 500 ? LOG_DEBUG : LOG_INFO, "main", "api call",
-              LOG_T("method", f->method), LOG_T("path", f->path), LOG_I("status", r->status),
+              LOG_T("method", f->method), LOG_T("path", path), LOG_I("status", r->status),
               LOG_I("took_us", took_ns / 1000), LOG_T("correlation_id", f->correlation_id));
 }
 
