@@ -11,7 +11,7 @@ int parts_fail(const struct err *err)
     return cli_fail(err->code == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err->msg);
 }
 
-static bool matches(const struct cli *c, const char *topic)
+bool parts_selected(const struct cli *c, const char *topic)
 {
     const char *pattern = cli_value_at(c, "topic", 0);
     if (pattern == NULL)
@@ -22,17 +22,14 @@ static bool matches(const struct cli *c, const char *topic)
     return false;
 }
 
-/* A topic's records are of little use without its objects, so it selects them too. */
-bool parts_selected(const struct cli *c, const char *topic)
+bool parts_owner_selected(const struct cli *c, const char *topic)
 {
     char owner[LADDER_NAME_SIZE];
     struct slice of;
-    if (matches(c, topic))
-        return true;
     if (!attachment_store_name(slice_str(topic), &of))
         return false;
     (void)snprintf(owner, sizeof owner, "%.*s", SLICE_FMT(of));
-    return matches(c, owner);
+    return parts_selected(c, owner);
 }
 
 bool parts_has_id(const struct wire_metadata_response_topic *now, const char *id)

@@ -20,6 +20,8 @@ enum {
 int parts_fail(const struct err *err);
 /* Whether the options --topic select this topic; all are selected if there is none. */
 bool parts_selected(const struct cli *c, const char *topic);
+/* Whether the topic is named like the object store of a selected topic. */
+bool parts_owner_selected(const struct cli *c, const char *topic);
 /* Whether the cluster's topic has the ID given in the manifest. */
 bool parts_has_id(const struct wire_metadata_response_topic *now, const char *id);
 /* Adds the offsets of the manifest's groups to *out. */

@@ -406,7 +406,8 @@ static int repair_records(struct save *s, struct err *err)
     }
     for (size_t i = 0; i < s->m.topics_n; i++) {
         const struct manifest_topic *t = &s->m.topic[i];
-        bool wanted = t->deleted && parts_selected(s->c, t->name);
+        bool wanted =
+            t->deleted && (parts_selected(s->c, t->name) || parts_owner_selected(s->c, t->name));
         for (size_t k = 0; wanted && k < t->partitions_n && rc == 0; k++)
             rc = repair_partition(s, t, k, NULL, err);
     }

@@ -6,6 +6,22 @@
 #include "base/codec.h"
 #include "base/mem.h"
 
+/* A topic's records are of little use without its objects, so it selects them too. An ordinary
+ * topic can also be named NAME.objects, and is left out if the cluster says that it is one. */
+static bool is_selected(struct save *s, const char *name)
+{
+    struct answer a = {0};
+    if (parts_selected(s->c, name))
+        return true;
+    if (!parts_owner_selected(s->c, name))
+        return false;
+    const char *path = arena_printf(&s->arena, "/v1/topics/%s", name);
+    bool ordinary = answer_any(s->c, "GET", path, NULL, &a) == 0 && a.status == 200 &&
+                    !slice_eq_str(slice_str(answer_text(a.json, "mode")), "internal");
+    answer_free(&a);
+    return !ordinary;
+}
+
 int save_list_topics(struct save *s, struct err *err)
 {
     struct bytes id = {0};
@@ -30,7 +46,7 @@ int save_list_topics(struct save *s, struct err *err)
         const struct wire_metadata_response_topic *t = &r->topics[i];
         const char *name = arena_strdup(&s->arena, t->name);
         map_put(&s->present, t->name, s);
-        if (t->is_internal || t->partitions_n == 0 || !parts_selected(s->c, name))
+        if (t->is_internal || t->partitions_n == 0 || !is_selected(s, name))
             continue;
         bytes_clear(&id);
         base64url_add(&id, slice_of(t->topic_id, sizeof t->topic_id));

@@ -55,6 +55,17 @@ def test_live_records_are_never_deleted() -> None:
         assert metric(n, "writ_restore_open") == 0
 
 
+def test_an_ordinary_topic_is_not_taken_for_an_object_store() -> None:
+    with Place() as place, node.Node("--governance", "off") as n:
+        for topic in "files", "files.objects":
+            n.produce(topic, ["old"])
+        assert ": 1 topics" in backup(n, place / "one", "--topic", "files").stdout
+        backup(n, place / "all")
+        delete(n, "files", "files.objects")
+        restore(n, place / "all", "--beside", "--topic", "files")
+        assert [t["name"] for t in n.http("GET", "/v1/topics")[1]["items"] if t["name"].startswith("files")] == ["files"]
+
+
 def test_a_deleted_contract_outlives_later_runs() -> None:
     with Place() as place, node.Node() as n, Client(n) as client:
         apply(n, TEAM, WEB, ORDERS)
