@@ -49,7 +49,7 @@ struct ledger {
     pthread_mutex_t lock;
     pthread_cond_t wake;
     struct item *first, *last;
-    unsigned rows_n, tasks_n;
+    unsigned rows_n, quarantined_n, tasks_n;
     bool stopping;
     _Atomic uint64_t written, dropped, failed;
     struct refusals *refusals; /* owned */
@@ -305,7 +305,7 @@ static void *ledger_main(void *arg)
         }
         struct item *first = l->first;
         l->first = l->last = NULL;
-        l->rows_n = l->tasks_n = 0;
+        l->rows_n = l->quarantined_n = l->tasks_n = 0;
         pthread_mutex_unlock(&l->lock);
         work_off(l, first);
         pthread_mutex_lock(&l->lock);
@@ -353,8 +353,9 @@ void ledger_add(struct ledger *l, const struct rejection *r)
     }
     if (r->id_keys.n)
         item->rejection.id_keys.p = memcpy(at, r->id_keys.p, r->id_keys.n);
-    if (push(l, item, &l->rows_n,
-             r->outcome == REJECTION_QUARANTINED ? LEDGER_QUEUE_QUARANTINED_MAX : LEDGER_QUEUE_MAX))
+    if (r->outcome == REJECTION_QUARANTINED
+            ? push(l, item, &l->quarantined_n, LEDGER_QUEUE_QUARANTINED_MAX)
+            : push(l, item, &l->rows_n, LEDGER_QUEUE_MAX))
         return;
     l->dropped++;
     mem_free(item);

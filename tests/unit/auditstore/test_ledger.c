@@ -2,6 +2,7 @@
  */
 #include "auditstore/ledger.h"
 
+#include <semaphore.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -163,6 +164,34 @@ static void test_bounds(void **state)
     ledger_stop(l);
 }
 
+static sem_t held, released;
+
+static void hold(void *arg, struct ledger *l)
+{
+    (void)arg, (void)l;
+    sem_post(&held);
+    sem_wait(&released);
+}
+
+static void test_quarantined_records_leave_room_for_rejections(void **state)
+{
+    (void)state;
+    struct ledger *l = start(1000, INT64_C(1000000000000000));
+    struct rejection away = {.topic = SLICE_LIT("q"), .outcome = REJECTION_QUARANTINED, .count = 1};
+    struct ledger_facts f;
+    sem_init(&held, 0, 0);
+    sem_init(&released, 0, 0);
+    assert_true(ledger_run(l, hold, NULL));
+    sem_wait(&held);
+    for (int i = 0; i < LEDGER_QUEUE_MAX; i++)
+        ledger_add(l, &away);
+    add(l, 1, 1700000000000);
+    ledger_facts(l, &f);
+    sem_post(&released);
+    ledger_stop(l);
+    assert_int_equal(f.dropped, 0);
+}
+
 static void test_damaged_file_is_set_aside(void **state)
 {
     (void)state;
@@ -185,6 +214,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_find, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_bounds, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_quarantined_records_leave_room_for_rejections, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(test_damaged_file_is_set_aside, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
