@@ -119,6 +119,11 @@ void catalogue_allow_level(struct catalogue *c, const int32_t *behind, size_t n)
     catalogue_allow_levels_to(c, VIEW_LEVEL_LAST, behind, n);
 }
 
+void catalogue_set_without_history(struct catalogue *c, bool without)
+{
+    c->without_history = without;
+}
+
 bool catalogue_supports(const struct catalogue *c, enum feature feature)
 {
     const struct older_nodes *behind = &c->below_level[feature_row(feature)->level];

@@ -41,6 +41,9 @@ void catalogue_allow_levels_to(struct catalogue *c, enum view_level level, const
 void catalogue_allow_level(struct catalogue *c, const int32_t *behind, size_t n);
 /* Has the cluster reached the feature's level, or could it be raised to that level now? */
 bool catalogue_supports(const struct catalogue *c, enum feature feature);
+/* For a catalogue that is built from documents alone: it has no history of schemas, so contracts
+ * must not get subjects that pretend to be complete. */
+void catalogue_set_without_history(struct catalogue *c, bool without);
 /* The controller's node id for the views to come (-1 unknown): not part of the state. */
 void catalogue_set_controller(struct catalogue *c, int32_t node_id);
 

@@ -228,6 +228,7 @@ struct catalogue {
     struct arena scratch;      /* of one call */
     struct json_doc json;      /* the same, to parse what is stored */
     struct schema_scratch *schema_scratch; /* for examples; made when needed */
+    bool without_history;                  /* catalogue_set_without_history */
 };
 
 static inline const struct view *cat_view(const struct catalogue *c)

@@ -35,7 +35,7 @@ bool registry_is_on(struct plan *p)
         return true;
     if (meta_get(p->c, meta_name(row_key), &now))
         return p->registry_on = true;
-    if (!catalogue_supports(p->c, FEATURE_REGISTRY) || has_contracts(p->v))
+    if (p->c->without_history || !catalogue_supports(p->c, FEATURE_REGISTRY) || has_contracts(p->v))
         return false;
     struct row row = meta_row(row_key, REGISTRY_COMPLETE, SLICE_LIT(""));
     facts_put(&p->facts, &row, 0);

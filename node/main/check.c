@@ -56,6 +56,7 @@ static void begin(struct judge *j)
     *j = (struct judge){.api = api_new(&config), .now_ms = clock_now_ms()};
     ASSERT(catalogue_open(&j->catalogue, &err) == 0);
     catalogue_allow_level(j->catalogue, NULL, 0);
+    catalogue_set_without_history(j->catalogue, true);
     begin_request(j, request_new(REQUEST_BOOTSTRAP));
     begin_request(j, request_new(REQUEST_LEVEL));
     for (int32_t id = 1; id <= NODES; id++) {
@@ -203,6 +204,7 @@ static void put_history(struct judge *j, struct api_response *r)
     struct check_history history;
     struct bytes body = {0};
     if (check_history_open(&history, j->against)) {
+        catalogue_set_without_history(j->catalogue, false);
         /* A stand-in takes the place of the subject's latest version. */
         j->before.n--;
         bytes_add_str(&j->before, ",\"accept\":[\"breaks-schema\"]}");
