@@ -50,6 +50,8 @@ static void on_closed(uv_handle_t *h)
     bytes_free(&c->path);
     bytes_free(&c->pending);
     bytes_free(&c->out);
+    bytes_free(&c->wire);
+    filter_free(c->filter);
     mem_free(c);
     http_server_handle_closed(s);
 }
@@ -80,6 +82,8 @@ void http_conn_close(struct http_conn *c)
     s->conns_n--;
     http_conn_unmark(c);
     count_open(s, -1);
+    if (c->filter && !c->out.n)
+        http_filter_end(c);
     uv_close((uv_handle_t *)&c->tcp, on_closed);
 }
 
@@ -96,6 +100,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf);
 
 static void set_reading(struct http_conn *c, bool on)
 {
+    on = on && (!c->expired_ms || c->state == HTTP_CONN_LINGER);
     if (c->reading == on || c->state == HTTP_CONN_CLOSED)
         return;
     c->reading = on;
@@ -103,6 +108,11 @@ static void set_reading(struct http_conn *c, bool on)
         uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read);
     else
         uv_read_stop((uv_stream_t *)&c->tcp);
+}
+
+void http_conn_stop_reading(struct http_conn *c)
+{
+    set_reading(c, false);
 }
 
 static void on_shutdown(uv_shutdown_t *req, int status)
@@ -116,7 +126,12 @@ static void linger(struct http_conn *c)
 {
     c->state = HTTP_CONN_LINGER;
     c->deadline_ms = uv_now(c->server->loop) + LINGER_MS;
-    if (uv_shutdown(&c->shutdown, (uv_stream_t *)&c->tcp, on_shutdown)) {
+    if (c->filter)
+        http_filter_end(c);
+    if (c->wire.n)
+        http_conn_send(c); /* the shutdown waits for it */
+    if (c->state == HTTP_CONN_CLOSED ||
+        uv_shutdown(&c->shutdown, (uv_stream_t *)&c->tcp, on_shutdown)) {
         http_conn_close(c);
         return;
     }
@@ -148,12 +163,17 @@ static void on_write(uv_write_t *req, int status)
     bytes_free(&c->out);
     if (c->state == HTTP_CONN_STREAMING)
         http_conn_mark(c);
-    else
+    else if (c->state != HTTP_CONN_LINGER)
         http_conn_finish_response(c);
 }
 
 void http_conn_send(struct http_conn *c)
 {
+    if (c->filter && !http_filter_encode(c)) {
+        http_conn_close(c);
+        return;
+    }
+    c->progress_ms = uv_now(c->server->loop);
     uv_buf_t buf = uv_buf_init((char *)c->out.p, (unsigned)c->out.n);
     int sent = uv_try_write((uv_stream_t *)&c->tcp, &buf, 1);
     if (sent < 0 && sent != UV_EAGAIN) {
@@ -166,7 +186,6 @@ void http_conn_send(struct http_conn *c)
         return;
     }
     buf = uv_buf_init((char *)c->out.p + done, (unsigned)(c->out.n - done));
-    c->progress_ms = uv_now(c->server->loop);
     c->progress_left = c->out.n - done;
     if (uv_write(&c->write, (uv_stream_t *)&c->tcp, &buf, 1, on_write))
         http_conn_close(c);
@@ -197,7 +216,7 @@ int http_conn_take(struct http_conn *c, const char *protocol)
     int n = snprintf(
         head, sizeof head,
         "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n\r\n", protocol);
-    if (c->pending.n || c->close_after || c->server->stopping ||
+    if (c->filter || c->pending.n || c->close_after || c->server->stopping ||
         uv_fileno((uv_handle_t *)&c->tcp, &fd))
         return -1;
     int own = fcntl(fd, F_DUPFD_CLOEXEC, 0); /* closing the handle leaves it open */
@@ -284,7 +303,8 @@ static bool transfer(struct http_conn *c, struct slice rest)
     struct http_server *s = c->server;
     struct http_request req;
     uv_os_fd_t fd;
-    if (!s->limits.is_foreign || !describe(c, &req) || !s->limits.is_foreign(s->arg, &req))
+    if (c->filter || !s->limits.is_foreign || !describe(c, &req) ||
+        !s->limits.is_foreign(s->arg, &req))
         return false;
     int own = uv_fileno((uv_handle_t *)&c->tcp, &fd) ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 0);
     if (own < 0) {
@@ -328,7 +348,8 @@ void http_conn_begin_body(struct http_conn *c)
         static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
         uv_buf_t buf = uv_buf_init((char *)go_on, sizeof go_on - 1);
         /* 25 bytes into an empty send buffer: if they do not fit the connection is dead anyway. */
-        if (uv_try_write((uv_stream_t *)&c->tcp, &buf, 1) != (int)(sizeof go_on - 1))
+        if (c->filter ? !http_filter_send_now(c, slice_str(go_on))
+                      : uv_try_write((uv_stream_t *)&c->tcp, &buf, 1) != (int)(sizeof go_on - 1))
             http_conn_close(c);
     }
 }
@@ -473,6 +494,14 @@ void http_conn_resume_input(struct http_conn *c)
         set_reading(c, true);
 }
 
+static void receive(struct http_conn *c, struct slice in)
+{
+    if (c->filter && !http_filter_decode(c, &in))
+        http_conn_close(c);
+    else if (in.n)
+        take_input(c, in);
+}
+
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 {
     struct http_conn *c = stream->data;
@@ -495,7 +524,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
             http_conn_close(c);
         return;
     }
-    take_input(c, slice_of(buf->base, (size_t)n));
+    receive(c, slice_of(buf->base, (size_t)n));
 }
 
 static void peer_text(struct http_conn *c)
@@ -598,14 +627,23 @@ void http_conn_adopt(struct http_server *s, struct http_client *client)
         c->tag = client->tag;
         c->pending = client->input;
         client->input = (struct bytes){0};
+        c->filter = client->filter;
+        client->filter = NULL;
         begin(c);
-        http_conn_resume_input(c);
+        if (c->filter)
+            receive(c, SLICE_LIT(""));
+        else
+            http_conn_resume_input(c);
     }
     http_client_free(client);
 }
 
 void http_conn_check_deadline(struct http_conn *c, uint64_t now_ms)
 {
+    if (c->filter && !http_filter_check(c, now_ms)) {
+        http_conn_close(c);
+        return;
+    }
     if (c->out.n > 0) {
         size_t left = uv_stream_get_write_queue_size((uv_stream_t *)&c->tcp);
         if (left != c->progress_left) {

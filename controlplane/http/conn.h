@@ -4,6 +4,7 @@
 #define HTTP_CONN_H
 
 #include "address/address.h"
+#include "address/filter.h"
 #include "http/parse.h"
 #include "http/stream.h"
 
@@ -46,8 +47,11 @@ struct http_conn {
     bool known;       /* its result for the current request */
     struct http_parser parser;
     struct bytes body;
-    struct bytes pending; /* input read but not parsed: the next pipelined request */
-    struct bytes out;     /* the response being written */
+    struct bytes pending;  /* input read but not parsed: the next pipelined request */
+    struct bytes out;      /* the response being written */
+    struct filter *filter; /* owned; NULL: none */
+    struct bytes wire;     /* the filter's output that is not in `out` yet */
+    uint64_t expired_ms;   /* since when the filter is expired; 0: it is not */
     char peer[64];
     char principal[HTTP_PRINCIPAL_MAX + 1]; /* "": none */
     struct bytes path;
@@ -91,6 +95,7 @@ struct http_server {
     unsigned open_handles;
     void (*stopped)(void *arg);
     void *stopped_arg;
+    struct bytes decoded; /* read_buf after a filter */
     char read_buf[65536]; /* emptied before the read callback returns */
 };
 
@@ -128,6 +133,14 @@ static inline void http_conn_unmark(struct http_conn *c)
     c->server->marked_n--;
     TAILQ_REMOVE(&c->server->marked, c, next_marked);
 }
+
+/* filter.c, for a connection with a filter. After false, the caller closes the connection. */
+bool http_filter_decode(struct http_conn *c, struct slice *in); /* valid until the next call */
+bool http_filter_encode(struct http_conn *c);                   /* replaces `out` */
+bool http_filter_send_now(struct http_conn *c, struct slice plain);
+void http_filter_end(struct http_conn *c); /* what the socket does not accept stays in `wire` */
+bool http_filter_check(struct http_conn *c, uint64_t now_ms);
+void http_conn_stop_reading(struct http_conn *c); /* conn.c */
 
 /* response.c. A negative length is unknown. */
 void http_conn_put_head(const struct http_conn *c, const struct http_response *r, int64_t length,

@@ -41,6 +41,8 @@ struct http_response {
     size_t fields_n;
 };
 
+struct filter;
+
 /* A connection on its way to a server, possibly from another one. */
 struct http_client {
     int fd;
@@ -48,6 +50,9 @@ struct http_client {
     char peer[64];
     char principal[HTTP_PRINCIPAL_MAX + 1]; /* "": none */
     struct bytes input;                     /* read from the socket but not yet handled */
+    /* Owned; NULL: none. A connection with a filter has no `input`, and it stays with its server.
+     */
+    struct filter *filter;
 };
 struct http_client *http_client_new(int fd, unsigned tag, struct slice peer,
                                     struct slice principal);

@@ -18,6 +18,7 @@ void http_server_handle_closed(struct http_server *s)
     void *arg = s->stopped_arg;
     mem_free(s->slot);
     mem_free(s->free_slot);
+    bytes_free(&s->decoded);
     mem_free(s);
     if (stopped)
         stopped(arg);
@@ -172,6 +173,7 @@ void http_client_free(struct http_client *client)
 {
     if (client->fd >= 0)
         close(client->fd);
+    filter_free(client->filter);
     bytes_free(&client->input);
     mem_free(client);
 }

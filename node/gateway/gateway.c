@@ -266,7 +266,8 @@ int gateway_run(struct gateway *g, struct err *err)
     pthread_mutex_lock(&g->lock);
     ASSERT(g->newest_view);
     g->may_run = true;
-    int rc = g->has_loop ? ensure_thread(g, err) : 0;
+    /* Started by the thread that performs TLS handshakes, it would inherit a low priority. */
+    int rc = g->config.listeners_n > 0 ? ensure_thread(g, err) : 0;
     pthread_mutex_unlock(&g->lock);
     return rc;
 }

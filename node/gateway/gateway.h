@@ -1,6 +1,6 @@
 /* The gateway serves the HTTP routes that send and read records, on a thread of its own. It acts as
- * a Kafka client of the brokers on behalf of each caller. The thread starts when the node has a
- * plaintext events listener, or else with the first connection. See docs/internals/gateway.md. */
+ * a Kafka client of the brokers on behalf of each caller. The thread starts when the node has an
+ * events listener, or else with the first connection. See docs/internals/gateway.md. */
 #ifndef GATEWAY_GATEWAY_H
 #define GATEWAY_GATEWAY_H
 

@@ -134,7 +134,8 @@ KEY("events-listen", events_listen, LIST, "", 0, 1000,                          
     "repeated, or given as a list in the file. The admin listener also serves these routes.")      \
 KEY("events-max-connections", events_max_connections, NUMBER, "20000", 1, 1000000, NULL,           \
     "Maximum number of HTTP connections that send or read records. Each needs a file "             \
-    "descriptor, or three with TLS. With fewer descriptors, the node lowers the limit.")           \
+    "descriptor, or three with TLS on the admin listener. With fewer descriptors, the node "       \
+    "lowers the limit.")                                                                           \
 KEY("events-max-streams", events_max_streams, NUMBER, "15000", 1, 1000000, NULL,                   \
     "Maximum number of streams that one principal may have open on this node. A ticket counts "    \
     "for the principal that created it.")                                                          \

@@ -14,15 +14,15 @@
 
 enum { RESERVE_PART = 4 }; /* of the descriptors, for Kafka clients and for an events listener */
 
-/* TLS takes a socket and both ends of a socket pair. */
-static unsigned descriptors_each(const struct config *c)
+static uint64_t descriptors(const struct config *c, unsigned each)
 {
-    return strstr(c->events_listen, " tls=on") || strcmp(c->admin_tls, "off") != 0 ? 3 : 1;
+    return (uint64_t)c->events_max_connections * each + 2ULL * GATEWAY_UPSTREAMS_MAX;
 }
 
 uint64_t events_descriptors(const struct config *c)
 {
-    return (uint64_t)c->events_max_connections * descriptors_each(c) + 2ULL * GATEWAY_UPSTREAMS_MAX;
+    /* A TLS client of the admin listener takes a socket and both ends of a socket pair. */
+    return descriptors(c, strcmp(c->admin_tls, "off") != 0 ? 3 : 1);
 }
 
 uint32_t events_prepare(struct node *n, uint64_t available, uint32_t kafka_wants)
@@ -44,11 +44,11 @@ uint32_t events_prepare(struct node *n, uint64_t available, uint32_t kafka_wants
     uint64_t possible = available - for_kafka, most = possible + SOCKETS_HTTP_LEAST;
     e->max_connections = (uint32_t)c->events_max_connections;
     e->max_connections = most < e->max_connections ? (uint32_t)most : e->max_connections;
-    if (e->n && possible / descriptors_each(c) < (uint64_t)c->events_max_connections)
+    if (e->n && possible < (uint64_t)c->events_max_connections)
         log_event(LOG_WARN, "main", "the process may open too few files for events-max-connections",
                   LOG_I("events_max_connections", c->events_max_connections),
-                  LOG_I("accepted", possible / descriptors_each(c)),
-                  LOG_I("more_files_needed", kafka_wants + wanted - available),
+                  LOG_I("accepted", possible),
+                  LOG_I("more_files_needed", kafka_wants + descriptors(c, 1) - available),
                   LOG_T("do", "raise the limit (LimitNOFILE= of the unit, ulimit -n)"));
     return kafka;
 }

@@ -36,6 +36,7 @@ static bool accepts_principal(struct node *n, const struct tlsproxy_client *g)
               LOG_T("why", "a principal of more than 127 bytes needs every node at this release "
                            "or a later one"));
     close(g->fd);
+    filter_free(g->filter);
     return false;
 }
 
@@ -61,9 +62,11 @@ static void enter_admin(void *arg, const struct tlsproxy_client *g)
 static void enter_events(void *arg, const struct tlsproxy_client *g)
 {
     const struct events_listener *l = arg;
-    if (accepts_principal(l->node, g))
-        gateway_take(l->node->events_http.gateway,
-                     http_client_new(g->fd, l->tag, g->peer, g->principal));
+    if (!accepts_principal(l->node, g))
+        return;
+    struct http_client *client = http_client_new(g->fd, l->tag, g->peer, g->principal);
+    client->filter = g->filter;
+    gateway_take(l->node->events_http.gateway, client);
 }
 
 bool doors_admin_is_plain(const struct node *n)
@@ -111,6 +114,7 @@ static size_t add_events(struct node *n, struct tlsproxy_listener door[])
                                            .port = e->set[i].port,
                                            .whom = "events over HTTP",
                                            .use = SOCKETS_HTTP,
+                                           .direct = true,
                                            .waits = true,
                                            .certificates = wanted[e->set[i].certificates],
                                            .lifetime_ms = n->config.login_lifetime_ms,

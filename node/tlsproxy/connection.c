@@ -131,14 +131,15 @@ struct passage *passage_new(SSL_CTX *ctx, BIO_METHOD *method, const struct door 
     address_text(from, s->peer);
     set_options(fd);
     atomic_fetch_add(&door->stats->open, 1);
-    sockets_count(door->is.use, PASSAGE_DESCRIPTORS);
+    s->descriptors = door->is.direct ? 1 : 2; /* the server counts its end of a socket pair */
+    sockets_count(door->is.use, s->descriptors);
     return s;
 }
 
 void passage_free(struct passage *s)
 {
     atomic_fetch_sub(&s->door->stats->open, 1);
-    sockets_count(s->door->is.use, -PASSAGE_DESCRIPTORS);
+    sockets_count(s->door->is.use, -s->descriptors);
     SSL_free(s->ssl);
     if (s->client.fd >= 0)
         close(s->client.fd);
@@ -148,6 +149,15 @@ void passage_free(struct passage *s)
     mem_free(s->out.p);
     mem_free(s->early.p);
     mem_free(s);
+}
+
+int passage_take_socket(struct passage *s)
+{
+    int fd = s->client.fd;
+    s->client.fd = -1;
+    sockets_count(s->door->is.use, -s->descriptors);
+    s->descriptors = 0;
+    return fd;
 }
 
 /* ---- epoll registration ---- */

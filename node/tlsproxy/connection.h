@@ -10,9 +10,6 @@
 
 #include <openssl/ssl.h>
 
-/* The client's socket and one end of the socket pair. The server counts the other end. */
-enum { PASSAGE_DESCRIPTORS = 2 };
-
 struct passage;
 
 /* Per-thread state and buffers, used by the thread's connections in turn. */
@@ -68,6 +65,7 @@ struct passage {
     bool client_told, inner_told;   /* end of stream forwarded to that side */
     bool deaf;                      /* the server no longer reads */
     bool dead;
+    int descriptors; /* counted by sockets_count */
     size_t shaken_bytes;
     uint64_t began_ms, deadline_ms; /* deadline_ms: 0: none */
     uint64_t until_ms;              /* when the client must reconnect; 0: never */
@@ -79,9 +77,17 @@ struct passage {
     char why[256];                        /* reason for a failure */
 };
 
+/* All the descriptors that a client of this listener needs, including the server's. */
+static inline unsigned door_descriptors(const struct door *door)
+{
+    return door->is.direct ? 1 : 3;
+}
+
 struct passage *passage_new(SSL_CTX *ctx, BIO_METHOD *method, const struct door *door, int fd,
                             const struct address *from);
 void passage_free(struct passage *s);
+/* Gives the client's socket to the caller, who counts it from now on. */
+int passage_take_socket(struct passage *s);
 /* Attaches the connection to the calling thread. Returns false if it has ended. */
 bool passage_join(struct passage *s, struct scratch *scratch);
 void passage_leave(struct passage *s);

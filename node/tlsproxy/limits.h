@@ -26,6 +26,10 @@ enum {
     TLSPROXY_DISMISSAL_MAX_MS = 10000, /* and after this long even if output continues */
     TLSPROXY_LINGER_MS = 2000,         /* time for the client to close after we have */
 
+    /* The server of direct listeners revalidates at most so many certificates in each period. */
+    TLSPROXY_REVALIDATIONS_MAX = 256,
+    TLSPROXY_REVALIDATION_MS = 100,
+
     TLSPROXY_DUE_MS = 14 * 86400 * 1000, /* renewal is due this long before expiry */
     TLSPROXY_WARN_EVERY_MS = 86400 * 1000,
 

@@ -8,6 +8,8 @@
 #include "threads/thread.h"
 #include "tlsproxy/keys.h"
 #include "tlsproxy/limits.h"
+#include "tlsproxy/session.h"
+#include "tlsproxy/trust.h"
 #include "tlsproxy/worker.h"
 
 #include <errno.h>
@@ -34,6 +36,7 @@ struct tlsproxy {
     struct keys *keys;
     BIO_METHOD *method;
     struct tlsproxy_stats stats;
+    struct tls_sessions sessions;
     struct carrier greeter; /* accepts clients and performs handshakes */
     struct carrier carrier[TLSPROXY_CARRIERS_MAX];
     size_t carriers_n;
@@ -64,15 +67,19 @@ static void on_failed(void *arg, const struct passage *s)
     f->unlogged = 0;
 }
 
-/* Passes the connection to the carrier that has the fewest. */
+/* Passes the connection to its server, or to the carrier that has the fewest. */
 static void on_proven(void *arg, struct passage *s)
 {
     struct tlsproxy *f = arg;
+    atomic_fetch_add(&f->stats.handshakes, 1);
+    if (s->door->is.direct) {
+        tls_session_enter(&f->sessions, s);
+        return;
+    }
     struct carrier *least = &f->carrier[0];
     for (size_t i = 1; i < f->carriers_n; i++)
         if (atomic_load(&f->carrier[i].passages_n) < atomic_load(&least->passages_n))
             least = &f->carrier[i];
-    atomic_fetch_add(&f->stats.handshakes, 1);
     carrier_take(least, s);
 }
 
@@ -99,7 +106,7 @@ static void accept_one(struct tlsproxy *f, const struct listening *l, int fd,
         close(fd);
         return;
     }
-    if (!sockets_admit(f->door[l->door].is.use, PASSAGE_DESCRIPTORS + 1)) {
+    if (!sockets_admit(f->door[l->door].is.use, door_descriptors(&f->door[l->door]))) {
         atomic_fetch_add(&f->stats.refused, 1);
         close(fd);
         return;
@@ -150,9 +157,12 @@ static void arm_doors(struct tlsproxy *f)
     }
 }
 
-/* Makes the carriers close connections whose certificates are no longer trusted. */
+/* Makes the carriers and the sessions close connections whose certificates are no longer trusted.
+ */
 static void trust_anew(struct tlsproxy *f)
 {
+    tls_sessions_trust(&f->sessions, SSL_CTX_get_cert_store(keys_context(f->keys)),
+                       keys_edition(f->keys));
     for (size_t i = 0; i < f->carriers_n; i++)
         carrier_trust(&f->carrier[i], SSL_CTX_get_cert_store(keys_context(f->keys)),
                       keys_edition(f->keys));
@@ -167,6 +177,7 @@ static void on_round(void *arg)
         if (keys_look(f->keys))
             trust_anew(f);
     }
+    trust_log_ended(atomic_exchange(&f->sessions.revoked_n, 0));
     arm_doors(f);
 }
 
@@ -230,6 +241,7 @@ int tlsproxy_start(struct tlsproxy **out, const struct tlsproxy_config *config, 
     struct tlsproxy *f = MEM_NEW(struct tlsproxy);
     f->connections_max = config->connections_max;
     f->method = passage_method();
+    tls_sessions_init(&f->sessions);
     int rc = mapping_new(&f->mapping, slice_str(config->rules), err);
     if (rc)
         err_wrap(err, "certificate-principal");
@@ -284,6 +296,7 @@ void tlsproxy_free(struct tlsproxy *f)
     for (size_t i = 0; i < f->doors_n; i++)
         mem_free((void *)(uintptr_t)f->door[i].is.whom);
     mem_free(f->listening);
+    tls_sessions_free(&f->sessions);
     keys_free(f->keys);
     mapping_free(f->mapping);
     BIO_meth_free(f->method);

@@ -1,15 +1,17 @@
 /* Terminates TLS on dedicated threads. After the handshake, when a client sends its first data,
  * the listener's server receives the plaintext end of a socket pair and the client's verified
  * identity. Data then passes in both directions through bounded buffers, so the server sees an
- * ordinary socket and its backpressure reaches the client.
+ * ordinary socket and its backpressure reaches the client. The server of a `direct` listener
+ * instead receives the client's own socket after the handshake, with the TLS session as a filter.
  *
  *   tlsproxy_start   binds the listeners, reads the files and starts the threads
  *   tlsproxy_open    starts accepting on a listener that has `waits` set
  *   tlsproxy_stop    stops accepting; connections stay until their other end is closed
- *   tlsproxy_free    closes the remaining connections */
+ *   tlsproxy_free    closes the remaining connections; all filters must have been freed */
 #ifndef TLSPROXY_TLSPROXY_H
 #define TLSPROXY_TLSPROXY_H
 
+#include "address/filter.h"
 #include "address/sockets.h"
 #include "base/bytes.h"
 #include "base/err.h"
@@ -28,6 +30,7 @@ enum tlsproxy_certificates { /* client certificates */
 /* An accepted client. */
 struct tlsproxy_client {
     int fd;                 /* ownership passes to the callee */
+    struct filter *filter;  /* likewise, and it owns the slices below; NULL unless `direct` */
     struct slice peer;      /* "127.0.0.1:5000" */
     struct slice principal; /* from its certificate; SLICE_NULL: none presented */
 };
@@ -37,6 +40,7 @@ struct tlsproxy_listener {
     int port;                /* 0: any free port */
     bool waits;              /* accept only after tlsproxy_open */
     bool plain_too;          /* also accept plaintext clients */
+    bool direct;             /* no socket pair: the server encrypts on its own thread */
     enum sockets_use use;    /* whose descriptors its connections take */
     enum tlsproxy_certificates certificates;
     /* A client with a certificate must reconnect after this long, or when the certificate

@@ -1,5 +1,7 @@
 #include "tlsproxy/trust.h"
 
+#include "base/log.h"
+
 #include <openssl/err.h>
 #include <time.h>
 
@@ -81,4 +83,11 @@ bool trust_holds(X509_STORE *store, const SSL *ssl)
     X509_STORE_CTX_free(ctx);
     ERR_clear_error();
     return ok;
+}
+
+void trust_log_ended(uint32_t ended)
+{
+    if (ended)
+        log_event(LOG_INFO, "front", "connections ended: their certificates do not count any more",
+                  LOG_I("connections", ended));
 }

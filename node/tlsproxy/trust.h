@@ -16,6 +16,8 @@ void trust_add_lists(X509_STORE *store, STACK_OF(X509_CRL) * lists, int64_t *end
 int trust_verify(int ok, X509_STORE_CTX *ctx);
 /* True if the client's certificate is still trusted, or if it presented none. */
 bool trust_holds(X509_STORE *store, const SSL *ssl);
+/* Logs how many connections were closed because it no longer was, if any. */
+void trust_log_ended(uint32_t ended);
 
 /* Converts to Unix time in ms. Returns INT64_MAX (never) if the time is absent or invalid. */
 int64_t trust_time_ms(const ASN1_TIME *t);

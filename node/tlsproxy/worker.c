@@ -1,7 +1,6 @@
 #include "tlsproxy/worker.h"
 
 #include "base/check.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "threads/thread.h"
 #include "tlsproxy/limits.h"
@@ -64,7 +63,8 @@ static void after(struct carrier *c, struct passage *s, bool lives)
 /* Revalidates a few certificates per iteration, so that clients are still served meanwhile. */
 static void judge(struct carrier *c)
 {
-    int left = TLSPROXY_JUDGED_PER_TURN, ended = 0;
+    int left = TLSPROXY_JUDGED_PER_TURN;
+    uint32_t ended = 0;
     c->doubts = false;
     for (struct passage *s = c->first, *next; s; s = next) {
         next = s->next;
@@ -81,9 +81,7 @@ static void judge(struct carrier *c)
             ended++;
         }
     }
-    if (ended)
-        log_event(LOG_INFO, "front", "connections ended: their certificates do not count any more",
-                  LOG_I("connections", ended));
+    trust_log_ended(ended);
 }
 
 static void join(struct carrier *c, struct passage *s)

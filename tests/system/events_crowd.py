@@ -24,10 +24,10 @@ def read_until(s, text):
         data += piece
 
 
-def measure(n, descriptors_each, most_bytes, context=None):
+def measure(n, most_bytes, context=None):
     _, limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
-    count = min(STREAMS, (limit - 5000) * 3 // 4 // descriptors_each)
+    count = min(STREAMS, (limit - 5000) * 3 // 4)
     place = urllib.parse.urlsplit(n.url())
     n.make_topic("shop.t")
 
@@ -53,7 +53,7 @@ def measure(n, descriptors_each, most_bytes, context=None):
 
 def test_plaintext() -> None:
     with EventsNode() as n:
-        measure(n, 1, 16000)
+        measure(n, 16000)
 
 
 def test_tls() -> None:
@@ -62,7 +62,7 @@ def test_tls() -> None:
         own = ca.issue("node", "127.0.0.1")
         with EventsNode("--set", "events-listen=127.0.0.1:0 tls=on anonymous=on",
                         "--set", f"tls-certificate={own}", "--set", f"tls-key={own}") as n:
-            measure(n, 3, 48000, ssl.create_default_context(cafile=ca.path))
+            measure(n, 48000, ssl.create_default_context(cafile=ca.path))
 
 
 if __name__ == "__main__":

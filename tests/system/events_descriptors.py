@@ -32,11 +32,12 @@ def fill(stack: contextlib.ExitStack, connect: Callable[[], socket.socket], requ
     raise AssertionError("no connection was closed")
 
 
-def check_sharing(n: EventsNode, each: int, context: ssl.SSLContext | None = None) -> None:
+def check_sharing(n: EventsNode, context: ssl.SSLContext | None = None) -> None:
     events, broker = urllib.parse.urlsplit(n.url()), urllib.parse.urlsplit("//" + n.kafka)
 
     def http() -> socket.socket:
         s = socket.create_connection(("127.0.0.1", events.port), 120)
+        s.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         return context.wrap_socket(s, server_hostname="127.0.0.1") if context else s
 
     def kafka() -> socket.socket:
@@ -44,7 +45,7 @@ def check_sharing(n: EventsNode, each: int, context: ssl.SSLContext | None = Non
 
     n.make_topic("shop.t")
     with contextlib.ExitStack() as stack:
-        assert 480 < fill(stack, http, STREAM) * each < 560
+        assert 480 < fill(stack, http, STREAM) < 560
         assert "ulimit -n" in reached(n, "open files")[0]["do"]
         assert 150 < fill(stack, kafka, API_VERSIONS) < 200
         n.make_topic("shop.more", partitions=50)  # the admin API and the files are not affected
@@ -55,7 +56,7 @@ def check_sharing(n: EventsNode, each: int, context: ssl.SSLContext | None = Non
 
 def test_plaintext() -> None:
     with EventsNode(env=LIMITED) as n:
-        check_sharing(n, 1)
+        check_sharing(n)
 
 
 def test_tls() -> None:
@@ -64,7 +65,7 @@ def test_tls() -> None:
         own = ca.issue("node", "127.0.0.1")
         with EventsNode("--set", "events-listen=127.0.0.1:0 tls=on anonymous=on", "--set", f"tls-certificate={own}",
                         "--set", f"tls-key={own}", env=LIMITED) as n:
-            check_sharing(n, 3, ssl.create_default_context(cafile=ca.path))
+            check_sharing(n, ssl.create_default_context(cafile=ca.path))
 
 
 if __name__ == "__main__":
