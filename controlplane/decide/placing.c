@@ -88,17 +88,37 @@ bool placing_put(struct placing *g, const struct view_topic *t, int32_t number,
     struct row r = partition_row(g->p, slice_of(t->id.bytes, sizeof t->id.bytes), number, now);
     facts_put(&g->p->facts, &r, leaf_of(t)->partition_rev[number]);
     g->leaders += now->leader != old->leader;
-    if (g->partitions++ < CATALOGUE_AUDIT_PARTITIONS_MAX)
+    if (g->p->placed.partitions + g->partitions++ < CATALOGUE_AUDIT_PARTITIONS_MAX)
         tell(g, t, number, now);
     return true;
+}
+
+/* A change of several topics has one placing for each, but an object may have a member only once:
+ * the member that an earlier placing wrote is replaced by their sum. */
+static void put_placement(struct plan *p, const struct placing *g)
+{
+    if (p->placed.partitions) {
+        memmove(p->detail.p + p->placed.from, p->detail.p + p->placed.to,
+                p->detail.n - p->placed.to);
+        p->detail.n -= p->placed.to - p->placed.from;
+    }
+    p->placed.partitions += g->partitions;
+    p->placed.leaders += g->leaders;
+    if (g->told.n && p->placed.first.n)
+        p->placed.first = slice_str(arena_printf(&p->arena, "%.*s,%.*s", SLICE_FMT(p->placed.first),
+                                                 SLICE_FMT(bytes_slice(&g->told))));
+    else if (g->told.n)
+        p->placed.first = arena_copy(&p->arena, bytes_slice(&g->told));
+    p->placed.from = p->detail.n;
+    bytes_printf(&p->detail, ",\"placement\":{\"partitions\":%zu,\"leaders\":%zu,\"first\":[%.*s]}",
+                 p->placed.partitions, p->placed.leaders, SLICE_FMT(p->placed.first));
+    p->placed.to = p->detail.n;
 }
 
 void placing_close(struct placing *g)
 {
     if (g->partitions)
-        bytes_printf(&g->p->detail,
-                     ",\"placement\":{\"partitions\":%zu,\"leaders\":%zu,\"first\":[%.*s]}",
-                     g->partitions, g->leaders, SLICE_FMT(bytes_slice(&g->told)));
+        put_placement(g->p, g);
     bytes_free(&g->told);
 }
 

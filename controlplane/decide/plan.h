@@ -31,6 +31,11 @@ struct plan {
     struct bytes detail;   /* further members of the audit record's detail, each after a comma */
     struct bytes body;     /* of the result, after its version; when it is not the plan's */
     struct assign *assign; /* where replicas lie, with those that this plan places; or NULL */
+    struct {
+        size_t partitions, leaders;
+        struct slice first;
+        size_t from, to; /* the member's bytes in detail */
+    } placed;            /* the detail's member "placement", which all placings share */
 
     /* The state as it will be. Keys: u8 kind, name. */
     struct map documents; /* -> struct request_document *: in the request */
