@@ -105,6 +105,8 @@ static void describe_record(struct bytes *out, const cJSON *item)
         bytes_printf(out, "%s transaction", transaction);
     add_part(out, ", key ", item, "key");
     add_part(out, ", producer ", item, "producer");
+    if (strcmp(answer_text(item, "producer_from"), "grant") == 0)
+        bytes_add_str(out, " (inferred)");
     add_part(out, ", signed by ", item, "signed_by");
     if (*signature && strcmp(signature, "valid") != 0)
         bytes_printf(out, " (signature %s)", signature);

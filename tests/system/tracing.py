@@ -154,6 +154,7 @@ def check_spellings(n: Any) -> None:
     for wanted in (str(spring), "a/b ü%2F+", "e-9"):
         expect(n, wanted, ("record", "t.ids"))
         assert "t.ids/0@" in writ(n, "trace", wanted)
+    assert "producer app (inferred)" in writ(n, "trace", "e-9")
 
 
 def check_rejections(n: Any) -> None:
