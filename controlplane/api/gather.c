@@ -82,7 +82,7 @@ void api_put_missing(struct json_writer *w, const struct api_part *part, size_t 
 
 bool api_part_parse(const struct api_part *part, struct json_doc *doc)
 {
-    struct json_limits limits = {.max_depth = 128};
+    struct json_limits limits = {.max_depth = 128, .allow_duplicates = true}; /* audit records */
     return part->status == 200 && json_parse(doc, bytes_slice(&part->body), &limits, NULL) == 0 &&
            json_type(doc, 0) == JSON_OBJECT;
 }

@@ -116,13 +116,16 @@ static void ask_own(struct api_ctx *x, struct api_pending *p)
 
 /* ---- the second round ---- */
 
+/* An audit record of an earlier release can repeat a member. */
+static const struct json_limits page_limits = {.max_depth = 128, .allow_duplicates = true};
+
 static void on_commits(struct api_ctx *x, struct api_pending *p, const struct api_part *part,
                        size_t n)
 {
     struct json_doc page = {0};
     struct json_writer w;
     api_json(x, 200, &w);
-    if (json_parse(&page, p->item, NULL, NULL) == 0)
+    if (json_parse(&page, p->item, &page_limits, NULL) == 0)
         trace_merge_groups(x, &page, part, n, &x->resp->body);
     json_free(&page);
 }
@@ -160,7 +163,8 @@ static void gather_commits(struct api_ctx *x, struct api_pending *p)
     size_t kept = 0;
     p->item = arena_copy(&p->arena, x->call->body);
     p->on_gathered = on_commits;
-    bool parsed = json_parse(&page, p->item, NULL, NULL) == 0 && json_type(&page, 0) == JSON_OBJECT;
+    bool parsed =
+        json_parse(&page, p->item, &page_limits, NULL) == 0 && json_type(&page, 0) == JSON_OBJECT;
     if (parsed)
         add_places(&page, &query);
     api_gather_all(x, p, x->call->path, bytes_slice(&query));

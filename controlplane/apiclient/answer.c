@@ -65,7 +65,8 @@ bool answer_page(const struct answer *a, struct bytes *items, struct bytes *next
     struct arena arena;
     arena_init(&arena, 0);
     bytes_clear(next);
-    bool ok = json_parse(&doc, bytes_slice(&a->body), NULL, NULL) == 0 &&
+    struct json_limits limits = {.allow_duplicates = true}; /* audit records of earlier releases */
+    bool ok = json_parse(&doc, bytes_slice(&a->body), &limits, NULL) == 0 &&
               json_type(&doc, 0) == JSON_OBJECT;
     uint32_t list = ok ? json_get(&doc, 0, "items") : JSON_NONE;
     ok = ok && json_type(&doc, list) == JSON_ARRAY;

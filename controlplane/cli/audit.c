@@ -70,7 +70,7 @@ static int load(struct cli *c, struct source *s, bool ascending)
     s->ended = rc != 0 || s->page.status != 200;
     if (s->ended)
         return rc;
-    if (json_parse(&s->doc, bytes_slice(&s->page.body), NULL, NULL) != 0)
+    if (json_parse(&s->doc, bytes_slice(&s->page.body), AUDIT_JSON_LIMITS, NULL) != 0)
         return cli_fail(
             CLI_UNREACHABLE,
             "the response is not a list; check that this is the admin address of a Writ node");
@@ -332,7 +332,7 @@ static int begin_chain(struct chain *k, struct slice line, struct err *err)
     struct slice prev = SLICE_NULL;
     int64_t seq = 0;
     size_t n = 0;
-    bool ok = json_parse(&doc, line, &(struct json_limits){.max_depth = 80}, NULL) == 0 &&
+    bool ok = json_parse(&doc, line, AUDIT_JSON_LIMITS, NULL) == 0 &&
               json_type(&doc, 0) == JSON_OBJECT && json_int64(&doc, json_get(&doc, 0, "seq"), &seq);
     uint32_t at = ok ? json_get(&doc, 0, "prev") : JSON_NONE;
     if (json_type(&doc, at) == JSON_STRING)
@@ -383,7 +383,7 @@ static int check_file(struct chain *k, FILE *in, struct err *err)
         struct slice text = slice_of(line, (size_t)n - (line[n - 1] == '\n'));
         struct json_doc doc = {0};
         bool is_list = k->first == 0 && slice_starts(text, SLICE_LIT("{\"items\":")) &&
-                       json_parse(&doc, text, NULL, NULL) == 0 &&
+                       json_parse(&doc, text, AUDIT_JSON_LIMITS, NULL) == 0 &&
                        json_type(&doc, json_get(&doc, 0, "items")) == JSON_ARRAY;
         rc = is_list ? check_list(k, &doc, err) : text.n > 0 ? check_line(k, text, err) : 0;
         json_free(&doc);

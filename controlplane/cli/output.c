@@ -127,7 +127,7 @@ void output_table(const cJSON *items, const struct column *columns, size_t n)
 int output_value(const struct cli *c, struct slice json)
 {
     struct json_doc doc = {0};
-    struct json_limits limits = {.max_depth = 128};
+    struct json_limits limits = {.max_depth = 128, .allow_duplicates = true};
     struct bytes out = {0};
     if (c->format == CLI_JSON) {
         (void)printf("%.*s\n", SLICE_FMT(json));

@@ -108,12 +108,11 @@ static int check_place(const struct audit_head *head, const struct json_doc *doc
 
 int audit_check(struct audit_head *head, struct slice line, struct err *err)
 {
-    static const struct json_limits limits = {.max_depth = 80};
     struct json_doc doc = {0};
     uint8_t hash[AUDIT_HASH_BYTES];
     struct err why = {0};
 
-    if (json_parse(&doc, line, &limits, &why) != 0) {
+    if (json_parse(&doc, line, AUDIT_JSON_LIMITS, &why) != 0) {
         json_free(&doc);
         return err_set(err, ERR_CORRUPT, "after audit record %llu: not JSON: %s",
                        (unsigned long long)head->seq, why.msg);

@@ -6,9 +6,14 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "base/json.h"
 #include "base/slice.h"
 
 enum { AUDIT_HASH_BYTES = 32 };
+
+/* For parsing text that contains audit records. Releases up to 0.2.0 repeated the member
+ * "placement" in a record's detail, and a chained record cannot be corrected. */
+#define AUDIT_JSON_LIMITS (&(const struct json_limits){.max_depth = 128, .allow_duplicates = true})
 
 struct audit_head {
     uint64_t seq; /* of the last record; 0: none yet */

@@ -54,7 +54,7 @@ static bool read_time(const struct json_doc *doc, uint32_t entry, int64_t *ms)
 static bool add_page(struct timeline *t, enum timeline_kind kind, int32_t node, struct slice array)
 {
     struct json_doc doc = {0};
-    bool parsed = json_parse(&doc, array, NULL, NULL) == 0;
+    bool parsed = json_parse(&doc, array, AUDIT_JSON_LIMITS, NULL) == 0;
     for (uint32_t i = parsed ? json_first(&doc, 0) : JSON_NONE; i != JSON_NONE;
          i = json_sibling(&doc, 0, i)) {
         int64_t time_ms, number;

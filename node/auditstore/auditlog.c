@@ -229,7 +229,7 @@ static int head_at_end(struct auditlog *a, struct audit_head *head, struct err *
     size_t n = 0;
     *head = (struct audit_head){0};
     bool ok = a->last_seq == 0;
-    if (!ok && line_before(&b, &line) && !json_parse(&doc, line, NULL, NULL)) {
+    if (!ok && line_before(&b, &line) && !json_parse(&doc, line, AUDIT_JSON_LIMITS, NULL)) {
         uint32_t hash = json_get(&doc, 0, "hash");
         ok = hash != JSON_NONE &&
              hex_get(json_raw(&doc, hash), head->hash, sizeof head->hash, &n) &&
@@ -397,9 +397,10 @@ static bool matches(struct slice line, const struct auditlog_query *q)
     struct json_doc doc = {0};
     struct arena arena;
     arena_init(&arena, 0);
-    bool ok = json_parse(&doc, line, NULL, NULL) == 0 && json_type(&doc, 0) == JSON_OBJECT &&
-              has_principal(&doc, q->principal) && has_text(&doc, "action", q->action) &&
-              has_target(&doc, q->target, &arena) && !(q->by_people && by_cluster(&doc)) &&
+    bool ok = json_parse(&doc, line, AUDIT_JSON_LIMITS, NULL) == 0 &&
+              json_type(&doc, 0) == JSON_OBJECT && has_principal(&doc, q->principal) &&
+              has_text(&doc, "action", q->action) && has_target(&doc, q->target, &arena) &&
+              !(q->by_people && by_cluster(&doc)) &&
               has_text(&doc, "correlation_id", q->correlation_id) && in_time(&doc, q, &arena);
     arena_free(&arena);
     json_free(&doc);

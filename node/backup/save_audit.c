@@ -20,7 +20,8 @@ static bool page_read(struct save *s, const char *query, int64_t seq, struct pag
     answer_free(&a);
     bytes_free(&cursor);
     bytes_free(&path);
-    return ok && json_parse(&p->doc, bytes_slice(&p->items), NULL, NULL) == 0;
+    struct json_limits limits = {.allow_duplicates = true}; /* see AUDIT_JSON_LIMITS */
+    return ok && json_parse(&p->doc, bytes_slice(&p->items), &limits, NULL) == 0;
 }
 
 static void page_free(struct page *p)

@@ -186,6 +186,19 @@ static void test_lines_that_are_none(void **state)
     }
 }
 
+static void test_a_repeated_member_of_an_earlier_release(void **state)
+{
+    struct audit_entry e = {.detail_json = SLICE_LIT("{\"placement\":1,\"placement\":2}")};
+    struct audit_head written = {0}, read = {0};
+    struct bytes line = {0};
+    struct err err = {0};
+    (void)state;
+    audit_append(&written, &e, &line);
+    assert_int_equal(audit_check(&read, bytes_slice(&line), &err), 0);
+    assert_memory_equal(read.hash, written.hash, sizeof read.hash);
+    bytes_free(&line);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -195,6 +208,7 @@ int main(void)
         cmocka_unit_test(test_dropped_swapped_inserted_repeated),
         cmocka_unit_test(test_rewritten_tail_has_another_head),
         cmocka_unit_test(test_lines_that_are_none),
+        cmocka_unit_test(test_a_repeated_member_of_an_earlier_release),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
