@@ -1,5 +1,6 @@
 # Sourced by .ci/run and .ci/soak: runs named steps, keeps their logs and reports their times.
 # shellcheck shell=bash
+# shellcheck disable=SC2030,SC2031 # `beside` counts in a subshell, and `collect` adds its result
 passed=0 failed=0 summary=""
 declare -A running
 
