@@ -442,7 +442,7 @@ static void test_waits_for_all(void **state)
     for (int begins = 1; begins >= 0; begins--) { /* leaders take a backup's records by it */
         r = request_of(REQUEST_RESTORE);
         r->restore.backup_id = SLICE_LIT("backup");
-        r->restore.step = begins;
+        r->restore.step = begins ? RESTORE_STEP_BEGIN : RESTORE_STEP_END;
         ask_beside_slow(r);
     }
 }
