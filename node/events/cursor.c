@@ -193,6 +193,8 @@ int cursor_read(struct slice text, struct cursor *out, struct err *err)
     uint8_t raw[READ_CURSOR_MAX_BYTES / 4 * 3];
     size_t n = 0;
     *out = (struct cursor){0};
+    if (text.n > 0 && text.p[0] == CURSOR_LISTING_MARK)
+        text = slice_of(text.p + 1, text.n - 1);
     if (base64url_get(text, raw, sizeof raw, &n) && n > CRC_BYTES &&
         get_cursor(slice_of(raw, n), out))
         return 0;

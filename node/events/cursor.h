@@ -47,4 +47,7 @@ void cursor_write(const struct cursor *c, struct bytes *scratch, struct bytes *o
 /* 0, or ERR_INVALID with *out empty. */
 int cursor_read(struct slice text, struct cursor *out, struct err *err);
 
+/* Precedes the cursors of a plain listing, which ends like the other lists of the API. */
+enum { CURSOR_LISTING_MARK = '~' };
+
 #endif

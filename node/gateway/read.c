@@ -10,7 +10,7 @@ struct page {
     struct exchange *exchange;
     struct subscription *subscription;
     struct bytes body, gaps;
-    struct slice first_cursor; /* of a page that goes backward */
+    struct slice first_cursor; /* of a page that goes backward or ends a listing */
     size_t items_n;
 };
 
@@ -67,11 +67,30 @@ static bool is_writable(void *arg)
     return p->body.n < PIECE_BYTES / 2 || *p->all_bytes < READ_PAGES_BYTES;
 }
 
+/* A request without parameters begins a plain listing. Generic clients follow `next` until it is
+ * null, so a listing ends at its first empty page. All other reads always get a cursor. */
+static void put_next(struct page *p, struct json_writer *w)
+{
+    const struct read_query *q = subscription_query(p->subscription);
+    struct slice cursor = subscription_cursor(p->subscription);
+    bool continues = q->cursor.n > 0 && q->cursor.p[0] == CURSOR_LISTING_MARK && q->wait_ms == 0;
+    if (continues && p->items_n == 0 && subscription_is_at_end(p->subscription)) {
+        json_member_cstr(w, "next", NULL);
+        p->first_cursor = arena_copy(&p->exchange->arena, cursor);
+    } else if (continues || p->exchange->query_n == 0) {
+        json_member_cstr(
+            w, "next",
+            arena_printf(&p->exchange->arena, "%c%.*s", CURSOR_LISTING_MARK, SLICE_FMT(cursor)));
+    } else {
+        json_member_text(w, "next", cursor);
+    }
+}
+
 static void finish_body(struct page *p)
 {
     struct json_writer w = {.out = &p->body, .depth = 1, .need_comma = true};
     bytes_add_u8(&p->body, ']');
-    json_member_text(&w, "next", subscription_cursor(p->subscription));
+    put_next(p, &w);
     if (p->first_cursor.n > 0)
         json_member_text(&w, "newer", p->first_cursor);
     subscription_put_progress(p->subscription, &w);

@@ -150,6 +150,11 @@ static void put_failed(void *arg, size_t topic, int32_t partition)
     json_end_object(list->w);
 }
 
+bool subscription_is_at_end(const struct subscription *s)
+{
+    return !scan_has_more(&s->scan) && s->scan.failed_n == 0;
+}
+
 void subscription_put_progress(const struct subscription *s, struct json_writer *w)
 {
     char time[TIME_TEXT_SIZE];

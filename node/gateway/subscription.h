@@ -43,6 +43,7 @@ struct slice subscription_forward_cursor(struct subscription *s);
 const struct read_query *subscription_query(const struct subscription *s);
 /* Writes how far it has got: the members "scanned", "scanned_to", "more" and "unavailable". */
 void subscription_put_progress(const struct subscription *s, struct json_writer *w);
+bool subscription_is_at_end(const struct subscription *s); /* of all its partitions */
 
 /* A route's redeem_ticket. It sets x->state to the ticket, which the handler passes to
  * subscription_open. A ticket permits nothing else: do not let its holder send. (read_tickets.c) */

@@ -102,10 +102,23 @@ def check_removed_quota(n: EventsNode) -> None:
     send(n, "shop.quota", 1)
 
 
+def check_a_plain_listing_ends(n: EventsNode) -> None:
+    n.make_topic("shop.list")
+    send(n, "shop.list", 1)
+
+    def get(**query: str) -> dict:
+        return json.loads(n.events("GET", path_of("shop.list", **query)).body)
+    last = get(cursor=get()["next"])
+    assert last["items"] == [] and last["next"] is None, last
+    assert get(cursor=get(from_="earliest")["next"])["next"]
+    send(n, "shop.list", 2)
+    assert [item["offset"] for item in get(cursor=last["newer"])["items"]] == [1]
+
+
 def test_habits() -> None:
     with EventsNode() as n:
         for check in (check_optional_avro_fields, check_protobuf_zero_values, check_output_of_jq,
-                      check_polyfill_reconnects, check_form_upload, check_removed_quota):
+                      check_polyfill_reconnects, check_form_upload, check_removed_quota, check_a_plain_listing_ends):
             check(n)
 
 
