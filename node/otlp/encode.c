@@ -58,7 +58,7 @@ void encode_bytes(struct bytes *out, unsigned field, struct slice v)
 }
 
 /* Some receivers reject a whole request for one string that is not UTF-8. */
-void encode_string(struct bytes *out, unsigned field, struct slice v)
+void encode_text(struct bytes *out, unsigned field, struct slice v)
 {
     size_t begun = encode_begin(out, field);
     for (size_t at = 0; at < v.n;) {
@@ -72,9 +72,9 @@ void encode_string(struct bytes *out, unsigned field, struct slice v)
 void encode_pair(struct bytes *out, unsigned field, struct slice name, struct slice v)
 {
     size_t pair = encode_begin(out, field);
-    encode_string(out, 1, name);
+    encode_text(out, 1, name);
     size_t value = encode_begin(out, 2);
-    encode_string(out, 1, v);
+    encode_text(out, 1, v);
     encode_end(out, value);
     encode_end(out, pair);
 }
@@ -88,7 +88,7 @@ void encode_attribute(struct bytes *out, unsigned field, const char *name, struc
 void encode_int_attribute(struct bytes *out, unsigned field, const char *name, int64_t v)
 {
     size_t pair = encode_begin(out, field);
-    encode_string(out, 1, slice_str(name));
+    encode_text(out, 1, slice_str(name));
     size_t value = encode_begin(out, 2);
     encode_varint(out, 3, (uint64_t)v);
     encode_end(out, value);
@@ -100,8 +100,8 @@ void encode_request(struct bytes *out, struct slice resource, struct slice items
     size_t of_resource = encode_begin(out, 1);
     encode_bytes(out, 1, resource);
     size_t of_scope = encode_begin(out, 2), scope = encode_begin(out, 1);
-    encode_string(out, 1, SLICE_LIT("writ"));
-    encode_string(out, 2, slice_str(writ_version));
+    encode_text(out, 1, SLICE_LIT("writ"));
+    encode_text(out, 2, slice_str(writ_version));
     encode_end(out, scope);
     bytes_add_slice(out, items);
     encode_end(out, of_scope);

@@ -13,7 +13,7 @@ void encode_fixed64(struct bytes *out, unsigned field, uint64_t v);
 void encode_double(struct bytes *out, unsigned field, double v);
 void encode_time(struct bytes *out, unsigned field, int64_t ms); /* as nanoseconds */
 void encode_bytes(struct bytes *out, unsigned field, struct slice v);
-void encode_string(struct bytes *out, unsigned field, struct slice v); /* repairs invalid UTF-8 */
+void encode_text(struct bytes *out, unsigned field, struct slice v); /* repairs invalid UTF-8 */
 /* A nested message: pass the result of encode_begin to encode_end. */
 size_t encode_begin(struct bytes *out, unsigned field);
 void encode_end(struct bytes *out, size_t begun);

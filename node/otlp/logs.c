@@ -14,9 +14,9 @@ void encode_log(struct bytes *out, int64_t time_ms, enum log_level level, const 
     encode_time(out, TIME, time_ms);
     encode_time(out, OBSERVED_TIME, time_ms);
     encode_varint(out, SEVERITY, 5 + 4 * (unsigned)level); /* DEBUG is 5, INFO 9, and so on */
-    encode_string(out, SEVERITY_TEXT, slice_str(logger_level_name(level)));
+    encode_text(out, SEVERITY_TEXT, slice_str(logger_level_name(level)));
     size_t body = encode_begin(out, BODY);
-    encode_string(out, 1, slice_str(event));
+    encode_text(out, 1, slice_str(event));
     encode_end(out, body);
     encode_attribute(out, ATTRIBUTE, "writ.module", slice_str(room));
     for (const struct log_field *f = fields; n > 0; f++, n--) {

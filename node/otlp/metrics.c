@@ -29,8 +29,8 @@ static void end_family(struct converter *c)
         if (c->kind == SUM)
             encode_varint(&c->data, MONOTONIC, 1);
         size_t metric = encode_begin(c->out, ITEM);
-        encode_string(c->out, NAME, slice_str(c->name));
-        encode_string(c->out, DESCRIPTION, slice_str(c->help));
+        encode_text(c->out, NAME, slice_str(c->name));
+        encode_text(c->out, DESCRIPTION, slice_str(c->help));
         encode_bytes(c->out, c->kind, bytes_slice(&c->data));
         encode_end(c->out, metric);
     }

@@ -53,7 +53,7 @@ static void add_event(struct bytes *out, const struct batch_span *s, const char 
         return;
     size_t event = encode_begin(out, EVENT);
     encode_time(out, 1, wall_ms(s, ms));
-    encode_string(out, 2, slice_str(name));
+    encode_text(out, 2, slice_str(name));
     encode_end(out, event);
 }
 
@@ -96,7 +96,7 @@ static void add_outcome(struct bytes *out, const struct batch_span *s, const str
     else
         (void)snprintf(message, sizeof message, "%s", code);
     size_t status = encode_begin(out, STATUS);
-    encode_string(out, 2, slice_str(message));
+    encode_text(out, 2, slice_str(message));
     encode_varint(out, 3, STATUS_ERROR);
     encode_end(out, status);
 }
@@ -112,7 +112,7 @@ static void add_span(struct bytes *out, const struct batch_span *s, const struct
     encode_bytes(out, SPAN_ID, slice_of(id, sizeof id));
     encode_bytes(out, PARENT_ID, slice_of(c->parent_id, sizeof c->parent_id));
     (void)snprintf(text, sizeof text, "append %.*s", SLICE_FMT(s->topic));
-    encode_string(out, NAME, slice_str(text));
+    encode_text(out, NAME, slice_str(text));
     encode_varint(out, KIND, KIND_SERVER);
     encode_time(out, START, wall_ms(s, s->times.arrived_ms));
     encode_time(out, END, s->time_ms);
