@@ -1,4 +1,5 @@
 """writ recover when it is killed, with five voters, and on a data directory that belongs to another user."""
+import json
 import os
 import shutil
 import sys
@@ -59,7 +60,9 @@ def test_two_of_five_voters():
         c.call("kill", "1", "2", "3", "4", "5")
         for node in 1, 2, 3:
             c.sh(node, "writ recover --data /var/lib/writ --save $(hostname).survivor")
-        for node in 1, 2, 3:  # a majority must not be recovered, whichever of them is asked
+        version = {node: json.loads(c.sh(node, f"cat {node}.survivor"))["version"] for node in (1, 2, 3)}
+        # A majority must not be recovered. Only a node with the newest catalogue knows the voters.
+        for node in (n for n in version if version[n] == max(version.values())):
             c.sh(node, f"writ {RECOVER} --survivor 1.survivor --survivor 2.survivor --survivor 3.survivor", 1)
             assert "no recovery is needed" in c.said, c.said
 
