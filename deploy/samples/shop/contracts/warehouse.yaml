@@ -1,0 +1,38 @@
+kind: Topic
+name: warehouse.shipments
+team: warehouse
+description: A parcel has left the warehouse.
+type: com.example.warehouse.ParcelShipped
+value:
+  format: json
+  schema:
+    type: object
+    required: [order, carrier, grams]
+    properties:
+      order: { type: string, description: The order number. }
+      carrier: { enum: [DHL, UPS, PostNL], description: Who delivers the parcel. }
+      grams: { type: integer, minimum: 1, maximum: 31500, description: The weight with packaging. }
+  examples: [{ order: ord-10482, carrier: DHL, grams: 640 }]
+key: { format: string, required: true }
+signing: { required: true, window: 5m, headers: [traceparent] }
+index: [key]
+partitions: 2
+replicas: 3
+min_insync_replicas: 2
+tags: { domain: logistics }
+---
+kind: Topic
+name: warehouse.stock
+team: warehouse
+description: How many units of an article are on the shelves.
+event: change
+type: com.example.warehouse.StockLevel
+value:
+  format: protobuf
+  schema: ./stock.proto
+  examples: [{ sku: TEA-014, onHand: 118, shelf: B-12 }]
+key: { format: string, required: true }
+retention: { cleanup: compact }
+replicas: 3
+min_insync_replicas: 2
+tags: { domain: logistics }
