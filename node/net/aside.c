@@ -14,10 +14,7 @@ static void serve(struct conn *c)
     lane_leave(c);
     c->turn_aside = ASIDE_REQUESTS - 1;
     lane_give(c, frame);
-    if (!c->dead && !c->lane && c->rest && !conn_overfull(c, 1)) {
-        c->held = false;
-        conn_read(c);
-    }
+    conn_read_rest(c);
     c->turn_aside = 0;
     if (c->dead)
         return;

@@ -243,6 +243,9 @@ void lane_charge(struct conn *c, uint64_t took_ns, size_t size, int16_t api_key)
 
 /* ---- conn_read.c ---- */
 void conn_read(struct conn *c);
+/* After a lane: takes the requests that were read already, before the loop can notice that the peer
+ * has closed the connection. */
+void conn_read_rest(struct conn *c);
 /* Reads on after something was in the way. */
 void conn_resume(struct conn *c);
 /* The budget that its frames stand on. */

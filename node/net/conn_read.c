@@ -280,7 +280,7 @@ static bool may_read(struct conn *c)
         conn_mark(c);
         return false;
     }
-    if (!consume_rest(c) || c->dead) {
+    if (!consume_rest(c) || c->dead || c->lane) {
         c->held = true; /* until the turn has answered */
         return false;
     }
@@ -308,6 +308,14 @@ void conn_resume(struct conn *c)
         conn_read(c);
     else
         conn_arm(c);
+}
+
+void conn_read_rest(struct conn *c)
+{
+    if (c->dead || c->lane || !c->rest || conn_overfull(c, 1))
+        return;
+    c->held = false;
+    conn_read(c);
 }
 
 bool conn_buffered(const struct conn *c)

@@ -152,6 +152,7 @@ static void on_free(uv_timer_t *t)
             n->granted = c->id;
             fair_grant(&n->fair, now_ns);
         }
+        conn_read_rest(c);
         if (!c->dead)
             conn_mark(c);
     }

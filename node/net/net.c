@@ -55,6 +55,15 @@ static void proven(struct conn *c)
     mem_free(from);
 }
 
+/* Whether requests that have been read wait for their turn. A large request in the heavy lane does
+ * not count: it is dropped with its connection. */
+static bool has_requests_waiting(const struct conn *c)
+{
+    const struct net *n = c->net;
+    return c->lane == &n->aside || c->lane == &n->rare ||
+           (c->lane == &n->heavy && c->rest && !c->waiting);
+}
+
 static void on_poll(uv_poll_t *h, int status, int events)
 {
     struct conn *c = h->data;
@@ -69,8 +78,7 @@ static void on_poll(uv_poll_t *h, int status, int events)
             proven(c);
         return;
     }
-    if ((c->lane == &c->net->aside || c->lane == &c->net->rare) &&
-        (status < 0 || (events & UV_DISCONNECT))) {
+    if (has_requests_waiting(c) && (status < 0 || (events & UV_DISCONNECT))) {
         /* What it has asked for is done all the same: members leave their group and go at once. */
         uv_poll_stop(&c->poll);
         c->armed = 0;

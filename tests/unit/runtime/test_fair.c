@@ -433,6 +433,22 @@ static void test_served_after_its_end(void **state)
     tear_down(&w);
 }
 
+/* On a busy machine any request can count as heavy. The requests behind it are still served. */
+static void test_served_after_a_heavy_request_and_its_end(void **state)
+{
+    (void)state;
+    struct world w;
+    set_up(&w);
+    send_request(&w, 0, METADATA, 20);
+    send_request(&w, 0, HEARTBEAT, 20);
+    close(w.peer[0]);
+    w.peer[0] = -1;
+    SPIN_UNTIL(&w, w.closed);
+    assert_int_equal(w.served[0], 2);
+    assert_int_equal(w.closed, 1);
+    tear_down(&w);
+}
+
 /* One that has gone while it waited leaves nothing behind, nor does an end while some wait. */
 static void test_gone_in_the_lane(void **state)
 {
@@ -522,6 +538,7 @@ int main(void)
         cmocka_unit_test(test_joins_beside_records),
         cmocka_unit_test(test_joins_wake_the_loop),
         cmocka_unit_test(test_served_after_its_end),
+        cmocka_unit_test(test_served_after_a_heavy_request_and_its_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
