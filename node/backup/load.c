@@ -27,11 +27,12 @@ static int send_batches(struct load *l, const struct bound *at, struct slice rec
     int64_t since_ms = 0;
     l->send_bytes = l->send_bytes > 0 ? l->send_bytes : SEND_BYTES;
     while (records.n > 0) {
-        const struct wire_produce_response_partition *response = NULL;
+        const struct wire_append_response *response = NULL;
         uint64_t count;
         size_t batches;
         struct slice run = next_run(l, records, &count, &batches);
-        int rc = records_produce(&l->k, at->topic, at->partition, run, &response, err);
+        int rc = records_append(&l->k, WIRE_PURPOSE_RESTORE, at->topic, at->partition, run,
+                                &response, err);
         bool too_large = response != NULL && response->error_code == WIRE_E_MESSAGE_TOO_LARGE;
         if (rc == 0) {
             records = slice_of(records.p + run.n, records.n - run.n);

@@ -64,7 +64,7 @@ struct broker_config {
     int32_t groups_partitions;  /* of __consumer_offsets, when this cluster makes it; 0: 16 */
     int32_t transaction_timeout_max_ms; /* 0: 15 minutes */
     uint64_t seed;
-    /* Who answers Kafka's requests: by API key, WIRE_API_KEYS places (kafka/handlers.h). */
+    /* Who answers Kafka's requests: by WIRE_SLOT, WIRE_API_SLOTS places (kafka/handlers.h). */
     const struct handler *const *handlers;
     access_function *access;  /* who may do what; NULL: the view's rules */
     uint8_t login_secret[32]; /* random, of this process: for nonces and what is remembered */

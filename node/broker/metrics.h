@@ -34,7 +34,7 @@ struct topic_counters {
 
 enum { METRIC_ERRORS = 128 };
 struct metrics {
-    struct api_counters api[WIRE_API_KEYS];
+    struct api_counters api[WIRE_API_SLOTS];
     uint64_t produce_error[METRIC_ERRORS]; /* answers by Kafka error code */
     uint64_t fetch_error[METRIC_ERRORS];
     uint64_t conns_opened, conns_closed, conns_refused;

@@ -22,7 +22,7 @@ struct buf *old_form_encode_response(struct broker *b, const struct peer_incomin
 int16_t old_form_decode_response(enum peer_call_kind kind, struct slice frame,
                                  struct slice *response);
 
-/* ---- from the command line ---- */
+/* ---- from the command line of release 0.2.0, which does not know Append ---- */
 
 /* The origin of a Produce request that came through the admin listener. `restoring`: from an
  * administrator, while the catalogue shows a restore in progress. */

@@ -106,25 +106,27 @@ static void metrics_apis(const struct broker *b, struct bytes *out)
     for (size_t i = 0; i < wire_apis_n; i++) {
         int16_t key = wire_api[i].key;
         snprintf(labels, sizeof labels, "api=\"%s\"", wire_api[i].name);
-        metric_line(out, "writ_kafka_requests_total", labels, b->metrics.api[key].requests);
+        metric_line(out, "writ_kafka_requests_total", labels,
+                    b->metrics.api[WIRE_SLOT(key)].requests);
     }
     metric_head(out, "writ_kafka_requests_refused_total", "counter",
                 "Requests that could not be decoded or have an unsupported version.");
     for (size_t i = 0; i < wire_apis_n; i++) {
         int16_t key = wire_api[i].key;
         snprintf(labels, sizeof labels, "api=\"%s\"", wire_api[i].name);
-        metric_line(out, "writ_kafka_requests_refused_total", labels, b->metrics.api[key].refused);
+        metric_line(out, "writ_kafka_requests_refused_total", labels,
+                    b->metrics.api[WIRE_SLOT(key)].refused);
     }
     metric_head(out, "writ_kafka_request_seconds", "histogram",
                 "Time from a request's arrival to its response, by API.");
     for (size_t i = 0; i < wire_apis_n; i++) {
         int16_t key = wire_api[i].key;
         /* Backups of 0.2.0 sent ListGroups, so dashboards may expect that series. */
-        if (b->metrics.api[key].latency.count == 0 && key != WIRE_LIST_GROUPS)
+        if (b->metrics.api[WIRE_SLOT(key)].latency.count == 0 && key != WIRE_LIST_GROUPS)
             continue;
         snprintf(labels, sizeof labels, "api=\"%s\"", wire_api[i].name);
         metric_print_histogram(out, "writ_kafka_request_seconds", labels,
-                               &b->metrics.api[key].latency);
+                               &b->metrics.api[WIRE_SLOT(key)].latency);
     }
 }
 

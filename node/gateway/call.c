@@ -153,9 +153,8 @@ static void attempt(void *arg)
     }
     if (!choose_node(c))
         return;
-    enum pool_lane lane = c->request.waits                     ? LANE_EXCLUSIVE
-                          : c->request.api_key == WIRE_PRODUCE ? LANE_PRODUCE
-                                                               : LANE_OTHER;
+    bool writes = c->request.api_key == WIRE_PRODUCE || c->request.api_key == WIRE_APPEND;
+    enum pool_lane lane = c->request.waits ? LANE_EXCLUSIVE : writes ? LANE_PRODUCE : LANE_OTHER;
     c->attempt =
         pool_send(g->calls->pool, &c->caller, c->result.node, lane, bytes_slice(&c->frame), c);
     if (c->attempt)

@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "threads/thread.h"
+#include "wire/append.h"
 #include "wire/batch.h"
 
 #include <inttypes.h>
@@ -14,7 +15,7 @@
 #include <openssl/rand.h>
 #include <openssl/sha.h>
 
-enum { PRODUCE_VERSION = 13, BROKER_TIMEOUT_MS = 10000 };
+enum { BROKER_TIMEOUT_MS = 10000 };
 
 enum upload_step { OPENING, WRITING, COMPLETING, ABORTING };
 
@@ -49,17 +50,9 @@ static void upload_free(struct upload *u)
 
 /* ---- requests ---- */
 
-static const struct wire_produce_response_partition *partition_of(const void *response)
-{
-    const struct wire_produce_response *r = response;
-    return r && r->responses_n == 1 && r->responses[0].partition_responses_n == 1
-               ? r->responses[0].partition_responses
-               : NULL;
-}
-
 static bool should_send_again(void *arg, const void *response)
 {
-    const struct wire_produce_response_partition *p = partition_of(response);
+    const struct wire_append_response *p = response;
     (void)arg;
     return p && call_error_is_temporary(p->error_code);
 }
@@ -69,27 +62,20 @@ static bool should_send_again(void *arg, const void *response)
 static void produce(struct upload *u, int32_t partition, struct slice payload)
 {
     struct object_transfer *t = &u->transfer;
-    struct wire_produce_request_partition p = wire_produce_request_partition_default;
-    struct wire_produce_request_topic topic = wire_produce_request_topic_default;
-    struct wire_produce_request request = wire_produce_request_default;
-    p.index = partition;
-    p.records = payload;
-    memcpy(topic.topic_id, t->store.bytes, sizeof topic.topic_id);
-    topic.partition_data = &p;
-    topic.partition_data_n = 1;
-    request.topic_data = &topic;
-    request.topic_data_n = 1;
-    request.acks = -1;
+    struct wire_append_request request = wire_append_request_default;
+    request.purpose = WIRE_PURPOSE_OBJECT;
     request.timeout_ms = BROKER_TIMEOUT_MS;
-    request.writes_object = true;
+    memcpy(request.topic_id, t->store.bytes, sizeof request.topic_id);
+    request.partition = partition;
+    request.records = payload;
     bool is_chunk = partition != OBJECT_INDEX_PARTITION;
     t->call = gateway_call(
         t->gateway,
         &(struct call_request){.caller = is_chunk ? &t->caller : gateway_own_caller(t->gateway),
                                .topic = &t->store,
                                .partition = partition,
-                               .api_key = WIRE_PRODUCE,
-                               .version = PRODUCE_VERSION,
+                               .api_key = WIRE_APPEND,
+                               .version = WIRE_APPEND_VERSION,
                                .body = &request,
                                .should_retry = should_send_again},
         on_response, u);
@@ -245,7 +231,7 @@ static void respond(struct upload *u)
 
 static void fail(struct upload *u, const struct call_result *result)
 {
-    const struct wire_produce_response_partition *p = partition_of(result->response);
+    const struct wire_append_response *p = result->response;
     if (p)
         object_problem(u->x, p->error_code, p->error_message);
     else if (result->status == CALL_OK)
@@ -258,7 +244,7 @@ static void fail(struct upload *u, const struct call_result *result)
 static void on_response(void *arg, const struct call_result *result)
 {
     struct upload *u = arg;
-    const struct wire_produce_response_partition *p = partition_of(result->response);
+    const struct wire_append_response *p = result->response;
     bool succeeded = p && p->error_code == 0;
     u->transfer.call = NULL;
     u->in_doubt |= u->step == WRITING && result->in_doubt;

@@ -5,8 +5,9 @@
 #include "events/send_queue.h"
 #include "gateway/client.h"
 #include "gateway/send.h"
+#include "wire/append.h"
 
-enum { PRODUCE_VERSION = 13, REPORT_TIMEOUT_MS = 2000 };
+enum { REPORT_TIMEOUT_MS = 2000 };
 
 struct lane {
     struct send_lanes *lanes;
@@ -87,16 +88,11 @@ static void on_reported(void *arg, const struct call_result *result)
 /* There is one attempt, so that no record is entered twice. */
 static void lane_report(struct lane *lane, struct slice batch)
 {
-    struct wire_produce_request_partition partition = {.index = lane->partition, .records = batch};
-    struct wire_produce_request_topic topic = wire_produce_request_topic_default;
-    struct wire_produce_request request = wire_produce_request_default;
-    memcpy(topic.topic_id, lane->topic.bytes, sizeof topic.topic_id);
-    topic.partition_data = &partition;
-    topic.partition_data_n = 1;
-    request.acks = 1;
-    request.topic_data = &topic;
-    request.topic_data_n = 1;
-    request.lists_outcomes = true;
+    struct wire_append_request request = wire_append_request_default;
+    request.purpose = WIRE_PURPOSE_UNCONVERTED;
+    memcpy(request.topic_id, lane->topic.bytes, sizeof request.topic_id);
+    request.partition = lane->partition;
+    request.records = batch;
     request.unconverted = mem_alloc(lane->queue.flight_n * sizeof *request.unconverted);
     request.unconverted_n = (int32_t)lane->queue.flight_n;
     send_queue_verdicts(&lane->queue, request.unconverted);
@@ -104,8 +100,8 @@ static void lane_report(struct lane *lane, struct slice batch)
                  &(struct call_request){.caller = &lane->caller,
                                         .topic = &lane->topic,
                                         .partition = lane->partition,
-                                        .api_key = WIRE_PRODUCE,
-                                        .version = PRODUCE_VERSION,
+                                        .api_key = WIRE_APPEND,
+                                        .version = WIRE_APPEND_VERSION,
                                         .body = &request,
                                         .timeout_ms = REPORT_TIMEOUT_MS},
                  on_reported, lane);

@@ -7,14 +7,15 @@
 #include "broker/sessions/permissions.h"
 #include "kafka/restoring.h"
 #include "policy/quarantine.h"
+#include "wire/append.h"
 
 /* The permissions that each request type declares, terminated by a zero entry. */
 enum { NEEDS_MAX = 4 };
 #define NEED(operation, resource) {ACCESS_##operation, ACCESS_##resource},
 #define ANYBODY                   {0, 0},
-static const struct access_need declared[WIRE_API_KEYS][NEEDS_MAX + 1] = {
+static const struct access_need declared[WIRE_API_SLOTS][NEEDS_MAX + 1] = {
 #define API(key, NAME, sname, name, first, last, served, codec_first, codec_last, flexible, needs) \
-    [key] = {needs},
+    [WIRE_SLOT(key)] = {needs},
 #include "wire/api.def"
 };
 
@@ -25,7 +26,7 @@ static const struct access_need declared[WIRE_API_KEYS][NEEDS_MAX + 1] = {
 
 static bool is_declared(int16_t api_key, struct access_need need)
 {
-    for (const struct access_need *d = declared[api_key]; d->operation; d++)
+    for (const struct access_need *d = declared[WIRE_SLOT(api_key)]; d->operation; d++)
         if (d->operation == need.operation && d->resource == need.resource)
             return true;
     return false;
@@ -106,6 +107,20 @@ static bool redrives_ladders(struct asker *a, const struct ladder_name *l)
            asker_may(a, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, l->topic);
 }
 
+static bool is_write(int16_t api_key)
+{
+    return api_key == WIRE_APPEND || api_key == WIRE_PRODUCE;
+}
+
+static bool is_redrive(const struct request_row *row)
+{
+    if (row->header.api_key == WIRE_PRODUCE)
+        return append_is_redrive(old_form_origin(row->request, false));
+    const struct wire_append_request *req = row->request;
+    return row->header.api_key == WIRE_APPEND &&
+           (req->purpose == WIRE_PURPOSE_REDRIVE || req->purpose == WIRE_PURPOSE_REDRIVE_DRY_RUN);
+}
+
 /* Also checks the request type: the same operations could delete a topic or create retry topics. */
 static bool is_step_of_redrive(int16_t api_key, enum access_operation operation, int rung)
 {
@@ -116,11 +131,11 @@ static bool is_step_of_redrive(int16_t api_key, enum access_operation operation,
     case ACCESS_READ:
         return from;
     case ACCESS_WRITE:
-        return to && api_key == WIRE_PRODUCE;
+        return to && is_write(api_key);
     case ACCESS_DELETE:
         return from && api_key == WIRE_DELETE_RECORDS;
     case ACCESS_ALTER: /* access_may_redrive */
-        return (to && api_key == WIRE_PRODUCE) || (from && api_key == WIRE_DELETE_RECORDS);
+        return (to && is_write(api_key)) || (from && api_key == WIRE_DELETE_RECORDS);
     default:
         return false;
     }
@@ -142,10 +157,9 @@ static bool may_on_ladder(const struct broker *b, const struct request_row *row,
 /* Requests that a restore needs beyond those of a backup, as it writes every topic and group. */
 static bool is_step_of_restore(int16_t api_key)
 {
-    return api_key == WIRE_PRODUCE || api_key == WIRE_DELETE_RECORDS ||
-           api_key == WIRE_OFFSET_COMMIT || api_key == WIRE_OFFSET_FETCH ||
-           api_key == WIRE_METADATA || api_key == WIRE_LIST_OFFSETS ||
-           api_key == WIRE_FIND_COORDINATOR;
+    return is_write(api_key) || api_key == WIRE_DELETE_RECORDS || api_key == WIRE_OFFSET_COMMIT ||
+           api_key == WIRE_OFFSET_FETCH || api_key == WIRE_METADATA ||
+           api_key == WIRE_LIST_OFFSETS || api_key == WIRE_FIND_COORDINATOR;
 }
 
 /* The topic whose records this request moves, if it is part of a redrive; else SLICE_NULL. */
@@ -155,8 +169,7 @@ static struct slice redriven_topic(const struct broker *b, const struct request_
     const struct view_topic *t = view_topic_by_name(b->view, name);
     struct ladder_name l = {.topic = name};
     bool ladder = t && view_ladder_name(t, &l);
-    if (row->header.api_key == WIRE_PRODUCE &&
-        append_is_redrive(old_form_origin(row->request, false)))
+    if (is_redrive(row))
         return ladder ? l.topic : name;
     if (row->header.api_key != WIRE_DELETE_RECORDS || !t)
         return SLICE_NULL;

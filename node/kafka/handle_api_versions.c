@@ -17,6 +17,8 @@ static void api_versions_list(const struct broker *b, struct request_row *row,
         if (!b->config.telemetry_interval_ms &&
             (api->key == WIRE_GET_TELEMETRY_SUBSCRIPTIONS || api->key == WIRE_PUSH_TELEMETRY))
             continue;
+        if (wire_api_is_private(api->key) && !(row->conn && conn_has_private_apis(row->conn)))
+            continue;
         struct wire_api_versions_response_api *o = &resp->api_keys[resp->api_keys_n++];
         *o = wire_api_versions_response_api_default;
         o->api_key = api->key;

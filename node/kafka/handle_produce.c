@@ -1,14 +1,11 @@
 /* Produce (0): a client's write. Checks its permissions, hands its batches to an append
  * (broker/partitions/append.h), and gathers the results into one response. */
 #include "broker/old_forms.h"
-#include "broker/partitions/produce.h"
-#include "broker/partitions/sequence.h"
 #include "broker/sessions/nodes.h"
-#include "broker/sessions/quotas.h"
-#include "kafka/denied.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 #include "kafka/transaction.h"
+#include "kafka/writes.h"
 
 enum { PRODUCE_ZSTD = 7, PRODUCE_BY_ID = 13 };
 
@@ -72,16 +69,6 @@ static int16_t produce_error(const struct broker *b, const struct request_row *r
     return gone ? WIRE_E_UNKNOWN_TOPIC_ID : error;
 }
 
-static void produce_tell_records(struct arena *arena, const struct produce_part *part,
-                                 struct wire_produce_response_partition *o)
-{
-    o->record_errors_n = part->record_errors_n;
-    o->record_errors = arena_alloc(arena, (size_t)o->record_errors_n * sizeof *o->record_errors);
-    for (int32_t i = 0; i < o->record_errors_n; i++)
-        o->record_errors[i] = (struct wire_produce_response_record_error){
-            part->record_error[i].batch_index, part->record_error[i].message};
-}
-
 static void produce_finish(struct broker *b, struct append *a)
 {
     struct request_row *row = OWNER_OF(a, struct produce_work, append)->row;
@@ -117,8 +104,8 @@ static void produce_finish(struct broker *b, struct append *a)
             o->base_offset = part->base_offset;
             o->log_start_offset = part->start_offset;
             o->log_append_time_ms = part->append_time_ms;
-            if (part->record_errors_n)
-                produce_tell_records(&row->arena, part, o);
+            o->record_errors = writes_record_errors(&row->arena, part);
+            o->record_errors_n = part->record_errors_n;
             o->repeats = part->repeats;
             o->outcomes = part->outcome;
             o->outcomes_n = part->outcomes_n;
@@ -149,68 +136,27 @@ static bool produce_unanswered(const struct conn *c, const struct request_row *r
     return req->acks == 0;
 }
 
-/* Resolves topic IDs to names, including those of deleted topics, so that their producers can be
- * informed. The name stays empty if the ID is unknown or another topic has taken the name. */
-static void produce_name_topics(const struct broker *b, struct request_row *row)
-{
-    const struct wire_produce_request *req = row->request;
-    for (int32_t i = 0; i < req->topic_data_n; i++) {
-        struct wire_produce_request_topic *in = &req->topic_data[i];
-        struct topic_id id;
-        memcpy(id.bytes, in->topic_id, sizeof id.bytes);
-        const struct view_topic *t = view_topic_by_id(b->view, &id);
-        const struct topic_row *live = t ? topic_by_name(b, view_topic_name(t)) : NULL;
-        if (t && (!live || memcmp(live->id.bytes, id.bytes, sizeof id.bytes) == 0))
-            in->name = arena_copy(&row->arena, view_topic_name(t));
-    }
-}
-
 static struct append *produce_new_append(struct broker *b, struct request_row *row,
                                          const struct conn *c)
 {
     const struct wire_produce_request *req = row->request;
     struct produce_work *work = row->work = arena_alloc(&row->arena, sizeof *work);
-    bool by_api = row->conn && row->conn->by_api;
-    bool by_gateway = c && c->by_gateway;
+    struct append *a = &work->append;
     work->row = row;
-    work->append = (struct append){
-        .origin = by_api ? old_form_origin(req, restore_by(b, row)) : APPEND_CLIENT,
-        .buf = row->frame,
-        .arena = &row->arena,
-        .principal = arena_copy(&row->arena, conn_principal(c)), /* outlives the connection */
-        .client_id = row->header.client_id,
-        .transactional_id = req->transactional_id,
-        .payer = row->conn_id,
-        .acks = req->acks,
-        .forbids_zstd = row->header.api_version < PRODUCE_ZSTD,
-        .timeout_ms = req->timeout_ms,
-        .lists_outcomes = req->lists_outcomes,
-        .unconverted = req->unconverted,
-        .unconverted_n = by_gateway ? req->unconverted_n : 0,
-        .source.leader_epoch = -1,
-        .done = produce_finish,
-    };
-    if (req->writes_object && by_gateway)
-        work->append.origin = APPEND_OBJECT;
+    *a = writes_new_append(row, c);
+    if (row->conn && row->conn->by_api)
+        a->origin = old_form_origin(req, restore_by(b, row));
+    a->transactional_id = req->transactional_id;
+    a->acks = req->acks;
+    a->forbids_zstd = row->header.api_version < PRODUCE_ZSTD;
+    a->timeout_ms = req->timeout_ms;
+    a->lists_outcomes = req->lists_outcomes;
+    a->done = produce_finish;
     uint32_t parts_n = 0;
     for (int32_t i = 0; i < req->topic_data_n; i++)
         parts_n += (uint32_t)req->topic_data[i].partition_data_n;
-    append_begin(&work->append, parts_n);
-    return &work->append;
-}
-
-/* Returns an error that applies to all partitions of the topic, or 0. */
-static int16_t produce_topic_error(struct broker *b, const struct request_row *row,
-                                   enum append_origin origin, struct slice name, int16_t refused)
-{
-    if (!refused && (name.n || row->header.api_version < PRODUCE_BY_ID))
-        refused = access_refused(b, row, ACCESS_WRITE, ACCESS_TOPIC, name);
-    bool redrives = append_is_redrive(origin) && !refused;
-    if (redrives && !access_may_redrive(b, row, name))
-        refused = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
-    if (refused == WIRE_E_TOPIC_AUTHORIZATION_FAILED)
-        denied_tell(b, row, redrives ? ACCESS_ALTER : ACCESS_WRITE, ACCESS_TOPIC, name);
-    return refused;
+    append_begin(a, parts_n);
+    return a;
 }
 
 static void produce_begin(struct broker *b, struct request_row *row)
@@ -218,46 +164,30 @@ static void produce_begin(struct broker *b, struct request_row *row)
     const struct wire_produce_request *req = row->request;
     struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
     struct append *a = produce_new_append(b, row, c);
-    quotas_charge(b, c, QUOTA_PRODUCE, row->frame->n);
-    if (c) /* throttle now: more may be in the socket, and acks=0 has no response */
-        quotas_rest(b, c, WIRE_PRODUCE);
+    writes_charge(b, row, c);
     int16_t whole = produce_request_error(b, row);
-    if (row->header.api_version >= PRODUCE_BY_ID)
-        produce_name_topics(b, row);
+    bool by_id = row->header.api_version >= PRODUCE_BY_ID;
     struct produce_part *part = a->part;
     for (int32_t i = 0; i < req->topic_data_n; i++) {
-        const struct wire_produce_request_topic *in = &req->topic_data[i];
-        int16_t refused = produce_topic_error(b, row, a->origin, in->name, whole);
-        struct topic_row *t = refused ? NULL : topic_by_name(b, in->name);
+        struct wire_produce_request_topic *in = &req->topic_data[i];
+        if (by_id)
+            in->name = writes_topic_name(b, row, in->topic_id);
+        int16_t refused = whole;
+        if (!refused && (in->name.n || !by_id))
+            refused = writes_refused(b, row, a->origin, in->name);
         for (int32_t j = 0; j < in->partition_data_n; j++, part++) {
-            int32_t index = in->partition_data[j].index;
-            int16_t error = refused;
-            struct partition *p = refused ? NULL : restore_find_partition(b, row, t, index, &error);
-            if (p) {
-                append_add(b, part, p, in->partition_data[j].records);
-                continue;
-            }
-            if (!refused)
-                sequence_unled(b);
-            if (!refused && !t)
-                produce_explain_unknown(b, part, in->name, index);
+            const struct wire_produce_request_partition *p = &in->partition_data[j];
+            if (refused)
+                append_fail(b, part, refused, NULL);
             else
-                append_fail(b, part, error, NULL);
+                writes_add(b, row, part, in->name, p->index, p->records);
         }
     }
     append_release(b, a);
 }
 
-/* The connection is gone, but batches in progress continue, and appended ones are kept. */
-static bool produce_abandon(struct broker *b, struct request_row *row)
-{
-    (void)b;
-    (void)row;
-    return false;
-}
-
 const struct handler handler_produce = {
     .begin = produce_begin,
     .unanswered = produce_unanswered,
-    .abandon = produce_abandon,
+    .abandon = writes_abandon,
 };

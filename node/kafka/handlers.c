@@ -2,7 +2,7 @@
 #include "kafka/handlers.h"
 #include "kafka/kafka.h"
 
-const struct handler *const kafka_handlers[WIRE_API_KEYS] = {
-#define API(key, NAME, sname, ...) [key] = &handler_##sname,
+const struct handler *const kafka_handlers[WIRE_API_SLOTS] = {
+#define API(key, NAME, sname, ...) [WIRE_SLOT(key)] = &handler_##sname,
 #include "wire/api.def"
 };

@@ -5,6 +5,6 @@
 
 struct handler;
 
-extern const struct handler *const kafka_handlers[]; /* by API key; WIRE_API_KEYS entries */
+extern const struct handler *const kafka_handlers[]; /* by WIRE_SLOT; WIRE_API_SLOTS entries */
 
 #endif

@@ -19,6 +19,7 @@ struct kafka_node {
     struct client_target target; /* its admin address */
     struct stream *stream;       /* NULL: not connected */
     int32_t correlation_id;
+    bool knows_apis, has_append; /* of this connection */
 };
 
 struct kafka {
@@ -51,6 +52,8 @@ int kafka_know_releases(struct kafka *k, struct err *err);
  * means that the node is unreachable or the connection broke, and the caller may retry. */
 int kafka_call(struct kafka *k, int32_t node, int16_t api, int16_t version, const void *request,
                void **response, struct err *err);
+/* Finds out whether the node serves Append, which release 0.2.0 does not. */
+int kafka_has_append(struct kafka *k, int32_t node, bool *has, struct err *err);
 /* Sends a request that any node can serve, trying the nodes in turn until one responds. */
 int kafka_call_any(struct kafka *k, int16_t api, int16_t version, const void *request,
                    void **response, struct err *err);

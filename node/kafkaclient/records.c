@@ -2,10 +2,10 @@
 
 enum {
     FETCH_VERSION = 12,
-    PRODUCE_VERSION = 8,
+    PRODUCE_VERSION = 9,
     PRODUCER_VERSION = 4,
     FETCH_WAIT_MS = 500,
-    PRODUCE_TIMEOUT_MS = 30000,
+    APPEND_TIMEOUT_MS = 30000,
 };
 
 static int fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
@@ -76,41 +76,67 @@ int records_offset_at(struct kafka *k, struct slice topic, int32_t partition, in
     return rc != 0 || *offset >= 0 ? rc : kafka_offsets(k, topic, partition, &start, offset, err);
 }
 
-int records_produce(struct kafka *k, struct slice topic, int32_t partition, struct slice batches,
-                    const struct wire_produce_response_partition **answer, struct err *err)
+/* A node of release 0.2.0 takes the same write as a Produce. It recognizes a restore by itself. */
+static int append_as_produce(struct kafka *k, int32_t node, const struct wire_append_request *req,
+                             void **response, struct err *err)
 {
-    struct wire_produce_request_partition p = wire_produce_request_partition_default;
-    struct wire_produce_request_topic t = wire_produce_request_topic_default;
-    struct wire_produce_request req = wire_produce_request_default;
-    void *response = NULL;
-    int32_t node;
-    int rc = kafka_leader(k, topic, partition, &node, err);
-    p.index = partition;
-    p.records = batches;
-    t.name = topic;
-    t.partition_data = &p;
-    t.partition_data_n = 1;
-    req.acks = -1;
-    req.timeout_ms = PRODUCE_TIMEOUT_MS;
-    req.topic_data = &t;
-    req.topic_data_n = 1;
-    if (answer != NULL)
-        *answer = NULL;
-    if (rc == 0)
-        rc = kafka_call(k, node, WIRE_PRODUCE, PRODUCE_VERSION, &req, &response, err);
-    const struct wire_produce_response *r = response;
+    struct wire_produce_request_partition p = {.index = req->partition, .records = req->records};
+    struct wire_produce_request_topic t = {
+        .name = req->topic, .partition_data = &p, .partition_data_n = 1};
+    struct wire_produce_request produce = wire_produce_request_default;
+    produce.acks = -1;
+    produce.timeout_ms = req->timeout_ms;
+    produce.topic_data = &t;
+    produce.topic_data_n = 1;
+    if (req->purpose != WIRE_PURPOSE_RESTORE)
+        produce.redrives = req->purpose == WIRE_PURPOSE_REDRIVE ? 1 : 2;
+    int rc = kafka_call(k, node, WIRE_PRODUCE, PRODUCE_VERSION, &produce, response, err);
     if (rc != 0)
         return rc;
+    const struct wire_produce_response *r = *response;
     if (r->responses_n != 1 || r->responses[0].partition_responses_n != 1)
         return err_set(err, ERR_CORRUPT, "node %d sent a response to a different request", node);
-    const struct wire_produce_response_partition *o = &r->responses[0].partition_responses[0];
-    if (answer != NULL)
-        *answer = o;
-    rc = kafka_error_of("write", o->error_code, "topic", topic, partition, err);
-    if (rc == ERR_CONFLICT && o->error_message.n > 0)
-        return err_set(err, rc, "%.*s/%d: %.*s", SLICE_FMT(topic), partition,
-                       SLICE_FMT(o->error_message));
-    return rc;
+    const struct wire_produce_response_partition *o = r->responses[0].partition_responses;
+    struct wire_append_response *out = *response = arena_alloc(&k->arena, sizeof *out);
+    *out = (struct wire_append_response){.error_code = o->error_code,
+                                         .error_message = o->error_message,
+                                         .base_offset = o->base_offset,
+                                         .record_errors = o->record_errors,
+                                         .record_errors_n = o->record_errors_n,
+                                         .repeats = o->repeats};
+    return 0;
+}
+
+int records_append(struct kafka *k, enum wire_append_purpose purpose, struct slice topic,
+                   int32_t partition, struct slice batches,
+                   const struct wire_append_response **response, struct err *err)
+{
+    struct wire_append_request req = {.purpose = (int8_t)purpose,
+                                      .timeout_ms = APPEND_TIMEOUT_MS,
+                                      .topic = topic,
+                                      .partition = partition,
+                                      .records = batches};
+    void *decoded = NULL;
+    int32_t node;
+    bool has_append = false;
+    *response = NULL;
+    int rc = kafka_leader(k, topic, partition, &node, err);
+    if (rc == 0)
+        rc = kafka_has_append(k, node, &has_append, err);
+    if (rc == 0)
+        rc = has_append ? kafka_call(k, node, WIRE_APPEND, WIRE_APPEND_VERSION, &req, &decoded, err)
+                        : append_as_produce(k, node, &req, &decoded, err);
+    if (rc != 0)
+        return rc;
+    const struct wire_append_response *r = *response = decoded;
+    bool restores = purpose == WIRE_PURPOSE_RESTORE;
+    rc =
+        kafka_error_of(restores ? "write" : "alter", r->error_code, "topic", topic, partition, err);
+    if (rc != ERR_CONFLICT || r->error_message.n == 0)
+        return rc;
+    return restores ? err_set(err, rc, "%.*s/%d: %.*s", SLICE_FMT(topic), partition,
+                              SLICE_FMT(r->error_message))
+                    : err_set(err, rc, "%.*s", SLICE_FMT(r->error_message));
 }
 
 int records_producer_id(struct kafka *k, int64_t *id, struct err *err)

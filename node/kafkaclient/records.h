@@ -6,6 +6,7 @@
 
 #include "kafkaclient/kafka.h"
 #include "wire/aborted.h"
+#include "wire/append.h"
 #include "wire/batch.h"
 
 enum { RECORDS_FETCH_BYTES = 8 << 20 }; /* per response, unless a single batch is larger */
@@ -27,12 +28,12 @@ bool records_are_undecided(const struct wire_fetch_response_partition *got, int6
 int records_offset_at(struct kafka *k, struct slice topic, int32_t partition, int64_t time_ms,
                       int64_t *offset, struct err *err);
 
-/* Produces one batch as a client would, subject to the topic's contract. During a restore, it
- * produces one or more batches that keep their offsets. On rejection, returns ERR_CONFLICT with
- * the node's message, and `answer` (may be NULL) identifies the records until the next call. If
- * a response is lost, a resent batch is recognized only by its producer ID and sequence. */
-int records_produce(struct kafka *k, struct slice topic, int32_t partition, struct slice batches,
-                    const struct wire_produce_response_partition **answer, struct err *err);
+/* Writes one batch of a redrive, or one or more batches of a restore, which keep their offsets. On
+ * rejection, returns ERR_CONFLICT with the node's message. *response is NULL if there is none, and
+ * is valid until the next call. */
+int records_append(struct kafka *k, enum wire_append_purpose purpose, struct slice topic,
+                   int32_t partition, struct slice batches,
+                   const struct wire_append_response **response, struct err *err);
 /* Obtains a new ID for an idempotent producer. Its epoch is 0. */
 int records_producer_id(struct kafka *k, int64_t *id, struct err *err);
 

@@ -1,14 +1,19 @@
 #include "net/fair.h"
 
+static bool is_write(int16_t api_key)
+{
+    return api_key == FAIR_PRODUCE || api_key == FAIR_APPEND;
+}
+
 bool fair_is_feared(size_t size_bytes, int16_t api_key)
 {
-    return api_key != FAIR_PRODUCE &&
+    return !is_write(api_key) &&
            size_bytes > (api_key == FAIR_FETCH ? FAIR_FEARED_FETCH_BYTES : FAIR_FEARED_BYTES);
 }
 
 bool fair_is_too_much(size_t size_bytes, int16_t api_key)
 {
-    return size_bytes > FAIR_MOST_BYTES && api_key != FAIR_PRODUCE;
+    return size_bytes > FAIR_MOST_BYTES && !is_write(api_key);
 }
 
 bool fair_is_free(const struct fair *f, uint64_t now_ns)
@@ -20,7 +25,7 @@ bool fair_charge(struct fair *f, uint64_t took_ns, size_t size_bytes, int16_t ap
                  uint64_t now_ns)
 {
     uint64_t free_ns = FAIR_FREE_NS;
-    if (api_key == FAIR_PRODUCE)
+    if (is_write(api_key))
         free_ns += size_bytes * (uint64_t)FAIR_BYTE_NS;
     bool heavy = took_ns > free_ns;
     if (!heavy && !fair_is_feared(size_bytes, api_key))
@@ -36,7 +41,7 @@ bool fair_charge(struct fair *f, uint64_t took_ns, size_t size_bytes, int16_t ap
 
 bool fair_is_data(int16_t api_key)
 {
-    return api_key == FAIR_PRODUCE || api_key == FAIR_FETCH;
+    return is_write(api_key) || api_key == FAIR_FETCH;
 }
 
 void fair_note_data(struct fair *f, uint64_t began_ns, uint64_t ended_ns)

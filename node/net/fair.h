@@ -49,6 +49,7 @@
 #define FAIR_CONNECTION_NS   20000ull  /* what a connection costs beside accepting it */
 
 enum { FAIR_PRODUCE = 0, FAIR_FETCH = 1, FAIR_JOIN_GROUP = 11, FAIR_INIT_PRODUCER_ID = 22 };
+enum { FAIR_APPEND = 10001 };
 
 enum fair_rare { FAIR_RARE_REQUESTS, FAIR_NEW_CONNECTIONS, FAIR_RARE_N };
 

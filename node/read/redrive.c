@@ -22,8 +22,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
-enum { PRODUCE_VERSION = 9, DELETE_VERSION = 2, TIMEOUT_MS = 30000, REASONS_MAX = 50 };
-enum { REDRIVE = 1, REDRIVE_ASKS = 2 };
+enum { DELETE_VERSION = 2, TIMEOUT_MS = 30000, REASONS_MAX = 50 };
 #define DELETED_KEYS_GUARD "restores-deleted-keys"
 
 struct reason {
@@ -118,46 +117,12 @@ static int rung_partition(const struct redrive *r, int32_t from, int32_t *out, s
                          SLICE_FMT(r->topic));
 }
 
-static int hand_over_once(struct redrive *r, int32_t partition,
-                          const struct wire_produce_response_partition **answer, struct err *err)
-{
-    struct wire_produce_request_partition p = wire_produce_request_partition_default;
-    struct wire_produce_request_topic t = wire_produce_request_topic_default;
-    struct wire_produce_request req = wire_produce_request_default;
-    void *response = NULL;
-    int32_t node;
-    *answer = NULL;
-    p.index = partition;
-    p.records = bytes_slice(&r->batch);
-    t.name = r->topic;
-    t.partition_data = &p;
-    t.partition_data_n = 1;
-    req.acks = -1;
-    req.timeout_ms = TIMEOUT_MS;
-    req.topic_data = &t;
-    req.topic_data_n = 1;
-    req.redrives = r->asks ? REDRIVE_ASKS : REDRIVE;
-    int rc = kafka_leader(&r->k, r->topic, partition, &node, err);
-    if (rc == 0)
-        rc = kafka_call(&r->k, node, WIRE_PRODUCE, PRODUCE_VERSION, &req, &response, err);
-    if (rc != 0)
-        return rc;
-    const struct wire_produce_response *got = response;
-    if (got->responses_n != 1 || got->responses[0].partition_responses_n != 1)
-        return err_set(err, ERR_CORRUPT, "node %d sent an unexpected response", node);
-    *answer = &got->responses[0].partition_responses[0];
-    rc = kafka_error_of("alter", (*answer)->error_code, "topic", r->topic, partition, err);
-    return rc == ERR_CONFLICT && (*answer)->error_message.n > 0
-               ? err_set(err, rc, "%.*s", SLICE_FMT((*answer)->error_message))
-               : rc;
-}
-
 /* Submits one batch. Sets *waits and does nothing if an open transaction in the topic may have
  * written its keys. */
 static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b, bool *waits,
                      struct err *err)
 {
-    const struct wire_produce_response_partition *answer = NULL;
+    const struct wire_append_response *answer = NULL;
     int64_t since_ms = 0;
     int32_t partition = 0, left_out = 0;
     int rc = r->group != NULL ? rung_partition(r, from, &partition, err)
@@ -177,7 +142,9 @@ static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b
         wire_batch_set_producer(r->batch.p, r->batch.n, producer_of(r, from), 0,
                                 (int32_t)(b->base_offset & INT32_MAX));
         do
-            rc = hand_over_once(r, partition, &answer, err);
+            rc =
+                records_append(&r->k, r->asks ? WIRE_PURPOSE_REDRIVE_DRY_RUN : WIRE_PURPOSE_REDRIVE,
+                               r->topic, partition, bytes_slice(&r->batch), &answer, err);
         while (kafka_again(&r->k, rc, &since_ms));
     }
     /* An interrupted redrive already stored this batch, at a time when fewer of its records were

@@ -9,12 +9,26 @@
 enum wire_api_key {
 #define API(key, NAME, ...) WIRE_##NAME = (key),
 #include "wire/api.def"
-    WIRE_API_KEYS /* one more than the last */
 };
 
 /* Writ's own request between nodes (broker/peer_call.h). It is far above Kafka's keys, and is
  * neither advertised nor served to clients. */
 enum { WIRE_PEER_CALL = 10000 };
+
+/* Tables with a row for each API are indexed by slot: Kafka's keys are their own slots, and the
+ * private keys above WIRE_PEER_CALL follow. */
+enum { WIRE_PRIVATE_SLOT = 100, WIRE_API_SLOTS = 108 };
+#define WIRE_SLOT(key) ((key) < WIRE_PEER_CALL ? (key) : (key)-WIRE_PEER_CALL + WIRE_PRIVATE_SLOT)
+
+static inline int16_t wire_key_of_slot(uint8_t slot)
+{
+    return (int16_t)(slot < WIRE_PRIVATE_SLOT ? slot : slot - WIRE_PRIVATE_SLOT + WIRE_PEER_CALL);
+}
+
+static inline bool wire_api_is_private(int16_t key)
+{
+    return key >= WIRE_PEER_CALL;
+}
 
 struct wire_api {
     int16_t key;

@@ -114,7 +114,8 @@ static void conn_send(struct broker *b, struct conn *c, struct request_row *row)
     row->send_n = 0; /* the references went into the effect */
     quotas_rest(b, c, row->header.api_key);
     b->metrics.bytes_out += row->send_bytes;
-    metric_observe(&b->metrics.api[row->header.api_key].latency, b->now_ms - row->received_ms);
+    metric_observe(&b->metrics.api[WIRE_SLOT(row->header.api_key)].latency,
+                   b->now_ms - row->received_ms);
 }
 
 static void row_begin(struct broker *b, struct request_row *row)
@@ -400,7 +401,7 @@ static bool conn_decode(struct broker *b, struct conn *c, struct request_row *ro
     if (wire_decode_request(h->api_key, h->api_version, row->body, &row->arena, &row->request,
                             &err) == 0)
         return true;
-    b->metrics.api[h->api_key].refused++;
+    b->metrics.api[WIRE_SLOT(h->api_key)].refused++;
     struct err why = {0};
     err_set(&why, ERR_INVALID, "request %s version %d cannot be read: %s",
             wire_api_find(h->api_key)->name, h->api_version, err.msg);
@@ -409,10 +410,11 @@ static bool conn_decode(struct broker *b, struct conn *c, struct request_row *ro
 }
 
 /* Between nodes versions are spoken that clients are not told of; but only a few APIs. */
-static bool conn_serves(const struct conn *c, const struct wire_request_header *h)
+static bool conn_serves(const struct conn *c, const struct wire_api *api,
+                        const struct wire_request_header *h)
 {
-    const struct wire_api *api = wire_api_find(h->api_key);
-    if (!api || h->api_version < api->first)
+    if (!api || h->api_version < api->first ||
+        (wire_api_is_private(api->key) && !conn_has_private_apis(c)))
         return false;
     if (!peer_is_node(c->node))
         return h->api_version <= api->last;
@@ -455,12 +457,13 @@ static bool conn_read(struct broker *b, struct conn *c, struct request_row *row,
         conn_close(b, c, refused);
         return false;
     }
-    if (h->api_key >= 0 && h->api_key < WIRE_API_KEYS)
-        row->handler = b->config.handlers[h->api_key];
-    *known = conn_serves(c, h);
+    const struct wire_api *api = wire_api_find(h->api_key);
+    if (api)
+        row->handler = b->config.handlers[WIRE_SLOT(h->api_key)];
+    *known = conn_serves(c, api, h);
     if (!*known && !(row->handler && row->handler->unknown_version)) {
         if (row->handler)
-            b->metrics.api[h->api_key].refused++;
+            b->metrics.api[WIRE_SLOT(h->api_key)].refused++;
         err_set(&err, ERR_UNSUPPORTED, "API key %d version %d is not supported", h->api_key,
                 h->api_version);
         conn_close(b, c, err.msg);
@@ -470,7 +473,7 @@ static bool conn_read(struct broker *b, struct conn *c, struct request_row *row,
         conn_close(b, c, "too many requests without a response");
         return false;
     }
-    b->metrics.api[h->api_key].requests++;
+    b->metrics.api[WIRE_SLOT(h->api_key)].requests++;
     conn_remember_client(c, h->client_id);
     return !*known || conn_decode(b, c, row);
 }

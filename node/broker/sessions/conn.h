@@ -52,6 +52,11 @@ static inline bool conn_is_application(const struct conn *c)
     return c->node == PEER_CLIENT && !c->by_api;
 }
 
+static inline bool conn_has_private_apis(const struct conn *c)
+{
+    return c->by_api || c->by_gateway;
+}
+
 enum row_state {
     ROW_QUEUED, /* not begun; waits to be first in the list (Fetch) */
     ROW_ACTIVE, /* begun, response not ready */

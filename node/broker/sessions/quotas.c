@@ -46,6 +46,7 @@ static unsigned kinds_of(int16_t api_key)
 {
     switch (api_key) {
     case WIRE_PRODUCE:
+    case WIRE_APPEND:
         return 1u << QUOTA_REQUESTS | 1u << QUOTA_PRODUCE;
     case WIRE_FETCH:
         return 1u << QUOTA_REQUESTS | 1u << QUOTA_FETCH;

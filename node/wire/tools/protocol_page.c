@@ -126,7 +126,8 @@ int main(void)
            "partition's leader; other nodes return error 6 (NOT_LEADER_OR_FOLLOWER). On the "
            "replica port, nodes use Fetch 16 with topic ids and OffsetForLeaderEpoch over mutual "
            "TLS. A client that claims to be a replica is rejected with error 31 "
-           "(CLUSTER_AUTHORIZATION_FAILED).\n\n"
+           "(CLUSTER_AUTHORIZATION_FAILED). Keys above 10000 are Writ's own, and only the command "
+           "line and the HTTP gateway can use them.\n\n"
            "## APIs\n");
     print_apis();
     printf("\n## Messages\n");

@@ -79,7 +79,7 @@ static void seed_message(const struct wire_api *api, int16_t version, bool respo
     char name[64];
     arena_init(&a, 0);
     void *m = message_fill(&r, wire_describe(api->key, response), version, 2, &a);
-    bytes_add_u8(&out, (uint8_t)api->key);
+    bytes_add_u8(&out, (uint8_t)WIRE_SLOT(api->key));
     bytes_add_u8(&out, (uint8_t)(version << 1 | response));
     if ((response ? wire_encode_response : wire_encode_request)(api->key, version, m, &out) != 0)
         exit(3);

@@ -350,7 +350,8 @@ static void test_every_row(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof declaration / sizeof declaration[0]; i++)
         for (const struct access_need *need = declaration[i].need; need->operation; need++)
-            try_need(declaration[i].key, *need);
+            if (!wire_api_is_private(declaration[i].key))
+                try_need(declaration[i].key, *need);
     assert_int_equal(wrong, 0);
 }
 
@@ -437,7 +438,7 @@ static void test_real_rules(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof declaration / sizeof declaration[0]; i++)
-        if (declaration[i].need[0].operation)
+        if (declaration[i].need[0].operation && !wire_api_is_private(declaration[i].key))
             try_rules(&declaration[i]);
     assert_int_equal(wrong, 0);
 }

@@ -1,6 +1,6 @@
-/* The decoders of every API and version, both directions: byte 0 is the API's key, byte 1 twice the
- * version, and one more for a response; the rest is the body. So an input means the same whatever
- * the tables get besides. What decodes must encode, and decode to the same. */
+/* The decoders of every API and version, both directions: byte 0 is the API's slot, byte 1 twice
+ * the version, and one more for a response; the rest is the body. So an input means the same
+ * whatever the tables get besides. What decodes must encode, and decode to the same. */
 #include "message_tools.h"
 
 #include "base/check.h"
@@ -13,10 +13,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     if (size < 2)
         return 0;
-    const struct wire_api *api = wire_api_find(data[0]);
+    const struct wire_api *api = wire_api_find(wire_key_of_slot(data[0]));
     int16_t version = data[1] >> 1;
     bool response = data[1] & 1;
-    if (!wire_api_codec_has(data[0], version))
+    if (!api || !wire_api_codec_has(api->key, version))
         return 0;
     const struct wire_struct *s = wire_describe(api->key, response);
     struct arena a;

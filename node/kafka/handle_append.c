@@ -1,0 +1,87 @@
+/* Append (10001): a redrive, a restore, or a write of the HTTP gateway's own. The request states
+ * its purpose, and each purpose is open to one kind of connection. */
+#include "kafka/handlers.h"
+#include "kafka/restoring.h"
+#include "kafka/writes.h"
+#include "wire/append.h"
+
+struct append_work {
+    struct append append;
+    struct request_row *row;
+};
+
+/* Returns why the connection may not write for the request's purpose, or NULL. */
+static const char *choose_origin(const struct broker *b, const struct request_row *row,
+                                 enum append_origin *origin)
+{
+    const struct wire_append_request *req = row->request;
+    const char *not_gateway = row->conn->by_gateway ? NULL : "only the HTTP gateway may do this";
+    switch (req->purpose) {
+    case WIRE_PURPOSE_REDRIVE: /* writes_refused checks who may redrive */
+        *origin = APPEND_REDRIVE;
+        return NULL;
+    case WIRE_PURPOSE_REDRIVE_DRY_RUN:
+        *origin = APPEND_REDRIVE_DRY_RUN;
+        return NULL;
+    case WIRE_PURPOSE_RESTORE:
+        *origin = APPEND_RESTORE;
+        return restore_by(b, row) ? NULL
+                                  : "only an administrator may restore, and only while a restore "
+                                    "is in progress";
+    case WIRE_PURPOSE_OBJECT:
+        *origin = APPEND_OBJECT;
+        return not_gateway;
+    case WIRE_PURPOSE_UNCONVERTED:
+        *origin = APPEND_CLIENT;
+        return req->unconverted_n > 0 ? not_gateway : "the request has no verdicts";
+    default:
+        return "the purpose is unknown";
+    }
+}
+
+static void append_finish(struct broker *b, struct append *a)
+{
+    struct request_row *row = OWNER_OF(a, struct append_work, append)->row;
+    const struct wire_append_request *req = row->request;
+    struct wire_append_response resp = wire_append_response_default;
+    bool id_is_gone = a->part->error == WIRE_E_UNKNOWN_TOPIC_OR_PARTITION && !req->topic.n &&
+                      !topic_by_id_live(b, req->topic_id);
+    resp.error_code = id_is_gone ? WIRE_E_UNKNOWN_TOPIC_ID : a->part->error;
+    resp.error_message = text_or_null(a->part->error_message);
+    resp.base_offset = a->part->base_offset;
+    resp.record_errors = writes_record_errors(&row->arena, a->part);
+    resp.record_errors_n = a->part->record_errors_n;
+    resp.repeats = a->part->repeats;
+    row_answer(b, row, &resp);
+}
+
+static void append_request_begin(struct broker *b, struct request_row *row)
+{
+    const struct wire_append_request *req = row->request;
+    struct append_work *work = row->work = arena_alloc(&row->arena, sizeof *work);
+    struct append *a = &work->append;
+    work->row = row;
+    *a = writes_new_append(row, row->conn);
+    a->timeout_ms = req->timeout_ms;
+    a->done = append_finish;
+    const char *why_not = choose_origin(b, row, &a->origin);
+    if (req->purpose == WIRE_PURPOSE_UNCONVERTED) {
+        a->acks = 1;
+        a->lists_outcomes = true;
+        a->unconverted = req->unconverted;
+        a->unconverted_n = req->unconverted_n;
+    }
+    append_begin(a, 1);
+    writes_charge(b, row, row->conn);
+    struct slice topic = req->topic.n ? req->topic : writes_topic_name(b, row, req->topic_id);
+    int16_t refused = why_not   ? WIRE_E_INVALID_REQUEST
+                      : topic.n ? writes_refused(b, row, a->origin, topic)
+                                : 0;
+    if (refused)
+        append_fail(b, a->part, refused, why_not);
+    else
+        writes_add(b, row, a->part, topic, req->partition, req->records);
+    append_release(b, a);
+}
+
+const struct handler handler_append = {.begin = append_request_begin, .abandon = writes_abandon};

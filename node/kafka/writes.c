@@ -1,0 +1,88 @@
+#include "kafka/writes.h"
+
+#include "broker/partitions/sequence.h"
+#include "broker/sessions/quotas.h"
+#include "kafka/denied.h"
+#include "kafka/handlers.h"
+#include "kafka/restoring.h"
+
+struct append writes_new_append(struct request_row *row, const struct conn *c)
+{
+    return (struct append){
+        .buf = row->frame,
+        .arena = &row->arena,
+        .principal = arena_copy(&row->arena, conn_principal(c)), /* outlives the connection */
+        .client_id = row->header.client_id,
+        .payer = row->conn_id,
+        .acks = -1,
+        .source.leader_epoch = -1,
+    };
+}
+
+void writes_charge(struct broker *b, const struct request_row *row, struct conn *c)
+{
+    quotas_charge(b, c, QUOTA_PRODUCE, row->frame->n);
+    if (c) /* throttle now: more may be in the socket, and acks=0 has no response */
+        quotas_rest(b, c, WIRE_PRODUCE);
+}
+
+struct slice writes_topic_name(const struct broker *b, struct request_row *row,
+                               const uint8_t topic_id[16])
+{
+    struct topic_id id;
+    memcpy(id.bytes, topic_id, sizeof id.bytes);
+    const struct view_topic *t = view_topic_by_id(b->view, &id);
+    const struct topic_row *live = t ? topic_by_name(b, view_topic_name(t)) : NULL;
+    if (!t || (live && memcmp(live->id.bytes, id.bytes, sizeof id.bytes) != 0))
+        return SLICE_LIT("");
+    return arena_copy(&row->arena, view_topic_name(t));
+}
+
+int16_t writes_refused(struct broker *b, const struct request_row *row, enum append_origin origin,
+                       struct slice topic)
+{
+    int16_t refused = access_refused(b, row, ACCESS_WRITE, ACCESS_TOPIC, topic);
+    bool redrives = append_is_redrive(origin) && !refused;
+    if (redrives && !access_may_redrive(b, row, topic))
+        refused = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
+    if (refused == WIRE_E_TOPIC_AUTHORIZATION_FAILED)
+        denied_tell(b, row, redrives ? ACCESS_ALTER : ACCESS_WRITE, ACCESS_TOPIC, topic);
+    return refused;
+}
+
+void writes_add(struct broker *b, const struct request_row *row, struct produce_part *part,
+                struct slice topic, int32_t partition, struct slice records)
+{
+    struct topic_row *t = topic_by_name(b, topic);
+    int16_t error = 0;
+    struct partition *p = restore_find_partition(b, row, t, partition, &error);
+    if (p) {
+        append_add(b, part, p, records);
+        return;
+    }
+    sequence_unled(b);
+    if (t)
+        append_fail(b, part, error, NULL);
+    else
+        produce_explain_unknown(b, part, topic, partition);
+}
+
+struct wire_produce_response_record_error *writes_record_errors(struct arena *arena,
+                                                                const struct produce_part *part)
+{
+    if (!part->record_errors_n)
+        return NULL;
+    struct wire_produce_response_record_error *out =
+        arena_alloc(arena, (size_t)part->record_errors_n * sizeof *out);
+    for (int32_t i = 0; i < part->record_errors_n; i++)
+        out[i] = (struct wire_produce_response_record_error){part->record_error[i].batch_index,
+                                                             part->record_error[i].message};
+    return out;
+}
+
+bool writes_abandon(struct broker *b, struct request_row *row)
+{
+    (void)b;
+    (void)row;
+    return false;
+}

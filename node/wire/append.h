@@ -1,0 +1,15 @@
+/* The constants of Append (def/produce_append.def). Their values are part of the protocol. */
+#ifndef WIRE_APPEND_H
+#define WIRE_APPEND_H
+
+enum { WIRE_APPEND_VERSION = 9 };
+
+enum wire_append_purpose {
+    WIRE_PURPOSE_REDRIVE = 1,
+    WIRE_PURPOSE_REDRIVE_DRY_RUN = 2,
+    WIRE_PURPOSE_RESTORE = 3,
+    WIRE_PURPOSE_OBJECT = 4,
+    WIRE_PURPOSE_UNCONVERTED = 5,
+};
+
+#endif
