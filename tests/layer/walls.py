@@ -44,11 +44,12 @@ ROOMS = {
     "timer": ("node", True, ["base"]),
     "quota": ("node", True, ["base"]),
     "objects": ("node", True, ["base"]),
+    "queue": ("node", True, ["base", "timer"]),
     "group": ("node", True, ["base", "timer", "wire"]),
     "broker": ("node", True, ["base", "flows", "access", "schema", "sign", "sasl", "policy", "audit", "catalogue", "wire",
-                              "log", "txn", "admit", "replica", "timer", "quota", "objects", "group"]),
+                              "log", "txn", "admit", "replica", "timer", "quota", "objects", "group", "queue"]),
     "kafka": ("node", True, ["base", "flows", "access", "policy", "catalogue", "wire", "log", "txn", "replica", "timer",
-                             "quota", "group", "broker"]),
+                             "quota", "group", "queue", "broker"]),
     "events": ("node", True, ["base", "json", "schema", "sign", "policy", "catalogue", "wire", "timer"]),
     "trace": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire", "log", "group", "events"]),
     "tracer": ("node", False, ["base", "policy", "log", "broker", "trace", "threads", "disk", "runtime"]),
@@ -96,6 +97,10 @@ BROKER_PARTS = {
     "partitions": [],
     # A coordinator keeps its state in a partition's log, and always runs beside that partition.
     "coordinators": ["partitions/partition.h", "partitions/coordinator_hooks.h"],
+    # A queue reads the log of a partition that this node leads, and appends dead letters.
+    "queues": ["partitions/partition.h", "partitions/append.h", "partitions/produce.h", "partitions/produce_queue.h",
+               "partitions/txn_gate.h", "partitions/repair.h", "partitions/repair_peer.h", "partitions/retry_delay.h",
+               "partitions/stable.h", "partitions/visible.h"],
 }
 
 # What any pure room may call besides other rooms: functions of their arguments alone.

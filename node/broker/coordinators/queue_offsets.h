@@ -1,0 +1,46 @@
+/* The stored progress of queues, at the coordinator of their group (docs/internals/queue.md). */
+#ifndef BROKER_COORDINATORS_QUEUE_OFFSETS_H
+#define BROKER_COORDINATORS_QUEUE_OFFSETS_H
+
+#include "broker/coordinators/groups.h"
+#include "queue/types.h"
+
+typedef void queue_fact_visit(void *arg, const struct queue_fact *fact);
+
+/* Visits the queues of one group, or of all (SLICE_NULL), ordered by group, topic and partition.
+ * The coordinator must be serving. A fact's texts are valid until the queues next change. */
+void queue_offsets_each(const struct coordinator *c, struct slice group, queue_fact_visit *visit,
+                        void *arg);
+bool queue_offsets_exist(const struct coordinator *c, struct slice group);
+
+enum queue_offsets_action { QUEUE_OFFSETS_DESCRIBE, QUEUE_OFFSETS_ALTER, QUEUE_OFFSETS_DELETE };
+
+struct queue_offsets_item {
+    struct slice topic;
+    int32_t partition;    /* DELETE: -1 for all partitions of the topic */
+    int64_t start;        /* ALTER: the new one. DESCRIBE: the result; -1: the group has none */
+    int64_t lag;          /* DESCRIBE: -1 if it is not known */
+    int32_t leader_epoch; /* DESCRIBE */
+    int16_t error;        /* an item that comes with an error is skipped */
+};
+
+/* Zero-initialize it. It and its items are borrowed until `done` or queue_offsets_cancel. The
+ * caller checks permissions, and that the group has no members. */
+struct queue_offsets {
+    enum queue_offsets_action action;
+    struct slice group;
+    struct queue_offsets_item *item;
+    uint32_t items_n;
+    bool whole_group; /* DELETE: all queues of the group, without items */
+    /* Called once, never from within queue_offsets_begin. A change is replicated by then. */
+    void (*done)(struct broker *b, struct queue_offsets *request);
+    void *owner;
+    int16_t error; /* of the whole request: as from groups_find */
+
+    struct queue_offsets_work *work; /* not for the caller */
+};
+
+void queue_offsets_begin(struct broker *b, struct queue_offsets *request);
+void queue_offsets_cancel(struct broker *b, struct queue_offsets *request); /* pending or not */
+
+#endif
