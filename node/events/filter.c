@@ -86,6 +86,23 @@ static int add_key_bytes(struct filter *f, struct slice text, struct arena *a, s
               : err_set(err, ERR_INVALID, "key_base64 must be base64 with padding");
 }
 
+static void lower(uint8_t *p, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (p[i] >= 'A' && p[i] <= 'Z')
+            p[i] += 'a' - 'A';
+}
+
+static int add_contains(struct filter *f, struct slice text, struct arena *a, struct err *err)
+{
+    if (text.n == 0)
+        return 0;
+    uint8_t *copy = memcpy(arena_alloc(a, text.n), text.p, text.n);
+    lower(copy, text.n);
+    struct filter_term t = {.kind = FILTER_CONTAINS, .value = slice_of(copy, text.n)};
+    return add_term(f, t, a, err);
+}
+
 int filter_add(struct filter *f, struct slice name, struct slice value, struct arena *a,
                struct err *err)
 {
@@ -96,6 +113,8 @@ int filter_add(struct filter *f, struct slice name, struct slice value, struct a
     t.value = value = value.n > 0 ? arena_copy(a, value) : SLICE_LIT("");
     if (slice_eq_str(name, "fields"))
         return add_fields(f, value, a, err);
+    if (slice_eq_str(name, "contains"))
+        return add_contains(f, value, a, err);
     if (slice_eq_str(name, "key_base64"))
         return add_key_bytes(f, value, a, err);
     if (slice_eq_str(name, "header")) {
@@ -151,6 +170,47 @@ static bool has_header(const struct filter_term *t, const struct wire_record *r)
     return false;
 }
 
+static bool text_contains(const struct filter_term *t, struct item_decoder *d, struct slice text)
+{
+    if (text.n < t->value.n)
+        return false;
+    bytes_clear(&d->text);
+    bytes_add_slice(&d->text, text);
+    lower(d->text.p, text.n);
+    return memmem(d->text.p, text.n, t->value.p, t->value.n) != NULL;
+}
+
+/* Strings with escapes are also searched as what they stand for. */
+static bool json_contains(const struct filter_term *t, struct item_decoder *d,
+                          const struct json_doc *doc)
+{
+    struct arena a = {0};
+    bool found = text_contains(t, d, doc->text);
+    for (uint32_t i = 0; !found && i < doc->n; i++)
+        if (json_type(doc, i) == JSON_STRING && slice_find(json_raw(doc, i), '\\') != NULL)
+            found = text_contains(t, d, json_string(doc, i, &a));
+    arena_free(&a);
+    return found;
+}
+
+static bool contains(const struct filter_term *t, struct item_ref r)
+{
+    struct item_decoder *d = r.decoder;
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    struct slice key;
+    wire_header_iter_init(&it, &r.record->wire);
+    while (wire_header_next(&it, &h))
+        if (text_contains(t, d, h.key) || text_contains(t, d, h.value))
+            return true;
+    bool key_is_json = item_key(r, &key) == SHOWN_JSON &&
+                       json_parse(&d->values.doc, key, &values_limits, NULL) == 0;
+    if (key_is_json ? json_contains(t, d, &d->values.doc) : text_contains(t, d, key))
+        return true;
+    const struct json_doc *value = item_value(r);
+    return value != NULL ? json_contains(t, d, value) : text_contains(t, d, r.record->wire.value);
+}
+
 bool filter_matches(const struct filter *f, struct item_ref r)
 {
     bool needs_key = false, found_key = false;
@@ -165,6 +225,8 @@ bool filter_matches(const struct filter *f, struct item_ref r)
     if (needs_key && !found_key)
         return false;
     for (const struct filter_term *t = f->first; t != NULL; t = t->next) {
+        if (t->kind == FILTER_CONTAINS && !contains(t, r))
+            return false;
         if (t->kind != FILTER_WHERE)
             continue;
         const struct json_doc *doc = item_value(r);
@@ -250,7 +312,8 @@ static bool returns(const struct filter *f, struct slice pointer)
 bool filter_is_within(const struct filter *f, const struct filter *bound)
 {
     for (const struct filter_term *t = f->first; t != NULL && bound->has_fields; t = t->next)
-        if ((t->kind == FILTER_WHERE || t->kind == FILTER_FIELD) && !returns(bound, t->name))
+        if (t->kind == FILTER_CONTAINS ||
+            ((t->kind == FILTER_WHERE || t->kind == FILTER_FIELD) && !returns(bound, t->name)))
             return false;
     return true;
 }

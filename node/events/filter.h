@@ -3,13 +3,21 @@
  *
  *   key=TEXT, key_base64=BYTES   the record has one of these keys
  *   header=NAME, header=NAME=TEXT, where=/POINTER=TEXT   all of these hold
+ *   contains=TEXT                the key, a header or the value contains it; not for tickets
  *   fields=/A,/B/C               only these parts of the value are returned */
 #ifndef EVENTS_FILTER_H
 #define EVENTS_FILTER_H
 
 #include "events/item.h"
 
-enum filter_kind { FILTER_KEY, FILTER_KEY_BYTES, FILTER_HEADER, FILTER_WHERE, FILTER_FIELD };
+enum filter_kind {
+    FILTER_KEY,
+    FILTER_KEY_BYTES,
+    FILTER_HEADER,
+    FILTER_WHERE,
+    FILTER_FIELD,
+    FILTER_CONTAINS
+};
 
 struct filter_term {
     struct filter_term *next;

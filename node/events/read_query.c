@@ -146,7 +146,7 @@ int read_query_add(struct read_query *q, struct slice name, struct slice value, 
                    struct arena *a, struct err *err)
 {
     enum parameter p = FROM;
-    if (filter_is_parameter(name))
+    if (filter_is_parameter(name) || slice_eq_str(name, "contains"))
         return filter_add(&q->filter, name, value, a, err);
     while (p < PARAMETERS && !slice_eq_str(name, names[p]))
         p++;

@@ -7,7 +7,7 @@
 
 #define READ_QUERY_NAMES                                                                           \
     "from cursor group order limit wait budget partition topics raw heartbeat key key_base64 "     \
-    "header where fields ticket lastEventId"
+    "header where contains fields ticket lastEventId"
 
 enum read_from { FROM_DEFAULT, FROM_EARLIEST, FROM_LATEST, FROM_TIME, FROM_OFFSET };
 enum read_order { ORDER_DEFAULT, ORDER_OLDEST, ORDER_NEWEST };

@@ -11,7 +11,7 @@
 #define ORDER                                                                                      \
     "{\"id\": 9007199254740993, \"price\": 1.10, \"customer\": {\"id\": \"c1\", \"card\": "        \
     "\"x\"}, "                                                                                     \
-    "\"a/b\": true, \"lines\": [{\"n\": 1, \"m\": 2}, {\"n\": 3}]}"
+    "\"name\": \"M\\u00fcller\", \"a/b\": true, \"lines\": [{\"n\": 1, \"m\": 2}, {\"n\": 3}]}"
 
 static struct item_decoder decoder;
 static struct arena arena;
@@ -130,6 +130,20 @@ static void test_conditions(void **state)
                      ERR_INVALID);
 }
 
+static void test_contains(void **state)
+{
+    (void)state;
+    assert_true(matches(order, "contains", "K1") && matches(order, "contains", "REGION"));
+    assert_true(matches(order, "contains", "u=1") && matches(order, "contains", "9254740993"));
+    assert_true(matches(order, "contains", "m\xc3\xbcller") && matches(binary, "contains", "\xfe"));
+    assert_true(matches(tombstone, "contains", "") && !matches(tombstone, "contains", "null"));
+    assert_false(matches(order, "contains", "k1region") || matches(order, "contains", "offset"));
+    struct filter f = filter("contains", "card"), bound = filter("fields", "/id");
+    assert_false(filter_is_within(&f, &bound));
+    assert_int_equal(filter_add(&f, SLICE_LIT("contains"), SLICE_LIT("absent"), &arena, NULL), 0);
+    assert_false(filter_matches(&f, order));
+}
+
 static void test_fields(void **state)
 {
     (void)state;
@@ -188,6 +202,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_records_as_json),
         cmocka_unit_test(test_conditions),
+        cmocka_unit_test(test_contains),
         cmocka_unit_test(test_fields),
         cmocka_unit_test(test_a_ticket_cannot_be_changed),
     };
