@@ -463,6 +463,8 @@ static void on_head(void *arg, const struct http_request *head)
 static void on_request(void *arg, const struct http_request *req)
 {
     struct admin *a = arg;
+    if (admin_serve_console(a, req))
+        return;
     struct api_call call;
     struct flight *f = receive_request(a, req, &call);
     if (!admin_may_answer(a, req->path)) {

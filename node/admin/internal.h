@@ -138,6 +138,9 @@ void flight_ask(struct flight *f);
  * rejected. */
 bool basic_check(struct flight *f, struct api_call *call, const struct view *v);
 
+/* console_files.c: returns true if the request was for the console and has been responded to. */
+bool admin_serve_console(struct admin *a, const struct http_request *req);
+
 /* ask.c */
 void flight_post(struct admin *a, enum admin_message kind, struct flight *f); /* from any thread */
 /* Frees a flight that will get no reply because the API thread has ended. */

@@ -1,0 +1,5 @@
+import { Frame } from "./Frame";
+
+export function App() {
+  return <Frame />;
+}

@@ -1,0 +1,66 @@
+// Navigation without loading the page again.
+import { useMemo, useSyncExternalStore, type AnchorHTMLAttributes, type MouseEvent } from "react";
+import { ROOT, withQuery, type Query } from "../lib/urls";
+
+export interface Location {
+  /** The decoded segments after /console. */
+  path: string[];
+  query: URLSearchParams;
+}
+
+export function navigate(url: string, replace = false): void {
+  const before = location.pathname;
+  if (replace) history.replaceState(null, "", url);
+  else history.pushState(null, "", url);
+  if (location.pathname !== before) scrollTo(0, 0);
+  dispatchEvent(new PopStateEvent("popstate"));
+}
+
+/** Changes some parameters of the current URL. An empty value removes its parameter. */
+export function setQuery(changes: Query, replace = true): void {
+  const current = Object.fromEntries(new URLSearchParams(location.search));
+  navigate(withQuery(location.pathname, { ...current, ...changes }), replace);
+}
+
+function subscribe(changed: () => void): () => void {
+  addEventListener("popstate", changed);
+  return () => removeEventListener("popstate", changed);
+}
+
+function decode(segment: string): string {
+  try {
+    return decodeURIComponent(segment);
+  } catch {
+    return segment;
+  }
+}
+
+export function useLocation(): Location {
+  const href = useSyncExternalStore(subscribe, () => location.href);
+  return useMemo(() => {
+    const url = new URL(href);
+    return { path: url.pathname.slice(ROOT.length).split("/").filter(Boolean).map(decode), query: url.searchParams };
+  }, [href]);
+}
+
+/** State that is kept in a parameter of the URL. */
+export function useParam(name: string, otherwise = ""): [string, (value: string) => void] {
+  const value = useLocation().query.get(name) ?? otherwise;
+  return [value, (next) => setQuery({ [name]: next === otherwise ? "" : next })];
+}
+
+/** A link to a view of the console. It also works inside SVG. */
+export function Link({ to, onClick, children, ...rest }: { to: string } & AnchorHTMLAttributes<HTMLAnchorElement>) {
+  const follow = (event: MouseEvent<HTMLAnchorElement>) => {
+    onClick?.(event);
+    if (event.defaultPrevented || event.button || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey)
+      return;
+    event.preventDefault();
+    navigate(to);
+  };
+  return (
+    <a href={to} onClick={follow} {...rest}>
+      {children}
+    </a>
+  );
+}

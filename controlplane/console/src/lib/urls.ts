@@ -1,0 +1,39 @@
+// The URLs of the console's views. Names that clients choose are in the query, where a browser does not normalize them.
+import type { Num } from "./json";
+
+export type Query = Record<string, string | Num | boolean | null | undefined>;
+
+/** Appends the parameters that have a value: not null, undefined, false or empty. */
+export function withQuery(path: string, query: Query = {}): string {
+  const encode = (text: string) => encodeURIComponent(text.replace(/\p{Cs}/gu, "\ufffd"));
+  const pairs = Object.entries(query)
+    .filter(([, value]) => value != null && value !== false && value !== "")
+    .map(([name, value]) => `${encode(name)}=${encode(String(value))}`);
+  return pairs.length ? `${path}${path.includes("?") ? "&" : "?"}${pairs.join("&")}` : path;
+}
+
+export const ROOT = "/console";
+
+function view(name: string) {
+  return (query?: Query, tab?: string) => withQuery(`${ROOT}/${name}${tab ? `/${tab}` : ""}`, query);
+}
+
+export const urls = {
+  overview: () => ROOT,
+  map: view("map"),
+  topics: view("topics"),
+  topic: (name: string, tab?: string) => view(`topics/${encodeURIComponent(name)}`)({}, tab),
+  records: view("records"),
+  rejections: view("rejections"),
+  trace: (id?: string) => view("trace")({ id }),
+  groups: view("groups"),
+  group: (name: string) => view("groups")({ name }),
+  webhooks: view("webhooks"),
+  changes: view("changes"),
+  cluster: view("cluster"),
+};
+
+/** The API's path of a topic. */
+export function topicPath(name: string, rest = ""): string {
+  return `/v1/topics/${encodeURIComponent(name)}${rest}`;
+}

@@ -1,0 +1,9 @@
+import { Empty, View } from "../../ui";
+
+export function Overview() {
+  return (
+    <View title="Overview" command={["status"]}>
+      <Empty title="Use the command line for this view." />
+    </View>
+  );
+}

@@ -1,0 +1,101 @@
+// Code, JSON and commands, each of which can be copied.
+import { useEffect, useMemo, useState, type ReactNode } from "react";
+import { stringifyJson } from "../lib/json";
+import { shellCommand, type Words } from "../lib/text";
+import { Button } from "./Controls";
+import { Icon } from "./Icon";
+import { Escaped } from "./Text";
+
+const HIGHLIGHT_MAX = 50_000;
+const JSON_TOKEN = /("(?:[^"\\\n]|\\.)*":?|-?\d[\d.eE+-]*|true|false|null)/;
+
+async function copy(text: string): Promise<void> {
+  if (window.isSecureContext) return navigator.clipboard.writeText(text);
+  // A page on plain HTTP has no navigator.clipboard.
+  const fill = (event: ClipboardEvent) => {
+    event.clipboardData?.setData("text/plain", text);
+    event.preventDefault();
+  };
+  document.addEventListener("copy", fill);
+  const copied = document.execCommand("copy");
+  document.removeEventListener("copy", fill);
+  if (!copied) throw new Error("The browser did not allow copying.");
+}
+
+export function CopyButton({ text, label = "Copy", children }: { text: string; label?: string; children?: ReactNode }) {
+  const [outcome, setOutcome] = useState<"Copied" | "Copying failed">();
+  useEffect(() => {
+    const timer = outcome && setTimeout(() => setOutcome(undefined), 1500);
+    return () => clearTimeout(timer);
+  }, [outcome]);
+  const onClick = () =>
+    copy(text).then(
+      () => setOutcome("Copied"),
+      () => setOutcome("Copying failed"),
+    );
+  const icon = outcome ? (outcome === "Copied" ? "check" : "warning") : "copy";
+  return (
+    <span className="copy">
+      <Button
+        kind={children ? undefined : "quiet"}
+        small={!children}
+        icon={icon}
+        aria-label={children ? undefined : label}
+        onClick={() => void onClick()}
+      >
+        {children}
+      </Button>
+      <span className="sr-only" aria-live="polite">
+        {outcome}
+      </span>
+    </span>
+  );
+}
+
+function tokenClass(token: string): string {
+  if (token.startsWith('"')) return token.endsWith(":") ? "token-name" : "token-string";
+  return "token-number";
+}
+
+/** JSON text in colour, without a block around it. */
+export function Highlighted({ text }: { text: string }) {
+  const pieces = useMemo(() => (text.length > HIGHLIGHT_MAX ? [text] : text.split(JSON_TOKEN)), [text]);
+  return (
+    <>
+      {pieces.map((piece, i) => (
+        <span key={i} className={i % 2 ? tokenClass(piece) : undefined}>
+          <Escaped text={piece} multiline />
+        </span>
+      ))}
+    </>
+  );
+}
+
+/** The label names the content, as in "Copy the schema". */
+export function Code({ text, label, json }: { text: string; label: string; json?: boolean }) {
+  return (
+    <div className="code">
+      <pre tabIndex={0} role="group" aria-label={label}>
+        {json ? <Highlighted text={text} /> : <Escaped text={text} multiline />}
+      </pre>
+      <CopyButton text={text} label={`Copy ${label}`} />
+    </div>
+  );
+}
+
+export function JsonView({ value, label }: { value: unknown; label: string }) {
+  return <Code json text={stringifyJson(value, true)} label={label} />;
+}
+
+/** The writ command that does the same. The words follow "writ" and are quoted here. */
+export function Command({ words }: { words: Words }) {
+  const text = shellCommand(["writ", ...words]);
+  return (
+    <div className="command">
+      <Icon name="terminal" />
+      <span className="sr-only">The same on the command line:</span>
+      <code title={text}>{text}</code>
+      <CopyButton text={text} label="Copy the command" />
+    </div>
+  );
+}

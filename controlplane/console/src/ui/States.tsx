@@ -1,0 +1,143 @@
+// Empty, loading and error states. Each says what to do next.
+import type { ReactNode } from "react";
+import type { ApiError } from "../app/api";
+import type { Resource } from "../app/hooks";
+import { isObject } from "../lib/json";
+import { Button } from "./Controls";
+import { Icon, type IconName } from "./Icon";
+import type { Tone } from "./Layout";
+import { Text } from "./Text";
+
+export function Empty({
+  icon = "info",
+  title,
+  action,
+  children,
+}: {
+  icon?: IconName;
+  title: string;
+  action?: ReactNode;
+  children?: ReactNode;
+}) {
+  return (
+    <div className="empty">
+      <span className="empty-icon">
+        <Icon name={icon} size={22} />
+      </span>
+      <strong>{title}</strong>
+      {children && <div className="muted">{children}</div>}
+      {action}
+    </div>
+  );
+}
+
+export function Loading({ what }: { what: string }) {
+  return (
+    <div className="loading" role="status" aria-busy="true">
+      <span className="spinner" />
+      Loading {what}…
+    </div>
+  );
+}
+
+const NOTICE_ICONS: Record<Tone, IconName> = {
+  neutral: "info",
+  accent: "info",
+  good: "ok",
+  warning: "warning",
+  bad: "warning",
+};
+
+export function Notice({
+  tone = "accent",
+  title,
+  action,
+  children,
+}: {
+  tone?: Tone;
+  title?: ReactNode;
+  action?: ReactNode;
+  children?: ReactNode;
+}) {
+  return (
+    <div className={`notice ${tone}`} role={tone === "bad" ? "alert" : "status"}>
+      <Icon name={NOTICE_ICONS[tone]} size={18} />
+      <div>
+        {title && <strong>{title}</strong>}
+        {children && <div>{children}</div>}
+      </div>
+      {action}
+    </div>
+  );
+}
+
+function advice(error: ApiError): string | undefined {
+  if (error.code === "node.unreachable") return "Wait for it to return, or open the console on another node.";
+  if (error.status === 403) return "Ask the owning team or an administrator for a Grant.";
+  if (error.status === 404)
+    return "Check the name. It may have been deleted, or you may lack the permission to see it.";
+  if (error.status === 503) return "This usually passes within seconds. The Overview shows what is wrong.";
+  return undefined;
+}
+
+export function ErrorNotice({ error, retry }: { error: ApiError | undefined; retry?: () => void }) {
+  if (!error) return null;
+  const problems = Array.isArray(error.problem.errors) ? error.problem.errors.filter(isObject) : [];
+  const action = retry && (
+    <Button small icon="refresh" onClick={retry}>
+      Try again
+    </Button>
+  );
+  return (
+    <Notice
+      tone="bad"
+      title={
+        <Text multiline>
+          {error.message.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1))}
+        </Text>
+      }
+      action={action}
+    >
+      {problems.map((problem, i) => (
+        <p key={i}>
+          <Text mono>{String(problem.pointer ?? "")}</Text> <Text>{String(problem.detail ?? "")}</Text>
+        </p>
+      ))}
+      {advice(error)} <Text mono>{error.code}</Text>
+    </Notice>
+  );
+}
+
+/** Says that a gathered response is incomplete. */
+export function MissingNodes({ nodes }: { nodes: readonly number[] | undefined }) {
+  if (!nodes?.length) return null;
+  return (
+    <Notice tone="warning">
+      {nodes.length === 1 ? "Node" : "Nodes"} {nodes.join(", ")} did not respond, so this may be incomplete.
+    </Notice>
+  );
+}
+
+/** Shows the data when it is there, and otherwise the loading or error state. */
+export function Loaded<T>({
+  resource,
+  what,
+  children,
+}: {
+  resource: Resource<T>;
+  what: string;
+  children: (data: T) => ReactNode;
+}) {
+  const { data, error, reload } = resource;
+  if (data === undefined) return error ? <ErrorNotice error={error} retry={reload} /> : <Loading what={what} />;
+  return (
+    <>
+      {error && (
+        <Notice tone="warning" title="This may be out of date.">
+          <Text>{error.message}</Text> The console keeps trying.
+        </Notice>
+      )}
+      {children(data)}
+    </>
+  );
+}
