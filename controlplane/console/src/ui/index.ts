@@ -5,6 +5,7 @@ export * from "./Dialog";
 export * from "./Diff";
 export * from "./Icon";
 export * from "./Layout";
+export * from "./SchemaTable";
 export * from "./States";
 export * from "./Table";
 export * from "./Text";

@@ -1,0 +1,63 @@
+// A schema as rows of a table.
+import { stringifyJson } from "../json";
+
+export interface Field {
+  /** The names from the top of the value. ANY stands for every item of an array or map. */
+  path: string[];
+  name: string;
+  depth: number;
+  type: string;
+  required: boolean;
+  description?: string;
+  rules: string[];
+}
+
+export const ANY = "*";
+const FIELDS_MAX = 1000;
+const DEPTH_MAX = 12;
+const STEPS_MAX = 50_000;
+
+/** Collects fields within limits: a small schema whose definitions use each other twice has exponentially many. */
+export class Rows {
+  readonly fields: Field[] = [];
+  truncated = false;
+  private steps = 0;
+
+  mayContinue(depth: number): boolean {
+    const may = this.fields.length < FIELDS_MAX && depth <= DEPTH_MAX && this.steps++ < STEPS_MAX;
+    if (!may) this.truncated = true;
+    return may;
+  }
+}
+
+export function textOf(value: unknown): string | undefined {
+  return typeof value === "string" ? value : undefined;
+}
+
+export function listOf(value: unknown): unknown[] {
+  return Array.isArray(value) ? value : [];
+}
+
+export function oneOf(values: unknown[]): string {
+  const shown = values.slice(0, 20).map((value) => textOf(value) ?? stringifyJson(value));
+  return `one of ${shown.join(", ")}${values.length > shown.length ? ", …" : ""}`;
+}
+
+export function pointerSegments(pointer: string): string[] {
+  return pointer
+    .split("/")
+    .slice(1)
+    .map((segment) => segment.replace(/~1/g, "/").replace(/~0/g, "~"));
+}
+
+/** The innermost field that contains the place that a JSON Pointer names in a value. */
+export function fieldAt(fields: readonly Field[], pointer: string): Field | undefined {
+  const segments = pointerSegments(pointer);
+  // Protobuf's JSON mapping writes on_hand as onHand.
+  const matches = (name: string, segment?: string) =>
+    segment !== undefined &&
+    (name === ANY || name === segment || name.replace(/_(.)/g, (_, next: string) => next.toUpperCase()) === segment);
+  return fields
+    .filter((field) => field.path.length && field.path.every((name, i) => matches(name, segments[i])))
+    .sort((a, b) => b.path.length - a.path.length)[0];
+}

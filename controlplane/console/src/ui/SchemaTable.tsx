@@ -1,0 +1,78 @@
+import { useMemo } from "react";
+import { fieldAt, schemaFields, type Field } from "../lib/schema";
+import { Badge } from "./Layout";
+import { Empty, Notice } from "./States";
+import { Table, type Column } from "./Table";
+import { Text } from "./Text";
+
+interface SchemaTableProps {
+  format: string;
+  schema: string;
+  /** The contract's type, which selects a Protobuf message. */
+  type?: string;
+  /** A JSON Pointer into a value. Its field is marked as the place of a rejection. */
+  marked?: string;
+}
+
+export function SchemaTable({ format, schema, type, marked }: SchemaTableProps) {
+  const { fields, truncated } = useMemo(() => schemaFields(format, schema, type), [format, schema, type]);
+  const rejected = marked ? fieldAt(fields, marked) : undefined;
+  const columns: Column<Field>[] = [
+    {
+      id: "field",
+      label: "Field",
+      cell: (field) => (
+        <div className="schema-field" style={{ marginLeft: field.depth * 18 }} data-nested={field.depth > 0}>
+          <Text mono>{field.name}</Text>
+          {field.required && <small className="muted">required</small>}
+          {field === rejected && (
+            <Badge tone="bad" icon="rejection">
+              rejected here
+            </Badge>
+          )}
+        </div>
+      ),
+    },
+    {
+      id: "type",
+      label: "Type",
+      cell: (field) => (
+        <span className="toned accent">
+          <Text mono>{field.type}</Text>
+        </span>
+      ),
+    },
+    {
+      id: "description",
+      label: "Description and rules",
+      width: "52%",
+      cell: (field) => (
+        <div className="row schema-rules">
+          {field.description && <Text multiline>{field.description}</Text>}
+          {field.rules.map((rule, i) => (
+            <Badge key={i}>
+              <Text mono>{rule}</Text>
+            </Badge>
+          ))}
+        </div>
+      ),
+    },
+  ];
+  const empty = (
+    <Empty title="The schema names no fields.">
+      Describe the fields in the schema, so that other teams can use the topic.
+    </Empty>
+  );
+  return (
+    <>
+      <Table
+        label="Fields of the schema"
+        columns={columns}
+        rows={fields}
+        rowKey={(field) => fields.indexOf(field)}
+        empty={!truncated && empty}
+      />
+      {truncated && <Notice>The table shows only a part of this schema. Its source has all of it.</Notice>}
+    </>
+  );
+}
