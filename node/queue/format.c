@@ -1,0 +1,183 @@
+#include "queue/format.h"
+
+#include "base/codec.h"
+
+enum { HEAD_VERSION = 0, VARINT_MAX_BYTES = 10 };
+enum { SPAN_CAUSE = 3, SPAN_GIVEN_UP = 4, SPAN_HAS_NUMBER = 8, SPAN_HAS_KEY = 16, SPAN_FLAGS = 31 };
+
+static void put(struct bytes *out, uint64_t value)
+{
+    bytes_reserve(out, VARINT_MAX_BYTES);
+    out->n += varint_put(out->p + out->n, value);
+}
+
+static bool get_bytes(struct slice *in, size_t n, struct slice *out)
+{
+    if (in->n < n || !in->p)
+        return false;
+    *out = slice_of(in->p, n);
+    *in = slice_of(in->p + n, in->n - n);
+    return true;
+}
+
+static bool get(struct slice *in, uint64_t most, uint64_t *out)
+{
+    struct slice taken;
+    size_t n = in->n ? varint_get(in->p, slice_end(*in), VARINT_MAX_BYTES, out) : 0;
+    return n > 0 && *out <= most && get_bytes(in, n, &taken);
+}
+
+static bool get_offset(struct slice *in, int64_t *out)
+{
+    uint64_t value = 0;
+    bool good = get(in, QUEUE_OFFSET_MAX, &value);
+    *out = (int64_t)value;
+    return good;
+}
+
+static void put_text(struct bytes *out, struct slice text)
+{
+    put(out, text.n);
+    bytes_add_slice(out, text);
+}
+
+static bool get_text(struct slice *in, struct slice *out)
+{
+    uint64_t n;
+    return get(in, in->n, &n) && get_bytes(in, (size_t)n, out);
+}
+
+/* ---- names and heads ---- */
+
+void queue_name_put(struct bytes *out, const struct queue_name *name)
+{
+    put_text(out, name->group);
+    put_text(out, name->topic);
+    put(out, (uint32_t)name->partition);
+}
+
+bool queue_name_get(struct slice *in, struct queue_name *out)
+{
+    uint64_t partition;
+    if (!get_text(in, &out->group) || !get_text(in, &out->topic) || !get(in, INT32_MAX, &partition))
+        return false;
+    out->partition = (int32_t)partition;
+    return true;
+}
+
+int queue_name_compare(const struct queue_name *a, const struct queue_name *b)
+{
+    int order = slice_cmp(a->group, b->group);
+    order = order ? order : slice_cmp(a->topic, b->topic);
+    return order ? order : (a->partition > b->partition) - (a->partition < b->partition);
+}
+
+void queue_head_put(struct bytes *out, const struct queue_head *head)
+{
+    put(out, HEAD_VERSION);
+    bytes_add(out, head->topic_id, sizeof head->topic_id);
+    put(out, head->token);
+    put(out, head->sequence);
+    put(out, head->redrive);
+    put(out, (uint64_t)head->start);
+    put(out, (uint64_t)head->front);
+    put(out, (uint64_t)head->unfinished);
+    put(out, (uint64_t)head->waiting);
+    put(out, (uint32_t)head->leader_epoch);
+    put(out, (uint32_t)head->partitions_n);
+    put(out, head->ordered);
+}
+
+bool queue_head_get(struct slice *in, struct queue_head *out)
+{
+    uint64_t version, epoch, partitions_n, ordered;
+    struct slice id;
+    if (!get(in, HEAD_VERSION, &version) || !get_bytes(in, sizeof out->topic_id, &id) ||
+        !get(in, UINT64_MAX, &out->token) || !get(in, UINT64_MAX, &out->sequence) ||
+        !get(in, UINT64_MAX, &out->redrive) || !get_offset(in, &out->start) ||
+        !get_offset(in, &out->front) || !get_offset(in, &out->unfinished) ||
+        !get_offset(in, &out->waiting) || !get(in, INT32_MAX, &epoch) ||
+        !get(in, INT32_MAX, &partitions_n) || !get(in, 1, &ordered))
+        return false;
+    memcpy(out->topic_id, id.p, id.n);
+    out->leader_epoch = (int32_t)epoch;
+    out->partitions_n = (int32_t)partitions_n;
+    out->ordered = ordered != 0;
+    return true;
+}
+
+/* ---- pages ---- */
+
+void queue_span_put(struct bytes *page, uint16_t *next, const struct queue_stored_span *span)
+{
+    put(page, (uint64_t)(span->first - *next));
+    put(page, (uint64_t)(span->last - span->first));
+    put(page, span->deliveries);
+    put(page, span->cause | (span->given_up ? SPAN_GIVEN_UP : 0U) |
+                  (span->number ? SPAN_HAS_NUMBER : 0U) | (span->key ? SPAN_HAS_KEY : 0U));
+    if (span->number)
+        put(page, (uint64_t)span->number);
+    if (span->key)
+        bytes_add_be64(page, span->key);
+    *next = (uint16_t)(span->last + 1);
+}
+
+bool queue_span_get(struct slice *page, uint16_t *next, struct queue_stored_span *out)
+{
+    uint64_t gap, more, deliveries, flags;
+    struct slice key;
+    if (!get(page, QUEUE_PAGE_OFFSETS, &gap) || !get(page, QUEUE_PAGE_OFFSETS, &more) ||
+        *next + gap + more >= QUEUE_PAGE_OFFSETS || !get(page, INT16_MAX, &deliveries) ||
+        !get(page, SPAN_FLAGS, &flags))
+        return false;
+    *out = (struct queue_stored_span){.first = (uint16_t)(*next + gap),
+                                      .last = (uint16_t)(*next + gap + more),
+                                      .deliveries = (uint16_t)deliveries,
+                                      .cause = (uint8_t)(flags & SPAN_CAUSE),
+                                      .given_up = (flags & SPAN_GIVEN_UP) != 0};
+    *next = (uint16_t)(out->last + 1);
+    if (flags & SPAN_HAS_NUMBER && !get_offset(page, &out->number))
+        return false;
+    if (!(flags & SPAN_HAS_KEY))
+        return true;
+    if (more > 0 || !get_bytes(page, sizeof out->key, &key))
+        return false;
+    out->key = be64_get(key.p);
+    return true;
+}
+
+bool queue_page_is_valid(struct slice page)
+{
+    struct queue_stored_span span;
+    uint16_t next = 0;
+    bool good = page.n <= QUEUE_PAGE_MAX_BYTES;
+    while (good && page.n > 0)
+        good = queue_span_get(&page, &next, &span);
+    return good;
+}
+
+void queue_pages_add(struct bytes *out, int64_t number, struct slice page)
+{
+    put(out, (uint64_t)number);
+    put_text(out, page);
+}
+
+bool queue_pages_next(struct slice *pages, int64_t *number, struct slice *page)
+{
+    return get_offset(pages, number) && *number < QUEUE_OFFSET_MAX / QUEUE_PAGE_OFFSETS &&
+           get_text(pages, page);
+}
+
+bool queue_state_get(struct slice in, struct queue_state *out)
+{
+    if (!queue_name_get(&in, &out->name) || !queue_head_get(&in, &out->head))
+        return false;
+    out->pages = in;
+    while (in.n > 0) {
+        struct slice page;
+        int64_t number;
+        if (!queue_pages_next(&in, &number, &page) || !queue_page_is_valid(page))
+            return false;
+    }
+    return true;
+}

@@ -1,0 +1,325 @@
+/* What happens to a record: it is admitted, lent, acknowledged, retried or given up. */
+#include "queue/internal.h"
+
+#define PAGE_OF(node, field)                                                                       \
+    ((struct queue_page *)(void *)((char *)(node)-offsetof(struct queue_page, field)))
+
+/* ---- finding records ---- */
+
+int64_t queue_front(const struct queue *q)
+{
+    return q->front;
+}
+
+int64_t queue_next(const struct queue *q)
+{
+    int64_t unfinished = 0;
+    if (q->ready.n > 0) {
+        const struct queue_page *page = PAGE_OF(q->ready.heap[0], ready);
+        const struct queue_span *span = page->span;
+        while (span->state != SPAN_READY)
+            span++;
+        return page_base(page) + span->first;
+    }
+    for (int state = 0; state < SPAN_STATES; state++)
+        unfinished += q->count[state];
+    return unfinished < QUEUE_UNFINISHED_MAX ? q->front : INT64_MAX;
+}
+
+static void add_records(struct queue *q, int64_t first, int64_t last, uint64_t key)
+{
+    bool ready = !key || queue_key_join(q, key, first);
+    while (first <= last) {
+        struct queue_page *page = queue_page_get(q, first / QUEUE_PAGE_OFFSETS);
+        int64_t base = page_base(page), end = base + QUEUE_PAGE_OFFSETS - 1;
+        end = last < end ? last : end;
+        queue_span_insert(q, page,
+                          (struct queue_span){.key = key,
+                                              .first = (uint16_t)(first - base),
+                                              .last = (uint16_t)(end - base),
+                                              .state = ready ? SPAN_READY : SPAN_BEHIND});
+        queue_page_touch(q, page);
+        first = end + 1;
+    }
+}
+
+void queue_admit(struct queue *q, int64_t first, int64_t last, uint64_t key)
+{
+    ASSERT(first == q->front && first <= last && (!key || first == last));
+    add_records(q, first, last, key);
+    q->front = last + 1;
+}
+
+static bool span_forget(struct queue *q, struct queue_span *span, int64_t base, void *forgotten)
+{
+    (void)base;
+    if (span->state == SPAN_HELD)
+        return false;
+    *(int64_t *)forgotten += span_records(span);
+    queue_span_finish(q, span);
+    return true;
+}
+
+int64_t queue_pass(struct queue *q, int64_t first, int64_t last)
+{
+    int64_t forgotten = 0;
+    if (first > last)
+        return 0;
+    queue_spans_each(q, first, last, span_forget, &forgotten);
+    if (first <= q->front && q->front <= last) {
+        q->front = last + 1;
+        q->changes++;
+    }
+    return forgotten;
+}
+
+/* ---- lending ---- */
+
+/* A record may have crashed its holder again and again. Its neighbours were lent with it each time,
+ * so on their last attempt they all go alone. */
+static bool goes_alone(const struct queue_policy *policy, const struct queue_span *span)
+{
+    return span->cause == QUEUE_LAPSED && span->deliveries >= 2 &&
+           span->deliveries + 1 >= policy->attempts;
+}
+
+/* Returns the offset up to which ready records are lent, and takes them from the request's room. */
+static int64_t lend_until(const struct queue *q, const struct queue_policy *policy,
+                          struct queue_request *request, int64_t first, int64_t last)
+{
+    int64_t until = first - 1;
+    size_t at = queue_page_place(q, first / QUEUE_PAGE_OFFSETS);
+    for (; at < q->pages_n && page_base(q->page[at]) <= last && request->room > 0; at++) {
+        const struct queue_page *page = q->page[at];
+        uint32_t i = page->count[SPAN_READY] ? queue_span_place(page, first) : page->spans_n;
+        for (; i < page->spans_n && request->room > 0; i++) {
+            const struct queue_span *span = &page->span[i];
+            int64_t from = page_base(page) + span->first, to = page_base(page) + span->last;
+            if (from > last)
+                break;
+            if (span->state != SPAN_READY)
+                continue;
+            if (goes_alone(policy, span))
+                request->room = request->lent == 0;
+            from = from < first ? first : from;
+            int64_t n = (to < last ? to : last) - from + 1;
+            n = n < request->room ? n : request->room;
+            until = n > 0 ? from + n - 1 : until;
+            request->room -= n;
+            request->lent += n;
+        }
+    }
+    return until;
+}
+
+static bool span_lend(struct queue *q, struct queue_span *span, int64_t base, void *arg)
+{
+    const struct queue_request *request = arg;
+    if (span->state != SPAN_READY)
+        return false;
+    span->state = SPAN_HELD;
+    span->holder = request->holder;
+    span->number = request->until_ms;
+    if (span->deliveries < INT16_MAX)
+        span->deliveries++;
+    q->counters->lent += (uint64_t)span_records(span);
+    request->loan(request->arg, (struct queue_loan){base + span->first, base + span->last,
+                                                    (int16_t)span->deliveries});
+    return false; /* locks are not stored */
+}
+
+void queue_lend(struct queue *q, const struct queue_policy *policy, struct queue_request *request,
+                int64_t first, int64_t last)
+{
+    int64_t until = lend_until(q, policy, request, first, last);
+    if (until >= first)
+        queue_spans_each(q, first, until, span_lend, request);
+}
+
+/* ---- the end of an attempt ---- */
+
+static void span_put_back(struct queue *q, struct queue_span *span, int64_t delay_ms,
+                          int64_t now_ms)
+{
+    delay_ms = delay_ms < QUEUE_DELAY_MAX_MS ? delay_ms : QUEUE_DELAY_MAX_MS;
+    span->state = delay_ms > 0 ? SPAN_WAITING : SPAN_READY;
+    span->number = delay_ms > 0 ? now_ms + delay_ms : 0;
+    span->holder = 0;
+    q->changes++;
+}
+
+/* Returns true if the span is given up, and false if it may be tried again. */
+static bool span_fail(struct queue *q, const struct queue_policy *policy, struct queue_span *span,
+                      enum queue_cause cause)
+{
+    span->cause = (uint8_t)cause;
+    if (cause != QUEUE_REJECTED && span->deliveries < policy->attempts)
+        return false;
+    if (policy->dead_letters) {
+        span->state = SPAN_GIVEN_UP;
+        span->number = 0;
+        span->holder = 0;
+        q->changes++;
+    } else {
+        q->counters->dropped += (uint64_t)span_records(span);
+        queue_span_finish(q, span);
+    }
+    return true;
+}
+
+static int64_t retry_delay_ms(const struct queue_policy *policy, int32_t deliveries, int64_t least)
+{
+    int32_t n = deliveries < policy->delays_n ? deliveries : policy->delays_n;
+    return n > 0 && policy->delay_ms[n - 1] > least ? policy->delay_ms[n - 1] : least;
+}
+
+struct answering {
+    const struct queue_policy *policy;
+    const struct queue_answer *answer;
+    int64_t now_ms, given_up;
+};
+
+static bool span_answer(struct queue *q, struct queue_span *span, int64_t base, void *arg)
+{
+    struct answering *a = arg;
+    enum queue_verdict verdict = a->answer->verdict;
+    int64_t delay_ms = a->answer->delay_ms;
+    (void)base;
+    if (span->state != SPAN_HELD || span->holder != a->answer->holder)
+        return false;
+    if (verdict == QUEUE_RENEW) {
+        span->number = a->now_ms + delay_ms;
+        return false;
+    }
+    if (verdict == QUEUE_ACCEPT || verdict == QUEUE_GAP) {
+        q->counters->accepted += (uint64_t)span_records(span);
+        queue_span_finish(q, span);
+    } else if (verdict == QUEUE_RETURN) {
+        span->deliveries--;
+        span_put_back(q, span, delay_ms, a->now_ms);
+    } else if (span_fail(q, a->policy, span,
+                         verdict == QUEUE_REJECT ? QUEUE_REJECTED : QUEUE_RELEASED)) {
+        a->given_up += span_records(span);
+    } else {
+        q->counters->released += (uint64_t)span_records(span);
+        span_put_back(q, span, retry_delay_ms(a->policy, span->deliveries, delay_ms), a->now_ms);
+    }
+    return true;
+}
+
+bool queue_holds(const struct queue *q, uint64_t holder, int64_t first, int64_t last)
+{
+    while (first <= last) {
+        const struct queue_span *span = queue_span_at(q, first);
+        if (!span || span->state != SPAN_HELD || span->holder != holder)
+            return false;
+        first += span->last - first % QUEUE_PAGE_OFFSETS + 1;
+    }
+    return true;
+}
+
+int64_t queue_answer(struct queue *q, const struct queue_policy *policy,
+                     const struct queue_answer *answer, int64_t now_ms)
+{
+    struct answering a = {.policy = policy, .answer = answer, .now_ms = now_ms};
+    queue_spans_each(q, answer->first, answer->last, span_answer, &a);
+    return a.given_up;
+}
+
+void queue_tick(struct queue *q, const struct queue_policy *policy, int64_t now_ms)
+{
+    struct deadline *due;
+    while ((due = deadlines_pop(&q->due, now_ms))) {
+        struct queue_page *page = PAGE_OF(due, due);
+        for (struct queue_span *span = page->span; span < page->span + page->spans_n; span++) {
+            if (span->state == SPAN_WAITING && span->number <= now_ms) {
+                span->state = SPAN_READY;
+                span->number = 0;
+            } else if (span->state == SPAN_HELD && span->number <= now_ms) {
+                q->counters->lapsed += (uint64_t)span_records(span);
+                if (!span_fail(q, policy, span, QUEUE_LAPSED))
+                    span_put_back(q, span, 0, now_ms); /* it has waited for the lock already */
+                queue_page_touch(q, page);
+            }
+        }
+        queue_page_settle(q, page);
+    }
+}
+
+int64_t queue_deadline_ms(const struct queue *q)
+{
+    return deadlines_next_ms(&q->due);
+}
+
+/* ---- dead letters ---- */
+
+bool queue_letters(const struct queue *q, struct queue_letters *out)
+{
+    out->n = 0;
+    out->ticket = 0;
+    if (q->given_up.n == 0)
+        return false;
+    const struct queue_page *page = PAGE_OF(q->given_up.heap[0], given_up);
+    bool ticketed = page->given_up.at_ms < 0;
+    for (const struct queue_span *span = page->span; span < page->span + page->spans_n; span++) {
+        if (span->state != SPAN_GIVEN_UP || (span->number != 0) != ticketed)
+            continue;
+        out->ticket = (int32_t)(span->number & INT32_MAX);
+        for (int64_t i = span->first; i <= span->last; i++)
+            out->letter[out->n++] = (struct queue_letter){
+                page_base(page) + i, (int16_t)span->deliveries, (enum queue_cause)span->cause};
+    }
+    return true;
+}
+
+static bool span_ticket(struct queue *q, struct queue_span *span, int64_t base, void *ticket)
+{
+    (void)base;
+    if (span->state != SPAN_GIVEN_UP)
+        return false;
+    span->number = *(const int32_t *)ticket;
+    q->changes++;
+    return true;
+}
+
+void queue_ticket(struct queue *q, int64_t first, int64_t last, int32_t ticket)
+{
+    ASSERT(ticket > 0 && first / QUEUE_PAGE_OFFSETS == last / QUEUE_PAGE_OFFSETS);
+    queue_spans_each(q, first, last, span_ticket, &ticket);
+}
+
+static bool span_posted(struct queue *q, struct queue_span *span, int64_t base, void *arg)
+{
+    (void)base;
+    (void)arg;
+    if (span->state != SPAN_GIVEN_UP || !span->number)
+        return false;
+    q->counters->dead_letters += (uint64_t)span_records(span);
+    queue_span_finish(q, span);
+    return true;
+}
+
+void queue_posted(struct queue *q, int64_t first, int64_t last)
+{
+    queue_spans_each(q, first, last, span_posted, NULL);
+}
+
+bool queue_is_given_up(const struct queue *q, int64_t offset)
+{
+    const struct queue_span *span = queue_span_at(q, offset);
+    return span && span->state == SPAN_GIVEN_UP;
+}
+
+void queue_revive(struct queue *q, int64_t offset, uint64_t key)
+{
+    if (offset >= q->front || queue_span_at(q, offset))
+        return;
+    add_records(q, offset, offset, key);
+    q->changes++;
+}
+
+void queue_set_redrive(struct queue *q, uint64_t redrive)
+{
+    q->redrive = redrive;
+    q->changes++;
+}
