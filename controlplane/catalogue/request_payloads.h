@@ -61,6 +61,9 @@ struct request_partition {
     bool unclean;                 /* ELECT: the operator accepts the loss; audited */
 };
 
+/* In place of `partitions`, for a group's dead-letter topic: create it without retry topics. */
+enum { REQUEST_DEAD_LETTERS_ONLY = -1000 };
+
 struct request_topic {
     int32_t partitions; /* the new total */
     int32_t replicas;

@@ -36,6 +36,7 @@ static bool allows_contract(struct plan *p, const struct contract *k)
            needs_if(p, checked, FEATURE_COMPATIBILITY) &&
            needs_if(p, k->value.unknown_fields, FEATURE_UNKNOWN_FIELDS) &&
            needs_if(p, attachments_are_allowed(k), FEATURE_ATTACHMENTS) &&
+           needs_if(p, k->queue.ordering || k->queue.dead_letters, FEATURE_QUEUES) &&
            needs_if(p, framed, FEATURE_FRAMING);
 }
 

@@ -328,10 +328,36 @@ static bool is_restored(const struct plan *p)
            has_setting(r->topic.config, r->topic.config_n, &append_time);
 }
 
+/* A queue retries in place, so it needs neither retry topics nor delays in the contract. */
+static void make_dead_letters(struct plan *p)
+{
+    struct ladder_name l;
+    size_t groups;
+    bool is_dead = ladder_name_parse(p->r->name, &l) && l.rung == LADDER_DEAD;
+    const struct view_topic *of = is_dead ? view_topic_live(p->v, l.topic) : NULL;
+    p->strict = true;
+    if (!of || !of->contract) {
+        outcome_set(p->out, ERR_INVALID, "name.invalid",
+                    "%.*s is not the dead-letter topic of a topic with a contract",
+                    SLICE_FMT(p->r->name));
+        return;
+    }
+    const struct view_topic *t = view_ladder_topic(p->v, &l, LADDER_DEAD);
+    if (t) /* the leader of another partition was first */
+        p->topic_id = p->out->topic_id = t->id;
+    else if (has_room(p, of->contract, is_first(p, of, &l, &groups) ? groups : 0, 1))
+        make(p, of->contract, &l, LADDER_DEAD, of->contract->partitions);
+}
+
 bool decide_ladder(struct plan *p)
 {
     struct ladder_name l;
     const struct view_topic *of = view_ladder_origin(p->v, p->r->name, &l);
+    if (p->r->topic.partitions == REQUEST_DEAD_LETTERS_ONLY) {
+        if (plan_needs(p, FEATURE_QUEUES))
+            make_dead_letters(p);
+        return true;
+    }
     if (is_restored(p)) {
         const struct contract *k = view_topic_live(p->v, l.topic)->contract;
         if (has_room(p, k, 0, 1))

@@ -41,6 +41,8 @@ enum contract_key_format {
 enum contract_flush { FLUSH_SYNC, FLUSH_REPLICATED };
 /* Whose time a record has: its producer's (also when unset), or that of the node that appends it.
  */
+enum contract_ordering { QUEUE_ORDERING_UNSET, QUEUE_ORDERING_NONE, QUEUE_ORDERING_KEY };
+enum contract_dead_letters { DEAD_LETTERS_UNSET, DEAD_LETTERS_KEEP, DEAD_LETTERS_DROP };
 enum contract_timestamp { TIMESTAMP_UNSET, TIMESTAMP_CREATE, TIMESTAMP_APPEND };
 
 /* By what a record is known as a repeat, and where its first copy is looked for. */
@@ -127,6 +129,10 @@ struct contract {
         int64_t unused_ms;         /* -1: unset */
         struct name_list prefixes; /* of URLs in external stores */
     } attachments;
+    struct {
+        enum contract_ordering ordering;
+        enum contract_dead_letters dead_letters;
+    } queue;
     int32_t partitions;
     int32_t replicas;
     int32_t min_insync_replicas;

@@ -117,6 +117,19 @@ static const struct field_choice timestamps[] = {
     END_OF_CHOICES,
 };
 
+static const struct field_choice orderings[] = {
+    {"none", QUEUE_ORDERING_NONE, true, NULL},
+    {"key", QUEUE_ORDERING_KEY, true,
+     "no record is delivered while an earlier one with its key is unfinished"},
+    END_OF_CHOICES,
+};
+
+static const struct field_choice dead_letters[] = {
+    {"keep", DEAD_LETTERS_KEEP, true, "in the group's dead-letter topic"},
+    {"drop", DEAD_LETTERS_DROP, true, "as in Kafka"},
+    END_OF_CHOICES,
+};
+
 static const struct field_choice flushes[] = {
     {"sync", FLUSH_SYNC, true, "acknowledged after it is synced to disk"},
     {"replicated", FLUSH_REPLICATED, false, NULL},
@@ -300,6 +313,12 @@ static const struct field topic_fields[] = {
      .about = "Delays, such as `[10s, 1m, 10m]`, after which a record that a consumer returns is "
               "redelivered to its group ([retries](../how-to/retries.md)). Each is between 100ms "
               "and 30d."},
+    {"queue.ordering", FIELD_CHOICE, AT(contract, queue.ordering), .choices = orderings,
+     .standard = "null", .later = true,
+     .about = "The order in which [queues](../concepts/queues.md) deliver. Default: `none`."},
+    {"queue.dead_letters", FIELD_CHOICE, AT(contract, queue.dead_letters), .choices = dead_letters,
+     .standard = "null", .later = true,
+     .about = "What queues do with a record that they give up. Default: `keep` with `retry`."},
     {"index", FIELD_LIST, AT(contract, index), .most = INDEX_ITEMS_MAX,
      .item_most = INDEX_ITEM_MAX_BYTES, .standard = "", .later = true,
      .form = "^(header:.|(key|(key)?(/([^~/]|~[01])*)+)$)",

@@ -9,6 +9,10 @@
 #define LADDER_RUNG_MARK ".retry-" /* <topic>.retry-<rung>.<group> */
 #define LADDER_DEAD_MARK ".dead."  /* <topic>.dead.<group> */
 
+/* The dead letters of a queue also have Kafka's headers (KIP-1191). */
+#define DEAD_LETTER_PREFIX "__dlq.errors."
+#define DEAD_LETTER_OFFSET DEAD_LETTER_PREFIX "offset"
+
 #define LADDER_DELAY_MIN_MS INT64_C(100)
 #define LADDER_DELAY_MAX_MS (INT64_C(30) * 86400000)
 
@@ -54,6 +58,12 @@ bool ladder_topic_ok(struct slice topic);
  * return SLICE_NULL if the result would be too long. */
 struct slice ladder_group_spell(struct slice group, char room[LADDER_NAME_SIZE]);
 struct slice ladder_group(const struct ladder_name *l, char room[LADDER_NAME_SIZE]);
+
+/* Do the records that a queue gives up go to the group's dead-letter topic? */
+static inline bool contract_has_dead_letters(const struct contract *c)
+{
+    return c->queue.dead_letters ? c->queue.dead_letters == DEAD_LETTERS_KEEP : c->retry.n > 0;
+}
 
 /* Validates the field `retry`. */
 void ladder_check(struct document_errors *errors, const struct contract *c);

@@ -1,6 +1,7 @@
 /* The broker's door: routes events, carries the store's operations out as effects. */
 #include "broker/coordinators/coordinators.h"
 #include "broker/coordinators/groups.h"
+#include "broker/coordinators/queue_shard.h"
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/fetch_wait.h"
 #include "broker/partitions/fetcher.h"
@@ -19,6 +20,7 @@
 #include "broker/partitions/start.h"
 #include "broker/partitions/topics.h"
 #include "broker/partitions/waiters.h"
+#include "broker/queues/queues.h"
 #include "broker/sessions/login.h"
 #include "broker/sessions/nodes.h"
 #include "broker/sessions/permissions.h"
@@ -38,6 +40,9 @@ static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
     [PEER_CALL_OBJECT_CLAIM] = object_store_serve_claim,
     [PEER_CALL_OBJECT_SCAN] = object_serve_scan,
     [PEER_CALL_OBJECT_DROP] = object_serve_drop,
+    [PEER_CALL_QUEUE_OPEN] = queue_shard_serve_open,
+    [PEER_CALL_QUEUE_SAVE] = queue_shard_serve_save,
+    [PEER_CALL_QUEUE_ASK] = queues_serve_ask,
 };
 
 /* ---- life ---- */
@@ -93,7 +98,7 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
     struct broker_seeds seeds = broker_draw_seeds(b);
     broker_flows_init(b);
     sessions_init(b, &seeds);
-    partitions_init(b, &seeds, &coordinator_hooks);
+    partitions_init(b, &seeds, &coordinator_hooks, &queue_hooks);
     coordinators_init(b, row_group_reply);
     *out = b;
     return 0;
@@ -112,6 +117,7 @@ void broker_free(struct broker *b)
         ;                     /* their owners are freed below, in any order */
     topics_forget_batches(b); /* which are in the memory of requests and calls */
     sessions_free(b);
+    queues_free(b);
     groups_free_all(b);
     partitions_free(b);
     broker_flows_free(b);
@@ -354,7 +360,7 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
             fetch_look_again(b);
             waiters_tell(b);
         } while (peer_calls_step(b) || b->partitions.dirty);
-    } while (transactions_step(b));
+    } while (transactions_step(b) || queues_step(b));
     isr_flush(b);
     once_memory_step(b);
     broker_look_at_times(b);

@@ -1,6 +1,7 @@
 #include "broker/health.h"
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/once_memory.h"
+#include "broker/queues/queues.h"
 
 #include <stdio.h>
 
@@ -64,4 +65,5 @@ void broker_health(const struct broker *b, struct broker_health *h)
     alarm_once(b, h);
     alarm_replay(b, h);
     alarm_compaction(b, h);
+    h->alarms_n += queues_alarm(b, h->alarm[h->alarms_n], BROKER_HEALTH_ALARM_BYTES);
 }

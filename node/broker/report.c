@@ -10,6 +10,7 @@
 #include "broker/partitions/produce.h"
 #include "broker/partitions/retry_delay.h"
 #include "broker/partitions/start.h"
+#include "broker/queues/queues.h"
 #include "broker/sessions/fetch_session.h"
 #include "broker/transactions.h"
 
@@ -375,6 +376,7 @@ void broker_metrics(const struct broker *b, struct bytes *out)
                b->view ? b->view->version : 0);
     metrics_replicas(b, out);
     groups_metrics(b, out);
+    queues_metrics(b, out);
     transactions_metrics(b, out);
     metrics_store(b, out);
     cleaner_metrics(b, out);
@@ -472,6 +474,7 @@ void broker_check_invariants(const struct broker *b)
     ASSERT(!b->partitions.dirty && !b->partitions.changed && b->ops.n == 0);
     peer_calls_check_invariants(b);
     groups_check_invariants(b);
+    queues_check_invariants(b);
     txn_replay_check_invariants(b->partitions.replay);
     store_check_invariants(b->store);
 }

@@ -1,4 +1,4 @@
-/* The broker's state: three parts, and the services that they share. Each part has its own
+/* The broker's state: four parts, and the services that they share. Each part has its own
  * directory, and touches neither the state nor the headers of the others; tests/layer enforces
  * this (docs/internals/broker.md). The files of this directory and the handlers in node/kafka
  * connect the parts. */
@@ -21,6 +21,7 @@
 #include "broker/partitions/state.h"
 #include "broker/peer_call.h"
 #include "broker/pending.h"
+#include "broker/queues/state.h"
 #include "broker/sessions/state.h"
 #include "group/group.h"
 #include "quota/quota.h"
@@ -91,10 +92,11 @@ struct broker {
 
     struct broker_flows flows;
 
-    /* The three parts. */
+    /* The four parts. */
     struct sessions sessions;
     struct partitions partitions;
     struct coordinators coordinators;
+    struct queues queues;
 
     struct metrics metrics;
 };

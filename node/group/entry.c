@@ -81,7 +81,8 @@ bool group_entry_has_room(const struct group_shard *s, size_t more_bytes)
 {
     if (more_bytes &&
         s->store->entries.memory_bytes + entry_memory(more_bytes) > s->config.memory_max_bytes) {
-        log_limit("group", "group-memory", "a coordinator's memory for transactional IDs is full",
+        log_limit("group", "group-memory",
+                  "a coordinator's memory for transactional IDs and queues is full",
                   LOG_I("most", s->config.memory_max_bytes));
         return false;
     }

@@ -242,7 +242,8 @@ bool group_offset_is_unstable(struct group_shard *s, struct slice group, struct 
 /* In front of their keys, far from those that Kafka uses. */
 enum group_entry_kind {
     GROUP_ENTRY_TRANSACTION = RECORD_TRANSACTION,
-    GROUP_ENTRY_OFFSETS = RECORD_TRANSACTION_OFFSETS
+    GROUP_ENTRY_OFFSETS = RECORD_TRANSACTION_OFFSETS,
+    GROUP_ENTRY_QUEUE = RECORD_QUEUE
 };
 /* value NULL: it goes. Returns the number of its record. */
 uint64_t group_entry_put(struct group_shard *s, enum group_entry_kind kind, struct slice name,

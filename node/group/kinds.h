@@ -18,7 +18,9 @@
     /* A transactional id: decides which transactions are saved. Producers initialise again. */    \
     SAVED(RECORD_TRANSACTION, 1000, read_transaction)                                              \
     /* Offsets in an open transaction: saved if the transaction is. */                             \
-    SAVED(RECORD_TRANSACTION_OFFSETS, 1001, read_transaction_offsets)
+    SAVED(RECORD_TRANSACTION_OFFSETS, 1001, read_transaction_offsets)                              \
+    /* The head or a page of a queue (queue/store.h). */                                           \
+    LEFT_OUT(RECORD_QUEUE, 1002, "the progress of a queue: its group starts again")
 
 #define GROUP_KIND_NUMBER(name, number, what) name = (number),
 enum group_record_kind { GROUP_RECORD_KINDS(GROUP_KIND_NUMBER, GROUP_KIND_NUMBER) };

@@ -164,7 +164,7 @@ static int load_record(struct group_shard *s, const struct wire_record *r, struc
         return load_group_record(s, r, err);
     if (kind == RECORD_MEMBER)
         return modern_load_record(s, r, err);
-    if (kind == GROUP_ENTRY_TRANSACTION || kind == GROUP_ENTRY_OFFSETS)
+    if (kind == GROUP_ENTRY_TRANSACTION || kind == GROUP_ENTRY_OFFSETS || kind == GROUP_ENTRY_QUEUE)
         return entry_load(s, r->key, r->value, err);
     s->stats.records_skipped++;
     return 0;

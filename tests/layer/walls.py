@@ -98,10 +98,9 @@ BROKER_PARTS = {
     "partitions": [],
     # A coordinator keeps its state in a partition's log, and always runs beside that partition.
     "coordinators": ["partitions/partition.h", "partitions/coordinator_hooks.h"],
-    # A queue reads the log of a partition that this node leads, and appends dead letters.
-    "queues": ["partitions/partition.h", "partitions/append.h", "partitions/produce.h", "partitions/produce_queue.h",
-               "partitions/txn_gate.h", "partitions/repair.h", "partitions/repair_peer.h", "partitions/retry_delay.h",
-               "partitions/stable.h", "partitions/visible.h"],
+    # A queue reads the log of a partition that this node leads.
+    "queues": ["partitions/partition.h", "partitions/queue_hooks.h", "partitions/repair.h", "partitions/repair_peer.h",
+               "partitions/retry_delay.h", "partitions/stable.h", "partitions/visible.h"],
 }
 
 # What any pure room may call besides other rooms: functions of their arguments alone.

@@ -1,6 +1,7 @@
 /* The coordinator of one partition: loads its groups, handles their requests, writes their
  * records and trims the log. */
 #include "broker/coordinators/groups.h"
+#include "broker/coordinators/queue_shard.h"
 #include "broker/coordinators/txn_shard.h"
 
 #include "base/log.h"
@@ -121,6 +122,7 @@ void coordinator_serve(struct broker *b, struct coordinator *c)
     group_shard_committed(c->shard, c->partition->high_watermark, b->now_ms,
                           &b->coordinators.replies);
     txn_coordinator_stored(c->transactions, group_shard_stored(c->shard), txn_now(b));
+    queue_shard_stored(b, c);
     partition_recheck_markers(b, c->partition); /* some wait for offsets */
     groups_deliver(b);
     coordinator_trim(b, c);
@@ -235,6 +237,7 @@ static void coordinator_loaded(struct broker *b, struct coordinator *c)
     group_shard_loaded(c->shard, b->now_ms);
     c->state = COORDINATOR_SERVES;
     txn_shard_loaded(b, c);
+    queue_shard_loaded(b, c);
     coordinator_forget_gone(b, c);
     group_shard_stats(c->shard, &stats);
     metric_observe(&b->metrics.group_load, b->now_ms - c->began_ms);
@@ -310,6 +313,8 @@ void coordinator_drop_shard(struct broker *b, struct coordinator *c)
     group_shard_stats(c->shard, &stats);
     groups_add_stats(&b->coordinators.groups_gone, &stats);
     txn_shard_drop(b, c);
+    queue_store_free(c->queues);
+    c->queues = NULL;
     group_shard_free(c->shard);
     c->shard = NULL;
     broker_read_cancel(b, &c->read);
@@ -321,6 +326,7 @@ void coordinator_drop_shard(struct broker *b, struct coordinator *c)
 void coordinator_end(struct broker *b, struct coordinator *c)
 {
     if (c->state == COORDINATOR_SERVES) {
+        queue_shard_resign(b, c);
         group_shard_resign(c->shard, &b->coordinators.replies);
         groups_deliver(b);
     }

@@ -1,5 +1,6 @@
 /* The coordinators of consumer groups: which there are, and what each has to do after a step. */
 #include "broker/coordinators/groups.h"
+#include "broker/coordinators/queue_shard.h"
 #include "broker/lease.h"
 
 #include "base/log.h"
@@ -129,6 +130,7 @@ void groups_topic_gone(struct broker *b, struct slice topic)
         if (c->state != COORDINATOR_SERVES)
             continue; /* what it finds when it has loaded: coordinator_forget_gone */
         group_topic_gone(c->shard, topic, b->now_ms);
+        queue_shard_topic_gone(c);
         coordinator_mark(b, c);
     }
 }

@@ -21,7 +21,9 @@ struct coordinator {
     struct partition *partition;
     struct group_shard *shard;            /* owned; NULL: failed */
     struct txn_coordinator *transactions; /* owned; while it serves (txn_shard.h) */
-    struct broker *broker;                /* for what that one asks */
+    struct queue_store *queues;           /* owned; while it serves (queue_shard.h) */
+    struct queue_wait *queue_waits, *queue_waits_last;
+    struct broker *broker; /* for what that one asks */
     enum coordinator_state state;
     bool dirty; /* looked at before the step ends */
     /* While it loads: */

@@ -21,6 +21,7 @@ struct queue_offsets_item {
     int64_t start;        /* ALTER: the new one. DESCRIBE: the result; -1: the group has none */
     int64_t lag;          /* DESCRIBE: -1 if it is not known */
     int32_t leader_epoch; /* DESCRIBE */
+    struct slice saved;   /* ALTER: not null: a whole state from a backup, in place of `start` */
     int16_t error;        /* an item that comes with an error is skipped */
 };
 

@@ -141,6 +141,7 @@ struct partition {
     struct fetch_part *waiters;
     struct delete_part *deletes;     /* DeleteRecords that wait for the journal */
     struct coordinator *coordinator; /* group coordinator, on a leader of the internal topic */
+    struct led_queue *queues;        /* of the groups that take its records, on a leader */
     struct object_keeper *objects;   /* owned; on the leader of an object index */
     uint64_t object_scans;           /* sweeps that have begun to scan it (objects/sweep.h) */
     unsigned changed;                /* partition_change bits; not 0: on b->partitions.changed */

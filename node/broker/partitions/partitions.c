@@ -9,11 +9,12 @@
 #include "broker/partitions/txn_markers.h"
 
 void partitions_init(struct broker *b, const struct broker_seeds *seeds,
-                     const struct coordinator_hooks *hooks)
+                     const struct coordinator_hooks *hooks, const struct queue_hooks *queue_hooks)
 {
     struct partitions *all = &b->partitions;
     const struct broker_config *config = &b->config;
     all->hooks = hooks;
+    all->queue_hooks = queue_hooks;
     map_init(&all->topics_by_name, seeds->topic_names);
     map_init(&all->topics_by_id, seeds->topic_ids);
     all->cleaner = cleaner_new();

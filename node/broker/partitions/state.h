@@ -26,6 +26,7 @@ struct partition_txns {
 
 struct partitions {
     const struct coordinator_hooks *hooks;
+    const struct queue_hooks *queue_hooks;
     struct map topics_by_name; /* -> struct topic_row */
     struct map topics_by_id;
     bool registered;           /* the view knows this run of the node */

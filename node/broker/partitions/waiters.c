@@ -10,6 +10,7 @@
 #include "broker/partitions/offsets.h"
 #include "broker/partitions/once_memory.h"
 #include "broker/partitions/produce.h"
+#include "broker/partitions/queue_hooks.h"
 
 static void tell_readers(struct broker *b, struct partition *p, unsigned change)
 {
@@ -45,6 +46,8 @@ static void tell(struct broker *b, struct partition *p, unsigned change)
         tell_readers(b, p, change);
     if (p->coordinator && change & (CHANGED_LOG | CHANGED_WATERMARK | CHANGED_ISR))
         b->partitions.hooks->moved(b, p);
+    if (p->queues && change & (CHANGED_WATERMARK | CHANGED_START))
+        b->partitions.queue_hooks->moved(b, p);
     if (p->fetcher)
         tell_fetcher(b, p, change);
 }
@@ -67,6 +70,8 @@ void waiters_end(struct broker *b, struct partition *p, int16_t error)
     tell(b, p, p->changed); /* first complete what has already succeeded */
     produce_fail_all(b, p, error);
     deletes_fail_all(b, p, error);
+    if (p->queues)
+        b->partitions.queue_hooks->resign(b, p, error);
     b->partitions.hooks->resign(b, p);
 }
 
@@ -87,6 +92,8 @@ void waiters_dismiss(struct broker *b, struct partition *p, int16_t error)
     produce_fail_all(b, p, error);
     fetch_fail_all(b, p, error);
     deletes_fail_all(b, p, error);
+    if (p->queues)
+        b->partitions.queue_hooks->resign(b, p, error);
 }
 
 void waiters_topic_gone(struct broker *b, struct slice topic)

@@ -15,10 +15,11 @@ struct queue_settings {
     enum queue_start start;
     int64_t start_ms; /* for QUEUE_START_TIME: milliseconds since 1970 */
     int32_t lock_ms;
-    int32_t attempts; /* share.delivery.count.limit, if the group sets it */
-    int32_t held_max; /* share.partition.max.record.locks, if the group sets it */
-    bool committed;   /* read_committed */
-    bool ordered;     /* by key; a queue that is created with this keeps it */
+    int32_t attempts;  /* share.delivery.count.limit, if the group sets it */
+    int32_t held_max;  /* share.partition.max.record.locks, if the group sets it */
+    bool committed;    /* read_committed */
+    bool ordered;      /* by key; a queue that is created with this keeps it */
+    bool dead_letters; /* also if the contract, which the topic must have, does not ask for them */
 };
 
 struct queue_take_part {

@@ -1,0 +1,196 @@
+#include "broker/coordinators/queue_shard.h"
+#include "broker/queue_calls.h"
+
+#include "base/log.h"
+
+/* ---- waiting for the log ---- */
+
+void queue_wait_cancel(struct broker *b, struct queue_wait *wait)
+{
+    struct coordinator *c = wait->coordinator;
+    if (!c)
+        return;
+    *(wait->prev ? &wait->prev->next : &c->queue_waits) = wait->next;
+    *(wait->next ? &wait->next->prev : &c->queue_waits_last) = wait->prev;
+    wait->coordinator = NULL;
+    broker_timer_stop(b, &wait->timer);
+}
+
+static void wait_end(struct broker *b, struct queue_wait *wait, int16_t error)
+{
+    queue_wait_cancel(b, wait);
+    wait->done(b, wait, error);
+}
+
+static void wait_fire(struct broker *b, struct broker_timer *timer)
+{
+    wait_end(b, OWNER_OF(timer, struct queue_wait, timer), WIRE_E_REQUEST_TIMED_OUT);
+}
+
+void queue_wait_begin(struct broker *b, struct coordinator *c, struct queue_wait *wait)
+{
+    wait->coordinator = c;
+    wait->record = group_shard_written(c->shard);
+    wait->prev = c->queue_waits_last;
+    wait->next = NULL;
+    *(wait->prev ? &wait->prev->next : &c->queue_waits) = wait;
+    c->queue_waits_last = wait;
+    wait->timer.fire = wait_fire;
+    broker_timer_set(b, &wait->timer, b->config.groups.write_timeout_ms);
+    c->dirty = b->coordinators.dirty = true;
+}
+
+void queue_shard_stored(struct broker *b, struct coordinator *c)
+{
+    while (c->queue_waits && c->queue_waits->record <= group_shard_stored(c->shard))
+        wait_end(b, c->queue_waits, 0);
+}
+
+void queue_shard_resign(struct broker *b, struct coordinator *c)
+{
+    while (c->queue_waits)
+        wait_end(b, c->queue_waits, WIRE_E_NOT_COORDINATOR);
+}
+
+/* ---- life ---- */
+
+static void shard_put(void *arg, struct slice key, struct slice value)
+{
+    const struct coordinator *c = arg;
+    (void)group_entry_put(c->shard, GROUP_ENTRY_QUEUE, key, value);
+}
+
+static void shard_load(void *arg, struct slice key, struct slice value)
+{
+    const struct coordinator *c = arg;
+    if (!queue_store_load(c->queues, key, value))
+        log_event(LOG_ERROR, "queues", "a record of a queue cannot be read",
+                  LOG_I("partition", c->partition->index));
+}
+
+/* This node's view is newer than its election, so it has every topic that an earlier coordinator
+ * has seen. A topic missing from it has been deleted. */
+static bool has_topic(void *arg, const struct queue_name *name, const struct queue_head *head)
+{
+    const struct broker *b = arg;
+    struct topic_id id;
+    (void)name;
+    memcpy(id.bytes, head->topic_id, sizeof id.bytes);
+    const struct view_topic *t = view_topic_by_id(b->view, &id);
+    return t && (!t->deleted || t->kept_until_ms);
+}
+
+void queue_shard_topic_gone(struct coordinator *c)
+{
+    queue_store_sweep(c->queues, has_topic, c->broker);
+}
+
+void queue_shard_loaded(struct broker *b, struct coordinator *c)
+{
+    c->broker = b;
+    c->queues = queue_store_new(shard_put, c);
+    group_entry_each(c->shard, GROUP_ENTRY_QUEUE, shard_load, c);
+    queue_shard_topic_gone(c);
+}
+
+int16_t queue_shard_claim(struct broker *b, struct coordinator *c, struct slice group)
+{
+    struct group_fact fact;
+    (void)b;
+    return group_find_fact(c->shard, group, &fact) && strcmp(fact.type, "share") != 0
+               ? WIRE_E_GROUP_ID_NOT_FOUND
+               : 0;
+}
+
+/* ---- calls from leaders ---- */
+
+struct served {
+    struct queue_wait wait;
+    struct peer_incoming *in;
+    struct slice response; /* in the call's arena */
+};
+
+static void served_done(struct broker *b, struct queue_wait *wait, int16_t error)
+{
+    const struct served *s = OWNER_OF(wait, struct served, wait);
+    peer_reply(b, s->in, error, error ? SLICE_NULL : s->response);
+}
+
+static void reply_when_stored(struct broker *b, struct coordinator *c, struct peer_incoming *in,
+                              struct slice response)
+{
+    struct served *s = arena_zalloc(&in->arena, 1, sizeof *s);
+    s->in = in;
+    s->response = arena_copy(&in->arena, response);
+    s->wait.done = served_done;
+    queue_wait_begin(b, c, &s->wait);
+}
+
+/* Returns NULL after it has replied with an error. Tokens keep the state safe. The leader's epoch
+ * is checked so that a deposed leader does not take the token from its successor. */
+static struct coordinator *call_accept(struct broker *b, struct peer_incoming *in,
+                                       struct queue_state *state)
+{
+    struct coordinator *c = NULL;
+    int16_t error = WIRE_E_INVALID_REQUEST;
+    if (queue_state_get(in->payload, state))
+        error = groups_find(b, state->name.group, false, &c);
+    if (!c) {
+        peer_reply(b, in, error, SLICE_NULL);
+        return NULL;
+    }
+    const struct topic_row *t = topic_by_id(b, state->head.topic_id);
+    int32_t index = state->name.partition;
+    if (!t || index >= t->view->partitions_n)
+        error = WIRE_E_UNKNOWN_TOPIC_OR_PARTITION;
+    else if (t->view->partition[index].leader_epoch > state->head.leader_epoch)
+        error = WIRE_E_FENCED_LEADER_EPOCH;
+    else if (!group_entry_has_room(c->shard, queue_store_growth(c->queues, state)))
+        error = WIRE_E_COORDINATOR_NOT_AVAILABLE;
+    if (error)
+        peer_reply(b, in, error, SLICE_NULL);
+    return error ? NULL : c;
+}
+
+/* A group reads a partition that was added to its topic from the beginning. Otherwise it would miss
+ * what is written there before a consumer notices the partition. */
+static bool is_added_partition(const struct coordinator *c, const struct queue_name *name)
+{
+    struct queue_name first = {name->group, name->topic, 0};
+    const struct queue_head *head = queue_store_head(c->queues, &first);
+    return head && head->partitions_n <= name->partition;
+}
+
+void queue_shard_serve_open(struct broker *b, struct peer_incoming *in)
+{
+    struct queue_state wanted;
+    struct bytes state = {0};
+    struct coordinator *c = call_accept(b, in, &wanted);
+    if (!c)
+        return;
+    const struct queue_head *head = queue_store_head(c->queues, &wanted.name);
+    int16_t error = WIRE_E_COORDINATOR_NOT_AVAILABLE;
+    if (head || group_entry_has_room(c->shard, in->payload.n))
+        error = queue_shard_claim(b, c, wanted.name.group);
+    if (error) {
+        peer_reply(b, in, error, SLICE_NULL);
+        return;
+    }
+    if (head && memcmp(head->topic_id, wanted.head.topic_id, sizeof head->topic_id) != 0)
+        queue_store_delete(c->queues, &wanted.name);
+    if (is_added_partition(c, &wanted.name))
+        wanted.head.start = wanted.head.front = 0;
+    queue_store_open(c->queues, &wanted, &state);
+    reply_when_stored(b, c, in, bytes_slice(&state));
+    bytes_free(&state);
+}
+
+void queue_shard_serve_save(struct broker *b, struct peer_incoming *in)
+{
+    struct queue_state save;
+    struct coordinator *c = call_accept(b, in, &save);
+    if (c && queue_store_save(c->queues, &save))
+        reply_when_stored(b, c, in, SLICE_NULL);
+    else if (c)
+        peer_reply(b, in, WIRE_E_FENCED_LEADER_EPOCH, SLICE_NULL);
+}

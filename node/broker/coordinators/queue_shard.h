@@ -1,0 +1,32 @@
+/* The stored queues that accompany a group coordinator. Like transactions, they are entries in its
+ * shard, and share its log. */
+#ifndef BROKER_COORDINATORS_QUEUE_SHARD_H
+#define BROKER_COORDINATORS_QUEUE_SHARD_H
+
+#include "broker/coordinators/groups.h"
+#include "queue/store.h"
+
+/* Waits until all that the shard has written so far is replicated. Embedded in its owner. */
+struct queue_wait {
+    /* The error is 0, NOT_COORDINATOR or REQUEST_TIMED_OUT. */
+    void (*done)(struct broker *b, struct queue_wait *wait, int16_t error);
+    struct coordinator *coordinator; /* NULL: not waiting */
+    struct queue_wait *prev, *next;
+    uint64_t record;
+    struct broker_timer timer;
+};
+
+void queue_wait_begin(struct broker *b, struct coordinator *c, struct queue_wait *wait);
+void queue_wait_cancel(struct broker *b, struct queue_wait *wait);
+
+void queue_shard_loaded(struct broker *b, struct coordinator *c);
+void queue_shard_stored(struct broker *b, struct coordinator *c); /* more has been replicated */
+void queue_shard_resign(struct broker *b, struct coordinator *c); /* fails those that wait */
+void queue_shard_topic_gone(struct coordinator *c);
+/* Makes the group a share group, unless it is another kind of group. Returns Kafka's error. */
+int16_t queue_shard_claim(struct broker *b, struct coordinator *c, struct slice group);
+
+void queue_shard_serve_open(struct broker *b, struct peer_incoming *in);
+void queue_shard_serve_save(struct broker *b, struct peer_incoming *in);
+
+#endif

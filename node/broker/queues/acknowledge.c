@@ -1,0 +1,147 @@
+/* An acknowledgement changes its queues at once, and then waits for their next save. */
+#include "broker/queues/led_queue.h"
+
+static void item_unlink(struct queue_ack_item *item)
+{
+    struct led_queue *q = item->queue;
+    *(item->prev ? &item->prev->next : &q->acks_first) = item->next;
+    *(item->next ? &item->next->prev : &q->acks_last) = item->prev;
+    item->queue = NULL;
+    item->ack->waiting_n--;
+}
+
+void queue_ack_await(struct queue_ack_item *item, struct led_queue *q)
+{
+    item->queue = q;
+    item->change = queue_changes(q->core);
+    item->prev = q->acks_last;
+    item->next = NULL;
+    *(item->prev ? &item->prev->next : &q->acks_first) = item;
+    q->acks_last = item;
+    item->ack->waiting_n++;
+}
+
+void queue_acks_complete(struct broker *b, struct led_queue *q, int16_t error)
+{
+    while (q->acks_first) {
+        struct queue_ack_item *item = q->acks_first;
+        bool saved = item->change <= queue_saved(q->core);
+        if (!saved && !error)
+            return;
+        if (!saved)
+            item->error = error;
+        item_unlink(item);
+        if (item->ack->waiting_n == 0)
+            broker_timer_set(b, &item->ack->timer, 0);
+    }
+}
+
+void queue_ack_cancel(struct broker *b, struct queue_ack *ack)
+{
+    broker_timer_stop(b, &ack->timer);
+    for (uint32_t i = 0; i < ack->items_n && ack->waiting_n > 0; i++) {
+        if (!ack->item[i].queue)
+            continue;
+        ack->item[i].error = WIRE_E_REQUEST_TIMED_OUT;
+        item_unlink(&ack->item[i]);
+    }
+}
+
+static void ack_fire(struct broker *b, struct broker_timer *timer)
+{
+    struct queue_ack *ack = OWNER_OF(timer, struct queue_ack, timer);
+    queue_ack_cancel(b, ack);
+    ack->done(b, ack);
+}
+
+void queue_ack_start(struct broker *b, struct queue_ack *ack)
+{
+    ack->timer.fire = ack_fire;
+    broker_timer_set(b, &ack->timer, ack->waiting_n > 0 ? QUEUE_WAIT_MS : 0);
+}
+
+static int16_t item_check(const struct broker *b, const struct led_queue *q,
+                          const struct queue_ack_item *item)
+{
+    if (item->first < 0 || item->last < item->first || item->last >= QUEUE_OFFSET_MAX ||
+        (unsigned)item->verdict >= QUEUE_VERDICTS)
+        return WIRE_E_INVALID_REQUEST;
+    if (q && q->core && !q->error &&
+        queue_holds(q->core, led_queue_holder(b, item->holder), item->first, item->last))
+        return 0;
+    return WIRE_E_INVALID_RECORD_STATE;
+}
+
+static void item_apply(struct broker *b, struct led_queue *q, struct queue_ack_item *item)
+{
+    struct queue_answer answer = {.holder = led_queue_holder(b, item->holder),
+                                  .first = item->first,
+                                  .last = item->last,
+                                  .verdict = item->verdict,
+                                  .delay_ms = earlier_ms(item->delay_ms, QUEUE_DELAY_MAX_MS)};
+    if (item->verdict == QUEUE_RENEW && item->delay_ms <= 0)
+        answer.delay_ms = q->settings.lock_ms > 0 ? q->settings.lock_ms : QUEUE_LOCK_MS;
+    if (queue_answer(q->core, led_queue_policy(b, q), &answer, b->now_ms) > 0 &&
+        q->policy.dead_letters)
+        queue_letters_note(q, item);
+    if (item->verdict != QUEUE_RENEW)
+        queue_ack_await(item, q);
+    q->used_ms = b->now_ms;
+    led_queue_stir(b, q);
+}
+
+/* Applies all of these items, which name one partition, or none. */
+static void items_apply(struct broker *b, struct queue_ack_item *item, uint32_t n)
+{
+    int16_t error;
+    const struct partition *p = led_queue_partition(b, &item->topic, item->partition, &error);
+    struct led_queue *q = p ? led_queue_find(p, item->ack->group) : NULL;
+    for (uint32_t i = 0; i < n && !error; i++) {
+        error = item[i].error;
+        if (!error && i > 0 && item[i].first <= item[i - 1].last)
+            error = WIRE_E_INVALID_REQUEST;
+        if (!error)
+            error = item_check(b, q, &item[i]);
+    }
+    for (uint32_t i = 0; i < n; i++) {
+        if (!error && q)
+            item_apply(b, q, &item[i]);
+        else if (!item[i].error)
+            item[i].error = error;
+    }
+}
+
+static bool is_same_partition(const struct queue_ack_item *a, const struct queue_ack_item *b)
+{
+    return a->partition == b->partition && memcmp(&a->topic, &b->topic, sizeof a->topic) == 0;
+}
+
+void queue_acknowledge(struct broker *b, struct queue_ack *ack)
+{
+    ASSERT(ack->done && !broker_timer_is_set(&ack->timer));
+    ack->waiting_n = 0;
+    for (uint32_t i = 0; i < ack->items_n; i++) {
+        ack->item[i].ack = ack;
+        ack->item[i].queue = NULL;
+    }
+    for (uint32_t i = 0, end; i < ack->items_n; i = end) {
+        end = i + 1;
+        while (ack->atomic && end < ack->items_n &&
+               is_same_partition(&ack->item[i], &ack->item[end]))
+            end++;
+        items_apply(b, &ack->item[i], end - i);
+    }
+    queue_ack_start(b, ack);
+}
+
+void queue_return_all(struct broker *b, struct slice group, struct slice holder)
+{
+    struct queue_answer answer = {
+        .holder = led_queue_holder(b, holder), .last = QUEUE_OFFSET_MAX, .verdict = QUEUE_RETURN};
+    for (struct led_queue *q = b->queues.first; q; q = q->next) {
+        if (!q->core || !slice_eq(q->name.group, group) || queue_stats(q->core).held == 0)
+            continue;
+        (void)queue_answer(q->core, led_queue_policy(b, q), &answer, b->now_ms);
+        led_queue_stir(b, q);
+    }
+}

@@ -1,0 +1,185 @@
+/* A queue at the leader of its partition. It exists for one leader epoch and one token. A file
+ * calls only those that are declared above it. */
+#ifndef BROKER_QUEUES_LED_QUEUE_H
+#define BROKER_QUEUES_LED_QUEUE_H
+
+#include "broker/partitions/partition.h"
+#include "broker/queues/acknowledge.h"
+#include "broker/queues/take.h"
+
+enum {
+    QUEUES_MAX = 50000,             /* on one node */
+    QUEUE_WAIT_MS = 10000,          /* for a queue to open, and for a save */
+    QUEUE_AGAIN_MS = 100,           /* after a call has failed */
+    QUEUE_CHECK_MS = 5000,          /* a queue in use tests its token so often */
+    QUEUE_IDLE_MS = 600000,         /* an unused queue without unfinished records is closed */
+    QUEUE_SAVE_BYTES = 512 << 10,   /* of pages in one save */
+    QUEUE_LETTER_BYTES = 256 << 10, /* of one batch of dead letters, unless it has one record */
+    QUEUE_REASONS_MAX = 4096,       /* remembered by one queue for its dead letters */
+    QUEUE_PIECES_MAX = 512,         /* of one part of a take */
+    QUEUE_STEP_BATCHES = 4096,      /* looked at in one step for one part, or for dead letters */
+    QUEUE_STEP_BYTES = 8 << 20,     /* of batches that are decoded in such a step */
+};
+
+/* The batch that was decoded last. Small takes come back to it many times. */
+struct queue_decoded {
+    uint64_t segment, position;
+    struct bytes stored, plain;
+    struct wire_batch batch;
+    struct wire_record *record; /* owned */
+    size_t records_n, records_cap;
+    bool is_valid;
+};
+
+/* Why a holder gave up some records. This is not stored. */
+struct queue_reason {
+    int64_t first, last;
+    char *text, *principal; /* owned */
+};
+
+/* The batch of dead letters that is being built or sent. */
+struct queue_post {
+    struct wire_batch_builder builder;
+    struct bytes batch; /* not empty: complete */
+    int64_t first, last;
+    uint64_t change; /* that gave its records their ticket */
+    struct peer_call call;
+    int64_t again_ms;
+    int64_t failing_ms;          /* since when it has been failing; 0: it is not */
+    struct queue_reason *reason; /* owned */
+    size_t reasons_n, reasons_cap;
+};
+
+struct led_queue {
+    struct led_queue *prev, *next; /* of the broker */
+    struct led_queue *sibling;     /* of the partition */
+    struct led_queue *marked_next;
+    struct partition *partition;
+    struct queue_name name; /* in `text` */
+    struct queue *core;     /* owned; NULL while it opens */
+    struct queue_settings settings;
+    struct queue_policy policy;
+    bool ordered;
+    uint64_t policy_version; /* of the view from which those two were computed */
+    bool marked;
+    bool stirred;  /* a waiting take may find something */
+    int16_t error; /* not 0: it is closed before the step ends */
+    struct broker_timer timer;
+    int64_t used_ms, checked_ms;
+    int64_t wake_ms; /* when takes should look again; 0: when something happens */
+    int64_t trimmed; /* the log start when it was last looked at */
+    int64_t lost_ms; /* when retention last took an unfinished record; 0: never */
+
+    struct queue_take_part *takes_first, *takes_last;
+    struct queue_ack_item *acks_first, *acks_last;
+
+    /* The request to open or to save, which is repeated until it succeeds. */
+    struct bytes payload;
+    struct peer_call call;
+    int64_t again_ms;
+
+    struct broker_read read;
+    struct plog_range cold; /* that is being read */
+    bool unreadable;        /* that read has failed */
+    struct queue_decoded decoded;
+    struct queue_post post;
+    uint8_t text[];
+};
+
+static inline void led_queue_mark(struct broker *b, struct led_queue *q)
+{
+    if (q->marked)
+        return;
+    q->marked = true;
+    q->marked_next = b->queues.marked;
+    b->queues.marked = q;
+}
+
+static inline void led_queue_stir(struct broker *b, struct led_queue *q)
+{
+    q->stirred = true;
+    led_queue_mark(b, q);
+}
+
+static inline void led_queue_wake_in(const struct broker *b, struct led_queue *q, int64_t wait_ms)
+{
+    if (!q->wake_ms || b->now_ms + wait_ms < q->wake_ms)
+        q->wake_ms = b->now_ms + wait_ms;
+}
+
+static inline uint64_t led_queue_holder(const struct broker *b, struct slice name)
+{
+    return hash_bytes(name, b->queues.holder_seed);
+}
+
+/* ---- open.c: finding and creating queues, and their calls to the coordinator ---- */
+
+struct partition *led_queue_partition(const struct broker *b, const struct topic_id *topic,
+                                      int32_t index, int16_t *error);
+struct led_queue *led_queue_find(const struct partition *p, struct slice group);
+/* Finds the queue or begins to open it, and gives it these settings. NULL: *error says why. */
+struct led_queue *led_queue_get(struct broker *b, struct partition *p, struct slice group,
+                                const struct queue_settings *settings, int16_t *error);
+const struct queue_policy *led_queue_policy(const struct broker *b, struct led_queue *q);
+void led_queue_call(struct broker *b, struct led_queue *q); /* opens or saves, if it is time */
+/* Forgets the records that retention has removed. */
+void led_queue_trim(struct broker *b, struct led_queue *q);
+
+/* ---- reader.c: the batches of the partition ---- */
+
+enum queue_read {
+    QUEUE_READ_FOUND,
+    QUEUE_READ_END,   /* nothing is visible there yet */
+    QUEUE_READ_LATER, /* the queue is stirred when it is worth trying again */
+    QUEUE_READ_FAILED,
+};
+
+/* Valid for one step. Zero-initialize all but the first two fields. */
+struct queue_reader {
+    struct led_queue *queue;
+    int64_t limit;
+    struct plog_range range; /* verified */
+    struct wire_batch batch; /* the header of the current one */
+    uint64_t position, size_bytes;
+    uint32_t batches;
+    uint64_t decoded_bytes;
+    uint64_t chunk_at, chunk_n;
+    uint8_t chunk[16384];
+};
+
+void queue_reader_init(struct queue_reader *r, struct led_queue *q, int64_t limit);
+/* Moves to the batch that covers the offset. */
+enum queue_read queue_reader_seek(struct broker *b, struct queue_reader *r, int64_t offset);
+/* Decodes the current batch. NULL: it cannot be read. */
+const struct queue_decoded *queue_reader_decode(struct broker *b, struct queue_reader *r);
+size_t queue_decoded_place(const struct queue_decoded *d, int64_t offset); /* first not below */
+void queue_decoded_free(struct queue_decoded *d);
+
+/* ---- lend.c ---- */
+
+/* What is left of a take's limits. */
+struct queue_room {
+    int64_t records, bytes;
+    int64_t lent;
+};
+/* Fills in the part's result. */
+void led_queue_lend(struct broker *b, struct queue_take_part *part, struct queue_room *room);
+
+/* ---- letters.c ---- */
+
+void queue_letters_note(struct led_queue *q, const struct queue_ack_item *item);
+void queue_letters_step(struct broker *b, struct led_queue *q);
+void queue_letters_free(struct led_queue *q);
+
+/* ---- acknowledge.c, take.c: a queue's waiters ---- */
+
+/* Completes the items that are saved or, with an error, all of them. */
+void queue_acks_complete(struct broker *b, struct led_queue *q, int16_t error);
+/* Makes the item wait until the queue's present state is saved. */
+void queue_ack_await(struct queue_ack_item *item, struct led_queue *q);
+void queue_ack_start(struct broker *b, struct queue_ack *ack); /* after its items have joined */
+void queue_take_mark(struct broker *b, struct queue_take *take);
+void queue_takes_fail(struct broker *b, struct led_queue *q, int16_t error);
+void queue_take_serve(struct broker *b, struct queue_take *take);
+
+#endif

@@ -1,0 +1,284 @@
+/* Copies the records that a queue has given up to the group's dead-letter topic, one batch at a
+ * time. Their ticket is saved first and becomes the batch's sequence number, so the topic
+ * recognizes the batch if this leader or the next one sends it again. */
+#include "broker/catalogue_wait.h"
+#include "broker/partitions/visible.h"
+#include "broker/queue_calls.h"
+#include "broker/queues/led_queue.h"
+
+#include "base/codec.h"
+#include "base/log.h"
+#include "policy/quarantine.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+enum { TICKET_MAX = 1 << 30, CREATE_AGAIN_MS = 5000, NUMBER_SIZE = 24 };
+
+/* ---- reasons ---- */
+
+void queue_letters_note(struct led_queue *q, const struct queue_ack_item *item)
+{
+    struct queue_post *post = &q->post;
+    struct slice text = item->reason, by = item->ack->principal;
+    if (post->reasons_n == QUEUE_REASONS_MAX)
+        return;
+    if (text.n > QUEUE_REASON_MAX_BYTES) {
+        text.n = QUEUE_REASON_MAX_BYTES;
+        while (text.n > 0 && (text.p[text.n] & 0xc0) == 0x80) /* not within a character */
+            text.n--;
+    }
+    MEM_ROOM(post->reason, post->reasons_n, post->reasons_cap, 8);
+    post->reason[post->reasons_n++] = (struct queue_reason){
+        item->first, item->last, text.n ? mem_strndup((const char *)text.p, text.n) : NULL,
+        by.n ? mem_strndup((const char *)by.p, by.n) : NULL};
+}
+
+/* Keeps only those of records that the queue, if there is one, has still given up. */
+static void reasons_drop(struct queue_post *post, const struct queue *core)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < post->reasons_n; i++) {
+        struct queue_reason reason = post->reason[i];
+        if (core &&
+            (queue_is_given_up(core, reason.first) || queue_is_given_up(core, reason.last))) {
+            post->reason[n++] = reason;
+            continue;
+        }
+        mem_free(reason.text);
+        mem_free(reason.principal);
+    }
+    post->reasons_n = n;
+}
+
+static struct queue_reason reason_of(const struct queue_post *post, int64_t offset)
+{
+    for (size_t i = post->reasons_n; i-- > 0;)
+        if (post->reason[i].first <= offset && offset <= post->reason[i].last)
+            return post->reason[i];
+    return (struct queue_reason){0};
+}
+
+void queue_letters_free(struct led_queue *q)
+{
+    reasons_drop(&q->post, NULL);
+    mem_free(q->post.reason);
+    wire_batch_builder_free(&q->post.builder);
+    bytes_free(&q->post.batch);
+}
+
+/* ---- building a batch ---- */
+
+static const char *cause_text(enum queue_cause cause)
+{
+    if (cause == QUEUE_REJECTED)
+        return "the consumer rejected the record";
+    return cause == QUEUE_LAPSED ? "the lock expired on the last attempt"
+                                 : "the consumer released the record on its last attempt";
+}
+
+static void letter_add(struct led_queue *q, const struct queue_letter *letter,
+                       const struct queue_decoded *d, const struct wire_record *record)
+{
+    struct queue_reason reason = reason_of(&q->post, letter->offset);
+    struct slice why = slice_str(reason.text ? reason.text : cause_text(letter->cause));
+    char partition[NUMBER_SIZE], offset[NUMBER_SIZE], attempts[NUMBER_SIZE];
+    char origin[LADDER_ORIGIN_MAX_BYTES];
+    (void)snprintf(partition, sizeof partition, "%d", q->name.partition);
+    (void)snprintf(offset, sizeof offset, "%" PRId64, letter->offset);
+    (void)snprintf(attempts, sizeof attempts, "%d", letter->deliveries);
+    (void)snprintf(origin, sizeof origin, "%.*s/%s/%s", SLICE_FMT(q->name.topic), partition,
+                   offset);
+    const struct wire_record_header header[] = {
+        {SLICE_LIT(DEAD_LETTER_PREFIX "topic"), q->name.topic},
+        {SLICE_LIT(DEAD_LETTER_PREFIX "partition"), slice_str(partition)},
+        {SLICE_LIT(DEAD_LETTER_OFFSET), slice_str(offset)},
+        {SLICE_LIT(DEAD_LETTER_PREFIX "group"), q->name.group},
+        {SLICE_LIT(DEAD_LETTER_PREFIX "delivery.count"), slice_str(attempts)},
+        {SLICE_LIT(DEAD_LETTER_PREFIX "message"), why},
+        {slice_str(ladder_header_name[LADDER_REASON]), why},
+        {slice_str(ladder_header_name[LADDER_ORIGIN]), slice_str(origin)},
+        {slice_str(ladder_header_name[LADDER_ATTEMPTS]), slice_str(attempts)},
+        {slice_str(ladder_header_name[LADDER_BY]),
+         slice_str(reason.principal ? reason.principal : "node")},
+    };
+    size_t n = sizeof header / sizeof *header;
+    /* With too many headers nobody could read the letter. Its own are worth more. */
+    n = (size_t)record->headers_count + n <= WIRE_RECORD_HEADERS_MAX ? n : 0;
+    wire_batch_builder_copy(&q->post.builder, &d->batch, record, header, n);
+}
+
+/* A record that the log no longer has is forgotten. */
+static enum queue_read letter_read(struct broker *b, struct queue_reader *r,
+                                   const struct queue_letter *letter, bool may_stop)
+{
+    struct led_queue *q = r->queue;
+    enum queue_read found = queue_reader_seek(b, r, letter->offset);
+    if (found != QUEUE_READ_FOUND)
+        return found;
+    const struct queue_decoded *d = queue_reader_decode(b, r);
+    if (!d)
+        return QUEUE_READ_FAILED;
+    size_t at = queue_decoded_place(d, letter->offset);
+    size_t most = (size_t)earlier_ms(QUEUE_LETTER_BYTES, (int64_t)store_room_max(b->store) / 4);
+    if (at == d->records_n || wire_record_offset(&d->batch, &d->record[at]) != letter->offset)
+        (void)queue_pass(q->core, letter->offset, letter->offset);
+    else if (may_stop && q->post.builder.records.n + d->record[at].bytes.n > most)
+        return QUEUE_READ_END;
+    else
+        letter_add(q, letter, d, &d->record[at]);
+    return QUEUE_READ_FOUND;
+}
+
+static void batch_finish(struct broker *b, struct led_queue *q, int32_t ticket)
+{
+    struct queue_post *post = &q->post;
+    uint64_t id = hash_bytes(q->name.group, be64_get(q->partition->topic->id.bytes));
+    if (!ticket) {
+        ticket = (int32_t)(broker_random(b) % TICKET_MAX) + 1;
+        queue_ticket(q->core, post->first, post->last, ticket);
+    }
+    post->change = queue_changes(q->core);
+    post->builder.producer_id =
+        (int64_t)(random_mix(id + (uint64_t)q->name.partition) >> 2) | QUARANTINE_PRODUCER_ID;
+    post->builder.producer_epoch = 0;
+    post->builder.base_sequence = ticket;
+    int code = wire_batch_builder_finish(&post->builder, &post->batch, NULL);
+    ASSERT(code == 0);
+    wire_batch_builder_free(&post->builder);
+    wire_batch_builder_init(&post->builder, WIRE_CODEC_NONE);
+}
+
+static void post_failed(const struct broker *b, struct led_queue *q, int64_t again_in_ms)
+{
+    q->post.again_ms = b->now_ms + again_in_ms;
+    q->post.failing_ms = q->post.failing_ms ? q->post.failing_ms : b->now_ms;
+}
+
+/* A new batch ends where reading stops. One that has a ticket must be built whole again, which may
+ * take several steps. */
+static void batch_build(struct broker *b, struct led_queue *q)
+{
+    struct queue_post *post = &q->post;
+    struct queue_letters letters;
+    struct queue_reader reader;
+    enum queue_read found = QUEUE_READ_FOUND;
+    if (!queue_letters(q->core, &letters)) {
+        reasons_drop(post, NULL);
+        post->failing_ms = 0;
+        return;
+    }
+    queue_reader_init(&reader, q, visible_offset(b, true, q->partition, false));
+    for (size_t i = 0; i < letters.n && found == QUEUE_READ_FOUND; i++) {
+        int64_t offset = letters.letter[i].offset;
+        bool is_first = post->builder.records_count == 0;
+        if (!is_first && offset <= post->last)
+            continue;
+        found = letter_read(b, &reader, &letters.letter[i], !is_first && !letters.ticket);
+        post->first = is_first ? offset : post->first;
+        post->last = found == QUEUE_READ_FOUND ? offset : post->last;
+    }
+    if (post->builder.records_count > 0 && (found == QUEUE_READ_FOUND || !letters.ticket))
+        batch_finish(b, q, letters.ticket);
+    else if (found == QUEUE_READ_FAILED)
+        post_failed(b, q, CREATE_AGAIN_MS);
+    else if (found == QUEUE_READ_FOUND)
+        led_queue_wake_in(b, q, 1); /* all were forgotten, and others may follow */
+}
+
+/* ---- sending it ---- */
+
+static void topic_asked(struct broker *b, struct request_row *row, uint32_t part,
+                        const struct result *r)
+{
+    (void)row;
+    (void)part;
+    if (r->code) {
+        log_event(LOG_WARN, "queues", "a dead-letter topic cannot be created",
+                  LOG_T("why", r->message));
+        return;
+    }
+    for (struct led_queue *q = b->queues.first; q; q = q->next) {
+        q->post.again_ms = 0;
+        led_queue_mark(b, q);
+    }
+}
+
+/* Asks for the topic if it does not exist. */
+static const struct view_topic *dead_topic(struct broker *b, struct led_queue *q)
+{
+    char spelled[LADDER_NAME_SIZE], room[LADDER_NAME_SIZE];
+    struct ladder_name l = {.topic = q->name.topic,
+                            .group = ladder_group_spell(q->name.group, spelled)};
+    struct slice name = l.group.p ? ladder_name_of(&l, LADDER_DEAD, room) : SLICE_NULL;
+    const struct topic_row *row = name.p ? topic_by_name(b, name) : NULL;
+    const struct view_topic *t = row ? row->view : NULL;
+    if (t && view_is_ladder(t) && t->partitions_n > 0)
+        return t;
+    bool asks = name.p && !t;
+    if (asks) {
+        struct request *r = request_new(REQUEST_TOPIC_CREATE);
+        r->name = arena_copy(&r->arena, name);
+        r->topic.partitions = REQUEST_DEAD_LETTERS_ONLY;
+        (void)catalogue_ask(b, r, NULL, 0, topic_asked);
+    }
+    post_failed(b, q, asks && !q->post.failing_ms ? QUEUE_AGAIN_MS * 5 : CREATE_AGAIN_MS);
+    return NULL;
+}
+
+static void post_answered(struct broker *b, struct peer_call *call, int16_t error,
+                          struct slice response)
+{
+    struct led_queue *q = OWNER_OF(call, struct led_queue, post.call);
+    struct queue_post *post = &q->post;
+    (void)response;
+    led_queue_stir(b, q);
+    if (error) {
+        post_failed(b, q, QUEUE_AGAIN_MS);
+        return;
+    }
+    queue_posted(q->core, post->first, post->last);
+    reasons_drop(post, q->core);
+    post->failing_ms = 0;
+    bytes_free(&post->batch);
+}
+
+static void batch_send(struct broker *b, struct led_queue *q, const struct view_topic *t)
+{
+    struct queue_post *post = &q->post;
+    int32_t index = q->name.partition % t->partitions_n;
+    struct bytes payload = {0};
+    wire_batch_set_log_append_time(post->batch.p, post->batch.n, b->time_ms);
+    struct wire_peer_quarantine message = {.topic = t->name,
+                                           .partition = index,
+                                           .leader_epoch = t->partition[index].leader_epoch,
+                                           .acks = -1,
+                                           .from_partition = q->name.partition,
+                                           .from_epoch = -1,
+                                           .transaction = -1,
+                                           .records = bytes_slice(&post->batch)};
+    int code = wire_encode_data(WIRE_DATA_peer_quarantine, 0, &message, &payload);
+    ASSERT(code == 0);
+    post->call.done = post_answered;
+    peer_call(b, &post->call,
+              &(struct peer_request){.kind = PEER_CALL_QUARANTINE,
+                                     .node = t->partition[index].leader,
+                                     .timeout_ms = BROKER_QUARANTINE_WAIT_MS,
+                                     .payload = bytes_slice(&payload)});
+    bytes_free(&payload);
+}
+
+void queue_letters_step(struct broker *b, struct led_queue *q)
+{
+    struct queue_post *post = &q->post;
+    if (peer_call_is_pending(&post->call) || b->now_ms < post->again_ms)
+        return;
+    post->again_ms = 0;
+    if (post->batch.n == 0)
+        batch_build(b, q);
+    if (post->batch.n == 0 || queue_saved(q->core) < post->change)
+        return;
+    const struct view_topic *t = dead_topic(b, q);
+    if (t)
+        batch_send(b, q, t);
+}

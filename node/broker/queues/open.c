@@ -1,0 +1,237 @@
+/* Creates queues, and keeps their state with the coordinator of their group (queue_calls.h). One
+ * call is in flight at a time, and all changes that are made meanwhile share the next one. */
+#include "broker/catalogue_wait.h"
+#include "broker/partitions/visible.h"
+#include "broker/queue_calls.h"
+#include "broker/queues/led_queue.h"
+
+#include "base/log.h"
+
+_Static_assert((int)LADDER_RUNGS_MAX <= (int)QUEUE_DELAYS_MAX, "a queue takes all delays");
+
+struct partition *led_queue_partition(const struct broker *b, const struct topic_id *topic,
+                                      int32_t index, int16_t *error)
+{
+    struct topic_row *t = topic_by_id_live(b, topic->bytes);
+    *error = WIRE_E_UNKNOWN_TOPIC_ID;
+    return t ? partition_find(b, t, index, error) : NULL;
+}
+
+struct led_queue *led_queue_find(const struct partition *p, struct slice group)
+{
+    struct led_queue *q = p->queues;
+    while (q && !slice_eq(q->name.group, group))
+        q = q->sibling;
+    return q;
+}
+
+const struct queue_policy *led_queue_policy(const struct broker *b, struct led_queue *q)
+{
+    const struct contract *k = q->partition->topic->view->contract;
+    struct queue_policy *policy = &q->policy;
+    if (q->policy_version != b->view->version + 1) {
+        q->policy_version = b->view->version + 1;
+        policy->delays_n = k ? (int32_t)k->retry.n : 0;
+        for (int32_t i = 0; i < policy->delays_n; i++)
+            policy->delay_ms[i] = ladder_delay_ms(k, i + 1);
+    }
+    policy->attempts = policy->delays_n ? policy->delays_n + 1 : QUEUE_ATTEMPTS;
+    if (q->settings.attempts > 0)
+        policy->attempts = q->settings.attempts;
+    policy->dead_letters = k && (contract_has_dead_letters(k) || q->settings.dead_letters);
+    q->ordered = q->settings.ordered || (k && k->queue.ordering == QUEUE_ORDERING_KEY) ||
+                 (q->core && queue_head(q->core)->ordered);
+    return policy;
+}
+
+void led_queue_trim(struct broker *b, struct led_queue *q)
+{
+    int64_t start = plog_start_offset(q->partition->log);
+    if (start <= q->trimmed && queue_next(q->core) >= start)
+        return;
+    q->trimmed = start;
+    int64_t lost = queue_pass(q->core, 0, start - 1);
+    if (lost == 0)
+        return;
+    b->queues.lost += (uint64_t)lost;
+    q->lost_ms = b->now_ms;
+    log_event(LOG_WARN, "queues", "unfinished records were removed from the log",
+              LOG_S("group", q->name.group), LOG_S("topic", q->name.topic),
+              LOG_I("partition", q->name.partition), LOG_I("records", lost));
+}
+
+/* ---- calls ---- */
+
+static struct queue_time time_of(const struct broker *b)
+{
+    return (struct queue_time){b->now_ms, b->time_ms};
+}
+
+static int16_t opened(struct broker *b, struct led_queue *q, struct slice response)
+{
+    struct queue_state state;
+    if (!queue_state_get(response, &state))
+        return WIRE_E_CORRUPT_MESSAGE;
+    q->core =
+        queue_open(&state, plog_end_offset(q->partition->log), time_of(b), &b->queues.counters);
+    for (struct queue_take_part *part = q->takes_first; part; part = part->next)
+        broker_timer_set(b, &part->take->timer, 0); /* some have waited only for this */
+    return 0;
+}
+
+static void answered(struct broker *b, struct peer_call *call, int16_t error, struct slice response)
+{
+    struct led_queue *q = OWNER_OF(call, struct led_queue, call);
+    if (!error && q->core)
+        queue_save_done(q->core, b->now_ms);
+    else if (!error)
+        error = opened(b, q, response);
+    if (!error) {
+        q->checked_ms = b->now_ms;
+        bytes_free(&q->payload);
+    } else if (error == WIRE_E_FENCED_LEADER_EPOCH) {
+        b->queues.fenced++;
+        q->error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+    } else if (error == WIRE_E_GROUP_ID_NOT_FOUND || error == WIRE_E_INVALID_GROUP_ID) {
+        q->error = error;
+    } else {
+        q->again_ms = b->now_ms + QUEUE_AGAIN_MS;
+    }
+    led_queue_stir(b, q);
+}
+
+static void topic_asked(struct broker *b, struct request_row *row, uint32_t part,
+                        const struct result *r)
+{
+    (void)row;
+    (void)part;
+    (void)r; /* the view shows it, or it is asked for again */
+    for (struct led_queue *q = b->queues.first; q; q = q->next) {
+        q->again_ms = 0;
+        led_queue_mark(b, q);
+    }
+}
+
+/* Returns -1 if there is none. The first group of a cluster may be one that has no members. */
+static int32_t coordinator_of(struct broker *b, struct slice group)
+{
+    const struct topic_row *t = topic_by_name(b, SLICE_LIT(VIEW_GROUPS_TOPIC));
+    if (t)
+        return t->view->partition[group_shard_of(group, t->view->partitions_n)].leader;
+    if (b->now_ms >= b->queues.ask_ms) {
+        struct request *r = request_new(REQUEST_GROUPS_TOPIC);
+        r->topic.partitions = b->config.groups_partitions;
+        b->queues.ask_ms = b->now_ms + QUEUE_CALL_MS;
+        (void)catalogue_ask(b, r, NULL, 0, topic_asked);
+    }
+    return -1;
+}
+
+static bool is_to_save(const struct broker *b, const struct led_queue *q)
+{
+    return queue_changes(q->core) > queue_saved(q->core) ||
+           (q->used_ms > q->checked_ms && b->now_ms - q->checked_ms >= QUEUE_CHECK_MS);
+}
+
+void led_queue_call(struct broker *b, struct led_queue *q)
+{
+    if (peer_call_is_pending(&q->call) || b->now_ms < q->again_ms)
+        return;
+    q->again_ms = 0;
+    if (q->payload.n == 0) {
+        if (!is_to_save(b, q))
+            return;
+        b->queues.saves++;
+        queue_save_begin(q->core, &q->name, time_of(b), QUEUE_SAVE_BYTES, &q->payload);
+    }
+    int32_t node = coordinator_of(b, q->name.group);
+    if (node < 0) {
+        q->again_ms = b->now_ms + QUEUE_AGAIN_MS;
+        return;
+    }
+    peer_call(b, &q->call,
+              &(struct peer_request){.kind = q->core ? PEER_CALL_QUEUE_SAVE : PEER_CALL_QUEUE_OPEN,
+                                     .node = node,
+                                     .timeout_ms = QUEUE_CALL_MS,
+                                     .payload = bytes_slice(&q->payload)});
+}
+
+/* ---- creation ---- */
+
+/* Returns -1 if the log cannot be searched. */
+static int64_t start_of(struct broker *b, struct partition *p, const struct queue_settings *s)
+{
+    int64_t offset = -1, timestamp_ms;
+    struct err err = {0};
+    if (s->start == QUEUE_START_EARLIEST)
+        return plog_start_offset(p->log);
+    if (s->start == QUEUE_START_TIME &&
+        plog_find_time(b->store, p->log, s->start_ms, &offset, &timestamp_ms, &err))
+        return -1;
+    return offset >= 0 ? offset : visible_offset(b, false, p, s->committed);
+}
+
+static struct led_queue *led_queue_new(struct broker *b, struct partition *p, struct slice group)
+{
+    struct slice topic = view_topic_name(p->topic->view);
+    struct led_queue *q = mem_zalloc(1, sizeof *q + group.n + topic.n);
+    memcpy(q->text, group.p, group.n);
+    memcpy(q->text + group.n, topic.p, topic.n);
+    q->name = (struct queue_name){slice_of(q->text, group.n), slice_of(q->text + group.n, topic.n),
+                                  p->index};
+    q->partition = p;
+    q->sibling = p->queues;
+    p->queues = q;
+    q->next = b->queues.first;
+    if (q->next)
+        q->next->prev = q;
+    b->queues.first = q;
+    if (b->queues.n++ == 0)
+        b->queues.holder_seed = broker_random(b);
+    q->call.done = answered;
+    wire_batch_builder_init(&q->post.builder, WIRE_CODEC_NONE);
+    return q;
+}
+
+static int16_t led_queue_open(struct broker *b, struct partition *p, struct slice group,
+                              const struct queue_settings *settings)
+{
+    if (group.n == 0 || group.n > GROUP_ID_MAX_BYTES)
+        return WIRE_E_INVALID_GROUP_ID;
+    if (b->queues.n >= QUEUES_MAX) {
+        log_limit("queues", "queues", "too many groups take records from this node's partitions",
+                  LOG_I("most", QUEUES_MAX));
+        return WIRE_E_COORDINATOR_NOT_AVAILABLE;
+    }
+    int64_t start = start_of(b, p, settings);
+    if (start < 0)
+        return WIRE_E_KAFKA_STORAGE_ERROR;
+    struct led_queue *q = led_queue_new(b, p, group);
+    struct queue_head head = {.token = broker_random(b) | 1,
+                              .start = start,
+                              .front = start,
+                              .leader_epoch = p->leader_epoch,
+                              .partitions_n = p->topic->view->partitions_n,
+                              .ordered = settings->ordered};
+    memcpy(head.topic_id, p->topic->id.bytes, sizeof head.topic_id);
+    queue_name_put(&q->payload, &q->name);
+    queue_head_put(&q->payload, &head);
+    return 0;
+}
+
+struct led_queue *led_queue_get(struct broker *b, struct partition *p, struct slice group,
+                                const struct queue_settings *settings, int16_t *error)
+{
+    struct led_queue *q = led_queue_find(p, group);
+    *error = 0;
+    if (!q) {
+        *error = led_queue_open(b, p, group, settings);
+        if (*error)
+            return NULL;
+        q = p->queues;
+    }
+    q->settings = *settings;
+    q->used_ms = b->now_ms;
+    led_queue_mark(b, q);
+    return q;
+}

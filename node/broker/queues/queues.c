@@ -1,0 +1,189 @@
+/* What the queues of a broker do before a step ends, and how they are closed. */
+#include "broker/queues/queues.h"
+#include "broker/partitions/visible.h"
+#include "broker/queue_calls.h"
+#include "broker/queues/led_queue.h"
+
+#include "base/codec.h"
+
+enum { DECODED_KEEP_MS = 1000, DECODED_KEEP_BYTES = 4 << 20 };
+
+/* ---- closing ---- */
+
+static void led_queue_free(struct led_queue *q)
+{
+    queue_free(q->core);
+    queue_letters_free(q);
+    queue_decoded_free(&q->decoded);
+    bytes_free(&q->payload);
+    mem_free(q);
+}
+
+static void led_queue_close(struct broker *b, struct led_queue *q, int16_t error)
+{
+    struct led_queue **at = &q->partition->queues;
+    queue_takes_fail(b, q, error);
+    queue_acks_complete(b, q, error);
+    broker_timer_stop(b, &q->timer);
+    broker_read_cancel(b, &q->read);
+    peer_call_cancel(b, &q->call);
+    peer_call_cancel(b, &q->post.call);
+    while (*at != q)
+        at = &(*at)->sibling;
+    *at = q->sibling;
+    if (q->marked) {
+        at = &b->queues.marked;
+        while (*at != q)
+            at = &(*at)->marked_next;
+        *at = q->marked_next;
+    }
+    *(q->prev ? &q->prev->next : &b->queues.first) = q->next;
+    if (q->next)
+        q->next->prev = q->prev;
+    b->queues.n--;
+    led_queue_free(q);
+}
+
+void queues_free(struct broker *b)
+{
+    for (struct led_queue *q = b->queues.first, *next; q; q = next) {
+        next = q->next;
+        q->partition->queues = NULL;
+        led_queue_free(q);
+    }
+    if (b->queues.codec)
+        wire_codec_scratch_free(b->queues.codec);
+}
+
+/* ---- events ---- */
+
+static void hook_moved(struct broker *b, struct partition *p)
+{
+    for (struct led_queue *q = p->queues; q; q = q->sibling)
+        if (q->takes_first || plog_start_offset(p->log) > q->trimmed)
+            led_queue_stir(b, q);
+}
+
+static void hook_resign(struct broker *b, struct partition *p, int16_t error)
+{
+    for (struct led_queue *q = p->queues, *next; q; q = next) {
+        next = q->sibling;
+        led_queue_close(b, q, error);
+    }
+}
+
+const struct queue_hooks queue_hooks = {.moved = hook_moved, .resign = hook_resign};
+
+void queues_serve_ask(struct broker *b, struct peer_incoming *in)
+{
+    struct slice rest = in->payload.n ? slice_of(in->payload.p + 1, in->payload.n - 1) : SLICE_NULL;
+    struct queue_name name;
+    int16_t error = WIRE_E_INVALID_REQUEST;
+    uint8_t end[sizeof(int64_t)];
+    struct partition *p = NULL;
+    if (queue_name_get(&rest, &name))
+        p = partition_find(b, topic_by_name(b, name.topic), name.partition, &error);
+    if (!p) {
+        peer_reply(b, in, error, SLICE_NULL);
+        return;
+    }
+    struct led_queue *q = led_queue_find(p, name.group);
+    be64_put(end, (uint64_t)visible_offset(b, false, p, q && q->settings.committed));
+    if (q && in->payload.p[0] == QUEUE_ASK_CLOSE)
+        led_queue_close(b, q, WIRE_E_NOT_LEADER_OR_FOLLOWER);
+    peer_reply(b, in, 0, slice_of(end, sizeof end));
+}
+
+/* ---- the step ---- */
+
+static void led_queue_fire(struct broker *b, struct broker_timer *timer)
+{
+    led_queue_stir(b, OWNER_OF(timer, struct led_queue, timer));
+}
+
+/* One with unfinished records stays open, for its locks, its metrics and its alarms. */
+static bool is_idle(const struct broker *b, const struct led_queue *q)
+{
+    if (q->takes_first || q->acks_first)
+        return false;
+    if (!q->core)
+        return b->now_ms - q->used_ms >= QUEUE_WAIT_MS;
+    return b->now_ms - q->used_ms >= QUEUE_IDLE_MS && q->payload.n == 0 &&
+           queue_stats(q->core).unfinished == 0;
+}
+
+static int64_t earlier_if_set(int64_t a, int64_t b)
+{
+    return b && b < a ? b : a;
+}
+
+static void led_queue_schedule(struct broker *b, struct led_queue *q)
+{
+    int64_t at_ms = b->now_ms + (q->decoded.stored.cap ? DECODED_KEEP_MS : QUEUE_IDLE_MS);
+    at_ms = q->core ? earlier_ms(at_ms, queue_deadline_ms(q->core)) : b->now_ms + QUEUE_WAIT_MS;
+    at_ms = earlier_if_set(earlier_if_set(at_ms, q->wake_ms), q->again_ms);
+    at_ms = earlier_if_set(at_ms, q->post.again_ms);
+    if (broker_timer_is_set(&q->timer) && q->timer.due.at_ms <= at_ms)
+        return;
+    q->timer.fire = led_queue_fire;
+    broker_timer_set(b, &q->timer, at_ms - b->now_ms);
+}
+
+static void led_queue_step(struct broker *b, struct led_queue *q)
+{
+    if (q->error || is_idle(b, q)) {
+        led_queue_close(b, q, q->error);
+        return;
+    }
+    if (q->wake_ms && q->wake_ms <= b->now_ms) {
+        q->wake_ms = 0;
+        q->stirred = true;
+    }
+    if (q->core) {
+        q->stirred |= queue_deadline_ms(q->core) <= b->now_ms;
+        queue_acks_complete(b, q, 0);
+        queue_tick(q->core, led_queue_policy(b, q), b->now_ms);
+        led_queue_trim(b, q);
+        queue_letters_step(b, q);
+    }
+    led_queue_call(b, q);
+    if (q->stirred && q->core && q->takes_first)
+        queue_take_mark(b, q->takes_first->take);
+    q->stirred = false;
+    if (b->now_ms - q->used_ms >= DECODED_KEEP_MS ||
+        q->decoded.stored.cap + q->decoded.plain.cap > DECODED_KEEP_BYTES)
+        queue_decoded_free(&q->decoded);
+    led_queue_schedule(b, q);
+}
+
+bool queues_step(struct broker *b)
+{
+    struct queues *all = &b->queues;
+    bool any = all->marked || all->takes_first;
+    while (all->marked || all->takes_first) {
+        struct led_queue *q = all->marked;
+        if (all->takes_first) {
+            queue_take_serve(b, all->takes_first);
+            continue;
+        }
+        all->marked = q->marked_next;
+        q->marked = false;
+        led_queue_step(b, q);
+    }
+    return any;
+}
+
+void queues_check_invariants(const struct broker *b)
+{
+    size_t n = 0;
+    for (const struct led_queue *q = b->queues.first; q; q = q->next, n++) {
+        ASSERT(q->partition->role == ROLE_LEADER &&
+               led_queue_find(q->partition, q->name.group) == q);
+        ASSERT(broker_timer_is_set(&q->timer) && (q->core || !q->acks_first));
+        for (const struct queue_take_part *part = q->takes_first; part; part = part->next)
+            ASSERT(part->queue == q && broker_timer_is_set(&part->take->timer));
+        if (q->core)
+            queue_check_invariants(q->core);
+    }
+    ASSERT(n == b->queues.n && !b->queues.marked && !b->queues.takes_first);
+}

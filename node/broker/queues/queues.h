@@ -1,0 +1,22 @@
+/* The queues of a broker, as the files that connect its parts see them (docs/internals/queue.md).
+ */
+#ifndef BROKER_QUEUES_QUEUES_H
+#define BROKER_QUEUES_QUEUES_H
+
+#include "broker/partitions/queue_hooks.h"
+
+extern const struct queue_hooks queue_hooks;
+
+bool queues_step(struct broker *b); /* before a step ends; false if there was nothing to do */
+void queues_free(struct broker *b); /* completes nothing */
+void queues_check_invariants(const struct broker *b);
+/* PEER_CALL_QUEUE_ASK (queue_calls.h). */
+void queues_serve_ask(struct broker *b, struct peer_incoming *in);
+
+/* ---- report.c ---- */
+
+void queues_metrics(const struct broker *b, struct bytes *out);
+/* Describes the most urgent problem of any queue. Returns false if there is none. */
+bool queues_alarm(const struct broker *b, char *text, size_t size_bytes);
+
+#endif

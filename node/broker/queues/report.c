@@ -1,0 +1,191 @@
+/* The metrics and alarms of queues. */
+#include "broker/queues/led_queue.h"
+#include "broker/queues/queues.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { LETTERS_LATE_MS = 60000, LOST_ALARM_MS = 600000, AT_RISK_PERCENT = 80 };
+
+enum gauge { HELD, WAITING, BEHIND, GIVEN_UP, OLDEST, FULL, AT_RISK, GAUGES };
+
+/* Returns 0 if there is none. */
+static int64_t oldest_age_ms(const struct broker *b, const struct led_queue *q,
+                             const struct queue_stats *s)
+{
+    int64_t time_ms = -1;
+    struct err err = {0};
+    if (s->unfinished == 0 || plog_time_at(b->store, q->partition->log, s->start, &time_ms, &err))
+        return 0;
+    return time_ms >= 0 && time_ms < b->time_ms ? b->time_ms - time_ms : 0;
+}
+
+/* Has the oldest unfinished record used most of its retention, by time or by size? */
+static bool is_at_risk(const struct led_queue *q, const struct queue_stats *s, int64_t age_ms)
+{
+    const struct contract *k = q->partition->topic->view->contract;
+    const struct plog *log = q->partition->log;
+    if (!k || s->unfinished == 0 || k->retention.cleanup == CLEANUP_COMPACT)
+        return false;
+    if (k->retention.time_ms > 0 && age_ms / AT_RISK_PERCENT >= k->retention.time_ms / 100)
+        return true;
+    int64_t end = plog_end_offset(log), offsets = end - plog_start_offset(log);
+    if (k->retention.size_bytes <= 0 || offsets <= 0)
+        return false;
+    double behind_bytes = (double)plog_size_bytes(log) * (double)(end - s->start) / (double)offsets;
+    return behind_bytes * 100 >= (double)k->retention.size_bytes * AT_RISK_PERCENT;
+}
+
+static void gauges_of(const struct broker *b, const struct led_queue *q, uint64_t *value)
+{
+    struct queue_stats s = queue_stats(q->core);
+    int64_t age_ms = oldest_age_ms(b, q, &s);
+    value[HELD] = (uint64_t)s.held;
+    value[WAITING] = (uint64_t)s.waiting;
+    value[BEHIND] = (uint64_t)s.behind;
+    value[GIVEN_UP] = (uint64_t)s.given_up;
+    value[OLDEST] = (uint64_t)age_ms / 1000;
+    value[FULL] = s.unfinished >= QUEUE_UNFINISHED_MAX;
+    value[AT_RISK] = is_at_risk(q, &s, age_ms);
+}
+
+/* ---- metrics ---- */
+
+struct row {
+    struct queue_name name;
+    uint64_t value[GAUGES];
+};
+
+static int row_compare(const void *a, const void *b)
+{
+    return queue_name_compare(&((const struct row *)a)->name, &((const struct row *)b)->name);
+}
+
+/* Returns one row for each group and topic. */
+static size_t rows_of(const struct broker *b, struct row *row)
+{
+    size_t n = 0, kept = 0;
+    for (const struct led_queue *q = b->queues.first; q; q = q->next) {
+        if (!q->core)
+            continue;
+        row[n].name = (struct queue_name){q->name.group, q->name.topic, 0};
+        gauges_of(b, q, row[n++].value);
+    }
+    qsort(row, n, sizeof *row, row_compare);
+    for (size_t i = 0; i < n; i++) {
+        if (kept == 0 || row_compare(&row[kept - 1], &row[i]) != 0) {
+            row[kept++] = row[i];
+            continue;
+        }
+        uint64_t *sum = row[kept - 1].value;
+        for (int g = 0; g < GAUGES; g++)
+            sum[g] = g != OLDEST                ? sum[g] + row[i].value[g]
+                     : sum[g] > row[i].value[g] ? sum[g]
+                                                : row[i].value[g];
+    }
+    return kept;
+}
+
+static void gauges_print(const struct broker *b, struct bytes *out)
+{
+    static const struct {
+        const char *name, *help;
+    } gauge[GAUGES] = {
+        {"writ_queue_held_records", "Records that consumers of a queue hold."},
+        {"writ_queue_waiting_records", "Records of a queue that wait for a retry."},
+        {"writ_queue_blocked_records", "Records that wait for an earlier one with their key."},
+        {"writ_queue_given_up_records", "Records that are not yet in the dead-letter topic."},
+        {"writ_queue_oldest_unfinished_seconds", "Age of the oldest unfinished record."},
+        {"writ_queue_full_partitions", "Partitions with too many unfinished records to lend more."},
+        {"writ_queue_at_risk_partitions",
+         "Partitions whose oldest unfinished record has used 80 % of its retention."},
+    };
+    struct row *row = mem_zalloc(b->queues.n + 1, sizeof *row);
+    struct bytes labels = {0};
+    size_t n = rows_of(b, row);
+    for (int g = 0; g < GAUGES; g++) {
+        metric_head(out, gauge[g].name, "gauge", gauge[g].help);
+        for (size_t i = 0; i < n; i++) {
+            bytes_clear(&labels);
+            metric_label(&labels, "topic", row[i].name.topic);
+            bytes_add_u8(&labels, ',');
+            metric_label(&labels, "group", row[i].name.group);
+            metric_line(out, gauge[g].name, bytes_cstr(&labels), row[i].value[g]);
+        }
+    }
+    bytes_free(&labels);
+    mem_free(row);
+}
+
+void queues_metrics(const struct broker *b, struct bytes *out)
+{
+    const struct queues *all = &b->queues;
+    uint64_t memory_bytes = 0;
+    for (const struct led_queue *q = all->first; q; q = q->next)
+        memory_bytes += sizeof *q + (q->core ? queue_stats(q->core).memory_bytes : 0);
+    gauges_print(b, out);
+    metric_one(out, "writ_queues", "gauge", "Queues, one for each group and partition led here.",
+               all->n);
+    metric_one(out, "writ_queue_memory_bytes", "gauge", "Memory for their unfinished records.",
+               memory_bytes);
+    metric_one(out, "writ_queue_lent_records_total", "counter", "Deliveries by queues.",
+               all->counters.lent);
+    metric_one(out, "writ_queue_accepted_records_total", "counter", "Records that were accepted.",
+               all->counters.accepted);
+    metric_one(out, "writ_queue_released_records_total", "counter",
+               "Records that were released for another attempt.", all->counters.released);
+    metric_one(out, "writ_queue_expired_locks_total", "counter", "Records whose lock expired.",
+               all->counters.lapsed);
+    metric_one(out, "writ_queue_dead_letters_total", "counter",
+               "Records that queues wrote to dead-letter topics.", all->counters.dead_letters);
+    metric_one(out, "writ_queue_dropped_records_total", "counter",
+               "Records that were given up by a queue without dead letters.",
+               all->counters.dropped);
+    metric_one(out, "writ_queue_lost_records_total", "counter",
+               "Unfinished records that retention or a deletion removed.", all->lost);
+    metric_one(out, "writ_queue_saves_total", "counter",
+               "Times the state of a queue was sent to its coordinator.", all->saves);
+    metric_one(out, "writ_queue_fenced_total", "counter",
+               "Queues that were closed because their stored state had changed.", all->fenced);
+}
+
+/* ---- alarms ---- */
+
+/* Returns NULL if there is none. */
+static const char *problem_of(const struct broker *b, const struct led_queue *q, int rank)
+{
+    uint64_t value[GAUGES];
+    if (rank == 0)
+        return q->lost_ms && b->now_ms - q->lost_ms < LOST_ALARM_MS
+                   ? "has lost unfinished records to retention or a deletion: lengthen the "
+                     "retention or shorten the retry delays"
+                   : NULL;
+    if (q->post.failing_ms && b->now_ms - q->post.failing_ms >= LETTERS_LATE_MS)
+        return "cannot write its dead letters: check the dead-letter topic and the node's log";
+    gauges_of(b, q, value);
+    if (value[FULL])
+        return "has so many unfinished records that it gets no new ones: fix the consumers that "
+               "release or hold them";
+    return value[AT_RISK] ? "has an unfinished record that retention will soon remove: process "
+                            "it or lengthen the retention"
+                          : NULL;
+}
+
+bool queues_alarm(const struct broker *b, char *text, size_t size_bytes)
+{
+    for (int rank = 0; rank < 2; rank++) {
+        for (const struct led_queue *q = b->queues.first; q; q = q->next) {
+            const char *problem = q->core ? problem_of(b, q, rank) : NULL;
+            char room[LADDER_NAME_SIZE];
+            if (!problem)
+                continue;
+            struct slice group = q->name.group;
+            group.n = group.n < LADDER_NAME_SIZE / 4 ? group.n : LADDER_NAME_SIZE / 4;
+            group = ladder_group_spell(group, room); /* a name may contain any bytes */
+            (void)snprintf(text, size_bytes, "the group %.*s on partition %d of %.*s %s",
+                           SLICE_FMT(group), q->name.partition, SLICE_FMT(q->name.topic), problem);
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,29 @@
+/* The state of the queues on partitions that this node leads. Takes and acknowledgements belong to
+ * their callers, and are linked into the lists of queues while they wait. */
+#ifndef BROKER_QUEUES_STATE_H
+#define BROKER_QUEUES_STATE_H
+
+#include "broker/pending.h"
+#include "queue/queue.h"
+
+struct led_queue;
+struct queue_take;
+struct wire_codec_scratch;
+
+struct queues {
+    struct led_queue *first; /* owned list */
+    size_t n;
+    /* What has something to do before the step ends. */
+    struct led_queue *marked;
+    struct queue_take *takes_first, *takes_last;
+
+    uint32_t turn;                    /* rotates the partition with which a take begins */
+    uint64_t holder_seed;             /* holders are known by a hash of their name */
+    int64_t ask_ms;                   /* earliest time to ask for the coordinators' topic again */
+    struct wire_codec_scratch *codec; /* owned; created on demand */
+
+    struct queue_counters counters;
+    uint64_t saves, fenced, lost;
+};
+
+#endif

@@ -1,0 +1,134 @@
+/* Takes wait in the lists of their queues, first come first served. A queue that may have records
+ * marks only its first take, and the next one when that has completed. */
+#include "broker/queues/led_queue.h"
+
+static void part_link(struct queue_take_part *part, struct led_queue *q)
+{
+    part->queue = q;
+    part->prev = q->takes_last;
+    part->next = NULL;
+    *(part->prev ? &part->prev->next : &q->takes_first) = part;
+    q->takes_last = part;
+}
+
+static void part_unlink(struct broker *b, struct queue_take_part *part)
+{
+    struct led_queue *q = part->queue;
+    if (!q)
+        return;
+    *(part->prev ? &part->prev->next : &q->takes_first) = part->next;
+    *(part->next ? &part->next->prev : &q->takes_last) = part->prev;
+    part->queue = NULL;
+    if (!part->prev && part->next)
+        led_queue_stir(b, q);
+}
+
+void queue_take_mark(struct broker *b, struct queue_take *take)
+{
+    struct queues *all = &b->queues;
+    if (take->marked)
+        return;
+    take->marked = true;
+    take->marked_prev = all->takes_last;
+    take->marked_next = NULL;
+    *(all->takes_last ? &all->takes_last->marked_next : &all->takes_first) = take;
+    all->takes_last = take;
+}
+
+static void take_unmark(struct broker *b, struct queue_take *take)
+{
+    struct queues *all = &b->queues;
+    if (!take->marked)
+        return;
+    take->marked = false;
+    *(take->marked_prev ? &take->marked_prev->marked_next : &all->takes_first) = take->marked_next;
+    *(take->marked_next ? &take->marked_next->marked_prev : &all->takes_last) = take->marked_prev;
+}
+
+void queue_take_cancel(struct broker *b, struct queue_take *take)
+{
+    if (!take->pending)
+        return;
+    take->pending = false;
+    take_unmark(b, take);
+    broker_timer_stop(b, &take->timer);
+    for (uint32_t i = 0; i < take->parts_n; i++)
+        part_unlink(b, &take->part[i]);
+}
+
+void queue_takes_fail(struct broker *b, struct led_queue *q, int16_t error)
+{
+    while (q->takes_last) {
+        struct queue_take_part *part = q->takes_last;
+        part->error = error;
+        queue_take_mark(b, part->take);
+        part_unlink(b, part);
+    }
+}
+
+static void take_fire(struct broker *b, struct broker_timer *timer)
+{
+    queue_take_mark(b, OWNER_OF(timer, struct queue_take, timer));
+}
+
+static void part_join(struct broker *b, struct queue_take_part *part)
+{
+    const struct queue_take *take = part->take;
+    struct partition *p = led_queue_partition(b, &part->topic, part->partition, &part->error);
+    struct led_queue *q =
+        p ? led_queue_get(b, p, take->group, &take->settings, &part->error) : NULL;
+    if (q)
+        part_link(part, q);
+}
+
+void queue_take(struct broker *b, struct queue_take *take)
+{
+    ASSERT(take->done && !take->pending);
+    take->pending = true;
+    take->until_ms = b->now_ms + (take->wait_ms > 0 && take->max_records > 0 ? take->wait_ms : 0);
+    take->load_until_ms = b->now_ms + QUEUE_WAIT_MS;
+    take->timer.fire = take_fire;
+    for (uint32_t i = 0; i < take->parts_n; i++) {
+        struct queue_take_part *part = &take->part[i];
+        *part = (struct queue_take_part){
+            .topic = part->topic, .partition = part->partition, .take = take};
+        part_join(b, part);
+    }
+    queue_take_mark(b, take);
+}
+
+/* Is there work under way after which the part may have records that exist already? */
+static bool part_is_busy(const struct broker *b, const struct queue_take_part *part)
+{
+    const struct led_queue *q = part->queue;
+    return q && (!q->core || q->read.id || (q->wake_ms && q->wake_ms <= b->now_ms + 1));
+}
+
+void queue_take_serve(struct broker *b, struct queue_take *take)
+{
+    struct queue_room room = {.records = take->max_records, .bytes = take->max_bytes};
+    uint32_t first = take->parts_n ? (uint32_t)(random_mix(b->queues.turn++) % take->parts_n) : 0;
+    bool failed = false, busy = false, overdue = b->now_ms >= take->load_until_ms;
+    take_unmark(b, take);
+    for (uint32_t i = 0; i < take->parts_n; i++) {
+        struct queue_take_part *part = &take->part[(first + i) % take->parts_n];
+        struct led_queue *q = part->queue;
+        if (q && q->core && !q->error && room.records > 0) {
+            led_queue_lend(b, part, &room);
+            led_queue_mark(b, q);
+        } else if (q && !q->core && overdue) {
+            part->error = WIRE_E_COORDINATOR_NOT_AVAILABLE;
+        }
+        failed |= part->error != 0;
+        busy |= part_is_busy(b, part);
+    }
+    int64_t until_ms = take->until_ms;
+    if (busy && !overdue) /* looks again soon, in case it is not the first of that queue */
+        until_ms = earlier_ms(take->load_until_ms, b->now_ms + QUEUE_AGAIN_MS);
+    if (room.lent == 0 && !failed && b->now_ms < until_ms) {
+        broker_timer_set(b, &take->timer, until_ms - b->now_ms);
+        return;
+    }
+    queue_take_cancel(b, take);
+    take->done(b, take);
+}

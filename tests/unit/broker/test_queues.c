@@ -1,0 +1,360 @@
+/* Queues on one broker: lending, locks, retries, dead letters, ordering and restarts. */
+#include "queue_client.h"
+#include "transactional.h"
+
+#define DEAD JOBS ".dead.mail"
+
+static void apply_jobs(struct shop *s, const char *fields)
+{
+    char contract[512];
+    (void)snprintf(contract, sizeof contract,
+                   ",{\"kind\":\"Topic\",\"name\":\"" JOBS "\",\"team\":\"orders\","
+                   "\"value\":{\"format\":\"bytes\"}%s}",
+                   fields);
+    shop_apply(s, contract);
+}
+
+static struct shop open_jobs(uint64_t seed, const char *fields)
+{
+    struct shop s = shop_open(&(struct world_options){.seed = seed, .groups_partitions = 2});
+    apply_jobs(&s, fields);
+    return s;
+}
+
+/* One batch with a record for each letter, which is its key, its value and its ID. */
+static void put_jobs(struct shop *s, int32_t partition, const char *letters)
+{
+    struct client_producer none = CLIENT_PRODUCER_NONE;
+    struct client_record record[32];
+    struct wire_record_header id[32];
+    char key[32][2] = {{0}};
+    size_t n = strlen(letters);
+    for (size_t i = 0; i < n; i++) {
+        key[i][0] = letters[i];
+        id[i] = (struct wire_record_header){SLICE_LIT("id"), slice_str(key[i])};
+        record[i] = (struct client_record){key[i], slice_str(key[i]), &id[i], .headers_n = 1};
+    }
+    assert_int_equal(client_produce(s->w, s->conn, JOBS, partition, &none, record, n).error, 0);
+}
+
+static void crash(struct shop *s)
+{
+    world_crash(s->w);
+    world_start(s->w, NULL);
+    s->conn = world_connect(s->w);
+}
+
+static bool metrics_have(struct shop *s, const char *line)
+{
+    struct bytes text = {0};
+    broker_metrics(world_broker(s->w), &text);
+    bool has = strstr(bytes_cstr(&text), line) != NULL;
+    bytes_free(&text);
+    return has;
+}
+
+static void test_each_record_goes_to_one_holder_until_it_is_accepted(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, "");
+    struct worker a = worker_of(s.w, "a"), b = worker_of(s.w, "b"), other = worker_of(s.w, "c");
+    put_jobs(&s, 0, "abcd");
+    put_jobs(&s, 0, "ef");
+    assert_string_equal(take(&a, 3), "0-2x1");
+    assert_string_equal(a.values, "a,b,c,");
+    assert_string_equal(take(&b, 9), "3-5x1");
+    assert_string_equal(b.values, "d,e,f,");
+    assert_int_equal(answer(&b, 2, 3, QUEUE_ACCEPT), WIRE_E_INVALID_RECORD_STATE);
+    assert_int_equal(answer(&b, 3, 4, QUEUE_ACCEPT), 0);
+    assert_int_equal(answer(&b, 3, 4, QUEUE_ACCEPT), WIRE_E_INVALID_RECORD_STATE);
+    assert_int_equal(answer(&a, 0, 0, QUEUE_RELEASE), 0);
+    assert_int_equal(answer(&a, 1, 1, QUEUE_RETURN), 0);
+    assert_int_equal(answer(&a, 2, 2, QUEUE_REJECT), 0);
+    assert_string_equal(take(&b, 9), "0-0x2 1-1x1");
+    crash(&s);
+    assert_int_equal(answer(&b, 0, 0, QUEUE_ACCEPT), WIRE_E_INVALID_RECORD_STATE);
+    assert_string_equal(take(&b, 9), "0-0x2 1-1x1 5-5x1");
+    other.group = "print";
+    other.loose = true;
+    assert_string_equal(take(&other, 1), "0-3x1");
+    assert_null(topic_by_name(world_broker(s.w), SLICE_LIT(DEAD)));
+    world_free(s.w);
+}
+
+static void test_a_group_begins_where_its_first_take_says(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, "");
+    struct worker a = worker_of(s.w, "a"), b = worker_of(s.w, "b");
+    put_jobs(&s, 0, "ab");
+    world_run_ms(s.w, 1000);
+    b.group = "print";
+    b.settings = (struct queue_settings){.start = QUEUE_START_TIME, .start_ms = world_now_ms(s.w)};
+    put_jobs(&s, 0, "c");
+    assert_string_equal(take(&b, 9), "2-2x1");
+    a.settings.start = QUEUE_START_LATEST;
+    assert_string_equal(take(&a, 9), "");
+    put_jobs(&s, 0, "d");
+    crash(&s);
+    assert_string_equal(take(&a, 9), "3-3x1");
+    apply_jobs(&s, ",\"partitions\":2");
+    put_jobs(&s, 1, "e"); /* before the group has noticed the new partition */
+    a.partition = 1;
+    assert_string_equal(take(&a, 9), "0-0x1");
+    world_free(s.w);
+}
+
+static void test_waiting_takes_divide_what_arrives(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, "");
+    struct worker k[3] = {worker_of(s.w, "a"), worker_of(s.w, "b"), worker_of(s.w, "c")};
+    assert_string_equal(take(&k[0], 0), "");
+    for (int i = 0; i < 3; i++) {
+        k[i].wait_ms = 5000;
+        take_begin(&k[i], 100);
+    }
+    put_jobs(&s, 0, "abcdef");
+    world_run_ms(s.w, 5);
+    assert_string_equal(k[0].values, "a,b,");
+    assert_string_equal(k[1].values, "c,d,");
+    assert_string_equal(k[2].values, "e,f,");
+    int64_t from_ms = world_now_ms(s.w);
+    assert_string_equal(take(&k[0], 1), "");
+    assert_in_range(world_now_ms(s.w) - from_ms, 5000, 5010);
+    world_free(s.w);
+}
+
+static void test_a_lock_lapses_unless_it_is_renewed(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, "");
+    struct worker a = worker_of(s.w, "a"), b = worker_of(s.w, "b");
+    a.settings = b.settings = (struct queue_settings){QUEUE_START_EARLIEST, 0, 1000, .attempts = 3};
+    b.wait_ms = 5000;
+    put_jobs(&s, 0, "abc");
+    assert_string_equal(take(&a, 9), "0-2x1");
+    world_run_ms(s.w, 900);
+    assert_int_equal(answer(&a, 0, 0, QUEUE_RENEW), 0);
+    assert_string_equal(take(&b, 9), "1-2x2");
+    assert_int_equal(answer(&a, 1, 1, QUEUE_ACCEPT), WIRE_E_INVALID_RECORD_STATE);
+    assert_int_equal(answer(&a, 0, 0, QUEUE_ACCEPT), 0);
+    assert_string_equal(take(&b, 9), "1-1x3"); /* one of the two may have crashed its holders */
+    assert_string_equal(take(&b, 9), "2-2x3");
+    assert_string_equal(take(&b, 9), "");
+    assert_true(metrics_have(&s, "\nwrit_queue_dropped_records_total 2\n"));
+    world_free(s.w);
+}
+
+static struct slice header_of(const struct client_fetched *got, const char *name)
+{
+    struct slice value;
+    assert_true(wire_record_header_find(&got->record, name, &value));
+    return value;
+}
+
+static void test_a_released_record_waits_durably_and_ends_as_a_dead_letter(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, ",\"retry\":[\"2s\",\"20d\"],\"retention\":{\"time\":\"22d\"}");
+    struct worker a = worker_of(s.w, "a");
+    struct client_fetched got[4];
+    put_jobs(&s, 0, "ab");
+    assert_string_equal(take(&a, 1), "0-0x1");
+    assert_int_equal(answer(&a, 0, 0, QUEUE_RELEASE), 0);
+    int64_t from_ms = world_now_ms(s.w);
+    assert_string_equal(take(&a, 9), "1-1x1");
+    assert_int_equal(answer(&a, 1, 1, QUEUE_ACCEPT), 0);
+    crash(&s);
+    a.wait_ms = 5000;
+    assert_string_equal(take(&a, 9), "0-0x2");
+    assert_in_range(world_now_ms(s.w) - from_ms, 1980, 2020);
+    assert_int_equal(answer(&a, 0, 0, QUEUE_RELEASE), 0);
+    world_crash(s.w);
+    world_set_time(s.w, INT64_C(20) * 86400000 - 8000);
+    world_start(s.w, NULL);
+    s.conn = world_connect(s.w);
+    assert_string_equal(take(&a, 9), "");
+    assert_true(metrics_have(&s, "waiting_records{topic=\"" JOBS "\",group=\"mail\"} 1\n"));
+    assert_true(metrics_have(&s, "at_risk_partitions{topic=\"" JOBS "\",group=\"mail\"} 1\n"));
+    assert_string_equal(take(&a, 9), "0-0x3");
+    assert_int_equal(answer(&a, 0, 0, QUEUE_RELEASE), 0);
+    assert_string_equal(take(&a, 9), "");
+    assert_int_equal(client_read_all(s.w, s.conn, DEAD, 0, 0, got, 4), 1);
+    assert_true(slice_eq_str(got[0].key, "a") && slice_eq_str(got[0].value, "a"));
+    assert_true(slice_eq_str(header_of(got, "writ-retry-origin"), JOBS "/0/0"));
+    assert_true(slice_eq_str(header_of(got, "writ-retry-reason"), "no such address"));
+    assert_true(slice_eq_str(header_of(got, "writ-retry-by"), "ann"));
+    assert_true(slice_eq_str(header_of(got, "__dlq.errors.delivery.count"), "3"));
+    assert_null(topic_by_name(world_broker(s.w), SLICE_LIT(JOBS ".retry-1.mail")));
+    assert_int_equal(offsets(&a, QUEUE_OFFSETS_DESCRIBE, 0).start, 2);
+    world_free(s.w);
+}
+
+static void test_a_dead_letter_is_stored_once_wherever_the_power_fails(void **state)
+{
+    (void)state;
+    for (int steps = 0; steps < 40; steps++) {
+        struct shop s = open_jobs((uint64_t)steps + 1, ",\"queue\":{\"dead_letters\":\"keep\"}");
+        struct worker a = worker_of(s.w, "a");
+        struct client_fetched got[8];
+        put_jobs(&s, 0, "abc");
+        assert_string_equal(take(&a, 9), "0-2x1");
+        answer_begin(&a, 0, 2, QUEUE_REJECT);
+        for (int i = 0; i < steps; i++)
+            world_step(s.w);
+        bool acknowledged = a.done;
+        crash(&s);
+        a = worker_of(s.w, "a");
+        if (*take(&a, 9)) {
+            assert_false(acknowledged);
+            assert_int_equal(answer(&a, 0, 2, QUEUE_REJECT), 0);
+        }
+        world_run_ms(s.w, 1000);
+        assert_int_equal(client_read_all(s.w, s.conn, DEAD, 0, 0, got, 8), 3);
+        world_free(s.w);
+    }
+}
+
+static void test_a_record_waits_for_the_earlier_ones_of_its_key(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, ",\"queue\":{\"ordering\":\"key\"},\"retry\":[\"1s\"]");
+    struct worker a = worker_of(s.w, "a");
+    put_jobs(&s, 0, "aab");
+    put_jobs(&s, 0, "bac");
+    assert_string_equal(take(&a, 9), "0-0x1 2-2x1 5-5x1");
+    assert_int_equal(answer(&a, 0, 0, QUEUE_RELEASE), 0);
+    assert_int_equal(answer(&a, 2, 2, QUEUE_ACCEPT), 0);
+    assert_string_equal(take(&a, 9), "3-3x1");
+    crash(&s);
+    assert_string_equal(take(&a, 9), "3-3x1 5-5x1");
+    a.wait_ms = 5000;
+    assert_string_equal(take(&a, 9), "0-0x2");
+    assert_int_equal(answer(&a, 0, 0, QUEUE_REJECT), 0);
+    assert_string_equal(take(&a, 9), "1-1x1");
+    assert_int_equal(answer(&a, 1, 1, QUEUE_ACCEPT), 0);
+    assert_string_equal(take(&a, 9), "4-4x1");
+    world_free(s.w);
+}
+
+static void test_a_few_records_of_a_large_batch_are_sent_without_the_rest(void **state)
+{
+    (void)state;
+    for (int codec = WIRE_CODEC_NONE; codec <= WIRE_CODEC_GZIP; codec++) {
+        struct shop s = open_jobs(1, "");
+        struct worker a = worker_of(s.w, "a");
+        struct client_producer producer = CLIENT_PRODUCER_NONE;
+        struct client_record record[200];
+        static char value[200][200];
+        for (int i = 0; i < 200; i++) {
+            for (int k = snprintf(value[i], sizeof value[i], "job %04d", i); k < 200; k++)
+                value[i][k] = (char)world_random(s.w, 256);
+            record[i] = (struct client_record){.value = slice_of(value[i], sizeof value[i])};
+        }
+        producer.codec = codec;
+        assert_int_equal(client_produce(s.w, s.conn, JOBS, 0, &producer, record, 200).error, 0);
+        assert_string_equal(take(&a, 150), "0-149x1");
+        assert_int_equal(answer(&a, 7, 7, QUEUE_RELEASE), 0);
+        assert_string_equal(take(&a, 2), "7-7x2 150-150x1");
+        assert_string_equal(a.values, "job 0007,job 0150,");
+        assert_in_range(a.part.size_bytes, 400, 600);
+        world_free(s.w);
+    }
+}
+
+static void test_gaps_markers_and_aborted_records_are_not_lent(void **state)
+{
+    (void)state;
+    struct world *w = open_world(1);
+    struct app p = producer(w, "p");
+    struct worker a = worker_of(w, "a"), all = worker_of(w, "b");
+    a.topic = all.topic = T;
+    a.settings.committed = true;
+    all.group = "print";
+    write_to(&p, 0, "x");
+    assert_int_equal(end(&p, false), 0);
+    world_run_ms(w, 50);
+    write_to(&p, 0, "y");
+    assert_string_equal(take(&a, 9), "");
+    assert_string_equal(take(&all, 9), "0-0x1 2-2x1");
+    assert_int_equal(end(&p, true), 0);
+    a.wait_ms = 1000;
+    assert_string_equal(take(&a, 9), "2-2x1");
+    assert_int_equal(answer(&a, 2, 2, QUEUE_ACCEPT), 0);
+    assert_int_equal(offsets(&a, QUEUE_OFFSETS_DESCRIBE, 0).lag, 0);
+    world_free(w);
+
+    struct shop s =
+        open_jobs(1, ",\"once\":{\"id\":\"header\",\"header\":\"id\",\"window\":\"1h\"}");
+    a = worker_of(s.w, "a");
+    put_jobs(&s, 0, "ab");
+    put_jobs(&s, 0, "acbda");
+    put_jobs(&s, 0, "e");
+    take(&a, 4);
+    assert_string_equal(a.values, "a,b,c,d,");
+    take(&a, 4);
+    assert_string_equal(a.values, "e,");
+    assert_true(metrics_have(&s, "\nwrit_queue_lent_records_total 5\n"));
+    world_free(s.w);
+}
+
+static void test_offsets_are_described_altered_and_deleted(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, "");
+    struct worker a = worker_of(s.w, "a");
+    put_jobs(&s, 0, "abcde");
+    assert_string_equal(take(&a, 4), "0-3x1");
+    assert_int_equal(answer(&a, 2, 3, QUEUE_ACCEPT), 0);
+    assert_int_equal(answer(&a, 0, 0, QUEUE_ACCEPT), 0);
+    struct queue_offsets_item told = offsets(&a, QUEUE_OFFSETS_DESCRIBE, 0);
+    assert_true(told.start == 1 && told.lag == 2);
+    assert_int_equal(offsets(&a, QUEUE_OFFSETS_ALTER, 3).error, 0);
+    assert_int_equal(answer(&a, 1, 1, QUEUE_ACCEPT), WIRE_E_INVALID_RECORD_STATE);
+    assert_string_equal(take(&a, 9), "3-4x1");
+    assert_int_equal(offsets(&a, QUEUE_OFFSETS_ALTER, 1000).error, 0);
+    assert_string_equal(take(&a, 9), "");
+    put_jobs(&s, 0, "f");
+    assert_string_equal(take(&a, 9), "5-5x1");
+    assert_int_equal(offsets(&a, QUEUE_OFFSETS_DELETE, 0).error, 0);
+    crash(&s);
+    world_run_ms(s.w, 100);
+    assert_int_equal(offsets(&a, QUEUE_OFFSETS_DESCRIBE, 0).start, -1);
+    assert_string_equal(take(&a, 9), "0-5x1");
+    world_free(s.w);
+}
+
+static void test_records_that_leave_the_log_are_counted_as_lost(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, ",\"retry\":[\"1h\"],\"retention\":{\"time\":\"10s\"}");
+    struct worker a = worker_of(s.w, "a");
+    put_jobs(&s, 0, "abc");
+    assert_string_equal(take(&a, 2), "0-1x1");
+    assert_int_equal(answer(&a, 0, 1, QUEUE_RELEASE), 0);
+    world_run_ms(s.w, 900000);
+    assert_true(metrics_have(&s, "\nwrit_queue_lost_records_total 3\n"));
+    s.conn = world_connect(s.w);
+    put_jobs(&s, 0, "d");
+    assert_string_equal(take(&a, 9), "3-3x1");
+    world_free(s.w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_each_record_goes_to_one_holder_until_it_is_accepted),
+        cmocka_unit_test(test_a_group_begins_where_its_first_take_says),
+        cmocka_unit_test(test_waiting_takes_divide_what_arrives),
+        cmocka_unit_test(test_a_lock_lapses_unless_it_is_renewed),
+        cmocka_unit_test(test_a_released_record_waits_durably_and_ends_as_a_dead_letter),
+        cmocka_unit_test(test_a_dead_letter_is_stored_once_wherever_the_power_fails),
+        cmocka_unit_test(test_a_record_waits_for_the_earlier_ones_of_its_key),
+        cmocka_unit_test(test_a_few_records_of_a_large_batch_are_sent_without_the_rest),
+        cmocka_unit_test(test_gaps_markers_and_aborted_records_are_not_lent),
+        cmocka_unit_test(test_offsets_are_described_altered_and_deleted),
+        cmocka_unit_test(test_records_that_leave_the_log_are_counted_as_lost),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
