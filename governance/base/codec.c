@@ -85,34 +85,42 @@ void base64_add(struct bytes *out, struct slice in)
         base64_encode(out, in, base64_plain, true);
 }
 
-static int base64_digit(uint8_t c, const char *alphabet)
-{
-    if (c >= 'A' && c <= 'Z')
-        return c - 'A';
-    if (c >= 'a' && c <= 'z')
-        return c - 'a' + 26;
-    if (c >= '0' && c <= '9')
-        return c - '0' + 52;
-    if (c == (uint8_t)alphabet[62])
-        return 62;
-    if (c == (uint8_t)alphabet[63])
-        return 63;
-    return -1;
-}
+/* A character's value plus 64, or 0 if it is not in the alphabet. A table is several times faster
+ * than comparisons, whose branches cannot be predicted for signatures and hashes. */
+#define RUN2(c, v) [c] = 64 + (v), [(c) + 1] = 65 + (v)
+#define RUN10(c, v)                                                                                \
+    RUN2(c, v), RUN2((c) + 2, (v) + 2), RUN2((c) + 4, (v) + 4), RUN2((c) + 6, (v) + 6),            \
+        RUN2((c) + 8, (v) + 8)
+#define RUN26(c, v)                                                                                \
+    RUN10(c, v), RUN10((c) + 10, (v) + 10), RUN2((c) + 20, (v) + 20), RUN2((c) + 22, (v) + 22),    \
+        RUN2((c) + 24, (v) + 24)
+#define LETTERS_AND_DIGITS RUN26('A', 0), RUN26('a', 26), RUN10('0', 52)
+static const uint8_t base64_plain_values[256] = {LETTERS_AND_DIGITS, ['+'] = 126, ['/'] = 127};
+static const uint8_t base64_url_values[256] = {LETTERS_AND_DIGITS, ['-'] = 126, ['_'] = 127};
 
 /* Unpadded text; the caller has checked that out has room for n * 3 / 4 bytes. */
-static bool base64_decode(struct slice in, const char *alphabet, uint8_t *out, size_t *out_n)
+static bool base64_decode(struct slice in, const uint8_t *values, uint8_t *out, size_t *out_n)
 {
     if (in.n % 4 == 1)
         return false;
+    size_t i = 0, n = 0;
+    for (; in.n - i >= 4; i += 4, n += 3) {
+        uint32_t a = values[in.p[i]], b = values[in.p[i + 1]], c = values[in.p[i + 2]],
+                 d = values[in.p[i + 3]];
+        if ((a & b & c & d & 64) == 0)
+            return false;
+        uint32_t group = (a & 63) << 18 | (b & 63) << 12 | (c & 63) << 6 | (d & 63);
+        out[n] = (uint8_t)(group >> 16);
+        out[n + 1] = (uint8_t)(group >> 8);
+        out[n + 2] = (uint8_t)group;
+    }
     uint32_t v = 0;
     unsigned bits = 0;
-    size_t n = 0;
-    for (size_t i = 0; i < in.n; i++) {
-        int d = base64_digit(in.p[i], alphabet);
-        if (d < 0)
+    for (; i < in.n; i++) {
+        uint32_t d = values[in.p[i]];
+        if (d == 0)
             return false;
-        v = (v << 6 | (uint32_t)d) & 0xffff;
+        v = v << 6 | (d & 63);
         bits += 6;
         if (bits >= 8) {
             bits -= 8;
@@ -132,7 +140,7 @@ bool base64url_get(struct slice in, uint8_t *out, size_t out_cap, size_t *out_n)
 {
     if (in.n % 4 == 1 || base64_decoded_size(in.n) > out_cap)
         return false;
-    return base64_decode(in, base64_url, out, out_n);
+    return base64_decode(in, base64_url_values, out, out_n);
 }
 
 bool base64_get(struct slice in, struct bytes *out)
@@ -143,7 +151,7 @@ bool base64_get(struct slice in, struct bytes *out)
         in.n--;
     bytes_reserve(out, base64_decoded_size(in.n) + 1);
     size_t n;
-    if (!base64_decode(in, base64_plain, out->p + out->n, &n))
+    if (!base64_decode(in, base64_plain_values, out->p + out->n, &n))
         return false;
     out->n += n;
     return true;
