@@ -80,6 +80,114 @@ def written(r):
             "headers": [[n, e(v)] for n, v in r["headers"]]}
 
 
+def tree_hash(leaves):
+    """MTH of RFC 9162, section 2.1.1, written as there."""
+    if len(leaves) == 1:
+        return hashlib.sha256(b"\0" + leaves[0]).digest()
+    k = 1 << (len(leaves) - 1).bit_length() - 1
+    return hashlib.sha256(b"\1" + tree_hash(leaves[:k]) + tree_hash(leaves[k:])).digest()
+
+
+def tree_path(m, leaves):
+    """PATH of RFC 9162, section 2.1.3.1."""
+    if len(leaves) == 1:
+        return b""
+    k = 1 << (len(leaves) - 1).bit_length() - 1
+    if m < k:
+        return tree_path(m, leaves[:k]) + tree_hash(leaves[k:])
+    return tree_path(m - k, leaves[k:]) + tree_hash(leaves[:k])
+
+
+class Group:
+    def __init__(self, seed, records, key=KEYS[0], names=(), **changes):
+        self.records, self.key, self.names = records, key, list(names)
+        self.jti = [hashlib.sha256(b"%s %d" % (seed, i)).digest()[:12] for i in range(len(records))]
+        self.ctx = [context(r["topic"], r["key"], r["value"], r["headers"], names) for r in records]
+        self.leaves = [j + c + (r["value"] or b"") for j, c, r in zip(self.jti, self.ctx, records)]
+        p = {"alg": "EdDSA", "b64": False, "crit": ["b64", "leaves"], "kid": key.kid, "iat": IAT,
+             "leaves": len(records), "sh": self.names or ..., **changes}
+        self.root = tree_hash(self.leaves)
+        self.jws = sign({"value": self.root}, key, compact({k: v for k, v in p.items() if v is not ...}))
+
+    def path(self, i):
+        return tree_path(i, self.leaves)
+
+    def header(self, i, **changes):
+        part = {"jws": self.jws, "index": i, "jti": self.jti[i], "ctx": self.ctx[i], "path": self.path(i), **changes}
+        return part["jws"] + "~" + b64(struct.pack(">H", part["index"]) + part["jti"] + part["ctx"] + part["path"])
+
+
+def orders(n):
+    return [record("shop.orders", b"o-%d" % i, b'{"n":%d}' % i, [("trace", b"t-%d" % i)]) for i in range(n)]
+
+
+def groups():
+    mixed = [record("a", None, None), record("b", b"", b""), record("a", b"k", bytes(range(256)), [("h", None)]),
+             record("c", b"k", b"v", [("h", b"1"), ("x", b""), ("h", b"2")])]
+    made = {f"{n} records": Group(b"size %d" % n, orders(n)) for n in (1, 2, 3, 5, 7, 13)}
+    made["several topics, nulls and covered headers"] = Group(b"mixed", mixed, KEYS[1], ["h", "absent"])
+    made["equal records"] = Group(b"equal", orders(1) * 2)
+    return [{"name": name, "kid": g.key.kid, "iat": IAT, "sh": g.names, "records": list(map(written, g.records)),
+             "jti": list(map(b64, g.jti)), "headers": [g.header(i) for i in range(len(g.records))]}
+            for name, g in made.items()]
+
+
+def group_threats():
+    """Each is derived from the group "7 records", so that a verifier can be tested with that root in its cache."""
+    r = orders(7)
+    g, other, covered = Group(b"size 7", r), Group(b"other", r), Group(b"covered", r, names=["trace"])
+    variant = lambda **c: Group(b"size 7", r, **c).header(2)
+    unsigned = lambda **c: g.header(2, jws=Group(b"size 7", r, **c).jws.split("..")[0] + ".." + g.jws.split("..")[1])
+    flip = lambda data, at: data[:at] + bytes([data[at] ^ 1]) + data[at + 1:]
+    moved = {**r[2], "topic": "shop.refunds"}
+    single = sign({"value": g.root}, KEYS[0], compact(protected(record("t", None, g.root), KEYS[0], g.jti[0])))
+    inner = tree_hash(g.leaves[4:5]) + tree_hash(g.leaves[5:6])  # what the parent of leaves 4 and 5 hashes
+    cases = [
+        ("a path moved to another record", "context", r[3], g.header(2)),
+        ("a path moved to another record with the same key", "invalid", {**r[2], "value": r[3]["value"]}, g.header(2)),
+        ("a path moved to another record, with its context", "invalid", r[3], g.header(3, path=g.path(2))),
+        ("a path moved to another index", "invalid", r[2], g.header(2, index=3)),
+        ("a path moved to another tree", "invalid", r[2], g.header(2, jws=other.jws)),
+        ("a path taken from another tree", "invalid", r[2], g.header(2, path=other.path(2))),
+        ("a path moved to another topic", "context", moved, g.header(2)),
+        ("a path moved to another topic, with its context", "invalid", moved,
+         g.header(2, ctx=context("shop.refunds", moved["key"], b"", [], []))),
+        ("a covered header altered", "context", {**r[2], "headers": [("trace", b"x")]}, covered.header(2)),
+        ("a new jti for a replay", "invalid", r[2], g.header(2, jti=flip(g.jti[2], 0))),
+        *((f"hash {i} of the path altered", "invalid", r[2], g.header(2, path=flip(g.path(2), 32 * i))) for i in range(3)),
+        ("a path truncated by a hash", "malformed", r[2], g.header(2, path=g.path(2)[:-32])),
+        ("a path truncated by a byte", "malformed", r[2], g.header(2, path=g.path(2)[:-1])),
+        ("an empty path", "malformed", r[2], g.header(2, path=b"")),
+        ("a path too long by a hash", "malformed", r[6], g.header(6, path=g.path(6) + bytes(32))),
+        ("a path too long by a byte", "malformed", r[2], g.header(2, path=g.path(2) + b"\0")),
+        ("a path too long for any group", "malformed", r[2], g.header(2, path=bytes(32 * 40))),
+        ("an inner node presented as a leaf", "malformed", {**r[4], "value": inner[44:]},
+         g.header(4, jti=inner[:12], ctx=inner[12:44], path=g.path(4)[32:])),
+        ("an index beyond the group", "malformed", r[6], g.header(6, index=7)),
+        ("an index with a high bit", "malformed", r[2], g.header(2, index=0x8002)),
+        ("the size altered", "invalid", r[2], unsigned(leaves=8)),
+        ("the time altered", "invalid", r[2], unsigned(iat=IAT + 1)),
+        ("another key's signature", "invalid", r[2], variant(key=KEYS[1]).replace(
+            Group(b"size 7", r, KEYS[1]).jws.split("..")[0], g.jws.split("..")[0])),
+        ("a root presented as a single signature", "malformed", record("t", None, g.root), g.jws),
+        ("a single signature presented as a root", "malformed", r[2], g.header(2, jws=single)),
+        ("an empty proof", "malformed", r[2], g.jws + "~"),
+        ("a proof without its context", "malformed", r[2], g.header(2, ctx=b"", path=b"")),
+        ("two proofs", "malformed", r[2], g.header(2) + "~" + g.header(3).split("~")[1]),
+        ("a padded proof", "malformed", r[2], g.header(2) + "=="),
+        ("unused bits set in the proof", "malformed", r[2], g.header(2)[:-1] + chr(ord(g.header(2)[-1]) + 1)),
+        ("alg none", "algorithm", r[2], variant(alg="none")),
+        *((f"leaves {json.dumps(n)}", "malformed", r[2], variant(leaves=n)) for n in (0, -1, 1025, 7.5, "7", True, None)),
+        ("no leaves", "malformed", r[2], variant(leaves=...)),
+        ("leaves not critical", "malformed", r[2], variant(crit=["b64"])),
+        ("crit in another order", "malformed", r[2], variant(crit=["leaves", "b64"])),
+        ("jti in the protected header", "malformed", r[2], variant(jti=b64(g.jti[2]))),
+        ("ctx in the protected header", "malformed", r[2], variant(ctx=b64(g.ctx[2]))),
+    ]
+    return [{"name": name, "status": status, "record": written(rec), "kid": KEYS[0].kid, "lax": False,
+             "header": header} for name, status, rec, header in cases]
+
+
 def main():
     order = record("shop.orders.placed", b"o-1", b'{"id":"o-1","total":12.5}',
                    [("traceparent", b"00-aa-bb-01"), ("other", b"x")])
@@ -122,6 +230,8 @@ def main():
          text=lambda p: compact(p).replace('"alg":"EdDSA"', '"\\u0061lg":"Ed\\u0044SA"'))
     good("unknown members", order,
          text=lambda p: compact({**p, "x": [{"y": [1.5e3, None, True]}, -0.1], "typ": "writ"}))
+
+    good("leaves, which version 1 ignores", order, text=lambda p: compact({**p, "leaves": "x"}))
 
     p = protected(order, KEYS[0], jti(100))
     h = sign(order, KEYS[0], compact(p))
@@ -184,7 +294,8 @@ def main():
         head + ".." + b64(raw[:32] + s.to_bytes(32, "little")))
     json.dump({"about": "Made by make_vectors.py; docs/reference/signatures.md says what they mean.",
                "keys": [{"kid": k.kid, "seed": b64(k.seed), "public": b64(k.public)} for k in KEYS],
-               "accept": accept, "refuse": refuse}, sys.stdout, indent=1)
+               "accept": accept, "refuse": refuse, "groups": groups(), "group_threats": group_threats()},
+              sys.stdout, indent=1)
     print()
 
 

@@ -12,6 +12,7 @@
 
 #define WRIT_SIGNATURE_HEADER "x-jws-signature"
 enum { WRIT_SIGNATURE_SIZE = 1025, WRIT_KID_SIZE = 129, WRIT_NAMES_MAX = 16 };
+enum { WRIT_GROUP_MAX = 1024, WRIT_GROUP_SIGNATURE_SIZE = 1537 };
 
 struct writ_bytes {
     const void *p; /* NULL: null, which is not the same as empty */
@@ -66,6 +67,22 @@ enum writ_status writ_sign_at(const struct writ_record *r, const char *kid,
                               const unsigned char secret_key[64], const char *const *cover,
                               size_t cover_n, int64_t iat_ms, const unsigned char jti[12],
                               char out[WRIT_SIGNATURE_SIZE]);
+
+/* Writes the header's value for each of n records, with one signature for every WRIT_GROUP_MAX
+ * records. The contracts need `signing.groups: allow`. WRIT_MALFORMED: kid and names are too long,
+ * or there is no memory. */
+enum writ_status writ_sign_many(const struct writ_record *r, size_t n, const char *kid,
+                                const unsigned char secret_key[64], const char *const *cover,
+                                size_t cover_n, char (*out)[WRIT_GROUP_SIGNATURE_SIZE]);
+/* The same with a given time and given ids, 12 bytes for each record. */
+enum writ_status writ_sign_many_at(const struct writ_record *r, size_t n, const char *kid,
+                                   const unsigned char secret_key[64], const char *const *cover,
+                                   size_t cover_n, int64_t iat_ms, const unsigned char *jti,
+                                   char (*out)[WRIT_GROUP_SIGNATURE_SIZE]);
+
+/* Hashes a leaf (prefix 0) or an inner node (prefix 1), as in RFC 9162, section 2.1. */
+void writ_tree_hash(unsigned char prefix, struct writ_bytes first, struct writ_bytes second,
+                    unsigned char out[32]);
 
 /* SHA-256 over topic, key, null-ness and the covered headers (docs/reference/signatures.md, "ctx").
  */

@@ -41,6 +41,7 @@ import java.security.spec.X509EncodedKeySpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -54,7 +55,10 @@ import java.util.regex.Pattern;
 
 public final class WritSign {
     public static final String HEADER = "x-jws-signature";
-    private static final Pattern SHAPE = Pattern.compile("([A-Za-z0-9_-]+)\\.\\.([A-Za-z0-9_-]{86})");
+    /** The largest number of records that one signature covers. */
+    public static final int GROUP_MAX = 1024;
+    private static final Pattern SHAPE =
+        Pattern.compile("([A-Za-z0-9_-]+)\\.\\.([A-Za-z0-9_-]{86})(?:~([A-Za-z0-9_-]{62,488}))?");
     private static final byte[] X509 = {0x30, 0x2a, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 3, 0x21, 0}; // RFC 8410
     private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -62,6 +66,9 @@ public final class WritSign {
 
     /** A record's header; value may be null. */
     public record Header(String name, byte[] value) {}
+
+    /** A record for signMany; key and value may be null. */
+    public record Message(String topic, byte[] key, byte[] value, List<Header> headers) {}
 
     /** The 32 bytes of the public key that was valid at that time, or null. */
     public interface FindKey {
@@ -133,6 +140,51 @@ public final class WritSign {
         return out.toByteArray();
     }
 
+    /** Hashes a leaf (prefix 0) or an inner node (prefix 1), as in RFC 9162, section 2.1. */
+    private static byte[] treeHash(int prefix, byte[] first, byte[] second) {
+        try {
+            MessageDigest d = MessageDigest.getInstance("SHA-256");
+            d.update((byte) prefix);
+            d.update(first);
+            return second == null ? d.digest() : d.digest(second);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Appends the path of each leaf to its proof, and returns the root. */
+    private static byte[] buildTree(List<byte[]> leaves, List<ByteBuffer> proofs) {
+        List<byte[]> nodes = leaves;
+        for (int level = 0; nodes.size() > 1; level++) {
+            for (int i = 0; i < proofs.size(); i++)
+                if (((i >> level) ^ 1) < nodes.size())
+                    proofs.get(i).put(nodes.get((i >> level) ^ 1));
+            List<byte[]> next = new ArrayList<>();
+            for (int i = 0; i < nodes.size(); i += 2)
+                next.add(i + 1 < nodes.size() ? treeHash(1, nodes.get(i), nodes.get(i + 1)) : nodes.get(i));
+            nodes = next;
+        }
+        return nodes.get(0);
+    }
+
+    /** The root that the proof leads to in a group of this size. */
+    private static byte[] rootOf(Object leaves, byte[] proof, byte[] value) throws Refused {
+        int index = (proof[0] & 0xff) << 8 | proof[1] & 0xff, at = 46;
+        require(leaves instanceof BigDecimal n && n.scale() <= 0 && n.compareTo(BigDecimal.valueOf(index)) > 0
+                    && n.compareTo(BigDecimal.valueOf(GROUP_MAX)) <= 0, "the protected header does not match the proof");
+        byte[] node = treeHash(0, Arrays.copyOfRange(proof, 2, 46), value);
+        for (int last = ((BigDecimal) leaves).intValue() - 1; last > 0; index >>= 1, last >>= 1) {
+            if ((index ^ 1) > last) // a node without a sibling moves up unchanged
+                continue;
+            require(at + 32 <= proof.length, "the path is too short");
+            byte[] sibling = Arrays.copyOfRange(proof, at, at + 32);
+            node = (index & 1) == 1 ? treeHash(1, sibling, node) : treeHash(1, node, sibling);
+            at += 32;
+        }
+        require(at == proof.length, "the path is too long");
+        return node;
+    }
+
     /** Signs with one Ed25519 key. kid is "producer/key". */
     public static final class Signer {
         private final String kid;
@@ -167,9 +219,45 @@ public final class WritSign {
         /** The same with time and id given, for tests. */
         public byte[] sign(String topic, byte[] k, byte[] value, List<Header> headers, List<String> cover,
                            long iatMs, byte[] jti) throws GeneralSecurityException {
-            StringBuilder text = new StringBuilder("{\"alg\":\"EdDSA\",\"b64\":false,\"crit\":[\"b64\"],\"kid\":")
-                .append(Json.quote(kid)).append(",\"iat\":").append(iatMs).append(",\"jti\":\"").append(b64(jti))
-                .append("\",\"ctx\":\"").append(b64(context(topic, k, value, headers, cover))).append('"');
+            String own = "\"jti\":\"" + b64(jti) + "\",\"ctx\":\"" + b64(context(topic, k, value, headers, cover)) + '"';
+            return utf8(jws("[\"b64\"]", iatMs, own, cover, value));
+        }
+
+        /** The header's value for each record, with one signature for every GROUP_MAX records. The contracts need
+         * `signing.groups: allow`. */
+        public List<byte[]> signMany(List<Message> records, List<String> cover) throws GeneralSecurityException {
+            byte[][] jti = new byte[records.size()][12];
+            for (byte[] one : jti)
+                RANDOM.nextBytes(one);
+            return signMany(records, cover, System.currentTimeMillis(), List.of(jti));
+        }
+
+        /** The same with a given time and given ids, 12 bytes for each record. */
+        public List<byte[]> signMany(List<Message> records, List<String> cover, long iatMs, List<byte[]> jti)
+            throws GeneralSecurityException {
+            if (jti.size() != records.size() || jti.stream().anyMatch(one -> one.length != 12))
+                throw new IllegalArgumentException("jti must have 12 bytes for each record");
+            List<byte[]> made = new ArrayList<>();
+            for (int at = 0; at < records.size(); at += GROUP_MAX) {
+                List<ByteBuffer> proofs = new ArrayList<>();
+                List<byte[]> nodes = new ArrayList<>();
+                for (Message r : records.subList(at, Math.min(at + GROUP_MAX, records.size()))) {
+                    ByteBuffer proof = ByteBuffer.allocate(46 + 320).putShort((short) proofs.size())
+                        .put(jti.get(at + proofs.size())).put(context(r.topic(), r.key(), r.value(), r.headers(), cover));
+                    nodes.add(treeHash(0, Arrays.copyOfRange(proof.array(), 2, 46), r.value()));
+                    proofs.add(proof);
+                }
+                String jws = jws("[\"b64\",\"leaves\"]", iatMs, "\"leaves\":" + proofs.size(), cover,
+                                 buildTree(nodes, proofs));
+                proofs.forEach(proof -> made.add(utf8(jws + "~" + b64(Arrays.copyOf(proof.array(), proof.position())))));
+            }
+            return made;
+        }
+
+        private String jws(String crit, long iatMs, String own, List<String> cover, byte[] payload)
+            throws GeneralSecurityException {
+            StringBuilder text = new StringBuilder("{\"alg\":\"EdDSA\",\"b64\":false,\"crit\":").append(crit)
+                .append(",\"kid\":").append(Json.quote(kid)).append(",\"iat\":").append(iatMs).append(',').append(own);
             if (!cover.isEmpty())
                 text.append(",\"sh\":[").append(String.join(",", cover.stream().map(Json::quote).toList())).append(']');
             byte[] bytes = utf8(text.append('}').toString());
@@ -178,8 +266,8 @@ public final class WritSign {
             String head = b64(bytes);
             Signature s = Signature.getInstance("Ed25519");
             s.initSign(key);
-            s.update(message(head, value));
-            return utf8(head + ".." + b64(s.sign()));
+            s.update(message(head, payload));
+            return head + ".." + b64(s.sign());
         }
     }
 
@@ -192,7 +280,8 @@ public final class WritSign {
         return x instanceof String s && s.length() >= least && s.length() <= most;
     }
 
-    private static Map<?, ?> protectedOf(byte[] bytes) throws Refused {
+    /** proof is null for a single signature. Otherwise its jti and ctx are added to the result. */
+    private static Map<?, ?> protectedOf(byte[] bytes, byte[] proof) throws Refused {
         String text = null;
         try {
             text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
@@ -200,12 +289,18 @@ public final class WritSign {
             require(false, "the protected header is not UTF-8");
         }
         require(bytes.length <= 512 && new Json(text).whole() instanceof Map, "no object of at most 512 bytes");
-        Map<?, ?> p = (Map<?, ?>) new Json(text).whole();
+        Map<Object, Object> p = new LinkedHashMap<>((Map<?, ?>) new Json(text).whole());
         if (p.get("alg") instanceof String alg && !alg.equals("EdDSA") && !alg.equals("Ed25519"))
             throw new Refused("algorithm", alg);
+        if (proof != null) {
+            require(!p.containsKey("jti") && !p.containsKey("ctx"), "a group signature has jti and ctx in its proof only");
+            p.put("jti", b64(Arrays.copyOfRange(proof, 2, 14)));
+            p.put("ctx", b64(Arrays.copyOfRange(proof, 14, 46)));
+        }
+        List<String> crit = proof == null ? List.of("b64") : List.of("b64", "leaves");
         Object sh = p.containsKey("sh") ? p.get("sh") : List.of();
         boolean good = p.get("alg") instanceof String && Boolean.FALSE.equals(p.get("b64"))
-            && List.of("b64").equals(p.get("crit")) && isText(p.get("kid"), 1, 128)
+            && crit.equals(p.get("crit")) && isText(p.get("kid"), 1, 128)
             && p.get("iat") instanceof BigDecimal iat && iat.scale() <= 0 && iat.signum() >= 0
             && iat.compareTo(BigDecimal.valueOf(1L << 53)) < 0 && isText(p.get("jti"), 16, 16)
             && isText(p.get("ctx"), 43, 43) && sh instanceof List<?> l && l.size() <= 16
@@ -219,8 +314,10 @@ public final class WritSign {
     public static Map<?, ?> verify(byte[] signature, String topic, byte[] key, byte[] value, List<Header> headers,
                                    FindKey keys) throws Refused {
         Matcher m = SHAPE.matcher(new String(signature, StandardCharsets.ISO_8859_1));
-        require(signature.length <= 1024 && m.matches(), "not a detached JWS: protected..signature");
-        Map<?, ?> p = protectedOf(unb64(m.group(1)));
+        require(signature.length <= 1536 && m.matches(), "not a detached JWS: protected..signature");
+        byte[] proof = m.group(3) == null ? null : unb64(m.group(3));
+        Map<?, ?> p = protectedOf(unb64(m.group(1)), proof);
+        byte[] payload = proof == null ? value : rootOf(p.get("leaves"), proof, value);
         byte[] sig = unb64(m.group(2)), ctx = unb64((String) p.get("ctx"));
         byte[] raw = keys.find((String) p.get("kid"), ((BigDecimal) p.get("iat")).longValue());
         if (raw == null)
@@ -235,7 +332,7 @@ public final class WritSign {
             PublicKey pub = KeyFactory.getInstance("Ed25519").generatePublic(new X509EncodedKeySpec(x509));
             Signature s = Signature.getInstance("Ed25519");
             s.initVerify(pub);
-            s.update(message(m.group(1), value));
+            s.update(message(m.group(1), payload));
             if (s.verify(sig))
                 return p;
         } catch (GeneralSecurityException e) { // an S that is not canonical, a key that is none

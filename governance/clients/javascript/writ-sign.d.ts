@@ -14,19 +14,22 @@ export interface SignedRecord {
 export interface Protected {
   alg: string;
   b64: false;
-  crit: ['b64'];
+  crit: ['b64'] | ['b64', 'leaves'];
   /** Who signed: "<producer>/<key>". */
   kid: string;
   /** When, in milliseconds since 1970. */
   iat: number;
   jti: string;
   ctx: string;
+  /** The size of the group, in a group signature. Its jti and ctx come from the record's proof. */
+  leaves?: number;
   /** Headers that the signature covers. */
   sh?: string[];
   [other: string]: unknown;
 }
 
 export const SIGNATURE_HEADER: 'x-jws-signature';
+export const GROUP_MAX: 1024;
 
 export class Refused extends Error {
   constructor(code: string, why: string);
@@ -42,6 +45,10 @@ export class Signer {
   readonly kid: string;
   /** The header's value. cover: header names that the signature binds. */
   sign(record: SignedRecord, cover?: string[], given?: {iat?: number; jti?: Buffer}): string;
+  /** The header's value for each record, with one signature for every GROUP_MAX records. */
+  signMany(records: SignedRecord[], cover?: string[], given?: {iat?: number; jti?: Buffer[]}): string[];
+  /** signMany, under the name that the other helpers use. */
+  sign_many(records: SignedRecord[], cover?: string[], given?: {iat?: number; jti?: Buffer[]}): string[];
 }
 
 /** The SHA-256 over topic, key, null-ness and the covered headers. */

@@ -18,6 +18,7 @@ import crypto from 'node:crypto';
 import fs from 'node:fs';
 
 export const SIGNATURE_HEADER = 'x-jws-signature';
+export const GROUP_MAX = 1024;
 
 /** The signature does not hold. code: malformed, algorithm, key-unknown, context or invalid; of Keys.verify also
  * missing, duplicate, key-inactive or key-revoked. */
@@ -75,6 +76,41 @@ export function context({topic, key, value, headers}, cover) {
 const message = (head, value) =>
   Buffer.concat([Buffer.from(`${head}.`), bytes(value) ?? Buffer.alloc(0)]);
 
+// The Merkle tree of RFC 9162, section 2.1.
+const leaf = (head, value) =>
+  crypto.createHash('sha256').update('\x00').update(head).update(bytes(value) ?? '').digest();
+const parent = (left, right) => crypto.createHash('sha256').update('\x01').update(left).update(right).digest();
+
+function tree(nodes) {
+  if (nodes.length === 1) return {root: nodes[0], paths: [[]]};
+  const next = [];
+  for (let i = 0; i < nodes.length; i += 2) next.push(nodes[i + 1] ? parent(nodes[i], nodes[i + 1]) : nodes[i]);
+  const {root, paths} = tree(next);
+  return {root, paths: nodes.map((_, i) => (nodes[i ^ 1] ? [nodes[i ^ 1], ...paths[i >> 1]] : paths[i >> 1]))};
+}
+
+// The levels at which this leaf's branch has a sibling.
+const levels = (leaves, index) =>
+  [...Array(10).keys()].filter((level) => ((index >> level) ^ 1) <= (leaves - 1) >> level);
+
+// Validates the proof of a group signature, and adds its jti and ctx to the protected header.
+function takeProof(p, proof) {
+  const index = proof.readUInt16BE(0);
+  if ('jti' in p || 'ctx' in p || !Number.isInteger(p.leaves) || index >= p.leaves || p.leaves > GROUP_MAX)
+    refuse('malformed', 'the protected header does not match the proof');
+  if (proof.length !== 46 + 32 * levels(p.leaves, index).length) refuse('malformed', 'the path has the wrong length');
+  p.jti = proof.toString('base64url', 2, 14);
+  p.ctx = proof.toString('base64url', 14, 46);
+}
+
+function rootOf(leaves, proof, value) {
+  const index = proof.readUInt16BE(0);
+  return levels(leaves, index).reduce((node, level, i) => {
+    const sibling = proof.subarray(46 + 32 * i, 78 + 32 * i);
+    return (index >> level) & 1 ? parent(sibling, node) : parent(node, sibling);
+  }, leaf(proof.subarray(2, 46), value));
+}
+
 /** Signs with one Ed25519 key. kid is "<producer>/<key>"; jwk a secret key (RFC 8037). */
 export class Signer {
   #key;
@@ -92,21 +128,40 @@ export class Signer {
 
   /** The header's value. cover: header names that the signature binds. */
   sign(record, cover = [], {iat = Date.now(), jti = crypto.randomBytes(12)} = {}) {
-    const text = Buffer.from(
-      JSON.stringify({
-        alg: 'EdDSA',
-        b64: false,
-        crit: ['b64'],
-        kid: this.kid,
-        iat,
-        jti: jti.toString('base64url'),
-        ctx: context(record, cover).toString('base64url'),
-        ...(cover.length > 0 ? {sh: cover} : {}),
-      }),
-    );
+    const own = {jti: jti.toString('base64url'), ctx: context(record, cover).toString('base64url')};
+    return this.#jws(['b64'], iat, own, cover, record.value);
+  }
+
+  /** The header's value for each record, with one signature for every GROUP_MAX records. The contracts need
+   * `signing.groups: allow`. jti: 12 bytes for each record, if the application chooses the ids. */
+  signMany(records, cover = [], {iat = Date.now(), jti} = {}) {
+    if (jti && (jti.length !== records.length || jti.some((one) => one.length !== 12)))
+      throw new Error('jti must have 12 bytes for each record');
+    const made = [];
+    for (let at = 0; at < records.length; at += GROUP_MAX) {
+      const group = records.slice(at, at + GROUP_MAX);
+      const random = crypto.randomBytes(12 * group.length);
+      const heads = group.map((r, i) =>
+        Buffer.concat([jti?.[at + i] ?? random.subarray(12 * i, 12 * i + 12), context(r, cover)]));
+      const {root, paths} = tree(group.map((r, i) => leaf(heads[i], r.value)));
+      const jws = this.#jws(['b64', 'leaves'], iat, {leaves: group.length}, cover, root);
+      heads.forEach((head, i) =>
+        made.push(`${jws}~${Buffer.concat([u32(i).subarray(2), head, ...paths[i]]).toString('base64url')}`));
+    }
+    return made;
+  }
+
+  /** signMany, under the name that the other helpers use. */
+  sign_many(records, cover, given) {
+    return this.signMany(records, cover, given);
+  }
+
+  #jws(crit, iat, own, cover, payload) {
+    const sh = cover.length > 0 ? {sh: cover} : {};
+    const text = Buffer.from(JSON.stringify({alg: 'EdDSA', b64: false, crit, kid: this.kid, iat, ...own, ...sh}));
     if (text.length > 512) throw new Error('key id and covered header names are too long');
     const head = text.toString('base64url');
-    const sig = crypto.sign(null, message(head, record.value), this.#key);
+    const sig = crypto.sign(null, message(head, payload), this.#key);
     return `${head}..${sig.toString('base64url')}`;
   }
 }
@@ -120,8 +175,8 @@ function parse(text) {
 }
 
 function decode(signature) {
-  const match = /^([A-Za-z0-9_-]+)\.\.([A-Za-z0-9_-]{86})$/.exec(signature);
-  if (match === null || match[0].length !== signature.length || signature.length > 1024)
+  const match = /^([A-Za-z0-9_-]+)\.\.([A-Za-z0-9_-]{86})(?:~([A-Za-z0-9_-]{62,488}))?$/.exec(signature);
+  if (match === null || match[0].length !== signature.length || signature.length > 1536)
     refuse('malformed', 'not a detached JWS: protected..signature');
   const text = unb64(match[1]);
   const p = parse(text);
@@ -133,11 +188,13 @@ function decode(signature) {
   if (has('alg') && typeof p.alg === 'string' && p.alg !== 'EdDSA' && p.alg !== 'Ed25519')
     refuse('algorithm', p.alg);
   const sh = has('sh') ? p.sh : [];
+  const proof = match[3] && unb64(match[3]);
+  if (proof) takeProof(p, proof);
   if (
     !['alg', 'b64', 'crit', 'kid', 'iat', 'jti', 'ctx'].every(has) ||
     typeof p.alg !== 'string' ||
     p.b64 !== false ||
-    !Array.isArray(p.crit) || p.crit.length !== 1 || p.crit[0] !== 'b64' ||
+    JSON.stringify(p.crit) !== (proof ? '["b64","leaves"]' : '["b64"]') ||
     !isText(p.kid, 1, 128) ||
     !Number.isSafeInteger(p.iat) || p.iat < 0 ||
     !isText(p.jti, 16, 16) ||
@@ -147,7 +204,7 @@ function decode(signature) {
   )
     refuse('malformed', 'a member of the protected header is missing or wrong');
   unb64(p.jti);
-  return {protected: p, head: match[1], sig: unb64(match[2]), ctx: unb64(p.ctx), sh};
+  return {protected: p, head: match[1], sig: unb64(match[2]), ctx: unb64(p.ctx), sh, proof};
 }
 
 /** Throws Refused, or returns the protected header (kid, iat, jti, ...). signature: the header's
@@ -164,7 +221,8 @@ function judge(e, record, key) {
     refuse('context', 'made for another topic, key or header value');
   const jwk = {kty: 'OKP', crv: 'Ed25519', x: Buffer.from(key).toString('base64url')};
   const publicKey = crypto.createPublicKey({key: jwk, format: 'jwk'});
-  if (!crypto.verify(null, message(e.head, record.value), publicKey, e.sig))
+  const payload = e.proof ? rootOf(e.protected.leaves, e.proof, record.value) : record.value;
+  if (!crypto.verify(null, message(e.head, payload), publicKey, e.sig))
     refuse('invalid', 'does not fit the value and the key');
   return e.protected;
 }

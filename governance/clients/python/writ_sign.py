@@ -7,6 +7,8 @@ header SIGNATURE_HEADER. Install it (`pip install ./governance/clients/python`),
     signature = signer.sign("shop.orders.placed", key, value, headers, cover=["traceparent"])
     producer.send(topic, key=key, value=value, headers=headers + [(SIGNATURE_HEADER, signature)])
 
+    signatures = signer.sign_many([(topic, key, value, headers), ...])    # one signature for a group of records
+
     keys = Keys("http://broker-1:9192")                         # who wrote it, whatever brokers did with it
     keys.verify(record.topic, record.key, record.value, record.headers)["kid"]
 
@@ -32,12 +34,14 @@ from typing import Any, Callable, Dict, Iterable, List, NamedTuple, Optional, Se
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
 
-__all__ = ["SIGNATURE_HEADER", "Keys", "KeysUnavailable", "Refusal", "Refused", "Signer", "context", "refusal",
-           "verify"]
+__all__ = ["GROUP_MAX", "SIGNATURE_HEADER", "Keys", "KeysUnavailable", "Refusal", "Refused", "Signer", "context",
+           "refusal", "verify"]
 SIGNATURE_HEADER = "x-jws-signature"
 Headers = Iterable[Tuple[str, Optional[bytes]]]  # as old Pythons write it: 3.6 loads the file
 FindKey = Callable[[str, int], Optional[bytes]]
-_SHAPE = re.compile(rb"([A-Za-z0-9_-]+)\.\.([A-Za-z0-9_-]{86})", re.ASCII)
+Record = Tuple[str, Optional[bytes], Optional[bytes], Headers]  # topic, key, value, headers
+GROUP_MAX = 1024
+_SHAPE = re.compile(rb"([A-Za-z0-9_-]+)\.\.([A-Za-z0-9_-]{86})(?:~([A-Za-z0-9_-]{62,488}))?", re.ASCII)
 _MEMBERS = {"alg", "b64", "crit", "kid", "iat", "jti", "ctx"}
 
 
@@ -79,6 +83,16 @@ def context(topic: str, key: Optional[bytes], value: Optional[bytes], headers: H
     return hashlib.sha256(text).digest()
 
 
+def _tree(nodes: List[bytes]) -> Tuple[bytes, List[bytes]]:
+    """The root over these leaf hashes, and the path of each leaf (RFC 9162, section 2.1)."""
+    if len(nodes) == 1:
+        return nodes[0], [b""]
+    odd = nodes[-1:] if len(nodes) % 2 else []  # a node without a sibling moves up unchanged
+    root, above = _tree([hashlib.sha256(b"\1" + a + b).digest() for a, b in zip(nodes[::2], nodes[1::2])] + odd)
+    paired = len(nodes) - len(odd)
+    return root, [nodes[i ^ 1] + above[i >> 1] for i in range(paired)] + above[paired >> 1:]
+
+
 class Signer:
     """Signs with one Ed25519 key. kid is "<producer>/<key>"."""
 
@@ -105,13 +119,39 @@ class Signer:
             "jti": _b64(jti or os.urandom(12)).decode(),
             "ctx": _b64(context(topic, key, value, headers, cover)).decode(),
         }
+        return self._jws(protected, cover, value or b"")
+
+    def sign_many(self, records: Iterable[Record], cover: Sequence[str] = (), *, iat: Optional[int] = None,
+                  jti: Optional[Sequence[bytes]] = None) -> List[bytes]:
+        """The header's value for each record, with one signature for every GROUP_MAX records. A record is
+        (topic, key, value, headers), as for sign. The contracts need `signing.groups: allow`. jti: 12 bytes for
+        each record, if the application chooses the ids."""
+        todo = list(records)
+        if jti is None:
+            random = os.urandom(12 * len(todo))
+            jti = [random[i:i + 12] for i in range(0, len(random), 12)]
+        elif len(jti) != len(todo) or any(len(one) != 12 for one in jti):
+            raise ValueError("jti must have 12 bytes for each record")
+        made: List[bytes] = []
+        for at in range(0, len(todo), GROUP_MAX):
+            group = todo[at:at + GROUP_MAX]
+            heads = [one + context(topic, key, value, headers or (), cover)
+                     for one, (topic, key, value, headers) in zip(jti[at:at + GROUP_MAX], group)]
+            root, paths = _tree([hashlib.sha256(b"\0" + h + (r[2] or b"")).digest() for h, r in zip(heads, group)])
+            jws = self._jws({"alg": "EdDSA", "b64": False, "crit": ["b64", "leaves"], "kid": self.kid,
+                             "iat": int(time.time() * 1000) if iat is None else iat, "leaves": len(group)},
+                            cover, root) + b"~"
+            made += [jws + _b64(i.to_bytes(2, "big") + heads[i] + paths[i]) for i in range(len(group))]
+        return made
+
+    def _jws(self, protected: Dict[str, Any], cover: Sequence[str], payload: bytes) -> bytes:
         if cover:
             protected["sh"] = list(cover)
         text = json.dumps(protected, separators=(",", ":"), ensure_ascii=False).encode()
         if len(text) > 512:
             raise ValueError("key id and covered header names are too long")
         head = _b64(text)
-        return head + b".." + _b64(self._key.sign(head + b"." + (value or b"")))
+        return head + b".." + _b64(self._key.sign(head + b"." + payload))
 
 
 def _unique(pairs: List[Tuple[str, Any]]) -> Dict[str, Any]:
@@ -120,8 +160,32 @@ def _unique(pairs: List[Tuple[str, Any]]) -> Dict[str, Any]:
     return dict(pairs)
 
 
-def _decode(signature: bytes) -> Tuple[Dict[str, Any], bytes, bytes]:
-    match = _SHAPE.fullmatch(signature) if len(signature) <= 1024 else None
+def _levels(leaves: int, index: int) -> List[int]:
+    """The levels at which this leaf's branch has a sibling."""
+    return [level for level in range(10) if (index >> level) ^ 1 <= (leaves - 1) >> level]
+
+
+def _take_proof(p: Dict[str, Any], proof: bytes) -> None:
+    """Validates the proof of a group signature, and adds its jti and ctx to the protected header."""
+    leaves, index = p.get("leaves"), int.from_bytes(proof[:2], "big")
+    if "jti" in p or "ctx" in p or not isinstance(leaves, int) or leaves is True or not index < leaves <= GROUP_MAX:
+        raise Refused("malformed", "the protected header does not match the proof")
+    if len(proof) != 46 + 32 * len(_levels(leaves, index)):
+        raise Refused("malformed", "the path has the wrong length")
+    p["jti"], p["ctx"] = _b64(proof[2:14]).decode(), _b64(proof[14:46]).decode()
+
+
+def _root(leaves: int, proof: bytes, value: bytes) -> bytes:
+    index = int.from_bytes(proof[:2], "big")
+    node = hashlib.sha256(b"\0" + proof[2:46] + value).digest()
+    for i, level in enumerate(_levels(leaves, index)):
+        sibling = proof[46 + 32 * i:78 + 32 * i]
+        node = hashlib.sha256(b"\1" + (sibling + node if index >> level & 1 else node + sibling)).digest()
+    return node
+
+
+def _decode(signature: bytes) -> Tuple[Dict[str, Any], bytes, bytes, bytes]:
+    match = _SHAPE.fullmatch(signature) if len(signature) <= 1536 else None
     if match is None:
         raise Refused("malformed", "not a detached JWS: protected..signature")
     text, sig = _unb64(match[1]), _unb64(match[2])
@@ -134,32 +198,36 @@ def _decode(signature: bytes) -> Tuple[Dict[str, Any], bytes, bytes]:
     if isinstance(p.get("alg"), str) and p["alg"] not in ("EdDSA", "Ed25519"):
         raise Refused("algorithm", p["alg"])
     sh = p.get("sh", [])
+    proof = _unb64(match[3] or b"")
+    if proof:
+        _take_proof(p, proof)
 
     def member(name: str) -> str:
         return p[name] if isinstance(p[name], str) else ""
 
     if (not _MEMBERS <= p.keys() or not member("alg") or p["b64"] is not False
-            or p["crit"] != ["b64"] or not 0 < len(member("kid")) <= 128
+            or p["crit"] != (["b64", "leaves"] if proof else ["b64"]) or not 0 < len(member("kid")) <= 128
             or type(p["iat"]) is not int or not 0 <= p["iat"] < 2**53
             or len(member("jti")) != 16 or len(member("ctx")) != 43 or not isinstance(sh, list)
             or len(sh) > 16 or not all(isinstance(n, str) for n in sh) or len(set(sh)) < len(sh)):
         raise Refused("malformed", "a member of the protected header is missing or wrong")
     _unb64(p["jti"].encode())
-    return p, match[1], sig
+    return p, match[1], sig, proof
 
 
 def verify(signature: bytes, topic: str, key: Optional[bytes], value: Optional[bytes], headers: Headers,
            find_key: FindKey) -> Dict[str, Any]:
     """Raises Refused, or returns the protected header (kid, iat, jti, ...). find_key(kid, iat_ms)
     returns the 32 bytes of the public key that was valid at that time, or None."""
-    p, head, sig = _decode(signature)
+    p, head, sig, proof = _decode(signature)
     public = find_key(p["kid"], p["iat"])
     if public is None:
         raise Refused("key-unknown", p["kid"])
     if _unb64(p["ctx"].encode()) != context(topic, key, value, headers, p.get("sh", [])):
         raise Refused("context", "made for another topic, key or header value")
+    payload = _root(p["leaves"], proof, value or b"") if proof else value or b""
     try:
-        Ed25519PublicKey.from_public_bytes(public).verify(sig, head + b"." + (value or b""))
+        Ed25519PublicKey.from_public_bytes(public).verify(sig, head + b"." + payload)
     except InvalidSignature:
         raise Refused("invalid", "does not fit the value and the key") from None
     return p

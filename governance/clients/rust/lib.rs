@@ -23,4 +23,4 @@ mod writ_sign;
 
 pub use keys::{Keys, NotVerified};
 pub use refusal::{refusal, Action, Refusal};
-pub use writ_sign::{verify, Record, Refused, Signer, HEADER};
+pub use writ_sign::{verify, Record, Refused, Signer, GROUP_MAX, HEADER};

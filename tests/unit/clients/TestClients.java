@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +66,9 @@ public final class TestClients {
                 Long.parseLong(v.get("iat").toString()), url.decode((String) v.get("jti")));
             same((String) v.get("header"), new String(made, StandardCharsets.UTF_8), v.get("name"));
         }
-        for (Object o : (List<?>) vectors.get("refuse")) { // strict: the vectors marked lax too
+        List<Object> refuse = new ArrayList<>((List<?>) vectors.get("refuse"));
+        refuse.addAll((List<?>) vectors.get("group_threats"));
+        for (Object o : refuse) { // strict: the vectors marked lax too
             Map<?, ?> v = (Map<?, ?>) o;
             same((String) v.get("status"), status(v.get("header"), record(v.get("record")), (kid, iat) -> keys.get(kid)),
                  v.get("name"));
@@ -77,7 +80,25 @@ public final class TestClients {
         byte[] two = signer.sign("t", null, value, headers, List.of("a"));
         same("ok", status(new String(one, StandardCharsets.UTF_8), new Rec("t", null, value, headers),
                           (kid, iat) -> keys.get(kid)), "its own");
-        if (Arrays.equals(one, two) || checks < 75)
+        for (Object o : (List<?>) vectors.get("groups")) {
+            Map<?, ?> g = (Map<?, ?>) o;
+            List<Rec> records = ((List<?>) g.get("records")).stream().map(TestClients::record).toList();
+            List<byte[]> made = signers.get(g.get("kid")).signMany(
+                records.stream().map(r -> new WritSign.Message(r.topic(), r.key(), r.value(), r.headers())).toList(),
+                ((List<?>) g.get("sh")).stream().map(String.class::cast).toList(), Long.parseLong(g.get("iat").toString()),
+                ((List<?>) g.get("jti")).stream().map(id -> url.decode((String) id)).toList());
+            for (int i = 0; i < records.size(); i++) {
+                String header = (String) ((List<?>) g.get("headers")).get(i);
+                same(header, new String(made.get(i), StandardCharsets.UTF_8), g.get("name"));
+                same("ok", status(header, records.get(i), (kid, iat) -> keys.get(kid)), g.get("name"));
+            }
+        }
+        List<byte[]> many = signer.signMany(
+            Collections.nCopies(1025, new WritSign.Message("t", null, value, headers)), List.of("a"));
+        for (int i = 1023; i <= 1024; i++)
+            same(i == 1023 ? "1024" : "1", WritSign.verify(many.get(i), "t", null, value, headers,
+                (kid, iat) -> keys.get(kid)).get("leaves").toString(), "more than one group");
+        if (Arrays.equals(one, two) || checks < 220)
             throw new AssertionError("two signatures alike, or too few vectors: " + checks);
         refusals(Path.of(args[0], "refusals.json"));
         System.out.println(checks + " checks");

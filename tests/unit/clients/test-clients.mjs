@@ -46,7 +46,7 @@ for (const v of vectors.accept) {
   }
   checks++;
 }
-for (const v of vectors.refuse) {
+for (const v of [...vectors.refuse, ...vectors.group_threats]) {
   const got = status(v.header, v.record, find);
   assert.ok(got === v.status || (v.lax && got === 'ok'), `${v.name}: ${got}`);
   checks++;
@@ -59,6 +59,16 @@ assert.notEqual(one, two);
 assert.equal(verify(one, r, find).kid, 'shop/main');
 assert.ok(checks > 75);
 console.log(`${checks} vectors`);
+
+for (const g of vectors.groups) {
+  const jti = g.jti.map((one) => Buffer.from(one, 'base64url'));
+  assert.deepEqual(signer(g.kid).signMany(g.records.map(record), g.sh, {iat: g.iat, jti}), g.headers, g.name);
+  assert.deepEqual(g.headers.map((header, i) => verify(header, record(g.records[i]), find).jti), g.jti, g.name);
+}
+const many = signer('shop/main').sign_many(Array(1025).fill(r), ['a']).slice(-3).map((h) => verify(h, r, find));
+assert.deepEqual(many.map((p) => p.leaves), [1024, 1024, 1]);
+assert.equal(new Set(many.map((p) => p.jti)).size, 3);
+assert.deepEqual(signer('shop/main').signMany([]), []);
 
 // What it makes of refusals.
 const {cases} = JSON.parse(fs.readFileSync(path.join(folder, 'refusals.json'), 'utf8'));

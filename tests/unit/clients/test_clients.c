@@ -77,9 +77,8 @@ static struct writ_bytes plain(struct vectors *v, uint32_t i)
     return out;
 }
 
-static struct writ_record record(struct vectors *v, uint32_t vector, struct writ_header *h)
+static struct writ_record record_at(struct vectors *v, uint32_t r, struct writ_header *h)
 {
-    uint32_t r = json_get(&v->doc, vector, "record");
     uint32_t list = json_get(&v->doc, r, "headers");
     struct writ_record rec = {.topic = text_of(v, r, "topic"),
                               .key = plain(v, json_get(&v->doc, r, "key")),
@@ -93,6 +92,11 @@ static struct writ_record record(struct vectors *v, uint32_t vector, struct writ
         h[rec.headers_n++].value = plain(v, json_sibling(&v->doc, i, name));
     }
     return rec;
+}
+
+static struct writ_record record(struct vectors *v, uint32_t vector, struct writ_header *h)
+{
+    return record_at(v, json_get(&v->doc, vector, "record"), h);
 }
 
 static const unsigned char *find(void *arg, const char *kid, int64_t iat_ms)
@@ -154,12 +158,11 @@ static void test_accept(void **state)
     assert_true(seen >= 15);
 }
 
-static void test_refuse(void **state)
+static unsigned refuse_all(struct vectors *v, const char *name)
 {
     static const char *const names[] = {"ok",          "malformed", "algorithm",
                                         "key-unknown", "context",   "invalid"};
-    struct vectors *v = *state;
-    uint32_t list = json_get(&v->doc, 0, "refuse");
+    uint32_t list = json_get(&v->doc, 0, name);
     unsigned seen = 0;
     for (uint32_t i = json_first(&v->doc, list); i != JSON_NONE;
          i = json_sibling(&v->doc, list, i), seen++) {
@@ -170,7 +173,61 @@ static void test_refuse(void **state)
         if (strcmp(names[s], text_of(v, i, "status")) != 0)
             fail_msg("%s: %s", text_of(v, i, "name"), names[s]);
     }
-    assert_true(seen >= 60);
+    return seen;
+}
+
+static void test_refuse(void **state)
+{
+    assert_true(refuse_all(*state, "refuse") >= 60);
+    assert_true(refuse_all(*state, "group_threats") >= 40);
+}
+
+#define EACH(v, i, list)                                                                           \
+    for (uint32_t i = json_first(&(v)->doc, list); i != JSON_NONE;                                 \
+         i = json_sibling(&(v)->doc, list, i))
+
+static void test_groups(void **state)
+{
+    static char out[WRIT_GROUP_MAX + 1][WRIT_GROUP_SIGNATURE_SIZE];
+    static struct writ_record r[WRIT_GROUP_MAX + 1];
+    struct vectors *v = *state;
+    unsigned seen = 0;
+    EACH(v, g, json_get(&v->doc, 0, "groups"))
+    {
+        struct writ_header h[16][HEADERS_MAX];
+        const char *cover[WRIT_NAMES_MAX], *kid = text_of(v, g, "kid");
+        unsigned char jti[16][12];
+        size_t n = 0, cover_n = 0, k = 0, got;
+        int64_t iat;
+        EACH(v, i, json_get(&v->doc, g, "records"))
+        {
+            r[n] = record_at(v, i, h[n]);
+            n++;
+        }
+        EACH(v, i, json_get(&v->doc, g, "sh"))
+        cover[cover_n++] = json_cstr(&v->doc, i, &v->arena);
+        EACH(v, i, json_get(&v->doc, g, "jti"))
+        assert_true(base64url_get(json_string(&v->doc, i, &v->arena), jti[k++], 12, &got));
+        assert_true(json_int64(&v->doc, json_get(&v->doc, g, "iat"), &iat));
+        assert_int_equal(writ_sign_many_at(r, n, kid, v->secret[strcmp(kid, v->kid[0]) != 0], cover,
+                                           cover_n, iat, (unsigned char *)jti, out),
+                         WRIT_OK);
+        k = 0;
+        EACH(v, i, json_get(&v->doc, g, "headers"))
+        {
+            assert_string_equal(out[k], json_cstr(&v->doc, i, &v->arena));
+            assert_int_equal(writ_verify(&r[k], out[k], strlen(out[k]), find, v), WRIT_OK);
+            k++, seen++;
+        }
+    }
+    assert_true(seen >= 30);
+    for (size_t i = 0; i <= WRIT_GROUP_MAX; i++)
+        r[i] = (struct writ_record){.topic = "t", .value = {"v", 1}};
+    assert_int_equal(writ_sign_many(r, WRIT_GROUP_MAX + 1, v->kid[0], v->secret[0], NULL, 0, out),
+                     WRIT_OK);
+    for (size_t i = WRIT_GROUP_MAX - 1; i <= WRIT_GROUP_MAX; i++)
+        assert_int_equal(writ_verify(&r[i], out[i], strlen(out[i]), find, v), WRIT_OK);
+    assert_int_equal(writ_sign_many(r, 0, v->kid[0], v->secret[0], NULL, 0, out), WRIT_OK);
 }
 
 /* Its own clock and randomness; and what is too long is refused, not cut. */
@@ -257,7 +314,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_accept),   cmocka_unit_test(test_refuse),
         cmocka_unit_test(test_sign),     cmocka_unit_test(test_refusals),
-        cmocka_unit_test(test_key_file),
+        cmocka_unit_test(test_key_file), cmocka_unit_test(test_groups),
     };
     return cmocka_run_group_tests(tests, read_vectors, free_vectors);
 }

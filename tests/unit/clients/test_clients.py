@@ -42,7 +42,7 @@ for v in vectors["accept"]:
             *record(v["record"]), v["sh"], iat=v["iat"], jti=unb64url(v["jti"]))
         assert made.decode() == v["header"], v["name"]
     checks += 1
-for v in vectors["refuse"]:
+for v in vectors["refuse"] + vectors["group_threats"]:
     got = status(v["header"], v["record"], find)
     assert got == v["status"] or (v["lax"] and got == "ok"), (v["name"], got)
     checks += 1
@@ -55,6 +55,16 @@ p = writ_sign.verify(one, "t", b"k", b"v", [("a", b"1")], find)
 assert p["kid"] == "shop/main" and p["sh"] == ["a"]
 print(f"{checks} vectors")
 assert checks > 75
+
+for g in vectors["groups"]:
+    made = writ_sign.Signer(g["kid"], seeds[g["kid"]]).sign_many(
+        map(record, g["records"]), g["sh"], iat=g["iat"], jti=list(map(unb64url, g["jti"])))
+    assert [m.decode() for m in made] == g["headers"], g["name"]
+    assert [writ_sign.verify(m, *record(r), find)["jti"] for m, r in zip(made, g["records"])] == g["jti"], g["name"]
+many = [("t", None, b"%d" % i, []) for i in range(writ_sign.GROUP_MAX + 1)]
+told = [writ_sign.verify(m, *r, find) for m, r in zip(signer.sign_many(many), many)]
+assert [p["leaves"] for p in told[-2:]] == [1024, 1] and len({p["jti"] for p in told}) == len(many)
+assert signer.sign_many([]) == []
 
 # What it makes of refusals.
 cases = json.load(open(sys.argv[1] + "/refusals.json"))["cases"]

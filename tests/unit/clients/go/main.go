@@ -67,6 +67,13 @@ func main() {
 	var vectors struct {
 		Keys           []struct{ Kid, Seed, Public string }
 		Accept, Refuse []vector
+		Threats        []vector `json:"group_threats"`
+		Groups         []struct {
+			Name, Kid        string
+			Iat              int64
+			Sh, Jti, Headers []string
+			Records          []record
+		}
 	}
 	if err := json.Unmarshal(must(os.ReadFile(filepath.Join(os.Args[1], "vectors.json"))), &vectors); err != nil {
 		panic(err)
@@ -89,7 +96,7 @@ func main() {
 			same(v.Name, string(must(signers[v.Kid].SignAt(v.Record.plain(), v.Sh, time.UnixMilli(v.Iat), jti))), v.Header)
 		}
 	}
-	for _, v := range vectors.Refuse {
+	for _, v := range append(vectors.Refuse, vectors.Threats...) {
 		if got := status([]byte(v.Header), v.Record.plain(), known); !v.Lax || got != "ok" {
 			same(v.Name, got, v.Status)
 		}
@@ -97,7 +104,23 @@ func main() {
 	r := sign.Record{Topic: "t", Value: []byte("v"), Headers: []sign.RecordHeader{{Key: "a", Value: []byte("1")}}}
 	one, two := must(signers["shop/main"].Sign(r, "a")), must(signers["shop/main"].Sign(r, "a"))
 	same("its own", status(one, r, known), "ok")
-	if bytes.Equal(one, two) || checks < 75 {
+	for _, g := range vectors.Groups {
+		var records []sign.Record
+		var jti [][]byte
+		for i := range g.Records {
+			records, jti = append(records, g.Records[i].plain()), append(jti, must(base64.RawURLEncoding.DecodeString(g.Jti[i])))
+		}
+		made := must(signers[g.Kid].SignManyAt(records, g.Sh, time.UnixMilli(g.Iat), jti))
+		for i, header := range g.Headers {
+			same(g.Name, string(made[i]), header)
+			same(g.Name, must(sign.Verify(made[i], records[i], known.find)).Jti, g.Jti[i])
+		}
+	}
+	many, ids := make([]sign.Record, sign.GroupMax+1), map[string]bool{}
+	for i, header := range must(signers["shop/main"].SignMany(many)) {
+		ids[must(sign.Verify(header, many[i], known.find)).Jti] = true
+	}
+	if bytes.Equal(one, two) || checks < 220 || len(ids) != len(many) {
 		panic(fmt.Sprintf("two signatures alike, or too few vectors: %d", checks))
 	}
 	refusals(same)

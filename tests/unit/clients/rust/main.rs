@@ -10,8 +10,6 @@ use serde_json::Value;
 use std::collections::HashMap;
 use writ_sign::{verify, Record, Signer};
 
-type Headers = Vec<(String, Option<Vec<u8>>)>;
-
 fn plain(text: &Value) -> Option<Vec<u8>> {
     text.as_str().map(|t| STANDARD.decode(t).unwrap())
 }
@@ -22,12 +20,13 @@ fn url(text: &Value) -> Vec<u8> {
 
 /// Calls act with a vector's record.
 fn with<T>(v: &Value, act: impl Fn(&Record) -> T) -> T {
-    let r = &v["record"];
-    let headers: Headers = r["headers"].as_array().unwrap().iter()
-        .map(|h| (h[0].as_str().unwrap().to_string(), plain(&h[1]))).collect();
-    let headers: Vec<_> = headers.iter().map(|(n, v)| (n.as_str(), v.as_deref())).collect();
-    let (key, value) = (plain(&r["key"]), plain(&r["value"]));
-    act(&Record { topic: r["topic"].as_str().unwrap(), key: key.as_deref(), value: value.as_deref(), headers: &headers })
+    act(&record(&v["record"]))
+}
+
+fn record(r: &Value) -> Record<'_> {
+    let bytes = |text: &Value| plain(text).map(|data| &*data.leak());
+    let headers: Vec<_> = r["headers"].as_array().unwrap().iter().map(|h| (h[0].as_str().unwrap(), bytes(&h[1]))).collect();
+    Record { topic: r["topic"].as_str().unwrap(), key: bytes(&r["key"]), value: bytes(&r["value"]), headers: headers.leak() }
 }
 
 /// What it makes of refusals.
@@ -71,7 +70,7 @@ fn main() {
         }
         checks += 1;
     }
-    for v in vectors["refuse"].as_array().unwrap() {
+    for v in ["refuse", "group_threats"].iter().flat_map(|list| vectors[list].as_array().unwrap()) {
         let got = status(v);
         assert!(v["status"] == got || v["lax"] == true && got == "ok", "{}: {got}", v["name"]);
         checks += 1;
@@ -80,6 +79,19 @@ fn main() {
     let made = [0; 2].map(|_| signers["shop/main"].sign(&r, &["a"]).unwrap());
     assert_ne!(made[0], made[1]);
     assert_eq!(verify(made[0].as_bytes(), &r, find).unwrap()["kid"], "shop/main");
+    for g in vectors["groups"].as_array().unwrap() {
+        let each = |name: &str| g[name].as_array().unwrap().iter();
+        let records: Vec<_> = each("records").map(record).collect();
+        let cover: Vec<_> = each("sh").map(|name| name.as_str().unwrap()).collect();
+        let jti: Vec<_> = each("jti").map(|one| url(one).try_into().unwrap()).collect();
+        let made = signers[g["kid"].as_str().unwrap()].sign_many_at(&records, &cover, g["iat"].as_u64().unwrap(), &jti).unwrap();
+        assert_eq!(g["headers"], Value::from(made.clone()), "{}", g["name"]);
+        for (i, header) in made.iter().enumerate() {
+            assert_eq!(verify(header.as_bytes(), &records[i], find).unwrap()["jti"], g["jti"][i]);
+        }
+    }
+    let many = signers["shop/main"].sign_many(&[r; 1025], &["a"]).unwrap();
+    assert_eq!([1023, 1024].map(|i| verify(many[i].as_bytes(), &r, find).unwrap()["leaves"].clone()), [1024, 1]);
     assert!(checks > 75);
     println!("{checks} vectors");
 }
