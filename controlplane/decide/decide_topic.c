@@ -364,6 +364,8 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
         (void)plan_takes_protobuf(p, d->topic.key.schema_text);
     if (d->topic.value.tombstones != TOMBSTONES_UNSET)
         (void)plan_needs(p, FEATURE_TOMBSTONES);
+    if (d->topic.signing.groups != GROUPS_UNSET)
+        (void)plan_needs(p, FEATURE_GROUP_SIGNATURES);
     if (d->topic.index.n)
         (void)plan_needs(p, FEATURE_INDEX);
     tell_times(p, &d->topic, !old || !old->contract);

@@ -90,6 +90,12 @@ static void check_headers(const struct tightening *t)
                 &now->headers_required);
     if (now->signing.required && !was->signing.required)
         tell(t, "signing.required", "unsigned records");
+    if (was->signing.groups == GROUPS_ALLOW && now->signing.groups != GROUPS_ALLOW)
+        tell(t, "signing.groups", "records with a group signature");
+    if (was->signing.groups != GROUPS_ALLOW && now->signing.groups == GROUPS_ALLOW)
+        plan_impact(t->p, "signing.groups", DOCUMENT_TOPIC, now->name, -1,
+                    "consumers that verify signatures need a helper of release 0.3.0 or later "
+                    "before a producer sends group signatures");
     check_names(t, "signing.headers", "records whose signature does not cover the header",
                 &was->signing.headers, &now->signing.headers);
 }

@@ -27,6 +27,8 @@ enum contract_mode { MODE_ENFORCE, MODE_QUARANTINE, MODE_SHADOW, MODE_OFF };
 enum contract_accept { ACCEPT_LATEST, ACCEPT_COMPATIBLE, ACCEPT_RESOLVABLE };
 /* Unset: null values are allowed if the topic is compacted. */
 enum contract_tombstones { TOMBSTONES_UNSET, TOMBSTONES_ALLOW, TOMBSTONES_REFUSE };
+/* Whether one signature may cover a group of records. Unset: no. */
+enum contract_groups { GROUPS_UNSET, GROUPS_ALLOW, GROUPS_REFUSE };
 enum contract_cleanup { CLEANUP_DELETE, CLEANUP_COMPACT, CLEANUP_COMPACT_DELETE };
 /* The later ones have a schema, as values have. */
 enum contract_key_format {
@@ -104,6 +106,7 @@ struct contract {
         int64_t window_ms;           /* default 2 min */
         struct name_list headers;    /* names that the signature must cover */
         enum contract_replay replay; /* short for `once`: unset in a parsed document */
+        enum contract_groups groups;
     } signing;
     struct { /* all are set, or none */
         enum contract_once id;

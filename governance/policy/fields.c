@@ -88,6 +88,12 @@ static const struct field_choice key_formats[] = {
     END_OF_CHOICES,
 };
 
+static const struct field_choice groups[] = {
+    {"allow", GROUPS_ALLOW, true, "a record may have a single signature or a group signature"},
+    {"refuse", GROUPS_REFUSE, true, "a record with a group signature is rejected"},
+    END_OF_CHOICES,
+};
+
 static const struct field_choice once_ids[] = {
     {"signature", ONCE_SIGNATURE, true, "the key id and `jti` of the record's signature"},
     {"header", ONCE_HEADER, true, "the value of `once.header`"},
@@ -238,6 +244,10 @@ static const struct field topic_fields[] = {
     {"signing.headers", FIELD_LIST, AT(contract, signing.headers), .most = SIGN_SH_MAX,
      .item_most = POLICY_HEADER_NAME_MAX, .standard = "",
      .about = "Header names that a signature must cover."},
+    {"signing.groups", FIELD_CHOICE, AT(contract, signing.groups), .choices = groups,
+     .standard = "null", .later = true,
+     .about = "Whether [group signatures](group-signatures.md) are accepted. Consumers need a "
+              "helper of release 0.3.0 or later to verify them. Default: `refuse`."},
     {"signing.replay", FIELD_CHOICE, AT(contract, signing.replay), .choices = replays,
      .standard = "null", .later = true,
      .about = "Shorthand for `once: { id: signature, replay: ... }`, and stored in that form."},

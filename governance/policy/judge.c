@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "policy/attachments.h"
 #include "policy/policy.h"
+#include "sign/cache.h"
 
 #include <stdio.h>
 
@@ -15,6 +16,8 @@ struct judge_scratch {
     struct schema_scratch *schema;
     struct bytes message; /* protected.value of large values */
     struct sign_envelope envelope;
+    struct sign_roots *roots;
+    struct sign_cache *cache; /* created for the first group signature */
 };
 
 struct judge {
@@ -39,12 +42,18 @@ struct judge_scratch *judge_scratch_new(void)
     return s;
 }
 
+void judge_scratch_share(struct judge_scratch *s, struct sign_roots *roots)
+{
+    s->roots = roots;
+}
+
 void judge_scratch_free(struct judge_scratch *s)
 {
     if (s == NULL)
         return;
     schema_scratch_free(s->schema);
     bytes_free(&s->message);
+    sign_cache_free(s->cache);
     mem_free(s);
 }
 
@@ -380,7 +389,11 @@ static enum outcome rule_decode(struct judge *j)
     switch (sign_decode(j->header, &j->scratch->envelope, detail)) {
     case SIGN_OK:
         j->decoded = true;
-        return PASS;
+        if (j->scratch->envelope.path.leaves == 0 ||
+            j->ctx->contract->signing.groups == GROUPS_ALLOW)
+            return PASS;
+        return fail(j, VERDICT_SIGNATURE_ALGORITHM, "signing.groups", signature_name(),
+                    "a group signature is accepted only with signing.groups: allow");
     case SIGN_ALGORITHM:
         return fail(j, VERDICT_SIGNATURE_ALGORITHM, "signing", signature_name(), "%s", detail);
     default:
@@ -505,17 +518,27 @@ static enum outcome rule_schema(struct judge *j)
     return by_schema(j, false, j->rec->value);
 }
 
+/* rule_signing_key runs for every record, so the cache cannot delay a revocation. */
+static enum sign_status verify(struct judge_scratch *s, struct slice value, const uint8_t *key)
+{
+    if (s->envelope.path.leaves == 0)
+        return sign_verify_with(&s->envelope, value, key, &s->message);
+    if (s->cache == NULL)
+        s->cache = sign_cache_new(s->roots);
+    return sign_cache_verify(s->cache, &s->envelope, value, key);
+}
+
 static enum outcome rule_verify(struct judge *j)
 {
     if (!j->decoded)
         return skip(j, "no readable signature");
     if (!j->has_key)
         return skip(j, "no known key");
-    if (sign_verify_with(&j->scratch->envelope, j->rec->value, j->key.key->public_key,
-                         &j->scratch->message) == SIGN_OK)
+    if (verify(j->scratch, j->rec->value, j->key.key->public_key) == SIGN_OK)
         return PASS;
     return fail(j, VERDICT_SIGNATURE_INVALID, "signing", signature_name(),
-                "the value was altered after signing, or signed with another key than %.*s",
+                "the value%s was altered after signing, or signed with another key than %.*s",
+                j->scratch->envelope.path.leaves > 0 ? " or its proof" : "",
                 KID(&j->scratch->envelope));
 }
 

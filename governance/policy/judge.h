@@ -84,6 +84,9 @@ static inline uint64_t judge_kid_hash(struct slice kid)
 
 struct judge_scratch;
 struct judge_scratch *judge_scratch_new(void);
+/* Shares verified roots with other threads. `roots` is borrowed. Call this before the first use. */
+struct sign_roots;
+void judge_scratch_share(struct judge_scratch *s, struct sign_roots *roots);
 void judge_scratch_free(struct judge_scratch *s);
 
 /* The first rule that refuses, or VERDICT_ACCEPTED. */

@@ -44,8 +44,10 @@
       "Use a helper library; see docs/reference/signatures.md.")                                   \
     X(SIGNATURE_DUPLICATE, "signature.duplicate",                                                  \
       "The record has more than one signature header.", "Send exactly one.")                       \
-    X(SIGNATURE_ALGORITHM, "signature.algorithm", "The algorithm is not EdDSA (Ed25519).",         \
-      "Sign with an Ed25519 key.")                                                                 \
+    X(SIGNATURE_ALGORITHM, "signature.algorithm",                                                  \
+      "The algorithm is not EdDSA (Ed25519), or the contract does not allow group signatures.",    \
+      "Sign with an Ed25519 key. For group signatures, set signing.groups: allow in the "          \
+      "contract.")                                                                                 \
     X(SIGNATURE_KEY_UNKNOWN, "signature.key-unknown", "No producer has this key.",                 \
       "Add the public key: writ key add.")                                                         \
     X(SIGNATURE_KEY_INACTIVE, "signature.key-inactive", "The key is not valid at this time.",      \

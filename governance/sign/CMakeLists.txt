@@ -1,1 +1,1 @@
-writ_room(NAME sign PURE SOURCES decode.c scan.c sign.c USES base LIBS libsodium libcrypto)
+writ_room(NAME sign PURE SOURCES cache.c decode.c scan.c sign.c tree.c USES base LIBS libsodium libcrypto)

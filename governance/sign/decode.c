@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "sign/scan.h"
+#include "sign/tree.h"
 
 #include <stdio.h>
 
@@ -10,9 +11,16 @@ enum { DETAIL_SIZE = 128, CTX_CHARS = 43, JTI_CHARS = 16, SIG_CHARS = 86, SIGN_K
 /* Milliseconds since the epoch stay exact in every language up to here (2^53). */
 #define IAT_MAX INT64_C(9007199254740991)
 
-enum member { ALG, B64, CRIT, KID, IAT, JTI, CTX, SH, MEMBERS };
-static const char *const member_names[MEMBERS] = {"alg", "b64", "crit", "kid",
-                                                  "iat", "jti", "ctx",  "sh"};
+enum member { ALG, B64, CRIT, KID, IAT, JTI, CTX, SH, LEAVES, MEMBERS };
+static const char *const member_names[MEMBERS] = {"alg", "b64", "crit", "kid",   "iat",
+                                                  "jti", "ctx", "sh",   "leaves"};
+
+/* Sets of members. */
+enum {
+    IN_BOTH = 1 << ALG | 1 << B64 | 1 << CRIT | 1 << KID | 1 << IAT,
+    IN_SINGLE = 1 << JTI | 1 << CTX,
+    IN_GROUP = 1 << LEAVES,
+};
 
 static enum sign_status refuse(char *detail, enum sign_status status, const char *what)
 {
@@ -35,13 +43,15 @@ static bool fixed_bytes(struct scan *s, size_t chars, uint8_t *out, size_t n)
            got == n;
 }
 
-static enum sign_status read_crit(struct scan *s, char *detail)
+static enum sign_status read_crit(struct scan *s, bool group, char *detail)
 {
     struct slice name;
     if (scan_take(s, '[') && scan_string(s, &name) && slice_eq_str(name, "b64") &&
+        (!group || (scan_take(s, ',') && scan_string(s, &name) && slice_eq_str(name, "leaves"))) &&
         scan_take(s, ']'))
         return SIGN_OK;
-    return malformed(detail, "crit must be [\"b64\"]");
+    return malformed(detail,
+                     group ? "crit must be [\"b64\",\"leaves\"]" : "crit must be [\"b64\"]");
 }
 
 static enum sign_status read_sh(struct scan *s, struct sign_envelope *e, char *detail)
@@ -65,10 +75,11 @@ static enum sign_status read_sh(struct scan *s, struct sign_envelope *e, char *d
     return scan_take(s, ']') ? SIGN_OK : malformed(detail, "sh must be a list of header names");
 }
 
-static enum sign_status read_member(struct scan *s, enum member m, struct sign_envelope *e,
-                                    char *detail)
+static enum sign_status read_member(struct scan *s, enum member m, bool group,
+                                    struct sign_envelope *e, char *detail)
 {
     struct slice text;
+    int64_t leaves;
     switch (m) {
     case ALG:
         if (!scan_string(s, &text))
@@ -79,7 +90,7 @@ static enum sign_status read_member(struct scan *s, enum member m, struct sign_e
     case B64:
         return scan_false(s) ? SIGN_OK : malformed(detail, "b64 must be false");
     case CRIT:
-        return read_crit(s, detail);
+        return read_crit(s, group, detail);
     case KID:
         if (!scan_string(s, &e->kid) || e->kid.n == 0 || e->kid.n > SIGN_KID_MAX)
             return malformed(detail, "kid must be a string, <producer>/<key>");
@@ -98,6 +109,13 @@ static enum sign_status read_member(struct scan *s, enum member m, struct sign_e
                    : malformed(detail, "ctx must be 43 characters of base64url");
     case SH:
         return read_sh(s, e, detail);
+    case LEAVES:
+        if (!group)
+            break;
+        if (!scan_uint(s, SIGN_GROUP_MAX, &leaves) || leaves == 0)
+            return malformed(detail, "leaves must be a whole number from 1 to 1024");
+        e->path.leaves = (uint32_t)leaves;
+        return SIGN_OK;
     case MEMBERS:
         break;
     }
@@ -105,7 +123,8 @@ static enum sign_status read_member(struct scan *s, enum member m, struct sign_e
     return scan_skip(s) ? SIGN_OK : malformed(detail, "the protected header is not JSON");
 }
 
-static enum sign_status read_protected(struct scan *s, struct sign_envelope *e, char *detail)
+static enum sign_status read_protected(struct scan *s, bool group, struct sign_envelope *e,
+                                       char *detail)
 {
     struct slice name[SCAN_MEMBERS_MAX];
     size_t n = 0;
@@ -129,7 +148,7 @@ static enum sign_status read_protected(struct scan *s, struct sign_envelope *e, 
             }
             n++;
             seen |= 1U << m;
-            enum sign_status status = read_member(s, (enum member)m, e, detail);
+            enum sign_status status = read_member(s, (enum member)m, group, e, detail);
             if (status != SIGN_OK)
                 return status;
         } while (scan_take(s, ','));
@@ -139,8 +158,11 @@ static enum sign_status read_protected(struct scan *s, struct sign_envelope *e, 
     scan_space(s);
     if (s->p != s->end)
         return malformed(detail, "bytes after the protected header's JSON");
-    for (unsigned m = 0; m < SH; m++) { /* all but sh are required */
-        if ((seen & (1U << m)) == 0) {
+    if (group && (seen & IN_SINGLE) != 0)
+        return malformed(detail, "a group signature has jti and ctx in its proof only");
+    unsigned missing = (unsigned)(IN_BOTH | (group ? IN_GROUP : IN_SINGLE)) & ~seen;
+    for (unsigned m = 0; m < MEMBERS; m++) {
+        if ((missing & (1U << m)) != 0) {
             if (detail != NULL)
                 (void)snprintf(detail, DETAIL_SIZE, "%s is missing", member_names[m]);
             return SIGN_MALFORMED;
@@ -149,11 +171,10 @@ static enum sign_status read_protected(struct scan *s, struct sign_envelope *e, 
     return SIGN_OK;
 }
 
-enum sign_status sign_decode(struct slice header_value, struct sign_envelope *e, char *detail)
+static enum sign_status read_jws(struct slice header_value, bool group, struct sign_envelope *e,
+                                 char *detail)
 {
     size_t n = 0;
-    e->sh_n = 0;
-    e->kid = SLICE_NULL;
     if (header_value.n == 0)
         return malformed(detail, "the signature header is empty");
     if (header_value.n > SIGN_HEADER_MAX_BYTES)
@@ -171,5 +192,47 @@ enum sign_status sign_decode(struct slice header_value, struct sign_envelope *e,
     if (!base64url_get(e->protected_b64, e->decoded, sizeof e->decoded, &n))
         return malformed(detail, "the protected header is not base64url of at most 512 bytes");
     struct scan s = {e->decoded, e->decoded + n};
-    return read_protected(&s, e, detail);
+    return read_protected(&s, group, e, detail);
+}
+
+/* u16(index) | jti | ctx | path. The index and the size of the group determine the path's length.
+ */
+static enum sign_status read_proof(struct slice text, struct sign_envelope *e, char *detail)
+{
+    enum { FIXED = 2 + SIGN_JTI_BYTES + 32 };
+    uint8_t proof[FIXED + sizeof e->path.sibling];
+    struct sign_path *path = &e->path;
+    size_t n = 0, at = FIXED;
+    if (!base64url_get(text, proof, sizeof proof, &n) || n < FIXED)
+        return malformed(detail, "the proof is not base64url of 46 to 366 bytes");
+    path->index = be16_get(proof);
+    if (path->index >= path->leaves)
+        return malformed(detail, "the proof's index is not below leaves");
+    memcpy(e->jti, proof + 2, SIGN_JTI_BYTES);
+    memcpy(e->ctx, proof + 2 + SIGN_JTI_BYTES, 32);
+    memset(path->sibling, 0, sizeof path->sibling);
+    for (unsigned level = 0; level < SIGN_HEIGHT_MAX; level++) {
+        if (!sign_tree_has_sibling(path->leaves, path->index, level))
+            continue;
+        if (n - at < 32)
+            return malformed(detail, "the proof's path is too short for its index and leaves");
+        memcpy(path->sibling[level], proof + at, 32);
+        at += 32;
+    }
+    return at == n ? SIGN_OK
+                   : malformed(detail, "the proof's path is too long for its index and leaves");
+}
+
+enum sign_status sign_decode(struct slice header_value, struct sign_envelope *e, char *detail)
+{
+    const uint8_t *tilde = header_value.n > 0 ? slice_find(header_value, '~') : NULL;
+    e->sh_n = 0;
+    e->kid = SLICE_NULL;
+    e->path.leaves = 0;
+    if (tilde == NULL)
+        return read_jws(header_value, false, e, detail);
+    size_t n = (size_t)(tilde - header_value.p);
+    enum sign_status status = read_jws(slice_of(header_value.p, n), true, e, detail);
+    return status != SIGN_OK ? status
+                             : read_proof(slice_of(tilde + 1, header_value.n - n - 1), e, detail);
 }

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "sign/tree.h"
 
 #include <openssl/sha.h>
 #include <sodium.h>
@@ -97,6 +98,13 @@ enum sign_status sign_verify_with(const struct sign_envelope *e, struct slice va
                                   const uint8_t public_key[32], struct bytes *scratch)
 {
     uint8_t stack[SIGN_STACK_BYTES];
+    if (e->path.leaves > 0) {
+        struct sign_branch b;
+        unsigned height = sign_tree_height(e->path.leaves);
+        sign_tree_leaf(e->jti, e->ctx, value, b.node[0]);
+        sign_tree_climb(&e->path, 0, height, &b);
+        return sign_verify_root(e, b.node[height], public_key);
+    }
     size_t n = message_size(e->protected_b64, value);
     if (n <= sizeof stack)
         return verify(e, value, public_key, stack);
@@ -127,19 +135,14 @@ static void put_string(struct bytes *out, struct slice s)
     bytes_add_u8(out, '"');
 }
 
-static void put_protected(struct bytes *out, const struct sign_record *r, struct slice kid,
-                          int64_t now_ms, const uint8_t jti[SIGN_JTI_BYTES], const struct slice *sh,
-                          size_t sh_n)
+/* `own` holds the members that only one version has. */
+static void put_protected(struct bytes *out, bool group, struct slice kid, int64_t now_ms,
+                          struct slice own, const struct slice *sh, size_t sh_n)
 {
-    uint8_t ctx[32];
-    bytes_add_str(out, "{\"alg\":\"EdDSA\",\"b64\":false,\"crit\":[\"b64\"],\"kid\":");
+    bytes_printf(out, "{\"alg\":\"EdDSA\",\"b64\":false,\"crit\":[\"b64\"%s],\"kid\":",
+                 group ? ",\"leaves\"" : "");
     put_string(out, kid);
-    bytes_printf(out, ",\"iat\":%lld,\"jti\":\"", (long long)now_ms);
-    base64url_add(out, slice_of(jti, SIGN_JTI_BYTES));
-    bytes_add_str(out, "\",\"ctx\":\"");
-    sign_context(r, sh, sh_n, ctx);
-    base64url_add(out, slice_of(ctx, sizeof ctx));
-    bytes_add_u8(out, '"');
+    bytes_printf(out, ",\"iat\":%lld,%.*s", (long long)now_ms, SLICE_FMT(own));
     for (size_t i = 0; i < sh_n; i++) {
         bytes_add_str(out, i == 0 ? ",\"sh\":[" : ",");
         put_string(out, sh[i]);
@@ -147,9 +150,7 @@ static void put_protected(struct bytes *out, const struct sign_record *r, struct
     bytes_add_str(out, sh_n > 0 ? "]}" : "}");
 }
 
-int sign_make(const struct sign_record *r, struct slice kid, const uint8_t secret_key[64],
-              int64_t now_ms, const uint8_t jti[SIGN_JTI_BYTES], const struct slice *sh,
-              size_t sh_n, struct bytes *out, struct err *err)
+static int check_names(struct slice kid, const struct slice *sh, size_t sh_n, struct err *err)
 {
     if (kid.n == 0 || !utf8_valid(kid))
         return err_set(err, ERR_INVALID, "a key id is <producer>/<key>, in UTF-8");
@@ -163,26 +164,107 @@ int sign_make(const struct sign_record *r, struct slice kid, const uint8_t secre
                 return err_set(err, ERR_INVALID, "header %.*s is named twice", SLICE_FMT(sh[i]));
         }
     }
-    struct bytes json = {0}, protected = {0}, message = {0};
+    return 0;
+}
+
+static int put_jws(struct bytes *out, struct slice json, struct slice payload,
+                   const uint8_t secret_key[64], struct err *err)
+{
+    struct bytes protected = {0}, message = {0};
     uint8_t sig[64];
-    int rc = 0;
-    put_protected(&json, r, kid, now_ms, jti, sh, sh_n);
-    base64url_add(&protected, bytes_slice(&json));
-    if (json.n > SIGN_PROTECTED_MAX_BYTES || protected.n + 2 + 86 > SIGN_HEADER_MAX_BYTES) {
-        rc = err_set(err, ERR_LIMIT, "key id and header names are too long: %zu bytes of %d",
-                     json.n, SIGN_PROTECTED_MAX_BYTES);
-        goto done;
-    }
-    size_t n = message_size(bytes_slice(&protected), r->value);
+    if (json.n > SIGN_PROTECTED_MAX_BYTES)
+        return err_set(err, ERR_LIMIT, "key id and header names are too long: %zu bytes of %d",
+                       json.n, SIGN_PROTECTED_MAX_BYTES);
+    base64url_add(&protected, json);
+    size_t n = message_size(bytes_slice(&protected), payload);
     bytes_reserve(&message, n);
-    message_put(message.p, bytes_slice(&protected), r->value);
+    message_put(message.p, bytes_slice(&protected), payload);
     ASSERT(crypto_sign_ed25519_detached(sig, NULL, message.p, n, secret_key) == 0);
     bytes_add(out, protected.p, protected.n);
     bytes_add_str(out, "..");
     base64url_add(out, slice_of(sig, sizeof sig));
-done:
-    bytes_free(&json);
     bytes_free(&protected);
     bytes_free(&message);
+    return 0;
+}
+
+int sign_make(const struct sign_record *r, struct slice kid, const uint8_t secret_key[64],
+              int64_t now_ms, const uint8_t jti[SIGN_JTI_BYTES], const struct slice *sh,
+              size_t sh_n, struct bytes *out, struct err *err)
+{
+    struct bytes own = {0}, json = {0};
+    uint8_t ctx[32];
+    int rc = check_names(kid, sh, sh_n, err);
+    if (rc != 0)
+        return rc;
+    sign_context(r, sh, sh_n, ctx);
+    bytes_add_str(&own, "\"jti\":\"");
+    base64url_add(&own, slice_of(jti, SIGN_JTI_BYTES));
+    bytes_add_str(&own, "\",\"ctx\":\"");
+    base64url_add(&own, slice_of(ctx, sizeof ctx));
+    bytes_add_u8(&own, '"');
+    put_protected(&json, false, kid, now_ms, bytes_slice(&own), sh, sh_n);
+    rc = put_jws(out, bytes_slice(&json), r->value, secret_key, err);
+    bytes_free(&own);
+    bytes_free(&json);
+    return rc;
+}
+
+struct member {
+    uint8_t node[32]; /* of the current level, at this index */
+    uint8_t proof[2 + SIGN_JTI_BYTES + 32 + 32 * SIGN_HEIGHT_MAX];
+    size_t proof_n;
+};
+
+/* Appends each member's path to its proof, and leaves the root in m[0].node. */
+static void build_tree(struct member *m, size_t n)
+{
+    for (size_t level = 0, width = n; width > 1; level++, width = (width + 1) / 2) {
+        for (size_t i = 0; i < n; i++) {
+            size_t sibling = (i >> level) ^ 1;
+            if (sibling < width) {
+                memcpy(m[i].proof + m[i].proof_n, m[sibling].node, 32);
+                m[i].proof_n += 32;
+            }
+        }
+        for (size_t i = 0; i + 1 < width; i += 2)
+            sign_tree_node(m[i].node, m[i + 1].node, m[i / 2].node);
+        if (width % 2 != 0)
+            memcpy(m[width / 2].node, m[width - 1].node, 32);
+    }
+}
+
+int sign_make_group(const struct sign_record *r, size_t n, struct slice kid,
+                    const uint8_t secret_key[64], int64_t now_ms, const uint8_t *jti,
+                    const struct slice *sh, size_t sh_n, struct bytes *out, struct err *err)
+{
+    struct bytes own = {0}, json = {0}, jws = {0};
+    if (n == 0 || n > SIGN_GROUP_MAX)
+        return err_set(err, ERR_LIMIT, "a group has 1 to %d records", SIGN_GROUP_MAX);
+    int rc = check_names(kid, sh, sh_n, err);
+    if (rc != 0)
+        return rc;
+    struct member *m = mem_zalloc(n, sizeof *m);
+    for (size_t i = 0; i < n; i++) {
+        uint8_t *id = m[i].proof + 2, *ctx = id + SIGN_JTI_BYTES;
+        be16_put(m[i].proof, (uint16_t)i);
+        memcpy(id, jti + i * SIGN_JTI_BYTES, SIGN_JTI_BYTES);
+        sign_context(&r[i], sh, sh_n, ctx);
+        sign_tree_leaf(id, ctx, r[i].value, m[i].node);
+        m[i].proof_n = 2 + SIGN_JTI_BYTES + 32;
+    }
+    build_tree(m, n);
+    bytes_printf(&own, "\"leaves\":%zu", n);
+    put_protected(&json, true, kid, now_ms, bytes_slice(&own), sh, sh_n);
+    rc = put_jws(&jws, bytes_slice(&json), slice_of(m[0].node, 32), secret_key, err);
+    for (size_t i = 0; rc == 0 && i < n; i++) {
+        bytes_add(&out[i], jws.p, jws.n);
+        bytes_add_u8(&out[i], '~');
+        base64url_add(&out[i], slice_of(m[i].proof, m[i].proof_n));
+    }
+    mem_free(m);
+    bytes_free(&own);
+    bytes_free(&json);
+    bytes_free(&jws);
     return rc;
 }

@@ -134,6 +134,8 @@ static inline int32_t admit_place(const struct admit_job *job, int32_t index)
 
 struct admit_scratch; /* one per pool thread */
 struct admit_scratch *admit_scratch_new(void);
+/* See judge_scratch_share. */
+void admit_scratch_share(struct admit_scratch *s, struct sign_roots *roots);
 void admit_scratch_free(struct admit_scratch *s);
 
 /* Stage 1: `records` is what a Produce request carries for one partition. *out borrows from it.

@@ -69,6 +69,11 @@ struct admit_scratch *admit_scratch_new(void)
     return s;
 }
 
+void admit_scratch_share(struct admit_scratch *s, struct sign_roots *roots)
+{
+    judge_scratch_share(s->judge, roots);
+}
+
 void admit_scratch_free(struct admit_scratch *s)
 {
     if (!s)

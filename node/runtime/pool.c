@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "runtime/limits.h"
+#include "sign/cache.h"
 #include "threads/thread.h"
 
 /* One of the two. */
@@ -14,6 +15,7 @@ struct task {
 struct pool {
     struct pool_config config;
     struct pool_stats stats;
+    struct sign_roots *roots; /* shared by the threads */
     pthread_t thread[POOL_THREADS_MAX];
     unsigned threads_n;
     pthread_mutex_t lock;
@@ -42,8 +44,10 @@ static bool take(struct pool *p, struct task *out)
 
 static void judge(struct pool *p, struct admit_job *job, struct admit_scratch **scratch)
 {
-    if (!*scratch)
+    if (!*scratch) {
         *scratch = admit_scratch_new();
+        admit_scratch_share(*scratch, p->roots);
+    }
     uint64_t start_ns = thread_clock_ns(), start_cpu_ns = thread_cpu_ns();
     admit_judge(job, *scratch);
     job->took_ns = thread_cpu_ns() - start_cpu_ns;
@@ -80,6 +84,7 @@ int pool_start(struct pool **out, const struct pool_config *config, struct err *
     ASSERT(config->threads >= 1 && config->threads <= POOL_THREADS_MAX);
     struct pool *p = MEM_NEW(struct pool);
     p->config = *config;
+    p->roots = sign_roots_new();
     pthread_mutex_init(&p->lock, NULL);
     pthread_cond_init(&p->wake, NULL);
     for (; p->threads_n < config->threads; p->threads_n++) {
@@ -144,6 +149,7 @@ void pool_stop(struct pool *p)
         pthread_join(p->thread[i], NULL);
     pthread_cond_destroy(&p->wake);
     pthread_mutex_destroy(&p->lock);
+    sign_roots_free(p->roots);
     mem_free(p->ring);
     mem_free(p);
 }

@@ -7,6 +7,7 @@ set(slow_cases # too long for tests/run
     "^events_(faults|gateway|websocket)[.]cluster" "^key_files[.]an_unreadable_key" "^local_commands[.]other_nodes" "^rescue_faults[.]"
     "^upgrading[.]upgrade_goes" "^versions[.]upgrade_replaces" "^rescue[.]one_survivor" "^large[.]the_controller_dies"
     "^backup_history[.]" "^backup_bucket[.]overlapping" "^backup[.]killed" "^openapi[.]requests" "^asyncapi[.]large"
+    "^signed_groups[.]" "^proofs[.]"
     "^objects[.](removal|failover)" "^events_tls[.]revoked"
     "^console_files[.]" "^flows[.]" "^tokens[.]secrets_change" "^backup[.].*drill" "^(retries|deleting|logins|oauth|tls)[.]")
 set(quick_cases # exceptions to the above

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "sign/cache.h"
 #include "sign/sign.h"
 
 #include <setjmp.h>
@@ -62,9 +63,8 @@ static struct slice decoded(struct vectors *v, uint32_t i)
     return kept;
 }
 
-static struct sign_record record_of(struct vectors *v, uint32_t obj)
+static struct sign_record record_at(struct vectors *v, uint32_t r)
 {
-    uint32_t r = json_get(&v->doc, obj, "record");
     uint32_t list = json_get(&v->doc, r, "headers");
     struct sign_record rec = {.topic = member(v, r, "topic"),
                               .key = decoded(v, json_get(&v->doc, r, "key")),
@@ -78,6 +78,11 @@ static struct sign_record record_of(struct vectors *v, uint32_t obj)
     }
     rec.headers = h;
     return rec;
+}
+
+static struct sign_record record_of(struct vectors *v, uint32_t obj)
+{
+    return record_at(v, json_get(&v->doc, obj, "record"));
 }
 
 static void key_of(struct vectors *v, struct slice kid, uint8_t public_key[32], uint8_t secret[64])
@@ -306,13 +311,205 @@ static void test_scratch_is_reused(void **state)
     mem_free(value);
 }
 
+/* ---- groups ---- */
+
+#define EACH(v, i, list)                                                                           \
+    for (uint32_t i = json_first(&(v).doc, list); i != JSON_NONE;                                  \
+         i = json_sibling(&(v).doc, list, i))
+
+static enum sign_status judge_cached(struct sign_cache *c, struct slice header,
+                                     const struct sign_record *r, const uint8_t public_key[32])
+{
+    struct sign_envelope e;
+    enum sign_status s = sign_decode(header, &e, NULL);
+    if (s == SIGN_OK)
+        s = sign_check_context(&e, r);
+    return s == SIGN_OK ? sign_cache_verify(c, &e, r->value, public_key) : s;
+}
+
+/* Every threat is rejected, also directly after this valid record. */
+static void reject_threats_after(struct vectors *v, struct slice header,
+                                 const struct sign_record *valid, const uint8_t public_key[32])
+{
+    static const char *const names[] = {"ok", "malformed", "algorithm", "context", "invalid"};
+    struct sign_cache *c = sign_cache_new(NULL);
+    unsigned seen = 0;
+    EACH(*v, i, json_get(&v->doc, 0, "group_threats"))
+    {
+        struct sign_record r = record_of(v, i);
+        enum sign_status s = judge(member(v, i, "header"), &r, public_key);
+        if (!slice_eq_str(member(v, i, "status"), names[s]))
+            fail_msg("%.*s: %s", SLICE_FMT(member(v, i, "name")), names[s]);
+        assert_int_equal(judge_cached(c, header, valid, public_key), SIGN_OK);
+        assert_int_equal(judge_cached(c, member(v, i, "header"), &r, public_key), s);
+        seen++;
+    }
+    assert_true(seen >= 40);
+    sign_cache_free(c);
+}
+
+static void test_group_vectors(void **state)
+{
+    struct vectors v;
+    unsigned attacked = 0;
+    (void)state;
+    vectors_read(&v);
+    EACH(v, g, json_get(&v.doc, 0, "groups"))
+    {
+        uint8_t public_key[32], secret[64], jti[16][SIGN_JTI_BYTES];
+        struct sign_record r[16];
+        struct slice sh[SIGN_SH_MAX];
+        struct bytes made[16] = {0};
+        size_t n = 0, sh_n = 0, k = 0, got;
+        int64_t iat;
+        key_of(&v, member(&v, g, "kid"), public_key, secret);
+        EACH(v, i, json_get(&v.doc, g, "records"))
+        r[n++] = record_at(&v, i);
+        EACH(v, i, json_get(&v.doc, g, "sh"))
+        sh[sh_n++] = json_string(&v.doc, i, &v.arena);
+        EACH(v, i, json_get(&v.doc, g, "jti"))
+        assert_true(
+            base64url_get(json_string(&v.doc, i, &v.arena), jti[k++], SIGN_JTI_BYTES, &got));
+        assert_true(json_int64(&v.doc, json_get(&v.doc, g, "iat"), &iat));
+        assert_int_equal(sign_make_group(r, n, member(&v, g, "kid"), secret, iat, (uint8_t *)jti,
+                                         sh, sh_n, made, NULL),
+                         0);
+        k = 0;
+        EACH(v, i, json_get(&v.doc, g, "headers"))
+        {
+            struct slice header = json_string(&v.doc, i, &v.arena);
+            assert_true(slice_eq(bytes_slice(&made[k]), header));
+            assert_int_equal(judge(header, &r[k], public_key), SIGN_OK);
+            if (n == 7) {
+                reject_threats_after(&v, header, &r[k], public_key);
+                attacked++;
+            }
+            bytes_free(&made[k++]);
+        }
+    }
+    assert_int_equal(attacked, 7);
+    vectors_free(&v);
+}
+
+struct group {
+    uint8_t public_key[32], secret[64], jti[SIGN_GROUP_MAX][SIGN_JTI_BYTES];
+    struct sign_record r[SIGN_GROUP_MAX];
+    struct bytes header[SIGN_GROUP_MAX];
+    size_t n;
+};
+
+static struct group *group_new(size_t n, uint8_t seed)
+{
+    struct group *g = MEM_NEW(struct group);
+    crypto_sign_ed25519_seed_keypair(g->public_key, g->secret, (uint8_t[32]){seed});
+    for (g->n = 0; g->n < n; g->n++) {
+        be32_put(g->jti[g->n], (uint32_t)g->n);
+        g->r[g->n] =
+            (struct sign_record){.topic = SLICE_LIT("t"), .value = slice_of(g->jti[g->n], 4)};
+    }
+    assert_int_equal(sign_make_group(g->r, n, SLICE_LIT("p/k"), g->secret, 1, (uint8_t *)g->jti,
+                                     NULL, 0, g->header, NULL),
+                     0);
+    return g;
+}
+
+static void group_free(struct group *g)
+{
+    for (size_t i = 0; i < g->n; i++)
+        bytes_free(&g->header[i]);
+    mem_free(g);
+}
+
+static enum sign_status judge_member(struct sign_cache *c, const struct group *g, size_t i)
+{
+    return judge_cached(c, bytes_slice(&g->header[i]), &g->r[i], g->public_key);
+}
+
+/* After any record, a change to any hash of any other record's path is detected. */
+static void test_cache_compares_whole_paths(void **state)
+{
+    (void)state;
+    for (size_t n = 1; n <= 11; n++) {
+        struct group *g = group_new(n, 1);
+        struct sign_cache *c = sign_cache_new(NULL);
+        for (size_t pair = 0; pair < n * n; pair++) {
+            size_t i = pair % n;
+            struct sign_envelope e;
+            assert_int_equal(judge_member(c, g, pair / n), SIGN_OK);
+            assert_int_equal(sign_decode(bytes_slice(&g->header[i]), &e, NULL), SIGN_OK);
+            for (size_t level = 0; level < SIGN_HEIGHT_MAX; level++) {
+                if (sodium_is_zero(e.path.sibling[level], 32))
+                    continue;
+                e.path.sibling[level][31] ^= 1;
+                assert_int_equal(sign_cache_verify(c, &e, g->r[i].value, g->public_key),
+                                 SIGN_INVALID);
+                e.path.sibling[level][31] ^= 1;
+            }
+            assert_int_equal(sign_cache_verify(c, &e, SLICE_LIT("other"), g->public_key),
+                             SIGN_INVALID);
+            assert_int_equal(judge_member(c, g, i), SIGN_OK);
+        }
+        sign_cache_free(c);
+        group_free(g);
+    }
+}
+
+static void test_root_is_verified_once(void **state)
+{
+    struct group *g = group_new(SIGN_GROUP_MAX, 1), *other = group_new(1, 2);
+    struct sign_roots *roots = sign_roots_new();
+    struct sign_cache *a = sign_cache_new(roots), *b = sign_cache_new(roots);
+    (void)state;
+    for (size_t i = 0; i < g->n; i++) {
+        assert_int_equal(judge_member(a, g, i), SIGN_OK);
+        assert_int_equal(judge_member(b, g, i * 389 % g->n), SIGN_OK);
+    }
+    assert_int_equal(sign_cache_stats(a).verifications, 1);
+    assert_int_equal(sign_cache_stats(b).verifications, 0);
+    assert_true(sign_cache_stats(a).levels <= g->n); /* instead of ten for each record */
+    /* The same key ID with another public key, as after a producer is deleted and created again. */
+    assert_int_equal(judge_cached(a, bytes_slice(&g->header[5]), &g->r[5], other->public_key),
+                     SIGN_INVALID);
+    sign_cache_free(a);
+    sign_cache_free(b);
+    sign_roots_free(roots);
+    group_free(other);
+    group_free(g);
+}
+
+static void test_group_sizes(void **state)
+{
+    struct group *g = group_new(64, 1);
+    struct bytes single = {0};
+    (void)state;
+    assert_int_equal(
+        sign_make(g->r, SLICE_LIT("p/k"), g->secret, 1, g->jti[0], NULL, 0, &single, NULL), 0);
+    assert_in_range(g->header[0].n, single.n, single.n + 300);
+    assert_int_equal(
+        sign_make_group(g->r, 0, SLICE_LIT("p/k"), g->secret, 1, g->jti[0], NULL, 0, &single, NULL),
+        ERR_LIMIT);
+    assert_int_equal(sign_make_group(g->r, SIGN_GROUP_MAX + 1, SLICE_LIT("p/k"), g->secret, 1,
+                                     g->jti[0], NULL, 0, &single, NULL),
+                     ERR_LIMIT);
+    bytes_free(&single);
+    group_free(g);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_accepts_vectors),   cmocka_unit_test(test_makes_vectors),
-        cmocka_unit_test(test_refuses_vectors),   cmocka_unit_test(test_rfc8037),
-        cmocka_unit_test(test_refuses_weak_keys), cmocka_unit_test(test_refuses_universal_forgery),
-        cmocka_unit_test(test_make_refuses),      cmocka_unit_test(test_scratch_is_reused),
+        cmocka_unit_test(test_accepts_vectors),
+        cmocka_unit_test(test_makes_vectors),
+        cmocka_unit_test(test_refuses_vectors),
+        cmocka_unit_test(test_rfc8037),
+        cmocka_unit_test(test_refuses_weak_keys),
+        cmocka_unit_test(test_refuses_universal_forgery),
+        cmocka_unit_test(test_make_refuses),
+        cmocka_unit_test(test_scratch_is_reused),
+        cmocka_unit_test(test_group_vectors),
+        cmocka_unit_test(test_cache_compares_whole_paths),
+        cmocka_unit_test(test_root_is_verified_once),
+        cmocka_unit_test(test_group_sizes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
