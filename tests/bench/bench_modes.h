@@ -11,7 +11,7 @@
 
 struct bench {
     const char *bootstrap, *topic, *value_file, *dir, *pids;
-    int conns, inflight, batch, size, acks, partitions, replicas, records, idempotent;
+    int conns, inflight, batch, size, acks, partitions, replicas, records, idempotent, group;
     double secs, rate;
     char **command;
 };

@@ -11,7 +11,8 @@
  *   fetch     --bootstrap HOST:PORT --topic T [--conns 4] [--partitions 4] [--secs 3]
  *             reads the topic again and again, MB = 10^6 bytes of record batches
  *   contract  the documents that govern the topic of `signed`
- *   signed    --bootstrap HOST:PORT [--records 60000] [--batch 100] ...
+ *   signed    --bootstrap HOST:PORT [--records 60000] [--batch 100] [--group N] ...
+ *             with --group, N consecutive records share a signature, whatever their batches;
  *             distinct records of 200 B, signed before, then sent; before that, what two threads
  *             verify in 2 s
  *   start     --bootstrap HOST:PORT --topic T -- COMMAND...
@@ -44,15 +45,11 @@ static bool set_option(struct bench *b, const char *name, const char *value)
     const struct {
         const char *name;
         int *to;
-    } numbers[] = {{"--conns", &b->conns},
-                   {"--inflight", &b->inflight},
-                   {"--batch", &b->batch},
-                   {"--size", &b->size},
-                   {"--acks", &b->acks},
-                   {"--partitions", &b->partitions},
-                   {"--replicas", &b->replicas},
-                   {"--records", &b->records},
-                   {"--idempotent", &b->idempotent}};
+    } numbers[] = {{"--conns", &b->conns},       {"--inflight", &b->inflight},
+                   {"--batch", &b->batch},       {"--size", &b->size},
+                   {"--acks", &b->acks},         {"--partitions", &b->partitions},
+                   {"--replicas", &b->replicas}, {"--records", &b->records},
+                   {"--group", &b->group},       {"--idempotent", &b->idempotent}};
     const struct {
         const char *name;
         const char **to;

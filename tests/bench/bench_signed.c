@@ -1,4 +1,4 @@
-/* Modes signed and contract: JSON records of 200 B, each with its own signature. */
+/* Modes signed and contract: JSON records of 200 B, signed singly or in groups. */
 #include "bench_modes.h"
 
 #include "base/codec.h"
@@ -22,7 +22,6 @@ enum { VALUE_BYTES = 200, PARTITIONS = 4, SIGNERS = 2, VERIFY_SECS = 2, RECORDS_
 
 int bench_contract(struct bench *b, struct err *err)
 {
-    (void)b;
     uint8_t public[crypto_sign_PUBLICKEYBYTES], secret[crypto_sign_SECRETKEYBYTES];
     struct bytes text = {0};
     if (sodium_init() < 0)
@@ -39,14 +38,15 @@ int bench_contract(struct bench *b, struct err *err)
            "      at: { type: integer, minimum: 0 }\n"
            "      amount: { type: number, minimum: 0, maximum: 1000000 }\n"
            "      note: { type: string, maxLength: 200 }\n"
-           "signing: { required: true, window: 5m }\npartitions: %d\n",
-           SLICE_FMT(bytes_slice(&text)), topic, PARTITIONS);
+           "signing: { required: true, window: 5m%s }\npartitions: %d\n",
+           SLICE_FMT(bytes_slice(&text)), topic, b->group > 0 ? ", groups: allow" : "", PARTITIONS);
     bytes_free(&text);
     return 0;
 }
 
 struct pool {
     int batch;
+    int group; /* 0: single signatures */
     int frames_n;
     struct bytes *frames; /* each is sent once */
     int next;
@@ -61,6 +61,7 @@ struct signer {
     uint64_t verified;
     double verify_secs, verify_cpu_secs;
     int64_t now_ms;
+    size_t header_bytes;
     bool failed;
 };
 
@@ -73,19 +74,41 @@ static void make_value(char value[VALUE_BYTES + 1], int number, int64_t now_ms)
     memcpy(value + VALUE_BYTES - 2, "\"}", 3);
 }
 
-static bool add_signed(struct signer *s, struct wire_batch_builder *bb, int number,
-                       struct bytes *signature)
+/* Records that are signed together, and how many of them are in batches already. */
+struct group {
+    char value[SIGN_GROUP_MAX][VALUE_BYTES + 1];
+    uint8_t jti[SIGN_GROUP_MAX * SIGN_JTI_BYTES];
+    struct sign_record r[SIGN_GROUP_MAX];
+    struct bytes signature[SIGN_GROUP_MAX];
+    size_t n, used;
+};
+
+static bool sign_next(struct signer *s, struct group *g, int number)
 {
-    char value[VALUE_BYTES + 1];
-    uint8_t jti[SIGN_JTI_BYTES];
-    make_value(value, number, s->now_ms);
-    randombytes_buf(jti, sizeof(jti));
-    struct sign_record r = {.topic = slice_str(topic), .value = slice_of(value, VALUE_BYTES)};
-    bytes_clear(signature);
-    if (sign_make(&r, slice_str(key_id), s->secret, s->now_ms, jti, NULL, 0, signature, NULL) != 0)
+    g->n = s->pool->group > 0 ? (size_t)s->pool->group : 1;
+    g->used = 0;
+    randombytes_buf(g->jti, g->n * SIGN_JTI_BYTES);
+    for (size_t i = 0; i < g->n; i++) {
+        make_value(g->value[i], number + (int)i, s->now_ms);
+        g->r[i] = (struct sign_record){.topic = slice_str(topic),
+                                       .value = slice_of(g->value[i], VALUE_BYTES)};
+        bytes_clear(&g->signature[i]);
+    }
+    if (s->pool->group == 0)
+        return sign_make(g->r, slice_str(key_id), s->secret, s->now_ms, g->jti, NULL, 0,
+                         g->signature, NULL) == 0;
+    return sign_make_group(g->r, g->n, slice_str(key_id), s->secret, s->now_ms, g->jti, NULL, 0,
+                           g->signature, NULL) == 0;
+}
+
+static bool add_signed(struct signer *s, struct wire_batch_builder *bb, int number, struct group *g)
+{
+    if (g->used == g->n && !sign_next(s, g, number))
         return false;
-    struct wire_record_header h = {slice_str(SIGN_HEADER_NAME), bytes_slice(signature)};
-    wire_batch_builder_add(bb, s->now_ms, slice_of(NULL, 0), r.value, &h, 1);
+    struct wire_record_header h = {slice_str(SIGN_HEADER_NAME),
+                                   bytes_slice(&g->signature[g->used])};
+    wire_batch_builder_add(bb, s->now_ms, slice_of(NULL, 0), g->r[g->used++].value, &h, 1);
+    s->header_bytes = h.value.n;
     return true;
 }
 
@@ -93,18 +116,21 @@ static void *sign_share(void *p)
 {
     struct signer *s = p;
     struct wire_batch_builder bb;
-    struct bytes signature = {0}, batch = {0};
+    struct group *g = MEM_NEW(struct group);
+    struct bytes batch = {0};
     wire_batch_builder_init(&bb, WIRE_CODEC_NONE);
     for (int f = s->first; f < s->pool->frames_n && !s->failed; f += SIGNERS) {
         for (int i = 0; i < s->pool->batch && !s->failed; i++)
-            s->failed = !add_signed(s, &bb, f * s->pool->batch + i, &signature);
+            s->failed = !add_signed(s, &bb, f * s->pool->batch + i, g);
         bytes_clear(&batch);
         s->failed = s->failed || wire_batch_builder_finish(&bb, &batch, NULL) != 0;
         if (!s->failed)
             bench_produce_frame(&s->pool->frames[f], topic, f % PARTITIONS, -1,
                                 bytes_slice(&batch));
     }
-    bytes_free(&signature);
+    for (size_t i = 0; i < SIGN_GROUP_MAX; i++)
+        bytes_free(&g->signature[i]);
+    mem_free(g);
     bytes_free(&batch);
     wire_batch_builder_free(&bb);
     return NULL;
@@ -235,10 +261,10 @@ static int measure_signed(struct bench *b, struct pool *p, struct signer *s, str
         printf("{\"mode\":\"signed\",\"batch\":%d,\"records\":%.0f,\"secs\":%.3f,"
                "\"records_per_s\":%.0f,\"verify_per_s\":%.0f,\"share\":%.3f,"
                "\"ack_p50_ms\":%.2f,\"ack_p99_ms\":%.2f,\"server_cpu_us\":%.2f,"
-               "\"verify_cpu_us\":%.2f}\n",
+               "\"verify_cpu_us\":%.2f,\"group\":%d,\"header_bytes\":%zu}\n",
                p->batch, records, r.secs, per_s, verify_per_s, per_s / verify_per_s,
                load_percentile_ms(&r, 0.5), load_percentile_ms(&r, 0.99), cpu / records * 1e6,
-               (before.cpu_us + after.cpu_us) / 2);
+               (before.cpu_us + after.cpu_us) / 2, p->group, s->header_bytes);
     }
     load_result_free(&r);
     return rv;
@@ -247,10 +273,13 @@ static int measure_signed(struct bench *b, struct pool *p, struct signer *s, str
 int bench_signed(struct bench *b, struct err *err)
 {
     struct timespec t;
-    struct pool p = {.batch = b->batch, .frames_n = (b->records + b->batch - 1) / b->batch};
+    struct pool p = {
+        .batch = b->batch, .group = b->group, .frames_n = (b->records + b->batch - 1) / b->batch};
     static struct signer s[SIGNERS];
     if (sodium_init() < 0 || b->records > RECORDS_MAX)
         return err_set(err, ERR_INVALID, "at most %d records", RECORDS_MAX);
+    if (b->group < 0 || b->group > SIGN_GROUP_MAX)
+        return err_set(err, ERR_INVALID, "a group has at most %d records", SIGN_GROUP_MAX);
     clock_gettime(CLOCK_REALTIME, &t);
     p.frames = mem_zalloc((size_t)p.frames_n, sizeof(struct bytes));
     for (int i = 0; i < SIGNERS; i++) {
