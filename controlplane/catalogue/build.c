@@ -553,6 +553,10 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     full->v.cluster_id = slice_str(full->cluster_id);
     secrets_view(c, &full->v.secrets);
     full->has_ticket_key = secrets_ticket_key(c, full->ticket_key);
+    if (meta_get(c, meta_name(META_KEY_SESSIONS_ENDED), &r)) {
+        full->sessions_floor = (uint64_t)r.cell[META_NUMBER].i;
+        bytes_add_slice(&full->sessions_ended, r.cell[META_CONTENT].b);
+    }
 }
 
 static bool touched_kind(const struct touched *t, bool topics)

@@ -135,6 +135,8 @@ struct view_full {
     bool joins_reserved; /* joins.h */
     bool has_ticket_key;
     uint8_t ticket_key[SECRETS_BYTES];
+    uint64_t sessions_floor; /* sessions.h */
+    struct bytes sessions_ended;
     /* The Grants and Producers that parts.access has in addition to its base (view_access.c). */
     const struct view_document *recent[VIEW_RECENT_MAX];
     size_t recent_n;

@@ -147,6 +147,7 @@ void view_unref(const struct view *v)
     users_unref(full->parts.users);
     part_groups_unref(full->parts.groups);
     part_tokens_unref(full->parts.tokens);
+    bytes_free(&full->sessions_ended);
     mem_free(full->load);
     mem_free(full);
 }

@@ -1,4 +1,5 @@
 /* How long the credential with which a caller has authenticated remains valid. */
+#include "catalogue/sessions.h"
 #include "catalogue/tokens.h"
 #include "catalogue/users.h"
 #include "catalogue/view.h"
@@ -30,6 +31,8 @@ static bool password_is_current(const struct view *v, const struct caller *c)
 
 const char *view_caller_revoked(const struct view *v, const struct caller *c)
 {
+    if (c->credential.session && view_session_has_ended(v, c->credential.session))
+        return "the session has ended";
     switch (c->via) {
     case CALLER_TOKEN:
         return admin_token_is_current(v, c) || has_digest(c, v->secrets.token_before_sha256)
@@ -53,10 +56,16 @@ const char *view_caller_revoked(const struct view *v, const struct caller *c)
     return NULL;
 }
 
-int64_t view_caller_expires_ms(const struct view *v, const struct caller *c)
+static int64_t token_expires_ms(const struct view *v, const struct caller *c)
 {
     if (c->via == CALLER_TOKEN && !admin_token_is_current(v, c))
         return v->secrets.token_before_until_ms > 0 ? v->secrets.token_before_until_ms : 1;
     const struct view_token *t = c->via == CALLER_NAMED_TOKEN ? named_token(v, c) : NULL;
-    return t ? t->expires_ms : c->credential.expires_ms;
+    return t ? t->expires_ms : 0;
+}
+
+int64_t view_caller_expires_ms(const struct view *v, const struct caller *c)
+{
+    int64_t token_ms = token_expires_ms(v, c), own_ms = c->credential.expires_ms;
+    return token_ms && (!own_ms || token_ms < own_ms) ? token_ms : own_ms;
 }

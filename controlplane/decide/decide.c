@@ -10,6 +10,7 @@
 #include "decide/decide_level.h"
 #include "decide/decide_recover.h"
 #include "decide/decide_restore.h"
+#include "decide/decide_sessions.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_waiting.h"
@@ -99,6 +100,9 @@ static void decide_kind(struct plan *p)
         [REQUEST_DAMAGE] = decide_damage,
         [REQUEST_RECOVER] = decide_recover,
         [REQUEST_CUT] = decide_cut,
+        [REQUEST_SESSION_END] = decide_session_end,
+        [REQUEST_LINK_USE] = decide_session_end,
+        [REQUEST_RECORDS_READ] = decide_records_read,
     };
     _Static_assert(sizeof decide / sizeof *decide == REQUEST_KINDS, "a new kind needs a function");
     if (decide[p->r->kind])

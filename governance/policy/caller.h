@@ -36,7 +36,8 @@ struct caller_credential {
     uint8_t sha256[32]; /* of the admin token or a named token */
     uint64_t rev;       /* of a password: view_credential.rev */
     int hash;           /* of a password: enum scram_hash */
-    int64_t expires_ms; /* of an issuer's token, as Unix time; 0: never */
+    int64_t expires_ms; /* of an issuer's token or a session, as Unix time; 0: never */
+    uint64_t session;   /* the browser session that stands for it (catalogue/sessions.h), or 0 */
 };
 
 /* A zeroed struct is an anonymous caller with an unknown address. */

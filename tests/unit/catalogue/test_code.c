@@ -192,6 +192,9 @@ static void fill_access(struct request *r)
     case REQUEST_TOPIC_DELETE:
     case REQUEST_REDRIVE:
     case REQUEST_UNDELETE:
+    case REQUEST_SESSION_END:
+    case REQUEST_LINK_USE:
+    case REQUEST_RECORDS_READ:
     case REQUEST_TOKEN_REVOKE:
         r->name = SLICE_LIT("name");
         break;
