@@ -1,7 +1,7 @@
 /* The way in and out: which handler a call gets, and how one that waited is continued. */
 #include "access/rules.h"
 #include "api/attempt.h"
-#include "api/internal.h"
+#include "api/cookie.h"
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -94,7 +94,16 @@ static void refuse_unknown(struct api_ctx *x)
 {
     bool given = api_header(x->call, "authorization").n > 0;
     char when[TIME_TEXT_SIZE];
+    bool has_session = !given && cookie_get(x, COOKIE_SESSION).n > 0;
+    if (has_session && !cookie_origin_is_own(x->call)) {
+        cookie_reject_origin(x);
+        return;
+    }
     api_field(x, "WWW-Authenticate", "Bearer");
+    if (has_session) {
+        api_problem(x, 401, "token.required", "the session has ended: sign in again");
+        return;
+    }
     if (x->over) {
         bool revoked = view_token_is_revoked(x->over);
         time_text(x->over->expires_ms, when);

@@ -21,6 +21,8 @@ struct api_field {
     struct slice value;
 };
 
+#define API_CONSOLE_FIELD "x-writ-console" /* the console sends it with every request */
+
 /* The shell copies a call with its texts (node/admin/call_steps.c). */
 struct api_call {
     struct slice method, path, query, body;
@@ -46,7 +48,8 @@ struct api_response {
         char value[160];
     } field[6];
     size_t fields_n;
-    bool first_release; /* of another node: its program is of 0.1.0 */
+    bool first_release;  /* of another node: its program is of 0.1.0 */
+    struct bytes cookie; /* owned; the value of Set-Cookie. It is not passed between nodes. */
 };
 void api_response_free(struct api_response *r);
 
@@ -54,6 +57,27 @@ void api_response_free(struct api_response *r);
 struct api_cursor {
     int32_t node;
     int64_t after;
+};
+
+struct flows;
+
+/* One step of the authorization code flow. Without a code, the reply is the URL to which the
+ * browser goes. With one, it is the expiry of the issued token (8 bytes) and its principal. */
+struct api_issuer_step {
+    const char *redirect_uri, *challenge, *verifier, *code;
+};
+
+/* Long work that the node does by running one of its own commands for the caller. The reply is
+ * the operation as JSON. */
+struct api_operation {
+    enum { API_OPERATION_START, API_OPERATION_GET, API_OPERATION_CANCEL } step;
+    const char *id;
+    const char *owner; /* who may see it; NULL: the caller may see all */
+    /* Of API_OPERATION_START: */
+    const char *kind;
+    const char *const *word; /* the command's options and arguments */
+    size_t words_n;
+    struct slice input; /* a line with the bearer token, and then the command's document, if any */
 };
 
 /* Something that only the running node knows, or does. The shell finds who answers by the operation
@@ -80,9 +104,14 @@ struct api_question {
     const struct caller *caller;
     const struct view *view;              /* of AsyncAPI documents: what they are made of */
     const struct api_groups_page *groups; /* of listGroups */
-    struct {                              /* of getTrace, with the ID as name */
-        struct slice cursor, places;      /* see tracer/tracer.h */
-        bool sees_audit, audit_log;       /* audit_log: and this node has the file */
+    const struct api_issuer_step *issuer; /* of beginIssuerSignIn */
+    const struct api_operation *work;     /* of the routes of operations */
+    /* Of getActivity: writes the reply, on the thread that owns the table. */
+    void (*scan)(const void *arg, const struct flows *table, struct bytes *out);
+    const void *scan_arg;
+    struct {                         /* of getTrace, with the ID as name */
+        struct slice cursor, places; /* see tracer/tracer.h */
+        bool sees_audit, audit_log;  /* audit_log: and this node has the file */
     } trace;
 };
 
@@ -92,6 +121,9 @@ struct api_groups_page {
     struct slice after, prefix, state, protocol_type;
     size_t limit;
     const struct api_ctx *asker; /* the API's own */
+    /* A further filter; see control_groups_query. NULL: none. */
+    bool (*wants)(void *arg, struct slice name, int64_t lag, int64_t lag_ms);
+    void *wants_arg;
 };
 bool api_groups_page_sees(const void *page, struct slice name); /* from any thread */
 
@@ -163,6 +195,7 @@ struct api_config {
     uint8_t token_sha256[32]; /* bearer token; compared in constant time */
     bool token_required;
     bool metrics_login;       /* /metrics is not open */
+    bool has_issuer;          /* the console offers single sign-on */
     enum join_role join_role; /* who may create join tokens */
     int32_t node_id;
     access_function *allows; /* who may do what; NULL: access_allows */
@@ -187,6 +220,9 @@ bool api_knows_caller(const struct api *a, const struct view *view, const struct
 /* Logs *c in if this value of an Authorization field has the admin token or a named token. */
 bool api_identify(const struct api *a, const struct view *view, struct slice authorization,
                   int64_t now_ms, struct caller *c);
+/* Logs *c in if the call has the cookie of a valid session and comes from the console's origin. */
+bool api_identify_session(const struct api *a, const struct view *view, const struct api_call *call,
+                          struct caller *c);
 void api_call(struct api *a, const struct view *view, const struct api_call *call,
               struct api_outcome *out);
 /* For a call that nobody will continue. */

@@ -1,5 +1,7 @@
 /* Authentication: identifies the caller by the request's token or by its connection. */
-#include "api/internal.h"
+#include "api/cookie.h"
+#include "api/seal.h"
+#include "api/sessions.h"
 
 #include "base/codec.h"
 
@@ -29,10 +31,34 @@ static bool is_admin(const struct api_ctx *x, const uint8_t digest[SHA256_DIGEST
     return CRYPTO_memcmp(digest, now, SHA256_DIGEST_LENGTH) == 0 || before;
 }
 
-/* Accepts the admin token or a named token. */
+bool api_enter_sealed(const struct api_ctx *x, enum seal_purpose purpose, struct slice text,
+                      struct caller *c)
+{
+    struct caller opened;
+    if (!seal_open_caller(x->view, purpose, text, x->call->now_ms, &opened) ||
+        (opened.via == CALLER_TOKEN && !is_admin(x, opened.credential.sha256)))
+        return false;
+    if (purpose != SEAL_OPERATION)
+        caller_set_address(&opened, slice_str(c->address));
+    *c = opened;
+    return true;
+}
+
+static bool enter_by_session(const struct api_ctx *x, struct caller *c)
+{
+    struct slice cookie = cookie_get(x, COOKIE_SESSION);
+    return cookie.n && cookie_origin_is_own(x->call) &&
+           api_enter_sealed(x, SEAL_SESSION, cookie, c);
+}
+
+/* Accepts the admin token, a named token, or the token of an operation. */
 static bool enter_by_token(struct api_ctx *x, struct slice text, struct caller *c)
 {
+    const struct slice prefix = SLICE_LIT(SEAL_OPERATION_PREFIX);
     uint8_t digest[SHA256_DIGEST_LENGTH];
+    if (slice_starts(text, prefix) &&
+        api_enter_sealed(x, SEAL_OPERATION, slice_of(text.p + prefix.n, text.n - prefix.n), c))
+        return true;
     SHA256(text.p, text.n, digest);
     if (is_admin(x, digest) && caller_enter(c, CALLER_TOKEN, SLICE_LIT("admin"))) {
         memcpy(c->credential.sha256, digest, sizeof digest);
@@ -53,6 +79,8 @@ static bool enter_by_token(struct api_ctx *x, struct slice text, struct caller *
 static bool enter(struct api_ctx *x, struct caller *c)
 {
     struct slice field = api_header(x->call, "authorization");
+    if (!field.n)
+        return enter_by_session(x, c);
     struct slice bearer = credentials(field, SLICE_LIT("bearer "));
     struct slice basic = credentials(field, SLICE_LIT("basic "));
     struct bytes pair = {0};
@@ -82,6 +110,13 @@ bool api_identify(const struct api *a, const struct view *view, struct slice aut
     struct api_call call = {.field = &field, .fields_n = 1, .now_ms = now_ms};
     struct api_ctx x = {.api = (struct api *)(uintptr_t)a, .view = view, .call = &call};
     return enter(&x, c);
+}
+
+bool api_identify_session(const struct api *a, const struct view *view, const struct api_call *call,
+                          struct caller *c)
+{
+    struct api_ctx x = {.api = (struct api *)(uintptr_t)a, .view = view, .call = call};
+    return enter_by_session(&x, c);
 }
 
 void api_authenticate(struct api_ctx *x)

@@ -53,3 +53,16 @@ bool api_is_controller(const struct api_ctx *x)
 {
     return x->call->controller == x->api->config.node_id;
 }
+
+const struct api_ctx *api_keep_asker(struct api_ctx *x, struct api_pending *p)
+{
+    struct api_ctx *asker = arena_alloc(&p->arena, sizeof *asker);
+    p->question.view = view_ref(x->view);
+    *asker = (struct api_ctx){.api = x->api,
+                              .view = x->view,
+                              .route = x->route,
+                              .caller = x->caller,
+                              .token = x->token,
+                              .principal = arena_copy(&p->arena, x->principal)};
+    return asker;
+}

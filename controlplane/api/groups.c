@@ -23,7 +23,7 @@ static int by_name(const void *a, const void *b)
 
 /* A state that does not exist would find no groups, as if there were none. Case does not count, for
  * states as for types: so Kafka's tools take them. */
-static bool check_state(struct api_ctx *x)
+bool api_group_state_ok(struct api_ctx *x)
 {
     static const char *const states[] = {
         "Empty", "PreparingRebalance", "CompletingRebalance", "Stable",
@@ -172,20 +172,12 @@ static struct slice keep_query(struct api_ctx *x, struct api_pending *p, const c
 static void ask_for_page(struct api_ctx *x, struct api_pending *p)
 {
     struct api_groups_page *page = arena_alloc(&p->arena, sizeof *page);
-    struct api_ctx *asker = arena_alloc(&p->arena, sizeof *asker);
-    p->question.view = view_ref(x->view);
-    *asker = (struct api_ctx){.api = x->api,
-                              .view = x->view,
-                              .route = x->route,
-                              .caller = x->caller,
-                              .token = x->token,
-                              .principal = arena_copy(&p->arena, x->principal)};
     *page = (struct api_groups_page){.after = p->item,
                                      .prefix = keep_query(x, p, "prefix"),
                                      .state = keep_query(x, p, "state"),
                                      .protocol_type = keep_query(x, p, "protocol_type"),
                                      .limit = (size_t)p->question.limit + 1,
-                                     .asker = asker};
+                                     .asker = api_keep_asker(x, p)};
     p->question.groups = page;
     p->on_reply = on_own_groups;
     api_ask(x, p);
@@ -193,7 +185,7 @@ static void ask_for_page(struct api_ctx *x, struct api_pending *p)
 
 void api_list_groups(struct api_ctx *x)
 {
-    if (!check_state(x))
+    if (!api_group_state_ok(x))
         return;
     struct api_pending *p = api_pending_new(x);
     struct slice cursor;

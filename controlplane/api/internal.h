@@ -111,6 +111,7 @@ struct api_pending {
     struct bytes again;        /* the call to be begun anew when the nodes have answered */
     struct api_cursor *after;  /* gather.c: where each node's list stands */
     size_t after_n;
+    void *state; /* the handler's own, in the arena */
 };
 
 /* ---- answer.c ---- */
@@ -204,6 +205,8 @@ bool api_may_back_up(struct api_ctx *x);
 struct api_pending *api_pending_new(struct api_ctx *x);
 /* Asks the running node what the route's operation says, or p->question.operation. */
 void api_ask(struct api_ctx *x, struct api_pending *p);
+/* For permission checks on another thread while the question is pending. */
+const struct api_ctx *api_keep_asker(struct api_ctx *x, struct api_pending *p);
 bool api_is_controller(const struct api_ctx *x);
 /* The controller answers this call (once: one that was passed on already is answered 503). */
 void api_pass_on(struct api_ctx *x);
@@ -308,6 +311,7 @@ void api_skip_damage(struct api_ctx *x);
 void api_start_scrub(struct api_ctx *x);
 void api_get_topic_rejections(struct api_ctx *x);
 void api_explain(struct api_ctx *x);
+bool api_group_state_ok(struct api_ctx *x); /* of the query; false: answered 400 */
 void api_list_groups(struct api_ctx *x);
 void api_get_group(struct api_ctx *x);
 void api_delete_group(struct api_ctx *x);

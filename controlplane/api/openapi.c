@@ -363,7 +363,10 @@ void api_openapi(struct api_ctx *x, const struct api_route *routes, size_t n)
                   "/contexts/{context}\"},{\"name\":\"nodes\",\"description\":\"The cluster's "
                   "nodes\"},{\"name\":\"backup\",\"description\":\"Routes used by writ backup and "
                   "writ restore\"},{\"name\":\"audit\",\"description\":\"The audit log and "
-                  "rejections\"},{\"name\":\"node\",\"description\":\"The node that receives the "
+                  "rejections\"},{\"name\":\"sessions\",\"description\":\"Browser sessions\"},"
+                  "{\"name\":\"operations\",\"description\":\"Long work that a node does for the "
+                  "caller\"},"
+                  "{\"name\":\"node\",\"description\":\"The node that receives the "
                   "request\"}]"));
     struct json_doc events = {0};
     int rc = json_parse(&events, slice_of(event_routes, sizeof event_routes), NULL, NULL);

@@ -32,6 +32,7 @@ const char *const *api_words(const char *parameter, size_t *n)
         {"operation", access_operation_names, ACCESS_OPERATIONS_N},
         {"resource", access_resource_names, ACCESS_RESOURCES_N},
         {"history", booleans, 2},
+        {"derived", booleans, 2},
         {"own", booleans, 2},
         {"series", booleans, 2},
         {"observed", booleans, 2},

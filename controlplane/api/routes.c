@@ -1,7 +1,10 @@
 /* The route table, from which requests are dispatched and /openapi.json is generated. */
+#include "api/activity.h"
 #include "api/cut.h"
 #include "api/internal.h"
 #include "api/logs.h"
+#include "api/operations.h"
+#include "api/sessions.h"
 #include "api/trace.h"
 
 #define LIST_QUERY   "limit cursor"
@@ -39,6 +42,57 @@ static const struct api_route routes[] = {
     ROUTE("GET", "/v1/cluster", api_get_cluster, DESCRIBE, CLUSTER,
           .operation = "getCluster", .tag = "nodes", .status = 200, .response = "Cluster",
           .summary = "Get a cluster summary: controller, nodes and replication"),
+
+    ROUTE("GET", "/v1/session", api_get_session, DESCRIBE, CLUSTER,
+          .operation = "getSession", .tag = "sessions", .status = 200, .access = API_OPEN,
+          .response = "Session", .summary = "Get the caller's identity and the ways to sign in"),
+    ROUTE("POST", "/v1/session", api_begin_session, DESCRIBE, CLUSTER,
+          .operation = "beginSession", .tag = "sessions", .status = 201, .access = API_OPEN,
+          .request = "SessionRequest", .response = "Session",
+          .summary = "Exchange a token, a password, a link or an issuer's code for a cookie"),
+    ROUTE("DELETE", "/v1/session", api_end_session, DESCRIBE, CLUSTER,
+          .operation = "endSession", .tag = "sessions", .status = 204, .access = API_OPEN,
+          .summary = "End the caller's session on all nodes"),
+    ROUTE("POST", "/v1/session/links", api_create_link, DESCRIBE, CLUSTER,
+          .operation = "createSignInLink", .tag = "sessions", .status = 201, .access = API_OPEN,
+          .request = "SignInLinkRequest", .response = "SignInLink",
+          .summary = "Exchange a token or a password for a link that signs in once"),
+    ROUTE("POST", "/v1/session/oidc", api_begin_issuer_sign_in, DESCRIBE, CLUSTER,
+          .operation = "beginIssuerSignIn", .tag = "sessions", .status = 200, .access = API_OPEN,
+          .response = "IssuerSignIn", .summary = "Begin to sign in at the OpenID Connect issuer"),
+
+    ROUTE("GET", "/v1/activity", api_get_activity, DESCRIBE, TOPIC,
+          .operation = "getActivity", .tag = "topics", .status = 200,
+          .query = "activity_topic activity_group", .response = "Activity",
+          .summary = "Get the last hour of traffic and lag of the cluster, or of topics or groups"),
+    ROUTE("GET", "/v1/activity/topics", api_list_topic_activity, DESCRIBE, TOPIC,
+          .operation = "listTopicActivity", .tag = "topics", .status = 200,
+          .query = "limit activity_cursor search topic_sort order team mode derived",
+          .response = "TopicActivityList",
+          .summary = "Search and sort topics, with their rates, rejections and lag"),
+    ROUTE("GET", "/v1/activity/groups", api_list_group_activity, DESCRIBE, GROUP,
+          .operation = "listGroupActivity", .tag = "groups", .status = 200,
+          .query = "limit activity_cursor search group_sort order state",
+          .response = "GroupActivityList", .summary = "Search and sort groups, with their lag"),
+
+    ROUTE("POST", "/v1/topics/{name}/redrives", api_start_redrive, ALTER, TOPIC,
+          .operation = "startRedrive", .tag = "operations", .status = 202,
+          .request = "RedriveRequest", .response = "Operation",
+          .summary = "Redrive a topic's quarantine or a group's dead letters"),
+    ROUTE("POST", "/v1/topics/{name}/samples", api_start_sample, DESCRIBE, TOPIC,
+          .operation = "startSample", .tag = "operations", .status = 202,
+          .request = "SampleRequest", .response = "Operation",
+          .summary = "Validate a topic's last records against a new contract"),
+    ROUTE("POST", "/v1/groups/{name}/resets", api_start_reset, DESCRIBE, GROUP,
+          .operation = "startReset", .tag = "operations", .status = 202, .query = "group",
+          .request = "ResetRequest", .response = "Operation",
+          .summary = "Preview or reset the offsets of a group"),
+    ROUTE("GET", "/v1/operations/{id}", api_get_operation, DESCRIBE, TOPIC, .all_names = true,
+          .operation = "getOperation", .tag = "operations", .status = 200, .response = "Operation",
+          .summary = "Get the progress or the result of one of the caller's operations"),
+    ROUTE("POST", "/v1/operations/{id}/cancel", api_cancel_operation, DESCRIBE, TOPIC,
+          .all_names = true, .operation = "cancelOperation", .tag = "operations", .status = 200,
+          .response = "Operation", .summary = "Ask one of the caller's operations to stop"),
 
     ROUTE("GET", "/v1/topics", api_list_topics, DESCRIBE, TOPIC,
           .operation = "listTopics", .tag = "topics", .status = 200,

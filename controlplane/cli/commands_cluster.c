@@ -1,5 +1,6 @@
 /* Commands that operate nodes and the cluster. */
 #include "cli/commands.h"
+#include "cli/console.h"
 
 #include "cli/logs.h"
 
@@ -85,6 +86,12 @@ static const struct cli_option turn_options[] = {
     END_OF_OPTIONS,
 };
 
+static const struct cli_option console_options[] = {
+    {"lifetime", 0, "DURATION", "how long the link can be used, up to 24h (default: 15m)"},
+    {"url", 0, "URL", "the node's address as the browser reaches it (default: the server's)"},
+    END_OF_OPTIONS,
+};
+
 static const struct cli_command builtin[] = {
     {.path = "init", .arguments = "", .about = "create the node bundles for a new cluster"},
     {.path = "serve", .arguments = "", .about = "run a node"},
@@ -93,6 +100,12 @@ static const struct cli_command builtin[] = {
 };
 
 static const struct cli_command commands[] = {
+    {"console", "", 0, 0, console_options, true, true, cli_console,
+     "print a link that signs in to the web console",
+     "The link works once and gives the browser the permissions of the token or password that this "
+     "command uses. The session lasts up to 12 hours, and ends earlier if that credential does.\n\n"
+     "  writ console\n"
+     "  writ console --data /var/lib/writ --url https://writ.example.com\n"},
     {"status", "", 0, 0, status_options, true, true, cli_status, "show the state of every node",
      "Any node reports on the whole cluster and names the nodes that do not respond. DIGEST shows "
      "whether a node has the same catalogue as the others at its catalogue version. Use -o json or "

@@ -147,6 +147,13 @@ static int data_folder(struct client_target *t, const char *folder)
     return rc;
 }
 
+int context_delegate(struct client_target *t, const char *directory, struct slice token)
+{
+    int rc = data_folder(t, directory);
+    explicit_bzero(t->token, sizeof t->token);
+    return rc != 0 ? rc : token_take(t, (const char *)token.p, token.n, "the input");
+}
+
 static int find_target(const struct cli *c, struct client_target *t)
 {
     const char *data = cli_value(c, "data");

@@ -13,4 +13,7 @@
  * *c->target, once for the whole command. 0, or the exit code after a message. */
 int context_target(const struct cli *c);
 
+/* Addresses the node that runs on the data directory, with this token instead of the node's own. */
+int context_delegate(struct client_target *t, const char *directory, struct slice token);
+
 #endif

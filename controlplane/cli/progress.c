@@ -6,6 +6,12 @@
 #include <unistd.h>
 
 static bool silent;
+static int report_fd = -1;
+
+void progress_report_to(int fd)
+{
+    report_fd = fd;
+}
 
 void progress_silence(void)
 {
@@ -21,6 +27,13 @@ void progress_step(struct progress *p, uint64_t done, uint64_t total)
 {
     static const char full[] = "##############################";
     int64_t now = clock_monotonic_ms();
+    if (report_fd >= 0 && total > 0) {
+        uint8_t both[16];
+        be64_put(both, done);
+        be64_put(both + 8, total);
+        if (pwrite(report_fd, both, sizeof both, 0) < 0)
+            report_fd = -1;
+    }
     if (silent || now - p->started_ms < 500 || now - p->drawn_ms < 100 || !isatty(STDERR_FILENO))
         return;
     p->drawn_ms = now;

@@ -7,4 +7,8 @@ void terminal_guard(void);
 /* Disables progress bars, for output that goes to a file or another program. */
 void progress_silence(void);
 
+/* Makes each step overwrite the start of this file with `done` and `total`, as 64-bit big-endian
+ * numbers. */
+void progress_report_to(int fd);
+
 #endif

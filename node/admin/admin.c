@@ -133,7 +133,7 @@ static bool has_challenge(const struct api_response *r)
 
 static void answer(struct admin *a, const struct flight *f, struct api_response *r)
 {
-    struct http_field field[sizeof r->field / sizeof *r->field + 2];
+    struct http_field field[sizeof r->field / sizeof *r->field + 3];
     size_t n = 0;
     if (f->body_dropped && (r->status == 400 || r->status == 422)) {
         api_response_free(r);
@@ -147,9 +147,15 @@ static void answer(struct admin *a, const struct flight *f, struct api_response 
         if (strcmp(r->field[i].name, "X-Request-Id") != 0)
             field[n++] =
                 (struct http_field){slice_str(r->field[i].name), slice_str(r->field[i].value)};
-    if (r->status == 401 && !has_challenge(r)) /* RFC 9110, 15.5.2 */
-        field[n++] = (struct http_field){SLICE_LIT("WWW-Authenticate"),
-                                         slice_str(f->challenge ? f->challenge : "Bearer")};
+    /* RFC 9110, 15.5.2. For Basic, a browser would cover the console with its own dialog. */
+    if (r->status == 401 && !has_challenge(r))
+        field[n++] = (struct http_field){
+            SLICE_LIT("WWW-Authenticate"),
+            slice_str(f->challenge && !f->from_console ? f->challenge : "Bearer")};
+    if (r->cookie.n) {
+        bytes_add_str(&r->cookie, f->is_secure ? "; Secure" : "");
+        field[n++] = (struct http_field){SLICE_LIT("Set-Cookie"), bytes_slice(&r->cookie)};
+    }
     field[n++] = (struct http_field){SLICE_LIT("x-request-id"), slice_str(f->correlation_id)};
     struct http_response resp = {.status = r->status,
                                  .content_type = r->content_type,
@@ -426,6 +432,8 @@ static struct flight *receive_request(struct admin *a, const struct http_request
                               .fields_n = req->fields_n};
     f->http_id = req->id;
     f->body_dropped = req->body_dropped;
+    f->from_console = http_field_get(req, API_CONSOLE_FIELD).p != NULL;
+    f->is_secure = slice_starts(http_field_get(req, "origin"), SLICE_LIT("https://"));
     proxies_set_address(&a->proxies, req, &call->caller);
     if (req->principal.n)
         (void)caller_enter(&call->caller, CALLER_CERTIFICATE, req->principal);
@@ -545,6 +553,7 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
     struct api_config api = {.token_required = true,
                              .node_id = folder->node_id,
                              .metrics_login = config->metrics_login,
+                             .has_issuer = config->hooks.issuer != NULL,
                              .join_role = join_role_of(config->join_role)};
     SHA256((const uint8_t *)folder->token, strlen(folder->token), api.token_sha256);
     a->api = api_new(&api);
@@ -612,6 +621,7 @@ void admin_free(struct admin *a)
     a->ended = true;
     inbox_drain(&a->inbox);
     relay_close(a);
+    operations_close(a);
     inbox_end(&a->inbox);
     passwords_free(a->passwords);
     api_free(a->api);

@@ -14,6 +14,7 @@
 #include "threads/histogram.h"
 
 struct admin;
+struct api_issuer_step;
 struct http_client;
 
 /* Callbacks that report the node's state. They run on the API thread. */
@@ -25,6 +26,10 @@ struct admin_hooks {
     void (*metrics)(void *arg, struct bytes *out);
     /* Checks for a bearer token from an external issuer, and sets *c to its owner. */
     void (*bearer)(void *arg, struct slice token, struct caller *c);
+    /* Performs a step of signing in at the issuer. Unlike the others, it blocks and runs on a pool
+     * thread. NULL: the console has no single sign-on. */
+    int (*issuer)(void *arg, const struct api_issuer_step *step, struct bytes *out,
+                  struct err *err);
     /* The gateway takes a connection whose next request is for one of its routes. */
     bool (*is_event_route)(struct slice path);
     void (*serve_events)(void *arg, struct http_client *client);
@@ -63,6 +68,9 @@ void admin_set_view(struct admin *a, const struct view *v);
  * by control_http_answer. */
 struct link_answer;
 void admin_received(struct admin *a, struct slice call, struct link_answer *to);
+/* Records in the audit log that the caller has read the topic. Callable from any thread. */
+void admin_audit_read(struct admin *a, const struct caller *c, struct slice topic,
+                      struct slice correlation_id);
 const struct view *admin_view(struct admin *a); /* new reference; NULL before the first view */
 void admin_stop(struct admin *a, unsigned grace_ms);
 void admin_free(struct admin *a);

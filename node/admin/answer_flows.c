@@ -21,3 +21,10 @@ int answer_flows(struct ask *a, struct broker *b, struct err *err)
     flows_encode(broker_flows(b), &selection, &a->reply->body);
     return 0;
 }
+
+int answer_activity(struct ask *a, struct broker *b, struct err *err)
+{
+    (void)err;
+    a->question->scan(a->question->scan_arg, broker_flows(b), &a->reply->body);
+    return 0;
+}

@@ -34,7 +34,9 @@ void answer_groups(struct ask *a)
                                          .protocol_type = page->protocol_type,
                                          .limit = page->limit,
                                          .sees = api_groups_page_sees,
-                                         .sees_arg = page};
+                                         .sees_arg = page,
+                                         .wants = page->wants,
+                                         .wants_arg = page->wants_arg};
     control_groups(a->control, &query, with_groups, a);
 }
 

@@ -39,6 +39,8 @@ struct flight {
     bool head_only;        /* only checks the password; the call follows with the body */
     const char *challenge; /* for WWW-Authenticate, if the response has none; NULL: Bearer */
     bool body_dropped;     /* http_request.body_dropped */
+    bool from_console;     /* it has API_CONSOLE_FIELD */
+    bool is_secure;        /* the page that sent it was loaded over HTTPS */
     struct link_answer *to;
     struct gather *gather;
     size_t part;
@@ -60,6 +62,7 @@ struct flight {
     bool is_probe; /* health, readiness, metrics or status; see flight_work */
 };
 
+struct operations;
 struct worker;
 struct worker_job;
 
@@ -79,7 +82,9 @@ struct admin {
     struct worker *worker;    /* NULL: not running */
     size_t waiting_bytes;     /* total body size of the worker's calls */
     struct passwords *passwords;
-    pthread_mutex_t lock; /* protects view */
+    struct operations *operations; /* NULL: there are none */
+    unsigned issuer_steps;         /* in progress */
+    pthread_mutex_t lock;          /* protects view */
     const struct view *view;
     unsigned flights;
     struct flight *relay_first;
@@ -140,6 +145,9 @@ bool basic_check(struct flight *f, struct api_call *call, const struct view *v);
 
 /* console_files.c: returns true if the request was for the console and has been responded to. */
 bool admin_serve_console(struct admin *a, const struct http_request *req);
+
+/* operations.c: kills the operations that still run. */
+void operations_close(struct admin *a);
 
 /* ask.c */
 void flight_post(struct admin *a, enum admin_message kind, struct flight *f); /* from any thread */

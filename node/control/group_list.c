@@ -111,7 +111,11 @@ static void listed(struct control *c, void *arg)
         struct lag_sums sums;
         if (!l->query.sees(l->query.sees_arg, g->id))
             continue;
-        put_group(&l->writer, g, control_self(c), lag_last_sums(c, g->id, &sums) ? &sums : NULL);
+        bool known = lag_last_sums(c, g->id, &sums);
+        if (l->query.wants && !l->query.wants(l->query.wants_arg, g->id, known ? sums.records : -1,
+                                              known ? sums.ms : -1))
+            continue;
+        put_group(&l->writer, g, control_self(c), known ? &sums : NULL);
         l->written++;
     }
     if (l->more && l->written < l->query.limit && !c->stopping) {

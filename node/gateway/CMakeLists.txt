@@ -13,7 +13,8 @@ writ_room(NAME gateway
     pool.c
     produce.c
     read.c
-    read_commits.c
+    read_audit.c
+  read_commits.c
     read_fetch.c
     read_flows.c
     read_group.c

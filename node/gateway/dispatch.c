@@ -207,7 +207,9 @@ static bool check_origin(struct exchange_state *r)
 {
     struct exchange *x = &r->x;
     struct slice origin = exchange_field(x, "origin");
-    if (!origin.p)
+    /* The console may be behind a proxy that rewrites Host. */
+    if (!origin.p ||
+        (!r->listener && slice_eq_str(exchange_field(x, "sec-fetch-site"), "same-origin")))
         return true;
     enum origin_trust trust = origins_match(slice_str(r->listener ? r->listener->origins : ""),
                                             origin, exchange_field(x, "host"));

@@ -36,6 +36,9 @@ struct gateway_config {
     void *arg;
     /* Logs the caller in if the token is valid and comes from the configured issuer. */
     void (*bearer)(void *arg, struct slice token, struct caller *c);
+    /* Records in the audit log that a browser session has read the topic. */
+    void (*audit_read)(void *arg, const struct caller *c, struct slice topic,
+                       struct slice request_id);
     /* Takes a connection of the admin listener whose next request is not for the gateway. */
     void (*give_back)(void *arg, struct http_client *client);
 };

@@ -1,5 +1,5 @@
-/* Authenticates a request by ticket, token, password or client certificate. A request with an
- * invalid credential is rejected, never served as anonymous. */
+/* Authenticates a request by ticket, token, password, session or client certificate. A request
+ * with an invalid credential is rejected, never served as anonymous. */
 #include "admin/passwords.h"
 #include "api/api.h"
 #include "auditstore/refusals.h"
@@ -105,6 +105,23 @@ static bool log_in_by_token(struct exchange *x, struct slice authorization)
     return caller_has_entered(&x->caller);
 }
 
+/* Only on the admin listener, which serves the console. */
+static bool log_in_by_session(struct exchange_state *r)
+{
+    static const char *const names[] = {"cookie", "host", "origin", "sec-fetch-site",
+                                        API_CONSOLE_FIELD};
+    struct api_field field[sizeof names / sizeof *names];
+    struct exchange *x = &r->x;
+    struct api_call call = {
+        .method = slice_str(x->route->method), .field = field, .now_ms = thread_time_ms()};
+    if (r->listener)
+        return false;
+    for (; call.fields_n < sizeof names / sizeof *names; call.fields_n++)
+        field[call.fields_n] = (struct api_field){slice_str(names[call.fields_n]),
+                                                  exchange_field(x, names[call.fields_n])};
+    return api_identify_session(x->gateway->api, x->gateway->view, &call, &x->caller);
+}
+
 static void redeem(struct exchange_state *r, struct slice ticket)
 {
     r->has_ticket = true;
@@ -138,7 +155,8 @@ void exchange_log_in(struct exchange_state *r, void (*next)(struct exchange_stat
             next(r);
         else
             check_password(r);
-    } else if (caller_enter(&x->caller, CALLER_CERTIFICATE, r->certificate) ||
+    } else if (log_in_by_session(r) ||
+               caller_enter(&x->caller, CALLER_CERTIFICATE, r->certificate) ||
                (r->listener && r->listener->anonymous)) {
         next(r);
     } else {

@@ -1,6 +1,7 @@
 /* GET /v1/topics/{topic}/objects/{digest}. No byte is sent before its chunk has been verified, and
  * the last chunk of a whole object not before the object's digest has been. */
 #include "gateway/objects.h"
+#include "gateway/read_audit.h"
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -397,6 +398,7 @@ static void handle_get(struct exchange *x)
     struct attachment wanted;
     if (!t)
         return;
+    read_audit_note(x, t->name);
     if (!attachment_parse(x->param[1], &wanted) || wanted.url.p) {
         exchange_problem(x, 400, "object.invalid", "a digest has 64 hexadecimal digits");
         return;

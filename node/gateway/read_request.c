@@ -1,5 +1,6 @@
 #include "gateway/read_request.h"
 
+#include "gateway/read_audit.h"
 #include "gateway/read_seen.h"
 #include "threads/thread.h"
 
@@ -86,6 +87,7 @@ static bool add_topic(struct read_request *r, struct exchange *x, struct slice n
     if (!read_is_allowed(x, name, t, problem))
         return false;
     read_seen_note(x->gateway, &x->caller, name);
+    read_audit_note(x, name);
     r->id[r->topics_n] = t->id;
     r->name[r->topics_n++] = name;
     return true;

@@ -2,6 +2,7 @@
 #include "base/codec.h"
 #include "catalogue/ticket_key.h"
 #include "catalogue/tokens.h"
+#include "gateway/read_audit.h"
 #include "gateway/subscription.h"
 #include "threads/thread.h"
 
@@ -51,6 +52,7 @@ static void respond_ticket(struct exchange *x, const struct view_topic *topic,
     char time[TIME_TEXT_SIZE];
     if (x->expires_ms != 0 && x->expires_ms < t.expires_ms)
         t.expires_ms = x->expires_ms;
+    read_audit_note(x, topic->name);
     memcpy(t.topic_id, topic->id.bytes, sizeof t.topic_id);
     randombytes_buf(nonce, sizeof nonce);
     bytes_add_str(&text, GATEWAY_TICKET_PREFIX);

@@ -410,7 +410,8 @@ static int check_oauth(const struct config *c, struct err *err)
         for (size_t i = 0; i < n; i++)
             asked |= (l[i].logins & LOGIN_OAUTHBEARER) != 0;
     if (!*c->oauth_issuer)
-        return asked || *c->oauth_jwks || *c->oauth_audience || *c->oauth_jwks_token_file
+        return asked || *c->oauth_jwks || *c->oauth_audience || *c->oauth_jwks_token_file ||
+                       *c->oauth_console_client_id
                    ? err_set(err, ERR_INVALID, "oauth-issuer: the token issuer must be set")
                    : 0;
     if (!*c->oauth_audience)
@@ -489,7 +490,7 @@ static const struct {
     {check_kafka, "kafka-listen kafka-advertise"},
     {check_listeners, "listener kafka-listen tls-certificate tls-key tls-client-ca tls-client-crl"},
     {check_events, "events-listen tls-certificate tls-key tls-client-ca"},
-    {check_oauth, "oauth-issuer oauth-audience oauth-jwks listener"},
+    {check_oauth, "oauth-issuer oauth-audience oauth-jwks oauth-console-client-id listener"},
     {check_join_role, "join-role"},
     {check_admin, "admin-tls admin-certificates tls-certificate tls-key tls-client-ca"},
     {check_proxies, "trusted-proxies"},

@@ -24,6 +24,7 @@ int conf_keys_check(const struct config *c, struct bytes *warnings, struct err *
                                           .client_crl = c->tls_client_crl};
     (void)can_open("oauth-jwks-ca", c->oauth_jwks_ca, warnings);
     (void)can_open("oauth-jwks-token-file", c->oauth_jwks_token_file, warnings);
+    (void)can_open("oauth-console-secret-file", c->oauth_console_secret_file, warnings);
     if (!strstr(c->listener, " tls=on") && strcmp(c->admin_tls, "off") == 0)
         return 0;
     bool all = can_open("tls-certificate", files.certificate, warnings);

@@ -100,6 +100,12 @@ KEY("oauth-scope", oauth_scope, TEXT, "", 0, 255, "kafka",                      
     "If set, a scope that tokens must list in \"scope\" or \"scp\".")                              \
 KEY("oauth-clock-skew", oauth_clock_skew_ms, DURATION, "30s", 0, SECONDS(600), NULL,               \
     "Maximum difference between the issuer's clock and this node's.")                              \
+KEY("oauth-console-client-id", oauth_console_client_id, TEXT, "", 0, 255, "writ-console",          \
+    "The console's client ID at the issuer. If set, the console offers single sign-on.")           \
+KEY("oauth-console-secret-file", oauth_console_secret_file, TEXT, "", 0, 1000,                     \
+    "/etc/writ/console.secret", "File with that client's secret. Empty: it is a public client.")   \
+KEY("oauth-console-scope", oauth_console_scope, TEXT, "openid", 1, 255, "openid profile",          \
+    "The scopes that the console requests, separated by spaces.")                                  \
 KEY("admin-listen", admin_listen, ADDRESS, "127.0.0.1:9192", 1, 255, NULL,                        \
     "Address of the admin API, metrics and health checks (HTTP). Port 0 selects a free port.")     \
 KEY("admin-tls", admin_tls, TEXT, "off", 1, 15, NULL,                                              \

@@ -58,6 +58,12 @@ static void on_bearer(void *arg, struct slice token, struct caller *c)
     issuer_enter(arg, token, c);
 }
 
+static void on_read(void *arg, const struct caller *c, struct slice topic, struct slice request_id)
+{
+    const struct node *n = arg;
+    admin_audit_read(n->admin, c, topic, request_id);
+}
+
 static void on_give_back(void *arg, struct http_client *client)
 {
     const struct node *n = arg;
@@ -104,6 +110,7 @@ int events_open(struct node *n, struct err *err)
                                     .max_streams_per_principal = (uint32_t)c->events_max_streams,
                                     .arg = n,
                                     .bearer = on_bearer,
+                                    .audit_read = on_read,
                                     .give_back = on_give_back};
     for (size_t i = 0; i < e->n; i++) {
         const struct conf_events *set = &e->set[i];

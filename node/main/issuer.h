@@ -6,6 +6,8 @@
 #include "main/node.h"
 #include "policy/caller.h"
 
+struct api_issuer_step;
+
 int issuer_start(struct node *n, struct err *err);
 /* The token callback of broker_config. `arg` is the node's oidc; `user` receives the principal,
  * NUL-terminated. */
@@ -13,6 +15,9 @@ bool issuer_check(const void *arg, struct slice token, int64_t now_ms, char user
                   int64_t *expires_ms);
 /* The same for a bearer token of the admin API. Tokens that are not JWTs are ignored. */
 void issuer_enter(const struct node *n, struct slice token, struct caller *c);
+/* The hook `issuer` of admin_hooks; `arg` is the node. */
+int issuer_sign_in(void *arg, const struct api_issuer_step *step, struct bytes *out,
+                   struct err *err);
 void issuer_alarm(const struct node *n, struct json_writer *w);
 void issuer_metrics(const struct node *n, struct bytes *out);
 

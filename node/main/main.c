@@ -11,6 +11,7 @@
 #include "main/serve.h"
 #include "read/admin.h"
 #include "read/cut.h"
+#include "read/operation.h"
 #include "read/plan.h"
 #include "read/read.h"
 #include "read/send.h"
@@ -164,6 +165,8 @@ int main(int argc, char **argv)
     }
     if (!strcmp(command, "serve"))
         return run_serve(argc - 2, argv + 2);
+    if (!strcmp(command, "run-operation"))
+        return operation_main(argc, argv);
     if (!strcmp(command, "init"))
         return init_run(argc - 2, argv + 2);
     if (!strcmp(command, "check-config"))

@@ -584,25 +584,27 @@ static int start_tracer(struct node *n, struct err *err)
 
 static int start_admin(struct node *n, struct err *err)
 {
-    struct admin_config config = {.listen = doors_admin_is_plain(n) ? n->config.admin_listen : NULL,
-                                  .trusted_proxies = n->config.trusted_proxies,
-                                  .folder = &n->folder,
-                                  .ca_cert_pem = n->bundle->identity.ca_cert_pem,
-                                  .cert_pem = n->bundle->identity.cert_pem,
-                                  .runtime = n->runtime,
-                                  .ledger = n->ledger,
-                                  .logs = n->logs,
-                                  .tracer = n->tracer,
-                                  .join_role = n->config.join_role,
-                                  .metrics_login = n->config.metrics_login,
-                                  .hooks = {.arg = n,
-                                            .status = on_status,
-                                            .reasons = on_reasons,
-                                            .note = on_note,
-                                            .metrics = on_metrics,
-                                            .bearer = on_bearer,
-                                            .is_event_route = gateway_serves,
-                                            .serve_events = on_events_client}};
+    struct admin_config config = {
+        .listen = doors_admin_is_plain(n) ? n->config.admin_listen : NULL,
+        .trusted_proxies = n->config.trusted_proxies,
+        .folder = &n->folder,
+        .ca_cert_pem = n->bundle->identity.ca_cert_pem,
+        .cert_pem = n->bundle->identity.cert_pem,
+        .runtime = n->runtime,
+        .ledger = n->ledger,
+        .logs = n->logs,
+        .tracer = n->tracer,
+        .join_role = n->config.join_role,
+        .metrics_login = n->config.metrics_login,
+        .hooks = {.arg = n,
+                  .status = on_status,
+                  .reasons = on_reasons,
+                  .note = on_note,
+                  .metrics = on_metrics,
+                  .bearer = on_bearer,
+                  .issuer = *n->config.oauth_console_client_id ? issuer_sign_in : NULL,
+                  .is_event_route = gateway_serves,
+                  .serve_events = on_events_client}};
     return admin_open(&n->admin, &config, err);
 }
 

@@ -1,2 +1,2 @@
-writ_room(NAME oidc SOURCES oidc.c source.c USES jwt httpclient base)
+writ_room(NAME oidc SOURCES code_flow.c oidc.c source.c USES jwt httpclient base)
 target_link_libraries(writ_oidc PUBLIC Threads::Threads)

@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { STEP_MS = 5000, CALL_MS = 15000, URL_MAX = 2048 };
+enum { STEP_MS = 5000, CALL_MS = 15000, URL_MAX = SOURCE_URL_MAX };
 
 static bool is_url(const char *source)
 {
@@ -94,14 +94,13 @@ static int check_status(const struct source *s, const char *url, int status, str
     return status == 200 ? 0 : err_set(err, ERR_UNAVAILABLE, "%s returned status %d", url, status);
 }
 
-static int get(const struct source *s, const char *url, const char *accept, struct bytes *out,
-               struct err *err)
+int source_call(const struct source *s, const char *url, struct slice fields, struct slice form,
+                int *status, struct bytes *out, struct err *err)
 {
     char server[URL_MAX];
-    struct bytes fields = {0};
     struct https *h;
     struct web_url u;
-    int status = 0, rc = oidc_check_source(url, err);
+    int rc = oidc_check_source(url, err);
     if (!rc)
         rc = web_url_parse(&u, url, err);
     if (rc)
@@ -110,22 +109,31 @@ static int get(const struct source *s, const char *url, const char *accept, stru
     rc = https_new(server, s->authorities, &h, err);
     if (rc)
         return rc;
-    bytes_printf(&fields, "Accept: %s, */*;q=0.1\r\nConnection: close\r\n", accept);
-    if (*s->token_file)
-        rc = add_token(s->token_file, &fields, err);
     https_warn_in_log(h);
     https_patience(h, CALL_MS, STEP_MS);
     https_stopped(h, s->stopped, s->arg);
-    if (!rc)
-        rc = https_call(h, "GET", *u.path ? u.path : "/", bytes_slice(&fields), SLICE_NULL,
-                        JWT_KEYS_MAX_BYTES, &status, out, err);
+    rc = https_call(h, form.n ? "POST" : "GET", *u.path ? u.path : "/", fields, form,
+                    JWT_KEYS_MAX_BYTES, status, out, err);
     https_free(h);
+    return rc;
+}
+
+static int get(const struct source *s, const char *url, const char *accept, struct bytes *out,
+               struct err *err)
+{
+    struct bytes fields = {0};
+    int status = 0;
+    bytes_printf(&fields, "Accept: %s, */*;q=0.1\r\nConnection: close\r\n", accept);
+    int rc = *s->token_file ? add_token(s->token_file, &fields, err) : 0;
+    if (!rc)
+        rc = source_call(s, url, bytes_slice(&fields), SLICE_NULL, &status, out, err);
     bytes_free(&fields);
     return rc ? rc : check_status(s, url, status, err);
 }
 
 /* OpenID Connect Discovery 1.0, 4: the document must name the configured issuer. */
-static int discover(const struct source *s, char keys[URL_MAX], struct err *err)
+int source_discover(const struct source *s, const char *member, char found[SOURCE_URL_MAX],
+                    struct err *err)
 {
     const char *issuer = s->issuer;
     struct json_doc d = {0};
@@ -140,19 +148,18 @@ static int discover(const struct source *s, char keys[URL_MAX], struct err *err)
     if (!rc && (json_parse(&d, bytes_slice(&text), NULL, NULL) || json_type(&d, 0) != JSON_OBJECT))
         rc = err_set(err, ERR_INVALID, "%s is not a JSON object", url);
     if (!rc) {
-        uint32_t own = json_get(&d, 0, "issuer"), at = json_get(&d, 0, "jwks_uri");
+        uint32_t own = json_get(&d, 0, "issuer"), at = json_get(&d, 0, member);
         if (json_type(&d, own) != JSON_STRING || !json_string_is(&d, own, slice_str(issuer)))
             rc = err_set(err, ERR_DENIED,
                          "%s names a different issuer than oauth-issuer: \"%.100s\"", url,
                          json_type(&d, own) == JSON_STRING ? json_cstr(&d, own, &a) : "");
         else if (json_type(&d, at) != JSON_STRING || d.node[at].length >= URL_MAX)
-            rc = err_set(err, ERR_INVALID, "%s does not give the location of the keys: jwks_uri",
-                         url);
+            rc = err_set(err, ERR_INVALID, "%s has no %s", url, member);
         else
-            (void)snprintf(keys, URL_MAX, "%s", json_cstr(&d, at, &a));
+            (void)snprintf(found, URL_MAX, "%s", json_cstr(&d, at, &a));
     }
-    if (!rc && !is_url(keys))
-        rc = err_set(err, ERR_INVALID, "%s: its jwks_uri is not a URL", url);
+    if (!rc && !is_url(found))
+        rc = err_set(err, ERR_INVALID, "%s: its %s is not a URL", url, member);
     json_free(&d);
     arena_free(&a);
     bytes_free(&text);
@@ -168,6 +175,6 @@ int source_read(const struct source *s, struct bytes *out, struct err *err)
         return read_file(s->keys, out, err);
     if (*s->keys)
         return get(s, s->keys, accept, out, err);
-    int rc = discover(s, found, err);
+    int rc = source_discover(s, "jwks_uri", found, err);
     return rc ? rc : get(s, found, accept, out, err);
 }

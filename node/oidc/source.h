@@ -18,4 +18,12 @@ bool source_is_file(const char *source);
 /* Reads the text of the JWK Set. */
 int source_read(const struct source *s, struct bytes *out, struct err *err);
 
+enum { SOURCE_URL_MAX = 2048 };
+/* Reads the URL in this member of the issuer's discovery document. */
+int source_discover(const struct source *s, const char *member, char found[SOURCE_URL_MAX],
+                    struct err *err);
+/* Sends a GET request or, with a form, a POST request. `fields` are further header lines. */
+int source_call(const struct source *s, const char *url, struct slice fields, struct slice form,
+                int *status, struct bytes *out, struct err *err);
+
 #endif

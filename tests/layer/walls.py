@@ -138,7 +138,7 @@ ROOM_CALLS = {
     "member": r"randombytes_buf_deterministic sodium_memzero",
     "console": r"inflate\w*",
     "asyncapi": r"EVP_\w+",
-    "api": r"SHA256\w* CRYPTO_memcmp",
+    "api": r"SHA256\w* CRYPTO_memcmp crypto_\w+",
     "wire": r"(in|de)flate\w* crc32 snappy_\w+ LZ4\w+ ZSTD_\w+ XXH\w+",
     "log": r"strerror",  # the words for an errno that a disk operation returned
     "admit": r"crypto_generichash SHA256\w* EVP_\w+",

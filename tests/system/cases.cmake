@@ -1,6 +1,7 @@
 # Each function test_CASE of a file FILE.py here is the test system_FILE.CASE. Nothing is listed: a new
 # case runs in tests/run unless one of these patterns gives it another place.
 set(slow_cases # too long for tests/run
+    "^(activity|sessions)[.]"
     "^events_read[.](pages|streams)"
     "^revocation[.]readers" "^logs[.](fatal|unread)" "^approvals[.](joins|nobody)" "^visibility[.]no_"
     "^tracing[.]" "^backup_damage[.](a_survivor|secrets)" "^importing[.]too_many"

@@ -25,7 +25,7 @@ WORLD: list[dict[str, Any]] = [
 NAMES = {"topics": "shop.orders", "teams": "orders", "producers": "shop", "policies": "root", "grants": "readers", "quotas": "all",
          "groups": "readers", "nodes": "1", "partitions": "0", "keys": "k1", "jobs": "drain-1",
          "proposals": "1", "ids": "1", "guids": "0", "subjects": "s", "versions": "latest", "config": "s", "mode": "s", "resources": "-", "changes": "1",
-         "users": "alice", "tokens": "ci", "trace": "r-1"}
+         "users": "alice", "tokens": "ci", "trace": "r-1", "operations": "1-0"}
 # Bodies that do something, to start from.
 BODIES: dict[str, dict[str, Any]] = {
     "TopicDocument": {"team": "orders", "value": {"format": "json", "schema": {"type": "object"}}},
@@ -37,6 +37,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "RestoreUnits": {"units": [], "dry_run": True, "clients_stay": True},
     "RestoreRequest": {"backup": "b", "clients_stay": True}, "ChangeRequest": {"documents": []}, "ExplainRequest": {"value": {}},
     "RegistryRequest": {"schema": '"int"'}, "RegistryConfigRequest": {"compatibility": "FULL"}, "RegistryMode": {"mode": "READWRITE"},
+    "ResetRequest": {"to": "latest"}, "SampleRequest": {"document": WORLD[-1]},
     "ValidateRequest": {"format": "json", "schema": {}, "payload": 1}}
 # Refusals of a request's form; every other one is about what is there, or what it would do.
 FORM = {"query.invalid", "body.malformed", "body.missing", "field.unknown", "field.missing", "value.invalid",
@@ -45,7 +46,7 @@ FORM = {"query.invalid", "body.malformed", "body.missing", "field.unknown", "fie
 # What a schema cannot say: it is computed, or hangs on another field.
 BEYOND = re.compile(r"must be at (least|most)|more than the \d|min is longer|later than not_before|same id|"
                     r"but not both|name both|list the topics|names nobody|only with op|needs a resource|"
-                    r"to the whole cluster|"
+                    r"to the whole cluster|exactly one of|up to 24h|"
                     r"limits nothing|needs a subject|not a safe|regular expression|leave it out|valid Ed25519|up to 7d|twice|is not valid under")
 VALUES = [None, True, 0, 1, 1.5, 10 ** 12, "", "x", "..", "off", "1h", "forever", "2026-12-01T00:00:00Z", "eA==", KEY,
           "x" * 5000, [], ["a", "a"], [1], [{}], ["/x"], {"a": 1}, {"a": "b"}]

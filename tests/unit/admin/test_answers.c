@@ -52,6 +52,8 @@ static struct catalogue *make_cluster(void)
     assert_int_equal(catalogue_open(&c, &err), 0);
     struct request *r = request_new(REQUEST_BOOTSTRAP);
     r->bootstrap.governance_off = true;
+    r->bootstrap.ca_cert_pem = SLICE_LIT("certificate");
+    r->bootstrap.ca_key_pem = SLICE_LIT("key");
     change(c, 1, r);
     for (int32_t id = 1; id <= 2; id++) {
         r = request_new(REQUEST_NODE_REGISTER);
@@ -88,20 +90,24 @@ static void fill(const char *pattern, char *path, size_t room)
 /* The operation that the call asks the node for, or NULL. */
 static const char *asked_by(struct api *api, const struct view *view, const struct api_route *r)
 {
-    static const struct api_field upgrade = {SLICE_LIT("upgrade"), SLICE_LIT("kafka")};
+    static const struct api_field fields[] = {{SLICE_LIT("upgrade"), SLICE_LIT("kafka")},
+                                              {SLICE_LIT("origin"), SLICE_LIT("http://node")},
+                                              {SLICE_LIT("host"), SLICE_LIT("node")},
+                                              {SLICE_LIT(API_CONSOLE_FIELD), SLICE_LIT("1")}};
     char path[128];
     fill(r->path, path, sizeof path);
     struct api_call call = {.method = slice_str(r->method),
                             .path = slice_str(path),
                             .query = SLICE_LIT("scope=node"),
                             .body = SLICE_LIT("{}"),
-                            .field = &upgrade,
-                            .fields_n = 1,
+                            .field = fields,
+                            .fields_n = sizeof fields / sizeof *fields,
                             .controller = 1};
     if (!strcmp(r->method, "DELETE") && !strcmp(r->path, "/v1/damage"))
         call.query = SLICE_LIT("scope=node&topic=t&partition=0&accept=loses-records");
     /* These ask the node only as a step of gathering. */
-    call.passed_on = strstr(r->path, "/v1/flows") || strstr(r->path, "/v1/asyncapi");
+    call.passed_on = strstr(r->path, "/v1/flows") || strstr(r->path, "/v1/asyncapi") ||
+                     strstr(r->path, "/v1/activity") || strstr(r->path, "/v1/operations");
     struct api_outcome out;
     api_call(api, view, &call, &out);
     if (out.next == API_CATALOGUE)
@@ -115,7 +121,7 @@ static const char *asked_by(struct api *api, const struct view *view, const stru
 static void test_answers(void **state)
 {
     bool asked[ANSWERS_N] = {false};
-    struct api_config config = {.node_id = 1};
+    struct api_config config = {.node_id = 1, .has_issuer = true};
     struct api *api = api_new(&config);
     struct catalogue *c = make_cluster();
     const struct view *view = catalogue_view(c);

@@ -95,7 +95,8 @@ static void test_every_route(void **state)
         assert_string_equal(seen.name, named ? "n0" : "");
         /* What changes something needs more than to look at it. */
         bool reads = !strcmp(route[i].method, "GET");
-        if (!strcmp(route[i].method, "PUT") || !strcmp(route[i].method, "DELETE"))
+        bool signs_out = !strcmp(route[i].path, "/v1/session");
+        if (!signs_out && (!strcmp(route[i].method, "PUT") || !strcmp(route[i].method, "DELETE")))
             assert_int_not_equal(route[i].need.operation, ACCESS_DESCRIBE);
         /* Two exports have secrets, and the list of damage names every topic. */
         bool privileged = route[i].handle == api_export_users ||

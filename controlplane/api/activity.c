@@ -1,0 +1,116 @@
+/* What the routes under /v1/activity have in common. */
+#include "api/activity.h"
+
+enum { SEARCH_MAX_BYTES = 256, CURSOR_MAX_DIGITS = 9 };
+
+static bool read_sort(struct api_ctx *x, const char *const *sorts, size_t *out)
+{
+    struct slice given = api_query(x, "sort");
+    const char *known = sorts[0];
+    for (*out = 0; sorts[*out]; ++*out) {
+        if (!given.n || slice_eq_str(given, sorts[*out]))
+            return true;
+        known = *out ? arena_printf(x->arena, "%s, %s", known, sorts[*out]) : known;
+    }
+    api_problem(x, 400, "query.invalid", "sort must be one of: %s", known);
+    return false;
+}
+
+bool listing_read(struct api_ctx *x, const char *const *sorts, size_t texts_n, struct arena *a,
+                  struct listing *out)
+{
+    struct slice cursor, order = api_query(x, "order");
+    int32_t limit;
+    *out = (struct listing){.search = arena_copy(a, api_query(x, "search"))};
+    if (!api_page(x, &limit, &cursor) || !read_sort(x, sorts, &out->sort))
+        return false;
+    out->limit = (size_t)limit;
+    out->descending = order.n ? slice_eq_str(order, "desc") : out->sort >= texts_n;
+    for (size_t i = 0; i < cursor.n; i++) {
+        if (i == CURSOR_MAX_DIGITS || cursor.p[i] < '0' || cursor.p[i] > '9') {
+            api_problem(x, 400, "query.invalid", "cursor must be a value returned by this API");
+            return false;
+        }
+        out->skip = out->skip * 10 + (size_t)(cursor.p[i] - '0');
+    }
+    if (out->search.n > SEARCH_MAX_BYTES)
+        api_problem(x, 400, "query.invalid", "search must have at most %d bytes", SEARCH_MAX_BYTES);
+    return out->search.n <= SEARCH_MAX_BYTES;
+}
+
+bool listing_finds(const struct listing *l, struct slice text)
+{
+    struct slice wanted = l->search;
+    for (size_t i = 0; wanted.n && i + wanted.n <= text.n; i++)
+        if ((text.p[i] | 0x20) == (wanted.p[0] | 0x20) &&
+            slice_eq_nocase(slice_of(text.p + i, wanted.n), wanted))
+            return true;
+    return wanted.n == 0;
+}
+
+void listing_end(const struct listing *l, struct json_writer *w, size_t total,
+                 const struct api_part *part, size_t parts_n)
+{
+    struct bytes next = {0};
+    if (l->skip + l->limit < total)
+        bytes_printf(&next, "%zu", l->skip + l->limit);
+    json_end_array(w);
+    json_member_text(w, "next", bytes_slice(&next));
+    json_member_int(w, "total", (int64_t)total);
+    api_put_missing(w, part, parts_n);
+    json_end_object(w);
+    bytes_free(&next);
+}
+
+bool activity_is_part(struct api_ctx *x)
+{
+    return x->call->passed_on && api_scope_node(x);
+}
+
+static void on_scanned(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
+{
+    (void)p;
+    (void)r; /* its body becomes the response body */
+    x->resp->status = 200;
+    x->resp->content_type = "application/octet-stream";
+}
+
+void activity_ask_scan(struct api_ctx *x, struct api_pending *p)
+{
+    p->question.operation = "getActivity";
+    p->takes_body = true;
+    p->on_reply = on_scanned;
+    api_ask(x, p);
+}
+
+int64_t activity_sum(int64_t a, int64_t b)
+{
+    int64_t sum;
+    return __builtin_add_overflow(a, b, &sum) ? INT64_MAX : sum;
+}
+
+void activity_add_rates(const struct flow *f, int64_t now_ms, int64_t rate[ACTIVITY_COUNTS])
+{
+    struct flow_rates r = flow_rates(f, now_ms);
+    const double value[ACTIVITY_COUNTS] = {r.records, r.bytes, r.rejected};
+    for (size_t i = 0; i < ACTIVITY_COUNTS; i++)
+        rate[i] = activity_sum(rate[i], value[i] < 1e15 ? (int64_t)(value[i] * 1000) : INT64_MAX);
+}
+
+void activity_put_thousandths(struct json_writer *w, int64_t value)
+{
+    if (value < 0)
+        json_put_null(w);
+    else
+        json_put_double(w, (double)value / 1000);
+}
+
+void activity_put_rates(struct json_writer *w, const int64_t rate[ACTIVITY_COUNTS])
+{
+    static const char *const names[ACTIVITY_COUNTS] = {"records_per_second", "bytes_per_second",
+                                                       "rejected_per_second"};
+    for (size_t i = 0; i < ACTIVITY_COUNTS; i++) {
+        json_name(w, names[i]);
+        activity_put_thousandths(w, rate[i]);
+    }
+}

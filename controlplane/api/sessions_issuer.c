@@ -1,0 +1,101 @@
+/* Signing in at the OpenID Connect issuer: the authorization code flow with PKCE (RFC 7636). The
+ * verifier stays in a sealed cookie, so the code is useless in any other browser, and any node can
+ * finish what another has begun. The challenge also serves as the flow's `state`. */
+#include "api/cookie.h"
+#include "api/sessions.h"
+
+#include "base/codec.h"
+
+#include <openssl/sha.h>
+#include <stdio.h>
+
+enum { SIGN_IN_LIFETIME_MS = 10 * 60 * 1000, ORIGIN_MAX_BYTES = 300, CODE_MAX_BYTES = 8192 };
+
+static const char *encoded(struct arena *a, const uint8_t bytes[SHA256_DIGEST_LENGTH])
+{
+    struct bytes text = {0};
+    base64url_add(&text, slice_of(bytes, SHA256_DIGEST_LENGTH));
+    const char *copy = arena_strdup(a, bytes_slice(&text));
+    bytes_free(&text);
+    return copy;
+}
+
+static struct api_issuer_step *step_of(const struct sealed *state, struct arena *a)
+{
+    struct api_issuer_step *step = arena_zalloc(a, 1, sizeof *step);
+    uint8_t digest[SHA256_DIGEST_LENGTH];
+    step->redirect_uri = arena_strdup(a, slice_str(state->text));
+    step->verifier = encoded(a, state->credential.sha256);
+    SHA256((const uint8_t *)step->verifier, strlen(step->verifier), digest);
+    step->challenge = encoded(a, digest);
+    return step;
+}
+
+static void on_url(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
+{
+    struct json_writer w;
+    cookie_set(x, COOKIE_SIGN_IN, p->item, SIGN_IN_LIFETIME_MS);
+    api_json(x, 200, &w);
+    json_begin_object(&w);
+    json_member_text(&w, "url", bytes_slice(&r->body));
+    json_end_object(&w);
+}
+
+void api_begin_issuer_sign_in(struct api_ctx *x)
+{
+    struct slice origin = api_header(x->call, "origin");
+    struct sealed state = {.credential.expires_ms = x->call->now_ms + SIGN_IN_LIFETIME_MS};
+    struct bytes cookie = {0};
+    if (!x->api->config.has_issuer) {
+        api_problem(x, 409, "issuer.unset",
+                    "single sign-on needs the settings oauth-issuer and oauth-console-client-id");
+        return;
+    }
+    if (!origin.n || origin.n > ORIGIN_MAX_BYTES || !cookie_origin_is_own(x->call)) {
+        cookie_reject_origin(x);
+        return;
+    }
+    memcpy(state.credential.sha256, x->call->random, sizeof state.credential.sha256);
+    (void)snprintf(state.text, sizeof state.text, "%.*s/console/signin", SLICE_FMT(origin));
+    if (!seal(x->view, SEAL_SIGN_IN, &state, session_keep_seed(x, x->arena)->random, &cookie)) {
+        api_problem(x, 503, "unavailable", "the cluster has no key for sessions yet");
+        return;
+    }
+    struct api_pending *p = api_pending_new(x);
+    p->item = arena_copy(&p->arena, bytes_slice(&cookie));
+    p->question.issuer = step_of(&state, &p->arena);
+    p->on_reply = on_url;
+    bytes_free(&cookie);
+    api_ask(x, p);
+}
+
+static void on_principal(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
+{
+    if (r->body.n < 8 ||
+        !caller_enter(&x->caller, CALLER_OAUTH, slice_of(r->body.p + 8, r->body.n - 8))) {
+        api_problem(x, 401, "token.wrong", "the issuer's token does not name a valid principal");
+        return;
+    }
+    x->caller.credential.expires_ms = (int64_t)be64_get(r->body.p);
+    session_respond(x, p->state);
+}
+
+void session_redeem_code(struct api_ctx *x, const char *code, struct slice state)
+{
+    struct sealed begun;
+    if (!x->api->config.has_issuer || !*code || strlen(code) > CODE_MAX_BYTES ||
+        !seal_open(x->view, SEAL_SIGN_IN, cookie_get(x, COOKIE_SIGN_IN), x->call->now_ms, &begun) ||
+        !slice_eq_str(state, step_of(&begun, x->arena)->challenge)) {
+        api_problem(x, 401, "issuer.state",
+                    "this sign-in was not begun in this browser, or has taken too long: try again");
+        return;
+    }
+    struct api_pending *p = api_pending_new(x);
+    struct api_issuer_step *step = step_of(&begun, &p->arena);
+    step->code = arena_strdup(&p->arena, slice_str(code));
+    p->question.operation = "beginIssuerSignIn";
+    p->question.issuer = step;
+    p->state = session_keep_seed(x, &p->arena);
+    p->on_reply = on_principal;
+    api_ask(x, p);
+}

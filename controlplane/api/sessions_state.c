@@ -1,0 +1,89 @@
+/* Creates and describes a session, however the caller has signed in. */
+#include "api/sessions.h"
+
+#include "api/cookie.h"
+#include "base/codec.h"
+#include "catalogue/sessions.h"
+
+enum { SESSION_LIFETIME_MS = 12 * 3600 * 1000 };
+
+void session_put_expiry(struct json_writer *w, int64_t ms)
+{
+    char text[TIME_TEXT_SIZE];
+    time_text(ms, text);
+    json_member_cstr(w, "expires_at", ms ? text : NULL);
+}
+
+static void describe(struct api_ctx *x, int status)
+{
+    const struct access_bounds *bounds = api_bounds(x);
+    bool entered = caller_has_entered(&x->caller);
+    struct json_writer w;
+    api_field(x, "Cache-Control", "no-store");
+    api_json(x, status, &w);
+    json_begin_object(&w);
+    json_member_bool(&w, "signed_in", entered);
+    json_member_text(&w, "principal", entered ? x->principal : SLICE_NULL);
+    json_member_cstr(&w, "via", entered ? caller_via_name(x->caller.via) : NULL);
+    json_member_cstr(&w, "role", bounds ? access_role_name(bounds->role) : NULL);
+    json_member_bool(&w, "administrator",
+                     caller_is_root(&x->caller) ||
+                         (entered && (bounds || x->view->access) && api_is_administrator(x)));
+    session_put_expiry(&w, view_caller_expires_ms(x->view, &x->caller));
+    json_member_bool(&w, "access", x->view->access != NULL);
+    json_name(&w, "methods");
+    json_begin_array(&w);
+    json_put_cstr(&w, "token");
+    json_put_cstr(&w, "password");
+    if (x->api->config.has_issuer)
+        json_put_cstr(&w, "oidc");
+    json_end_array(&w);
+    json_member_text(&w, "cluster_id", x->view->cluster_id);
+    json_end_object(&w);
+}
+
+void api_get_session(struct api_ctx *x)
+{
+    describe(x, 200);
+}
+
+struct session_seed *session_keep_seed(const struct api_ctx *x, struct arena *a)
+{
+    struct session_seed *seed = arena_alloc(a, sizeof *seed);
+    seed->now_ms = x->call->now_ms;
+    memcpy(seed->random, x->call->random + sizeof x->call->random - sizeof seed->random,
+           sizeof seed->random);
+    return seed;
+}
+
+bool session_seal(struct api_ctx *x, const struct session_seed *seed, enum seal_purpose purpose,
+                  int64_t lifetime_ms, struct bytes *out)
+{
+    if (!x->view->access && !caller_is_root(&x->caller) && x->caller.via != CALLER_NAMED_TOKEN) {
+        api_problem(x, 403, "access.off",
+                    "%.*s has no permissions while access control is off: sign in with a token, or "
+                    "run writ access on",
+                    SLICE_FMT(x->principal));
+        return false;
+    }
+    x->caller.credential.session =
+        session_id(seed->now_ms, be32_get(seed->random + SEAL_NONCE_BYTES));
+    seal_limit(x->view, &x->caller, seed->now_ms, lifetime_ms);
+    if (seal_caller(x->view, purpose, &x->caller, seed->random, out))
+        return true;
+    api_problem(x, 503, "unavailable", "the cluster has no key for sessions yet");
+    return false;
+}
+
+void session_respond(struct api_ctx *x, const struct session_seed *seed)
+{
+    struct bytes text = {0};
+    x->principal = caller_principal(&x->caller);
+    x->token = NULL; /* api_bounds looks it up */
+    if (session_seal(x, seed, SEAL_SESSION, SESSION_LIFETIME_MS, &text)) {
+        cookie_set(x, COOKIE_SESSION, bytes_slice(&text),
+                   x->caller.credential.expires_ms - seed->now_ms);
+        describe(x, 201);
+    }
+    bytes_free(&text);
+}

@@ -1,0 +1,68 @@
+/* writ console prints a link that signs a browser in with the command's own credential. */
+#include "cli/console.h"
+
+#include <unistd.h>
+
+static void add_origin(const struct cli *c, struct bytes *out)
+{
+    const struct client_target *t = c->target;
+    const char *given = cli_value(c, "url");
+    bool is_ipv6 = strchr(t->host, ':') != NULL;
+    if (given == NULL)
+        bytes_printf(out, "%s://%s%s%s:%s", t->tls ? "https" : "http", is_ipv6 ? "[" : "", t->host,
+                     is_ipv6 ? "]" : "", t->port);
+    else
+        bytes_add_str(out, given);
+    while (out->n > 0 && out->p[out->n - 1] == '/')
+        out->n--;
+}
+
+static int print_link(const struct cli *c, const cJSON *link)
+{
+    struct bytes url = {0}, text = {0};
+    struct json_writer w;
+    int rc = 0;
+    add_origin(c, &url);
+    bytes_add_str(&url, answer_text(link, "path"));
+    if (c->format == CLI_TABLE) {
+        (void)printf("%s\n", bytes_cstr(&url));
+        if (isatty(STDOUT_FILENO))
+            (void)fprintf(stderr,
+                          "Open this link in a browser. It signs in once, with your permissions, "
+                          "and expires at %s.\n",
+                          answer_text(link, "expires_at"));
+    } else {
+        json_writer_init(&w, &text);
+        json_begin_object(&w);
+        json_member_text(&w, "url", bytes_slice(&url));
+        json_member_cstr(&w, "expires_at", answer_text(link, "expires_at"));
+        json_end_object(&w);
+        rc = output_value(c, bytes_slice(&text));
+    }
+    bytes_free(&url);
+    bytes_free(&text);
+    return rc;
+}
+
+int cli_console(struct cli *c)
+{
+    const char *lifetime = cli_value(c, "lifetime"), *url = cli_value(c, "url");
+    struct bytes body = {0};
+    struct json_writer w;
+    struct answer a;
+    if (url != NULL && strncmp(url, "https://", 8) != 0 && strncmp(url, "http://", 7) != 0)
+        return cli_usage(c, "--url must begin with https:// or http://");
+    json_writer_init(&w, &body);
+    json_begin_object(&w);
+    if (lifetime != NULL)
+        json_member_cstr(&w, "lifetime", lifetime);
+    json_end_object(&w);
+    int rc = answer_any(c, "POST", "/v1/session/links", &body, &a);
+    if (rc == 0 && a.status == 404)
+        rc = cli_fail(CLI_REFUSED, "this node has no console: it needs release 0.3.0 or later");
+    else if (rc == 0)
+        rc = a.status == 201 ? print_link(c, a.json) : answer_tell(&a);
+    answer_free(&a);
+    bytes_free(&body);
+    return rc;
+}

@@ -1,0 +1,133 @@
+#include "oidc/code_flow.h"
+
+#include "base/arena.h"
+#include "base/codec.h"
+#include "base/json.h"
+#include "httpclient/keyfile.h"
+#include "oidc/oidc.h"
+#include "oidc/source.h"
+
+#include <ctype.h>
+
+static void add_encoded(struct bytes *out, const char *text)
+{
+    for (const uint8_t *p = (const uint8_t *)text; *p; p++)
+        if (isalnum(*p) || strchr("-._~", *p))
+            bytes_add_u8(out, *p);
+        else
+            bytes_printf(out, "%%%02X", *p);
+}
+
+static void add_parameter(struct bytes *out, const char *name, const char *value)
+{
+    bytes_printf(out, "&%s=", name);
+    add_encoded(out, value);
+}
+
+static struct source source_of(const struct code_client *c)
+{
+    return (struct source){
+        .issuer = c->issuer, .keys = "", .authorities = c->authorities, .token_file = ""};
+}
+
+static int find_endpoint(const struct code_client *c, const char *member, char url[SOURCE_URL_MAX],
+                         struct err *err)
+{
+    struct source s = source_of(c);
+    if (source_discover(&s, member, url, err) == 0 && oidc_check_source(url, err) == 0)
+        return 0;
+    err->code = ERR_UNAVAILABLE;
+    return err_wrap(err, "the issuer cannot be used");
+}
+
+int code_flow_url(const struct code_client *c, const char *challenge, struct bytes *url,
+                  struct err *err)
+{
+    char endpoint[SOURCE_URL_MAX];
+    int rc = find_endpoint(c, "authorization_endpoint", endpoint, err);
+    if (rc != 0)
+        return rc;
+    bytes_printf(url, "%s%cresponse_type=code", endpoint, strchr(endpoint, '?') ? '&' : '?');
+    add_parameter(url, "client_id", c->id);
+    add_parameter(url, "redirect_uri", c->redirect_uri);
+    add_parameter(url, "scope", c->scope);
+    add_parameter(url, "state", challenge);
+    add_parameter(url, "code_challenge", challenge);
+    add_parameter(url, "code_challenge_method", "S256");
+    return 0;
+}
+
+/* RFC 6749, 2.3.1: both parts are form-encoded first. */
+static int add_secret(const struct code_client *c, struct bytes *fields, struct err *err)
+{
+    struct bytes secret = {0}, pair = {0};
+    int rc = keyfile_read_secret(c->secret_file, &secret, err);
+    if (rc == 0) {
+        add_encoded(&pair, c->id);
+        bytes_add_u8(&pair, ':');
+        add_encoded(&pair, bytes_cstr(&secret));
+        bytes_add_str(fields, "Authorization: Basic ");
+        base64_add(fields, bytes_slice(&pair));
+        bytes_add_str(fields, "\r\n");
+    }
+    bytes_free(&secret);
+    bytes_free(&pair);
+    return rc != 0 ? err_wrap(err, "oauth-console-secret-file") : 0;
+}
+
+static struct slice text_of(const struct json_doc *doc, const char *name, struct arena *a)
+{
+    uint32_t at = json_get(doc, 0, name);
+    return json_type(doc, at) == JSON_STRING ? json_string(doc, at, a) : SLICE_LIT("");
+}
+
+static int read_tokens(int status, struct slice body, struct code_tokens *out, struct err *err)
+{
+    struct json_doc doc = {0};
+    struct arena a;
+    int rc = 0;
+    arena_init(&a, 0);
+    if (json_parse(&doc, body, NULL, NULL) != 0 || json_type(&doc, 0) != JSON_OBJECT) {
+        rc =
+            err_set(err, ERR_UNAVAILABLE, "the issuer's token endpoint returned status %d", status);
+    } else if (status != 200) {
+        struct slice code = text_of(&doc, "error", &a),
+                     why = text_of(&doc, "error_description", &a);
+        rc = err_set(err, status >= 500 ? ERR_UNAVAILABLE : ERR_DENIED,
+                     "the issuer rejected the sign-in: %.*s %.*s", SLICE_FMT(code), SLICE_FMT(why));
+    } else {
+        bytes_add_slice(&out->access, text_of(&doc, "access_token", &a));
+        bytes_add_slice(&out->id, text_of(&doc, "id_token", &a));
+    }
+    json_free(&doc);
+    arena_free(&a);
+    return rc;
+}
+
+int code_flow_redeem(const struct code_client *c, const char *code, const char *verifier,
+                     struct code_tokens *out, struct err *err)
+{
+    char endpoint[SOURCE_URL_MAX];
+    struct source s = source_of(c);
+    struct bytes fields = {0}, form = {0}, body = {0};
+    int status = 0, rc = find_endpoint(c, "token_endpoint", endpoint, err);
+    bytes_add_str(&fields, "Content-Type: application/x-www-form-urlencoded\r\n"
+                           "Accept: application/json\r\n");
+    bytes_add_str(&form, "grant_type=authorization_code");
+    add_parameter(&form, "code", code);
+    add_parameter(&form, "redirect_uri", c->redirect_uri);
+    add_parameter(&form, "code_verifier", verifier);
+    if (!*c->secret_file)
+        add_parameter(&form, "client_id", c->id);
+    else if (rc == 0)
+        rc = add_secret(c, &fields, err);
+    if (rc == 0)
+        rc = source_call(&s, endpoint, bytes_slice(&fields), bytes_slice(&form), &status, &body,
+                         err);
+    if (rc == 0)
+        rc = read_tokens(status, bytes_slice(&body), out, err);
+    bytes_free(&fields);
+    bytes_free(&form);
+    bytes_free(&body);
+    return rc;
+}

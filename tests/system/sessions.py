@@ -1,0 +1,214 @@
+"""Browser sessions: signing in by token, password, link and issuer; the origin check; and their end."""
+import base64
+import hashlib
+import os
+import sys
+import tempfile
+import urllib.parse
+from typing import Any
+
+from events_node import EventsCluster, EventsNode, Reply, bearer
+from events_reader import Stream, apply, writ
+from issuer import Issuer, encode
+
+from node import main, wait
+
+PASSWORD = "correct horse battery"
+RECORDS = "/v1/topics/shop.t/records"
+
+
+class Browser:
+    """Keeps cookies, and sends the headers of the console."""
+
+    def __init__(self, n: Any) -> None:
+        self.n = n
+        self.cookies: dict[str, str] = {}
+
+    @property
+    def cookie(self) -> dict[str, str]:
+        return {"Cookie": "; ".join(["other=1", *(f"{k}={v}" for k, v in self.cookies.items())])}
+
+    def send(self, method: str, path: str, body: Any = None, headers: Any = None, at: int = 1) -> Reply:
+        fields = {**self.cookie, "X-Writ-Console": "1", "Origin": self.n.url(at, admin=True), **(headers or {})}
+        reply: Reply = self.n.events(method, path, body, {k: v for k, v in fields.items() if v}, at=at, admin=True)
+        if "Set-Cookie" in reply.headers:
+            name, _, value = reply.headers["Set-Cookie"].split(";")[0].partition("=")
+            self.cookies[name] = value
+        return reply
+
+    def sign_in(self, body: Any = None, headers: Any = None, at: int = 1) -> Reply:
+        return self.send("POST", "/v1/session", body or {}, headers, at)
+
+    def principal(self, at: int = 1) -> Any:
+        return self.send("GET", "/v1/session", at=at).json["principal"]
+
+
+class AdminListener:
+    """Makes a Stream connect to the admin listener."""
+
+    def __init__(self, n: Any) -> None:
+        self.n = n
+
+    def url(self, at: int) -> str:
+        return str(self.n.url(at, admin=True))
+
+
+def basic(user: str, password: str) -> dict[str, str]:
+    return {"Authorization": "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()}
+
+
+def audited(n: Any, action: str) -> list[tuple[str, str]]:
+    return [(e["principal"], e["target"]) for e in n.http("GET", f"/v1/audit?action={action}")[1]["items"]]
+
+
+def check_origins(c: Any, b: Browser) -> None:
+    for path in ("/v1/topics", RECORDS):
+        assert b.send("GET", path, headers={"Origin": "", "X-Writ-Console": ""}).status == 200
+        for foreign in ({"Origin": "http://127.0.0.1:1"}, {"Origin": "null"}, {"Origin": "", "Sec-Fetch-Site": "same-site"}):
+            assert b.send("GET", path, headers=foreign).status in (401, 403), (path, foreign)
+    assert b.send("PUT", "/v1/teams/x", {}, {"X-Writ-Console": ""}).problem == (403, "origin.denied")
+    assert b.send("PUT", "/v1/teams/x", {}, {"Origin": "http://127.0.0.1:1"}).problem == (403, "origin.denied")
+    assert b.send("DELETE", "/v1/session", headers={"X-Writ-Console": ""}).problem == (403, "origin.denied")
+    assert b.send("POST", RECORDS, {"a": 0}, {"X-Writ-Console": ""}).status == 401
+    behind_proxy = {"Origin": "https://writ.example.com", "Sec-Fetch-Site": "same-origin"}
+    assert b.send("GET", "/v1/topics", headers=behind_proxy).status == 200
+    assert b.send("GET", RECORDS, headers=behind_proxy).status == 200
+    for at in (1, 2, 3):  # at least two of these are forwarded to the controller
+        assert b.send("PUT", f"/v1/teams/t{at}", {}, at=at).status == 201
+    assert "; Secure" in Browser(c).sign_in(headers={**bearer(c.status["token"]), **behind_proxy}).headers["Set-Cookie"]
+
+
+def check_sign_out(c: Any, b: Browser) -> None:
+    stream = Stream(AdminListener(c), "shop.t", b.cookie, at=3)
+    assert b.send("POST", RECORDS, {"a": 1}, at=2).status == 200
+    assert stream.value() == {"a": 1}
+    wait(lambda: ("admin", "Topic/shop.t") in audited(c, "records.read"))
+    copy = Browser(c)
+    copy.cookies = dict(b.cookies)
+    assert b.send("DELETE", "/v1/session", at=2).status == 204 and b.principal() is None
+    assert stream.ending() == 401
+    stream.close()
+    c.call("kill", "3")
+    c.call("start", "3", "--wait")
+    for at in (1, 2, 3):
+        wait(lambda at=at: copy.send("GET", "/v1/topics", at=at).status == 401)
+
+
+def check_link(c: Any) -> None:
+    url = writ(c, "console").strip()
+    assert url.startswith(c.me["admin"] + "/console/#link="), url
+    link, b = {"link": url.partition("=")[2]}, Browser(c)
+    assert b.sign_in(link, {"X-Writ-Console": ""}).problem == (403, "origin.denied")
+    assert b.sign_in({"link": link["link"][:-4] + "AAAA"}).problem == (401, "link.invalid")
+    assert b.sign_in(link, at=2).status == 201 and b.principal(at=3) == "admin"
+    assert all(Browser(c).sign_in(link, at=at).problem == (401, "link.invalid") for at in (1, 2, 3))
+    # A session cannot outlive itself, and its cookie is neither a link nor a token.
+    assert b.send("POST", "/v1/session/links", {}).status == b.sign_in().status == 401
+    cookie = next(iter(b.cookies.values()))
+    assert Browser(c).sign_in({"link": cookie}).status == 401
+    assert Browser(c).sign_in(headers=bearer("writ_operation_" + cookie)).status == 401
+    assert len(audited(c, "session.begin")) == 1
+
+
+def check_credentials(c: Any) -> None:
+    viewer, alice = Browser(c), Browser(c)
+    token = writ(c, "token", "add", "look", "--role", "viewer", "--expires", "1h").strip()
+    session = viewer.sign_in(headers=bearer(token)).json
+    assert (session["role"], session["administrator"]) == ("viewer", False)
+    assert session["expires_at"] == c.http("GET", "/v1/tokens")[1]["items"][0]["expires_at"]
+    assert viewer.send("PUT", "/v1/teams/x", {}).problem == (403, "access.denied")
+    writ(c, "token", "revoke", "look")
+    writ(c, "token", "add", "look", "--role", "viewer")
+    wait(lambda: viewer.principal() is None)
+
+    assert c.http("PUT", "/v1/users/alice", {"password": PASSWORD})[0] == 200
+    assert alice.sign_in(headers=basic("alice", PASSWORD)).problem == (403, "access.off")
+    writ(c, "access", "on", "--accept", "no-administrator")
+    wrong = alice.sign_in(headers=basic("alice", "wrong"))
+    assert wrong.problem == (401, "password.wrong") and wrong.headers["WWW-Authenticate"] == "Bearer"
+    assert alice.sign_in(headers=basic("alice", PASSWORD)).status == 201
+    wait(lambda: alice.principal(at=2) == "alice")
+    assert alice.send("GET", "/v1/topics").problem == alice.send("GET", RECORDS).problem == (403, "access.denied")
+    assert c.http("PUT", "/v1/users/alice", {"password": PASSWORD + "!"})[0] == 200
+    wait(lambda: alice.principal(at=2) is None)
+
+
+def test_sessions_in_a_cluster() -> None:
+    with EventsCluster() as c:
+        c.make_topic("shop.t")
+        b = Browser(c)
+        assert b.send("GET", "/v1/session").json["methods"] == ["token", "password"]
+        assert b.send("POST", "/v1/session/oidc").problem == (409, "issuer.unset")
+        assert b.sign_in(headers=bearer("wrong")).problem == (401, "token.wrong")
+        cookie = b.sign_in(headers=bearer(c.status["token"])).headers["Set-Cookie"]
+        assert cookie.endswith("; HttpOnly; SameSite=Strict") and c.status["token"] not in cookie, cookie
+        check_origins(c, b)
+        check_link(c)
+        check_credentials(c)
+        check_sign_out(c, b)
+
+
+class CodeIssuer(Issuer):
+    """Adds the authorization code flow, for the client "console" with the secret "s:e cret"."""
+
+    def __init__(self) -> None:
+        super().__init__("EdDSA", lifetime_s=3600)
+        self.codes: dict[str, tuple[dict[str, str], dict[str, str]]] = {}
+
+    def get(self, path: str) -> dict[str, Any] | None:
+        document = super().get(path)
+        return document and {**document, "authorization_endpoint": self.url + "/authorize?realm=shop"}
+
+    def authorize(self, url: str, **tokens: str) -> dict[str, str]:
+        query = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(url).query))
+        assert url.startswith(self.url + "/authorize?realm=shop&"), url
+        assert (query["response_type"], query["client_id"], query["code_challenge_method"]) == ("code", "console", "S256")
+        code = f"a/b+c={os.urandom(4).hex()}"
+        self.codes[code] = (query, tokens)
+        return {"code": code, "state": query["state"]}
+
+    def post(self, path: str, body: str, authorization: str) -> dict[str, Any] | None:
+        form = dict(urllib.parse.parse_qsl(body))
+        query, tokens = self.codes.pop(form["code"], ({}, {}))
+        valid = (query.get("code_challenge") == encode(hashlib.sha256(form["code_verifier"].encode()).digest())
+                 and query["redirect_uri"] == form["redirect_uri"] and path == "/token"
+                 and authorization == basic("console", "s%3Ae%20cret")["Authorization"])
+        return tokens if valid else None
+
+
+def test_signing_in_at_the_issuer() -> None:
+    with CodeIssuer() as issuer, tempfile.NamedTemporaryFile("w") as secret:
+        secret.write("s:e cret\n")
+        secret.flush()
+        settings = (f"oauth-issuer={issuer.url}", "oauth-audience=writ", "oauth-console-client-id=console",
+                    f"oauth-console-secret-file={secret.name}")
+        with EventsNode(*(word for setting in settings for word in ("--set", setting))) as n:
+            apply(n, "{kind: Grant, name: g, principals: [alice], role: viewer}")
+            writ(n, "access", "on", "--accept", "no-administrator")
+            wait(lambda: n.metric("writ_oauth_keys"))
+            b, other = Browser(n), Browser(n)
+
+            def visit(browser: Browser, **tokens: str) -> dict[str, str]:
+                url = browser.send("POST", "/v1/session/oidc").json["url"]
+                assert urllib.parse.quote(n.me["admin"] + "/console/signin", safe="") in url, url
+                return issuer.authorize(url, **tokens)
+
+            assert "oidc" in b.send("GET", "/v1/session").json["methods"]
+            response = visit(b, access_token=issuer.token("alice"))
+            assert other.sign_in(response).problem == (401, "issuer.state")
+            assert b.sign_in({**response, "state": "x"}).problem == (401, "issuer.state")
+            session = b.sign_in(response)
+            assert (session.json["principal"], session.json["via"]) == ("alice", "oauth"), session
+            assert int(session.headers["Set-Cookie"].split("Max-Age=")[1].split(";")[0]) <= 3600
+            assert b.send("GET", "/v1/topics").status == 200
+            assert "invalid_client" in b.sign_in(response).json["detail"], "a code works once"
+
+            stolen = visit(b, access_token=issuer.token("alice"))
+            assert other.sign_in({**visit(other), "code": stolen["code"]}).status == 403
+            rejected = other.sign_in(visit(other, access_token=issuer.token("alice", aud="elsewhere")))
+            assert rejected.status == 403 and other.principal() is None, rejected
+            assert other.sign_in(visit(other, access_token="opaque", id_token=issuer.token("bob"))).json["principal"] == "bob"
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
