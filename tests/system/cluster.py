@@ -29,7 +29,9 @@ class Cluster(Node):
 
     @property
     def kafka(self):
-        return self.status["bootstrap"]
+        """Running nodes come first: kcat gives up if the first one refuses before librdkafka has added the others."""
+        down = {n["kafka"] for n in self.status["nodes"] if n["state"] != "up"}
+        return ",".join(sorted(self.status["bootstrap"].split(","), key=lambda address: address in down))
 
     def node(self, number):
         return next(n for n in self.status["nodes"] if n["id"] == number)
