@@ -9,6 +9,9 @@ import { Escaped } from "./Text";
 const HIGHLIGHT_MAX = 50_000;
 const JSON_TOKEN = /("(?:[^"\\\n]|\\.)*":?|-?\d[\d.eE+-]*|true|false|null)/;
 
+const PROGRAM_TOKEN =
+  /("""[^]*?"""|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|\b(?:import|from|const|var|await|new|for|if|while|try|class|curl|kcat|writ)(?= ))/;
+
 async function copy(text: string): Promise<void> {
   if (window.isSecureContext) return navigator.clipboard.writeText(text);
   // A page on plain HTTP has no navigator.clipboard.
@@ -77,6 +80,22 @@ export function Code({ text, label, json }: { text: string; label: string; json?
     <div className="code">
       <pre tabIndex={0} role="group" aria-label={label}>
         {json ? <Highlighted text={text} /> : <Escaped text={text} multiline />}
+      </pre>
+      <CopyButton text={text} label={`Copy ${label}`} />
+    </div>
+  );
+}
+
+/** Source code in a shell, Python, Java or JavaScript. */
+export function Program({ text, label }: { text: string; label: string }) {
+  return (
+    <div className="code program">
+      <pre role="group" aria-label={label}>
+        {text.split(PROGRAM_TOKEN).map((piece, i) => (
+          <span key={i} className={i % 2 ? (/^\w/.test(piece) ? "token-name" : "token-string") : undefined}>
+            <Escaped text={piece} multiline />
+          </span>
+        ))}
       </pre>
       <CopyButton text={text} label={`Copy ${label}`} />
     </div>

@@ -1,9 +1,107 @@
-import { Empty, View } from "../../ui";
+// Is the cluster healthy, and what is going on in it?
+import type { Page } from "../../app/api";
+import { POLL_MS, useApi } from "../../app/hooks";
+import { idleSteps, rateCurve, type Activity, type TopicActivity } from "../../lib/flows";
+import { bytes, count, duration, plural, rate, UNKNOWN } from "../../lib/format";
+import { isBehind } from "../../lib/health";
+import { urls } from "../../lib/urls";
+import { Card, LinkButton, Loaded, Notice, Sparkline, Stat, View } from "../../ui";
+import { ThroughputChart } from "../topics/activity";
+import { Health } from "./Health";
+import "./overview.css";
+import { BusiestTopics, FurthestBehind, MostRejected, type GroupActivity, type Ranking } from "./Rankings";
+
+function useRanking<T>(query: string): Ranking<T> {
+  return useApi(`/v1/activity/${query}&limit=5`, { pollMs: POLL_MS });
+}
+
+function Waiting() {
+  // A user who may not list them has nothing to decide.
+  const proposals = useApi<Page<unknown>>("/v1/proposals", { pollMs: 30_000 }).data?.items.length ?? 0;
+  const changes = useApi<Page<unknown>>("/v1/changes", { pollMs: 30_000 }).data?.items.length ?? 0;
+  if (!proposals && !changes) return null;
+  const parts = [proposals && plural(proposals, "schema proposal"), changes && plural(changes, "change")];
+  return (
+    <Notice
+      action={
+        <LinkButton small to={urls.changes()}>
+          Review
+        </LinkButton>
+      }
+    >
+      {parts.filter(Boolean).join(" and ")} {proposals + changes === 1 ? "is" : "are"} waiting for a decision.
+    </Notice>
+  );
+}
+
+function Figures({
+  activity,
+  topics,
+  groups,
+}: {
+  activity?: Activity;
+  topics: Ranking<TopicActivity>;
+  groups: Ranking<GroupActivity>;
+}) {
+  const curves = activity?.items[0];
+  const curve = (measure: "records" | "bytes" | "rejected") =>
+    activity && curves && rateCurve(curves, measure, activity.step_seconds);
+  const lastHour = (counts?: number[]) => counts?.reduce((sum, one) => sum + Number(one), 0);
+  const lag = groups.data?.items[0]?.lag_seconds;
+  return (
+    <div className="stats">
+      <Stat
+        label="Records"
+        value={rate(curves?.records_per_second)}
+        note={topics.data ? `in ${plural(topics.data.total, "topic")}` : UNKNOWN}
+      >
+        <Sparkline values={curve("records")} />
+      </Stat>
+      <Stat
+        label="Data"
+        value={curves ? `${bytes(curves.bytes_per_second)}/s` : UNKNOWN}
+        note={`${bytes(lastHour(curves?.bytes))} in the last hour`}
+      >
+        <Sparkline values={curve("bytes")} />
+      </Stat>
+      <Stat
+        label="Rejected"
+        value={rate(curves?.rejected_per_second)}
+        note={`${count(lastHour(curves?.rejected))} in the last hour`}
+      >
+        <Sparkline values={curve("rejected")} tone={curves?.rejected.some(Boolean) ? "bad" : "neutral"} />
+      </Stat>
+      <Stat
+        label="Longest lag"
+        value={duration(lag)}
+        note={groups.data ? `among ${plural(groups.data.total, "group")}` : UNKNOWN}
+      >
+        <Sparkline values={curves?.lag_seconds.slice(idleSteps(curves))} tone={isBehind(lag) ? "warning" : "neutral"} />
+      </Stat>
+    </div>
+  );
+}
 
 export function Overview() {
+  const activity = useApi<Activity>("/v1/activity", { pollMs: POLL_MS });
+  const busiest = useRanking<TopicActivity>("topics?derived=false&sort=records");
+  const rejected = useRanking<TopicActivity>("topics?sort=rejected");
+  const groups = useRanking<GroupActivity>("groups?sort=lag_seconds");
   return (
     <View title="Overview" command={["status"]}>
-      <Empty title="Use the command line for this view." />
+      <Health />
+      <Waiting />
+      <Figures activity={activity.data} topics={busiest} groups={groups} />
+      <div className="columns overview">
+        <Card title="Throughput">
+          <Loaded resource={activity} what="the throughput">
+            {(data) => <ThroughputChart activity={data} height={168} />}
+          </Loaded>
+        </Card>
+        <BusiestTopics topics={busiest} />
+        <FurthestBehind groups={groups} />
+        <MostRejected topics={rejected} />
+      </div>
     </View>
   );
 }

@@ -1,9 +1,9 @@
-import { Empty, View } from "../../ui";
+import { useLocation } from "../../app/router";
+import { TopicList } from "./TopicList";
+import { TopicView } from "./TopicView";
+import "./topics.css";
 
 export function Topics() {
-  return (
-    <View title="Topics" command={["get"]}>
-      <Empty title="Use the command line for this view." />
-    </View>
-  );
+  const [, name, tab = ""] = useLocation().path;
+  return name ? <TopicView key={name} name={name} tab={tab} /> : <TopicList />;
 }

@@ -1,0 +1,69 @@
+// A topic and its contract, as /v1/topics/NAME returns them.
+import { indentJson } from "./json";
+
+export interface Payload {
+  format: string;
+  schema?: string;
+  framing?: string;
+  compatibility?: string;
+  required?: boolean;
+  examples?: string[];
+}
+
+export interface Contract {
+  team: string;
+  description?: string;
+  event?: string;
+  type?: string;
+  value: Payload;
+  key?: Payload;
+  headers?: { required?: string[] };
+  signing?: { required?: boolean; window?: string; headers?: string[] };
+  once?: { id?: string; header?: string; window?: string };
+  retention?: { time?: string; bytes?: string; cleanup?: string };
+  limits?: { record?: string };
+  replicas?: number;
+  min_insync_replicas?: number;
+  retry?: string[];
+  index?: string[];
+  tags?: Record<string, string>;
+}
+
+export interface Topic {
+  name: string;
+  version: number;
+  updated_at: string;
+  mode: string;
+  partitions: number;
+  /** For a retry or dead-letter topic. */
+  ladder?: { topic: string; group: string; rung: number };
+  document: Contract | null;
+}
+
+export const FORMAT_NAMES: Record<string, string> = {
+  json: "JSON",
+  avro: "Avro",
+  protobuf: "Protobuf",
+  msgpack: "MessagePack",
+  bytes: "Bytes",
+  string: "String",
+};
+
+/** A schema or an example, indented if it is JSON. */
+export function readable(text: string): string {
+  try {
+    return `${indentJson(text)}\n`;
+  } catch {
+    return text;
+  }
+}
+
+/** The contract in a form whose lines can be compared: schemas and examples are indented. */
+export function comparable(contract: Contract): Contract {
+  const indented = (payload: Payload) => ({
+    ...payload,
+    schema: payload.schema && readable(payload.schema),
+    examples: payload.examples?.map(readable),
+  });
+  return { ...contract, value: indented(contract.value), key: contract.key && indented(contract.key) };
+}

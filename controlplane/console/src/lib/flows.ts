@@ -1,0 +1,89 @@
+// The responses of /v1/flows and /v1/activity.
+import type { Num } from "./json";
+
+export interface Rates {
+  records_per_second: number;
+  bytes_per_second: number;
+  rejected_per_second: number;
+}
+
+export interface Flow extends Rates {
+  name: string;
+  identified_by: "key" | "principal" | "group";
+  producer?: string | null;
+  team?: string | null;
+  principal: string | null;
+  client_id: string | null;
+  rejected: Num;
+  lag?: Num | null;
+  lag_seconds?: number | null;
+  last_seen: string;
+}
+
+export interface Difference {
+  kind: "unused_permission" | "unread_topic" | "undeclared_writer";
+  name: string | null;
+  document: string | null;
+  detail: string;
+}
+
+export interface TopicFlows extends Rates {
+  topic: string;
+  team: string | null;
+  producers: Flow[];
+  groups: Flow[];
+  consumers: Flow[];
+  http_readers: Flow[];
+  declared: { producer: string; team: string | null }[];
+  allowed: { principal: string; operation: string }[];
+  differences: Difference[];
+}
+
+/** The readers that are not known to belong to one of the topic's groups. */
+export function readersWithoutGroup(topic: TopicFlows): Flow[] {
+  const inGroups = new Set(topic.groups.map((group) => group.principal));
+  return [...topic.consumers, ...topic.http_readers].filter((reader) => !inGroups.has(reader.principal));
+}
+
+export interface TopicActivity extends Rates {
+  name: string;
+  team: string | null;
+  description: string | null;
+  format: string | null;
+  mode: string;
+  partitions: number;
+  derived: boolean;
+  rejected_last_hour: Num;
+  groups: number;
+  lag: Num | null;
+  lag_seconds: number | null;
+}
+
+export interface Curves extends Rates {
+  name: string | null;
+  records: number[];
+  bytes: number[];
+  rejected: number[];
+  lag_seconds: (number | null)[];
+}
+
+export interface Activity {
+  start: string;
+  step_seconds: number;
+  items: Curves[];
+  missing: number[];
+}
+
+const STEPS_MIN = 9;
+
+/** The number of steps at the start in which nothing happened. Leaving them out gives a new topic a readable curve. */
+export function idleSteps({ records, rejected, lag_seconds }: Curves): number {
+  const first = records.findIndex((count, i) => count || rejected[i] || lag_seconds[i]);
+  return Math.max(0, Math.min(first - 1, records.length - STEPS_MIN));
+}
+
+/** Rates per second. The last step is incomplete, so the current rate takes its place. */
+export function rateCurve(curves: Curves, measure: "records" | "bytes" | "rejected", stepSeconds: number): number[] {
+  const complete = curves[measure].slice(idleSteps(curves), -1);
+  return [...complete.map((count) => count / stepSeconds), curves[`${measure}_per_second`]];
+}

@@ -1,0 +1,121 @@
+// The topics and groups that deserve a look first.
+import type { Page } from "../../app/api";
+import type { Resource } from "../../app/hooks";
+import { Link } from "../../app/router";
+import { idleSteps, type TopicActivity } from "../../lib/flows";
+import { count } from "../../lib/format";
+import { isBehind } from "../../lib/health";
+import type { Num } from "../../lib/json";
+import { urls } from "../../lib/urls";
+import { Card, Empty, LinkButton, Loaded, Sparkline, Table, Text, type Column } from "../../ui";
+import { curvesOf, Lag, RateCell, RejectedCell, useCurves } from "../topics/activity";
+
+export interface GroupActivity {
+  name: string;
+  lag: Num | null;
+  lag_seconds: number | null;
+}
+
+export type Ranking<T> = Resource<Page<T> & { total: number }>;
+
+function nameColumn(label: string, url: (name: string) => string): Column<{ name: string }> {
+  const cell = ({ name }: { name: string }) => (
+    <Link to={url(name)}>
+      <Text clip>{name}</Text>
+    </Link>
+  );
+  return { id: "name", label, width: "60%", cell };
+}
+
+const byName = (row: { name: string }) => row.name;
+
+export function BusiestTopics({ topics }: { topics: Ranking<TopicActivity> }) {
+  const activity = useCurves("topic", topics.data?.items.map(byName)).data;
+  const columns: Column<TopicActivity>[] = [
+    nameColumn("Topic", urls.topic),
+    {
+      id: "rate",
+      label: "Records",
+      numeric: true,
+      cell: (row) => <RateCell topic={row.name} perSecond={row.records_per_second} activity={activity} />,
+    },
+  ];
+  const empty = (
+    <Empty
+      icon="topic"
+      title="There are no topics that you may see."
+      action={<LinkButton to={urls.topics()}>Get started</LinkButton>}
+    />
+  );
+  return (
+    <Card flush title="Busiest topics" actions={<Link to={urls.topics({ sort: "records" })}>All topics</Link>}>
+      <Loaded resource={topics} what="the topics">
+        {({ items }) => <Table label="Busiest topics" columns={columns} rows={items} rowKey={byName} empty={empty} />}
+      </Loaded>
+    </Card>
+  );
+}
+
+export function MostRejected({ topics }: { topics: Ranking<TopicActivity> }) {
+  const columns: Column<TopicActivity>[] = [
+    nameColumn("Topic", urls.topic),
+    { id: "team", label: "Team", cell: (row) => <Text>{row.team}</Text> },
+    {
+      id: "rejected",
+      label: "Last hour",
+      numeric: true,
+      cell: (row) => <RejectedCell topic={row.name} records={row.rejected_last_hour} />,
+    },
+  ];
+  const empty = <Empty icon="ok" title="No record was rejected in the last hour." />;
+  return (
+    <Card flush title="Rejected records" actions={<Link to={urls.rejections()}>See why</Link>}>
+      <Loaded resource={topics} what="the rejections">
+        {({ items }) => (
+          <Table
+            label="Topics with rejected records"
+            columns={columns}
+            rows={items.filter((row) => row.rejected_last_hour)}
+            rowKey={byName}
+            empty={empty}
+          />
+        )}
+      </Loaded>
+    </Card>
+  );
+}
+
+export function FurthestBehind({ groups }: { groups: Ranking<GroupActivity> }) {
+  const activity = useCurves("group", groups.data?.items.map(byName)).data;
+  const lag = ({ name, lag_seconds }: GroupActivity) => {
+    const curves = curvesOf(activity, name);
+    return (
+      <span className="with-curve">
+        <Lag seconds={lag_seconds} />
+        <Sparkline
+          values={curves?.lag_seconds.slice(idleSteps(curves))}
+          tone={isBehind(lag_seconds) ? "warning" : "neutral"}
+        />
+      </span>
+    );
+  };
+  const columns: Column<GroupActivity>[] = [
+    nameColumn("Group", urls.group),
+    { id: "records", label: "Unread", numeric: true, cell: (row) => count(row.lag) },
+    { id: "lag", label: "Behind by", numeric: true, cell: lag },
+  ];
+  const empty = (
+    <Empty icon="group" title="There are no groups that you may see.">
+      A group appears when a consumer joins it or commits an offset.
+    </Empty>
+  );
+  return (
+    <Card flush title="Groups furthest behind" actions={<Link to={urls.groups()}>All groups</Link>}>
+      <Loaded resource={groups} what="the groups">
+        {({ items }) => (
+          <Table label="Groups furthest behind" columns={columns} rows={items} rowKey={byName} empty={empty} />
+        )}
+      </Loaded>
+    </Card>
+  );
+}

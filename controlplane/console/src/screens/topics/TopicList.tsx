@@ -1,0 +1,176 @@
+// The node searches, sorts and pages the list.
+import type { Page } from "../../app/api";
+import { POLL_MS, useApi, useCursor, useDebounced } from "../../app/hooks";
+import { Link, navigate, setQuery, useParam } from "../../app/router";
+import { FORMAT_NAMES } from "../../lib/contract";
+import type { Activity, TopicActivity } from "../../lib/flows";
+import { plural } from "../../lib/format";
+import { urls, withQuery } from "../../lib/urls";
+import {
+  Badge,
+  Card,
+  Checkbox,
+  Command,
+  Empty,
+  LinkButton,
+  Loaded,
+  MissingNodes,
+  Pager,
+  SearchInput,
+  Select,
+  Table,
+  Text,
+  View,
+  type Column,
+  type Sort,
+} from "../../ui";
+import { Lag, RateCell, RejectedCell, useCurves } from "./activity";
+import { ModeBadge } from "./ModeBadge";
+
+const PAGE_SIZE = 50;
+
+function columns(activity?: Activity): Column<TopicActivity>[] {
+  return [
+    {
+      id: "name",
+      label: "Topic",
+      sort: true,
+      width: "42%",
+      cell: ({ name, description }) => (
+        <>
+          <Link to={urls.topic(name)} title={name}>
+            <Text clip>{name}</Text>
+          </Link>
+          {description && (
+            <small className="muted">
+              <Text clip>{description.split("\n")[0]}</Text>
+            </small>
+          )}
+        </>
+      ),
+    },
+    { id: "team", label: "Team", sort: true, cell: ({ team }) => <Text>{team}</Text> },
+    {
+      id: "contract",
+      label: "Contract",
+      optional: true,
+      cell: ({ format, mode }) => (
+        <span className="nowrap">
+          <ModeBadge mode={mode} /> {format && <Badge>{FORMAT_NAMES[format] ?? format}</Badge>}
+        </span>
+      ),
+    },
+    {
+      id: "records",
+      label: "Records",
+      sort: true,
+      numeric: true,
+      cell: (row) => <RateCell topic={row.name} perSecond={row.records_per_second} activity={activity} />,
+    },
+    {
+      id: "rejected",
+      label: "Rejected, 1 h",
+      sort: true,
+      numeric: true,
+      cell: (row) => <RejectedCell topic={row.name} records={row.rejected_last_hour} />,
+    },
+    { id: "groups", label: "Groups", numeric: true, optional: true, cell: (row) => row.groups },
+    { id: "lag_seconds", label: "Lag", sort: true, numeric: true, cell: (row) => <Lag seconds={row.lag_seconds} /> },
+  ];
+}
+
+function NoTopics({ filtered }: { filtered: boolean }) {
+  if (filtered)
+    return (
+      <Empty
+        icon="search"
+        title="No topic matches."
+        action={<LinkButton to={urls.topics()}>Clear the filters</LinkButton>}
+      >
+        The search covers the name, the team, the message type and the description.
+      </Empty>
+    );
+  return (
+    <Empty
+      icon="topic"
+      title="There are no topics that you may see."
+      action={<Command words={["apply", "-f", "contracts/"]} />}
+    >
+      A topic comes into being when its contract is applied. If you expect topics here, ask their team for a Grant.
+    </Empty>
+  );
+}
+
+export function TopicList() {
+  const [search, setSearch] = useParam("search");
+  const [team, setTeam] = useParam("team");
+  const [derived, setDerived] = useParam("derived", "false");
+  const [by] = useParam("sort", "name");
+  const [order] = useParam("order", by === "name" ? "asc" : "desc");
+  const path = withQuery("/v1/activity/topics", {
+    search: useDebounced(search.trim(), 150),
+    team,
+    derived,
+    sort: by,
+    order,
+    limit: PAGE_SIZE,
+  });
+  const cursor = useCursor(path);
+  const topics = useApi<Page<TopicActivity> & { total: number }>(withQuery(path, { cursor: cursor.cursor }), {
+    pollMs: POLL_MS,
+    keep: true,
+  });
+  const names = topics.data?.items.map((topic) => topic.name);
+  const activity = useCurves("topic", names).data;
+  const known = useApi<Page<{ name: string }>>("/v1/teams?limit=1000").data?.items.map(({ name }) => name);
+  const teams = [...new Set([...(known ?? topics.data?.items.map((topic) => topic.team ?? "") ?? []), team])].filter(
+    Boolean,
+  );
+  const onSort = (sort: Sort) => setQuery({ sort: sort.by, order: sort.descending ? "desc" : "asc" });
+
+  return (
+    <View
+      title="Topics"
+      subtitle="What each event means, who owns it, and how it is used."
+      command={["get", "topics", ...(team ? ["--team", team] : [])]}
+    >
+      <MissingNodes nodes={topics.data?.missing} />
+      <Card flush>
+        <div className="toolbar">
+          <SearchInput label="Search topics" value={search} onChange={setSearch} />
+          <Select
+            label="Team"
+            hideLabel
+            value={team}
+            onChange={setTeam}
+            options={[["", "All teams"], ...teams.map((name) => [name, name] as const)]}
+          />
+          <Checkbox checked={derived === "true"} onChange={(on) => setDerived(String(on))}>
+            Retry, dead-letter and quarantine topics
+          </Checkbox>
+          <span className="grow" />
+          <span className="muted" role="status">
+            {topics.data && plural(topics.data.total, "topic")}
+          </span>
+        </div>
+        <Loaded resource={topics} what="the topics">
+          {({ items, next }) => (
+            <>
+              <Table
+                label="Topics"
+                columns={columns(activity)}
+                rows={items}
+                rowKey={(topic) => topic.name}
+                sort={{ by, descending: order === "desc" }}
+                onSort={onSort}
+                onRowClick={(topic) => navigate(urls.topic(topic.name))}
+                empty={<NoTopics filtered={Boolean(search || team)} />}
+              />
+              <Pager cursor={cursor} next={next} />
+            </>
+          )}
+        </Loaded>
+      </Card>
+    </View>
+  );
+}

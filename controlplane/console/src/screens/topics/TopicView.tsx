@@ -1,0 +1,71 @@
+// One topic, with a tab for each aspect.
+import { useApi } from "../../app/hooks";
+import type { Topic } from "../../lib/contract";
+import { topicPath, urls } from "../../lib/urls";
+import { Badge, LinkButton, Loaded, Tabs, View } from "../../ui";
+import { Connect } from "./Connect";
+import { Documentation } from "./Documentation";
+import { History } from "./History";
+import { ModeBadge } from "./ModeBadge";
+import { Partitions } from "./Partitions";
+import { Usage } from "./Usage";
+
+const TABS = [
+  { id: "", label: "Documentation", content: Documentation, command: ["describe", "topic"] },
+  { id: "connect", label: "Send and receive", content: Connect, command: ["send"] },
+  { id: "usage", label: "Producers and groups", content: Usage, command: ["flows"] },
+  { id: "partitions", label: "Partitions", content: Partitions, command: ["describe", "topic"] },
+  { id: "history", label: "History", content: History, command: ["audit", "--target"] },
+] as const;
+
+export function TopicView({ name, tab }: { name: string; tab: string }) {
+  const resource = useApi<Topic>(topicPath(name), { pollMs: 30_000 });
+  const current = TABS.find(({ id }) => id === tab) ?? TABS[0];
+  const topic = resource.data;
+  const badges = topic && (
+    <>
+      <ModeBadge mode={topic.mode} />
+      {topic.document?.signing?.required && (
+        <Badge tone="accent" icon="signed">
+          Signed
+        </Badge>
+      )}
+    </>
+  );
+  return (
+    <View
+      title={name}
+      parent={{ label: "Topics", to: urls.topics() }}
+      badges={badges}
+      command={[...current.command, current.id === "history" ? `Topic/${name}` : name]}
+    >
+      <Loaded resource={resource} what="the topic">
+        {(loaded) => (
+          <>
+            <div className="topic-tabs">
+              <Tabs
+                label="Aspects of the topic"
+                current={current.id}
+                tabs={TABS.map(({ id, label }) => ({ id, label, to: urls.topic(name, id) }))}
+              />
+              <div className="row">
+                <LinkButton small icon="records" to={urls.records({ topic: name })}>
+                  Records
+                </LinkButton>
+                <LinkButton small icon="rejection" to={urls.rejections({ topic: name })}>
+                  Rejections
+                </LinkButton>
+                {loaded.document && (
+                  <LinkButton small icon="edit" to={urls.changes({ topic: name }, "edit")}>
+                    Edit
+                  </LinkButton>
+                )}
+              </div>
+            </div>
+            <current.content topic={loaded} />
+          </>
+        )}
+      </Loaded>
+    </View>
+  );
+}
