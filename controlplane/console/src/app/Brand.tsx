@@ -1,5 +1,5 @@
 import { shorten } from "../lib/text";
-import { Text } from "../ui";
+import { Icon, Text } from "../ui";
 
 export function Brand() {
   return (
@@ -15,7 +15,9 @@ export function ClusterName({ id }: { id: string }) {
   const hue = [...id].reduce((hash, character) => (hash * 31 + character.charCodeAt(0)) % 360, 0);
   return (
     <span className="cluster-name" title={`Cluster ${id}`}>
-      <i className="dot" style={{ background: `hsl(${hue} 70% 50%)` }} />
+      <span className="row" style={{ color: `hsl(${hue} 70% 48%)` }}>
+        <Icon name="cluster" />
+      </span>
       <span className="optional">{shorten(location.hostname, 32)}</span>
       <span className="muted">
         <Text mono>{id.slice(0, 8)}</Text>

@@ -5,6 +5,7 @@ import { Button, Empty, Icon, LinkButton, Text, View } from "../ui";
 import { Boundary } from "./Boundary";
 import { Brand, ClusterName } from "./Brand";
 import { Link, useLocation } from "./router";
+import { Search } from "./Search";
 import { SECTIONS } from "./sections";
 import { useSession } from "./session";
 import { useTheme } from "./theme";
@@ -38,6 +39,7 @@ function TopBar({ signOut }: { signOut?: () => void }) {
   const { dark, toggle } = useTheme();
   return (
     <header className="topbar">
+      <Search />
       <span className="grow" />
       {session && <ClusterName id={session.cluster_id} />}
       <Button

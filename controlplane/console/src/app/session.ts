@@ -1,9 +1,13 @@
 // Who is signed in. The credential itself is in a cookie that scripts cannot read.
 import { createContext, useContext } from "react";
+import { ROOT } from "../lib/urls";
+import { ApiError, asApiError, get, post } from "./api";
+import { navigate } from "./router";
 
 export interface Session {
   signed_in: boolean;
   principal: string | null;
+  via: string | null;
   role: string | null;
   administrator: boolean;
   /** Whether access control is on. */
@@ -16,4 +20,48 @@ export const SessionContext = createContext<Session | undefined>(undefined);
 
 export function useSession(): Session | undefined {
   return useContext(SessionContext);
+}
+
+const RETURN_KEY = "writ-return";
+
+export function signInWithToken(token: string): Promise<Session> {
+  if (!/^[!-~]+$/.test(token.trim()))
+    throw new ApiError(400, "token.malformed", "A token is one word of ASCII characters.");
+  return post("/v1/session", {}, { headers: { Authorization: `Bearer ${token.trim()}` } });
+}
+
+export function signInWithPassword(user: string, password: string): Promise<Session> {
+  const credentials = btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)));
+  return post("/v1/session", {}, { headers: { Authorization: `Basic ${credentials}` } });
+}
+
+export async function signInAtIssuer(): Promise<void> {
+  const { url } = await post<{ url: string }>("/v1/session/oidc");
+  sessionStorage.setItem(RETURN_KEY, location.pathname + location.search);
+  location.assign(url);
+}
+
+/** Redeems a one-time link or the issuer's response, after removing it from the URL and the history. */
+async function redeemUrl(): Promise<void> {
+  const link = new URLSearchParams(location.hash.slice(1)).get("link");
+  if (link) {
+    navigate(location.pathname + location.search, true);
+    await post("/v1/session", { link });
+  } else if (location.pathname === `${ROOT}/signin`) {
+    const query = new URLSearchParams(location.search);
+    navigate(sessionStorage.getItem(RETURN_KEY) ?? ROOT, true);
+    const error = query.get("error");
+    if (error) throw new ApiError(401, error, query.get("error_description") ?? "The issuer did not sign you in.");
+    if (query.has("code")) await post("/v1/session", { code: query.get("code"), state: query.get("state") });
+  }
+}
+
+let failure: ApiError | undefined;
+
+/** `failure` says why the credential in the URL was rejected. */
+export async function loadSession(signal: AbortSignal): Promise<{ session: Session; failure?: ApiError }> {
+  await redeemUrl().catch((error: unknown) => (failure = asApiError(error)));
+  const session = await get<Session>("/v1/session", { signal });
+  if (session.signed_in) failure = undefined;
+  return { session, failure };
 }
