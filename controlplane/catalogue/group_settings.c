@@ -33,9 +33,10 @@ struct part_groups *part_groups_make(struct catalogue *c)
         struct slice name = r.cell[META_NAME].b;
         uint64_t both = (uint64_t)r.cell[META_NUMBER].i;
         MEM_ROOM(p->group, p->n, cap, 4);
-        p->group[p->n++] =
-            (struct view_group){.id = arena_copy(&p->arena, slice_of(name.p + skip, name.n - skip)),
-                                .ms = {(int32_t)(both >> 32), (int32_t)(both & INT32_MAX)}};
+        p->group[p->n++] = (struct view_group){
+            .id = arena_copy(&p->arena, slice_of(name.p + skip, name.n - skip)),
+            .ms = {(int32_t)(both >> 32), (int32_t)(both & INT32_MAX)},
+            .share = share_settings_decode(arena_copy(&p->arena, r.cell[META_CONTENT].b))};
     }
     sqlite3_finalize(st);
     if (p->n > 1)

@@ -181,11 +181,32 @@ enum view_restore {
     RESTORE_BESIDE, /* new topics beside others, which clients go on using */
 };
 
+/* The settings of a share group. A value is 0 unless the group sets it. */
+enum view_share_setting {
+    SHARE_SESSION_TIMEOUT, /* milliseconds, like the next two */
+    SHARE_HEARTBEAT_INTERVAL,
+    SHARE_LOCK_DURATION,
+    SHARE_DELIVERY_LIMIT,
+    SHARE_LOCKS_MAX,
+    SHARE_OFFSET_RESET, /* enum view_share_reset */
+    SHARE_ISOLATION,    /* 1: read_committed */
+    SHARE_NO_RENEWAL,   /* 1: locks cannot be renewed */
+    SHARE_ORDERING,     /* 1: by key */
+    SHARE_SETTINGS,
+};
+enum view_share_reset { SHARE_RESET_LATEST, SHARE_RESET_EARLIEST, SHARE_RESET_BY_DURATION };
+struct view_share {
+    int32_t value[SHARE_SETTINGS];
+    struct slice text[SHARE_SETTINGS]; /* as it was given; NULL: not set */
+    int64_t start_age_ms;              /* for SHARE_RESET_BY_DURATION */
+};
+
 /* What was set for one consumer group, by Kafka's requests. */
 enum view_group_setting { GROUP_SESSION_TIMEOUT, GROUP_HEARTBEAT_INTERVAL, GROUP_SETTINGS };
 struct view_group {
     struct slice id;
     int32_t ms[GROUP_SETTINGS]; /* 0: as its coordinator's configuration says */
+    struct view_share share;
 };
 
 struct view {
@@ -255,6 +276,8 @@ struct slice view_topic_name(const struct view_topic *t);
 struct slice view_topic_kept_by(const struct view_topic *t);            /* who deleted it */
 struct view_group view_group_of(const struct view *v, struct slice id); /* of any group */
 const char *view_group_setting_name(enum view_group_setting setting);   /* Kafka's */
+const char *view_share_setting_name(enum view_share_setting s);
+const char *view_share_setting_word(enum view_share_setting s); /* its default; NULL: a number */
 const struct view_key *view_key_by_id(const struct view *v, struct slice kid);
 const struct view_document *view_document_by_name(const struct view *v, enum document_kind kind,
                                                   struct slice name); /* not DOCUMENT_TOPIC */

@@ -9,6 +9,7 @@ static const struct cli_option reset_options[] = {
     {"topic", 't', "TOPIC[:0,1]",
      "only this topic, or these partitions of it; can be repeated (default: all topics with "
      "committed offsets)"},
+    {"share", 0, NULL, "if the group does not exist, create a share group"},
     {"execute", 0, NULL, "reset the offsets"},
     {"dry-run", 0, NULL, "only show the new offsets (default)"},
     END_OF_OPTIONS,
@@ -41,10 +42,11 @@ static const struct cli_command commands[] = {
      "  writ flows\n"
      "  writ flows 'shop.*' -o json\n"},
     {"group reset", "GROUP", 1, 1, reset_options, true, true, NULL,
-     "reset the offsets of a consumer group",
+     "reset the offsets of a consumer group or a share group",
      "Shows the current and the new offset of each partition. Nothing is changed unless you add "
      "--execute, which requires that the group has no members. An offset outside the range of a "
-     "partition is replaced by the nearest valid one.\n\n"
+     "partition is replaced by the nearest valid one. A share group forgets its unfinished "
+     "records and their delivery counts.\n\n"
      "You need the read permission on the group and on the topics. The audit log records the reset "
      "as group.reset.\n\n"
      "  writ group reset billing --to earliest\n"

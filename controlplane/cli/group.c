@@ -17,6 +17,19 @@ static void put_line(const cJSON *group, const char *title, const char *path, co
     bytes_free(&cell);
 }
 
+static void print_queues(const cJSON *list)
+{
+    static const struct column queues[] = {{"TOPIC", "topic"},
+                                           {"PARTITION", "partition"},
+                                           {"FIRST_UNFINISHED", "committed"},
+                                           {"END", "end"},
+                                           {"LAG", "lag"},
+                                           {"LAG_SECONDS", "lag_seconds"},
+                                           {"UNFINISHED", "unfinished"},
+                                           {"WAITING", "waiting"}};
+    output_table(list, queues, sizeof queues / sizeof queues[0]);
+}
+
 int group_print(const cJSON *group)
 {
     static const struct column members[] = {{"CLIENT", "client_id"},
@@ -33,6 +46,7 @@ int group_print(const cJSON *group)
                                             {"COMMITTED_AT", "committed_at"},
                                             {"CLIENT", "client_id"}};
     cJSON *list = cJSON_GetObjectItemCaseSensitive(group, "members"), *member;
+    bool is_share = cJSON_HasObjectItem(group, "unfinished");
     put_line(group, "Group", "name", "");
     put_line(group, "State", "state", "");
     put_line(group, "Protocol", "protocol_type", "");
@@ -42,16 +56,22 @@ int group_print(const cJSON *group)
     put_line(group, "Coordinator", "coordinator", "");
     put_line(group, "Lag", "lag", " records");
     put_line(group, "Waiting for", "lag_seconds", " s");
+    if (is_share) {
+        put_line(group, "Unfinished", "unfinished", " records");
+        put_line(group, "Retrying", "waiting", " records");
+    }
     (void)printf("\nMembers\n");
     cJSON_ArrayForEach(member, list) output_add_partitions(member, "assignment", "assigned");
     if (cJSON_GetArraySize(list) == 0)
         (void)printf("none\n");
     else
         output_table(list, members, sizeof members / sizeof members[0]);
-    (void)printf("\nCommitted offsets\n");
+    (void)printf("\n%s\n", is_share ? "Partitions" : "Committed offsets");
     list = cJSON_GetObjectItemCaseSensitive(group, "offsets");
     if (cJSON_GetArraySize(list) == 0)
         (void)printf("none\n");
+    else if (is_share)
+        print_queues(list);
     else
         output_table(list, offsets, sizeof offsets / sizeof offsets[0]);
     const cJSON *unknown = cJSON_GetObjectItemCaseSensitive(group, "lag_unknown");

@@ -159,7 +159,13 @@ static void add_group_row(cJSON *rows, const cJSON *group)
 {
     struct bytes where = {0}, what = {0};
     bytes_printf(&where, "  group %s", answer_text(group, "group"));
-    if (!cJSON_IsTrue(member(group, "committed"))) {
+    bool is_past = cJSON_IsTrue(member(group, "committed"));
+    if (cJSON_IsTrue(member(group, "share")) && is_past) {
+        add_part(&what, "finished it no later than ", group, "time");
+    } else if (cJSON_IsTrue(member(group, "share"))) {
+        add_part(&what, "may not have finished it; its first unfinished offset is ", group,
+                 "offset");
+    } else if (!is_past) {
         bytes_add_str(&what, "has not committed past it");
         add_part(&what, "; it is at offset ", group, "offset");
     } else {

@@ -284,6 +284,9 @@ struct broker_walk {
 bool broker_groups_walk(struct broker *b, struct broker_walk *w, size_t rows,
                         void (*group)(void *arg, const struct group_fact *g),
                         void (*offset)(void *arg, const struct group_offset_fact *o), void *arg);
+/* The progress of a share group that is coordinated here, in the place of committed offsets. */
+void broker_group_queues(struct broker *b, struct slice group_id,
+                         void (*offset)(void *arg, const struct group_offset_fact *o), void *arg);
 /* The groups here in the order of their ids, from one id on, until visit returns false. */
 void broker_groups_in_order(const struct broker *b, struct slice from, bool inclusive,
                             bool (*visit)(void *arg, const struct group_fact *g), void *arg);

@@ -1,9 +1,10 @@
 /* What is told of groups and of how far they are behind: steps of a walk over those that are
  * coordinated here, and how far the partitions are that are led here. */
-#include "broker/coordinators/groups.h"
+#include "broker/coordinators/queue_offsets.h"
 #include "broker/partitions/quarantine.h"
 #include "broker/partitions/retry_delay.h"
 #include "broker/partitions/unread.h"
+#include "group/share.h"
 
 int16_t broker_group(struct broker *b, struct slice group_id, const struct group_shard **out)
 {
@@ -11,6 +12,39 @@ int16_t broker_group(struct broker *b, struct slice group_id, const struct group
     int16_t error = groups_find(b, group_id, true, &c);
     *out = error ? NULL : c->shard;
     return error;
+}
+
+struct queue_visitor {
+    void (*offset)(void *arg, const struct group_offset_fact *o);
+    void *arg;
+};
+
+static void visit_queue(void *arg, const struct queue_fact *q)
+{
+    const struct queue_visitor *v = arg;
+    v->offset(v->arg, &(struct group_offset_fact){.group = q->group,
+                                                  .topic = q->topic,
+                                                  .partition = q->partition,
+                                                  .offset = q->start,
+                                                  .leader_epoch = q->leader_epoch,
+                                                  .front = q->front,
+                                                  .unfinished = q->unfinished,
+                                                  .waiting = q->waiting,
+                                                  .ordered = q->ordered});
+}
+
+void broker_group_queues(struct broker *b, struct slice group_id,
+                         void (*offset)(void *arg, const struct group_offset_fact *o), void *arg)
+{
+    struct coordinator *c;
+    if (groups_find(b, group_id, false, &c) == 0)
+        queue_offsets_each(c, group_id, visit_queue, &(struct queue_visitor){offset, arg});
+}
+
+static void count_queue(void *arg, const struct queue_fact *q)
+{
+    (void)q;
+    ((struct group_fact *)arg)->offsets_n++;
 }
 
 /* The serving one with the smallest index that is not below `from`. */
@@ -41,7 +75,7 @@ bool broker_groups_walk(struct broker *b, struct broker_walk *w, size_t rows,
 
 /* The next group of one coordinator. */
 struct head {
-    const struct group_shard *shard;
+    const struct coordinator *coordinator;
     struct group_fact fact;
 };
 
@@ -52,7 +86,7 @@ void broker_groups_in_order(const struct broker *b, struct slice from, bool incl
     size_t n = 0, cap = 0;
     for (const struct coordinator *c = b->coordinators.first; c; c = c->next) {
         MEM_ROOM(head, n, cap, 16);
-        head[n].shard = c->shard;
+        head[n].coordinator = c;
         n += c->state == COORDINATOR_SERVES &&
              group_next_fact(c->shard, from, inclusive, &head[n].fact);
     }
@@ -60,9 +94,11 @@ void broker_groups_in_order(const struct broker *b, struct slice from, bool incl
         struct head *least = head;
         for (size_t i = 1; i < n; i++)
             least = slice_cmp(head[i].fact.id, least->fact.id) < 0 ? &head[i] : least;
+        if (group_fact_is_share(&least->fact))
+            queue_offsets_each(least->coordinator, least->fact.id, count_queue, &least->fact);
         if (!visit(arg, &least->fact))
             break;
-        if (!group_next_fact(least->shard, least->fact.id, false, &least->fact))
+        if (!group_next_fact(least->coordinator->shard, least->fact.id, false, &least->fact))
             *least = head[--n];
     }
     mem_free(head);

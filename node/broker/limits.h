@@ -170,4 +170,12 @@ enum {
     BROKER_TOPIC_NAME_MAX = 249,
 };
 
+/* Share sessions, and the requests for records of queues. */
+enum {
+    BROKER_SHARE_SESSIONS_MAX = 20000,
+    BROKER_SHARE_SESSION_PARTITIONS_MAX = 20000,
+    BROKER_SHARE_PARTITIONS_MAX = 2000000, /* of all sessions */
+    BROKER_SHARE_ACKS_MAX = 200000,        /* ranges of one type in a request */
+};
+
 #endif

@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "group/share.h"
 #include "wire/error.h"
 
 #include <stdlib.h>
@@ -86,7 +87,11 @@ void group_tell_reader(struct group_tell *t, const struct lag *l, const struct g
     t->reader[t->readers_n++] = (struct group_reader){.member_id = copy(t, o->member_id),
                                                       .client_id = copy(t, o->client_id),
                                                       .metadata = copy(t, o->metadata),
-                                                      .leader_epoch = o->leader_epoch};
+                                                      .leader_epoch = o->leader_epoch,
+                                                      .front = o->front,
+                                                      .unfinished = o->unfinished,
+                                                      .waiting = o->waiting,
+                                                      .ordered = o->ordered};
     ASSERT(t->readers_n == l->rows_n);
 }
 
@@ -108,7 +113,8 @@ static void put_assignment(struct json_writer *w, const struct group_tell *t, st
     struct arena a;
     void *out;
     json_name(w, "assignment");
-    if (in.n < 2 || !slice_eq_str(t->fact.protocol_type, "consumer")) {
+    if (in.n < 2 ||
+        !(slice_eq_str(t->fact.protocol_type, "consumer") || group_fact_is_share(&t->fact))) {
         json_put_null(w);
         return;
     }
@@ -191,6 +197,11 @@ static void put_offset(struct json_writer *w, const struct lag *l, size_t i, int
     json_member_text(w, "metadata", reader->metadata);
     json_member_text(w, "member", reader->member_id);
     json_member_text(w, "client_id", reader->client_id);
+    if (r->is_queue) {
+        json_member_int(w, "front", reader->front);
+        json_member_int(w, "unfinished", reader->unfinished);
+        json_member_int(w, "waiting", reader->waiting);
+    }
     json_end_object(w);
 }
 
@@ -218,6 +229,20 @@ static void put_sums(struct json_writer *w, const struct lag *l, int64_t now_ms)
     json_member_known(w, "lag_unknown", (int64_t)sums.unknown);
 }
 
+static void put_queue_sums(struct json_writer *w, const struct group_tell *t)
+{
+    int64_t unfinished = 0, waiting = 0;
+    bool ordered = false;
+    for (size_t i = 0; i < t->readers_n; i++) {
+        unfinished += t->reader[i].unfinished;
+        waiting += t->reader[i].waiting;
+        ordered |= t->reader[i].ordered;
+    }
+    json_member_int(w, "unfinished", unfinished);
+    json_member_int(w, "waiting", waiting);
+    json_member_cstr(w, "ordering", ordered ? "key" : "none");
+}
+
 void group_tell_end(const struct group_tell *t, const struct lag *l, int64_t now_ms,
                     struct bytes *out)
 {
@@ -236,6 +261,8 @@ void group_tell_end(const struct group_tell *t, const struct lag *l, int64_t now
     json_member_known(&w, "generation", t->fact.generation);
     json_member_known(&w, "coordinator", t->node);
     put_sums(&w, l, now_ms);
+    if (group_fact_is_share(&t->fact))
+        put_queue_sums(&w, t);
     put_members(&w, t);
     put_offsets(&w, t, l, now_ms);
     json_end_object(&w);

@@ -11,6 +11,8 @@
 struct group_reader {
     struct slice member_id, client_id, metadata; /* NULL: nobody */
     int32_t leader_epoch;
+    int64_t front, unfinished, waiting; /* in a share group */
+    bool ordered;
 };
 
 struct group_tell {

@@ -123,7 +123,8 @@ int64_t lag_records(const struct lag_row *r)
 {
     if (!r->known || lag_uncommitted(r) > 0)
         return -1;
-    return r->end > r->offset && r->offset >= 0 ? r->end - r->offset : 0;
+    return r->offset >= 0 && r->end - r->finished > r->offset ? r->end - r->finished - r->offset
+                                                              : 0;
 }
 
 int64_t lag_uncommitted(const struct lag_row *r)

@@ -35,6 +35,8 @@ struct lag_row {
     int32_t partition;
     int32_t leader;               /* node; -1: none */
     int64_t offset, committed_ms; /* offset -1: none is committed */
+    bool is_queue;                /* of a share group: `offset` is the first unfinished one, */
+    int64_t finished;             /* and so many later records are finished */
     bool known;                   /* the leader has answered: */
     int64_t start, end;
     int64_t first, time_ms; /* the first record that was not read, and its time; -1: not known */

@@ -22,9 +22,11 @@ static void add_row(struct measurement *m, const struct lag_row *r, int64_t now_
 {
     int64_t records = lag_records(r), ms = lag_ms(r, now_ms);
     int64_t seen_ms = r->offset < 0 ? now_ms : r->committed_ms; /* a member is assigned to it */
+    if (r->is_queue) /* it has no commits, but has read all that was written before this */
+        seen_ms = ms > 0 ? now_ms - ms : now_ms;
     m->committed_ms = seen_ms > m->committed_ms ? seen_ms : m->committed_ms;
     if (r->offset >= 0) {
-        m->lag.offsets += (uint64_t)r->offset;
+        m->lag.offsets += (uint64_t)(r->offset + r->finished);
         m->lag.partitions++;
     }
     m->lag.records += records > 0 ? records : 0;

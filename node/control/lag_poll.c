@@ -13,6 +13,7 @@
 #include "broker/metrics.h"
 #include "control/group_describe.h"
 #include "control/lag_flows.h"
+#include "group/share.h"
 
 enum {
     WALK_ROWS = 2048, /* of one turn of the data thread */
@@ -254,28 +255,46 @@ static void walked(struct control *c, void *arg)
 
 struct walk {
     struct round *round;
-    const struct broker *broker;
+    struct broker *broker;
 };
+
+/* Returns the row, or NULL if it is left out. */
+static struct lag_row *add_row(struct walk *w, const struct group_offset_fact *o)
+{
+    struct lag *l = w->round->lag;
+    uint8_t id[16];
+    int32_t leader;
+    l->rows_left_out += w->round->skips;
+    if (w->round->skips || !broker_lag_place(w->broker, o->topic, o->partition, id, &leader) ||
+        !lag_add_row(l, lag_add_topic(l, o->topic, id), o->partition, leader, o->offset,
+                     o->committed_ms))
+        return NULL;
+    if (w->round->tell)
+        group_tell_reader(w->round->tell, l, o);
+    return &l->row[l->rows_n - 1];
+}
+
+static void walk_offset(void *arg, const struct group_offset_fact *o)
+{
+    add_row(arg, o);
+}
+
+static void walk_queue(void *arg, const struct group_offset_fact *o)
+{
+    struct lag_row *row = add_row(arg, o);
+    if (!row)
+        return;
+    row->is_queue = true;
+    row->finished = o->front - o->offset - o->unfinished;
+}
 
 static void walk_group(void *arg, const struct group_fact *g)
 {
     struct walk *w = arg;
     w->round->skips =
         !lag_add_group(w->round->lag, g->id, g->protocol_type, g->state, g->members_n);
-}
-
-static void walk_offset(void *arg, const struct group_offset_fact *o)
-{
-    struct walk *w = arg;
-    uint8_t id[16];
-    int32_t leader;
-    if (w->round->skips)
-        w->round->lag->rows_left_out++;
-    else if (broker_lag_place(w->broker, o->topic, o->partition, id, &leader) &&
-             lag_add_row(w->round->lag, lag_add_topic(w->round->lag, o->topic, id), o->partition,
-                         leader, o->offset, o->committed_ms) &&
-             w->round->tell)
-        group_tell_reader(w->round->tell, w->round->lag, o);
+    if (group_fact_is_share(g))
+        broker_group_queues(w->broker, g->id, walk_queue, w);
 }
 
 static void walk_step(void *arg, struct broker *b)

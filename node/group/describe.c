@@ -1,5 +1,6 @@
 /* Groups as others ask for them: DescribeGroups, and facts for pages and metrics. */
 #include "group/modern.h"
+#include "group/share.h"
 
 static const char *state_name(enum group_state state)
 {
@@ -28,6 +29,8 @@ static enum group_state classic_state(const struct group *g)
 
 static struct slice protocol_of(const struct group *g)
 {
+    if (g->share.is)
+        return g->members_n > 0 ? SLICE_LIT(SHARE_ASSIGNOR) : SLICE_NULL;
     return g->modern && g->members_n > 0 ? slice_str(assignor_name(assignor_of(g))) : g->protocol;
 }
 
@@ -73,9 +76,16 @@ void group_describe(const struct group_shard *s, struct slice group_id, struct a
         describe_members(g, a, resp);
 }
 
+static const char *type_of(const struct group *g)
+{
+    if (g->share.is)
+        return GROUP_TYPE_SHARE;
+    return g->modern ? "consumer" : "classic";
+}
+
 struct group_fact group_fact_of(const struct group *g)
 {
-    return (struct group_fact){.type = g->modern ? "consumer" : "classic",
+    return (struct group_fact){.type = type_of(g),
                                .id = g->id,
                                .protocol_type = g->protocol_type,
                                .protocol = protocol_of(g),

@@ -91,7 +91,7 @@ static void expire_one(struct group_shard *s)
     if (!c->in_rows)
         return;
     if (c->row == NULL) { /* behind the last row */
-        if (g->state == GROUP_EMPTY && g->live_n == 0 && g->pending.n == 0)
+        if (g->state == GROUP_EMPTY && g->live_n == 0 && g->pending.n == 0 && !g->share.is)
             write_group_gone(g);
     } else if (row_is_due(c->row) && row_may_expire(c->row)) {
         write_offset_gone(c->row);

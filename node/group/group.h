@@ -54,6 +54,7 @@ struct group_topics {
 
 struct group_timing {
     int32_t session_timeout_ms, heartbeat_interval_ms;
+    bool share; /* of a share group, which has settings of its own */
 };
 
 struct group_config {
@@ -274,8 +275,7 @@ void group_consumer_describe(const struct group_shard *s, struct slice group_id,
                              struct wire_consumer_group_describe_response_group *resp);
 
 struct group_fact {
-    const char
-        *type; /* "classic"; "consumer": of the new protocol, with the assignor as protocol */
+    const char *type; /* "classic"; "consumer" or "share", with the assignor as protocol */
     struct slice id, protocol_type, protocol;
     const char *state; /* "Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Dead";
                         * of the new protocol: "Empty", "Assigning", "Reconciling", "Stable" */
@@ -297,6 +297,9 @@ struct group_offset_fact {
     int64_t committed_ms;
     struct slice metadata;
     struct slice member_id, client_id, client_host; /* who is to read it now; NULL: nobody */
+    /* Of a share group, whose `offset` is the first unfinished one (queue/types.h). */
+    int64_t front, unfinished, waiting;
+    bool ordered;
 };
 /* Of one group, or of all (NULL). */
 void group_each_offset(const struct group_shard *s, struct slice group_id,

@@ -6,6 +6,12 @@ struct group *group_find(const struct group_shard *s, struct slice id)
     return map_get(&s->groups, id);
 }
 
+struct group *group_find_consumers(const struct group_shard *s, struct slice id)
+{
+    struct group *g = group_find(s, id);
+    return g && g->share.is ? NULL : g;
+}
+
 uint64_t group_cost_bytes(struct slice id)
 {
     return sizeof(struct group) + 2 * id.n + 64;

@@ -68,6 +68,7 @@ struct member {
     uint64_t bytes;
     uint64_t record_bytes;        /* its part of the group's record, without the assignment */
     struct modern_member *modern; /* owned; only in a KIP-848 group (modern.h) */
+    int32_t share_epoch;          /* in a share group: last told to it; 0: not yet */
     struct member *prev, *next;   /* in the order of joining */
 };
 
@@ -109,6 +110,16 @@ struct offset_row {
     struct offset_row *topic_prev, *topic_next; /* in the topic */
 };
 
+/* In a share group's record, this protocol and the lack of a leader identify the kind of group. */
+#define SHARE_PROTOCOL "kip-932"
+#define SHARE_ASSIGNOR "simple"
+
+struct share_state {
+    bool is;       /* a share group (share.h); its state is Stable or Empty */
+    bool assigned; /* the assignments and the record reflect the current members */
+    uint64_t topics_version, topics_hash; /* when the assignments were last checked */
+};
+
 struct group {
     struct group_shard *shard;
     struct slice id; /* owned */
@@ -137,7 +148,8 @@ struct group {
     uint64_t assignments_n;          /* times the assignment was decoded */
     uint64_t bytes;                  /* memory used; see group_account */
     struct modern *modern;           /* owned; NULL: a classic group */
-    size_t committed_n;              /* offsets that clients see */
+    struct share_state share;
+    size_t committed_n; /* offsets that clients see */
     /* Fields of the store. */
     struct map offsets;    /* be32 partition, topic -> struct offset_row */
     struct map topic_rows; /* by name */
@@ -433,6 +445,7 @@ int members_load(struct group *g, const struct wire_group_metadata_value *v, str
  * state that a coordinator could take over. Slices point into the group. */
 void members_encode(const struct group *g, struct arena *a, struct wire_group_metadata_value *out);
 void members_check_invariants(const struct group *g);
+void share_begin(struct group *g); /* turns a group without members into a share group */
 
 /* ---- order.c ---- */
 void group_order_add(struct group *g);
@@ -442,6 +455,8 @@ const struct group *group_order_next(const struct group_shard *s, struct slice f
 
 /* ---- groups.c ---- */
 struct group *group_find(const struct group_shard *s, struct slice id);
+/* The same for requests of consumer groups, to which a share group is unknown. */
+struct group *group_find_consumers(const struct group_shard *s, struct slice id);
 uint64_t group_cost_bytes(struct slice id);
 /* Returns NULL if the shard is full. */
 struct group *group_create(struct group_shard *s, struct slice id);
@@ -557,6 +572,17 @@ struct late_answer *late_answer_new(bool is_sync, int32_t generation, struct sli
 /* Sends the response, or the error instead, and frees it. */
 void late_answer_give(struct late_answer *late, const struct group_call *call, int16_t error,
                       struct group_out *out);
+
+/* ---- share_assign.c, share.c: share groups ---- */
+/* These decode into `a`; the texts point into the member. */
+const struct wire_consumer_protocol_subscription *share_subscription(const struct member *m,
+                                                                     struct arena *a);
+const struct wire_consumer_protocol_assignment *share_assignment(const struct member *m,
+                                                                 struct arena *a);
+bool share_find_topic(const struct group_shard *s, struct slice name, struct group_topic *out);
+/* Assigns partitions again if the members or their topics have changed, and then returns true. */
+bool share_assign(struct group *g);
+void share_take_out(struct member *m);
 
 /* ---- rebalance.c: the phases of a rebalance ---- */
 /* Begins a rebalance unless one is in progress. It may end immediately. */

@@ -260,6 +260,10 @@ void group_join(struct group_shard *s, const struct group_call *call,
         return;
     }
     struct group *g = group_find(s, req->group_id);
+    if (g && g->share.is) {
+        join_refuse_call(call, req->member_id, WIRE_E_INCONSISTENT_GROUP_PROTOCOL, out);
+        return;
+    }
     if (g == NULL && req->member_id.n) {
         join_refuse_call(call, req->member_id, WIRE_E_UNKNOWN_MEMBER_ID, out);
         return;

@@ -41,4 +41,10 @@ enum {
     GROUP_HEIRS_MAX = 64,
 };
 
+/* Of share groups (KIP-932), whose members are all in the group's record. */
+enum {
+    GROUP_SHARE_MEMBERS_MAX = 1000,
+    GROUP_SHARE_WINDOW_MIN = 32, /* partitions of one topic that each subscriber reads */
+};
+
 #endif

@@ -1,5 +1,6 @@
 /* Operations on all members of a group: loading, encoding, freeing and checking invariants. */
 #include "group/modern.h"
+#include "group/share.h"
 
 static void remove_all(struct group *g)
 {
@@ -11,6 +12,21 @@ static void remove_all(struct group *g)
     g->unsynced = 0;
     slice_disown(&g->protocol_type);
     slice_disown(&g->protocol);
+    g->share = (struct share_state){0};
+}
+
+static void mark_as_share(struct group *g)
+{
+    slice_disown(&g->protocol);
+    g->protocol = slice_own(SLICE_LIT(SHARE_PROTOCOL));
+    g->share.is = true;
+}
+
+void share_begin(struct group *g)
+{
+    remove_all(g);
+    g->protocol_type = slice_own(SLICE_LIT(GROUP_TYPE_SHARE));
+    mark_as_share(g);
 }
 
 void members_free(struct group *g)
@@ -96,6 +112,8 @@ int members_load(struct group *g, const struct wire_group_metadata_value *v, str
         modern_begin(g);
         g->state = v->leader.p ? GROUP_STABLE : GROUP_EMPTY;
     }
+    if (v->leader.p == NULL && slice_eq_str(v->protocol, SHARE_PROTOCOL))
+        mark_as_share(g);
     g->state_since_ms = group_load_time(g->shard, v->current_state_timestamp);
     return 0;
 }
@@ -114,11 +132,13 @@ void members_encode(const struct group *g, struct arena *a, struct wire_group_me
         out->protocol = SLICE_LIT(MODERN_PROTOCOL);
         out->leader = g->state == GROUP_EMPTY ? SLICE_NULL : SLICE_LIT("");
     }
+    if (g->share.is)
+        out->protocol = g->protocol;
     if (g->members_n == 0 || g->modern)
         return;
     ASSERT(g->state == GROUP_STABLE || g->storing);
     out->protocol = g->protocol;
-    out->leader = g->leader->id;
+    out->leader = g->share.is ? SLICE_NULL : g->leader->id;
     out->members = arena_zalloc(a, g->members_n, sizeof *out->members);
     for (const struct member *m = g->first; m; m = m->next) {
         struct wire_group_metadata_value_member *v = &out->members[out->members_n++];
@@ -131,6 +151,8 @@ void members_encode(const struct group *g, struct arena *a, struct wire_group_me
                                                        .subscription =
                                                            member_metadata(m, g->protocol),
                                                        .assignment = m->assignment};
+        if (g->share.is) /* computed again after loading */
+            v->assignment = SLICE_LIT("");
     }
 }
 

@@ -15,6 +15,8 @@ static int16_t commit_refusal(struct group_shard *s, int16_t version, const stru
         return group_at_limit(WIRE_E_INVALID_COMMIT_OFFSET_SIZE, c->group_id,
                               "size of an offset commit", "the commit has too many partitions",
                               GROUP_ITEMS_MAX);
+    if (g && g->share.is)
+        return WIRE_E_GROUP_ID_NOT_FOUND;
     if (g == NULL && c->generation >= 0) /* KIP-848: as old clients know it, or as it is */
         return version < 9 ? WIRE_E_ILLEGAL_GENERATION : WIRE_E_GROUP_ID_NOT_FOUND;
     if (g == NULL) /* as Kafka does: without a generation a client keeps its offsets here */
@@ -218,7 +220,7 @@ void group_offset_delete(struct group_shard *s, const struct group_call *call,
 {
     ASSERT(s->loaded); /* the caller refuses until then */
     s->now_ms = now_ms;
-    struct group *g = group_find(s, group_id);
+    struct group *g = group_find_consumers(s, group_id);
     int16_t error = 0;
     if (g == NULL)
         error = WIRE_E_GROUP_ID_NOT_FOUND;
@@ -304,6 +306,10 @@ void group_delete(struct group_shard *s, const struct group_call *call, struct s
     waiting_offsets_drop(s, g->id, SLICE_NULL, -1);
     waiting_offsets_write(s);
     write_group_gone(g);
+    if (g->share.is) { /* the name is free for a group of any kind */
+        members_free(g);
+        members_init(g);
+    }
     write_await(s, call);
 }
 

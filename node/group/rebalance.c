@@ -126,10 +126,12 @@ void members_loaded(struct group_shard *s)
     for (struct group *g = s->first; g; g = g->next) {
         if (g->modern)
             continue;
-        consumed_read_wanted(g);
-        consumed_read_owned(g);
         for (struct member *m = g->first; m; m = m->next)
             session_restart(m);
+        if (g->share.is)
+            continue;
+        consumed_read_wanted(g);
+        consumed_read_owned(g);
         if (g->members_n > (size_t)s->config.members_max) /* the setting was lowered (KIP-389) */
             rebalance_prepare(g, &out);
     }
@@ -178,6 +180,10 @@ static void session_ended(struct member *m, struct group_out *out)
         return;
     }
     s->stats.sessions_expired++;
+    if (g->share.is) {
+        share_take_out(m);
+        return;
+    }
     rebalance_take_out(m, out);
     rebalance_after(g, out);
     group_drop_if_unused(g);
@@ -260,7 +266,7 @@ int16_t group_heartbeat(struct group_shard *s, const struct wire_heartbeat_reque
     s->now_ms = now_ms;
     if (req->group_id.n == 0)
         return WIRE_E_INVALID_GROUP_ID;
-    struct group *g = group_find(s, req->group_id);
+    struct group *g = group_find_consumers(s, req->group_id);
     if (g == NULL)
         return WIRE_E_UNKNOWN_MEMBER_ID;
     if (g->modern)
@@ -326,7 +332,7 @@ void group_leave(struct group_shard *s, const struct group_call *call,
 {
     s->now_ms = now_ms;
     *resp = wire_leave_group_response_default;
-    struct group *g = group_find(s, req->group_id);
+    struct group *g = group_find_consumers(s, req->group_id);
     if (req->group_id.n == 0) {
         resp->error_code = WIRE_E_INVALID_GROUP_ID;
         return;

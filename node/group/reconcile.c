@@ -24,7 +24,7 @@ struct group_timing modern_timing(const struct group *g)
 {
     const struct group_config *config = &g->shard->config;
     struct group_timing t = {config->consumer_session_timeout_ms,
-                             config->consumer_heartbeat_interval_ms};
+                             config->consumer_heartbeat_interval_ms, false};
     if (config->set_timing)
         config->set_timing(config->topics_arg, g->id, &t);
     if (t.heartbeat_interval_ms > t.session_timeout_ms / BEATS_IN_SESSION)

@@ -132,7 +132,7 @@ void group_sync(struct group_shard *s, const struct group_call *call,
                 const struct wire_sync_group_request *req, int64_t now_ms, struct group_out *out)
 {
     s->now_ms = now_ms;
-    struct group *g = group_find(s, req->group_id);
+    struct group *g = group_find_consumers(s, req->group_id);
     if (g && g->modern) {
         mixed_sync(g, call, req, out);
         return;

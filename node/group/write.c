@@ -221,9 +221,10 @@ bool write_group(struct group *g, bool told)
     if (record_group_value(&st->value, &v) != 0)
         return false;
     size_t n = record_bytes(st->key.n, st->value.n);
-    /* Of the new protocol it is small, and goes with a member that comes or goes. */
+    /* Without members in it, it is small, and goes with a member that comes or goes. */
+    bool is_small = g->modern || (g->share.is && g->members_n == 0);
     if (n > GROUP_RECORD_MAX_BYTES ||
-        (!g->modern && !write_has_room(st, n, GROUP_PENDING_MAX_BYTES)))
+        (!is_small && !write_has_room(st, n, GROUP_PENDING_MAX_BYTES)))
         return false;
     n = write_group_record(g, bytes_slice(&st->value));
     group_set_record(g, bytes_slice(&st->value), n, st->next_seq - 1);

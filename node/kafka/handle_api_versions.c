@@ -8,6 +8,12 @@
  * configs; transaction.version and share.version are left out on purpose. */
 enum { METADATA_VERSION_LEVEL = 21 };
 
+static bool is_of_share_groups(int16_t key)
+{
+    return (key >= WIRE_SHARE_GROUP_HEARTBEAT && key <= WIRE_SHARE_ACKNOWLEDGE) ||
+           (key >= WIRE_DESCRIBE_SHARE_GROUP_OFFSETS && key <= WIRE_DELETE_SHARE_GROUP_OFFSETS);
+}
+
 static void api_versions_list(const struct broker *b, struct request_row *row,
                               struct wire_api_versions_response *resp)
 {
@@ -16,6 +22,8 @@ static void api_versions_list(const struct broker *b, struct request_row *row,
         const struct wire_api *api = &wire_api[i];
         if (!b->config.telemetry_interval_ms &&
             (api->key == WIRE_GET_TELEMETRY_SUBSCRIPTIONS || api->key == WIRE_PUSH_TELEMETRY))
+            continue;
+        if (is_of_share_groups(api->key) && !(b->view && view_allows(b->view, FEATURE_QUEUES)))
             continue;
         if (wire_api_is_private(api->key) && !(row->conn && conn_has_private_apis(row->conn)))
             continue;

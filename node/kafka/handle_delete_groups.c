@@ -41,8 +41,7 @@ static void delete_begin(struct broker *b, struct request_row *row)
             continue;
         struct group_call call = row_group_call(row, (uint32_t)i);
         row->left++;
-        group_delete(c->shard, &call, req->groups_names[i], b->now_ms, &b->coordinators.replies);
-        groups_called(b, c);
+        groups_delete_at(b, c, &call, req->groups_names[i]);
     }
     if (--row->left == 0)
         delete_answer(b, row);

@@ -1,6 +1,7 @@
 /* DescribeConfigs (32): settings of topics and of this node, with their sources and synonyms. */
 #include "kafka/configs.h"
 #include "kafka/handlers.h"
+#include "queue/types.h"
 
 enum { RESOURCE_TOPIC = 2, RESOURCE_BROKER = 4, RESOURCE_GROUP = 32 };
 
@@ -89,6 +90,29 @@ static void describe_resource(struct broker *b, struct request_row *row,
         *work = (struct describe_work){o->configs, o->configs_n};
 }
 
+static struct config_entry share_entry(const struct broker *b, const struct view_share *share,
+                                       enum view_share_setting s, struct arena *a)
+{
+    const int32_t usual[SHARE_SETTINGS] = {
+        [SHARE_SESSION_TIMEOUT] = b->config.groups.consumer_session_timeout_ms,
+        [SHARE_HEARTBEAT_INTERVAL] = b->config.groups.consumer_heartbeat_interval_ms,
+        [SHARE_LOCK_DURATION] = QUEUE_LOCK_MS,
+        [SHARE_DELIVERY_LIMIT] = QUEUE_ATTEMPTS,
+        [SHARE_LOCKS_MAX] = QUEUE_HELD};
+    struct config_entry e = {.name = view_share_setting_name(s),
+                             .value = view_share_setting_word(s),
+                             .set = share->text[s].p != NULL,
+                             .type = s == SHARE_NO_RENEWAL ? CONFIG_BOOLEAN : CONFIG_STRING,
+                             .about = "Applies to share groups."};
+    if (!e.value) {
+        e.type = CONFIG_INT;
+        e.value = arena_printf(a, "%d", usual[s]);
+    }
+    if (e.set)
+        e.value = arena_strdup(a, share->text[s]);
+    return e;
+}
+
 static void describe_group(const struct broker *b, struct request_row *row,
                            const struct wire_describe_configs_request_resource *in,
                            struct wire_describe_configs_response_result *o)
@@ -96,7 +120,8 @@ static void describe_group(const struct broker *b, struct request_row *row,
     const struct view_group g = view_group_of(b->view, in->resource_name);
     const int32_t usual_ms[GROUP_SETTINGS] = {b->config.groups.consumer_session_timeout_ms,
                                               b->config.groups.consumer_heartbeat_interval_ms};
-    o->configs = arena_alloc(&row->arena, GROUP_SETTINGS * sizeof *o->configs);
+    o->configs =
+        arena_alloc(&row->arena, ((size_t)GROUP_SETTINGS + SHARE_SETTINGS) * sizeof *o->configs);
     for (enum view_group_setting s = GROUP_SESSION_TIMEOUT; s < GROUP_SETTINGS; s++) {
         struct config_entry e = {
             .name = view_group_setting_name(s),
@@ -104,6 +129,13 @@ static void describe_group(const struct broker *b, struct request_row *row,
             .set = g.ms[s] != 0,
             .type = CONFIG_INT,
             .about = "Applies to members with group.protocol=consumer."};
+        if (describe_wanted(in, e.name))
+            describe_entry(row, &e, CONFIG_OF_GROUP, &o->configs[o->configs_n++]);
+    }
+    if (!view_allows(b->view, FEATURE_QUEUES))
+        return;
+    for (enum view_share_setting s = SHARE_SESSION_TIMEOUT; s < SHARE_SETTINGS; s++) {
+        struct config_entry e = share_entry(b, &g.share, s, &row->arena);
         if (describe_wanted(in, e.name))
             describe_entry(row, &e, CONFIG_OF_GROUP, &o->configs[o->configs_n++]);
     }

@@ -1,5 +1,6 @@
 /* DescribeGroups (15). A group that is named again is answered once: its answer may be large. */
 #include "broker/coordinators/groups.h"
+#include "group/share.h"
 #include "kafka/handlers.h"
 
 static void describe_one(struct broker *b, struct request_row *row, struct slice id,
@@ -13,11 +14,16 @@ static void describe_one(struct broker *b, struct request_row *row, struct slice
     if (!c)
         return;
     group_describe(c->shard, id, &row->arena, o);
+    if (group_share_idle(c->shard, id) != WIRE_E_GROUP_ID_NOT_FOUND) { /* as in Kafka */
+        *o = wire_describe_groups_response_group_default;
+        o->group_id = id;
+        o->group_state = SLICE_LIT("Dead");
+    }
     if (req->include_authorized_operations)
         o->authorized_operations = access_to_group(b, row, id);
     if (row->header.api_version >= 6 && slice_eq_str(o->group_state, "Dead")) { /* KIP-1043 */
         o->error_code = WIRE_E_GROUP_ID_NOT_FOUND;
-        o->error_message = SLICE_LIT("there is no such group");
+        o->error_message = SLICE_LIT("there is no such consumer group");
     }
 }
 

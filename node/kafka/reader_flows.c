@@ -53,3 +53,16 @@ void reader_flows_committed(struct broker *b, const struct request_row *row, str
             broker_flows_count(b, t->view, id, (struct flow_counts){0});
     }
 }
+
+void reader_flows_lent(struct broker *b, const struct request_row *row, struct slice group,
+                       const struct topic_row *t, struct flow_counts counts)
+{
+    struct flow_id id = {.kind = FLOW_CONSUMER,
+                         .principal = conn_principal(row->conn),
+                         .client_id = row->header.client_id};
+    if (is_reader(row->conn))
+        broker_flows_count(b, t->view, id, counts);
+    id.kind = FLOW_GROUP;
+    id.name = group;
+    broker_flows_count(b, t->view, id, (struct flow_counts){0});
+}

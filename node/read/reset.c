@@ -10,7 +10,12 @@
 #include <errno.h>
 #include <stdlib.h>
 
-enum { OFFSET_FETCH_VERSION = 7, OFFSET_COMMIT_VERSION = 8, TROUBLE_MS = 30000 };
+enum {
+    OFFSET_FETCH_VERSION = 7,
+    OFFSET_COMMIT_VERSION = 8,
+    SHARE_OFFSETS_VERSION = 0,
+    TROUBLE_MS = 30000
+};
 
 enum target { TO_EARLIEST, TO_LATEST, TO_OFFSET, TO_TIME, BY_SHIFT };
 
@@ -38,7 +43,7 @@ struct reset {
     struct reset_topic *topic;
     size_t topics_n, topics_cap;
     size_t moves_n;
-    bool exists;
+    bool exists, is_share;
     int members;
 };
 
@@ -110,9 +115,14 @@ static int find_group(struct reset *r)
         rc = answer_any(r->c, "GET", bytes_cstr(&path), NULL, &a);
     }
     r->exists = a.status == 200;
+    r->is_share = r->exists ? cJSON_HasObjectItem(a.json, "unfinished") : cli_flag(r->c, "share");
     r->members = cJSON_GetArraySize(output_member(a.json, "members"));
     if (rc == 0 && !r->exists && (a.status != 404 || cli_value(r->c, "topic") == NULL))
         rc = answer_tell(&a);
+    if (rc == 0 && !r->is_share && cli_flag(r->c, "share"))
+        rc = cli_fail(CLI_REFUSED,
+                      "group %.*s is a consumer group; a share group needs another name",
+                      SLICE_FMT(r->group));
     answer_free(&a);
     bytes_free(&path);
     return rc;
@@ -169,7 +179,41 @@ static int choose_topic(struct reset *r, const char *text)
     return 0;
 }
 
-/* Without --topic, this also chooses the topics. */
+/* Without --topic, this also chooses the topic. */
+static void note_current(struct reset *r, struct slice topic, int32_t partition, int64_t offset)
+{
+    struct reset_topic *t = find_topic(r, topic);
+    if (t == NULL && cli_value(r->c, "topic") == NULL)
+        t = add_topic(r, topic, true);
+    if (t != NULL && partition >= 0 && partition < t->n)
+        t->move[partition].current = offset;
+}
+
+/* The current offset of a share group is its first unfinished one. */
+static int fetch_share_offsets(struct reset *r, struct err *err)
+{
+    struct wire_describe_share_group_offsets_request_group group = {r->group, NULL, -1};
+    struct wire_describe_share_group_offsets_request req = {&group, 1};
+    void *response = NULL;
+    int32_t node;
+    int rc = kafka_coordinator(&r->k, r->group, &node, err);
+    if (rc == 0)
+        rc = kafka_call(&r->k, node, WIRE_DESCRIBE_SHARE_GROUP_OFFSETS, SHARE_OFFSETS_VERSION, &req,
+                        &response, err);
+    if (rc != 0)
+        return rc;
+    const struct wire_describe_share_group_offsets_response *got = response;
+    if (got->groups_n != 1)
+        return err_set(err, ERR_CORRUPT, "node %d sent an incomplete response", node);
+    for (int32_t i = 0; i < got->groups->topics_n; i++) {
+        const struct wire_describe_share_group_offsets_response_topic *t = &got->groups->topics[i];
+        for (int32_t k = 0; k < t->partitions_n; k++)
+            note_current(r, t->topic_name, t->partitions[k].partition_index,
+                         t->partitions[k].start_offset);
+    }
+    return kafka_error(got->groups->error_code, "group", r->group, -1, err);
+}
+
 static int fetch_committed(struct reset *r, struct err *err)
 {
     struct wire_offset_fetch_request req = wire_offset_fetch_request_default;
@@ -178,6 +222,8 @@ static int fetch_committed(struct reset *r, struct err *err)
     if (!r->exists) /* looking for a coordinator could create the offsets topic, even in a preview
                      */
         return 0;
+    if (r->is_share)
+        return fetch_share_offsets(r, err);
     req.group_id = r->group;
     req.topics_n = -1;
     int rc = kafka_coordinator(&r->k, r->group, &node, err);
@@ -188,14 +234,9 @@ static int fetch_committed(struct reset *r, struct err *err)
     const struct wire_offset_fetch_response *got = response;
     for (int32_t i = 0; got->error_code == 0 && i < got->topics_n; i++) {
         const struct wire_offset_fetch_response_topic *from = &got->topics[i];
-        struct reset_topic *t = find_topic(r, from->name);
-        if (t == NULL && cli_value(r->c, "topic") == NULL)
-            t = add_topic(r, from->name, true);
-        for (int32_t k = 0; t != NULL && k < from->partitions_n; k++) {
-            int32_t index = from->partitions[k].partition_index;
-            if (index >= 0 && index < t->n)
-                t->move[index].current = from->partitions[k].committed_offset;
-        }
+        for (int32_t k = 0; k < from->partitions_n; k++)
+            note_current(r, from->name, from->partitions[k].partition_index,
+                         from->partitions[k].committed_offset);
     }
     return kafka_error(got->error_code, "group", r->group, -1, err);
 }
@@ -323,7 +364,7 @@ static struct wire_offset_commit_request commit_request(struct reset *r)
 static int commit_error(const struct reset *r, int16_t code, struct slice topic, int32_t partition,
                         struct err *err)
 {
-    if (code == WIRE_E_UNKNOWN_MEMBER_ID)
+    if (code == WIRE_E_UNKNOWN_MEMBER_ID || code == WIRE_E_NON_EMPTY_GROUP)
         return err_set(err, ERR_CONFLICT,
                        "group %.*s has active members. Stop its consumers and try again; writ "
                        "describe group lists them",
@@ -360,6 +401,43 @@ static int commit_once(struct reset *r, const struct wire_offset_commit_request 
     return rc;
 }
 
+static int alter_share_offsets(struct reset *r, size_t *stored, struct err *err)
+{
+    struct wire_alter_share_group_offsets_request req = {
+        r->group, arena_zalloc(&r->arena, r->topics_n, sizeof *req.topics), (int32_t)r->topics_n};
+    for (size_t i = 0; i < r->topics_n; i++) {
+        const struct reset_topic *t = &r->topic[i];
+        struct wire_alter_share_group_offsets_request_partition *p =
+            arena_zalloc(&r->arena, (size_t)t->n, sizeof *p);
+        for (int32_t k = 0; k < t->n; k++) {
+            p[k].partition_index = t->move[k].partition;
+            p[k].start_offset = t->move[k].next;
+        }
+        req.topics[i] = (struct wire_alter_share_group_offsets_request_topic){t->name, p, t->n};
+    }
+    void *response = NULL;
+    int32_t node;
+    int rc = kafka_coordinator(&r->k, r->group, &node, err);
+    if (rc == 0)
+        rc = kafka_call(&r->k, node, WIRE_ALTER_SHARE_GROUP_OFFSETS, SHARE_OFFSETS_VERSION, &req,
+                        &response, err);
+    if (rc != 0)
+        return rc;
+    const struct wire_alter_share_group_offsets_response *got = response;
+    *stored = 0;
+    rc = commit_error(r, got->error_code, SLICE_NULL, -1, err);
+    for (int32_t i = 0; i < got->responses_n; i++) {
+        const struct wire_alter_share_group_offsets_response_topic *t = &got->responses[i];
+        for (int32_t k = 0; k < t->partitions_n; k++) {
+            *stored += t->partitions[k].error_code == 0;
+            if (rc == 0)
+                rc = commit_error(r, t->partitions[k].error_code, t->topic_name,
+                                  t->partitions[k].partition_index, err);
+        }
+    }
+    return rc;
+}
+
 static int commit(struct reset *r)
 {
     struct wire_offset_commit_request req = commit_request(r);
@@ -368,12 +446,14 @@ static int commit(struct reset *r)
     size_t stored = 0;
     bool retried = false;
     int rc;
-    while (rc = commit_once(r, &req, &stored, &err), kafka_again(&r->k, rc, &since_ms))
+    while (rc = r->is_share ? alter_share_offsets(r, &stored, &err)
+                            : commit_once(r, &req, &stored, &err),
+           kafka_again(&r->k, rc, &since_ms))
         retried = true;
     if (rc == 0)
         return 0;
     rc = fail(rc, &err);
-    if (stored > 0) /* a coordinator of release 0.2.0 */
+    if (stored > 0) /* a share group, or a coordinator of release 0.2.0 */
         (void)fprintf(stderr, "%zu of %zu offsets were reset.\n", stored, r->moves_n);
     else if (retried)
         (void)fputs("The offsets may have been reset. Check them with writ describe group.\n",

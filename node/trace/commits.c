@@ -5,6 +5,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "group/kinds.h"
+#include "queue/format.h"
 #include "trace/batch_reader.h"
 #include "wire/message.h"
 
@@ -18,6 +19,7 @@ struct point {
 /* The commits of one group in one partition that went further than all before them. */
 struct series {
     int32_t partition, shard;
+    bool is_share;   /* of a share group: its offsets are the first unfinished ones */
     int64_t offset;  /* of the latest commit */
     int64_t seen_at; /* its offset in the shard's log */
     struct point *point;
@@ -210,33 +212,78 @@ static void add_point(const struct commits *c, struct series *s, struct point p)
     s->point[s->n++] = p;
 }
 
-static void read_record(struct commits *c, int32_t shard, int64_t at, const struct wire_record *r)
+/* What one record of the log says about a group's position. */
+struct position {
+    struct slice group, topic;
+    int32_t partition;
+    bool is_share, is_gone;
+    int64_t time_ms, offset;
+};
+
+static bool read_commit(struct commits *c, const struct wire_record *r, struct position *out)
 {
-    const struct shard *h = &c->shard[shard];
-    void *key, *value;
+    void *key, *value = NULL;
     arena_reset(&c->arena);
-    if (r->key.n < 2 || be16_get(r->key.p) > RECORD_OFFSET ||
-        wire_decode_data(WIRE_DATA_offset_commit_key, RECORD_OFFSET,
+    if (wire_decode_data(WIRE_DATA_offset_commit_key, RECORD_OFFSET,
                          slice_of(r->key.p + 2, r->key.n - 2), &c->arena, &key, NULL))
-        return;
+        return false;
     if (r->value.p &&
         (r->value.n < 2 || be16_get(r->value.p) > OFFSET_VALUE_VERSION_LAST ||
          wire_decode_data(WIRE_DATA_offset_commit_value, (int16_t)be16_get(r->value.p),
                           slice_of(r->value.p + 2, r->value.n - 2), &c->arena, &value, NULL)))
-        return;
+        return false;
     const struct wire_offset_commit_key *k = key;
-    struct series *s = series_of(c, k->topic, k->group, k->partition, r->value.p != NULL);
-    if (s && !r->value.p) { /* the offset has expired, or its group or topic was deleted */
+    const struct wire_offset_commit_value *v = value;
+    *out = (struct position){.group = k->group,
+                             .topic = k->topic,
+                             .partition = k->partition,
+                             .is_gone = !v,
+                             .time_ms = v ? v->commit_timestamp : 0,
+                             .offset = v ? v->offset : 0};
+    return true;
+}
+
+/* Only the head of a queue is read, not the pages that list its unfinished records. */
+static bool read_queue(const struct wire_record *r, int64_t time_ms, struct position *out)
+{
+    struct slice key = slice_of(r->key.p + 2, r->key.n - 2), value = r->value;
+    struct queue_name name;
+    struct queue_head head = {0};
+    if (!queue_name_get(&key, &name) || key.n != 8 || (int64_t)be64_get(key.p) != QUEUE_HEAD_PAGE ||
+        (value.p && !queue_head_get(&value, &head)))
+        return false;
+    *out = (struct position){.group = name.group,
+                             .topic = name.topic,
+                             .partition = name.partition,
+                             .is_share = true,
+                             .is_gone = !r->value.p,
+                             .time_ms = time_ms,
+                             .offset = head.start};
+    return true;
+}
+
+static void read_record(struct commits *c, int32_t shard, const struct wire_batch *b,
+                        const struct wire_record *r)
+{
+    const struct shard *h = &c->shard[shard];
+    int64_t at = wire_record_offset(b, r);
+    int kind = r->key.n < 2 ? RECORD_GROUP : be16_get(r->key.p);
+    struct position p;
+    if (!(kind <= RECORD_OFFSET && read_commit(c, r, &p)) &&
+        !(kind == RECORD_QUEUE && read_queue(r, b->max_timestamp, &p)))
+        return;
+    struct series *s = series_of(c, p.topic, p.group, p.partition, !p.is_gone);
+    if (s && p.is_gone) { /* the offset has expired, or its group or topic was deleted */
         s->n = 0;
         s->seen_at = -1;
         c->has_dead = true;
     } else if (s) {
-        const struct wire_offset_commit_value *v = value;
-        bool follows = s->n ? s->seen_at >= h->gap_end : at >= h->doubted;
-        if (!s->n || v->offset > s->point[s->n - 1].offset)
-            add_point(c, s, (struct point){v->commit_timestamp, v->offset, follows});
+        bool follows = !p.is_share && (s->n ? s->seen_at >= h->gap_end : at >= h->doubted);
+        if (!s->n || p.offset > s->point[s->n - 1].offset)
+            add_point(c, s, (struct point){p.time_ms, p.offset, follows});
         s->shard = shard;
-        s->offset = v->offset;
+        s->is_share = p.is_share;
+        s->offset = p.offset;
         s->seen_at = at;
     }
 }
@@ -255,7 +302,7 @@ static void read_batch(struct commits *c, int32_t shard, struct batch_reader *re
     }
     if (batch_reader_records(reader, b, &it))
         while (wire_record_next(&it, &record, NULL) == 1)
-            read_record(c, shard, wire_record_offset(b, &record), &record);
+            read_record(c, shard, b, &record);
     h->next = wire_batch_last_offset(b) + 1;
 }
 
@@ -339,14 +386,18 @@ bool commits_put(const struct commits *c, struct slice topic, int32_t partition,
         json_member_bool(w, "committed", p != NULL);
         put_time(w, "time", p);
         json_member_bool(w, "exact", !p || p->follows);
-        put_time(w, "after", p && !p->follows && i > 0 ? p - 1 : NULL);
+        put_time(w, "after", p && !p->follows && i > 0 && !s->is_share ? p - 1 : NULL);
         json_member_known(w, "offset", s && s->n ? s->offset : -1);
+        if (s && s->is_share)
+            json_member_bool(w, "share", true);
         json_end_object(w);
     }
     return true;
 }
 
 /* ---- the file: a magic number, a CRC, and then varints ---- */
+
+enum { POINT_OF_SHARE = 2 }; /* in the place of `follows` */
 
 static void put_number(struct bytes *out, int64_t v)
 {
@@ -368,7 +419,7 @@ static void put_series(struct bytes *out, const struct series *s)
     for (uint32_t i = 0; i < s->n; i++) {
         put_number(out, s->point[i].time_ms);
         put_number(out, s->point[i].offset);
-        put_number(out, s->point[i].follows);
+        put_number(out, s->is_share ? POINT_OF_SHARE : s->point[i].follows);
     }
 }
 
@@ -431,7 +482,9 @@ static void get_series(struct commits *c, struct input *in)
     for (int64_t n = get_number(in, COMMITS_SERIES_POINTS_MAX); n > 0 && !in->bad; n--) {
         struct point p = {.time_ms = get_number(in, UINT64_MAX)};
         p.offset = get_number(in, UINT64_MAX);
-        p.follows = get_number(in, 1) != 0;
+        int64_t kind = get_number(in, POINT_OF_SHARE);
+        p.follows = kind == 1;
+        s->is_share = kind == POINT_OF_SHARE;
         MEM_ROOM(s->point, s->n, s->cap, 2);
         s->point[s->n++] = p;
     }

@@ -22,6 +22,8 @@
 #define DEFAULT_OF_fetch_response_snapshot_id   {.end_offset = -1, .epoch = -1}
 #define DEFAULT_OF_fetch_request_replica_state  {.replica_id = -1, .replica_epoch = -1}
 #define DEFAULT_OF_consumer_group_describe_response_assignment {.topic_partitions_n = 0}
+#define DEFAULT_OF_share_group_describe_response_assignment {.topic_partitions_n = 0}
+#define DEFAULT_OF_share_leader                 {.leader_id = -1, .leader_epoch = -1}
 #include "wire/def/all.def"
 
 /* One function per struct holds its constant descriptor: inside it `self` can name the struct. */

@@ -52,7 +52,7 @@ ROOMS = {
     "kafka": ("node", True, ["base", "flows", "access", "policy", "catalogue", "wire", "log", "txn", "replica", "timer",
                              "quota", "group", "queue", "broker"]),
     "events": ("node", True, ["base", "json", "schema", "sign", "policy", "catalogue", "wire", "timer"]),
-    "trace": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire", "log", "group", "events"]),
+    "trace": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire", "log", "group", "queue", "events"]),
     "tracer": ("node", False, ["base", "policy", "log", "broker", "trace", "threads", "disk", "runtime"]),
     "threads": ("node", False, ["base"]),
     "disk": ("node", False, ["base", "address", "log", "broker", "threads"]),

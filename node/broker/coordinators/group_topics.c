@@ -39,6 +39,10 @@ static void topics_at(const void *arg, size_t i, struct group_topic *out)
 static void set_timing(const void *arg, struct slice group_id, struct group_timing *timing)
 {
     struct view_group g = view_group_of(view_of(arg), group_id);
+    if (timing->share) {
+        g.ms[GROUP_SESSION_TIMEOUT] = g.share.value[SHARE_SESSION_TIMEOUT];
+        g.ms[GROUP_HEARTBEAT_INTERVAL] = g.share.value[SHARE_HEARTBEAT_INTERVAL];
+    }
     if (g.ms[GROUP_SESSION_TIMEOUT])
         timing->session_timeout_ms = g.ms[GROUP_SESSION_TIMEOUT];
     if (g.ms[GROUP_HEARTBEAT_INTERVAL])

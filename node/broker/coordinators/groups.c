@@ -1,7 +1,9 @@
 /* The coordinators of consumer groups: which there are, and what each has to do after a step. */
 #include "broker/coordinators/groups.h"
+#include "broker/coordinators/queue_offsets.h"
 #include "broker/coordinators/queue_shard.h"
 #include "broker/lease.h"
+#include "group/share.h"
 
 #include "base/log.h"
 
@@ -315,6 +317,16 @@ void groups_metrics(const struct broker *b, struct bytes *out)
 
 /* ---- an operator deletes a group ---- */
 
+/* The group's tombstone follows those of its queues in the log, so the reply waits for both. */
+void groups_delete_at(struct broker *b, struct coordinator *c, const struct group_call *call,
+                      struct slice group_id)
+{
+    if (group_share_idle(c->shard, group_id) == 0)
+        queue_offsets_forget(b, c, group_id);
+    group_delete(c->shard, call, group_id, b->now_ms, &b->coordinators.replies);
+    groups_called(b, c);
+}
+
 /* NOT_COORDINATOR is the answer of a node that has nothing to do with the group: one that had may
  * have deleted it, and says COORDINATOR_NOT_AVAILABLE. */
 void groups_delete(struct broker *b, uint64_t id, struct slice group_id)
@@ -328,6 +340,5 @@ void groups_delete(struct broker *b, uint64_t id, struct slice group_id)
         return;
     }
     struct group_call call = {.request = id | GROUPS_ASKED_BY_EVENT};
-    group_delete(c->shard, &call, group_id, b->now_ms, &b->coordinators.replies);
-    groups_called(b, c);
+    groups_delete_at(b, c, &call, group_id);
 }

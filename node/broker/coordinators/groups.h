@@ -88,6 +88,9 @@ void groups_called(struct broker *b, struct coordinator *c);
 /* For whom a shard answers that asks not by a request: EFFECT_GROUP_DONE. */
 #define GROUPS_ASKED_BY_EVENT ((uint64_t)1 << 63)
 void groups_delete(struct broker *b, uint64_t id, struct slice group_id); /* EVENT_GROUP_DELETE */
+/* Deletes a group of any kind, with its queues. The reply is that of group_delete. */
+void groups_delete_at(struct broker *b, struct coordinator *c, const struct group_call *call,
+                      struct slice group_id);
 void groups_done(struct broker *b, uint64_t id, int16_t error);
 /* Items are named by topics and partitions: those that the view does not have are refused (3). */
 int16_t groups_check_partition(const struct broker *b, struct slice topic, int32_t partition);

@@ -58,6 +58,25 @@ bool queue_offsets_exist(const struct coordinator *c, struct slice group)
     return fact_at(c, first_of(c, group, SLICE_NULL), group, SLICE_NULL, &fact);
 }
 
+void queue_offsets_forget(struct broker *b, struct coordinator *c, struct slice group)
+{
+    struct bytes payload = {0};
+    struct queue_fact fact;
+    while (fact_at(c, first_of(c, group, SLICE_NULL), group, SLICE_NULL, &fact)) {
+        const struct view_topic *t = view_topic_by_name(b->view, fact.topic);
+        struct queue_name name = {group, fact.topic, fact.partition};
+        bytes_clear(&payload);
+        bytes_add_u8(&payload, QUEUE_ASK_CLOSE);
+        queue_name_put(&payload, &name);
+        if (t && name.partition < t->partitions_n)
+            peer_send(b, &(struct peer_request){.kind = PEER_CALL_QUEUE_ASK,
+                                                .node = t->partition[name.partition].leader,
+                                                .payload = bytes_slice(&payload)});
+        queue_store_delete(c->queues, &name);
+    }
+    bytes_free(&payload);
+}
+
 /* ---- asking the leaders ---- */
 
 void queue_offsets_cancel(struct broker *b, struct queue_offsets *request)

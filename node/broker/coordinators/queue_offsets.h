@@ -13,6 +13,9 @@ void queue_offsets_each(const struct coordinator *c, struct slice group, queue_f
                         void *arg);
 bool queue_offsets_exist(const struct coordinator *c, struct slice group);
 
+/* Deletes all queues of the group and tells their leaders, without waiting for either. */
+void queue_offsets_forget(struct broker *b, struct coordinator *c, struct slice group);
+
 enum queue_offsets_action { QUEUE_OFFSETS_DESCRIBE, QUEUE_OFFSETS_ALTER, QUEUE_OFFSETS_DELETE };
 
 struct queue_offsets_item {

@@ -1,5 +1,6 @@
 #include "broker/coordinators/queue_shard.h"
 #include "broker/queue_calls.h"
+#include "group/share.h"
 
 #include "base/log.h"
 
@@ -95,11 +96,8 @@ void queue_shard_loaded(struct broker *b, struct coordinator *c)
 
 int16_t queue_shard_claim(struct broker *b, struct coordinator *c, struct slice group)
 {
-    struct group_fact fact;
-    (void)b;
-    return group_find_fact(c->shard, group, &fact) && strcmp(fact.type, "share") != 0
-               ? WIRE_E_GROUP_ID_NOT_FOUND
-               : 0;
+    coordinator_mark(b, c);
+    return group_share_claim(c->shard, group, b->now_ms);
 }
 
 /* ---- calls from leaders ---- */

@@ -134,10 +134,11 @@ void queue_acknowledge(struct broker *b, struct queue_ack *ack)
     queue_ack_start(b, ack);
 }
 
-void queue_return_all(struct broker *b, struct slice group, struct slice holder)
+void queue_return_all(struct broker *b, struct slice group, struct slice holder, bool counts)
 {
-    struct queue_answer answer = {
-        .holder = led_queue_holder(b, holder), .last = QUEUE_OFFSET_MAX, .verdict = QUEUE_RETURN};
+    struct queue_answer answer = {.holder = led_queue_holder(b, holder),
+                                  .last = QUEUE_OFFSET_MAX,
+                                  .verdict = counts ? QUEUE_RELEASE : QUEUE_RETURN};
     for (struct led_queue *q = b->queues.first; q; q = q->next) {
         if (!q->core || !slice_eq(q->name.group, group) || queue_stats(q->core).held == 0)
             continue;

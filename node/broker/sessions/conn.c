@@ -5,6 +5,7 @@
 #include "broker/sessions/login.h"
 #include "broker/sessions/permissions.h"
 #include "broker/sessions/quotas.h"
+#include "broker/sessions/share_session.h"
 
 #include "base/log.h"
 #include "wire/describe.h"
@@ -323,6 +324,7 @@ static void conn_free(struct broker *b, struct conn *c)
     quotas_conn_gone(b, c);
     login_closed(b, c);
     fetch_session_end(b, c);
+    share_sessions_lose(b, c);
     rights_free(b, c);
     idmap_remove(&b->sessions.conns, c->id);
     mem_free((void *)c->peer.p);

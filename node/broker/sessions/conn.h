@@ -7,6 +7,7 @@
 
 struct fetch_session;
 struct login;
+struct share_session;
 
 struct conn {
     uint64_t id;
@@ -30,6 +31,7 @@ struct conn {
     struct request_row *first, *last;                /* requests with unsent responses, in order */
     uint32_t pending;
     struct fetch_session *session; /* owned; NULL: none */
+    struct share_session *shares;  /* owned list */
     uint32_t sent_on;              /* redirects to a nearer replica (kafka/fetch_nearest.c) */
     int64_t sent_on_until_ms;      /* when sent_on is reset */
     struct quota_payer payer;      /* quotas.h */

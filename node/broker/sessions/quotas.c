@@ -49,6 +49,8 @@ static unsigned kinds_of(int16_t api_key)
     case WIRE_APPEND:
         return 1u << QUOTA_REQUESTS | 1u << QUOTA_PRODUCE;
     case WIRE_FETCH:
+    case WIRE_SHARE_FETCH:
+    case WIRE_QUEUE_TAKE:
         return 1u << QUOTA_REQUESTS | 1u << QUOTA_FETCH;
     case WIRE_CREATE_TOPICS:
     case WIRE_DELETE_TOPICS:

@@ -9,6 +9,7 @@ void sessions_init(struct broker *b, const struct broker_seeds *seeds)
     rights_begin(b);
     txn_ids_init(&s->ids);
     s->quotas = quota_book_new(seeds->quotas);
+    map_init(&s->shares, seeds->quotas ^ 1);
     s->logins = logins_new(&b->config, seeds->logins);
 }
 
@@ -19,6 +20,7 @@ void sessions_free(struct broker *b)
     logins_free(s->logins);
     access_seen_free(s->seen);
     quota_book_free(s->quotas);
+    map_free(&s->shares);
     idmap_free(&s->conns);
     idmap_free(&s->rows);
     deadlines_free(&s->deadlines);

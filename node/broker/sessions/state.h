@@ -4,6 +4,7 @@
 #ifndef BROKER_SESSIONS_STATE_H
 #define BROKER_SESSIONS_STATE_H
 
+#include "base/map.h"
 #include "broker/idmap.h"
 #include "broker/limits.h"
 #include "timer/deadline.h"
@@ -37,6 +38,8 @@ struct sessions {
     uint64_t next_row_id;
     struct deadlines deadlines;                    /* of rows */
     size_t fetch_sessions_n, fetch_sessions_bytes; /* of consumers */
+    struct map shares;                             /* share sessions, by group and member */
+    size_t share_places_n;                         /* their partitions */
 
     struct logins *logins;    /* owned */
     const void *credentials;  /* view_credentials_id when connections were last checked */

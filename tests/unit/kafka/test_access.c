@@ -345,12 +345,18 @@ static void try_need(int16_t key, struct access_need need)
     world_free(w);
 }
 
+/* Share requests need a group, a member and a session: tests/unit/broker/test_share_records.c. */
+static bool is_tried(int16_t key)
+{
+    return !wire_api_is_private(key) && !strstr(wire_api_find(key)->name, "Share");
+}
+
 static void test_every_row(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof declaration / sizeof declaration[0]; i++)
         for (const struct access_need *need = declaration[i].need; need->operation; need++)
-            if (!wire_api_is_private(declaration[i].key))
+            if (is_tried(declaration[i].key))
                 try_need(declaration[i].key, *need);
     assert_int_equal(wrong, 0);
 }
@@ -438,7 +444,7 @@ static void test_real_rules(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof declaration / sizeof declaration[0]; i++)
-        if (declaration[i].need[0].operation && !wire_api_is_private(declaration[i].key))
+        if (declaration[i].need[0].operation && is_tried(declaration[i].key))
             try_rules(&declaration[i]);
     assert_int_equal(wrong, 0);
 }

@@ -1,0 +1,112 @@
+#include "broker/sessions/share_session.h"
+
+#include "base/codec.h"
+#include "base/log.h"
+
+enum {
+    KEY_LENGTH_BYTES = 2,
+    KEY_MAX_BYTES = KEY_LENGTH_BYTES + GROUP_ID_MAX_BYTES + GROUP_MEMBER_ID_MAX_BYTES
+};
+
+static struct slice key_of(struct slice group, struct slice member, uint8_t key[KEY_MAX_BYTES])
+{
+    ASSERT(group.n > 0 && group.n <= GROUP_ID_MAX_BYTES);
+    ASSERT(member.n > 0 && member.n <= GROUP_MEMBER_ID_MAX_BYTES);
+    be16_put(key, (uint16_t)group.n);
+    memcpy(key + KEY_LENGTH_BYTES, group.p, group.n);
+    memcpy(key + KEY_LENGTH_BYTES + group.n, member.p, member.n);
+    return slice_of(key, KEY_LENGTH_BYTES + group.n + member.n);
+}
+
+struct share_session *share_session_find(struct broker *b, struct slice group, struct slice member)
+{
+    uint8_t key[KEY_MAX_BYTES];
+    return map_get(&b->sessions.shares, key_of(group, member, key));
+}
+
+static void attach(struct share_session *s, struct conn *c)
+{
+    s->conn = c;
+    s->prev = NULL;
+    s->next = c->shares;
+    if (s->next)
+        s->next->prev = s;
+    c->shares = s;
+}
+
+static void detach(struct share_session *s)
+{
+    *(s->prev ? &s->prev->next : &s->conn->shares) = s->next;
+    if (s->next)
+        s->next->prev = s->prev;
+}
+
+void share_session_close(struct broker *b, struct share_session *s)
+{
+    detach(s);
+    map_remove(&b->sessions.shares, s->key);
+    b->sessions.share_places_n -= s->places_n;
+    mem_free(s->place);
+    mem_free((void *)s->key.p);
+    mem_free(s);
+}
+
+struct share_session *share_session_open(struct broker *b, struct conn *c, struct slice group,
+                                         struct slice member)
+{
+    struct share_session *s = share_session_find(b, group, member);
+    if (s)
+        share_session_close(b, s);
+    if (b->sessions.shares.n >= BROKER_SHARE_SESSIONS_MAX) {
+        log_limit("broker", "share sessions", "the node has too many share sessions",
+                  LOG_I("most", BROKER_SHARE_SESSIONS_MAX));
+        return NULL;
+    }
+    uint8_t key[KEY_MAX_BYTES];
+    size_t key_n = key_of(group, member, key).n;
+    s = MEM_NEW(struct share_session);
+    s->key = slice_of(memcpy(mem_alloc(key_n), key, key_n), key_n);
+    s->group = slice_of(s->key.p + KEY_LENGTH_BYTES, group.n);
+    s->member = slice_of(s->group.p + group.n, member.n);
+    map_put(&b->sessions.shares, s->key, s);
+    attach(s, c);
+    return s;
+}
+
+void share_session_advance(struct share_session *s, struct conn *c)
+{
+    s->next_epoch = s->next_epoch == INT32_MAX ? 1 : s->next_epoch + 1;
+    if (s->conn == c)
+        return;
+    detach(s);
+    attach(s, c);
+}
+
+bool share_session_set(struct broker *b, struct share_session *s, const struct share_place *place,
+                       uint32_t n)
+{
+    size_t all = b->sessions.share_places_n - s->places_n + n;
+    if (n > BROKER_SHARE_SESSION_PARTITIONS_MAX || all > BROKER_SHARE_PARTITIONS_MAX) {
+        log_limit("broker", "partitions in share sessions",
+                  "a share session, or all of them together, would have too many partitions",
+                  LOG_I("partitions", n), LOG_I("most", BROKER_SHARE_SESSION_PARTITIONS_MAX));
+        return false;
+    }
+    b->sessions.share_places_n = all;
+    if (n != s->places_n)
+        s->place = mem_realloc(s->place, (n + 1) * sizeof *place);
+    s->places_n = n;
+    for (uint32_t i = 0; i < n; i++)
+        s->place[i] = place[i];
+    return true;
+}
+
+void share_sessions_lose(struct broker *b, struct conn *c)
+{
+    for (struct share_session *s = c->shares, *next; s; s = next) {
+        next = s->next;
+        if (b->fx) /* otherwise the broker itself is being freed */
+            s->lost(b, s);
+        share_session_close(b, s);
+    }
+}

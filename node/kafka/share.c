@@ -1,0 +1,230 @@
+#include "kafka/share.h"
+
+#include "broker/lease.h"
+#include "broker/sessions/login.h"
+#include "broker/sessions/quotas.h"
+#include "kafka/reader_flows.h"
+#include "kafka/restoring.h"
+
+#include <stdlib.h>
+
+int16_t share_group_refused(const struct broker *b, const struct request_row *row,
+                            enum access_operation operation, struct slice group, const char **why)
+{
+    int16_t refused = access_refused_text(b, row, operation, ACCESS_GROUP, group, why);
+    if (refused || view_allows(b->view, FEATURE_QUEUES))
+        return refused;
+    *why = "share groups are available once every node of the cluster has been upgraded";
+    return WIRE_E_UNSUPPORTED_VERSION;
+}
+
+int16_t share_topic_refused(const struct broker *b, const struct request_row *row,
+                            const struct topic_row *t)
+{
+    if (!t)
+        return WIRE_E_UNKNOWN_TOPIC_ID;
+    int16_t refused = access_refused(b, row, ACCESS_READ, ACCESS_TOPIC, t->name);
+    if (!refused && (!lease_lets_read(b, row->conn) || login_has_expired(b, row->conn)))
+        return WIRE_E_NOT_LEADER_OR_FOLLOWER; /* the client refreshes metadata and retries */
+    return refused;
+}
+
+static struct queue_settings settings_of(const struct broker *b, const struct view_share *share)
+{
+    static const enum queue_start start[] = {[SHARE_RESET_LATEST] = QUEUE_START_LATEST,
+                                             [SHARE_RESET_EARLIEST] = QUEUE_START_EARLIEST,
+                                             [SHARE_RESET_BY_DURATION] = QUEUE_START_TIME};
+    int64_t start_ms = b->time_ms - share->start_age_ms;
+    int32_t lock_ms = share->value[SHARE_LOCK_DURATION];
+    return (struct queue_settings){.start = start[share->value[SHARE_OFFSET_RESET]],
+                                   .start_ms = start_ms > 0 ? start_ms : 0,
+                                   .lock_ms = lock_ms ? lock_ms : QUEUE_LOCK_MS,
+                                   .attempts = share->value[SHARE_DELIVERY_LIMIT],
+                                   .held_max = share->value[SHARE_LOCKS_MAX],
+                                   .committed = share->value[SHARE_ISOLATION] != 0,
+                                   .ordered = share->value[SHARE_ORDERING] != 0};
+}
+
+int16_t share_work_begin(const struct broker *b, struct request_row *row, struct slice group,
+                         struct slice holder, const char **why)
+{
+    int16_t refused =
+        share_group_refused(b, row, ACCESS_READ, group.p ? group : SLICE_LIT(""), why);
+    if (refused)
+        return refused;
+    if (group.n == 0 || group.n > GROUP_ID_MAX_BYTES) {
+        *why = "the group id is empty or longer than 1024 bytes";
+        return WIRE_E_INVALID_REQUEST;
+    }
+    if (holder.n == 0 || holder.n > GROUP_MEMBER_ID_MAX_BYTES) {
+        *why = "the member id is empty or longer than 512 bytes";
+        return WIRE_E_INVALID_REQUEST;
+    }
+    struct share_work *work = row->work = arena_zalloc(&row->arena, 1, sizeof *work);
+    struct view_share share = view_group_of(b->view, group).share;
+    work->row = row;
+    work->group = work->ack.group = work->take.group = group;
+    work->holder = work->take.holder = holder;
+    work->settings = settings_of(b, &share);
+    work->may_renew = !share.value[SHARE_NO_RENEWAL];
+    work->ack.principal = arena_copy(&row->arena, conn_principal(row->conn));
+    work->ack.owner = work->take.owner = work;
+    return 0;
+}
+
+static int by_place(const void *a, const void *b)
+{
+    const struct share_place *x = &((const struct share_part *)a)->place;
+    const struct share_place *y = &((const struct share_part *)b)->place;
+    int order = memcmp(x->topic.bytes, y->topic.bytes, sizeof x->topic.bytes);
+    return order ? order : (x->partition > y->partition) - (x->partition < y->partition);
+}
+
+static void merge(struct share_part *to, const struct share_part *from)
+{
+    bool has_acks = to->named && to->named->acknowledgement_batches_n > 0;
+    if (has_acks && from->named && from->named->acknowledgement_batches_n > 0) {
+        to->ack_error = WIRE_E_INVALID_REQUEST;
+        to->ack_message = "the partition is acknowledged twice in one request";
+    }
+    if (from->named && !has_acks)
+        to->named = from->named;
+    to->is_read |= from->is_read;
+    to->is_forgotten |= from->is_forgotten;
+}
+
+void share_resolve(struct broker *b, struct share_work *work)
+{
+    uint32_t n = 0;
+    qsort(work->part, work->parts_n, sizeof *work->part, by_place);
+    for (uint32_t i = 0; i < work->parts_n; i++) {
+        if (n > 0 && by_place(&work->part[n - 1], &work->part[i]) == 0)
+            merge(&work->part[n - 1], &work->part[i]);
+        else
+            work->part[n++] = work->part[i];
+    }
+    work->parts_n = n;
+    struct topic_row *t = NULL;
+    int16_t refused = 0;
+    for (uint32_t i = 0; i < n; i++) {
+        struct share_part *part = &work->part[i];
+        if (i == 0 || !share_same_topic(part, part - 1)) {
+            t = topic_by_id_live(b, part->place.topic.bytes);
+            refused = share_topic_refused(b, work->row, t);
+        }
+        part->is_read &= !part->is_forgotten;
+        part->error = refused;
+        if (!refused)
+            restore_find_partition(b, work->row, t, part->place.partition, &part->error);
+    }
+}
+
+/* ---- taking ---- */
+
+bool share_take(struct broker *b, struct share_work *work)
+{
+    struct queue_take *take = &work->take;
+    take->arena = &work->row->arena;
+    take->settings = work->settings;
+    take->part = arena_zalloc(take->arena, work->parts_n + 1, sizeof *take->part);
+    if (take->wait_ms > BROKER_FETCH_WAIT_MAX_MS)
+        take->wait_ms = BROKER_FETCH_WAIT_MAX_MS;
+    for (uint32_t i = 0; i < work->parts_n; i++) {
+        struct share_part *part = &work->part[i];
+        if (!part->is_read)
+            continue;
+        if (part->error || take->wait_ms < 0)
+            take->wait_ms = 0;
+        if (part->error)
+            continue;
+        part->taken = &take->part[take->parts_n++];
+        part->taken->topic = part->place.topic;
+        part->taken->partition = part->place.partition;
+    }
+    uint64_t most = quotas_fetch_most(b, work->row->conn);
+    if (most > (uint64_t)b->config.fetch_max_bytes)
+        most = (uint64_t)b->config.fetch_max_bytes;
+    if (take->max_bytes < 0)
+        take->max_bytes = 0;
+    if ((uint64_t)take->max_bytes > most)
+        take->max_bytes = (int32_t)most;
+    work->view_version = b->view->version;
+    work->is_taking = take->parts_n > 0;
+    if (work->is_taking)
+        queue_take(b, take);
+    return take->parts_n > 0;
+}
+
+static void ignore_result(struct broker *b, struct queue_ack *ack)
+{
+    (void)b;
+    (void)ack;
+}
+
+static void give_back(struct broker *b, struct share_work *work, struct share_part *part)
+{
+    const struct queue_take_part *taken = part->taken;
+    struct queue_ack ack = {
+        .group = work->group, .items_n = (uint32_t)taken->loans_n, .done = ignore_result};
+    ack.item = arena_zalloc(&work->row->arena, ack.items_n + 1, sizeof *ack.item);
+    for (uint32_t i = 0; i < ack.items_n; i++)
+        ack.item[i] = (struct queue_ack_item){.topic = taken->topic,
+                                              .partition = taken->partition,
+                                              .holder = work->holder,
+                                              .first = taken->loan[i].first,
+                                              .last = taken->loan[i].last,
+                                              .verdict = QUEUE_RETURN};
+    queue_acknowledge(b, &ack);
+    queue_ack_cancel(b, &ack);
+    for (uint32_t i = 0; i < taken->pieces_n; i++)
+        buf_unref(taken->piece[i].buf);
+    part->taken = NULL;
+}
+
+/* While the take waited, a permission may have been revoked, the client's token may have expired,
+ * or the node may have lost the lease that keeps its view current. */
+static int16_t refused_now(const struct broker *b, const struct share_work *work,
+                           const struct topic_row *t)
+{
+    const struct request_row *row = work->row;
+    if (t && work->view_version == b->view->version && lease_lets_read(b, row->conn) &&
+        !login_has_expired(b, row->conn))
+        return 0;
+    int16_t refused = access_refused(b, row, ACCESS_READ, ACCESS_GROUP, work->group);
+    return refused ? refused : share_topic_refused(b, row, t);
+}
+
+void share_taken(struct broker *b, struct share_work *work, bool is_unwanted)
+{
+    uint64_t size_bytes = 0;
+    work->is_taking = false;
+    for (uint32_t i = 0; i < work->parts_n; i++) {
+        struct share_part *part = &work->part[i];
+        if (!part->taken)
+            continue;
+        part->error = part->taken->error;
+        if (part->taken->loans_n == 0)
+            continue;
+        struct topic_row *t = topic_by_id_live(b, part->place.topic.bytes);
+        part->error = refused_now(b, work, t);
+        if (part->error || is_unwanted || !t) {
+            give_back(b, work, part);
+            continue;
+        }
+        size_bytes += part->taken->size_bytes;
+        t->counters.fetched_bytes += part->taken->size_bytes;
+        reader_flows_lent(b, work->row, work->group, t,
+                          (struct flow_counts){.records = (uint64_t)part->taken->records_n,
+                                               .bytes = part->taken->size_bytes});
+    }
+    if (size_bytes)
+        quotas_charge(b, work->row->conn, QUOTA_FETCH, size_bytes);
+}
+
+bool share_abandon(struct broker *b, struct request_row *row)
+{
+    struct share_work *work = row->work;
+    queue_ack_cancel(b, &work->ack);
+    queue_take_cancel(b, &work->take);
+    return true;
+}

@@ -1,0 +1,64 @@
+"""Share groups with librdkafka, through confluent-kafka from PyPI. tests/clients/share has other clients and failures."""
+import json
+import os
+import subprocess
+import sys
+import tempfile
+from typing import Any
+
+from pages import assert_in_order, blocks, typed
+
+from node import BINARY, Node, main, wait
+
+PAGE = "docs/how-to/share-groups.md"
+TOPIC = "media.thumbnails"
+
+
+def writ(*words: str, status: int = 0) -> str:
+    done = subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=120, check=False)
+    assert done.returncode == status, (words, done.stdout, done.stderr)
+    return done.stdout + done.stderr
+
+
+def group(n: Node) -> Any:
+    return n.http("GET", "/v1/groups/resizers")[1]
+
+
+def check_administration(n: Node) -> None:
+    """The group has finished all four records."""
+    wait(lambda: group(n)["state"] == "Empty" and group(n)["lag"] == 0, 120, lambda: group(n))
+    assert group(n)["group_protocol"] == "share" and group(n)["offsets"][0]["committed"] == 4, group(n)
+    assert "broken.png" in n.consume(f"{TOPIC}.dead.resizers")[0]
+    listed = n.http("GET", "/v1/groups?protocol_type=share")[1]["items"]
+    assert [(g["name"], g["offsets"]) for g in listed] == [("resizers", 1)], listed
+    wait(lambda: "resizers" in json.dumps(n.http("GET", f"/v1/flows?topic={TOPIC}")[1]))
+
+    n.produce(TOPIC, ['{"image": "new.png"}'], "-H", "correlation-id=job-5")
+    wait(lambda: "may not have finished it; its first unfinished offset is 4" in writ("trace", "job-5"))
+    writ("group", "reset", "resizers", "--to", "latest", "--execute")
+    wait(lambda: "finished it no later than" in writ("trace", "job-5"))
+
+    moved = json.loads(writ("group", "reset", "resizers", "--shift", "-2", "--execute", "-o", "json"))["partitions"]
+    assert [(p["current"], p["new"]) for p in moved] == [(5, 3)], moved
+    wait(lambda: f'writ_group_lag_records{{group="resizers",topic="{TOPIC}",partition="0"}} 2\n' in n.http("GET", "/metrics")[1])
+    writ("delete", "group", "resizers")
+    assert n.http("GET", "/v1/groups/resizers")[0] == 404
+    writ("group", "reset", "resizers", "--topic", TOPIC, "--to", "earliest", "--execute")
+    assert group(n)["group_protocol"] == "classic" and group(n)["lag"] == 5, group(n)
+    assert "is a consumer group" in writ("group", "reset", "resizers", "--share", "--to", "earliest", status=1)
+
+
+def test_how_to() -> None:
+    """The page's commands are typed and print what it shows. Then the group is administered."""
+    with Node("--set", "group-lag-interval=1s") as n, tempfile.TemporaryDirectory() as directory:
+        os.environ.update(WRIT_SERVER=n.status["admin"][0], WRIT_TOKEN=n.status["token"], BOOTSTRAP=n.kafka,
+                          PYTHON=sys.executable, WORK=directory)
+        lines = "".join(blocks(PAGE, "sh")).replace("python3 ", '"$PYTHON" ')
+        told = typed('cd "$WORK"\n' + lines, directory)
+        assert sorted(line for line in told.splitlines() if " attempt " in line) == sorted(blocks(PAGE, "text")[0].splitlines()), told
+        assert_in_order(("attempt 2 ACCEPT", "resizers", "share", "FIRST_UNFINISHED", TOPIC), told)
+        check_administration(n)
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
