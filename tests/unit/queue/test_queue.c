@@ -1,0 +1,207 @@
+/* The core of queues at its limits, and its stored form. The simulator covers the rest. */
+#include "queue/queue.h"
+#include "queue/store.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+enum { HOLDER = 7, LOCK_MS = 60000, HOUR_MS = 3600000 };
+
+static const struct queue_name name = {{(const uint8_t *)"g", 1}, {(const uint8_t *)"t", 1}, 0};
+static const struct queue_policy policy = {3, 1, {HOUR_MS}, true};
+
+struct rig {
+    struct queue_store *store;
+    struct queue *q;
+    struct queue_counters counters;
+    struct queue_time time;
+    size_t written_bytes;
+    struct queue_loan loan; /* the last one */
+};
+
+static void count_put(void *arg, struct slice key, struct slice value)
+{
+    ((struct rig *)arg)->written_bytes += key.n + value.n;
+}
+
+static void reopen(struct rig *r, int64_t log_end)
+{
+    struct queue_state state = {.name = name, .head.token = r->written_bytes + 1};
+    struct bytes bytes = {0};
+    if (!r->store)
+        r->store = queue_store_new(count_put, r);
+    queue_free(r->q);
+    queue_store_open(r->store, &state, &bytes);
+    assert_true(queue_state_get(bytes_slice(&bytes), &state));
+    r->q = queue_open(&state, log_end, r->time, &r->counters);
+    queue_check_invariants(r->q);
+    bytes_free(&bytes);
+}
+
+static void save(struct rig *r)
+{
+    struct queue_state state;
+    struct bytes bytes = {0};
+    queue_save_begin(r->q, &name, r->time, SIZE_MAX, &bytes);
+    assert_true(queue_state_get(bytes_slice(&bytes), &state));
+    assert_true(queue_store_save(r->store, &state));
+    queue_save_done(r->q, r->time.now_ms);
+    bytes_free(&bytes);
+}
+
+static void rig_free(struct rig *r)
+{
+    queue_check_invariants(r->q);
+    queue_free(r->q);
+    queue_store_free(r->store);
+}
+
+static void note_loan(void *arg, struct queue_loan loan)
+{
+    ((struct rig *)arg)->loan = loan;
+}
+
+/* Lends n new records, and returns the first. */
+static int64_t lend(struct rig *r, int64_t n)
+{
+    struct queue_request request = {HOLDER, r->time.now_ms + LOCK_MS, n, 0, note_loan, r};
+    int64_t first = queue_next(r->q);
+    assert_int_equal(first, queue_front(r->q));
+    queue_admit(r->q, first, first + n - 1, 0);
+    queue_lend(r->q, &policy, &request, first, first + n - 1);
+    assert_int_equal(request.lent, n);
+    return first;
+}
+
+static void answer(struct rig *r, int64_t first, int64_t last, enum queue_verdict verdict)
+{
+    assert_true(queue_holds(r->q, HOLDER, first, last));
+    (void)queue_answer(r->q, &policy, &(struct queue_answer){HOLDER, first, last, verdict, 0},
+                       r->time.now_ms);
+}
+
+static void test_neither_a_slow_record_nor_waiting_ones_add_to_the_work_of_others(void **state)
+{
+    (void)state;
+    struct rig r = {0};
+    reopen(&r, 0);
+    lend(&r, 1);
+    for (int i = 0; i < 100000; i++) { /* every tenth record fails */
+        int64_t first = lend(&r, 10);
+        answer(&r, first, first, QUEUE_RELEASE);
+        answer(&r, first + 1, first + 9, QUEUE_ACCEPT);
+    }
+    save(&r);
+    struct queue_stats stats = queue_stats(r.q);
+    print_message("100,000 waiting records: %zu bytes in memory, %zu stored\n",
+                  (size_t)stats.memory_bytes, r.written_bytes);
+    assert_true(stats.start == 0 && stats.held == 1 && stats.waiting == 100000);
+    assert_true(stats.memory_bytes <= UINT64_C(64) * 100000);
+    for (int i = 0; i < 2000; i++) {
+        int64_t first = lend(&r, 500);
+        answer(&r, first, first + 499, QUEUE_ACCEPT);
+        r.written_bytes = 0;
+        save(&r);
+        assert_true(i < 3 || r.written_bytes < 100); /* only the head */
+    }
+    assert_true(queue_stats(r.q).memory_bytes < stats.memory_bytes + 1000);
+    r.time = (struct queue_time){5, HOUR_MS - 1};
+    reopen(&r, INT64_MAX);
+    assert_true(queue_stats(r.q).waiting == 100000 && queue_deadline_ms(r.q) == 6);
+    rig_free(&r);
+}
+
+static void test_a_full_queue_lends_only_what_it_has(void **state)
+{
+    (void)state;
+    struct rig r = {0};
+    reopen(&r, 0);
+    answer(&r, lend(&r, QUEUE_UNFINISHED_MAX), QUEUE_UNFINISHED_MAX - 2, QUEUE_RELEASE);
+    assert_int_equal(queue_next(r.q), INT64_MAX);
+    answer(&r, QUEUE_UNFINISHED_MAX - 1, QUEUE_UNFINISHED_MAX - 1, QUEUE_ACCEPT);
+    assert_int_equal(lend(&r, 1), QUEUE_UNFINISHED_MAX);
+    queue_tick(r.q, &policy, HOUR_MS);
+    assert_int_equal(queue_next(r.q), 0);
+    rig_free(&r);
+}
+
+static void test_a_wrong_clock_cannot_delay_a_record_for_more_than_thirty_days(void **state)
+{
+    (void)state;
+    struct rig r = {.time = {0, 1000 * QUEUE_DELAY_MAX_MS}};
+    reopen(&r, 0);
+    answer(&r, lend(&r, 1), 0, QUEUE_RELEASE);
+    save(&r);
+    r.time.wall_ms = 0;
+    reopen(&r, 1);
+    assert_int_equal(queue_deadline_ms(r.q), QUEUE_DELAY_MAX_MS);
+    rig_free(&r);
+}
+
+static void test_offsets_that_the_log_has_lost_are_lent_again_when_it_has_them(void **state)
+{
+    (void)state;
+    struct rig r = {0};
+    reopen(&r, 0);
+    answer(&r, lend(&r, 5000), 4999, QUEUE_RELEASE);
+    save(&r);
+    reopen(&r, 10);
+    assert_int_equal(queue_stats(r.q).unfinished, 10);
+    assert_int_equal(lend(&r, 6000), 10);
+    answer(&r, 10, 6009, QUEUE_ACCEPT);
+    save(&r);
+    reopen(&r, 6010);
+    assert_int_equal(queue_stats(r.q).unfinished, 10);
+    rig_free(&r);
+}
+
+static void test_a_key_goes_on_when_its_first_records_leave_the_log(void **state)
+{
+    (void)state;
+    struct rig r = {0};
+    reopen(&r, 0);
+    for (int64_t offset = 0; offset < 4; offset++)
+        queue_admit(r.q, offset, offset, queue_key(SLICE_LIT("")));
+    assert_int_equal(queue_pass(r.q, 0, 1), 2);
+    save(&r);
+    assert_true(queue_next(r.q) == 2 && queue_stats(r.q).behind == 1);
+    assert_int_equal(queue_key(SLICE_NULL), 0);
+    rig_free(&r);
+}
+
+static void test_a_token_that_comes_back_late_cannot_save(void **state)
+{
+    (void)state;
+    struct rig r = {0};
+    struct bytes bytes = {0}, ignored = {0};
+    struct queue_state late;
+    reopen(&r, 0);
+    answer(&r, lend(&r, 2), 1, QUEUE_ACCEPT);
+    queue_save_begin(r.q, &name, r.time, SIZE_MAX, &bytes);
+    assert_true(queue_state_get(bytes_slice(&bytes), &late));
+    reopen(&r, 2);
+    answer(&r, lend(&r, 1), 0, QUEUE_ACCEPT);
+    save(&r);
+    assert_false(queue_store_save(r.store, &late));
+    queue_store_open(r.store, &late, &ignored);
+    assert_false(queue_store_save(r.store, &late));
+    bytes_free(&bytes);
+    bytes_free(&ignored);
+    rig_free(&r);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_neither_a_slow_record_nor_waiting_ones_add_to_the_work_of_others),
+        cmocka_unit_test(test_a_full_queue_lends_only_what_it_has),
+        cmocka_unit_test(test_a_wrong_clock_cannot_delay_a_record_for_more_than_thirty_days),
+        cmocka_unit_test(test_offsets_that_the_log_has_lost_are_lent_again_when_it_has_them),
+        cmocka_unit_test(test_a_key_goes_on_when_its_first_records_leave_the_log),
+        cmocka_unit_test(test_a_token_that_comes_back_late_cannot_save),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
