@@ -235,6 +235,16 @@ groups:
         for: 1m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.group }} has given up on {{ $value }} records of {{ $labels.topic }}"}
+      - alert: QueueFull
+        expr: sum by (job, group, topic) (writ_queue_full_partitions) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.group }} has so many unfinished records of {{ $labels.topic }} that it gets no new ones"}
+      - alert: QueueRecordsAtRisk
+        expr: sum by (job, group, topic) (writ_queue_at_risk_partitions) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "retention will soon remove records of {{ $labels.topic }} that {{ $labels.group }} has not finished"}
       - alert: GroupLagUnknown
         expr: max by (job) (writ_group_lag_unknown) > 0
         for: 5m

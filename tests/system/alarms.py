@@ -25,6 +25,7 @@ from kafka import KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.structs import OffsetAndMetadata
 from prometheus import TESTED, Altered, Prometheus, fires, rule_groups
 from raw_client import Client, Transactions, text
+from share_worker import Worker
 from tls_door import Authority
 
 import node
@@ -172,6 +173,20 @@ def test_consumers() -> set[str]:
         p.fire("WritTransactionHoldsReaders", "WritCompactionLate", by=lambda: transactions.produce("compacted", b"v"))
         transactions.end(commit=False)
         p.end("GroupHasDeadLetters", "WritTransactionHoldsReaders", "WritCompactionLate")
+        return p.fired
+
+
+@fires("QueueFull", "QueueRecordsAtRisk")
+def test_queues() -> set[str]:
+    with node.Node(*settings()) as n, watch(n) as p:
+        declare(n, topic("old", retention={"time": "10h"}), topic("ordered", queue={"ordering": "key"}))
+        with Worker(n, "old", "g") as old, Worker(n, "ordered", "g") as ordered:
+            p.scrape()
+            send(n, "old", [[]], int(time.time() * 1000) - 9 * HOUR_MS)
+            p.fire("QueueRecordsAtRisk", by=old.take)
+            node.wait(lambda: "retention will soon remove" in json.dumps(n.http("GET", "/v1/status")[1]))
+            n.produce("ordered", ["v"] * 260000, "-k", "same")
+            p.fire("QueueFull", by=ordered.take, repeat=True)
         return p.fired
 
 
