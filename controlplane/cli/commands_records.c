@@ -187,7 +187,8 @@ static const struct cli_command records[] = {
      "counted and removed from the quarantine.\n\n"
      "An interrupted redrive resumes where it stopped, and no record is written to the topic "
      "twice. With --group, the dead letters of that group are validated and written to its first "
-     "retry topic, so other groups do not receive them again.\n\n"
+     "retry topic, so other groups do not receive them again. Those of a share group, an "
+     "HTTP queue or a webhook go back to that group at their original offsets.\n\n"
      "  writ redrive shop.orders --dry-run    # count the records that would pass\n"
      "  writ redrive shop.orders\n"
      "  writ redrive shop.orders --group billing\n"},

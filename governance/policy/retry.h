@@ -10,8 +10,9 @@
 #define LADDER_DEAD_MARK ".dead."  /* <topic>.dead.<group> */
 
 /* The dead letters of a queue also have Kafka's headers (KIP-1191). */
-#define DEAD_LETTER_PREFIX "__dlq.errors."
-#define DEAD_LETTER_OFFSET DEAD_LETTER_PREFIX "offset"
+#define DEAD_LETTER_PREFIX  "__dlq.errors."
+#define DEAD_LETTER_OFFSET  DEAD_LETTER_PREFIX "offset"
+#define DEAD_LETTER_MISSING "the topic no longer has the record"
 
 #define LADDER_DELAY_MIN_MS INT64_C(100)
 #define LADDER_DELAY_MAX_MS (INT64_C(30) * 86400000)

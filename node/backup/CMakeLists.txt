@@ -3,5 +3,5 @@ writ_room(NAME backup
           location_s3.c registry.c registry_source.c restore.c restore_catalogue.c restore_check.c
           restore_records.c saved.c s3.c salvage.c compare.c save.c save_audit.c save_damage.c
           save_records.c save_state.c save_topics.c secrets.c verify.c
-  USES kafkaclient decide catalogue txn wire cli httpclient base LIBS libcjson libsodium libcrypto)
+  USES kafkaclient decide catalogue queue txn wire cli httpclient base LIBS libcjson libsodium libcrypto)
 target_link_libraries(writ PRIVATE writ_backup)

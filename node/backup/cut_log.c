@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "group/kinds.h"
+#include "queue/store.h"
 #include "txn/marker.h"
 #include "wire/message.h"
 
@@ -20,6 +21,7 @@ void cut_log_init(struct cut_log *c)
 {
     *c = (struct cut_log){.late_end = &c->late};
     offsets_init(&c->offsets);
+    c->queues = queue_store_new(NULL, NULL); /* it is only loaded */
     map_init(&c->producers, 0);
     map_init(&c->waiting, 0);
     arena_init(&c->arena, 0);
@@ -49,6 +51,7 @@ void cut_log_free(struct cut_log *c)
     while (c->late != NULL)
         waiting_free(late_take(c));
     offsets_free(&c->offsets);
+    queue_store_free(c->queues);
     map_free(&c->producers);
     map_free(&c->waiting);
     arena_free(&c->arena);
@@ -127,6 +130,13 @@ static void read_transaction_offsets(struct cut_log *c, int32_t partition, struc
     map_put(&c->waiting, waiting_key(partition, producer_id, room), w);
 }
 
+static void read_queue(struct cut_log *c, int32_t partition, struct slice key, struct slice value)
+{
+    (void)partition;
+    if (c->phase == CUT_OFFSETS)
+        (void)queue_store_load(c->queues, key, value);
+}
+
 /* ---- batches ---- */
 
 static void commit(struct cut_log *c, const struct cut_waiting *w)
@@ -202,6 +212,14 @@ void cut_log_finish(struct cut_log *c)
     for (struct cut_waiting *w; (w = late_take(c)) != NULL; waiting_free(w))
         if (cut_log_has(c, w->producer_id, w->number))
             commit(c, w);
+    for (size_t at = 0; at < queue_store_count(c->queues); at++) {
+        struct queue_fact q;
+        if (!queue_store_fact(c->queues, at, &q))
+            continue;
+        struct offset *item =
+            offsets_set(&c->offsets, q.group, q.topic, q.partition, q.front, SLICE_NULL);
+        queue_store_state(c->queues, at, &item->queue);
+    }
 }
 
 bool cut_log_knows(const struct cut_log *c, int64_t producer_id)

@@ -22,9 +22,10 @@ struct cut_waiting;
 struct cut_log {
     enum cut_phase phase;
     struct offsets offsets;
-    struct map producers;     /* producer id -> int64_t: its first transaction outside the cut */
-    struct map waiting;       /* partition and producer id -> struct cut_waiting, owned */
-    struct cut_waiting *late; /* committed after the first phase, in order; owned */
+    struct queue_store *queues; /* owned; as of the first phase */
+    struct map producers;       /* producer id -> int64_t: its first transaction outside the cut */
+    struct map waiting;         /* partition and producer id -> struct cut_waiting, owned */
+    struct cut_waiting *late;   /* committed after the first phase, in order; owned */
     struct cut_waiting **late_end;
     struct arena arena, scratch;
 };
@@ -36,7 +37,7 @@ void cut_log_free(struct cut_log *c);
 void cut_log_take(struct cut_log *c, int32_t partition, const struct wire_batch *b);
 /* Whether offsets of a transaction in the cut still wait for their marker in this partition. */
 bool cut_log_waits(const struct cut_log *c, int32_t partition);
-/* Adds the late offsets of the cut to c->offsets. */
+/* Adds the late offsets of the cut, and the queues, to c->offsets. */
 void cut_log_finish(struct cut_log *c);
 
 /* Whether the producer may have transactions outside the cut. */

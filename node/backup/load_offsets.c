@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "group/kinds.h"
+#include "queue/format.h"
 
 enum { FETCH_VERSION = 7, COMMIT_VERSION = 8, COMMIT_ITEMS_MAX = 500 };
 
@@ -74,6 +75,48 @@ static int commit_some(struct kafka *k, struct offset *const *item, size_t n, st
     return rc;
 }
 
+static int send_queue(struct kafka *k, struct slice group,
+                      const struct wire_queue_restore_request *req, size_t *added, struct err *err)
+{
+    void *response = NULL;
+    int32_t node;
+    int rc = kafka_coordinator(k, group, &node, err);
+    if (rc == 0)
+        rc = kafka_call(k, node, WIRE_QUEUE_RESTORE, 0, req, &response, err);
+    if (rc != 0)
+        return rc;
+    const struct wire_queue_restore_response *r = response;
+    *added += r->added;
+    if (r->error_code == WIRE_E_GROUP_ID_NOT_FOUND)
+        return err_set(err, ERR_CONFLICT, "it was a share group, and is now a consumer group");
+    return kafka_error(r->error_code, "group", group, -1, err);
+}
+
+/* The item's offset is the queue's front, unless the saved records end before that. */
+static int load_queue(struct kafka *k, const struct offset *item, bool dry_run, size_t *added,
+                      struct err *err)
+{
+    struct wire_queue_restore_request req = wire_queue_restore_request_default;
+    struct queue_state state;
+    struct bytes bytes = {0};
+    int64_t since_ms = 0;
+    int rc;
+    if (!queue_state_get(bytes_slice(&item->queue), &state))
+        return err_set(err, ERR_CORRUPT, "the state of a queue is damaged");
+    state.head.front = item->offset;
+    state.head.start = state.head.start < item->offset ? state.head.start : item->offset;
+    queue_name_put(&bytes, &(struct queue_name){item->group, item->topic, item->partition});
+    queue_head_put(&bytes, &state.head);
+    bytes_add_slice(&bytes, state.pages);
+    req.state = bytes_slice(&bytes);
+    req.dry_run = dry_run;
+    do
+        rc = send_queue(k, item->group, &req, added, err);
+    while (kafka_again(k, rc, &since_ms));
+    bytes_free(&bytes);
+    return rc;
+}
+
 int load_offsets(struct kafka *k, struct offset *const *item, size_t n, bool dry_run, size_t *added,
                  struct err *err)
 {
@@ -85,15 +128,21 @@ int load_offsets(struct kafka *k, struct offset *const *item, size_t n, bool dry
     offsets_init(&now);
     *added = 0;
     /* A dry run must not create this topic, which a coordinator lookup would do. */
-    if (!dry_run || kafka_topic(k, SLICE_LIT("__consumer_offsets")) != NULL)
+    bool asks = !dry_run || kafka_topic(k, SLICE_LIT("__consumer_offsets")) != NULL;
+    bool has_offsets = false;
+    for (size_t i = 0; i < n; i++)
+        has_offsets |= item[i]->queue.n == 0;
+    if (asks && has_offsets)
         do
             rc = fetch_offsets(k, item[0]->group, &now, err);
         while (kafka_again(k, rc, &since_ms));
     for (size_t i = 0; i < n && rc == 0; i++) {
-        if (item[i]->offset >= 0 &&
-            offsets_get(&now, item[i]->group, item[i]->topic, item[i]->partition) == NULL)
+        if (item[i]->offset >= 0 && item[i]->queue.n > 0 && asks)
+            rc = load_queue(k, item[i], dry_run, added, err);
+        else if (item[i]->offset >= 0 &&
+                 offsets_get(&now, item[i]->group, item[i]->topic, item[i]->partition) == NULL)
             lacking[lacking_n++] = item[i];
-        if (lacking_n == COMMIT_ITEMS_MAX || (lacking_n > 0 && i + 1 == n)) {
+        if (rc == 0 && (lacking_n == COMMIT_ITEMS_MAX || (lacking_n > 0 && i + 1 == n))) {
             rc = dry_run ? 0 : commit_some(k, lacking, lacking_n, err);
             *added += rc == 0 ? lacking_n : 0;
             lacking_n = 0;

@@ -1,7 +1,9 @@
 #include "backup/offsets.h"
 
+#include "base/codec.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "queue/format.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -15,8 +17,10 @@ void offsets_init(struct offsets *o)
 
 void offsets_free(struct offsets *o)
 {
-    for (size_t i = 0; i < o->n; i++)
+    for (size_t i = 0; i < o->n; i++) {
         bytes_free(&o->item[i]->metadata);
+        bytes_free(&o->item[i]->queue);
+    }
     mem_free(o->item);
     map_free(&o->by_key);
     bytes_free(&o->key);
@@ -34,8 +38,8 @@ static struct offset *find(struct offsets *o, struct slice group, struct slice t
     return map_get(&o->by_key, bytes_slice(&o->key));
 }
 
-void offsets_set(struct offsets *o, struct slice group, struct slice topic, int32_t partition,
-                 int64_t offset, struct slice metadata)
+struct offset *offsets_set(struct offsets *o, struct slice group, struct slice topic,
+                           int32_t partition, int64_t offset, struct slice metadata)
 {
     struct offset *item = find(o, group, topic, partition);
     if (item == NULL) {
@@ -53,6 +57,8 @@ void offsets_set(struct offsets *o, struct slice group, struct slice topic, int3
     item->offset = offset;
     bytes_clear(&item->metadata);
     bytes_add_slice(&item->metadata, metadata);
+    bytes_clear(&item->queue);
+    return item;
 }
 
 const struct offset *offsets_get(struct offsets *o, struct slice group, struct slice topic,
@@ -83,6 +89,14 @@ static void end_group(struct json_writer *w)
     json_end_object(w);
 }
 
+static void write_queue(struct json_writer *w, const struct offset *item)
+{
+    struct bytes text = {0};
+    base64_add(&text, bytes_slice(&item->queue));
+    json_member_text(w, "queue", bytes_slice(&text));
+    bytes_free(&text);
+}
+
 void offsets_write(struct offsets *o, struct bytes *json)
 {
     const struct offset *last = NULL;
@@ -109,6 +123,8 @@ void offsets_write(struct offsets *o, struct bytes *json)
         json_member_int(&w, "offset", item->offset);
         json_name(&w, "metadata");
         json_put_string(&w, bytes_slice(&item->metadata));
+        if (item->queue.n > 0)
+            write_queue(&w, item);
         json_end_object(&w);
         last = item;
     }
@@ -129,7 +145,8 @@ static bool read_text(const struct json_doc *d, uint32_t object, const char *nam
 
 static bool read_group(struct offsets *o, const struct json_doc *d, uint32_t object)
 {
-    struct slice group, topic, metadata;
+    struct slice group, topic, metadata, queue;
+    struct queue_state state;
     int64_t partition, offset;
     if (!read_text(d, object, "group", &o->arena, &group))
         return false;
@@ -143,7 +160,11 @@ static bool read_group(struct offsets *o, const struct json_doc *d, uint32_t obj
             !json_int64(d, json_get(d, i, "offset"), &offset) || partition < 0 ||
             partition > INT32_MAX)
             return false;
-        offsets_set(o, group, topic, (int32_t)partition, offset, metadata);
+        struct offset *item = offsets_set(o, group, topic, (int32_t)partition, offset, metadata);
+        if (read_text(d, i, "queue", &o->arena, &queue) &&
+            !(base64_get(queue, &item->queue) &&
+              queue_state_get(bytes_slice(&item->queue), &state)))
+            return false;
     }
     return true;
 }

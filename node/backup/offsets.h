@@ -13,6 +13,8 @@ struct offset {
     int32_t partition;
     int64_t offset; /* below 0: none */
     struct bytes metadata;
+    struct bytes
+        queue; /* not empty: the state of a queue (queue/format.h), whose front is `offset` */
 };
 
 struct offsets {
@@ -26,8 +28,8 @@ struct offsets {
 void offsets_init(struct offsets *o);
 void offsets_free(struct offsets *o);
 /* Copies its arguments. An offset below 0 deletes. */
-void offsets_set(struct offsets *o, struct slice group, struct slice topic, int32_t partition,
-                 int64_t offset, struct slice metadata);
+struct offset *offsets_set(struct offsets *o, struct slice group, struct slice topic,
+                           int32_t partition, int64_t offset, struct slice metadata);
 const struct offset *offsets_get(struct offsets *o, struct slice group, struct slice topic,
                                  int32_t partition); /* or NULL */
 /* Orders `item` by group, topic and partition. */

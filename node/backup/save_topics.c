@@ -274,9 +274,11 @@ static int write_groups(struct save *s, struct err *err)
     for (size_t i = 0; i < before.n; i++) {
         const struct offset *o = before.item[i];
         if (is_frozen(s, o->topic) ||
-            (incomplete && offsets_get(now, o->group, o->topic, o->partition) == NULL))
-            offsets_set(now, o->group, o->topic, o->partition, o->offset,
-                        bytes_slice(&o->metadata));
+            (incomplete && offsets_get(now, o->group, o->topic, o->partition) == NULL)) {
+            struct offset *kept = offsets_set(now, o->group, o->topic, o->partition, o->offset,
+                                              bytes_slice(&o->metadata));
+            bytes_add_slice(&kept->queue, bytes_slice(&o->queue));
+        }
     }
     offsets_write(now, &text);
     if (rc == 0)

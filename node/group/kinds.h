@@ -20,7 +20,7 @@
     /* Offsets in an open transaction: saved if the transaction is. */                             \
     SAVED(RECORD_TRANSACTION_OFFSETS, 1001, read_transaction_offsets)                              \
     /* The head or a page of a queue (queue/store.h). */                                           \
-    LEFT_OUT(RECORD_QUEUE, 1002, "the progress of a queue: its group starts again")
+    SAVED(RECORD_QUEUE, 1002, read_queue)
 
 #define GROUP_KIND_NUMBER(name, number, what) name = (number),
 enum group_record_kind { GROUP_RECORD_KINDS(GROUP_KIND_NUMBER, GROUP_KIND_NUMBER) };

@@ -318,6 +318,11 @@ void queue_revive(struct queue *q, int64_t offset, uint64_t key)
     q->changes++;
 }
 
+uint64_t queue_last_redrive(const struct queue *q)
+{
+    return q->redrive;
+}
+
 void queue_set_redrive(struct queue *q, uint64_t redrive)
 {
     q->redrive = redrive;

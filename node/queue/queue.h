@@ -121,6 +121,7 @@ void queue_posted(struct queue *q, int64_t first, int64_t last);
 /* Makes a finished record below the front unfinished again, with all its attempts. */
 void queue_revive(struct queue *q, int64_t offset, uint64_t key);
 bool queue_is_given_up(const struct queue *q, int64_t offset);
+uint64_t queue_last_redrive(const struct queue *q);
 void queue_set_redrive(struct queue *q, uint64_t redrive);
 
 /* ---- pages.c ---- */

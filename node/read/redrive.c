@@ -5,7 +5,8 @@
  * only once. Submitted batches are deleted from the quarantine, so its log start is the only
  * progress state.
  *
- * A group's dead letters are handled in the same way, and go to its first retry topic. */
+ * A group's dead letters are handled in the same way, and go to its first retry topic or, if a
+ * queue wrote them, back to that queue. */
 #include "read/read.h"
 
 #include "base/codec.h"
@@ -14,6 +15,7 @@
 #include "kafkaclient/records.h"
 #include "policy/quarantine.h"
 #include "policy/retry.h"
+#include "read/redrive_queue.h"
 #include "read/superseded.h"
 #include "wire/batch.h"
 #include "wire/error.h"
@@ -37,7 +39,8 @@ struct redrive {
     char *quarantine;   /* owned; source: quarantine or dead-letter topic */
     const char *group;  /* NULL: redrive the topic's quarantine */
     char rung[LADDER_NAME_SIZE];
-    bool asks; /* --dry-run */
+    bool to_queue; /* the group has no retry topics, or a queue wrote some of the letters */
+    bool asks;     /* --dry-run */
     uint64_t seen, refused, total;
     uint64_t left_out, repeats; /* among `seen`: superseded; dropped by `once` */
     struct superseded superseded;
@@ -117,6 +120,34 @@ static int rung_partition(const struct redrive *r, int32_t from, int32_t *out, s
                          SLICE_FMT(r->topic));
 }
 
+static int hand_to_queue(struct redrive *r, int32_t partition, const struct wire_batch *b,
+                         struct err *err)
+{
+    struct wire_queue_redrive_request req = wire_queue_redrive_request_default;
+    int64_t since_ms = 0;
+    int32_t missing = 0;
+    int rc;
+    bytes_clear(&r->batch);
+    bytes_add_slice(&r->batch, b->bytes);
+    wire_batch_set_producer(r->batch.p, r->batch.n, producer_of(r, partition), 0,
+                            (int32_t)(b->base_offset & INT32_MAX));
+    req.group_id = slice_str(r->group);
+    req.topic = slice_str(r->c->argument[0]);
+    req.partition = partition;
+    req.dry_run = r->asks;
+    req.records = bytes_slice(&r->batch);
+    do
+        rc = redrive_to_queue(&r->k, &req, &missing, err);
+    while (kafka_again(&r->k, rc, &since_ms));
+    if (rc != 0)
+        return rc;
+    if (missing > 0)
+        count_reason(r, SLICE_LIT(DEAD_LETTER_MISSING), (uint64_t)missing);
+    r->seen += (uint64_t)b->records_count;
+    r->to_queue = true;
+    return 0;
+}
+
 /* Submits one batch. Sets *waits and does nothing if an open transaction in the topic may have
  * written its keys. */
 static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b, bool *waits,
@@ -125,6 +156,9 @@ static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b
     const struct wire_append_response *answer = NULL;
     int64_t since_ms = 0;
     int32_t partition = 0, left_out = 0;
+    if (r->group != NULL &&
+        redrive_is_of_queue(b, slice_str(r->c->argument[0]), slice_str(r->group)))
+        return hand_to_queue(r, from, b, err);
     int rc = r->group != NULL ? rung_partition(r, from, &partition, err)
                               : partition_of(b, &partition, err);
     if (rc == 0 && r->superseded.compacted)
@@ -292,6 +326,7 @@ static int redrive_all(struct redrive *r, struct err *err)
                        "letters of a group, use --group GROUP",
                        SLICE_FMT(r->topic));
     int32_t n = t->partitions_n;
+    r->to_queue = r->group != NULL && kafka_topic(&r->k, r->topic) == NULL;
     int64_t *start = mem_zalloc((size_t)n, sizeof *start),
             *end = mem_zalloc((size_t)n, sizeof *end);
     int rc = 0;
@@ -340,7 +375,7 @@ static void tell_json(const struct redrive *r)
     json_writer_init(&w, &text);
     json_begin_object(&w);
     json_name(&w, "topic");
-    json_put_string(&w, r->topic);
+    json_put_string(&w, r->to_queue ? slice_str(r->c->argument[0]) : r->topic);
     json_name(&w, "dry_run");
     json_put_bool(&w, r->asks);
     json_name(&w, "accepted");
@@ -375,8 +410,12 @@ static void tell(const struct redrive *r)
         tell_json(r);
         return;
     }
-    (void)printf("%" PRIu64 " record%s %s into %.*s", written(r), written(r) == 1 ? "" : "s",
-                 r->asks ? "would go" : "went", SLICE_FMT(r->topic));
+    (void)printf("%" PRIu64 " record%s %s ", written(r), written(r) == 1 ? "" : "s",
+                 r->asks ? "would go" : "went");
+    if (r->to_queue)
+        (void)printf("back to the group %s", r->group);
+    else
+        (void)printf("into %.*s", SLICE_FMT(r->topic));
     if (r->refused > 0)
         (void)printf(", %" PRIu64 " %s refused:", r->refused,
                      r->asks           ? "would still be"

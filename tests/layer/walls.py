@@ -65,7 +65,7 @@ ROOMS = {
     "otlp": ("node", False, ["base", "policy", "httpclient", "wire", "broker", "threads"]),
     "kafkaclient": ("node", False, ["base", "os", "httpclient", "apiclient", "wire"]),
     "backup": ("node", False, ["base", "schema", "sign", "policy", "audit", "httpclient", "cli", "wire", "kafkaclient",
-                               "txn", "group", "catalogue", "decide", "os", "apiclient", "documents"]),
+                               "txn", "group", "queue", "catalogue", "decide", "os", "apiclient", "documents"]),
     "read": ("node", False, ["base", "schema", "sign", "policy", "cli", "wire", "events", "kafkaclient", "os", "apiclient"]),
     "identity": ("node", False, ["base", "link", "apiclient", "threads", "disk", "runtime"]),
     "recover": ("node", False, ["base", "schema", "sign", "policy", "audit", "catalogue", "decide", "member", "raft", "link",

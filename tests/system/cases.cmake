@@ -9,6 +9,7 @@ set(slow_cases # too long for tests/run
     "^upgrading[.]upgrade_goes" "^versions[.]upgrade_replaces" "^rescue[.]one_survivor" "^large[.]the_controller_dies"
     "^backup_history[.]" "^backup_bucket[.]overlapping" "^backup[.]killed" "^openapi[.]requests" "^asyncapi[.]large"
     "^signed_groups[.]" "^proofs[.]"
+    "^queues[.]"
     "^objects[.](removal|failover)" "^events_tls[.]revoked"
     "^console_files[.]" "^flows[.]" "^tokens[.]secrets_change" "^backup[.].*drill" "^(retries|deleting|logins|oauth|tls)[.]")
 set(quick_cases # exceptions to the above
@@ -23,7 +24,7 @@ set(prometheus_cases # need Prometheus, which tests/run does not install
 set(soak_cases # too long for the gate
     "^otlp_collector[.]" "^application_logs[.]" "^events_crowd[.]" "^events_websocket_browser[.]" "^events_gateway[.]a_busy"
     "^console_(screens|safety|views)[.]" "^events_read_browser[.]" "^events_(tutorial|openapi)[.]"
-    "^alarms[.](consumers|limits|clocks|faults|cluster)")
+    "^alarms[.](consumers|queues|limits|clocks|faults|cluster)")
 set(otlp_packages "confluent-kafka==2.16.1 protobuf==7.37.1 opentelemetry-proto==1.45.1 opentelemetry-sdk==1.45.1 \
 opentelemetry-exporter-otlp-proto-http==1.45.1 opentelemetry-instrumentation-confluent-kafka==0.66b1")
 set(own_runner backup_s3) # files that a script of the same name runs as a whole

@@ -12,6 +12,7 @@ enum {
     QUEUE_WAIT_MS = 10000,          /* for a queue to open, and for a save */
     QUEUE_AGAIN_MS = 100,           /* after a call has failed */
     QUEUE_CHECK_MS = 5000,          /* a queue in use tests its token so often */
+    QUEUE_TRUST_MS = 1000,          /* and so often on a node that has no lease */
     QUEUE_IDLE_MS = 600000,         /* an unused queue without unfinished records is closed */
     QUEUE_SAVE_BYTES = 512 << 10,   /* of pages in one save */
     QUEUE_LETTER_BYTES = 256 << 10, /* of one batch of dead letters, unless it has one record */
@@ -65,10 +66,12 @@ struct led_queue {
     bool stirred;  /* a waiting take may find something */
     int16_t error; /* not 0: it is closed before the step ends */
     struct broker_timer timer;
-    int64_t used_ms, checked_ms;
-    int64_t wake_ms; /* when takes should look again; 0: when something happens */
-    int64_t trimmed; /* the log start when it was last looked at */
-    int64_t lost_ms; /* when retention last took an unfinished record; 0: never */
+    int64_t used_ms;
+    int64_t sent_ms, checked_ms; /* of the last call, and of the last that succeeded */
+    bool doubted;                /* it lends nothing until its token has been tested */
+    int64_t wake_ms;             /* when takes should look again; 0: when something happens */
+    int64_t trimmed;             /* the log start when it was last looked at */
+    int64_t lost_ms;             /* when retention last took an unfinished record; 0: never */
 
     struct queue_take_part *takes_first, *takes_last;
     struct queue_ack_item *acks_first, *acks_last;
@@ -170,6 +173,14 @@ void led_queue_lend(struct broker *b, struct queue_take_part *part, struct queue
 void queue_letters_note(struct led_queue *q, const struct queue_ack_item *item);
 void queue_letters_step(struct broker *b, struct led_queue *q);
 void queue_letters_free(struct led_queue *q);
+/* The name of a group's dead-letter topic; SLICE_NULL if it would be too long. */
+struct slice queue_letters_name(struct slice topic, struct slice group,
+                                char room[LADDER_NAME_SIZE]);
+const struct view_topic *queue_letters_topic(const struct broker *b,
+                                             struct slice name); /* or NULL */
+/* Stamps the batch with the time, and sends it. call->done must be set. */
+void queue_letters_send(struct broker *b, struct peer_call *call, const struct view_topic *dead,
+                        int32_t partition, struct bytes *batch);
 
 /* ---- acknowledge.c, take.c: a queue's waiters ---- */
 

@@ -1,4 +1,5 @@
 /* Lends the records of one partition to a take, batch by batch, and lists what is to be sent. */
+#include "broker/lease.h"
 #include "broker/partitions/retry_delay.h"
 #include "broker/partitions/stable.h"
 #include "broker/partitions/visible.h"
@@ -212,6 +213,10 @@ void led_queue_lend(struct broker *b, struct queue_take_part *part, struct queue
     if (due_in_ms != INT64_MAX)
         led_queue_wake_in(b, q, due_in_ms > 0 ? due_in_ms : 1);
     if (queue_next(q->core) >= l.reader.limit)
+        return;
+    /* Another node may lead by now, and its holders may have accepted these records. */
+    q->doubted = !lease_confirmed(b) && b->now_ms - q->checked_ms > QUEUE_TRUST_MS;
+    if (q->doubted)
         return;
     struct queue_stats stats = queue_stats(q->core);
     int64_t wanted = fair_share(&l, &stats, room->records);

@@ -204,18 +204,28 @@ static void topic_asked(struct broker *b, struct request_row *row, uint32_t part
     }
 }
 
+struct slice queue_letters_name(struct slice topic, struct slice group, char room[LADDER_NAME_SIZE])
+{
+    char spelled[LADDER_NAME_SIZE];
+    struct ladder_name l = {.topic = topic, .group = ladder_group_spell(group, spelled)};
+    return l.group.p ? ladder_name_of(&l, LADDER_DEAD, room) : SLICE_NULL;
+}
+
+const struct view_topic *queue_letters_topic(const struct broker *b, struct slice name)
+{
+    const struct topic_row *t = name.p ? topic_by_name(b, name) : NULL;
+    return t && view_is_ladder(t->view) && t->view->partitions_n > 0 ? t->view : NULL;
+}
+
 /* Asks for the topic if it does not exist. */
 static const struct view_topic *dead_topic(struct broker *b, struct led_queue *q)
 {
-    char spelled[LADDER_NAME_SIZE], room[LADDER_NAME_SIZE];
-    struct ladder_name l = {.topic = q->name.topic,
-                            .group = ladder_group_spell(q->name.group, spelled)};
-    struct slice name = l.group.p ? ladder_name_of(&l, LADDER_DEAD, room) : SLICE_NULL;
-    const struct topic_row *row = name.p ? topic_by_name(b, name) : NULL;
-    const struct view_topic *t = row ? row->view : NULL;
-    if (t && view_is_ladder(t) && t->partitions_n > 0)
+    char room[LADDER_NAME_SIZE];
+    struct slice name = queue_letters_name(q->name.topic, q->name.group, room);
+    const struct view_topic *t = queue_letters_topic(b, name);
+    if (t)
         return t;
-    bool asks = name.p && !t;
+    bool asks = name.p != NULL;
     if (asks) {
         struct request *r = request_new(REQUEST_TOPIC_CREATE);
         r->name = arena_copy(&r->arena, name);
@@ -243,26 +253,25 @@ static void post_answered(struct broker *b, struct peer_call *call, int16_t erro
     bytes_free(&post->batch);
 }
 
-static void batch_send(struct broker *b, struct led_queue *q, const struct view_topic *t)
+void queue_letters_send(struct broker *b, struct peer_call *call, const struct view_topic *dead,
+                        int32_t partition, struct bytes *batch)
 {
-    struct queue_post *post = &q->post;
-    int32_t index = q->name.partition % t->partitions_n;
+    int32_t index = partition % dead->partitions_n;
     struct bytes payload = {0};
-    wire_batch_set_log_append_time(post->batch.p, post->batch.n, b->time_ms);
-    struct wire_peer_quarantine message = {.topic = t->name,
+    wire_batch_set_log_append_time(batch->p, batch->n, b->time_ms);
+    struct wire_peer_quarantine message = {.topic = dead->name,
                                            .partition = index,
-                                           .leader_epoch = t->partition[index].leader_epoch,
+                                           .leader_epoch = dead->partition[index].leader_epoch,
                                            .acks = -1,
-                                           .from_partition = q->name.partition,
+                                           .from_partition = partition,
                                            .from_epoch = -1,
                                            .transaction = -1,
-                                           .records = bytes_slice(&post->batch)};
+                                           .records = bytes_slice(batch)};
     int code = wire_encode_data(WIRE_DATA_peer_quarantine, 0, &message, &payload);
     ASSERT(code == 0);
-    post->call.done = post_answered;
-    peer_call(b, &post->call,
+    peer_call(b, call,
               &(struct peer_request){.kind = PEER_CALL_QUARANTINE,
-                                     .node = t->partition[index].leader,
+                                     .node = dead->partition[index].leader,
                                      .timeout_ms = BROKER_QUARANTINE_WAIT_MS,
                                      .payload = bytes_slice(&payload)});
     bytes_free(&payload);
@@ -279,6 +288,7 @@ void queue_letters_step(struct broker *b, struct led_queue *q)
     if (post->batch.n == 0 || queue_saved(q->core) < post->change)
         return;
     const struct view_topic *t = dead_topic(b, q);
+    post->call.done = post_answered;
     if (t)
-        batch_send(b, q, t);
+        queue_letters_send(b, &post->call, t, q->name.partition, &post->batch);
 }

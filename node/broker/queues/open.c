@@ -14,7 +14,13 @@ struct partition *led_queue_partition(const struct broker *b, const struct topic
 {
     struct topic_row *t = topic_by_id_live(b, topic->bytes);
     *error = WIRE_E_UNKNOWN_TOPIC_ID;
-    return t ? partition_find(b, t, index, error) : NULL;
+    struct partition *p = t ? partition_find(b, t, index, error) : NULL;
+    if (!p || b->view->restore == RESTORE_NONE ||
+        (b->view->restore == RESTORE_BESIDE && !view_topic_is_restoring(b->view, t->view)))
+        return p;
+    /* A queue that opened now would take the place of the one in the backup. */
+    *error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+    return NULL;
 }
 
 struct led_queue *led_queue_find(const struct partition *p, struct slice group)
@@ -87,7 +93,8 @@ static void answered(struct broker *b, struct peer_call *call, int16_t error, st
     else if (!error)
         error = opened(b, q, response);
     if (!error) {
-        q->checked_ms = b->now_ms;
+        q->checked_ms = q->sent_ms;
+        q->doubted = false;
         bytes_free(&q->payload);
     } else if (error == WIRE_E_FENCED_LEADER_EPOCH) {
         b->queues.fenced++;
@@ -129,7 +136,7 @@ static int32_t coordinator_of(struct broker *b, struct slice group)
 
 static bool is_to_save(const struct broker *b, const struct led_queue *q)
 {
-    return queue_changes(q->core) > queue_saved(q->core) ||
+    return q->doubted || queue_changes(q->core) > queue_saved(q->core) ||
            (q->used_ms > q->checked_ms && b->now_ms - q->checked_ms >= QUEUE_CHECK_MS);
 }
 
@@ -149,6 +156,7 @@ void led_queue_call(struct broker *b, struct led_queue *q)
         q->again_ms = b->now_ms + QUEUE_AGAIN_MS;
         return;
     }
+    q->sent_ms = b->now_ms;
     peer_call(b, &q->call,
               &(struct peer_request){.kind = q->core ? PEER_CALL_QUEUE_SAVE : PEER_CALL_QUEUE_OPEN,
                                      .node = node,

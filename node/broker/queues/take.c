@@ -101,7 +101,8 @@ void queue_take(struct broker *b, struct queue_take *take)
 static bool part_is_busy(const struct broker *b, const struct queue_take_part *part)
 {
     const struct led_queue *q = part->queue;
-    return q && (!q->core || q->read.id || (q->wake_ms && q->wake_ms <= b->now_ms + 1));
+    return q &&
+           (!q->core || q->doubted || q->read.id || (q->wake_ms && q->wake_ms <= b->now_ms + 1));
 }
 
 void queue_take_serve(struct broker *b, struct queue_take *take)

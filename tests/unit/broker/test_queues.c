@@ -2,6 +2,8 @@
 #include "queue_client.h"
 #include "transactional.h"
 
+#include "queue/store.h"
+
 #define DEAD JOBS ".dead.mail"
 
 static void apply_jobs(struct shop *s, const char *fields)
@@ -341,6 +343,128 @@ static void test_records_that_leave_the_log_are_counted_as_lost(void **state)
     world_free(s.w);
 }
 
+static void test_compaction_leaves_no_gap_or_waiting_record_unfinished(void **state)
+{
+    (void)state;
+    struct shop s =
+        open_jobs(1, ",\"retry\":[\"2m\"],\"retention\":{\"cleanup\":\"compact\"},"
+                     "\"compaction\":{\"max_lag\":\"1s\"},\"key\":{\"format\":\"string\"}");
+    struct worker a = worker_of(s.w, "a"), late = worker_of(s.w, "b");
+    struct client_fetched got[8];
+    put_jobs(&s, 0, "abc");
+    put_jobs(&s, 0, "d");
+    assert_string_equal(take(&a, 9), "0-3x1");
+    assert_int_equal(answer(&a, 0, 3, QUEUE_RELEASE), 0);
+    put_jobs(&s, 0, "bd");
+    world_run_ms(s.w, 121000);
+    assert_int_equal(client_read_gaps(s.w, s.conn, JOBS, 0, 0, got, 8), 4);
+    assert_string_equal(take(&a, 9), "0-0x2 2-2x2 4-5x1");
+    late.group = "print";
+    assert_string_equal(take(&late, 9), "0-0x1 2-2x1 4-5x1");
+    assert_string_equal(late.values, "a,c,b,d,");
+    assert_int_equal(answer(&a, 0, 0, QUEUE_ACCEPT), 0);
+    assert_int_equal(answer(&a, 2, 2, QUEUE_ACCEPT), 0);
+    assert_int_equal(offsets(&a, QUEUE_OFFSETS_DESCRIBE, 0).start, 4);
+    world_free(s.w);
+}
+
+static void test_an_ordered_record_that_nobody_acknowledges_becomes_one_dead_letter(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, ",\"queue\":{\"ordering\":\"key\"},\"retry\":[\"1s\"]");
+    struct worker a = worker_of(s.w, "a"), b = worker_of(s.w, "b");
+    struct client_fetched got[4];
+    a.settings.lock_ms = b.settings.lock_ms = 500;
+    b.wait_ms = 5000;
+    put_jobs(&s, 0, "aa");
+    assert_string_equal(take(&a, 9), "0-0x1");
+    assert_string_equal(take(&b, 9), "0-0x2");
+    assert_int_equal(answer(&a, 0, 0, QUEUE_RELEASE), WIRE_E_INVALID_RECORD_STATE);
+    assert_string_equal(take(&b, 9), "1-1x1");
+    assert_int_equal(client_read_all(s.w, s.conn, DEAD, 0, 0, got, 4), 1);
+    assert_true(
+        slice_eq_str(header_of(got, "writ-retry-reason"), "the lock expired on the last attempt"));
+    world_free(s.w);
+}
+
+static void test_without_a_lease_nothing_is_lent_unless_the_coordinator_agrees(void **state)
+{
+    (void)state;
+    struct world *w = world_new(&(struct world_options){
+        .seed = 1, .governance_off = true, .groups_partitions = 2, .lease_checked = true});
+    struct worker a = worker_of(w, "a");
+    uint64_t conn = world_connect(w);
+    client_create_topic(w, conn, JOBS, 1);
+    assert_string_equal(take(&a, 0), "");
+    assert_int_equal(client_produce_text(w, conn, JOBS, 0, "a").error, 0);
+    world_run_ms(w, 2000);
+    assert_string_equal(take(&a, 9), "0-0x1");
+    assert_int_equal(client_produce_text(w, conn, JOBS, 0, "b").error, 0);
+    world_run_ms(w, 2000);
+    /* Another leader has opened the queue, and this node has not heard of it. */
+    struct coordinator *c;
+    struct bytes state_bytes = {0};
+    assert_int_equal(groups_find(world_broker(w), SLICE_LIT("mail"), false, &c), 0);
+    queue_store_open(
+        c->queues, &(struct queue_state){{SLICE_LIT("mail"), SLICE_LIT(JOBS), 0}, .head.token = 2},
+        &state_bytes);
+    take_begin(&a, 9);
+    worker_wait(&a);
+    assert_true(a.part.error == WIRE_E_NOT_LEADER_OR_FOLLOWER && a.part.loans_n == 0);
+    bytes_free(&state_bytes);
+    world_free(w);
+}
+
+/* Sends the dead letters from this offset on, as writ redrive does, through the admin listener. */
+static const struct wire_queue_redrive_response *redrive(struct shop *s, uint64_t conn,
+                                                         int64_t offset)
+{
+    struct wire_queue_redrive_request req = {SLICE_LIT("mail"), SLICE_LIT(JOBS), 0, false,
+                                             SLICE_NULL};
+    const struct wire_fetch_response *got = client_fetch(
+        s->w, s->conn, DEAD, 0, &(struct client_fetch){.offset = offset, .leader_epoch = -1});
+    struct wire_batch batch;
+    assert_int_equal(wire_batch_parse(got->responses[0].partitions[0].records, &batch, NULL), 0);
+    wire_batch_set_producer((uint8_t *)batch.bytes.p, batch.bytes.n, INT64_MAX, 0, (int32_t)offset);
+    req.records = batch.bytes;
+    return world_call(s->w, conn, WIRE_QUEUE_REDRIVE, 0, &req);
+}
+
+static void test_a_redrive_returns_each_record_once_and_keeps_the_missing_ones(void **state)
+{
+    (void)state;
+    struct shop s =
+        open_jobs(1, ",\"retry\":[\"1s\"],\"retention\":{\"cleanup\":\"compact\"},"
+                     "\"compaction\":{\"max_lag\":\"1s\"},\"key\":{\"format\":\"string\"}");
+    struct worker a = worker_of(s.w, "a"), other = worker_of(s.w, "b");
+    struct caller caller = {.principal = "anonymous"};
+    struct broker_visitor command = {.caller = &caller};
+    struct client_fetched got[8];
+    other.group = "print";
+    put_jobs(&s, 0, "abcb");
+    assert_string_equal(take(&a, 9), "0-3x1");
+    assert_string_equal(take(&other, 9), "0-3x1");
+    assert_int_equal(answer(&other, 0, 3, QUEUE_ACCEPT), 0);
+    assert_int_equal(answer(&a, 3, 3, QUEUE_ACCEPT), 0);
+    assert_int_equal(answer(&a, 0, 2, QUEUE_REJECT), 0);
+    world_run_ms(s.w, 120000);
+    assert_null(redrive(&s, world_connect(s.w), 0)); /* a client's connection is closed */
+    for (int attempt = 0; attempt < 2; attempt++) {
+        const struct wire_queue_redrive_response *r =
+            redrive(&s, world_connect_as(s.w, command), 0);
+        assert_true(r->error_code == 0 && r->missing == 1);
+        crash(&s);
+        assert_string_equal(take(&a, 9), attempt == 0 ? "0-0x1 2-2x1" : "");
+        assert_true(attempt > 0 ||
+                    (answer(&a, 0, 0, QUEUE_ACCEPT) == 0 && answer(&a, 2, 2, QUEUE_ACCEPT) == 0));
+    }
+    assert_string_equal(take(&other, 9), "");
+    assert_int_equal(client_read_all(s.w, s.conn, DEAD, 0, 3, got, 8), 1);
+    assert_true(slice_eq_str(got[0].key, "b"));
+    assert_true(slice_eq_str(header_of(got, "writ-retry-refused"), DEAD_LETTER_MISSING));
+    world_free(s.w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -355,6 +479,10 @@ int main(void)
         cmocka_unit_test(test_gaps_markers_and_aborted_records_are_not_lent),
         cmocka_unit_test(test_offsets_are_described_altered_and_deleted),
         cmocka_unit_test(test_records_that_leave_the_log_are_counted_as_lost),
+        cmocka_unit_test(test_compaction_leaves_no_gap_or_waiting_record_unfinished),
+        cmocka_unit_test(test_an_ordered_record_that_nobody_acknowledges_becomes_one_dead_letter),
+        cmocka_unit_test(test_without_a_lease_nothing_is_lent_unless_the_coordinator_agrees),
+        cmocka_unit_test(test_a_redrive_returns_each_record_once_and_keeps_the_missing_ones),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,38 @@
+/* Returns dead letters to the queue that gave them up. The records are not written again: their
+ * offsets become unfinished for this group. Those that the partition no longer has are appended to
+ * the dead letters once more, so the caller can delete the whole batch there. */
+#ifndef BROKER_QUEUES_REDRIVE_H
+#define BROKER_QUEUES_REDRIVE_H
+
+#include "broker/queues/acknowledge.h"
+#include "broker/queues/take.h"
+
+/* Zero-initialize it. Everything is borrowed until `done` or queue_redrive_cancel. */
+struct queue_redrive {
+    struct slice group;
+    struct topic_id topic;
+    int32_t partition;
+    struct slice batch; /* as the queue wrote it, but with a producer ID and sequence of its own */
+    bool dry_run;
+    struct arena *arena;
+    void (*done)(struct broker *b, struct queue_redrive *r); /* once; perhaps at once */
+    void *owner;
+
+    int16_t error;
+    const char *why; /* static, or NULL */
+    int32_t missing;
+
+    /* Not for the caller. */
+    struct wire_batch header;
+    struct returning *record;
+    struct queue_take take;
+    struct queue_take_part part;
+    struct queue_ack ack;
+    struct queue_ack_item item;
+    struct peer_call call;
+};
+
+void queue_redrive(struct broker *b, struct queue_redrive *r);
+void queue_redrive_cancel(struct broker *b, struct queue_redrive *r);
+
+#endif

@@ -1,0 +1,47 @@
+/* QueueRedrive (10006): `writ redrive` returns a batch of dead letters to a queue. */
+#include "broker/queues/redrive.h"
+#include "kafka/handlers.h"
+
+static void redrive_answer(struct broker *b, struct queue_redrive *r)
+{
+    struct wire_queue_redrive_response resp = wire_queue_redrive_response_default;
+    resp.error_code = r->error;
+    resp.error_message = text_or_null(r->why);
+    resp.missing = r->missing;
+    row_answer(b, r->owner, &resp);
+}
+
+static void redrive_begin(struct broker *b, struct request_row *row)
+{
+    const struct wire_queue_redrive_request *req = row->request;
+    const struct topic_row *t = topic_by_name(b, req->topic);
+    struct queue_redrive *r = row->work = arena_alloc(&row->arena, sizeof *r);
+    *r = (struct queue_redrive){.group = req->group_id,
+                                .partition = req->partition,
+                                .batch = req->records,
+                                .dry_run = req->dry_run,
+                                .arena = &row->arena,
+                                .done = redrive_answer,
+                                .owner = row};
+    if (!view_allows(b->view, FEATURE_QUEUES)) {
+        r->error = WIRE_E_UNSUPPORTED_VERSION;
+    } else if (!access_may_redrive(b, row, req->topic)) {
+        r->error = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
+    } else if (!t) {
+        r->error = WIRE_E_UNKNOWN_TOPIC_OR_PARTITION;
+    } else {
+        r->topic = t->id;
+        queue_redrive(b, r);
+        return;
+    }
+    redrive_answer(b, r);
+}
+
+static bool redrive_abandon(struct broker *b, struct request_row *row)
+{
+    if (row->work)
+        queue_redrive_cancel(b, row->work);
+    return true;
+}
+
+const struct handler handler_queue_redrive = {.begin = redrive_begin, .abandon = redrive_abandon};

@@ -1,0 +1,88 @@
+"""Queues with real nodes: dead letters and writ redrive, backups, and the failure of a node."""
+import json
+import os
+import sys
+from typing import Any
+
+from cluster import Cluster
+from deleting import apply, writ
+from share_worker import ACCEPT, REJECT, RELEASE, Worker
+
+import node
+
+JOBS, DEAD = "jobs", "jobs.dead.mail"
+FLAGS = ("--set", "groups-partitions=3", "--set", "group-lag-interval=200ms")
+
+
+def declare(n: node.Node, **fields: Any) -> None:
+    apply(n, {"kind": "Team", "name": "shop"},
+          {"kind": "Producer", "name": "shop", "team": "shop", "topics": [JOBS], "principals": ["anonymous"]},
+          {"kind": "Topic", "name": JOBS, "team": "shop", "value": {"format": "bytes"}, **fields})
+
+
+def dead_letters(n: node.Node) -> list[str]:
+    return n.kcat("-C", "-t", DEAD, "-e", "-q", check=False).stdout.split()
+
+
+def gauge(n: node.Node, name: str, group: str) -> int:
+    series = f'writ_queue_{name}{{topic="{JOBS}",group="{group}"}} '
+    return next((int(line.removeprefix(series)) for line in n.http("GET", "/metrics")[1].splitlines() if line.startswith(series)), -1)
+
+
+def test_a_backup_has_the_queue_and_a_redrive_returns_its_dead_letters() -> None:
+    with node.Node(*FLAGS) as old, node.Node(*FLAGS) as new:
+        declare(old, retry=["1d"])
+        with Worker(old, JOBS, "mail") as mail, Worker(old, JOBS, "print") as other:
+            old.produce(JOBS, ["cut", "done", "later", "bad"])
+            mail.process({0: REJECT, 1: ACCEPT, 2: RELEASE, 3: REJECT})
+            other.process(dict.fromkeys(range(4), ACCEPT))
+            node.wait(lambda: dead_letters(old) == ["cut", "bad"] and old.http("GET", "/v1/groups/mail")[1].get("lag") == 1)
+        directory = os.path.join(old.base, "backup")
+        writ(old, "backup", directory)
+        assert "Would add 1 offsets to the group mail" in writ(new, "restore", directory, "--dry-run")
+        writ(new, "restore", directory)
+
+        with Worker(new, JOBS, "mail") as mail, Worker(new, JOBS, "print") as other:
+            assert gauge(new, "waiting_records", "mail") == 1
+            writ(new, "topic", "cut", JOBS, "--partition", "0", "--before", "1", "--accept", "loses-records")
+            asked = json.loads(writ(new, "redrive", JOBS, "--group", "mail", "--dry-run", "-o", "json"))
+            assert (asked["topic"], asked["accepted"], asked["refused"]) == (JOBS, 1, 1) and mail.take() == {}, asked
+            told = writ(new, "redrive", JOBS, "--group", "mail")
+            assert "1 record went back to the group mail, 1 is still refused" in told and "no longer has the record" in told, told
+            new.produce(JOBS, ["new"])
+            assert mail.process({3: ACCEPT, 4: ACCEPT}) == {3: 1, 4: 1}
+            assert other.process({4: ACCEPT}) == {4: 1}
+            assert dead_letters(new) == ["cut"] and "the topic no longer has the record" in writ(new, "read", DEAD, "--from", "start")
+
+
+def test_nothing_is_lost_or_repeated_when_each_node_is_killed() -> None:
+    """So the partition's leader, the coordinator and the leader of the dead letters each fail once."""
+    records = 600
+    with Cluster(*FLAGS) as c:
+        declare(c, replicas=3, min_insync_replicas=2, queue={"dead_letters": "keep"})
+        answered: set[int] = set()
+        confirmed: set[int] = set()
+        with Worker(c, JOBS, "mail") as worker:
+            c.produce(JOBS, [str(i) for i in range(records)], "-X", "enable.idempotence=true")
+
+            def work() -> int:
+                taken = worker.take(20) or {}
+                assert not confirmed & taken.keys(), taken
+                answered.update(taken)
+                if taken and worker.answer({offset: ACCEPT if offset % 10 else REJECT for offset in taken}):
+                    confirmed.update(taken)
+                return len(answered)
+
+            for number in (1, 2, 3):
+                node.wait(lambda n=number: work() >= n * 160 - 80, 120)
+                c.call("kill", str(number))
+                node.wait(lambda n=number: work() >= n * 160, 120)
+                c.call("start", str(number), "--wait")
+                node.wait(lambda: all(len(c.partition(t, number=p)["isr"]) == 3 for t, p in
+                                      ((JOBS, 0), *(("__consumer_offsets", p) for p in range(3)))), 120)
+            node.wait(lambda: work() == records and len(set(dead_letters(c))) == records // 10, 120)
+            assert sorted(map(int, dead_letters(c))) == list(range(0, records, 10))
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
