@@ -1,9 +1,133 @@
-import { Empty, View } from "../../ui";
+import type { Page } from "../../app/api";
+import { POLL_MS, useApi, useCursor } from "../../app/hooks";
+import { navigate, setQuery, useParam } from "../../app/router";
+import { count, duration, plural, rate } from "../../lib/format";
+import { urls, withQuery } from "../../lib/urls";
+import {
+  Card,
+  Empty,
+  Loaded,
+  MissingNodes,
+  Pager,
+  SearchInput,
+  Segmented,
+  Sparkline,
+  Table,
+  View,
+  type Column,
+} from "../../ui";
+import { useTextFilter } from "../shared/filter";
+import { GroupLink } from "../shared/Names";
+import { activityPath, isBehind, measured, type Activity, type GroupSummary } from "./group";
+import { GroupState } from "./GroupState";
+import { GroupView } from "./GroupView";
 
-export function Groups() {
+const PAGE_SIZE = 25;
+const URL_MAX = 7000;
+const STATES = [
+  ["", "All"],
+  ["Stable", "Active"],
+  ["Empty", "No members"],
+] as const;
+
+type Row = GroupSummary & { members: number };
+
+function useColumns(rows: readonly Row[]): Column<Row>[] {
+  const names = rows.map((row) => row.name).filter((name) => activityPath([name]).length < URL_MAX / PAGE_SIZE);
+  const activity = useApi<Activity>(names.length ? activityPath(names.sort()) : null, {
+    pollMs: 3 * POLL_MS,
+    keep: true,
+  }).data;
+  const of = (row: Row) => activity?.items.find((item) => item.name === row.name);
+  const curve = (row: Row) => [...measured(of(row)?.lag), row.lag === null ? null : Number(row.lag)];
+  return [
+    { id: "name", label: "Group", sort: true, cell: (row) => <GroupLink name={row.name} /> },
+    { id: "state", label: "State", cell: (row) => <GroupState group={row} /> },
+    { id: "members", label: "Members", numeric: true, optional: true, cell: (row) => row.members },
+    { id: "rate", label: "Consumed", numeric: true, optional: true, cell: (row) => rate(of(row)?.records_per_second) },
+    {
+      id: "lag",
+      label: "Lag in records",
+      numeric: true,
+      sort: true,
+      cell: (row) => (
+        <span className="with-curve">
+          <Sparkline values={curve(row)} tone={isBehind(row) ? "warning" : "accent"} />
+          <span>{count(row.lag)}</span>
+        </span>
+      ),
+    },
+    {
+      id: "lag_seconds",
+      label: "Lag in time",
+      numeric: true,
+      sort: true,
+      cell: (row) =>
+        isBehind(row) ? (
+          <strong className="toned warning">{duration(row.lag_seconds)}</strong>
+        ) : (
+          duration(row.lag_seconds)
+        ),
+    },
+  ];
+}
+
+function GroupList() {
+  const [text, setText, search] = useTextFilter("q");
+  const [state, setState] = useParam("state");
+  const [sort] = useParam("sort", "lag_seconds");
+  const [order] = useParam("order", "desc");
+  const path = withQuery("/v1/activity/groups", { search, state, sort, order, limit: PAGE_SIZE });
+  const cursor = useCursor(path);
+  const groups = useApi<Page<Row> & { total: number }>(withQuery(path, { cursor: cursor.cursor }), {
+    pollMs: POLL_MS,
+    keep: true,
+  });
+  const columns = useColumns(groups.data?.items ?? []);
+  const empty = (
+    <Empty icon="group" title="No group was found">
+      {search || state
+        ? "Change the search or the filter."
+        : "A group appears when a consumer joins it or commits an offset."}
+    </Empty>
+  );
   return (
-    <View title="Groups" command={["groups"]}>
-      <Empty title="Use the command line for this view." />
+    <View
+      title="Groups"
+      subtitle="How far each consumer is behind. Lag in time is the age of the oldest unread record."
+      command={["get", "groups"]}
+    >
+      <Card flush>
+        <div className="toolbar">
+          <SearchInput label="Search groups" value={text} onChange={setText} />
+          <Segmented label="State" value={state} onChange={setState} options={STATES} />
+          <span className="grow" />
+          <span className="muted">{groups.data && plural(groups.data.total, "group")}</span>
+        </div>
+        <Loaded resource={groups} what="the groups">
+          {({ items, next, missing }) => (
+            <>
+              <MissingNodes nodes={missing} />
+              <Table
+                label="Groups"
+                columns={columns}
+                rows={items}
+                rowKey={(row) => row.name}
+                sort={{ by: sort, descending: order === "desc" }}
+                onSort={({ by, descending }) => setQuery({ sort: by, order: descending ? "desc" : "asc" })}
+                onRowClick={(row) => navigate(urls.group(row.name))}
+                empty={empty}
+              />
+              <Pager cursor={cursor} next={next} />
+            </>
+          )}
+        </Loaded>
+      </Card>
     </View>
   );
+}
+
+export function Groups() {
+  const [name] = useParam("name");
+  return name ? <GroupView key={name} name={name} /> : <GroupList />;
 }

@@ -1,9 +1,157 @@
-import { Empty, View } from "../../ui";
+import { useState } from "react";
+import { useApi, type Action } from "../../app/hooks";
+import { setQuery, useParam } from "../../app/router";
+import { localTime, plural } from "../../lib/format";
+import { topicPath, urls } from "../../lib/urls";
+import { Badge, Button, Card, Empty, ErrorNotice, LinkButton, Loaded, Notice, View } from "../../ui";
+import "../shared/shared.css";
+import type { StoredRecord, TopicItem } from "../shared/types";
+import { copyDraft, exampleDraft } from "./draft";
+import "./records.css";
+import { RecordTable } from "./RecordTable";
+import { RecordToolbar } from "./RecordToolbar";
+import { useSelection, type Selection } from "./selection";
+import { SendDialog } from "./SendDialog";
+import { TopicChooser } from "./TopicChooser";
+import { useRecords, type Reading } from "./useRecords";
+
+const GAPS: Record<string, string> = {
+  retention: "were deleted by retention",
+  truncated: "were lost when the log was truncated",
+  unreadable: "are in a batch that cannot be read",
+};
+
+function Warnings({ reading: { gaps = [], unavailable = [] } }: { reading: Reading }) {
+  return (
+    <>
+      {unavailable.length > 0 && (
+        <Notice tone="warning">
+          {plural(unavailable.length, "partition")} could not be read, so records may be missing. Read again in a few
+          seconds.
+        </Notice>
+      )}
+      {gaps.slice(0, 3).map(({ reason, partition, from, to }, i) => (
+        <Notice key={i} tone="warning">
+          In partition {partition}, the records from offset {String(from)} to {String(to)}{" "}
+          {GAPS[reason] ?? "no longer exist"}.
+        </Notice>
+      ))}
+    </>
+  );
+}
+
+/** Always says how much of the topic a search has covered. */
+function Coverage({ reading, selection, more }: { reading: Reading; selection: Selection; more: Action<[], void> }) {
+  const { items, scanned, scanned_to, incomplete } = reading;
+  const backward = selection.start.order === "newest";
+  const ended = !reading.more && !incomplete && !reading.unavailable?.length;
+  const reach = ended
+    ? `to the ${backward ? "start" : "end"} of the topic`
+    : scanned_to && !incomplete && `${backward ? "back" : "up"} to ${localTime(scanned_to)}`;
+  const found = selection.searching
+    ? `${plural(items.length, "match", "matches")} in ${plural(scanned, "record")}`
+    : plural(items.length, "record");
+  return (
+    <div className="table-foot">
+      <span>{[found, reach].filter(Boolean).join(", ")}.</span>
+      {!incomplete && reading.more && (
+        <Button small busy={more.busy} onClick={() => void more.run()}>
+          {selection.searching ? "Search further" : backward ? "Load older records" : "Load newer records"}
+        </Button>
+      )}
+    </div>
+  );
+}
+
+function NoRecords({ selection, more }: { selection: Selection; more: boolean }) {
+  if (selection.searching)
+    return (
+      <Empty icon="search" title={more ? "No match so far" : "No record matches"}>
+        {more ? "Search further, or start from a time." : "Try a shorter text, or search anywhere in the record."}
+      </Empty>
+    );
+  return (
+    <Empty icon="records" title="There are no records here">
+      {selection.start.from
+        ? "Choose an earlier start."
+        : "Follow the topic live to see the first one arrive, or send one."}
+    </Empty>
+  );
+}
+
+function TopicRecords({ name }: { name: string }) {
+  const topic = useApi<TopicItem>(topicPath(name)).data;
+  const selection = useSelection(name);
+  const { live } = selection;
+  const { resource, more, liveError } = useRecords(name, selection.filter, selection.start, live);
+  const [send] = useParam("send");
+  const [original, setOriginal] = useState<StoredRecord>();
+  const openForm = (record?: StoredRecord) => {
+    setOriginal(record);
+    setQuery({ send: 1 });
+  };
+  const actions = (
+    <>
+      <LinkButton icon="topic" to={urls.topic(name)}>
+        Topic
+      </LinkButton>
+      <Button kind="primary" icon="producer" disabled={!topic} onClick={() => openForm()}>
+        Send a record
+      </Button>
+    </>
+  );
+  const badge = live && (
+    <Badge tone={liveError ? "warning" : "good"}>
+      <i className="dot" /> {liveError ? "Interrupted" : "Live"}
+    </Badge>
+  );
+  return (
+    <View
+      title={name}
+      parent={{ label: "Records", to: urls.records() }}
+      badges={badge}
+      command={selection.command}
+      actions={actions}
+    >
+      <Card flush>
+        <RecordToolbar partitions={topic?.partitions ?? 1} live={live} reload={resource.reload} />
+        <ErrorNotice error={liveError ?? more.error} />
+        <Loaded resource={resource} what="the records">
+          {(reading) => (
+            <>
+              <Warnings reading={reading} />
+              <RecordTable
+                records={reading.items}
+                onResend={openForm}
+                empty={<NoRecords selection={selection} more={reading.more} />}
+              />
+              <Coverage reading={reading} selection={selection} more={more} />
+            </>
+          )}
+        </Loaded>
+      </Card>
+      {send && topic && (
+        <SendDialog
+          topic={topic}
+          initial={original ? copyDraft(original, topic.document) : exampleDraft(topic.document)}
+          onSent={resource.reload}
+          onClose={() => setQuery({ send: "" })}
+        />
+      )}
+    </View>
+  );
+}
 
 export function Records() {
+  const [topic] = useParam("topic");
+  if (topic) return <TopicRecords key={topic} name={topic} />;
   return (
-    <View title="Records" command={["read"]}>
-      <Empty title="Use the command line for this view." />
+    <View
+      title="Records"
+      subtitle="Read, search and follow a topic. Reading is recorded in the audit log."
+      command={["read", "TOPIC"]}
+    >
+      <TopicChooser url={(name) => urls.records({ topic: name })} />
     </View>
   );
 }

@@ -1,0 +1,63 @@
+// Groups the ledger's entries by what went wrong and who did it.
+
+export interface Rejection {
+  id: number;
+  node: number;
+  time: string;
+  topic: string;
+  partition: number;
+  contract_version: number;
+  /** How many records the entry stands for. */
+  count: number;
+  code: string;
+  path: string;
+  rule: string;
+  detail: string;
+  key_id: string;
+  principal: string;
+  client_id: string;
+  correlation_id: string;
+  outcome: string;
+}
+
+export interface Cause {
+  key: string;
+  /** The signing key if the records named one, and otherwise the principal. */
+  producer: string;
+  records: number;
+  newest: Rejection;
+  entries: Rejection[];
+}
+
+/** The entries are newest first. The same fault in different elements of an array is one cause. */
+export function groupByCause(entries: readonly Rejection[]): Cause[] {
+  const causes = new Map<string, Cause>();
+  for (const entry of entries) {
+    const { topic, code, rule, key_id, principal, outcome } = entry;
+    const key = JSON.stringify([
+      topic,
+      code,
+      rule,
+      entry.path.replace(/\/\d+(?=\/|$)/g, "/*"),
+      key_id,
+      principal,
+      outcome,
+    ]);
+    const cause = causes.get(key) ?? { key, producer: key_id || principal, records: 0, newest: entry, entries: [] };
+    cause.records += entry.count || 1;
+    cause.entries.push(entry);
+    causes.set(key, cause);
+  }
+  return [...causes.values()].sort((a, b) => b.records - a.records);
+}
+
+/** The number of records in each of `steps` equal parts of a period. */
+export function histogram(entries: readonly Rejection[], fromMs: number, toMs: number, steps: number): number[] {
+  const counts = new Array<number>(steps).fill(0);
+  for (const entry of entries) {
+    const step = Math.floor(((Date.parse(entry.time) - fromMs) / Math.max(toMs - fromMs, 1)) * steps);
+    const i = Math.max(0, Math.min(steps - 1, step));
+    counts[i] = (counts[i] ?? 0) + (entry.count || 1);
+  }
+  return counts;
+}

@@ -1,0 +1,73 @@
+// The fields of a contract. All but the schema are kept as one JSON text, of which the common ones have controls.
+import { isObject, parseJson, stringifyJson, type JsonObject } from "../../lib/json";
+import { Input, Select, TextArea } from "../../ui";
+import { textAt } from "../shared/types";
+import { withField } from "./plan";
+
+const MODES = ["enforce", "quarantine", "shadow", "off"];
+const LEVELS = ["NONE", "BACKWARD", "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE", "FULL", "FULL_TRANSITIVE"];
+const SCHEMA = ["value", "schema"];
+
+export interface ContractText {
+  settings: string;
+  schema: string;
+}
+
+export function contractText(document: JsonObject): ContractText {
+  return { settings: stringifyJson(withField(document, SCHEMA, undefined), true), schema: textAt(document, ...SCHEMA) };
+}
+
+/** Undefined while the settings are not a JSON object. */
+export function contractOf({ settings, schema }: ContractText): JsonObject | undefined {
+  try {
+    const document = parseJson(settings, true);
+    return isObject(document) ? withField(document, SCHEMA, schema || undefined) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export function ContractForm({ text, onChange }: { text: ContractText; onChange: (text: ContractText) => void }) {
+  const document = contractOf(text);
+  const field = (path: string[], isNumber = false) => ({
+    value: textAt(document, ...path),
+    onChange: (value: string) => {
+      const typed = isNumber && /^\d{1,9}$/.test(value) ? Number(value) : value;
+      if (document) onChange(contractText(withField(document, path, typed)));
+    },
+  });
+  return (
+    <>
+      <Input label="Description" {...field(["description"])} />
+      <div className="form-row">
+        <Select label="Mode" options={MODES.map((mode) => [mode, mode])} {...field(["mode"])} />
+        <Select
+          label="Compatibility"
+          options={LEVELS.map((level) => [level, level])}
+          {...field(["value", "compatibility"])}
+        />
+      </div>
+      <div className="form-row">
+        <Input label="Retention" {...field(["retention", "time"])} />
+        <Input label="Partitions" inputMode="numeric" {...field(["partitions"], true)} />
+      </div>
+      <TextArea
+        label="Schema"
+        rows={16}
+        wrap="off"
+        value={text.schema}
+        onChange={(schema) => onChange({ ...text, schema })}
+      />
+      <details>
+        <summary>All other fields</summary>
+        <TextArea
+          label="The contract without its schema, as JSON"
+          hint={document ? undefined : "This is not a JSON object. Correct it to continue."}
+          rows={18}
+          value={text.settings}
+          onChange={(settings) => onChange({ ...text, settings })}
+        />
+      </details>
+    </>
+  );
+}

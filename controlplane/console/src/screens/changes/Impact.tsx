@@ -1,0 +1,99 @@
+// What a change means for running applications and stored records.
+import { useLoad } from "../../app/hooks";
+import { stringifyJson, type JsonObject } from "../../lib/json";
+import { topicPath } from "../../lib/urls";
+import { Checkbox, Icon, Notice, Text, type Tone } from "../../ui";
+import { operate } from "../shared/operation";
+import { textAt } from "../shared/types";
+import { guardsOf, isGuard, type Finding, type Plan } from "./plan";
+
+function sentence(text: string): string {
+  return `${text.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1))}.`;
+}
+
+function Item({ tone, text, code }: { tone: Tone; text: string; code?: string }) {
+  return (
+    <li>
+      <span className={`toned ${tone}`}>
+        <Icon name={tone === "good" ? "ok" : tone === "neutral" ? "info" : "warning"} />
+      </span>
+      <div className="two-lines">
+        <Text>{text}</Text>
+        {code && <code className="muted">{code}</code>}
+      </div>
+    </li>
+  );
+}
+
+/** Validates the topic's newest records against the new contract. */
+function Sample({ document }: { document: JsonObject }) {
+  const path = topicPath(textAt(document, "name"), "/samples");
+  const { data, error } = useLoad(stringifyJson(document), (signal) =>
+    operate<{ refused: number; detail: string | null }>(path, { document }, { signal }),
+  );
+  if (error) return <Item tone="neutral" text={`The stored records were not tested: ${error.message}`} />;
+  if (!data)
+    return (
+      <li className="muted" aria-busy="true">
+        <span className="spinner" /> Testing the stored records…
+      </li>
+    );
+  return (
+    <Item
+      tone={data.refused ? "warning" : "good"}
+      text={sentence(data.detail || "the new contract would reject none of the newest records")}
+    />
+  );
+}
+
+export function Impact({ impact, documents = [] }: { impact: readonly Finding[]; documents?: readonly JsonObject[] }) {
+  const distinct = [...new Map(impact.map((finding) => [finding.detail, finding])).values()];
+  return (
+    <ul className="plain-list impact" aria-label="Impact">
+      {distinct.map(({ code, detail }) => (
+        <Item key={detail} tone="warning" text={sentence(detail)} code={code} />
+      ))}
+      {!impact.length && <Item tone="good" text="The plan shows no impact on running applications." />}
+      {documents.map((document) => (
+        <Sample key={textAt(document, "name")} document={document} />
+      ))}
+    </ul>
+  );
+}
+
+interface ViolationsProps {
+  plan: Plan;
+  accepted: readonly string[];
+  onAccept: (guards: string[]) => void;
+}
+
+/** The rules that the change violates. Guards can be accepted. */
+export function Violations({ plan, accepted, onAccept }: ViolationsProps) {
+  const errors = plan.violations.filter((violation) => !isGuard(violation));
+  const lines = (findings: Finding[]) =>
+    findings.map(({ detail }, i) => (
+      <p key={i}>
+        <Text>{sentence(detail.replace(/; if this is intended, accept "[^"]*"$/, ""))}</Text>
+      </p>
+    ));
+  return (
+    <>
+      {errors.length > 0 && (
+        <Notice tone="bad" title="This change is not allowed.">
+          {lines(errors)}
+        </Notice>
+      )}
+      {guardsOf(plan).map((guard) => (
+        <Notice key={guard} tone="warning">
+          {lines(plan.violations.filter((violation) => violation.code === guard))}
+          <Checkbox
+            checked={accepted.includes(guard)}
+            onChange={(on) => onAccept(on ? [...accepted, guard] : accepted.filter((other) => other !== guard))}
+          >
+            <strong>Accept {guard}</strong>
+          </Checkbox>
+        </Notice>
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,113 @@
+import { post } from "../../app/api";
+import { useApi, useLoad } from "../../app/hooks";
+import { isObject, type JsonObject } from "../../lib/json";
+import { urls } from "../../lib/urls";
+import { Badge, Card, Facts, JsonView, Loaded, Text, Time, View } from "../../ui";
+import { textAt } from "../shared/types";
+import { Decided, DecisionButtons, useDecision, type Decision } from "./Decision";
+import { Differences } from "./Differences";
+import { Impact } from "./Impact";
+import type { DocumentChange, Plan } from "./plan";
+
+const SAMPLES_MAX = 3;
+const KINDS: Record<string, string> = {
+  topics: "Topic",
+  producers: "Producer",
+  policies: "Policy",
+  grants: "Grant",
+  webhooks: "Webhook",
+};
+
+export interface WaitingChange {
+  id: number;
+  principal: string;
+  team: string | null;
+  summary: string;
+  created_at: string;
+  expires_at: string;
+  method: string;
+  path: string;
+  body?: JsonObject | null;
+  changes?: DocumentChange[] | null;
+}
+
+/** The request that plans the same change, if it is one that applies documents. */
+function planRequest({ method, path, body }: WaitingChange): JsonObject | undefined {
+  if (body && Array.isArray(body.documents)) return { ...body, if_version: null };
+  const [, list = "", name = ""] = /^\/v1\/(\w+)\/([\w.-]+)(?:\?|$)/.exec(path) ?? [];
+  const kind = KINDS[list];
+  return method === "PUT" && body && kind ? { documents: [{ kind, name, ...body }] } : undefined;
+}
+
+function WaitingImpact({ change, request }: { change: WaitingChange; request: JsonObject }) {
+  const plan = useLoad(String(change.id), (signal) => post<Plan>("/v1/plan", request, { signal }));
+  const updated = (document: JsonObject) =>
+    change.changes?.some(
+      ({ action, kind, name }) =>
+        action === "update" && kind === "Topic" && document.kind === kind && name === textAt(document, "name"),
+    );
+  const documents = Array.isArray(request.documents) ? request.documents.filter(isObject).filter(updated) : [];
+  return (
+    <Card title="Impact">
+      <Loaded resource={plan} what="the plan">
+        {({ impact }) => (
+          <Impact
+            impact={impact.filter(({ code }) => code !== "needs-consent")}
+            documents={documents.slice(0, SAMPLES_MAX)}
+          />
+        )}
+      </Loaded>
+    </Card>
+  );
+}
+
+function Review({ change, decision }: { change: WaitingChange; decision: Decision }) {
+  const request = planRequest(change);
+  return (
+    <div className="columns with-aside">
+      <div className="stack">
+        <Card title="Difference" subtitle={<Text multiline>{change.summary}</Text>}>
+          <Differences changes={change.changes ?? []} />
+          <details>
+            <summary>The original request</summary>
+            <JsonView value={{ method: change.method, path: change.path, body: change.body }} label="the request" />
+          </details>
+        </Card>
+        {request && <WaitingImpact change={change} request={request} />}
+      </div>
+      <Card title="Decision">
+        <Facts
+          rows={[
+            ["Requested by", <Text>{change.principal}</Text>],
+            ["Requested", <Time value={change.created_at} />],
+            ["Approver", change.team ? `A member of the team ${change.team}` : "Another person with the permission"],
+            ["Expires", <Time value={change.expires_at} />],
+          ]}
+        />
+        <DecisionButtons decision={decision} mayAccept />
+      </Card>
+    </div>
+  );
+}
+
+export function WaitingView({ id }: { id: string }) {
+  const path = `/v1/changes/${encodeURIComponent(id)}`;
+  const change = useApi<WaitingChange>(path, { literal: true });
+  const decision = useDecision(path);
+  return (
+    <View
+      title="A change that needs approval"
+      parent={{ label: "Changes", to: urls.changes() }}
+      badges={<Badge tone="warning">change {id}</Badge>}
+      command={["change", "show", id]}
+    >
+      {decision.result ? (
+        <Decided decision={decision} />
+      ) : (
+        <Loaded resource={change} what="the change">
+          {(data) => <Review change={data} decision={decision} />}
+        </Loaded>
+      )}
+    </View>
+  );
+}

@@ -1,0 +1,59 @@
+// What a change would do.
+import { indentJson, stringifyJson, type Json, type JsonObject } from "../../lib/json";
+
+export interface FieldChange {
+  pointer: string;
+  old?: Json;
+  new?: Json;
+}
+
+export interface DocumentChange {
+  action: string;
+  kind: string;
+  name: string;
+  fields?: FieldChange[];
+}
+
+export interface Finding {
+  code: string;
+  detail: string;
+  pointer?: string;
+}
+
+export interface Plan {
+  version: number;
+  changes: DocumentChange[];
+  violations: Finding[];
+  impact: Finding[];
+}
+
+/** A guard is a violation that the user can accept by name. */
+export function isGuard({ code, detail }: Finding): boolean {
+  return detail.endsWith(`accept "${code}"`);
+}
+
+export function guardsOf(plan: Plan): string[] {
+  return [...new Set(plan.violations.filter(isGuard).map(({ code }) => code))];
+}
+
+export function mayProceed(plan: Plan, accepted: readonly string[]): boolean {
+  return plan.violations.every((violation) => isGuard(violation) && accepted.includes(violation.code));
+}
+
+/** A field's value as lines to compare. JSON in a string is indented, so that its layout is no difference. */
+export function comparable(value: Json | undefined): string {
+  if (value == null) return "";
+  if (typeof value !== "string") return stringifyJson(value, true);
+  try {
+    return /^\s*[{[]/.test(value) ? indentJson(value) : value;
+  } catch {
+    return value;
+  }
+}
+
+/** A copy of the document with one field replaced. An undefined value removes the field. */
+export function withField(document: JsonObject, [name = "", ...rest]: string[], value: Json | undefined): JsonObject {
+  const member = rest.length ? withField({ ...(document[name] as JsonObject) }, rest, value) : value;
+  if (member !== undefined) return { ...document, [name]: member };
+  return Object.fromEntries(Object.entries(document).filter(([other]) => other !== name));
+}

@@ -1,0 +1,56 @@
+import type { Page } from "../../app/api";
+import { useApi } from "../../app/hooks";
+import { Link } from "../../app/router";
+import { rate } from "../../lib/format";
+import { withQuery } from "../../lib/urls";
+import { Card, Empty, Loaded, SearchInput, Table, Text, type Column } from "../../ui";
+import { useTextFilter } from "../shared/filter";
+
+interface Choice {
+  name: string;
+  team: string | null;
+  description: string | null;
+  records_per_second: number;
+}
+
+/** The busiest topics, and a search for the others. */
+export function TopicChooser({ url }: { url: (topic: string) => string }) {
+  const [text, setText, search] = useTextFilter("find");
+  const topics = useApi<Page<Choice>>(withQuery("/v1/activity/topics", { search, sort: "records", limit: 25 }), {
+    keep: true,
+  });
+  const columns: Column<Choice>[] = [
+    {
+      id: "name",
+      label: "Topic",
+      cell: ({ name }) => (
+        <Link to={url(name)}>
+          <Text>{name}</Text>
+        </Link>
+      ),
+    },
+    {
+      id: "description",
+      label: "Description",
+      width: "45%",
+      optional: true,
+      cell: (topic) => <Text clip>{topic.description}</Text>,
+    },
+    { id: "team", label: "Team", cell: (topic) => <Text>{topic.team}</Text> },
+    { id: "rate", label: "Records", numeric: true, cell: (topic) => rate(topic.records_per_second) },
+  ];
+  const empty = (
+    <Empty icon="topic" title="No topic was found">
+      {search ? "Try a shorter part of the name." : "Create one with writ apply, or ask for the permission to see one."}
+    </Empty>
+  );
+  return (
+    <Card flush title="Choose a topic" actions={<SearchInput label="Find a topic" value={text} onChange={setText} />}>
+      <Loaded resource={topics} what="the topics">
+        {({ items }) => (
+          <Table label="Topics" columns={columns} rows={items} rowKey={(topic) => topic.name} empty={empty} />
+        )}
+      </Loaded>
+    </Card>
+  );
+}

@@ -1,0 +1,76 @@
+import { Icon, Notice, Text } from "../../ui";
+
+interface Fault {
+  code: string;
+  path: string;
+  detail: string;
+  remedy?: string;
+}
+
+interface Step {
+  rule: string;
+  outcome: string;
+  verdict: Fault | null;
+  problems?: { path: string; message: string }[];
+}
+
+export interface Explanation {
+  contract_version: number;
+  accepted: boolean;
+  verdict: Fault | null;
+  steps: Step[];
+}
+
+const CONSEQUENCES: Record<string, string> = {
+  shadow: "The record violates the contract, but would be stored.",
+  off: "The record violates the contract, but would be stored.",
+  quarantine: "The record would be quarantined.",
+};
+
+function Failure({ step: { rule, verdict, problems } }: { step: Step }) {
+  const faults = problems?.length ? problems : verdict ? [{ path: verdict.path, message: verdict.detail }] : [];
+  return (
+    <li>
+      <span className="toned bad">
+        <Icon name="close" />
+      </span>
+      <div className="two-lines">
+        {faults.map(({ path, message }, i) => (
+          <Text key={i}>{`${path} ${message}`}</Text>
+        ))}
+        <code className="muted">{rule}</code>
+      </div>
+    </li>
+  );
+}
+
+/** What the cluster would do with a record, rule by rule. */
+export function Verdict({ explanation, mode }: { explanation: Explanation; mode: string }) {
+  const { verdict, steps, contract_version } = explanation;
+  return (
+    <>
+      {verdict ? (
+        <Notice tone="warning" title={CONSEQUENCES[mode] ?? "The record would be rejected."}>
+          <Text>{verdict.remedy ?? verdict.detail}</Text> <Text mono>{verdict.code}</Text>
+        </Notice>
+      ) : (
+        <Notice tone="good" title="The record would be accepted.">
+          It satisfies version {contract_version} of the contract.
+        </Notice>
+      )}
+      <ul className="plain-list" aria-label="Rules">
+        {steps
+          .filter((step) => step.outcome === "fail")
+          .map((step) => (
+            <Failure key={step.rule} step={step} />
+          ))}
+        <li className="muted">
+          <span className="toned good">
+            <Icon name="check" />
+          </span>
+          Passed: {steps.flatMap((step) => (step.outcome === "pass" ? step.rule : [])).join(", ") || "nothing"}
+        </li>
+      </ul>
+    </>
+  );
+}

@@ -1,0 +1,53 @@
+// Which records the URL selects, as parameters of the API and as a command.
+import { useLocation } from "../../app/router";
+import type { Words } from "../../lib/text";
+import type { Query } from "../../lib/urls";
+import { useTextFilter } from "../shared/filter";
+
+export type Start = "newest" | "oldest" | "time" | "offset";
+
+export interface Selection {
+  filter: Query;
+  start: Query;
+  live: boolean;
+  searching: boolean;
+  command: Words;
+}
+
+export function startOf(from: string): Start {
+  if (from === "") return "newest";
+  if (from === "earliest") return "oldest";
+  return /^\d+$/.test(from) ? "offset" : "time";
+}
+
+/** The places in which the search can look: the API's parameter, its label, and an example. */
+export const SCOPES = [
+  ["contains", "Anywhere", "Search keys, headers and values"],
+  ["key", "Key", "The whole key"],
+  ["header", "Header", "NAME or NAME=VALUE"],
+  ["where", "Field", "/customer/id=c-217"],
+] as const;
+
+export function useSelection(topic: string): Selection {
+  const { query } = useLocation();
+  const [, , text] = useTextFilter("q");
+  const scope = SCOPES.find(([id]) => id === query.get("in"))?.[0] ?? "contains";
+  const search = scope === "where" && !/^\/.*=/.test(text) ? "" : text;
+  const from = query.get("from") ?? "";
+  const partition = query.get("partition") || (startOf(from) === "offset" ? "0" : "");
+  const live = query.has("live") && !from;
+  return {
+    filter: { partition, [scope]: search },
+    start: { from, order: from ? "oldest" : "newest" },
+    live,
+    searching: search !== "",
+    command: [
+      "read",
+      topic,
+      ...(partition ? ["--partition", partition] : []),
+      ...(from ? ["--from", from === "earliest" ? "start" : from] : []),
+      ...(search && scope === "key" ? ["--key", search] : []),
+      live && "--follow",
+    ],
+  };
+}

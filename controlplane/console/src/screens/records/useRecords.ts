@@ -1,0 +1,104 @@
+// Reads a topic page by page, and follows its end.
+import { useEffect, useState } from "react";
+import { asApiError, get, type ApiError } from "../../app/api";
+import { useAction, useApi } from "../../app/hooks";
+import type { Num } from "../../lib/json";
+import { topicPath, withQuery, type Query } from "../../lib/urls";
+import type { StoredRecord } from "../shared/types";
+
+const PAGE_SIZE = 50;
+const LIVE_MAX = 200;
+const LIVE_PAUSE_MS = 400;
+const RETRY_MS = 2000;
+
+export interface Gap {
+  reason: string;
+  partition: number;
+  from: Num;
+  to: Num;
+}
+
+export interface RecordPage {
+  items: StoredRecord[];
+  next: string | null;
+  newer?: string;
+  more: boolean;
+  scanned: number;
+  scanned_to?: string | null;
+  gaps?: Gap[];
+  unavailable?: unknown[];
+}
+
+/** What has been read so far. */
+export interface Reading extends RecordPage {
+  /** Records arrived faster than they could be shown, or older ones were dropped from the list. */
+  incomplete?: boolean;
+}
+
+function appended(old: Reading, page: RecordPage): Reading {
+  const gaps = [...(old.gaps ?? []), ...(page.gaps ?? [])];
+  return { ...page, items: [...old.items, ...page.items], newer: old.newer, scanned: old.scanned + page.scanned, gaps };
+}
+
+function prepended(old: Reading, page: RecordPage): Reading {
+  const items = [...page.items].reverse().concat(old.items);
+  return {
+    ...old,
+    items: items.slice(0, LIVE_MAX),
+    incomplete: old.incomplete || items.length > LIVE_MAX,
+    newer: page.next ?? old.newer,
+    scanned: old.scanned + page.scanned,
+    unavailable: page.unavailable,
+  };
+}
+
+/** `filter` is repeated with every request, because a cursor does not contain it. `start` is for the first. */
+export function useRecords(topic: string, filter: Query, start: Query, live: boolean) {
+  const url = (query: Query) => withQuery(topicPath(topic, "/records"), { ...filter, limit: PAGE_SIZE, ...query });
+  const first = useApi<RecordPage>(url(start), { literal: true });
+  // What was added to a first page. It is void as soon as there is another first page.
+  const [later, setLater] = useState<{ first?: RecordPage; reading?: Reading }>({});
+  const [liveError, setLiveError] = useState<ApiError>();
+  const base = first.data;
+  const reading: Reading | undefined = later.first === base ? later.reading : base;
+  const change = (how: (old: Reading) => Reading) => {
+    if (base) setLater((old) => ({ first: base, reading: how((old.first === base && old.reading) || base) }));
+  };
+
+  const more = useAction(async () => {
+    const page = await get<RecordPage>(url({ cursor: reading?.next }), { literal: true });
+    change((old) => appended(old, page));
+  });
+
+  useEffect(() => {
+    let cursor = reading?.newer;
+    if (!live || !cursor) return undefined;
+    const controller = new AbortController();
+    const options = { signal: controller.signal, literal: true };
+    const step = async () => {
+      const page = await get<RecordPage>(url({ cursor, order: "oldest", wait: 10, limit: LIVE_MAX }), options);
+      if (page.more && page.items.length === LIVE_MAX) {
+        const newest = await get<RecordPage>(url({ order: "newest" }), options);
+        cursor = newest.newer;
+        change(() => newest);
+      } else {
+        cursor = page.next ?? cursor;
+        change((old) => prepended(old, page));
+      }
+    };
+    const follow = async () => {
+      while (!controller.signal.aborted) {
+        const error = document.hidden ? undefined : await step().then(() => undefined, asApiError);
+        if (controller.signal.aborted) return;
+        setLiveError(error);
+        if (error && error.status >= 400 && error.status < 429) return;
+        await new Promise((resolve) => setTimeout(resolve, error ? RETRY_MS : LIVE_PAUSE_MS));
+      }
+    };
+    void follow();
+    return () => controller.abort();
+    // eslint-disable-next-line react-hooks/exhaustive-deps -- the first page stands for the topic and the filter
+  }, [live, base]);
+
+  return { resource: { ...first, data: reading ?? base }, more, liveError: live ? liveError : undefined };
+}

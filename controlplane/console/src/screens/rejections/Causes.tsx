@@ -1,0 +1,200 @@
+import { useMemo, useState } from "react";
+import { get, type Page } from "../../app/api";
+import { useLoad } from "../../app/hooks";
+import { useParam } from "../../app/router";
+import { groupByCause, histogram, type Cause, type Rejection } from "../../lib/causes";
+import { count, localTime, plural } from "../../lib/format";
+import { withQuery } from "../../lib/urls";
+import {
+  Badge,
+  Button,
+  Card,
+  Empty,
+  Loaded,
+  MissingNodes,
+  Segmented,
+  Sparkline,
+  Stat,
+  Table,
+  Text,
+  Time,
+  type Column,
+  type Tone,
+} from "../../ui";
+import { Expander, TopicLink } from "../shared/Names";
+import { TopicPicker } from "../shared/TopicPicker";
+import { CauseDetail } from "./CauseDetail";
+
+const PAGE_SIZE = 1000;
+const POLL_MS = 10_000;
+const HOURS: Record<string, number> = { "1h": 1, "24h": 24, "7d": 168 };
+const PERIODS = [
+  ["1h", "1 hour"],
+  ["24h", "24 hours"],
+  ["7d", "7 days"],
+] as const;
+const OUTCOMES: Record<string, [Tone, string]> = {
+  refused: ["bad", "rejected"],
+  quarantined: ["warning", "quarantined"],
+  shadow: ["neutral", "stored (shadow)"],
+};
+
+async function readLedger(topic: string, period: string, pages: number, signal: AbortSignal): Promise<Page<Rejection>> {
+  const since = new Date(Date.now() - (HOURS[period] ?? 24) * 3_600_000).toISOString();
+  const all: Page<Rejection> = { items: [], next: null };
+  for (let i = 0; i < pages && (i === 0 || all.next); i++) {
+    const page = await get<Page<Rejection>>(
+      withQuery("/v1/rejections", { topic, since, limit: PAGE_SIZE, cursor: all.next }),
+      { signal },
+    );
+    Object.assign(all, page, { items: all.items.concat(page.items) });
+  }
+  return all;
+}
+
+function Fault({ entry }: { entry: Rejection }) {
+  return (
+    <div className="two-lines">
+      <Text clip>{`${entry.path} ${entry.detail}`}</Text>
+      <span className="muted">
+        <Text clip>{`${entry.code} · ${entry.rule}`}</Text>
+      </span>
+    </div>
+  );
+}
+
+function CauseTable({ entries }: { entries: readonly Rejection[] }) {
+  const causes = useMemo(() => groupByCause(entries), [entries]);
+  const [open, setOpen] = useParam("cause");
+  const toggle = ({ key }: Cause) => setOpen(open === key ? "" : key);
+  const oldest = Date.parse(entries[entries.length - 1]?.time ?? "");
+  const columns: Column<Cause>[] = [
+    {
+      id: "details",
+      label: "",
+      width: "36px",
+      cell: (c) => (
+        <Expander open={open === c.key} what={`${c.newest.code} in ${c.newest.topic}`} onClick={() => toggle(c)} />
+      ),
+    },
+    { id: "rule", label: "Rule", width: "36%", cell: (c) => <Fault entry={c.newest} /> },
+    { id: "topic", label: "Topic", sort: (c) => c.newest.topic, cell: (c) => <TopicLink name={c.newest.topic} /> },
+    { id: "producer", label: "Producer", sort: (c) => c.producer, cell: (c) => <Text>{c.producer}</Text> },
+    {
+      id: "outcome",
+      label: "Outcome",
+      optional: true,
+      cell: ({ newest: { outcome } }) => (
+        <Badge tone={OUTCOMES[outcome]?.[0]}>{OUTCOMES[outcome]?.[1] ?? outcome}</Badge>
+      ),
+    },
+    {
+      id: "records",
+      label: "Records",
+      numeric: true,
+      sort: (c) => c.records,
+      cell: (c) => (
+        <span className="with-curve">
+          <span className="optional">
+            <Sparkline tone="bad" values={histogram(c.entries, oldest, Date.now(), 16)} />
+          </span>
+          <strong>{count(c.records)}</strong>
+        </span>
+      ),
+    },
+    {
+      id: "last",
+      label: "Last",
+      numeric: true,
+      optional: true,
+      sort: (c) => c.newest.time,
+      cell: (c) => <Time value={c.newest.time} />,
+    },
+  ];
+  const empty = (
+    <Empty icon="ok" title="Nothing was rejected">
+      Every record of this period satisfied its contract. Choose a longer period to look further back.
+    </Empty>
+  );
+  return (
+    <Table
+      label="Causes of rejection"
+      columns={columns}
+      rows={causes}
+      rowKey={(c) => c.key}
+      sort={{ by: "records", descending: true }}
+      pageSize={25}
+      onRowClick={toggle}
+      detail={(c) => open === c.key && <CauseDetail cause={c} />}
+      empty={empty}
+    />
+  );
+}
+
+function Figures({ ledger: { items, next } }: { ledger: Page<Rejection> }) {
+  const records = (outcome: string) =>
+    items.reduce((sum, entry) => sum + (entry.outcome === outcome ? entry.count || 1 : 0), 0);
+  const figure = (n: number) => `${count(n)}${next ? "+" : ""}`;
+  const distinct = (name: (entry: Rejection) => string) => new Set(items.map(name)).size;
+  return (
+    <div className="stats">
+      <Stat
+        label="Rejected"
+        value={figure(records("refused"))}
+        tone={records("refused") ? "bad" : undefined}
+        note="not stored"
+      />
+      <Stat label="Quarantined" value={figure(records("quarantined"))} note="kept for a redrive" />
+      <Stat label="In shadow mode" value={figure(records("shadow"))} note="stored, but invalid" />
+      <Stat
+        label="Producers"
+        value={figure(distinct((entry) => entry.key_id || entry.principal))}
+        note={`in ${plural(
+          distinct((entry) => entry.topic),
+          "topic",
+        )}`}
+      />
+    </div>
+  );
+}
+
+export function Causes() {
+  const [topic, setTopic] = useParam("topic");
+  const [period, setPeriod] = useParam("since", "24h");
+  const [pages, setPages] = useState(1);
+  const ledger = useLoad(JSON.stringify([topic, period, pages]), (signal) => readLedger(topic, period, pages, signal), {
+    pollMs: pages === 1 ? POLL_MS : undefined,
+    keep: true,
+  });
+  return (
+    <>
+      {ledger.data && <Figures ledger={ledger.data} />}
+      <Card flush>
+        <div className="toolbar">
+          <TopicPicker value={topic} onChange={setTopic} placeholder="All topics" />
+          <Segmented label="Period" value={period} onChange={setPeriod} options={PERIODS} />
+        </div>
+        <Loaded resource={ledger} what="the rejections">
+          {({ items, next, missing }) => (
+            <>
+              <MissingNodes nodes={missing} />
+              <CauseTable entries={items} />
+              {items.length > 0 && (
+                <div className="table-foot">
+                  {next ? "Only the newest " : "All "}
+                  {plural(items.length, "entry", "entries")} of the ledger in this period, back to{" "}
+                  {localTime(items[items.length - 1]?.time ?? "")}.
+                  {next && (
+                    <Button small busy={ledger.loading} onClick={() => setPages(pages + 1)}>
+                      Include older entries
+                    </Button>
+                  )}
+                </div>
+              )}
+            </>
+          )}
+        </Loaded>
+      </Card>
+    </>
+  );
+}

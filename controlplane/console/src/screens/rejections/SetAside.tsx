@@ -1,0 +1,122 @@
+// The quarantines and dead-letter topics.
+import { useState } from "react";
+import { get, type Page } from "../../app/api";
+import { useApi, useCursor, useLoad } from "../../app/hooks";
+import { useParam } from "../../app/router";
+import { count } from "../../lib/format";
+import type { Num } from "../../lib/json";
+import { topicPath, urls, withQuery } from "../../lib/urls";
+import { Button, Card, Empty, LinkButton, Loaded, Pager, Table, type Column } from "../../ui";
+import { GroupLink, TopicLink } from "../shared/Names";
+import { TopicPicker } from "../shared/TopicPicker";
+import type { TopicItem } from "../shared/types";
+import { RedriveDialog, type Source } from "./RedriveDialog";
+
+const PAGE_SIZE = 15;
+
+interface Kind {
+  title: string;
+  subtitle: string;
+  /** What the names of these topics contain. */
+  marker: string;
+  advice: string;
+}
+
+const QUARANTINES: Kind = {
+  title: "Quarantine",
+  subtitle: "Invalid records that were kept. Correct the contract, and then redrive them.",
+  marker: ".quarantine",
+  advice: "Set mode: quarantine in a contract to keep its invalid records instead of rejecting them.",
+};
+
+const DEAD_LETTERS: Kind = {
+  title: "Dead letters",
+  subtitle: "Records that a group could not process. A redrive delivers them to that group alone.",
+  marker: ".dead.",
+  advice: "A group gets a dead-letter topic when it first uses the retry delays of a contract.",
+};
+
+async function sourceOf(name: string, kind: Kind, signal: AbortSignal): Promise<Source[]> {
+  if (kind === QUARANTINES)
+    return name.endsWith(kind.marker) ? [{ name, topic: name.slice(0, -kind.marker.length) }] : [];
+  const { ladder } = await get<TopicItem>(topicPath(name), { signal });
+  return ladder?.rung === 0 ? [{ name, topic: ladder.topic, group: ladder.group }] : [];
+}
+
+function Size({ name }: { name: string }) {
+  const offsets = useApi<Page<{ start: Num | null; end: Num | null }>>(topicPath(name, "/offsets?limit=1000"), {
+    pollMs: 5000,
+  }).data;
+  return <strong>{count(offsets?.items.reduce((sum, { start, end }) => sum + Number(end) - Number(start), 0))}</strong>;
+}
+
+function Sources({ kind, topic }: { kind: Kind; topic: string }) {
+  const cursor = useCursor(topic);
+  const [redriving, setRedriving] = useState<Source>();
+  const path = withQuery("/v1/activity/topics", {
+    search: topic + kind.marker,
+    limit: PAGE_SIZE,
+    cursor: cursor.cursor,
+  });
+  const sources = useLoad(path, async (signal) => {
+    const { items, next } = await get<Page<{ name: string; derived: boolean }>>(path, { signal });
+    const found = await Promise.all(
+      items.filter((item) => item.derived).map(({ name }) => sourceOf(name, kind, signal)),
+    );
+    return { items: found.flat(), next };
+  });
+  const columns: Column<Source>[] = [
+    { id: "topic", label: "Topic", width: "32%", cell: (source) => <TopicLink name={source.topic} /> },
+    ...(kind === DEAD_LETTERS
+      ? [{ id: "group", label: "Group", cell: ({ group = "" }: Source) => <GroupLink name={group} /> }]
+      : []),
+    { id: "records", label: "Records", numeric: true, cell: (source) => <Size name={source.name} /> },
+    {
+      id: "actions",
+      label: "",
+      numeric: true,
+      width: "260px",
+      cell: (source) => (
+        <span className="row-actions">
+          <LinkButton small icon="records" to={urls.records({ topic: source.name })}>
+            Read
+          </LinkButton>
+          <Button small icon="refresh" onClick={() => setRedriving(source)}>
+            Redrive
+          </Button>
+        </span>
+      ),
+    },
+  ];
+  const empty = (
+    <Empty icon="ok" title="There are none">
+      {kind.advice}
+    </Empty>
+  );
+  return (
+    <Card flush title={kind.title} subtitle={kind.subtitle}>
+      <Loaded resource={sources} what="the topics">
+        {({ items, next }) => (
+          <>
+            <Table label={kind.title} columns={columns} rows={items} rowKey={(source) => source.name} empty={empty} />
+            <Pager cursor={cursor} next={next} />
+          </>
+        )}
+      </Loaded>
+      {redriving && <RedriveDialog source={redriving} onClose={() => setRedriving(undefined)} />}
+    </Card>
+  );
+}
+
+export function SetAside() {
+  const [topic, setTopic] = useParam("topic");
+  return (
+    <>
+      <div className="toolbar">
+        <TopicPicker value={topic} onChange={setTopic} placeholder="All topics" />
+      </div>
+      <Sources kind={QUARANTINES} topic={topic} />
+      <Sources kind={DEAD_LETTERS} topic={topic} />
+    </>
+  );
+}

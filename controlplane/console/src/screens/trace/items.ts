@@ -1,0 +1,57 @@
+// What a trace finds.
+import type { Rejection } from "../../lib/causes";
+import type { JsonObject, Num } from "../../lib/json";
+
+export interface Commit {
+  group: string;
+  committed: boolean;
+  time: string | null;
+  exact: boolean;
+}
+
+export interface TraceItem {
+  position: string;
+  time: string;
+  kind: "record" | "quarantined" | "retry" | "dead-letter" | "rejection" | "audit" | "log";
+  topic?: string;
+  partition?: number;
+  offset?: Num;
+  producer?: string | null;
+  producer_from?: string | null;
+  signed_by?: string | null;
+  signature?: string;
+  transaction?: string;
+  path?: string | null;
+  detail?: string | null;
+  attempts?: number | null;
+  reason?: string | null;
+  groups?: Commit[];
+  rejection?: Rejection;
+  audit?: JsonObject;
+  log?: JsonObject;
+}
+
+export interface TracePage {
+  items: TraceItem[];
+  next: string | null;
+  total: number;
+  not_covered: { reason: string; detail: string }[];
+}
+
+/** The period that the time line shows, in milliseconds. */
+export interface Span {
+  start: number;
+  length: number;
+}
+
+export function spanOf(items: readonly TraceItem[]): Span {
+  const times = items
+    .flatMap((item) => [item.time, ...(item.groups ?? []).flatMap((commit) => commit.time ?? [])])
+    .map(Date.parse);
+  const start = Date.parse(items[0]?.time ?? "");
+  return { start, length: times.reduce((latest, time) => Math.max(latest, time), start) - start };
+}
+
+export function isProblem({ kind }: TraceItem): boolean {
+  return ["rejection", "quarantined", "retry", "dead-letter"].includes(kind);
+}
