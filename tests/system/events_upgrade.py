@@ -9,6 +9,7 @@ from node import main, wait
 
 RECORDS = "/v1/topics/shop.t/records"
 BY_CLOUDEVENT = {"team": "shop", "value": {"format": "bytes"}, "once": {"id": "cloudevent"}}
+QUEUES = [{"team": "shop", "value": {"format": "bytes"}, "queue": queue} for queue in ({"ordering": "key"}, {"dead_letters": "keep"})]
 
 
 class UpgradedEvents(Events, Upgraded):
@@ -38,6 +39,7 @@ def check_beside_one_old_node(c) -> None:
     ticket = c.events("POST", "/v1/topics/shop.r/tickets", at=2, token=token).json["ticket"]
     assert page(c, "shop.r", at=1, partition=own, ticket=ticket)["items"]
     assert c.at(1, "PUT", "/v1/topics/shop.events", BY_CLOUDEVENT)[0] >= 400
+    assert all(c.at(1, "PUT", "/v1/topics/shop.jobs", contract)[0] >= 400 for contract in QUEUES)
 
 
 def test_forwarding_waits_for_every_node() -> None:
@@ -58,6 +60,7 @@ def test_forwarding_waits_for_every_node() -> None:
         c.restart(3)
         wait(lambda: send(2).status == 200)
         wait(lambda: c.http("PUT", "/v1/topics/shop.events", BY_CLOUDEVENT)[0] == 201)
+        wait(lambda: c.http("PUT", "/v1/topics/shop.jobs", QUEUES[0])[0] in (200, 201))
 
 
 if __name__ == "__main__":

@@ -197,7 +197,7 @@ static int16_t alter(struct broker *b, struct coordinator *c, struct queue_offse
     return 0;
 }
 
-/* A null topic stands for all topics, and partition -1 for all partitions. */
+/* Partition -1 stands for all partitions. */
 static void delete_queues(struct coordinator *c, struct queue_offsets_work *work,
                           struct slice topic, int32_t partition)
 {
@@ -229,8 +229,6 @@ void queue_offsets_begin(struct broker *b, struct queue_offsets *request)
         broker_timer_set(b, &work->timer, 0);
         return;
     }
-    if (request->action == QUEUE_OFFSETS_DELETE && request->whole_group)
-        delete_queues(c, work, SLICE_NULL, -1);
     for (uint32_t i = 0; i < request->items_n; i++) {
         struct queue_offsets_item *item = &request->item[i];
         if (item->error)

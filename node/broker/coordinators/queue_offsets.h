@@ -35,7 +35,6 @@ struct queue_offsets {
     struct slice group;
     struct queue_offsets_item *item;
     uint32_t items_n;
-    bool whole_group; /* DELETE: all queues of the group, without items */
     /* Called once, never from within queue_offsets_begin. A change is replicated by then. */
     void (*done)(struct broker *b, struct queue_offsets *request);
     void *owner;
