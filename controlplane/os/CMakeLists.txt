@@ -1,1 +1,1 @@
-writ_room(NAME os SOURCES clock.c files.c USES base)
+writ_room(NAME os SOURCES clock.c files.c resources.c USES base)

@@ -1,0 +1,1 @@
+writ_test(NAME os_resources SOURCES test_resources.c USES os base)
