@@ -44,6 +44,7 @@ ROOMS = {
     "replica": ("node", True, ["base"]),
     "timer": ("node", True, ["base"]),
     "quota": ("node", True, ["base"]),
+    "formation": ("node", True, ["base"]),
     "objects": ("node", True, ["base"]),
     "queue": ("node", True, ["base", "timer"]),
     "group": ("node", True, ["base", "timer", "wire"]),
@@ -60,14 +61,14 @@ ROOMS = {
     "runtime": ("node", False, ["base", "threads", "disk", "net", "schema", "sign", "policy", "audit", "catalogue", "raft",
                                 "address", "http", "api", "wire", "log", "txn", "admit", "replica", "timer",
                                 "quota", "group", "broker", "kafka"]),
-    "tlsproxy": ("node", False, ["base", "policy", "address", "httpclient", "threads", "disk", "runtime"]),
+    "tlsproxy": ("node", False, ["base", "os", "policy", "address", "httpclient", "threads", "disk", "runtime"]),
     "oidc": ("node", False, ["base", "jwt", "httpclient"]),
     "otlp": ("node", False, ["base", "policy", "httpclient", "wire", "broker", "threads"]),
     "kafkaclient": ("node", False, ["base", "os", "httpclient", "apiclient", "wire"]),
     "backup": ("node", False, ["base", "schema", "sign", "policy", "audit", "httpclient", "cli", "wire", "kafkaclient",
                                "txn", "group", "queue", "catalogue", "decide", "os", "apiclient", "documents"]),
     "read": ("node", False, ["base", "schema", "sign", "policy", "cli", "wire", "events", "kafkaclient", "os", "apiclient"]),
-    "identity": ("node", False, ["base", "link", "apiclient", "threads", "disk", "runtime"]),
+    "identity": ("node", False, ["base", "formation", "link", "http", "os", "apiclient", "threads", "disk", "runtime"]),
     "recover": ("node", False, ["base", "schema", "sign", "policy", "audit", "catalogue", "decide", "member", "raft", "link",
                                 "os", "httpclient", "apiclient", "cli", "log", "threads", "disk", "runtime", "identity"]),
     "auditstore": ("node", False, ["base", "policy", "audit", "catalogue", "broker", "threads", "disk", "runtime"]),
@@ -84,7 +85,7 @@ ROOMS = {
     "main": ("node", False, ["base", "otlp", "logstore", "decide", "schema", "sign", "policy", "audit", "catalogue", "placement",
                              "raft", "address", "link", "http", "api", "os", "apiclient", "documents", "cli", "wire", "log", "broker",
                              "threads", "disk", "runtime", "tlsproxy", "oidc", "backup", "read", "recover", "identity", "auditstore", "control", "admin",
-                             "asyncapi", "events", "gateway", "tracer"]),
+                             "asyncapi", "events", "formation", "gateway", "tracer"]),
 }
 
 # node and controlplane meet in these headers only (design: the view, a request, a report).
@@ -143,6 +144,7 @@ ROOM_CALLS = {
     "log": r"strerror",  # the words for an errno that a disk operation returned
     "admit": r"crypto_generichash SHA256\w* EVP_\w+",
     "events": r"crypto_\w+",
+    "formation": r"crypto_\w+ sodium_memzero",
     "broker": r"SHA256\w* EVP_\w+",
 }
 
