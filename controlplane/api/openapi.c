@@ -113,7 +113,7 @@ static void put_responses(struct api_ctx *x, struct json_writer *w, const struct
         put_content(x, w, "application/json", r->response);
         json_end_object(w);
     }
-    if (strcmp(r->path, "/readyz") == 0) {
+    if (r->handle == api_readyz) {
         json_name(w, "503");
         json_begin_object(w);
         json_name(w, "description");

@@ -59,6 +59,8 @@ target_link_libraries(
   writ_portable PRIVATE build_id
   -L${CMAKE_SOURCE_DIR}/build/libcjson -L${CMAKE_SOURCE_DIR}/build/libcurl -L${CMAKE_SOURCE_DIR}/build/libraft/lib
   -static-libgcc -Wl,-z,relro,-z,now,--gc-sections
+  # nng starts threads for each processor of the machine, and has no setting for their number.
+  -Wl,--wrap=nni_plat_ncpu,--undefined=resources_cpus,--defsym=__wrap_nni_plat_ncpu=resources_cpus
   -Wl,--start-group ${linked}
   -l:libraft.a -l:libuv_a.a -l:libnng.a -l:libmbedtls.a -l:libmbedx509.a -l:libmbedcrypto.a
   -l:libsqlite3.a -l:libcjson.a -l:libcurl.a -l:libsodium.a -l:libpcre2-8.a -l:libyaml.a

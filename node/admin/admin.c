@@ -374,7 +374,8 @@ static void set_correlation(struct flight *f, const struct http_request *req)
 static bool is_probe(struct slice path)
 {
     return slice_eq_str(path, "/healthz") || slice_eq_str(path, "/readyz") ||
-           slice_eq_str(path, "/metrics") || slice_eq_str(path, "/v1/status");
+           slice_eq_str(path, "/syncz") || slice_eq_str(path, "/metrics") ||
+           slice_eq_str(path, "/v1/status");
 }
 
 struct flight *flight_new(struct admin *a, struct slice method, struct slice path)

@@ -22,6 +22,7 @@ struct admin_hooks {
     void *arg;
     void (*status)(void *arg, struct bytes *out);  /* the status object */
     void (*reasons)(void *arg, struct bytes *out); /* why not ready; empty if ready */
+    void (*rollout)(void *arg, struct bytes *out); /* why not in sync; empty if it is */
     void (*note)(void *arg, char out[IDENTITY_NOTE_BYTES]);
     void (*metrics)(void *arg, struct bytes *out);
     /* Checks for a bearer token from an external issuer, and sets *c to its owner. */

@@ -18,6 +18,14 @@ int answer_readiness(struct ask *a, struct err *err)
     return 0;
 }
 
+int answer_sync(struct ask *a, struct err *err)
+{
+    const struct admin_hooks *hooks = &a->config->hooks;
+    (void)err;
+    hooks->rollout(hooks->arg, &a->reply->body);
+    return 0;
+}
+
 /* On the data thread. */
 static void with_metrics(void *arg, struct slice text)
 {

@@ -4,7 +4,9 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "identity/discovery.h"
 #include "identity/join.h"
+#include "identity/secret_file.h"
 
 #include <fcntl.h>
 #include <sodium.h>
@@ -63,6 +65,8 @@ static int begin_alone(const struct identity_wants *c, const struct folder *f,
     base64url_get(slice_str(f->token), b->secret, sizeof b->secret, &n);
     if (*f->cluster_id)
         snprintf(b->identity.cluster_id, sizeof b->identity.cluster_id, "%s", f->cluster_id);
+    else if (c->admin_token_file && *c->admin_token_file)
+        return secret_file_admin_token(c->admin_token_file, b->secret, err);
     return 0;
 }
 
@@ -83,14 +87,19 @@ static void add_self(const struct identity_wants *c, const struct folder *f,
 static int join(const struct identity_wants *c, struct folder *f, struct link_bundle *b,
                 struct cluster_peers *peers, bool (*stopped)(void *arg), void *arg, struct err *err)
 {
+    char token[256];
+    bool from_file = c->join_token_file && *c->join_token_file;
     struct join_target to = {.urls = c->join,
-                             .token = c->join_token,
+                             .token = from_file ? token : c->join_token,
                              .node_id = (int32_t)c->node,
                              .peer_address =
                                  *c->peer_advertise ? c->peer_advertise : c->peer_listen,
                              .stopped = stopped,
                              .arg = arg};
-    int rc = join_cluster(&to, folder_raft_id(f), b, peers, err);
+    int rc = from_file ? secret_file_line(c->join_token_file, token, sizeof token, err) : 0;
+    if (!rc)
+        rc = join_cluster(&to, folder_raft_id(f), b, peers, err);
+    sodium_memzero(token, sizeof token);
     if (rc) {
         folder_undo(f);
         if (stopped(arg))
@@ -104,6 +113,23 @@ static int join(const struct identity_wants *c, struct folder *f, struct link_bu
     if (!rc)
         rc = cluster_file_store(f->dir_fd, b, err);
     return rc ? rc : folder_set_node(f, b->identity.node_id, err);
+}
+
+static int discover(const struct identity_wants *c, const struct folder *f, struct link_bundle *b,
+                    struct cluster_peers *peers, bool (*stopped)(void *arg), void *arg,
+                    struct err *err)
+{
+    const struct discovery_search search = {.dir_fd = f->dir_fd,
+                                            .incarnation = folder_raft_id(f),
+                                            .admin_token_file = c->admin_token_file,
+                                            .stopped = stopped,
+                                            .arg = arg};
+    int rc = discovery_find(c->discovery, &search, b, peers, err);
+    if (!rc && peers->n)
+        add_self(c, f, b, peers);
+    if (!rc)
+        rc = peers_file_store(f->dir_fd, peers, err);
+    return rc ? rc : cluster_file_store(f->dir_fd, b, err);
 }
 
 static int set_token(struct folder *f, const struct link_bundle *b, struct err *err)
@@ -248,6 +274,8 @@ int identity_open(const struct identity_wants *c, struct folder *folder, struct 
         rc = join(c, folder, bundle, peers, stopped, arg, err);
     else if (found)
         rc = check_alone(c, bundle, peers, err);
+    else if (c->discovery && !*folder->cluster_id)
+        rc = discover(c, folder, bundle, peers, stopped, arg, err);
     else if (!(rc = check_may_begin(c, folder, peers, err)) &&
              !(rc = begin_alone(c, folder, bundle, err)) &&
              !(rc = cluster_file_store(folder->dir_fd, bundle, err)))
@@ -261,6 +289,8 @@ int identity_open(const struct identity_wants *c, struct folder *folder, struct 
                      c->cluster_id, bundle->identity.cluster_id);
     if (!rc)
         rc = folder_check_cluster(folder, bundle->identity.cluster_id, err);
+    if (!rc && c->discovery)
+        discovery_entered(c->discovery, folder->dir_fd, bundle->identity.cluster_id);
     return rc ? rc : set_token(folder, bundle, err);
 }
 

@@ -3,12 +3,15 @@
  *   DIR/cluster.json   stored by an earlier start
  *   --bundle FILE      created by `writ init`; copied into the data directory
  *   --join URL         generates keys for the cluster to sign; waits until a node responds
+ *   --cluster-nodes    forms a cluster with the named nodes, or joins theirs (discovery.h)
  *   none of them       starts a single-node cluster with its own certificate authority */
 #ifndef IDENTITY_IDENTITY_H
 #define IDENTITY_IDENTITY_H
 
 #include "disk/folder.h"
 #include "identity/cluster_file.h"
+
+struct discovery;
 
 /* Settings from the configuration. Unset strings are "". */
 struct identity_wants {
@@ -17,6 +20,8 @@ struct identity_wants {
     const char *log_name; /* name of the log file or its directory, if in the data directory */
     int64_t node;         /* 0: accept any node ID */
     bool new_cluster;
+    const char *join_token_file, *admin_token_file; /* may be NULL */
+    struct discovery *discovery;                    /* NULL: there are no named nodes */
 };
 
 /* Fills in folder, bundle and peers. The caller must close folder, even on error. stopped(arg)

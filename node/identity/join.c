@@ -16,8 +16,7 @@ enum {
     PAUSE_MS = 500,
 };
 
-/* A problem is told by its sentence. */
-static int refused(int status, struct slice answer, struct err *err)
+int join_rejected(int status, struct slice answer, struct err *err)
 {
     enum err_code code = status >= 500   ? ERR_UNAVAILABLE
                          : status == 409 ? ERR_CONFLICT
@@ -59,16 +58,17 @@ static int fill(const struct link_token *t, struct slice text, const struct join
     return rc;
 }
 
-static int ask(struct client_target *target, const struct link_token *t,
-               const struct join_question *q, struct link_bundle *bundle,
-               struct cluster_peers *peers, struct err *err)
+static int ask(const struct join_target *to, struct client_target *target,
+               const struct link_token *t, const struct join_question *q,
+               struct link_bundle *bundle, struct cluster_peers *peers, struct err *err)
 {
     struct bytes body = {0}, answer = {0};
     int status = 0;
     join_question_write(t, q, &body);
-    int rc = client_call(target, "POST", "/v1/join", &body, &status, &answer, err);
+    int rc = to->relay ? to->relay(to->arg, &body, &status, &answer, err)
+                       : client_call(target, "POST", "/v1/join", &body, &status, &answer, err);
     if (!rc && status != 200)
-        rc = refused(status, bytes_slice(&answer), err);
+        rc = join_rejected(status, bytes_slice(&answer), err);
     if (!rc)
         rc = fill(t, bytes_slice(&answer), q, bundle, peers, err);
     bytes_free(&body);
@@ -87,7 +87,7 @@ static int ask_any(const struct join_target *to, struct client_target *target, b
     for (size_t left = client_target_count(target);; left--) {
         struct client_target one = *target;
         *one.others = 0;
-        int rc = ask(&one, t, q, bundle, peers, err);
+        int rc = ask(to, &one, t, q, bundle, peers, err);
         if (rc != ERR_UNAVAILABLE || to->stopped(to->arg))
             return rc;
         if (!quiet)
@@ -104,7 +104,7 @@ int join_cluster(const struct join_target *to, uint64_t incarnation, struct link
     struct client_target target = {0};
     struct bytes csr = {0};
     int rc = link_token_read(to->token, &t, err);
-    if (!rc)
+    if (!rc && !to->relay)
         rc = client_target_parse(&target, to->urls, err);
     /* The answer proves by the token whose it is; TLS is checked nevertheless. */
     if (!rc && getenv("WRIT_CA"))
@@ -123,8 +123,10 @@ int join_cluster(const struct join_target *to, uint64_t incarnation, struct link
     snprintf(q->peer_address, sizeof q->peer_address, "%s", to->peer_address);
     randombytes_buf(q->nonce, sizeof q->nonce);
     bundle->raft_id = incarnation;
+    if (to->relay)
+        rc = ask(to, NULL, &t, q, bundle, peers, err);
     /* Always the same question: the cluster may have said yes to it, and its answer be lost. */
-    for (bool quiet = false;; quiet = true) {
+    for (bool quiet = false; !to->relay; quiet = true) {
         rc = ask_any(to, &target, quiet, &t, q, bundle, peers, err);
         if (rc != ERR_UNAVAILABLE || to->stopped(to->arg))
             break;

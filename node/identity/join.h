@@ -56,10 +56,15 @@ struct join_target {
     const char *peer_address;
     bool (*stopped)(void *arg); /* true ends it with ERR_UNAVAILABLE */
     void *arg;
+    /* If set, it delivers the request in place of `urls`, and there is only one attempt. */
+    int (*relay)(void *arg, const struct bytes *body, int *status, struct bytes *answer,
+                 struct err *err);
 };
 /* The joining side: makes keys, asks until it has an answer, and fills the bundle. Blocks.
  * ERR_UNAVAILABLE: it was stopped. */
 int join_cluster(const struct join_target *to, uint64_t incarnation, struct link_bundle *bundle,
                  struct cluster_peers *peers, struct err *err);
+/* Turns an error response of the admin API into *err. */
+int join_rejected(int status, struct slice answer, struct err *err);
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "main/conf_events.h"
+#include "main/conf_host.h"
 #include "main/conf_key.h"
 #include "main/conf_keys.h"
 #include "main/conf_listener.h"
@@ -12,7 +13,6 @@
 #include "oidc/oidc.h"
 #include "threads/logger.h"
 
-#include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -32,6 +32,8 @@
 
 const struct conf_key conf_keys[] = {CONFIG_KEYS(AS_SECTION, AS_KEY)};
 const size_t conf_keys_n = sizeof conf_keys / sizeof *conf_keys;
+_Static_assert(sizeof conf_keys / sizeof *conf_keys <= CONFIG_ROWS_MAX,
+               "config.given is too short");
 
 static const struct conf_key *find(struct slice key)
 {
@@ -158,6 +160,7 @@ int conf_set(struct config *c, struct slice key, struct slice value, struct err 
     const struct conf_key *k = find(key);
     if (!k)
         return unknown(key, err);
+    c->given[k - conf_keys] = true;
     switch (k->type) {
     case CONFIG_LIST:
         return add_text(c, k, value, err);
@@ -196,6 +199,7 @@ void conf_defaults(struct config *c)
         int rc = conf_set(c, slice_str(k->key), slice_str(k->fallback), &err);
         ASSERT(rc == 0);
     }
+    memset(c->given, 0, sizeof c->given);
 }
 
 /* The flag at argv[i]: its key and value; returns how many arguments it took, 0 on error. */
@@ -264,22 +268,13 @@ int conf_args(struct config *c, int argc, char **argv, struct err *err)
     return 0;
 }
 
-/* As the system reads it: 0, 0.0 and 0x0 are 0.0.0.0, and getaddrinfo takes * for it. */
-bool conf_is_any_host(const char *host)
-{
-    static const uint8_t mapped[16] = {[10] = 0xff, [11] = 0xff}, none[16];
-    struct in_addr v4;
-    struct in6_addr v6;
-    if (inet_pton(AF_INET6, host, &v6) == 1)
-        return !memcmp(&v6, none, sizeof none) || !memcmp(&v6, mapped, sizeof mapped);
-    return !strcmp(host, "*") || (inet_aton(host, &v4) && v4.s_addr == 0);
-}
-
 static int check_join(const struct config *c, struct err *err)
 {
     char host[256];
     int port = 0;
-    if (!*c->join != !*c->join_token)
+    if (*c->join_token && *c->join_token_file)
+        return err_set(err, ERR_INVALID, "join-token and join-token-file: set only one");
+    if (!*c->join != !(*c->join_token || *c->join_token_file))
         return err_set(err, ERR_INVALID, "join and join-token must be set together");
     if (c->new_cluster && (*c->join || *c->bundle))
         return err_set(
@@ -496,7 +491,8 @@ static const struct {
     {check_proxies, "trusted-proxies"},
     {check_peer, "peer-listen peer-advertise"},
     {check_replica, "replica-listen replica-advertise"},
-    {check_join, "join join-token bundle new-cluster peer-listen peer-advertise"},
+    {check_join, "join join-token join-token-file bundle new-cluster peer-listen peer-advertise"},
+    {conf_check_formation, "cluster-nodes cluster-secret-file node peer-listen peer-advertise"},
 };
 
 int conf_check(const struct config *c, struct err *err)
@@ -546,14 +542,22 @@ size_t conf_examine(const char *path, struct bytes *problems, struct bytes *warn
     struct conf_problems p = {0};
     conf_defaults(&c);
     conf_load_all(&c, path, &p);
+    struct conf_host host = conf_this_host();
+    if (!p.cut && conf_complete(&c, &host, &err)) {
+        bytes_printf(&p.text, "%s\n", err.msg);
+        p.n++;
+        p.cut = true;
+    }
     for (size_t i = 0; i < sizeof checks / sizeof *checks && !p.cut; i++) {
         if (any_refused(&p, checks[i].keys) || !checks[i].holds(&c, &err))
             continue;
         bytes_printf(&p.text, "%s: %s\n", path, err.msg);
         p.n++;
     }
-    if (!p.n)
+    if (!p.n) {
         conf_warnings(&c, warnings);
+        conf_secret_warnings(&c, warnings);
+    }
     if (!p.n && conf_keys_check(&c, warnings, &err) != 0) {
         bytes_printf(&p.text, "%s: %s\n", path, err.msg);
         p.n++;

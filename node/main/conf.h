@@ -8,13 +8,19 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-enum { CONFIG_TEXT_MAX = 1024 };
+enum { CONFIG_TEXT_MAX = 1024, CONFIG_ROWS_MAX = 256 };
 
 struct config {
     char data[CONFIG_TEXT_MAX];
     int64_t node;
     char bundle[CONFIG_TEXT_MAX], join[CONFIG_TEXT_MAX], join_token[256];
     char cluster_id[64];
+    char join_token_file[CONFIG_TEXT_MAX], admin_token_file[CONFIG_TEXT_MAX];
+    char cluster_nodes[16 * CONFIG_TEXT_MAX],
+        cluster_secret_file[CONFIG_TEXT_MAX]; /* conf_host.h */
+    char form_cluster[16], formation_listen[256], advertise_host[256];
+    int64_t initial_voters;
+    bool node_from_hostname;
     bool new_cluster;
     bool governance;
     bool governance_optional; /* governance is false then */
@@ -69,7 +75,9 @@ struct config {
     int64_t index_rate_bytes;
     int64_t ledger_rows, ledger_ms;
     int64_t stop_grace_ms;
-    bool borrowed; /* not a key: the temporary node of offline.h */
+    bool borrowed;               /* not a key: the temporary node of offline.h */
+    int64_t memory_limit_bytes;  /* not a key: of the control group; 0: none */
+    bool given[CONFIG_ROWS_MAX]; /* for each row of the table: was it set, or has it its default? */
 };
 
 void conf_defaults(struct config *c);

@@ -2,10 +2,22 @@
 
 #include "address/address.h"
 
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 
 static const char WORDS[] = "advertise, tls, certificates or login";
+
+/* As the system reads it: 0, 0.0 and 0x0 are 0.0.0.0, and getaddrinfo takes * for it. */
+bool conf_is_any_host(const char *host)
+{
+    static const uint8_t mapped[16] = {[10] = 0xff, [11] = 0xff}, none[16];
+    struct in_addr v4;
+    struct in6_addr v6;
+    if (inet_pton(AF_INET6, host, &v6) == 1)
+        return !memcmp(&v6, none, sizeof none) || !memcmp(&v6, mapped, sizeof mapped);
+    return !strcmp(host, "*") || (inet_aton(host, &v4) && v4.s_addr == 0);
+}
 
 static int parse_logins(struct slice v, unsigned *out, struct err *err)
 {
@@ -95,12 +107,15 @@ static int parse_first(struct conf_listener *l, struct slice name, struct slice 
     return parse_address(v, l->listen, err);
 }
 
-static int check_one(struct conf_listener *l, struct err *err)
+static int check_one(struct conf_listener *l, const char *own_host, struct err *err)
 {
     char host[256];
     int port;
     if (l->certificates != CERTIFICATES_NONE && !l->tls)
         return err_set(err, ERR_INVALID, "certificates need tls=on");
+    if (!*l->advertise && *own_host && address_split(l->listen, host, &port) &&
+        conf_is_any_host(host))
+        address_join(own_host, port, l->advertise, sizeof l->advertise);
     if (!*l->advertise)
         memcpy(l->advertise, l->listen, sizeof l->advertise);
     if (address_split(l->advertise, host, &port) && conf_is_any_host(host))
@@ -111,7 +126,7 @@ static int check_one(struct conf_listener *l, struct err *err)
     return 0;
 }
 
-static int parse(struct slice text, struct conf_listener *l, struct err *err)
+static int parse(struct slice text, const char *own_host, struct conf_listener *l, struct err *err)
 {
     *l = (struct conf_listener){0};
     for (bool first = true; text.n; first = false) {
@@ -129,7 +144,7 @@ static int parse(struct slice text, struct conf_listener *l, struct err *err)
             n++;
         text = slice_of(text.p + n, text.n - n);
     }
-    return check_one(l, err);
+    return check_one(l, own_host, err);
 }
 
 int conf_listeners(const struct config *c, struct conf_listener out[CONF_LISTENERS_MAX], size_t *n,
@@ -141,7 +156,7 @@ int conf_listeners(const struct config *c, struct conf_listener out[CONF_LISTENE
         if (*n == CONF_LISTENERS_MAX)
             return err_set(err, ERR_INVALID, "listener: at most %d are allowed",
                            CONF_LISTENERS_MAX);
-        int rc = parse(text, &out[*n], err);
+        int rc = parse(text, c->advertise_host, &out[*n], err);
         for (size_t i = 0; i < *n && !rc; i++)
             if (!strcmp(out[i].name, out[*n].name))
                 rc = err_set(err, ERR_INVALID, "the name is used twice");

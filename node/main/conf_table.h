@@ -20,6 +20,9 @@ KEY("node", node, NUMBER, "", 1, INT32_MAX, "1",                                
     "Node id, fixed for the life of the data directory. If set, it must match the id in the "      \
     "data directory, bundle or join token. If unset, their id is used; a node that starts a "      \
     "new cluster alone has id 1.")                                                                 \
+KEY("node-from-hostname", node_from_hostname, BOOL, "off", 0, 0, NULL,                             \
+    "If node is unset, the id is the number at the end of the host name plus 1. The pod "          \
+    "writ-0 of a StatefulSet is node 1.")                                                          \
 KEY("bundle", bundle, TEXT, "", 0, 1000, "/etc/writ/node-1.bundle",                                \
     "File created by writ init that identifies this node as one of a cluster's initial "           \
     "voters. It is read only at the first start and copied into the data directory. Without "      \
@@ -30,6 +33,11 @@ KEY("join", join, TEXT, "", 0, 1000, "http://10.0.0.1:9192",                    
     "https://, the environment variable WRIT_CA can name a CA certificate file.")                  \
 KEY("join-token", join_token, TEXT, "", 0, 255, NULL,                                              \
     "Single-use join token, as printed by writ node add.")                                         \
+KEY("join-token-file", join_token_file, TEXT, "", 0, 1000, "/run/secrets/join-token",              \
+    "File whose first line is the join token. It is read only at the first start.")                \
+KEY("admin-token-file", admin_token_file, TEXT, "", 0, 1000, "/run/secrets/admin-token",           \
+    "File with the admin token for a cluster that this node creates: 32 random bytes in "          \
+    "base64url. An existing cluster keeps its token. Empty: a token is generated.")                \
 KEY("new-cluster", new_cluster, BOOL, "off", 0, 0, NULL,                                          \
     "Allows a node with an id above 1 to start a new cluster from an empty data directory. "       \
     "Otherwise such a node refuses to start, because its disk may be unmounted or lost. Pass "     \
@@ -42,7 +50,31 @@ KEY("governance", governance, GOVERNANCE, "on", 0, 0, NULL,                     
     "Default governance, used where no Policy overrides it and read only when the cluster "        \
     "first starts. on: every topic needs a contract. optional: topics may exist without a "        \
     "contract, and existing contracts are enforced. off: contracts are not enforced.")             \
+SECTION("Forming a cluster from names")                                                            \
+KEY("cluster-nodes", cluster_nodes, LIST, "", 0, 16000, "writ-1,writ-2,writ-3",                    \
+    "The nodes in the order of their ids, as HOST or HOST:PORT of the formation listener. "        \
+    "Separate them by commas, or give a list. A node with an empty data directory joins their "    \
+    "cluster, or forms one with them if all respond and all are empty. The node's own entry "      \
+    "is found by its host name, and gives the defaults of node and advertise-host.")               \
+KEY("cluster-secret-file", cluster_secret_file, TEXT, "", 0, 1000, "/run/secrets/cluster-secret",  \
+    "File with a random secret of at least 32 characters, the same on all nodes. Whoever has "     \
+    "it can join the cluster and obtain the admin token. Changes take effect immediately.")        \
+KEY("form-cluster", form_cluster, TEXT, "on", 1, 15, NULL,                                         \
+    "off: the named nodes never form a new cluster, even if all are empty; cluster-id has "        \
+    "this effect too. restore: a new cluster keeps clients out until writ restore has "            \
+    "finished.")                                                                                   \
+KEY("initial-voters", initial_voters, NUMBER, "3", 1, 7, NULL,                                     \
+    "How many of the first named nodes are voters of a new cluster: 1, 3, 5 or 7. With fewer "     \
+    "names, the largest odd number of them.")                                                      \
+KEY("formation-listen", formation_listen, ADDRESS, "", 0, 255, "10.0.0.1:9592",                    \
+    "Address at which empty nodes reach this node. Empty: the host of peer-listen, with the "      \
+    "port of the node's entry in cluster-nodes or 9592.")                                          \
 SECTION("Listeners")                                                                               \
+KEY("advertise-host", advertise_host, TEXT, "", 0, 247, "broker-1.example.com",                    \
+    "The name at which others reach this node. With it, kafka-listen and admin-listen default "    \
+    "to all local addresses, and so do peer-listen (port 9292) and replica-listen (9392) with "    \
+    "cluster-nodes or join. These four and each listener advertise this name by default if "       \
+    "they listen on all addresses.")                                                               \
 KEY("kafka-listen", kafka_listen, LISTEN, "127.0.0.1:9092", 1, 255, NULL,                         \
     "Address for Kafka clients, without TLS or authentication. Port 0 selects a free port. "       \
     "off: clients can use only the other listeners.")                                              \
@@ -256,7 +288,8 @@ KEY("write-timeout", write_timeout_ms, DURATION, "30s", SECONDS(1), SECONDS(3600
     "A client that reads none of its buffered responses for this long is disconnected. For "       \
     "records, which are sent from files, idle-timeout applies instead.")                           \
 KEY("judge-threads", judge_threads, NUMBER, "0", 0, 64, NULL,                                      \
-    "Number of threads that verify signatures and validate schemas. 0: one per CPU.")              \
+    "Number of threads that verify signatures and validate schemas. 0: one per CPU that the "      \
+    "process may use.")                                                                            \
 SECTION("Disk")                                                                                    \
 KEY("free-space-min", free_space_min_bytes, SIZE, "256MiB", 0, INT64_MAX, NULL,                    \
     "If the data directory has less free space than this, writes fail with a retriable error "     \

@@ -40,7 +40,8 @@ void conf_help(struct bytes *out)
     prefix[HELP_COLUMN] = 0;
     bytes_add_str(out, "usage: writ serve [--config FILE] [--key value]...\n\n"
                        "Runs a node. Keys are the same in the file (key: value) and as flags; "
-                       "flags take precedence.\n");
+                       "flags take precedence.\nA key that is in neither is read from the "
+                       "environment: WRIT_LOG_LEVEL for log-level.\n");
     for (size_t i = 0; i < conf_keys_n; i++) {
         const struct conf_key *k = &conf_keys[i];
         if (k->section) {
@@ -86,6 +87,11 @@ static void markdown_introduction(enum conf_page page, struct bytes *out)
              "`writ check-config FILE` validates a file. "
              "[deploy/writ.conf.sample](../../deploy/writ.conf.sample) is a commented file with "
              "all defaults.\n\n"
+             "A key that neither a flag nor the file sets is read from the environment. The "
+             "variable is `WRIT_` and the key in upper case with underscores, such as "
+             "`WRIT_LOG_LEVEL`. The items of a list are separated by semicolons or newlines. Empty "
+             "and unknown variables are ignored. Only `writ serve` and `writ check-config` read "
+             "these variables; `writ check-config /dev/null` validates them alone.\n\n"
              "Sizes are in bytes or have a unit (`64KiB`, `1GiB`). Durations always have a unit "
              "(`500ms`, `30s`, `5m`, `7d`).\n");
     if (page == CONF_PAGE_NODE)

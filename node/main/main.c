@@ -6,6 +6,7 @@
 #include "base/version.h"
 #include "main/check.h"
 #include "main/conf.h"
+#include "main/conf_host.h"
 #include "main/init.h"
 #include "main/offline.h"
 #include "main/serve.h"
@@ -54,7 +55,9 @@ static int run_serve(int argc, char **argv)
         return print(&text);
     }
     conf_defaults(&config);
-    if (conf_args(&config, argc, argv, &err) || conf_check(&config, &err))
+    struct conf_host host = conf_this_host();
+    if (conf_args(&config, argc, argv, &err) || conf_complete(&config, &host, &err) ||
+        conf_check(&config, &err))
         return complain("serve", &err, EXIT_USAGE);
     return serve(&config);
 }
@@ -83,7 +86,8 @@ static int print_path(const char *path, bool certificate)
     struct bytes text = {0};
     struct err err;
     conf_defaults(&config);
-    if (conf_load(&config, path, &err))
+    struct conf_host host = conf_this_host();
+    if (conf_load(&config, path, &err) || conf_complete(&config, &host, &err))
         return complain("check-config", &err, EXIT_REFUSED);
     const char *value = certificate ? config.tls_certificate : config.data;
     if (*value)
@@ -101,13 +105,14 @@ static int run_check_config(int argc, char **argv)
     if (argc == 2 && !strcmp(argv[0], "--print-certificate"))
         return print_path(argv[1], true);
     if (argc != 1 || wants_help(argc, argv)) {
-        fprintf(stderr, "usage: writ check-config FILE\n"
-                        "       writ check-config --print sample|markdown\n"
-                        "       writ check-config --print-data|--print-certificate FILE\n"
-                        "Lists all errors in a configuration file; the exit code is 1 if there "
-                        "are any.\n"
-                        "--print-data and --print-certificate print the settings data and "
-                        "tls-certificate.\n");
+        fprintf(stderr,
+                "usage: writ check-config FILE\n"
+                "       writ check-config --print sample|markdown\n"
+                "       writ check-config --print-data|--print-certificate FILE\n"
+                "Lists all errors in a configuration file and the WRIT_ variables; the exit\n"
+                "code is 1 if there are any.\n"
+                "--print-data and --print-certificate print the settings data and "
+                "tls-certificate.\n");
         return argc == 1 ? 0 : EXIT_USAGE;
     }
     size_t n = conf_examine(argv[0], &problems, &warnings);

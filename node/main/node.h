@@ -36,6 +36,7 @@ struct node {
     struct config config;
     struct link_bundle *bundle; /* owned: who this node is */
     struct cluster_peers *peers;
+    struct discovery *discovery; /* NULL without cluster-nodes */
     struct folder folder;
     struct files_root root;
     struct runtime *runtime;
@@ -65,6 +66,7 @@ struct node {
     int64_t started_ms;  /* wall clock */
     uint64_t started_ns; /* monotonic */
     _Atomic bool stopping;
+    bool was_in_sync; /* API thread: rollout.h */
 };
 
 /* start.c: opens everything up to the threads of the control plane and the API. */

@@ -5,11 +5,13 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/version.h"
+#include "identity/discovery.h"
 #include "main/listeners.h"
 #include "main/log_file.h"
 #include "main/node.h"
 #include "main/observe.h"
 #include "oidc/oidc.h"
+#include "os/resources.h"
 #include "otlp/otlp.h"
 #include "threads/logger.h"
 #include "threads/thread.h"
@@ -52,6 +54,7 @@ void node_fatal(const char *why)
 static void stop(struct node *n)
 {
     struct gateway *gateway = n->events_http.gateway;
+    discovery_stop(n->discovery);
     doors_stop(n);
     if (gateway)
         gateway_stop(gateway, API_GRACE_MS);
@@ -149,6 +152,16 @@ static void log_warnings(const struct config *c)
         log_event(LOG_WARN, "main", "configuration warning",
                   LOG_S("why", slice_of(line, strcspn(line, "\n"))));
     bytes_free(&text);
+}
+
+static void log_limits(const struct config *c)
+{
+    if (c->memory_limit_bytes || resources_limits("").cpus)
+        log_event(LOG_INFO, "main", "resource limits", LOG_I("cpus", resources_cpus()),
+                  LOG_I("memory_limit", c->memory_limit_bytes), LOG_I("memory", c->memory_bytes),
+                  LOG_I("replay_memory", c->replay_memory_bytes),
+                  LOG_I("once_memory", c->once_memory_bytes),
+                  LOG_I("compaction_memory", c->compaction_memory_bytes));
 }
 
 /* Until a signal, or until the node cannot go on. */
@@ -260,6 +273,7 @@ int serve(const struct config *config)
     observe_open(n);
     if (!rc) {
         log_warnings(config);
+        log_limits(config);
         rc = node_start(n, &err);
     }
     if (!rc && !(rc = run(n, signal_fd, &err))) {

@@ -20,10 +20,13 @@
 #include "disk/descriptors.h"
 #include "identity/identity.h"
 #include "main/advertise.h"
+#include "main/conf_host.h"
 #include "main/issuer.h"
 #include "main/listeners.h"
 #include "main/log_file.h"
 #include "main/observe.h"
+#include "main/rollout.h"
+#include "os/resources.h"
 #include "otlp/otlp.h"
 #include "policy/limits.h"
 #include "recover/install.h"
@@ -229,6 +232,11 @@ static void on_reasons(void *arg, struct bytes *out)
     status_reasons(arg, out);
 }
 
+static void on_rollout(void *arg, struct bytes *out)
+{
+    rollout_reasons(arg, out);
+}
+
 static void on_note(void *arg, char out[IDENTITY_NOTE_BYTES])
 {
     status_note(arg, out);
@@ -283,7 +291,7 @@ static struct group_config groups_config_of(const struct config *c)
 
 static unsigned judge_threads(const struct config *c)
 {
-    long n = c->judge_threads ? (long)c->judge_threads : sysconf(_SC_NPROCESSORS_ONLN);
+    long n = c->judge_threads ? (long)c->judge_threads : resources_cpus();
     return n < 1 ? 1 : n > 64 ? 64 : (unsigned)n;
 }
 
@@ -559,10 +567,20 @@ static int find_identity(struct node *n, struct err *err)
     const struct config *c = &n->config;
     char log_name[256];
     log_place_name(c, log_name);
+    if (*c->cluster_nodes) {
+        struct discovery_config discovery;
+        conf_discovery(c, &discovery);
+        int rc = discovery_start(&n->discovery, &discovery, err);
+        if (rc)
+            return rc;
+    }
     struct identity_wants wants = {.data = c->data,
                                    .bundle = c->bundle,
                                    .join = c->join,
                                    .join_token = c->join_token,
+                                   .join_token_file = c->join_token_file,
+                                   .admin_token_file = c->admin_token_file,
+                                   .discovery = n->discovery,
                                    .cluster_id = c->cluster_id,
                                    .peer_listen = c->peer_listen,
                                    .peer_advertise = c->peer_advertise,
@@ -599,6 +617,7 @@ static int start_admin(struct node *n, struct err *err)
         .hooks = {.arg = n,
                   .status = on_status,
                   .reasons = on_reasons,
+                  .rollout = on_rollout,
                   .note = on_note,
                   .metrics = on_metrics,
                   .bearer = on_bearer,

@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "os/resources.h"
 #include "runtime/metrics.h"
 #include "threads/thread.h"
 #include "tlsproxy/keys.h"
@@ -217,8 +218,8 @@ static int open_doors(struct tlsproxy *f, const struct tlsproxy_config *k, struc
 
 static int start_threads(struct tlsproxy *f, struct err *err)
 {
-    long n = sysconf(_SC_NPROCESSORS_ONLN);
-    n = n < 1 ? 1 : n > TLSPROXY_CARRIERS_MAX ? TLSPROXY_CARRIERS_MAX : n;
+    long n = resources_cpus();
+    n = n > TLSPROXY_CARRIERS_MAX ? TLSPROXY_CARRIERS_MAX : n;
     int rc = 0;
     for (long i = 0; i < n && !rc; i++) {
         char name[16];

@@ -1,0 +1,179 @@
+"""Nodes that are configured by their environment form a cluster from a secret and a list of names."""
+import json
+import os
+import secrets
+import shutil
+import subprocess
+import sys
+import tempfile
+import urllib.error
+import urllib.request
+
+from node import BINARY, main, port_stem, wait
+
+PATIENCE_S = 120
+
+
+class Named:
+    """Three named nodes on loopback, and room for a fourth."""
+
+    def __init__(self):
+        self.base = tempfile.mkdtemp(prefix="writ-formation-")
+        self.stems = {n: (port_stem(), port_stem()) for n in (1, 2, 3, 4)}
+        self.process = {}
+        self.token = secrets.token_urlsafe(32)
+        self.write("token", self.token)
+        self.write("secret", secrets.token_urlsafe(32))
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, kind, value, trace):
+        for n in list(self.process):
+            self.kill(n)
+            if kind:
+                print(f"--- node {n}\n{self.log(n)[-3000:]}", file=sys.stderr)
+        shutil.rmtree(self.base)
+
+    def write(self, name, text):
+        with open(f"{self.base}/{name}.new", "w", encoding="utf-8") as f:
+            print(text, file=f)
+        os.rename(f"{self.base}/{name}.new", f"{self.base}/{name}")
+
+    def address(self, n, listener):
+        i = ("kafka", "admin", "peer", "replica", "formation").index(listener)
+        return f"127.0.0.1:{self.stems[n][i // 3]}{i % 3 + 1}"
+
+    def start(self, n, **settings):
+        settings = {"data": f"{self.base}/{n}", "node": str(n), "governance": "optional", "port": "tcp://10.0.0.1:9092",
+                    "cluster_nodes": ",".join(self.address(k, "formation") for k in (1, 2, 3)),
+                    "cluster_secret_file": f"{self.base}/secret", "admin_token_file": f"{self.base}/token",
+                    "journal_file": "2MiB", "journal_group": "1MiB",
+                    **{f"{k}_listen": self.address(n, k) for k in ("kafka", "admin", "peer", "replica", "formation")},
+                    **settings}
+        with open(f"{self.base}/{n}.log", "w", encoding="utf-8") as log:
+            self.process[n] = subprocess.Popen(
+                [BINARY, "serve"], stderr=log, env={**os.environ, **{f"WRIT_{k.upper()}": v for k, v in settings.items()}})
+
+    def kill(self, *nodes, lose=False):
+        for n in nodes:
+            process = self.process.pop(n)
+            process.kill()
+            process.wait()
+            if lose:
+                shutil.rmtree(f"{self.base}/{n}")
+
+    def log(self, n):
+        with open(f"{self.base}/{n}.log", encoding="utf-8") as f:
+            return f.read()
+
+    def waits(self, n, reason):
+        wait(lambda: reason in self.log(n), PATIENCE_S, lambda: self.log(n))
+        assert not os.path.exists(f"{self.base}/{n}/cluster.json")
+
+    def get(self, n, path):
+        request = urllib.request.Request(f"http://{self.address(n, 'admin')}{path}",
+                                         headers={"Authorization": f"Bearer {self.token}"} if "/v1/" in path else {})
+        try:
+            with urllib.request.urlopen(request, timeout=60) as response:
+                return response.status, json.load(response)
+        except urllib.error.HTTPError as e:
+            return e.code, json.load(e)
+
+    def cluster_of(self, *nodes):
+        """Waits until the nodes are in sync, and returns the ID of their one cluster."""
+        for n in nodes:
+            wait(lambda n=n: self.get(n, "/syncz")[0] == 200, PATIENCE_S, lambda n=n: self.log(n))
+        (cluster,) = {self.get(n, "/v1/cluster")[1]["cluster_id"] for n in nodes}
+        return cluster
+
+    def voters(self):
+        members = self.get(2, "/v1/status?scope=node")[1]["raft"]["members"]
+        return {m["node"]: m["raft_id"] for m in members if m["role"] == "voter"}
+
+
+def test_forms_grows_and_replaces():
+    with Named() as c:
+        c.write("other", secrets.token_urlsafe(32))
+        c.start(1)
+        c.start(2)
+        c.waits(1, "node 3 does not")
+        c.start(3, cluster_secret_file=f"{c.base}/other")
+        c.waits(1, "has a different cluster secret")
+        shutil.copy(f"{c.base}/secret", f"{c.base}/other")  # takes effect without a restart
+        first = c.cluster_of(1, 2, 3)
+        wait(lambda: sorted(c.voters()) == [1, 2, 3], PATIENCE_S)
+        before = c.voters()
+
+        c.write("stranger", secrets.token_urlsafe(32))
+        c.start(4, cluster_secret_file=f"{c.base}/stranger")
+        c.waits(4, "has a different cluster secret")
+        assert c.get(1, "/v1/cluster")[1]["nodes"]["total"] == 3
+        c.process[4].terminate()
+        c.process.pop(4).wait(PATIENCE_S)
+        c.start(4, free_space_min="1000TiB")
+        assert c.cluster_of(1, 4) == first
+        assert c.get(4, "/readyz")[0] == 503  # its disk counts as full, which /syncz ignores
+
+        c.kill(1, lose=True)
+        c.start(1, cluster_id=first)
+        assert c.cluster_of(1, 2) == first
+        wait(lambda: c.voters()[1] != before[1], PATIENCE_S, c.voters)
+        wait(lambda: "has an empty data directory and the cluster secret" in json.dumps(c.get(2, "/v1/audit?limit=1000")),
+             PATIENCE_S)
+
+
+def test_lost_volumes():
+    with Named() as c:
+        for n in (1, 2, 3):
+            c.start(n)
+        first = c.cluster_of(1, 2, 3)
+
+        c.kill(1, 2, lose=True)
+        c.start(1)
+        c.start(2)
+        for n in (1, 2):
+            c.waits(n, "run writ recover")
+        assert c.get(3, "/syncz")[0] == 200  # it stays reachable for the operator
+        c.kill(3)
+        c.waits(1, "node 3 does not")
+        c.start(3)
+        wait(lambda: c.get(3, "/syncz")[0] == 503, PATIENCE_S)
+
+        c.kill(1, 2, 3, lose=True)
+        for n in (1, 2):
+            c.start(n, form_cluster="restore")
+        c.start(3, form_cluster="off")
+        c.waits(1, "on node 3 forbids a new cluster")
+        c.kill(3)
+        c.start(3)
+        assert c.cluster_of(1, 2, 3) != first
+        wait(lambda: "being restored" in str(c.get(1, "/readyz")), PATIENCE_S)
+
+
+def test_a_join_token_from_a_file():
+    with Named() as c:
+        alone = {"cluster_nodes": "", "cluster_secret_file": ""}
+        c.start(1, **alone)
+        first = c.cluster_of(1)
+        add = [BINARY, "node", "add", "--node", "2", "--data", f"{c.base}/1"]
+        c.write("join", subprocess.run(add, check=True, capture_output=True, text=True).stdout.strip())
+        c.start(2, join=c.address(1, "admin"), join_token_file=f"{c.base}/join", **alone)
+        assert c.cluster_of(2) == first
+
+
+def test_check_config_reads_the_environment():
+    def run(*arguments, **variables):
+        return subprocess.run([BINARY, *arguments], env={**os.environ, **variables}, capture_output=True, text=True,
+                              check=False)
+    assert run("check-config", "--print-data", "/dev/null", WRIT_DATA="/d").stdout == "/d\n"
+    done = run("check-config", "/dev/null", WRIT_DATA="/d", WRIT_MEMORY="much")
+    assert done.returncode == 1 and "WRIT_MEMORY" in done.stderr, done
+    done = run("check-config", "/dev/null", WRIT_DATA="/d", WRIT_NODE="1", WRIT_CLUSTER_NODES="a",
+               WRIT_CLUSTER_SECRET_FILE="/dev/null")
+    assert done.returncode == 0 and "at least 32 characters" in done.stderr, done
+    assert run("version", WRIT_MEMORY="much").returncode == 0
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
