@@ -164,6 +164,7 @@ void queue_decoded_free(struct queue_decoded *d);
 struct queue_room {
     int64_t records, bytes;
     int64_t lent;
+    bool could_lend; /* to a take of no records */
 };
 /* Fills in the part's result. */
 void led_queue_lend(struct broker *b, struct queue_take_part *part, struct queue_room *room);

@@ -163,7 +163,7 @@ static int64_t fair_share(const struct lending *l, const struct queue_stats *sta
     int64_t there = stats->ready + l->reader.limit - least(stats->front, l->reader.limit);
     int64_t takes = 0;
     for (const struct queue_take_part *p = l->queue->takes_first; p && takes < there; p = p->next)
-        takes++;
+        takes += p->take->max_records > 0;
     return takes > 1 ? least(wanted, (there + takes - 1) / takes) : wanted;
 }
 
@@ -221,6 +221,7 @@ void led_queue_lend(struct broker *b, struct queue_take_part *part, struct queue
     struct queue_stats stats = queue_stats(q->core);
     int64_t wanted = fair_share(&l, &stats, room->records);
     int64_t locks = (q->settings.held_max > 0 ? q->settings.held_max : QUEUE_HELD) - stats.held;
+    room->could_lend |= take->max_records == 0 && locks > 0;
     while (part->records_n < least(wanted, locks)) {
         int64_t offset = queue_next(q->core);
         enum queue_read found = queue_reader_seek(b, &l.reader, offset);

@@ -85,7 +85,7 @@ void queue_take(struct broker *b, struct queue_take *take)
 {
     ASSERT(take->done && !take->pending);
     take->pending = true;
-    take->until_ms = b->now_ms + (take->wait_ms > 0 && take->max_records > 0 ? take->wait_ms : 0);
+    take->until_ms = b->now_ms + (take->wait_ms > 0 ? take->wait_ms : 0);
     take->load_until_ms = b->now_ms + QUEUE_WAIT_MS;
     take->timer.fire = take_fire;
     for (uint32_t i = 0; i < take->parts_n; i++) {
@@ -114,7 +114,7 @@ void queue_take_serve(struct broker *b, struct queue_take *take)
     for (uint32_t i = 0; i < take->parts_n; i++) {
         struct queue_take_part *part = &take->part[(first + i) % take->parts_n];
         struct led_queue *q = part->queue;
-        if (q && q->core && !q->error && room.records > 0) {
+        if (q && q->core && !q->error && (room.records > 0 || take->max_records == 0)) {
             led_queue_lend(b, part, &room);
             led_queue_mark(b, q);
         } else if (q && !q->core && overdue) {
@@ -126,7 +126,7 @@ void queue_take_serve(struct broker *b, struct queue_take *take)
     int64_t until_ms = take->until_ms;
     if (busy && !overdue) /* looks again soon, in case it is not the first of that queue */
         until_ms = earlier_ms(take->load_until_ms, b->now_ms + QUEUE_AGAIN_MS);
-    if (room.lent == 0 && !failed && b->now_ms < until_ms) {
+    if (room.lent == 0 && !room.could_lend && !failed && b->now_ms < until_ms) {
         broker_timer_set(b, &take->timer, until_ms - b->now_ms);
         return;
     }

@@ -48,7 +48,7 @@ struct queue_take {
     struct slice group;
     struct slice holder; /* a member ID, or any other name that is unique in the group */
     struct queue_settings settings;
-    int32_t max_records; /* of all parts together; 0 only creates the queues */
+    int32_t max_records; /* of all parts together; 0 only waits until there may be some */
     bool strict;         /* otherwise max_records may be exceeded to the end of a batch */
     int32_t max_bytes;   /* the first batch may exceed it */
     int32_t wait_ms;     /* for the first record; a queue that is loading may add a few seconds */
