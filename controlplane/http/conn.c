@@ -368,7 +368,7 @@ static void on_head(struct http_conn *c)
     const struct http_limits *l = &c->server->limits;
     c->close_after = !c->parser.keep_alive;
     c->head_method = slice_eq_str(c->parser.method, "HEAD");
-    c->is_get = slice_eq_str(c->parser.method, "GET");
+    c->may_wait = slice_eq_str(c->parser.method, "GET");
     c->known = false;
     c->identifying = l->identify && (c->parser.chunked || c->parser.length > l->strange_body_bytes);
     if (l->streams)
@@ -510,8 +510,8 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     if (n < 0) {
         /* A half-close while an answer is under way: it still wants the answer. A streamed
          * GET may never end, so there it counts as a disconnection. */
-        if (n == UV_EOF && is_busy(c) && !(c->stream.owner && c->is_get)) {
-            c->close_after = true;
+        if (n == UV_EOF && is_busy(c) && !(c->stream.owner && c->may_wait)) {
+            c->close_after = c->half_closed = true;
             set_reading(c, false);
             return;
         }

@@ -56,7 +56,8 @@ struct http_conn {
     char principal[HTTP_PRINCIPAL_MAX + 1]; /* "": none */
     struct bytes path;
     unsigned tag;
-    bool is_get;
+    bool may_wait;    /* the response may take indefinitely long */
+    bool half_closed; /* the client has ended its input */
     struct http_stream stream;
     size_t counted_bytes; /* in http_server.queued_bytes */
     bool marked;

@@ -28,6 +28,12 @@ void http_stream_accept(struct http_conn *c, void *owner, struct http_head *head
     p->method = p->target = p->host = SLICE_NULL;
 }
 
+bool http_stream_will_wait(struct http_conn *c)
+{
+    c->may_wait = true;
+    return !c->half_closed;
+}
+
 uint64_t http_stream_length(const struct http_conn *c)
 {
     return c->parser.length;

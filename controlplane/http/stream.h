@@ -33,6 +33,9 @@ void http_head_free(struct http_head *h);
 /* `owner` receives the hooks' calls until it ends or cuts the response. It takes *head. */
 void http_stream_accept(struct http_conn *c, void *owner, struct http_head *head);
 uint64_t http_stream_length(const struct http_conn *c); /* Content-Length; 0 if there is none */
+/* From now on the end of the client's input counts as a disconnection, as it does for a GET.
+ * Returns false if the input has ended already. */
+bool http_stream_will_wait(struct http_conn *c);
 void http_stream_read(struct http_conn *c, uint64_t max_bytes);
 void http_stream_pause(struct http_conn *c, bool paused);
 

@@ -181,6 +181,11 @@ void exchange_pause_body(struct exchange *x, bool paused)
         http_stream_pause(state_of(x)->conn, paused);
 }
 
+bool exchange_will_wait(struct exchange *x)
+{
+    return state_of(x)->conn && http_stream_will_wait(state_of(x)->conn);
+}
+
 /* ---- The response ---- */
 
 static void add_field(struct exchange_state *r, const char *name, struct slice value)

@@ -93,6 +93,10 @@ void exchange_read_body(struct exchange *x, exchange_reader *reader);
 /* No piece is delivered while reading is paused, and the client's time limit does not run. */
 void exchange_pause_body(struct exchange *x, bool paused);
 
+/* For a POST that waits: a client that closes only its sending side then counts as disconnected.
+ * Returns false if it has done so already. */
+bool exchange_will_wait(struct exchange *x);
+
 /* ---- The response ---- */
 
 /* Adds a field to the response that follows. The name must be static. */
