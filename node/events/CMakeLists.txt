@@ -6,7 +6,9 @@ writ_room(NAME events PURE
     filter.c
     item.c
     origins.c
+    queue_query.c
     read_query.c
+    receipt.c
     record_ids.c
     scan.c
     send_cloudevents.c
@@ -23,5 +25,5 @@ writ_room(NAME events PURE
     topic_schema.c
     value.c
     websocket.c
-  USES catalogue wire timer policy sign schema base
+  USES catalogue queue wire timer policy sign schema base
   LIBS libsodium)

@@ -44,20 +44,28 @@ static void add_record(struct builder *b, const struct wire_batch *batch, struct
     c->next = (struct position){wire_record_offset(batch, &r) + 1, batch->partition_leader_epoch};
 }
 
-/* Returns 0 at the end of the batch, 1 if the chunk is full before it, or an error. */
-static int add_batch(struct builder *b, const struct wire_batch *batch)
+static int open_batch(struct chunk_scratch *s, const struct wire_batch *batch,
+                      struct wire_record_iter *it)
 {
-    struct chunk_scratch *s = b->scratch;
-    struct wire_record_iter it;
-    struct wire_record r;
     struct slice plain;
     struct err err;
     if (s->codec == NULL && wire_batch_codec(batch) != WIRE_CODEC_NONE)
         s->codec = wire_codec_scratch_new();
     int rc = wire_batch_records(batch, BATCH_PLAIN_MAX_BYTES, s->codec, &s->plain, &plain, &err);
+    if (rc == 0)
+        wire_record_iter_init(it, plain, batch, false);
+    return rc;
+}
+
+/* Returns 0 at the end of the batch, 1 if the chunk is full before it, or an error. */
+static int add_batch(struct builder *b, const struct wire_batch *batch)
+{
+    struct wire_record_iter it;
+    struct wire_record r;
+    struct err err;
+    int rc = open_batch(b->scratch, batch, &it);
     if (rc != 0)
         return rc;
-    wire_record_iter_init(&it, plain, batch, false);
     while ((rc = wire_record_next(&it, &r, &err)) == 1 && !is_full(b))
         if (wire_record_offset(batch, &r) >= b->chunk->next.offset)
             add_record(b, batch, r);
@@ -103,6 +111,53 @@ struct chunk *chunk_new(const struct wire_fetch_response_partition *got, struct 
         return c;
     chunk_free(c);
     return NULL;
+}
+
+/* Returns 0 or an error. *loan is the first one that may have further records. */
+static int add_lent(struct builder *b, const struct wire_batch *batch,
+                    const struct wire_share_acquired **loan, const struct wire_share_acquired *end)
+{
+    struct wire_record_iter it;
+    struct wire_record r;
+    struct err err;
+    int rc = open_batch(b->scratch, batch, &it);
+    if (rc != 0)
+        return rc;
+    while (*loan < end && (rc = wire_record_next(&it, &r, &err)) == 1) {
+        int64_t offset = wire_record_offset(batch, &r);
+        while (*loan < end && (*loan)->last_offset < offset)
+            ++*loan;
+        if (*loan == end || offset < (*loan)->first_offset || offset < b->chunk->next.offset)
+            continue;
+        add_record(b, batch, r);
+        b->chunk->record[b->chunk->n - 1].deliveries = (*loan)->delivery_count;
+    }
+    return rc < 0 ? rc : 0;
+}
+
+struct chunk *chunk_of_loans(const struct wire_share_fetch_response_partition *got,
+                             struct chunk_scratch *scratch)
+{
+    struct chunk *c = MEM_NEW(struct chunk);
+    struct builder b = {.chunk = c, .scratch = scratch};
+    const struct wire_share_acquired *loan = got->acquired_records;
+    const struct wire_share_acquired *end = loan + got->acquired_records_n;
+    struct slice rest = got->records;
+    struct wire_batch batch;
+    struct err err;
+    int64_t last = -1;
+    c->partition = got->partition_index;
+    arena_init(&c->arena, 0);
+    while (wire_batch_parse(rest, &batch, &err) == 0) {
+        rest = slice_of(rest.p + batch.bytes.n, rest.n - batch.bytes.n);
+        last = wire_batch_last_offset(&batch);
+        if (!(batch.attributes & WIRE_BATCH_CONTROL) && batch.records_count > 0)
+            c->unreadable |= add_lent(&b, &batch, &loan, end) != 0;
+    }
+    c->unreadable |= rest.n > 0 || last < end[-1].last_offset;
+    if (scratch->plain.cap > SCRATCH_KEPT_BYTES)
+        bytes_free(&scratch->plain);
+    return c;
 }
 
 void chunk_free(struct chunk *c)

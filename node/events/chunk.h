@@ -15,6 +15,7 @@ struct item;
 struct chunk_record {
     int64_t offset, time_ms;
     int32_t epoch;
+    int16_t deliveries;      /* of a record from a queue: 1 the first time */
     struct wire_record wire; /* points into the chunk */
     struct item *item;       /* owned; NULL until a reader needs it */
 };
@@ -47,6 +48,10 @@ void chunk_scratch_free(struct chunk_scratch *s);
  * does not get beyond `from`. */
 struct chunk *chunk_new(const struct wire_fetch_response_partition *got, struct position from,
                         size_t max_bytes, struct chunk_scratch *scratch);
+/* Takes the records that a queue has lent. `unreadable` is set if a batch cannot be decoded, or if
+ * the batches end before the loans, of which there must be at least one. */
+struct chunk *chunk_of_loans(const struct wire_share_fetch_response_partition *got,
+                             struct chunk_scratch *scratch);
 void chunk_free(struct chunk *c);
 size_t chunk_bytes(const struct chunk *c);
 

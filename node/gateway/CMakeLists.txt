@@ -12,6 +12,11 @@ writ_room(NAME gateway
     objects_upload.c
     pool.c
     produce.c
+    queue_acknowledge.c
+    queue_decoder.c
+    queue_routes.c
+    queue_take.c
+    queue_watch.c
     read.c
     read_audit.c
   read_commits.c
@@ -33,7 +38,7 @@ writ_room(NAME gateway
     upstream.c
     websocket.c
     wslay.c
-  USES events objects admin auditstore runtime net threads quota timer wire api http address catalogue access base
+  USES events queue objects admin auditstore runtime net threads quota timer wire api http address catalogue access base
   LIBS libcrypto libsodium libuv)
 
 find_path(WSLAY_INCLUDE_DIR wslay/wslay.h REQUIRED) # the library is loaded at run time

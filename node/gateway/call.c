@@ -153,7 +153,8 @@ static void attempt(void *arg)
     }
     if (!choose_node(c))
         return;
-    bool writes = c->request.api_key == WIRE_PRODUCE || c->request.api_key == WIRE_APPEND;
+    int16_t key = c->request.api_key; /* writes wait for replicas, and would delay other requests */
+    bool writes = key == WIRE_PRODUCE || key == WIRE_APPEND || key == WIRE_QUEUE_ACKNOWLEDGE;
     enum pool_lane lane = c->request.waits ? LANE_EXCLUSIVE : writes ? LANE_PRODUCE : LANE_OTHER;
     c->attempt =
         pool_send(g->calls->pool, &c->caller, c->result.node, lane, bytes_slice(&c->frame), c);

@@ -92,6 +92,8 @@ void read_topic_update(struct read_topic *t, struct feeds *all, const struct vie
     if (t->topic == NULL)
         return;
     take_contract(t);
+    if (all == NULL)
+        return;
     if (t->feeds_n < now->partitions_n)
         t->feed = mem_realloc(t->feed, (size_t)now->partitions_n * sizeof(struct feed *));
     for (; t->feeds_n < now->partitions_n; t->feeds_n++) {

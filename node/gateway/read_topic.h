@@ -24,6 +24,7 @@ struct read_topic {
     LIST_ENTRY(read_topic) link;
 };
 
+/* If `all` is NULL, the result has only a decoder. */
 struct read_topic *read_topic_new(struct feeds *all, const struct view *v,
                                   const struct topic_id *id);
 /* Adopts the view. Cached records are dropped if the topic has changed in any way. */

@@ -1,9 +1,10 @@
 /* The parsers of HTTP readers. The input is tried as a cursor (with a correct checksum), as a
- * request for a ticket, and as lines: a record's value followed by query parameters. */
+ * request for a ticket, as a request to a queue, and as lines: a record's value followed by query
+ * parameters. */
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/crc32c.h"
-#include "events/read_query.h"
+#include "events/queue_query.h"
 #include "events/ticket.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -88,12 +89,34 @@ static void try_query(struct slice in, struct arena *a)
     arena_free(&chunk.arena);
 }
 
+static void try_queue(struct slice in, struct arena *a)
+{
+    struct slice body = take(&in, '\n');
+    struct outcome_query outcome = {.verdict = in.n % 2 ? QUEUE_RENEW : QUEUE_RELEASE};
+    struct take_query q = {0};
+    struct err err;
+    while (in.n > 0) {
+        struct slice line = take(&in, '\n'), name = take(&line, '=');
+        if (take_query_add(&q, name, line, 1800000000000, &err) == 0)
+            ASSERT(q.read.from != FROM_OFFSET || !slice_eq_str(name, "from"));
+        (void)outcome_query_add(&outcome, name, line, a, &err);
+    }
+    (void)outcome_query_finish(&outcome, body, a, &err);
+    for (size_t i = 0; i < outcome.receipts_n; i++) {
+        char text[RECEIPT_SIZE];
+        struct receipt again;
+        receipt_write(&outcome.receipt[i], text);
+        ASSERT(receipt_read(slice_str(text), &again) && again.offset == outcome.receipt[i].offset);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct arena a = {0};
     try_cursor(slice_of(data, size));
     try_ticket(slice_of(data, size), &a);
     try_query(slice_of(data, size), &a);
+    try_queue(slice_of(data, size), &a);
     arena_free(&a);
     return 0;
 }

@@ -1,0 +1,164 @@
+"""Queues over HTTP. Locks are long, so that only the tests decide when a record comes again."""
+import concurrent.futures
+import json
+import sys
+import tempfile
+
+from events_node import EventsCluster, EventsNode, connect
+from events_reader import apply, writ
+from pages import assert_in_order, blocks, typed
+
+from node import main, wait
+
+
+def post(n, group, action, body=None, topic="shop.jobs", **options):
+    return n.events("POST", f"/v1/topics/{topic}/queues/{group}/{action}", body, **options)
+
+
+def take(n, group, query="", **options):
+    replies = []
+
+    def is_served():
+        replies.append(post(n, group, f"take?lock=1h&{query}", **options))
+        return replies[-1].status != 503
+    wait(is_served, seen=replies)
+    assert replies[-1].status == 200, replies[-1]
+    return replies[-1].json["items"]
+
+
+def take_exactly(n, group, count, query="", **options):
+    items = []
+
+    def has_all():
+        items.extend(take(n, group, f"max={count - len(items)}&wait=5s&{query}", **options))
+        return len(items) >= count
+    wait(has_all, seen=items)
+    assert len(items) == count, items
+    return items
+
+
+def report(n, group, action, items, **options):
+    return post(n, group, action, {"receipts": [item["receipt"] for item in items]}, **options)
+
+
+def send(n, numbers, query="", topic="shop.jobs"):
+    for number in numbers:
+        reply = n.events("POST", f"/v1/topics/{topic}/records?{query}", {"n": number})
+        assert reply.status < 300, reply
+
+
+def numbers_of(items):
+    return sorted(item["value"]["n"] for item in items)
+
+
+def check_outcomes(n):
+    first, second = take_exactly(n, "a", 2)
+    assert (first["attempt"], first["topic"], numbers_of([first, second])) == (1, "shop.jobs", [0, 1])
+    assert numbers_of(take_exactly(n, "other", 4)) == [0, 1, 2, 3]
+    assert report(n, "other", "acknowledge", [first]).problem == (409, "receipt.expired")
+    assert report(n, "a", "acknowledge", [first, first]).json == {"applied": 1}
+    assert post(n, "a", f"renew?receipt={second['receipt']}&lock=2h").json == {"applied": 1, "lock_ms": 7200000}
+    partly = report(n, "a", "release", [first, second])
+    assert (partly.status, partly.json["applied"], partly.json["expired"]) == (409, 1, [first["receipt"]]), partly
+    rest = take_exactly(n, "a", 3)
+    assert sorted((item["value"]["n"], item["attempt"]) for item in rest) == [(1, 2), (2, 1), (3, 1)]
+    assert report(n, "a", "acknowledge", [second]).problem == (409, "receipt.expired")
+    assert report(n, "a", "release?delay=1h", rest).status == 200
+    assert take(n, "a", "max=10&wait=100ms") == []
+    assert report(n, "a", "acknowledge", []).json == {"applied": 0}
+    [lapsing] = post(n, "lapse", "take?lock=1s&wait=60s&raw=true").json["items"]
+    assert lapsing["value_base64"] and lapsing["offset"] == 0
+    assert sorted((item["offset"], item["attempt"]) for item in take_exactly(n, "lapse", 4)) == [(0, 2), (1, 1), (2, 1), (3, 1)]
+
+
+def check_waiting(n):
+    assert take(n, "late", "from=latest") == []
+    gone = connect(n.url())
+    gone.request("POST", "/v1/topics/shop.jobs/queues/late/take?wait=60s&lock=1h")
+    gone.close()
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        waiting = [pool.submit(take_exactly, n, "late", 1) for _ in range(8)]
+        send(n, range(10, 18))
+        items = [item for worker in waiting for item in worker.result()]
+    assert numbers_of(items) == list(range(10, 18)) and {item["attempt"] for item in items} == {1}
+
+
+def check_ordering(n):
+    assert take(n, "keyed", "from=latest&ordering=key") == []
+    send(n, [20, 21], "key=x")
+    send(n, [22], "key=y")
+    items = take_exactly(n, "keyed", 2)
+    assert numbers_of(items) == [20, 22] and take(n, "keyed", "max=10") == []
+    assert report(n, "keyed", "acknowledge", items).status == 200
+    assert numbers_of(take_exactly(n, "keyed", 1)) == [21]
+
+
+def check_errors(n):
+    for query in "max=0", "max=1001", "max=1&max=2", "lock=0", "lock=13h", "wait=61s", "from=7", "ordering=yes", "limit=1":
+        assert post(n, "a", "take?" + query).status == 400, query
+    for body in None, "[]", {}, {"receipts": ["x"]}, {"receipts": [1]}, {"receipts": [], "delay": "1s"}:
+        assert post(n, "a", "acknowledge", body).status == 400, body
+    assert post(n, "a", "acknowledge?receipt=" + "0" * 24 + ".99.0").problem == (409, "receipt.expired")
+    assert post(n, "g" * 256, "take").problem == (400, "group.invalid")
+    assert post(n, "a", "take", topic="shop.none").problem == (404, "topic.unknown")
+    cursor = n.events("GET", "/v1/topics/shop.jobs/records?limit=1").json["next"]
+    assert n.events("POST", "/v1/topics/shop.jobs/commits", {"group": "classic", "cursor": cursor}).status == 200
+    assert post(n, "classic", "take").problem == (409, "group.active")
+
+
+def test_one_node():
+    with EventsNode() as n:
+        n.make_topic("shop.jobs", value={"format": "json", "schema": {"type": "object"}})
+        send(n, range(4))
+        for check in check_outcomes, check_waiting, check_ordering, check_errors:
+            check(n)
+        with tempfile.TemporaryDirectory() as directory:
+            server = f"export WRIT_SERVER={n.status['admin'][0]} WRIT_TOKEN={n.status['token']} WRIT_EVENTS={n.url()}\n"
+            told = typed(server + "".join(blocks("docs/how-to/queue-over-http.md", "sh")), directory)
+        assert_in_order(('{"attempt":1,"value":{"to":"ada@example.com"}}', '{"applied":1}', '"lock_ms":600000', '{"applied":1}',
+                         '{"applied":1}', '{"value":{"to":"nobody"}', "not an address", '\n{"to":"nobody"}'), told)
+
+
+def test_permissions():
+    with EventsNode() as n:
+        n.make_topic("shop.jobs")
+        apply(n, "{kind: Grant, name: w, principals: [anonymous], role: consumer, topics: [shop.jobs], groups: [mine]}\n---\n"
+              "{kind: Grant, name: admins, principals: [boss], role: administrator}")
+        n.make_topic("shop.secret", writers=["boss"])
+        writ(n, "access", "on")
+        assert take(n, "mine") == []
+        receipt = "?receipt=" + "0" * 24 + ".0.0"
+        for action in "take", "acknowledge" + receipt, "reject" + receipt:
+            assert post(n, "theirs", action).status in (401, 403), action
+            assert post(n, "mine", action, topic="shop.secret").status in (401, 403), action
+
+
+def test_cluster():
+    """Each request goes to another node, and one of them is killed."""
+    with EventsCluster() as c:
+        c.make_topic("shop.jobs", partitions=6, value={"format": "json", "schema": {"type": "object"}})
+        for number in range(30):
+            send(c, [number], f"partition={number % 6}")
+        confirmed, seen = set(), set()
+
+        def work(nodes, goal):
+            nodes.append(nodes.pop(0))
+            items = take(c, "a", "max=4&wait=1s", at=nodes[0])
+            assert len(items) <= 4 and not confirmed & set(numbers_of(items)), (items, confirmed)
+            seen.update(numbers_of(items))
+            for item in items:
+                reply = report(c, "a", "acknowledge", [item], at=nodes[1])
+                assert reply.status in (200, 409, 503), reply
+                if reply.status == 200:
+                    confirmed.add(item["value"]["n"])
+            return len(seen) >= goal
+        nodes = [1, 2, 3]
+        wait(lambda: work(nodes, 12), seen=seen)
+        c.call("kill", "2")
+        nodes.remove(2)
+        wait(lambda: work(nodes, 30), seen=seen)
+        assert seen == set(range(30)) and confirmed, json.dumps(sorted(seen))
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
