@@ -26,10 +26,13 @@ static const size_t sort_value[] = {ACTIVITY_RECORDS, ACTIVITY_BYTES, REJECTED_H
 struct scan {
     const struct api_ctx *asker;
     int64_t now_ms;
+    struct slice first, last; /* the topics of interest; empty: all */
 };
 
 static bool fill_row(const struct scan *s, const struct flow *f, int64_t number[ROW_NUMBERS])
 {
+    if (s->last.n && (slice_cmp(f->id.topic, s->first) < 0 || slice_cmp(f->id.topic, s->last) > 0))
+        return false;
     if (f->id.kind == FLOW_PRODUCER && f->history) {
         int64_t minute = s->now_ms / FLOW_MINUTE_MS;
         activity_add_rates(f, s->now_ms, number + 1);
@@ -66,8 +69,10 @@ static void scan_flows(const void *arg, const struct flows *table, struct bytes 
 
 struct query {
     struct listing listing;
-    struct slice team, mode;
+    struct slice team, mode; /* valid only until the nodes are asked */
     bool derived;
+    struct item *item; /* the topics that match, in the order of their names */
+    size_t n;
 };
 
 struct item {
@@ -94,7 +99,6 @@ static bool matches(const struct query *q, const struct item *item)
             (listing_finds(l, t->contract->type) || listing_finds(l, t->contract->description)));
 }
 
-/* Returns the number of matching topics, which are in the order of their names. */
 static size_t find_topics(struct api_ctx *x, const struct query *q, struct item *item)
 {
     bool sees_all = api_sees_all_topics(x);
@@ -113,41 +117,67 @@ static int64_t number_at(const uint8_t *row, size_t i)
     return (int64_t)be64_get(row + FLOW_TOPIC_ID_BYTES + 8 * i);
 }
 
-/* A group's previous coordinator still has an old measurement, so only the newest one counts. */
-static void add_row(const struct map *topics, struct map *groups, uint8_t *row)
+/* A hash table for keys whose first and last 8 bytes are random already. */
+struct table {
+    struct slot {
+        const uint8_t *key;
+        struct item *item;
+    } * slot;
+    size_t size, key_bytes;
+};
+
+static struct table table_new(struct arena *a, size_t most, size_t key_bytes)
 {
-    struct item *item = map_get(topics, slice_of(row, FLOW_TOPIC_ID_BYTES));
+    return (struct table){arena_zalloc(a, 2 * most + 1, sizeof(struct slot)), 2 * most + 1,
+                          key_bytes};
+}
+
+/* The slot that has the key, or the empty one in which it belongs. */
+static struct slot *table_slot(const struct table *t, const uint8_t *key)
+{
+    size_t i = (be64_get(key) ^ be64_get(key + t->key_bytes - 8)) % t->size;
+    while (t->slot[i].key && memcmp(t->slot[i].key, key, t->key_bytes) != 0)
+        i = i + 1 < t->size ? i + 1 : 0;
+    return &t->slot[i];
+}
+
+/* A group's previous coordinator still has an old measurement, so only the newest one counts. */
+static void add_row(const struct table *topics, const struct table *groups, const uint8_t *row)
+{
+    struct item *item = table_slot(topics, row)->item;
     if (item && number_at(row, 0) == 0) {
         for (size_t i = 0; i <= REJECTED_HOUR; i++)
             item->value[i] = activity_sum(item->value[i], number_at(row, 1 + i));
     } else if (item) {
-        const uint8_t *other = map_get(groups, slice_of(row, ROW_KEY_BYTES));
-        if (!other || number_at(other, 1) < number_at(row, 1))
-            map_put(groups, slice_of(row, ROW_KEY_BYTES), row);
+        struct slot *s = table_slot(groups, row);
+        if (!s->key || number_at(s->key, 1) < number_at(row, 1))
+            *s = (struct slot){row, item};
     }
 }
 
-static void add_activity(struct item *item, size_t n, const struct api_part *part, size_t parts_n)
+static void add_activity(struct arena *a, struct item *item, size_t n, const struct api_part *part,
+                         size_t parts_n)
 {
-    struct map topics, groups;
-    struct map_iter it = {0};
-    map_init(&topics, 0); /* the nodes generate the IDs */
-    map_init(&groups, 0);
+    size_t rows_n = 0;
+    for (size_t i = 0; i < parts_n; i++)
+        rows_n += part[i].body.n / ROW_BYTES;
+    struct table topics = table_new(a, n, FLOW_TOPIC_ID_BYTES),
+                 groups = table_new(a, rows_n, ROW_KEY_BYTES);
     for (size_t i = 0; i < n; i++)
-        map_put(&topics, slice_of(item[i].topic->id.bytes, FLOW_TOPIC_ID_BYTES), &item[i]);
+        *table_slot(&topics, item[i].topic->id.bytes) =
+            (struct slot){item[i].topic->id.bytes, &item[i]};
     for (size_t i = 0; i < parts_n; i++)
         for (size_t at = 0; part[i].status == 200 && at + ROW_BYTES <= part[i].body.n;
              at += ROW_BYTES)
             add_row(&topics, &groups, part[i].body.p + at);
-    while (map_next(&groups, &it)) {
-        struct item *of = map_get(&topics, slice_of(it.value, FLOW_TOPIC_ID_BYTES));
-        of->groups++;
+    for (const struct slot *s = groups.slot; s < groups.slot + groups.size; s++) {
+        if (!s->key)
+            continue;
+        s->item->groups++;
         for (size_t i = 0; i < 2; i++)
-            if (number_at(it.value, 2 + i) > of->value[LAG + i])
-                of->value[LAG + i] = number_at(it.value, 2 + i);
+            if (number_at(s->key, 2 + i) > s->item->value[LAG + i])
+                s->item->value[LAG + i] = number_at(s->key, 2 + i);
     }
-    map_free(&topics);
-    map_free(&groups);
 }
 
 /* Equal items stay in the order of their names, and unknown values come last. */
@@ -208,45 +238,77 @@ static void put_item(struct json_writer *w, const struct item *item)
     json_end_object(w);
 }
 
+static size_t page_start(const struct query *q)
+{
+    return q->listing.skip < q->n ? q->listing.skip : q->n;
+}
+
+static size_t page_size(const struct query *q)
+{
+    size_t left = q->n - page_start(q);
+    return left < q->listing.limit ? left : q->listing.limit;
+}
+
+/* The items whose numbers are needed. In the order of names, those of the page are enough. */
+static struct item *needed_items(const struct query *q, size_t *n)
+{
+    *n = q->listing.sort == SORT_NAME ? page_size(q) : q->n;
+    if (q->listing.sort != SORT_NAME)
+        return q->item;
+    return q->item + (q->listing.descending ? q->n - page_start(q) - *n : page_start(q));
+}
+
 static void on_rows(struct api_ctx *x, struct api_pending *p, const struct api_part *part,
                     size_t parts_n)
 {
     const struct query *q = p->state;
-    const struct listing *l = &q->listing;
-    struct item *item = arena_alloc(x->arena, (x->view->topics_n + 1) * sizeof *item);
     struct json_writer w;
-    size_t n = find_topics(x, q, item);
-    size_t from = l->skip < n ? l->skip : n, to = n - from < l->limit ? n : from + l->limit;
-    if (l->sort == SORT_NAME) /* only the page needs its numbers */
-        add_activity(item + (l->descending ? n - to : from), to - from, part, parts_n);
-    else
-        add_activity(item, n, part, parts_n);
-    const struct rank *rank = sort_items(x, l, item, n);
+    size_t n;
+    struct item *needed = needed_items(q, &n);
+    add_activity(x->arena, needed, n, part, parts_n);
+    const struct rank *page = sort_items(x, &q->listing, q->item, q->n) + page_start(q);
     api_begin_list(x, &w);
-    for (size_t i = from; i < to; i++)
-        put_item(&w, rank[i].item);
-    listing_end(l, &w, n, part, parts_n);
+    for (size_t i = 0; i < page_size(q); i++)
+        put_item(&w, page[i].item);
+    listing_end(&q->listing, &w, q->n, part, parts_n);
+}
+
+static void ask_for_rows(struct api_ctx *x, struct api_pending *p)
+{
+    struct scan *s = arena_alloc(&p->arena, sizeof *s);
+    *s = (struct scan){.asker = api_keep_asker(x, p),
+                       .now_ms = x->call->now_ms,
+                       .first = arena_copy(&p->arena, api_query(x, "first")),
+                       .last = arena_copy(&p->arena, api_query(x, "last"))};
+    p->question.scan = scan_flows;
+    p->question.scan_arg = s;
+    activity_ask_scan(x, p);
 }
 
 void api_list_topic_activity(struct api_ctx *x)
 {
     struct api_pending *p = api_pending_new(x);
     if (activity_is_part(x)) {
-        struct scan *s = arena_alloc(&p->arena, sizeof *s);
-        *s = (struct scan){api_keep_asker(x, p), x->call->now_ms};
-        p->question.scan = scan_flows;
-        p->question.scan_arg = s;
-        activity_ask_scan(x, p);
+        ask_for_rows(x, p);
         return;
     }
     struct query *q = p->state = arena_alloc(&p->arena, sizeof *q);
-    *q = (struct query){.team = arena_copy(&p->arena, api_query(x, "team")),
-                        .mode = arena_copy(&p->arena, api_query(x, "mode")),
+    *q = (struct query){.team = api_query(x, "team"),
+                        .mode = api_query(x, "mode"),
                         .derived = !slice_eq_str(api_query(x, "derived"), "false")};
     if (!listing_read(x, sorts, SORT_TEXTS, &p->arena, &q->listing)) {
         api_pending_free(p);
         return;
     }
+    p->question.view = view_ref(x->view); /* the items point into it */
+    q->item = arena_alloc(&p->arena, (x->view->topics_n + 1) * sizeof *q->item);
+    q->n = find_topics(x, q, q->item);
+    size_t n;
+    const struct item *needed = needed_items(q, &n);
+    const char *range =
+        n == 0 ? "first=-&last=-"
+               : arena_printf(x->arena, "first=%.*s&last=%.*s", SLICE_FMT(needed[0].topic->name),
+                              SLICE_FMT(needed[n - 1].topic->name));
     p->on_gathered = on_rows;
-    api_gather_all(x, p, x->call->path, SLICE_NULL);
+    api_gather_all(x, p, x->call->path, slice_str(range));
 }

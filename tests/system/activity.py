@@ -1,13 +1,16 @@
 """The lists and curves under /v1/activity, and operations, on three nodes."""
 import contextlib
+import ssl
 import sys
 from collections.abc import Callable
 from typing import Any
 
-from events_node import EventsCluster
+from events_node import EventsCluster, bearer, connect, request
 from events_reader import all_pages, writ
 from kafka import KafkaConsumer, TopicPartition
 from kafka.structs import OffsetAndMetadata
+from key_files import company
+from local_commands import pair
 
 from node import main, wait
 
@@ -47,8 +50,7 @@ def names(c: Any, path: str, token: str = "") -> list[str]:
         page = get(c, f"{path}&limit=2&cursor={cursor}", token)
         found += [item["name"] for item in page["items"]]
         cursor = page["next"]
-    assert page["total"] == len(found), (page, found)
-    return found
+    return found if page["total"] == len(found) else [f"total {page['total']}", *found]
 
 
 def send(c: Any, topic: str, records: list[Any], status: int = 200) -> None:
@@ -67,14 +69,14 @@ def check_lists(c: Any) -> None:
         commit(c, group, "shop.orders", offset + 1)
     commit(c, "hidden", "shop.orders", 0)
     wait(lambda: all(g["lag"] for g in get(c, "/groups")["items"]))
-    assert names(c, "/groups?sort=lag") == ["hidden", *by_lag]
-    assert names(c, "/groups?sort=lag&order=asc&search=SHOP.") == by_lag[::-1]
-    assert names(c, "/groups?search=.g") == sorted(by_lag) == names(c, "/groups?search=.g&order=desc")[::-1]
-    assert get(c, "/groups?sort=lag&limit=1")["items"][0]["lag"] == 20 and names(c, "/groups?state=stable") == []
+    wait(lambda: names(c, "/groups?sort=lag") == ["hidden", *by_lag])
+    wait(lambda: names(c, "/groups?sort=lag&order=asc&search=SHOP.") == by_lag[::-1])
+    wait(lambda: names(c, "/groups?search=.g") == sorted(by_lag) == names(c, "/groups?search=.g&order=desc")[::-1])
+    wait(lambda: get(c, "/groups?sort=lag&limit=1")["items"][0]["lag"] == 20 and names(c, "/groups?state=stable") == [])
 
     wait(lambda: get(c, "/topics?search=orders")["items"][0]["groups"] == GROUPS + 1)
-    orders = get(c, "/topics?sort=lag")["items"][0]
-    assert (orders["name"], orders["team"], orders["lag"], orders["rejected_last_hour"]) == ("shop.orders", "shop", 20, 0), orders
+    orders = awaited(lambda: (first := get(c, "/topics?sort=lag")["items"][0])["lag"] == 20 and first)
+    assert (orders["name"], orders["team"], orders["rejected_last_hour"]) == ("shop.orders", "shop", 0), orders
     assert names(c, "/topics?derived=false") == ["shop.held", "shop.orders", "shop.strict"]
     assert names(c, "/topics?order=desc&search=held") == ["shop.held.quarantine", "shop.held"]
     assert names(c, "/topics?search=checkOUT") == names(c, "/topics?sort=rejected&mode=enforce")[:1] == ["shop.strict"]
@@ -86,12 +88,12 @@ def check_lists(c: Any) -> None:
     curves = get(c, "?topic=shop.strict&topic=shop.orders&topic=absent&topic=absent")["items"]
     assert [(s["name"], sum(s["records"]), sum(s["rejected"])) for s in curves] == [
         ("absent", 0, 0), ("shop.orders", 20, 0), ("shop.strict", 0, 1)], curves
-    assert max(lag or 0 for lag in get(c, "?group=shop.g05")["items"][0]["lag"]) == 18
+    wait(lambda: max(lag or 0 for lag in get(c, "?group=shop.g05")["items"][0]["lag"]) == 18)
     assert sum(get(c, "")["items"][0]["records"]) >= 20
 
     limited = writ(c, "token", "add", "limited", "--role", "viewer", "--prefix", "shop.o", "--prefix", "shop.g").strip()
-    assert names(c, "/topics?", limited) == ["shop.orders"] and names(c, "/groups?sort=lag", limited) == by_lag
-    assert get(c, "/topics", limited)["items"][0]["lag"] == 19
+    wait(lambda: names(c, "/topics?", limited) == ["shop.orders"] and names(c, "/groups?sort=lag", limited) == by_lag)
+    wait(lambda: get(c, "/topics", limited)["items"][0]["lag"] == 19)
     whole = get(c, "", limited)["items"][0]
     assert (sum(whole["records"]), sum(whole["rejected"]), max(lag or 0 for lag in whole["lag"])) == (20, 0, 19), whole
     assert not any(get(c, "?group=hidden", limited)["items"][0]["lag"])
@@ -114,15 +116,18 @@ def check_reset(c: Any) -> None:
     preview = perform(c, path, {"to": "latest"})
     assert (preview["state"], preview["result"]["executed"]) == ("succeeded", False), preview
     assert [(p["current"], p["new"]) for p in preview["result"]["partitions"]] == [(0, 20)] and committed() == 0
-    assert call(c, "GET", "/v1/operations/" + preview["id"], token=viewer).status == 404
-    assert call(c, "POST", f"/v1/operations/{preview['id']}/cancel").json["state"] == "succeeded"
+    assert call(c, "GET", "/v1/operations/" + preview["id"], token=viewer, at=2).status == 404
+    assert call(c, "POST", f"/v1/operations/{preview['id']}/cancel", at=2).json["state"] == "succeeded"
     denied = perform(c, path, {"to": "latest", "execute": True}, viewer)
     assert denied["state"] == "failed" and "permission" in denied["error"] and committed() == 0, denied
     assert perform(c, path, {"shift": "7", "topics": ["shop.orders:0"], "execute": True})["result"]["executed"]
-    assert committed() == 7
+    wait(lambda: committed() == 7)
     wrong = perform(c, path, {"to": "--execute"})
     assert wrong["state"] == "failed" and "must be earliest" in wrong["error"] and "Usage" not in wrong["error"], wrong
     assert "no consumer group --help" in perform(c, "/v1/groups/--help/resets", {"to": "0"})["error"]
+    odd = perform(c, "/v1/groups/a%2Fb%20%25%C3%BC/resets", {"to": "3", "topics": ["shop.orders"], "execute": True})
+    assert odd["result"]["group"] == "a/b %\u00fc", odd
+    wait(lambda: names(c, "/groups?search=A%2F") == ["a/b %\u00fc"])
     for body in ({}, {"to": 1}, {"to": "a\0"}, {"to": "0", "shift": "1"}, {"to": "0", "execute": "yes"}):
         assert call(c, "POST", path, body).problem == (422, "value.invalid"), body
     assert call(c, "POST", "/v1/topics/shop.held/redrives", {}, viewer).status == 403
@@ -141,8 +146,24 @@ def check_redrive(c: Any) -> None:
     done = perform(c, path, {}, writ(c, "token", "add", "ops", "--role", "administrator").strip())
     assert (done["state"], done["done"], done["total"], done["result"]["accepted"]) == ("succeeded", 3, 3, 2), done
     assert [r["value"] for r in all_pages(c, "shop.held", from_="earliest")] == [{"a": 1}, {"a": 2}]
-    assert any(e["principal"] == "ops" and "redrive" in e["action"] for e in c.http("GET", "/v1/audit")[1]["items"])
+    wait(lambda: any(e["principal"] == "ops" and "redrive" in e["action"] for e in c.http("GET", "/v1/audit")[1]["items"]))
     assert call(c, "POST", "/v1/topics/absent/redrives", {}).status == call(c, "GET", "/v1/operations/9-0").status == 404
+
+
+def check_a_dead_node(c: Any) -> None:
+    """A reset waits for the partition that has lost its only replica, until it is canceled."""
+    c.make_topic("shop.single", replicas=1)
+    dead = c.leaders("shop.single")[0]
+    first, second = (n for n in (1, 2, 3) if n != dead)
+    ended = call(c, "POST", "/v1/groups/hidden/resets", {"to": "0"}, at=dead).headers["Location"]
+    c.call("kill", str(dead))
+    wait(lambda: c.leaders("shop.single") != [dead])
+    assert call(c, "GET", ended, at=first).status == 503
+    for path in ("", "/topics", "/groups"):
+        assert dead in call(c, "GET", "/v1/activity" + path, at=first).json["missing"]
+    waiting = call(c, "POST", "/v1/groups/hidden/resets", {"to": "0", "topics": ["shop.single"]}, at=first).headers["Location"]
+    wait(lambda: call(c, "POST", waiting + "/cancel", at=second).status == 200)
+    wait(lambda: call(c, "GET", waiting, at=first).json["state"] == "canceled")
 
 
 def test_lists_curves_and_operations() -> None:
@@ -156,6 +177,22 @@ def test_lists_curves_and_operations() -> None:
         check_lists(c)
         check_reset(c)
         check_redrive(c)
+        check_a_dead_node(c)
+
+
+def test_an_operation_reaches_other_nodes_by_tls() -> None:
+    with company(), pair() as (first, _):
+        context = ssl.create_default_context(cafile="root.crt")
+        context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+        token = bearer(first.writ("token", "add", "ops", "--role", "administrator").split()[0])
+
+        def send_by_tls(method: str, path: str, body: Any = None) -> Any:
+            with contextlib.closing(connect(first.status()["admin"], context)) as line:
+                return request(line, method, path, body, token)
+
+        path = send_by_tls("POST", "/v1/groups/g/resets", {"to": "latest", "topics": ["t"]}).headers["Location"]
+        done = awaited(lambda: (o := send_by_tls("GET", path).json)["state"] != "running" and o, 180)
+        assert done["state"] == "succeeded" and [p["new"] for p in done["result"]["partitions"]] == [1, 1], done
 
 
 if __name__ == "__main__":

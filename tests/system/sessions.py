@@ -107,7 +107,7 @@ def check_link(c: Any) -> None:
     cookie = next(iter(b.cookies.values()))
     assert Browser(c).sign_in({"link": cookie}).status == 401
     assert Browser(c).sign_in(headers=bearer("writ_operation_" + cookie)).status == 401
-    assert len(audited(c, "session.begin")) == 1
+    wait(lambda: len(audited(c, "session.begin")) == 1)
 
 
 def check_credentials(c: Any) -> None:
@@ -194,11 +194,14 @@ def test_signing_in_at_the_issuer() -> None:
                 return issuer.authorize(url, **tokens)
 
             assert "oidc" in b.send("GET", "/v1/session").json["methods"]
-            response = visit(b, access_token=issuer.token("alice"))
+            behind_proxy = {"Origin": "https://writ.example.com", "Sec-Fetch-Site": "same-origin"}
+            assert "redirect_uri=https%3A%2F%2Fwrit.example.com%2F" in b.send("POST", "/v1/session/oidc", None, behind_proxy).json["url"]
+            response = visit(b, access_token=issuer.token("alice", groups=[f"group-{i}" for i in range(500)]))
             assert other.sign_in(response).problem == (401, "issuer.state")
             assert b.sign_in({**response, "state": "x"}).problem == (401, "issuer.state")
             session = b.sign_in(response)
             assert (session.json["principal"], session.json["via"]) == ("alice", "oauth"), session
+            assert len(session.headers["Set-Cookie"]) < 1024, "browsers drop large cookies"
             assert int(session.headers["Set-Cookie"].split("Max-Age=")[1].split(";")[0]) <= 3600
             assert b.send("GET", "/v1/topics").status == 200
             assert "invalid_client" in b.sign_in(response).json["detail"], "a code works once"
