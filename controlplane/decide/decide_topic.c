@@ -191,6 +191,17 @@ static struct slice digest_cell(const struct text_part *part)
     return part->text.p ? slice_of(part->digest, DIGEST_BYTES) : SLICE_LIT("");
 }
 
+/* With this digest, the audit chain commits to the contract's text (proof/explain.c). */
+static void audit_digest(struct plan *p, struct slice name, struct slice digest)
+{
+    enum { DIGESTS_MAX = 1000 }; /* of one change, so that its entry stays small */
+    if (p->digests_n++ >= DIGESTS_MAX)
+        return;
+    bytes_printf(&p->digests, "%s\"%.*s\":\"", p->digests.n ? "," : "", SLICE_FMT(name));
+    hex_add(&p->digests, digest);
+    bytes_add_u8(&p->digests, '"');
+}
+
 /* Returns the number of its values' schema. */
 static int32_t put_topic(struct plan *p, const struct request_document *rd,
                          const struct view_topic *old, struct request_prepared *pre)
@@ -225,6 +236,7 @@ static int32_t put_topic(struct plan *p, const struct request_document *rd,
     plan_text(p, &pre->examples);
     contract_version(p, rd, old, &pre->schema, id);
     put_history(p, &r, old != NULL);
+    audit_digest(p, d->name, r.cell[TOPIC_CONTENT].b);
     topic_put_partitions(p, r.cell[TOPIC_ID].b, old, d->topic.partitions, d->topic.replicas);
     bool resized = old && (!old->contract || old->contract->replicas != d->topic.replicas);
     if (resized || (old && old->min_insync_replicas != d->topic.min_insync_replicas))

@@ -50,6 +50,7 @@ void plan_close(struct plan *p)
     bytes_free(&p->changes);
     bytes_free(&p->same);
     bytes_free(&p->impact);
+    bytes_free(&p->digests);
     bytes_free(&p->detail);
     bytes_free(&p->body);
     bytes_free(&p->waits);
@@ -424,6 +425,8 @@ static void write_detail(struct plan *p, struct bytes *out)
         bytes_printf(out, ",\"impact\":[%.*s]", SLICE_FMT(bytes_slice(&p->impact)));
     if (p->accepted.n)
         bytes_printf(out, ",\"accepted\":[\"%.*s\"]", SLICE_FMT(p->accepted));
+    if (p->digests.n)
+        bytes_printf(out, ",\"contracts\":{%.*s}", SLICE_FMT(bytes_slice(&p->digests)));
     bytes_add_slice(out, bytes_slice(&p->detail));
     write_caller(p->r, out);
     bytes_add_str(out, "}");

@@ -28,7 +28,9 @@ struct plan {
     struct topic_id topic_id;
     int32_t node_id;
     uint64_t broker_epoch;
-    struct bytes detail;   /* further members of the audit record's detail, each after a comma */
+    struct bytes detail;  /* further members of the audit record's detail, each after a comma */
+    struct bytes digests; /* members of the detail's "contracts": name and digest */
+    size_t digests_n;
     struct bytes body;     /* of the result, after its version; when it is not the plan's */
     struct assign *assign; /* where replicas lie, with those that this plan places; or NULL */
     struct {
