@@ -4,6 +4,7 @@
 #include "api/internal.h"
 #include "api/logs.h"
 #include "api/operations.h"
+#include "api/proofs.h"
 #include "api/sessions.h"
 #include "api/trace.h"
 
@@ -132,6 +133,10 @@ static const struct api_route routes[] = {
           .operation = "listTopicHistory", .tag = "topics", .status = 200,
           .response = "HistoryList",
           .summary = "List earlier versions of a contract, newest first"),
+    ROUTE("GET", "/v1/topics/{name}/statement", api_get_record_statement, READ, TOPIC,
+          .operation = "getRecordStatement", .tag = "audit", .status = 200,
+          .query = "partition record_offset scope", .response = "SignedStatement",
+          .summary = "Get a stored record and its position, signed by the cluster"),
     ROUTE("POST", "/v1/topics/{name}/explain", api_explain, DESCRIBE, TOPIC,
           .operation = "explainRecord", .tag = "topics", .status = 200, .request = "ExplainRequest",
           .response = "Explanation",
@@ -458,6 +463,14 @@ static const struct api_route routes[] = {
           .operation = "listLogs", .tag = "audit", .status = 200,
           .query = "limit position order since until level node request_id correlation_id scope",
           .response = "LogList", .summary = "List the log lines of all nodes, newest first"),
+    ROUTE("GET", "/v1/audit/statement", api_get_evidence_statement, DESCRIBE, AUDIT,
+          .operation = "getEvidenceStatement", .tag = "audit", .status = 200,
+          .query = "topic key_id time_ms", .response = "SignedStatement",
+          .summary = "Get a key, a topic's contract at a time and their audit entries, signed by "
+                     "the cluster"),
+    ROUTE("GET", "/v1/audit/key", api_get_proof_key, DESCRIBE, CLUSTER,
+          .operation = "getProofKey", .tag = "audit", .status = 200, .access = API_OPEN,
+          .response = "ProofKey", .summary = "Get the public key that verifies the cluster's proofs"),
     ROUTE("GET", "/v1/audit/verify", api_verify_audit, DESCRIBE, AUDIT,
           .operation = "verifyAudit", .tag = "audit", .status = 200,
           .response = "AuditVerification", .summary = "Check the hash chain of the audit log"),

@@ -1,5 +1,6 @@
 /* Commands for logins, permissions and the audit log. */
 #include "cli/commands.h"
+#include "cli/prove.h"
 
 static const struct cli_option access_options[] = {
     {"accept", 0, "GUARD", "override the named guard: no-administrator or unchecked-changes"},
@@ -19,6 +20,16 @@ static const struct cli_option password_options[] = {
      "one)"},
     {"iterations", 0, "N",
      "number of hash iterations for the stored password, 4096 to 16384 (default: 4096)"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option prove_options[] = {
+    {"out", 0, "FILE",
+     "where to write the proof; - is standard output (default: TOPIC-PARTITION-OFFSET.proof)"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option verify_proof_options[] = {
+    {"public", 0, "KEY",
+     "the cluster's public key as writ audit key prints it, or a file that contains it"},
     END_OF_OPTIONS,
 };
 static const struct cli_option audit_options[] = {
@@ -131,6 +142,23 @@ static const struct cli_command commands[] = {
      "FILE is verified without a node. It is either audit/audit.log from a data directory or the "
      "JSON output of writ audit.\n\n"
      "  writ audit --all -o json > audit.json && writ audit verify audit.json\n"},
+    {"audit key", "", 0, 0, NULL, true, true, cli_audit_key,
+     "print the public key that verifies the cluster's proofs",
+     "The key changes when the cluster's certificate authority is rotated. Keep the old key for "
+     "the proofs that were made with it.\n\n"
+     "  writ audit key > cluster.pub\n"},
+    {"prove", "TOPIC PARTITION OFFSET", 3, 3, prove_options, true, false, cli_prove,
+     "write a proof of who wrote a record, and under which contract",
+     "The file contains the record, its signature, the key's history, the contract and schema that "
+     "were in force, and their audit entries, signed by the cluster. You need the permissions to "
+     "read the topic and to view the audit log.\n\n"
+     "  writ prove shop.orders 0 17 --out order.proof\n"},
+    {"verify-proof", "FILE", 1, 1, verify_proof_options, false, true, cli_verify_proof,
+     "verify a proof and explain it",
+     "Says what the file proves and what it cannot prove. The command does not contact a node. The "
+     "exit code is 1 if the file was altered, was made with another key, or shows that the "
+     "record's signature is not valid.\n\n"
+     "  writ verify-proof order.proof --public cluster.pub\n"},
 };
 
 const struct cli_section cli_access = CLI_SECTION("Access", commands, NULL);

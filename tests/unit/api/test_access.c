@@ -104,6 +104,8 @@ static void test_every_route(void **state)
                           !strcmp(route[i].path, "/v1/damage");
         if (reads && privileged)
             assert_int_equal(route[i].need.operation, ACCESS_ALTER);
+        else if (!strcmp(route[i].path, "/v1/topics/{name}/statement")) /* it has a record */
+            assert_int_equal(route[i].need.operation, ACCESS_READ);
         else if (reads)
             assert_int_equal(route[i].need.operation, ACCESS_DESCRIBE);
     }

@@ -1,0 +1,132 @@
+/* The contents of the two statements of a proof. The API signs them (api/proofs.c). Each handler
+ * collects its input in the reply's body, and continues on the ledger thread. */
+#include "admin/internal.h"
+
+#include "admit/admit.h"
+#include "auditstore/auditlog.h"
+#include "base/mem.h"
+#include "broker/stored_batch.h"
+#include "catalogue/evidence.h"
+#include "proof/proof.h"
+
+enum { AUDIT_PIECE_BYTES = 1 << 20 };
+
+static struct bytes take_body(struct ask *a)
+{
+    struct bytes body = a->reply->body;
+    a->reply->body = (struct bytes){0};
+    return body;
+}
+
+static void put_record(const struct ask *a, const struct admit_cursor *c)
+{
+    struct sign_header *header = mem_zalloc((size_t)c->record.headers_count, sizeof *header);
+    struct sign_record r = {.key = c->record.key, .value = c->record.value, .headers = header};
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    struct json_writer w;
+    wire_header_iter_init(&it, &c->record);
+    while (wire_header_next(&it, &h))
+        header[r.headers_n++] = (struct sign_header){h.key, h.value};
+    json_writer_init(&w, &a->reply->body);
+    json_begin_object(&w);
+    json_member_text(&w, "topic", a->question->name);
+    json_member_int(&w, "partition", a->question->partition);
+    json_member_int(&w, "offset", a->question->first_offset);
+    proof_put_record(&w, &r, wire_record_timestamp(&c->batch, &c->record));
+    json_end_object(&w);
+    mem_free(header);
+}
+
+static int find_record(struct ask *a, struct ledger *l, struct err *err)
+{
+    struct bytes batch = take_body(a);
+    struct admit_scratch *scratch = admit_scratch_new();
+    struct admit_cursor c;
+    int64_t offset = a->question->first_offset;
+    int rc = 0;
+    (void)l;
+    if (!admit_cursor_open(&c, scratch, 0, bytes_slice(&batch)) || !wire_batch_crc_ok(&c.batch))
+        rc = err_set(err, ERR_CORRUPT, "the stored record is damaged: run writ scrub");
+    else if ((c.batch.attributes & WIRE_BATCH_CONTROL) != 0 || offset < c.batch.base_offset ||
+             offset > wire_batch_last_offset(&c.batch) ||
+             !admit_cursor_at(&c, (int32_t)(offset - c.batch.base_offset)))
+        rc = err_set(err, ERR_NOT_FOUND,
+                     "there is no record at this offset: it was compacted, quarantined or is the "
+                     "marker of a transaction");
+    else
+        put_record(a, &c);
+    admit_scratch_free(scratch);
+    bytes_free(&batch);
+    return rc;
+}
+
+static void with_broker(void *arg, struct broker *b)
+{
+    struct ask *a = arg;
+    const struct api_question *q = a->question;
+    struct err err;
+    if (b == NULL)
+        flight_drop(a->flight);
+    else if (broker_stored_batch(b, q->name, q->partition, q->first_offset, &a->reply->body, &err))
+        ask_done(a, &err);
+    else
+        ask_ledger(a, find_record);
+}
+
+void answer_record_statement(struct ask *a)
+{
+    runtime_ask_broker(a->config->runtime, with_broker, a);
+}
+
+static int read_audit(const struct ask *a, struct proof_evidence *e, uint64_t last, struct err *err)
+{
+    struct bytes piece = {0};
+    uint64_t seq = 0;
+    int rc;
+    do {
+        bytes_clear(&piece);
+        rc = auditlog_range(a->config->folder->dir_fd, seq + 1, AUDIT_PIECE_BYTES, &piece, err);
+        for (size_t at = 0; rc == 0 && at < piece.n && seq < last; seq++) {
+            struct slice line = slice_of(piece.p + at, piece.n - at);
+            line.n = (size_t)(slice_find(line, '\n') - line.p);
+            rc = proof_evidence_add(e, line, err);
+            at += line.n + 1;
+        }
+    } while (rc == 0 && piece.n > 0 && seq < last);
+    bytes_free(&piece);
+    return rc;
+}
+
+static int select_evidence(struct ask *a, struct ledger *l, struct err *err)
+{
+    const struct api_question *q = a->question;
+    const struct proof_subject subject = {q->name, q->key_id, q->since_ms};
+    struct bytes input = take_body(a);
+    struct audit_head head;
+    (void)l;
+    memcpy(&head, input.p, sizeof head);
+    struct proof_evidence *e =
+        proof_evidence_new(&subject, slice_of(input.p + sizeof head, input.n - sizeof head));
+    int rc = e != NULL ? read_audit(a, e, head.seq, err)
+                       : err_set(err, ERR_CORRUPT, "the topic's history cannot be read");
+    if (rc == 0)
+        rc = proof_evidence_write(e, &head, &a->reply->body, err);
+    proof_evidence_free(e);
+    bytes_free(&input);
+    return rc;
+}
+
+static void with_catalogue(void *arg, struct catalogue *c)
+{
+    struct ask *a = arg;
+    struct audit_head head = catalogue_audit_head(c);
+    bytes_add(&a->reply->body, &head, sizeof head);
+    catalogue_evidence(c, a->question->name, a->question->key_id, &a->reply->body);
+    ask_ledger(a, select_evidence);
+}
+
+void answer_evidence_statement(struct ask *a)
+{
+    control_call(a->control, with_catalogue, a);
+}

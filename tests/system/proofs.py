@@ -1,0 +1,120 @@
+"""writ prove and writ verify-proof (docs/how-to/prove-a-record.md)."""
+import json
+import os
+import subprocess
+import sys
+import time
+from typing import Any
+
+from cluster import Cluster
+from deleting import writ
+from governing import TEAM
+from pages import assert_in_order, blocks, typed
+from signed_groups import ORDERS, PRODUCER, apply, contract, new_key, post, signed, writ_sign
+
+import node
+
+PAGE = "docs/how-to/prove-a-record.md"
+
+
+def verify(path: str, key: str, code: int = 0) -> Any:
+    done = subprocess.run([node.BINARY, "verify-proof", path, f"--public={key}", "-o", "json"],
+                          capture_output=True, text=True, timeout=120, check=False)
+    assert done.returncode == code, done
+    return json.loads(done.stdout) if done.stdout else done.stderr
+
+
+def prove(n: Any, topic: str, offset: int, partition: int = 0, code: int = 0) -> Any:
+    """The verified proof, with each list of sentences joined."""
+    path = f"{n.base}/{topic}-{offset}.proof"
+    writ(n, "prove", topic, str(partition), str(offset), "--out", path)
+    told = verify(path, writ(n, "audit", "key").strip(), code)
+    return {**told, "proves": "\n".join(told["proves"]), "cannot_prove": "\n".join(told["cannot_prove"]), "path": path}
+
+
+def next_millisecond() -> None:
+    """The next change then has a later time than the last signature."""
+    now = time.time()
+    node.wait(lambda: time.time() > now + 0.002)
+
+
+def as_the_page_says(n: Any) -> None:
+    start = f"cd {n.base}; export WRIT_SERVER={n.me['admin']} WRIT_TOKEN={n.status['token']}\n"
+    os.environ["BASE"] = n.base  # typed() rewrites paths below /tmp
+    told = typed(start.replace(n.base, '"$BASE"') + "".join(blocks(PAGE, "sh")), n.base)
+    assert_in_order([part for line in "".join(blocks(PAGE, "text")).splitlines() for part in line.split("...")], told)
+    assert "cannot prove" not in told, told
+
+
+def after_changes(n: Any, signer: Any) -> None:
+    next_millisecond()
+    apply(n, contract(value={"format": "json", "schema": {"type": "object"}}, timestamp={"past": "7d"}))
+    single = (ORDERS, b"k", b"{}", [("note", b"\x1b[2J")])
+    post(n, (*single[:3], [*single[3], (writ_sign.SIGNATURE_HEADER, signer.sign(*single))]))
+    next_millisecond()
+    writ(n, "key", "revoke", "shop", "k1", "--reason", "laptop stolen")
+    writ(n, "delete", "producer", "shop")
+    first, second = prove(n, ORDERS, 0), prove(n, ORDERS, 1)
+    assert [(p["signed_by"], p["contract_version"]) for p in (first, second)] == [("shop/k1", 1), ("shop/k1", 2)]
+    assert "in a group of 3" in first["proves"] and "under version 2 instead" in first["cannot_prove"], first
+    assert_in_order(("revoked later", "laptop stolen", "key.add", "key.revoke", "delete", "has the digest"), second["proves"])
+    assert "Who set the header note" in second["cannot_prove"], second
+
+
+def other_records(n: Any, signer: Any) -> None:
+    apply(n, contract("shop.shadow", mode="shadow"), contract("shop.held", mode="quarantine", groups=None))
+    topic, key, _, headers = signed(signer, "shop.shadow", 1)[0]
+    post(n, (topic, key, b"[]", headers))
+    forged = prove(n, "shop.shadow", 0, code=1)
+    assert not forged["valid"] and forged["signed_by"] is None, forged
+    assert_in_order(("does not match the value", "lets invalid records pass", "does not match the schema"), forged["cannot_prove"])
+    post(n, (topic, b"", b"\x00\xff", []))
+    unsigned = prove(n, "shop.shadow", 1)
+    assert "it is not signed" in unsigned["cannot_prove"] and "2 bytes of binary" in unsigned["proves"], unsigned
+    post(n, signed(signer, "shop.held", 2)[1])
+    held = prove(n, "shop.held.quarantine", 0)
+    assert held["signed_by"] == "shop/k1" and "in the quarantine" in held["proves"], held
+
+
+def what_is_refused(n: Any) -> None:
+    assert "ends before offset 1" in writ(n, "prove", ORDERS, "0", "1", code=1)
+    assert "partitions 0 to 1" in writ(n, "prove", ORDERS, "2", "0", code=1)
+    assert "no topic" in writ(n, "prove", "shop.none", "0", "0", code=1)
+    assert "whole numbers" in writ(n, "prove", ORDERS, "0", "last", code=2)
+    assert n.http("GET", f"/v1/topics/{ORDERS}/statement", token=False)[0] == 401
+    viewer = n.http("POST", "/v1/tokens", {"name": "viewer", "role": "viewer"})[1]["token"]
+    for path in (f"/v1/topics/{ORDERS}/statement", f"/v1/audit/statement?topic={ORDERS}"):
+        assert n.http("GET", path, token=False, headers={"Authorization": f"Bearer {viewer}"})[0] == 403, path
+
+
+def test_one_node() -> None:
+    with node.Node() as n:
+        apply(n, TEAM, PRODUCER, contract())
+        signer = new_key(n)
+        post(n, signed(signer, ORDERS, 3)[0])
+        as_the_page_says(n)
+        what_is_refused(n)
+        other_records(n, signer)
+        after_changes(n, signer)
+
+
+def test_from_every_node() -> None:
+    """Every node signs with the same key, and reaches the partition's leader."""
+    with Cluster() as c:
+        node.wait(lambda: c.http("POST", "/v1/apply", {"documents": [TEAM, PRODUCER, contract(replicas=3)]})[0] == 200)
+        record = signed(new_key(c), ORDERS, 2)[1]
+        node.wait(lambda: "offset" in post(c, record))
+        key, path = writ(c, "audit", "key").strip(), f"{c.base}/proof"
+        for member in c.status["nodes"]:
+            def says(offset: str, words: str, server: str = member["admin"]) -> bool:
+                done = subprocess.run([node.BINARY, "prove", ORDERS, "0", offset, "--out", path, "--server", server],
+                                      env=dict(os.environ, WRIT_TOKEN=c.status["token"]), capture_output=True,
+                                      text=True, timeout=120, check=False)
+                return words in done.stdout + done.stderr
+            node.wait(lambda: says("0", "Wrote"))
+            assert verify(path, key)["signed_by"] == "shop/k1"
+            node.wait(lambda: says("5", "ends before offset 1"))
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])

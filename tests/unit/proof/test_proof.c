@@ -1,0 +1,188 @@
+/* Proofs that are altered, and proofs whose statements are authentic but inconsistent. */
+#include "base/codec.h"
+#include "proof/proof.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+#include <sodium.h>
+
+#define CONTRACT                                                                                   \
+    "{\"kind\":\"Topic\",\"name\":\"t\",\"team\":\"a\",\"mode\":\"enforce\",\"value\":{"           \
+    "\"format\":\"bytes\"}}"
+#define COMMON    "\"cluster_id\":\"c\",\"origin\":\"t\","
+#define SIGNED_MS INT64_C(1767225600000) /* 2026-01-01 */
+
+static const uint8_t secret[32] = {1};
+
+struct variant {
+    const char *key_members; /* each followed by a comma */
+    const char *audited;     /* the text whose digest is audited; NULL: the contract */
+    int64_t evidence_ms;     /* relative to the signature */
+};
+
+static void seal(const char *kind, struct bytes *object, struct bytes *out)
+{
+    struct bytes text = {0};
+    bytes_printf(&text, "{\"kind\":\"%s\"," COMMON "%s", kind, bytes_cstr(object) + 1);
+    proof_seal(secret, bytes_slice(&text), out);
+    bytes_free(&text);
+    bytes_free(object);
+}
+
+static void make_record(uint8_t public_key[32], struct bytes *out)
+{
+    uint8_t key[64], jti[SIGN_JTI_BYTES] = {0};
+    struct bytes signature = {0}, text = {0};
+    struct sign_record r = {
+        .topic = SLICE_LIT("t"), .key = SLICE_LIT(""), .value = SLICE_LIT("\0\xff")};
+    struct json_writer w;
+    crypto_sign_ed25519_seed_keypair(public_key, key, (uint8_t[32]){2});
+    assert_int_equal(
+        sign_make(&r, SLICE_LIT("p/k"), key, SIGNED_MS, jti, NULL, 0, &signature, NULL), 0);
+    struct sign_header h[] = {{SLICE_LIT(SIGN_HEADER_NAME), bytes_slice(&signature)},
+                              {SLICE_LIT("\x1b[2J\n- forged"), SLICE_NULL}};
+    r.headers = h;
+    r.headers_n = 2;
+    json_writer_init(&w, &text);
+    json_begin_object(&w);
+    json_member_cstr(&w, "topic", "t");
+    proof_put_record(&w, &r, SIGNED_MS);
+    json_end_object(&w);
+    seal("record", &text, out);
+    bytes_free(&signature);
+}
+
+static void add_entry(struct proof_evidence *e, struct audit_head *head, const char *detail)
+{
+    struct audit_entry entry = {.principal = SLICE_LIT("alice"),
+                                .action = SLICE_LIT("apply"),
+                                .catalogue_version = head->seq + 1,
+                                .detail_json = slice_str(detail)};
+    struct bytes line = {0};
+    audit_append(head, &entry, &line);
+    assert_int_equal(proof_evidence_add(e, bytes_slice(&line), NULL), 0);
+    assert_int_equal(proof_evidence_add(e, bytes_slice(&line), NULL), ERR_CORRUPT);
+    bytes_free(&line);
+}
+
+static struct bytes make_proof(struct variant v)
+{
+    const struct proof_subject subject = {SLICE_LIT("t"), SLICE_LIT("p/k"),
+                                          SIGNED_MS + v.evidence_ms};
+    struct bytes record = {0}, evidence = {0}, catalogue = {0}, text = {0}, file = {0};
+    struct slice audited = slice_str(v.audited ? v.audited : CONTRACT);
+    struct audit_head head = {0};
+    uint8_t public_key[32], digest[32];
+    make_record(public_key, &record);
+    bytes_printf(&catalogue, "{\"key\":{%s\"producer\":\"p\",\"public_key\":\"",
+                 v.key_members ? v.key_members : "");
+    base64url_add(&catalogue, slice_of(public_key, 32));
+    bytes_add_str(
+        &catalogue,
+        "\"},\"history\":["
+        "{\"version\":3,\"catalogue_version\":9,\"time\":\"2026-02-01T00:00:00Z\",\"contract\":{}},"
+        "{\"version\":2,\"catalogue_version\":1,\"time\":\"2025-12-01T00:00:00Z\","
+        "\"contract\":" CONTRACT "},"
+        "{\"version\":1,\"catalogue_version\":0,\"time\":\"2025-11-01T00:00:00Z\",\"contract\":{}}]"
+        "}");
+    struct proof_evidence *e = proof_evidence_new(&subject, bytes_slice(&catalogue));
+    crypto_generichash(digest, sizeof digest, audited.p, audited.n, NULL, 0);
+    bytes_add_str(&text, "{\"contracts\":{\"t\":\"");
+    hex_add(&text, slice_of(digest, sizeof digest));
+    bytes_add_str(&text, "\"}}");
+    add_entry(e, &head, bytes_cstr(&text));
+    add_entry(e, &head, "{\"kind\":\"Producer\",\"name\":\"private\"}");
+    add_entry(e, &head, "{\"kind\":\"Producer\",\"name\":\"p\"}");
+    bytes_clear(&text);
+    assert_int_equal(proof_evidence_write(e, &(struct audit_head){.seq = 4}, &text, NULL),
+                     ERR_UNAVAILABLE);
+    assert_int_equal(proof_evidence_write(e, &(struct audit_head){.seq = 3}, &text, NULL),
+                     ERR_CORRUPT);
+    assert_int_equal(proof_evidence_write(e, &head, &text, NULL), 0);
+    seal("evidence", &text, &evidence);
+    proof_join(bytes_slice(&record), bytes_slice(&evidence), &file);
+    proof_evidence_free(e);
+    bytes_free(&record);
+    bytes_free(&evidence);
+    bytes_free(&catalogue);
+    return file;
+}
+
+static int verify(struct slice file, const uint8_t cluster[32], struct proof_report *r)
+{
+    struct proof_key key;
+    proof_key_derive(cluster, &key);
+    return proof_verify(file, key.public_key, r, NULL);
+}
+
+static void test_valid(void **state)
+{
+    struct bytes file = make_proof((struct variant){0});
+    struct proof_report r;
+    (void)state;
+    assert_int_equal(verify(bytes_slice(&file), secret, &r), 0);
+    assert_true(r.holds && slice_eq_str(r.kid, "p/k") && r.contract_version == 2);
+    assert_non_null(strstr(bytes_cstr(&r.proven), "Audit entry 3"));
+    assert_non_null(strstr(bytes_cstr(&r.proven), "has the digest"));
+    assert_non_null(strstr(bytes_cstr(&r.unproven), "\\x1b[2J\\x0a- forged"));
+    assert_null(strstr(bytes_cstr(&file), "private"));
+    assert_null(strstr(bytes_cstr(&file), "\"contract\":{}"));
+    proof_report_free(&r);
+    assert_int_equal(verify(bytes_slice(&file), (uint8_t[32]){3}, &r), ERR_CORRUPT);
+    proof_report_free(&r);
+    bytes_free(&file);
+}
+
+static void test_every_byte_matters(void **state)
+{
+    struct bytes file = make_proof((struct variant){0});
+    struct proof_report r;
+    (void)state;
+    for (size_t i = 0; i + 1 < file.n; i++) {
+        file.p[i] ^= 1;
+        assert_int_not_equal(verify(bytes_slice(&file), secret, &r), 0);
+        proof_report_free(&r);
+        file.p[i] ^= 1;
+        assert_int_not_equal(verify(slice_of(file.p, i), secret, &r), 0);
+        proof_report_free(&r);
+    }
+    bytes_free(&file);
+}
+
+static void test_inconsistent_statements(void **state)
+{
+    static const struct {
+        struct variant variant;
+        int code;
+        bool holds;
+    } cases[] = {
+        {{.evidence_ms = 1}, ERR_CORRUPT, false},
+        {{.audited = "{}"}, ERR_CORRUPT, false},
+        {{.key_members = "\"revoked_at\":\"2026-01-01T00:00:00Z\","}, 0, false},
+        {{.key_members = "\"revoked_at\":\"2026-01-01T00:00:01Z\","}, 0, true},
+        {{.key_members = "\"not_before\":\"2026-01-01T00:00:01Z\","}, 0, false},
+        {{.key_members = "\"not_after\":\"2025-12-31T23:59:59Z\","}, 0, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct bytes file = make_proof(cases[i].variant);
+        struct proof_report r;
+        assert_int_equal(verify(bytes_slice(&file), secret, &r), cases[i].code);
+        if (cases[i].code == 0)
+            assert_int_equal(r.holds, cases[i].holds);
+        proof_report_free(&r);
+        bytes_free(&file);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_valid),
+        cmocka_unit_test(test_every_byte_matters),
+        cmocka_unit_test(test_inconsistent_statements),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
