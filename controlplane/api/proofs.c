@@ -131,6 +131,11 @@ void api_get_record_statement(struct api_ctx *x)
     const struct view_topic *t = api_topic_or_404(x);
     if (t == NULL)
         return;
+    if (x->caller.credential.session != 0) { /* their reads are audited, and only by the gateway */
+        api_problem(x, 403, "access.denied",
+                    "a browser session cannot make proofs: use writ prove");
+        return;
+    }
     if (t->internal) {
         api_problem(x, 403, "access.denied", "%.*s is an internal topic", SLICE_FMT(t->name));
         return;

@@ -82,6 +82,9 @@ def what_is_refused(n: Any) -> None:
     assert "no topic" in writ(n, "prove", "shop.none", "0", "0", code=1)
     assert "whole numbers" in writ(n, "prove", ORDERS, "0", "last", code=2)
     assert n.http("GET", f"/v1/topics/{ORDERS}/statement", token=False)[0] == 401
+    browser = {"X-Writ-Console": "1", "Origin": n.me["admin"]}
+    browser["Cookie"] = n.http("POST", "/v1/session", "{}", headers=browser)[2]["Set-Cookie"].split(";")[0]
+    assert "browser session" in n.http("GET", f"/v1/topics/{ORDERS}/statement", token=False, headers=browser)[1]["detail"]
     viewer = n.http("POST", "/v1/tokens", {"name": "viewer", "role": "viewer"})[1]["token"]
     for path in (f"/v1/topics/{ORDERS}/statement", f"/v1/audit/statement?topic={ORDERS}"):
         assert n.http("GET", path, token=False, headers={"Authorization": f"Bearer {viewer}"})[0] == 403, path
