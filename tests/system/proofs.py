@@ -10,7 +10,16 @@ from cluster import Cluster
 from deleting import writ
 from governing import TEAM
 from pages import assert_in_order, blocks, typed
-from signed_groups import ORDERS, PRODUCER, apply, contract, new_key, post, signed, writ_sign
+from signed_groups import (
+    ORDERS,
+    PRODUCER,
+    apply,
+    contract,
+    new_key,
+    post,
+    signed,
+    writ_sign,
+)
 
 import node
 

@@ -105,6 +105,8 @@ static const char *asked_by(struct api *api, const struct view *view, const stru
                             .controller = 1};
     if (!strcmp(r->method, "DELETE") && !strcmp(r->path, "/v1/damage"))
         call.query = SLICE_LIT("scope=node&topic=t&partition=0&accept=loses-records");
+    if (!strcmp(r->path, "/v1/audit/statement"))
+        call.query = SLICE_LIT("topic=t");
     /* These ask the node only as a step of gathering. */
     call.passed_on = strstr(r->path, "/v1/flows") || strstr(r->path, "/v1/asyncapi") ||
                      strstr(r->path, "/v1/activity") || strstr(r->path, "/v1/operations");
