@@ -37,7 +37,6 @@ struct take {
     bool responded, troubled; /* some leader has; some leader has not */
 
     struct take_result result;
-    size_t chunks_cap;
     char why[200];
 };
 
@@ -177,7 +176,7 @@ static void keep_records(struct take *t, const struct wire_share_fetch_response_
         chunk_free(c);
         return;
     }
-    MEM_ROOM(r->chunk, r->chunks_n, t->chunks_cap, 4);
+    r->chunk = mem_realloc(r->chunk, (r->chunks_n + 1) * sizeof(struct chunk *));
     r->chunk[r->chunks_n++] = c;
     r->records_n += c->n;
     t->request.max_records -= (int32_t)c->n;
