@@ -1,0 +1,51 @@
+"""Prices orders: takes them from a queue over HTTP, and sends a bill for each.
+
+A bill is sent before its order is acknowledged, so a crash can repeat it. The contract of cafe.bills removes the repeat by
+its header order-id.
+"""
+import http.client
+import json
+import os
+import random
+import sys
+import time
+import urllib.error
+import urllib.parse
+import urllib.request
+from typing import Any
+
+CENTS = {"espresso": 250, "cappuccino": 380, "tea": 290}
+QUEUE = "cafe.orders/queues/cafe.pricing"
+
+
+def post(path: str, body: Any = None, headers: dict[str, str] | None = None) -> Any:
+    node = random.choice(os.environ["WRIT_EVENTS"].split(","))
+    fields = {"Authorization": "Bearer " + os.environ["WRIT_TOKEN"], "Content-Type": "application/json", **(headers or {})}
+    request = urllib.request.Request(f"{node}/v1/topics/{path}", b"" if body is None else json.dumps(body).encode(), fields)
+    with urllib.request.urlopen(request, timeout=60) as response:
+        return json.load(response)
+
+
+def work(item: Any) -> None:
+    order = item["value"]
+    if order["item"] not in CENTS:
+        post(f"{QUEUE}/reject", {"receipts": [item["receipt"]], "reason": f"{order['item']} is not on the menu"})
+        return
+    headers = {h["name"]: h["value"] for h in item["headers"] if h["name"] == "traceparent"}
+    query = urllib.parse.urlencode({"key": order["id"], "header": f"order-id:{order['id']}"})
+    post(f"cafe.bills/records?{query}", {"order": order["id"], "cents": CENTS[order["item"]] * order["quantity"]}, headers)
+    post(f"{QUEUE}/acknowledge", {"receipts": [item["receipt"]]})
+
+
+def main() -> None:
+    while True:
+        try:
+            for item in post(f"{QUEUE}/take?wait=20s&lock=10s")["items"]:
+                work(item)
+        except (OSError, http.client.HTTPException) as error:  # the order comes again when its lock lapses
+            print(error, file=sys.stderr)
+            time.sleep(0.2)
+
+
+if __name__ == "__main__":
+    main()

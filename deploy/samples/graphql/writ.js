@@ -1,0 +1,74 @@
+// The three requests to Writ that the server needs. WRIT_EVENTS lists the nodes, separated by commas.
+import { setTimeout as sleep } from "node:timers/promises";
+import { EventSourceParserStream } from "eventsource-parser/stream";
+
+const nodes = (process.env.WRIT_EVENTS ?? "").split(",");
+const login = { Authorization: `Bearer ${process.env.WRIT_TOKEN}` };
+const ATTEMPTS = 60;
+let current = 0;
+
+/** A response that no retry will change. `problem` has its code, and for a rejection the path and the rule. */
+export class Rejected extends Error {
+  /** @param {{code: string, detail: string, path?: string, rule?: string}} problem */
+  constructor(problem) {
+    super(problem.detail);
+    this.problem = problem;
+  }
+}
+
+/**
+ * Tries the nodes in turn until one responds.
+ * @param {string} path
+ * @param {{method?: string, headers: Record<string, string>, body?: string, signal?: AbortSignal}} options
+ */
+async function request(path, options) {
+  for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+    options.signal?.throwIfAborted();
+    const headers = { ...login, ...options.headers };
+    const response = await fetch(nodes[current] + path, { ...options, headers }).catch(() => null);
+    if (response?.ok) return response;
+    if (response && response.status < 500 && response.status !== 429) throw new Rejected(await response.json());
+    await response?.body?.cancel();
+    current = (current + 1) % nodes.length;
+    await sleep(500);
+  }
+  throw new Error("no node of the cluster responds");
+}
+
+/**
+ * Stores an event. The key also identifies the request, so that a retry does not store it twice.
+ * @param {string} topic @param {string} key @param {unknown} value @param {string} traceparent
+ */
+export async function send(topic, key, value, traceparent) {
+  const headers = { "Content-Type": "application/json", "Idempotency-Key": key, traceparent };
+  const path = `/v1/topics/${topic}/records?${new URLSearchParams({ key })}`;
+  await (await request(path, { method: "POST", headers, body: JSON.stringify(value) })).text();
+}
+
+/** @param {string} topic @param {string} group @param {string} cursor */
+export async function commit(topic, group, cursor) {
+  const options = { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ group, cursor }) };
+  await (await request(`/v1/topics/${topic}/commits`, options)).text();
+}
+
+/**
+ * Yields a topic's values, each with the cursor after it. If the stream breaks, it continues at another node.
+ * @param {string} topic @param {Record<string, string>} start the query parameters @param {AbortSignal} signal
+ * @returns {AsyncGenerator<{cursor: string, value: unknown}>}
+ */
+export async function* stream(topic, start, signal) {
+  /** @type {Record<string, string>} */
+  const headers = { Accept: "text/event-stream" };
+  while (!signal.aborted) {
+    const { body } = await request(`/v1/topics/${topic}/records?${new URLSearchParams(start)}`, { headers, signal });
+    const events = body?.pipeThrough(new TextDecoderStream()).pipeThrough(new EventSourceParserStream()).getReader();
+    for (let event; (event = (await events?.read().catch(() => null))?.value); ) {
+      const data = JSON.parse(event.data);
+      if (event.event === "end" && data.status < 500) throw new Rejected(data);
+      if (event.event === "gap") throw new Rejected({ code: "gap", detail: `events were lost (${data.reason})` });
+      if (event.id) headers["Last-Event-ID"] = event.id;
+      if (event.id && !event.event) yield { cursor: event.id, value: data.value };
+    }
+    await sleep(500);
+  }
+}

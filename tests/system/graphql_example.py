@@ -1,0 +1,88 @@
+"""The example in deploy/samples/graphql, installed from npm and used as docs/how-to/graphql.md describes."""
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import urllib.parse
+
+from events_node import EventsCluster, connect, request
+from pages import assert_in_order, blocks, typed
+
+from node import BINARY, ROOT, main, wait
+
+
+def post(url, query, headers=None):
+    return request(connect(url), "POST", "/graphql", {"query": query}, headers).json
+
+
+def order(url, item, quantity, headers=None):
+    return post(url, f'mutation {{ placeOrder(item: "{item}", quantity: {quantity}) {{ order trace }} }}', headers)
+
+
+def subscribe(url, arguments):
+    query = urllib.parse.urlencode({"query": f"subscription {{ bills({arguments}) {{ order cents cursor }} }}"})
+    connection = connect(url)
+    connection.request("GET", f"/graphql?{query}", headers={"Accept": "text/event-stream"})
+    try:
+        for line in connection.getresponse():
+            if line.startswith(b"data: {"):
+                yield json.loads(line[6:])["data"]["bills"]
+    finally:
+        connection.close()
+
+
+def use(c, url):
+    bills = subscribe(url, 'name: "till"')
+    placed = order(url, "tea", 2)["data"]["placeOrder"]
+    first = next(bills)
+    assert (first["order"], first["cents"]) == (placed["order"], 580), first
+
+    traces = []
+
+    def is_traced():
+        traces[:] = [c.writ("trace", placed["trace"]).stdout]
+        return "finished it no later" in traces[0] and "committed past it at" in traces[0]
+    wait(is_traced, seen=traces)
+    assert_in_order(("cafe.orders/", "producer cafe-api", "group cafe.pricing", "cafe.bills/", "producer cafe-pricing",
+                     "group cafe.api.till"), traces[0])
+
+    [error] = order(url, "tea", 0)["errors"]
+    assert (error["extensions"]["code"], error["extensions"]["path"]) == ("payload.invalid", "/quantity"), error
+    assert ">= 1" in error["message"], error
+    assert order(url, "soup", 1)["data"]
+    wait(lambda: b"soup is not on the menu" in c.events("GET", "/v1/topics/cafe.orders.dead.cafe.pricing/records").body)
+
+    c.call("kill", "1")  # which serves the stream
+    later = {order(url, "espresso", n)["data"]["placeOrder"]["order"] for n in range(1, 7)}
+    assert {next(bills)["order"] for _ in later} == later
+    bills.close()
+    resumed = subscribe(url, f'after: "{first["cursor"]}"')
+    assert {next(resumed)["order"] for _ in later} == later
+    resumed.close()
+
+    c.call("start", "1", "--wait")
+    with tempfile.TemporaryDirectory() as directory:
+        lines = "".join(blocks("docs/how-to/graphql.md", "sh")[1:])
+        told = typed(f"export GRAPHQL={url} WRIT_SERVER={c.status['admin'][1]} WRIT_TOKEN={c.status['token']}\n{lines}", directory)
+    assert_in_order(('"placeOrder"', '"cents":760', "payload.invalid", "cafe.orders/", "cafe.bills/"), told)
+
+
+def test_from_the_mutation_to_the_subscription():
+    if not shutil.which("npm"):
+        sys.exit(77)
+    env = dict(os.environ, PORT="0", PATH=os.path.dirname(BINARY) + ":" + os.environ["PATH"])
+    work = os.path.join(os.path.dirname(BINARY), "clients", "graphql")
+    with EventsCluster() as c, subprocess.Popen([f"{ROOT}/deploy/samples/graphql/run", c.dir, work], env=env, text=True,
+                                                stdout=subprocess.PIPE) as example:
+        try:
+            url = example.stdout.readline().strip()
+            assert url.startswith("http://"), "the example did not start"
+            use(c, url)
+        finally:
+            example.terminate()
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
