@@ -203,7 +203,13 @@ test("health lists an outage first, and an alarm once", () => {
     { ...node, node: 2, alarms: ["no backup"] },
   ];
   assert.deepEqual(
-    problemsOf({ ...node, controller: null, nodes, missing: [3] }).map(({ tone, what }) => `${tone} ${what}`),
+    problemsOf({
+      ...node,
+      controller: null,
+      nodes,
+      missing: [3],
+      cluster_alarms: ["node 3 is down or unreachable"],
+    }).map(({ tone, what }) => `${tone} ${what}`),
     [
       "bad There is no controller.",
       "warning Node 3 does not respond.",

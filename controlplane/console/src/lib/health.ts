@@ -66,11 +66,13 @@ export function problemsOf(status: Status): Problem[] {
     add(
       "warning",
       `node ${id} does not respond`,
-      "Read the end of its log and start it again. If its disk is lost, replace the node.",
+      `Read the end of its log and start it again. If its disk is lost, run writ node replace ${id}.`,
     );
   for (const { node, ready, reasons } of nodes)
     if (!ready) add("warning", `node ${node} is not ready: ${reasons?.join("; ")}`, "If this lasts, read its log.");
-  for (const alarm of [...(status.cluster_alarms ?? []), ...alarmsOf(nodes)]) add("warning", alarm);
+  const isListed = (alarm: string) => status.missing?.some((id) => alarm.startsWith(`node ${id} is down`));
+  for (const alarm of [...(status.cluster_alarms ?? []), ...alarmsOf(nodes)])
+    if (!isListed(alarm)) add("warning", alarm);
   if (under_replicated > 0)
     add(
       "warning",

@@ -30,6 +30,7 @@ export function Connect({ topic }: { topic: Topic }) {
   const sample = sampleOf(topic.name, topic.document, location.origin, transport);
   const { send, receive } = language[transport](sample);
   const value = topic.document?.value;
+  const key = topic.document?.key;
   const shell = transport === "http" ? "curl" : "kcat";
   return (
     <>
@@ -68,6 +69,11 @@ export function Connect({ topic }: { topic: Topic }) {
               )}
             </li>
           )}
+          {key?.schema &&
+            (key.format !== "json" || key.framing !== "none") &&
+            (transport === "kafka" || sample.signed) && (
+              <li>Replace the key with the output of your {FORMAT_NAMES[key.format]} serializer.</li>
+            )}
           {sample.value !== undefined && value?.schema && !value.examples?.length && (
             <li>The contract has no example, so fill in the value yourself.</li>
           )}
