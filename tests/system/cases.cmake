@@ -24,7 +24,7 @@ set(prometheus_cases # need Prometheus, which tests/run does not install
     "^alarms[.](a_healthy|disks)" "^dashboard[.]")
 set(soak_cases # too long for the gate
     "^otlp_collector[.]" "^application_logs[.]" "^events_crowd[.]" "^events_websocket_browser[.]" "^events_gateway[.]a_busy"
-    "^console_(screens|safety|views)[.]" "^events_read_browser[.]" "^events_(tutorial|openapi)[.]" "^graphql_example[.]"
+    "^console_(screens|safety|views|snippets)[.]" "^events_read_browser[.]" "^events_(tutorial|openapi)[.]" "^graphql_example[.]"
     "^alarms[.](consumers|queues|limits|clocks|faults|cluster)")
 set(otlp_packages "confluent-kafka==2.16.1 protobuf==7.37.1 opentelemetry-proto==1.45.1 opentelemetry-sdk==1.45.1 \
 opentelemetry-exporter-otlp-proto-http==1.45.1 opentelemetry-instrumentation-confluent-kafka==0.66b1")
