@@ -32,7 +32,8 @@ value:
   schema: ./stock.proto
   examples: [{ sku: TEA-014, onHand: 118, shelf: B-12 }]
 key: { format: string, required: true }
-retention: { cleanup: compact }
+retention: { cleanup: "compact,delete", time: 90d }
+compaction: { min_lag: 1h }
 replicas: 3
 min_insync_replicas: 2
 tags: { domain: logistics }
