@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# generated.sh WRIT BUILD: the package that `writ generate python` makes is checked by mypy and ruff, installed
+# generated.sh WRIT BUILD TEST: the package that `writ generate python` makes is checked by mypy and ruff, installed
 # with pip, and used against a running node. Needs PyPI.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -9,5 +9,4 @@ tools=$2/generated-tools
 "$tools/bin/pip" -q install 'confluent-kafka[avro,json,schemaregistry]==2.16.2' 'jsonschema[format-nongpl]==4.26.0' \
     fastavro==1.14.0 cryptography==51.0.1 mypy==2.5.0 ruff==0.17.8
 export WRIT_BINARY=$writ
-"$tools/bin/python" "$here/generated_values.py"
-exec "$tools/bin/python" "$here/generated.py"
+exec "$tools/bin/python" "$here/$3"

@@ -13,7 +13,9 @@ set(slow_cases # too long for tests/run
     "^queues[.]"
     "^objects[.](removal|failover)" "^events_tls[.]revoked"
     "^console_files[.]" "^flows[.]" "^tokens[.]secrets_change" "^backup[.].*drill" "^(retries|deleting|logins|oauth|tls)[.]")
+list(APPEND slow_cases "^(cluster|frameworks|rights|compaction|rescue)[.]")
 set(quick_cases # exceptions to the above
+    "^cluster[.](leader_is_killed|every_node_answers|a_node_joins)" "^compaction[.]the_newest_stays"
     "^retries[.]up_the_ladder_and_back$" "^deleting[.]goes_in_its_time$" "^logins[.]backup_has_users$"
     "^oauth[.]clients_log_in$" "^tls[.]three_nodes$")
 set(release_cases # need the programs of earlier releases
@@ -26,6 +28,7 @@ set(soak_cases # too long for the gate
     "^otlp_collector[.]" "^application_logs[.]" "^events_crowd[.]" "^events_websocket_browser[.]" "^events_gateway[.]a_busy"
     "^console_(screens|safety|views|snippets)[.]" "^events_read_browser[.]" "^events_(tutorial|openapi)[.]" "^graphql_example[.]"
     "^alarms[.](consumers|queues|limits|clocks|faults|cluster)")
+list(APPEND soak_cases "^logs[.]fatal") # a dying node waits only briefly for its peer
 set(otlp_packages "confluent-kafka==2.16.1 protobuf==7.37.1 opentelemetry-proto==1.45.1 opentelemetry-sdk==1.45.1 \
 opentelemetry-exporter-otlp-proto-http==1.45.1 opentelemetry-instrumentation-confluent-kafka==0.66b1")
 set(own_runner backup_s3) # files that a script of the same name runs as a whole

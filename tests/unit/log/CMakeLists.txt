@@ -12,7 +12,7 @@ add_test(NAME log_crash_faults COMMAND test_log_crash 300 1 faults)
 add_test(NAME log_crash_long COMMAND test_log_crash 10000 1000)
 add_test(NAME log_crash_faults_long COMMAND test_log_crash 10000 1000 faults)
 set_tests_properties(log_crash_faults PROPERTIES TIMEOUT 120 LABELS unit)
-set_tests_properties(log_crash_long log_crash_faults_long PROPERTIES TIMEOUT 900 LABELS "unit;slow")
+set_tests_properties(log_crash_long log_crash_faults_long PROPERTIES TIMEOUT 900 LABELS "unit;soak")
 
 # Each planted bug must be found by the model, which then names seed and life.
 add_executable(log_crash_planted test_crash.c crash_model.c crash_plants.c ${fixture})
