@@ -2,7 +2,7 @@
 import { isObject, parseJson, stringifyJson, type JsonObject } from "../../lib/json";
 import { Input, Select, TextArea } from "../../ui";
 import { textAt } from "../shared/types";
-import { withField } from "./plan";
+import { comparable, withField } from "./plan";
 
 const MODES = ["enforce", "quarantine", "shadow", "off"];
 const LEVELS = ["NONE", "BACKWARD", "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE", "FULL", "FULL_TRANSITIVE"];
@@ -11,10 +11,14 @@ const SCHEMA = ["value", "schema"];
 export interface ContractText {
   settings: string;
   schema: string;
+  /** A schema on one line is shown indented, but stays as it is unless the user edits it. */
+  indented?: string;
 }
 
 export function contractText(document: JsonObject): ContractText {
-  return { settings: stringifyJson(withField(document, SCHEMA, undefined), true), schema: textAt(document, ...SCHEMA) };
+  const schema = textAt(document, ...SCHEMA);
+  const settings = stringifyJson(withField(document, SCHEMA, undefined), true);
+  return { settings, schema, indented: schema.includes("\n") ? undefined : comparable(schema) };
 }
 
 /** Undefined while the settings are not a JSON object. */
@@ -55,8 +59,8 @@ export function ContractForm({ text, onChange }: { text: ContractText; onChange:
         label="Schema"
         rows={16}
         wrap="off"
-        value={text.schema}
-        onChange={(schema) => onChange({ ...text, schema })}
+        value={text.indented ?? text.schema}
+        onChange={(schema) => onChange({ settings: text.settings, schema })}
       />
       <details>
         <summary>All other fields</summary>

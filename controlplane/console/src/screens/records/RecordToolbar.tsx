@@ -42,7 +42,7 @@ export function RecordToolbar({ partitions, live, reload }: { partitions: number
   const start = startOf(from);
   const numbers = Array.from({ length: partitions }, (_, i) => [String(i), `Partition ${i}`] as const);
   return (
-    <div className="toolbar">
+    <div className="toolbar record-toolbar">
       <SearchInput
         label="Search the records"
         placeholder={SCOPES.find(([id]) => id === scope)?.[2]}
