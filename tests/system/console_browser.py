@@ -9,6 +9,7 @@ under test, and restarts the test with that Python.
 A violation of the Content-Security-Policy, an uncaught exception or a dialog of the browser fails the test.
 With WRIT_SCREENSHOTS=DIRECTORY, check(NAME) also saves screenshots.
 """
+import base64
 import contextlib
 import os
 import pathlib
@@ -53,6 +54,15 @@ class Shop(EventsCluster):
             raise
         return self
 
+    def kill_node(self, number):
+        """Returns when the others have taken over."""
+        self.call("kill", str(number))
+
+        def taken_over():
+            cluster = self.http("GET", "/v1/cluster")[1]
+            return cluster["nodes"]["fenced"] == 1 and not cluster["partitions"]["leaderless"]
+        wait(taken_over, 120)
+
     def close_shop(self):
         if self.shop:
             with contextlib.suppress(ProcessLookupError):
@@ -79,12 +89,11 @@ class Page:
         return getattr(self.page, name)
 
     def sign_in(self, token):
+        """The token can also be USER:PASSWORD."""
+        credential = "Basic " + base64.b64encode(token.encode()).decode() if ":" in token else "Bearer " + token
         response = self.page.request.post(self.origin + "/v1/session", data={}, headers={
-            "Authorization": "Bearer " + token, "X-Writ-Console": "1", "Origin": self.origin})
-        if response.status == 404:
-            self.page.set_extra_http_headers({"Authorization": "Bearer " + token})
-        else:
-            assert response.status == 201, response.text()
+            "Authorization": credential, "X-Writ-Console": "1", "Origin": self.origin})
+        assert response.status == 201, response.text()
 
     def open(self, path):
         self.page.goto(f"{self.origin}/console/{path}")
