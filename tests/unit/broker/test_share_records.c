@@ -226,6 +226,9 @@ static void test_sessions(void **state)
     assert_int_equal(fetch_all(a)->error_code, WIRE_E_INVALID_REQUEST);
     a->req.share_session_epoch = 0;
     assert_acquired(w, fetch(a), "0-1x1");
+    a->req.share_session_epoch = 0; /* an invalid request does not replace the session */
+    acknowledge(a, 0, 0, "1");
+    assert_int_equal(fetch_all(a)->error_code, WIRE_E_INVALID_REQUEST);
     a->req.share_session_epoch = 5;
     assert_int_equal(fetch_all(a)->error_code, WIRE_E_INVALID_SHARE_SESSION_EPOCH);
     a->req.share_session_epoch = 1;
@@ -395,6 +398,7 @@ static void test_offsets_are_described_altered_and_deleted(void **state)
     assert_int_equal(alter(w, c, "unknown", 1), WIRE_E_UNKNOWN_TOPIC_OR_PARTITION);
     assert_int_equal(alter(w, c, "t", -1), WIRE_E_OFFSET_OUT_OF_RANGE);
     assert_int_equal(alter(w, c, "t", 1), 0);
+    assert_offsets(w, c, 1, 5); /* the lag is known before anything is read */
     assert_true(slice_eq_str(describe(w, c)->group_state, "Empty"));
     struct member *a = member_new(w, "a");
     assert_acquired(w, fetch(a), "1-5x1");
@@ -415,6 +419,64 @@ static void test_offsets_are_described_altered_and_deleted(void **state)
     assert_acquired(w, fetch(member_new(w, "a")), "0-5x1");
     assert_int_equal(world_delete_group(w, "s"), 0);
     assert_offsets(w, restart(w), -1, -1);
+    world_free(w);
+}
+
+static void test_a_topic_is_deleted_and_created_again(void **state)
+{
+    (void)state;
+    uint64_t c;
+    struct world *w = open_queue(6, &c);
+    struct member *a = member_new(w, "a");
+    int32_t epoch = beat(w, c, "a", 0, "t")->member_epoch;
+    assert_acquired(w, fetch(a), "0-5x1");
+    acknowledge(a, 0, 3, "1");
+    a->req.max_wait_ms = 10000;
+    send_fetch(a);
+    world_run_ms(w, 100);
+    struct wire_delete_topics_request req = {.topic_names =
+                                                 &(struct slice){(const uint8_t *)"t", 1},
+                                             .topic_names_n = 1,
+                                             .timeout_ms = 5000};
+    world_call(w, c, WIRE_DELETE_TOPICS, 5, &req);
+    assert_int_not_equal(partition_of(world_receive(w, a->c))->error_code, 0);
+    assert_int_equal(offsets(w, c, true)->topics_n, 0);
+    assert_int_equal(describe(w, c)->members[0].assignment.topic_partitions_n, 0);
+
+    client_create_topic(w, c, "t", 1);
+    produce(w, c, 2);
+    acknowledge(a, 4, 5, "1");
+    assert_int_equal(commit(a), WIRE_E_UNKNOWN_TOPIC_ID);
+    struct member *b = member_new(w, "a");
+    const struct wire_share_group_heartbeat_response *r = beat(w, c, "a", epoch, NULL);
+    assert_memory_equal(r->assignment->topic_partitions[0].topic_id, b->topic.topic_id, 16);
+    assert_offsets(w, c, -1, -1);
+    assert_acquired(w, fetch(b), "0-1x1");
+    assert_offsets(w, c, 0, 2);
+    world_free(w);
+}
+
+static void test_settings_reach_the_queue(void **state)
+{
+    (void)state;
+    uint64_t c;
+    struct world *w = open_queue(0, &c);
+    assert_int_equal(configure(w, c, "share.ordering", "key"), 0);
+    assert_int_equal(configure(w, c, "share.delivery.count.limit", "2"), 0);
+    assert_int_equal(configure(w, c, "share.record.lock.duration.ms", "1000"), 0);
+    assert_int_equal(configure(w, c, "share.partition.max.record.locks", "2"), 0);
+    struct client_record record[] = {{.key = "x"}, {.key = "x"}, {.key = "y"}, {.key = "z"}};
+    struct client_producer none = CLIENT_PRODUCER_NONE;
+    assert_int_equal(client_produce(w, c, "t", 0, &none, record, 4).error, 0);
+    struct member *a = member_new(w, "a");
+    a->req.share_acquire_mode = 1;
+    const struct wire_share_fetch_response *r = fetch_all(a);
+    assert_int_equal(r->acquisition_lock_timeout_ms, 1000);
+    assert_acquired(w, partition_of(r), "0-0x1 2-2x1");
+    world_run_ms(w, 1500);
+    assert_acquired(w, fetch(a), "0-0x2 2-2x2");
+    world_run_ms(w, 1500);
+    assert_acquired(w, fetch(a), "1-1x1 3-3x1");
     world_free(w);
 }
 
@@ -522,6 +584,8 @@ int main(void)
         cmocka_unit_test(test_a_fetch_waits),
         cmocka_unit_test(test_fetched_bytes_count_against_the_quota),
         cmocka_unit_test(test_offsets_are_described_altered_and_deleted),
+        cmocka_unit_test(test_a_topic_is_deleted_and_created_again),
+        cmocka_unit_test(test_settings_reach_the_queue),
         cmocka_unit_test(test_the_gateway_needs_no_session),
         cmocka_unit_test(test_permissions),
     };
