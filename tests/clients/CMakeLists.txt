@@ -49,6 +49,11 @@ add_test(NAME once_flink
          COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/once/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients flink)
 set_tests_properties(once_clients once_flink PROPERTIES RESOURCE_LOCK once TIMEOUT 900 LABELS soak SKIP_RETURN_CODE 77)
 
+# The share consumers of three clients, and kafka-share-groups, while nodes are killed.
+add_test(NAME share_clients
+         COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/share/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
+set_tests_properties(share_clients PROPERTIES TIMEOUT 1200 LABELS soak SKIP_RETURN_CODE 77)
+
 # The signing helpers, installed as their users do it: needs the languages' registries.
 foreach(language python javascript c java go rust)
   add_test(NAME installed_${language}
