@@ -1,0 +1,206 @@
+// queues measures how many records a second a group of workers acknowledges, while a producer keeps
+// them supplied. It prints one line of JSON. tests/bench/run_queues runs it.
+package main
+
+import (
+	"bytes"
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	amqp "github.com/rabbitmq/amqp091-go"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	ahead      = 20000 // records by which the producer may lead the workers
+	perPoll    = 500   // as Java's max.poll.records
+	partitions = 3
+)
+
+var (
+	mode    = flag.String("mode", "kafka", "kafka, amqp, or stall: hold one record and release -waiting others")
+	servers = flag.String("servers", "", "HOST:PORT,...")
+	topic   = flag.String("topic", "jobs", "the topic or queue, and the name of its group")
+	create  = flag.Int("create", 0, "create the topic with this many replicas")
+	workers = flag.Int("workers", 20, "")
+	size    = flag.Int("size", 1024, "bytes of a record")
+	waiting = flag.Int("waiting", 100000, "")
+	warm    = flag.Duration("warm", 5*time.Second, "time that is not measured")
+	span    = flag.Duration("time", 10*time.Second, "time that is measured")
+
+	ctx                = context.Background()
+	sent, done, failed atomic.Int64
+	stopping           atomic.Bool
+)
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+// value is a JSON string.
+func value() []byte {
+	return fmt.Appendf(nil, `"%s"`, bytes.Repeat([]byte("x"), *size-2))
+}
+
+// supply calls send until the measurement has ended.
+func supply(send func()) {
+	for !stopping.Load() {
+		if sent.Load()-done.Load() >= ahead {
+			time.Sleep(time.Millisecond)
+			continue
+		}
+		sent.Add(1)
+		send()
+	}
+}
+
+func kafkaClient(more ...kgo.Opt) *kgo.Client {
+	return must(kgo.NewClient(append(more, kgo.SeedBrokers(strings.Split(*servers, ",")...))...))
+}
+
+func kafkaWorker(more ...kgo.Opt) *kgo.Client {
+	return kafkaClient(append([]kgo.Opt{kgo.ShareGroup(*topic), kgo.ConsumeTopics(*topic), kgo.ShareMaxRecords(perPoll),
+		kgo.ShareAckCallback(func(_ *kgo.Client, results kgo.ShareAckResults) {
+			if !results.Ok() {
+				failed.Add(1)
+			}
+		})}, more...)...)
+}
+
+// kafkaProducer also prepares the topic and the group.
+func kafkaProducer() *kgo.Client {
+	client := kafkaClient(kgo.DefaultProduceTopic(*topic), kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.MaxBufferedRecords(ahead), kgo.ProducerBatchMaxBytes(256<<10))
+	if *create > 0 {
+		request := kmsg.NewPtrCreateTopicsRequest()
+		request.Topics = []kmsg.CreateTopicsRequestTopic{
+			{Topic: *topic, NumPartitions: partitions, ReplicationFactor: int16(*create)}}
+		must(request.RequestWith(ctx, client))
+	}
+	settings := map[string]string{"share.auto.offset.reset": "earliest"}
+	if *mode == "stall" {
+		settings["share.record.lock.duration.ms"] = "3600000"
+	}
+	for name, text := range settings {
+		request := kmsg.NewPtrIncrementalAlterConfigsRequest()
+		request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
+			ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: *topic,
+			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: &text}}}}
+		if code := must(request.RequestWith(ctx, client)).Resources[0].ErrorCode; code != 0 {
+			log.Fatalf("%s: error %d", name, code)
+		}
+	}
+	return client
+}
+
+func produce(client *kgo.Client, payload []byte) {
+	client.Produce(ctx, &kgo.Record{Value: payload}, func(_ *kgo.Record, err error) { check(err) })
+}
+
+func runKafka() {
+	producer, payload := kafkaProducer(), value()
+	go supply(func() { produce(producer, payload) })
+	for range *workers {
+		go func(client *kgo.Client) {
+			for {
+				n := client.PollFetches(ctx).NumRecords()
+				client.MarkAcks(kgo.AckAccept)
+				check(client.FlushAcks(ctx))
+				done.Add(int64(n))
+			}
+		}(kafkaWorker())
+	}
+}
+
+// stall keeps its record until standard input ends.
+func stall() {
+	producer, payload := kafkaProducer(), value()
+	produce(producer, payload)
+	holder := kafkaWorker()
+	for holder.PollFetches(ctx).NumRecords() == 0 {
+	}
+	holder.PauseFetchTopics(*topic)
+	time.Sleep(6 * time.Second) // until its waiting fetches have ended
+	for range *waiting {
+		produce(producer, payload)
+	}
+	releaser := kafkaWorker()
+	for released := 0; released < *waiting; {
+		released += releaser.PollFetches(ctx).NumRecords()
+		releaser.MarkAcks(kgo.AckRelease)
+		check(releaser.FlushAcks(ctx))
+	}
+	releaser.Close()
+	fmt.Println(`{"stalled": true}`)
+	must(io.Copy(io.Discard, os.Stdin))
+}
+
+func amqpChannel(i int) *amqp.Channel {
+	all := strings.Split(*servers, ",")
+	return must(must(amqp.Dial("amqp://" + all[i%len(all)])).Channel())
+}
+
+func runAMQP() {
+	producer := amqpChannel(0)
+	must(producer.QueueDeclare(*topic, true, false, false, false, amqp.Table{"x-queue-type": "quorum"}))
+	check(producer.Confirm(false))
+	message := amqp.Publishing{DeliveryMode: amqp.Persistent, Body: value()}
+	go supply(func() { check(producer.PublishWithContext(ctx, "", *topic, false, false, message)) })
+	for i := range *workers {
+		channel := amqpChannel(i)
+		check(channel.Qos(perPoll, 0, false))
+		go func(deliveries <-chan amqp.Delivery) {
+			const together = 100
+			n := 0
+			for delivery := range deliveries {
+				if n++; n%together == 0 {
+					check(delivery.Ack(true))
+					done.Add(together)
+				}
+			}
+			log.Fatal("the connection has ended")
+		}(must(channel.Consume(*topic, "", false, false, false, false, nil)))
+	}
+}
+
+func main() {
+	flag.Parse()
+	switch *mode {
+	case "stall":
+		stall()
+		return
+	case "amqp":
+		runAMQP()
+	default:
+		runKafka()
+	}
+	patience := time.Now().Add(2 * time.Minute)
+	for done.Load() == 0 && time.Now().Before(patience) {
+		time.Sleep(10 * time.Millisecond)
+	}
+	time.Sleep(*warm)
+	before, began := done.Load(), time.Now()
+	time.Sleep(*span)
+	rate := float64(done.Load()-before) / time.Since(began).Seconds()
+	stopping.Store(true)
+	// A record that this process still held would be retried, and would count in a later run.
+	for patience = time.Now().Add(10 * time.Second); *mode == "kafka" && done.Load() < sent.Load() && time.Now().Before(patience); {
+		time.Sleep(10 * time.Millisecond)
+	}
+	fmt.Printf(`{"rate": %.0f, "failed": %d}`+"\n", rate, failed.Load())
+}
