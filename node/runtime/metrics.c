@@ -1,6 +1,7 @@
 #include "runtime/internal.h"
 
 #include "runtime/metrics.h"
+#include "threads/thread.h"
 
 #include <inttypes.h>
 
@@ -136,6 +137,8 @@ void runtime_write_metrics(struct runtime *rt, struct bytes *out)
           rt->budget.limit_bytes);
     counter(out, "writ_loop_turns_total", "Iterations of the data thread that did work.",
             rt->stats.turns);
+    metrics_value(out, "counter", "writ_loop_cpu_seconds_total", "CPU time of the data thread.",
+                  (double)thread_cpu_ns() / 1e9);
     counter(out, "writ_loop_steps_total", "Broker steps.", rt->stats.steps);
     metrics_value(out, "gauge", "writ_loop_longest_step_seconds",
                   "Longest broker step since start.", (double)rt->stats.longest_step_ns / 1e9);
