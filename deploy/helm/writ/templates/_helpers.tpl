@@ -1,0 +1,154 @@
+{{/* Short enough for the suffixes of pods, jobs and revisions. */}}
+{{- define "writ.name" -}}
+{{- ternary .Release.Name (printf "%s-writ" .Release.Name) (contains "writ" .Release.Name) | replace "." "-" | trunc 42 | trimSuffix "-" -}}
+{{- end }}
+
+{{- define "writ.instance" -}}
+app.kubernetes.io/name: writ
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "writ.selector" -}}
+{{ include "writ.instance" . }}
+app.kubernetes.io/component: node
+{{- end }}
+
+{{- define "writ.labels" -}}
+{{ include "writ.instance" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{- define "writ.domain" -}}
+{{ include "writ.name" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "writ.service" -}}
+{{ include "writ.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{- define "writ.secret" -}}
+{{ .Values.existingSecret | default (include "writ.name" .) }}
+{{- end }}
+
+{{/* What all containers have in common. */}}
+{{- define "writ.container" -}}
+image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext: {{ toJson .Values.securityContext }}
+{{- end }}
+
+{{/* What all pods have in common. */}}
+{{- define "writ.pod" -}}
+enableServiceLinks: false
+securityContext: {{ toJson .Values.podSecurityContext }}
+nodeSelector: {{ toJson .Values.nodeSelector }}
+tolerations: {{ toJson .Values.tolerations }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+{{- range . }}
+  - name: {{ . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "writ.rackSource" -}}
+{{- if ne .Values.rack.source "auto" -}}
+{{ .Values.rack.source }}
+{{- else if and (semverCompare ">=1.35.0-0" .Capabilities.KubeVersion.Version) (eq .Values.rack.label "topology.kubernetes.io/zone") -}}
+podLabel
+{{- else -}}
+node
+{{- end -}}
+{{- end }}
+
+{{/* Helm reads on and off as booleans, and numbers as floating point. */}}
+{{- define "writ.value" -}}
+{{- if kindIs "bool" . }}{{ ternary "on" "off" . | quote }}
+{{- else if kindIs "float64" . }}{{ int64 . }}
+{{- else }}{{ toJson . }}
+{{- end -}}
+{{- end }}
+
+{{- define "writ.settings" -}}
+{{- $settings := dict "join-role" "administrator" }}
+{{- $listeners := list }}
+{{- with .Values.settings.listener }}{{ $listeners = kindIs "slice" . | ternary . (list .) }}{{ end }}
+{{- if .Values.tls.secretName }}
+{{- $_ := set $settings "tls-certificate" "/etc/writ/tls/tls.crt" }}
+{{- $_ := set $settings "tls-key" "/etc/writ/tls/tls.key" }}
+{{- $_ := set $settings "admin-tls" (ternary "optional" "on" .Values.tls.plaintext) }}
+{{- if not .Values.tls.plaintext }}{{ $_ := set $settings "kafka-listen" "off" }}{{ end }}
+{{- $listeners = prepend $listeners (printf "tls=*:9093 tls=on %s" .Values.tls.options | trim) }}
+{{- end }}
+{{- range $key, $value := .Values.settings }}{{ $_ := set $settings $key $value }}{{ end }}
+{{- $_ := set $settings "listener" $listeners }}
+{{- range $key, $value := $settings }}
+{{ $key }}: {{ include "writ.value" $value }}
+{{- end }}
+{{- end }}
+
+{{- define "writ.kafkaPorts" -}}
+{{- if or (not .Values.tls.secretName) .Values.tls.plaintext }}
+- {name: kafka, port: 9092}
+{{- end }}
+{{- if .Values.tls.secretName }}
+- {name: kafka-tls, port: 9093}
+{{- end }}
+{{- end }}
+
+{{/* The pod of a job that runs writ commands as the administrator. The argument has the keys root,
+     component, command, and optionally mounts, volumes, serviceAccountName and environmentSecret. */}}
+{{- define "writ.jobPod" -}}
+{{- $values := .root.Values }}
+{{- $trusts := and $values.tls.secretName $values.tls.caKey -}}
+metadata:
+  labels:
+    {{- include "writ.labels" .root | nindent 4 }}
+    app.kubernetes.io/component: {{ .component }}
+spec:
+  {{- include "writ.pod" .root | nindent 2 }}
+  {{- with .serviceAccountName }}
+  serviceAccountName: {{ . }}
+  {{- end }}
+  automountServiceAccountToken: false
+  restartPolicy: Never
+  containers:
+    - name: writ
+      {{- include "writ.container" .root | nindent 6 }}
+      command: {{ toJson .command }}
+      resources: {{ toJson $values.jobs.resources }}
+      env:
+        - name: WRIT_SERVER
+          value: {{ if $values.tls.secretName }}https{{ else }}http{{ end }}://{{ include "writ.service" .root }}:9192
+        - name: WRIT_TOKEN
+          valueFrom:
+            secretKeyRef: {name: {{ include "writ.secret" .root }}, key: admin-token}
+        {{- if $trusts }}
+        - {name: WRIT_CA, value: /etc/writ/tls/ca.crt}
+        {{- end }}
+      {{- with .environmentSecret }}
+      envFrom:
+        - secretRef: {name: {{ . }}}
+      {{- end }}
+      volumeMounts:
+        - {name: tmp, mountPath: /tmp}
+        {{- if $trusts }}
+        - {name: authority, mountPath: /etc/writ/tls, readOnly: true}
+        {{- end }}
+        {{- range .mounts }}
+        - {{ toJson . }}
+        {{- end }}
+  volumes:
+    - {name: tmp, emptyDir: {}}
+    {{- if $trusts }}
+    - name: authority
+      secret:
+        secretName: {{ $values.tls.secretName }}
+        items: [{key: {{ $values.tls.caKey }}, path: ca.crt}]
+    {{- end }}
+    {{- range .volumes }}
+    - {{ toJson . }}
+    {{- end }}
+{{- end }}

@@ -1,0 +1,26 @@
+{{- with .Values.backup }}
+{{- if .enabled }}
+{{- if not (or (hasPrefix "s3://" .location) (and .existingClaim (hasPrefix "/backup/" .location))) }}
+{{- fail "backup.location must be s3://BUCKET/PREFIX, or a directory below /backup with backup.existingClaim" }}
+{{- end }}
+{{- $job := dict "root" $ "component" "backup" "environmentSecret" .environmentSecret "serviceAccountName" (include "writ.name" $) }}
+{{- $_ := set $job "command" (concat (list "writ" "backup" .location) .arguments) }}
+{{- with .existingClaim }}
+{{- $_ := set $job "mounts" (list (dict "name" "backup" "mountPath" "/backup")) }}
+{{- $_ := set $job "volumes" (list (dict "name" "backup" "persistentVolumeClaim" (dict "claimName" .))) }}
+{{- end }}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ include "writ.name" $ }}-backup
+  labels: {{- include "writ.labels" $ | nindent 4 }}
+spec:
+  schedule: {{ .schedule | quote }}
+  concurrencyPolicy: Forbid
+  suspend: {{ or $.Values.maintenance (eq (toString $.Values.formCluster) "restore") }}
+  jobTemplate:
+    spec:
+      backoffLimit: 2
+      template: {{- include "writ.jobPod" $job | nindent 8 }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,39 @@
+{{- $name := include "writ.name" . }}
+{{- $external := .Values.external }}
+{{- $replicas := int .Values.replicas }}
+{{- range list "data" "node" "cluster-nodes" "form-cluster" "initial-voters" "advertise-host" "admin-listen" }}
+{{- if hasKey $.Values.settings . }}{{ fail (printf "settings.%s is managed by the chart" .) }}{{ end }}
+{{- end }}
+{{- if $external.enabled }}
+{{- if and (contains "tls=on" $external.options) (not .Values.tls.secretName) }}
+{{- fail "external.options has tls=on, which needs tls.secretName" }}
+{{- end }}
+{{- if and (not $external.domain) (lt (len $external.addresses) $replicas) }}
+{{- fail "external needs a domain, or one of external.addresses for each replica" }}
+{{- end }}
+{{- end }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  labels: {{- include "writ.labels" . | nindent 4 }}
+data:
+  writ.conf: |
+    {{- include "writ.settings" . | trim | nindent 4 }}
+  # Only a node with an empty volume needs these, so a change restarts no pod.
+  formation.conf: |
+    form-cluster: {{ include "writ.value" .Values.formCluster }}
+    initial-voters: {{ int .Values.initialVoters }}
+    cluster-nodes:
+      {{- range until $replicas }}
+      - {{ $name }}-{{ . }}.{{ include "writ.domain" $ }}
+      {{- end }}
+  {{- if $external.enabled }}
+  {{- range $i := until $replicas }}
+  {{- $port := eq $external.type "NodePort" | ternary (add $external.firstNodePort $i) (int64 $external.port) }}
+  {{- $address := printf "%s-%d.%s:%d" $name $i $external.domain $port }}
+  {{- if lt $i (len $external.addresses) }}{{ $address = index $external.addresses $i }}{{ end }}
+  {{ $name }}-{{ $i }}.conf: |
+    listener: {{ printf "external=*:9094 advertise=%s %s" $address $external.options | trim | quote }}
+  {{- end }}
+  {{- end }}

@@ -1,0 +1,14 @@
+{{- if not .Values.existingSecret }}
+{{- $old := (lookup "v1" "Secret" .Release.Namespace (include "writ.name" .)).data | default dict }}
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ include "writ.name" . }}
+  labels: {{- include "writ.labels" . | nindent 4 }}
+  annotations:
+    # The volumes outlast the release, and their cluster keeps its admin token.
+    helm.sh/resource-policy: keep
+data:
+  cluster-secret: {{ get $old "cluster-secret" | default (randAlphaNum 48 | b64enc) }}
+  admin-token: {{ get $old "admin-token" | default (randBytes 32 | replace "+" "-" | replace "/" "_" | trimSuffix "=" | b64enc) }}
+{{- end }}

@@ -1,0 +1,115 @@
+# docs/how-to/kubernetes.md explains these values.
+
+image:
+  # Build the image from the Containerfile, and push it to a registry that the cluster can reach.
+  repository: localhost/writ
+  tag: "" # default: the chart's appVersion
+  pullPolicy: IfNotPresent
+  pullSecrets: [] # names
+
+# Change it with helm upgrade, which moves the replicas off the nodes that are removed.
+replicas: 3
+initialVoters: 3
+# on, off or restore. Set it to off after the installation, so that the loss of all volumes does not
+# produce a new, empty cluster. A change restarts no pod.
+formCluster: "on"
+clusterDomain: cluster.local
+
+# A Secret with the keys cluster-secret and admin-token. By default the chart generates one. Set this
+# if the chart is rendered without access to the cluster, as by Argo CD or helm template.
+existingSecret: ""
+
+# Any setting of docs/reference/configuration.md, such as "governance: optional".
+settings: {}
+
+persistence:
+  size: 20Gi
+  storageClass: "" # default: the cluster's
+
+resources:
+  requests: {cpu: 500m, memory: 1Gi}
+  limits: {memory: 2Gi}
+
+# required: at most one pod on each Kubernetes node. preferred: for a cluster with too few nodes.
+antiAffinity: required
+
+rack:
+  # podLabel: Kubernetes 1.35 and later copy the node's zone to the pod.
+  # node: an init container reads the node's label, for which the chart creates a ClusterRole.
+  # auto: podLabel where it is available, otherwise node. none: no racks.
+  source: auto
+  label: topology.kubernetes.io/zone
+
+tls:
+  # A Secret with tls.crt and tls.key. It adds a Kafka listener on port 9093 and HTTPS for the admin API.
+  secretName: ""
+  caKey: ca.crt # the key of the authority that the jobs trust; "": the system's authorities
+  options: "" # for the listener, such as login=scram-sha-512
+  plaintext: false # true: also keep port 9092, and HTTP for the admin API
+
+# A Kafka listener for clients outside Kubernetes, with one Service for each pod.
+external:
+  enabled: false
+  type: LoadBalancer # or NodePort
+  options: tls=on login=scram-sha-512
+  # Clients reach a pod at POD.DOMAIN on `port`, or on its node port ...
+  domain: ""
+  port: 9094
+  firstNodePort: 30094 # of the first pod; the others follow
+  # ... or at its entry in this list of HOST:PORT.
+  addresses: []
+  annotations: {}
+  loadBalancerSourceRanges: []
+
+# Both need the Prometheus Operator.
+metrics:
+  serviceMonitor: false
+  rules: false
+  labels: {} # by which your Prometheus selects them
+  interval: 15s
+  tokenSecret: "" # with metrics-login, a Secret whose key "token" has a viewer's token
+
+backup:
+  enabled: false
+  schedule: "17 * * * *"
+  location: "" # s3://BUCKET/PREFIX, or a directory below /backup
+  existingClaim: "" # mounted at /backup
+  environmentSecret: "" # a Secret with AWS_ACCESS_KEY_ID and so on
+  arguments: []
+
+# Documents that a job applies after each installation and upgrade.
+contracts:
+  files: {} # file name: contents
+  existingConfigMap: ""
+  arguments: [] # for writ apply
+
+jobs:
+  timeoutSeconds: 1800 # for applying contracts and for removing nodes
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+
+# true: the pods run no node, so that writ recover can work on their volumes.
+maintenance: false
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+securityContext:
+  readOnlyRootFilesystem: true
+  allowPrivilegeEscalation: false
+  capabilities: {drop: [ALL]}
+
+serviceAccountAnnotations: {}
+podAnnotations: {}
+podLabels: {}
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
