@@ -151,6 +151,15 @@ def test_lost_volumes():
         wait(lambda: "being restored" in str(c.get(1, "/readyz")), PATIENCE_S)
 
 
+def test_one_named_node_grows_to_three():
+    with Named() as c:
+        c.start(1, cluster_nodes=c.address(1, "formation"))
+        first = c.cluster_of(1)
+        c.start(2)
+        c.start(3)
+        assert c.cluster_of(1, 2, 3) == first
+
+
 def test_a_join_token_from_a_file():
     with Named() as c:
         alone = {"cluster_nodes": "", "cluster_secret_file": ""}
