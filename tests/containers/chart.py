@@ -35,9 +35,9 @@ class Release:
         self.k8s.api("POST", f"{NAMESPACE}/persistentvolumeclaims", {"metadata": {"name": "backup"}, "spec": {
             "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}})
 
-    def helm(self, settle=True, **values):
+    def helm(self, *flags, settle=True, **values):
         self.values.update(values)
-        output = run("helm", "upgrade", "--install", "writ", self.chart, "-n", "shop", "--timeout", "10m", "-f", "-",
+        output = run("helm", "upgrade", "--install", "writ", self.chart, "-n", "shop", "--timeout", "10m", "-f", "-", *flags,
                      input=json.dumps(self.values)).stdout
         if settle:
             wait("the StatefulSet", self.is_settled, 600)
@@ -164,7 +164,7 @@ def two_lost_volumes(r):
     wait("the pods to idle", lambda: all(r.pod(i) not in old and r.pod(i).ready for i in range(3)))
     r.writ("recover", "--accept", "loses-records")
     old = [r.pod(i) for i in range(3)]
-    r.helm(settle=False, maintenance=False)
+    r.helm("--no-hooks", settle=False, maintenance=False)
     for pod in old:
         pod.delete()
     wait("the nodes", lambda: all(r.pod(i) not in old and r.pod(i).ready for i in range(3)))

@@ -6,4 +6,10 @@ shift
 for id in $(seq "$nodes"); do
     until writ node wait "$id" --timeout 1m; do sleep 2; done
 done
-exec writ apply -f /contracts --reason "Helm release" "$@"
+# Status 3 means that the cluster could not be reached, which can happen while its pods restart.
+while :; do
+    writ apply -f /contracts --reason "Helm release" "$@"
+    status=$?
+    [ "$status" = 3 ] || exit "$status"
+    sleep 2
+done
