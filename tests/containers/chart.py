@@ -83,7 +83,7 @@ class Release:
     def load(self):
         """One idempotent producer writes throughout. Afterwards each record must be there once."""
         with open(self.host.state / "producer.out", "a", encoding="utf-8") as log:
-            producer = subprocess.Popen([*self.kcat, "-P", "-t", "orders", "-X", "enable.idempotence=true"],
+            producer = subprocess.Popen([*self.kcat, "-P", "-E", "-t", "orders", "-X", "enable.idempotence=true"],
                                         stdin=subprocess.PIPE, stderr=log, text=True)
         done = threading.Event()
 
@@ -93,7 +93,9 @@ class Release:
                 producer.stdin.flush()
                 self.sent += 50
         writer = threading.Thread(target=write, daemon=True)
+        before = self.sent
         writer.start()
+        wait("the first records", lambda: len(run(*self.kcat, "-C", "-t", "orders", "-e", "-q").stdout.split()) > before)
         yield
         done.set()
         writer.join()
