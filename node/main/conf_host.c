@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
-#include <unistd.h>
+#include <sys/utsname.h>
 
 enum {
     FORMATION_PORT = 9592,
@@ -23,7 +23,9 @@ struct conf_host conf_this_host(void)
 {
     struct conf_host host = {.variable = getenv,
                              .memory_limit_bytes = resources_limits("").memory_bytes};
-    (void)gethostname(host.name, sizeof host.name - 1);
+    struct utsname system;
+    if (uname(&system) == 0)
+        (void)snprintf(host.name, sizeof host.name, "%s", system.nodename);
     return host;
 }
 
