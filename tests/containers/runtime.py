@@ -137,6 +137,8 @@ class Container:
             return None
 
     def execute(self, *command, **options):
+        outside = os.stat("/").st_dev
+        wait("the container's root", lambda: (pid := self.pid()) and os.stat(f"/proc/{pid}/root").st_dev != outside, 60)
         return run("nsenter", "-t", self.pid(), "-m", "-n", "-u", "-p", "-r", "-w", *self.drop, *command, env=self.env,
                    **options)
 
