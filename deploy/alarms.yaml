@@ -245,6 +245,11 @@ groups:
         for: 1m
         labels: {severity: ticket}
         annotations: {summary: "retention will soon remove records of {{ $labels.topic }} that {{ $labels.group }} has not finished"}
+      - alert: WebhookStalled
+        expr: writ_webhook_stalled > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $value }} webhooks of {{ $labels.instance }} are paused, disabled or blocked"}
       - alert: GroupLagUnknown
         expr: max by (job) (writ_group_lag_unknown) > 0
         for: 5m

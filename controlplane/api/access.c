@@ -71,6 +71,14 @@ static bool has_rights(struct api_ctx *x)
     return false;
 }
 
+static bool covers_topics_of(const struct access_bounds *b, const struct document *d)
+{
+    if (d->kind == DOCUMENT_PRODUCER)
+        return access_bounds_cover(b, &d->producer.topics);
+    struct slice topic = d->webhook.topic;
+    return access_bounds_cover(b, &(struct name_list){&topic, 1});
+}
+
 /* Checks that a token's role and names cannot decide alone: a Producer covers topics, and while
  * access control is off the catalogue does not check who owns a Grant. d is the proposed
  * document, or NULL to check only the existing one. Returns NULL if allowed, otherwise the
@@ -83,11 +91,11 @@ static const char *beyond_token(struct api_ctx *x, struct access_need need, stru
         return NULL;
     if (need.resource == ACCESS_GRANT && !x->view->access && !api_is_administrator(x))
         return "while access is off, changing Grants requires an administrator's token";
-    if (need.resource != ACCESS_PRODUCER || !b->topics_n)
+    if ((need.resource != ACCESS_PRODUCER && need.resource != ACCESS_WEBHOOK) || !b->topics_n)
         return NULL;
-    const struct view_document *old = view_document_by_name(x->view, DOCUMENT_PRODUCER, name);
-    if ((!old || access_bounds_cover(b, &old->document->producer.topics)) &&
-        (!d || access_bounds_cover(b, &d->producer.topics)))
+    const struct view_document *old = view_document_by_name(
+        x->view, need.resource == ACCESS_WEBHOOK ? DOCUMENT_WEBHOOK : DOCUMENT_PRODUCER, name);
+    if ((!old || covers_topics_of(b, old->document)) && (!d || covers_topics_of(b, d)))
         return NULL;
     return arena_printf(
         x->arena, "this token may not change %.*s: it covers more than the token's own topics",

@@ -30,6 +30,8 @@ static const char *resource_name(enum access_resource r)
         return "Grant";
     case ACCESS_QUOTA:
         return "Quota";
+    case ACCESS_WEBHOOK:
+        return "Webhook";
     case ACCESS_SECRET:
         return "Token";
     default:

@@ -1,5 +1,6 @@
 /* Documents as resources: teams, producers, policies, and what topics share with them. */
 #include "api/visible.h"
+#include "api/webhooks.h"
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -273,3 +274,4 @@ DOCUMENT_HANDLERS(producer, producers, DOCUMENT_PRODUCER)
 DOCUMENT_HANDLERS(policy, policies, DOCUMENT_POLICY)
 DOCUMENT_HANDLERS(grant, grants, DOCUMENT_GRANT)
 DOCUMENT_HANDLERS(quota, quotas, DOCUMENT_QUOTA)
+DOCUMENT_HANDLERS(webhook, webhooks, DOCUMENT_WEBHOOK)

@@ -7,6 +7,7 @@
 #include "api/proofs.h"
 #include "api/sessions.h"
 #include "api/trace.h"
+#include "api/webhooks.h"
 
 #define LIST_QUERY   "limit cursor"
 #define LEDGER_QUERY "limit position order since until code principal key_id correlation_id scope"
@@ -272,6 +273,36 @@ static const struct api_route routes[] = {
     ROUTE("DELETE", "/v1/quotas/{name}", api_delete_quota, DELETE, QUOTA,
           .operation = "deleteQuota", .tag = "access", .status = 204, .where = API_CONTROLLER,
           .conditional = true, .query = "accept", .summary = "Delete a quota"),
+
+    ROUTE("GET", "/v1/webhooks", api_list_webhooks, DESCRIBE, WEBHOOK,
+          .operation = "listWebhooks", .tag = "webhooks", .status = 200,
+          .query = LIST_QUERY " prefix", .response = "DocumentList", .summary = "List webhooks"),
+    ROUTE("GET", "/v1/webhooks/{name}", api_get_webhook, DESCRIBE, WEBHOOK,
+          .operation = "getWebhook", .tag = "webhooks", .status = 200, .response = "Document",
+          .summary = "Get a webhook"),
+    ROUTE("PUT", "/v1/webhooks/{name}", api_put_webhook, ALTER, WEBHOOK,
+          .operation = "putWebhook", .tag = "webhooks", .status = 200, .where = API_CONTROLLER,
+          .conditional = true, .request = "WebhookDocument", .response = "Document",
+          .summary = "Create or change a webhook"),
+    ROUTE("DELETE", "/v1/webhooks/{name}", api_delete_webhook, DELETE, WEBHOOK,
+          .operation = "deleteWebhook", .tag = "webhooks", .status = 204, .where = API_CONTROLLER,
+          .conditional = true, .query = "accept", .summary = "Delete a webhook and its secret"),
+    ROUTE("GET", "/v1/webhooks/{name}/status", api_get_webhook_status, DESCRIBE, WEBHOOK,
+          .operation = "getWebhookStatus", .tag = "webhooks", .status = 200, .query = "scope",
+          .response = "WebhookStatus", .summary = "Get a webhook's state, lag and last attempts"),
+    ROUTE("GET", "/v1/webhooks/{name}/secret", api_get_webhook_secret, ALTER, WEBHOOK,
+          .operation = "getWebhookSecret", .tag = "webhooks", .status = 200,
+          .response = "WebhookSecret", .summary = "Get a webhook's secret and public key"),
+    ROUTE("POST", "/v1/webhooks/{name}/secret", api_rotate_webhook_secret, ALTER, WEBHOOK,
+          .operation = "rotateWebhookSecret", .tag = "webhooks", .status = 200,
+          .where = API_CONTROLLER, .request = "WebhookRotation", .response = "WebhookSecret",
+          .summary = "Replace a webhook's secret and key pair"),
+    ROUTE("POST", "/v1/webhooks/{name}/test", api_test_webhook, ALTER, WEBHOOK,
+          .operation = "testWebhook", .tag = "webhooks", .status = 200, .response = "WebhookTest",
+          .summary = "Send a signed test request to a webhook's endpoint"),
+    ROUTE("POST", "/v1/webhooks/{name}/resume", api_resume_webhook, ALTER, WEBHOOK,
+          .operation = "resumeWebhook", .tag = "webhooks", .status = 204, .where = API_CONTROLLER,
+          .summary = "Resume a webhook that is disabled or paused"),
 
     ROUTE("GET", "/v1/access", api_get_access, DESCRIBE, GRANT,
           .operation = "getAccess", .tag = "access", .status = 200, .response = "Access",

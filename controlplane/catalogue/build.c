@@ -8,6 +8,7 @@
 #include "catalogue/part_tokens.h"
 #include "catalogue/subject.h"
 #include "catalogue/ticket_key.h"
+#include "catalogue/webhooks.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -72,6 +73,7 @@ void touched_add(struct touched *t, const struct row *r, bool written)
     case TABLE_META:
         t->meta |= slice_eq_str(name, "governance_off");
         t->groups |= slice_starts(name, SLICE_LIT(META_GROUP));
+        t->webhooks |= slice_starts(name, SLICE_LIT(META_WEBHOOK));
         break;
     case TABLE_ACCESS_TOKEN:
         touched_keys_add(&t->tokens, arena_copy(&t->arena, name));
@@ -642,6 +644,8 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
     p->groups =
         t->groups || t->everything ? part_groups_make(c) : part_groups_ref(old->parts.groups);
     v->group = part_groups_list(p->groups, &v->groups_n);
+    p->webhooks = t->webhooks || t->everything ? part_webhooks_make(c)
+                                               : part_webhooks_ref(old->parts.webhooks);
     v->node = p->nodes->node;
     v->nodes_n = p->nodes->n;
     return full;

@@ -91,9 +91,10 @@ struct part_nodes {
 struct part_subjects; /* subject.h */
 struct part_changes;
 struct touched;
-struct part_users;  /* users.c */
-struct part_tokens; /* part_tokens.h */
-struct part_groups; /* group_settings.h */
+struct part_users;    /* users.c */
+struct part_tokens;   /* part_tokens.h */
+struct part_groups;   /* group_settings.h */
+struct part_webhooks; /* webhooks.h */
 
 struct view_parts {
     struct part_topics *topics, *deleted;
@@ -105,6 +106,7 @@ struct view_parts {
     struct part_users *users;     /* likewise */
     struct part_tokens *tokens;   /* the same */
     struct part_groups *groups;   /* the same */
+    struct part_webhooks *webhooks;
 };
 
 /* The first key cells of the rows that an entry wrote to one table; after touched_settle, sorted
@@ -263,7 +265,7 @@ struct touched {
     struct topic_id *tombstone; /* may repeat, and be gone */
     size_t tombstones_n, tombstones_cap;
     struct touched_keys users, tokens;
-    bool nodes, meta, changes, groups;
+    bool nodes, meta, changes, groups, webhooks;
     bool everything;
     bool settled; /* touched_settle was there */
     size_t built; /* so many of the names are in the view that is being made */

@@ -84,6 +84,7 @@ struct request {
         struct request_token token;
         struct request_admin_token admin_token;
         struct request_authority authority;
+        struct request_webhook webhook;
     };
 
     struct arena arena; /* owns every slice and array above */

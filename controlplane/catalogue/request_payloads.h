@@ -204,6 +204,15 @@ struct request_token {
     size_t config_n;
 };
 
+enum webhook_action { WEBHOOK_ROTATE, WEBHOOK_DISABLE, WEBHOOK_RESUME };
+
+struct request_webhook {
+    enum webhook_action action;
+    struct slice secret; /* ROTATE: the new one; empty: it is generated */
+    int64_t keep_ms;     /* ROTATE: how long the previous keys still sign */
+    uint64_t version;    /* DISABLE: of the catalogue when the endpoint responded 410 */
+};
+
 struct request_admin_token {
     /* The secret of the next token, followed by the SHA-256 of the current one. If empty, the
      * previous token is revoked now. */

@@ -104,6 +104,11 @@ LAYOUT(authority,
        FIELD(authority.cert_pem, ca_cert_pem),
        FIELD(authority.key_pem, ca_key_pem),
        FIELD(authority.digest, name));
+LAYOUT(webhook,
+       FIELD(webhook.action, count),
+       FIELD(webhook.secret, token),
+       FIELD(webhook.keep_ms, lifetime_ms),
+       FIELD(webhook.version, node.broker_epoch));
 /* clang-format on */
 
 static const struct field layout_none[] = {{0}};

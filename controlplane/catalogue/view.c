@@ -4,6 +4,7 @@
 #include "catalogue/group_settings.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/subject.h"
+#include "catalogue/webhooks.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -146,6 +147,7 @@ void view_unref(const struct view *v)
     access_unref(full->parts.access);
     users_unref(full->parts.users);
     part_groups_unref(full->parts.groups);
+    part_webhooks_unref(full->parts.webhooks);
     part_tokens_unref(full->parts.tokens);
     bytes_free(&full->sessions_ended);
     mem_free(full->load);

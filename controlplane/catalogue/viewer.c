@@ -187,6 +187,11 @@ enum visibility viewer_sees_document(struct viewer *s, const struct document *d)
         return sees_producer(s, &d->producer);
     case DOCUMENT_GRANT:
         return sees_grant(s, &d->grant);
+    case DOCUMENT_WEBHOOK:
+        return (is_member(s, d->webhook.team) && !has_prefixes(s)) ||
+                       viewer_sees_topic(s, d->webhook.topic)
+                   ? VISIBLE_WHOLLY
+                   : VISIBLE_NOT;
     case DOCUMENT_POLICY:
         return sees_policy(s, &d->policy) ? VISIBLE_WHOLLY : VISIBLE_NOT;
     default:

@@ -149,9 +149,9 @@ int cli_access_preview(struct cli *c)
 /* Parses a resource such as "shop.orders", "group/billing" or "cluster". */
 static int add_resource(const struct cli *c, struct bytes *path, const char *text)
 {
-    static const char *const kinds[] = {"topic", "group",    "cluster", "transactional_id",
-                                        "team",  "producer", "policy",  "subject",
-                                        "grant", "quota",    "audit",   "secret"};
+    static const char *const kinds[] = {
+        "topic", "group", "cluster", "transactional_id", "team",   "producer", "policy", "subject",
+        "grant", "quota", "audit",   "secret",           "webhook"};
     size_t n = strcspn(text, "/");
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
         if (strlen(kinds[i]) == n && strncmp(text, kinds[i], n) == 0 &&

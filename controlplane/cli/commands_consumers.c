@@ -1,5 +1,6 @@
 /* Commands for consumer groups and transactions. */
 #include "cli/commands.h"
+#include "cli/webhook.h"
 
 static const struct cli_option reset_options[] = {
     {"to", 0, "WHERE",
@@ -30,6 +31,14 @@ static const struct cli_option abort_options[] = {
     {"topic", 't', "TOPIC", "instead of ID: a topic in which the transaction is open"},
     {"partition", 'p', "N", "with --topic: the partition"},
     {"start-offset", 0, "OFFSET", "with --topic: the offset at which the transaction starts"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option secret_options[] = {
+    {"rotate", 0, NULL, "replace the secret and the key pair"},
+    {"set", 0, NULL, "like --rotate, but read the new secret from standard input"},
+    {"keep", 0, "DURATION",
+     "how long requests are also signed with the previous keys (default: 24h)"},
+    {"public", 0, NULL, "print the Ed25519 public key instead of the secret"},
     END_OF_OPTIONS,
 };
 
@@ -68,6 +77,22 @@ static const struct cli_command commands[] = {
      "transaction.abort.\n\n"
      "  writ transaction abort invoicer-1\n"
      "  writ transaction abort -t shop.payments -p 0 --start-offset 4711\n"},
+    {"webhook secret", "NAME", 1, 1, secret_options, true, true, cli_webhook_secret,
+     "show or rotate the secret of a webhook",
+     "Prints the secret with which a receiver verifies requests. It is in no export, backup or "
+     "log. You must be a member of the webhook's team or an administrator.\n\n"
+     "  writ webhook secret billing\n"
+     "  writ webhook secret billing --rotate --keep 1h\n"},
+    {"webhook test", "NAME", 1, 1, NULL, true, true, cli_webhook_test,
+     "send a test request to a webhook's endpoint",
+     "Sends one signed request of the type writ.test. The exit code is 1 unless the endpoint "
+     "responds with a 2xx status.\n\n"
+     "  writ webhook test billing\n"},
+    {"webhook resume", "NAME", 1, 1, NULL, true, false, cli_webhook_resume,
+     "resume a disabled or paused webhook",
+     "A webhook is disabled when its endpoint responds 410, and paused while the endpoint is down. "
+     "Delivery continues at once with the records that have been waiting.\n\n"
+     "  writ webhook resume billing\n"},
 };
 
 const struct cli_section cli_consumers =

@@ -136,7 +136,8 @@ static const struct cli_command commands[] = {
      "  writ plan -f cdc.yaml --sample 1000\n"},
     {"get", "KIND [NAME]", 1, 2, get_options, true, true, cli_get,
      "list objects of one kind, or show one",
-     "KIND is topics, teams, producers, policies, grants, quotas, nodes or groups (consumer "
+     "KIND is topics, teams, producers, policies, grants, quotas, webhooks, nodes or groups "
+     "(consumer "
      "groups). The singular is accepted too.\n\n"
      "  writ get topics --team orders\n"
      "  writ get groups --state Empty\n"
@@ -146,12 +147,14 @@ static const struct cli_command commands[] = {
      "For a topic, shows the contract, the partitions with their leaders, in-sync replicas and "
      "lag, recent rejections, and who writes and reads it. For a consumer group, shows the members "
      "and the lag of each "
-     "partition, both in records and as the age of the oldest unread record.\n\n"
+     "partition, both in records and as the age of the oldest unread record. For a webhook, shows "
+     "its state, its lag and its last attempts.\n\n"
      "  writ describe topic shop.orders\n"
      "  writ describe group billing\n"},
     {"delete", "KIND NAME", 2, 2, delete_options, true, false, cli_delete,
      "delete a topic or another object",
-     "KIND is topic, team, producer, policy, grant, quota or group. To delete a topic that has "
+     "KIND is topic, team, producer, policy, grant, quota, webhook or group. To delete a topic "
+     "that has "
      "records, or a team that owns something, pass --accept with the guard that the error "
      "names.\n\n"
      "A consumer group is deleted with its committed offsets, and only if it has no members.\n\n"

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "cli/display.h"
 #include "cli/table.h"
+#include "cli/webhook.h"
 #include "policy/attachments.h"
 
 #include <strings.h>
@@ -58,6 +59,10 @@ static const struct column quota_columns[] = {
     {"REQUESTS", "document.requests"},
     {"UPDATED", "updated_at"},
 };
+static const struct column webhook_columns[] = {
+    {"NAME", "name"},        {"TEAM", "document.team"}, {"TOPIC", "document.topic"},
+    {"URL", "document.url"}, {"UPDATED", "updated_at"},
+};
 static const struct column node_columns[] = {
     {"ID", "id"},
     {"STATE", "state"},
@@ -96,6 +101,7 @@ static const struct kind kinds[] = {
     {"policy", "policies", "Policy", true, COLUMNS(policy_columns)},
     {"grant", "grants", "Grant", true, COLUMNS(grant_columns)},
     {"quota", "quotas", "Quota", true, COLUMNS(quota_columns)},
+    {"webhook", "webhooks", "Webhook", true, COLUMNS(webhook_columns)},
     {"node", "nodes", "Node", false, COLUMNS(node_columns)},
     {"group", "groups", "Group", false, COLUMNS(group_columns)},
 };
@@ -121,7 +127,7 @@ const struct kind *kind_find(const struct cli *c, const char *word)
     }
     (void)cli_usage(c,
                     "unknown kind \"%s\"; did you mean %s? (topics, teams, producers, policies, "
-                    "grants, quotas, nodes, groups)",
+                    "grants, quotas, webhooks, nodes, groups)",
                     word, nearest->many);
     return NULL;
 }
@@ -354,6 +360,8 @@ int cli_describe(struct cli *c)
     const struct kind *k = kind_find(c, c->argument[0]);
     if (k == NULL)
         return CLI_USAGE;
+    if (strcmp(k->one, "webhook") == 0)
+        return cli_describe_webhook(c, name);
     int rc = describe_object(c, k, name);
     if (rc != 0 || c->format != CLI_TABLE || strcmp(k->one, "topic") != 0)
         return rc;

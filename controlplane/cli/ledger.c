@@ -250,14 +250,17 @@ static const char *const actions[] = {"apply",
                                       "topic.expire",
                                       "topic.undelete",
                                       "user.password",
-                                      "user.remove"};
+                                      "user.remove",
+                                      "webhook.disable",
+                                      "webhook.resume",
+                                      "webhook.rotate"};
 
 /* Filters whose value may be misspelt: then an empty list is no good news. */
 int ledger_none(struct cli *c)
 {
-    static const char *const kinds[] = {"Topic",   "Team",        "Producer", "Policy",
-                                        "Grant",   "Quota",       "Key",      "Node",
-                                        "Cluster", "ProducerIds", "Group",    "TransactionalId"};
+    static const char *const kinds[] = {
+        "Topic", "Team",    "Producer",    "Policy", "Grant",           "Quota",  "Key",
+        "Node",  "Cluster", "ProducerIds", "Group",  "TransactionalId", "Webhook"};
     const char *action = cli_value(c, "action"), *target = cli_value(c, "target");
     const char *slash = target != NULL ? strchr(target, '/') : NULL;
     int rc = answer_known(c, "topics", cli_value(c, "topic"));

@@ -11,6 +11,7 @@
 #include "decide/decide_recover.h"
 #include "decide/decide_restore.h"
 #include "decide/decide_sessions.h"
+#include "decide/decide_webhook.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_waiting.h"
@@ -92,6 +93,7 @@ static void decide_kind(struct plan *p)
         [REQUEST_TOKEN_REVOKE] = decide_token_revoke,
         [REQUEST_ADMIN_TOKEN] = decide_admin_token,
         [REQUEST_AUTHORITY] = decide_authority,
+        [REQUEST_WEBHOOK] = decide_webhook,
         [REQUEST_GROUP_SETTINGS] = decide_group_settings,
         [REQUEST_GROUPS_DELETED] = decide_groups_deleted,
         [REQUEST_GROUP_RESET] = decide_audited,
@@ -147,6 +149,7 @@ bool decision_more(struct decision *d, size_t work)
         proposal_accepted(p);
     grants_settle(p);
     consent_ask_policies(p);
+    plan_tell_blocked_webhooks(p);
     plan_finish(p, &d->last);
     d->decided = true;
     arena_reset(&p->c->scratch);

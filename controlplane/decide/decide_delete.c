@@ -1,5 +1,6 @@
 #include "access/rules.h"
 #include "catalogue/document_row.h"
+#include "decide/decide_webhook.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_objects.h"
@@ -36,6 +37,7 @@ void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bo
     if (team.n)
         plan_owner(p, index, team);
     contract_versions_end(p, t);
+    plan_tell_webhooks_of(p, t->name);
     if (!soft_delete_keeps(p, t))
         soft_delete_end(p, t);
     plan_change(p, "delete", DOCUMENT_TOPIC, t->name, view_topic_document(t, &p->arena), NULL);
@@ -70,16 +72,18 @@ static void check_team_free(struct plan *p, int index, struct slice team)
     }
     for (size_t i = 0; i < p->v->documents_n; i++) {
         const struct view_document *d = view_document_at(p->v, i);
-        if (d->kind != DOCUMENT_PRODUCER || !slice_eq(d->document->producer.team, team) ||
-            plan_goes(p, DOCUMENT_PRODUCER, d->name) ||
-            plan_document(p, DOCUMENT_PRODUCER, d->name))
+        struct slice owner = d->kind == DOCUMENT_PRODUCER  ? d->document->producer.team
+                             : d->kind == DOCUMENT_WEBHOOK ? d->document->webhook.team
+                                                           : SLICE_NULL;
+        if (!slice_eq(owner, team) || plan_goes(p, d->kind, d->name) ||
+            plan_document(p, d->kind, d->name))
             continue;
         if (viewer_sees_document(plan_viewer(p), d->document) == VISIBLE_NOT)
             hidden = true;
         else
-            plan_violation(p, index, "team.in-use", "",
-                           "the producer %.*s belongs to the team %.*s", SLICE_FMT(d->name),
-                           SLICE_FMT(team));
+            plan_violation(p, index, "team.in-use", "", "the %s %.*s belongs to the team %.*s",
+                           d->kind == DOCUMENT_PRODUCER ? "producer" : "webhook",
+                           SLICE_FMT(d->name), SLICE_FMT(team));
     }
     for (size_t i = 0; i < p->policies_n; i++)
         if (slice_eq(p->policy[i]->adopt.team, team))
@@ -117,6 +121,9 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         p->grants_moved |= access_makes_administrators(&d->document->grant);
         if (p->r->owner_checked && !consent_owns_grant(p, &d->document->grant))
             consent_refuse_grant(p, index, &d->document->grant);
+        break;
+    case DOCUMENT_WEBHOOK:
+        plan_webhook_delete(p, index, &d->document->webhook);
         break;
     case DOCUMENT_QUOTA:
     case DOCUMENT_TOPIC:

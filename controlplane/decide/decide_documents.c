@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "decide/decide_level.h"
+#include "decide/decide_webhook.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_objects.h"
 #include "decide/plan_quarantine.h"
@@ -128,6 +129,9 @@ static void plan_one(struct plan *p, size_t i)
     case DOCUMENT_GRANT:
     case DOCUMENT_QUOTA:
         plan_grant(p, (int)i, d->document);
+        break;
+    case DOCUMENT_WEBHOOK:
+        plan_webhook(p, (int)i, d->document);
         break;
     case DOCUMENT_KINDS:
         break;

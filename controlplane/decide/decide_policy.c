@@ -24,7 +24,7 @@ static bool same_text(const struct document *a, const struct document *b, struct
 }
 
 /* Writes the document's row, which has the same form for all kinds. Returns false if unchanged. */
-static bool put_document(struct plan *p, const struct document *d)
+bool plan_put_document(struct plan *p, const struct document *d)
 {
     const struct view_document *old = view_document_by_name(p->v, d->kind, d->name);
     struct slice text;
@@ -46,7 +46,7 @@ void plan_team(struct plan *p, int index, const struct document *d)
 {
     const struct view_document *old = view_document_by_name(p->v, DOCUMENT_TEAM, d->name);
     bool exists = old != NULL;
-    if (!put_document(p, d))
+    if (!plan_put_document(p, d))
         return;
     sponsors_note_team(p, old ? &old->document->team : NULL, &d->team);
     if (!exists)
@@ -118,7 +118,7 @@ void plan_policy(struct plan *p, int index, const struct document *d)
                            SLICE_FMT(p->policy[i]->name));
             break;
         }
-    if (!put_document(p, d))
+    if (!plan_put_document(p, d))
         return;
     plan_owner(p, index, SLICE_NULL);
     if (d->policy.deletion_approval == APPROVAL_INDEPENDENT)
@@ -173,7 +173,7 @@ static bool may_end_administrator(const struct grant *was, const struct grant *n
 void plan_grant(struct plan *p, int index, const struct document *d)
 {
     const struct view_document *old = view_document_by_name(p->v, d->kind, d->name);
-    if (!put_document(p, d))
+    if (!plan_put_document(p, d))
         return;
     if (d->kind == DOCUMENT_GRANT) { /* quotas only need the permission to set them */
         const struct grant *was = old ? &old->document->grant : NULL;

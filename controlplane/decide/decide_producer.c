@@ -223,7 +223,7 @@ static void lost_grants(struct plan *p, const struct producer *old, const struct
     }
 }
 
-static void check_team(struct plan *p, int index, struct slice team)
+void plan_check_team(struct plan *p, int index, struct slice team)
 {
     if (!plan_has(p, DOCUMENT_TEAM, team)) {
         plan_violation(
@@ -256,7 +256,7 @@ void plan_producer(struct plan *p, int index, const struct document *d)
         plan_change(p, "unchanged", d->kind, d->name, NULL, NULL);
         return;
     }
-    check_team(p, index, d->producer.team);
+    plan_check_team(p, index, d->producer.team);
     if (was)
         plan_owner(p, index, was->team);
     if (!was || !slice_eq(was->team, d->producer.team))

@@ -49,6 +49,7 @@ static bool allows_policy(struct plan *p, const struct policy *k)
            needs_if(p, lists(&k->allowed_formats, "protobuf"), FEATURE_PROTOBUF) &&
            needs_if(p, lists(&k->modes_allowed, "shadow"), FEATURE_SHADOW) &&
            needs_if(p, lists(&k->modes_allowed, "quarantine"), FEATURE_QUARANTINE) &&
+           needs_if(p, k->webhooks.networks.n + k->webhooks.hosts.n > 0, FEATURE_WEBHOOKS) &&
            needs_if(p, k->proposals, FEATURE_PROPOSALS) &&
            needs_if(p, k->deletion_grace_ms > 0 || k->deletion_approval == 1,
                     FEATURE_DELETION_POLICY);
@@ -73,5 +74,7 @@ bool plan_allows_document(struct plan *p, const struct request_document *d)
         return allows_schema(p, d->schema) && allows_contract(p, &document->topic);
     if (document->kind == DOCUMENT_POLICY)
         return allows_policy(p, &document->policy);
+    if (document->kind == DOCUMENT_WEBHOOK)
+        return plan_needs(p, FEATURE_WEBHOOKS);
     return needs_if(p, has_long_principal(document), FEATURE_LONG_PRINCIPALS);
 }

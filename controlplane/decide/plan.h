@@ -206,6 +206,8 @@ void contract_versions_end(struct plan *p, const struct view_topic *t); /* it is
 /* A deleted topic is brought back: those that went with it live again. */
 void contract_versions_return(struct plan *p, const struct view_topic *kept);
 
+bool plan_put_document(struct plan *p, const struct document *d);   /* false: it is unchanged */
+void plan_check_team(struct plan *p, int index, struct slice team); /* it must exist */
 void plan_team(struct plan *p, int index, const struct document *d);
 void plan_policy(struct plan *p, int index, const struct document *d);
 void plan_grant(struct plan *p, int index, const struct document *d); /* or a quota */

@@ -6,6 +6,8 @@
 #include "catalogue/document_row.h"
 #include "catalogue/group_settings.h"
 #include "catalogue/tokens.h"
+#include "catalogue/webhooks.h"
+#include "decide/decide_webhook.h"
 #include "policy/caller.h"
 
 #include <string.h>
@@ -210,6 +212,7 @@ static bool is_full(struct restoring *x, enum document_kind kind)
     size_t most = kind == DOCUMENT_TEAM       ? CATALOGUE_TEAMS_MAX
                   : kind == DOCUMENT_POLICY   ? CATALOGUE_POLICIES_MAX
                   : kind == DOCUMENT_PRODUCER ? CATALOGUE_PRODUCERS_MAX
+                  : kind == DOCUMENT_WEBHOOK  ? WEBHOOKS_MAX
                                               : CATALOGUE_GRANTS_MAX;
     return plan_count(x->p, kind) >= most;
 }
@@ -228,6 +231,8 @@ static void put_document(struct restoring *x, struct row *r, struct document *d)
     restoring_put(x, r);
     bytes_free(&text);
     x->p->policies_moved |= d->kind == DOCUMENT_POLICY;
+    if (d->kind == DOCUMENT_WEBHOOK)
+        plan_webhook_keys(x->p, d->name);
     x->p->created_of[d->kind]++;
 }
 
@@ -244,7 +249,8 @@ bool restore_document(struct restoring *x, struct row *r)
     struct document *d = restoring_parse(x, document_row_text(r)->b, kind, name, &why);
     if (d)
         why = is_full(x, kind) ? "the cluster has the maximum number of such documents"
-              : kind == DOCUMENT_PRODUCER && !restoring_has_team(x, d->producer.team)
+              : (kind == DOCUMENT_PRODUCER && !restoring_has_team(x, d->producer.team)) ||
+                      (kind == DOCUMENT_WEBHOOK && !restoring_has_team(x, d->webhook.team))
                   ? "its team does not exist"
                   : NULL;
     if (d && !why)

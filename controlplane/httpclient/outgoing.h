@@ -45,6 +45,8 @@ struct outgoing_response {
     struct bytes body;   /* the callback may take it, and must then leave it zeroed */
     int retry_after_s;   /* from a number or a date; 0: none */
     bool reused;         /* no new connection was made */
+    bool connected;      /* false: the request has not been sent */
+    bool address_denied; /* `allows` rejected every address */
     /* The proxy could not be reached or gave no tunnel; or, without TLS, the status is one with
      * which proxies reject a request, although it may also be the server's. */
     bool proxy_failed;

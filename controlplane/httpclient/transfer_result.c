@@ -133,6 +133,8 @@ void transfer_finish(struct transfer *t, CURLcode code)
         .body = t->body,
         .retry_after_s = retry_s > 0 && retry_s <= INT32_MAX ? (int)retry_s : 0,
         .proxy_failed = proxy_failed(t),
+        .connected = t->connected,
+        .address_denied = !t->connected && t->denied[0] != '\0' && !t->dialed,
         .proxied = t->proxied,
         .reused = t->connected && number(t, CURLINFO_NUM_CONNECTS) == 0};
     t->r.done(t->r.arg, &response);

@@ -82,9 +82,9 @@ static void put_names(struct access_builder *b, const struct name_list *principa
 }
 
 /* Resource types whose permissions do not apply to individual names. */
-static const enum access_resource whole[] = {ACCESS_CLUSTER, ACCESS_TEAM,  ACCESS_PRODUCER,
-                                             ACCESS_POLICY,  ACCESS_GRANT, ACCESS_QUOTA,
-                                             ACCESS_AUDIT,   ACCESS_SECRET};
+static const enum access_resource whole[] = {ACCESS_CLUSTER, ACCESS_TEAM,   ACCESS_PRODUCER,
+                                             ACCESS_POLICY,  ACCESS_GRANT,  ACCESS_QUOTA,
+                                             ACCESS_AUDIT,   ACCESS_SECRET, ACCESS_WEBHOOK};
 enum { WHOLE_N = sizeof whole / sizeof *whole };
 
 static bool is_for_all(enum access_role role)

@@ -246,6 +246,7 @@ static bool is_within_names(const struct access_bounds *b, const struct access_q
     case ACCESS_TRANSACTIONAL_ID:
         return !q->name.p || fits_bounds(b, q->name);
     case ACCESS_PRODUCER: /* the caller checks its topics: access_bounds_cover */
+    case ACCESS_WEBHOOK:
         return true;
     case ACCESS_AUDIT: /* these cover all topics and principals */
     case ACCESS_SECRET:
@@ -272,7 +273,8 @@ enum access_resource access_resource_of(enum document_kind kind)
     static const enum access_resource resources[DOCUMENT_KINDS] = {
         [DOCUMENT_TOPIC] = ACCESS_TOPIC,       [DOCUMENT_TEAM] = ACCESS_TEAM,
         [DOCUMENT_PRODUCER] = ACCESS_PRODUCER, [DOCUMENT_POLICY] = ACCESS_POLICY,
-        [DOCUMENT_GRANT] = ACCESS_GRANT,       [DOCUMENT_QUOTA] = ACCESS_QUOTA};
+        [DOCUMENT_GRANT] = ACCESS_GRANT,       [DOCUMENT_QUOTA] = ACCESS_QUOTA,
+        [DOCUMENT_WEBHOOK] = ACCESS_WEBHOOK};
     return resources[kind];
 }
 

@@ -9,7 +9,7 @@
 #include <stdatomic.h>
 
 /* Maps resource types to indexes into a subject's parts. */
-enum { PARTS = 4 + 8 };
+enum { PARTS = 4 + 9 };
 static inline unsigned part_of(enum access_resource resource)
 {
     return resource >= ACCESS_TEAM ? 4 + resource - ACCESS_TEAM : resource - ACCESS_TOPIC;

@@ -1,9 +1,10 @@
 writ_room(NAME policy PURE
           SOURCES access.c advice.c attachments.c caller.c compile.c correlation.c describe.c errors.c fields.c grant.c grant_check.c host.c judge.c retry.c later_fields.c mapping.c parse.c pattern.c policy.c quarantine.c
                   index.c once.c value.c verdict.c write.c
+                  destination.c webhook_check.c webhook_fields.c
           USES base schema sign LIBS libpcre2-8)
 
-add_executable(policy_docs policy_docs.c access.c fields.c grant.c verdict.c)
+add_executable(policy_docs policy_docs.c access.c fields.c grant.c verdict.c webhook_fields.c)
 target_link_libraries(policy_docs PRIVATE writ_base)
 writ_document(docs/reference/contracts.md policy_docs contracts)
 writ_document(docs/reference/verdicts.md policy_docs verdicts)

@@ -19,8 +19,8 @@ const char *const access_operation_names[ACCESS_OPERATIONS_N] = {
     "describe", "cluster_action", "describe_configs", "alter_configs", "idempotent_write",
 };
 const char *const access_resource_names[ACCESS_RESOURCES_N] = {
-    "topic", "group", "cluster", "transactional_id", "team", "producer", "policy", "subject",
-    "grant", "quota", "audit",   "secret",
+    "topic", "group", "cluster", "transactional_id", "team",    "producer", "policy", "subject",
+    "grant", "quota", "audit",   "secret",           "webhook",
 };
 
 const char *access_operation_name(enum access_operation operation)

@@ -39,6 +39,7 @@ enum access_resource {
     ACCESS_QUOTA = 69,
     ACCESS_AUDIT = 70,  /* the audit log */
     ACCESS_SECRET = 71, /* passwords, tokens and the cluster's own secrets */
+    ACCESS_WEBHOOK = 72,
 };
 
 /* All operations as bits (1 << operation). No role includes ACCESS_CLUSTER_ACTION. */
@@ -46,7 +47,7 @@ enum { ACCESS_ALL_OPERATIONS = (1 << ACCESS_OPERATIONS_END) - (1 << ACCESS_READ)
 
 /* The names used in documents, the API and the command line, such as "describe_configs" and
  * "transactional_id". */
-enum { ACCESS_OPERATIONS_N = ACCESS_OPERATIONS_END - ACCESS_READ, ACCESS_RESOURCES_N = 12 };
+enum { ACCESS_OPERATIONS_N = ACCESS_OPERATIONS_END - ACCESS_READ, ACCESS_RESOURCES_N = 13 };
 extern const char *const access_operation_names[ACCESS_OPERATIONS_N];
 extern const char *const access_resource_names[ACCESS_RESOURCES_N];
 const char *access_operation_name(enum access_operation operation);

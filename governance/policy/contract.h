@@ -19,6 +19,7 @@ enum document_kind {
     /* Nodes of the first release do not know these. */
     DOCUMENT_GRANT,
     DOCUMENT_QUOTA,
+    DOCUMENT_WEBHOOK, /* since 0.3.0 */
     DOCUMENT_KINDS,
 };
 enum contract_event { CONTRACT_EVENT, CONTRACT_COMMAND, CONTRACT_CHANGE };
@@ -172,6 +173,11 @@ struct producer {
     struct name_list principals; /* who may write unsigned as this producer */
 };
 
+/* Where webhooks may connect (destination.h). */
+struct destination_rules {
+    struct name_list networks, hosts;
+};
+
 struct policy {
     struct slice name;
     struct slice prefix; /* of topic names; "" is the root */
@@ -193,6 +199,7 @@ struct policy {
     enum proposals proposals;
     int64_t deletion_grace_ms; /* how long a deleted topic can be brought back */
     int32_t deletion_approval; /* a second person agrees to what loses records; -1 unset, 0, 1 */
+    struct destination_rules webhooks;
 };
 
 /* Who may do what: a role, or Kafka's operations, on names. */
@@ -219,6 +226,19 @@ struct quota {
     int32_t mutations;      /* partitions made or deleted a second */
 };
 
+enum webhook_format { WEBHOOK_VALUE, WEBHOOK_CLOUDEVENT, WEBHOOK_RECORD, WEBHOOK_RAW };
+
+struct webhook {
+    struct slice name, team, description, topic, url;
+    struct {
+        struct name_list keys, headers, values;
+    } filter;
+    bool from_earliest, ordered;
+    enum webhook_format format;
+    int32_t batch_size, concurrency;
+    int64_t timeout_ms;
+};
+
 struct document {
     enum document_kind kind;
     struct slice name;
@@ -230,6 +250,7 @@ struct document {
         struct policy policy;
         struct grant grant;
         struct quota quota;
+        struct webhook webhook;
     };
 };
 

@@ -471,6 +471,14 @@ static const struct field policy_fields[] = {
               "`independent`: for an administrator's change too, that person must not be one that "
               "the requester created or added "
               "([approvals](../how-to/approve-changes.md))."},
+    {"webhooks.networks", FIELD_LIST, AT(policy, webhooks.networks), .most = POLICY_LIST_MAX,
+     .item_most = POLICY_HOST_MAX, .standard = "", .later = true,
+     .about = "Addresses and CIDR ranges to which [webhooks](../how-to/webhooks.md) of these "
+              "topics may connect."},
+    {"webhooks.hosts", FIELD_LIST, AT(policy, webhooks.hosts), .most = POLICY_LIST_MAX,
+     .item_most = POLICY_TOPIC_NAME_MAX, .standard = "", .later = true,
+     .about = "Host names, such as `*.example.com`, to which they may connect if the name "
+              "resolves to a public address."},
 };
 
 static const struct field_table tables[] = {
@@ -493,9 +501,10 @@ _Static_assert(COUNT(topic_fields) <= FIELDS_MAX, "a set of fields is one 64-bit
 const struct field_table *field_table_of(enum document_kind kind)
 {
     ASSERT((unsigned)kind < DOCUMENT_KINDS);
-    return kind == DOCUMENT_GRANT   ? &grant_table
-           : kind == DOCUMENT_QUOTA ? &quota_table
-                                    : &tables[kind];
+    return kind == DOCUMENT_GRANT     ? &grant_table
+           : kind == DOCUMENT_QUOTA   ? &quota_table
+           : kind == DOCUMENT_WEBHOOK ? &webhook_table
+                                      : &tables[kind];
 }
 
 const struct field_table *field_table_keys(void)

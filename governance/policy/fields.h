@@ -63,7 +63,7 @@ struct field_table {
 enum { FIELDS_MAX = 64, DOCUMENT_ERRORS_MAX = 100 };
 
 const struct field_table *field_table_of(enum document_kind kind);
-extern const struct field_table grant_table, quota_table;
+extern const struct field_table grant_table, quota_table, webhook_table;
 const struct field_table *field_table_keys(void); /* an element of a Producer's keys */
 
 #endif

@@ -29,6 +29,10 @@ enum {
     POLICY_REPLICAS_MAX = 32,
     POLICY_RECORD_MAX_BYTES = 16 * 1024 * 1024,
     POLICY_PATTERN_MAX = 512,
+    POLICY_URL_MAX = 2000,
+    POLICY_CONDITIONS_MAX = 10, /* of one kind in a webhook's filter */
+    POLICY_WEBHOOK_BATCH_MAX = 500,
+    POLICY_WEBHOOK_REQUESTS_MAX = 256,
     /* PCRE2: steps and heap (KiB) of one match of a naming pattern. */
     POLICY_PATTERN_MATCH_LIMIT = 100000,
     POLICY_PATTERN_DEPTH_LIMIT = 1000,

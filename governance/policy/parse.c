@@ -259,7 +259,7 @@ bool document_kind_parse(struct slice name, enum document_kind *out)
     return false;
 }
 
-#define KINDS "Topic, Team, Producer, Policy, Grant or Quota"
+#define KINDS "Topic, Team, Producer, Policy, Grant, Quota or Webhook"
 
 static bool parse_kind(struct parse *p, uint32_t node, enum document_kind *kind)
 {
@@ -312,6 +312,7 @@ static void check_document(struct parse *p, struct document *d)
     case DOCUMENT_POLICY:
         d->name = d->policy.name;
         check_policy(p, &d->policy);
+        check_destinations(p, &d->policy.webhooks);
         break;
     case DOCUMENT_GRANT:
         d->name = d->grant.name;
@@ -320,6 +321,10 @@ static void check_document(struct parse *p, struct document *d)
     case DOCUMENT_QUOTA:
         d->name = d->quota.name;
         check_quota(p, &d->quota);
+        break;
+    case DOCUMENT_WEBHOOK:
+        d->name = d->webhook.name;
+        check_webhook(p, &d->webhook);
         break;
     case DOCUMENT_KINDS:
         break;

@@ -33,6 +33,9 @@ void parse_fields(struct parse *p, const struct field_table *t, void *base, uint
 /* grant_check.c */
 void check_grant(struct parse *p, struct grant *g); /* sets operations */
 void check_quota(struct parse *p, const struct quota *q);
+/* webhook_check.c */
+void check_webhook(struct parse *p, const struct webhook *w);
+void check_destinations(struct parse *p, const struct destination_rules *rules);
 
 /* The contract's fields that travel as a tag. */
 void later_read(struct parse *p, struct contract *c);

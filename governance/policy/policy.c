@@ -27,7 +27,7 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
                        .deletion_grace_ms = -1,
                        .deletion_approval = -1};
     /* Per field, the policy that set it. */
-    const struct policy *of[15] = {NULL};
+    const struct policy *of[17] = {NULL};
 #define LAY(slot, is_set, assign)                                                                  \
     do {                                                                                           \
         if ((is_set) && better(p, of[slot])) {                                                     \
@@ -55,6 +55,8 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
         LAY(12, p->proposals != PROPOSALS_UNSET, r.proposals = p->proposals);
         LAY(13, p->deletion_grace_ms >= 0, r.deletion_grace_ms = p->deletion_grace_ms);
         LAY(14, p->deletion_approval >= 0, r.deletion_approval = p->deletion_approval);
+        LAY(15, p->webhooks.networks.n > 0, r.webhooks.networks = p->webhooks.networks);
+        LAY(16, p->webhooks.hosts.n > 0, r.webhooks.hosts = p->webhooks.hosts);
     }
 #undef LAY
     return r;

@@ -5,6 +5,7 @@
 #ifndef ADMIN_ADMIN_H
 #define ADMIN_ADMIN_H
 
+#include "admin/webhook_question.h"
 #include "auditstore/ledger.h"
 #include "control/control.h"
 #include "disk/folder.h"
@@ -34,6 +35,7 @@ struct admin_hooks {
     /* The gateway takes a connection whose next request is for one of its routes. */
     bool (*is_event_route)(struct slice path);
     void (*serve_events)(void *arg, struct http_client *client);
+    void (*ask_webhook)(void *arg, const struct webhook_question *q);
 };
 
 /* All pointers are borrowed for the lifetime of the API thread. */

@@ -58,6 +58,13 @@ enum shown item_key(struct item_ref r, struct slice *out)
     return key->kind;
 }
 
+enum shown item_value_text(struct item_ref r, struct slice *out)
+{
+    const struct item_part *value = decode(r, false);
+    *out = value->text;
+    return value->kind;
+}
+
 const struct json_doc *item_value(struct item_ref r)
 {
     const struct item_part *value = decode(r, false);

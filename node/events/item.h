@@ -27,6 +27,7 @@ struct item_ref {
 
 /* These results last as long as the chunk. */
 enum shown item_key(struct item_ref r, struct slice *out);
+enum shown item_value_text(struct item_ref r, struct slice *out);
 const struct json_doc *item_value(struct item_ref r); /* NULL: the value is not JSON */
 struct slice item_json(struct item_ref r);
 

@@ -36,9 +36,13 @@ writ_room(NAME gateway
     send_routes.c
     subscription.c
     upstream.c
+    webhook_listeners.c
+    webhook_post.c
+    webhook_runner.c
+    webhooks.c
     websocket.c
     wslay.c
-  USES events queue objects admin auditstore runtime net threads quota timer wire api http address catalogue access base
+  USES webhook httpclient events queue objects admin auditstore runtime net threads quota timer wire api http address catalogue access base
   LIBS libcrypto libsodium libuv)
 
 find_path(WSLAY_INCLUDE_DIR wslay/wslay.h REQUIRED) # the library is loaded at run time

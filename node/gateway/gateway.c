@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "gateway/internal.h"
+#include "gateway/webhooks.h"
 #include "net/tls.h"
 
 #include <inttypes.h>
@@ -13,7 +14,7 @@
 #include <stdatomic.h>
 #include <sys/random.h>
 
-enum { MESSAGE_CLIENT, MESSAGE_VIEW, MESSAGE_STOP };
+enum { MESSAGE_CLIENT, MESSAGE_VIEW, MESSAGE_WEBHOOK, MESSAGE_STOP };
 enum { ROUNDS_PER_ITERATION = 4 };
 
 /* ---- Shutdown, on the thread ---- */
@@ -27,6 +28,10 @@ static void on_http_stopped(void *arg)
 {
     struct gateway *g = arg;
     g->http = NULL;
+}
+
+static void begin_drain(struct gateway *g)
+{
     g->phase = GATEWAY_DRAINING;
     calls_stop(g);
     gateway_timer_start(g, &g->drain_timer, GATEWAY_DRAIN_MS, on_drain_timeout, g);
@@ -45,6 +50,7 @@ static void begin_stop(struct gateway *g, unsigned grace_ms)
     g->phase = GATEWAY_STOPPING;
     http_server_stop(g->http, grace_ms, on_http_stopped, g);
     gateway_interrupt_all(g, EXCHANGE_STOPPING);
+    webhooks_stop(g);
 }
 
 /* ---- The loop ---- */
@@ -65,6 +71,8 @@ static void on_prepare(uv_prepare_t *prepare)
         if (g->http && http_server_flush(g->http))
             busy = true;
     }
+    if (g->phase == GATEWAY_STOPPING && !g->http && webhooks_are_stopped(g))
+        begin_drain(g);
     if (is_drained(g)) {
         g->phase = GATEWAY_STOPPED;
         uv_prepare_stop(prepare);
@@ -78,6 +86,25 @@ static void on_prepare(uv_prepare_t *prepare)
         uv_timer_start(&g->alarm, on_alarm, next_ms > now_ms ? (uint64_t)(next_ms - now_ms) : 0, 0);
 }
 
+static bool has_webhooks(const struct view *v)
+{
+    return view_documents_of(v, DOCUMENT_WEBHOOK, NULL) > 0;
+}
+
+static void follow_view(struct gateway *g)
+{
+    gateway_refresh_view(g);
+    if (has_webhooks(g->view))
+        webhooks_start(g);
+}
+
+/* A question is sent only before MESSAGE_STOP. */
+static void on_question(struct gateway *g, struct webhook_question *q)
+{
+    follow_view(g);
+    webhooks_ask(g, q);
+}
+
 static void receive(void *arg, const struct inbox_message *m)
 {
     struct gateway *g = arg;
@@ -86,7 +113,9 @@ static void receive(void *arg, const struct inbox_message *m)
     else if (m->kind == MESSAGE_CLIENT)
         http_client_free(m->p);
     else if (m->kind == MESSAGE_VIEW && g->phase != GATEWAY_STOPPED)
-        gateway_refresh_view(g);
+        follow_view(g);
+    else if (m->kind == MESSAGE_WEBHOOK)
+        on_question(g, m->p);
     else if (m->kind == MESSAGE_STOP)
         begin_stop(g, (unsigned)m->id);
 }
@@ -169,14 +198,36 @@ void gateway_take(struct gateway *g, struct http_client *client)
     pthread_mutex_unlock(&g->lock);
 }
 
+void gateway_ask_webhook(struct gateway *g, const struct webhook_question *q)
+{
+    struct err err;
+    pthread_mutex_lock(&g->lock);
+    int rc = g->may_run ? ensure_thread(g, &err)
+                        : err_set(&err, ERR_UNAVAILABLE, "the node is starting or stopping");
+    if (!rc)
+        inbox_send(&g->inbox, MESSAGE_WEBHOOK, 0, memcpy(mem_alloc(sizeof *q), q, sizeof *q));
+    pthread_mutex_unlock(&g->lock);
+    if (rc)
+        q->done(q->arg, &err);
+}
+
+/* With the lock held. */
+static void announce_view(struct gateway *g)
+{
+    struct err err;
+    if (g->may_run && has_webhooks(g->newest_view) && ensure_thread(g, &err))
+        log_event(LOG_WARN, "gateway", "the gateway cannot start", LOG_T("why", err.msg));
+    if (g->may_run && g->running)
+        inbox_send(&g->inbox, MESSAGE_VIEW, 0, NULL);
+}
+
 void gateway_set_view(struct gateway *g, const struct view *v)
 {
     pthread_mutex_lock(&g->lock);
     const struct view *old = g->newest_view;
     g->newest_view = v;
     atomic_store(&g->has_new_view, true);
-    if (g->may_run && g->running)
-        inbox_send(&g->inbox, MESSAGE_VIEW, 0, NULL);
+    announce_view(g);
     pthread_mutex_unlock(&g->lock);
     if (old)
         view_unref(old);
@@ -268,6 +319,8 @@ int gateway_run(struct gateway *g, struct err *err)
     g->may_run = true;
     /* Started by the thread that performs TLS handshakes, it would inherit a low priority. */
     int rc = g->config.listeners_n > 0 ? ensure_thread(g, err) : 0;
+    if (!rc)
+        announce_view(g);
     pthread_mutex_unlock(&g->lock);
     return rc;
 }

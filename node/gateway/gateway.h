@@ -1,15 +1,18 @@
 /* The gateway serves the HTTP routes that send and read records, on a thread of its own. It acts as
  * a Kafka client of the brokers on behalf of each caller. The thread starts when the node has an
- * events listener, or else with the first connection. See docs/internals/gateway.md. */
+ * events listener or the cluster a webhook, or else with the first connection. See
+ * docs/internals/gateway.md. */
 #ifndef GATEWAY_GATEWAY_H
 #define GATEWAY_GATEWAY_H
 
+#include "admin/webhook_question.h"
 #include "auditstore/ledger.h"
 #include "gateway/limits.h"
 #include "http/http.h"
 #include "runtime/runtime.h"
 
 struct gateway;
+struct request;
 
 /* One value of the setting events-listen. */
 struct gateway_listener {
@@ -41,6 +44,8 @@ struct gateway_config {
                        struct slice request_id);
     /* Takes a connection of the admin listener whose next request is not for the gateway. */
     void (*give_back)(void *arg, struct http_client *client);
+    /* Takes a request for the catalogue, and discards its result. */
+    void (*change_catalogue)(void *arg, struct request *request);
 };
 
 int gateway_open(struct gateway **out, const struct gateway_config *config, struct err *err);
@@ -55,6 +60,7 @@ void gateway_free(struct gateway *g);
 bool gateway_serves(struct slice path);
 /* Takes a connection. client->tag is 0 for the admin listener, else 1 plus a listener's index. */
 void gateway_take(struct gateway *g, struct http_client *client);
+void gateway_ask_webhook(struct gateway *g, const struct webhook_question *q);
 void gateway_set_view(struct gateway *g, const struct view *v); /* takes the reference */
 void gateway_set_lease(struct gateway *g, int64_t until_boot_ms);
 void gateway_renew(struct gateway *g, const struct runtime_tls *tls); /* copies */

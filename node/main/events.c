@@ -90,6 +90,18 @@ static void set_url(struct node *n, size_t i)
                    e->listener[i].url);
 }
 
+static void on_changed(void *arg, struct result *result)
+{
+    (void)arg;
+    result_free(result);
+}
+
+static void on_change(void *arg, struct request *request)
+{
+    struct node *n = arg;
+    control_ask(n->control, request, on_changed, NULL);
+}
+
 int events_open(struct node *n, struct err *err)
 {
     const struct config *c = &n->config;
@@ -111,6 +123,7 @@ int events_open(struct node *n, struct err *err)
                                     .arg = n,
                                     .bearer = on_bearer,
                                     .audit_read = on_read,
+                                    .change_catalogue = on_change,
                                     .give_back = on_give_back};
     for (size_t i = 0; i < e->n; i++) {
         const struct conf_events *set = &e->set[i];

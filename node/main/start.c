@@ -252,6 +252,12 @@ static void on_bearer(void *arg, struct slice token, struct caller *c)
     issuer_enter(arg, token, c);
 }
 
+static void on_webhook_question(void *arg, const struct webhook_question *q)
+{
+    struct node *n = arg;
+    gateway_ask_webhook(n->events_http.gateway, q);
+}
+
 static void on_events_client(void *arg, struct http_client *client)
 {
     const struct node *n = arg;
@@ -622,6 +628,7 @@ static int start_admin(struct node *n, struct err *err)
                   .metrics = on_metrics,
                   .bearer = on_bearer,
                   .issuer = *n->config.oauth_console_client_id ? issuer_sign_in : NULL,
+                  .ask_webhook = on_webhook_question,
                   .is_event_route = gateway_serves,
                   .serve_events = on_events_client}};
     return admin_open(&n->admin, &config, err);

@@ -54,6 +54,7 @@ ROOMS = {
     "kafka": ("node", True, ["base", "flows", "access", "policy", "catalogue", "wire", "log", "txn", "replica", "timer",
                              "quota", "group", "queue", "broker"]),
     "events": ("node", True, ["base", "json", "schema", "sign", "policy", "catalogue", "wire", "timer", "queue"]),
+    "webhook": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire", "events", "queue"]),
     "trace": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire", "log", "group", "queue", "events"]),
     "tracer": ("node", False, ["base", "policy", "log", "broker", "trace", "threads", "disk", "runtime"]),
     "threads": ("node", False, ["base"]),
@@ -82,7 +83,7 @@ ROOMS = {
                               "auditstore", "control", "trace", "tracer", "console"]),
     "gateway": ("node", False, ["base", "flows", "json", "avro", "msgpack", "protobuf", "schema", "sign", "sasl", "policy", "access",
                                 "catalogue", "address", "http", "api", "wire", "timer", "quota", "broker", "threads", "net",
-                                "runtime", "auditstore", "admin", "events", "objects", "queue"]),
+                                "runtime", "auditstore", "admin", "webhook", "httpclient", "events", "objects", "queue"]),
     "main": ("node", False, ["base", "otlp", "logstore", "decide", "schema", "sign", "policy", "audit", "catalogue", "placement",
                              "raft", "address", "link", "http", "api", "os", "apiclient", "documents", "cli", "wire", "log", "broker",
                              "threads", "disk", "runtime", "tlsproxy", "oidc", "backup", "read", "recover", "identity", "auditstore", "control", "admin",
@@ -147,6 +148,7 @@ ROOM_CALLS = {
     "admit": r"crypto_generichash SHA256\w* EVP_\w+",
     "events": r"crypto_\w+",
     "formation": r"crypto_\w+ sodium_memzero",
+    "webhook": r"crypto_\w+",
     "broker": r"SHA256\w* EVP_\w+",
 }
 

@@ -149,7 +149,7 @@ def test_a_healthy_cluster_is_silent() -> None:
 
 
 @fires("GroupFallsBehind", "GroupHasNobody", "GroupNeverCatchesUp", "GroupNeverCommits", "GroupRebalances",
-       "GroupHasDeadLetters", "WritTransactionHoldsReaders", "WritCompactionLate")
+       "GroupHasDeadLetters", "WritTransactionHoldsReaders", "WritCompactionLate", "WebhookStalled")
 def test_consumers() -> set[str]:
     with node.Node(*settings()) as n, watch(n) as p, Client(n) as client, Client(n) as joiner:
         declare(n, topic("old"), topic("busy"), topic("retried", retry=["1h"]),
@@ -173,6 +173,9 @@ def test_consumers() -> set[str]:
         p.fire("WritTransactionHoldsReaders", "WritCompactionLate", by=lambda: transactions.produce("compacted", b"v"))
         transactions.end(commit=False)
         p.end("GroupHasDeadLetters", "WritTransactionHoldsReaders", "WritCompactionLate")
+        apply(n, topic("empty"), {"kind": "Policy", "name": "hooks", "webhooks": {"networks": ["127.0.0.1"]}},
+              {"kind": "Webhook", "name": "w", "team": "shop", "topic": "empty", "url": n.me["admin"]})
+        p.fire("WebhookStalled", by=lambda: n.http("DELETE", "/v1/policies/hooks"))
         return p.fired
 
 

@@ -11,6 +11,7 @@ set(slow_cases # too long for tests/run
     "^backup_history[.]" "^backup_bucket[.]overlapping" "^backup[.]killed" "^openapi[.]requests" "^asyncapi[.]large"
     "^signed_groups[.]" "^proofs[.]"
     "^queues[.]"
+    "^webhooks[.]"
     "^objects[.](removal|failover)" "^events_tls[.]revoked"
     "^console_files[.]" "^flows[.]" "^tokens[.]secrets_change" "^backup[.].*drill" "^(retries|deleting|logins|oauth|tls)[.]")
 list(APPEND slow_cases "^(cluster|frameworks|rights|compaction|rescue)[.]")
@@ -21,10 +22,12 @@ set(quick_cases # exceptions to the above
 set(release_cases # need the programs of earlier releases
     "^upgrade[.]" "_upgrade[.]" "^large[.].*release")
 set(confluent_cases # need packages from PyPI
+    "^webhook_libraries[.]"
     "^otlp(_collector)?[.]" "^events_read_clients[.]" "^flows_telemetry[.]" "^(new|share)_groups[.]" "^pages_application[.]")
 set(prometheus_cases # need Prometheus, which tests/run does not install
     "^alarms[.](a_healthy|disks)" "^dashboard[.]")
 set(soak_cases # too long for the gate
+    "^webhook_libraries[.]javascript"
     "^otlp_collector[.]" "^application_logs[.]" "^events_crowd[.]" "^events_websocket_browser[.]" "^events_gateway[.]a_busy"
     "^console_(screens|safety|views|snippets)[.]" "^events_read_browser[.]" "^events_(tutorial|openapi)[.]" "^graphql_example[.]"
     "^alarms[.](consumers|queues|limits|clocks|faults|cluster)")
@@ -52,7 +55,7 @@ function(add_case file case)
     set(command sh -c "mkdir -p $0 && $1 $0 ${otlp_packages} && exec $0/venv/bin/python $2 $3"
                 ${CMAKE_BINARY_DIR}/clients/otlp ${CMAKE_SOURCE_DIR}/tests/clients/lib/prepare-python)
   elseif(confluent)
-    set(command sh -c "mkdir -p $0 && $1 $0 confluent-kafka==2.16.1 httpx==0.29.0 httpx-sse==0.4.3 && exec $0/venv/bin/python $2 $3"
+    set(command sh -c "mkdir -p $0 && $1 $0 confluent-kafka==2.16.1 httpx==0.29.0 httpx-sse==0.4.3 standardwebhooks==1.4.2 && exec $0/venv/bin/python $2 $3"
                 ${CMAKE_BINARY_DIR}/clients/python ${CMAKE_SOURCE_DIR}/tests/clients/lib/prepare-python)
   endif()
   add_test(NAME ${name} COMMAND ${command} ${CMAKE_CURRENT_SOURCE_DIR}/${file}.py =test_${case})

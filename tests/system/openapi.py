@@ -25,12 +25,13 @@ WORLD: list[dict[str, Any]] = [
 NAMES = {"topics": "shop.orders", "teams": "orders", "producers": "shop", "policies": "root", "grants": "readers", "quotas": "all",
          "groups": "readers", "nodes": "1", "partitions": "0", "keys": "k1", "jobs": "drain-1",
          "proposals": "1", "ids": "1", "guids": "0", "subjects": "s", "versions": "latest", "config": "s", "mode": "s", "resources": "-", "changes": "1",
-         "users": "alice", "tokens": "ci", "trace": "r-1", "operations": "1-0"}
+         "webhooks": "mail", "users": "alice", "tokens": "ci", "trace": "r-1", "operations": "1-0"}
 # Bodies that do something, to start from.
 BODIES: dict[str, dict[str, Any]] = {
     "TopicDocument": {"team": "orders", "value": {"format": "json", "schema": {"type": "object"}}},
     "TeamDocument": {}, "ProducerDocument": {"team": "orders"}, "PolicyDocument": {"prefix": "shop."},
     "GrantDocument": {"principals": ["a"], "role": "viewer"}, "QuotaDocument": {"client_id": "a", "requests": 50},
+    "WebhookDocument": {"team": "orders", "topic": "shop.orders", "url": "https://hooks.example.com/"},
     "AccessRequest": {"access": "off"}, "TokenRequest": {"name": "ci", "role": "viewer"},
     "UserRequest": {"password": "correct horse"}, "UserExport": {"users": []},
     "KeyRequest": {"id": "k2", "public_key": KEY}, "RevokeRequest": {"reason": "lost"},
@@ -46,7 +47,7 @@ FORM = {"query.invalid", "body.malformed", "body.missing", "field.unknown", "fie
 # What a schema cannot say: it is computed, or hangs on another field.
 BEYOND = re.compile(r"must be at (least|most)|more than the \d|min is longer|later than not_before|same id|"
                     r"but not both|name both|list the topics|names nobody|only with op|needs a resource|"
-                    r"to the whole cluster|exactly one of|up to 24h|"
+                    r"to the whole cluster|exactly one of|up to 24h|must be an IP address|must be a host name|"
                     r"limits nothing|needs a subject|not a safe|regular expression|leave it out|valid Ed25519|up to 7d|twice|is not valid under")
 VALUES = [None, True, 0, 1, 1.5, 10 ** 12, "", "x", "..", "off", "1h", "forever", "2026-12-01T00:00:00Z", "eA==", KEY,
           "x" * 5000, [], ["a", "a"], [1], [{}], ["/x"], {"a": 1}, {"a": "b"}]
@@ -195,8 +196,9 @@ def test_requests_from_the_document() -> None:
                 if request:
                     try_body(judge, method.upper(), path, schema, start or {})
         every = api.doc["components"]["schemas"]["AnyDocument"]["oneOf"]
-        for document, schema in zip(sorted(WORLD, key=lambda d: ["Topic", "Team", "Producer", "Policy", "Grant", "Quota"].index(d["kind"])),
-                                    every):
+        webhook = {"kind": "Webhook", "name": "mail", **BODIES["WebhookDocument"]}  # no Policy allows it, so it is never stored
+        kinds = ["Topic", "Team", "Producer", "Policy", "Grant", "Quota", "Webhook"]
+        for document, schema in zip(sorted([*WORLD, webhook], key=lambda d: kinds.index(d["kind"])), every):
             for place in [("kind",), ("name",), *api.places(schema, document)]:
                 for value in VALUES:
                     body = {"documents": [put(document, place, value)]}

@@ -122,13 +122,12 @@ static void shorten_rests(struct broker *b)
 void quotas_view_moved(struct broker *b)
 {
     const struct view *v = b->view;
-    size_t from = v->documents_n, n;
+    size_t from = 0, n = v->documents_n ? view_documents_of(v, DOCUMENT_QUOTA, &from) : 0;
     uint64_t newest = 0;
-    while (from > 0 && view_document_at(v, from - 1)->kind == DOCUMENT_QUOTA) {
-        const struct view_document *d = view_document_at(v, --from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct view_document *d = view_document_at(v, i);
         newest = d->version > newest ? d->version : newest;
     }
-    n = v->documents_n - from;
     if (n == b->sessions.quotas_n && newest == b->sessions.quotas_newest)
         return;
     struct quota_rule *rule = mem_zalloc(n + 1, sizeof *rule);

@@ -1,0 +1,69 @@
+#include "catalogue/webhooks.h"
+
+#include "access/rules.h"
+#include "catalogue/internal.h"
+#include "policy/destination.h"
+#include "policy/limits.h"
+
+#include <stdio.h>
+
+bool view_webhook_is_disabled(const struct view *v, const struct view_document *d)
+{
+    const struct view_webhook *w = view_webhook_by_name(v, d->name);
+    return w && w->disabled_version == d->version;
+}
+
+/* Rendezvous hashing. */
+int32_t view_webhook_node(const struct view *v, struct slice name)
+{
+    int32_t best = -1;
+    uint64_t highest = 0;
+    for (size_t i = 0; i < v->nodes_n; i++) {
+        uint64_t weight = hash_bytes(name, (uint64_t)v->node[i].id);
+        if (!v->node[i].fenced && weight >= highest) {
+            highest = weight;
+            best = v->node[i].id;
+        }
+    }
+    return best;
+}
+
+bool view_team_may_read(const struct view *v, struct slice team, struct slice topic)
+{
+    char principal[sizeof "team:" + POLICY_NAME_MAX];
+    struct access_answer answer;
+    if (!v->access)
+        return true;
+    (void)snprintf(principal, sizeof principal, "team:%.*s", SLICE_FMT(team));
+    access_decide(&(struct access_question){.principal = slice_str(principal),
+                                            .need = {ACCESS_READ, ACCESS_TOPIC},
+                                            .name = topic,
+                                            .rules = v->access,
+                                            .view = v},
+                  &answer);
+    const struct view_topic *t = view_topic_live(v, topic);
+    return answer.allowed ||
+           (answer.why != ACCESS_BY_GRANT && t && slice_eq(view_topic_team(v, t), team));
+}
+
+int view_webhook_check(const struct view *v, const struct webhook *w, struct err *err)
+{
+    const struct view_topic *t = view_topic_live(v, w->topic);
+    struct destination_rules rules = policy_resolve(v->policy, v->policies_n, w->topic).webhooks;
+    enum destination_verdict verdict = destination_check_url(&rules, w->url);
+    if (verdict != DESTINATION_ALLOWED)
+        return err_set(err, ERR_DENIED, "the destination %s", destination_explain(verdict));
+    if (!view_team_may_read(v, w->team, w->topic))
+        return err_set(err, ERR_DENIED,
+                       "the team %.*s lacks the permission to read %.*s; it needs a Grant to "
+                       "team:%.*s",
+                       SLICE_FMT(w->team), SLICE_FMT(w->topic), SLICE_FMT(w->team));
+    if (!t || t->internal || view_is_object_store(t))
+        return err_set(err, ERR_NOT_FOUND, "there is no topic %.*s with records to deliver",
+                       SLICE_FMT(w->topic));
+    if (v->restore == RESTORE_ALONE || view_topic_is_restoring(v, t))
+        return err_set(err, ERR_UNAVAILABLE, "the topic is being restored");
+    if (!view_webhook_by_name(v, w->name))
+        return err_set(err, ERR_NOT_FOUND, "it has no secret; run writ webhook secret --rotate");
+    return 0;
+}

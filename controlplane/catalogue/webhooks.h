@@ -1,0 +1,60 @@
+/* What the catalogue knows about a webhook besides its document: its keys, whether its endpoint has
+ * disabled it, which node delivers, and whether it may deliver. */
+#ifndef CATALOGUE_WEBHOOKS_H
+#define CATALOGUE_WEBHOOKS_H
+
+#include "catalogue/view.h"
+
+#define META_WEBHOOK         "webhook/" /* followed by the name */
+#define WEBHOOK_GROUP_PREFIX "webhook."
+
+enum {
+    WEBHOOKS_MAX = 1000,
+    WEBHOOK_SECRET_MIN_BYTES = 24, /* the bounds of Standard Webhooks */
+    WEBHOOK_SECRET_MAX_BYTES = 64,
+    WEBHOOK_SECRET_BYTES = 32, /* of a generated one */
+    WEBHOOK_SEED_BYTES = 32,
+    WEBHOOK_KEEP_MAX_DAYS = 30,
+};
+
+struct webhook_keys {
+    uint8_t secret[WEBHOOK_SECRET_MAX_BYTES]; /* for HMAC */
+    uint8_t secret_n;
+    uint8_t seed[WEBHOOK_SEED_BYTES]; /* for Ed25519; independent of the secret */
+};
+
+struct view_webhook {
+    struct slice name;
+    uint64_t rev;
+    struct webhook_keys keys, old_keys;
+    int64_t old_until_ms;      /* the old keys sign too until then */
+    uint64_t disabled_version; /* the version of the document that got 410; 0: none */
+};
+
+const struct view_webhook *view_webhook_by_name(const struct view *v, struct slice name);
+bool view_webhook_is_disabled(const struct view *v, const struct view_document *d);
+/* The node that delivers; -1 if all are fenced. Only the webhooks of a node that leaves move. */
+int32_t view_webhook_node(const struct view *v, struct slice name);
+/* By the Grants to "team:NAME" and "*", or as the topic's owner. */
+bool view_team_may_read(const struct view *v, struct slice team, struct slice topic);
+/* 0 if the webhook may deliver; otherwise the error says why not. */
+int view_webhook_check(const struct view *v, const struct webhook *w, struct err *err);
+
+/* Does the contract, which may be NULL, say what becomes of a record that keeps failing? */
+static inline bool webhook_attempts_are_limited(const struct contract *k)
+{
+    return k != NULL && (k->retry.n > 0 || k->queue.dead_letters != DEAD_LETTERS_UNSET);
+}
+
+/* ---- For the catalogue and its decisions ---- */
+
+struct catalogue;
+struct part_webhooks;
+
+/* The content of the webhook's row. */
+struct slice webhook_state_encode(const struct view_webhook *w, struct arena *a);
+struct part_webhooks *part_webhooks_make(struct catalogue *c);
+struct part_webhooks *part_webhooks_ref(struct part_webhooks *p); /* NULL is allowed */
+void part_webhooks_unref(struct part_webhooks *p);                /* likewise */
+
+#endif

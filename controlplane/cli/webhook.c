@@ -1,0 +1,156 @@
+#include "cli/webhook.h"
+
+#include "cli/internal.h"
+
+enum { SECRET_LINE_BYTES = 256 };
+
+static int call(struct cli *c, const char *method, const char *name, const char *what,
+                const struct bytes *body, struct answer *out)
+{
+    struct bytes path = {0};
+    kind_path(&path, "webhooks", name);
+    bytes_add_str(&path, what);
+    int rc = answer_get(c, method, bytes_cstr(&path), body, out);
+    bytes_free(&path);
+    return rc;
+}
+
+/* ---- describe ---- */
+
+static void print_fields(const cJSON *object, const struct column *field, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        const cJSON *member = output_member(object, field[i].path);
+        struct bytes text = {0};
+        output_cell(object, field[i].path, &text);
+        if (member != NULL && !cJSON_IsNull(member))
+            (void)printf("%-14s%s\n", field[i].title, bytes_cstr(&text));
+        bytes_free(&text);
+    }
+}
+
+static void print_attempts(const char *title, const cJSON *attempts)
+{
+    static const struct column columns[] = {
+        {"TIME", "time"},       {"PARTITION", "partition"},     {"OFFSET", "offset"},
+        {"RECORDS", "records"}, {"ATTEMPT", "attempt"},         {"STATUS", "status"},
+        {"OUTCOME", "outcome"}, {"DURATION_MS", "duration_ms"}, {"WHY", "error"}};
+    if (cJSON_GetArraySize(attempts) == 0)
+        return;
+    (void)printf("\n%s\n", title);
+    output_table(attempts, columns, sizeof columns / sizeof columns[0]);
+}
+
+static void print_webhook(const cJSON *webhook)
+{
+    static const struct column fields[] = {{"Webhook:", "name"},
+                                           {"Team:", "document.team"},
+                                           {"Topic:", "document.topic"},
+                                           {"URL:", "document.url"},
+                                           {"Format:", "document.format"},
+                                           {"Ordering:", "document.ordering"},
+                                           {"Group:", "status.group"},
+                                           {"Node:", "status.node"},
+                                           {"State:", "status.state"},
+                                           {"Reason:", "status.reason"},
+                                           {"Next attempt:", "status.next_attempt"},
+                                           {"Lag:", "status.lag"},
+                                           {"In flight:", "status.in_flight"},
+                                           {"Delivered:", "status.delivered"},
+                                           {"Failed:", "status.failed"},
+                                           {"Filtered:", "status.filtered"}};
+    print_fields(webhook, fields, sizeof fields / sizeof fields[0]);
+    print_attempts("Last attempts", output_member(webhook, "status.attempts"));
+    print_attempts("Last failures", output_member(webhook, "status.failures"));
+}
+
+int cli_describe_webhook(struct cli *c, const char *name)
+{
+    struct answer webhook, status = {0};
+    int rc = call(c, "GET", name, "", NULL, &webhook);
+    if (rc == 0)
+        rc = call(c, "GET", name, "/status", NULL, &status);
+    if (rc == 0)
+        cJSON_AddItemReferenceToObject(webhook.json, "status", status.json);
+    if (rc == 0 && c->format == CLI_TABLE) {
+        print_webhook(webhook.json);
+    } else if (rc == 0) {
+        char *text = cJSON_PrintUnformatted(webhook.json);
+        rc = output_value(c, slice_str(text));
+        cJSON_free(text);
+    }
+    answer_free(&webhook);
+    answer_free(&status);
+    return rc;
+}
+
+/* ---- secret, test, resume ---- */
+
+static int write_rotation(struct cli *c, struct bytes *body)
+{
+    char line[SECRET_LINE_BYTES];
+    struct json_writer w;
+    json_writer_init(&w, body);
+    json_begin_object(&w);
+    if (cli_value(c, "keep") != NULL)
+        json_member_cstr(&w, "keep", cli_value(c, "keep"));
+    if (cli_flag(c, "set")) {
+        if (fgets(line, sizeof line, stdin) == NULL)
+            return cli_usage(c, "--set reads the secret from standard input, which is empty");
+        line[strcspn(line, "\r\n")] = '\0';
+        json_member_cstr(&w, "secret", line);
+    }
+    json_end_object(&w);
+    return 0;
+}
+
+int cli_webhook_secret(struct cli *c)
+{
+    struct bytes body = {0};
+    struct answer a = {0};
+    bool rotates = cli_flag(c, "rotate") || cli_flag(c, "set");
+    if (!rotates && cli_value(c, "keep") != NULL)
+        return cli_usage(c, "--keep requires --rotate or --set");
+    int rc = rotates ? write_rotation(c, &body) : 0;
+    if (rc == 0)
+        rc = call(c, rotates ? "POST" : "GET", c->argument[0], "/secret", rotates ? &body : NULL,
+                  &a);
+    if (rc == 0 && c->format != CLI_TABLE) {
+        rc = output_value(c, bytes_slice(&a.body));
+    } else if (rc == 0) {
+        (void)printf("%s\n", answer_text(a.json, cli_flag(c, "public") ? "public_key" : "secret"));
+        if (cJSON_IsString(output_member(a.json, "old_until")))
+            (void)fprintf(stderr, "Requests are also signed with the previous keys until %s.\n",
+                          answer_text(a.json, "old_until"));
+    }
+    answer_free(&a);
+    bytes_free(&body);
+    return rc;
+}
+
+int cli_webhook_test(struct cli *c)
+{
+    struct answer a;
+    int rc = call(c, "POST", c->argument[0], "/test", NULL, &a);
+    bool delivered = rc == 0 && cJSON_IsTrue(output_member(a.json, "delivered"));
+    if (rc == 0 && c->format != CLI_TABLE)
+        rc = output_value(c, bytes_slice(&a.body));
+    else if (delivered)
+        (void)printf("The test was delivered: status %.0f after %.0f ms.\n",
+                     cJSON_GetNumberValue(output_member(a.json, "status")),
+                     cJSON_GetNumberValue(output_member(a.json, "duration_ms")));
+    if (rc == 0 && !delivered)
+        rc = cli_fail(CLI_REFUSED, "the test was not delivered: %s", answer_text(a.json, "error"));
+    answer_free(&a);
+    return rc;
+}
+
+int cli_webhook_resume(struct cli *c)
+{
+    struct answer a;
+    int rc = call(c, "POST", c->argument[0], "/resume", NULL, &a);
+    if (rc == 0)
+        (void)printf("Resumed Webhook %s.\n", c->argument[0]);
+    answer_free(&a);
+    return rc;
+}

@@ -1,0 +1,132 @@
+#include "decide/decide_webhook.h"
+
+#include "catalogue/document_row.h"
+#include "catalogue/webhooks.h"
+#include "decide/decide_level.h"
+
+#include <sodium.h>
+
+/* ---- Keys and state ---- */
+
+static struct row state_row(struct plan *p, struct slice name, struct slice content)
+{
+    return meta_row_named(arena_printf(&p->arena, META_WEBHOOK "%.*s", SLICE_FMT(name)), 0,
+                          content);
+}
+
+/* One request may create many webhooks, so keys are derived from its random bytes and the name. */
+static struct webhook_keys new_keys(struct plan *p, struct slice name)
+{
+    struct webhook_keys keys = {.secret_n = WEBHOOK_SECRET_BYTES};
+    uint8_t both[WEBHOOK_SECRET_BYTES + WEBHOOK_SEED_BYTES];
+    struct slice purpose = state_row(p, name, SLICE_NULL).cell[META_NAME].b;
+    crypto_generichash(both, sizeof both, purpose.p, purpose.n, p->r->random, sizeof p->r->random);
+    memcpy(keys.secret, both, WEBHOOK_SECRET_BYTES);
+    memcpy(keys.seed, both + WEBHOOK_SECRET_BYTES, WEBHOOK_SEED_BYTES);
+    return keys;
+}
+
+void plan_webhook_keys(struct plan *p, struct slice name)
+{
+    struct view_webhook state = {.keys = new_keys(p, name)};
+    struct row row = state_row(p, name, webhook_state_encode(&state, &p->arena));
+    facts_put_any(&p->facts, &row);
+}
+
+static bool rotate(struct plan *p, struct view_webhook *state)
+{
+    const struct request_webhook *r = &p->r->webhook;
+    if (r->keep_ms < 0 || r->keep_ms > WEBHOOK_KEEP_MAX_DAYS * INT64_C(86400000)) {
+        outcome_set(p->out, ERR_INVALID, "value.invalid", "keep must be at most %dd",
+                    WEBHOOK_KEEP_MAX_DAYS);
+        return false;
+    }
+    if (r->secret.n &&
+        (r->secret.n < WEBHOOK_SECRET_MIN_BYTES || r->secret.n > WEBHOOK_SECRET_MAX_BYTES)) {
+        outcome_set(p->out, ERR_INVALID, "value.invalid", "a secret must have %d to %d bytes",
+                    WEBHOOK_SECRET_MIN_BYTES, WEBHOOK_SECRET_MAX_BYTES);
+        return false;
+    }
+    bool keeps = r->keep_ms > 0 && state->keys.secret_n > 0;
+    state->old_keys = keeps ? state->keys : (struct webhook_keys){0};
+    state->old_until_ms = keeps ? p->r->now_ms + r->keep_ms : 0;
+    state->keys = new_keys(p, p->r->name);
+    if (r->secret.n) {
+        memset(state->keys.secret, 0, sizeof state->keys.secret);
+        memcpy(state->keys.secret, r->secret.p, r->secret.n);
+        state->keys.secret_n = (uint8_t)r->secret.n;
+    }
+    return true;
+}
+
+void decide_webhook(struct plan *p)
+{
+    const struct request *r = p->r;
+    const struct view_document *d = view_document_by_name(p->v, DOCUMENT_WEBHOOK, r->name);
+    const struct view_webhook *old = view_webhook_by_name(p->v, r->name);
+    struct view_webhook state = old ? *old : (struct view_webhook){.keys = new_keys(p, r->name)};
+    p->action = r->webhook.action == WEBHOOK_ROTATE   ? "webhook.rotate"
+                : r->webhook.action == WEBHOOK_RESUME ? "webhook.resume"
+                                                      : "webhook.disable";
+    p->target = slice_str(arena_printf(&p->arena, "Webhook/%.*s", SLICE_FMT(r->name)));
+    if (!d) {
+        outcome_set(p->out, ERR_NOT_FOUND, "not-found", "there is no Webhook %.*s",
+                    SLICE_FMT(r->name));
+        return;
+    }
+    if (!plan_owner(p, -1, d->document->webhook.team))
+        return;
+    if (r->webhook.action == WEBHOOK_DISABLE) {
+        /* The webhook may have been changed or resumed since the node received the response. */
+        if (r->webhook.version < d->version || r->webhook.version < state.rev)
+            return;
+        state.disabled_version = d->version;
+    } else if (r->webhook.action == WEBHOOK_RESUME) {
+        state.disabled_version = 0;
+    } else if (r->webhook.action != WEBHOOK_ROTATE || !rotate(p, &state)) {
+        return;
+    }
+    struct row row = state_row(p, r->name, webhook_state_encode(&state, &p->arena));
+    facts_put(&p->facts, &row, rows_rev(&p->c->rows, &row));
+}
+
+/* ---- Documents ---- */
+
+enum destination_verdict plan_webhook_verdict(const struct policy *const *policy, size_t n,
+                                              const struct webhook *w)
+{
+    struct destination_rules rules = policy_resolve(policy, n, w->topic).webhooks;
+    return destination_check_url(&rules, w->url);
+}
+
+void plan_webhook_delete(struct plan *p, int index, const struct webhook *w)
+{
+    struct row row = state_row(p, w->name, SLICE_NULL);
+    plan_owner(p, index, w->team);
+    facts_delete_any(&p->facts, &row);
+}
+
+void plan_tell_blocked_webhooks(struct plan *p)
+{
+    size_t from = 0, n = p->policies_moved ? view_documents_of(p->v, DOCUMENT_WEBHOOK, &from) : 0;
+    for (size_t i = from; i < from + n; i++) {
+        const struct webhook *w = &view_document_at(p->v, i)->document->webhook;
+        if (!plan_document(p, DOCUMENT_WEBHOOK, w->name) &&
+            !plan_goes(p, DOCUMENT_WEBHOOK, w->name) &&
+            plan_webhook_verdict(p->policy, p->policies_n, w) != DESTINATION_ALLOWED &&
+            plan_webhook_verdict(p->v->policy, p->v->policies_n, w) == DESTINATION_ALLOWED)
+            plan_impact(p, "webhook.blocked", DOCUMENT_WEBHOOK, w->name, -1,
+                        "stops delivering, because its destination is no longer allowed");
+    }
+}
+
+void plan_tell_webhooks_of(struct plan *p, struct slice topic)
+{
+    size_t from = 0, n = view_documents_of(p->v, DOCUMENT_WEBHOOK, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct webhook *w = &view_document_at(p->v, i)->document->webhook;
+        if (slice_eq(w->topic, topic) && !plan_goes(p, DOCUMENT_WEBHOOK, w->name))
+            plan_impact(p, "webhook.blocked", DOCUMENT_WEBHOOK, w->name, -1,
+                        "stops delivering, because its topic is deleted");
+    }
+}

@@ -1,0 +1,54 @@
+/* Plans a Webhook document. */
+#include "catalogue/webhooks.h"
+#include "decide/decide_webhook.h"
+#include "decide/plan_caller.h"
+
+static void check_topic(struct plan *p, int index, const struct webhook *w)
+{
+    const struct view_topic *t = view_topic_live(p->v, w->topic);
+    const struct request_document *new = plan_document(p, DOCUMENT_TOPIC, w->topic);
+    if (!new && (!plan_has(p, DOCUMENT_TOPIC, w->topic) || !plan_shows_topic(p, w->topic))) {
+        plan_violation(p, index, "reference.topic-unknown", "/topic",
+                       "there is no topic %.*s, or you may not view it", SLICE_FMT(w->topic));
+        return;
+    }
+    if (t && (t->internal || view_is_object_store(t))) {
+        plan_violation(p, index, "value.invalid", "/topic", "%.*s is an internal topic",
+                       SLICE_FMT(w->topic));
+        return;
+    }
+    const struct contract *k = new ? &new->document->topic : t ? t->contract : NULL;
+    /* A Grant may be part of the same change, so this is not a violation. */
+    if (!(new &&slice_eq(k->team, w->team)) && !view_team_may_read(p->v, w->team, w->topic))
+        plan_impact(p, "webhook.blocked", DOCUMENT_WEBHOOK, w->name, -1,
+                    "delivers nothing until a Grant lets team:%.*s read %.*s", SLICE_FMT(w->team),
+                    SLICE_FMT(w->topic));
+    if (!webhook_attempts_are_limited(k))
+        plan_impact(p, "webhook.no-dead-letters", DOCUMENT_WEBHOOK, w->name, -1,
+                    "%.*s has no contract with retry, so a record that fails is retried "
+                    "indefinitely",
+                    SLICE_FMT(w->topic));
+}
+
+void plan_webhook(struct plan *p, int index, const struct document *d)
+{
+    const struct webhook *w = &d->webhook;
+    const struct view_document *old = view_document_by_name(p->v, DOCUMENT_WEBHOOK, d->name);
+    if (!plan_put_document(p, d))
+        return;
+    plan_check_team(p, index, w->team);
+    bool is_transferred = old && !slice_eq(old->document->webhook.team, w->team);
+    if (is_transferred)
+        plan_owner(p, index, old->document->webhook.team);
+    plan_owner(p, index, w->team);
+    check_topic(p, index, w);
+    p->policies_checked = true;
+    enum destination_verdict verdict = plan_webhook_verdict(p->policy, p->policies_n, w);
+    if (verdict != DESTINATION_ALLOWED)
+        plan_violation(p, index, "policy.webhooks", "/url", "the destination %s",
+                       destination_explain(verdict));
+    if (!old)
+        plan_webhook_keys(p, d->name);
+    if (!old && plan_count(p, DOCUMENT_WEBHOOK) > WEBHOOKS_MAX)
+        plan_violation(p, index, "limit.webhooks", "", "more than %d webhooks", WEBHOOKS_MAX);
+}

@@ -1,0 +1,56 @@
+/* Checks of a Webhook, and of a Policy's `webhooks`, that the field tables cannot express. */
+#include "policy/destination.h"
+#include "policy/parse.h"
+
+#include <stdio.h>
+
+static void check_each(struct parse *p, const char *pointer, const struct name_list *list,
+                       bool (*is_valid)(struct slice item), const char *why)
+{
+    for (size_t i = 0; i < list->n; i++) {
+        char at[POINTER_MAX];
+        (void)snprintf(at, sizeof at, "%s/%zu", pointer, i);
+        if (!is_valid(list->item[i]))
+            document_errors_add(p->errors, "value.invalid", at, "%s", why);
+    }
+}
+
+static bool is_header_condition(struct slice s)
+{
+    return s.n > 0 && s.p[0] != '=' && s.p[0] != ':';
+}
+
+static bool is_value_condition(struct slice s)
+{
+    const uint8_t *equals = slice_find(s, '=');
+    for (const uint8_t *c = s.p; equals != NULL && c < equals; c++)
+        if (c[0] == '~' && c[1] != '0' && c[1] != '1')
+            return false;
+    return equals != NULL && s.p[0] == '/';
+}
+
+static bool is_network(struct slice s)
+{
+    struct host range;
+    return host_parse(s, &range) && range.zone.n == 0;
+}
+
+void check_webhook(struct parse *p, const struct webhook *w)
+{
+    struct destination_url url;
+    const char *why = destination_parse(w->url, &url);
+    if (why != NULL)
+        document_errors_add(p->errors, "value.invalid", "/url", "%s", why);
+    check_each(p, "/filter/header", &w->filter.headers, is_header_condition,
+               "must be NAME or NAME=TEXT");
+    check_each(p, "/filter/where", &w->filter.values, is_value_condition,
+               "must be POINTER=TEXT, such as /status=paid");
+}
+
+void check_destinations(struct parse *p, const struct destination_rules *rules)
+{
+    check_each(p, "/webhooks/networks", &rules->networks, is_network,
+               "must be an IP address or a CIDR range, such as 10.20.0.0/16");
+    check_each(p, "/webhooks/hosts", &rules->hosts, destination_host_is_valid,
+               "must be a host name without a port, such as hooks.example.com or *.example.com");
+}

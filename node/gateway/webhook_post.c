@@ -1,0 +1,128 @@
+#include "gateway/webhook_post.h"
+
+#include "base/mem.h"
+#include "gateway/internal.h"
+#include "gateway/webhook_listeners.h"
+#include "httpclient/outgoing.h"
+#include "threads/thread.h"
+
+enum {
+    REQUESTS_MAX = 4096,
+    RESPONSE_MAX_BYTES = 64 << 10, /* a longer body closes the connection */
+    LISTENERS_POLL_MS = 10,
+};
+
+struct webhook_post {
+    struct gateway *gateway;
+    struct outgoing_request request;
+    struct transfer *transfer;
+    struct gateway_timer timer;
+    struct bytes url, topic, text, fields;
+    enum destination_verdict denied; /* the last verdict that was not DESTINATION_ALLOWED */
+    struct err err;
+    webhook_post_done *done;
+    void *arg;
+};
+
+static void *open_client(struct gateway *g)
+{
+    return outgoing_new(&(struct outgoing_config){.loop = &g->loop, .max_requests = REQUESTS_MAX});
+}
+
+static void close_client(void *state)
+{
+    outgoing_free(state);
+}
+
+static const struct gateway_service client = {.open = open_client, .close = close_client};
+
+static void post_free(struct webhook_post *p)
+{
+    bytes_free(&p->url);
+    bytes_free(&p->topic);
+    bytes_free(&p->text);
+    bytes_free(&p->fields);
+    mem_free(p);
+}
+
+/* Also called for a connection that is reused, so a change of a Policy applies at once. */
+static bool allows(void *arg, const struct sockaddr *socket_address)
+{
+    struct webhook_post *p = arg;
+    const struct view *v = gateway_view(p->gateway);
+    struct destination_rules rules =
+        policy_resolve(v->policy, v->policies_n, bytes_slice(&p->topic)).webhooks;
+    enum destination_verdict verdict =
+        cluster_check_destination(p->gateway, &rules, bytes_slice(&p->url), socket_address);
+    if (verdict != DESTINATION_ALLOWED)
+        p->denied = verdict;
+    return verdict == DESTINATION_ALLOWED;
+}
+
+static void on_response(void *arg, struct outgoing_response *r)
+{
+    struct webhook_post *p = arg;
+    const char *error = r->message;
+    if (r->address_denied) {
+        (void)err_set(&p->err, ERR_DENIED, "the destination %s", destination_explain(p->denied));
+        error = p->err.msg;
+    }
+    /* The status decides, even if the body that follows it is broken. */
+    p->done(p->arg,
+            (struct endpoint_response){r->connected, r->status, (int64_t)r->retry_after_s * 1000},
+            error);
+    post_free(p);
+}
+
+static void on_not_started(void *arg)
+{
+    struct webhook_post *p = arg;
+    p->done(p->arg, (struct endpoint_response){0}, p->err.msg);
+    post_free(p);
+}
+
+static void start(void *arg)
+{
+    struct webhook_post *p = arg;
+    struct gateway *g = p->gateway;
+    if (!cluster_listeners_are_known(g))
+        gateway_timer_start(g, &p->timer, LISTENERS_POLL_MS, start, p);
+    else if (outgoing_start(gateway_service(g, &client), &p->request, &p->transfer, &p->err) != 0)
+        gateway_timer_start(g, &p->timer, 0, on_not_started, p);
+}
+
+struct webhook_post *webhook_post(struct gateway *g, const struct webhook *w,
+                                  const struct webhook_signer *signer,
+                                  const struct webhook_message *m, webhook_post_done *done,
+                                  void *arg)
+{
+    struct webhook_post *p = MEM_NEW(struct webhook_post);
+    *p = (struct webhook_post){.gateway = g, .done = done, .arg = arg};
+    bytes_add_slice(&p->url, w->url);
+    bytes_add_slice(&p->topic, w->topic);
+    bytes_add_slice(&p->fields, bytes_slice(&m->fields));
+    struct slice body =
+        webhook_sign(signer, m->id, thread_time_ms(), bytes_slice(&m->body), &p->text, &p->fields);
+    p->request = (struct outgoing_request){.method = "POST",
+                                           .url = bytes_cstr(&p->url),
+                                           .fields = bytes_slice(&p->fields),
+                                           .body = body,
+                                           .max_bytes = RESPONSE_MAX_BYTES,
+                                           .truncates = true,
+                                           .timeout_ms = (int)w->timeout_ms,
+                                           .stall_ms = (int)w->timeout_ms,
+                                           .direct = true, /* a proxy would resolve the name */
+                                           .allows = allows,
+                                           .done = on_response,
+                                           .arg = p};
+    start(p);
+    return p;
+}
+
+void webhook_post_cancel(struct webhook_post *p)
+{
+    gateway_timer_stop(p->gateway, &p->timer);
+    if (p->transfer != NULL)
+        outgoing_cancel(gateway_service(p->gateway, &client), p->transfer);
+    post_free(p);
+}

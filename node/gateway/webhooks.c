@@ -1,0 +1,258 @@
+#include "gateway/webhooks.h"
+
+#include "base/mem.h"
+#include "gateway/client.h"
+#include "gateway/webhook_post.h"
+#include "gateway/webhook_runner.h"
+#include "policy/limits.h"
+#include "threads/thread.h"
+#include "webhook/outbox.h"
+
+#include <sodium.h>
+#include <stdio.h>
+
+enum {
+    STOP_STEP_MS = 1000, /* for requests to finish, and then for the last verdicts */
+    LAG_TIMEOUT_MS = 1000,
+    FIND_VERSION = 3,
+    DESCRIBE_VERSION = 1,
+    TEST_TIMEOUT_MS = 10000,
+    TESTS_MAX = 16,
+};
+
+struct webhooks {
+    struct webhook_runners runners;
+    LIST_HEAD(, inquiry) inquiries;
+    size_t tests_n;
+    struct gateway_timer stop_timer;
+    bool stopping;
+};
+
+/* A question that waits for the coordinator or for the endpoint. */
+struct inquiry {
+    struct webhooks *webhooks;
+    struct webhook_question *question;
+    struct json_writer w;
+    char group[sizeof WEBHOOK_GROUP_PREFIX + POLICY_NAME_MAX];
+    struct topic_id topic;
+    struct gateway_call *call;
+    struct webhook_post *post;
+    int64_t started_ms;
+    LIST_ENTRY(inquiry) link;
+};
+
+static void finish(struct inquiry *i)
+{
+    json_end_object(&i->w);
+    i->question->done(i->question->arg, NULL);
+    LIST_REMOVE(i, link);
+    mem_free(i->question);
+    mem_free(i);
+}
+
+/* ---- Status ---- */
+
+static int64_t lag_of(const struct inquiry *i,
+                      const struct wire_describe_share_group_offsets_response *r)
+{
+    int64_t lag = -1;
+    for (int32_t t = 0; r->groups_n == 1 && t < r->groups->topics_n; t++) {
+        const struct wire_describe_share_group_offsets_response_topic *topic =
+            &r->groups->topics[t];
+        if (memcmp(&topic->topic_id, &i->topic, sizeof i->topic) != 0)
+            continue;
+        lag = 0;
+        for (int32_t p = 0; p < topic->partitions_n; p++) {
+            if (topic->partitions[p].lag < 0)
+                return -1;
+            lag += topic->partitions[p].lag;
+        }
+    }
+    return lag;
+}
+
+static void on_offsets(void *arg, const struct call_result *result)
+{
+    struct inquiry *i = arg;
+    json_member_known(&i->w, "lag", result->status == CALL_OK ? lag_of(i, result->response) : -1);
+    finish(i);
+}
+
+static void call(struct inquiry *i, int32_t node, int16_t api_key, int16_t version,
+                 const void *body, call_done *done)
+{
+    struct gateway *g = i->webhooks->runners.gateway;
+    struct call_request request = {.caller = gateway_own_caller(g),
+                                   .node = node,
+                                   .api_key = api_key,
+                                   .version = version,
+                                   .body = body,
+                                   .timeout_ms = LAG_TIMEOUT_MS};
+    i->call = gateway_call(g, &request, done, i);
+}
+
+static void on_coordinator(void *arg, const struct call_result *result)
+{
+    struct inquiry *i = arg;
+    const struct wire_find_coordinator_response *found = result->response;
+    struct wire_describe_share_group_offsets_request_group group = {.group_id = slice_str(i->group),
+                                                                    .topics_n = -1 /* all */};
+    struct wire_describe_share_group_offsets_request body = {.groups = &group, .groups_n = 1};
+    if (result->status == CALL_OK && found->error_code == 0)
+        call(i, found->node_id, WIRE_DESCRIBE_SHARE_GROUP_OFFSETS, DESCRIBE_VERSION, &body,
+             on_offsets);
+    else
+        on_offsets(i, &(struct call_result){.status = CALL_UNAVAILABLE});
+}
+
+static void begin_status(struct inquiry *i, const struct webhook *w)
+{
+    struct gateway *g = i->webhooks->runners.gateway;
+    const struct view_topic *t = view_topic_by_name(gateway_view(g), w->topic);
+    (void)snprintf(i->group, sizeof i->group, WEBHOOK_GROUP_PREFIX "%.*s", SLICE_FMT(w->name));
+    i->topic = t != NULL ? t->id : (struct topic_id){0};
+    json_member_text(&i->w, "name", w->name);
+    json_member_text(&i->w, "topic", w->topic);
+    json_member_cstr(&i->w, "group", i->group);
+    json_member_int(&i->w, "node", gateway_node_id(g));
+    webhook_runners_describe(&i->webhooks->runners, w->name, &i->w);
+    struct wire_find_coordinator_request body = {.key = slice_str(i->group)};
+    call(i, gateway_node_id(g), WIRE_FIND_COORDINATOR, FIND_VERSION, &body, on_coordinator);
+}
+
+/* ---- Tests ---- */
+
+static void on_tested(void *arg, struct endpoint_response response, const char *error)
+{
+    struct inquiry *i = arg;
+    char why[ATTEMPT_ERROR_SIZE];
+    webhook_explain(response.status, error, why);
+    json_member_bool(&i->w, "delivered", response.status / 100 == 2);
+    json_member_known(&i->w, "status", response.status ? response.status : -1);
+    json_member_int(&i->w, "duration_ms",
+                    gateway_now_ms(i->webhooks->runners.gateway) - i->started_ms);
+    json_member_text(&i->w, "error", slice_str(why));
+    i->webhooks->tests_n--;
+    finish(i);
+}
+
+static void begin_test(struct inquiry *i, struct webhook w)
+{
+    struct gateway *g = i->webhooks->runners.gateway;
+    struct webhook_message event = {0}, m = {0};
+    struct webhook_signer signer;
+    struct err err;
+    uint8_t random[16];
+    randombytes_buf(random, sizeof random);
+    webhook_test_message(&w, slice_of(random, sizeof random), thread_time_ms(), &event);
+    webhook_message_join(&w, &(const struct webhook_message *){&event}, 1, &m);
+    bytes_add_str(&m.fields, "writ-test: true\r\n");
+    json_member_cstr(&i->w, "id", m.id);
+    i->webhooks->tests_n++;
+    if (view_webhook_check(gateway_view(g), &w, &err) != 0) {
+        on_tested(i, (struct endpoint_response){0}, err.msg);
+    } else {
+        w.timeout_ms = w.timeout_ms < TEST_TIMEOUT_MS ? w.timeout_ms : TEST_TIMEOUT_MS;
+        webhook_signer_init(&signer, view_webhook_by_name(gateway_view(g), w.name));
+        i->post = webhook_post(g, &w, &signer, &m, on_tested, i);
+        explicit_bzero(&signer, sizeof signer);
+    }
+    webhook_message_free(&event);
+    webhook_message_free(&m);
+}
+
+/* ---- The service ---- */
+
+static void on_view(void *state)
+{
+    struct webhooks *s = state;
+    webhook_runners_update(&s->runners, s->stopping);
+}
+
+static void *open_webhooks(struct gateway *g)
+{
+    struct webhooks *s = MEM_NEW(struct webhooks);
+    s->runners.gateway = g;
+    return s;
+}
+
+static void close_webhooks(void *state)
+{
+    struct webhooks *s = state;
+    gateway_timer_stop(s->runners.gateway, &s->stop_timer);
+    map_free(&s->runners.current);
+    mem_free(s);
+}
+
+static const struct gateway_service service = {open_webhooks, on_view, close_webhooks};
+
+void webhooks_start(struct gateway *g)
+{
+    struct webhooks *s = gateway_service(g, &service);
+    if (s->runners.all == NULL)
+        on_view(s);
+}
+
+void webhooks_ask(struct gateway *g, struct webhook_question *q)
+{
+    struct webhooks *s = gateway_service(g, &service);
+    const struct view_document *d =
+        view_document_by_name(gateway_view(g), DOCUMENT_WEBHOOK, q->name);
+    struct err err;
+    if (d == NULL || s->stopping || (q->sends_test && s->tests_n == TESTS_MAX)) {
+        (void)err_set(&err, ERR_UNAVAILABLE, "%s: try again",
+                      d == NULL     ? "this node does not know the webhook yet"
+                      : s->stopping ? "the node is stopping"
+                                    : "too many tests are in progress");
+        q->done(q->arg, &err);
+        mem_free(q);
+        return;
+    }
+    struct inquiry *i = MEM_NEW(struct inquiry);
+    *i = (struct inquiry){.webhooks = s, .question = q, .started_ms = gateway_now_ms(g)};
+    LIST_INSERT_HEAD(&s->inquiries, i, link);
+    json_writer_init(&i->w, q->json);
+    json_begin_object(&i->w);
+    if (q->sends_test)
+        begin_test(i, d->document->webhook);
+    else
+        begin_status(i, &d->document->webhook);
+}
+
+static void on_stop_timeout(void *arg)
+{
+    (void)arg; /* webhooks_are_stopped sees that the timer has stopped */
+}
+
+static void on_grace_over(void *arg)
+{
+    struct webhooks *s = arg;
+    webhook_runners_abandon(&s->runners);
+    gateway_timer_start(s->runners.gateway, &s->stop_timer, STOP_STEP_MS, on_stop_timeout, s);
+}
+
+void webhooks_stop(struct gateway *g)
+{
+    struct webhooks *s = gateway_service(g, &service);
+    s->stopping = true;
+    for (struct inquiry *i = LIST_FIRST(&s->inquiries), *next; i != NULL; i = next) {
+        next = LIST_NEXT(i, link);
+        if (i->post != NULL) {
+            webhook_post_cancel(i->post);
+            on_tested(i, (struct endpoint_response){0}, "the node is stopping");
+        } else {
+            gateway_call_cancel(i->call);
+            on_offsets(i, &(struct call_result){.status = CALL_STOPPING});
+        }
+    }
+    if (s->runners.all != NULL)
+        on_view(s);
+    gateway_timer_start(g, &s->stop_timer, STOP_STEP_MS, on_grace_over, s);
+}
+
+bool webhooks_are_stopped(struct gateway *g)
+{
+    const struct webhooks *s = gateway_service(g, &service);
+    return s->runners.all == NULL &&
+           (s->runners.acknowledging == 0 || !gateway_timer_is_running(&s->stop_timer));
+}

@@ -1,0 +1,52 @@
+/* Decides from a webhook's responses whether single records fail or the whole endpoint is down.
+ * A record that fails uses one of its attempts. An endpoint that is down is paused and probed with
+ * one request at a time, and its records lose no attempts. */
+#ifndef WEBHOOK_ENDPOINT_H
+#define WEBHOOK_ENDPOINT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum {
+    /* An endpoint is down if this many different requests fail without a success in between. */
+    ENDPOINT_UNAVAILABLE_RUN = 3, /* by a timeout, a broken connection, 502, 503 or 504 */
+    ENDPOINT_FAILURE_RUN = 25,    /* in any way that need not be due to the record */
+    ENDPOINT_PROBE_MIN_MS = 250,
+    ENDPOINT_PROBE_MAX_MS = 10000,
+    ENDPOINT_RETRY_AFTER_MAX_MS = 24 * 3600 * 1000,
+    /* After this long, probes with a status such as 500 count as attempts again. Otherwise a long
+     * run of bad records would stop the webhook permanently. */
+    ENDPOINT_PATIENCE_MS = 300000,
+};
+
+struct endpoint_response {
+    bool connected;
+    int status; /* 0: none */
+    int64_t retry_after_ms;
+};
+
+enum endpoint_state { ENDPOINT_ACTIVE, ENDPOINT_PAUSED, ENDPOINT_GONE };
+
+/* Zero-initialize it. */
+struct endpoint {
+    enum endpoint_state state;
+    uint64_t epoch; /* rises when earlier requests no longer say anything about the state */
+    int64_t paused_ms, probe_ms, backoff_ms;
+    uint64_t failed[ENDPOINT_FAILURE_RUN]; /* the keys of the current run */
+    size_t failed_n, unavailable_n;
+};
+
+enum attempt_outcome { ATTEMPT_DELIVERED, ATTEMPT_FAILED, ATTEMPT_POSTPONED };
+
+struct endpoint_decision {
+    enum attempt_outcome outcome;
+    int64_t delay_ms; /* the least time before the records are sent again */
+};
+
+/* `epoch` is the endpoint's when the request began; `key` is equal for retries of a request. */
+struct endpoint_decision endpoint_note(struct endpoint *e, uint64_t epoch, uint64_t key,
+                                       struct endpoint_response r, int64_t now_ms);
+void endpoint_resume(struct endpoint *e);
+
+#endif

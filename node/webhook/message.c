@@ -1,0 +1,264 @@
+#include "webhook/message.h"
+
+#include "base/codec.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+
+enum {
+    ID_DIGEST_BYTES = 16,
+    KEY_FIELD_MAX_BYTES = 1024,
+    ATTRIBUTES_MAX = 64, /* of a CloudEvent that are taken from the record */
+};
+
+static int add_conditions(struct filter *f, const char *name, const struct name_list *list,
+                          struct arena *a, struct err *err)
+{
+    int rc = 0;
+    for (size_t i = 0; i < list->n && rc == 0; i++)
+        rc = filter_add(f, slice_str(name), list->item[i], a, err);
+    return rc;
+}
+
+int webhook_filter(const struct webhook *w, struct arena *a, struct filter *out, struct err *err)
+{
+    *out = (struct filter){0};
+    int rc = add_conditions(out, "key", &w->filter.keys, a, err);
+    if (rc == 0)
+        rc = add_conditions(out, "header", &w->filter.headers, a, err);
+    return rc ? rc : add_conditions(out, "where", &w->filter.values, a, err);
+}
+
+/* Frees `source`. */
+static void set_id(struct webhook_message *m, struct bytes *source)
+{
+    uint8_t digest[ID_DIGEST_BYTES];
+    crypto_generichash(digest, sizeof digest, source->p, source->n, NULL, 0);
+    bytes_clear(source);
+    hex_add(source, slice_of(digest, sizeof digest));
+    (void)snprintf(m->id, sizeof m->id, "msg_%s", bytes_cstr(source));
+    bytes_free(source);
+}
+
+/* ---- Headers ---- */
+
+static struct slice last_header(const struct wire_record *r, const char *name)
+{
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    struct slice found = SLICE_NULL;
+    wire_header_iter_init(&it, r);
+    while (wire_header_next(&it, &h))
+        if (slice_eq_str(h.key, name))
+            found = h.value;
+    return found;
+}
+
+/* A producer chooses the value, so it must not be able to add a line or fail the request. */
+static bool forward_header(const struct wire_record *r, const char *name, struct bytes *fields)
+{
+    struct slice value = last_header(r, name);
+    for (size_t i = 0; i < value.n; i++)
+        if (value.p[i] <= ' ' || value.p[i] >= 0x7f)
+            return false;
+    if (value.n == 0 || value.n > SIGN_HEADER_MAX_BYTES)
+        return false;
+    bytes_printf(fields, "%s: %.*s\r\n", name, SLICE_FMT(value));
+    return true;
+}
+
+static void put_base64(struct json_writer *w, struct slice s)
+{
+    struct bytes text = {0};
+    base64_add(&text, s);
+    json_put_string(w, bytes_slice(&text));
+    bytes_free(&text);
+}
+
+/* ---- Bodies ---- */
+
+static void write_value(struct item_ref r, struct webhook_message *m)
+{
+    struct values *v = &r.decoder->values;
+    const struct wire_record *wire = &r.record->wire;
+    struct slice text;
+    struct json_writer w;
+    enum shown kind = item_value_text(r, &text);
+    json_writer_init(&w, &m->body);
+    if (kind == SHOWN_NULL) {
+        json_put_null(&w);
+    } else if (kind == SHOWN_TEXT) {
+        json_put_string(&w, text);
+    } else if (kind == SHOWN_BINARY) {
+        put_base64(&w, text);
+        bytes_add_str(&m->fields, "writ-value-encoding: base64\r\n");
+    } else if (last_header(wire, SIGN_HEADER_NAME).n > 0 &&
+               (slice_eq(text, wire->value) ||
+                ((v->value.schema == NULL || schema_format_of(v->value.schema) == SCHEMA_JSON) &&
+                 json_parse(&v->doc, wire->value, &values_limits, NULL) == 0))) {
+        /* The producer's signature covers the stored bytes, including white space. */
+        bytes_add_slice(&m->body, wire->value);
+        forward_header(wire, SIGN_HEADER_NAME, &m->fields);
+    } else {
+        json_put_raw(&w, text);
+    }
+}
+
+struct attributes {
+    struct json_writer w;
+    struct slice name[ATTRIBUTES_MAX];
+    size_t n;
+};
+
+/* The first value of a name is used. */
+static void put_attribute(struct attributes *a, struct slice name, struct slice value)
+{
+    for (size_t i = 0; i < a->n; i++)
+        if (slice_eq(a->name[i], name))
+            return;
+    if (value.n == 0 || !utf8_valid(value))
+        return;
+    if (a->n < ATTRIBUTES_MAX)
+        a->name[a->n++] = name;
+    json_name_slice(&a->w, name);
+    json_put_string(&a->w, value);
+}
+
+static bool is_attribute_name(struct slice s)
+{
+    for (size_t i = 0; i < s.n; i++)
+        if ((s.p[i] < 'a' || s.p[i] > 'z') && (s.p[i] < '0' || s.p[i] > '9'))
+            return false;
+    return s.n > 0 && !slice_eq_str(s, "data");
+}
+
+/* A record that was sent as a CloudEvent keeps its own attributes. */
+static void put_own_attributes(struct attributes *a, const struct wire_record *r)
+{
+    const struct slice prefix = SLICE_LIT("ce_");
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    wire_header_iter_init(&it, r);
+    while (a->n < ATTRIBUTES_MAX && wire_header_next(&it, &h)) {
+        if (!slice_starts(h.key, prefix))
+            continue;
+        struct slice name = slice_of(h.key.p + prefix.n, h.key.n - prefix.n);
+        if (is_attribute_name(name))
+            put_attribute(a, name, h.value);
+    }
+}
+
+static void begin_event(struct attributes *a, struct webhook_message *m)
+{
+    json_writer_init(&a->w, &m->body);
+    json_begin_object(&a->w);
+    put_attribute(a, SLICE_LIT("specversion"), SLICE_LIT("1.0"));
+}
+
+static void put_defaults(struct attributes *a, const struct webhook *w, const char *id,
+                         struct slice type, int64_t time_ms)
+{
+    char source[LADDER_NAME_SIZE + sizeof "/v1/topics/"], time[TIME_TEXT_SIZE];
+    (void)snprintf(source, sizeof source, "/v1/topics/%.*s", SLICE_FMT(w->topic));
+    time_text(time_ms, time);
+    put_attribute(a, SLICE_LIT("id"), slice_str(id));
+    put_attribute(a, SLICE_LIT("source"), slice_str(source));
+    put_attribute(a, SLICE_LIT("type"), type);
+    put_attribute(a, SLICE_LIT("time"), time_ms >= 0 ? slice_str(time) : SLICE_NULL);
+}
+
+static void write_event(const struct webhook *w, const struct view_topic *t, struct item_ref r,
+                        struct webhook_message *m)
+{
+    struct attributes a = {0};
+    struct slice value, key;
+    enum shown kind = item_value_text(r, &value), key_kind = item_key(r, &key);
+    begin_event(&a, m);
+    put_attribute(&a, SLICE_LIT("datacontenttype"),
+                  kind == SHOWN_JSON   ? SLICE_LIT("application/json")
+                  : kind == SHOWN_TEXT ? SLICE_LIT("text/plain")
+                                       : last_header(&r.record->wire, "content-type"));
+    put_own_attributes(&a, &r.record->wire);
+    put_defaults(&a, w, m->id, t->contract && t->contract->type.n ? t->contract->type : t->name,
+                 r.record->time_ms);
+    put_attribute(&a, SLICE_LIT("partitionkey"), key_kind == SHOWN_BINARY ? SLICE_NULL : key);
+    put_attribute(&a, SLICE_LIT("traceparent"), last_header(&r.record->wire, "traceparent"));
+    if (kind != SHOWN_NULL)
+        values_put(&a.w, "data", kind, value);
+    json_end_object(&a.w);
+}
+
+void webhook_message_of(const struct webhook *w, const struct view_topic *t, struct item_ref r,
+                        struct webhook_message *out)
+{
+    struct slice key = r.record->wire.key;
+    struct bytes source = {0};
+    bytes_add(&source, t->id.bytes, sizeof t->id.bytes);
+    bytes_add_be32(&source, (uint32_t)r.chunk->partition);
+    bytes_add_be64(&source, (uint64_t)r.record->offset);
+    /* An unclean election can give the offset to another record. */
+    bytes_add_be64(&source, (uint64_t)r.record->time_ms);
+    bytes_add_slice(&source, w->name);
+    set_id(out, &source);
+    if (w->format == WEBHOOK_VALUE)
+        write_value(r, out);
+    else if (w->format == WEBHOOK_CLOUDEVENT)
+        write_event(w, t, r, out);
+    else
+        bytes_add_slice(&out->body, w->format == WEBHOOK_RAW ? item_json_raw(r) : item_json(r));
+    bytes_printf(&out->fields, "writ-partition: %d\r\nwrit-offset: %" PRId64 "\r\n",
+                 r.chunk->partition, r.record->offset);
+    forward_header(&r.record->wire, "traceparent", &out->fields);
+    if (key.p != NULL && key.n <= KEY_FIELD_MAX_BYTES) {
+        bytes_add_str(&out->fields, "writ-key-base64: ");
+        base64_add(&out->fields, key);
+        bytes_add_str(&out->fields, "\r\n");
+    }
+}
+
+void webhook_test_message(const struct webhook *w, struct slice random, int64_t time_ms,
+                          struct webhook_message *out)
+{
+    struct attributes a = {0};
+    struct bytes source = {0};
+    bytes_add_slice(&source, random);
+    set_id(out, &source);
+    begin_event(&a, out);
+    put_defaults(&a, w, out->id, SLICE_LIT("writ.test"), time_ms);
+    json_name(&a.w, "data");
+    json_begin_object(&a.w);
+    json_member_text(&a.w, "webhook", w->name);
+    json_end_object(&a.w);
+    json_end_object(&a.w);
+}
+
+void webhook_message_free(struct webhook_message *m)
+{
+    bytes_free(&m->body);
+    bytes_free(&m->fields);
+}
+
+void webhook_message_join(const struct webhook *w, const struct webhook_message *const *part,
+                          size_t n, struct webhook_message *out)
+{
+    struct bytes ids = {0};
+    bytes_printf(&out->fields, "Content-Type: application/%s\r\nwrit-topic: %.*s\r\n",
+                 w->format != WEBHOOK_CLOUDEVENT ? "json"
+                 : w->batch_size == 1            ? "cloudevents+json"
+                                                 : "cloudevents-batch+json",
+                 SLICE_FMT(w->topic));
+    if (w->batch_size == 1) {
+        memcpy(out->id, part[0]->id, sizeof out->id);
+        bytes_add_slice(&out->body, bytes_slice(&part[0]->body));
+        bytes_add_slice(&out->fields, bytes_slice(&part[0]->fields));
+        return;
+    }
+    for (size_t i = 0; i < n; i++) {
+        bytes_add_str(&ids, part[i]->id);
+        bytes_add_u8(&out->body, i == 0 ? '[' : ',');
+        bytes_add_slice(&out->body, bytes_slice(&part[i]->body));
+    }
+    bytes_add_u8(&out->body, ']');
+    set_id(out, &ids);
+}

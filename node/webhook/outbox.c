@@ -1,0 +1,246 @@
+#include "webhook/outbox.h"
+
+#include "base/check.h"
+#include "base/map.h"
+#include "base/mem.h"
+#include "policy/limits.h"
+
+#include <stdio.h>
+
+/* ---- Verdicts ---- */
+
+static void add_verdict(struct outbox *o, struct receipt receipt, enum queue_verdict verdict,
+                        int64_t delay_ms, struct slice reason)
+{
+    struct outbox_verdict *last = o->verdicts_n ? &o->verdict[o->verdicts_n - 1] : NULL;
+    if (last != NULL && last->verdict == verdict && last->delay_ms == delay_ms &&
+        last->reason.p == reason.p && last->receipt.partition == receipt.partition &&
+        last->receipt.offset + last->more + 1 == receipt.offset &&
+        slice_eq(holder_text(&last->receipt.holder), holder_text(&receipt.holder))) {
+        last->more++;
+        return;
+    }
+    MEM_ROOM(o->verdict, o->verdicts_n, o->verdicts_cap, 16);
+    o->verdict[o->verdicts_n++] = (struct outbox_verdict){receipt, 0, verdict, delay_ms, reason};
+}
+
+void outbox_clear_verdicts(struct outbox *o)
+{
+    o->verdicts_n = 0;
+    arena_reset(&o->reasons);
+}
+
+static void settle(struct outbox *o, struct outbox_record *r, enum queue_verdict verdict,
+                   int64_t delay_ms, struct slice reason)
+{
+    add_verdict(o, r->receipt, verdict, delay_ms > 0 ? delay_ms : -1, reason);
+    o->held_n--;
+    o->held_bytes -= r->message.body.n;
+    webhook_message_free(&r->message);
+    mem_free(r);
+}
+
+static struct outbox_record *pop(struct outbox_records *list)
+{
+    struct outbox_record *r = TAILQ_FIRST(list);
+    if (r != NULL)
+        TAILQ_REMOVE(list, r, link);
+    return r;
+}
+
+static void return_waiting(struct outbox *o)
+{
+    for (struct outbox_record *r; (r = pop(&o->waiting)) != NULL;)
+        settle(o, r, QUEUE_RETURN, 0, SLICE_NULL);
+    o->waiting_n = 0;
+}
+
+static void renew_each(struct outbox *o, struct outbox_records *list, int64_t now_ms)
+{
+    for (struct outbox_record *r = TAILQ_FIRST(list); r != NULL; r = TAILQ_NEXT(r, link)) {
+        if (now_ms - r->lock_ms < OUTBOX_RENEW_MS)
+            continue;
+        r->lock_ms = now_ms;
+        add_verdict(o, r->receipt, QUEUE_RENEW, OUTBOX_LOCK_MS, SLICE_NULL);
+    }
+}
+
+void outbox_renew(struct outbox *o, int64_t now_ms)
+{
+    for (struct outbox_request *r = LIST_FIRST(&o->requests); r != NULL; r = LIST_NEXT(r, link))
+        renew_each(o, &r->records, now_ms);
+    renew_each(o, &o->waiting, now_ms);
+}
+
+/* ---- Taking ---- */
+
+void outbox_init(struct outbox *o, const struct webhook *w)
+{
+    *o = (struct outbox){.concurrency = w->concurrency, .batch_size = w->batch_size};
+    TAILQ_INIT(&o->waiting);
+    arena_init(&o->reasons, 0);
+}
+
+void outbox_free(struct outbox *o)
+{
+    ASSERT(o->requests_n == 0);
+    return_waiting(o);
+    mem_free(o->verdict);
+    arena_free(&o->reasons);
+}
+
+void outbox_suspend(struct outbox *o, bool suspended)
+{
+    o->suspended = suspended;
+    if (suspended)
+        return_waiting(o);
+}
+
+static bool may_send(const struct outbox *o, int64_t now_ms)
+{
+    const struct endpoint *e = &o->endpoint;
+    if (o->suspended || e->state == ENDPOINT_GONE || o->requests_n >= o->concurrency)
+        return false;
+    return e->state == ENDPOINT_ACTIVE || (o->requests_n == 0 && now_ms >= e->probe_ms);
+}
+
+int32_t outbox_wants(const struct outbox *o, int64_t now_ms)
+{
+    if (o->suspended || o->endpoint.state != ENDPOINT_ACTIVE)
+        return may_send(o, now_ms) && o->waiting_n == 0;
+    int32_t window = OUTBOX_PREFETCH * o->concurrency * o->batch_size;
+    if (window > OUTBOX_WAITING_MAX)
+        window = OUTBOX_WAITING_MAX;
+    if (o->waiting_n > window / 2 || o->held_bytes >= OUTBOX_MAX_BYTES ||
+        o->held_n + window > OUTBOX_HELD_MAX)
+        return 0;
+    return window - o->waiting_n;
+}
+
+void outbox_add(struct outbox *o, struct outbox_record record, int64_t now_ms)
+{
+    struct outbox_record *r = mem_alloc(sizeof *r);
+    *r = record;
+    r->lock_ms = now_ms;
+    o->held_n++;
+    o->held_bytes += r->message.body.n;
+    /* The take may have begun before the pause. */
+    if ((o->suspended || o->endpoint.state != ENDPOINT_ACTIVE) && outbox_wants(o, now_ms) == 0) {
+        settle(o, r, QUEUE_RETURN, 0, SLICE_NULL);
+        return;
+    }
+    TAILQ_INSERT_TAIL(&o->waiting, r, link);
+    o->waiting_n++;
+}
+
+void outbox_skip(struct outbox *o, struct receipt receipt)
+{
+    o->history.filtered++;
+    add_verdict(o, receipt, QUEUE_ACCEPT, -1, SLICE_NULL);
+}
+
+/* ---- Sending ---- */
+
+/* A record that has failed travels alone, so that a bad one does not take others with it into the
+ * dead letters. */
+static bool may_join(const struct outbox *o, const struct outbox_request *r, size_t bytes,
+                     const struct outbox_record *next)
+{
+    return r->records_n == 0 ||
+           (r->records_n < o->batch_size && TAILQ_FIRST(&r->records)->attempt == 1 &&
+            next->attempt == 1 && bytes + next->message.body.n <= OUTBOX_BATCH_MAX_BYTES);
+}
+
+struct outbox_request *outbox_next(struct outbox *o, const struct webhook *w, int64_t now_ms)
+{
+    const struct webhook_message *part[POLICY_WEBHOOK_BATCH_MAX];
+    size_t bytes = 0;
+    if (o->waiting_n == 0 || !may_send(o, now_ms))
+        return NULL;
+    struct outbox_request *r = MEM_NEW(struct outbox_request);
+    TAILQ_INIT(&r->records);
+    r->epoch = o->endpoint.epoch;
+    r->started_ms = now_ms;
+    while (o->waiting_n > 0 && may_join(o, r, bytes, TAILQ_FIRST(&o->waiting))) {
+        struct outbox_record *record = pop(&o->waiting);
+        TAILQ_INSERT_TAIL(&r->records, record, link);
+        o->waiting_n--;
+        part[r->records_n++] = &record->message;
+        bytes += record->message.body.n;
+    }
+    webhook_message_join(w, part, (size_t)r->records_n, &r->message);
+    LIST_INSERT_HEAD(&o->requests, r, link);
+    o->requests_n++;
+    return r;
+}
+
+static void drop_request(struct outbox *o, struct outbox_request *r)
+{
+    LIST_REMOVE(r, link);
+    o->requests_n--;
+    webhook_message_free(&r->message);
+    mem_free(r);
+}
+
+void outbox_abandon(struct outbox *o, struct outbox_request *r)
+{
+    for (struct outbox_record *record; (record = pop(&r->records)) != NULL;)
+        settle(o, record, QUEUE_RETURN, 0, SLICE_NULL);
+    drop_request(o, r);
+}
+
+void webhook_explain(int status, const char *error, char out[ATTEMPT_ERROR_SIZE])
+{
+    if (status == 0 || status / 100 == 2)
+        (void)snprintf(out, ATTEMPT_ERROR_SIZE, "%s", status == 0 ? error : "");
+    else
+        (void)snprintf(out, ATTEMPT_ERROR_SIZE, "the endpoint responded %d%s", status,
+                       status / 100 == 3 ? "; redirects are not followed" : "");
+}
+
+/* Unless the contract limits attempts, the queue would drop a record after the fifth, so only the
+ * first is counted. A delay that equals the record's age doubles with each attempt. */
+static void settle_failed(struct outbox *o, struct outbox_record *r, int64_t delay_ms,
+                          struct slice reason)
+{
+    int64_t own_ms = r->age_ms < OUTBOX_DELAY_MIN_MS   ? OUTBOX_DELAY_MIN_MS
+                     : r->age_ms > OUTBOX_DELAY_MAX_MS ? OUTBOX_DELAY_MAX_MS
+                                                       : r->age_ms;
+    if (r->attempt == 1)
+        own_ms = OUTBOX_DELAY_MIN_MS;
+    settle(o, r, o->limits_attempts || r->attempt == 1 ? QUEUE_RELEASE : QUEUE_RETURN,
+           o->has_delays || delay_ms > own_ms ? delay_ms : own_ms, reason);
+}
+
+enum attempt_outcome outbox_finish(struct outbox *o, struct outbox_request *r,
+                                   struct endpoint_response response, const char *error,
+                                   int64_t now_ms, int64_t time_ms)
+{
+    const struct outbox_record *first = TAILQ_FIRST(&r->records);
+    struct endpoint_decision d = endpoint_note(
+        &o->endpoint, r->epoch, hash_bytes(slice_str(first->message.id), 0), response, now_ms);
+    struct attempt a = {.time_ms = time_ms - (now_ms - r->started_ms),
+                        .duration_ms = now_ms - r->started_ms,
+                        .partition = first->receipt.partition,
+                        .offset = first->receipt.offset,
+                        .number = first->attempt,
+                        .records = r->records_n,
+                        .status = response.status,
+                        .outcome = d.outcome};
+    memcpy(a.id, r->message.id, sizeof a.id);
+    webhook_explain(response.status, error, a.error);
+    webhook_history_add(&o->history, &a);
+    struct slice reason =
+        d.outcome == ATTEMPT_FAILED ? arena_copy(&o->reasons, slice_str(a.error)) : SLICE_NULL;
+    for (struct outbox_record *record; (record = pop(&r->records)) != NULL;) {
+        if (d.outcome == ATTEMPT_FAILED)
+            settle_failed(o, record, d.delay_ms, reason);
+        else
+            settle(o, record, d.outcome == ATTEMPT_DELIVERED ? QUEUE_ACCEPT : QUEUE_RETURN,
+                   d.delay_ms, SLICE_NULL);
+    }
+    drop_request(o, r);
+    if (o->endpoint.state != ENDPOINT_ACTIVE)
+        return_waiting(o);
+    return d.outcome;
+}

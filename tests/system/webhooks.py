@@ -1,0 +1,195 @@
+"""Webhooks, against receivers on loopback. tests/unit/webhook has the timing, and tests/unit/policy the address guard."""
+import base64
+import hmac
+import json
+import sys
+import threading
+import urllib.parse
+
+from events_node import EventsCluster, EventsNode
+from webhook_receiver import (
+    POLICY,
+    RESPONSE_BODY,
+    Delivery,
+    Receiver,
+    apply,
+    produce,
+    status_of,
+    writ,
+)
+
+from node import main, wait
+
+
+def is_signed(d: Delivery, secret: str) -> bool:
+    text = f"{d.headers['webhook-id']}.{d.headers['webhook-timestamp']}.".encode() + d.body
+    mac = hmac.digest(base64.b64decode(secret.strip().removeprefix("whsec_")), text, "sha256")
+    return "v1," + base64.b64encode(mac).decode() in d.headers["webhook-signature"].split(" ")
+
+
+def has_state(n: EventsNode, name: str, state: str, reason: str = "") -> None:
+    wait(lambda: (s := status_of(n, name))["state"] == state and reason in (s["reason"] or ""), seen=lambda: status_of(n, name))
+
+
+def delivers_in_each_form(n: EventsNode, r: Receiver) -> None:
+    n.make_topic("shop.a", partitions=3, value={"format": "json", "schema": {"type": "object"}}, type="shop.Order")
+    produce(n, "shop.a", [-1])
+    status, body, _ = n.http("POST", "/v1/apply", {"documents": [r.hook("new", "shop.a")]})
+    assert status == 422 and "policy.webhooks" in json.dumps(body), body
+    apply(n, POLICY, r.hook("new", "shop.a"), r.hook("all", "shop.a", start="earliest", batch_size=10, format="record"),
+          r.hook("one", "shop.a", format="cloudevent", filter={"where": ["/n=7"], "key": ["k7", "k8"]}))
+    produce(n, "shop.a", range(40))
+    wait(lambda: r.numbers("new") == set(range(40)), seen=lambda: (r.numbers("new"), status_of(n, "new")))
+    wait(lambda: {item["value"]["n"] for d in r.of("all") for item in d.json} == set(range(-1, 40)))
+    assert max(len(d.json) for d in r.of("all")) <= 10
+    wait(lambda: r.of("one") and status_of(n, "one")["lag"] == 0, seen=lambda: status_of(n, "one"))
+    for d in r.of("one"):
+        assert d.headers["Content-Type"] == "application/cloudevents+json"
+        assert (d.json["type"], d.json["id"], d.json["data"]) == ("shop.Order", d.headers["webhook-id"], {"n": 7})
+    assert len({d.headers["webhook-id"] for d in r.of("new")}) == 40
+
+
+def rotates_its_secret(n: EventsNode, r: Receiver) -> None:
+    def signs(*secrets: str) -> list[bool]:
+        writ(n, "webhook", "test", "new")
+        return [is_signed([d for d in r.of("new") if "writ-test" in d.headers][-1], secret) for secret in secrets]
+
+    first = writ(n, "webhook", "secret", "new")
+    assert all(is_signed(d, first) for d in r.of("new")) and not is_signed(r.of("all")[0], first)
+    second = writ(n, "webhook", "secret", "new", "--rotate")
+    assert first != second == writ(n, "webhook", "secret", "new") and signs(first, second) == [True, True]
+    third = "whsec_" + base64.b64encode(b"a secret that the receiver already has").decode() + "\n"
+    assert writ(n, "webhook", "secret", "new", "--set", "--keep", "0s", stdin=third) == third
+    assert signs(first, second, third) == [False, False, True]
+    produce(n, "shop.a", [40])
+    wait(lambda: any(is_signed(d, third) and d.json == {"n": 40} for d in r.of("new")))
+    shown = n.log() + writ(n, "export")
+    for path in ("catalogue", "restore/catalogue", "audit", "webhooks", "webhooks/new/status"):
+        shown += json.dumps(n.http("GET", "/v1/" + path)[1])
+    assert "kind: Webhook" in shown and "webhook.rotate" in shown and "already has" not in shown
+    assert not any(secret[6:30] in shown for secret in (first, second, third))
+
+
+def retries_into_dead_letters(n: EventsNode, r: Receiver) -> None:
+    n.make_topic("shop.b", retry=["100ms", "100ms"])
+    r.respond["/retry"] = lambda d: {1: 500, 2: (307, {"Location": "/elsewhere"})}.get(d.json["n"], 200)
+    apply(n, r.hook("retry", "shop.b"))
+    produce(n, "shop.b", range(5))
+    wait(lambda: n.http("GET", "/v1/topics/shop.b.dead.webhook.retry")[0] == 200, seen=lambda: status_of(n, "retry"))
+    wait(lambda: sorted({json.loads(v)["n"] for v in n.consume("shop.b.dead.webhook.retry")}) == [1, 2])
+    assert r.numbers("retry") == {0, 3, 4} and not r.of("elsewhere")
+    assert len(r.of("retry", 500)) == 3 and len({d.headers["webhook-id"] for d in r.of("retry", 500)}) == 1
+    shown = writ(n, "describe", "webhook", "retry")
+    assert "responded 500" in shown and "redirects are not followed" in shown and RESPONSE_BODY.decode() not in shown, shown
+    del r.respond["/retry"]
+    writ(n, "redrive", "shop.b", "--group", "webhook.retry")
+    wait(lambda: r.numbers("retry") == set(range(5)))
+
+
+def waits_for_its_endpoint(n: EventsNode, r: Receiver) -> None:
+    """The contract's delay is so long that a record which lost an attempt would not arrive."""
+    n.make_topic("shop.c", retry=["1h"])
+    r.respond["/gone"] = lambda _: 410
+    r.respond["/busy"] = lambda _: 200 if r.of("busy") else (429, {"Retry-After": 1})
+    with Receiver(listening=False) as down:
+        apply(n, down.hook("down", "shop.c"), r.hook("gone", "shop.c"), r.hook("busy", "shop.c"))
+        produce(n, "shop.c", range(50))
+        has_state(n, "down", "paused", "refused")
+        wait(lambda: status_of(n, "down")["lag"] == 50, seen=lambda: status_of(n, "down"))
+        assert "refused" in writ(n, "webhook", "test", "down", code=1)
+        down.listen()
+        wait(lambda: down.numbers("down") == r.numbers("busy") == set(range(50)))
+    wait(lambda: "webhook.disable" in json.dumps(n.http("GET", "/v1/audit")[1]))
+    del r.respond["/gone"]
+    n.kill()
+    n.start()
+    has_state(n, "gone", "disabled", "410")
+    writ(n, "webhook", "resume", "gone")
+    wait(lambda: r.numbers("gone") == set(range(50)), seen=lambda: status_of(n, "gone"))
+
+
+def checks_each_connection(n: EventsNode, r: Receiver) -> None:
+    n.make_topic("shop.d")
+    for listener in (n.me["admin"], n.me["events"], "http://" + n.kafka):
+        apply(n, r.hook("own", "shop.d", url=f"http://127.0.0.1:{urllib.parse.urlsplit(listener).port}/healthz"))
+        assert "the cluster's own listeners" in writ(n, "webhook", "test", "own", code=1)
+    writ(n, "delete", "webhook", "own")
+    # The node's http_proxy is the receiver too. Other requests would use it for this spelling of loopback.
+    apply(n, r.hook("named", "shop.d", url=f"http://127.1:{r.server_port}/named"))
+    produce(n, "shop.d", [0])
+    wait(lambda: r.numbers("named") == {0}, seen=lambda: [d.path for d in r.deliveries[-3:]])
+    apply(n, {**POLICY, "webhooks": {"networks": ["127.0.0.2"]}})  # while the connection is open
+    produce(n, "shop.d", [1])
+    has_state(n, "named", "paused", "is not allowed")
+    has_state(n, "new", "blocked", "is not allowed")
+    assert r.numbers("named") == {0}
+    apply(n, POLICY)
+    wait(lambda: r.numbers("named") == {0, 1})
+
+
+def reads_as_its_team(n: EventsNode, r: Receiver) -> None:
+    def as_user(user: str, method: str, path: str, body: object = None) -> int:
+        login = "Basic " + base64.b64encode(f"{user}:correct horse".encode()).decode()
+        return n.http(method, "/v1/webhooks/" + path, body, token=False, headers={"Authorization": login})[0]
+
+    for user in ("ann", "bob"):
+        assert n.http("PUT", f"/v1/users/{user}", {"password": "correct horse"})[0] < 300
+    n.make_topic("shop.e")
+    grant = {"kind": "Grant", "name": "mail", "principals": ["team:mail"], "operations": ["read"], "topics": ["shop.e"]}
+    apply(n, {"kind": "Team", "name": "mail", "members": ["ann"]}, {"kind": "Team", "name": "shop", "members": ["bob"]}, grant,
+          {"kind": "Grant", "name": "admins", "principals": ["ada"], "role": "administrator"})
+    assert n.http("PUT", "/v1/access", {"access": "on"})[0] == 200
+    assert as_user("ann", "PUT", "mail", r.hook("mail", "shop.e")) in (403, 422)
+    assert as_user("ann", "PUT", "mail", r.hook("mail", "shop.a", team="mail")) == 422
+    assert as_user("ann", "PUT", "mail", r.hook("mail", "shop.e", team="mail")) == 201
+    assert as_user("bob", "PUT", "owner", r.hook("owner", "shop.e")) == 201
+    assert [as_user(user, "GET", "mail/secret") for user in ("ann", "bob")] == [200, 403]
+    assert [as_user("bob", "POST", "mail/" + what) for what in ("secret", "test", "resume")] == [403] * 3
+    assert [as_user("bob", "GET", "mail/status"), as_user("ann", "GET", "new/status"), as_user("ann", "GET", "new")] == [200, 404, 404]
+    produce(n, "shop.e", [0])
+    wait(lambda: r.numbers("mail") == {0})
+    writ(n, "delete", "grant", "mail")
+    has_state(n, "mail", "blocked", "lacks the permission")
+    produce(n, "shop.e", [1])
+    wait(lambda: r.numbers("owner") == {0, 1})
+    assert r.numbers("mail") == {0}
+    apply(n, grant)
+    wait(lambda: r.numbers("mail") == {0, 1})
+
+
+def test_one_node() -> None:
+    with Receiver() as r, EventsNode(env={"http_proxy": f"http://127.0.0.1:{r.server_port}", "no_proxy": "127.0.0.1"}) as n:
+        for step in (delivers_in_each_form, rotates_its_secret, retries_into_dead_letters, waits_for_its_endpoint, checks_each_connection,
+                     reads_as_its_team):
+            step(n, r)
+
+
+def test_another_node_takes_over() -> None:
+    """The delivering node is killed in the middle of requests. Keys keep their order, and records their IDs."""
+    held, killed = [], threading.Event()
+
+    def respond(d: Delivery) -> int:
+        if d.json["n"] < 50 or killed.is_set():
+            return 200
+        held.append(d)
+        killed.wait(300)
+        return 500
+
+    with Receiver() as r, EventsCluster() as c:
+        c.make_topic("shop.a", partitions=3, min_insync_replicas=2)
+        r.respond["/a"] = respond
+        apply(c, POLICY, r.hook("a", "shop.a", ordering="key"))
+        produce(c, "shop.a", range(200), keys=10)
+        wait(lambda: held and all(c.at(i, "GET", "/v1/webhooks/a/status")[1]["state"] == "active" for i in (1, 2, 3)))
+        node = status_of(c, "a")["node"]
+        c.call("kill", str(node))
+        killed.set()
+        wait(lambda: r.numbers("a") == set(range(200)), 120, lambda: status_of(c, "a"))
+        first = list(dict.fromkeys(d.json["n"] for d in r.of("a", 200)))
+        assert all([i for i in first if i % 10 == key] == list(range(key, 200, 10)) for key in range(10)), first
+        assert len({(d.json["n"], d.headers["webhook-id"]) for d in r.of("a") + held}) == 200
+        wait(lambda: (s := status_of(c, "a"))["lag"] == 0 and s["node"] != node, 120, lambda: status_of(c, "a"))
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])

@@ -1,0 +1,139 @@
+/* Webhook documents, their keys and their state. */
+#include "catalogue/webhooks.h"
+#include "help.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#define POLICY(network)                                                                            \
+    "{\"kind\":\"Policy\",\"name\":\"p\",\"prefix\":\"t.\",\"webhooks\":{\"networks\":[\"" network \
+    "\"]}}"
+#define HOOK(name, topic, more)                                                                    \
+    "{\"kind\":\"Webhook\",\"name\":\"" name "\",\"team\":\"t\",\"topic\":\"" topic                \
+    "\",\"url\":\"http://10.1.0.1/\"" more "}"
+#define BASE TEAM("t") "," BYTES_TOPIC("t.a", "") "," BYTES_TOPIC("u.a", "")
+
+static struct view_webhook state_of(struct world *w, const char *name)
+{
+    const struct view *v = catalogue_view(w->b);
+    const struct view_webhook *found = view_webhook_by_name(v, slice_str(name));
+    struct view_webhook copy = found ? *found : (struct view_webhook){0};
+    view_unref(v);
+    return copy;
+}
+
+static bool is_disabled(struct world *w)
+{
+    const struct view *v = catalogue_view(w->b);
+    bool disabled =
+        view_webhook_is_disabled(v, view_document_by_name(v, DOCUMENT_WEBHOOK, SLICE_LIT("a")));
+    view_unref(v);
+    return disabled;
+}
+
+static int change(struct world *w, struct request_webhook payload)
+{
+    struct request *r = world_request(w, REQUEST_WEBHOOK);
+    r->name = SLICE_LIT("a");
+    r->webhook = payload;
+    struct result result = world_do(w, r);
+    int code = result.code;
+    result_free(&result);
+    return code;
+}
+
+static void open_with_webhooks(struct world *w)
+{
+    world_open(w);
+    struct result early = world_apply(w, "[" POLICY("10.0.0.0/8") "]");
+    assert_int_not_equal(early.code, 0); /* a node of release 0.2.0 could not read it */
+    result_free(&early);
+    catalogue_allow_level(w->a, NULL, 0);
+    catalogue_allow_level(w->b, NULL, 0);
+    world_must(
+        w, "[" BASE "," POLICY("10.0.0.0/8") "," HOOK("a", "t.a", "") "," HOOK("b", "t.a", "") "]",
+        true);
+}
+
+static void test_documents(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_webhooks(&w);
+    world_must(&w, "[" HOOK("a", "t.a", "") "]", false);
+    world_refused(&w, "[" HOOK("c", "u.a", "") "]", "policy.webhooks", "/documents/0/url");
+    world_refused(&w, "[" HOOK("c", "t.b", "") "]", "reference.topic-unknown",
+                  "/documents/0/topic");
+    struct result r = world_apply(&w, "[" POLICY("10.2.0.0/16") "]");
+    assert_non_null(strstr(bytes_cstr(&r.body), "webhook.blocked"));
+    result_free(&r);
+    const struct view *v = catalogue_view(w.b);
+    struct err err;
+    assert_int_equal(
+        view_webhook_check(
+            v, &view_document_by_name(v, DOCUMENT_WEBHOOK, SLICE_LIT("a"))->document->webhook,
+            &err),
+        ERR_DENIED);
+    view_unref(v);
+    r = world_delete(&w, DOCUMENT_WEBHOOK, "a", NULL);
+    result_free(&r);
+    assert_true(state_of(&w, "a").rev == 0 && state_of(&w, "b").rev != 0);
+    world_close(&w);
+}
+
+static void test_keys(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_webhooks(&w);
+    struct view_webhook first = state_of(&w, "a"), other = state_of(&w, "b");
+    assert_memory_not_equal(first.keys.secret, other.keys.secret, WEBHOOK_SECRET_BYTES);
+    world_must(&w, "[" HOOK("a", "t.a", ",\"concurrency\":2") "]", true);
+    assert_int_equal(state_of(&w, "a").rev, first.rev);
+    assert_int_equal(change(&w, (struct request_webhook){.secret = SLICE_LIT("short")}),
+                     ERR_INVALID);
+    assert_int_equal(change(&w, (struct request_webhook){.keep_ms = 1000}), 0);
+    struct view_webhook second = state_of(&w, "a");
+    assert_memory_equal(&second.old_keys, &first.keys, sizeof first.keys);
+    assert_memory_not_equal(second.keys.seed, first.keys.seed, WEBHOOK_SEED_BYTES);
+    struct bytes image = {0};
+    catalogue_snapshot(w.a, &image);
+    assert_int_equal(catalogue_restore(w.b, bytes_slice(&image), NULL), 0);
+    other = state_of(&w, "a");
+    assert_memory_equal(&other.keys, &second.keys, sizeof second.keys);
+    bytes_free(&image);
+    world_close(&w);
+}
+
+static void test_disabling(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_webhooks(&w);
+    struct request_webhook disable = {.action = WEBHOOK_DISABLE, .version = state_of(&w, "a").rev};
+    assert_int_equal(change(&w, disable), 0);
+    assert_true(is_disabled(&w));
+    assert_int_equal(change(&w, (struct request_webhook){.action = WEBHOOK_RESUME}), 0);
+    assert_int_equal(change(&w, disable), 0); /* a late repeat */
+    assert_false(is_disabled(&w));
+    disable.version = state_of(&w, "a").rev;
+    assert_int_equal(change(&w, disable), 0);
+    assert_true(is_disabled(&w));
+    world_must(&w, "[" HOOK("a", "t.a", ",\"concurrency\":2") "]", true);
+    assert_false(is_disabled(&w));
+    world_close(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_documents),
+        cmocka_unit_test(test_keys),
+        cmocka_unit_test(test_disabling),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
