@@ -81,3 +81,7 @@ target_link_libraries(bench_transactions PUBLIC Threads::Threads)
 # Events over HTTP; tests/bench/run_http starts it.
 add_executable(bench_http EXCLUDE_FROM_ALL bench_http.c)
 writ_link(bench_http LIBS libssl libcrypto)
+
+# A receiver of webhooks; tests/bench/run_webhooks starts it.
+add_executable(bench_webhook EXCLUDE_FROM_ALL bench_webhook.c)
+writ_link(bench_webhook USES webhook base LIBS libsodium)
