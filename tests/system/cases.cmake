@@ -29,7 +29,7 @@ set(prometheus_cases # need Prometheus, which tests/run does not install
 set(soak_cases # too long for the gate
     "^webhook_libraries[.]javascript"
     "^otlp_collector[.]" "^application_logs[.]" "^events_crowd[.]" "^events_websocket_browser[.]" "^events_gateway[.]a_busy"
-    "^console_(screens|safety|views|snippets)[.]" "^events_read_browser[.]" "^events_(tutorial|openapi)[.]" "^graphql_example[.]"
+    "^console_(screens|safety|views|webhooks|snippets)[.]" "^events_read_browser[.]" "^events_(tutorial|openapi)[.]" "^graphql_example[.]"
     "^alarms[.](consumers|queues|limits|clocks|faults|cluster)")
 list(APPEND soak_cases "^logs[.]fatal") # a dying node waits only briefly for its peer
 set(otlp_packages "confluent-kafka==2.16.1 protobuf==7.37.1 opentelemetry-proto==1.45.1 opentelemetry-sdk==1.45.1 \
