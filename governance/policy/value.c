@@ -252,7 +252,9 @@ void parse_set_default(struct parse *p, const struct field *f, void *base)
         return;
     case FIELD_INT:
     case FIELD_TRISTATE:
-        PUT(int32_t, base, f->offset) = unset ? -1 : (int32_t)(f->standard[0] - '0');
+        PUT(int32_t, base, f->offset) = unset ? -1 : 0;
+        for (const char *digit = f->standard; !unset && *digit != '\0'; digit++)
+            PUT(int32_t, base, f->offset) = PUT(int32_t, base, f->offset) * 10 + (*digit - '0');
         return;
     case FIELD_DURATION:
     case FIELD_SIZE:

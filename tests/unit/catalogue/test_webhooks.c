@@ -65,6 +65,7 @@ static void test_documents(void **state)
     struct world w;
     open_with_webhooks(&w);
     world_must(&w, "[" HOOK("a", "t.a", "") "]", false);
+    world_must(&w, "[" HOOK("a", "t.a", ",\"concurrency\":16") "]", false); /* the default */
     world_refused(&w, "[" HOOK("c", "u.a", "") "]", "policy.webhooks", "/documents/0/url");
     world_refused(&w, "[" HOOK("c", "t.b", "") "]", "reference.topic-unknown",
                   "/documents/0/topic");
