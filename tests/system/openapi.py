@@ -25,7 +25,7 @@ WORLD: list[dict[str, Any]] = [
 NAMES = {"topics": "shop.orders", "teams": "orders", "producers": "shop", "policies": "root", "grants": "readers", "quotas": "all",
          "groups": "readers", "nodes": "1", "partitions": "0", "keys": "k1", "jobs": "drain-1",
          "proposals": "1", "ids": "1", "guids": "0", "subjects": "s", "versions": "latest", "config": "s", "mode": "s", "resources": "-", "changes": "1",
-         "webhooks": "mail", "users": "alice", "tokens": "ci", "trace": "r-1", "operations": "1-0"}
+         "webhooks": "mail", "queues": "workers", "users": "alice", "tokens": "ci", "trace": "r-1", "operations": "1-0"}
 # Bodies that do something, to start from.
 BODIES: dict[str, dict[str, Any]] = {
     "TopicDocument": {"team": "orders", "value": {"format": "json", "schema": {"type": "object"}}},
