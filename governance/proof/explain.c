@@ -94,10 +94,12 @@ static void explain_record(struct reading *x)
         (long long)r->partition, (long long)r->offset);
     say(&r->proven, "Its key is %s, and its value is %s.", shown(x, x->stored.r.key),
         shown(x, x->stored.r.value));
+    if (slice_eq(r->topic, x->subject.topic)) /* an ordinary topic, whatever its name */
+        return;
     if (quarantine_name(r->topic, &of))
         say(&r->proven, "It is in the quarantine, so %.*s did not accept it when it arrived.",
             SLICE_FMT(of));
-    else if (!slice_eq(r->topic, x->subject.topic))
+    else
         say(&r->proven,
             "It is a consumer's copy of a record for %.*s, kept for a retry or as a dead letter.",
             SLICE_FMT(x->subject.topic));

@@ -9,6 +9,7 @@ from typing import Any
 from cluster import Cluster
 from deleting import writ
 from governing import TEAM
+from kafka import KafkaProducer
 from pages import assert_in_order, blocks, typed
 from signed_groups import (
     ORDERS,
@@ -17,7 +18,9 @@ from signed_groups import (
     contract,
     new_key,
     post,
+    read,
     signed,
+    verified,
     writ_sign,
 )
 
@@ -83,6 +86,34 @@ def other_records(n: Any, signer: Any) -> None:
     post(n, signed(signer, "shop.held", 2)[1])
     held = prove(n, "shop.held.quarantine", 0)
     assert held["signed_by"] == "shop/k1" and "in the quarantine" in held["proves"], held
+    apply(n, contract("shop.own.quarantine"))
+    post(n, signed(signer, "shop.own.quarantine", 1)[0])
+    own = prove(n, "shop.own.quarantine", 0)
+    assert own["signed_by"] == "shop/k1" and "did not accept" not in own["proves"], own
+
+
+def after_compaction(n: Any, signer: Any) -> None:
+    """Compaction removes most of a group from the middle of one batch."""
+    table = "shop.table"
+    compacted = contract(table, partitions=1, retention={"cleanup": "compact"}, compaction={"max_lag": "1s"})
+    apply(n, compacted)
+    records = [(table, (b"own-%d" % i, b"a", b"a", b"b")[i % 4], b'{"n":%d}' % i, []) for i in range(13)]
+    producer = KafkaProducer(bootstrap_servers=n.kafka, acks="all", compression_type="gzip", linger_ms=60000, retries=100)
+    try:
+        sent = [producer.send(table, value, key, [(writ_sign.SIGNATURE_HEADER, signature)])
+                for (_, key, value, _), signature in zip(records, signer.sign_many(records))]
+        producer.flush()
+        assert [future.get(120).offset for future in sent] == list(range(13))
+    finally:
+        producer.close()
+    apply(n, {**compacted, "signing": {**compacted["signing"], "window": "1s"}})  # compaction waits for two windows
+    kept = [0, 4, 8, 10, 11, 12]
+    node.wait(lambda: len(read(n, table)) == len(kept))
+    assert verified(n, table) == kept
+    told = prove(n, table, 8)
+    assert told["signed_by"] == "shop/k1", told
+    assert_in_order(("at offset 8", 'own-8, and its value is {"n":8}', "in a group of 13"), told["proves"])
+    assert "compacted" in writ(n, "prove", table, "0", "5", "--out", "-", code=1)
 
 
 def what_is_refused(n: Any) -> None:
@@ -107,6 +138,7 @@ def test_one_node() -> None:
         as_the_page_says(n)
         what_is_refused(n)
         other_records(n, signer)
+        after_compaction(n, signer)
         after_changes(n, signer)
 
 
