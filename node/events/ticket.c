@@ -14,7 +14,8 @@ enum {
     AT_DIGEST = AT_EXPIRES + 8,
     AT_REV = AT_DIGEST + 32,
     AT_HASH = AT_REV + 8,
-    FIXED_BYTES = AT_HASH + 1,
+    AT_SESSION = AT_HASH + 1,
+    FIXED_BYTES = AT_SESSION + 8,
     SEAL_BYTES = TICKET_NONCE_BYTES + crypto_secretbox_MACBYTES,
 };
 
@@ -106,6 +107,7 @@ void ticket_seal(const struct ticket *t, struct slice terms, const struct caller
     memcpy(fixed + AT_DIGEST, minter->credential.sha256, sizeof minter->credential.sha256);
     be64_put(fixed + AT_REV, minter->credential.rev);
     fixed[AT_HASH] = (uint8_t)minter->credential.hash;
+    be64_put(fixed + AT_SESSION, minter->credential.session);
     caller_write(minter, caller);
     bytes_add(&box, head, sizeof head);
     put_string(&box, slice_str(caller));
@@ -133,8 +135,10 @@ bool ticket_open(struct slice text, const uint8_t key[TICKET_KEY_BYTES], struct 
         return false;
     *out = (struct ticket){.expires_ms = (int64_t)be64_get(plain + AT_EXPIRES)};
     memcpy(out->topic_id, plain + AT_TOPIC, sizeof out->topic_id);
-    minter->credential = (struct caller_credential){
-        .rev = be64_get(plain + AT_REV), .hash = plain[AT_HASH], .expires_ms = out->expires_ms};
+    minter->credential = (struct caller_credential){.rev = be64_get(plain + AT_REV),
+                                                    .hash = plain[AT_HASH],
+                                                    .expires_ms = out->expires_ms,
+                                                    .session = be64_get(plain + AT_SESSION)};
     memcpy(minter->credential.sha256, plain + AT_DIGEST, sizeof minter->credential.sha256);
     while (rest.n > 0)
         if (!get_string(&rest, &name) || !get_string(&rest, &value) ||

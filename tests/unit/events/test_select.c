@@ -169,6 +169,7 @@ static void test_a_ticket_cannot_be_changed(void **state)
     struct bytes text = {0};
     assert_true(caller_enter(&minter, CALLER_PLAIN, SLICE_LIT("the backend")));
     minter.credential.rev = 9;
+    minter.credential.session = 11;
     assert_int_equal(ticket_request_parse(&request,
                                           SLICE_LIT("{\"ttl\":60,\"where\":[\"/customer/id=c1\"]}"),
                                           &arena, NULL),
@@ -179,6 +180,7 @@ static void test_a_ticket_cannot_be_changed(void **state)
     assert_true(ticket_open(bytes_slice(&text), key, &arena, &back, &holder));
     assert_string_equal(holder.principal, "the backend");
     assert_true(back.expires_ms == 77 && back.topic_id[0] == 5 && holder.credential.rev == 9);
+    assert_int_equal(holder.credential.session, 11);
     assert_true(filter_matches(&back.filter, order) && !filter_matches(&back.filter, binary));
     assert_false(ticket_open(bytes_slice(&text), other, &arena, &back, &holder));
     for (size_t i = 0; i < text.n; i++) {
