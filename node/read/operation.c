@@ -5,6 +5,7 @@
 #include "read/read.h"
 #include "read/sample.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -75,6 +76,16 @@ static void read_input(struct bytes *out)
         bytes_add(out, piece, (size_t)n);
 }
 
+/* When memory runs out, the kernel must end this process and not the node. */
+static void yield_memory(void)
+{
+    int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+    if (fd < 0)
+        return;
+    (void)file_write_all(fd, SLICE_LIT("1000"));
+    (void)close(fd);
+}
+
 static int run(struct cli *c, const char *directory, struct slice input)
 {
     const uint8_t *end = slice_find(input, '\n');
@@ -95,9 +106,10 @@ int operation_main(int argc, char **argv)
     struct client_target target = {0};
     struct cli c = {.target = &target, .command = argc > 3 ? command_of(argv[3]) : NULL};
     struct bytes input = {0};
+    closefrom(PROGRESS_FD + 1); /* the node's sockets must close when the node does */
     if (!c.command || sodium_init() < 0)
         return cli_fail(CLI_USAGE, "run-operation is started only by a node");
-    closefrom(PROGRESS_FD + 1); /* the node's sockets must close when the node does */
+    yield_memory();
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     progress_report_to(PROGRESS_FD);
     read_input(&input);

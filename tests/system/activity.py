@@ -1,8 +1,12 @@
 """The lists and curves under /v1/activity, and operations, on three nodes."""
 import contextlib
+import fcntl
+import os
 import ssl
+import subprocess
 import sys
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 from events_node import EventsCluster, bearer, connect, request
@@ -12,7 +16,7 @@ from kafka.structs import OffsetAndMetadata
 from key_files import company
 from local_commands import pair
 
-from node import main, wait
+from node import BINARY, main, wait
 
 FAST = ("--set", "group-lag-interval=200ms", "--set", "groups-partitions=3")
 GROUPS = 12
@@ -178,6 +182,17 @@ def test_lists_curves_and_operations() -> None:
         check_reset(c)
         check_redrive(c)
         check_a_dead_node(c)
+
+
+def test_the_process_of_an_operation_cannot_harm_the_node() -> None:
+    """It is examined while it waits for its input."""
+    with open(BINARY, "rb") as inherited:
+        extra = fcntl.fcntl(inherited, fcntl.F_DUPFD, 100)
+        with subprocess.Popen([BINARY, "run-operation", "/absent", "reset"], stdin=subprocess.PIPE,
+                              stderr=subprocess.DEVNULL, pass_fds=[extra]) as child:
+            os.close(extra)
+            wait(lambda: Path(f"/proc/{child.pid}/oom_score_adj").read_text() == "1000\n")
+            wait(lambda: str(extra) not in os.listdir(f"/proc/{child.pid}/fd"))
 
 
 def test_an_operation_reaches_other_nodes_by_tls() -> None:
