@@ -141,6 +141,10 @@ static void route_call(struct api_ctx *x)
         attempt_describe(x, &x->outcome->attempt);
     if (!open && x->api->config.token_required && !caller_has_entered(&x->caller)) {
         refuse_unknown(x);
+    } else if (x->caller.via == CALLER_CERTIFICATE && cookie_is_foreign_change(x->call)) {
+        /* A browser presents its certificate for the pages of every site. */
+        api_problem(x, 403, "origin.denied",
+                    "a page from another origin cannot make changes with a client certificate");
     } else if (x->route && !may_call(x)) {
         return; /* answered */
     } else if (x->route && x->route->where == API_CONTROLLER && !api_is_controller(x)) {

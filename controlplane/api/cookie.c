@@ -45,18 +45,33 @@ static bool names_host(struct slice origin, struct slice host)
     return skip && slice_eq_nocase(slice_of(origin.p + skip, origin.n - skip), host);
 }
 
+static bool is_read(const struct api_call *call)
+{
+    return slice_eq_str(call->method, "GET") || slice_eq_str(call->method, "HEAD");
+}
+
 /* SameSite does not separate ports or sibling domains. Sec-Fetch-Site does, even behind a proxy
  * that rewrites Host, but browsers send it only over HTTPS and to loopback addresses. Another
  * origin cannot add our header without a preflight request, which is never granted. */
 bool cookie_origin_is_own(const struct api_call *call)
 {
     struct slice site = api_header(call, "sec-fetch-site"), origin = api_header(call, "origin");
-    bool reads = slice_eq_str(call->method, "GET") || slice_eq_str(call->method, "HEAD");
+    bool reads = is_read(call);
     if (!reads && !api_header(call, API_CONSOLE_FIELD).p)
         return false;
     if (site.p)
         return slice_eq_str(site, "same-origin") || (reads && slice_eq_str(site, "none"));
     return !origin.p || names_host(origin, api_header(call, "host"));
+}
+
+bool cookie_is_foreign_change(const struct api_call *call)
+{
+    struct slice site = api_header(call, "sec-fetch-site"), origin = api_header(call, "origin");
+    if (is_read(call))
+        return false;
+    if (site.p)
+        return !slice_eq_str(site, "same-origin") && !slice_eq_str(site, "none");
+    return origin.p && !names_host(origin, api_header(call, "host"));
 }
 
 void cookie_reject_origin(struct api_ctx *x)

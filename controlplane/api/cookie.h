@@ -13,6 +13,8 @@ void cookie_set(struct api_ctx *x, const char *name, struct slice value, int64_t
 
 /* False if a page of another origin may have made the browser send this request. */
 bool cookie_origin_is_own(const struct api_call *call);
+/* Whether a browser says that a page of another origin has sent this request, which is no read. */
+bool cookie_is_foreign_change(const struct api_call *call);
 void cookie_reject_origin(struct api_ctx *x); /* responds with 403 */
 
 #endif
