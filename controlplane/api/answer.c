@@ -8,6 +8,7 @@ void api_response_free(struct api_response *r)
 {
     bytes_free(&r->body);
     bytes_free(&r->cookie);
+    bytes_free(&r->topics_read);
 }
 
 void api_field(struct api_ctx *x, const char *name, const char *fmt, ...)

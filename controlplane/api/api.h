@@ -50,8 +50,18 @@ struct api_response {
     size_t fields_n;
     bool first_release;  /* of another node: its program is of 0.1.0 */
     struct bytes cookie; /* owned; the value of Set-Cookie. It is not passed between nodes. */
+    /* Owned, and not passed between nodes: the topics whose records the response reveals, each
+     * followed by a newline. */
+    struct bytes topics_read;
 };
 void api_response_free(struct api_response *r);
+
+/* Whether the caller's reads of records are audited. A browser with a client certificate has no
+ * session; `same_origin` is true if its request has "Sec-Fetch-Site: same-origin". */
+static inline bool api_is_browser(const struct caller *c, bool same_origin)
+{
+    return c->credential.session != 0 || (c->via == CALLER_CERTIFICATE && same_origin);
+}
 
 /* Where the list of one node stands: entries after this number come next. */
 struct api_cursor {

@@ -96,6 +96,8 @@ static void on_reply(struct api_ctx *x, struct api_pending *p, const struct api_
     x->resp->content_type = "application/json";
     if (p->question.work->step == API_OPERATION_START)
         api_field(x, "Location", "/v1/operations/%s", p->question.work->id);
+    if (p->name.n) /* the topic whose records the operation reads */
+        bytes_printf(&x->resp->topics_read, "%.*s\n", SLICE_FMT(p->name));
 }
 
 static void ask(struct api_ctx *x, struct api_pending *p, struct api_operation work)
@@ -215,6 +217,8 @@ void api_start_sample(struct api_ctx *x)
     struct draft d;
     bool valid =
         begin(&d, x, members, 2) && api_topic_or_404(x) && add_sample_size(&d) && add_contract(&d);
+    if (valid && api_sees(x, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, x->param[0]))
+        d.p->name = arena_copy(&d.p->arena, x->param[0]);
     finish(&d, valid, "sample", x->param[0]);
 }
 

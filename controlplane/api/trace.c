@@ -40,6 +40,20 @@ static bool take_query(struct api_ctx *x, struct api_pending *p)
     return false;
 }
 
+/* An audit record of an earlier release can repeat a member. */
+static const struct json_limits page_limits = {.max_depth = 128, .allow_duplicates = true};
+
+/* The item of a record has its key and some of its headers. */
+static void note_topics_read(struct api_ctx *x, const struct json_doc *page)
+{
+    uint32_t items = json_get(page, 0, "items");
+    TRACE_EACH(i, page, items)
+    {
+        if (trace_number(page, i, "offset") >= 0)
+            bytes_printf(&x->resp->topics_read, "%.*s\n", SLICE_FMT(trace_text(page, i, "topic")));
+    }
+}
+
 /* ---- one node's part ---- */
 
 static struct slice readable_topics(struct api_ctx *x, struct arena *a)
@@ -64,6 +78,16 @@ static void on_own_page(struct api_ctx *x, struct api_pending *p, const struct a
     (void)p;
     api_json(x, 200, &w);
     json_put_raw(&w, bytes_slice(&r->body));
+}
+
+static void on_own_page_for_client(struct api_ctx *x, struct api_pending *p,
+                                   const struct api_reply *r)
+{
+    struct json_doc page = {0};
+    if (json_parse(&page, bytes_slice(&r->body), &page_limits, NULL) == 0)
+        note_topics_read(x, &page);
+    json_free(&page);
+    on_own_page(x, p, r);
 }
 
 /* Leaves out the groups that the caller may not describe. */
@@ -109,15 +133,12 @@ static void ask_own(struct api_ctx *x, struct api_pending *p)
         q->trace.sees_audit =
             api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_AUDIT}, SLICE_NULL);
         q->trace.audit_log = q->trace.sees_audit && own && slice_eq_str(own->role, "voter");
-        p->on_reply = on_own_page;
+        p->on_reply = x->call->passed_on ? on_own_page : on_own_page_for_client;
     }
     api_ask(x, p);
 }
 
 /* ---- the second round ---- */
-
-/* An audit record of an earlier release can repeat a member. */
-static const struct json_limits page_limits = {.max_depth = 128, .allow_duplicates = true};
 
 static void on_commits(struct api_ctx *x, struct api_pending *p, const struct api_part *part,
                        size_t n)
@@ -125,8 +146,10 @@ static void on_commits(struct api_ctx *x, struct api_pending *p, const struct ap
     struct json_doc page = {0};
     struct json_writer w;
     api_json(x, 200, &w);
-    if (json_parse(&page, p->item, &page_limits, NULL) == 0)
+    if (json_parse(&page, p->item, &page_limits, NULL) == 0) {
         trace_merge_groups(x, &page, part, n, &x->resp->body);
+        note_topics_read(x, &page);
+    }
     json_free(&page);
 }
 

@@ -152,6 +152,7 @@ static void answer(struct admin *a, const struct flight *f, struct api_response 
         field[n++] = (struct http_field){
             SLICE_LIT("WWW-Authenticate"),
             slice_str(f->challenge && !f->from_console ? f->challenge : "Bearer")};
+    flight_audit_reads(f, bytes_slice(&r->topics_read));
     if (r->cookie.n) {
         bytes_add_str(&r->cookie, f->is_secure ? "; Secure" : "");
         field[n++] = (struct http_field){SLICE_LIT("Set-Cookie"), bytes_slice(&r->cookie)};
@@ -435,6 +436,7 @@ static struct flight *receive_request(struct admin *a, const struct http_request
     f->body_dropped = req->body_dropped;
     f->from_console = http_field_get(req, API_CONSOLE_FIELD).p != NULL;
     f->is_secure = slice_starts(http_field_get(req, "origin"), SLICE_LIT("https://"));
+    f->same_origin = slice_eq_str(http_field_get(req, "sec-fetch-site"), "same-origin");
     proxies_set_address(&a->proxies, req, &call->caller);
     if (req->principal.n)
         (void)caller_enter(&call->caller, CALLER_CERTIFICATE, req->principal);

@@ -71,7 +71,8 @@ void admin_set_view(struct admin *a, const struct view *v);
  * by control_http_answer. */
 struct link_answer;
 void admin_received(struct admin *a, struct slice call, struct link_answer *to);
-/* Records in the audit log that the caller has read the topic. Callable from any thread. */
+/* Records in the audit log that the caller has read the topic, at most once in 15 minutes for each
+ * session and topic. Callable from any thread. */
 void admin_audit_read(struct admin *a, const struct caller *c, struct slice topic,
                       struct slice correlation_id);
 const struct view *admin_view(struct admin *a); /* new reference; NULL before the first view */

@@ -204,8 +204,11 @@ static void follow(struct flight *f, const struct api_call *call, struct api_out
     f->pending = out->pending;
     f->question = out->question;
     f->caller = out->caller;
-    if (!call->passed_on)
+    if (!call->passed_on) {
         f->attempt = out->attempt;
+        f->is_browser = api_is_browser(&out->caller, f->same_origin);
+        f->session = out->caller.credential.session;
+    }
     switch (out->next) {
     case API_ANSWERED:
         flight_finish(f, &out->response);

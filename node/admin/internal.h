@@ -41,6 +41,9 @@ struct flight {
     bool body_dropped;     /* http_request.body_dropped */
     bool from_console;     /* it has API_CONSOLE_FIELD */
     bool is_secure;        /* the page that sent it was loaded over HTTPS */
+    bool same_origin;      /* it has "Sec-Fetch-Site: same-origin" */
+    bool is_browser;       /* api_is_browser, of the client's own request */
+    uint64_t session;      /* of that request; `caller` loses it when the call starts again */
     struct link_answer *to;
     struct gather *gather;
     size_t part;
@@ -145,6 +148,9 @@ bool basic_check(struct flight *f, struct api_call *call, const struct view *v);
 
 /* console_files.c: returns true if the request was for the console and has been responded to. */
 bool admin_serve_console(struct admin *a, const struct http_request *req);
+
+/* audit_read.c: audits api_response.topics_read if the client is a browser. */
+void flight_audit_reads(const struct flight *f, struct slice topics);
 
 /* operations.c: kills the operations that still run. */
 void operations_close(struct admin *a);

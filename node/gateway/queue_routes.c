@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "events/queue_query.h"
+#include "gateway/read_audit.h"
 #include "gateway/read_request.h"
 #include "threads/thread.h"
 
@@ -167,6 +168,7 @@ static void take(struct exchange *x)
                                    .lock_ms = (int32_t)q.lock_ms,
                                    .start = start_of(x, &q.read),
                                    .ordered = q.ordered};
+    read_audit_note(x, x->param[0]);
     r->raw = q.read.raw;
     r->take = gateway_take_records(x->gateway, &request, on_taken, r);
     x->state = r;

@@ -4,7 +4,7 @@
 
 #include "gateway/exchange.h"
 
-/* Does nothing for other callers. A session is recorded once in 15 minutes for each topic. */
+/* Does nothing for other callers. */
 void read_audit_note(struct exchange *x, struct slice topic);
 
 #endif

@@ -82,7 +82,9 @@ def check_sign_out(c: Any, b: Browser) -> None:
     stream = Stream(AdminListener(c), "shop.t", b.cookie, at=3)
     assert b.send("POST", RECORDS, {"a": 1}, at=2).status == 200
     assert stream.value() == {"a": 1}
-    wait(lambda: ("admin", "Topic/shop.t") in audited(c, "records.read"))
+    wait(lambda: b.send("GET", RECORDS) and ("admin", "Topic/shop.t") in audited(c, "records.read"))
+    ticket = b.send("POST", "/v1/topics/shop.t/tickets", {"ttl": "1h"}).json["path"]
+    wait(lambda: c.events("GET", ticket).status == 200)
     copy = Browser(c)
     copy.cookies = dict(b.cookies)
     assert b.send("DELETE", "/v1/session", at=2).status == 204 and b.principal() is None
@@ -92,6 +94,7 @@ def check_sign_out(c: Any, b: Browser) -> None:
     c.call("start", "3", "--wait")
     for at in (1, 2, 3):
         wait(lambda at=at: copy.send("GET", "/v1/topics", at=at).status == 401)
+        wait(lambda at=at: c.events("GET", ticket, at=at).problem == (401, "ticket.revoked"))
 
 
 def check_link(c: Any) -> None:
@@ -146,6 +149,30 @@ def test_sessions_in_a_cluster() -> None:
         check_link(c)
         check_credentials(c)
         check_sign_out(c, b)
+
+
+def test_every_way_to_records_is_audited() -> None:
+    contract = {"kind": "Topic", "name": "shop.sample", "team": "shop", "value": {"format": "json", "schema": {}}}
+    ways = {"page": ("GET", "/v1/topics/shop.page/records", None),
+            "held.quarantine": ("GET", "/v1/topics/shop.held.quarantine/records", None),
+            "ticket": ("POST", "/v1/topics/shop.ticket/tickets", {}),
+            "take": ("POST", "/v1/topics/shop.take/queues/g/take", None),
+            "trace": ("GET", "/v1/trace/id-trace", None),
+            "part": ("GET", "/v1/trace/id-part?scope=node", None),
+            "sample": ("POST", "/v1/topics/shop.sample/samples", {"document": contract})}
+    with EventsNode() as n:
+        for name in ("page", "ticket", "take", "trace", "part", "sample", "program"):
+            n.make_topic(f"shop.{name}")
+            n.produce(f"shop.{name}", ["key:{}"], "-K:", "-H", f"correlation-id=id-{name}")
+        n.make_topic("shop.held", mode="quarantine", value=contract["value"])
+        n.produce("shop.held", ["not JSON"])
+        assert n.http("GET", "/v1/topics/shop.program/records")[1]["items"]
+        wait(lambda: n.http("GET", "/v1/trace/id-program")[1]["items"])
+        b = Browser(n)
+        assert b.sign_in(headers=bearer(n.status["token"])).status == 201
+        for name, way in ways.items():
+            wait(lambda name=name, way=way: b.send(*way) and ("admin", f"Topic/shop.{name}") in audited(n, "records.read"))
+        assert {target for _, target in audited(n, "records.read")} == {f"Topic/shop.{name}" for name in ways}
 
 
 class CodeIssuer(Issuer):

@@ -140,6 +140,42 @@ static void test_who_calls(void **state)
     }
 }
 
+/* A browser presents its certificate whichever page has made the request. */
+static void test_other_sites_cannot_use_a_certificate(void **state)
+{
+    static const struct {
+        const char *method, *name, *value;
+        bool denied;
+    } cases[] = {{"POST", "sec-fetch-site", "cross-site", true},
+                 {"POST", "sec-fetch-site", "same-site", true},
+                 {"POST", "origin", "https://other.example.com", true},
+                 {"POST", "origin", "null", true},
+                 {"POST", "origin", "https://writ.example.com", false},
+                 {"POST", "sec-fetch-site", "same-origin", false},
+                 {"POST", "user-agent", "curl", false},
+                 {"GET", "sec-fetch-site", "cross-site", false}};
+    const struct view view = {0};
+    struct api *api = api_new(&(struct api_config){.node_id = 1, .token_required = true});
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct api_field field[] = {{SLICE_LIT("host"), SLICE_LIT("writ.example.com")},
+                                    {slice_str(cases[i].name), slice_str(cases[i].value)}};
+        struct api_call c = {.method = slice_str(cases[i].method),
+                             .path = SLICE_LIT("/v1/tokens"),
+                             .field = field,
+                             .fields_n = 2,
+                             .caller = of(CALLER_CERTIFICATE, "alice")};
+        struct api_outcome out;
+        api_call(api, &view, &c, &out);
+        assert_non_null(strstr(bytes_cstr(&out.response.body),
+                               cases[i].denied ? "origin.denied" : "alice has logged in, but"));
+        api_response_free(&out.response);
+    }
+    api_free(api);
+    const struct caller alice = of(CALLER_CERTIFICATE, "alice");
+    assert_true(api_is_browser(&alice, true) && !api_is_browser(&alice, false));
+}
+
 /* While access is off a named token is held by its role and prefixes: also in what it says of
  * others. */
 static void test_tokens_are_held(void **state)
@@ -196,9 +232,12 @@ static void test_tokens_are_held(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_names),           cmocka_unit_test(test_text),
-        cmocka_unit_test(test_passed_on),       cmocka_unit_test(test_who_calls),
+        cmocka_unit_test(test_names),
+        cmocka_unit_test(test_text),
+        cmocka_unit_test(test_passed_on),
+        cmocka_unit_test(test_who_calls),
         cmocka_unit_test(test_tokens_are_held),
+        cmocka_unit_test(test_other_sites_cannot_use_a_certificate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
