@@ -43,7 +43,8 @@ install(FILES CHANGELOG.md deploy/alarms.yaml deploy/grafana-dashboard.json depl
         DESTINATION ${docs} COMPONENT server)
 install(DIRECTORY docs/ DESTINATION ${docs} COMPONENT server
         PATTERN internals EXCLUDE PATTERN decisions EXCLUDE)
-install(DIRECTORY deploy/samples/contracts deploy/samples/frameworks DESTINATION ${docs}/examples COMPONENT server)
+install(DIRECTORY deploy/samples/connectors deploy/samples/contracts deploy/samples/frameworks
+        DESTINATION ${docs}/examples COMPONENT server)
 
 # The packages' program: all libraries linked in but libc and OpenSSL, whose repairs come from the
 # system. From the same objects; `deploy/package` makes it. deploy/static-libraries builds cJSON and

@@ -1,0 +1,38 @@
+# The contracts for docs/how-to/activemq.md.
+kind: Team
+name: integration
+---
+# In. In quarantine mode, an invalid message is acknowledged and does not hold up the others.
+kind: Topic
+name: activemq.orders
+team: integration
+mode: quarantine
+value: { format: json, schema: ./amount.schema.json }
+key: { format: string }
+once: { header: message-id, window: 24h }
+partitions: 3
+replicas: 3
+min_insync_replicas: 2
+---
+# Out. The connector reads only records that satisfy this contract.
+kind: Topic
+name: activemq.invoices
+team: integration
+mode: quarantine
+value: { format: json, schema: ./amount.schema.json }
+key: { format: string }
+partitions: 3
+replicas: 3
+min_insync_replicas: 2
+---
+kind: Producer
+name: activemq-connector
+team: integration
+topics: [activemq.orders]
+principals: [anonymous]   # or the user that the connector logs in as
+---
+kind: Producer
+name: activemq-billing
+team: integration
+topics: [activemq.invoices]
+principals: [anonymous]   # or the user of the application that writes invoices

@@ -1,0 +1,37 @@
+# The contracts for docs/how-to/mosquitto.md.
+kind: Team
+name: integration
+---
+# In. In quarantine mode, an invalid message is acknowledged and does not hold up the others.
+kind: Topic
+name: mosquitto.orders
+team: integration
+mode: quarantine
+value: { format: json, schema: ./amount.schema.json }
+key: { format: string }
+partitions: 3
+replicas: 3
+min_insync_replicas: 2
+---
+# Out. The connector reads only records that satisfy this contract.
+kind: Topic
+name: mosquitto.invoices
+team: integration
+mode: quarantine
+value: { format: json, schema: ./amount.schema.json }
+key: { format: string }
+partitions: 3
+replicas: 3
+min_insync_replicas: 2
+---
+kind: Producer
+name: mosquitto-connector
+team: integration
+topics: [mosquitto.orders]
+principals: [anonymous]   # or the user that the connector logs in as
+---
+kind: Producer
+name: mosquitto-billing
+team: integration
+topics: [mosquitto.invoices]
+principals: [anonymous]   # or the user of the application that writes invoices

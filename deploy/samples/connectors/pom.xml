@@ -1,0 +1,30 @@
+<!-- Spring Integration and the client of each system. There is nothing to compile; see docs/how-to/connectors.md. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>org.springframework.boot</groupId>
+    <artifactId>spring-boot-starter-parent</artifactId>
+    <version>4.1.3</version>
+    <relativePath/>
+  </parent>
+  <groupId>writ.samples</groupId>
+  <artifactId>connectors</artifactId>
+  <version>1</version>
+  <properties><kafka.version>4.3.1</kafka.version></properties>
+  <dependencies>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter</artifactId></dependency>
+    <dependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-kafka</artifactId></dependency>
+    <dependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-jdbc</artifactId></dependency>
+    <dependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-redis</artifactId></dependency>
+    <dependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-amqp</artifactId></dependency>
+    <dependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-jms</artifactId></dependency>
+    <dependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-mqtt</artifactId></dependency>
+    <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId></dependency>
+    <dependency><groupId>com.zaxxer</groupId><artifactId>HikariCP</artifactId></dependency>
+    <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId></dependency>
+    <dependency><groupId>org.apache.activemq</groupId><artifactId>activemq-client</artifactId></dependency>
+    <dependency>
+      <groupId>org.eclipse.paho</groupId><artifactId>org.eclipse.paho.client.mqttv3</artifactId><version>1.2.5</version>
+    </dependency>
+  </dependencies>
+</project>

@@ -1,0 +1,8 @@
+-- The tables for docs/how-to/postgresql.md.
+CREATE TABLE outbox (
+    position bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+    id uuid NOT NULL DEFAULT gen_random_uuid(),
+    key text NOT NULL,
+    payload jsonb NOT NULL
+);
+CREATE TABLE invoices (id text PRIMARY KEY, total numeric NOT NULL, note text);

@@ -1,0 +1,37 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- An outbox table into Writ, and a topic into a table. See docs/how-to/postgresql.md. -->
+<beans xmlns="http://www.springframework.org/schema/beans" xmlns:p="http://www.springframework.org/schema/p"
+       xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+       xmlns:int="http://www.springframework.org/schema/integration"
+       xmlns:int-jdbc="http://www.springframework.org/schema/integration/jdbc"
+       xsi:schemaLocation="
+  http://www.springframework.org/schema/beans https://www.springframework.org/schema/beans/spring-beans.xsd
+  http://www.springframework.org/schema/integration https://www.springframework.org/schema/integration/spring-integration.xsd
+  http://www.springframework.org/schema/integration/jdbc https://www.springframework.org/schema/integration/jdbc/spring-integration-jdbc.xsd">
+
+  <import resource="writ.xml"/>
+
+  <bean id="database" class="com.zaxxer.hikari.HikariDataSource" p:jdbcUrl="${postgresql.url}"
+        p:username="${postgresql.user}" p:password="${postgresql.password}" p:maximumPoolSize="2"/>
+  <bean id="transactionManager" class="org.springframework.jdbc.support.JdbcTransactionManager" p:dataSource-ref="database"/>
+
+  <!-- In. The deletion is committed after Writ has stored the rows. -->
+  <int-jdbc:inbound-channel-adapter data-source="database" channel="rows"
+      query="SELECT position, id::text, key, payload::text FROM outbox ORDER BY position LIMIT 100 FOR UPDATE"
+      update="DELETE FROM outbox WHERE position IN (:position)">
+    <int:poller fixed-delay="200" max-messages-per-poll="-1"><int:transactional/></int:poller>
+  </int-jdbc:inbound-channel-adapter>
+  <int:chain input-channel="rows" output-channel="toWrit">
+    <int:splitter/>
+    <int:header-enricher>
+      <int:header name="message-id" expression="payload['id']"/>
+      <int:header name="key" expression="payload['key']"/>
+    </int:header-enricher>
+    <int:transformer expression="payload['payload']"/>
+  </int:chain>
+
+  <!-- Out. The fields of the JSON value go into the columns of the same names. -->
+  <int-jdbc:outbound-channel-adapter channel="fromWrit" data-source="database"
+      query="INSERT INTO invoices SELECT * FROM jsonb_populate_record(NULL::invoices, convert_from(:payload, 'UTF8')::jsonb)
+             ON CONFLICT (id) DO UPDATE SET total = excluded.total, note = excluded.note"/>
+</beans>

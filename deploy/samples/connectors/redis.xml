@@ -1,0 +1,55 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- A Redis stream into Writ, and a topic into a stream. See docs/how-to/redis.md. -->
+<beans xmlns="http://www.springframework.org/schema/beans" xmlns:p="http://www.springframework.org/schema/p"
+       xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+       xmlns:int="http://www.springframework.org/schema/integration"
+       xmlns:int-redis="http://www.springframework.org/schema/integration/redis"
+       xsi:schemaLocation="
+  http://www.springframework.org/schema/beans https://www.springframework.org/schema/beans/spring-beans.xsd
+  http://www.springframework.org/schema/integration https://www.springframework.org/schema/integration/spring-integration.xsd
+  http://www.springframework.org/schema/integration/redis https://www.springframework.org/schema/integration/redis/spring-integration-redis.xsd">
+
+  <import resource="writ.xml"/>
+
+  <bean id="redisConnectionFactory" class="org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory">
+    <constructor-arg value="#{T(org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory)
+                              .createRedisConfiguration('${redis.url}')}"/>
+  </bean>
+  <bean id="redis" class="org.springframework.data.redis.core.StringRedisTemplate" p:connectionFactory-ref="redisConnectionFactory"/>
+
+  <!-- In: new entries. The reader's network thread waits for Writ, so it has its own client, without a practical timeout. -->
+  <bean id="readerConnections" parent="redisConnectionFactory" p:timeout="2147483647"/>
+  <bean id="reader" class="org.springframework.integration.redis.inbound.ReactiveRedisStreamMessageProducer"
+        p:consumerGroup="${redis.group}" p:consumerName="${instance}" p:autoAck="false" p:extractPayload="false"
+        p:batchSize="100" p:pollTimeout="PT2S" p:outputChannel-ref="arrived">
+    <constructor-arg ref="readerConnections"/>
+    <constructor-arg value="${redis.in}"/>
+  </bean>
+  <bean id="arrived" class="org.springframework.integration.channel.FluxMessageChannel"/>
+  <int:bridge input-channel="arrived" output-channel="entries"/>
+
+  <!-- In: entries that were read but not acknowledged, which the adapter above does not read again. -->
+  <int:inbound-channel-adapter channel="pending" expression="@redis.opsForStream().read(
+      T(org.springframework.data.redis.connection.stream.Consumer).from('${redis.group}', '${instance}'),
+      T(org.springframework.data.redis.connection.stream.StreamReadOptions).empty().count(1000),
+      T(org.springframework.data.redis.connection.stream.StreamOffset).fromStart('${redis.in}'))">
+    <int:poller fixed-delay="5000"/>
+  </int:inbound-channel-adapter>
+  <int:splitter input-channel="pending" output-channel="entries"/>
+
+  <!-- An entry is stored first and acknowledged second. -->
+  <int:publish-subscribe-channel id="entries"/>
+  <int:chain input-channel="entries" output-channel="toWrit" order="1">
+    <int:header-enricher>
+      <int:header name="message-id" expression="payload.stream + '/' + payload.id.value"/>
+      <int:header name="key" expression="payload.stream"/>
+    </int:header-enricher>
+    <int:transformer expression="payload.value['payload'] ?: payload.value.toString()"/>
+  </int:chain>
+  <int:service-activator input-channel="entries" output-channel="nullChannel" order="2"
+                         expression="@redis.opsForStream().acknowledge('${redis.group}', payload)"/>
+
+  <!-- Out. -->
+  <int-redis:outbound-gateway request-channel="fromWrit" reply-channel="nullChannel" connection-factory="redisConnectionFactory"
+      command-expression="'XADD'" argument-expressions="'${redis.out}', '*', 'record', headers.record, 'payload', payload"/>
+</beans>

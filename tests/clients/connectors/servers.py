@@ -1,0 +1,264 @@
+"""Debian's servers, each on free loopback ports in a temporary directory, and a client for each."""
+import contextlib
+import importlib
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import threading
+import time
+import uuid
+from collections.abc import Iterator
+from typing import Any
+
+from governed import CANNOT, JAVA, PATIENCE_S, ROOT, Scene, free_port, postgres
+
+SAMPLES = ROOT / "deploy/samples/connectors"
+HOST = "127.0.0.1"
+INVALID = (b'{"id": "bad", "total": -1}', b'{"id": "large", "total": 1, "note": "%s"}' % (b"x" * 2**21))
+
+
+def need(program: str, module: str) -> Any:
+    """The module of the server's Python client."""
+    with contextlib.suppress(ImportError):
+        if shutil.which(program):
+            return importlib.import_module(module)
+    print(f"skipped: {program} or Python's {module} is missing; run deploy/install-packages connectors")
+    sys.exit(CANNOT)
+
+
+class Relay:
+    """Forwards the connector's connections to the server. While `mute` is set, what the connector sends is dropped."""
+
+    def __init__(self, port: int) -> None:
+        self.mute = False
+        self.listener = socket.create_server((HOST, 0))
+        self.port = self.listener.getsockname()[1]
+        threading.Thread(target=self.accept, args=(port,), daemon=True).start()
+
+    def accept(self, port: int) -> None:
+        while True:
+            near = self.listener.accept()[0]
+            try:
+                far = socket.create_connection((HOST, port))
+            except OSError:
+                near.close()
+                continue
+            for way in (near, far, True), (far, near, False):
+                threading.Thread(target=self.copy, args=way, daemon=True).start()
+
+    def copy(self, source: socket.socket, target: socket.socket, from_connector: bool) -> None:
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                if not (from_connector and self.mute):
+                    target.sendall(data)
+        with contextlib.suppress(OSError):
+            target.shutdown(socket.SHUT_RDWR)
+
+
+class Server:
+    """The source "orders" and the destination "invoices" of a sample."""
+    has_ids = True
+    backlog = 0  # further messages that arrive while the connector is dead
+    invalid: tuple[bytes, ...] = (*INVALID, b"", b"\xac\xed not JSON")
+    url: str  # for the connector
+
+    def __init__(self, scene: Scene, stack: contextlib.ExitStack) -> None:
+        self.scene, self.stack, self.directory, self.port = scene, stack, scene.directory, free_port()
+        self.relay = Relay(self.port)
+        self.arrived: list[bytes] = []
+        self.process: subprocess.Popen[bytes] | None = None
+        self.start()
+
+    def start(self) -> None:
+        raise NotImplementedError
+
+    def publish(self, bodies: list[bytes]) -> None:
+        raise NotImplementedError
+
+    def delivered(self) -> list[bytes]:
+        return list(self.arrived)
+
+    def spawn(self, port: int, *words: str, **env: str) -> None:
+        with (self.scene.work / f"{self.scene.name}-server.log").open("a") as log:
+            process = subprocess.Popen(words, cwd=self.directory, env={**os.environ, **env}, stdin=subprocess.DEVNULL,
+                                       stdout=log, stderr=log, process_group=0)
+        self.process = process
+        self.stack.callback(self.end, process)
+        deadline = time.monotonic() + PATIENCE_S
+        while True:
+            with socket.socket() as probe:
+                if probe.connect_ex((HOST, port)) == 0:
+                    return
+            assert process.poll() is None and time.monotonic() < deadline, f"{words[0]} has not started; see {log.name}"
+            time.sleep(0.5)
+
+    @staticmethod
+    def end(process: subprocess.Popen[bytes]) -> None:
+        if process.poll() is None:
+            os.killpg(process.pid, signal.SIGKILL)
+            process.wait()
+
+    @contextlib.contextmanager
+    def unacknowledged(self) -> Iterator[None]:
+        """What is published inside is delivered again to the next connector."""
+        self.relay.mute = True
+        yield
+        self.relay.mute = False
+
+    def restart(self) -> bool:
+        """False where the scenario does not restart the server."""
+        return False
+
+
+class PostgreSQL(Server):
+    invalid = (*INVALID, b"null")
+
+    def start(self) -> None:
+        self.port, self.sql = self.stack.enter_context(postgres("shop"))
+        self.sql((SAMPLES / "postgresql.sql").read_text())
+        self.url = f"jdbc:postgresql://{HOST}:{self.port}/shop"
+
+    def publish(self, bodies: list[bytes]) -> None:
+        self.sql("INSERT INTO outbox (key, payload) VALUES " + ", ".join(f"('k', '{body.decode()}')" for body in bodies))
+
+    def delivered(self) -> list[bytes]:
+        return self.sql("SELECT to_json(i) FROM invoices i").encode().splitlines()
+
+    @contextlib.contextmanager
+    def unacknowledged(self) -> Iterator[None]:
+        self.sql("""CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''no commit''; END';
+            CREATE CONSTRAINT TRIGGER fail AFTER DELETE ON outbox INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION fail()""")
+        yield
+        self.sql("DROP FUNCTION fail CASCADE")
+
+
+class Redis(Server):
+    def start(self) -> None:
+        self.module = need("redis-server", "redis")
+        self.serve()
+        self.client = self.module.Redis(HOST, self.port)
+        self.client.xgroup_create("orders", "writ", "0", mkstream=True)
+        self.url = f"redis://{HOST}:{self.port}"
+
+    def serve(self) -> None:
+        self.spawn(self.port, "redis-server", "--bind", HOST, "--port", str(self.port), "--appendonly", "yes",
+                   "--appendfsync", "always")
+
+    def publish(self, bodies: list[bytes]) -> None:
+        for body in bodies:
+            self.client.xadd("orders", {"payload": body})
+
+    def delivered(self) -> list[bytes]:
+        return [fields[b"payload"] for _, fields in self.client.xrange("invoices")]
+
+    @contextlib.contextmanager
+    def unacknowledged(self) -> Iterator[None]:
+        self.client.execute_command("ACL SETUSER default -xack")
+        yield
+        self.client.execute_command("ACL SETUSER default +xack")
+
+    def restart(self) -> bool:
+        assert self.process
+        self.end(self.process)
+        self.serve()
+        self.client = self.module.Redis(HOST, self.port)
+        self.scene.until("Redis has loaded its data", lambda: not self.client.info()["loading"])
+        known = len(self.scene.log.read_text())
+        self.client.execute_command("ACL SETUSER default -xreadgroup")
+        self.scene.until("the reader gets an error", lambda: "Cannot deserialize" in self.scene.log.read_text()[known:])
+        self.client.execute_command("ACL SETUSER default +xreadgroup")
+        return True
+
+
+class RabbitMQ(Server):
+    def start(self) -> None:
+        program, epmd, own = "/usr/lib/rabbitmq/bin/rabbitmq-server", free_port(), str(self.directory)
+        self.pika = need(program, "pika")
+        self.spawn(epmd, "epmd", "-address", HOST, "-port", str(epmd))
+        files = {f"RABBITMQ_{name}": f"{own}/{name.lower()}" for name in
+                 ("CONF_ENV_FILE", "CONFIG_FILE", "ADVANCED_CONFIG_FILE", "ENABLED_PLUGINS_FILE", "MNESIA_BASE", "LOG_BASE")}
+        self.spawn(self.port, program, **files, HOME=own, ERL_EPMD_ADDRESS=HOST, ERL_EPMD_PORT=str(epmd),
+                   ERL_FLAGS="+S 1 +sbwt none +sbwtdcpu none +sbwtdio none -kernel inet_dist_use_interface {127,0,0,1}",
+                   RABBITMQ_NODENAME="writ@localhost", RABBITMQ_NODE_IP_ADDRESS=HOST, RABBITMQ_NODE_PORT=str(self.port),
+                   RABBITMQ_DIST_PORT=str(free_port()))
+        connection = self.pika.BlockingConnection(self.pika.ConnectionParameters(HOST, self.port, heartbeat=0,
+                                                                                 stack_timeout=PATIENCE_S))
+        self.channel = connection.channel()
+        self.channel.confirm_delivery()
+        self.channel.queue_declare("orders", durable=True)
+        self.declared = False
+        self.url = f"amqp://guest:guest@{HOST}:{self.relay.port}"
+
+    def publish(self, bodies: list[bytes]) -> None:
+        for body in bodies:
+            kind = "application/x-java-serialized-object" if body.startswith(b"\xac") else "text/plain"
+            self.channel.basic_publish("", "orders", body, self.pika.BasicProperties(
+                content_type=kind, delivery_mode=2, message_id=str(uuid.uuid4()) if body else None))
+
+    def delivered(self) -> list[bytes]:
+        if not self.declared:  # The first records find no queue, and must not be lost.
+            self.scene.until("a missing queue is reported", lambda: "returned by the broker" in self.scene.log.read_text())
+            self.declared = self.channel.queue_declare("invoices", durable=True)
+        while (message := self.channel.basic_get("invoices", auto_ack=True))[0]:
+            assert message[1].message_id.startswith("rabbitmq.invoices/") and message[1].delivery_mode == 2, message
+            self.arrived.append(message[2])
+        return super().delivered()
+
+
+class ActiveMQ(Server):
+    def start(self) -> None:
+        stomp, port = need("activemq", "stomp"), free_port()
+        self.spawn(port, *JAVA, "-Dactivemq.home=/usr/share/activemq", f"-Dactivemq.base={self.directory}", "-jar",
+                   "/usr/share/activemq/bin/activemq.jar", "start",
+                   f"broker:(tcp://{HOST}:{self.port},stomp://{HOST}:{port})?useJmx=false")
+        self.client = stomp.Connection([(HOST, port)], auto_decode=False)
+        self.client.set_listener("", self)
+        self.client.connect(wait=True)
+        self.client.subscribe("/queue/invoices", "1")
+        self.url = f"failover:(tcp://{HOST}:{self.relay.port})"
+
+    def on_message(self, frame: Any) -> None:
+        if frame.headers["record"].startswith("activemq.invoices/") and frame.headers["persistent"] == "true":
+            self.arrived.append(frame.body)
+
+    def publish(self, bodies: list[bytes]) -> None:
+        for n, body in enumerate(bodies):
+            self.client.send("/queue/orders", body, persistent="true",
+                             headers={"amq-msg-type": "text" if n % 2 and body.startswith(b"{") else "bytes"})
+
+
+class Mosquitto(Server):
+    has_ids = False
+    backlog = 1000  # Mosquitto's default limit
+
+    def start(self) -> None:
+        program, configuration = "/usr/sbin/mosquitto", self.directory / "mosquitto.conf"
+        mqtt = need(program, "paho.mqtt.client")
+        configuration.write_text((SAMPLES / "mosquitto.conf").read_text() + f"listener {self.port} {HOST}\nallow_anonymous true\n")
+        self.spawn(self.port, program, "-c", str(configuration))
+        self.client = mqtt.Client()
+        self.client.on_message = lambda _client, _data, message: self.arrived.append(message.payload)
+        self.client.connect(HOST, self.port, keepalive=3600)
+        self.client.subscribe("invoices/+", qos=1)
+        self.client.loop_start()
+        self.stack.callback(self.client.disconnect)
+        session = mqtt.Client("writ-1-in", clean_session=False)  # as if the connector had run before
+        subscribed = threading.Event()
+        session.on_subscribe = lambda *_: subscribed.set()
+        session.connect(HOST, self.port)
+        session.subscribe("orders/#", qos=1)
+        session.loop_start()
+        assert subscribed.wait(PATIENCE_S)
+        session.disconnect()
+        session.loop_stop()
+        self.url = f"tcp://{HOST}:{self.relay.port}"
+
+    def publish(self, bodies: list[bytes]) -> None:
+        for sent in [self.client.publish("orders/shop", body, qos=1) for body in bodies]:
+            sent.wait_for_publish()
+
+
+SERVERS = {server.__name__.lower(): server for server in (PostgreSQL, Redis, RabbitMQ, ActiveMQ, Mosquitto)}
