@@ -117,6 +117,13 @@ struct slice ladder_name_of(const struct ladder_name *l, int rung, char room[LAD
     return n < LADDER_NAME_SIZE ? slice_of(room, (size_t)n) : SLICE_NULL;
 }
 
+struct slice ladder_dead_name(struct slice topic, struct slice group, char room[LADDER_NAME_SIZE])
+{
+    char spelled[LADDER_NAME_SIZE];
+    struct ladder_name l = {.topic = topic, .group = ladder_group_spell(group, spelled)};
+    return l.group.p ? ladder_name_of(&l, LADDER_DEAD, room) : SLICE_NULL;
+}
+
 bool ladder_topic_ok(struct slice topic)
 {
     char room[LADDER_NAME_SIZE];
@@ -146,7 +153,13 @@ void ladder_check(struct document_errors *errors, const struct contract *c)
             document_errors_add(errors, "value.invalid", at,
                                 "must be a duration from 100ms to 30d, such as 10s or 5m");
     }
-    if (c->retry.n > 0 && c->name.n > 0 && !ladder_topic_ok(c->name))
+    if (c->name.n == 0 || ladder_topic_ok(c->name))
+        return;
+    if (c->retry.n == 0 && contract_has_dead_letters(c))
+        document_errors_add(errors, "value.invalid", "/queue/dead_letters",
+                            "needs topics named <name>.dead.<group>, so the name must have at "
+                            "most 239 bytes and no part \"dead\" or \"retry-1\" after a dot");
+    if (c->retry.n > 0)
         document_errors_add(errors, "value.invalid", "/retry",
                             "needs topics named <name>.retry-1.<group>, so the name must have at "
                             "most 239 bytes and no part \"dead\" or \"retry-1\" after a dot");

@@ -50,6 +50,8 @@ bool ladder_name_parse(struct slice name, struct ladder_name *out);
 /* Writes the name of the group's topic for this rung to `room`. Returns SLICE_NULL if it would
  * be too long. */
 struct slice ladder_name_of(const struct ladder_name *l, int rung, char room[LADDER_NAME_SIZE]);
+/* The dead-letter topic of a group whose name is not escaped; SLICE_NULL if it is too long. */
+struct slice ladder_dead_name(struct slice topic, struct slice group, char room[LADDER_NAME_SIZE]);
 /* Returns false if the names of this topic's retry topics would be mistaken for those of another
  * topic. */
 bool ladder_topic_ok(struct slice topic);
@@ -66,7 +68,7 @@ static inline bool contract_has_dead_letters(const struct contract *c)
     return c->queue.dead_letters ? c->queue.dead_letters == DEAD_LETTERS_KEEP : c->retry.n > 0;
 }
 
-/* Validates the field `retry`. */
+/* Validates the fields `retry` and `queue.dead_letters`. */
 void ladder_check(struct document_errors *errors, const struct contract *c);
 /* Returns the delay of a rung, which must exist in the contract. */
 int64_t ladder_delay_ms(const struct contract *c, int rung);

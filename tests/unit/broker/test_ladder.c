@@ -285,6 +285,10 @@ static void test_topics_follow_their_contract(void **state)
     shop_apply(&s, "," CONTRACT(100, ""));
     assert_int_equal(ask_for(&s, RUNG_1), WIRE_E_UNKNOWN_TOPIC_OR_PARTITION);
     assert_string_equal(try_apply(&s, CONTRACT(100, ",\"retry\":[\"1s\",\"1y\"]")), "/retry/1");
+    assert_string_equal(try_apply(&s, "{\"kind\":\"Topic\",\"name\":\"shop.dead.jobs\",\"team\":"
+                                      "\"orders\",\"value\":{\"format\":\"bytes\"},"
+                                      "\"queue\":{\"dead_letters\":\"keep\"}}"),
+                        "/queue/dead_letters");
     shop_apply(&s, "," CONTRACT(100, TWO));
     assert_int_equal(ask_for(&s, RUNG_3), WIRE_E_UNKNOWN_TOPIC_OR_PARTITION);
     assert_int_equal(ask_for(&s, RUNG_1), 0);
