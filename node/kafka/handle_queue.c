@@ -37,6 +37,8 @@ static void take_respond(struct broker *b, struct share_work *work)
     for (uint32_t i = 0; i < work->parts_n; i++)
         if (work->part[i].error || share_has_records(&work->part[i]))
             resp.partitions[resp.partitions_n++] = share_fetched(row, &work->part[i]);
+    for (uint32_t i = 0; i < work->take.parts_n; i++)
+        resp.opened |= work->take.part[i].opened;
     resp.acquisition_lock_timeout_ms = work->settings.lock_ms;
     resp.throttle_time_ms = quotas_pause_ms(b, row->conn, WIRE_QUEUE_TAKE);
     share_send(b, work, &resp);
@@ -135,6 +137,8 @@ static struct queue_ack_item item_of(const struct share_work *work,
         item.error = WIRE_E_INVALID_REQUEST;
     else
         item.verdict = (enum queue_verdict)in->type;
+    if (in->type == QUEUE_RENEW && item.delay_ms == 0)
+        item.delay_ms = work->settings.lock_ms;
     return item;
 }
 

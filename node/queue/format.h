@@ -25,7 +25,7 @@ struct queue_head {
     uint64_t redrive;  /* identifies the last batch of dead letters that came back */
     int64_t start, front, unfinished, waiting; /* as in struct queue_fact */
     int32_t leader_epoch;
-    int32_t partitions_n; /* of the topic, when the queue was created */
+    int32_t partitions_n; /* of the topic, when the group's first queue on it was created */
     bool ordered;
 };
 

@@ -90,7 +90,7 @@ struct queue_answer {
     uint64_t holder;
     int64_t first, last;
     enum queue_verdict verdict;
-    int64_t delay_ms; /* as in struct queue_ack_item, but a renewal has no default */
+    int64_t delay_ms; /* as in struct queue_ack_item */
 };
 bool queue_holds(const struct queue *q, uint64_t holder, int64_t first, int64_t last);
 /* Applies to those of the records that the holder holds. Returns how many are given up. */

@@ -150,13 +150,24 @@ static struct coordinator *call_accept(struct broker *b, struct peer_incoming *i
     return error ? NULL : c;
 }
 
-/* A group reads a partition that was added to its topic from the beginning. Otherwise it would miss
- * what is written there before a consumer notices the partition. */
-static bool is_added_partition(const struct coordinator *c, const struct queue_name *name)
+/* A new queue follows the group's other queues on the topic. A partition that was added since they
+ * were created is read from the beginning. Otherwise the group would miss what is written there
+ * before a consumer notices the partition. */
+static void follow_siblings(const struct coordinator *c, struct queue_state *wanted)
 {
-    struct queue_name first = {name->group, name->topic, 0};
-    const struct queue_head *head = queue_store_head(c->queues, &first);
-    return head && head->partitions_n <= name->partition;
+    struct queue_name name = {wanted->name.group, wanted->name.topic, 0};
+    struct queue_fact first;
+    size_t at = queue_store_place(c->queues, &name);
+    if (at == queue_store_count(c->queues) || !queue_store_fact(c->queues, at, &first))
+        return;
+    name.partition = first.partition;
+    const struct queue_head *head = queue_store_head(c->queues, &name);
+    if (!head || memcmp(head->topic_id, wanted->head.topic_id, sizeof head->topic_id) != 0)
+        return;
+    wanted->head.ordered |= head->ordered;
+    wanted->head.partitions_n = head->partitions_n;
+    if (head->partitions_n <= wanted->name.partition)
+        wanted->head.start = wanted->head.front = 0;
 }
 
 void queue_shard_serve_open(struct broker *b, struct peer_incoming *in)
@@ -176,8 +187,7 @@ void queue_shard_serve_open(struct broker *b, struct peer_incoming *in)
     }
     if (head && memcmp(head->topic_id, wanted.head.topic_id, sizeof head->topic_id) != 0)
         queue_store_delete(c->queues, &wanted.name);
-    if (is_added_partition(c, &wanted.name))
-        wanted.head.start = wanted.head.front = 0;
+    follow_siblings(c, &wanted);
     queue_store_open(c->queues, &wanted, &state);
     reply_when_stored(b, c, in, bytes_slice(&state));
     bytes_free(&state);

@@ -79,8 +79,6 @@ static void item_apply(struct broker *b, struct led_queue *q, struct queue_ack_i
                                   .last = item->last,
                                   .verdict = item->verdict,
                                   .delay_ms = earlier_ms(item->delay_ms, QUEUE_DELAY_MAX_MS)};
-    if (item->verdict == QUEUE_RENEW && item->delay_ms <= 0)
-        answer.delay_ms = q->settings.lock_ms > 0 ? q->settings.lock_ms : QUEUE_LOCK_MS;
     if (queue_answer(q->core, led_queue_policy(b, q), &answer, b->now_ms) > 0 &&
         q->policy.dead_letters)
         queue_letters_note(q, item);
@@ -136,9 +134,10 @@ void queue_acknowledge(struct broker *b, struct queue_ack *ack)
 
 void queue_return_all(struct broker *b, struct slice group, struct slice holder, bool counts)
 {
+    /* A lock that is renewed for no time lapses in the queue's next step. */
     struct queue_answer answer = {.holder = led_queue_holder(b, holder),
                                   .last = QUEUE_OFFSET_MAX,
-                                  .verdict = counts ? QUEUE_RELEASE : QUEUE_RETURN};
+                                  .verdict = counts ? QUEUE_RENEW : QUEUE_RETURN};
     for (struct led_queue *q = b->queues.first; q; q = q->next) {
         if (!q->core || !slice_eq(q->name.group, group) || queue_stats(q->core).held == 0)
             continue;

@@ -12,7 +12,7 @@ struct queue_ack_item {
     int64_t first, last;
     enum queue_verdict verdict;
     /* RELEASE: the least delay; the contract's applies if it is longer. RETURN: the delay. RENEW:
-     * the new duration of the lock, or 0 for that of the queue's latest take. */
+     * the new duration of the lock. */
     int64_t delay_ms;
     struct slice reason; /* for the dead letter; may be empty */
     /* An item that comes with an error is skipped. The result is 0, an error of partition_find,
@@ -47,7 +47,8 @@ struct queue_ack {
 void queue_acknowledge(struct broker *b, struct queue_ack *ack);
 /* The verdicts stand, but `done` is not called. The acknowledgement need not be pending. */
 void queue_ack_cancel(struct broker *b, struct queue_ack *ack);
-/* Gives back all that the holder has on this node, as a release if the attempt `counts`. */
+/* Gives back all that the holder has on this node, as if its locks had lapsed if the attempt
+ * `counts`. */
 void queue_return_all(struct broker *b, struct slice group, struct slice holder, bool counts);
 
 #endif

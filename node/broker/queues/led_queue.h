@@ -174,9 +174,6 @@ void led_queue_lend(struct broker *b, struct queue_take_part *part, struct queue
 void queue_letters_note(struct led_queue *q, const struct queue_ack_item *item);
 void queue_letters_step(struct broker *b, struct led_queue *q);
 void queue_letters_free(struct led_queue *q);
-/* The name of a group's dead-letter topic; SLICE_NULL if it would be too long. */
-struct slice queue_letters_name(struct slice topic, struct slice group,
-                                char room[LADDER_NAME_SIZE]);
 const struct view_topic *queue_letters_topic(const struct broker *b,
                                              struct slice name); /* or NULL */
 /* Stamps the batch with the time, and sends it. call->done must be set. */

@@ -111,11 +111,11 @@ static bool send_cut(struct broker *b, struct lending *l)
 
 /* ---- what a batch has ---- */
 
-static bool has_nothing(const struct led_queue *q, const struct wire_batch *batch)
+static bool has_nothing(const struct lending *l, const struct wire_batch *batch)
 {
     return batch->records_count == 0 || batch->attributes & WIRE_BATCH_CONTROL ||
-           (q->settings.committed && batch->attributes & WIRE_BATCH_TRANSACTIONAL &&
-            partition_is_aborted(q->partition, batch->producer_id, batch->base_offset));
+           (l->part->take->settings.committed && batch->attributes & WIRE_BATCH_TRANSACTIONAL &&
+            partition_is_aborted(l->queue->partition, batch->producer_id, batch->base_offset));
 }
 
 /* Tells the queue of each record and of each gap, from `offset` on. */
@@ -137,7 +137,7 @@ static void admit_batch(struct broker *b, struct lending *l, int64_t offset)
     struct led_queue *q = l->queue;
     const struct wire_batch *batch = &l->reader.batch;
     int64_t last = wire_batch_last_offset(batch), front = queue_front(q->core);
-    if (has_nothing(q, batch)) {
+    if (has_nothing(l, batch)) {
         (void)queue_pass(q->core, offset, last);
         return;
     }
@@ -208,7 +208,8 @@ void led_queue_lend(struct broker *b, struct queue_take_part *part, struct queue
             b->now_ms + (take->settings.lock_ms > 0 ? take->settings.lock_ms : QUEUE_LOCK_MS),
         .loan = loan_add,
         .arg = &l};
-    queue_reader_init(&l.reader, q, visible_offset(b, false, q->partition, q->settings.committed));
+    queue_reader_init(&l.reader, q,
+                      visible_offset(b, false, q->partition, take->settings.committed));
     int64_t due_in_ms = ladder_due_in_ms(b, q->partition);
     if (due_in_ms != INT64_MAX)
         led_queue_wake_in(b, q, due_in_ms > 0 ? due_in_ms : 1);

@@ -130,6 +130,12 @@ static enum queue_read letter_read(struct broker *b, struct queue_reader *r,
     return QUEUE_READ_FOUND;
 }
 
+static void builder_clear(struct queue_post *post)
+{
+    wire_batch_builder_free(&post->builder);
+    wire_batch_builder_init(&post->builder, WIRE_CODEC_NONE);
+}
+
 static void batch_finish(struct broker *b, struct led_queue *q, int32_t ticket)
 {
     struct queue_post *post = &q->post;
@@ -145,8 +151,7 @@ static void batch_finish(struct broker *b, struct led_queue *q, int32_t ticket)
     post->builder.base_sequence = ticket;
     int code = wire_batch_builder_finish(&post->builder, &post->batch, NULL);
     ASSERT(code == 0);
-    wire_batch_builder_free(&post->builder);
-    wire_batch_builder_init(&post->builder, WIRE_CODEC_NONE);
+    builder_clear(post);
 }
 
 static void post_failed(const struct broker *b, struct led_queue *q, int64_t again_in_ms)
@@ -163,7 +168,10 @@ static void batch_build(struct broker *b, struct led_queue *q)
     struct queue_letters letters;
     struct queue_reader reader;
     enum queue_read found = QUEUE_READ_FOUND;
-    if (!queue_letters(q->core, &letters)) {
+    bool has_letters = queue_letters(q->core, &letters);
+    if (!letters.ticket && post->builder.records_count > 0)
+        builder_clear(post); /* the records of the batch that was begun have left the log */
+    if (!has_letters) {
         reasons_drop(post, NULL);
         post->failing_ms = 0;
         return;
@@ -204,13 +212,6 @@ static void topic_asked(struct broker *b, struct request_row *row, uint32_t part
     }
 }
 
-struct slice queue_letters_name(struct slice topic, struct slice group, char room[LADDER_NAME_SIZE])
-{
-    char spelled[LADDER_NAME_SIZE];
-    struct ladder_name l = {.topic = topic, .group = ladder_group_spell(group, spelled)};
-    return l.group.p ? ladder_name_of(&l, LADDER_DEAD, room) : SLICE_NULL;
-}
-
 const struct view_topic *queue_letters_topic(const struct broker *b, struct slice name)
 {
     const struct topic_row *t = name.p ? topic_by_name(b, name) : NULL;
@@ -221,7 +222,7 @@ const struct view_topic *queue_letters_topic(const struct broker *b, struct slic
 static const struct view_topic *dead_topic(struct broker *b, struct led_queue *q)
 {
     char room[LADDER_NAME_SIZE];
-    struct slice name = queue_letters_name(q->name.topic, q->name.group, room);
+    struct slice name = ladder_dead_name(q->name.topic, q->name.group, room);
     const struct view_topic *t = queue_letters_topic(b, name);
     if (t)
         return t;

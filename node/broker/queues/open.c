@@ -53,9 +53,9 @@ const struct queue_policy *led_queue_policy(const struct broker *b, struct led_q
 void led_queue_trim(struct broker *b, struct led_queue *q)
 {
     int64_t start = plog_start_offset(q->partition->log);
-    if (start <= q->trimmed && queue_next(q->core) >= start)
-        return;
     q->trimmed = start;
+    if (queue_stats(q->core).start >= start) /* a held record stays until its attempt ends */
+        return;
     int64_t lost = queue_pass(q->core, 0, start - 1);
     if (lost == 0)
         return;

@@ -130,7 +130,7 @@ static void revived(struct broker *b, struct queue_ack *ack)
     }
     const struct topic_row *of = topic_by_id_live(b, r->topic.bytes);
     const struct view_topic *dead =
-        of ? queue_letters_topic(b, queue_letters_name(of->name, r->group, room)) : NULL;
+        of ? queue_letters_topic(b, ladder_dead_name(of->name, r->group, room)) : NULL;
     if (!dead) {
         finish(b, r, WIRE_E_UNKNOWN_TOPIC_OR_PARTITION, NULL);
         return;

@@ -155,13 +155,17 @@ void queues_metrics(const struct broker *b, struct bytes *out)
 static const char *problem_of(const struct broker *b, const struct led_queue *q, int rank)
 {
     uint64_t value[GAUGES];
+    char room[LADDER_NAME_SIZE];
     if (rank == 0)
         return q->lost_ms && b->now_ms - q->lost_ms < LOST_ALARM_MS
                    ? "has lost unfinished records to retention or a deletion: lengthen the "
                      "retention or shorten the retry delays"
                    : NULL;
     if (q->post.failing_ms && b->now_ms - q->post.failing_ms >= LETTERS_LATE_MS)
-        return "cannot write its dead letters: check the dead-letter topic and the node's log";
+        return ladder_dead_name(q->name.topic, q->name.group, room).p
+                   ? "cannot write its dead letters: check the dead-letter topic and the node's log"
+                   : "cannot write its dead letters, because the name of their topic would be too "
+                     "long: use a shorter name for the group";
     gauges_of(b, q, value);
     if (value[FULL])
         return "has so many unfinished records that it gets no new ones: fix the consumers that "

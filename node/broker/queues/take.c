@@ -77,6 +77,7 @@ static void part_join(struct broker *b, struct queue_take_part *part)
     struct partition *p = led_queue_partition(b, &part->topic, part->partition, &part->error);
     struct led_queue *q =
         p ? led_queue_get(b, p, take->group, &take->settings, &part->error) : NULL;
+    part->opened = q && !q->core;
     if (q)
         part_link(part, q);
 }

@@ -10,7 +10,8 @@
 /* Where a group begins on a partition for which it has no state. */
 enum queue_start { QUEUE_START_LATEST, QUEUE_START_EARLIEST, QUEUE_START_TIME };
 
-/* All zeros selects the defaults. The settings of the latest take apply to the whole queue. */
+/* All zeros selects the defaults. `lock_ms` and `committed` apply to one take. The other settings
+ * of the latest take apply to the whole queue. */
 struct queue_settings {
     enum queue_start start;
     int64_t start_ms; /* for QUEUE_START_TIME: milliseconds since 1970 */
@@ -28,6 +29,7 @@ struct queue_take_part {
 
     /* The result, in the take's arena. */
     int16_t error;
+    bool opened;             /* the queue was not open before, and may be new */
     struct queue_loan *loan; /* in the order of offsets */
     int32_t loans_n;
     int32_t records_n;

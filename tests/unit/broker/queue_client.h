@@ -159,6 +159,7 @@ static inline void answer_begin(struct worker *k, int64_t first, int64_t last,
                                       .first = first,
                                       .last = last,
                                       .verdict = verdict,
+                                      .delay_ms = verdict == QUEUE_RENEW ? k->settings.lock_ms : 0,
                                       .reason = SLICE_LIT("no such address")};
     k->ack = (struct queue_ack){.group = slice_str(k->group),
                                 .principal = SLICE_LIT("ann"),

@@ -2,6 +2,9 @@
 #include "queue_client.h"
 #include "transactional.h"
 
+#include "broker/health.h"
+#include "broker/queues/led_queue.h"
+#include "broker/queues/queues.h"
 #include "queue/store.h"
 
 #define DEAD JOBS ".dead.mail"
@@ -465,6 +468,147 @@ static void test_a_redrive_returns_each_record_once_and_keeps_the_missing_ones(v
     world_free(s.w);
 }
 
+#define BRIEF ",\"retry\":[\"1h\"],\"retention\":{\"time\":\"10s\"}"
+enum { BRIEF_IS_GONE_MS = 900000 };
+
+static void test_a_record_that_leaves_the_log_while_it_is_held_blocks_no_other(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, BRIEF ",\"queue\":{\"ordering\":\"key\"}");
+    struct worker a = worker_of(s.w, "a");
+    struct client_fetched got[4];
+    a.settings.lock_ms = 2 * BRIEF_IS_GONE_MS;
+    put_jobs(&s, 0, "ab");
+    assert_string_equal(take(&a, 9), "0-1x1");
+    world_run_ms(s.w, BRIEF_IS_GONE_MS);
+    s.conn = world_connect(s.w);
+    put_jobs(&s, 0, "ab");
+    assert_int_equal(answer(&a, 0, 0, QUEUE_REJECT), 0);
+    assert_int_equal(answer(&a, 1, 1, QUEUE_RELEASE), 0);
+    world_run_ms(s.w, 1000);
+    assert_string_equal(take(&a, 9), "2-3x1");
+    assert_int_equal(answer(&a, 2, 3, QUEUE_REJECT), 0);
+    world_run_ms(s.w, 1000);
+    assert_int_equal(client_read_all(s.w, s.conn, DEAD, 0, 0, got, 4), 2);
+    assert_true(metrics_have(&s, "\nwrit_queue_lost_records_total 2\n"));
+    world_free(s.w);
+}
+
+/* No topic can have the name for the dead letters of this group, so they keep their ticket. */
+static struct worker worker_with_long_group(struct shop *s)
+{
+    static char group[241];
+    struct worker k = worker_of(s->w, "a");
+    k.group = memset(group, 'g', sizeof group - 1);
+    return k;
+}
+
+static void test_the_alarm_names_a_group_that_is_too_long_for_dead_letters(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, ",\"retry\":[\"1s\"]");
+    struct worker a = worker_with_long_group(&s);
+    char text[BROKER_HEALTH_ALARM_BYTES];
+    put_jobs(&s, 0, "a");
+    assert_string_equal(take(&a, 1), "0-0x1");
+    assert_int_equal(answer(&a, 0, 0, QUEUE_REJECT), 0);
+    world_run_ms(s.w, 61000);
+    assert_true(queues_alarm(world_broker(s.w), text, sizeof text));
+    assert_non_null(strstr(text, "use a shorter name"));
+    world_free(s.w);
+}
+
+/* Records are read in pieces, so a new leader may take several steps to rebuild a batch. */
+static void test_dead_letters_that_leave_the_log_are_not_kept_for_the_next_batch(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, BRIEF);
+    struct worker a = worker_with_long_group(&s);
+    for (int i = 0; i < 32; i++)
+        put_jobs(&s, 0, "abcdefghijklmnopqrstuvwxyzABCDEF");
+    assert_string_equal(take(&a, 2), "0-1x1");
+    assert_int_equal(answer(&a, 0, 1, QUEUE_REJECT), 0);
+    struct queue_post *post = &world_broker(s.w)->queues.first->post;
+    /* This is the state after the first piece, if the second cannot be read. */
+    wire_batch_builder_add(&post->builder, 0, SLICE_NULL, SLICE_LIT("a"), NULL, 0);
+    bytes_free(&post->batch);
+    post->last = 0;
+    post->again_ms = world_broker(s.w)->now_ms + BRIEF_IS_GONE_MS;
+    for (int half = 0; half < 2; half++) {
+        world_run_ms(s.w, BRIEF_IS_GONE_MS / 2 - 500);
+        assert_string_equal(take(&a, 0), ""); /* keeps the queue open */
+    }
+    s.conn = world_connect(s.w);
+    put_jobs(&s, 0, "a");
+    assert_string_equal(take(&a, 1), "1024-1024x1");
+    assert_int_equal(answer(&a, 1024, 1024, QUEUE_REJECT), 0);
+    world_run_ms(s.w, 2000);
+    assert_true(post->batch.n > 0 && post->first == 1024 && post->last == 1024);
+    world_free(s.w);
+}
+
+static void test_each_take_has_its_own_isolation_level(void **state)
+{
+    (void)state;
+    struct world *w = open_world(1);
+    struct app p = producer(w, "p");
+    struct worker a = worker_of(w, "a"), all = worker_of(w, "b");
+    a.topic = all.topic = T;
+    a.settings.committed = true;
+    assert_string_equal(take(&a, 9), "");
+    a.wait_ms = 5000;
+    take_begin(&a, 9);
+    assert_string_equal(take(&all, 9), "");
+    write_to(&p, 0, "x");
+    assert_int_equal(end(&p, false), 0);
+    worker_wait(&a);
+    assert_string_equal(a.loans, "");
+    world_free(w);
+}
+
+static void test_a_new_queue_is_like_the_others_of_its_group_and_topic(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, ",\"partitions\":2");
+    struct worker a = worker_of(s.w, "a");
+    a.settings = (struct queue_settings){QUEUE_START_LATEST, .ordered = true};
+    a.partition = 1;
+    assert_string_equal(take(&a, 9), "");
+    apply_jobs(&s, ",\"partitions\":4");
+    a.settings.ordered = false;
+    for (int32_t partition = 0; partition < 4; partition++)
+        put_jobs(&s, partition, "aab");
+    a.partition = 2;
+    assert_string_equal(take(&a, 9), "0-0x1 2-2x1");
+    a.partition = 0;
+    assert_string_equal(take(&a, 9), "");
+    a.partition = 3;
+    assert_string_equal(take(&a, 9), "0-0x1 2-2x1");
+    world_free(s.w);
+}
+
+static void fire_lose(struct broker *b, struct broker_timer *timer)
+{
+    const struct worker *k = OWNER_OF(timer, struct worker, timer);
+    queue_return_all(b, slice_str(k->group), slice_str(k->name), true);
+}
+
+static void test_a_record_that_ends_its_holders_takes_no_other_with_it(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, ",\"retry\":[\"1h\",\"1d\"]");
+    struct worker a = worker_of(s.w, "a");
+    put_jobs(&s, 0, "abc");
+    assert_string_equal(take(&a, 9), "0-2x1");
+    worker_start(&a, fire_lose);
+    assert_string_equal(take(&a, 9), "0-2x2");
+    worker_start(&a, fire_lose);
+    assert_string_equal(take(&a, 9), "0-0x3");
+    worker_start(&a, fire_lose);
+    assert_string_equal(take(&a, 9), "1-1x3");
+    world_free(s.w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -483,6 +627,12 @@ int main(void)
         cmocka_unit_test(test_an_ordered_record_that_nobody_acknowledges_becomes_one_dead_letter),
         cmocka_unit_test(test_without_a_lease_nothing_is_lent_unless_the_coordinator_agrees),
         cmocka_unit_test(test_a_redrive_returns_each_record_once_and_keeps_the_missing_ones),
+        cmocka_unit_test(test_a_record_that_leaves_the_log_while_it_is_held_blocks_no_other),
+        cmocka_unit_test(test_the_alarm_names_a_group_that_is_too_long_for_dead_letters),
+        cmocka_unit_test(test_dead_letters_that_leave_the_log_are_not_kept_for_the_next_batch),
+        cmocka_unit_test(test_each_take_has_its_own_isolation_level),
+        cmocka_unit_test(test_a_new_queue_is_like_the_others_of_its_group_and_topic),
+        cmocka_unit_test(test_a_record_that_ends_its_holders_takes_no_other_with_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

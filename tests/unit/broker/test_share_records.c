@@ -523,6 +523,7 @@ static void test_the_gateway_needs_no_session(void **state)
     assert_int_equal(r->acquisition_lock_timeout_ms, 5000);
     assert_int_equal(r->partitions_n, 1);
     assert_acquired(w, r->partitions, "0-2x1");
+    assert_true(r->opened && !take(a, first, 0)->opened);
     world_disconnect(w, first);
     struct wire_queue_acknowledge_request_item item[] = {
         {holder, 0, 0, 0, ACCEPT, -1, SLICE_NULL},
@@ -533,6 +534,11 @@ static void test_the_gateway_needs_no_session(void **state)
     const int16_t errors[] = {0, WIRE_E_INVALID_RECORD_STATE, 0, WIRE_E_INVALID_REQUEST, 0};
     assert_memory_equal(settle(a, item, 5)->item_errors, errors, sizeof errors);
     assert_acquired(w, take(a, connect_gateway(w), 9)->partitions, "1-1x1 3-3x1");
+    /* A renewal lasts as long as its response says, whatever the latest take has asked for. */
+    item[0] = (struct wire_queue_acknowledge_request_item){holder, 0, 3, 3, RENEW, -1, SLICE_NULL};
+    assert_int_equal(settle(a, item, 1)->acquisition_lock_timeout_ms, 30000);
+    world_run_ms(w, 29000);
+    assert_acquired(w, take(a, connect_gateway(w), 9)->partitions, "1-1x2");
     assert_true(slice_eq_str(describe(w, c)->group_state, "Empty"));
     world_free(w);
 }
