@@ -113,7 +113,8 @@ struct chunk *chunk_new(const struct wire_fetch_response_partition *got, struct 
     return NULL;
 }
 
-/* Returns 0 or an error. *loan is the first one that may have further records. */
+/* Returns 0, 1 if the chunk is full before the end of the batch, or an error. *loan is the first
+ * one that may have further records. */
 static int add_lent(struct builder *b, const struct wire_batch *batch,
                     const struct wire_share_acquired **loan, const struct wire_share_acquired *end)
 {
@@ -129,6 +130,8 @@ static int add_lent(struct builder *b, const struct wire_batch *batch,
             ++*loan;
         if (*loan == end || offset < (*loan)->first_offset || offset < b->chunk->next.offset)
             continue;
+        if (is_full(b))
+            return 1;
         add_record(b, batch, r);
         b->chunk->record[b->chunk->n - 1].deliveries = (*loan)->delivery_count;
     }
@@ -136,10 +139,10 @@ static int add_lent(struct builder *b, const struct wire_batch *batch,
 }
 
 struct chunk *chunk_of_loans(const struct wire_share_fetch_response_partition *got,
-                             struct chunk_scratch *scratch)
+                             size_t max_bytes, struct chunk_scratch *scratch)
 {
     struct chunk *c = MEM_NEW(struct chunk);
-    struct builder b = {.chunk = c, .scratch = scratch};
+    struct builder b = {.chunk = c, .max_bytes = max_bytes, .scratch = scratch};
     const struct wire_share_acquired *loan = got->acquired_records;
     const struct wire_share_acquired *end = loan + got->acquired_records_n;
     struct slice rest = got->records;
@@ -148,13 +151,16 @@ struct chunk *chunk_of_loans(const struct wire_share_fetch_response_partition *g
     int64_t last = -1;
     c->partition = got->partition_index;
     arena_init(&c->arena, 0);
-    while (wire_batch_parse(rest, &batch, &err) == 0) {
+    c->is_last = max_bytes > 0;
+    while (c->is_last && wire_batch_parse(rest, &batch, &err) == 0) {
         rest = slice_of(rest.p + batch.bytes.n, rest.n - batch.bytes.n);
         last = wire_batch_last_offset(&batch);
-        if (!(batch.attributes & WIRE_BATCH_CONTROL) && batch.records_count > 0)
-            c->unreadable |= add_lent(&b, &batch, &loan, end) != 0;
+        bool is_void = batch.attributes & WIRE_BATCH_CONTROL || batch.records_count == 0;
+        int rc = is_void ? 0 : add_lent(&b, &batch, &loan, end);
+        c->unreadable |= rc < 0;
+        c->is_last = rc != 1;
     }
-    c->unreadable |= rest.n > 0 || last < end[-1].last_offset;
+    c->unreadable |= c->is_last && (rest.n > 0 || last < end[-1].last_offset);
     if (scratch->plain.cap > SCRATCH_KEPT_BYTES)
         bytes_free(&scratch->plain);
     return c;

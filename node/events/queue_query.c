@@ -106,7 +106,9 @@ static int add_member(struct outcome_query *q, const struct json_doc *doc, struc
     if (!slice_eq_str(name, "receipts"))
         return json_type(doc, value) == JSON_STRING
                    ? outcome_query_add(q, name, json_string(doc, value, a), a, err)
-                   : err_set(err, ERR_INVALID, "all members except receipts must be strings");
+                   : err_set(err, ERR_INVALID,
+                             "the body must be {\"receipts\":[RECEIPT,...]}, and any further "
+                             "members must be strings");
     if (json_type(doc, value) != JSON_ARRAY)
         return err_set(err, ERR_INVALID, "receipts must be an array of strings");
     int rc = 0;

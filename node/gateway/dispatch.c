@@ -141,6 +141,9 @@ static void on_logged_in(struct exchange_state *r)
         exchange_problem(x, 403, "access.off",
                          "while access control is off, the admin listener accepts only tokens; use "
                          "an events listener, or turn access control on");
+    else if (x->route->max_body_bytes == 0 && http_stream_length(r->conn) > 0)
+        exchange_problem(x, 413, "body.too-large",
+                         "this request takes no body; its parameters belong in the query");
     else if (http_stream_length(r->conn) > x->route->max_body_bytes)
         exchange_problem(x, 413, "body.too-large",
                          "the body is larger than this route's limit of %" PRIu64 " bytes",

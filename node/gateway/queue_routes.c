@@ -5,6 +5,7 @@
 #include "events/queue_query.h"
 #include "gateway/read_audit.h"
 #include "gateway/read_request.h"
+#include "policy/retry.h"
 #include "threads/thread.h"
 
 enum { BODY_MAX_BYTES = 256 << 10 };
@@ -144,6 +145,15 @@ static int64_t start_of(const struct exchange *x, const struct read_query *q)
     }
 }
 
+/* Otherwise the records that the group gives up would stay unfinished for ever. */
+static bool has_name_for_dead_letters(const struct exchange *x)
+{
+    const struct view_topic *t = view_topic_by_name(gateway_view(x->gateway), x->param[0]);
+    char room[LADDER_NAME_SIZE];
+    return t->contract == NULL || !contract_has_dead_letters(t->contract) ||
+           ladder_dead_name(x->param[0], x->param[1], room).p != NULL;
+}
+
 static void take(struct exchange *x)
 {
     struct queue_request *r = request_begin(x);
@@ -151,6 +161,13 @@ static void take(struct exchange *x)
     struct err err = {0};
     if (r == NULL)
         return;
+    if (!has_name_for_dead_letters(x)) {
+        exchange_problem(x, 400, "group.invalid",
+                         "the name of the group's dead-letter topic would exceed %d bytes: use a "
+                         "shorter name for the group",
+                         LADDER_NAME_SIZE - 1);
+        return;
+    }
     for (size_t i = 0; i < x->query_n; i++) {
         if (take_query_add(&q, x->query[i].name, x->query[i].value, thread_time_ms(), &err) != 0) {
             exchange_problem(x, 400, "query.invalid", "%s", err.msg);

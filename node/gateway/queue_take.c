@@ -1,5 +1,8 @@
 /* A take makes *rounds*: it asks the topic's leaders one after another for the records that it
- * still lacks, so it never borrows more than it was asked for. Between rounds it waits. */
+ * still lacks, so it never borrows more than it was asked for. Between rounds it waits.
+ *
+ * A take that may have created the group goes on to all leaders even when it has enough records, so
+ * that its start and its ordering apply to every partition. */
 #include "gateway/queue_client.h"
 
 #include "base/check.h"
@@ -14,6 +17,7 @@
 enum {
     CALL_MS = 10000,
     CALL_HOLDING_MS = 2000, /* once there are records, whose locks are running */
+    LONG_LOCK_MS = 150000,  /* such locks leave time for ordinary calls */
     PAUSE_MS = 100,         /* after a round in which a leader failed */
     PATIENCE_MS = 10000,    /* for any leader to respond, if the wait is shorter */
 };
@@ -30,6 +34,7 @@ struct take {
     int64_t wait_until_ms, fail_at_ms;
     struct gateway_timer timer;
     bool is_calling;
+    bool opened; /* a leader had to open a queue */
 
     /* The current round. */
     int32_t *node;
@@ -138,8 +143,10 @@ static void end_round(struct take *t)
     }
 }
 
-/* Offsets that were lent but have no record would otherwise come again until they are given up. */
-static void accept_gaps(struct take *t, const struct wire_share_fetch_response_partition *p,
+/* Settles the offsets that were lent but are not in the chunk. Those that did not fit are returned.
+ * Those without a record are accepted, or they would come again until they are given up. If the
+ * chunk is unreadable, they lapse instead, and end as dead letters. */
+static void settle_rest(struct take *t, const struct wire_share_fetch_response_partition *p,
                         const struct chunk *c)
 {
     struct acknowledgement *gap = NULL;
@@ -150,12 +157,13 @@ static void accept_gaps(struct take *t, const struct wire_share_fetch_response_p
         while (next < end) {
             bool has_record = at < c->n && c->record[at].offset < end;
             int64_t until = has_record ? c->record[at++].offset : end;
-            if (until > next) {
+            bool is_left = !c->is_last && next >= c->next.offset;
+            if (until > next && (is_left || !c->unreadable)) {
                 MEM_ROOM(gap, n, cap, 4);
                 gap[n++] =
                     (struct acknowledgement){.receipt = {t->result.holder, c->partition, next},
                                              .more = (int32_t)(until - next - 1),
-                                             .verdict = QUEUE_ACCEPT,
+                                             .verdict = is_left ? QUEUE_RETURN : QUEUE_ACCEPT,
                                              .delay_ms = -1};
             }
             next = until + 1;
@@ -169,9 +177,9 @@ static void accept_gaps(struct take *t, const struct wire_share_fetch_response_p
 static void keep_records(struct take *t, const struct wire_share_fetch_response_partition *p)
 {
     struct take_result *r = &t->result;
-    struct chunk *c = chunk_of_loans(p, gateway_service(t->gateway, &scratch));
-    if (!c->unreadable) /* otherwise the missing records lapse, and end as dead letters */
-        accept_gaps(t, p, c);
+    struct chunk *c =
+        chunk_of_loans(p, (size_t)t->request.max_bytes, gateway_service(t->gateway, &scratch));
+    settle_rest(t, p, c);
     if (c->n == 0) {
         chunk_free(c);
         return;
@@ -206,6 +214,7 @@ static int16_t read_response(struct take *t, const struct wire_queue_take_respon
     if (r->error_code != 0)
         return note_error(t, r->error_code, r->error_message);
     t->result.lock_ms = r->acquisition_lock_timeout_ms;
+    t->opened |= r->opened;
     for (const struct wire_share_fetch_response_partition *p = r->partitions;
          r->partitions_n > 0 && p < r->partitions + r->partitions_n; p++) {
         failed |= p->error_code != 0;
@@ -249,7 +258,9 @@ static const struct view_topic *topic_of(struct take *t)
 
 static void ask_next(struct take *t)
 {
-    if (t->asked_n == t->nodes_n || t->request.max_records <= 0 || t->request.max_bytes <= 0 ||
+    if (t->request.max_bytes <= 0)
+        t->request.max_records = 0;
+    if (t->asked_n == t->nodes_n || (t->request.max_records <= 0 && !t->opened) ||
         t->done == NULL) {
         end_round(t);
         return;
@@ -257,9 +268,10 @@ static void ask_next(struct take *t)
     const struct view_topic *topic = topic_of(t);
     if (topic == NULL)
         return;
+    bool hurries = t->result.records_n > 0 && t->result.lock_ms < LONG_LOCK_MS;
     struct call_request call = {.caller = &t->caller,
                                 .node = t->node[(t->first + t->asked_n++) % t->nodes_n],
-                                .timeout_ms = t->result.records_n ? CALL_HOLDING_MS : CALL_MS};
+                                .timeout_ms = hurries ? CALL_HOLDING_MS : CALL_MS};
     t->is_calling = true;
     (void)queue_call_leader(t->gateway, topic, call, t->request, on_response, t);
 }

@@ -93,13 +93,27 @@ def check_ordering(n):
     assert numbers_of(take_exactly(n, "keyed", 1)) == [21]
 
 
+def check_compressed(n):
+    """The limit of a response applies to the records as they are returned."""
+    n.make_topic("shop.large")
+    n.produce("shop.large", ["x" * 200000] * 40, "-z", "gzip", "-X", "enable.idempotence=true")
+    items = take(n, "a", "max=40&wait=60s", topic="shop.large")
+    assert 0 < len(items) < 30, len(items)
+    items += take_exactly(n, "a", 40 - len(items), topic="shop.large")
+    assert sorted((item["offset"], item["attempt"]) for item in items) == [(offset, 1) for offset in range(40)]
+
+
 def check_errors(n):
     for query in "max=0", "max=1001", "max=1&max=2", "lock=0", "lock=13h", "wait=61s", "from=7", "ordering=yes", "limit=1":
         assert post(n, "a", "take?" + query).status == 400, query
     for body in None, "[]", {}, {"receipts": ["x"]}, {"receipts": [1]}, {"receipts": [], "delay": "1s"}:
         assert post(n, "a", "acknowledge", body).status == 400, body
     assert post(n, "a", "acknowledge?receipt=" + "0" * 24 + ".99.0").problem == (409, "receipt.expired")
+    assert "belong in the query" in post(n, "a", "take", {"max": 5}).json["detail"]
     assert post(n, "g" * 256, "take").problem == (400, "group.invalid")
+    n.make_topic("shop.kept", retry=["1s"])
+    assert post(n, "%C3%A9" * 30, "take", topic="shop.kept").problem == (400, "group.invalid")
+    assert take(n, "%C3%A9" * 29, topic="shop.kept") == []
     assert post(n, "a", "take", topic="shop.none").problem == (404, "topic.unknown")
     cursor = n.events("GET", "/v1/topics/shop.jobs/records?limit=1").json["next"]
     assert n.events("POST", "/v1/topics/shop.jobs/commits", {"group": "classic", "cursor": cursor}).status == 200
@@ -110,7 +124,7 @@ def test_one_node():
     with EventsNode() as n:
         n.make_topic("shop.jobs", value={"format": "json", "schema": {"type": "object"}})
         send(n, range(4))
-        for check in check_outcomes, check_waiting, check_ordering, check_errors:
+        for check in check_outcomes, check_waiting, check_ordering, check_compressed, check_errors:
             check(n)
         with tempfile.TemporaryDirectory() as directory:
             server = f"export WRIT_SERVER={n.status['admin'][0]} WRIT_TOKEN={n.status['token']} WRIT_EVENTS={n.url()}\n"
@@ -158,6 +172,17 @@ def test_cluster():
         nodes.remove(2)
         wait(lambda: work(nodes, 30), seen=seen)
         assert seen == set(range(30)) and confirmed, json.dumps(sorted(seen))
+
+
+def test_the_first_take_reaches_every_leader():
+    """This assumes that no leader changes during that take."""
+    with EventsCluster() as c:
+        c.make_topic("shop.jobs", partitions=6, value={"format": "json", "schema": {"type": "object"}})
+        for number in range(12):
+            send(c, [number], f"partition={number % 6}")
+        assert len(set(c.leaders("shop.jobs"))) > 1
+        items = take_exactly(c, "a", 1, "from=earliest")
+        assert numbers_of(items + take_exactly(c, "a", 11, "from=latest")) == list(range(12))
 
 
 if __name__ == "__main__":

@@ -61,16 +61,23 @@ static void test_only_lent_records_are_taken(void **state)
     struct wire_share_fetch_response_partition got = {
         .records = bytes_slice(&batches), .acquired_records = loan, .acquired_records_n = 3};
     static const int64_t expected[][2] = {{11, 3}, {14, 1}, {20, 1}, {21, 1}, {23, 2}};
-    struct chunk *c = chunk_of_loans(&got, &scratch);
-    assert_true(c->n == 5 && !c->unreadable);
+    struct chunk *c = chunk_of_loans(&got, SIZE_MAX, &scratch);
+    assert_true(c->n == 5 && c->is_last && !c->unreadable);
     for (size_t i = 0; i < c->n; i++)
         assert_true(c->record[i].offset == expected[i][0] &&
                     c->record[i].deliveries == expected[i][1]);
     chunk_free(c);
 
+    for (size_t max_bytes = 0; max_bytes <= 1; max_bytes++) {
+        c = chunk_of_loans(&got, max_bytes, &scratch);
+        assert_true(c->n == max_bytes && !c->is_last && !c->unreadable);
+        assert_int_equal(c->next.offset, max_bytes ? 12 : 0);
+        chunk_free(c);
+    }
+
     /* Records that did not arrive must not be mistaken for gaps, which are acknowledged. */
     for (got.records.n = first_bytes; got.records.n < batches.n; got.records.n++) {
-        c = chunk_of_loans(&got, &scratch);
+        c = chunk_of_loans(&got, SIZE_MAX, &scratch);
         assert_true(c->n == 2 && c->unreadable);
         chunk_free(c);
     }
