@@ -34,6 +34,7 @@ x-node: &node
 
 x-settings: &settings
   WRIT_GOVERNANCE: ${WRIT_GOVERNANCE:-on}
+  WRIT_MEMORY_FROM_CGROUP: "on"
 
 x-member: &member
   <<: *node

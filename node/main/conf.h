@@ -20,7 +20,7 @@ struct config {
         cluster_secret_file[CONFIG_TEXT_MAX]; /* conf_host.h */
     char form_cluster[16], formation_listen[256], advertise_host[256];
     int64_t initial_voters;
-    bool node_from_hostname;
+    bool node_from_hostname, memory_from_cgroup;
     bool new_cluster;
     bool governance;
     bool governance_optional; /* governance is false then */

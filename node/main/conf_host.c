@@ -211,7 +211,7 @@ static void fit_memory(struct config *c, int64_t limit_bytes)
 {
     int64_t mib = limit_bytes >> 20;
     c->memory_limit_bytes = limit_bytes;
-    if (limit_bytes == 0 || mib >= DEFAULTS_NEED_MIB)
+    if (!c->memory_from_cgroup || limit_bytes == 0 || mib >= DEFAULTS_NEED_MIB)
         return;
     scale(c, "memory", mib, 2 * c->request_max_bytes, &c->memory_bytes);
     scale(c, "replay-memory", mib, 0, &c->replay_memory_bytes);

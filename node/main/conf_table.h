@@ -254,6 +254,9 @@ SECTION("Limits")                                                               
 KEY("memory", memory_bytes, SIZE, "128MiB", MIB(8), INT64_MAX, NULL,                               \
     "Memory budget for requests. When it is exhausted, the node stops reading from "               \
     "connections.")                                                                                \
+KEY("memory-from-cgroup", memory_from_cgroup, BOOL, "off", 0, 0, NULL,                             \
+    "Under a cgroup memory limit below 1GiB, the defaults of memory, replay-memory, "              \
+    "once-memory and compaction-memory shrink in proportion.")                                     \
 KEY("replay-memory", replay_memory_bytes, SIZE, "64MiB", MIB(1), INT64_MAX, NULL,                  \
     "Memory for recently seen signatures, used to detect replays. When it is full, signed "        \
     "topics return a retriable error.")                                                            \

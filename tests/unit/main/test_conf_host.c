@@ -140,14 +140,17 @@ static void test_budgets_follow_the_memory_limit(void **state)
     (void)state;
     for (limit_bytes = 1; limit_bytes < INT64_C(1) << 40; limit_bytes *= 2) {
         assert_int_equal(configure("h", LIST("WRIT_RACK=r"), NULL), 0);
+        assert_true(c.once_memory_bytes == 256 << 20 && c.replay_memory_bytes == 64 << 20);
+        assert_int_equal(configure("h", LIST("WRIT_MEMORY_FROM_CGROUP=on"), NULL), 0);
         int64_t sum = c.memory_bytes + c.replay_memory_bytes + c.once_memory_bytes +
                       c.compaction_memory_bytes;
         assert_true(limit_bytes < 256 << 20 || sum < limit_bytes / 4 * 3);
         assert_true((c.once_memory_bytes == 256 << 20) == (limit_bytes >= 1 << 30));
     }
     limit_bytes = 256 << 20;
-    assert_int_equal(
-        configure("h", LIST("WRIT_ONCE_MEMORY=256MiB", "WRIT_REQUEST_MAX=64MiB"), NULL), 0);
+    assert_int_equal(configure("h", LIST("WRIT_ONCE_MEMORY=256MiB", "WRIT_REQUEST_MAX=64MiB"),
+                               LIST("--memory-from-cgroup=on")),
+                     0);
     assert_true(c.once_memory_bytes == 256 << 20 && c.memory_bytes == 128 << 20);
     assert_int_equal(c.replay_memory_bytes, 16 << 20);
     limit_bytes = 0;

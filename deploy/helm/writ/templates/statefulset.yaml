@@ -104,6 +104,7 @@ spec:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - {name: WRIT_NODE_FROM_HOSTNAME, value: "on"}
+            - {name: WRIT_MEMORY_FROM_CGROUP, value: "on"}
             - {name: WRIT_ADVERTISE_HOST, value: "$(POD_NAME).{{ include "writ.domain" . }}"}
             - {name: WRIT_CLUSTER_SECRET_FILE, value: /etc/writ/secret/cluster-secret}
             - {name: WRIT_ADMIN_TOKEN_FILE, value: /etc/writ/secret/admin-token}
