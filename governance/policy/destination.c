@@ -176,6 +176,14 @@ static struct host unwrap(const struct host *address)
     return inner;
 }
 
+/* A local NAT64 prefix may be shorter than 96 bits, which puts the IPv4 address into these bytes
+ * instead of the last four. The node cannot know the length. */
+static bool is_ambiguous(const struct host *address)
+{
+    static const uint8_t zeros[4];
+    return is_in_any("64:ff9b:1::/48", address) && memcmp(address->byte + 8, zeros, 4) != 0;
+}
+
 static bool is_listener(const struct destination_cluster *c, const struct host *address,
                         uint16_t port)
 {
@@ -193,7 +201,7 @@ enum destination_verdict destination_check(const struct destination_rules *rules
                                            const struct host *address)
 {
     struct host target = unwrap(address);
-    if (is_reserved(&target))
+    if (is_reserved(&target) || is_ambiguous(address))
         return DESTINATION_RESERVED;
     if (is_listener(cluster, &target, url->port) || is_listener(cluster, address, url->port))
         return DESTINATION_CLUSTER;

@@ -99,6 +99,8 @@ static void test_no_policy_allows_reserved_addresses(void **state)
                                            "::169.254.0.1",
                                            "64:ff9b::a9fe:1",
                                            "64:ff9b:1::a9fe:1",
+                                           "64:ff9b:1:a9fe:a9:fe00:808:808",
+                                           "64:ff9b:1:0:a9:fea9:fe01:101",
                                            "2002:a9fe:1::",
                                            "2001:0:c614:1::5601:fffe",
                                            "fe80::1",
