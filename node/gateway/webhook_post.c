@@ -5,9 +5,9 @@
 #include "gateway/webhook_listeners.h"
 #include "httpclient/outgoing.h"
 #include "threads/thread.h"
+#include "webhook/outbox.h"
 
 enum {
-    REQUESTS_MAX = 4096,
     RESPONSE_MAX_BYTES = 64 << 10, /* a longer body closes the connection */
     LISTENERS_POLL_MS = 10,
 };
@@ -26,7 +26,8 @@ struct webhook_post {
 
 static void *open_client(struct gateway *g)
 {
-    return outgoing_new(&(struct outgoing_config){.loop = &g->loop, .max_requests = REQUESTS_MAX});
+    return outgoing_new(
+        &(struct outgoing_config){.loop = &g->loop, .max_requests = OUTBOX_NODE_REQUESTS_MAX});
 }
 
 static void close_client(void *state)

@@ -155,6 +155,7 @@ static void on_posted(void *arg, struct endpoint_response response, const char *
     struct webhook_runner *r = request->owner;
     int records_n = request->records_n;
     bool was_gone = r->outbox.endpoint.state == ENDPOINT_GONE;
+    r->all->requests_n--;
     if (outbox_finish(&r->outbox, request, response, error, gateway_now_ms(r->gateway),
                       thread_time_ms()) == ATTEMPT_DELIVERED)
         gateway_count(r->gateway, GATEWAY_WEBHOOK_DELIVERED, records_n);
@@ -256,6 +257,12 @@ static void set_timers(struct webhook_runner *r, int64_t now_ms)
         gateway_timer_start(g, &r->tick, TICK_MS, on_tick, r);
 }
 
+static struct outbox_request *next_request(struct webhook_runner *r, int64_t now_ms)
+{
+    outbox_share(&r->outbox, r->all->requests_n, r->all->current.n);
+    return outbox_next(&r->outbox, &r->document->document->webhook, now_ms);
+}
+
 /* Does whatever the state allows. It frees a retired runner that has finished. */
 static void advance(struct webhook_runner *r)
 {
@@ -275,7 +282,8 @@ static void advance(struct webhook_runner *r)
     }
     if (r->document != NULL) {
         const struct webhook *w = &r->document->document->webhook;
-        for (struct outbox_request *q; (q = outbox_next(o, w, now_ms)) != NULL;) {
+        for (struct outbox_request *q; (q = next_request(r, now_ms)) != NULL;) {
+            r->all->requests_n++;
             q->owner = r;
             q->transfer = webhook_post(g, w, &r->signer, &q->message, on_posted, q);
         }
@@ -374,6 +382,7 @@ void webhook_runners_abandon(struct webhook_runners *all)
         for (struct outbox_request *q; (q = LIST_FIRST(&r->outbox.requests)) != NULL;) {
             webhook_post_cancel(q->transfer);
             outbox_abandon(&r->outbox, q);
+            all->requests_n--;
         }
         advance(r);
     }

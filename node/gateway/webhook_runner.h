@@ -11,6 +11,7 @@ struct webhook_runners {
     struct gateway *gateway;
     struct map current; /* by name */
     struct webhook_runner *all;
+    size_t requests_n;    /* in flight */
     size_t acknowledging; /* calls in flight */
 };
 

@@ -113,6 +113,8 @@ struct endpoint_decision endpoint_note(struct endpoint *e, uint64_t epoch, uint6
             e->probe_ms = now_ms + wait_ms;
             e->epoch += wait_ms > 0; /* a probe in flight must not end this pause */
         }
+        /* The pause holds the record back. Its own delay would outlast a resumption. */
+        wait_ms = least(wait_ms, ENDPOINT_PROBE_MAX_MS);
         break;
     case GONE:
         e->state = ENDPOINT_GONE;

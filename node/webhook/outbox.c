@@ -76,7 +76,8 @@ void outbox_renew(struct outbox *o, int64_t now_ms)
 
 void outbox_init(struct outbox *o, const struct webhook *w)
 {
-    *o = (struct outbox){.concurrency = w->concurrency, .batch_size = w->batch_size};
+    *o = (struct outbox){
+        .concurrency = w->concurrency, .batch_size = w->batch_size, .requests_max = w->concurrency};
     TAILQ_INIT(&o->waiting);
     arena_init(&o->reasons, 0);
 }
@@ -96,10 +97,19 @@ void outbox_suspend(struct outbox *o, bool suspended)
         return_waiting(o);
 }
 
+/* Half of the node's requests go to whoever asks first. The other half is divided equally, so that
+ * slow endpoints cannot take them all. */
+void outbox_share(struct outbox *o, size_t node_requests_n, size_t outboxes_n)
+{
+    const size_t half = OUTBOX_NODE_REQUESTS_MAX / 2;
+    int32_t share = outboxes_n < half ? (int32_t)(half / outboxes_n) : 1;
+    o->requests_max = node_requests_n >= half && share < o->concurrency ? share : o->concurrency;
+}
+
 static bool may_send(const struct outbox *o, int64_t now_ms)
 {
     const struct endpoint *e = &o->endpoint;
-    if (o->suspended || e->state == ENDPOINT_GONE || o->requests_n >= o->concurrency)
+    if (o->suspended || e->state == ENDPOINT_GONE || o->requests_n >= o->requests_max)
         return false;
     return e->state == ENDPOINT_ACTIVE || (o->requests_n == 0 && now_ms >= e->probe_ms);
 }

@@ -15,6 +15,7 @@ enum {
     OUTBOX_PREFETCH = 8, /* records that wait, for each that can be in flight */
     OUTBOX_WAITING_MAX = 2000,
     OUTBOX_HELD_MAX = 10000,
+    OUTBOX_NODE_REQUESTS_MAX = 4096, /* of all outboxes */
     OUTBOX_MAX_BYTES = 16 << 20,
     OUTBOX_BATCH_MAX_BYTES = 1 << 20, /* a single record may be larger */
     /* The delays of a record whose contract has none. */
@@ -55,6 +56,7 @@ struct outbox {
     struct endpoint endpoint;
     struct webhook_history history;
     int32_t concurrency, batch_size;
+    int32_t requests_max;             /* the concurrency, or less while the node is busy */
     bool has_delays, limits_attempts; /* of the contract; the caller keeps them current */
     bool suspended;
     struct outbox_records waiting;
@@ -70,6 +72,8 @@ void outbox_init(struct outbox *o, const struct webhook *w); /* it must not move
 void outbox_free(struct outbox *o);                          /* it must have no requests */
 /* While it is suspended, it sends nothing and returns the records that wait. */
 void outbox_suspend(struct outbox *o, bool suspended);
+/* Limits the outbox by the requests that all `outboxes_n` outboxes of the node have in flight. */
+void outbox_share(struct outbox *o, size_t node_requests_n, size_t outboxes_n);
 
 int32_t outbox_wants(const struct outbox *o, int64_t now_ms); /* how many records to take now */
 void outbox_add(struct outbox *o, struct outbox_record record, int64_t now_ms); /* takes it */

@@ -126,7 +126,7 @@ static void test_retry_after_and_gone(void **state)
         add(i, 1);
     struct outbox_request *a = next(), *b = next(), *c = next();
     struct outbox_verdict v = respond(a, 429, 60000);
-    assert_true(v.verdict == QUEUE_RETURN && v.delay_ms == 60000);
+    assert_true(v.verdict == QUEUE_RETURN && v.delay_ms == ENDPOINT_PROBE_MAX_MS);
     assert_int_equal(respond(b, 503, 90000).verdict, QUEUE_RETURN);
     assert_int_equal(respond(c, 200, 0).verdict, QUEUE_ACCEPT);
     assert_int_equal(outbox_wants(&box, now_ms + 89999), 0);
@@ -175,6 +175,36 @@ static void test_batches_and_locks(void **state)
     outbox_abandon(&box, r);
     assert_int_equal(box.held_n, 0);
     assert_int_equal(outbox_wants(&box, now_ms), 0);
+}
+
+/* Returns how many requests an outbox starts while none of the node's requests finishes. */
+static size_t fill(size_t node_requests_n, size_t outboxes_n)
+{
+    size_t n = 0;
+    begin(256, 1);
+    for (int i = 0; i < 300; i++)
+        add(i, 1);
+    do
+        outbox_share(&box, node_requests_n + n++, outboxes_n);
+    while (next() != NULL);
+    while (box.requests_n > 0)
+        outbox_abandon(&box, LIST_FIRST(&box.requests));
+    return n - 1;
+}
+
+static void test_slow_endpoints_leave_requests_for_others(void **state)
+{
+    (void)state;
+    assert_int_equal(fill(0, 1000), 256);
+    for (size_t outboxes_n = 1; outboxes_n <= 1000; outboxes_n = 3 * outboxes_n + 1) {
+        size_t total = 0;
+        for (size_t i = 0; i < outboxes_n; i++) {
+            size_t n = fill(total, outboxes_n);
+            assert_true(n > 0);
+            total += n;
+        }
+        assert_true(total <= OUTBOX_NODE_REQUESTS_MAX);
+    }
 }
 
 enum { RECORDS = 300 };
@@ -235,6 +265,7 @@ int main(void)
         cmocka_unit_test(test_retry_after_and_gone),
         cmocka_unit_test(test_without_dead_letters_nothing_is_dropped),
         cmocka_unit_test(test_batches_and_locks),
+        cmocka_unit_test(test_slow_endpoints_leave_requests_for_others),
         cmocka_unit_test(test_random_responses),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
