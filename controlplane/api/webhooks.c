@@ -103,7 +103,7 @@ static void respond_secret(struct api_ctx *x, struct slice name, int64_t now_ms)
     char until[TIME_TEXT_SIZE];
     struct json_writer w;
     if (!state) {
-        api_problem(x, 404, "not-found", "the Webhook %.*s has no secret", SLICE_FMT(name));
+        api_problem(x, 404, "not-found", WEBHOOK_NO_SECRET);
         return;
     }
     crypto_sign_seed_keypair(public_key, private_key, state->keys.seed);

@@ -35,7 +35,7 @@ enum meta_treatment {
     X(AUTHORITY_NEXT_ID, "authority_next_id", META_LEFT_OUT, "a rotation of the nodes' authority") \
     X(ADMIN_TOKEN, "admin_token", META_LEFT_OUT, "a secret; writ backup --secrets encrypts it")    \
     X(SESSIONS_ENDED, "sessions_ended", META_LEFT_OUT, "no session is valid in another cluster")   \
-    X(WEBHOOK, "webhook/", META_LEFT_OUT, "secrets; a restored webhook gets new ones")             \
+    X(WEBHOOK, "webhook/", META_LEFT_OUT, "secrets; a restored webhook waits for one")             \
     X(LISTENERS, "listeners/", META_LEFT_OUT, "each node registers its own")                       \
     X(RESTART_TURN, "restart_turn", META_LEFT_OUT, "names a node of the old cluster")              \
     X(LEVEL, "level", META_LEFT_OUT, "follows from the releases of the new nodes")                 \

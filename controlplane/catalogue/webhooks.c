@@ -64,6 +64,6 @@ int view_webhook_check(const struct view *v, const struct webhook *w, struct err
     if (v->restore == RESTORE_ALONE || view_topic_is_restoring(v, t))
         return err_set(err, ERR_UNAVAILABLE, "the topic is being restored");
     if (!view_webhook_by_name(v, w->name))
-        return err_set(err, ERR_NOT_FOUND, "it has no secret; run writ webhook secret --rotate");
+        return err_set(err, ERR_NOT_FOUND, WEBHOOK_NO_SECRET);
     return 0;
 }

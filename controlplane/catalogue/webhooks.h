@@ -7,6 +7,8 @@
 
 #define META_WEBHOOK         "webhook/" /* followed by the name */
 #define WEBHOOK_GROUP_PREFIX "webhook."
+#define WEBHOOK_NO_SECRET                                                                          \
+    "the webhook was restored and has no secret; run writ webhook secret with --set or --rotate"
 
 enum {
     WEBHOOKS_MAX = 1000,

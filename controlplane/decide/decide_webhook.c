@@ -64,7 +64,7 @@ void decide_webhook(struct plan *p)
     const struct request *r = p->r;
     const struct view_document *d = view_document_by_name(p->v, DOCUMENT_WEBHOOK, r->name);
     const struct view_webhook *old = view_webhook_by_name(p->v, r->name);
-    struct view_webhook state = old ? *old : (struct view_webhook){.keys = new_keys(p, r->name)};
+    struct view_webhook state = old ? *old : (struct view_webhook){0};
     p->action = r->webhook.action == WEBHOOK_ROTATE   ? "webhook.rotate"
                 : r->webhook.action == WEBHOOK_RESUME ? "webhook.resume"
                                                       : "webhook.disable";
@@ -76,6 +76,10 @@ void decide_webhook(struct plan *p)
     }
     if (!plan_owner(p, -1, d->document->webhook.team))
         return;
+    if (!old && r->webhook.action != WEBHOOK_ROTATE) {
+        outcome_set(p->out, ERR_NOT_FOUND, "not-found", WEBHOOK_NO_SECRET);
+        return;
+    }
     if (r->webhook.action == WEBHOOK_DISABLE) {
         /* The webhook may have been changed or resumed since the node received the response. */
         if (r->webhook.version < d->version || r->webhook.version < state.rev)

@@ -1,7 +1,19 @@
 /* Plans a Webhook document. */
+#include "access/rules.h"
 #include "catalogue/webhooks.h"
 #include "decide/decide_webhook.h"
 #include "decide/plan_caller.h"
+
+/* The caller chooses where the records go, so a deny that applies to the caller counts too. */
+static bool is_denied_to_caller(struct plan *p, struct slice topic)
+{
+    struct access_question q = plan_viewer(p)->caller;
+    struct access_answer answer;
+    q.need = (struct access_need){ACCESS_READ, ACCESS_TOPIC};
+    q.name = topic;
+    access_decide(&q, &answer);
+    return !answer.allowed && answer.why != ACCESS_BY_NOTHING;
+}
 
 static void check_topic(struct plan *p, int index, const struct webhook *w)
 {
@@ -15,6 +27,11 @@ static void check_topic(struct plan *p, int index, const struct webhook *w)
     if (t && (t->internal || view_is_object_store(t))) {
         plan_violation(p, index, "value.invalid", "/topic", "%.*s is an internal topic",
                        SLICE_FMT(w->topic));
+        return;
+    }
+    if (is_denied_to_caller(p, w->topic)) {
+        plan_violation(p, index, "access.denied", "/topic",
+                       "you are denied the permission to read %.*s", SLICE_FMT(w->topic));
         return;
     }
     const struct contract *k = new ? &new->document->topic : t ? t->contract : NULL;

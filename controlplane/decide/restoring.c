@@ -7,7 +7,6 @@
 #include "catalogue/group_settings.h"
 #include "catalogue/tokens.h"
 #include "catalogue/webhooks.h"
-#include "decide/decide_webhook.h"
 #include "policy/caller.h"
 
 #include <string.h>
@@ -231,8 +230,6 @@ static void put_document(struct restoring *x, struct row *r, struct document *d)
     restoring_put(x, r);
     bytes_free(&text);
     x->p->policies_moved |= d->kind == DOCUMENT_POLICY;
-    if (d->kind == DOCUMENT_WEBHOOK)
-        plan_webhook_keys(x->p, d->name);
     x->p->created_of[d->kind]++;
 }
 

@@ -77,7 +77,8 @@ def retries_into_dead_letters(n: EventsNode, r: Receiver) -> None:
     produce(n, "shop.b", range(5))
     wait(lambda: n.http("GET", "/v1/topics/shop.b.dead.webhook.retry")[0] == 200, seen=lambda: status_of(n, "retry"))
     wait(lambda: sorted({json.loads(v)["n"] for v in n.consume("shop.b.dead.webhook.retry")}) == [1, 2])
-    assert r.numbers("retry") == {0, 3, 4} and not r.of("elsewhere")
+    wait(lambda: r.numbers("retry") == {0, 3, 4})
+    assert not r.of("elsewhere")
     assert len(r.of("retry", 500)) == 3 and len({d.headers["webhook-id"] for d in r.of("retry", 500)}) == 1
     shown = writ(n, "describe", "webhook", "retry")
     assert "responded 500" in shown and "redirects are not followed" in shown and RESPONSE_BODY.decode() not in shown, shown
@@ -143,6 +144,9 @@ def reads_as_its_team(n: EventsNode, r: Receiver) -> None:
     assert as_user("ann", "PUT", "mail", r.hook("mail", "shop.a", team="mail")) == 422
     assert as_user("ann", "PUT", "mail", r.hook("mail", "shop.e", team="mail")) == 201
     assert as_user("bob", "PUT", "owner", r.hook("owner", "shop.e")) == 201
+    apply(n, {"kind": "Grant", "name": "not-bob", "principals": ["bob"], "operations": ["read"], "topics": ["shop.d"], "effect": "deny"})
+    assert as_user("bob", "PUT", "detour", r.hook("detour", "shop.d")) in (403, 422)
+    assert as_user("bob", "PUT", "named", r.hook("named", "shop.d")) in (403, 422)
     assert [as_user(user, "GET", "mail/secret") for user in ("ann", "bob")] == [200, 403]
     assert [as_user("bob", "POST", "mail/" + what) for what in ("secret", "test", "resume")] == [403] * 3
     assert [as_user("bob", "GET", "mail/status"), as_user("ann", "GET", "new/status"), as_user("ann", "GET", "new")] == [200, 404, 404]
@@ -162,6 +166,24 @@ def test_one_node() -> None:
         for step in (delivers_in_each_form, rotates_its_secret, retries_into_dead_letters, waits_for_its_endpoint, checks_each_connection,
                      reads_as_its_team):
             step(n, r)
+
+
+def test_a_restored_webhook_waits_for_its_secret() -> None:
+    with Receiver() as r, EventsNode() as old, EventsNode() as new:
+        old.make_topic("shop.a")
+        apply(old, POLICY, r.hook("a", "shop.a"))
+        secret = writ(old, "webhook", "secret", "a")
+        writ(old, "backup", old.base + "/backup")
+        writ(new, "restore", old.base + "/backup")
+        wait(lambda: new.http("GET", "/readyz")[0] == 200)
+        produce(new, "shop.a", [0])
+        has_state(new, "a", "blocked", "has no secret")
+        for command in ("secret", "test", "resume"):
+            assert "has no secret" in writ(new, "webhook", command, "a", code=1)
+        assert not r.deliveries
+        assert json.loads(writ(new, "webhook", "secret", "a", "--set", "-o", "json", stdin=secret))["old_until"] is None
+        wait(lambda: r.numbers("a") == {0}, seen=lambda: status_of(new, "a"))
+        assert all(is_signed(d, secret) for d in r.deliveries)
 
 
 def test_another_node_takes_over() -> None:
