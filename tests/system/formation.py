@@ -108,12 +108,13 @@ def test_forms_grows_and_replaces():
         c.write("stranger", secrets.token_urlsafe(32))
         c.start(4, cluster_secret_file=f"{c.base}/stranger")
         c.waits(4, "has a different cluster secret")
-        assert c.get(1, "/v1/cluster")[1]["nodes"]["total"] == 3
+        wait(lambda: c.get(1, "/v1/cluster")[1]["nodes"]["total"] == 3, PATIENCE_S)
         c.process[4].terminate()
         c.process.pop(4).wait(PATIENCE_S)
         c.start(4, free_space_min="1000TiB")
         assert c.cluster_of(1, 4) == first
-        assert c.get(4, "/readyz")[0] == 503  # its disk counts as full, which /syncz ignores
+        wait(lambda: c.get(4, "/readyz")[0] == 503, PATIENCE_S)  # its disk counts as full
+        assert c.get(4, "/syncz")[0] == 200
 
         c.kill(1, lose=True)
         c.start(1, cluster_id=first)
