@@ -29,7 +29,7 @@ struct take_request {
     int32_t lock_ms;   /* 0: the group's setting */
     int64_t start;     /* where a new group begins */
     bool ordered;      /* by key */
-    bool dead_letters; /* keep them even if the contract does not ask for it */
+    bool keeps_trying; /* attempts are not limited */
 };
 
 /* Valid during the callback. Without records, it may describe a failure. */

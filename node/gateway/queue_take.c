@@ -328,7 +328,7 @@ struct take *gateway_take_records(struct gateway *g, const struct take_request *
                                                   .start = request->start,
                                                   .ordered_by_key = request->ordered,
                                                   .read_committed = true,
-                                                  .dead_letters = request->dead_letters};
+                                                  .keeps_trying = request->keeps_trying};
     memcpy(t->request.topic_id, request->topic.bytes, sizeof t->request.topic_id);
     gateway_timer_start(g, &t->timer, 0, begin_round, t);
     return t;

@@ -215,7 +215,8 @@ static void take(struct webhook_runner *r, int32_t records)
         .lock_ms = OUTBOX_LOCK_MS,
         /* A time, so that nothing is missed between the change and the first take. */
         .start = w->from_earliest ? TAKE_FROM_EARLIEST : r->document->updated_ms,
-        .ordered = w->ordered};
+        .ordered = w->ordered,
+        .keeps_trying = !r->outbox.limits_attempts};
     r->take = gateway_take_records(r->gateway, &request, on_taken, r);
 }
 

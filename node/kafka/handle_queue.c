@@ -63,7 +63,7 @@ static void take_settings(const struct wire_queue_take_request *req, struct queu
         s->start_ms = req->start;
     }
     s->ordered |= req->ordered_by_key;
-    s->dead_letters = req->dead_letters;
+    s->keeps_trying = req->keeps_trying;
     s->committed |= req->read_committed;
 }
 

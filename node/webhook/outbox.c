@@ -208,8 +208,8 @@ void webhook_explain(int status, const char *error, char out[ATTEMPT_ERROR_SIZE]
                        status / 100 == 3 ? "; redirects are not followed" : "");
 }
 
-/* Unless the contract limits attempts, the queue would drop a record after the fifth, so only the
- * first is counted. A delay that equals the record's age doubles with each attempt. */
+/* Unless the contract limits attempts, only the first is counted, so that the record has the others
+ * if a limit is added. A delay that equals the record's age doubles with each attempt. */
 static void settle_failed(struct outbox *o, struct outbox_record *r, int64_t delay_ms,
                           struct slice reason)
 {

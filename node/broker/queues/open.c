@@ -44,7 +44,9 @@ const struct queue_policy *led_queue_policy(const struct broker *b, struct led_q
     policy->attempts = policy->delays_n ? policy->delays_n + 1 : QUEUE_ATTEMPTS;
     if (q->settings.attempts > 0)
         policy->attempts = q->settings.attempts;
-    policy->dead_letters = k && (contract_has_dead_letters(k) || q->settings.dead_letters);
+    if (q->settings.keeps_trying)
+        policy->attempts = INT32_MAX;
+    policy->dead_letters = k && contract_has_dead_letters(k);
     q->ordered = q->settings.ordered || (k && k->queue.ordering == QUEUE_ORDERING_KEY) ||
                  (q->core && queue_head(q->core)->ordered);
     return policy;

@@ -20,7 +20,7 @@ struct queue_settings {
     int32_t held_max;  /* share.partition.max.record.locks, if the group sets it */
     bool committed;    /* read_committed */
     bool ordered;      /* by key; a queue that is created with this keeps it */
-    bool dead_letters; /* also if the contract, which the topic must have, does not ask for them */
+    bool keeps_trying; /* attempts are not limited */
 };
 
 struct queue_take_part {

@@ -151,6 +151,20 @@ static void test_a_lock_lapses_unless_it_is_renewed(void **state)
     world_free(s.w);
 }
 
+static void test_a_queue_that_keeps_trying_drops_nothing(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, "");
+    struct worker a = worker_of(s.w, "a");
+    a.settings = (struct queue_settings){QUEUE_START_EARLIEST, 0, 1000, .keeps_trying = true};
+    a.wait_ms = 5000;
+    put_jobs(&s, 0, "a");
+    for (int lapses = 0; lapses < 20; lapses++)
+        assert_string_not_equal(take(&a, 9), "");
+    assert_string_equal(take(&a, 9), "0-0x21");
+    world_free(s.w);
+}
+
 static struct slice header_of(const struct client_fetched *got, const char *name)
 {
     struct slice value;
@@ -616,6 +630,7 @@ int main(void)
         cmocka_unit_test(test_a_group_begins_where_its_first_take_says),
         cmocka_unit_test(test_waiting_takes_divide_what_arrives),
         cmocka_unit_test(test_a_lock_lapses_unless_it_is_renewed),
+        cmocka_unit_test(test_a_queue_that_keeps_trying_drops_nothing),
         cmocka_unit_test(test_a_released_record_waits_durably_and_ends_as_a_dead_letter),
         cmocka_unit_test(test_a_dead_letter_is_stored_once_wherever_the_power_fails),
         cmocka_unit_test(test_a_record_waits_for_the_earlier_ones_of_its_key),
