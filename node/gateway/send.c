@@ -12,6 +12,8 @@ enum {
     COMPILED_SLOTS = 1024,
     RECENT_KEYS = 16384,
     DENIED_TIMEOUT_MS = 2000,
+    CREATE_TIMEOUT_MS = 15000,
+    METADATA_VERSION = 9,
     PRODUCE_BY_NAME = 12
 };
 
@@ -38,6 +40,7 @@ struct operation {
     struct sender *sender;
     struct send_input in; /* holds a reference to its view */
     struct caller caller;
+    struct slice awaited; /* a retry or dead-letter topic that is being created */
     size_t charged_bytes;
     int64_t retry_after_s;
     bool ordered, prepared;
@@ -271,18 +274,74 @@ static size_t body_bound_bytes(const struct send_input *in)
 static void prepare(struct operation *op)
 {
     struct sender *s = op->sender;
-    size_t body_bytes = body_bound_bytes(&op->in);
-    if (op->ordered) {
-        *(s->ordered_first ? &s->ordered_last->next : &s->ordered_first) = op;
-        s->ordered_last = op;
-    }
-    if (is_quick(op, body_bytes)) {
+    if (is_quick(op, body_bound_bytes(&op->in))) {
         send_prepare(&op->request, &op->in);
         on_prepared(op);
         return;
     }
     set_charge(op, sizeof *op + op->in.body.n);
     gateway_work(s->gateway, prepare_slowly, on_prepared_slowly, op);
+}
+
+/* ---- Retry and dead-letter topics, which a Metadata request creates on first use ---- */
+
+static bool creation_has_failed(const struct wire_metadata_response *response)
+{
+    int16_t error = response->topics_n == 1 ? response->topics[0].error_code : WIRE_E_NONE;
+    return error != WIRE_E_NONE && !call_error_is_temporary(error);
+}
+
+static const struct view_topic *awaited_topic(const struct operation *op)
+{
+    const struct view_topic *t = view_topic_by_name(gateway_view(op->sender->gateway), op->awaited);
+    return t && !t->deleted && t->partitions_n > 0 ? t : NULL;
+}
+
+static bool is_still_awaited(void *arg, const void *response)
+{
+    return !awaited_topic(arg) && !creation_has_failed(response);
+}
+
+static void on_created(void *arg, const struct call_result *result)
+{
+    struct operation *op = arg;
+    view_unref(op->in.view);
+    op->in.view = view_ref(gateway_view(op->sender->gateway));
+    op->in.topic = awaited_topic(op);
+    if (op->in.topic) {
+        prepare(op);
+        return;
+    }
+    if (result->status == CALL_OK && creation_has_failed(result->response))
+        send_reject(&op->request, 404, "topic.unknown",
+                    "there is no topic %.*s, and it cannot be created; the node's log says why",
+                    SLICE_FMT(op->awaited));
+    else
+        send_reject(&op->request, 503, "unavailable",
+                    "topic %.*s could not be created yet; no record was stored",
+                    SLICE_FMT(op->awaited));
+    on_prepared(op);
+}
+
+static void create_and_prepare(struct operation *op)
+{
+    struct gateway *g = op->sender->gateway;
+    struct wire_metadata_request_topic topic = wire_metadata_request_topic_default;
+    struct wire_metadata_request request = wire_metadata_request_default;
+    topic.name = op->awaited;
+    request.topics = &topic;
+    request.topics_n = 1;
+    request.allow_auto_topic_creation = true;
+    set_charge(op, sizeof *op + op->in.body.n);
+    gateway_call(g,
+                 &(struct call_request){.caller = &op->caller,
+                                        .node = gateway_node_id(g),
+                                        .api_key = WIRE_METADATA,
+                                        .version = METADATA_VERSION,
+                                        .body = &request,
+                                        .timeout_ms = CREATE_TIMEOUT_MS,
+                                        .should_retry = is_still_awaited},
+                 on_created, op);
 }
 
 /* ---- Admission ---- */
@@ -326,7 +385,9 @@ static bool admit(struct operation *op, struct slice name)
     struct sender *s = op->sender;
     const struct view_topic *t = op->in.topic;
     int64_t throttled_ms = gateway_throttled_ms(s->gateway, &op->caller);
-    if (!t || t->deleted || t->partitions_n == 0 || view_topic_is_restoring(op->in.view, t))
+    if (view_ladder_is_wanted(op->in.view, name))
+        op->awaited = arena_copy(&op->request.arena, name);
+    else if (!t || t->deleted || t->partitions_n == 0 || view_topic_is_restoring(op->in.view, t))
         return send_reject(&op->request, 404, "topic.unknown", "there is no topic %.*s",
                            SLICE_FMT(name));
     if (throttled_ms > 0) {
@@ -337,6 +398,19 @@ static bool admit(struct operation *op, struct slice name)
             (long long)throttled_ms);
     }
     return has_memory(op);
+}
+
+static void proceed(struct operation *op)
+{
+    struct sender *s = op->sender;
+    if (op->ordered) {
+        *(s->ordered_first ? &s->ordered_last->next : &s->ordered_first) = op;
+        s->ordered_last = op;
+    }
+    if (op->awaited.n)
+        create_and_prepare(op);
+    else
+        prepare(op);
 }
 
 static void start(struct gateway *g, const struct caller *caller, struct slice topic,
@@ -362,7 +436,7 @@ static void start(struct gateway *g, const struct caller *caller, struct slice t
     if (!gateway_allows(g, caller, (struct access_need){ACCESS_WRITE, ACCESS_TOPIC}, topic))
         deny(op, topic);
     else if (admit(op, topic))
-        prepare(op);
+        proceed(op);
     else
         finish_soon(op);
 }

@@ -10,6 +10,7 @@ from typing import Any, Self
 from cluster import Cluster
 from deleting import apply as apply_documents
 from deleting import writ
+from events_node import EventsCluster
 from pages import code
 
 import node
@@ -196,6 +197,31 @@ def test_delays_outlive_nodes() -> None:
                 climbed(a, key, [8, 15, 1])
         assert len(c.consume(TOPIC)) == len(keys)
         assert c.consume(DEAD) == []
+
+
+def test_sending_over_http_creates_the_topics() -> None:
+    with EventsCluster() as c:
+        def send(topic: str, at: int) -> Any:
+            replies, headers = [], {"writ-retry-reason": "the bank is down", "Idempotency-Key": topic}
+
+            def is_final() -> bool:
+                replies.append(c.events("POST", f"/v1/topics/{topic}/records", {"n": 1}, headers, at=at))
+                return bool(replies[-1].status != 503)
+            node.wait(is_final, 120)
+            return replies[-1]
+
+        c.make_topic("shop.plain")
+        c.make_topic("shop.orders", retry=["1h"])
+        for at in 1, 2, 3:
+            node.wait(lambda at=at: c.events("GET", "/v1/topics/shop.orders/records", at=at).status == 200, 120)
+        for at, topic in enumerate(("shop.orders.dead.bill_ing", "shop.orders.retry-1.mail", "shop.orders.dead.stock"), 1):
+            reply = send(topic, at)
+            assert reply.status == 200 and reply.json["records"][0]["offset"] == 0, reply
+        node.wait(lambda: c.http("GET", "/v1/topics/shop.orders.dead.stock/records")[1].get("items"), 120)
+
+        for topic in "shop.orders.retry-2.mail", "shop.plain.dead.mail", "shop.orders.dead.bill.ing":  # the last collides
+            assert send(topic, 1).problem == (404, "topic.unknown"), topic
+            assert c.http("GET", "/v1/topics/" + topic)[0] == 404, topic
 
 
 if __name__ == "__main__":
