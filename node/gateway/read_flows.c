@@ -49,6 +49,8 @@ static const struct gateway_service service = {service_open, NULL, service_close
 void read_flows_count(struct gateway *g, const struct caller *c, const struct view_topic *t,
                       struct flow_counts counts)
 {
+    if (c->credential.session) /* a person in the console, whose reads are audited instead */
+        return;
     struct read_flows *r = gateway_service(g, &service);
     struct flow_id id = {.kind = FLOW_HTTP_READER,
                          .topic = t->name,
