@@ -1,8 +1,10 @@
 """The main task of each of the console's screens, in Chromium, against the sample shop on three nodes, of
 which one is killed meanwhile."""
 import json
+import os
 import pathlib
 import re
+import subprocess
 import sys
 
 from console_browser import Shop, browser, expect
@@ -73,6 +75,7 @@ def follow_and_send(c, page):
 def explain_rejections(page):
     page.open("rejections")
     expect(page.row("/total must be >= 0")).to_contain_text("storefront/k1")
+    page.shows("Producers3")  # storefront, with and without its key, is one
     page.row("signature.missing").get_by_role("button").click()
     expect(page.locator("mark")).to_have_text("required: true")
     page.row("/total must be >= 0").get_by_role("button").click()
@@ -153,6 +156,7 @@ def test_records_rejections_and_traces():
         expect(page.row("Topic/sales.orders")).to_be_visible()
         page.open("cluster/audit?target=Topic/marketing.reviews")
         page.shows("Zehn Sterne für die App")
+        assert not items(c, "/v1/flows?topic=logs.shop")[0]["http_readers"], "the console is no reader on the map"
 
 
 def reset_offsets(c, page):
@@ -262,6 +266,54 @@ def test_groups_changes_and_the_cluster():
         administer(c, page)
         c.call("start", "3", "--wait")
         drain(c, page)
+
+
+def search_further(c, page):
+    c.make_topic("shop.long")
+    c.produce("shop.long", ["a needle", *["hay"] * 100_100])
+    page.open("records?topic=shop.long&q=needle")
+    page.shows("No match so far")
+    further, needle = page.button("Search further"), page.row("a needle")
+    while not needle.count():  # a page also ends after five seconds
+        covered = page.locator(".table-foot span").first.inner_text()
+        further.click()
+        expect(page.locator(".table-foot span").first).not_to_have_text(covered)
+    page.shows("1 match in 100,101 records, to the start of the topic.")
+    expect(further).to_have_count(0)
+
+    page.open("records?topic=shop.long&from=100099&q=HAY")
+    page.button("Copy the command").click()
+    printed = subprocess.check_output(["bash", "-c", wait_for_clipboard(page, "curl")], stderr=subprocess.DEVNULL,
+                                      env={**os.environ, "WRIT_TOKEN": c.status["token"]}, timeout=120)
+    assert [item["offset"] for item in json.loads(printed)["items"]] == [100_099, 100_100], printed
+
+
+def reset_to_each_kind_of_position(c, page):
+    c.make_topic("shop.hours")
+    records = [{"value": str(hour), "time": f"2020-01-01T{hour:02}:00:00Z"} for hour in range(10)]
+    reply = c.events("POST", "/v1/topics/shop.hours/records", records, {"Content-Type": "application/vnd.writ.records+json"})
+    assert reply.status == 200, reply
+    c.writ("group", "reset", "clock", "--topic", "shop.hours", "--to", "latest", "--execute")
+    page.open("groups?name=clock")
+    for target, field, text, effect, offset in (("A time", "Time", "2020-01-01T03:30", "reads 6 again", 4),
+                                                ("An offset", "Offset", "7", "skips 3", 7),
+                                                ("A distance from the current offset", "Distance", "-2", "reads 2 again", 5),
+                                                ("An offset", "Offset", "99", "10 (nearest)", 10)):
+        page.button("Reset offsets").click()
+        page.field("Move to").select_option(label=target)
+        page.shows("Complete the form")
+        page.field(field).fill(text)
+        page.shows(effect)
+        page.button("Reset offsets").click()
+        page.shows("The offsets were reset.")
+        assert c.http("GET", "/v1/groups/clock")[1]["offsets"][0]["committed"] == offset, target
+        page.button("Done").click()
+
+
+def test_long_searches_and_resets():
+    with EventsCluster() as c, browser(c) as page:
+        search_further(c, page)
+        reset_to_each_kind_of_position(c, page)
 
 
 def test_a_share_group():

@@ -67,3 +67,12 @@ export type Words = readonly (string | false | null | undefined)[];
 export function shellCommand(words: Words): string {
   return words.flatMap((word) => (typeof word === "string" ? [shellWord(word)] : [])).join(" ");
 }
+
+/** What does the same in a shell: the arguments of writ, or a GET request for which writ has no command. */
+export type Equivalent = Words | { url: string; stream?: boolean };
+
+export function commandLine(equivalent: Equivalent): string {
+  if (!("url" in equivalent)) return shellCommand(["writ", ...equivalent]);
+  const options = equivalent.stream ? ["--no-buffer", "-H", "Accept: text/event-stream"] : [];
+  return `${shellCommand(["curl", equivalent.url, ...options])} -H "Authorization: Bearer $WRIT_TOKEN"`;
+}

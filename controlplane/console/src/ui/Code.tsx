@@ -1,7 +1,7 @@
 // Code, JSON and commands, each of which can be copied.
 import { useEffect, useMemo, useState, type ReactNode } from "react";
 import { stringifyJson } from "../lib/json";
-import { shellCommand, type Words } from "../lib/text";
+import { commandLine, type Equivalent } from "../lib/text";
 import { Button } from "./Controls";
 import { Icon } from "./Icon";
 import { Escaped } from "./Text";
@@ -106,9 +106,9 @@ export function JsonView({ value, label }: { value: unknown; label: string }) {
   return <Code json text={stringifyJson(value, true)} label={label} />;
 }
 
-/** The writ command that does the same. The words follow "writ" and are quoted here. */
-export function Command({ words }: { words: Words }) {
-  const text = shellCommand(["writ", ...words]);
+/** The command that does the same. Its words are quoted here. */
+export function Command({ words }: { words: Equivalent }) {
+  const text = commandLine(words);
   return (
     <div className="command">
       <Icon name="terminal" />

@@ -1,7 +1,7 @@
 // The parts of which a view is made.
 import { Fragment, useEffect, type ReactNode } from "react";
 import { Link } from "../app/router";
-import { visible, type Words } from "../lib/text";
+import { visible, type Equivalent } from "../lib/text";
 import { Command } from "./Code";
 import { Icon, type IconName } from "./Icon";
 import { Text } from "./Text";
@@ -15,8 +15,7 @@ interface ViewProps {
   parent?: { label: string; to: string };
   badges?: ReactNode;
   actions?: ReactNode;
-  /** The arguments of the writ command that shows the same. */
-  command: Words;
+  command: Equivalent;
   children: ReactNode;
 }
 

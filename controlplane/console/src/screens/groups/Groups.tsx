@@ -95,7 +95,7 @@ function GroupList() {
     <View
       title="Groups"
       subtitle="How far each consumer is behind. Lag in time is the age of the oldest unread record."
-      command={["get", "groups"]}
+      command={["get", "groups", ...(state ? ["--state", state] : [])]}
     >
       <Card flush>
         <div className="toolbar">

@@ -1,11 +1,12 @@
 // Is the cluster healthy, and what is going on in it?
 import type { Page } from "../../app/api";
 import { POLL_MS, useApi } from "../../app/hooks";
-import { idleSteps, rateCurve, type Activity, type TopicActivity } from "../../lib/flows";
+import { rateCurve, type Activity, type TopicActivity } from "../../lib/flows";
 import { bytes, count, duration, plural, rate, UNKNOWN } from "../../lib/format";
 import { isBehind } from "../../lib/health";
 import { urls } from "../../lib/urls";
 import { Card, LinkButton, Loaded, Notice, Sparkline, Stat, View } from "../../ui";
+import { measured } from "../groups/group";
 import { ThroughputChart } from "../topics/activity";
 import { Health } from "./Health";
 import "./overview.css";
@@ -76,7 +77,10 @@ function Figures({
         value={duration(lag)}
         note={groups.data ? `among ${plural(groups.data.total, "group")}` : UNKNOWN}
       >
-        <Sparkline values={curves?.lag_seconds.slice(idleSteps(curves))} tone={isBehind(lag) ? "warning" : "neutral"} />
+        <Sparkline
+          values={[...measured(curves?.lag_seconds), lag ?? null]}
+          tone={isBehind(lag) ? "warning" : "neutral"}
+        />
       </Stat>
     </div>
   );

@@ -2,12 +2,13 @@
 import type { Page } from "../../app/api";
 import type { Resource } from "../../app/hooks";
 import { Link } from "../../app/router";
-import { idleSteps, type TopicActivity } from "../../lib/flows";
+import { type TopicActivity } from "../../lib/flows";
 import { count } from "../../lib/format";
 import { isBehind } from "../../lib/health";
 import type { Num } from "../../lib/json";
 import { urls } from "../../lib/urls";
 import { Card, Empty, LinkButton, Loaded, Sparkline, Table, Text, type Column } from "../../ui";
+import { measured } from "../groups/group";
 import { curvesOf, Lag, RateCell, RejectedCell, useCurves } from "../topics/activity";
 
 export interface GroupActivity {
@@ -93,7 +94,7 @@ export function FurthestBehind({ groups }: { groups: Ranking<GroupActivity> }) {
       <span className="with-curve">
         <Lag seconds={lag_seconds} />
         <Sparkline
-          values={curves?.lag_seconds.slice(idleSteps(curves))}
+          values={[...measured(curves?.lag_seconds), lag_seconds]}
           tone={isBehind(lag_seconds) ? "warning" : "neutral"}
         />
       </span>

@@ -1,7 +1,7 @@
 // Which records the URL selects, as parameters of the API and as a command.
 import { useLocation } from "../../app/router";
-import type { Words } from "../../lib/text";
-import type { Query } from "../../lib/urls";
+import type { Equivalent, Words } from "../../lib/text";
+import { topicPath, withQuery, type Query } from "../../lib/urls";
 import { useTextFilter } from "../shared/filter";
 
 export type Start = "newest" | "oldest" | "time" | "offset";
@@ -11,7 +11,7 @@ export interface Selection {
   start: Query;
   live: boolean;
   searching: boolean;
-  command: Words;
+  command: Equivalent;
 }
 
 export function startOf(from: string): Start {
@@ -36,18 +36,18 @@ export function useSelection(topic: string): Selection {
   const from = query.get("from") ?? "";
   const partition = query.get("partition") || (startOf(from) === "offset" ? "0" : "");
   const live = query.has("live") && !from;
-  return {
-    filter: { partition, [scope]: search },
-    start: { from, order: from ? "oldest" : "newest" },
-    live,
-    searching: search !== "",
-    command: [
-      "read",
-      topic,
-      ...(partition ? ["--partition", partition] : []),
-      ...(from ? ["--from", from === "earliest" ? "start" : from] : []),
-      ...(search && scope === "key" ? ["--key", search] : []),
-      live && "--follow",
-    ],
-  };
+  const filter = { partition, [scope]: search };
+  const start = { from, order: from ? "oldest" : "newest" };
+  const read: Words = [
+    "read",
+    topic,
+    ...(partition ? ["--partition", partition] : []),
+    ...(from ? ["--from", from === "earliest" ? "start" : from] : []),
+    ...(search ? ["--key", search] : []),
+    live && "--follow",
+  ];
+  const url = location.origin + withQuery(topicPath(topic, "/records"), live ? filter : { ...filter, ...start });
+  // writ read can search only by key.
+  const command = search && scope !== "key" ? { url, stream: live } : read;
+  return { filter, start, live, searching: search !== "", command };
 }

@@ -148,7 +148,7 @@ function Figures({ ledger: { items, next } }: { ledger: Page<Rejection> }) {
       <Stat label="In shadow mode" value={figure(records("shadow"))} note="stored, but invalid" />
       <Stat
         label="Producers"
-        value={figure(distinct((entry) => entry.key_id || entry.principal))}
+        value={figure(distinct((entry) => entry.key_id.split("/")[0] || entry.principal))}
         note={`in ${plural(
           distinct((entry) => entry.topic),
           "topic",

@@ -49,6 +49,9 @@ export function TopicView({ name, tab }: { name: string; tab: string }) {
                 tabs={TABS.map(({ id, label }) => ({ id, label, to: urls.topic(name, id) }))}
               />
               <div className="row">
+                <LinkButton small icon="map" to={urls.map({ topic: name })}>
+                  Map
+                </LinkButton>
                 <LinkButton small icon="records" to={urls.records({ topic: name })}>
                   Records
                 </LinkButton>
