@@ -27,7 +27,7 @@ struct passwords {
     unsigned checks;
     uint8_t secret[32]; /* for digests and nonexistent users' keys */
     struct login_guard guard;
-    struct cached cache[CACHED_MAX];
+    struct cached *cache; /* CACHED_MAX; allocated on first use */
 };
 
 struct check {
@@ -55,6 +55,9 @@ struct passwords *passwords_new(uv_loop_t *loop)
 
 void passwords_free(struct passwords *p)
 {
+    if (p->cache)
+        OPENSSL_cleanse(p->cache, CACHED_MAX * sizeof *p->cache);
+    mem_free(p->cache);
     OPENSSL_cleanse(p, sizeof *p);
     mem_free(p);
 }
@@ -102,6 +105,8 @@ static struct cached entry_of(const struct passwords *p, struct slice pair, uint
 
 static struct cached *place_of(struct passwords *p, const struct cached *entry)
 {
+    if (!p->cache)
+        p->cache = mem_zalloc(CACHED_MAX, sizeof *p->cache);
     return &p->cache[be32_get(entry->digest) % CACHED_MAX];
 }
 

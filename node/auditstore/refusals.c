@@ -27,7 +27,7 @@ struct refusals {
     struct ledger *ledger;
     int32_t node_id;
     pthread_mutex_t lock;
-    struct waiting *waiting; /* REFUSALS_WAITING_MAX */
+    struct waiting *waiting; /* REFUSALS_WAITING_MAX; NULL while there is none */
     size_t n;
     bool asked; /* a task to write them is queued */
 };
@@ -37,7 +37,6 @@ struct refusals *refusals_new(struct ledger *l, int32_t node_id)
     struct refusals *r = MEM_NEW(struct refusals);
     r->ledger = l;
     r->node_id = node_id;
-    r->waiting = mem_zalloc(REFUSALS_WAITING_MAX, sizeof *r->waiting);
     pthread_mutex_init(&r->lock, NULL);
     return r;
 }
@@ -121,7 +120,7 @@ static int take(struct refusals *r, struct err *err, sqlite3 **db)
     n = r->n;
     if (n) {
         w = r->waiting;
-        r->waiting = mem_zalloc(REFUSALS_WAITING_MAX, sizeof *r->waiting);
+        r->waiting = NULL;
     }
     r->n = 0;
     r->asked = false;
@@ -165,6 +164,8 @@ static struct waiting *place_of(struct refusals *r, struct waiting *w)
     for (size_t i = 0; i < r->n; i++)
         if (same(&r->waiting[i], w))
             return &r->waiting[i];
+    if (!r->waiting)
+        r->waiting = mem_zalloc(REFUSALS_WAITING_MAX, sizeof *r->waiting);
     r->waiting[r->n] = *w;
     return &r->waiting[r->n++];
 }

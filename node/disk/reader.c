@@ -58,7 +58,7 @@ struct reader {
     struct read_throttle pace;
     struct queue queue[THROTTLE_READERS_N];
     struct stream stream[READER_STREAMS];
-    uint8_t chunk[THROTTLE_IDLE_PIECE_BYTES];
+    uint8_t chunk[THROTTLE_IDLE_PIECE_BYTES]; /* must be last */
 };
 
 static void queue_add(struct queue *q, struct job *job)
@@ -546,7 +546,8 @@ static void reader_free(struct reader *r)
 
 int reader_start(struct reader **out, const struct reader_config *config, struct err *err)
 {
-    struct reader *r = MEM_NEW(struct reader);
+    struct reader *r = mem_alloc(sizeof *r);
+    memset(r, 0, offsetof(struct reader, chunk)); /* its pages stay unused until a read */
     r->config = *config;
     r->pace.off = !config->yields;
     r->removals_seen = atomic_load(&config->root->removals);

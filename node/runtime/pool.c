@@ -15,7 +15,7 @@ struct task {
 struct pool {
     struct pool_config config;
     struct pool_stats stats;
-    struct sign_roots *roots; /* shared by the threads */
+    struct sign_roots *roots; /* shared by the threads; allocated with the first job */
     pthread_t thread[POOL_THREADS_MAX];
     unsigned threads_n;
     pthread_mutex_t lock;
@@ -64,6 +64,8 @@ static void *pool_main(void *arg)
     thread_yield_to_others();             /* answers and reads of others go before signatures */
     pthread_mutex_lock(&p->lock);
     for (struct task task; take(p, &task);) {
+        if (task.job && !p->roots)
+            p->roots = sign_roots_new();
         pthread_mutex_unlock(&p->lock);
         if (task.job) {
             judge(p, task.job, &scratch);
@@ -84,7 +86,6 @@ int pool_start(struct pool **out, const struct pool_config *config, struct err *
     ASSERT(config->threads >= 1 && config->threads <= POOL_THREADS_MAX);
     struct pool *p = MEM_NEW(struct pool);
     p->config = *config;
-    p->roots = sign_roots_new();
     pthread_mutex_init(&p->lock, NULL);
     pthread_cond_init(&p->wake, NULL);
     for (; p->threads_n < config->threads; p->threads_n++) {
