@@ -55,20 +55,26 @@ void status_reasons(struct node *n, struct bytes *out)
         view_unref(v);
 }
 
-void status_note(struct node *n, char out[IDENTITY_NOTE_BYTES])
+static void write_note(const struct node *n, const struct view *v, const struct view_counts *counts,
+                       char out[IDENTITY_NOTE_BYTES])
 {
-    const struct view *v = admin_view(n->admin);
     *out = 0;
     if (!v || v->nodes_n <= 1) /* who has taken others in is meant to be a cluster */
         identity_note(n->bundle, thread_wall_ms(), out);
-    struct view_counts counts = {0};
-    if (v)
-        view_count(v, n->folder.node_id, &counts);
-    if (counts.short_of_replicas)
+    if (counts->short_of_replicas)
         snprintf(out, IDENTITY_NOTE_BYTES,
                  "%" PRIu64 " partitions have fewer replicas than before the recovery; they are "
                  "restored when nodes are added (writ node add)",
-                 counts.short_of_replicas);
+                 counts->short_of_replicas);
+}
+
+void status_note(struct node *n, char out[IDENTITY_NOTE_BYTES])
+{
+    const struct view *v = admin_view(n->admin);
+    struct view_counts counts = {0};
+    if (v)
+        view_count(v, n->folder.node_id, &counts);
+    write_note(n, v, &counts, out);
     if (v)
         view_unref(v);
 }
@@ -458,7 +464,7 @@ void status_write(struct node *n, struct bytes *out)
     put_clock(&w, &f);
     put_alarms(&w, n, &f, &partitions, view);
     status_waiting_write(&n->waiting, view, thread_wall_ms(), &w);
-    status_note(n, note);
+    write_note(n, view, &partitions, note);
     if (*note)
         json_member_cstr(&w, "note", note);
     json_member_cstr(&w, "role", f.voter ? "voter" : "observer");
