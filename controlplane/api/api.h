@@ -206,6 +206,7 @@ struct api_config {
     bool token_required;
     bool metrics_login;       /* /metrics is not open */
     bool has_issuer;          /* the console offers single sign-on */
+    const char *cluster_name; /* borrowed; NULL or empty: none */
     enum join_role join_role; /* who may create join tokens */
     int32_t node_id;
     access_function *allows; /* who may do what; NULL: access_allows */

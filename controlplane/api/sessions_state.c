@@ -17,6 +17,7 @@ void session_put_expiry(struct json_writer *w, int64_t ms)
 static void describe(struct api_ctx *x, int status)
 {
     const struct access_bounds *bounds = api_bounds(x);
+    const char *name = x->api->config.cluster_name;
     bool entered = caller_has_entered(&x->caller);
     struct json_writer w;
     api_field(x, "Cache-Control", "no-store");
@@ -39,6 +40,7 @@ static void describe(struct api_ctx *x, int status)
         json_put_cstr(&w, "oidc");
     json_end_array(&w);
     json_member_text(&w, "cluster_id", x->view->cluster_id);
+    json_member_cstr(&w, "cluster_name", name && *name ? name : NULL);
     json_end_object(&w);
 }
 

@@ -556,6 +556,7 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
     struct api_config api = {.token_required = true,
                              .node_id = folder->node_id,
                              .metrics_login = config->metrics_login,
+                             .cluster_name = config->cluster_name,
                              .has_issuer = config->hooks.issuer != NULL,
                              .join_role = join_role_of(config->join_role)};
     SHA256((const uint8_t *)folder->token, strlen(folder->token), api.token_sha256);

@@ -33,7 +33,7 @@ struct config {
     char trusted_proxies[4 * CONFIG_TEXT_MAX]; /* admin/proxies.h */
     char events_listen[4 * CONFIG_TEXT_MAX];   /* conf_events.h */
     int64_t events_max_connections, events_max_streams;
-    char join_role[16];
+    char join_role[16], cluster_name[64];
     bool metrics_login;
     char oauth_issuer[CONFIG_TEXT_MAX], oauth_jwks[CONFIG_TEXT_MAX];
     char oauth_jwks_ca[CONFIG_TEXT_MAX], oauth_jwks_token_file[CONFIG_TEXT_MAX];

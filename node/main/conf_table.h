@@ -148,6 +148,8 @@ KEY("admin-certificates", admin_certificates, TEXT, "none", 1, 15, NULL,        
     "are verified against tls-client-ca. The value required needs admin-tls: on.")                 \
 KEY("metrics-login", metrics_login, BOOL, "off", 0, 0, NULL,                                       \
     "on: /metrics requires a token or login that may describe all topics and groups.")             \
+KEY("cluster-name", cluster_name, TEXT, "", 0, 63, "production",                                   \
+    "The name that this node's console shows for the cluster, also before signing in.")            \
 KEY("admin-advertise", admin_advertise, ADDRESS, "", 0, 255, "broker-1.example.com:9192",          \
     "Admin address advertised to other nodes and tools. Empty: admin-listen.")                     \
 KEY("trusted-proxies", trusted_proxies, LIST, "", 0, 1000, "10.0.0.0/24",                          \

@@ -619,6 +619,7 @@ static int start_admin(struct node *n, struct err *err)
         .logs = n->logs,
         .tracer = n->tracer,
         .join_role = n->config.join_role,
+        .cluster_name = n->config.cluster_name,
         .metrics_login = n->config.metrics_login,
         .hooks = {.arg = n,
                   .status = on_status,

@@ -78,7 +78,7 @@ def test_single_sign_on():
         secret.write("s:e cret\n")
         secret.flush()
         settings = (f"oauth-issuer={issuer.url}", "oauth-audience=writ", "oauth-console-client-id=console",
-                    f"oauth-console-secret-file={secret.name}")
+                    f"oauth-console-secret-file={secret.name}", "cluster-name=<b>staging</b>")
         with EventsNode(*(word for setting in settings for word in ("--set", setting))) as n, browser(n, signed_in=False) as page:
             put(n, "/v1/grants/alice", {"principals": ["alice"], "role": "administrator"})
             put(n, "/v1/access", {"access": "on"})
@@ -92,10 +92,11 @@ def test_single_sign_on():
 
             page.route(re.compile("code_challenge="), authorize)
             page.open("map?as=table")
+            page.shows("<b>staging</b>")
             page.button("Sign in with single sign-on").click()
             expect(page.get_by_role("alert")).to_contain_text("Alice said no.")
             page.button("Sign in with single sign-on").click()
-            expect(page.get_by_role("banner")).to_contain_text("alice")
+            expect(page.get_by_role("banner")).to_contain_text(re.compile("<b>staging</b>.*alice"))
             assert page.url.endswith("/console/map?as=table"), page.url
 
 

@@ -1,5 +1,6 @@
 import { shorten } from "../lib/text";
 import { Icon, Text } from "../ui";
+import type { Session } from "./session";
 
 export function Brand() {
   return (
@@ -10,16 +11,22 @@ export function Brand() {
   );
 }
 
-/** The cluster's ID with a colour derived from it, so that two clusters do not look alike. */
-export function ClusterName({ id }: { id: string }) {
+/** The cluster's name and ID with a colour derived from the ID, so that two clusters do not look alike. */
+export function ClusterName({ session: { cluster_id: id, cluster_name: name } }: { session: Session }) {
   const hue = [...id].reduce((hash, character) => (hash * 31 + character.charCodeAt(0)) % 360, 0);
   return (
     <span className="cluster-name" title={`Cluster ${id}`}>
       <span className="row" style={{ color: `hsl(${hue} 70% 48%)` }}>
         <Icon name="cluster" />
       </span>
-      <span className="optional">{shorten(location.hostname, 32)}</span>
-      <span className="muted">
+      {name ? (
+        <strong>
+          <Text>{shorten(name, 24)}</Text>
+        </strong>
+      ) : (
+        <span className="optional">{shorten(location.hostname, 32)}</span>
+      )}
+      <span className={name ? "muted optional" : "muted"}>
         <Text mono>{id.slice(0, 8)}</Text>
       </span>
     </span>

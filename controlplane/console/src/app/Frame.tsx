@@ -41,7 +41,7 @@ function TopBar({ signOut }: { signOut?: () => void }) {
     <header className="topbar">
       <Search />
       <span className="grow" />
-      {session && <ClusterName id={session.cluster_id} />}
+      {session && <ClusterName session={session} />}
       <Button
         kind="quiet"
         icon={dark ? "sun" : "moon"}

@@ -75,7 +75,7 @@ export function SignIn({
           <Command words={["console"]} />
         </div>
       </form>
-      <ClusterName id={session.cluster_id} />
+      <ClusterName session={session} />
     </main>
   );
 }

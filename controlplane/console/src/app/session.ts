@@ -14,6 +14,7 @@ export interface Session {
   access: boolean;
   methods: ("token" | "password" | "oidc")[];
   cluster_id: string;
+  cluster_name: string | null;
 }
 
 export const SessionContext = createContext<Session | undefined>(undefined);
