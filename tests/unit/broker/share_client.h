@@ -28,7 +28,7 @@ static inline void deny(enum access_resource resource)
 }
 
 /* It has the topic "t" with two partitions, and a coordinator. */
-static inline struct world *open_world(bool older_node, uint64_t *c)
+static inline struct world *open_share_world(bool older_node, uint64_t *c)
 {
     denies = false;
     struct world *w = world_new(&(struct world_options){.seed = 1,
@@ -90,7 +90,7 @@ static inline int16_t delete_group(struct world *w, uint64_t c)
     return r->results[0].error_code;
 }
 
-static inline uint64_t restart(struct world *w)
+static inline uint64_t restart_node(struct world *w)
 {
     world_crash(w);
     assert_int_equal(world_start(w, NULL), 0);

@@ -30,12 +30,12 @@ static void test_unavailable_while_a_node_is_older(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_world(true, &c);
+    struct world *w = open_share_world(true, &c);
     assert_int_equal(advertised(w, c), 0);
     assert_int_equal(beat(w, c, "a", 0, "t")->error_code, WIRE_E_UNSUPPORTED_VERSION);
     assert_int_not_equal(configure(w, c, "share.ordering", "key"), 0);
     world_free(w);
-    w = open_world(false, &c);
+    w = open_share_world(false, &c);
     assert_int_equal(advertised(w, c), 7);
     world_free(w);
 }
@@ -44,7 +44,7 @@ static void test_members_join_follow_topics_and_leave(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_world(false, &c);
+    struct world *w = open_share_world(false, &c);
     assert_int_equal(beat(w, c, "a", 0, NULL)->error_code, WIRE_E_INVALID_REQUEST);
     assert_int_equal(beat(w, c, "", 0, "t")->error_code, WIRE_E_INVALID_REQUEST);
     assert_int_equal(beat(w, c, "a", 1, NULL)->error_code, WIRE_E_UNKNOWN_MEMBER_ID);
@@ -70,7 +70,7 @@ static void test_members_join_follow_topics_and_leave(void **state)
     world_sleep_ms(w, 3600000); /* an empty consumer group would be removed by now */
     assert_int_equal(listed(w, c, "share"), 1);
     assert_int_equal(delete_group(w, c), 0);
-    assert_int_equal(listed(w, restart(w), "share"), 0);
+    assert_int_equal(listed(w, restart_node(w), "share"), 0);
     world_free(w);
 }
 
@@ -78,17 +78,17 @@ static void test_members_outlive_their_coordinator(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_world(false, &c);
+    struct world *w = open_share_world(false, &c);
     beat(w, c, "a", 0, "t");
     int32_t epoch = beat(w, c, "b", 0, "t")->member_epoch;
-    c = restart(w);
+    c = restart_node(w);
     assert_int_equal(describe(w, c)->members_n, 2);
     assert_int_equal(delete_group(w, c), WIRE_E_NON_EMPTY_GROUP);
     const struct wire_share_group_heartbeat_response *r = beat(w, c, "b", epoch, NULL);
     assert_int_equal(assigned_n(r), 2);
     assert_true(r->member_epoch > epoch);
     world_run_ms(w, 46000);
-    c = restart(w);
+    c = restart_node(w);
     assert_true(slice_eq_str(describe(w, c)->group_state, "Empty"));
     world_free(w);
 }
@@ -98,7 +98,7 @@ static void test_each_partition_of_a_large_topic_has_two_readers(void **state)
     (void)state;
     enum { PARTITIONS = 101, MEMBERS = 9 };
     uint64_t c;
-    struct world *w = open_world(false, &c);
+    struct world *w = open_share_world(false, &c);
     client_create_topic(w, c, "large", PARTITIONS);
     for (int members = 1; members <= MEMBERS; members++) {
         int readers[PARTITIONS] = {0};
@@ -160,18 +160,18 @@ static void test_a_name_belongs_to_one_kind_of_group(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_world(false, &c);
+    struct world *w = open_share_world(false, &c);
     assert_int_equal(commit(w, c), 0);
     assert_int_equal(beat(w, c, "a", 0, "t")->error_code, WIRE_E_GROUP_ID_NOT_FOUND);
     assert_int_equal(delete_group(w, c), 0);
     assert_int_equal(beat(w, c, "a", 0, "t")->error_code, 0);
     assert_closed_to_consumers(w, c);
     beat(w, c, "a", -1, NULL);
-    c = restart(w);
+    c = restart_node(w);
     assert_closed_to_consumers(w, c);
     assert_int_equal(world_delete_group(w, "s"), 0);
     assert_int_equal(commit(w, c), 0);
-    assert_int_equal(listed(w, restart(w), "classic"), 1);
+    assert_int_equal(listed(w, restart_node(w), "classic"), 1);
     world_free(w);
 }
 
@@ -200,7 +200,7 @@ static void test_settings(void **state)
                                              {"share.unknown", "1"}};
     const char *reset = "share.auto.offset.reset";
     uint64_t c;
-    struct world *w = open_world(false, &c);
+    struct world *w = open_share_world(false, &c);
     for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++)
         assert_int_equal(configure(w, c, invalid[i][0], invalid[i][1]), WIRE_E_INVALID_CONFIG);
     assert_true(has_setting(w, c, reset, "latest"));
@@ -210,7 +210,7 @@ static void test_settings(void **state)
     assert_int_equal(configure(w, c, "share.heartbeat.interval.ms", "150"), 0);
     assert_int_equal(configure(w, c, "share.session.timeout.ms", "150"), WIRE_E_INVALID_CONFIG);
     assert_int_equal(configure(w, c, "share.session.timeout.ms", "1000"), 0);
-    c = restart(w);
+    c = restart_node(w);
     assert_true(has_setting(w, c, reset, "by_duration:P1DT2H3M4.5S"));
     assert_true(has_setting(w, c, "consumer.session.timeout.ms", "7000"));
     const struct view *view = world_view(w);
@@ -228,7 +228,7 @@ static void test_permissions(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_world(false, &c);
+    struct world *w = open_share_world(false, &c);
     beat(w, c, "a", 0, "t");
     deny(ACCESS_GROUP);
     c = world_connect(w);

@@ -1,6 +1,7 @@
 /* The requests that take and acknowledge records of share groups, and those for their offsets. The
  * queues behind them are tested in tests/unit/queue. */
 #include "share_client.h"
+#include "transactional.h"
 
 #include "broker/broker.h"
 
@@ -117,7 +118,7 @@ static void produce(struct world *w, uint64_t c, size_t n)
 /* The group starts at the beginning, and the partition has one batch of n records. */
 static struct world *open_queue(size_t n, uint64_t *c)
 {
-    struct world *w = open_world(false, c);
+    struct world *w = open_share_world(false, c);
     assert_int_equal(configure(w, *c, "share.auto.offset.reset", "earliest"), 0);
     if (n > 0)
         produce(w, *c, n);
@@ -200,7 +201,7 @@ static void test_a_new_group_starts_by_its_setting(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_world(false, &c);
+    struct world *w = open_share_world(false, &c);
     produce(w, c, 2);
     world_sleep_ms(w, 120000);
     produce(w, c, 2);
@@ -404,7 +405,7 @@ static void test_offsets_are_described_altered_and_deleted(void **state)
     assert_acquired(w, fetch(a), "1-5x1");
     acknowledge(a, 1, 5, "12111");
     assert_int_equal(commit(a), 0);
-    c = restart(w);
+    c = restart_node(w);
     assert_offsets(w, c, 2, 1);
     beat(w, c, "a", 0, "t");
     assert_int_equal(alter(w, c, "t", 0), WIRE_E_NON_EMPTY_GROUP);
@@ -418,7 +419,7 @@ static void test_offsets_are_described_altered_and_deleted(void **state)
     assert_offsets(w, c, -1, -1);
     assert_acquired(w, fetch(member_new(w, "a")), "0-5x1");
     assert_int_equal(world_delete_group(w, "s"), 0);
-    assert_offsets(w, restart(w), -1, -1);
+    assert_offsets(w, restart_node(w), -1, -1);
     world_free(w);
 }
 
@@ -480,6 +481,28 @@ static void test_settings_reach_the_queue(void **state)
     world_free(w);
 }
 
+static void test_the_isolation_level_decides_about_open_and_aborted_records(void **state)
+{
+    (void)state;
+    for (int committed = 0; committed <= 1; committed++) {
+        uint64_t c;
+        struct world *w = open_queue(0, &c);
+        struct app p = producer(w, "p");
+        if (committed)
+            assert_int_equal(configure(w, c, "share.isolation.level", "read_committed"), 0);
+        struct member *a = member_new(w, "a");
+        write_to(&p, 0, "x");
+        assert_int_equal(end(&p, false), 0);
+        world_run_ms(w, 50);
+        write_to(&p, 0, "y");
+        assert_acquired(w, fetch(a), committed ? "" : "0-0x1 2-2x1");
+        assert_int_equal(end(&p, true), 0);
+        world_run_ms(w, 50);
+        assert_acquired(w, fetch(a), committed ? "2-2x1" : "");
+        world_free(w);
+    }
+}
+
 /* ---- without a session ---- */
 
 static uint64_t connect_gateway(struct world *w)
@@ -513,7 +536,7 @@ static void test_the_gateway_needs_no_session(void **state)
 {
     (void)state;
     uint64_t c;
-    struct world *w = open_world(false, &c);
+    struct world *w = open_share_world(false, &c);
     struct member *a = member_new(w, "a");
     const struct slice holder = a->req.member_id;
     produce(w, c, 4);
@@ -592,6 +615,7 @@ int main(void)
         cmocka_unit_test(test_offsets_are_described_altered_and_deleted),
         cmocka_unit_test(test_a_topic_is_deleted_and_created_again),
         cmocka_unit_test(test_settings_reach_the_queue),
+        cmocka_unit_test(test_the_isolation_level_decides_about_open_and_aborted_records),
         cmocka_unit_test(test_the_gateway_needs_no_session),
         cmocka_unit_test(test_permissions),
     };
