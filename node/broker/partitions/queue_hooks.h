@@ -7,6 +7,7 @@
 struct queue_hooks {
     void (*moved)(struct broker *b, struct partition *p); /* the high watermark or the log start */
     void (*resign)(struct broker *b, struct partition *p, int16_t error); /* clears p->queues */
+    void (*deleted)(struct broker *b, struct partition *p); /* its topic is soft-deleted */
 };
 
 #endif

@@ -141,8 +141,10 @@ static void topic_rename(struct broker *b, struct topic_row *t, const struct vie
         map_remove(&b->partitions.topics_by_name, old);
     t->name = slice_of(mem_strndup((const char *)v->name.p, v->name.n), v->name.n);
     mem_free((void *)old.p);
-    if (v->kept_until_ms)
+    if (v->kept_until_ms) {
+        waiters_topic_kept(b, t);
         return;
+    }
     map_put(&b->partitions.topics_by_name, t->name, t);
     waiters_topic_back(b, t->name);
 }

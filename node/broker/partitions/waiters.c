@@ -96,6 +96,13 @@ void waiters_dismiss(struct broker *b, struct partition *p, int16_t error)
         b->partitions.queue_hooks->resign(b, p, error);
 }
 
+void waiters_topic_kept(struct broker *b, const struct topic_row *t)
+{
+    for (int32_t i = 0; i < t->partitions_n; i++)
+        if (t->partition[i] && t->partition[i]->queues)
+            b->partitions.queue_hooks->deleted(b, t->partition[i]);
+}
+
 void waiters_topic_gone(struct broker *b, struct slice topic)
 {
     b->partitions.hooks->topic_gone(b, topic);

@@ -15,5 +15,6 @@ void waiters_dismiss(struct broker *b, struct partition *p, int16_t error);
 void waiters_topic_gone(struct broker *b, struct slice topic);
 /* Call when a soft-deleted topic is restored. */
 void waiters_topic_back(struct broker *b, struct slice topic);
+void waiters_topic_kept(struct broker *b, const struct topic_row *t); /* it is soft-deleted */
 
 #endif

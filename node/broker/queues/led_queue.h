@@ -155,6 +155,8 @@ void queue_reader_init(struct queue_reader *r, struct led_queue *q, int64_t limi
 enum queue_read queue_reader_seek(struct broker *b, struct queue_reader *r, int64_t offset);
 /* Decodes the current batch. NULL: it cannot be read. */
 const struct queue_decoded *queue_reader_decode(struct broker *b, struct queue_reader *r);
+/* After that has failed: is the batch as it was written, so that no retry or repair can help? */
+bool queue_decoded_is_malformed(const struct queue_decoded *d);
 size_t queue_decoded_place(const struct queue_decoded *d, int64_t offset); /* first not below */
 void queue_decoded_free(struct queue_decoded *d);
 

@@ -77,11 +77,14 @@ static const char *cause_text(enum queue_cause cause)
                                  : "the consumer released the record on its last attempt";
 }
 
+/* Without a record, the letter has only the headers that say where the record is. */
 static void letter_add(struct led_queue *q, const struct queue_letter *letter,
                        const struct queue_decoded *d, const struct wire_record *record)
 {
     struct queue_reason reason = reason_of(&q->post, letter->offset);
     struct slice why = slice_str(reason.text ? reason.text : cause_text(letter->cause));
+    if (!record)
+        why = SLICE_LIT("the record's batch cannot be decoded, so the record was not copied");
     char partition[NUMBER_SIZE], offset[NUMBER_SIZE], attempts[NUMBER_SIZE];
     char origin[LADDER_ORIGIN_MAX_BYTES];
     (void)snprintf(partition, sizeof partition, "%d", q->name.partition);
@@ -103,6 +106,10 @@ static void letter_add(struct led_queue *q, const struct queue_letter *letter,
          slice_str(reason.principal ? reason.principal : "node")},
     };
     size_t n = sizeof header / sizeof *header;
+    if (!record) {
+        wire_batch_builder_add(&q->post.builder, 0, SLICE_NULL, SLICE_NULL, header, n);
+        return;
+    }
     /* With too many headers nobody could read the letter. Its own are worth more. */
     n = (size_t)record->headers_count + n <= WIRE_RECORD_HEADERS_MAX ? n : 0;
     wire_batch_builder_copy(&q->post.builder, &d->batch, record, header, n);
@@ -117,10 +124,16 @@ static enum queue_read letter_read(struct broker *b, struct queue_reader *r,
     if (found != QUEUE_READ_FOUND)
         return found;
     const struct queue_decoded *d = queue_reader_decode(b, r);
-    if (!d)
-        return QUEUE_READ_FAILED;
-    size_t at = queue_decoded_place(d, letter->offset);
     size_t most = (size_t)earlier_ms(QUEUE_LETTER_BYTES, (int64_t)store_room_max(b->store) / 4);
+    if (!d && !queue_decoded_is_malformed(&q->decoded))
+        return QUEUE_READ_FAILED;
+    if (!d && may_stop && q->post.builder.records.n >= most)
+        return QUEUE_READ_END;
+    if (!d) {
+        letter_add(q, letter, NULL, NULL);
+        return QUEUE_READ_FOUND;
+    }
+    size_t at = queue_decoded_place(d, letter->offset);
     if (at == d->records_n || wire_record_offset(&d->batch, &d->record[at]) != letter->offset)
         (void)queue_pass(q->core, letter->offset, letter->offset);
     else if (may_stop && q->post.builder.records.n + d->record[at].bytes.n > most)

@@ -72,7 +72,17 @@ static void hook_resign(struct broker *b, struct partition *p, int16_t error)
     }
 }
 
-const struct queue_hooks queue_hooks = {.moved = hook_moved, .resign = hook_resign};
+/* Their stored state remains, in case the topic is undeleted. */
+static void hook_deleted(struct broker *b, struct partition *p)
+{
+    for (struct led_queue *q = p->queues; q; q = q->sibling) {
+        q->error = WIRE_E_UNKNOWN_TOPIC_ID;
+        led_queue_mark(b, q);
+    }
+}
+
+const struct queue_hooks queue_hooks = {
+    .moved = hook_moved, .resign = hook_resign, .deleted = hook_deleted};
 
 void queues_serve_ask(struct broker *b, struct peer_incoming *in)
 {

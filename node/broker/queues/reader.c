@@ -174,6 +174,13 @@ const struct queue_decoded *queue_reader_decode(struct broker *b, struct queue_r
     return d->is_valid ? d : NULL;
 }
 
+bool queue_decoded_is_malformed(const struct queue_decoded *d)
+{
+    struct wire_batch batch;
+    return d->stored.n > 0 && wire_batch_parse(bytes_slice(&d->stored), &batch, NULL) == 0 &&
+           wire_batch_check(&batch, NULL) == 0;
+}
+
 size_t queue_decoded_place(const struct queue_decoded *d, int64_t offset)
 {
     size_t low = 0, high = d->records_n;

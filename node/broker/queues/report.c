@@ -151,21 +151,52 @@ void queues_metrics(const struct broker *b, struct bytes *out)
 
 /* ---- alarms ---- */
 
+static bool names_collide(struct slice a, struct slice b)
+{
+    for (size_t i = 0; a.n == b.n && i < a.n; i++)
+        if ((a.p[i] == '.' ? '_' : a.p[i]) != (b.p[i] == '.' ? '_' : b.p[i]))
+            return false;
+    return a.n == b.n;
+}
+
+/* Why the group's dead-letter topic cannot have its name, or NULL. This is known before the first
+ * record is given up. */
+static const char *name_problem_of(const struct broker *b, const struct led_queue *q)
+{
+    char room[LADDER_NAME_SIZE];
+    struct slice name = ladder_dead_name(q->name.topic, q->name.group, room);
+    if (!name.p)
+        return "cannot write its dead letters, because the name of their topic would be too long: "
+               "use a shorter name for the group";
+    if (queue_letters_topic(b, name))
+        return NULL;
+    struct slice prefix = slice_of(name.p, q->name.topic.n + strlen(LADDER_DEAD_MARK));
+    for (size_t i = view_topic_find(b->view, prefix); i < b->view->topics_n; i++) {
+        struct slice other = view_topic_at(b->view, i)->name;
+        if (!slice_starts(other, prefix))
+            break;
+        if (names_collide(name, other) && !slice_eq(name, other))
+            return "cannot write its dead letters, because another group's name differs only in "
+                   "'.' and '_': use another name for the group";
+    }
+    return NULL;
+}
+
 /* Returns NULL if there is none. */
 static const char *problem_of(const struct broker *b, const struct led_queue *q, int rank)
 {
     uint64_t value[GAUGES];
-    char room[LADDER_NAME_SIZE];
     if (rank == 0)
         return q->lost_ms && b->now_ms - q->lost_ms < LOST_ALARM_MS
                    ? "has lost unfinished records to retention or a deletion: lengthen the "
                      "retention or shorten the retry delays"
                    : NULL;
+    const char *of_name =
+        q->policy.dead_letters || q->post.failing_ms ? name_problem_of(b, q) : NULL;
+    if (of_name)
+        return of_name;
     if (q->post.failing_ms && b->now_ms - q->post.failing_ms >= LETTERS_LATE_MS)
-        return ladder_dead_name(q->name.topic, q->name.group, room).p
-                   ? "cannot write its dead letters: check the dead-letter topic and the node's log"
-                   : "cannot write its dead letters, because the name of their topic would be too "
-                     "long: use a shorter name for the group";
+        return "cannot write its dead letters: check the dead-letter topic and the node's log";
     gauges_of(b, q, value);
     if (value[FULL])
         return "has so many unfinished records that it gets no new ones: fix the consumers that "

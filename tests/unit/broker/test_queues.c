@@ -1,5 +1,5 @@
 /* Queues on one broker: lending, locks, retries, dead letters, ordering and restarts. */
-#include "queue_client.h"
+#include "queue_jobs.h"
 #include "transactional.h"
 
 #include "broker/health.h"
@@ -7,55 +7,11 @@
 #include "broker/queues/queues.h"
 #include "queue/store.h"
 
-#define DEAD JOBS ".dead.mail"
-
-static void apply_jobs(struct shop *s, const char *fields)
-{
-    char contract[512];
-    (void)snprintf(contract, sizeof contract,
-                   ",{\"kind\":\"Topic\",\"name\":\"" JOBS "\",\"team\":\"orders\","
-                   "\"value\":{\"format\":\"bytes\"}%s}",
-                   fields);
-    shop_apply(s, contract);
-}
-
-static struct shop open_jobs(uint64_t seed, const char *fields)
-{
-    struct shop s = shop_open(&(struct world_options){.seed = seed, .groups_partitions = 2});
-    apply_jobs(&s, fields);
-    return s;
-}
-
-/* One batch with a record for each letter, which is its key, its value and its ID. */
-static void put_jobs(struct shop *s, int32_t partition, const char *letters)
-{
-    struct client_producer none = CLIENT_PRODUCER_NONE;
-    struct client_record record[32];
-    struct wire_record_header id[32];
-    char key[32][2] = {{0}};
-    size_t n = strlen(letters);
-    for (size_t i = 0; i < n; i++) {
-        key[i][0] = letters[i];
-        id[i] = (struct wire_record_header){SLICE_LIT("id"), slice_str(key[i])};
-        record[i] = (struct client_record){key[i], slice_str(key[i]), &id[i], .headers_n = 1};
-    }
-    assert_int_equal(client_produce(s->w, s->conn, JOBS, partition, &none, record, n).error, 0);
-}
-
 static void crash(struct shop *s)
 {
     world_crash(s->w);
     world_start(s->w, NULL);
     s->conn = world_connect(s->w);
-}
-
-static bool metrics_have(struct shop *s, const char *line)
-{
-    struct bytes text = {0};
-    broker_metrics(world_broker(s->w), &text);
-    bool has = strstr(bytes_cstr(&text), line) != NULL;
-    bytes_free(&text);
-    return has;
 }
 
 static void test_each_record_goes_to_one_holder_until_it_is_accepted(void **state)
@@ -163,13 +119,6 @@ static void test_a_queue_that_keeps_trying_drops_nothing(void **state)
         assert_string_not_equal(take(&a, 9), "");
     assert_string_equal(take(&a, 9), "0-0x21");
     world_free(s.w);
-}
-
-static struct slice header_of(const struct client_fetched *got, const char *name)
-{
-    struct slice value;
-    assert_true(wire_record_header_find(&got->record, name, &value));
-    return value;
 }
 
 static void test_a_released_record_waits_durably_and_ends_as_a_dead_letter(void **state)
