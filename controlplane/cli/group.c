@@ -25,7 +25,7 @@ static void print_queues(const cJSON *list)
                                            {"END", "end"},
                                            {"LAG", "lag"},
                                            {"LAG_SECONDS", "lag_seconds"},
-                                           {"UNFINISHED", "unfinished"},
+                                           {"UNFINISHED_AT_ACK", "unfinished"},
                                            {"WAITING", "waiting"}};
     output_table(list, queues, sizeof queues / sizeof queues[0]);
 }
@@ -57,7 +57,8 @@ int group_print(const cJSON *group)
     put_line(group, "Lag", "lag", " records");
     put_line(group, "Waiting for", "lag_seconds", " s");
     if (is_share) {
-        put_line(group, "Unfinished", "unfinished", " records");
+        put_line(group, "Unfinished", "unfinished",
+                 " records at the last acknowledgement; the lag includes those taken since");
         put_line(group, "Retrying", "waiting", " records");
     }
     (void)printf("\nMembers\n");

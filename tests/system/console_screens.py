@@ -331,7 +331,7 @@ def test_a_share_group():
         page.open("groups")
         expect(page.row("workers")).to_contain_text("share group")
         page.link("workers").click()
-        page.shows("Unfinished21 waiting for a retry")
+        page.shows("Unfinished at last ack21 waiting for a retry")
         page.check("share-group")
         page.button("Reset offsets").click()
         page.shows("reads 1 again")

@@ -56,7 +56,8 @@ def test_how_to() -> None:
         lines = "".join(blocks(PAGE, "sh")).replace("python3 ", '"$PYTHON" ')
         told = typed('cd "$WORK"\n' + lines, directory)
         assert sorted(line for line in told.splitlines() if " attempt " in line) == sorted(blocks(PAGE, "text")[0].splitlines()), told
-        assert_in_order(("attempt 2 ACCEPT", "resizers", "share", "FIRST_UNFINISHED", TOPIC), told)
+        assert_in_order(("attempt 2 ACCEPT", "resizers", "share", "at the last acknowledgement",
+                         "FIRST_UNFINISHED", "UNFINISHED_AT_ACK", TOPIC), told)
         check_administration(n)
 
 

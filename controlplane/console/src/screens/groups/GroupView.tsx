@@ -31,7 +31,13 @@ function Position({ offset: { topic, partition, committed } }: { offset: GroupOf
 function offsetColumns(shared: boolean): Column<GroupOffset>[] {
   const own: Column<GroupOffset>[] = shared
     ? [
-        { id: "unfinished", label: "Unfinished", numeric: true, optional: true, cell: (o) => count(o.unfinished) },
+        {
+          id: "unfinished",
+          label: "Unfinished at last ack",
+          numeric: true,
+          optional: true,
+          cell: (o) => count(o.unfinished),
+        },
         { id: "waiting", label: "Waiting for a retry", numeric: true, optional: true, cell: (o) => count(o.waiting) },
       ]
     : [{ id: "at", label: "Last commit", numeric: true, optional: true, cell: (o) => <Time value={o.committed_at} /> }];
@@ -125,7 +131,7 @@ function Details({ group, activity }: { group: Group; activity?: Activity }) {
         <Stat label="Consumed" value={rate(activity?.items[0]?.records_per_second)} note="in the last minute" />
         {shared ? (
           <Stat
-            label="Unfinished"
+            label="Unfinished at last ack"
             value={count(group.unfinished)}
             note={`${count(group.waiting)} waiting for a retry`}
           />
