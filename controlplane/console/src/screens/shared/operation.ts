@@ -1,5 +1,5 @@
 // Long work that a node does in the background.
-import { ApiError, asApiError, get, post, request } from "../../app/api";
+import { ApiError, asApiError, get, post } from "../../app/api";
 import type { Num } from "../../lib/json";
 
 const POLL_MS = 300;
@@ -32,7 +32,7 @@ export async function operate<T>(
     onProgress?.(operation);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     if (signal?.aborted) {
-      await request("DELETE", url);
+      await post(`${url}/cancel`, {});
       break;
     }
     try {
