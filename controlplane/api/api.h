@@ -84,6 +84,7 @@ struct api_operation {
     const char *id;
     const char *owner; /* who may see it; NULL: the caller may see all */
     /* Of API_OPERATION_START: */
+    const char *principal; /* whose share of the node's operations it uses */
     const char *kind;
     const char *const *word; /* the command's options and arguments */
     size_t words_n;

@@ -143,6 +143,7 @@ static void finish(struct draft *d, bool valid, const char *kind, struct slice a
             (struct api_operation){.step = API_OPERATION_START,
                                    .id = arena_strdup(a, bytes_slice(&id)),
                                    .owner = owner_of(&x->caller, a),
+                                   .principal = arena_printf(a, "%s", x->caller.principal),
                                    .kind = kind,
                                    .word = d->word,
                                    .words_n = d->words_n,

@@ -33,6 +33,11 @@ void progress_step(struct progress *p, uint64_t done, uint64_t total)
         be64_put(both + 8, total);
         if (pwrite(report_fd, both, sizeof both, 0) < 0)
             report_fd = -1;
+    } else if (report_fd >= 0 && done > 0) {
+        uint8_t count[8];
+        be64_put(count, done);
+        if (pwrite(report_fd, count, sizeof count, 16) < 0)
+            report_fd = -1;
     }
     if (silent || now - p->started_ms < 500 || now - p->drawn_ms < 100 || !isatty(STDERR_FILENO))
         return;

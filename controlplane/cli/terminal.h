@@ -8,7 +8,7 @@ void terminal_guard(void);
 void progress_silence(void);
 
 /* Makes each step overwrite the start of this file with `done` and `total`, as 64-bit big-endian
- * numbers. */
+ * numbers. A step without a total writes `done` as a third number. */
 void progress_report_to(int fd);
 
 #endif

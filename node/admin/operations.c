@@ -21,6 +21,9 @@
 
 enum {
     RUNNING_MAX = 4,
+    SHARE_MAX = 2, /* of those, for one principal */
+    STALLED_MINUTES = 10,
+    PROGRESS_BYTES = 24, /* see progress_report_to */
     KEPT_MAX = 64,
     KEPT_MS = 15 * 60 * 1000,
     POLL_MS = 1000,
@@ -32,11 +35,13 @@ enum { FILE_INPUT, FILE_OUTPUT, FILE_ERRORS, FILE_PROGRESS, FILES };
 
 struct operation {
     TAILQ_ENTRY(operation) link;
-    char *id, *owner;
+    char *id, *owner, *principal;
     const char *kind;
     pid_t pid; /* 0: it has ended, and its files are closed */
     int fd[FILES];
-    bool canceled, failed;
+    bool canceled, failed, stalled, result_omitted;
+    uint8_t progress[PROGRESS_BYTES];
+    uint64_t progress_ms; /* when that last changed, by the loop's clock */
     int64_t started_ms, ended_ms, done, total;
     struct bytes result, error;
 };
@@ -132,29 +137,52 @@ static void take_errors(struct operation *o)
 static void take_outcome(struct operation *o, int status)
 {
     struct json_doc doc = {0};
-    read_file(o->fd[FILE_OUTPUT], OUTPUT_MAX_BYTES, &o->result);
-    if (json_parse(&doc, bytes_slice(&o->result), NULL, NULL) || json_type(&doc, 0) != JSON_OBJECT)
+    read_file(o->fd[FILE_OUTPUT], OUTPUT_MAX_BYTES + 1, &o->result);
+    o->result_omitted = o->result.n > OUTPUT_MAX_BYTES;
+    if (o->result_omitted || json_parse(&doc, bytes_slice(&o->result), NULL, NULL) ||
+        json_type(&doc, 0) != JSON_OBJECT)
         bytes_free(&o->result);
     json_free(&doc);
     o->failed = status != 0;
-    if (o->failed && !o->canceled)
+    if (o->failed && !o->canceled && o->stalled)
+        bytes_printf(&o->error, "the operation was ended after %d minutes without progress",
+                     STALLED_MINUTES);
+    else if (o->failed && !o->canceled)
         take_errors(o);
+    if (!o->failed && o->result_omitted)
+        bytes_printf(&o->error,
+                     "the operation succeeded, but its result exceeds %d MiB and is omitted: "
+                     "select fewer topics, or use the writ command",
+                     OUTPUT_MAX_BYTES >> 20);
     if (o->failed && !o->canceled && !o->error.n)
         bytes_printf(&o->error, "the operation's process ended with status %d", status);
     if (!o->failed && o->total > 0)
         o->done = o->total;
 }
 
+static void take_progress(struct operation *o, uint64_t now_ms)
+{
+    uint8_t progress[PROGRESS_BYTES] = {0};
+    if (pread(o->fd[FILE_PROGRESS], progress, sizeof progress, 0) < 0 ||
+        memcmp(progress, o->progress, sizeof progress) == 0)
+        return;
+    memcpy(o->progress, progress, sizeof progress);
+    o->progress_ms = now_ms;
+    o->done = (int64_t)be64_get(progress);
+    o->total = (int64_t)be64_get(progress + 8);
+}
+
 static void poll_child(struct operations *all, struct operation *o)
 {
-    uint8_t progress[16];
+    uint64_t now_ms = uv_now(all->timer.loop);
     int status = -1;
     if (!o->pid)
         return;
     bool ended = waitpid(o->pid, &status, WNOHANG) != 0;
-    if (pread(o->fd[FILE_PROGRESS], progress, sizeof progress, 0) == sizeof progress) {
-        o->done = (int64_t)be64_get(progress);
-        o->total = (int64_t)be64_get(progress + 8);
+    take_progress(o, now_ms);
+    if (!ended && now_ms - o->progress_ms >= STALLED_MINUTES * UINT64_C(60000)) {
+        o->stalled = true;
+        (void)kill(o->pid, SIGKILL);
     }
     if (!ended)
         return;
@@ -176,6 +204,7 @@ static void free_operation(struct operation *o)
     bytes_free(&o->error);
     mem_free(o->id);
     mem_free(o->owner);
+    mem_free(o->principal);
     mem_free(o);
 }
 
@@ -200,9 +229,23 @@ static void on_timer(uv_timer_t *timer)
     review(timer->data);
 }
 
+static int running_for(const struct operations *all, const char *principal)
+{
+    int n = 0;
+    for (const struct operation *o = TAILQ_FIRST(&all->all); o; o = TAILQ_NEXT(o, link))
+        n += o->pid && strcmp(o->principal, principal) == 0;
+    return n;
+}
+
 static struct operation *start(struct admin *a, const struct api_operation *work, struct err *err)
 {
     struct operations *all = a->operations;
+    if (running_for(all, work->principal) >= SHARE_MAX) {
+        err_set(err, ERR_UNAVAILABLE,
+                "this node is running %d of your operations: wait for one to end, or cancel it",
+                SHARE_MAX);
+        return NULL;
+    }
     if (all->running == RUNNING_MAX) {
         err_set(err, ERR_UNAVAILABLE, "this node is running %d operations: try again later",
                 RUNNING_MAX);
@@ -219,6 +262,8 @@ static struct operation *start(struct admin *a, const struct api_operation *work
     }
     o->id = mem_strdup(work->id);
     o->owner = mem_strdup(work->owner);
+    o->principal = mem_strdup(work->principal);
+    o->progress_ms = uv_now(&a->loop);
     o->kind = work->kind;
     o->started_ms = thread_time_ms();
     TAILQ_INSERT_TAIL(&all->all, o, link);
@@ -254,6 +299,7 @@ static void describe(const struct operation *o, struct bytes *out)
     json_member_known(&w, "total", o->total > 0 ? o->total : -1);
     json_name(&w, "result");
     json_put_raw(&w, o->result.n ? bytes_slice(&o->result) : SLICE_LIT("null"));
+    json_member_bool(&w, "result_omitted", o->result_omitted);
     json_member_text(&w, "error", bytes_slice(&o->error));
     json_end_object(&w);
 }

@@ -153,13 +153,18 @@ static int judge_last(struct sample *s, struct kafka *k, uint64_t most)
 {
     const struct reader_record *rec;
     struct reader r;
+    struct progress progress;
     struct err err = {0};
     int rc = reader_open(&r, k, s->ctx.topic, &err);
     if (rc == 0)
         rc = last_find(&r, most, NULL, NULL, &err);
     bool more = rc == 0;
-    while (more && (rc = reader_next(&r, WAIT_MS, &rec, &err)) == 1)
+    progress_start(&progress, "validating records");
+    while (more && (rc = reader_next(&r, WAIT_MS, &rec, &err)) == 1) {
         judge(s, rec);
+        progress_step(&progress, s->judged, 0);
+    }
+    progress_end(&progress);
     reader_close(&r);
     return rc == 0 ? 0
                    : cli_fail(err.code == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED,
