@@ -2,6 +2,7 @@
  * some route. The routes are the table itself, over a real catalogue. */
 #include "admin/ask.h"
 #include "api/internal.h"
+#include "base/mem.h"
 #include "decide/decide.h"
 
 #include <setjmp.h>
@@ -44,7 +45,33 @@ static void change(struct catalogue *c, uint64_t index, struct request *r)
     bytes_free(&audit);
 }
 
-/* Node 1 votes, node 2 does not; there is a topic "t". */
+/* The routes of a webhook ask the node only if the webhook exists. */
+static struct request *webhook_request(void)
+{
+    static const char *const text[] = {
+        "{\"kind\":\"Team\",\"name\":\"u\"}",
+        "{\"kind\":\"Topic\",\"name\":\"u.a\",\"team\":\"u\",\"value\":{\"format\":\"bytes\"},"
+        "\"replicas\":1}",
+        "{\"kind\":\"Policy\",\"name\":\"p\",\"webhooks\":{\"networks\":[\"127.0.0.0/8\"]}}",
+        "{\"kind\":\"Webhook\",\"name\":\"t\",\"team\":\"u\",\"topic\":\"u.a\","
+        "\"url\":\"http://127.0.0.1/\"}"};
+    struct request *r = request_new(REQUEST_APPLY);
+    r->apply.documents_n = sizeof text / sizeof *text;
+    r->apply.documents = mem_zalloc(r->apply.documents_n, sizeof *r->apply.documents);
+    for (size_t i = 0; i < r->apply.documents_n; i++) {
+        struct request_document *d = &r->apply.documents[i];
+        struct document_errors errors = {0};
+        struct json_doc doc = {0};
+        assert_int_equal(json_parse(&doc, slice_str(text[i]), NULL, NULL), 0);
+        d->document = document_parse(&doc, 0, &errors);
+        assert_non_null(d->document);
+        assert_int_equal(document_compile(d->document, &d->schema, &errors), 0);
+        json_free(&doc);
+    }
+    return r;
+}
+
+/* Node 1 votes, node 2 does not; there is a topic "t" and a webhook "t". */
 static struct catalogue *make_cluster(void)
 {
     struct catalogue *c;
@@ -70,6 +97,8 @@ static struct catalogue *make_cluster(void)
     r->topic.partitions = 1;
     r->topic.replicas = 1;
     change(c, 4, r);
+    catalogue_allow_level(c, NULL, 0);
+    change(c, 5, webhook_request());
     return c;
 }
 
