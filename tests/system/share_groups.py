@@ -1,6 +1,7 @@
 """Share groups with librdkafka, through confluent-kafka from PyPI. tests/clients/share has other clients and failures."""
 import json
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -55,6 +56,7 @@ def test_how_to() -> None:
                           PYTHON=sys.executable, WORK=directory)
         lines = "".join(blocks(PAGE, "sh")).replace("python3 ", '"$PYTHON" ')
         told = typed('cd "$WORK"\n' + lines, directory)
+        told = re.sub(r"%\d\|[\d.]+\|.*\n", "", told)  # librdkafka's threads may log in the middle of a line
         assert sorted(line for line in told.splitlines() if " attempt " in line) == sorted(blocks(PAGE, "text")[0].splitlines()), told
         assert_in_order(("attempt 2 ACCEPT", "resizers", "share", "at the last acknowledgement",
                          "FIRST_UNFINISHED", "UNFINISHED_AT_ACK", TOPIC), told)
