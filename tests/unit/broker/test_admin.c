@@ -322,7 +322,7 @@ static void test_configs_of_groups(void **state)
     req.resources_n = 1;
     struct wire_describe_configs_response *r = world_call(w, c, WIRE_DESCRIBE_CONFIGS, 4, &req);
     assert_int_equal(r->results[0].error_code, 0);
-    assert_int_equal(r->results[0].configs_n, 2);
+    assert_int_equal(r->results[0].configs_n, GROUP_SETTINGS + SHARE_SETTINGS);
     assert_true(slice_eq_str(r->results[0].configs[0].value, "45000"));
     world_free(w);
 }
