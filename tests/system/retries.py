@@ -66,7 +66,7 @@ class Application:
     def seen(self, key: str) -> dict[str, Any]:
         """By topic, when it came there first."""
         with open(self.path, encoding="utf-8") as f:
-            lines = [json.loads(line) for line in f if line.endswith("\n")]
+            lines = [json.loads(line) for line in f.read().split("\n")[:-1]]  # the last may be incomplete
         return {x["topic"]: x for x in reversed(lines) if x["key"] == key}
 
 
