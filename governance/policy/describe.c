@@ -219,10 +219,22 @@ static void put_required(struct json_writer *w, const struct field_table *t, str
                          bool in_path)
 {
     struct slice last = SLICE_NULL;
+    bool has_kind = in_group.n == 0 && !in_path && t != field_table_keys();
+    /* Tools that merge the alternatives of a oneOf would demand the members of a kind that was
+     * added after 0.2.0 of every document. Making them depend on `kind` allows the same documents.
+     */
+    bool depends = has_kind && t == field_table_of(DOCUMENT_WEBHOOK);
     json_name(w, "required");
     json_begin_array(w);
-    if (in_group.n == 0 && !in_path && t != field_table_keys())
+    if (has_kind)
         json_put_cstr(w, "kind");
+    if (depends) {
+        json_end_array(w);
+        json_name(w, "dependentRequired");
+        json_begin_object(w);
+        json_name(w, "kind");
+        json_begin_array(w);
+    }
     for (size_t i = 0; i < t->n; i++) {
         const struct field *f = &t->field[i];
         struct slice group = group_of(f);
@@ -237,6 +249,8 @@ static void put_required(struct json_writer *w, const struct field_table *t, str
             json_put_string(w, last = group);
     }
     json_end_array(w);
+    if (depends)
+        json_end_object(w);
 }
 
 static bool needs(const struct field_table *t, struct slice group)
