@@ -11,13 +11,11 @@
 #include "events/receipt.h"
 #include "gateway/client.h"
 #include "queue/types.h"
+#include "wire/queue_take.h"
 
 /* ---- Taking (queue_take.c) ---- */
 
 struct take;
-
-/* The special values of `start`; any other is a time in milliseconds since 1970. */
-enum { TAKE_FROM_LATEST = -1, TAKE_FROM_EARLIEST = -2, TAKE_FROM_SETTING = -3 };
 
 /* Everything is copied. Aborted records are never taken. */
 struct take_request {

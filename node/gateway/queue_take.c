@@ -238,9 +238,9 @@ static void on_response(void *arg, const struct call_result *result)
         note_why(t, result->why);
         t->troubled = true;
     }
-    bool may_pass = result->status == CALL_OK || result->status == CALL_UNAVAILABLE ||
-                    result->status == CALL_BUSY;
-    if (error != 0 || !may_pass)
+    bool may_go_on = result->status == CALL_OK || result->status == CALL_UNAVAILABLE ||
+                     result->status == CALL_BUSY;
+    if (error != 0 || !may_go_on)
         fail(t, result->status, error);
     else
         ask_next(t);
@@ -286,6 +286,7 @@ static void begin_round_at(struct waiter *w, int32_t node)
         return;
     mem_free(t->node);
     t->node = queue_leaders(topic, &t->nodes_n);
+    /* Halved, so that adding asked_n cannot wrap around. */
     t->first = (size_t)hash_bytes(holder_text(&t->result.holder), 0) / 2;
     for (size_t i = 0; i < t->nodes_n; i++)
         if (t->node[i] == node)

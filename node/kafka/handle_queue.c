@@ -3,8 +3,7 @@
  * under it. Records stay locked when a connection ends. */
 #include "broker/sessions/quotas.h"
 #include "kafka/share.h"
-
-enum { START_LATEST = -1, START_EARLIEST = -2, START_BY_GROUP = -3 };
+#include "wire/queue_take.h"
 
 /* Checks the group, the holder and the topic. */
 static int16_t queue_refused(const struct broker *b, struct request_row *row, struct slice group,
@@ -54,9 +53,9 @@ static void take_settings(const struct wire_queue_take_request *req, struct queu
 {
     if (req->lock_ms > 0)
         s->lock_ms = req->lock_ms;
-    if (req->start == START_LATEST)
+    if (req->start == TAKE_FROM_LATEST)
         s->start = QUEUE_START_LATEST;
-    if (req->start == START_EARLIEST)
+    if (req->start == TAKE_FROM_EARLIEST)
         s->start = QUEUE_START_EARLIEST;
     if (req->start >= 0) {
         s->start = QUEUE_START_TIME;
@@ -72,7 +71,7 @@ static void take_begin(struct broker *b, struct request_row *row)
     const struct wire_queue_take_request *req = row->request;
     const char *why = NULL;
     int16_t error = queue_refused(b, row, req->group_id, req->holder_id, req->topic_id, &why);
-    if (!error && (req->max_records < 0 || req->lock_ms < 0 || req->start < START_BY_GROUP ||
+    if (!error && (req->max_records < 0 || req->lock_ms < 0 || req->start < TAKE_FROM_SETTING ||
                    req->partitions_n > BROKER_SHARE_SESSION_PARTITIONS_MAX)) {
         error = WIRE_E_INVALID_REQUEST;
         why = "max_records, lock_ms, start or the number of partitions is out of range";

@@ -5,7 +5,7 @@ static bool is_write(int16_t api_key)
     return api_key == FAIR_PRODUCE || api_key == FAIR_APPEND;
 }
 
-static bool is_read(int16_t api_key)
+static bool is_of_consumer(int16_t api_key)
 {
     return api_key == FAIR_FETCH || api_key == FAIR_SHARE_FETCH ||
            api_key == FAIR_SHARE_ACKNOWLEDGE || api_key == FAIR_QUEUE_TAKE ||
@@ -15,7 +15,7 @@ static bool is_read(int16_t api_key)
 bool fair_is_feared(size_t size_bytes, int16_t api_key)
 {
     return !is_write(api_key) &&
-           size_bytes > (is_read(api_key) ? FAIR_FEARED_FETCH_BYTES : FAIR_FEARED_BYTES);
+           size_bytes > (is_of_consumer(api_key) ? FAIR_FEARED_FETCH_BYTES : FAIR_FEARED_BYTES);
 }
 
 bool fair_is_too_much(size_t size_bytes, int16_t api_key)
@@ -48,7 +48,7 @@ bool fair_charge(struct fair *f, uint64_t took_ns, size_t size_bytes, int16_t ap
 
 bool fair_is_data(int16_t api_key)
 {
-    return is_write(api_key) || is_read(api_key);
+    return is_write(api_key) || is_of_consumer(api_key);
 }
 
 void fair_note_data(struct fair *f, uint64_t began_ns, uint64_t ended_ns)

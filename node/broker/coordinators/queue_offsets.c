@@ -52,12 +52,6 @@ void queue_offsets_each(const struct coordinator *c, struct slice group, queue_f
         visit(arg, &fact);
 }
 
-bool queue_offsets_exist(const struct coordinator *c, struct slice group)
-{
-    struct queue_fact fact;
-    return fact_at(c, first_of(c, group, SLICE_NULL), group, SLICE_NULL, &fact);
-}
-
 void queue_offsets_forget(struct broker *b, struct coordinator *c, struct slice group)
 {
     struct bytes payload = {0};

@@ -11,7 +11,6 @@ typedef void queue_fact_visit(void *arg, const struct queue_fact *fact);
  * The coordinator must be serving. A fact's texts are valid until the queues next change. */
 void queue_offsets_each(const struct coordinator *c, struct slice group, queue_fact_visit *visit,
                         void *arg);
-bool queue_offsets_exist(const struct coordinator *c, struct slice group);
 
 /* Deletes all queues of the group and tells their leaders, without waiting for either. */
 void queue_offsets_forget(struct broker *b, struct coordinator *c, struct slice group);

@@ -1,0 +1,8 @@
+/* The constants of QueueTake (def/share_records.def). Their values are part of the protocol. */
+#ifndef WIRE_QUEUE_TAKE_H
+#define WIRE_QUEUE_TAKE_H
+
+/* The special values of `start`; any other is a time in milliseconds since 1970. */
+enum { TAKE_FROM_LATEST = -1, TAKE_FROM_EARLIEST = -2, TAKE_FROM_SETTING = -3 };
+
+#endif
