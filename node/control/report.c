@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 
 #include <stdlib.h>
 
@@ -105,11 +106,6 @@ static bool leads(const struct control *c, const struct report_partition *p, int
            t->partition[p->partition].leader == node;
 }
 
-static int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
 static void add(struct control *c, int32_t node, const struct report_partition *p)
 {
     struct gathering *g = c->gathering;
@@ -132,11 +128,11 @@ static void fold(struct part *into, const struct report_partition *p)
     struct report_partition *q = &into->p;
     if (into->by_leader)
         return;
-    q->log_start_offset = larger(q->log_start_offset, p->log_start_offset);
-    q->high_watermark = larger(q->high_watermark, p->high_watermark);
-    q->log_end_offset = larger(q->log_end_offset, p->log_end_offset);
-    q->size_bytes = larger(q->size_bytes, p->size_bytes);
-    q->max_timestamp_ms = larger(q->max_timestamp_ms, p->max_timestamp_ms);
+    q->log_start_offset = max_i64(q->log_start_offset, p->log_start_offset);
+    q->high_watermark = max_i64(q->high_watermark, p->high_watermark);
+    q->log_end_offset = max_i64(q->log_end_offset, p->log_end_offset);
+    q->size_bytes = max_i64(q->size_bytes, p->size_bytes);
+    q->max_timestamp_ms = max_i64(q->max_timestamp_ms, p->max_timestamp_ms);
 }
 
 static size_t merge(struct gathering *g)

@@ -2,6 +2,7 @@
 #include "txn/internal.h"
 
 #include "base/codec.h"
+#include "base/minmax.h"
 
 #include <string.h>
 
@@ -28,16 +29,11 @@ void id_free(struct txn_coordinator *c, struct txn_id *t)
     mem_free(t);
 }
 
-static int64_t sooner(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* While markers are outstanding, the timeout is checked only when they are resent. */
 void id_schedule(struct txn_coordinator *c, struct txn_id *t)
 {
     int64_t own = t->ending ? t->mark_at_ms : t->open ? t->timeout_at_ms : t->expire_at_ms;
-    int64_t at = sooner(own, t->tidy_at_ms);
+    int64_t at = min_i64(own, t->tidy_at_ms);
     if (t->timer.place && t->timer.at_ms <= at)
         return; /* the earlier timer will reschedule it */
     deadlines_remove(&c->timers, &t->timer);
@@ -101,7 +97,7 @@ struct place *place_new(struct txn_id *t, const struct txn_partition *at)
 
 void id_tidy_soon(struct txn_coordinator *c, struct txn_id *t)
 {
-    t->tidy_at_ms = sooner(t->tidy_at_ms, c->now.now_ms + TXN_TIDY_MS);
+    t->tidy_at_ms = min_i64(t->tidy_at_ms, c->now.now_ms + TXN_TIDY_MS);
     id_schedule(c, t);
 }
 
@@ -163,7 +159,7 @@ void id_write(struct txn_coordinator *c, struct txn_id *t, bool needed)
 static int64_t left_ms(struct txn_time now, int64_t began_ms, int64_t span_ms, int64_t least_ms)
 {
     int64_t passed = began_ms >= 0 && now.day_ms > began_ms ? now.day_ms - began_ms : 0;
-    return span_ms - sooner(passed, span_ms - sooner(least_ms, span_ms));
+    return span_ms - min_i64(passed, span_ms - min_i64(least_ms, span_ms));
 }
 
 static void places_load(struct txn_id *t, const struct wire_txn_state_value *v)

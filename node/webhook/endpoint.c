@@ -1,5 +1,7 @@
 #include "webhook/endpoint.h"
 
+#include "base/minmax.h"
+
 enum response_kind {
     ACCEPTED,
     BAD_RECORD, /* the endpoint works, and rejects this content */
@@ -33,16 +35,6 @@ static enum response_kind kind_of(struct endpoint_response r)
     }
 }
 
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
-static int64_t most(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
 void endpoint_resume(struct endpoint *e)
 {
     *e = (struct endpoint){.epoch = e->epoch + (e->state != ENDPOINT_ACTIVE)};
@@ -54,7 +46,8 @@ static void back_off(struct endpoint *e, int64_t now_ms)
         e->paused_ms = now_ms;
     e->state = ENDPOINT_PAUSED;
     e->epoch++;
-    e->backoff_ms = least(most(2 * e->backoff_ms, ENDPOINT_PROBE_MIN_MS), ENDPOINT_PROBE_MAX_MS);
+    e->backoff_ms =
+        min_i64(max_i64(2 * e->backoff_ms, ENDPOINT_PROBE_MIN_MS), ENDPOINT_PROBE_MAX_MS);
     e->probe_ms = now_ms + e->backoff_ms;
 }
 
@@ -81,7 +74,7 @@ static struct endpoint_decision note_failure(struct endpoint *e, bool is_current
     back_off(e, now_ms);
     /* The probe's record may be the cause, so the next probes use others. */
     if (is_probe)
-        d.delay_ms = least(now_ms - e->paused_ms + e->backoff_ms, ENDPOINT_PATIENCE_MS);
+        d.delay_ms = min_i64(now_ms - e->paused_ms + e->backoff_ms, ENDPOINT_PATIENCE_MS);
     if (kind == FAILED && now_ms - e->paused_ms >= ENDPOINT_PATIENCE_MS)
         d.outcome = ATTEMPT_FAILED;
     return d;
@@ -93,7 +86,7 @@ struct endpoint_decision endpoint_note(struct endpoint *e, uint64_t epoch, uint6
     enum response_kind kind = kind_of(r);
     struct endpoint_decision d = {.outcome = ATTEMPT_POSTPONED};
     bool is_current = epoch == e->epoch && e->state != ENDPOINT_GONE;
-    int64_t wait_ms = least(r.retry_after_ms, ENDPOINT_RETRY_AFTER_MAX_MS);
+    int64_t wait_ms = min_i64(r.retry_after_ms, ENDPOINT_RETRY_AFTER_MAX_MS);
     switch (kind) {
     case ACCEPTED:
     case BAD_RECORD:
@@ -114,13 +107,13 @@ struct endpoint_decision endpoint_note(struct endpoint *e, uint64_t epoch, uint6
             e->epoch += wait_ms > 0; /* a probe in flight must not end this pause */
         }
         /* The pause holds the record back. Its own delay would outlast a resumption. */
-        wait_ms = least(wait_ms, ENDPOINT_PROBE_MAX_MS);
+        wait_ms = min_i64(wait_ms, ENDPOINT_PROBE_MAX_MS);
         break;
     case GONE:
         e->state = ENDPOINT_GONE;
         e->epoch++;
         break;
     }
-    d.delay_ms = kind == ACCEPTED ? 0 : most(d.delay_ms, wait_ms);
+    d.delay_ms = kind == ACCEPTED ? 0 : max_i64(d.delay_ms, wait_ms);
     return d;
 }

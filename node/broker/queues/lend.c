@@ -6,6 +6,7 @@
 #include "broker/queues/led_queue.h"
 
 #include "base/codec.h"
+#include "base/minmax.h"
 
 enum {
     CUT_FROM_BYTES = 8192, /* a smaller batch is always sent whole */
@@ -152,19 +153,14 @@ static void admit_batch(struct broker *b, struct lending *l, int64_t offset)
 
 /* ---- lending ---- */
 
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* Takes that wait together divide what there is. */
 static int64_t fair_share(const struct lending *l, const struct queue_stats *stats, int64_t wanted)
 {
-    int64_t there = stats->ready + l->reader.limit - least(stats->front, l->reader.limit);
+    int64_t there = stats->ready + l->reader.limit - min_i64(stats->front, l->reader.limit);
     int64_t takes = 0;
     for (const struct queue_take_part *p = l->queue->takes_first; p && takes < there; p = p->next)
         takes += p->take->max_records > 0;
-    return takes > 1 ? least(wanted, (there + takes - 1) / takes) : wanted;
+    return takes > 1 ? min_i64(wanted, (there + takes - 1) / takes) : wanted;
 }
 
 /* Returns false if no further batch may follow. */
@@ -223,7 +219,7 @@ void led_queue_lend(struct broker *b, struct queue_take_part *part, struct queue
     int64_t wanted = fair_share(&l, &stats, room->records);
     int64_t locks = (q->settings.held_max > 0 ? q->settings.held_max : QUEUE_HELD) - stats.held;
     room->could_lend |= take->max_records == 0 && locks > 0;
-    while (part->records_n < least(wanted, locks)) {
+    while (part->records_n < min_i64(wanted, locks)) {
         int64_t offset = queue_next(q->core);
         enum queue_read found = queue_reader_seek(b, &l.reader, offset);
         if (found == QUEUE_READ_FAILED && part->records_n == 0)
@@ -233,7 +229,7 @@ void led_queue_lend(struct broker *b, struct queue_take_part *part, struct queue
         admit_batch(b, &l, offset);
         /* As in Kafka, only a new batch is lent beyond the limit of a take. */
         bool whole = !take->strict && offset >= stats.front;
-        if (!lend_batch(b, &l, room, (whole ? locks : least(wanted, locks)) - part->records_n))
+        if (!lend_batch(b, &l, room, (whole ? locks : min_i64(wanted, locks)) - part->records_n))
             break;
     }
 }

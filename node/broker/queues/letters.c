@@ -8,6 +8,7 @@
 
 #include "base/codec.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "policy/quarantine.h"
 
 #include <inttypes.h>
@@ -124,7 +125,7 @@ static enum queue_read letter_read(struct broker *b, struct queue_reader *r,
     if (found != QUEUE_READ_FOUND)
         return found;
     const struct queue_decoded *d = queue_reader_decode(b, r);
-    size_t most = (size_t)earlier_ms(QUEUE_LETTER_BYTES, (int64_t)store_room_max(b->store) / 4);
+    size_t most = (size_t)min_i64(QUEUE_LETTER_BYTES, (int64_t)store_room_max(b->store) / 4);
     if (!d && !queue_decoded_is_malformed(&q->decoded))
         return QUEUE_READ_FAILED;
     if (!d && may_stop && q->post.builder.records.n >= most)

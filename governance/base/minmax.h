@@ -1,0 +1,17 @@
+/* The smaller and the larger of two integers. */
+#ifndef BASE_MINMAX_H
+#define BASE_MINMAX_H
+
+#include <stdint.h>
+
+static inline int64_t min_i64(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static inline int64_t max_i64(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+#endif
