@@ -213,8 +213,8 @@ void cut_log_finish(struct cut_log *c)
         if (cut_log_has(c, w->producer_id, w->number))
             commit(c, w);
     for (size_t at = 0; at < queue_store_count(c->queues); at++) {
-        struct queue_fact q;
-        if (!queue_store_fact(c->queues, at, &q))
+        struct queue_progress q;
+        if (!queue_store_progress(c->queues, at, &q))
             continue;
         struct offset *item =
             offsets_set(&c->offsets, q.group, q.topic, q.partition, q.front, SLICE_NULL);

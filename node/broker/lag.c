@@ -19,7 +19,7 @@ struct queue_visitor {
     void *arg;
 };
 
-static void visit_queue(void *arg, const struct queue_fact *q)
+static void visit_queue(void *arg, const struct queue_progress *q)
 {
     const struct queue_visitor *v = arg;
     v->offset(v->arg, &(struct group_offset_fact){.group = q->group,
@@ -41,7 +41,7 @@ void broker_group_queues(struct broker *b, struct slice group_id,
         queue_offsets_each(c, group_id, visit_queue, &(struct queue_visitor){offset, arg});
 }
 
-static void count_queue(void *arg, const struct queue_fact *q)
+static void count_queue(void *arg, const struct queue_progress *q)
 {
     (void)q;
     ((struct group_fact *)arg)->offsets_n++;

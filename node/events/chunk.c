@@ -113,10 +113,11 @@ struct chunk *chunk_new(const struct wire_fetch_response_partition *got, struct 
     return NULL;
 }
 
-/* Returns 0, 1 if the chunk is full before the end of the batch, or an error. *loan is the first
+/* Returns 0, 1 if the chunk is full before the end of the batch, or an error. *range is the first
  * one that may have further records. */
-static int add_lent(struct builder *b, const struct wire_batch *batch,
-                    const struct wire_share_acquired **loan, const struct wire_share_acquired *end)
+static int add_acquired(struct builder *b, const struct wire_batch *batch,
+                        const struct wire_share_acquired **range,
+                        const struct wire_share_acquired *end)
 {
     struct wire_record_iter it;
     struct wire_record r;
@@ -124,27 +125,27 @@ static int add_lent(struct builder *b, const struct wire_batch *batch,
     int rc = open_batch(b->scratch, batch, &it);
     if (rc != 0)
         return rc;
-    while (*loan < end && (rc = wire_record_next(&it, &r, &err)) == 1) {
+    while (*range < end && (rc = wire_record_next(&it, &r, &err)) == 1) {
         int64_t offset = wire_record_offset(batch, &r);
-        while (*loan < end && (*loan)->last_offset < offset)
-            ++*loan;
-        if (*loan == end || offset < (*loan)->first_offset || offset < b->chunk->next.offset)
+        while (*range < end && (*range)->last_offset < offset)
+            ++*range;
+        if (*range == end || offset < (*range)->first_offset || offset < b->chunk->next.offset)
             continue;
         if (is_full(b))
             return 1;
         add_record(b, batch, r);
-        b->chunk->record[b->chunk->n - 1].deliveries = (*loan)->delivery_count;
+        b->chunk->record[b->chunk->n - 1].deliveries = (*range)->delivery_count;
     }
     return rc < 0 ? rc : 0;
 }
 
-struct chunk *chunk_of_loans(const struct wire_share_fetch_response_partition *got,
-                             size_t max_bytes, struct chunk_scratch *scratch)
+struct chunk *chunk_of_acquired(const struct wire_share_fetch_response_partition *got,
+                                size_t max_bytes, struct chunk_scratch *scratch)
 {
     struct chunk *c = MEM_NEW(struct chunk);
     struct builder b = {.chunk = c, .max_bytes = max_bytes, .scratch = scratch};
-    const struct wire_share_acquired *loan = got->acquired_records;
-    const struct wire_share_acquired *end = loan + got->acquired_records_n;
+    const struct wire_share_acquired *range = got->acquired_records;
+    const struct wire_share_acquired *end = range + got->acquired_records_n;
     struct slice rest = got->records;
     struct wire_batch batch;
     struct err err;
@@ -156,7 +157,7 @@ struct chunk *chunk_of_loans(const struct wire_share_fetch_response_partition *g
         rest = slice_of(rest.p + batch.bytes.n, rest.n - batch.bytes.n);
         last = wire_batch_last_offset(&batch);
         bool is_void = batch.attributes & WIRE_BATCH_CONTROL || batch.records_count == 0;
-        int rc = is_void ? 0 : add_lent(&b, &batch, &loan, end);
+        int rc = is_void ? 0 : add_acquired(&b, &batch, &range, end);
         c->unreadable |= rc < 0;
         c->is_last = rc != 1;
     }

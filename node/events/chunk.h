@@ -48,11 +48,11 @@ void chunk_scratch_free(struct chunk_scratch *s);
  * does not get beyond `from`. */
 struct chunk *chunk_new(const struct wire_fetch_response_partition *got, struct position from,
                         size_t max_bytes, struct chunk_scratch *scratch);
-/* Takes the records that a queue has lent until they have max_bytes. Unless `is_last` is set, those
- * from `next` on are left out. `unreadable` is set if a batch cannot be decoded, or if the batches
- * end before the loans, of which there must be at least one. */
-struct chunk *chunk_of_loans(const struct wire_share_fetch_response_partition *got,
-                             size_t max_bytes, struct chunk_scratch *scratch);
+/* Takes the records that a queue has delivered until they have max_bytes. Unless `is_last` is set,
+ * those from `next` on are left out. `unreadable` is set if a batch cannot be decoded, or if the
+ * batches end before the acquired ranges, of which there must be at least one. */
+struct chunk *chunk_of_acquired(const struct wire_share_fetch_response_partition *got,
+                                size_t max_bytes, struct chunk_scratch *scratch);
 void chunk_free(struct chunk *c);
 size_t chunk_bytes(const struct chunk *c);
 

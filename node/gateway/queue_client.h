@@ -1,6 +1,6 @@
 /* The gateway's client for queues, which the HTTP routes and webhooks share. It takes records of a
  * topic from all its leaders and acknowledges them, without a session: a record belongs to the
- * holder named in the result until its lock lapses.
+ * holder named in the result until its lock expires.
  *
  * A callback runs exactly once unless its request is cancelled, and never before the function that
  * starts the request has returned. */

@@ -224,7 +224,7 @@ static void respond_outcome(struct queue_request *r, const struct acknowledge_re
     else if (expired)
         exchange_begin_problem(&w, status, "receipt.expired",
                                SLICE_LIT("the records in `expired` are no longer held: their "
-                                         "outcome was reported already, their lock has lapsed, or "
+                                         "outcome was reported already, their lock has expired, or "
                                          "their partition has a new leader"));
     else
         json_begin_object(&w);

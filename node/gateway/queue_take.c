@@ -143,9 +143,9 @@ static void end_round(struct take *t)
     }
 }
 
-/* Settles the offsets that were lent but are not in the chunk. Those that did not fit are returned.
- * Those without a record are accepted, or they would come again until they are given up. If the
- * chunk is unreadable, they lapse instead, and end as dead letters. */
+/* Settles the offsets that were acquired but are not in the chunk. Those that did not fit are
+ * returned. Those without a record are accepted, or they would come again until they are given up.
+ * If the chunk is unreadable, they expire instead, and end as dead letters. */
 static void settle_rest(struct take *t, const struct wire_share_fetch_response_partition *p,
                         const struct chunk *c)
 {
@@ -178,7 +178,7 @@ static void keep_records(struct take *t, const struct wire_share_fetch_response_
 {
     struct take_result *r = &t->result;
     struct chunk *c =
-        chunk_of_loans(p, (size_t)t->request.max_bytes, gateway_service(t->gateway, &scratch));
+        chunk_of_acquired(p, (size_t)t->request.max_bytes, gateway_service(t->gateway, &scratch));
     settle_rest(t, p, c);
     if (c->n == 0) {
         chunk_free(c);

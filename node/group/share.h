@@ -1,5 +1,5 @@
 /* Membership of share groups (KIP-932). The members of such a group read the same partitions, and
- * the partitions' leaders lend the records, so the coordinator only has to spread the members. A
+ * the partitions' leaders deliver the records, so the coordinator only has to spread the members. A
  * share group has no committed offsets, and its name cannot be used by a consumer group. */
 #ifndef GROUP_SHARE_H
 #define GROUP_SHARE_H

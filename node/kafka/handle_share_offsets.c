@@ -150,9 +150,9 @@ static void describe_respond(struct broker *b, struct request_row *row)
     row_answer(b, row, &resp);
 }
 
-static void count_fact(void *arg, const struct queue_fact *fact)
+static void count_progress(void *arg, const struct queue_progress *progress)
 {
-    (void)fact;
+    (void)progress;
     ++*(size_t *)arg;
 }
 
@@ -162,12 +162,12 @@ struct listing {
 };
 
 /* Leaves out the topics that the client may not describe. */
-static void add_fact(void *arg, const struct queue_fact *fact)
+static void add_progress(void *arg, const struct queue_progress *progress)
 {
     const struct listing *l = arg;
     struct request_row *row = l->request->owner;
-    add_item(l->b, l->request, ACCESS_DESCRIBE, arena_copy(&row->arena, fact->topic),
-             fact->partition);
+    add_item(l->b, l->request, ACCESS_DESCRIBE, arena_copy(&row->arena, progress->topic),
+             progress->partition);
     l->request->items_n -= l->request->item[l->request->items_n - 1].error != 0;
 }
 
@@ -180,12 +180,12 @@ static void describe_one(struct broker *b, struct request_row *row,
     if (!c)
         return;
     if (in->topics_n < 0)
-        queue_offsets_each(c, in->group_id, count_fact, &n);
+        queue_offsets_each(c, in->group_id, count_progress, &n);
     for (int32_t i = 0; i < in->topics_n; i++)
         n += (size_t)in->topics[i].partitions_n;
     request->item = arena_zalloc(&row->arena, n + 1, sizeof *request->item);
     if (in->topics_n < 0)
-        queue_offsets_each(c, in->group_id, add_fact, &(struct listing){b, request});
+        queue_offsets_each(c, in->group_id, add_progress, &(struct listing){b, request});
     for (int32_t i = 0; i < in->topics_n; i++)
         for (int32_t k = 0; k < in->topics[i].partitions_n; k++)
             add_item(b, request, ACCESS_DESCRIBE, in->topics[i].topic_name,

@@ -54,8 +54,8 @@ void reader_flows_committed(struct broker *b, const struct request_row *row, str
     }
 }
 
-void reader_flows_lent(struct broker *b, const struct request_row *row, struct slice group,
-                       const struct topic_row *t, struct flow_counts counts)
+void reader_flows_acquired(struct broker *b, const struct request_row *row, struct slice group,
+                           const struct topic_row *t, struct flow_counts counts)
 {
     struct flow_id id = {.kind = FLOW_CONSUMER,
                          .principal = conn_principal(row->conn),

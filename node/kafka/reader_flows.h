@@ -8,8 +8,8 @@ void reader_flows_fetched(struct broker *b, const struct request_row *row);
 /* `item` has the outcome of each partition of a commit that has succeeded as a whole. */
 void reader_flows_committed(struct broker *b, const struct request_row *row, struct slice group,
                             const struct group_commit_item *item, size_t n);
-/* Records of the topic were lent to a member of this share group. */
-void reader_flows_lent(struct broker *b, const struct request_row *row, struct slice group,
-                       const struct topic_row *t, struct flow_counts counts);
+/* Records of the topic were acquired by a member of this share group. */
+void reader_flows_acquired(struct broker *b, const struct request_row *row, struct slice group,
+                           const struct topic_row *t, struct flow_counts counts);
 
 #endif

@@ -165,14 +165,14 @@ static void give_back(struct broker *b, struct share_work *work, struct share_pa
 {
     const struct queue_take_part *taken = part->taken;
     struct queue_ack ack = {
-        .group = work->group, .items_n = (uint32_t)taken->loans_n, .done = ignore_result};
+        .group = work->group, .items_n = (uint32_t)taken->acquired_n, .done = ignore_result};
     ack.item = arena_zalloc(&work->row->arena, ack.items_n + 1, sizeof *ack.item);
     for (uint32_t i = 0; i < ack.items_n; i++)
         ack.item[i] = (struct queue_ack_item){.topic = taken->topic,
                                               .partition = taken->partition,
                                               .holder = work->holder,
-                                              .first = taken->loan[i].first,
-                                              .last = taken->loan[i].last,
+                                              .first = taken->acquired[i].first,
+                                              .last = taken->acquired[i].last,
                                               .verdict = QUEUE_RETURN};
     queue_acknowledge(b, &ack);
     queue_ack_cancel(b, &ack);
@@ -203,7 +203,7 @@ void share_taken(struct broker *b, struct share_work *work, bool is_unwanted)
         if (!part->taken)
             continue;
         part->error = part->taken->error;
-        if (part->taken->loans_n == 0)
+        if (part->taken->acquired_n == 0)
             continue;
         struct topic_row *t = topic_by_id_live(b, part->place.topic.bytes);
         part->error = refused_now(b, work, t);
@@ -213,9 +213,9 @@ void share_taken(struct broker *b, struct share_work *work, bool is_unwanted)
         }
         size_bytes += part->taken->size_bytes;
         t->counters.fetched_bytes += part->taken->size_bytes;
-        reader_flows_lent(b, work->row, work->group, t,
-                          (struct flow_counts){.records = (uint64_t)part->taken->records_n,
-                                               .bytes = part->taken->size_bytes});
+        reader_flows_acquired(b, work->row, work->group, t,
+                              (struct flow_counts){.records = (uint64_t)part->taken->records_n,
+                                                   .bytes = part->taken->size_bytes});
     }
     if (size_bytes)
         quotas_charge(b, work->row->conn, QUOTA_FETCH, size_bytes);

@@ -28,7 +28,7 @@ static inline bool share_same_topic(const struct share_part *a, const struct sha
 
 static inline bool share_has_records(const struct share_part *part)
 {
-    return part->taken && part->taken->loans_n > 0;
+    return part->taken && part->taken->acquired_n > 0;
 }
 
 struct share_work {

@@ -55,12 +55,12 @@ struct wire_share_fetch_response_partition share_fetched(struct request_row *row
     if (!share_has_records(part))
         return out;
     out.records = slice_of(taken, (size_t)taken->size_bytes); /* share_send recovers the pieces */
-    out.acquired_records_n = taken->loans_n;
+    out.acquired_records_n = taken->acquired_n;
     out.acquired_records =
-        arena_alloc(&row->arena, (size_t)taken->loans_n * sizeof *out.acquired_records);
-    for (int32_t i = 0; i < taken->loans_n; i++)
+        arena_alloc(&row->arena, (size_t)taken->acquired_n * sizeof *out.acquired_records);
+    for (int32_t i = 0; i < taken->acquired_n; i++)
         out.acquired_records[i] = (struct wire_share_acquired){
-            taken->loan[i].first, taken->loan[i].last, taken->loan[i].deliveries};
+            taken->acquired[i].first, taken->acquired[i].last, taken->acquired[i].deliveries};
     return out;
 }
 

@@ -23,7 +23,7 @@ struct queue_head {
     uint64_t token;    /* of the leader that may save; 0: none may */
     uint64_t sequence; /* of its last save */
     uint64_t redrive;  /* identifies the last batch of dead letters that came back */
-    int64_t start, front, unfinished, waiting; /* as in struct queue_fact */
+    int64_t start, front, unfinished, waiting; /* as in struct queue_progress */
     int32_t leader_epoch;
     int32_t partitions_n; /* of the topic, when the group's first queue on it was created */
     bool ordered;
@@ -42,7 +42,7 @@ struct queue_stored_span {
     uint16_t deliveries;
     uint8_t cause;  /* enum queue_cause */
     bool given_up;  /* on the way to the dead letters */
-    int64_t number; /* when it is due, since 1970; if given up, its ticket; 0: none */
+    int64_t number; /* when it is due, since 1970, or the sequence of its dead letter; 0: none */
     uint64_t key;   /* 0: not ordered */
 };
 

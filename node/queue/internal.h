@@ -10,10 +10,10 @@
 
 enum span_state {
     SPAN_READY,
-    SPAN_HELD,     /* `number`: when its lock lapses */
+    SPAN_HELD,     /* `number`: when its lock expires */
     SPAN_WAITING,  /* `number`: when it is due */
     SPAN_BEHIND,   /* an earlier record has its key; `number`: when it is due, or 0 */
-    SPAN_GIVEN_UP, /* `number`: its ticket, or 0 */
+    SPAN_GIVEN_UP, /* `number`: the sequence number of its dead letters, or 0 */
     SPAN_STATES,
     SPAN_FINISHED = SPAN_STATES, /* removed when its page is next settled */
 };
@@ -39,7 +39,7 @@ struct queue_page {
     bool stored; /* the store has a version of it */
 };
 
-/* A key whose first record is finished. The next one is lent when that change is saved. */
+/* A key whose first record is finished. The next one is acquired when that change is saved. */
 struct queue_turn {
     uint64_t key, change;
 };
@@ -51,9 +51,9 @@ struct queue {
     size_t pages_n, pages_cap;
     int64_t count[SPAN_STATES];
     size_t spans_cap;          /* of all pages */
-    struct deadlines due;      /* pages, by their next lapse or retry */
+    struct deadlines due;      /* pages, by their next expiry or retry */
     struct deadlines ready;    /* pages with ready records, by number */
-    struct deadlines given_up; /* likewise; those with a ticket come first */
+    struct deadlines given_up; /* likewise; those with a sequence number come first */
     struct queue_page *dirty_first, *dirty_last;
     uint64_t changes, saving, saved;
     uint64_t redrive;

@@ -1,4 +1,4 @@
-/* Ordering by key. Of the unfinished records with one key, only the first can be lent. */
+/* Ordering by key. Of the unfinished records with one key, only the first can be acquired. */
 #include "queue/internal.h"
 
 /* The offsets that are behind the first record of a key. Some may be finished by now. */
@@ -69,8 +69,8 @@ static void line_advance(struct queue *q, uint64_t key, int64_t now_ms)
     line_free(map_remove(&q->keys, slice_of(&key, sizeof key)));
 }
 
-/* If a record were lent before its predecessor is durably finished, a new leader could lend the
- * predecessor after it. */
+/* If a record were acquired before its predecessor is durably finished, a new leader could deliver
+ * the predecessor after it. */
 void queue_keys_saved(struct queue *q, int64_t now_ms)
 {
     size_t n = 0;

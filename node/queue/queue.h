@@ -1,11 +1,11 @@
 /* The state of one group on one partition (docs/internals/queue.md). Pure core.
  *
  * No record from the *front* on has been looked at. Below it, the queue lists only the unfinished
- * records, in spans, so its work and memory depend on neither the number of records that are lent
- * together nor the distance between the oldest record and the front.
+ * records, in spans, so its work and memory depend on neither the number of records that are
+ * acquired together nor the distance between the oldest record and the front.
  *
- * The caller reads the log at queue_next, reports what it finds there (queue_admit, queue_pass),
- * and lends it. It answers an acknowledgement when queue_saved has reached the queue_changes of
+ * The caller reads the log at queue_next, reports what it finds there (queue_admit, queue_skip),
+ * and acquires it. It confirms an acknowledgement when queue_saved has reached the queue_changes of
  * that moment. All ranges include their last offset. */
 #ifndef QUEUE_QUEUE_H
 #define QUEUE_QUEUE_H
@@ -29,7 +29,7 @@ struct queue_policy {
 };
 
 /* How a record's last attempt ended. These numbers are stored. */
-enum queue_cause { QUEUE_UNTRIED, QUEUE_RELEASED, QUEUE_LAPSED, QUEUE_REJECTED };
+enum queue_cause { QUEUE_UNTRIED, QUEUE_RELEASED, QUEUE_EXPIRED, QUEUE_REJECTED };
 
 struct queue_stats {
     int64_t start, front;
@@ -40,7 +40,7 @@ struct queue_stats {
 
 /* What has happened to records. The queue only adds to them. */
 struct queue_counters {
-    uint64_t lent, accepted, released, lapsed, dead_letters, dropped;
+    uint64_t deliveries, accepted, released, expired, dead_letters, dropped;
 };
 
 /* ---- life and storage: save.c ---- */
@@ -61,32 +61,32 @@ void queue_save_begin(struct queue *q, const struct queue_name *name, struct que
                       size_t max_bytes, struct bytes *out);
 void queue_save_done(struct queue *q, int64_t now_ms);
 
-/* ---- lending: lend.c ---- */
+/* ---- acquiring and acknowledging: records.c ---- */
 
 int64_t queue_front(const struct queue *q);
-/* The lowest offset that may be lent; else the front; INT64_MAX if the queue is also full. */
+/* The lowest offset that may be acquired; else the front; INT64_MAX if the queue is also full. */
 int64_t queue_next(const struct queue *q);
 /* These records exist. They begin at the front, which moves behind them. A record with a key other
  * than 0 comes alone, and waits for the earlier records of that key. */
 void queue_admit(struct queue *q, int64_t first, int64_t last, uint64_t key);
-/* These offsets have no record to lend, or no longer have one. The front moves behind them if it
+/* These offsets have no record to deliver, or no longer have one. The front moves behind them if it
  * is among them. Returns the number of unfinished records that are forgotten. Held ones stay. */
-int64_t queue_pass(struct queue *q, int64_t first, int64_t last);
+int64_t queue_skip(struct queue *q, int64_t first, int64_t last);
 uint64_t queue_key(struct slice key); /* never 0, unless the key is null */
 
 struct queue_request {
     uint64_t holder;
-    int64_t until_ms; /* of the locks */
-    int64_t room;     /* records that may still be lent; 0 if no more should follow */
-    int64_t lent;
-    void (*loan)(void *arg, struct queue_loan loan);
+    int64_t until_ms;  /* of the locks */
+    int64_t remaining; /* records that may still be acquired; 0 if no more should follow */
+    int64_t records_n;
+    void (*acquired)(void *arg, struct queue_acquired range);
     void *arg;
 };
-/* Lends what is ready in the range, and updates `room` and `lent`. */
-void queue_lend(struct queue *q, const struct queue_policy *policy, struct queue_request *request,
-                int64_t first, int64_t last);
+/* Acquires what is ready in the range, and updates `remaining` and `records_n`. */
+void queue_acquire(struct queue *q, const struct queue_policy *policy,
+                   struct queue_request *request, int64_t first, int64_t last);
 
-struct queue_answer {
+struct queue_acknowledgement {
     uint64_t holder;
     int64_t first, last;
     enum queue_verdict verdict;
@@ -94,30 +94,31 @@ struct queue_answer {
 };
 bool queue_holds(const struct queue *q, uint64_t holder, int64_t first, int64_t last);
 /* Applies to those of the records that the holder holds. Returns how many are given up. */
-int64_t queue_answer(struct queue *q, const struct queue_policy *policy,
-                     const struct queue_answer *answer, int64_t now_ms);
+int64_t queue_apply_ack(struct queue *q, const struct queue_policy *policy,
+                        const struct queue_acknowledgement *ack, int64_t now_ms);
 
 void queue_tick(struct queue *q, const struct queue_policy *policy, int64_t now_ms);
 int64_t queue_deadline_ms(const struct queue *q); /* INT64_MAX: none */
 
-/* ---- dead letters: lend.c ---- */
+/* ---- dead letters: records.c ---- */
 
 struct queue_letter {
     int64_t offset;
     int16_t deliveries;
     enum queue_cause cause;
 };
-/* Records that are given up, all of one page, so that their ticket is stored atomically. */
+/* Records that are given up, all of one page, so that their sequence number is stored atomically.
+ */
 struct queue_letters {
-    int32_t ticket; /* not 0: exactly these may already have been sent with this ticket */
+    int32_t sequence; /* not 0: exactly these may already have been sent with this number */
     size_t n;
     struct queue_letter letter[QUEUE_PAGE_OFFSETS];
 };
 bool queue_letters(const struct queue *q, struct queue_letters *out);
-/* Gives the letters of a range a ticket, which must be saved before they are sent. */
-void queue_ticket(struct queue *q, int64_t first, int64_t last, int32_t ticket);
-/* The letters of the range that have a ticket are stored, and thus finished. */
-void queue_posted(struct queue *q, int64_t first, int64_t last);
+/* Gives the letters of a range a sequence number, which must be saved before they are sent. */
+void queue_letters_set_sequence(struct queue *q, int64_t first, int64_t last, int32_t sequence);
+/* The letters of the range that have a sequence number are stored, and thus finished. */
+void queue_letters_stored(struct queue *q, int64_t first, int64_t last);
 /* Makes a finished record below the front unfinished again, with all its attempts. */
 void queue_revive(struct queue *q, int64_t offset, uint64_t key);
 bool queue_is_given_up(const struct queue *q, int64_t offset);

@@ -99,7 +99,7 @@ uint64_t queue_saved(const struct queue *q)
     return q->saved;
 }
 
-/* A held record is stored as it was before it was lent. */
+/* A held record is stored as it was before it was acquired. */
 static struct queue_stored_span span_stored(const struct queue_span *span, struct queue_time time)
 {
     struct queue_stored_span out = {.first = span->first,

@@ -299,18 +299,18 @@ size_t queue_store_count(const struct queue_store *s)
     return s->n;
 }
 
-bool queue_store_fact(const struct queue_store *s, size_t at, struct queue_fact *out)
+bool queue_store_progress(const struct queue_store *s, size_t at, struct queue_progress *out)
 {
     const struct stored_queue *row = s->queue[at];
-    *out = (struct queue_fact){.group = row->name.group,
-                               .topic = row->name.topic,
-                               .partition = row->name.partition,
-                               .leader_epoch = row->head.leader_epoch,
-                               .start = row->head.start,
-                               .front = row->head.front,
-                               .unfinished = row->head.unfinished,
-                               .waiting = row->head.waiting,
-                               .ordered = row->head.ordered};
+    *out = (struct queue_progress){.group = row->name.group,
+                                   .topic = row->name.topic,
+                                   .partition = row->name.partition,
+                                   .leader_epoch = row->head.leader_epoch,
+                                   .start = row->head.start,
+                                   .front = row->head.front,
+                                   .unfinished = row->head.unfinished,
+                                   .waiting = row->head.waiting,
+                                   .ordered = row->head.ordered};
     return row->has_head;
 }
 

@@ -40,7 +40,7 @@ void queue_store_delete(struct queue_store *s, const struct queue_name *name);
 size_t queue_store_count(const struct queue_store *s);
 size_t queue_store_place(const struct queue_store *s, const struct queue_name *from);
 /* Returns false if that queue has no head, which is possible only before the sweep. */
-bool queue_store_fact(const struct queue_store *s, size_t at, struct queue_fact *out);
+bool queue_store_progress(const struct queue_store *s, size_t at, struct queue_progress *out);
 void queue_store_state(const struct queue_store *s, size_t at, struct bytes *out);
 
 #endif

@@ -24,19 +24,19 @@ enum queue_verdict {
     QUEUE_VERDICTS,
 };
 
-/* Consecutive offsets that were lent together. */
-struct queue_loan {
+/* Consecutive offsets that were acquired together. */
+struct queue_acquired {
     int64_t first, last;
     int16_t deliveries; /* 1 the first time */
 };
 
 /* The stored progress of one group on one partition. */
-struct queue_fact {
+struct queue_progress {
     struct slice group, topic;
     int32_t partition;
     int32_t leader_epoch;
     int64_t start;      /* the first unfinished offset */
-    int64_t front;      /* no record from here on has been lent */
+    int64_t front;      /* no record from here on has been acquired */
     int64_t unfinished; /* records below the front; the lag is end - front + unfinished */
     int64_t waiting;    /* those of them that wait for a retry */
     bool ordered;       /* the group was created with ordering by key */

@@ -37,28 +37,29 @@ static size_t first_of(const struct coordinator *c, struct slice group, struct s
 }
 
 /* A null group or topic matches all. */
-static bool fact_at(const struct coordinator *c, size_t at, struct slice group, struct slice topic,
-                    struct queue_fact *out)
+static bool progress_at(const struct coordinator *c, size_t at, struct slice group,
+                        struct slice topic, struct queue_progress *out)
 {
-    return at < queue_store_count(c->queues) && queue_store_fact(c->queues, at, out) &&
+    return at < queue_store_count(c->queues) && queue_store_progress(c->queues, at, out) &&
            (!group.p || slice_eq(out->group, group)) && (!topic.p || slice_eq(out->topic, topic));
 }
 
-void queue_offsets_each(const struct coordinator *c, struct slice group, queue_fact_visit *visit,
-                        void *arg)
+void queue_offsets_each(const struct coordinator *c, struct slice group,
+                        queue_progress_visit *visit, void *arg)
 {
-    struct queue_fact fact;
-    for (size_t at = first_of(c, group, SLICE_NULL); fact_at(c, at, group, SLICE_NULL, &fact); at++)
-        visit(arg, &fact);
+    struct queue_progress progress;
+    for (size_t at = first_of(c, group, SLICE_NULL);
+         progress_at(c, at, group, SLICE_NULL, &progress); at++)
+        visit(arg, &progress);
 }
 
 void queue_offsets_forget(struct broker *b, struct coordinator *c, struct slice group)
 {
     struct bytes payload = {0};
-    struct queue_fact fact;
-    while (fact_at(c, first_of(c, group, SLICE_NULL), group, SLICE_NULL, &fact)) {
-        const struct view_topic *t = view_topic_by_name(b->view, fact.topic);
-        struct queue_name name = {group, fact.topic, fact.partition};
+    struct queue_progress progress;
+    while (progress_at(c, first_of(c, group, SLICE_NULL), group, SLICE_NULL, &progress)) {
+        const struct view_topic *t = view_topic_by_name(b->view, progress.topic);
+        struct queue_name name = {group, progress.topic, progress.partition};
         bytes_clear(&payload);
         bytes_add_u8(&payload, QUEUE_ASK_CLOSE);
         queue_name_put(&payload, &name);
@@ -196,11 +197,11 @@ static void delete_queues(struct coordinator *c, struct queue_offsets_work *work
                           struct slice topic, int32_t partition)
 {
     struct slice group = work->request->group;
-    struct queue_fact fact;
+    struct queue_progress progress;
     size_t at = first_of(c, group, topic);
-    while (fact_at(c, at, group, topic, &fact)) {
-        if (partition < 0 || fact.partition == partition)
-            queue_store_delete(c->queues, &ask_add(work, fact.topic, fact.partition)->name);
+    while (progress_at(c, at, group, topic, &progress)) {
+        if (partition < 0 || progress.partition == partition)
+            queue_store_delete(c->queues, &ask_add(work, progress.topic, progress.partition)->name);
         else
             at++;
     }

@@ -5,12 +5,12 @@
 #include "broker/coordinators/groups.h"
 #include "queue/types.h"
 
-typedef void queue_fact_visit(void *arg, const struct queue_fact *fact);
+typedef void queue_progress_visit(void *arg, const struct queue_progress *progress);
 
 /* Visits the queues of one group, or of all (SLICE_NULL), ordered by group, topic and partition.
- * The coordinator must be serving. A fact's texts are valid until the queues next change. */
-void queue_offsets_each(const struct coordinator *c, struct slice group, queue_fact_visit *visit,
-                        void *arg);
+ * The coordinator must be serving. The names are valid until the queues next change. */
+void queue_offsets_each(const struct coordinator *c, struct slice group,
+                        queue_progress_visit *visit, void *arg);
 
 /* Deletes all queues of the group and tells their leaders, without waiting for either. */
 void queue_offsets_forget(struct broker *b, struct coordinator *c, struct slice group);

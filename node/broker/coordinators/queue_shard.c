@@ -156,9 +156,9 @@ static struct coordinator *call_accept(struct broker *b, struct peer_incoming *i
 static void follow_siblings(const struct coordinator *c, struct queue_state *wanted)
 {
     struct queue_name name = {wanted->name.group, wanted->name.topic, 0};
-    struct queue_fact first;
+    struct queue_progress first;
     size_t at = queue_store_place(c->queues, &name);
-    if (at == queue_store_count(c->queues) || !queue_store_fact(c->queues, at, &first))
+    if (at == queue_store_count(c->queues) || !queue_store_progress(c->queues, at, &first))
         return;
     name.partition = first.partition;
     const struct queue_head *head = queue_store_head(c->queues, &name);

@@ -74,18 +74,18 @@ static int16_t item_check(const struct broker *b, const struct led_queue *q,
 
 static void item_apply(struct broker *b, struct led_queue *q, struct queue_ack_item *item)
 {
-    struct queue_answer answer = {.holder = led_queue_holder(b, item->holder),
-                                  .first = item->first,
-                                  .last = item->last,
-                                  .verdict = item->verdict,
-                                  .delay_ms = earlier_ms(item->delay_ms, QUEUE_DELAY_MAX_MS)};
-    if (queue_answer(q->core, led_queue_policy(b, q), &answer, b->now_ms) > 0 &&
+    struct queue_acknowledgement ack = {.holder = led_queue_holder(b, item->holder),
+                                        .first = item->first,
+                                        .last = item->last,
+                                        .verdict = item->verdict,
+                                        .delay_ms = earlier_ms(item->delay_ms, QUEUE_DELAY_MAX_MS)};
+    if (queue_apply_ack(q->core, led_queue_policy(b, q), &ack, b->now_ms) > 0 &&
         q->policy.dead_letters)
         queue_letters_note(q, item);
     if (item->verdict != QUEUE_RENEW)
         queue_ack_await(item, q);
     q->used_ms = b->now_ms;
-    led_queue_stir(b, q);
+    led_queue_notify(b, q);
 }
 
 /* Applies all of these items, which name one partition, or none. */
@@ -134,14 +134,14 @@ void queue_acknowledge(struct broker *b, struct queue_ack *ack)
 
 void queue_return_all(struct broker *b, struct slice group, struct slice holder, bool counts)
 {
-    /* A lock that is renewed for no time lapses in the queue's next step. */
-    struct queue_answer answer = {.holder = led_queue_holder(b, holder),
-                                  .last = QUEUE_OFFSET_MAX,
-                                  .verdict = counts ? QUEUE_RENEW : QUEUE_RETURN};
+    /* A lock that is renewed for no time expires in the queue's next step. */
+    struct queue_acknowledgement ack = {.holder = led_queue_holder(b, holder),
+                                        .last = QUEUE_OFFSET_MAX,
+                                        .verdict = counts ? QUEUE_RENEW : QUEUE_RETURN};
     for (struct led_queue *q = b->queues.first; q; q = q->next) {
         if (!q->core || !slice_eq(q->name.group, group) || queue_stats(q->core).held == 0)
             continue;
-        (void)queue_answer(q->core, led_queue_policy(b, q), &answer, b->now_ms);
-        led_queue_stir(b, q);
+        (void)queue_apply_ack(q->core, led_queue_policy(b, q), &ack, b->now_ms);
+        led_queue_notify(b, q);
     }
 }

@@ -47,7 +47,7 @@ struct queue_ack {
 void queue_acknowledge(struct broker *b, struct queue_ack *ack);
 /* The verdicts stand, but `done` is not called. The acknowledgement need not be pending. */
 void queue_ack_cancel(struct broker *b, struct queue_ack *ack);
-/* Gives back all that the holder has on this node, as if its locks had lapsed if the attempt
+/* Gives back all that the holder has on this node, as if its locks had expired if the attempt
  * `counts`. */
 void queue_return_all(struct broker *b, struct slice group, struct slice holder, bool counts);
 

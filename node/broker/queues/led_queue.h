@@ -39,11 +39,11 @@ struct queue_reason {
 };
 
 /* The batch of dead letters that is being built or sent. */
-struct queue_post {
+struct queue_letter_writer {
     struct wire_batch_builder builder;
     struct bytes batch; /* not empty: complete */
     int64_t first, last;
-    uint64_t change; /* that gave its records their ticket */
+    uint64_t change; /* that gave its records their sequence number */
     struct peer_call call;
     int64_t again_ms;
     int64_t failing_ms;          /* since when it has been failing; 0: it is not */
@@ -63,12 +63,12 @@ struct led_queue {
     bool ordered;
     uint64_t policy_version; /* of the view from which those two were computed */
     bool marked;
-    bool stirred;  /* a waiting take may find something */
+    bool notified; /* a waiting take may find something */
     int16_t error; /* not 0: it is closed before the step ends */
     struct broker_timer timer;
     int64_t used_ms;
     int64_t sent_ms, checked_ms; /* of the last call, and of the last that succeeded */
-    bool doubted;                /* it lends nothing until its token has been tested */
+    bool token_unchecked;        /* it delivers nothing until its token has been tested */
     int64_t wake_ms;             /* when takes should look again; 0: when something happens */
     int64_t trimmed;             /* the log start when it was last looked at */
     int64_t lost_ms;             /* when retention last took an unfinished record; 0: never */
@@ -85,7 +85,7 @@ struct led_queue {
     struct plog_range cold; /* that is being read */
     bool unreadable;        /* that read has failed */
     struct queue_decoded decoded;
-    struct queue_post post;
+    struct queue_letter_writer writer;
     uint8_t text[];
 };
 
@@ -98,9 +98,9 @@ static inline void led_queue_mark(struct broker *b, struct led_queue *q)
     b->queues.marked = q;
 }
 
-static inline void led_queue_stir(struct broker *b, struct led_queue *q)
+static inline void led_queue_notify(struct broker *b, struct led_queue *q)
 {
-    q->stirred = true;
+    q->notified = true;
     led_queue_mark(b, q);
 }
 
@@ -133,7 +133,7 @@ void led_queue_trim(struct broker *b, struct led_queue *q);
 enum queue_read {
     QUEUE_READ_FOUND,
     QUEUE_READ_END,   /* nothing is visible there yet */
-    QUEUE_READ_LATER, /* the queue is stirred when it is worth trying again */
+    QUEUE_READ_LATER, /* the queue is notified when it is worth trying again */
     QUEUE_READ_FAILED,
 };
 
@@ -160,16 +160,16 @@ bool queue_decoded_is_malformed(const struct queue_decoded *d);
 size_t queue_decoded_place(const struct queue_decoded *d, int64_t offset); /* first not below */
 void queue_decoded_free(struct queue_decoded *d);
 
-/* ---- lend.c ---- */
+/* ---- acquire.c ---- */
 
 /* What is left of a take's limits. */
-struct queue_room {
+struct queue_budget {
     int64_t records, bytes;
-    int64_t lent;
-    bool could_lend; /* to a take of no records */
+    int64_t records_n;
+    bool could_acquire; /* to a take of no records */
 };
 /* Fills in the part's result. */
-void led_queue_lend(struct broker *b, struct queue_take_part *part, struct queue_room *room);
+void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct queue_budget *budget);
 
 /* ---- letters.c ---- */
 

@@ -1,5 +1,5 @@
 /* Copies the records that a queue has given up to the group's dead-letter topic, one batch at a
- * time. Their ticket is saved first and becomes the batch's sequence number, so the topic
+ * time. The batch's sequence number is saved with them first, so the topic
  * recognizes the batch if this leader or the next one sends it again. */
 #include "broker/catalogue_wait.h"
 #include "broker/partitions/visible.h"
@@ -14,58 +14,58 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { TICKET_MAX = 1 << 30, CREATE_AGAIN_MS = 5000, NUMBER_SIZE = 24 };
+enum { SEQUENCE_MAX = 1 << 30, CREATE_AGAIN_MS = 5000, NUMBER_SIZE = 24 };
 
 /* ---- reasons ---- */
 
 void queue_letters_note(struct led_queue *q, const struct queue_ack_item *item)
 {
-    struct queue_post *post = &q->post;
+    struct queue_letter_writer *writer = &q->writer;
     struct slice text = item->reason, by = item->ack->principal;
-    if (post->reasons_n == QUEUE_REASONS_MAX)
+    if (writer->reasons_n == QUEUE_REASONS_MAX)
         return;
     if (text.n > QUEUE_REASON_MAX_BYTES) {
         text.n = QUEUE_REASON_MAX_BYTES;
         while (text.n > 0 && (text.p[text.n] & 0xc0) == 0x80) /* not within a character */
             text.n--;
     }
-    MEM_ROOM(post->reason, post->reasons_n, post->reasons_cap, 8);
-    post->reason[post->reasons_n++] = (struct queue_reason){
+    MEM_ROOM(writer->reason, writer->reasons_n, writer->reasons_cap, 8);
+    writer->reason[writer->reasons_n++] = (struct queue_reason){
         item->first, item->last, text.n ? mem_strndup((const char *)text.p, text.n) : NULL,
         by.n ? mem_strndup((const char *)by.p, by.n) : NULL};
 }
 
 /* Keeps only those of records that the queue, if there is one, has still given up. */
-static void reasons_drop(struct queue_post *post, const struct queue *core)
+static void reasons_drop(struct queue_letter_writer *writer, const struct queue *core)
 {
     size_t n = 0;
-    for (size_t i = 0; i < post->reasons_n; i++) {
-        struct queue_reason reason = post->reason[i];
+    for (size_t i = 0; i < writer->reasons_n; i++) {
+        struct queue_reason reason = writer->reason[i];
         if (core &&
             (queue_is_given_up(core, reason.first) || queue_is_given_up(core, reason.last))) {
-            post->reason[n++] = reason;
+            writer->reason[n++] = reason;
             continue;
         }
         mem_free(reason.text);
         mem_free(reason.principal);
     }
-    post->reasons_n = n;
+    writer->reasons_n = n;
 }
 
-static struct queue_reason reason_of(const struct queue_post *post, int64_t offset)
+static struct queue_reason reason_of(const struct queue_letter_writer *writer, int64_t offset)
 {
-    for (size_t i = post->reasons_n; i-- > 0;)
-        if (post->reason[i].first <= offset && offset <= post->reason[i].last)
-            return post->reason[i];
+    for (size_t i = writer->reasons_n; i-- > 0;)
+        if (writer->reason[i].first <= offset && offset <= writer->reason[i].last)
+            return writer->reason[i];
     return (struct queue_reason){0};
 }
 
 void queue_letters_free(struct led_queue *q)
 {
-    reasons_drop(&q->post, NULL);
-    mem_free(q->post.reason);
-    wire_batch_builder_free(&q->post.builder);
-    bytes_free(&q->post.batch);
+    reasons_drop(&q->writer, NULL);
+    mem_free(q->writer.reason);
+    wire_batch_builder_free(&q->writer.builder);
+    bytes_free(&q->writer.batch);
 }
 
 /* ---- building a batch ---- */
@@ -74,15 +74,15 @@ static const char *cause_text(enum queue_cause cause)
 {
     if (cause == QUEUE_REJECTED)
         return "the consumer rejected the record";
-    return cause == QUEUE_LAPSED ? "the lock expired on the last attempt"
-                                 : "the consumer released the record on its last attempt";
+    return cause == QUEUE_EXPIRED ? "the lock expired on the last attempt"
+                                  : "the consumer released the record on its last attempt";
 }
 
 /* Without a record, the letter has only the headers that say where the record is. */
 static void letter_add(struct led_queue *q, const struct queue_letter *letter,
                        const struct queue_decoded *d, const struct wire_record *record)
 {
-    struct queue_reason reason = reason_of(&q->post, letter->offset);
+    struct queue_reason reason = reason_of(&q->writer, letter->offset);
     struct slice why = slice_str(reason.text ? reason.text : cause_text(letter->cause));
     if (!record)
         why = SLICE_LIT("the record's batch cannot be decoded, so the record was not copied");
@@ -108,12 +108,12 @@ static void letter_add(struct led_queue *q, const struct queue_letter *letter,
     };
     size_t n = sizeof header / sizeof *header;
     if (!record) {
-        wire_batch_builder_add(&q->post.builder, 0, SLICE_NULL, SLICE_NULL, header, n);
+        wire_batch_builder_add(&q->writer.builder, 0, SLICE_NULL, SLICE_NULL, header, n);
         return;
     }
     /* With too many headers nobody could read the letter. Its own are worth more. */
     n = (size_t)record->headers_count + n <= WIRE_RECORD_HEADERS_MAX ? n : 0;
-    wire_batch_builder_copy(&q->post.builder, &d->batch, record, header, n);
+    wire_batch_builder_copy(&q->writer.builder, &d->batch, record, header, n);
 }
 
 /* A record that the log no longer has is forgotten. */
@@ -128,7 +128,7 @@ static enum queue_read letter_read(struct broker *b, struct queue_reader *r,
     size_t most = (size_t)min_i64(QUEUE_LETTER_BYTES, (int64_t)store_room_max(b->store) / 4);
     if (!d && !queue_decoded_is_malformed(&q->decoded))
         return QUEUE_READ_FAILED;
-    if (!d && may_stop && q->post.builder.records.n >= most)
+    if (!d && may_stop && q->writer.builder.records.n >= most)
         return QUEUE_READ_END;
     if (!d) {
         letter_add(q, letter, NULL, NULL);
@@ -136,74 +136,74 @@ static enum queue_read letter_read(struct broker *b, struct queue_reader *r,
     }
     size_t at = queue_decoded_place(d, letter->offset);
     if (at == d->records_n || wire_record_offset(&d->batch, &d->record[at]) != letter->offset)
-        (void)queue_pass(q->core, letter->offset, letter->offset);
-    else if (may_stop && q->post.builder.records.n + d->record[at].bytes.n > most)
+        (void)queue_skip(q->core, letter->offset, letter->offset);
+    else if (may_stop && q->writer.builder.records.n + d->record[at].bytes.n > most)
         return QUEUE_READ_END;
     else
         letter_add(q, letter, d, &d->record[at]);
     return QUEUE_READ_FOUND;
 }
 
-static void builder_clear(struct queue_post *post)
+static void builder_clear(struct queue_letter_writer *writer)
 {
-    wire_batch_builder_free(&post->builder);
-    wire_batch_builder_init(&post->builder, WIRE_CODEC_NONE);
+    wire_batch_builder_free(&writer->builder);
+    wire_batch_builder_init(&writer->builder, WIRE_CODEC_NONE);
 }
 
-static void batch_finish(struct broker *b, struct led_queue *q, int32_t ticket)
+static void batch_finish(struct broker *b, struct led_queue *q, int32_t sequence)
 {
-    struct queue_post *post = &q->post;
+    struct queue_letter_writer *writer = &q->writer;
     uint64_t id = hash_bytes(q->name.group, be64_get(q->partition->topic->id.bytes));
-    if (!ticket) {
-        ticket = (int32_t)(broker_random(b) % TICKET_MAX) + 1;
-        queue_ticket(q->core, post->first, post->last, ticket);
+    if (!sequence) {
+        sequence = (int32_t)(broker_random(b) % SEQUENCE_MAX) + 1;
+        queue_letters_set_sequence(q->core, writer->first, writer->last, sequence);
     }
-    post->change = queue_changes(q->core);
-    post->builder.producer_id =
+    writer->change = queue_changes(q->core);
+    writer->builder.producer_id =
         (int64_t)(random_mix(id + (uint64_t)q->name.partition) >> 2) | QUARANTINE_PRODUCER_ID;
-    post->builder.producer_epoch = 0;
-    post->builder.base_sequence = ticket;
-    int code = wire_batch_builder_finish(&post->builder, &post->batch, NULL);
+    writer->builder.producer_epoch = 0;
+    writer->builder.base_sequence = sequence;
+    int code = wire_batch_builder_finish(&writer->builder, &writer->batch, NULL);
     ASSERT(code == 0);
-    builder_clear(post);
+    builder_clear(writer);
 }
 
-static void post_failed(const struct broker *b, struct led_queue *q, int64_t again_in_ms)
+static void write_failed(const struct broker *b, struct led_queue *q, int64_t again_in_ms)
 {
-    q->post.again_ms = b->now_ms + again_in_ms;
-    q->post.failing_ms = q->post.failing_ms ? q->post.failing_ms : b->now_ms;
+    q->writer.again_ms = b->now_ms + again_in_ms;
+    q->writer.failing_ms = q->writer.failing_ms ? q->writer.failing_ms : b->now_ms;
 }
 
-/* A new batch ends where reading stops. One that has a ticket must be built whole again, which may
- * take several steps. */
+/* A new batch ends where reading stops. One that has a sequence number must be built whole again,
+ * which may take several steps. */
 static void batch_build(struct broker *b, struct led_queue *q)
 {
-    struct queue_post *post = &q->post;
+    struct queue_letter_writer *writer = &q->writer;
     struct queue_letters letters;
     struct queue_reader reader;
     enum queue_read found = QUEUE_READ_FOUND;
     bool has_letters = queue_letters(q->core, &letters);
-    if (!letters.ticket && post->builder.records_count > 0)
-        builder_clear(post); /* the records of the batch that was begun have left the log */
+    if (!letters.sequence && writer->builder.records_count > 0)
+        builder_clear(writer); /* the records of the batch that was begun have left the log */
     if (!has_letters) {
-        reasons_drop(post, NULL);
-        post->failing_ms = 0;
+        reasons_drop(writer, NULL);
+        writer->failing_ms = 0;
         return;
     }
     queue_reader_init(&reader, q, visible_offset(b, true, q->partition, false));
     for (size_t i = 0; i < letters.n && found == QUEUE_READ_FOUND; i++) {
         int64_t offset = letters.letter[i].offset;
-        bool is_first = post->builder.records_count == 0;
-        if (!is_first && offset <= post->last)
+        bool is_first = writer->builder.records_count == 0;
+        if (!is_first && offset <= writer->last)
             continue;
-        found = letter_read(b, &reader, &letters.letter[i], !is_first && !letters.ticket);
-        post->first = is_first ? offset : post->first;
-        post->last = found == QUEUE_READ_FOUND ? offset : post->last;
+        found = letter_read(b, &reader, &letters.letter[i], !is_first && !letters.sequence);
+        writer->first = is_first ? offset : writer->first;
+        writer->last = found == QUEUE_READ_FOUND ? offset : writer->last;
     }
-    if (post->builder.records_count > 0 && (found == QUEUE_READ_FOUND || !letters.ticket))
-        batch_finish(b, q, letters.ticket);
+    if (writer->builder.records_count > 0 && (found == QUEUE_READ_FOUND || !letters.sequence))
+        batch_finish(b, q, letters.sequence);
     else if (found == QUEUE_READ_FAILED)
-        post_failed(b, q, CREATE_AGAIN_MS);
+        write_failed(b, q, CREATE_AGAIN_MS);
     else if (found == QUEUE_READ_FOUND)
         led_queue_wake_in(b, q, 1); /* all were forgotten, and others may follow */
 }
@@ -221,7 +221,7 @@ static void topic_asked(struct broker *b, struct request_row *row, uint32_t part
         return;
     }
     for (struct led_queue *q = b->queues.first; q; q = q->next) {
-        q->post.again_ms = 0;
+        q->writer.again_ms = 0;
         led_queue_mark(b, q);
     }
 }
@@ -247,25 +247,25 @@ static const struct view_topic *dead_topic(struct broker *b, struct led_queue *q
         r->topic.partitions = REQUEST_DEAD_LETTERS_ONLY;
         (void)catalogue_ask(b, r, NULL, 0, topic_asked);
     }
-    post_failed(b, q, asks && !q->post.failing_ms ? QUEUE_AGAIN_MS * 5 : CREATE_AGAIN_MS);
+    write_failed(b, q, asks && !q->writer.failing_ms ? QUEUE_AGAIN_MS * 5 : CREATE_AGAIN_MS);
     return NULL;
 }
 
-static void post_answered(struct broker *b, struct peer_call *call, int16_t error,
-                          struct slice response)
+static void write_done(struct broker *b, struct peer_call *call, int16_t error,
+                       struct slice response)
 {
-    struct led_queue *q = OWNER_OF(call, struct led_queue, post.call);
-    struct queue_post *post = &q->post;
+    struct led_queue *q = OWNER_OF(call, struct led_queue, writer.call);
+    struct queue_letter_writer *writer = &q->writer;
     (void)response;
-    led_queue_stir(b, q);
+    led_queue_notify(b, q);
     if (error) {
-        post_failed(b, q, QUEUE_AGAIN_MS);
+        write_failed(b, q, QUEUE_AGAIN_MS);
         return;
     }
-    queue_posted(q->core, post->first, post->last);
-    reasons_drop(post, q->core);
-    post->failing_ms = 0;
-    bytes_free(&post->batch);
+    queue_letters_stored(q->core, writer->first, writer->last);
+    reasons_drop(writer, q->core);
+    writer->failing_ms = 0;
+    bytes_free(&writer->batch);
 }
 
 void queue_letters_send(struct broker *b, struct peer_call *call, const struct view_topic *dead,
@@ -294,16 +294,16 @@ void queue_letters_send(struct broker *b, struct peer_call *call, const struct v
 
 void queue_letters_step(struct broker *b, struct led_queue *q)
 {
-    struct queue_post *post = &q->post;
-    if (peer_call_is_pending(&post->call) || b->now_ms < post->again_ms)
+    struct queue_letter_writer *writer = &q->writer;
+    if (peer_call_is_pending(&writer->call) || b->now_ms < writer->again_ms)
         return;
-    post->again_ms = 0;
-    if (post->batch.n == 0)
+    writer->again_ms = 0;
+    if (writer->batch.n == 0)
         batch_build(b, q);
-    if (post->batch.n == 0 || queue_saved(q->core) < post->change)
+    if (writer->batch.n == 0 || queue_saved(q->core) < writer->change)
         return;
     const struct view_topic *t = dead_topic(b, q);
-    post->call.done = post_answered;
+    writer->call.done = write_done;
     if (t)
-        queue_letters_send(b, &post->call, t, q->name.partition, &post->batch);
+        queue_letters_send(b, &writer->call, t, q->name.partition, &writer->batch);
 }

@@ -58,7 +58,7 @@ void led_queue_trim(struct broker *b, struct led_queue *q)
     q->trimmed = start;
     if (queue_stats(q->core).start >= start) /* a held record stays until its attempt ends */
         return;
-    int64_t lost = queue_pass(q->core, 0, start - 1);
+    int64_t lost = queue_skip(q->core, 0, start - 1);
     if (lost == 0)
         return;
     b->queues.lost += (uint64_t)lost;
@@ -96,7 +96,7 @@ static void answered(struct broker *b, struct peer_call *call, int16_t error, st
         error = opened(b, q, response);
     if (!error) {
         q->checked_ms = q->sent_ms;
-        q->doubted = false;
+        q->token_unchecked = false;
         bytes_free(&q->payload);
     } else if (error == WIRE_E_FENCED_LEADER_EPOCH) {
         b->queues.fenced++;
@@ -106,7 +106,7 @@ static void answered(struct broker *b, struct peer_call *call, int16_t error, st
     } else {
         q->again_ms = b->now_ms + QUEUE_AGAIN_MS;
     }
-    led_queue_stir(b, q);
+    led_queue_notify(b, q);
 }
 
 static void topic_asked(struct broker *b, struct request_row *row, uint32_t part,
@@ -138,7 +138,7 @@ static int32_t coordinator_of(struct broker *b, struct slice group)
 
 static bool is_to_save(const struct broker *b, const struct led_queue *q)
 {
-    return q->doubted || queue_changes(q->core) > queue_saved(q->core) ||
+    return q->token_unchecked || queue_changes(q->core) > queue_saved(q->core) ||
            (q->used_ms > q->checked_ms && b->now_ms - q->checked_ms >= QUEUE_CHECK_MS);
 }
 
@@ -199,7 +199,7 @@ static struct led_queue *led_queue_new(struct broker *b, struct partition *p, st
     if (b->queues.n++ == 0)
         b->queues.holder_seed = broker_random(b);
     q->call.done = answered;
-    wire_batch_builder_init(&q->post.builder, WIRE_CODEC_NONE);
+    wire_batch_builder_init(&q->writer.builder, WIRE_CODEC_NONE);
     return q;
 }
 

@@ -27,7 +27,7 @@ static void led_queue_close(struct broker *b, struct led_queue *q, int16_t error
     broker_timer_stop(b, &q->timer);
     broker_read_cancel(b, &q->read);
     peer_call_cancel(b, &q->call);
-    peer_call_cancel(b, &q->post.call);
+    peer_call_cancel(b, &q->writer.call);
     while (*at != q)
         at = &(*at)->sibling;
     *at = q->sibling;
@@ -61,7 +61,7 @@ static void hook_moved(struct broker *b, struct partition *p)
 {
     for (struct led_queue *q = p->queues; q; q = q->sibling)
         if (q->takes_first || plog_start_offset(p->log) > q->trimmed)
-            led_queue_stir(b, q);
+            led_queue_notify(b, q);
 }
 
 static void hook_resign(struct broker *b, struct partition *p, int16_t error)
@@ -108,7 +108,7 @@ void queues_serve_ask(struct broker *b, struct peer_incoming *in)
 
 static void led_queue_fire(struct broker *b, struct broker_timer *timer)
 {
-    led_queue_stir(b, OWNER_OF(timer, struct led_queue, timer));
+    led_queue_notify(b, OWNER_OF(timer, struct led_queue, timer));
 }
 
 /* One with unfinished records stays open, for its locks, its metrics and its alarms. */
@@ -132,7 +132,7 @@ static void led_queue_schedule(struct broker *b, struct led_queue *q)
     int64_t at_ms = b->now_ms + (q->decoded.stored.cap ? DECODED_KEEP_MS : QUEUE_IDLE_MS);
     at_ms = q->core ? earlier_ms(at_ms, queue_deadline_ms(q->core)) : b->now_ms + QUEUE_WAIT_MS;
     at_ms = earlier_if_set(earlier_if_set(at_ms, q->wake_ms), q->again_ms);
-    at_ms = earlier_if_set(at_ms, q->post.again_ms);
+    at_ms = earlier_if_set(at_ms, q->writer.again_ms);
     if (broker_timer_is_set(&q->timer) && q->timer.due.at_ms <= at_ms)
         return;
     q->timer.fire = led_queue_fire;
@@ -147,19 +147,19 @@ static void led_queue_step(struct broker *b, struct led_queue *q)
     }
     if (q->wake_ms && q->wake_ms <= b->now_ms) {
         q->wake_ms = 0;
-        q->stirred = true;
+        q->notified = true;
     }
     if (q->core) {
-        q->stirred |= queue_deadline_ms(q->core) <= b->now_ms;
+        q->notified |= queue_deadline_ms(q->core) <= b->now_ms;
         queue_acks_complete(b, q, 0);
         queue_tick(q->core, led_queue_policy(b, q), b->now_ms);
         led_queue_trim(b, q);
         queue_letters_step(b, q);
     }
     led_queue_call(b, q);
-    if (q->stirred && q->core && q->takes_first)
+    if (q->notified && q->core && q->takes_first)
         queue_take_mark(b, q->takes_first->take);
-    q->stirred = false;
+    q->notified = false;
     if (b->now_ms - q->used_ms >= DECODED_KEEP_MS ||
         q->decoded.stored.cap + q->decoded.plain.cap > DECODED_KEEP_BYTES)
         queue_decoded_free(&q->decoded);

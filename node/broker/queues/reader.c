@@ -34,7 +34,7 @@ static void cold_read_done(struct broker *b, struct broker_read *read, int statu
     struct led_queue *q = OWNER_OF(read, struct led_queue, read);
     struct plog *log = q->partition->log;
     struct err err = {0};
-    led_queue_stir(b, q);
+    led_queue_notify(b, q);
     for (struct queue_take_part *part = q->takes_first; part; part = part->next)
         if (part->take->until_ms <= b->now_ms)
             broker_timer_set(b, &part->take->timer, 0); /* it has waited only for this */

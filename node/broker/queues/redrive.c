@@ -191,7 +191,7 @@ static void queue_is_open(struct broker *b, struct queue_take *take)
     r->item.ack = &r->ack;
     queue_ack_await(&r->item, q);
     queue_ack_start(b, &r->ack);
-    led_queue_stir(b, q);
+    led_queue_notify(b, q);
 }
 
 void queue_redrive(struct broker *b, struct queue_redrive *r)

@@ -96,7 +96,8 @@ static void gauges_print(const struct broker *b, struct bytes *out)
         {"writ_queue_blocked_records", "Records that wait for an earlier one with their key."},
         {"writ_queue_given_up_records", "Records that are not yet in the dead-letter topic."},
         {"writ_queue_oldest_unfinished_seconds", "Age of the oldest unfinished record."},
-        {"writ_queue_full_partitions", "Partitions with too many unfinished records to lend more."},
+        {"writ_queue_full_partitions",
+         "Partitions with too many unfinished records to deliver more."},
         {"writ_queue_at_risk_partitions",
          "Partitions whose oldest unfinished record has used 80 % of its retention."},
     };
@@ -128,14 +129,14 @@ void queues_metrics(const struct broker *b, struct bytes *out)
                all->n);
     metric_one(out, "writ_queue_memory_bytes", "gauge", "Memory for their unfinished records.",
                memory_bytes);
-    metric_one(out, "writ_queue_lent_records_total", "counter", "Deliveries by queues.",
-               all->counters.lent);
+    metric_one(out, "writ_queue_deliveries_total", "counter", "Deliveries by queues.",
+               all->counters.deliveries);
     metric_one(out, "writ_queue_accepted_records_total", "counter", "Records that were accepted.",
                all->counters.accepted);
     metric_one(out, "writ_queue_released_records_total", "counter",
                "Records that were released for another attempt.", all->counters.released);
     metric_one(out, "writ_queue_expired_locks_total", "counter", "Records whose lock expired.",
-               all->counters.lapsed);
+               all->counters.expired);
     metric_one(out, "writ_queue_dead_letters_total", "counter",
                "Records that queues wrote to dead-letter topics.", all->counters.dead_letters);
     metric_one(out, "writ_queue_dropped_records_total", "counter",
@@ -192,10 +193,10 @@ static const char *problem_of(const struct broker *b, const struct led_queue *q,
                      "retention or shorten the retry delays"
                    : NULL;
     const char *of_name =
-        q->policy.dead_letters || q->post.failing_ms ? name_problem_of(b, q) : NULL;
+        q->policy.dead_letters || q->writer.failing_ms ? name_problem_of(b, q) : NULL;
     if (of_name)
         return of_name;
-    if (q->post.failing_ms && b->now_ms - q->post.failing_ms >= LETTERS_LATE_MS)
+    if (q->writer.failing_ms && b->now_ms - q->writer.failing_ms >= LETTERS_LATE_MS)
         return "cannot write its dead letters: check the dead-letter topic and the node's log";
     gauges_of(b, q, value);
     if (value[FULL])

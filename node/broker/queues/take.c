@@ -20,7 +20,7 @@ static void part_unlink(struct broker *b, struct queue_take_part *part)
     *(part->next ? &part->next->prev : &q->takes_last) = part->prev;
     part->queue = NULL;
     if (!part->prev && part->next)
-        led_queue_stir(b, q);
+        led_queue_notify(b, q);
 }
 
 void queue_take_mark(struct broker *b, struct queue_take *take)
@@ -102,21 +102,21 @@ void queue_take(struct broker *b, struct queue_take *take)
 static bool part_is_busy(const struct broker *b, const struct queue_take_part *part)
 {
     const struct led_queue *q = part->queue;
-    return q &&
-           (!q->core || q->doubted || q->read.id || (q->wake_ms && q->wake_ms <= b->now_ms + 1));
+    return q && (!q->core || q->token_unchecked || q->read.id ||
+                 (q->wake_ms && q->wake_ms <= b->now_ms + 1));
 }
 
 void queue_take_serve(struct broker *b, struct queue_take *take)
 {
-    struct queue_room room = {.records = take->max_records, .bytes = take->max_bytes};
+    struct queue_budget budget = {.records = take->max_records, .bytes = take->max_bytes};
     uint32_t first = take->parts_n ? (uint32_t)(random_mix(b->queues.turn++) % take->parts_n) : 0;
     bool failed = false, busy = false, overdue = b->now_ms >= take->load_until_ms;
     take_unmark(b, take);
     for (uint32_t i = 0; i < take->parts_n; i++) {
         struct queue_take_part *part = &take->part[(first + i) % take->parts_n];
         struct led_queue *q = part->queue;
-        if (q && q->core && !q->error && (room.records > 0 || take->max_records == 0)) {
-            led_queue_lend(b, part, &room);
+        if (q && q->core && !q->error && (budget.records > 0 || take->max_records == 0)) {
+            led_queue_acquire(b, part, &budget);
             led_queue_mark(b, q);
         } else if (q && !q->core && overdue) {
             part->error = WIRE_E_COORDINATOR_NOT_AVAILABLE;
@@ -127,7 +127,7 @@ void queue_take_serve(struct broker *b, struct queue_take *take)
     int64_t until_ms = take->until_ms;
     if (busy && !overdue) /* looks again soon, in case it is not the first of that queue */
         until_ms = earlier_ms(take->load_until_ms, b->now_ms + QUEUE_AGAIN_MS);
-    if (room.lent == 0 && !room.could_lend && !failed && b->now_ms < until_ms) {
+    if (budget.records_n == 0 && !budget.could_acquire && !failed && b->now_ms < until_ms) {
         broker_timer_set(b, &take->timer, until_ms - b->now_ms);
         return;
     }

@@ -1,4 +1,4 @@
-/* Borrowing records from partitions that this node leads (docs/internals/queue.md). A take knows
+/* Acquiring records from partitions that this node leads (docs/internals/queue.md). A take knows
  * nothing of the request or the connection that it serves. The caller checks the cluster level,
  * permissions and quotas. */
 #ifndef BROKER_QUEUES_TAKE_H
@@ -29,12 +29,12 @@ struct queue_take_part {
 
     /* The result, in the take's arena. */
     int16_t error;
-    bool opened;             /* the queue was not open before, and may be new */
-    struct queue_loan *loan; /* in the order of offsets */
-    int32_t loans_n;
+    bool opened;                     /* the queue was not open before, and may be new */
+    struct queue_acquired *acquired; /* in the order of offsets */
+    int32_t acquired_n;
     int32_t records_n;
-    /* Whole batches that contain the loans and perhaps other records: file ranges, and batches in
-     * memory. The caller owns the references to the buffers. */
+    /* Whole batches that contain the acquired ranges and perhaps other records: file ranges, and
+     * batches in memory. The caller owns the references to the buffers. */
     struct send_part *piece;
     uint32_t pieces_n;
     uint64_t size_bytes;
@@ -74,7 +74,7 @@ struct queue_take {
  *   GROUP_ID_NOT_FOUND          a consumer group has this name
  *   COORDINATOR_NOT_AVAILABLE   the queue's state could not be loaded in time; try again */
 void queue_take(struct broker *b, struct queue_take *take);
-/* Nothing has been lent, and `done` is not called. The take need not be pending. */
+/* Nothing has been acquired, and `done` is not called. The take need not be pending. */
 void queue_take_cancel(struct broker *b, struct queue_take *take);
 
 #endif

@@ -12,23 +12,23 @@ static void load_too(void *other, struct slice key, struct slice value)
     ASSERT(good);
 }
 
-static void ignore_loan(void *arg, struct queue_loan loan)
+static void ignore_range(void *arg, struct queue_acquired range)
 {
     (void)arg;
-    ASSERT(loan.first <= loan.last && loan.deliveries > 0);
+    ASSERT(range.first <= range.last && range.deliveries > 0);
 }
 
 static void drain(struct queue *q, const struct queue_name *name)
 {
     const struct queue_policy policy = {.attempts = 2};
-    struct queue_request request = {1, INT64_MAX - 1, INT32_MAX, 0, ignore_loan, NULL};
-    struct queue_answer accept = {1, 0, queue_front(q), QUEUE_ACCEPT, 0};
+    struct queue_request request = {1, INT64_MAX - 1, INT32_MAX, 0, ignore_range, NULL};
+    struct queue_acknowledgement accept = {1, 0, queue_front(q), QUEUE_ACCEPT, 0};
     struct bytes save = {0};
     queue_tick(q, &policy, QUEUE_DELAY_MAX_MS);
-    queue_lend(q, &policy, &request, 0, queue_front(q));
+    queue_acquire(q, &policy, &request, 0, queue_front(q));
     queue_check_invariants(q);
-    (void)queue_answer(q, &policy, &accept, 0);
-    (void)queue_pass(q, 0, queue_front(q) - 1);
+    (void)queue_apply_ack(q, &policy, &accept, 0);
+    (void)queue_skip(q, 0, queue_front(q) - 1);
     queue_save_begin(q, name, (struct queue_time){0}, SIZE_MAX, &save);
     queue_save_done(q, 0);
     queue_check_invariants(q);

@@ -29,7 +29,7 @@ struct worker {
     struct queue_ack_item item;
     struct queue_offsets offsets;
     struct queue_offsets_item offset;
-    char loans[512], values[512]; /* of the last take: "0-2x1 5-5x2", and "a,b,c,f," */
+    char ranges[512], values[512]; /* of the last take: "0-2x1 5-5x2", and "a,b,c,f," */
 };
 
 static inline struct worker worker_of(struct world *w, const char *name)
@@ -62,7 +62,7 @@ static inline void worker_wait(struct worker *k)
     assert_true(k->done);
 }
 
-/* Appends the values of the lent records of some batches, as a consumer would find them. */
+/* Appends the values of the acquired records of some batches, as a consumer would find them. */
 static inline void values_add(const struct queue_take_part *part, struct slice rest,
                               struct bytes *out)
 {
@@ -77,7 +77,8 @@ static inline void values_add(const struct queue_take_part *part, struct slice r
         assert_int_equal(wire_batch_records(&b, 1 << 26, NULL, &plain, &records, NULL), 0);
         wire_record_iter_init(&it, records, &b, false);
         while (wire_record_next(&it, &r, NULL) == 1)
-            for (const struct queue_loan *l = part->loan; l < part->loan + part->loans_n; l++)
+            for (const struct queue_acquired *l = part->acquired;
+                 l < part->acquired + part->acquired_n; l++)
                 if (l->first <= wire_record_offset(&b, &r) && wire_record_offset(&b, &r) <= l->last)
                     bytes_printf(out, "%.*s,", r.value.n < 8 ? (int)r.value.n : 8, r.value.p);
     }
@@ -88,10 +89,10 @@ static inline void worker_took(struct broker *b, struct queue_take *take)
 {
     struct worker *k = take->owner;
     struct bytes text = {0};
-    for (int32_t i = 0; i < k->part.loans_n; i++)
-        bytes_printf(&text, "%s%" PRId64 "-%" PRId64 "x%d", i ? " " : "", k->part.loan[i].first,
-                     k->part.loan[i].last, k->part.loan[i].deliveries);
-    (void)snprintf(k->loans, sizeof k->loans, "%s", bytes_cstr(&text));
+    for (int32_t i = 0; i < k->part.acquired_n; i++)
+        bytes_printf(&text, "%s%" PRId64 "-%" PRId64 "x%d", i ? " " : "", k->part.acquired[i].first,
+                     k->part.acquired[i].last, k->part.acquired[i].deliveries);
+    (void)snprintf(k->ranges, sizeof k->ranges, "%s", bytes_cstr(&text));
     bytes_clear(&text);
     for (uint32_t i = 0; i < k->part.pieces_n; i++) {
         const struct send_part *piece = &k->part.piece[i];
@@ -130,13 +131,13 @@ static inline void take_begin(struct worker *k, int32_t records)
     worker_start(k, fire_take);
 }
 
-/* Returns the loans. */
+/* Returns the acquired ranges. */
 static inline const char *take(struct worker *k, int32_t records)
 {
     take_begin(k, records);
     worker_wait(k);
     assert_int_equal(k->part.error, 0);
-    return k->loans;
+    return k->ranges;
 }
 
 static inline void worker_acked(struct broker *b, struct queue_ack *ack)

@@ -1,4 +1,4 @@
-/* Queues on one broker: lending, locks, retries, dead letters, ordering and restarts. */
+/* Queues on one broker: acquiring, locks, retries, dead letters, ordering and restarts. */
 #include "queue_jobs.h"
 #include "transactional.h"
 
@@ -86,7 +86,7 @@ static void test_waiting_takes_divide_what_arrives(void **state)
     world_free(s.w);
 }
 
-static void test_a_lock_lapses_unless_it_is_renewed(void **state)
+static void test_a_lock_expires_unless_it_is_renewed(void **state)
 {
     (void)state;
     struct shop s = open_jobs(1, "");
@@ -115,7 +115,7 @@ static void test_a_queue_that_keeps_trying_drops_nothing(void **state)
     a.settings = (struct queue_settings){QUEUE_START_EARLIEST, 0, 1000, .keeps_trying = true};
     a.wait_ms = 5000;
     put_jobs(&s, 0, "a");
-    for (int lapses = 0; lapses < 20; lapses++)
+    for (int expires = 0; expires < 20; expires++)
         assert_string_not_equal(take(&a, 9), "");
     assert_string_equal(take(&a, 9), "0-0x21");
     world_free(s.w);
@@ -231,7 +231,7 @@ static void test_a_few_records_of_a_large_batch_are_sent_without_the_rest(void *
     }
 }
 
-static void test_gaps_markers_and_aborted_records_are_not_lent(void **state)
+static void test_gaps_markers_and_aborted_records_are_not_acquired(void **state)
 {
     (void)state;
     struct world *w = open_world(1);
@@ -263,7 +263,7 @@ static void test_gaps_markers_and_aborted_records_are_not_lent(void **state)
     assert_string_equal(a.values, "a,b,c,d,");
     take(&a, 4);
     assert_string_equal(a.values, "e,");
-    assert_true(metrics_have(&s, "\nwrit_queue_lent_records_total 5\n"));
+    assert_true(metrics_have(&s, "\nwrit_queue_deliveries_total 5\n"));
     world_free(s.w);
 }
 
@@ -353,7 +353,7 @@ static void test_an_ordered_record_that_nobody_acknowledges_becomes_one_dead_let
     world_free(s.w);
 }
 
-static void test_without_a_lease_nothing_is_lent_unless_the_coordinator_agrees(void **state)
+static void test_without_a_lease_nothing_is_acquired_unless_the_coordinator_agrees(void **state)
 {
     (void)state;
     struct world *w = world_new(&(struct world_options){
@@ -376,7 +376,7 @@ static void test_without_a_lease_nothing_is_lent_unless_the_coordinator_agrees(v
         &state_bytes);
     take_begin(&a, 9);
     worker_wait(&a);
-    assert_true(a.part.error == WIRE_E_NOT_LEADER_OR_FOLLOWER && a.part.loans_n == 0);
+    assert_true(a.part.error == WIRE_E_NOT_LEADER_OR_FOLLOWER && a.part.acquired_n == 0);
     bytes_free(&state_bytes);
     world_free(w);
 }
@@ -457,7 +457,8 @@ static void test_a_record_that_leaves_the_log_while_it_is_held_blocks_no_other(v
     world_free(s.w);
 }
 
-/* No topic can have the name for the dead letters of this group, so they keep their ticket. */
+/* No topic can have the name for the dead letters of this group, so they keep their sequence
+ * number. */
 static struct worker worker_with_long_group(struct shop *s)
 {
     static char group[241];
@@ -491,12 +492,12 @@ static void test_dead_letters_that_leave_the_log_are_not_kept_for_the_next_batch
         put_jobs(&s, 0, "abcdefghijklmnopqrstuvwxyzABCDEF");
     assert_string_equal(take(&a, 2), "0-1x1");
     assert_int_equal(answer(&a, 0, 1, QUEUE_REJECT), 0);
-    struct queue_post *post = &world_broker(s.w)->queues.first->post;
+    struct queue_letter_writer *writer = &world_broker(s.w)->queues.first->writer;
     /* This is the state after the first piece, if the second cannot be read. */
-    wire_batch_builder_add(&post->builder, 0, SLICE_NULL, SLICE_LIT("a"), NULL, 0);
-    bytes_free(&post->batch);
-    post->last = 0;
-    post->again_ms = world_broker(s.w)->now_ms + BRIEF_IS_GONE_MS;
+    wire_batch_builder_add(&writer->builder, 0, SLICE_NULL, SLICE_LIT("a"), NULL, 0);
+    bytes_free(&writer->batch);
+    writer->last = 0;
+    writer->again_ms = world_broker(s.w)->now_ms + BRIEF_IS_GONE_MS;
     for (int half = 0; half < 2; half++) {
         world_run_ms(s.w, BRIEF_IS_GONE_MS / 2 - 500);
         assert_string_equal(take(&a, 0), ""); /* keeps the queue open */
@@ -506,7 +507,7 @@ static void test_dead_letters_that_leave_the_log_are_not_kept_for_the_next_batch
     assert_string_equal(take(&a, 1), "1024-1024x1");
     assert_int_equal(answer(&a, 1024, 1024, QUEUE_REJECT), 0);
     world_run_ms(s.w, 2000);
-    assert_true(post->batch.n > 0 && post->first == 1024 && post->last == 1024);
+    assert_true(writer->batch.n > 0 && writer->first == 1024 && writer->last == 1024);
     world_free(s.w);
 }
 
@@ -525,7 +526,7 @@ static void test_each_take_has_its_own_isolation_level(void **state)
     write_to(&p, 0, "x");
     assert_int_equal(end(&p, false), 0);
     worker_wait(&a);
-    assert_string_equal(a.loans, "");
+    assert_string_equal(a.ranges, "");
     world_free(w);
 }
 
@@ -578,18 +579,18 @@ int main(void)
         cmocka_unit_test(test_each_record_goes_to_one_holder_until_it_is_accepted),
         cmocka_unit_test(test_a_group_begins_where_its_first_take_says),
         cmocka_unit_test(test_waiting_takes_divide_what_arrives),
-        cmocka_unit_test(test_a_lock_lapses_unless_it_is_renewed),
+        cmocka_unit_test(test_a_lock_expires_unless_it_is_renewed),
         cmocka_unit_test(test_a_queue_that_keeps_trying_drops_nothing),
         cmocka_unit_test(test_a_released_record_waits_durably_and_ends_as_a_dead_letter),
         cmocka_unit_test(test_a_dead_letter_is_stored_once_wherever_the_power_fails),
         cmocka_unit_test(test_a_record_waits_for_the_earlier_ones_of_its_key),
         cmocka_unit_test(test_a_few_records_of_a_large_batch_are_sent_without_the_rest),
-        cmocka_unit_test(test_gaps_markers_and_aborted_records_are_not_lent),
+        cmocka_unit_test(test_gaps_markers_and_aborted_records_are_not_acquired),
         cmocka_unit_test(test_offsets_are_described_altered_and_deleted),
         cmocka_unit_test(test_records_that_leave_the_log_are_counted_as_lost),
         cmocka_unit_test(test_compaction_leaves_no_gap_or_waiting_record_unfinished),
         cmocka_unit_test(test_an_ordered_record_that_nobody_acknowledges_becomes_one_dead_letter),
-        cmocka_unit_test(test_without_a_lease_nothing_is_lent_unless_the_coordinator_agrees),
+        cmocka_unit_test(test_without_a_lease_nothing_is_acquired_unless_the_coordinator_agrees),
         cmocka_unit_test(test_a_redrive_returns_each_record_once_and_keeps_the_missing_ones),
         cmocka_unit_test(test_a_record_that_leaves_the_log_while_it_is_held_blocks_no_other),
         cmocka_unit_test(test_the_alarm_names_a_group_that_is_too_long_for_dead_letters),

@@ -49,7 +49,7 @@ static void add_batch(struct bytes *out, int codec, int64_t first, int records)
     be64_put(out->p + at, (uint64_t)first);
 }
 
-static void test_only_lent_records_are_taken(void **state)
+static void test_only_acquired_records_are_taken(void **state)
 {
     (void)state;
     struct bytes batches = {0};
@@ -57,11 +57,11 @@ static void test_only_lent_records_are_taken(void **state)
     add_batch(&batches, WIRE_CODEC_NONE, 10, 5);
     size_t first_bytes = batches.n;
     add_batch(&batches, WIRE_CODEC_GZIP, 20, 5);
-    struct wire_share_acquired loan[] = {{11, 11, 3}, {14, 21, 1}, {23, 23, 2}};
+    struct wire_share_acquired range[] = {{11, 11, 3}, {14, 21, 1}, {23, 23, 2}};
     struct wire_share_fetch_response_partition got = {
-        .records = bytes_slice(&batches), .acquired_records = loan, .acquired_records_n = 3};
+        .records = bytes_slice(&batches), .acquired_records = range, .acquired_records_n = 3};
     static const int64_t expected[][2] = {{11, 3}, {14, 1}, {20, 1}, {21, 1}, {23, 2}};
-    struct chunk *c = chunk_of_loans(&got, SIZE_MAX, &scratch);
+    struct chunk *c = chunk_of_acquired(&got, SIZE_MAX, &scratch);
     assert_true(c->n == 5 && c->is_last && !c->unreadable);
     for (size_t i = 0; i < c->n; i++)
         assert_true(c->record[i].offset == expected[i][0] &&
@@ -69,7 +69,7 @@ static void test_only_lent_records_are_taken(void **state)
     chunk_free(c);
 
     for (size_t max_bytes = 0; max_bytes <= 1; max_bytes++) {
-        c = chunk_of_loans(&got, max_bytes, &scratch);
+        c = chunk_of_acquired(&got, max_bytes, &scratch);
         assert_true(c->n == max_bytes && !c->is_last && !c->unreadable);
         assert_int_equal(c->next.offset, max_bytes ? 12 : 0);
         chunk_free(c);
@@ -77,7 +77,7 @@ static void test_only_lent_records_are_taken(void **state)
 
     /* Records that did not arrive must not be mistaken for gaps, which are acknowledged. */
     for (got.records.n = first_bytes; got.records.n < batches.n; got.records.n++) {
-        c = chunk_of_loans(&got, SIZE_MAX, &scratch);
+        c = chunk_of_acquired(&got, SIZE_MAX, &scratch);
         assert_true(c->n == 2 && c->unreadable);
         chunk_free(c);
     }
@@ -89,7 +89,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_receipts),
-        cmocka_unit_test(test_only_lent_records_are_taken),
+        cmocka_unit_test(test_only_acquired_records_are_taken),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

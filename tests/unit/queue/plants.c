@@ -12,12 +12,12 @@ enum plant planted;
 WRAP(queue_saved);
 WRAP(queue_store_save);
 WRAP(queue_store_new);
-WRAP(queue_lend);
+WRAP(queue_acquire);
 WRAP(queue_span_put);
 WRAP(queue_admit);
 WRAP(queue_span_finish);
 WRAP(queue_pages_add);
-WRAP(queue_answer);
+WRAP(queue_apply_ack);
 
 uint64_t __wrap_queue_saved(const struct queue *q)
 {
@@ -69,12 +69,12 @@ bool __wrap_queue_store_save(struct queue_store *s, const struct queue_state *sa
     return __real_queue_store_save(s, &passed);
 }
 
-void __wrap_queue_lend(struct queue *q, const struct queue_policy *policy,
-                       struct queue_request *request, int64_t first, int64_t last)
+void __wrap_queue_acquire(struct queue *q, const struct queue_policy *policy,
+                          struct queue_request *request, int64_t first, int64_t last)
 {
     int64_t less_ms = planted == PLANT_SHORT_LOCK ? 100 : 0;
     request->until_ms -= less_ms;
-    __real_queue_lend(q, policy, request, first, last);
+    __real_queue_acquire(q, policy, request, first, last);
     request->until_ms += less_ms;
 }
 
@@ -83,7 +83,7 @@ void __wrap_queue_span_put(struct bytes *page, uint16_t *next, const struct queu
     struct queue_stored_span put = *span;
     if (planted == PLANT_LOSES_WAITING && put.number && !put.given_up)
         return;
-    if (planted == (put.given_up ? PLANT_FORGETS_TICKET : PLANT_FORGETS_DELAY))
+    if (planted == (put.given_up ? PLANT_FORGETS_SEQUENCE : PLANT_FORGETS_DELAY))
         put.number = 0;
     if (planted == PLANT_FORGETS_COUNT)
         put.deliveries = 0;
@@ -108,12 +108,12 @@ void __wrap_queue_pages_add(struct bytes *out, int64_t number, struct slice page
         __real_queue_pages_add(out, number, page);
 }
 
-int64_t __wrap_queue_answer(struct queue *q, const struct queue_policy *policy,
-                            const struct queue_answer *answer, int64_t now_ms)
+int64_t __wrap_queue_apply_ack(struct queue *q, const struct queue_policy *policy,
+                               const struct queue_acknowledgement *ack, int64_t now_ms)
 {
-    struct queue_answer passed = *answer;
+    struct queue_acknowledgement passed = *ack;
     if (planted == PLANT_RETURN_COUNTS && passed.verdict == QUEUE_RETURN)
         passed.verdict = QUEUE_RELEASE;
-    return __real_queue_answer(q, policy, &passed, now_ms);
+    return __real_queue_apply_ack(q, policy, &passed, now_ms);
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */

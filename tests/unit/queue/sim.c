@@ -6,20 +6,20 @@
 #include "queue/queue.h"
 #include "queue/store.h"
 
-enum { RECORDS = 240, LEADERS = 2, WORKERS = 4, LOANS_MAX = 1024, CALLS_MAX = 256 };
+enum { RECORDS = 240, LEADERS = 2, WORKERS = 4, DELIVERIES_MAX = 1024, CALLS_MAX = 256 };
 enum { LOCK_MS = 400, FAULTY_STEPS = 4000, CALM_STEPS = 200000, TICKETS_MAX = 4 * RECORDS };
 
 /* What the workers and the dead-letter topic have seen of one record. */
 struct record {
     int64_t offset;
     uint64_t key;
-    uint64_t held_token; /* of the leader that last lent it */
+    uint64_t held_token; /* of the leader that last delivered it */
     int64_t held_until_ms;
     int64_t not_before_ms; /* by a confirmed release */
     int failures;          /* confirmed releases */
     int chances;           /* deliveries that were not given back */
     bool accepted, accept_confirmed, rejected, reject_confirmed, dead;
-    bool overtaken; /* a later record with its key has been lent */
+    bool overtaken; /* a later record with its key has been acquired */
 };
 
 struct leader {
@@ -34,8 +34,8 @@ struct leader {
 };
 
 /* Records that a worker holds or, once it has a verdict, has acknowledged. */
-struct loan {
-    struct queue_loan range;
+struct delivery {
+    struct queue_acquired range;
     uint64_t token, holder, change;
     bool answered;
     enum queue_verdict verdict;
@@ -65,14 +65,14 @@ struct sim {
     int64_t end;                   /* of the log; it grows */
     struct leader leader[LEADERS]; /* the first is the current one */
     struct queue_counters counters;
-    struct loan loan[LOANS_MAX];
-    size_t loans_n;
+    struct delivery delivery[DELIVERIES_MAX];
+    size_t deliveries_n;
     struct call call[CALLS_MAX];
     size_t calls_n;
     struct queue_store *store;
     struct entry *log;
     size_t log_n, log_cap, committed;
-    int32_t ticket[TICKETS_MAX];
+    int32_t sequence[TICKETS_MAX];
     size_t tickets_n;
     uint64_t holder; /* of the running take */
 };
@@ -193,27 +193,28 @@ static void leader_change(struct sim *s, bool crashes)
     queue_head_put(&l->payload, &(struct queue_head){.token = l->token});
 }
 
-static void loan_confirm(struct sim *s, const struct loan *loan)
+static void delivery_confirm(struct sim *s, const struct delivery *delivery)
 {
-    EACH_RECORD(s, r, loan->range)
+    EACH_RECORD(s, r, delivery->range)
     {
-        r->accept_confirmed |= loan->verdict == QUEUE_ACCEPT;
-        r->reject_confirmed |= loan->verdict == QUEUE_REJECT;
-        if (loan->verdict != QUEUE_RELEASE)
+        r->accept_confirmed |= delivery->verdict == QUEUE_ACCEPT;
+        r->reject_confirmed |= delivery->verdict == QUEUE_REJECT;
+        if (delivery->verdict != QUEUE_RELEASE)
             continue;
         r->failures++;
-        r->not_before_ms = loan->due_ms;
+        r->not_before_ms = delivery->due_ms;
     }
 }
 
 static void leader_confirm(struct sim *s, const struct leader *l)
 {
-    for (size_t i = s->loans_n; i-- > 0;) {
-        const struct loan *loan = &s->loan[i];
-        if (!loan->answered || loan->token != l->token || loan->change > queue_saved(l->queue))
+    for (size_t i = s->deliveries_n; i-- > 0;) {
+        const struct delivery *delivery = &s->delivery[i];
+        if (!delivery->answered || delivery->token != l->token ||
+            delivery->change > queue_saved(l->queue))
             continue;
-        loan_confirm(s, loan);
-        s->loan[i] = s->loan[--s->loans_n];
+        delivery_confirm(s, delivery);
+        s->delivery[i] = s->delivery[--s->deliveries_n];
     }
 }
 
@@ -259,10 +260,10 @@ static void leader_call(struct sim *s, struct leader *l)
 static void letters_store(struct sim *s, const struct queue_letters *letters)
 {
     for (size_t i = 0; i < s->tickets_n; i++)
-        if (s->ticket[i] == letters->ticket)
+        if (s->sequence[i] == letters->sequence)
             return;
     if (s->tickets_n < TICKETS_MAX)
-        s->ticket[s->tickets_n++] = letters->ticket;
+        s->sequence[s->tickets_n++] = letters->sequence;
     for (size_t i = 0; i < letters->n; i++) {
         struct record *r = record_from(s, letters->letter[i].offset);
         require(s, !r->dead, "a record became a dead letter twice");
@@ -273,18 +274,18 @@ static void letters_store(struct sim *s, const struct queue_letters *letters)
     }
 }
 
-static void leader_post(struct sim *s, struct leader *l)
+static void leader_write_letters(struct sim *s, struct leader *l)
 {
     struct queue_letters *letters = &l->letters;
     bool begins = letters->n == 0;
     if (begins && !queue_letters(l->queue, letters))
         return;
-    if (begins && !letters->ticket)
+    if (begins && !letters->sequence)
         letters->n = 1 + below(s, letters->n);
     int64_t first = letters->letter[0].offset, last = letters->letter[letters->n - 1].offset;
-    if (!letters->ticket) {
-        letters->ticket = (int32_t)++s->next_id;
-        queue_ticket(l->queue, first, last, letters->ticket);
+    if (!letters->sequence) {
+        letters->sequence = (int32_t)++s->next_id;
+        queue_letters_set_sequence(l->queue, first, last, letters->sequence);
     }
     if (begins)
         l->letters_change = queue_changes(l->queue);
@@ -293,7 +294,7 @@ static void leader_post(struct sim *s, struct leader *l)
     letters_store(s, letters);
     if (!s->calm && below(s, 3) == 0)
         return; /* the response is lost */
-    queue_posted(l->queue, first, last);
+    queue_letters_stored(l->queue, first, last);
     letters->n = 0;
 }
 
@@ -304,7 +305,7 @@ static void leader_step(struct sim *s, struct leader *l)
     if (l->queue) {
         queue_tick(l->queue, &s->policy, time_of(s, l).now_ms);
         leader_confirm(s, l);
-        leader_post(s, l);
+        leader_write_letters(s, l);
         queue_check_invariants(l->queue);
     }
     leader_call(s, l);
@@ -336,7 +337,7 @@ static void network_step(struct sim *s)
 
 /* ---- workers ---- */
 
-static void record_lent(struct sim *s, struct record *r, int deliveries)
+static void record_acquired(struct sim *s, struct record *r, int deliveries)
 {
     uint64_t token = s->leader[0].token;
     require(s, r->held_token != token || r->held_until_ms <= s->now_ms, "a record is held by two");
@@ -357,19 +358,19 @@ static void record_lent(struct sim *s, struct record *r, int deliveries)
     r->chances++;
 }
 
-static void loan_add(void *arg, struct queue_loan range)
+static void delivery_add(void *arg, struct queue_acquired range)
 {
     struct sim *s = arg;
     int64_t n = 0;
     EACH_RECORD(s, r, range)
     {
-        record_lent(s, r, range.deliveries);
+        record_acquired(s, r, range.deliveries);
         n++;
     }
-    require(s, n == range.last - range.first + 1, "an offset without a record was lent");
-    if (s->loans_n < LOANS_MAX)
-        s->loan[s->loans_n++] =
-            (struct loan){.range = range, .token = s->leader[0].token, .holder = s->holder};
+    require(s, n == range.last - range.first + 1, "an offset without a record was acquired");
+    if (s->deliveries_n < DELIVERIES_MAX)
+        s->delivery[s->deliveries_n++] =
+            (struct delivery){.range = range, .token = s->leader[0].token, .holder = s->holder};
 }
 
 /* Reports a gap, a record with a key, or a few records without one. */
@@ -377,7 +378,7 @@ static int64_t log_read(struct sim *s, struct queue *q, int64_t offset)
 {
     const struct record *r = record_from(s, offset), *last = r;
     if (r->offset > offset) {
-        (void)queue_pass(q, offset, r->offset - 1);
+        (void)queue_skip(q, offset, r->offset - 1);
         return offset;
     }
     while (!r->key && last + 1 < s->record + RECORDS && !last[1].key &&
@@ -395,12 +396,12 @@ static void worker_take(struct sim *s)
     s->holder = 1 + below(s, WORKERS);
     struct queue_request request = {.holder = s->holder,
                                     .until_ms = time_of(s, l).now_ms + LOCK_MS,
-                                    .room = 1 + (int64_t)below(s, 8),
-                                    .loan = loan_add,
+                                    .remaining = 1 + (int64_t)below(s, 8),
+                                    .acquired = delivery_add,
                                     .arg = s};
-    for (int64_t offset; request.room > 0 && (offset = queue_next(l->queue)) < s->end;) {
+    for (int64_t offset; request.remaining > 0 && (offset = queue_next(l->queue)) < s->end;) {
         int64_t last = offset == queue_front(l->queue) ? log_read(s, l->queue, offset) : offset + 9;
-        queue_lend(l->queue, &s->policy, &request, offset, last);
+        queue_acquire(l->queue, &s->policy, &request, offset, last);
     }
 }
 
@@ -412,14 +413,14 @@ static enum queue_verdict verdict_choose(struct sim *s)
     return verdict[below(s, sizeof verdict / sizeof *verdict)];
 }
 
-static void loan_answer(struct sim *s, struct leader *l, struct loan *loan)
+static void delivery_acknowledge(struct sim *s, struct leader *l, struct delivery *delivery)
 {
     const struct queue_policy *policy = &s->policy;
-    struct queue_answer answer = {loan->holder, loan->range.first, loan->range.last,
-                                  verdict_choose(s), 0};
+    struct queue_acknowledgement answer = {delivery->holder, delivery->range.first,
+                                           delivery->range.last, verdict_choose(s), 0};
     answer.delay_ms = answer.verdict == QUEUE_RENEW ? LOCK_MS : 0;
-    (void)queue_answer(l->queue, policy, &answer, time_of(s, l).now_ms);
-    EACH_RECORD(s, r, loan->range)
+    (void)queue_apply_ack(l->queue, policy, &answer, time_of(s, l).now_ms);
+    EACH_RECORD(s, r, delivery->range)
     {
         if (r->held_token == l->token)
             r->held_until_ms = s->now_ms + answer.delay_ms;
@@ -427,31 +428,32 @@ static void loan_answer(struct sim *s, struct leader *l, struct loan *loan)
         r->rejected |= answer.verdict == QUEUE_REJECT;
         r->chances -= answer.verdict == QUEUE_RETURN;
     }
-    loan->answered = answer.verdict != QUEUE_RENEW;
-    loan->verdict = answer.verdict;
-    loan->change = queue_changes(l->queue);
-    loan->due_ms = s->now_ms + (policy->delays_n ? policy->delay_ms[0] : 0);
+    delivery->answered = answer.verdict != QUEUE_RENEW;
+    delivery->verdict = answer.verdict;
+    delivery->change = queue_changes(l->queue);
+    delivery->due_ms = s->now_ms + (policy->delays_n ? policy->delay_ms[0] : 0);
 }
 
 static void worker_answer(struct sim *s)
 {
-    if (s->loans_n == 0)
+    if (s->deliveries_n == 0)
         return;
-    struct loan *loan = &s->loan[below(s, s->loans_n)];
-    struct leader *l = &s->leader[s->leader[0].token != loan->token];
-    bool is_gone = l->token != loan->token;
-    if (loan->answered && !is_gone)
+    struct delivery *delivery = &s->delivery[below(s, s->deliveries_n)];
+    struct leader *l = &s->leader[s->leader[0].token != delivery->token];
+    bool is_gone = l->token != delivery->token;
+    if (delivery->answered && !is_gone)
         return;
-    if (!is_gone && loan->range.first < loan->range.last && s->loans_n < LOANS_MAX && below(s, 2)) {
-        s->loan[s->loans_n] = *loan;
-        s->loan[s->loans_n++].range.first++;
-        loan->range.last = loan->range.first;
+    if (!is_gone && delivery->range.first < delivery->range.last &&
+        s->deliveries_n < DELIVERIES_MAX && below(s, 2)) {
+        s->delivery[s->deliveries_n] = *delivery;
+        s->delivery[s->deliveries_n++].range.first++;
+        delivery->range.last = delivery->range.first;
     }
     if (!is_gone && below(s, 12) &&
-        queue_holds(l->queue, loan->holder, loan->range.first, loan->range.last))
-        loan_answer(s, l, loan);
+        queue_holds(l->queue, delivery->holder, delivery->range.first, delivery->range.last))
+        delivery_acknowledge(s, l, delivery);
     else
-        *loan = s->loan[--s->loans_n]; /* or the worker has crashed */
+        *delivery = s->delivery[--s->deliveries_n]; /* or the worker has crashed */
 }
 
 /* ---- a history ---- */

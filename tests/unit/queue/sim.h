@@ -8,18 +8,18 @@
 
 enum plant {
     PLANT_NONE,
-    PLANT_CONFIRMS_EARLY, /* an acknowledgement is confirmed before it is saved */
-    PLANT_NO_FENCE,       /* a deposed leader can save */
-    PLANT_HEAD_FIRST,     /* the head is written before the pages */
-    PLANT_SHORT_LOCK,     /* locks lapse too soon */
-    PLANT_LOSES_WAITING,  /* waiting records are not stored */
-    PLANT_FORGETS_DELAY,  /* they are stored without their time */
-    PLANT_FORGETS_COUNT,  /* deliveries are not stored */
-    PLANT_FORGETS_TICKET, /* nor is the ticket of dead letters */
-    PLANT_IGNORES_KEYS,   /* records are not ordered */
-    PLANT_EARLY_TURN,     /* a key's next record is lent before the last is durably finished */
-    PLANT_KEEPS_PAGES,    /* a page that has become empty stays in the store */
-    PLANT_RETURN_COUNTS,  /* giving a record back uses an attempt */
+    PLANT_CONFIRMS_EARLY,   /* an acknowledgement is confirmed before it is saved */
+    PLANT_NO_FENCE,         /* a deposed leader can save */
+    PLANT_HEAD_FIRST,       /* the head is written before the pages */
+    PLANT_SHORT_LOCK,       /* locks expire too soon */
+    PLANT_LOSES_WAITING,    /* waiting records are not stored */
+    PLANT_FORGETS_DELAY,    /* they are stored without their time */
+    PLANT_FORGETS_COUNT,    /* deliveries are not stored */
+    PLANT_FORGETS_SEQUENCE, /* nor is the sequence of dead letters */
+    PLANT_IGNORES_KEYS,     /* records are not ordered */
+    PLANT_EARLY_TURN,    /* a key's next record is acquired before the last is durably finished */
+    PLANT_KEEPS_PAGES,   /* a page that has become empty stays in the store */
+    PLANT_RETURN_COUNTS, /* giving a record back uses an attempt */
     PLANTS,
 };
 extern enum plant planted;

@@ -19,7 +19,7 @@ struct rig {
     struct queue_counters counters;
     struct queue_time time;
     size_t written_bytes;
-    struct queue_loan loan; /* the last one */
+    struct queue_acquired range; /* the last one */
 };
 
 static void count_put(void *arg, struct slice key, struct slice value)
@@ -59,28 +59,29 @@ static void rig_free(struct rig *r)
     queue_store_free(r->store);
 }
 
-static void note_loan(void *arg, struct queue_loan loan)
+static void note_range(void *arg, struct queue_acquired range)
 {
-    ((struct rig *)arg)->loan = loan;
+    ((struct rig *)arg)->range = range;
 }
 
-/* Lends n new records, and returns the first. */
-static int64_t lend(struct rig *r, int64_t n)
+/* Acquires n new records, and returns the first. */
+static int64_t acquire(struct rig *r, int64_t n)
 {
-    struct queue_request request = {HOLDER, r->time.now_ms + LOCK_MS, n, 0, note_loan, r};
+    struct queue_request request = {HOLDER, r->time.now_ms + LOCK_MS, n, 0, note_range, r};
     int64_t first = queue_next(r->q);
     assert_int_equal(first, queue_front(r->q));
     queue_admit(r->q, first, first + n - 1, 0);
-    queue_lend(r->q, &policy, &request, first, first + n - 1);
-    assert_int_equal(request.lent, n);
+    queue_acquire(r->q, &policy, &request, first, first + n - 1);
+    assert_int_equal(request.records_n, n);
     return first;
 }
 
 static void answer(struct rig *r, int64_t first, int64_t last, enum queue_verdict verdict)
 {
     assert_true(queue_holds(r->q, HOLDER, first, last));
-    (void)queue_answer(r->q, &policy, &(struct queue_answer){HOLDER, first, last, verdict, 0},
-                       r->time.now_ms);
+    (void)queue_apply_ack(r->q, &policy,
+                          &(struct queue_acknowledgement){HOLDER, first, last, verdict, 0},
+                          r->time.now_ms);
 }
 
 static void test_neither_a_slow_record_nor_waiting_ones_add_to_the_work_of_others(void **state)
@@ -88,9 +89,9 @@ static void test_neither_a_slow_record_nor_waiting_ones_add_to_the_work_of_other
     (void)state;
     struct rig r = {0};
     reopen(&r, 0);
-    lend(&r, 1);
+    acquire(&r, 1);
     for (int i = 0; i < 100000; i++) { /* every tenth record fails */
-        int64_t first = lend(&r, 10);
+        int64_t first = acquire(&r, 10);
         answer(&r, first, first, QUEUE_RELEASE);
         answer(&r, first + 1, first + 9, QUEUE_ACCEPT);
     }
@@ -101,7 +102,7 @@ static void test_neither_a_slow_record_nor_waiting_ones_add_to_the_work_of_other
     assert_true(stats.start == 0 && stats.held == 1 && stats.waiting == 100000);
     assert_true(stats.memory_bytes <= UINT64_C(64) * 100000);
     for (int i = 0; i < 2000; i++) {
-        int64_t first = lend(&r, 500);
+        int64_t first = acquire(&r, 500);
         answer(&r, first, first + 499, QUEUE_ACCEPT);
         r.written_bytes = 0;
         save(&r);
@@ -114,15 +115,15 @@ static void test_neither_a_slow_record_nor_waiting_ones_add_to_the_work_of_other
     rig_free(&r);
 }
 
-static void test_a_full_queue_lends_only_what_it_has(void **state)
+static void test_a_full_queue_delivers_only_what_it_has(void **state)
 {
     (void)state;
     struct rig r = {0};
     reopen(&r, 0);
-    answer(&r, lend(&r, QUEUE_UNFINISHED_MAX), QUEUE_UNFINISHED_MAX - 2, QUEUE_RELEASE);
+    answer(&r, acquire(&r, QUEUE_UNFINISHED_MAX), QUEUE_UNFINISHED_MAX - 2, QUEUE_RELEASE);
     assert_int_equal(queue_next(r.q), INT64_MAX);
     answer(&r, QUEUE_UNFINISHED_MAX - 1, QUEUE_UNFINISHED_MAX - 1, QUEUE_ACCEPT);
-    assert_int_equal(lend(&r, 1), QUEUE_UNFINISHED_MAX);
+    assert_int_equal(acquire(&r, 1), QUEUE_UNFINISHED_MAX);
     queue_tick(r.q, &policy, HOUR_MS);
     assert_int_equal(queue_next(r.q), 0);
     rig_free(&r);
@@ -133,7 +134,7 @@ static void test_a_wrong_clock_cannot_delay_a_record_for_more_than_thirty_days(v
     (void)state;
     struct rig r = {.time = {0, 1000 * QUEUE_DELAY_MAX_MS}};
     reopen(&r, 0);
-    answer(&r, lend(&r, 1), 0, QUEUE_RELEASE);
+    answer(&r, acquire(&r, 1), 0, QUEUE_RELEASE);
     save(&r);
     r.time.wall_ms = 0;
     reopen(&r, 1);
@@ -141,16 +142,16 @@ static void test_a_wrong_clock_cannot_delay_a_record_for_more_than_thirty_days(v
     rig_free(&r);
 }
 
-static void test_offsets_that_the_log_has_lost_are_lent_again_when_it_has_them(void **state)
+static void test_offsets_that_the_log_has_lost_are_acquired_again_when_it_has_them(void **state)
 {
     (void)state;
     struct rig r = {0};
     reopen(&r, 0);
-    answer(&r, lend(&r, 5000), 4999, QUEUE_RELEASE);
+    answer(&r, acquire(&r, 5000), 4999, QUEUE_RELEASE);
     save(&r);
     reopen(&r, 10);
     assert_int_equal(queue_stats(r.q).unfinished, 10);
-    assert_int_equal(lend(&r, 6000), 10);
+    assert_int_equal(acquire(&r, 6000), 10);
     answer(&r, 10, 6009, QUEUE_ACCEPT);
     save(&r);
     reopen(&r, 6010);
@@ -165,7 +166,7 @@ static void test_a_key_goes_on_when_its_first_records_leave_the_log(void **state
     reopen(&r, 0);
     for (int64_t offset = 0; offset < 4; offset++)
         queue_admit(r.q, offset, offset, queue_key(SLICE_LIT("")));
-    assert_int_equal(queue_pass(r.q, 0, 1), 2);
+    assert_int_equal(queue_skip(r.q, 0, 1), 2);
     save(&r);
     assert_true(queue_next(r.q) == 2 && queue_stats(r.q).behind == 1);
     assert_int_equal(queue_key(SLICE_NULL), 0);
@@ -179,11 +180,11 @@ static void test_a_token_that_comes_back_late_cannot_save(void **state)
     struct bytes bytes = {0}, ignored = {0};
     struct queue_state late;
     reopen(&r, 0);
-    answer(&r, lend(&r, 2), 1, QUEUE_ACCEPT);
+    answer(&r, acquire(&r, 2), 1, QUEUE_ACCEPT);
     queue_save_begin(r.q, &name, r.time, SIZE_MAX, &bytes);
     assert_true(queue_state_get(bytes_slice(&bytes), &late));
     reopen(&r, 2);
-    answer(&r, lend(&r, 1), 0, QUEUE_ACCEPT);
+    answer(&r, acquire(&r, 1), 0, QUEUE_ACCEPT);
     save(&r);
     assert_false(queue_store_save(r.store, &late));
     queue_store_open(r.store, &late, &ignored);
@@ -197,9 +198,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_neither_a_slow_record_nor_waiting_ones_add_to_the_work_of_others),
-        cmocka_unit_test(test_a_full_queue_lends_only_what_it_has),
+        cmocka_unit_test(test_a_full_queue_delivers_only_what_it_has),
         cmocka_unit_test(test_a_wrong_clock_cannot_delay_a_record_for_more_than_thirty_days),
-        cmocka_unit_test(test_offsets_that_the_log_has_lost_are_lent_again_when_it_has_them),
+        cmocka_unit_test(test_offsets_that_the_log_has_lost_are_acquired_again_when_it_has_them),
         cmocka_unit_test(test_a_key_goes_on_when_its_first_records_leave_the_log),
         cmocka_unit_test(test_a_token_that_comes_back_late_cannot_save),
     };

@@ -1,4 +1,4 @@
-/* What happens to a record: it is admitted, lent, acknowledged, retried or given up. */
+/* What happens to a record: it is admitted, acquired, acknowledged, retried or given up. */
 #include "queue/internal.h"
 
 #define PAGE_OF(node, field)                                                                       \
@@ -60,7 +60,7 @@ static bool span_forget(struct queue *q, struct queue_span *span, int64_t base, 
     return true;
 }
 
-int64_t queue_pass(struct queue *q, int64_t first, int64_t last)
+int64_t queue_skip(struct queue *q, int64_t first, int64_t last)
 {
     int64_t forgotten = 0;
     if (first > last)
@@ -73,26 +73,26 @@ int64_t queue_pass(struct queue *q, int64_t first, int64_t last)
     return forgotten;
 }
 
-/* ---- lending ---- */
+/* ---- acquiring ---- */
 
-/* A record may have crashed its holder again and again. Its neighbours were lent with it each time,
- * so on their last attempt they all go alone. */
+/* A record may have crashed its holder again and again. Its neighbours were acquired with it each
+ * time, so on their last attempt they all go alone. */
 static bool goes_alone(const struct queue_policy *policy, const struct queue_span *span)
 {
-    return span->cause == QUEUE_LAPSED && span->deliveries >= 2 &&
+    return span->cause == QUEUE_EXPIRED && span->deliveries >= 2 &&
            span->deliveries + 1 >= policy->attempts;
 }
 
-/* Returns the offset up to which ready records are lent, and takes them from the request's room. */
-static int64_t lend_until(const struct queue *q, const struct queue_policy *policy,
-                          struct queue_request *request, int64_t first, int64_t last)
+/* Returns the offset up to which ready records are acquired, and counts them in the request. */
+static int64_t acquire_until(const struct queue *q, const struct queue_policy *policy,
+                             struct queue_request *request, int64_t first, int64_t last)
 {
     int64_t until = first - 1;
     size_t at = queue_page_place(q, first / QUEUE_PAGE_OFFSETS);
-    for (; at < q->pages_n && page_base(q->page[at]) <= last && request->room > 0; at++) {
+    for (; at < q->pages_n && page_base(q->page[at]) <= last && request->remaining > 0; at++) {
         const struct queue_page *page = q->page[at];
         uint32_t i = page->count[SPAN_READY] ? queue_span_place(page, first) : page->spans_n;
-        for (; i < page->spans_n && request->room > 0; i++) {
+        for (; i < page->spans_n && request->remaining > 0; i++) {
             const struct queue_span *span = &page->span[i];
             int64_t from = page_base(page) + span->first, to = page_base(page) + span->last;
             if (from > last)
@@ -100,19 +100,19 @@ static int64_t lend_until(const struct queue *q, const struct queue_policy *poli
             if (span->state != SPAN_READY)
                 continue;
             if (goes_alone(policy, span))
-                request->room = request->lent == 0;
+                request->remaining = request->records_n == 0;
             from = from < first ? first : from;
             int64_t n = (to < last ? to : last) - from + 1;
-            n = n < request->room ? n : request->room;
+            n = n < request->remaining ? n : request->remaining;
             until = n > 0 ? from + n - 1 : until;
-            request->room -= n;
-            request->lent += n;
+            request->remaining -= n;
+            request->records_n += n;
         }
     }
     return until;
 }
 
-static bool span_lend(struct queue *q, struct queue_span *span, int64_t base, void *arg)
+static bool span_acquire(struct queue *q, struct queue_span *span, int64_t base, void *arg)
 {
     const struct queue_request *request = arg;
     if (span->state != SPAN_READY)
@@ -122,18 +122,18 @@ static bool span_lend(struct queue *q, struct queue_span *span, int64_t base, vo
     span->number = request->until_ms;
     if (span->deliveries < INT16_MAX)
         span->deliveries++;
-    q->counters->lent += (uint64_t)span_records(span);
-    request->loan(request->arg, (struct queue_loan){base + span->first, base + span->last,
-                                                    (int16_t)span->deliveries});
+    q->counters->deliveries += (uint64_t)span_records(span);
+    request->acquired(request->arg, (struct queue_acquired){base + span->first, base + span->last,
+                                                            (int16_t)span->deliveries});
     return false; /* locks are not stored */
 }
 
-void queue_lend(struct queue *q, const struct queue_policy *policy, struct queue_request *request,
-                int64_t first, int64_t last)
+void queue_acquire(struct queue *q, const struct queue_policy *policy,
+                   struct queue_request *request, int64_t first, int64_t last)
 {
-    int64_t until = lend_until(q, policy, request, first, last);
+    int64_t until = acquire_until(q, policy, request, first, last);
     if (until >= first)
-        queue_spans_each(q, first, until, span_lend, request);
+        queue_spans_each(q, first, until, span_acquire, request);
 }
 
 /* ---- the end of an attempt ---- */
@@ -173,19 +173,19 @@ static int64_t retry_delay_ms(const struct queue_policy *policy, int32_t deliver
     return n > 0 && policy->delay_ms[n - 1] > least ? policy->delay_ms[n - 1] : least;
 }
 
-struct answering {
+struct acknowledging {
     const struct queue_policy *policy;
-    const struct queue_answer *answer;
+    const struct queue_acknowledgement *ack;
     int64_t now_ms, given_up;
 };
 
-static bool span_answer(struct queue *q, struct queue_span *span, int64_t base, void *arg)
+static bool span_acknowledge(struct queue *q, struct queue_span *span, int64_t base, void *arg)
 {
-    struct answering *a = arg;
-    enum queue_verdict verdict = a->answer->verdict;
-    int64_t delay_ms = a->answer->delay_ms;
+    struct acknowledging *a = arg;
+    enum queue_verdict verdict = a->ack->verdict;
+    int64_t delay_ms = a->ack->delay_ms;
     (void)base;
-    if (span->state != SPAN_HELD || span->holder != a->answer->holder)
+    if (span->state != SPAN_HELD || span->holder != a->ack->holder)
         return false;
     if (verdict == QUEUE_RENEW) {
         span->number = a->now_ms + delay_ms;
@@ -218,11 +218,11 @@ bool queue_holds(const struct queue *q, uint64_t holder, int64_t first, int64_t 
     return true;
 }
 
-int64_t queue_answer(struct queue *q, const struct queue_policy *policy,
-                     const struct queue_answer *answer, int64_t now_ms)
+int64_t queue_apply_ack(struct queue *q, const struct queue_policy *policy,
+                        const struct queue_acknowledgement *ack, int64_t now_ms)
 {
-    struct answering a = {.policy = policy, .answer = answer, .now_ms = now_ms};
-    queue_spans_each(q, answer->first, answer->last, span_answer, &a);
+    struct acknowledging a = {.policy = policy, .ack = ack, .now_ms = now_ms};
+    queue_spans_each(q, ack->first, ack->last, span_acknowledge, &a);
     return a.given_up;
 }
 
@@ -236,8 +236,8 @@ void queue_tick(struct queue *q, const struct queue_policy *policy, int64_t now_
                 span->state = SPAN_READY;
                 span->number = 0;
             } else if (span->state == SPAN_HELD && span->number <= now_ms) {
-                q->counters->lapsed += (uint64_t)span_records(span);
-                if (!span_fail(q, policy, span, QUEUE_LAPSED))
+                q->counters->expired += (uint64_t)span_records(span);
+                if (!span_fail(q, policy, span, QUEUE_EXPIRED))
                     span_put_back(q, span, 0, now_ms); /* it has waited for the lock already */
                 queue_page_touch(q, page);
             }
@@ -256,15 +256,15 @@ int64_t queue_deadline_ms(const struct queue *q)
 bool queue_letters(const struct queue *q, struct queue_letters *out)
 {
     out->n = 0;
-    out->ticket = 0;
+    out->sequence = 0;
     if (q->given_up.n == 0)
         return false;
     const struct queue_page *page = PAGE_OF(q->given_up.heap[0], given_up);
-    bool ticketed = page->given_up.at_ms < 0;
+    bool has_sequence = page->given_up.at_ms < 0;
     for (const struct queue_span *span = page->span; span < page->span + page->spans_n; span++) {
-        if (span->state != SPAN_GIVEN_UP || (span->number != 0) != ticketed)
+        if (span->state != SPAN_GIVEN_UP || (span->number != 0) != has_sequence)
             continue;
-        out->ticket = (int32_t)(span->number & INT32_MAX);
+        out->sequence = (int32_t)(span->number & INT32_MAX);
         for (int64_t i = span->first; i <= span->last; i++)
             out->letter[out->n++] = (struct queue_letter){
                 page_base(page) + i, (int16_t)span->deliveries, (enum queue_cause)span->cause};
@@ -272,23 +272,24 @@ bool queue_letters(const struct queue *q, struct queue_letters *out)
     return true;
 }
 
-static bool span_ticket(struct queue *q, struct queue_span *span, int64_t base, void *ticket)
+static bool span_set_sequence(struct queue *q, struct queue_span *span, int64_t base,
+                              void *sequence)
 {
     (void)base;
     if (span->state != SPAN_GIVEN_UP)
         return false;
-    span->number = *(const int32_t *)ticket;
+    span->number = *(const int32_t *)sequence;
     q->changes++;
     return true;
 }
 
-void queue_ticket(struct queue *q, int64_t first, int64_t last, int32_t ticket)
+void queue_letters_set_sequence(struct queue *q, int64_t first, int64_t last, int32_t sequence)
 {
-    ASSERT(ticket > 0 && first / QUEUE_PAGE_OFFSETS == last / QUEUE_PAGE_OFFSETS);
-    queue_spans_each(q, first, last, span_ticket, &ticket);
+    ASSERT(sequence > 0 && first / QUEUE_PAGE_OFFSETS == last / QUEUE_PAGE_OFFSETS);
+    queue_spans_each(q, first, last, span_set_sequence, &sequence);
 }
 
-static bool span_posted(struct queue *q, struct queue_span *span, int64_t base, void *arg)
+static bool span_letter_stored(struct queue *q, struct queue_span *span, int64_t base, void *arg)
 {
     (void)base;
     (void)arg;
@@ -299,9 +300,9 @@ static bool span_posted(struct queue *q, struct queue_span *span, int64_t base, 
     return true;
 }
 
-void queue_posted(struct queue *q, int64_t first, int64_t last)
+void queue_letters_stored(struct queue *q, int64_t first, int64_t last)
 {
-    queue_spans_each(q, first, last, span_posted, NULL);
+    queue_spans_each(q, first, last, span_letter_stored, NULL);
 }
 
 bool queue_is_given_up(const struct queue *q, int64_t offset)
