@@ -1,7 +1,6 @@
 /* ConsumerGroupDescribe (69): describes groups that use the new protocol. A classic group is
  * reported as not found, and clients then use DescribeGroups. Duplicate IDs get a single result. */
-#include "broker/coordinators/groups.h"
-#include "kafka/handlers.h"
+#include "kafka/group_requests.h"
 
 typedef struct wire_consumer_group_describe_response_group told_group;
 
@@ -37,7 +36,7 @@ static void describe_one(struct broker *b, struct request_row *row, struct slice
     group_consumer_describe(c->shard, id, &row->arena, &told);
     if (group_hidden(b, row, &told)) {
         o->error_code = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
-        o->error_message = SLICE_LIT("the group reads topics that the client may not describe");
+        o->error_message = SLICE_LIT(GROUP_TOPICS_HIDDEN);
         return;
     }
     *o = told;
@@ -50,13 +49,11 @@ static void describe_begin(struct broker *b, struct request_row *row)
     const struct wire_consumer_group_describe_request *req = row->request;
     struct wire_consumer_group_describe_response resp =
         wire_consumer_group_describe_response_default;
-    struct map seen;
-    map_init(&seen, broker_random(b));
-    resp.groups = arena_alloc(&row->arena, (size_t)req->group_ids_n * sizeof *resp.groups);
-    for (int32_t i = 0; i < req->group_ids_n; i++)
-        if (!map_put(&seen, req->group_ids[i], row))
-            describe_one(b, row, req->group_ids[i], &resp.groups[resp.groups_n++]);
-    map_free(&seen);
+    struct slice *id;
+    resp.groups_n = distinct_group_ids(b, row, req->group_ids, req->group_ids_n, &id);
+    resp.groups = arena_alloc(&row->arena, (size_t)resp.groups_n * sizeof *resp.groups);
+    for (int32_t i = 0; i < resp.groups_n; i++)
+        describe_one(b, row, id[i], &resp.groups[i]);
     row_answer(b, row, &resp);
 }
 

@@ -1,7 +1,6 @@
 /* ConsumerGroupHeartbeat (68), the new consumer group protocol (KIP-848). The response is sent
  * once the state that it reports is on all in-sync replicas. */
-#include "broker/coordinators/groups.h"
-#include "kafka/handlers.h"
+#include "kafka/group_requests.h"
 
 struct beat_work {
     const struct broker *b;
@@ -29,9 +28,9 @@ static int16_t beat_refused(struct broker *b, struct request_row *row, const cha
 {
     const struct wire_consumer_group_heartbeat_request *req = row->request;
     int16_t error = access_refused_text(b, row, ACCESS_READ, ACCESS_GROUP, req->group_id, why);
-    for (int32_t i = 0; !error && i < req->subscribed_topic_names_n; i++)
-        error = access_refused_text(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC,
-                                    req->subscribed_topic_names[i], why);
+    if (!error)
+        error = subscription_refused(b, row, req->subscribed_topic_names,
+                                     req->subscribed_topic_names_n, why);
     if (error || view_allows(b->view, FEATURE_CONSUMER_PROTOCOL))
         return error;
     /* An older node that took over the group would assign its partitions a second time. */
@@ -66,14 +65,12 @@ static void beat_begin(struct broker *b, struct request_row *row)
     groups_called(b, c);
 }
 
-/* A coordinator that may have been replaced must not confirm the member's state. */
 static void beat_reply(struct broker *b, struct request_row *row, const struct group_reply *r)
 {
     const struct beat_work *work = row->work;
-    if (work->may_be_old)
-        beat_refuse(b, row, WIRE_E_NOT_COORDINATOR, NULL);
-    else if (r->error && !work->resp.error_code)
-        beat_refuse(b, row, r->error, NULL);
+    int16_t error = heartbeat_overruled(work->may_be_old, r, work->resp.error_code);
+    if (error)
+        beat_refuse(b, row, error, NULL);
     else
         row_answer(b, row, &work->resp);
 }

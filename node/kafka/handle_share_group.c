@@ -1,6 +1,6 @@
 /* ShareGroupHeartbeat (76) and ShareGroupDescribe (77), at the group's coordinator. */
-#include "broker/coordinators/groups.h"
 #include "group/share.h"
+#include "kafka/group_requests.h"
 #include "kafka/share.h"
 
 /* ---- ShareGroupHeartbeat ---- */
@@ -24,9 +24,9 @@ static void beat_begin(struct broker *b, struct request_row *row)
     const char *why = NULL;
     struct coordinator *c = NULL;
     int16_t error = share_group_refused(b, row, ACCESS_READ, req->group_id, &why);
-    for (int32_t i = 0; !error && i < req->subscribed_topic_names_n; i++)
-        error = access_refused_text(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC,
-                                    req->subscribed_topic_names[i], &why);
+    if (!error)
+        error = subscription_refused(b, row, req->subscribed_topic_names,
+                                     req->subscribed_topic_names_n, &why);
     if (!error)
         error = groups_find(b, req->group_id, true, &c);
     if (error) {
@@ -41,14 +41,12 @@ static void beat_begin(struct broker *b, struct request_row *row)
     groups_called(b, c);
 }
 
-/* A coordinator that may have been replaced must not confirm the member's state. */
 static void beat_reply(struct broker *b, struct request_row *row, const struct group_reply *r)
 {
     const struct beat_work *work = row->work;
-    if (work->may_be_old)
-        beat_refuse(b, row, WIRE_E_NOT_COORDINATOR, NULL);
-    else if (r->error && !work->resp.error_code)
-        beat_refuse(b, row, r->error, NULL);
+    int16_t error = heartbeat_overruled(work->may_be_old, r, work->resp.error_code);
+    if (error)
+        beat_refuse(b, row, error, NULL);
     else
         row_answer(b, row, &work->resp);
 }
@@ -64,11 +62,11 @@ typedef struct wire_share_group_describe_response_group told_group;
 
 static bool is_hidden(const struct broker *b, const struct request_row *row, const told_group *g)
 {
+    const char *why;
     for (int32_t i = 0; i < g->members_n; i++)
-        for (int32_t k = 0; k < g->members[i].subscribed_topic_names_n; k++)
-            if (access_refused(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC,
-                               g->members[i].subscribed_topic_names[k]))
-                return true;
+        if (subscription_refused(b, row, g->members[i].subscribed_topic_names,
+                                 g->members[i].subscribed_topic_names_n, &why))
+            return true;
     return false;
 }
 
@@ -89,7 +87,7 @@ static void describe_one(struct broker *b, struct request_row *row, struct slice
     group_share_describe(c->shard, id, &row->arena, &told);
     if (is_hidden(b, row, &told)) {
         o->error_code = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
-        o->error_message = SLICE_LIT("the group reads topics that the client may not describe");
+        o->error_message = SLICE_LIT(GROUP_TOPICS_HIDDEN);
         return;
     }
     *o = told;
@@ -101,13 +99,11 @@ static void describe_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_share_group_describe_request *req = row->request;
     struct wire_share_group_describe_response resp = wire_share_group_describe_response_default;
-    struct map seen;
-    map_init(&seen, broker_random(b));
-    resp.groups = arena_alloc(&row->arena, (size_t)req->group_ids_n * sizeof *resp.groups);
-    for (int32_t i = 0; i < req->group_ids_n; i++)
-        if (!map_put(&seen, req->group_ids[i], row))
-            describe_one(b, row, req->group_ids[i], &resp.groups[resp.groups_n++]);
-    map_free(&seen);
+    struct slice *id;
+    resp.groups_n = distinct_group_ids(b, row, req->group_ids, req->group_ids_n, &id);
+    resp.groups = arena_alloc(&row->arena, (size_t)resp.groups_n * sizeof *resp.groups);
+    for (int32_t i = 0; i < resp.groups_n; i++)
+        describe_one(b, row, id[i], &resp.groups[i]);
     row_answer(b, row, &resp);
 }
 
