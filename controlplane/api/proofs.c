@@ -116,7 +116,7 @@ static struct slice origin_of(const struct view *v, const struct view_topic *t)
 {
     struct ladder_name ladder;
     struct slice of;
-    if (view_is_ladder(t) && ladder_name_parse(t->name, &ladder))
+    if (view_ladder_name(t, &ladder))
         return ladder.topic;
     return t->contract == NULL && quarantine_name(t->name, &of) && view_topic_by_name(v, of) != NULL
                ? of

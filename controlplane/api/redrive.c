@@ -1,6 +1,7 @@
 /* writ redrive sends the records to the brokers itself. This endpoint only writes an audit log
  * entry before it starts. */
 #include "api/internal.h"
+#include "catalogue/view_dead_letters.h"
 
 static void on_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
@@ -13,11 +14,9 @@ static void on_result(struct api_ctx *x, struct api_pending *p, const struct res
 
 void api_begin_redrive(struct api_ctx *x)
 {
-    char spelled[LADDER_NAME_SIZE];
     struct slice name = x->param[0], group = api_query(x, "group");
     if (group.p) { /* redrive the group's dead letters */
-        struct ladder_name l = {.topic = name, .group = ladder_group_spell(group, spelled)};
-        const struct view_topic *dead = view_ladder_topic(x->view, &l, LADDER_DEAD);
+        const struct view_topic *dead = view_dead_letters(x->view, name, group);
         if (!dead) {
             api_problem(x, 404, "topic.unknown", "this group has no dead letters of %.*s",
                         SLICE_FMT(name));

@@ -2,6 +2,7 @@
 #include "api/visible.h"
 
 #include "base/codec.h"
+#include "policy/dead_letters.h"
 
 void api_put_topic_id(struct json_writer *w, const struct topic_id *id)
 {
@@ -40,13 +41,14 @@ static void put_head(struct json_writer *w, const char *kind, struct slice name,
 /* For a retry or dead-letter topic, writes the topic and group that it belongs to. */
 static void put_ladder(struct json_writer *w, const struct view_topic *t)
 {
+    char room[LADDER_NAME_SIZE];
     struct ladder_name l;
     if (!view_ladder_name(t, &l))
         return;
     json_name(w, "ladder");
     json_begin_object(w);
     json_member_text(w, "topic", l.topic);
-    json_member_text(w, "group", l.group);
+    json_member_text(w, "group", derived_name_group(&l, room));
     json_member_int(w, "rung", l.rung);
     json_member_int(w, "delay_ms", view_ladder_delay_ms(t));
     json_end_object(w);

@@ -1,6 +1,7 @@
 #include "catalogue/archive_units.h"
 
 #include "base/mem.h"
+#include "policy/dead_letters.h"
 #include "policy/quarantine.h"
 
 static bool is_named(enum table_id id)
@@ -37,7 +38,7 @@ static void describe_topic(struct archive *a, struct unit *u, uint32_t cells)
         (void)quarantine_name(u->name, &u->parent);
     else if (mark == VIEW_OBJECT_STORE_SCHEMA_ID)
         (void)attachment_store_name(u->name, &u->parent);
-    else if (ladder_name_parse(u->name, &l))
+    else if (derived_name_parse(u->name, &l))
         u->parent = l.topic;
 }
 

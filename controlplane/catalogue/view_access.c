@@ -3,6 +3,7 @@
 #include "catalogue/config.h"
 #include "catalogue/internal.h"
 #include "catalogue/joins.h"
+#include "policy/dead_letters.h"
 #include "policy/quarantine.h"
 
 struct slice view_topic_team(const struct view *v, const struct view_topic *t)
@@ -41,7 +42,7 @@ static struct slice origin_of(const struct view *v, struct slice topic, bool *ha
     const struct view_topic *owner = view_object_owner(v, topic);
     if (owner)
         return owner->name;
-    if (!quarantine_name(topic, &l.topic) && !ladder_name_parse(topic, &l))
+    if (!quarantine_name(topic, &l.topic) && !derived_name_parse(topic, &l))
         return SLICE_NULL;
     const struct view_topic *t = view_topic_live(v, topic);
     if (t && view_ladder_name(t, &l))

@@ -1,9 +1,10 @@
 #include "catalogue/config.h"
 #include "catalogue/internal.h"
+#include "catalogue/view_dead_letters.h"
 
 bool view_ladder_name(const struct view_topic *t, struct ladder_name *out)
 {
-    return view_is_ladder(t) && ladder_name_parse(view_topic_name(t), out);
+    return view_is_ladder(t) && derived_name_parse(view_topic_name(t), out);
 }
 
 int64_t view_ladder_delay_ms(const struct view_topic *t)
@@ -20,10 +21,27 @@ const struct view_topic *view_ladder_topic(const struct view *v, const struct la
     return t && view_is_ladder(t) ? t : NULL;
 }
 
+const struct view_topic *view_dead_letters(const struct view *v, struct slice topic,
+                                           struct slice group)
+{
+    char spelled[LADDER_NAME_SIZE], room[LADDER_NAME_SIZE];
+    struct ladder_name l = {.topic = topic, .group = ladder_group_spell(group, spelled)};
+    const struct view_topic *t = l.group.n > 0 ? view_ladder_topic(v, &l, LADDER_DEAD) : NULL;
+    struct slice fallback = t ? SLICE_NULL : dead_letters_fallback_name(&l, room);
+    if (fallback.p)
+        t = view_topic_live(v, fallback);
+    return t && view_is_ladder(t) ? t : NULL;
+}
+
 static const struct view_topic *with_contract(const struct view *v, struct slice name,
                                               struct ladder_name *l)
 {
-    const struct view_topic *of = ladder_name_parse(name, l) ? view_topic_live(v, l->topic) : NULL;
+    bool is_named = ladder_name_parse(name, l);
+    if (!is_named && derived_name_parse(name, l)) { /* a fallback name is not reserved */
+        const struct view_topic *t = view_topic_live(v, name);
+        is_named = t && view_is_ladder(t);
+    }
+    const struct view_topic *of = is_named ? view_topic_live(v, l->topic) : NULL;
     return of && of->contract ? of : NULL;
 }
 

@@ -1,6 +1,7 @@
 #include "decide/plan_retry.h"
 
 #include "catalogue/config.h"
+#include "catalogue/view_dead_letters.h"
 #include "decide/decide_level.h"
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
@@ -31,7 +32,8 @@ static const struct view_topic *next_named(struct plan *p, struct slice topic, b
         if (!kept &&
             (!slice_starts(t->name, topic) || (t->name.n > topic.n && t->name.p[topic.n] > '.')))
             break;
-        if (ladder_name_parse(view_topic_name(t), &l) && slice_eq(l.topic, topic))
+        if ((view_ladder_name(t, &l) || ladder_name_parse(view_topic_name(t), &l)) &&
+            slice_eq(l.topic, topic))
             return t;
     }
     return NULL;
@@ -163,7 +165,8 @@ static void tell_rungs(struct plan *p, const struct contract *k, size_t before,
         plan_impact(p, "retry.rung-left", DOCUMENT_TOPIC, t->name, -1,
                     "the contract no longer has this delay: no new records are sent to this topic, "
                     "and pending ones wait as before; delete it once it has been read");
-    if (l->rung == LADDER_DEAD && k->retry.n > before &&
+    struct ladder_name usual; /* a queue, which alone can have another name, needs no topics */
+    if (l->rung == LADDER_DEAD && k->retry.n > before && ladder_name_parse(t->name, &usual) &&
         !view_ladder_topic(p->v, l, (int)before + 1))
         plan_impact(
             p, "retry.rung-new", DOCUMENT_TOPIC, k->name, -1,
@@ -328,6 +331,16 @@ static bool is_restored(const struct plan *p)
            has_setting(r->topic.config, r->topic.config_n, &append_time);
 }
 
+/* Changes *l if another topic has taken the usual name. A group's own deleted topic keeps it. */
+static void choose_dead_name(struct plan *p, struct ladder_name *l)
+{
+    struct slice other = topic_collision(p, p->r->name);
+    const struct view_topic *holder = other.p ? view_topic_row(p->v, other) : NULL;
+    struct slice fallback = dead_letters_fallback_name(l, arena_alloc(&p->arena, LADDER_NAME_SIZE));
+    if (holder && fallback.p && !slice_eq(view_topic_name(holder), p->r->name))
+        (void)derived_name_parse(fallback, l);
+}
+
 /* A queue retries in place, so it needs neither retry topics nor delays in the contract. */
 static void make_dead_letters(struct plan *p)
 {
@@ -342,10 +355,14 @@ static void make_dead_letters(struct plan *p)
                     SLICE_FMT(p->r->name));
         return;
     }
-    const struct view_topic *t = view_ladder_topic(p->v, &l, LADDER_DEAD);
-    if (t) /* the leader of another partition was first */
+    char group[LADDER_NAME_SIZE];
+    const struct view_topic *t = view_dead_letters(p->v, l.topic, ladder_group(&l, group));
+    if (t) { /* the leader of another partition was first */
         p->topic_id = p->out->topic_id = t->id;
-    else if (has_room(p, of->contract, is_first(p, of, &l, &groups) ? groups : 0, 1))
+        return;
+    }
+    choose_dead_name(p, &l);
+    if (has_room(p, of->contract, is_first(p, of, &l, &groups) ? groups : 0, 1))
         make(p, of->contract, &l, LADDER_DEAD, of->contract->partitions);
 }
 

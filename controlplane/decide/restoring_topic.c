@@ -7,6 +7,7 @@
 #include "decide/restoring.h"
 #include "decide/soft_delete.h"
 #include "decide/subject_plan.h"
+#include "policy/dead_letters.h"
 #include "policy/quarantine.h"
 
 #include <string.h>
@@ -224,7 +225,7 @@ static bool parent_of(struct slice name, int64_t mark, struct slice *parent)
         return quarantine_name(name, parent);
     if (mark == VIEW_OBJECT_STORE_SCHEMA_ID)
         return attachment_store_name(name, parent);
-    if (!ladder_name_parse(name, &l) || mark != VIEW_LADDER_SCHEMA_ID - l.rung)
+    if (!derived_name_parse(name, &l) || mark != VIEW_LADDER_SCHEMA_ID - l.rung)
         return false;
     *parent = l.topic;
     return true;

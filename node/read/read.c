@@ -1,6 +1,7 @@
 #include "read/read.h"
 
 #include "base/codec.h"
+#include "policy/dead_letters.h"
 #include "policy/quarantine.h"
 #include "policy/retry.h"
 #include "read/last.h"
@@ -258,7 +259,7 @@ static struct slice origin_of(const struct cli *c, const char *topic)
     struct answer a = {0};
     bytes_add_str(&path, "/v1/topics");
     path_add(&path, topic);
-    if (ladder_name_parse(name, &ladder) &&
+    if (derived_name_parse(name, &ladder) &&
         answer_any(c, "GET", bytes_cstr(&path), NULL, &a) == 0 &&
         (a.status == 403 || cJSON_HasObjectItem(a.json, "ladder")))
         of = ladder.topic;

@@ -13,6 +13,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "kafkaclient/records.h"
+#include "policy/dead_letters.h"
 #include "policy/quarantine.h"
 #include "policy/retry.h"
 #include "read/redrive_queue.h"
@@ -313,8 +314,24 @@ static int find_superseded(struct redrive *r, struct err *err)
 
 /* Redrives up to the current end offsets. Records that are rejected again are appended after
  * them. */
+/* A queue's dead-letter topic may have the fallback name. */
+static void find_dead_letters(struct redrive *r)
+{
+    char room[LADDER_NAME_SIZE];
+    struct ladder_name l;
+    if (r->group == NULL || !ladder_name_parse(slice_str(r->quarantine), &l))
+        return;
+    struct slice name = dead_letters_fallback_name(&l, room);
+    if (name.p == NULL || kafka_topic(&r->k, name) == NULL ||
+        kafka_topic(&r->k, slice_str(r->quarantine)) != NULL)
+        return;
+    mem_free(r->quarantine);
+    r->quarantine = mem_strndup(room, name.n);
+}
+
 static int redrive_all(struct redrive *r, struct err *err)
 {
+    find_dead_letters(r);
     const struct wire_metadata_response_topic *t = kafka_topic(&r->k, slice_str(r->quarantine));
     if (t == NULL && r->group != NULL)
         return err_set(err, ERR_NOT_FOUND,

@@ -55,6 +55,26 @@ def test_a_backup_has_the_queue_and_a_redrive_returns_its_dead_letters() -> None
             assert dead_letters(new) == ["cut"] and "the topic no longer has the record" in writ(new, "read", DEAD, "--from", "start")
 
 
+def test_groups_that_differ_only_in_a_dot_keep_their_own_dead_letters() -> None:
+    names = {"a.b": "jobs.dead.a.b", "a_b": "jobs.dead.a--5Fb"}
+    with node.Node(*FLAGS) as old, node.Node(*FLAGS) as new:
+        declare(old, queue={"dead_letters": "keep"})
+        with Worker(old, JOBS, "a.b") as first, Worker(old, JOBS, "a_b") as second:
+            old.produce(JOBS, ["x", "y"])
+            for worker, group, outcomes in ((first, "a.b", {0: REJECT, 1: ACCEPT}), (second, "a_b", {0: ACCEPT, 1: REJECT})):
+                worker.process(outcomes)
+                node.wait(lambda group=group: old.kcat("-C", "-t", names[group], "-e", "-q", check=False).stdout
+                          and old.http("GET", f"/v1/groups/{group}")[1].get("lag") == 0)
+        directory = os.path.join(old.base, "backup")
+        writ(old, "backup", directory)
+        writ(new, "restore", directory)
+        for offset, (group, name) in enumerate(names.items()):
+            assert new.http("GET", f"/v1/topics/{name}")[1]["ladder"]["group"] == group
+            with Worker(new, JOBS, group) as worker:
+                assert f"1 record went back to the group {group}" in writ(new, "redrive", JOBS, "--group", group)
+                assert worker.process({offset: ACCEPT}) == {offset: 1}
+
+
 def test_nothing_is_lost_or_repeated_when_each_node_is_killed() -> None:
     """So the partition's leader, the coordinator and the leader of the dead letters each fail once."""
     records = 600

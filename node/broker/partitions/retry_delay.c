@@ -2,6 +2,7 @@
 #include "broker/partitions/unread.h"
 
 #include "base/log.h"
+#include "policy/dead_letters.h"
 
 /* Records appended by this time are due. While the clock is uncertain, the earlier time is used. */
 static int64_t due_until_ms(const struct broker *b, const struct partition *p)
@@ -92,6 +93,7 @@ static void print_held(const struct broker *b, struct bytes *out, bool rungs, co
     metric_head(out, name, "gauge", help);
     while (map_next(&b->partitions.topics_by_name, &it)) {
         const struct topic_row *t = it.value;
+        char room[LADDER_NAME_SIZE];
         struct ladder_name l;
         uint64_t n;
         if (view_is_rung(t->view) != rungs || !view_ladder_name(t->view, &l) ||
@@ -99,7 +101,8 @@ static void print_held(const struct broker *b, struct bytes *out, bool rungs, co
             continue;
         bytes_clear(&label);
         metric_label(&label, "topic", l.topic);
-        bytes_printf(&label, ",group=\"%.*s\"", SLICE_FMT(l.group));
+        struct slice group = derived_name_group(&l, room);
+        bytes_printf(&label, ",group=\"%.*s\"", SLICE_FMT(group));
         if (rungs)
             bytes_printf(&label, ",rung=\"%d\"", l.rung);
         metric_line(out, name, bytes_cstr(&label), n);

@@ -176,8 +176,8 @@ void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct qu
 void queue_letters_note(struct led_queue *q, const struct queue_ack_item *item);
 void queue_letters_step(struct broker *b, struct led_queue *q);
 void queue_letters_free(struct led_queue *q);
-const struct view_topic *queue_letters_topic(const struct broker *b,
-                                             struct slice name); /* or NULL */
+const struct view_topic *queue_letters_topic(const struct broker *b, struct slice topic,
+                                             struct slice group); /* or NULL */
 /* Stamps the batch with the time, and sends it. call->done must be set. */
 void queue_letters_send(struct broker *b, struct peer_call *call, const struct view_topic *dead,
                         int32_t partition, struct bytes *batch);

@@ -9,6 +9,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/minmax.h"
+#include "catalogue/view_dead_letters.h"
 #include "policy/quarantine.h"
 
 #include <inttypes.h>
@@ -226,10 +227,11 @@ static void topic_asked(struct broker *b, struct request_row *row, uint32_t part
     }
 }
 
-const struct view_topic *queue_letters_topic(const struct broker *b, struct slice name)
+const struct view_topic *queue_letters_topic(const struct broker *b, struct slice topic,
+                                             struct slice group)
 {
-    const struct topic_row *t = name.p ? topic_by_name(b, name) : NULL;
-    return t && view_is_ladder(t->view) && t->view->partitions_n > 0 ? t->view : NULL;
+    const struct view_topic *t = view_dead_letters(b->view, topic, group);
+    return t && t->partitions_n > 0 ? t : NULL;
 }
 
 /* Asks for the topic if it does not exist. */
@@ -237,7 +239,7 @@ static const struct view_topic *dead_topic(struct broker *b, struct led_queue *q
 {
     char room[LADDER_NAME_SIZE];
     struct slice name = ladder_dead_name(q->name.topic, q->name.group, room);
-    const struct view_topic *t = queue_letters_topic(b, name);
+    const struct view_topic *t = queue_letters_topic(b, q->name.topic, q->name.group);
     if (t)
         return t;
     bool asks = name.p != NULL;

@@ -123,14 +123,12 @@ static void revived(struct broker *b, struct queue_ack *ack)
 {
     struct queue_redrive *r = ack->owner;
     struct bytes batch = {0};
-    char room[LADDER_NAME_SIZE];
     if (r->item.error || r->missing == 0) {
         finish(b, r, r->item.error, NULL);
         return;
     }
     const struct topic_row *of = topic_by_id_live(b, r->topic.bytes);
-    const struct view_topic *dead =
-        of ? queue_letters_topic(b, ladder_dead_name(of->name, r->group, room)) : NULL;
+    const struct view_topic *dead = of ? queue_letters_topic(b, of->name, r->group) : NULL;
     if (!dead) {
         finish(b, r, WIRE_E_UNKNOWN_TOPIC_OR_PARTITION, NULL);
         return;

@@ -1,6 +1,7 @@
 /* The metrics and alarms of queues. */
 #include "broker/queues/led_queue.h"
 #include "broker/queues/queues.h"
+#include "policy/dead_letters.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -169,7 +170,10 @@ static const char *name_problem_of(const struct broker *b, const struct led_queu
     if (!name.p)
         return "cannot write its dead letters, because the name of their topic would be too long: "
                "use a shorter name for the group";
-    if (queue_letters_topic(b, name))
+    char fallback[LADDER_NAME_SIZE];
+    struct ladder_name l;
+    if (queue_letters_topic(b, q->name.topic, q->name.group) ||
+        (ladder_name_parse(name, &l) && dead_letters_fallback_name(&l, fallback).p))
         return NULL;
     struct slice prefix = slice_of(name.p, q->name.topic.n + strlen(LADDER_DEAD_MARK));
     for (size_t i = view_topic_find(b->view, prefix); i < b->view->topics_n; i++) {
@@ -178,7 +182,7 @@ static const char *name_problem_of(const struct broker *b, const struct led_queu
             break;
         if (names_collide(name, other) && !slice_eq(name, other))
             return "cannot write its dead letters, because another group's name differs only in "
-                   "'.' and '_': use another name for the group";
+                   "'.' and '_', and its own is too long to be escaped: use a shorter name";
     }
     return NULL;
 }

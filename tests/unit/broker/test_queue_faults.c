@@ -3,6 +3,7 @@
 
 #include "broker/health.h"
 #include "broker/queues/queues.h"
+#include "catalogue/view_dead_letters.h"
 
 #define KEEPS ",\"queue\":{\"dead_letters\":\"keep\"}"
 
@@ -15,6 +16,8 @@ static void request_about_jobs(struct shop *s, enum request_kind kind)
     if (kind == REQUEST_DELETE)
         r->deletion.kind = DOCUMENT_TOPIC;
     struct result *got = world_request(s->w, r);
+    if (got->code)
+        fail_msg("%s", got->message);
     assert_int_equal(got->code, 0);
     result_free(got);
     mem_free(got);
@@ -80,24 +83,77 @@ static void test_a_batch_that_cannot_be_decoded_blocks_no_dead_letter(void **sta
     world_free(s.w);
 }
 
-static void test_colliding_names_are_reported_before_a_record_is_given_up(void **state)
+/* Rejects the first record for the group, and returns the number of records in `dead`. */
+static size_t reject_into(struct shop *s, const char *group, const char *dead)
+{
+    struct worker w = worker_of(s->w, "w");
+    struct client_fetched got[4];
+    w.group = group;
+    assert_string_equal(take(&w, 1), "0-0x1");
+    assert_int_equal(answer(&w, 0, 0, QUEUE_REJECT), 0);
+    world_run_ms(s->w, 2000);
+    assert_int_equal(offsets(&w, QUEUE_OFFSETS_DESCRIBE, 0).start, 1);
+    return client_read_all(s->w, s->conn, dead, 0, 0, got, 4);
+}
+
+static void test_groups_that_differ_only_in_dots_each_get_dead_letters(void **state)
 {
     (void)state;
     struct shop s = open_jobs(1, KEEPS);
-    struct worker a = worker_of(s.w, "a"), b = worker_of(s.w, "b");
     char text[BROKER_HEALTH_ALARM_BYTES];
-    a.group = "a.b";
-    b.group = "a-b";
     put_jobs(&s, 0, "a");
-    assert_string_equal(take(&a, 1), "0-0x1");
-    assert_int_equal(answer(&a, 0, 0, QUEUE_REJECT), 0);
-    world_run_ms(s.w, 2000);
-    assert_string_equal(take(&b, 1), "0-0x1");
+    assert_int_equal(reject_into(&s, "a.b_c", JOBS ".dead.a.b_c"), 1);
+    assert_int_equal(reject_into(&s, "a_b_c", JOBS ".dead.a--5Fb--5Fc"), 1);
+    assert_int_equal(reject_into(&s, "a_b.c", JOBS ".dead.a--5Fb--2Ec"), 1);
+    assert_int_equal(reject_into(&s, "a--5Fb--5Fc", JOBS ".dead.a--2D-5Fb--2D-5Fc"), 1);
     assert_false(queues_alarm(world_broker(s.w), text, sizeof text));
-    b.group = "a_b";
+    assert_true(metrics_have(&s, "writ_retry_dead_records{topic=\"" JOBS "\",group=\"a_b.c\"} 1"));
+
+    /* The topics follow the contract, and are deleted with it. */
+    apply_jobs(&s, ",\"partitions\":7,\"retry\":[\"1m\"]");
+    struct slice jobs = SLICE_LIT(JOBS), group = SLICE_LIT("a_b.c");
+    assert_int_equal(view_dead_letters(world_broker(s.w)->view, jobs, group)->partitions_n, 7);
+    request_about_jobs(&s, REQUEST_DELETE);
+    assert_null(view_dead_letters(world_broker(s.w)->view, jobs, group));
+    request_about_jobs(&s, REQUEST_UNDELETE);
+    assert_non_null(view_dead_letters(world_broker(s.w)->view, jobs, group));
+    world_free(s.w);
+}
+
+static void test_a_fallback_name_is_parsed_strictly_and_is_not_reserved(void **state)
+{
+    (void)state;
+    static const char *const none[] = {
+        "t.dead.a--2E_",       "t.dead.--41--2E", "t.retry-1.a--2E", "t.deaf.a--2E",
+        "t.dead.x.dead.a--2E", ".dead.a--2E",     "t.dead.",         "a--2E"};
+    struct shop s = open_jobs(1, ",\"retry\":[\"1m\"]");
+    struct slice name = SLICE_LIT(JOBS ".dead.a--20--2E-");
+    struct ladder_name l;
+    char room[LADDER_NAME_SIZE];
+    assert_true(derived_name_parse(name, &l) && slice_eq_str(l.topic, JOBS));
+    assert_true(slice_eq_str(ladder_group(&l, room), "a .-"));
+    assert_null(view_ladder_origin(world_broker(s.w)->view, name, &l));
+    for (size_t i = 0; i < sizeof none / sizeof *none; i++)
+        assert_false(derived_name_parse(slice_str(none[i]), &l));
+    world_free(s.w);
+}
+
+static void test_a_name_that_cannot_be_had_is_reported_before_a_record_is_given_up(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, KEEPS);
+    struct worker b = worker_of(s.w, "b");
+    char text[BROKER_HEALTH_ALARM_BYTES], group[80] = {0}, dead[LADDER_NAME_SIZE];
+    memset(group, '_', sizeof group - 1);
+    (void)snprintf(dead, sizeof dead, JOBS ".dead.%s", group);
+    put_jobs(&s, 0, "a");
+    assert_int_equal(reject_into(&s, group, dead), 1);
+    assert_false(queues_alarm(world_broker(s.w), text, sizeof text));
+    group[0] = '.';
+    b.group = group;
     assert_string_equal(take(&b, 1), "0-0x1");
     assert_true(queues_alarm(world_broker(s.w), text, sizeof text));
-    assert_true(strstr(text, "the group a_b ") && strstr(text, "differs only in '.' and '_'"));
+    assert_true(strstr(text, "the group .___") && strstr(text, "use a shorter name"));
     world_free(s.w);
 }
 
@@ -120,7 +176,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_queues_of_a_deleted_topic_close_and_return_with_it),
         cmocka_unit_test(test_a_batch_that_cannot_be_decoded_blocks_no_dead_letter),
-        cmocka_unit_test(test_colliding_names_are_reported_before_a_record_is_given_up),
+        cmocka_unit_test(test_groups_that_differ_only_in_dots_each_get_dead_letters),
+        cmocka_unit_test(test_a_fallback_name_is_parsed_strictly_and_is_not_reserved),
+        cmocka_unit_test(test_a_name_that_cannot_be_had_is_reported_before_a_record_is_given_up),
         cmocka_unit_test(test_the_lag_includes_records_that_are_held),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
