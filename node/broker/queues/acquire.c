@@ -122,13 +122,16 @@ static bool has_nothing(const struct acquisition *a, const struct wire_batch *ba
             partition_is_aborted(a->queue->partition, batch->producer_id, batch->base_offset));
 }
 
-/* Tells the queue of each record and of each gap, from `offset` on. */
-static void admit_records(struct led_queue *q, const struct queue_decoded *d, int64_t offset)
+/* Tells the queue of each gap from `offset` on, and of at most `most` new records. */
+static void admit_records(struct led_queue *q, const struct queue_decoded *d, int64_t offset,
+                          int64_t most)
 {
     int64_t front = queue_front(q->core);
     for (size_t i = queue_decoded_place(d, offset); i < d->records_n; i++) {
         int64_t at = wire_record_offset(&d->batch, &d->record[i]);
         (void)queue_skip(q->core, offset, at - 1);
+        if (at >= front && most-- == 0)
+            return;
         if (at >= front)
             queue_admit(q->core, at, at, q->ordered ? queue_key(d->record[i].key) : 0);
         offset = at + 1;
@@ -136,7 +139,9 @@ static void admit_records(struct led_queue *q, const struct queue_decoded *d, in
     (void)queue_skip(q->core, offset, wire_batch_last_offset(&d->batch));
 }
 
-static void admit_batch(struct broker *b, struct acquisition *a, int64_t offset)
+/* Admits no more new records than are about to be acquired, so that ordering applies to all others
+ * if it is turned on. With ordering it is not known how many that takes. */
+static void admit_batch(struct broker *b, struct acquisition *a, int64_t offset, int64_t most)
 {
     struct led_queue *q = a->queue;
     const struct wire_batch *batch = &a->reader.batch;
@@ -146,12 +151,13 @@ static void admit_batch(struct broker *b, struct acquisition *a, int64_t offset)
         return;
     }
     bool has_gaps = batch->records_count != wire_batch_offsets(batch);
+    bool has_new = most > 0 && front <= last;
     const struct queue_decoded *d =
-        has_gaps || (q->ordered && front <= last) ? queue_reader_decode(b, &a->reader) : NULL;
+        has_gaps || (q->ordered && has_new) ? queue_reader_decode(b, &a->reader) : NULL;
     if (d)
-        admit_records(q, d, offset);
-    else if (front <= last) /* also one that cannot be decoded: its holder will reject it */
-        queue_admit(q->core, front, last, 0);
+        admit_records(q, d, offset, q->ordered && has_new ? INT64_MAX : most);
+    else if (has_new) /* also one that cannot be decoded: its holder will reject it */
+        queue_admit(q->core, front, min_i64(last, front + most - 1), 0);
 }
 
 /* ---- acquiring ---- */
@@ -169,17 +175,26 @@ static int64_t fair_share(const struct acquisition *a, const struct queue_stats 
 
 /* Returns false if no further batch may follow. */
 static bool acquire_batch(struct broker *b, struct acquisition *a, struct queue_budget *budget,
-                          int64_t most)
+                          int64_t offset, int64_t most)
 {
     const struct wire_batch *batch = &a->reader.batch;
+    struct led_queue *q = a->queue;
+    int64_t last = wire_batch_last_offset(batch);
     struct queue_take_part *part = a->part;
     uint64_t before_bytes = part->size_bytes;
     if (budget->records_n > 0 && (int64_t)a->reader.size_bytes > budget->bytes)
         return false;
     a->request.remaining = most;
     a->request.records_n = budget->records_n;
-    queue_acquire(a->queue->core, &a->queue->policy, &a->request, batch->base_offset,
-                  wire_batch_last_offset(batch));
+    if (offset < queue_front(q->core)) {
+        admit_batch(b, a, offset, 0);
+        queue_acquire(q->core, &q->policy, &a->request, offset, last);
+    }
+    int64_t front = queue_front(q->core);
+    if (front <= last && a->request.remaining > 0) {
+        admit_batch(b, a, front, a->request.remaining);
+        queue_acquire(q->core, &q->policy, &a->request, front, last);
+    }
     int64_t n = a->request.records_n - budget->records_n;
     bool few = 2 * n <= batch->records_count && a->reader.size_bytes >= CUT_FROM_BYTES;
     if (n > 0 && !(few && send_cut(b, a)))
@@ -231,10 +246,9 @@ void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct qu
             part->error = WIRE_E_KAFKA_STORAGE_ERROR;
         if (found != QUEUE_READ_FOUND)
             break;
-        admit_batch(b, &a, offset);
         /* As in Kafka, only a new batch is acquired beyond the limit of a take. */
-        bool whole = !take->strict && offset >= stats.front;
-        if (!acquire_batch(b, &a, budget,
+        bool whole = !take->strict && offset >= stats.front && offset <= a.reader.batch.base_offset;
+        if (!acquire_batch(b, &a, budget, offset,
                            (whole ? locks : min_i64(wanted, locks)) - part->records_n))
             break;
     }

@@ -75,8 +75,32 @@ static const char *cause_text(enum queue_cause cause)
 {
     if (cause == QUEUE_REJECTED)
         return "the consumer rejected the record";
-    return cause == QUEUE_EXPIRED ? "the lock expired on the last attempt"
-                                  : "the consumer released the record on its last attempt";
+    return cause == QUEUE_EXPIRED
+               ? "the lock expired or the consumer disconnected on the last attempt"
+               : "the consumer released the record on its last attempt";
+}
+
+/* Returns the record without the headers of an earlier failure, whose place the letter's own take.
+ * Its other headers are in *kept. */
+static struct wire_record without_failure(const struct wire_record *record,
+                                          const struct wire_record_header *own, size_t own_n,
+                                          struct bytes *kept)
+{
+    struct wire_record out = *record;
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    wire_header_iter_init(&it, record);
+    for (const uint8_t *from = it.p; wire_header_next(&it, &h); from = it.p) {
+        bool is_replaced = slice_eq_str(h.key, ladder_header_name[LADDER_REFUSED]);
+        for (size_t i = 0; i < own_n; i++)
+            is_replaced |= slice_eq(h.key, own[i].key);
+        if (is_replaced)
+            out.headers_count--;
+        else
+            bytes_add(kept, from, (size_t)(it.p - from));
+    }
+    out.headers = bytes_slice(kept);
+    return out;
 }
 
 /* Without a record, the letter has only the headers that say where the record is. */
@@ -112,9 +136,12 @@ static void letter_add(struct led_queue *q, const struct queue_letter *letter,
         wire_batch_builder_add(&q->writer.builder, 0, SLICE_NULL, SLICE_NULL, header, n);
         return;
     }
+    struct bytes kept = {0};
+    struct wire_record copy = without_failure(record, header, n, &kept);
     /* With too many headers nobody could read the letter. Its own are worth more. */
-    n = (size_t)record->headers_count + n <= WIRE_RECORD_HEADERS_MAX ? n : 0;
-    wire_batch_builder_copy(&q->writer.builder, &d->batch, record, header, n);
+    n = (size_t)copy.headers_count + n <= WIRE_RECORD_HEADERS_MAX ? n : 0;
+    wire_batch_builder_copy(&q->writer.builder, &d->batch, &copy, header, n);
+    bytes_free(&kept);
 }
 
 /* A record that the log no longer has is forgotten. */

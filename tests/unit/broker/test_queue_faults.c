@@ -2,10 +2,12 @@
 #include "queue_jobs.h"
 
 #include "broker/health.h"
+#include "broker/queues/led_queue.h"
 #include "broker/queues/queues.h"
 #include "catalogue/view_dead_letters.h"
 
-#define KEEPS ",\"queue\":{\"dead_letters\":\"keep\"}"
+#define KEEPS        ",\"queue\":{\"dead_letters\":\"keep\"}"
+#define KEEP_DELETED "[{\"kind\":\"Policy\",\"name\":\"keep\",\"deletion\":{\"grace\":\"1d\"}}]"
 
 static void request_about_jobs(struct shop *s, enum request_kind kind)
 {
@@ -16,8 +18,6 @@ static void request_about_jobs(struct shop *s, enum request_kind kind)
     if (kind == REQUEST_DELETE)
         r->deletion.kind = DOCUMENT_TOPIC;
     struct result *got = world_request(s->w, r);
-    if (got->code)
-        fail_msg("%s", got->message);
     assert_int_equal(got->code, 0);
     result_free(got);
     mem_free(got);
@@ -33,7 +33,7 @@ static void test_the_queues_of_a_deleted_topic_close_and_return_with_it(void **s
     assert_string_equal(take(&a, 9), "0-1x1");
     assert_int_equal(answer(&a, 0, 0, QUEUE_ACCEPT), 0);
     assert_int_equal(answer(&a, 1, 1, QUEUE_RELEASE), 0);
-    world_apply(s.w, "[{\"kind\":\"Policy\",\"name\":\"keep\",\"deletion\":{\"grace\":\"1d\"}}]");
+    world_apply(s.w, KEEP_DELETED);
     b.wait_ms = 20000;
     take_begin(&b, 9);
     request_about_jobs(&s, REQUEST_DELETE);
@@ -113,6 +113,7 @@ static void test_groups_that_differ_only_in_dots_each_get_dead_letters(void **st
     apply_jobs(&s, ",\"partitions\":7,\"retry\":[\"1m\"]");
     struct slice jobs = SLICE_LIT(JOBS), group = SLICE_LIT("a_b.c");
     assert_int_equal(view_dead_letters(world_broker(s.w)->view, jobs, group)->partitions_n, 7);
+    world_apply(s.w, KEEP_DELETED);
     request_about_jobs(&s, REQUEST_DELETE);
     assert_null(view_dead_letters(world_broker(s.w)->view, jobs, group));
     request_about_jobs(&s, REQUEST_UNDELETE);
@@ -171,6 +172,43 @@ static void test_the_lag_includes_records_that_are_held(void **state)
     world_free(s.w);
 }
 
+static void test_ordering_applies_to_the_rest_of_a_batch_that_was_begun(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, "");
+    struct worker a = worker_of(s.w, "a");
+    put_jobs(&s, 0, "aaaab");
+    assert_string_equal(take(&a, 1), "0-0x1");
+    assert_int_equal(answer(&a, 0, 0, QUEUE_RELEASE), 0);
+    assert_string_equal(take(&a, 2), "0-0x2 1-1x1");
+    assert_string_equal(a.values, "a,a,");
+    assert_int_equal(answer(&a, 0, 1, QUEUE_ACCEPT), 0);
+    assert_int_equal(queue_stats(world_broker(s.w)->queues.first->core).unfinished, 0);
+    apply_jobs(&s, ",\"queue\":{\"ordering\":\"key\"}");
+    assert_string_equal(take(&a, 9), "2-2x1 4-4x1");
+    world_free(s.w);
+}
+
+static void test_a_dead_letter_has_each_of_its_headers_once(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, KEEPS);
+    struct client_producer none = CLIENT_PRODUCER_NONE;
+    struct wire_record_header earlier[] = {{SLICE_LIT("writ-retry-origin"), SLICE_LIT("x/1/2")},
+                                           {SLICE_LIT("id"), SLICE_LIT("7")},
+                                           {SLICE_LIT("writ-retry-refused"), SLICE_LIT("no")},
+                                           {SLICE_LIT("__dlq.errors.topic"), SLICE_LIT("x")}};
+    struct client_record record = {"k", SLICE_LIT("v"), earlier, .headers_n = 4};
+    struct client_fetched got[2];
+    assert_int_equal(client_produce(s.w, s.conn, JOBS, 0, &none, &record, 1).error, 0);
+    assert_int_equal(reject_into(&s, "mail", DEAD), 1);
+    assert_int_equal(client_read_all(s.w, s.conn, DEAD, 0, 0, got, 2), 1);
+    assert_int_equal(got->record.headers_count, 11);
+    assert_true(slice_eq_str(header_of(got, "id"), "7"));
+    assert_true(slice_eq_str(header_of(got, "writ-retry-origin"), JOBS "/0/0"));
+    world_free(s.w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -180,6 +218,8 @@ int main(void)
         cmocka_unit_test(test_a_fallback_name_is_parsed_strictly_and_is_not_reserved),
         cmocka_unit_test(test_a_name_that_cannot_be_had_is_reported_before_a_record_is_given_up),
         cmocka_unit_test(test_the_lag_includes_records_that_are_held),
+        cmocka_unit_test(test_ordering_applies_to_the_rest_of_a_batch_that_was_begun),
+        cmocka_unit_test(test_a_dead_letter_has_each_of_its_headers_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
