@@ -1,7 +1,8 @@
 /* The peer calls between the leader of a queue's partition and the coordinator of its group.
  *
  *   QUEUE_OPEN  To the coordinator: a state without pages (queue/format.h), whose head applies if
- *               the queue is new. The response is the whole state.
+ *               the queue is new. The response is the whole state. If the head's partitions_n is
+ *               QUEUE_OPEN_EXISTING, a new queue fails with QUEUE_E_NO_STATE.
  *   QUEUE_SAVE  To the coordinator: a save. FENCED_LEADER_EPOCH if its token is no longer valid.
  *   QUEUE_ASK   To the leader: a queue_ask (1 byte) and a name. The response is the offset up to
  *               which the partition can be read (8 bytes). */
@@ -13,6 +14,7 @@ enum queue_ask {
     QUEUE_ASK_CLOSE = 1, /* the stored state has been replaced or deleted */
 };
 
-enum { QUEUE_CALL_MS = 3000 };
+enum { QUEUE_CALL_MS = 3000, QUEUE_OPEN_EXISTING = 0 };
+#define QUEUE_E_NO_STATE WIRE_E_RESOURCE_NOT_FOUND
 
 #endif

@@ -45,7 +45,8 @@ struct redrive {
     uint64_t seen, refused, total;
     uint64_t left_out, repeats; /* among `seen`: superseded; dropped by `once` */
     struct superseded superseded;
-    uint64_t undecided; /* offsets held back by an open transaction */
+    struct superseded letters; /* the same for a queue's dead letters, from the first of them on */
+    uint64_t undecided;        /* offsets held back by an open transaction */
     struct reason reason[REASONS_MAX];
     size_t reasons_n;
     struct progress progress;
@@ -121,30 +122,58 @@ static int rung_partition(const struct redrive *r, int32_t from, int32_t *out, s
                          SLICE_FMT(r->topic));
 }
 
+/* Sets r->batch to the dead letters whose key has not been written since. */
+static int keep_current(struct redrive *r, int32_t partition, const struct wire_batch *b,
+                        int32_t *left_out, bool *waits, struct err *err)
+{
+    struct superseded *s = &r->letters;
+    const char *topic = r->c->argument[0];
+    int rc = 0;
+    bytes_clear(&r->batch);
+    if (!s->of_queue && !cli_flag(r->c, "overwrite")) {
+        if (superseded_init(s, r->c, topic) != 0)
+            return err_set(err, ERR_CONFLICT, "the contract of %s cannot be read", topic);
+        s->of_queue = true;
+        if (s->compacted)
+            rc = superseded_scan(s, &r->k, slice_str(topic), slice_str(r->quarantine), err);
+        s->of_queue = rc == 0;
+    }
+    if (!s->compacted) {
+        bytes_add_slice(&r->batch, b->bytes);
+        return 0;
+    }
+    if (rc == 0)
+        rc = superseded_catch_up(s, partition, waits, err);
+    return rc != 0 ? rc : superseded_filter(s, b, &r->batch, left_out, err);
+}
+
 static int hand_to_queue(struct redrive *r, int32_t partition, const struct wire_batch *b,
-                         struct err *err)
+                         bool *waits, struct err *err)
 {
     struct wire_queue_redrive_request req = wire_queue_redrive_request_default;
     int64_t since_ms = 0;
-    int32_t missing = 0;
-    int rc;
-    bytes_clear(&r->batch);
-    bytes_add_slice(&r->batch, b->bytes);
-    wire_batch_set_producer(r->batch.p, r->batch.n, producer_of(r, partition), 0,
-                            (int32_t)(b->base_offset & INT32_MAX));
+    int32_t missing = 0, left_out = 0;
+    int rc = keep_current(r, partition, b, &left_out, waits, err);
+    if (rc != 0 || *waits)
+        return rc;
     req.group_id = slice_str(r->group);
     req.topic = slice_str(r->c->argument[0]);
     req.partition = partition;
     req.dry_run = r->asks;
     req.records = bytes_slice(&r->batch);
-    do
-        rc = redrive_to_queue(&r->k, &req, &missing, err);
-    while (kafka_again(&r->k, rc, &since_ms));
+    if (r->batch.n > 0) {
+        wire_batch_set_producer(r->batch.p, r->batch.n, producer_of(r, partition), 0,
+                                (int32_t)(b->base_offset & INT32_MAX));
+        do
+            rc = redrive_to_queue(&r->k, &req, &missing, err);
+        while (kafka_again(&r->k, rc, &since_ms));
+    }
     if (rc != 0)
         return rc;
     if (missing > 0)
         count_reason(r, SLICE_LIT(DEAD_LETTER_MISSING), (uint64_t)missing);
     r->seen += (uint64_t)b->records_count;
+    r->left_out += (uint64_t)left_out;
     r->to_queue = true;
     return 0;
 }
@@ -159,7 +188,7 @@ static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b
     int32_t partition = 0, left_out = 0;
     if (r->group != NULL &&
         redrive_is_of_queue(b, slice_str(r->c->argument[0]), slice_str(r->group)))
-        return hand_to_queue(r, from, b, err);
+        return hand_to_queue(r, from, b, waits, err);
     int rc = r->group != NULL ? rung_partition(r, from, &partition, err)
                               : partition_of(b, &partition, err);
     if (rc == 0 && r->superseded.compacted)
@@ -312,8 +341,6 @@ static int find_superseded(struct redrive *r, struct err *err)
     return r->asks ? 0 : rc;
 }
 
-/* Redrives up to the current end offsets. Records that are rejected again are appended after
- * them. */
 /* A queue's dead-letter topic may have the fallback name. */
 static void find_dead_letters(struct redrive *r)
 {
@@ -329,6 +356,8 @@ static void find_dead_letters(struct redrive *r)
     r->quarantine = mem_strndup(room, name.n);
 }
 
+/* Redrives up to the current end offsets. Records that are rejected again are appended after
+ * them. */
 static int redrive_all(struct redrive *r, struct err *err)
 {
     find_dead_letters(r);
@@ -518,6 +547,7 @@ int redrive_run(struct cli *c)
         rc = CLI_REFUSED;
     }
     superseded_free(&r.superseded);
+    superseded_free(&r.letters);
     kafka_close(&r.k);
     for (size_t i = 0; i < r.reasons_n; i++)
         mem_free(r.reason[i].text);

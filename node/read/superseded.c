@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "policy/quarantine.h"
+#include "policy/retry.h"
 
 #include <poll.h>
 #include <stdlib.h>
@@ -67,8 +68,18 @@ static int64_t number_of(struct slice text)
     return text.n > 0 ? strtoll(number, NULL, 10) : -1;
 }
 
-static struct origin origin_of(const struct wire_record *record)
+static struct origin letter_origin_of(const struct wire_record *record)
 {
+    struct slice partition = SLICE_NULL, offset = SLICE_NULL;
+    (void)wire_record_header_find(record, DEAD_LETTER_PREFIX "partition", &partition);
+    (void)wire_record_header_find(record, DEAD_LETTER_OFFSET, &offset);
+    return (struct origin){.partition = (int32_t)number_of(partition), .offset = number_of(offset)};
+}
+
+static struct origin origin_of(const struct superseded *s, const struct wire_record *record)
+{
+    if (s->of_queue)
+        return letter_origin_of(record);
     struct slice partition = SLICE_NULL, time = SLICE_NULL;
     struct origin o = {0};
     (void)wire_record_header_find(record, quarantine_header_name[QUARANTINE_PARTITION], &partition);
@@ -123,7 +134,7 @@ static int read_quarantine(struct superseded *s, struct slice quarantine, bool *
     int64_t now_ms = clock_now_ms();
     int rc = reader_open(&reader, s->topic.k, quarantine, err);
     while (rc >= 0 && (rc = reader_next(&reader, 0, &r, err)) == 1) {
-        struct origin o = origin_of(&r->wire);
+        struct origin o = origin_of(s, &r->wire);
         if (r->wire.key.p == NULL || o.partition < 0 || o.partition >= s->topic.partitions_n)
             continue;
         struct writes *w = map_get(&s->keys, key_of(s, o.partition, r->wire.key));
@@ -144,7 +155,7 @@ int superseded_scan(struct superseded *s, struct kafka *k, struct slice topic,
     struct progress progress;
     struct map_iter it = {0};
     superseded_free(s);
-    *s = (struct superseded){.compacted = true, .memory_ms = s->memory_ms};
+    *s = (struct superseded){.compacted = true, .of_queue = s->of_queue, .memory_ms = s->memory_ms};
     int rc = reader_open(&s->topic, k, topic, err);
     if (rc != 0)
         return rc;
@@ -208,9 +219,11 @@ static bool has_overtaken(const struct write *w, const struct origin *o, int64_t
 static bool is_superseded(struct superseded *s, const struct wire_batch *b,
                           const struct wire_record *record)
 {
-    struct origin o = origin_of(record);
+    struct origin o = origin_of(s, record);
     const struct writes *w =
         record->key.p ? map_get(&s->keys, key_of(s, o.partition, record->key)) : NULL;
+    if (s->of_queue)
+        return w != NULL && (w->produced.offset > o.offset || w->redriven.offset > o.offset);
     int64_t time_ms = wire_record_timestamp(b, record);
     bool rejected_again = b->producer_id >= QUARANTINE_PRODUCER_ID;
     return w != NULL &&

@@ -1,5 +1,6 @@
 /* Finds the quarantined records of a compacted topic whose key has been written since. Redriving
- * one would make an old value current, or bring back a deleted key. */
+ * one would make an old value current, or bring back a deleted key. The same holds for the workers
+ * of a queue and its dead letters. */
 #ifndef READ_SUPERSEDED_H
 #define READ_SUPERSEDED_H
 
@@ -10,6 +11,7 @@
 
 struct superseded {
     bool compacted;    /* if false, none is superseded; call only superseded_free */
+    bool of_queue;     /* the records are a queue's dead letters; set before the scan */
     int64_t memory_ms; /* minimum retention of a key's last write */
     /* The number of records older than memory_ms whose key is not in the topic, and so may have
      * been deleted. */

@@ -75,6 +75,21 @@ def test_groups_that_differ_only_in_a_dot_keep_their_own_dead_letters() -> None:
                 assert worker.process({offset: ACCEPT}) == {offset: 1}
 
 
+def test_a_redrive_leaves_out_dead_letters_whose_key_has_changed_since() -> None:
+    with node.Node(*FLAGS) as n:
+        declare(n, queue={"dead_letters": "keep"}, retention={"cleanup": "compact"}, key={"format": "string"})
+        with Worker(n, JOBS, "mail") as mail:
+            n.produce(JOBS, ["a:1", "b:1", "c:1"], "-K:")
+            mail.process(dict.fromkeys(range(3), REJECT))
+            n.produce(JOBS, ["a:2", "b:"], "-K:", "-Z")
+            mail.process({3: ACCEPT, 4: ACCEPT})
+            node.wait(lambda: len(dead_letters(n)) == 3)
+            for flags, accepted in ((("--dry-run", "--overwrite"), 3), (("--dry-run",), 1), ((), 1)):
+                told = json.loads(writ(n, "redrive", JOBS, "--group", "mail", "-o", "json", *flags))
+                assert (told["accepted"], told.get("superseded", 0)) == (accepted, 3 - accepted), told
+            assert mail.process({2: ACCEPT}) == {2: 1} and dead_letters(n) == []
+
+
 def test_nothing_is_lost_or_repeated_when_each_node_is_killed() -> None:
     """So the partition's leader, the coordinator and the leader of the dead letters each fail once."""
     records = 600

@@ -179,13 +179,16 @@ void queue_shard_serve_open(struct broker *b, struct peer_incoming *in)
         return;
     const struct queue_head *head = queue_store_head(c->queues, &wanted.name);
     int16_t error = WIRE_E_COORDINATOR_NOT_AVAILABLE;
-    if (head || group_entry_has_room(c->shard, in->payload.n))
+    bool exists = head && memcmp(head->topic_id, wanted.head.topic_id, sizeof head->topic_id) == 0;
+    if (!exists && wanted.head.partitions_n == QUEUE_OPEN_EXISTING)
+        error = QUEUE_E_NO_STATE;
+    else if (head || group_entry_has_room(c->shard, in->payload.n))
         error = queue_shard_claim(b, c, wanted.name.group);
     if (error) {
         peer_reply(b, in, error, SLICE_NULL);
         return;
     }
-    if (head && memcmp(head->topic_id, wanted.head.topic_id, sizeof head->topic_id) != 0)
+    if (head && !exists)
         queue_store_delete(c->queues, &wanted.name);
     follow_siblings(c, &wanted);
     queue_store_open(c->queues, &wanted, &state);

@@ -101,7 +101,8 @@ static void answered(struct broker *b, struct peer_call *call, int16_t error, st
     } else if (error == WIRE_E_FENCED_LEADER_EPOCH) {
         b->queues.fenced++;
         q->error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
-    } else if (error == WIRE_E_GROUP_ID_NOT_FOUND || error == WIRE_E_INVALID_GROUP_ID) {
+    } else if (error == WIRE_E_GROUP_ID_NOT_FOUND || error == WIRE_E_INVALID_GROUP_ID ||
+               error == QUEUE_E_NO_STATE) {
         q->error = error;
     } else {
         q->again_ms = b->now_ms + QUEUE_AGAIN_MS;
@@ -221,7 +222,8 @@ static int16_t led_queue_open(struct broker *b, struct partition *p, struct slic
                               .start = start,
                               .front = start,
                               .leader_epoch = p->leader_epoch,
-                              .partitions_n = p->topic->view->partitions_n,
+                              .partitions_n = settings->must_exist ? QUEUE_OPEN_EXISTING
+                                                                   : p->topic->view->partitions_n,
                               .ordered = settings->ordered};
     memcpy(head.topic_id, p->topic->id.bytes, sizeof head.topic_id);
     queue_name_put(&q->payload, &q->name);

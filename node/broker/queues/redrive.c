@@ -1,4 +1,5 @@
 #include "broker/queues/redrive.h"
+#include "broker/queue_calls.h"
 #include "broker/queues/led_queue.h"
 
 struct returning {
@@ -171,10 +172,12 @@ static void queue_is_open(struct broker *b, struct queue_take *take)
     if (!q || !q->core) {
         if (!error)
             error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
-        finish(b, r, error,
-               error == WIRE_E_GROUP_ID_NOT_FOUND
-                   ? "these are the dead letters of a queue, but the group is now a consumer group"
-                   : NULL);
+        finish(
+            b, r, error,
+            error == QUEUE_E_NO_STATE
+                ? "the group no longer has a queue on this partition, because it was deleted or "
+                  "is now a consumer group: start a worker of the queue, and run the command again"
+                : NULL);
         return;
     }
     error = revive(b, r, q);
@@ -214,6 +217,8 @@ void queue_redrive(struct broker *b, struct queue_redrive *r)
                                       .arena = r->arena,
                                       .done = queue_is_open,
                                       .owner = r};
+        /* A queue that began now, at the end, would make the group's next worker skip records. */
+        r->take.settings.must_exist = true;
         queue_take(b, &r->take);
     }
 }

@@ -1,5 +1,6 @@
 /* Takes wait in the lists of their queues, first come first served. A queue that may have records
  * marks only its first take, and the next one when that has completed. */
+#include "broker/queue_calls.h"
 #include "broker/queues/led_queue.h"
 
 static void part_link(struct queue_take_part *part, struct led_queue *q)
@@ -61,6 +62,8 @@ void queue_takes_fail(struct broker *b, struct led_queue *q, int16_t error)
     while (q->takes_last) {
         struct queue_take_part *part = q->takes_last;
         part->error = error;
+        if (error == QUEUE_E_NO_STATE && !part->take->settings.must_exist)
+            part->error = WIRE_E_NOT_LEADER_OR_FOLLOWER; /* its next attempt creates the queue */
         queue_take_mark(b, part->take);
         part_unlink(b, part);
     }

@@ -21,6 +21,7 @@ struct queue_settings {
     bool committed;    /* read_committed */
     bool ordered;      /* by key; a queue that is created with this keeps it */
     bool keeps_trying; /* attempts are not limited */
+    bool must_exist;   /* the queue is not created; the part's error is then QUEUE_E_NO_STATE */
 };
 
 struct queue_take_part {

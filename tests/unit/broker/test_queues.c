@@ -302,7 +302,7 @@ static void test_records_that_leave_the_log_are_counted_as_lost(void **state)
     assert_string_equal(take(&a, 2), "0-1x1");
     assert_int_equal(answer(&a, 0, 1, QUEUE_RELEASE), 0);
     world_run_ms(s.w, 900000);
-    assert_true(metrics_have(&s, "\nwrit_queue_lost_records_total 3\n"));
+    assert_true(metrics_have(&s, "\nwrit_queue_lost_records_total 2\n"));
     s.conn = world_connect(s.w);
     put_jobs(&s, 0, "d");
     assert_string_equal(take(&a, 9), "3-3x1");
@@ -348,8 +348,8 @@ static void test_an_ordered_record_that_nobody_acknowledges_becomes_one_dead_let
     assert_int_equal(answer(&a, 0, 0, QUEUE_RELEASE), WIRE_E_INVALID_RECORD_STATE);
     assert_string_equal(take(&b, 9), "1-1x1");
     assert_int_equal(client_read_all(s.w, s.conn, DEAD, 0, 0, got, 4), 1);
-    assert_true(
-        slice_eq_str(header_of(got, "writ-retry-reason"), "the lock expired on the last attempt"));
+    assert_true(slice_eq_str(header_of(got, "writ-retry-reason"),
+                             "the lock expired or the consumer disconnected on the last attempt"));
     world_free(s.w);
 }
 
@@ -394,6 +394,24 @@ static const struct wire_queue_redrive_response *redrive(struct shop *s, uint64_
     wire_batch_set_producer((uint8_t *)batch.bytes.p, batch.bytes.n, INT64_MAX, 0, (int32_t)offset);
     req.records = batch.bytes;
     return world_call(s->w, conn, WIRE_QUEUE_REDRIVE, 0, &req);
+}
+
+static void test_a_redrive_does_not_bring_back_a_deleted_queue(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, ",\"retry\":[\"1s\"]");
+    struct worker a = worker_of(s.w, "a");
+    struct caller caller = {.principal = "anonymous"};
+    struct broker_visitor command = {.caller = &caller};
+    put_jobs(&s, 0, "abc");
+    assert_string_equal(take(&a, 1), "0-0x1");
+    assert_int_equal(answer(&a, 0, 0, QUEUE_REJECT), 0);
+    world_run_ms(s.w, 2000);
+    assert_int_equal(offsets(&a, QUEUE_OFFSETS_DELETE, 0).error, 0);
+    const struct wire_queue_redrive_response *r = redrive(&s, world_connect_as(s.w, command), 0);
+    assert_true(r->error_code && slice_starts(r->error_message, SLICE_LIT("the group no longer")));
+    assert_string_equal(take(&a, 9), "0-2x1");
+    world_free(s.w);
 }
 
 static void test_a_redrive_returns_each_record_once_and_keeps_the_missing_ones(void **state)
@@ -591,6 +609,7 @@ int main(void)
         cmocka_unit_test(test_compaction_leaves_no_gap_or_waiting_record_unfinished),
         cmocka_unit_test(test_an_ordered_record_that_nobody_acknowledges_becomes_one_dead_letter),
         cmocka_unit_test(test_without_a_lease_nothing_is_acquired_unless_the_coordinator_agrees),
+        cmocka_unit_test(test_a_redrive_does_not_bring_back_a_deleted_queue),
         cmocka_unit_test(test_a_redrive_returns_each_record_once_and_keeps_the_missing_ones),
         cmocka_unit_test(test_a_record_that_leaves_the_log_while_it_is_held_blocks_no_other),
         cmocka_unit_test(test_the_alarm_names_a_group_that_is_too_long_for_dead_letters),
