@@ -1,7 +1,6 @@
 /* writ redrive sends the records to the brokers itself. This endpoint only writes an audit log
  * entry before it starts. */
 #include "api/internal.h"
-#include "catalogue/view_dead_letters.h"
 
 static void on_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {

@@ -384,6 +384,10 @@ int64_t view_ladder_delay_ms(const struct view_topic *t); /* 0: it is no rung */
 /* That group's topic for this rung; NULL: there is none. */
 const struct view_topic *view_ladder_topic(const struct view *v, const struct ladder_name *l,
                                            int rung);
+/* The dead-letter topic of a group whose name is not escaped, or NULL. It may have a fallback name
+ * (policy/dead_letters.h). */
+const struct view_topic *view_dead_letters(const struct view *v, struct slice topic,
+                                           struct slice group);
 /* The topic with the contract, if this name is of one of its ladders: of a topic that is there, or
  * kept for one by the contract's field `retry`. Else NULL. */
 const struct view_topic *view_ladder_origin(const struct view *v, struct slice name,

@@ -1,6 +1,6 @@
 #include "catalogue/config.h"
 #include "catalogue/internal.h"
-#include "catalogue/view_dead_letters.h"
+#include "policy/dead_letters.h"
 
 bool view_ladder_name(const struct view_topic *t, struct ladder_name *out)
 {

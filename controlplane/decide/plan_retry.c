@@ -1,11 +1,11 @@
 #include "decide/plan_retry.h"
 
 #include "catalogue/config.h"
-#include "catalogue/view_dead_letters.h"
 #include "decide/decide_level.h"
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
 #include "decide/soft_delete.h"
+#include "policy/dead_letters.h"
 
 #include <inttypes.h>
 

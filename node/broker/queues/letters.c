@@ -9,7 +9,6 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/minmax.h"
-#include "catalogue/view_dead_letters.h"
 #include "policy/quarantine.h"
 
 #include <inttypes.h>

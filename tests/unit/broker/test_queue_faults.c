@@ -4,7 +4,7 @@
 #include "broker/health.h"
 #include "broker/queues/led_queue.h"
 #include "broker/queues/queues.h"
-#include "catalogue/view_dead_letters.h"
+#include "policy/dead_letters.h"
 
 #define KEEPS        ",\"queue\":{\"dead_letters\":\"keep\"}"
 #define KEEP_DELETED "[{\"kind\":\"Policy\",\"name\":\"keep\",\"deletion\":{\"grace\":\"1d\"}}]"
