@@ -7,6 +7,7 @@
 #include "decide/placing.h"
 #include "decide/plan_compaction.h"
 #include "decide/plan_consent.h"
+#include "decide/plan_queue.h"
 #include "decide/soft_delete.h"
 
 #include <inttypes.h>
@@ -370,6 +371,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     }
     tell_replicas(p, &d->topic, old);
     plan_once(p, &d->topic, old);
+    plan_tell_queues(p, &d->topic, old);
     if (d->topic.value.format == SCHEMA_PROTOBUF)
         (void)plan_takes_protobuf(p, d->topic.value.schema_text);
     if (d->topic.key.schema_text.n && contract_key_schema(&d->topic) == SCHEMA_PROTOBUF)

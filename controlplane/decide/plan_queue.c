@@ -1,0 +1,70 @@
+#include "decide/plan_queue.h"
+
+#include "base/codec.h"
+#include "policy/retry.h"
+
+static bool is_ordered(const struct contract *k)
+{
+    return k->queue.ordering == QUEUE_ORDERING_KEY;
+}
+
+static bool has_ordered_webhook(const struct plan *p, struct slice topic)
+{
+    size_t from = 0, n = view_documents_of(p->v, DOCUMENT_WEBHOOK, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct webhook *w = &view_document_at(p->v, i)->document->webhook;
+        if (w->ordered && slice_eq(w->topic, topic))
+            return true;
+    }
+    return false;
+}
+
+static int64_t total_delay_ms(const struct contract *k)
+{
+    int64_t ms = 0;
+    for (int i = 1; (size_t)i <= k->retry.n; i++)
+        ms += ladder_delay_ms(k, i);
+    return ms;
+}
+
+static bool delays_outlast_records(const struct contract *k)
+{
+    return k->retry.n > 0 && k->retention.cleanup != CLEANUP_COMPACT && k->retention.time_ms >= 0 &&
+           total_delay_ms(k) >= k->retention.time_ms;
+}
+
+static void tell_retention(struct plan *p, const struct contract *k, const struct contract *before)
+{
+    char delays[TIME_TEXT_SIZE], retention[TIME_TEXT_SIZE];
+    if (!delays_outlast_records(k) ||
+        (before && delays_outlast_records(before) && total_delay_ms(before) == total_delay_ms(k) &&
+         before->retention.time_ms == k->retention.time_ms))
+        return;
+    duration_text(total_delay_ms(k), delays);
+    duration_text(k->retention.time_ms, retention);
+    plan_impact(p, "queue.retention", DOCUMENT_TOPIC, k->name, -1,
+                "the retry delays add up to %s and the retention is %s, so a share group, an HTTP "
+                "queue or a webhook can lose a record that waits for a retry",
+                delays, retention);
+}
+
+void plan_tell_queues(struct plan *p, const struct contract *k, const struct view_topic *old)
+{
+    const struct contract *before = old ? old->contract : NULL;
+    tell_retention(p, k, before);
+    if (old && k->partitions > old->partitions_n &&
+        (is_ordered(k) || has_ordered_webhook(p, k->name)))
+        plan_impact(
+            p, "queue.partitions", DOCUMENT_TOPIC, k->name, -1,
+            "with %d partitions instead of %d, keys move to other partitions, so queues can "
+            "deliver a new record before an unfinished one with its key; to keep the order, "
+            "let the groups finish their records first",
+            k->partitions, old->partitions_n);
+    if (before && is_ordered(before) && !is_ordered(k))
+        plan_impact(p, "queue.unordered", DOCUMENT_TOPIC, k->name, -1,
+                    "the contract no longer makes queues deliver the records of a key in order");
+    if (before && contract_has_dead_letters(before) && !contract_has_dead_letters(k))
+        plan_impact(p, "queue.drops", DOCUMENT_TOPIC, k->name, -1,
+                    "share groups and HTTP queues will drop the records that they give up; "
+                    "queue.dead_letters: keep preserves them as dead letters");
+}

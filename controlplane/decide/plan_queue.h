@@ -1,0 +1,10 @@
+/* What a change of a contract means for the queues on its topic. Internal to the module. */
+#ifndef DECIDE_PLAN_QUEUE_H
+#define DECIDE_PLAN_QUEUE_H
+
+#include "decide/plan.h"
+
+/* `old` is NULL for a new topic. */
+void plan_tell_queues(struct plan *p, const struct contract *k, const struct view_topic *old);
+
+#endif
