@@ -24,6 +24,12 @@ static const char *leaf_in(const char *path, const char *group, size_t group_n)
     return path;
 }
 
+static bool are_alike(struct slice given, struct slice known, unsigned distance)
+{
+    return distance <= (given.n > known.n ? given.n : known.n) / 2 || slice_starts(given, known) ||
+           (given.n > 0 && slice_starts(known, given));
+}
+
 static void unknown_field(struct parse *p, const struct field_table *t, const char *group,
                           const char *pointer, struct slice name)
 {
@@ -53,12 +59,17 @@ static void unknown_field(struct parse *p, const struct field_table *t, const ch
         if (slice_eq_str(name, dot != NULL ? dot + 1 : path)) {
             best = path;
             best_n = strlen(path);
-            break;
+            least = 0;
         }
     }
-    document_errors_add(p->errors, "field.unknown", pointer,
-                        "%s has no field \"%.*s\"; did you mean \"%.*s\"?", t->title,
-                        (int)(name.n < 60 ? name.n : 60), (const char *)name.p, (int)best_n, best);
+    int shown = (int)(name.n < 60 ? name.n : 60);
+    if (are_alike(name, slice_of(best, best_n), least))
+        document_errors_add(p->errors, "field.unknown", pointer,
+                            "%s has no field \"%.*s\"; did you mean \"%.*s\"?", t->title, shown,
+                            (const char *)name.p, (int)best_n, best);
+    else
+        document_errors_add(p->errors, "field.unknown", pointer, "%s has no field \"%.*s\"",
+                            t->title, shown, (const char *)name.p);
 }
 
 enum { NOT_A_FIELD = -1, IS_A_GROUP = -2 };

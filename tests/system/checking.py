@@ -65,6 +65,9 @@ def test_thirty_contracts():
         write(now, "t3.yaml", TOPIC.format(3).replace("team:", "taem:"))
         status, told = run("check", "-f", now, "--against", before)
         assert status == 1 and 't3.yaml:3 /taem: Topic has no field "taem"; did you mean "team"?' in told, told
+        write(now, "t3.yaml", TOPIC.format(3) + "exchange: direct\n")
+        status, told = run("check", "-f", now)
+        assert status == 1 and 'Topic has no field "exchange" (' in told, told
         assert run("check", "-f", now + "/none")[0] == 2
 
 

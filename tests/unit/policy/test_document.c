@@ -192,12 +192,12 @@ static void test_unknown_fields_name_the_nearest(void **state)
                  "\"required\"");
     help_refused(TOPIC(",\"schema\":\"{}\""), "field.unknown", "/schema", "\"value.schema\"");
     help_refused(TOPIC(",\"Mode\":\"enforce\""), "field.unknown", "/Mode", "\"mode\"");
-    help_refused(TOPIC(",\"a/b~c\":1"), "field.unknown", "/a~1b~0c", "did you mean");
-    help_refused(TOPIC(",\"\":1"), "field.unknown", "/", "did you mean");
+    help_refused(TOPIC(",\"a/b~c\":1"), "field.unknown", "/a~1b~0c", "has no field");
+    help_refused(TOPIC(",\"\":1"), "field.unknown", "/", "has no field");
     help_refused(TOPIC(",\"nam\\u0000e\":1"), "field.unknown", "/nam", "did you mean");
     help_refused(TOPIC(",\"value.format\":1"), "field.unknown", "/value.format", "did you mean");
     help_refused(PRODUCER(",\"keys\":[{\"id\":\"a\",\"public_key\":\"" KEY "\",\"kind\":1}]"),
-                 "field.unknown", "/keys/0/kind", "did you mean");
+                 "field.unknown", "/keys/0/kind", "has no field");
     help_refused("{\"kind\":\"Topc\",\"name\":\"a\"}", "kind.unknown", "/kind", "\"Topic\"");
     help_refused("{\"name\":\"a\"}", "field.missing", "/kind", "required");
     help_refused("[]", "value.invalid", "", "map");
