@@ -61,6 +61,10 @@ int group_print(const cJSON *group)
                  " records at the last acknowledgement; the lag includes those taken since");
         put_line(group, "Retrying", "waiting", " records");
     }
+    /* The value "none" is not shown, because a topic's contract may still ask for ordering. */
+    const char *order = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(group, "ordering"));
+    if (order != NULL && strcmp(order, "key") == 0)
+        put_line(group, "Ordering", "ordering", "");
     (void)printf("\nMembers\n");
     cJSON_ArrayForEach(member, list) output_add_partitions(member, "assignment", "assigned");
     if (cJSON_GetArraySize(list) == 0)
