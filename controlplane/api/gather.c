@@ -1,8 +1,9 @@
 /* Questions to several nodes, and how their answers become one. Each node is sent a GET with
  * scope=node; who does not answer is named in "missing", and the answer is made of the rest. */
-#include "api/internal.h"
+#include "api/visible.h"
 
 #include "base/check.h"
+#include "catalogue/webhooks.h"
 
 #include <stdio.h>
 
@@ -340,6 +341,24 @@ static void put_idle(struct api_ctx *x, struct json_writer *w)
     json_member_int(w, "idle_contracts", (int64_t)idle);
 }
 
+/* The visible webhooks that are disabled or blocked. Only its own node knows if one is paused. */
+static void put_stopped_webhooks(struct api_ctx *x, struct json_writer *w)
+{
+    struct viewer viewer = api_viewer(x);
+    size_t from = 0, n = view_documents_of(x->view, DOCUMENT_WEBHOOK, &from);
+    json_name(w, "stopped_webhooks");
+    json_begin_array(w);
+    for (size_t i = from; i < from + n; i++) {
+        const struct view_document *d = view_document_at(x->view, i);
+        struct err err;
+        if ((view_webhook_is_disabled(x->view, d) ||
+             view_webhook_check(x->view, &d->document->webhook, &err) != 0) &&
+            viewer_sees_document(&viewer, d->document) != VISIBLE_NOT)
+            json_put_string(w, d->name);
+    }
+    json_end_array(w);
+}
+
 /* This node's own object with "nodes", "missing", "digests_agree" and what concerns all added. */
 static void on_status(struct api_ctx *x, struct api_pending *p, const struct api_part *part,
                       size_t n)
@@ -371,6 +390,7 @@ static void on_status(struct api_ctx *x, struct api_pending *p, const struct api
     json_put_bool(&w, digests_agree(x, doc, n));
     put_away(x, &w, part, n);
     put_idle(x, &w);
+    put_stopped_webhooks(x, &w);
     json_end_object(&w);
     for (size_t i = 0; i < n; i++)
         json_free(&doc[i]);

@@ -2,6 +2,7 @@
 #include "api/visible.h"
 
 #include "base/codec.h"
+#include "policy/webhook_group.h"
 
 #include <stdlib.h>
 
@@ -296,6 +297,13 @@ static void on_deleted(struct api_ctx *x, struct api_pending *p, const struct ap
 
 void api_delete_group(struct api_ctx *x)
 {
+    if (view_document_by_name(x->view, DOCUMENT_WEBHOOK,
+                              webhook_name_of_group(api_group_name(x)))) {
+        api_problem(x, 409, "group.not-empty",
+                    "the group belongs to a webhook, which would send its records again: delete "
+                    "the webhook first, or move it with writ group reset");
+        return;
+    }
     struct api_pending *p = group_pending(x);
     p->question.principal = caller_principal(&p->caller);
     p->on_reply = on_own_deleted;

@@ -4,9 +4,9 @@
 #define CATALOGUE_WEBHOOKS_H
 
 #include "catalogue/view.h"
+#include "policy/webhook_group.h"
 
-#define META_WEBHOOK         "webhook/" /* followed by the name */
-#define WEBHOOK_GROUP_PREFIX "webhook."
+#define META_WEBHOOK "webhook/" /* followed by the name */
 #define WEBHOOK_NO_SECRET                                                                          \
     "the webhook was restored and has no secret; run writ webhook secret with --set or --rotate"
 

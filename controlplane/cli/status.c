@@ -102,6 +102,21 @@ static const char *compare_digest(const cJSON *nodes, const cJSON *node)
     return found;
 }
 
+/* This is not an alarm, because one team's receiver must not fail the check of the cluster. */
+static void tell_webhooks(const cJSON *stopped)
+{
+    enum { NAMED_MAX = 5 };
+    int n = cJSON_GetArraySize(stopped);
+    for (int i = 0; i < n && i < NAMED_MAX; i++) {
+        const char *name = cJSON_GetStringValue(cJSON_GetArrayItem(stopped, i));
+        if (name != NULL)
+            table_note("The webhook %s is disabled or blocked: writ describe webhook %s shows why",
+                       name, name);
+    }
+    if (n > NAMED_MAX)
+        table_note("Further webhooks are disabled or blocked: writ status -o json lists all %d", n);
+}
+
 static void tell_cluster(const cJSON *status)
 {
     static const struct column columns[] = {{"NODE", "node"},
@@ -138,6 +153,7 @@ static void tell_cluster(const cJSON *status)
         (void)printf("%.0f contracts are idle: governance is off for their names (writ get topics "
                      "shows them)\n",
                      cJSON_GetNumberValue(idle));
+    tell_webhooks(cJSON_GetObjectItemCaseSensitive(status, "stopped_webhooks"));
     tell_waiting(nodes);
     cJSON_ArrayForEach(node, nodes)
     {

@@ -1,6 +1,8 @@
 /* DeleteGroups (42): groups without members, each settled by its own coordinator. */
 #include "broker/coordinators/groups.h"
+#include "group/share.h"
 #include "kafka/handlers.h"
+#include "kafka/share.h"
 
 static void delete_answer(struct broker *b, struct request_row *row)
 {
@@ -39,6 +41,11 @@ static void delete_begin(struct broker *b, struct request_row *row)
         error[i] = access_group(b, row, ACCESS_DELETE, req->groups_names[i], true, &c);
         if (!c)
             continue;
+        if (share_group_has_webhook(b, req->groups_names[i]) &&
+            group_share_idle(c->shard, req->groups_names[i]) == 0) {
+            error[i] = WIRE_E_NON_EMPTY_GROUP;
+            continue;
+        }
         struct group_call call = row_group_call(row, (uint32_t)i);
         row->left++;
         groups_delete_at(b, c, &call, req->groups_names[i]);

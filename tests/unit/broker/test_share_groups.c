@@ -40,6 +40,35 @@ static void test_unavailable_while_a_node_is_older(void **state)
     world_free(w);
 }
 
+static void test_a_webhook_keeps_its_group(void **state)
+{
+    (void)state;
+    uint64_t c;
+    struct world *w = open_share_world(false, &c);
+    struct slice id = SLICE_LIT("webhook.h"), topic = SLICE_LIT("t");
+    struct wire_delete_groups_request deletion = {&id, 1};
+    struct wire_share_group_heartbeat_request req = {.group_id = id,
+                                                     .member_id = SLICE_LIT("a"),
+                                                     .subscribed_topic_names = &topic,
+                                                     .subscribed_topic_names_n = 1};
+    assert_int_equal(assigned_n(world_call(w, c, WIRE_SHARE_GROUP_HEARTBEAT, 1, &req)), 2);
+    world_apply(w, "[{\"kind\":\"Team\",\"name\":\"t\"},"
+                   "{\"kind\":\"Policy\",\"name\":\"p\",\"prefix\":\"t\","
+                   "\"webhooks\":{\"networks\":[\"10.0.0.0/8\"]}},"
+                   "{\"kind\":\"Webhook\",\"name\":\"h\",\"team\":\"t\",\"topic\":\"t\","
+                   "\"url\":\"http://10.1.0.1/\"}]");
+    for (req.member_epoch = 1; req.member_epoch >= -1; req.member_epoch--) { /* stay, join, leave */
+        const struct wire_share_group_heartbeat_response *r =
+            world_call(w, c, WIRE_SHARE_GROUP_HEARTBEAT, 1, &req);
+        assert_int_equal(r->error_code,
+                         req.member_epoch < 0 ? 0 : WIRE_E_GROUP_AUTHORIZATION_FAILED);
+    }
+    const struct wire_delete_groups_response *r =
+        world_call(w, c, WIRE_DELETE_GROUPS, 2, &deletion);
+    assert_int_equal(r->results[0].error_code, WIRE_E_NON_EMPTY_GROUP);
+    world_free(w);
+}
+
 static void test_members_join_follow_topics_and_leave(void **state)
 {
     (void)state;
@@ -247,6 +276,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_unavailable_while_a_node_is_older),
+        cmocka_unit_test(test_a_webhook_keeps_its_group),
         cmocka_unit_test(test_members_join_follow_topics_and_leave),
         cmocka_unit_test(test_members_outlive_their_coordinator),
         cmocka_unit_test(test_each_partition_of_a_large_topic_has_two_readers),
