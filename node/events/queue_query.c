@@ -55,6 +55,16 @@ int take_query_add(struct take_query *q, struct slice name, struct slice value, 
     return rc;
 }
 
+bool take_body_is_empty(struct slice body)
+{
+    struct json_doc doc = {0};
+    bool is_empty =
+        body.n == 0 || (json_parse(&doc, body, NULL, NULL) == 0 &&
+                        json_type(&doc, 0) == JSON_OBJECT && json_first(&doc, 0) == JSON_NONE);
+    json_free(&doc);
+    return is_empty;
+}
+
 static int add_receipt(struct outcome_query *q, struct slice text, struct arena *a, struct err *err)
 {
     struct receipt r;
@@ -103,12 +113,15 @@ int outcome_query_add(struct outcome_query *q, struct slice name, struct slice v
 static int add_member(struct outcome_query *q, const struct json_doc *doc, struct slice name,
                       uint32_t value, struct arena *a, struct err *err)
 {
+    bool is_text = json_type(doc, value) == JSON_STRING;
+    if (!is_text && (slice_eq_str(name, "delay") || slice_eq_str(name, "lock")))
+        return err_set(err, ERR_INVALID, "%.*s must be a string with a unit, such as \"10s\"",
+                       SLICE_FMT(name));
+    if (!is_text && slice_eq_str(name, "reason"))
+        return err_set(err, ERR_INVALID, "reason must be a string");
     if (!slice_eq_str(name, "receipts"))
-        return json_type(doc, value) == JSON_STRING
-                   ? outcome_query_add(q, name, json_string(doc, value, a), a, err)
-                   : err_set(err, ERR_INVALID,
-                             "the body must be {\"receipts\":[RECEIPT,...]}, and any further "
-                             "members must be strings");
+        return outcome_query_add(q, name, is_text ? json_string(doc, value, a) : SLICE_NULL, a,
+                                 err);
     if (json_type(doc, value) != JSON_ARRAY)
         return err_set(err, ERR_INVALID, "receipts must be an array of strings");
     int rc = 0;

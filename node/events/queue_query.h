@@ -25,6 +25,9 @@ struct take_query {
 int take_query_add(struct take_query *q, struct slice name, struct slice value, int64_t now_ms,
                    struct err *err);
 
+/* Some HTTP clients send {} with every POST, so that counts as empty. */
+bool take_body_is_empty(struct slice body);
+
 /* What a worker reports about the records that it holds. Set the verdict and zero the rest. */
 struct outcome_query {
     enum queue_verdict verdict;

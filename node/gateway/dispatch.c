@@ -251,7 +251,11 @@ static void respond_to_options(struct exchange *x, const char *allowed)
 static void respond_without_route(struct exchange *x, const struct http_request *head,
                                   const char *allowed)
 {
-    if (!*allowed) {
+    if (!*allowed && routes_is_below_queues(head->path)) {
+        exchange_problem(x, 404, "path.unknown",
+                         "the requests of a queue are POST /v1/topics/{topic}/queues/{group}/ "
+                         "followed by take, acknowledge, release, reject or renew");
+    } else if (!*allowed) {
         exchange_problem(x, 404, "path.unknown",
                          "this listener serves only events, such as /v1/topics/{topic}/records; "
                          "the admin API has a listener of its own");

@@ -124,6 +124,7 @@ void exchange_log_in(struct exchange_state *r, void (*next)(struct exchange_stat
  * methods of the path, separated by commas. */
 const struct gateway_route *routes_find(const struct http_request *head,
                                         struct slice param[ROUTE_PARAMS_MAX], char allowed[64]);
+bool routes_is_below_queues(struct slice path);
 
 /* ---- dispatch.c ---- */
 extern const struct http_stream_hooks gateway_http_hooks;

@@ -6,6 +6,7 @@
 #include "gateway/read_audit.h"
 #include "gateway/read_request.h"
 #include "policy/retry.h"
+#include "policy/webhook_group.h"
 #include "threads/thread.h"
 
 enum { BODY_MAX_BYTES = 256 << 10 };
@@ -154,20 +155,43 @@ static bool has_name_for_dead_letters(const struct exchange *x)
            ladder_dead_name(x->param[0], x->param[1], room).p != NULL;
 }
 
+/* Returns false after it has finished the exchange. */
+static bool may_take(struct exchange *x)
+{
+    const struct view *v = gateway_view(x->gateway);
+    const struct view_topic *t = view_topic_by_name(v, x->param[0]);
+    struct access_need need = {ACCESS_READ, ACCESS_GROUP};
+    bool has_webhook =
+        view_document_by_name(v, DOCUMENT_WEBHOOK, webhook_name_of_group(x->param[1])) != NULL;
+    if (t->internal || view_is_object_store(t))
+        exchange_problem(x, 403, "topic.internal",
+                         "%.*s is an internal topic and cannot be used as a queue",
+                         SLICE_FMT(t->name));
+    else if (!has_name_for_dead_letters(x))
+        exchange_problem(x, 400, "group.invalid",
+                         "the name of the group's dead-letter topic would exceed %d bytes: use a "
+                         "shorter name for the group",
+                         LADDER_NAME_SIZE - 1);
+    else if (has_webhook && !gateway_allows(x->gateway, &x->caller, need, x->param[1]))
+        deny(x, "as group", x->param[1]); /* which does not reveal the webhook */
+    else if (has_webhook)
+        exchange_problem(x, 409, "group.active",
+                         "%.*s is the group of a webhook: give the queue another name",
+                         SLICE_FMT(x->param[1]));
+    else if (!take_body_is_empty(x->body))
+        exchange_problem(x, 400, "body.invalid", "the parameters of a take belong in the query");
+    else
+        return true;
+    return false;
+}
+
 static void take(struct exchange *x)
 {
     struct queue_request *r = request_begin(x);
     struct take_query q = {0};
     struct err err = {0};
-    if (r == NULL)
+    if (r == NULL || !may_take(x))
         return;
-    if (!has_name_for_dead_letters(x)) {
-        exchange_problem(x, 400, "group.invalid",
-                         "the name of the group's dead-letter topic would exceed %d bytes: use a "
-                         "shorter name for the group",
-                         LADDER_NAME_SIZE - 1);
-        return;
-    }
     for (size_t i = 0; i < x->query_n; i++) {
         if (take_query_add(&q, x->query[i].name, x->query[i].value, thread_time_ms(), &err) != 0) {
             exchange_problem(x, 400, "query.invalid", "%s", err.msg);
@@ -258,6 +282,10 @@ static void on_acknowledged(void *arg, const struct acknowledge_result *result)
             expired++;
         } else if (call_error_is_temporary(error)) {
             unknown++;
+        } else if (error == WIRE_E_INVALID_REQUEST && r->outcome.verdict == QUEUE_RENEW) {
+            respond_broker_error(r->exchange, error,
+                                 "the group's setting share.renew.acknowledge.enable is false");
+            return;
         } else if (error != 0) {
             respond_broker_error(r->exchange, error, wire_error_name(error));
             return;
@@ -326,7 +354,8 @@ const struct gateway_route gateway_queue_routes[] = {
     {.method = "POST",
      .path = "/v1/topics/{topic}/queues/{group}/take",
      .handle = take,
-     .query = TAKE_QUERY_NAMES},
+     .query = TAKE_QUERY_NAMES,
+     .max_body_bytes = BODY_MAX_BYTES},
     OUTCOME_ROUTE(acknowledge, "receipt"),
     OUTCOME_ROUTE(release, "receipt delay reason"),
     OUTCOME_ROUTE(reject, "receipt reason"),

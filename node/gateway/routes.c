@@ -63,6 +63,14 @@ const struct gateway_route *routes_find(const struct http_request *head,
     return NULL;
 }
 
+bool routes_is_below_queues(struct slice path)
+{
+    struct slice param[ROUTE_PARAMS_MAX];
+    return path_matches("/v1/topics/{topic}/queues/{group}/{action}", path, param) ||
+           path_matches("/v1/topics/{topic}/queues/{group}", path, param) ||
+           path_matches("/v1/topics/{topic}/queues", path, param);
+}
+
 bool gateway_serves(struct slice path)
 {
     struct slice param[ROUTE_PARAMS_MAX];

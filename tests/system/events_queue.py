@@ -4,6 +4,7 @@ import json
 import sys
 import tempfile
 
+import webhook_receiver as hooks
 from events_node import EventsCluster, EventsNode, connect
 from events_reader import apply, writ
 from pages import assert_in_order, blocks, typed
@@ -91,6 +92,7 @@ def check_ordering(n):
     assert numbers_of(items) == [20, 22] and take(n, "keyed", "max=10") == []
     assert report(n, "keyed", "acknowledge", items).status == 200
     assert numbers_of(take_exactly(n, "keyed", 1)) == [21]
+    assert "Ordering     key\n" in writ(n, "describe", "group", "keyed")
 
 
 def check_compressed(n):
@@ -110,6 +112,11 @@ def check_errors(n):
         assert post(n, "a", "acknowledge", body).status == 400, body
     assert post(n, "a", "acknowledge?receipt=" + "0" * 24 + ".99.0").problem == (409, "receipt.expired")
     assert "belong in the query" in post(n, "a", "take", {"max": 5}).json["detail"]
+    assert take(n, "braces", "from=latest", body="{ }") == []
+    assert "take, acknowledge, release, reject or renew" in post(n, "a", "ack").json["detail"]
+    assert "delay must be a string with a unit" in post(n, "a", "release", {"receipts": [], "delay": 5000}).json["detail"]
+    assert '"requeue" does not apply' in post(n, "a", "reject", {"receipts": [], "requeue": True}).json["detail"]
+    assert post(n, "a", "take", topic="__consumer_offsets").problem == (403, "topic.internal")
     assert post(n, "g" * 256, "take").problem == (400, "group.invalid")
     n.make_topic("shop.kept", retry=["1s"])
     assert post(n, "%C3%A9" * 30, "take", topic="shop.kept").problem == (400, "group.invalid")
@@ -120,11 +127,25 @@ def check_errors(n):
     assert post(n, "classic", "take").problem == (409, "group.active")
 
 
+def check_group_of_a_webhook(n):
+    with hooks.Receiver() as r:
+        r.respond["/gone"] = lambda _: 410
+        hooks.apply(n, hooks.POLICY, r.hook("gone", "shop.jobs", start="earliest"), r.hook("idle", "shop.jobs"))
+        wait(lambda: n.http("GET", "/v1/status")[1]["stopped_webhooks"] == ["gone"])
+        assert "The webhook gone is disabled or blocked" in writ(n, "status")
+        assert post(n, "webhook.gone", "take").problem == (409, "group.active")
+        assert "belongs to a webhook" in hooks.writ(n, "delete", "group", "webhook.gone", code=1)
+        for name in "gone", "idle":
+            writ(n, "delete", "webhook", name)
+    take(n, "webhook.gone")
+    wait(lambda: n.http("DELETE", "/v1/groups/webhook.gone")[0] == 204)
+
+
 def test_one_node():
     with EventsNode() as n:
         n.make_topic("shop.jobs", value={"format": "json", "schema": {"type": "object"}})
         send(n, range(4))
-        for check in check_outcomes, check_waiting, check_ordering, check_compressed, check_errors:
+        for check in check_outcomes, check_waiting, check_ordering, check_compressed, check_errors, check_group_of_a_webhook:
             check(n)
         with tempfile.TemporaryDirectory() as directory:
             server = f"export WRIT_SERVER={n.status['admin'][0]} WRIT_TOKEN={n.status['token']} WRIT_EVENTS={n.url()}\n"

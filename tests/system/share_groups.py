@@ -7,6 +7,7 @@ import sys
 import tempfile
 from typing import Any
 
+from confluent_kafka import admin
 from pages import assert_in_order, blocks, typed
 
 from node import BINARY, Node, main, wait
@@ -49,6 +50,15 @@ def check_administration(n: Node) -> None:
     assert "is a consumer group" in writ("group", "reset", "resizers", "--share", "--to", "earliest", status=1)
 
 
+def check_renewal_can_be_disabled(n: Node) -> None:
+    entry = admin.ConfigEntry("share.renew.acknowledge.enable", "false", incremental_operation=admin.AlterConfigOpType.SET)
+    client = admin.AdminClient({"bootstrap.servers": n.kafka})
+    [change] = client.incremental_alter_configs([admin.ConfigResource("group", "strict", incremental_configs=[entry])]).values()
+    change.result()
+    renew = f"/v1/topics/{TOPIC}/queues/strict/renew?receipt={'0' * 24}.0.0"
+    wait(lambda: entry.name in n.http("POST", renew)[1]["detail"], seen=lambda: n.http("POST", renew))
+
+
 def test_how_to() -> None:
     """The page's commands are typed and print what it shows. Then the group is administered."""
     with Node("--set", "group-lag-interval=1s") as n, tempfile.TemporaryDirectory() as directory:
@@ -61,6 +71,7 @@ def test_how_to() -> None:
         assert_in_order(("attempt 2 ACCEPT", "resizers", "share", "at the last acknowledgement",
                          "FIRST_UNFINISHED", "UNFINISHED_AT_ACK", TOPIC), told)
         check_administration(n)
+        check_renewal_can_be_disabled(n)
 
 
 if __name__ == "__main__":
