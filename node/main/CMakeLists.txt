@@ -14,6 +14,8 @@ add_dependencies(build_id build_id_source)
 
 # The one binary.
 add_executable(writ main.c)
+include(WritLink)
+writ_link_lean(writ)
 target_link_libraries(writ PRIVATE build_id writ_main writ_cli)
 set_target_properties(writ PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 writ_document(docs/reference/configuration.md writ check-config --print markdown-node)
