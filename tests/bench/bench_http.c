@@ -205,7 +205,7 @@ static void run_send(char **word)
     close_all(senders, senders_n);
 }
 
-static long resident_bytes(const char *pid)
+static long private_bytes(const char *pid)
 {
     char path[64], text[128] = "", *rest = NULL;
     (void)snprintf(path, sizeof path, "/proc/%s/statm", pid);
@@ -213,7 +213,8 @@ static long resident_bytes(const char *pid)
     require(file >= 0 && read(file, text, sizeof text - 1) > 0, "cannot read the server's memory");
     close(file);
     (void)strtol(text, &rest, 10);
-    return strtol(rest, NULL, 10) * sysconf(_SC_PAGESIZE);
+    long resident = strtol(rest, &rest, 10), of_files = strtol(rest, NULL, 10);
+    return (resident - of_files) * sysconf(_SC_PAGESIZE);
 }
 
 static void open_stream(struct connection *c, const char *path)
@@ -315,7 +316,7 @@ static void run_streams(char **word)
     d.us = allocate(d.most, sizeof *d.us);
     struct connection *streams = allocate(streams_n, sizeof *streams);
     open_stream(&streams[0], word[0]);
-    long before = resident_bytes(word[4]);
+    long before = private_bytes(word[4]);
     for (size_t i = 1; i < streams_n; i++)
         open_stream(&streams[i], word[0]);
     deliver(word[0], records, (uint64_t)(1e9 / rate), &d);
@@ -323,8 +324,8 @@ static void run_streams(char **word)
     uint32_t p50_us = d.us[d.counted / 2], p99_us = d.us[d.counted * 99 / 100];
     printf("{\"mode\":\"streams\",\"streams\":%zu,\"received\":%zu,\"bytes_each\":%ld,"
            "\"p50_ms\":%.3f,\"p99_ms\":%.3f,\"max_ms\":%.3f}\n",
-           streams_n, d.received, (resident_bytes(word[4]) - before) / (long)streams_n,
-           p50_us / 1e3, p99_us / 1e3, d.us[d.counted - 1] / 1e3);
+           streams_n, d.received, (private_bytes(word[4]) - before) / (long)streams_n, p50_us / 1e3,
+           p99_us / 1e3, d.us[d.counted - 1] / 1e3);
     close_all(streams, streams_n);
     free(d.us);
 }

@@ -283,20 +283,20 @@ static struct measured both(struct measured a, struct measured b)
 static int try_case(const struct crowd_case *k)
 {
     struct measured first = measure();
-    double before = node_mb("VmRSS:");
+    double before = node_mb("VmRSS:"), private_before = node_mb("RssAnon:");
     pid_t pid = start_attack(k);
     if (pid < 0) {
         printf("FAIL %-22s the attack did not get to its strength\n", k->name);
         return 2;
     }
-    double strong = node_mb("VmRSS:");
+    double strong = node_mb("RssAnon:");
     attack_sleep(300);
     struct measured under = measure();
     end_attack(pid);
     attack_sleep(700);
     struct measured alone = both(first, measure());
     double after = node_mb("VmRSS:"), ratio = under.rounds_per_s / alone.rounds_per_s;
-    double each = (strong - before) * 1048576 / CROWD_IDLE;
+    double each = (strong - private_before) * 1048576 / CROWD_IDLE;
     bool slow = ratio < o.least;
     bool late = o.most > 0 && under.p99_ms > o.most * alone.p99_ms &&
                 under.p99_ms > alone.p99_ms + NOISE_MS;

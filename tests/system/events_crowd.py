@@ -40,9 +40,9 @@ def measure(n, most_bytes, context=None):
         return s
 
     streams = [open_stream()]
-    before = n.rss()
+    before = n.private_bytes()
     streams += [open_stream() for _ in range(count)]
-    each = (n.rss() - before) // count
+    each = (n.private_bytes() - before) // count
     print(f"{count} streams, {each} bytes each")
     assert request(connect(n.url(), context), "POST", RECORDS, '"for all"').status == 200
     for s in streams:

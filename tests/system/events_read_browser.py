@@ -118,11 +118,11 @@ def test_memory_of_10000_streams() -> None:
         n.make_topic("orders", partitions=3)
         apply(n, ANYONE)
         Stream(n, "orders").close()
-        before = n.rss()
+        before = n.private_bytes()
         streams = [Stream(n, "orders") for _ in range(10000)]
         n.produce("orders", ["x" * 200])
         assert {s.value() for s in streams} == {"x" * 200}
-        each = (n.rss() - before) // len(streams)
+        each = (n.private_bytes() - before) // len(streams)
         print(f"{each} bytes for each stream")
         assert each < 16000 and n.metric("writ_events_read_decoded_total") == 1
 

@@ -77,7 +77,7 @@ def test_memory_stays_bounded():
     """Promises of large requests and clients that never read cost next to nothing."""
     with node.Node("--governance", "off", "--set", "memory=64MiB") as n:
         n.produce("t", ["x" * 900] * 1000)
-        before = n.rss()
+        before = n.private_bytes()
         open_ = []
         for _ in range(300):
             s = connect(n)
@@ -94,18 +94,18 @@ def test_memory_stays_bounded():
         time.sleep(1)
         good = connect(n)
         ask(good)
-        grown = n.rss() - before
+        grown = n.private_bytes() - before
         assert grown < 96 << 20, grown
         n.produce("t", ["still works"])
 
 
 def test_many_connections():
     with node.Node("--governance", "off", "--set", "max-connections=500") as n:
-        before = n.rss()
+        before = n.private_bytes()
         open_ = [connect(n) for _ in range(400)]
         for s in open_[::20]:
             ask(s)
-        assert n.rss() - before < 8 << 20
+        assert n.private_bytes() - before < 8 << 20
         more = [connect(n) for _ in range(150)]
         assert closed(more[-1])
         for s in open_:

@@ -83,9 +83,13 @@ class Node:
     def start(self):
         self.call("start", "1", "--wait")
 
-    def rss(self):
+    def rss(self, field="VmRSS"):
         with open(f"/proc/{self.pid()}/status", encoding="utf-8") as f:
-            return next(int(line.split()[1]) * 1024 for line in f if line.startswith("VmRSS"))
+            return next(int(line.split()[1]) * 1024 for line in f if line.startswith(field))
+
+    def private_bytes(self):
+        """For measuring growth: the program's own pages are unmapped after the start, and return on use."""
+        return self.rss("RssAnon")
 
     def http(self, method, path, body=None, token=True, headers=None):
         """(status, parsed JSON or text, headers)"""
