@@ -17,7 +17,7 @@ struct log_peer {
 
 struct log_copies {
     struct log_peer peer[LOG_COPIES];
-    atomic_bool is_posted;
+    atomic_bool is_posted, is_urgent;
     bool is_sender;
     pthread_t thread; /* the control thread */
 };
@@ -58,6 +58,7 @@ static void choose_peers(struct control *c, const struct view *v)
     }
 }
 
+/* Urgent lines do not wait for the response to an earlier call, or for the time of a retry. */
 static void send_lines(struct control *c, bool urgent)
 {
     int64_t confirmed = -1, now_ms = thread_boot_ms();
@@ -87,16 +88,20 @@ static void on_posted(struct control *c, void *arg)
 {
     (void)arg;
     c->log_copies->is_posted = false;
-    send_lines(c, false);
+    send_lines(c, atomic_exchange(&c->log_copies->is_urgent, false));
 }
 
 /* After a fatal error on the control thread, its loop never runs again. */
 static void wake(void *arg, bool urgent)
 {
     struct control *c = arg;
-    if (urgent && pthread_equal(pthread_self(), c->log_copies->thread))
+    if (urgent && pthread_equal(pthread_self(), c->log_copies->thread)) {
         send_lines(c, true);
-    else if (!atomic_exchange(&c->log_copies->is_posted, true))
+        return;
+    }
+    if (urgent)
+        c->log_copies->is_urgent = true;
+    if (!atomic_exchange(&c->log_copies->is_posted, true))
         control_task(c, on_posted, NULL);
 }
 

@@ -176,6 +176,7 @@ static void *run(void *arg)
 void logstore_flush(struct logstore *s, int wait_ms)
 {
     int64_t newest = take_queue(s), end_ms = thread_boot_ms() + wait_ms;
+    s->sent = -1; /* the sender may have gained a peer since it last reported that it has none */
     while (thread_boot_ms() < end_ms) {
         bool sends = wake_sender(s, true);
         if (s->saved >= newest && (!sends || s->sent >= newest))

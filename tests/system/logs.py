@@ -104,12 +104,22 @@ def test_three_nodes() -> None:
 
 
 def test_fatal_error_reaches_a_peer() -> None:
+    """The peers are slow: they have not responded to the previous line when the node fails."""
     with Faulty("--nodes", "3", "--governance", "off") as c:
-        c.produce("t", ["kept"])
+        peers = c.status["nodes"][1:]
+        for topic in "tuv":
+            c.produce(topic, ["kept"])
+        led = next((t for t in "tuv" if c.http("GET", f"/v1/topics/{t}/partitions")[1]["items"][0]["leader"] == 1), "t")
+        # Lines are copied once the new cluster's level has risen.
+        node.wait(lambda: all(os.path.exists(os.path.join(p["data"], "recent-logs", "1.jsonl")) for p in peers))
+        for peer in peers:
+            os.kill(peer["pid"], signal.SIGSTOP)
+        c.http("POST", "/v1/nothing")
         c.fault(f"pwritev {os.path.basename(c.data)}/journal 5")
-        c.kcat("-P", "-t", "t", "-X", "message.timeout.ms=1000", stdin="x\n", check=False)
+        c.kcat("-P", "-t", led, "-X", "acks=all", "-X", "message.timeout.ms=1000", stdin="x\n", check=False)
+        c.call("cont", "2", "3")
         c.gone()
-        command = [node.BINARY, "logs", "--node", "1", "--level", "error", "--data", c.status["nodes"][1]["data"]]
+        command = [node.BINARY, "logs", "--node", "1", "--level", "error", "--data", peers[0]["data"]]
         node.wait(lambda: "the node ends at once" in subprocess.run(command, capture_output=True, text=True, check=True).stdout)
 
 

@@ -105,11 +105,36 @@ static void test_copies_are_taken_once(void **state)
     logstore_free(s);
 }
 
+struct sender {
+    struct logstore *store;
+    int urgent_calls;
+};
+
+static void report_on_third_call(void *arg, bool urgent)
+{
+    struct sender *sender = arg;
+    if (urgent && ++sender->urgent_calls == 3)
+        logstore_sent(sender->store, INT64_MAX);
+}
+
+static void test_flush_waits_for_a_new_report(void **state)
+{
+    (void)state;
+    struct sender sender = {start(dir_fd, 1), 0};
+    logstore_sent(sender.store, INT64_MAX);
+    logstore_flush(sender.store, 600000);
+    logstore_set_sender(sender.store, report_on_third_call, &sender);
+    logstore_flush(sender.store, 600000);
+    assert_int_equal(sender.urgent_calls, 3);
+    logstore_free(sender.store);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_numbers_rise_when_the_clock_falls, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_space_is_bounded, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_flush_waits_for_a_new_report, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_copies_are_taken_once, set_up, tear_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
