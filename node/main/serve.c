@@ -10,6 +10,7 @@
 #include "main/log_file.h"
 #include "main/node.h"
 #include "main/observe.h"
+#include "main/start_memory.h"
 #include "oidc/oidc.h"
 #include "os/resources.h"
 #include "otlp/otlp.h"
@@ -37,6 +38,7 @@ enum {
     TRIM_BYTES = 8 << 20, /* free memory at the heap's top that is kept */
     MAP_BYTES = 4 << 20,  /* larger blocks are mapped each for itself */
     API_GRACE_MS = 2000,
+    SETTLE_MS = 1000, /* after "ready": the checks of the start and the first handshakes are done */
 };
 
 void node_fatal(const char *why)
@@ -169,8 +171,15 @@ static int run(struct node *n, int signal_fd, struct err *err)
 {
     struct pollfd fd[2] = {{.fd = signal_fd, .events = POLLIN},
                            {.fd = n->event_fd, .events = POLLIN}};
+    int timeout_ms = -1;
     for (;;) {
-        if (poll(fd, 2, -1) < 0)
+        int ready = poll(fd, 2, timeout_ms);
+        if (!ready) {
+            size_t bytes = start_memory_release();
+            log_event(LOG_DEBUG, "main", "startup memory released", LOG_I("unmapped_bytes", bytes));
+            timeout_ms = -1;
+        }
+        if (ready <= 0)
             continue;
         if (fd[0].revents && !take_signal(signal_fd))
             return 0;
@@ -183,6 +192,7 @@ static int run(struct node *n, int signal_fd, struct err *err)
         if (events & NODE_SERVING) {
             tell_ready(n);
             node_check(n);
+            timeout_ms = SETTLE_MS;
         }
         if (events & NODE_ENDED)
             return err_set(err, ERR_CONFLICT, "%s. What to do: %s", n->end_why, n->end_do);

@@ -10,7 +10,7 @@ set(slow_cases # too long for tests/run
     "^upgrading[.]upgrade_goes" "^versions[.]upgrade_replaces" "^rescue[.]one_survivor" "^large[.]the_controller_dies"
     "^backup_history[.]" "^backup_bucket[.]overlapping" "^backup[.]killed" "^openapi[.]requests" "^asyncapi[.]large"
     "^signed_groups[.]" "^proofs[.]"
-    "^queues[.]"
+    "^queues[.]" "^start_memory[.]"
     "^webhooks[.]"
     "^objects[.](removal|failover)" "^events_tls[.]revoked"
     "^console_files[.]" "^flows[.]" "^tokens[.]secrets_change" "^backup[.].*drill" "^(retries|deleting|logins|oauth|tls)[.]")
