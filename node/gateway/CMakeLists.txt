@@ -39,6 +39,7 @@ writ_room(NAME gateway
     webhook_listeners.c
     webhook_post.c
     webhook_runner.c
+    webhook_signing.c
     webhooks.c
     websocket.c
     wslay.c

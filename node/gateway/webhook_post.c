@@ -4,7 +4,6 @@
 #include "gateway/internal.h"
 #include "gateway/webhook_listeners.h"
 #include "httpclient/outgoing.h"
-#include "threads/thread.h"
 #include "webhook/outbox.h"
 
 enum {
@@ -17,11 +16,12 @@ struct webhook_post {
     struct outgoing_request request;
     struct transfer *transfer;
     struct gateway_timer timer;
-    struct bytes url, topic, text, fields;
+    struct slice url, topic;         /* in `text` */
     enum destination_verdict denied; /* the last verdict that was not DESTINATION_ALLOWED */
     struct err err;
     webhook_post_done *done;
     void *arg;
+    uint8_t text[]; /* the URL with its NUL, the topic, and the header lines */
 };
 
 static void *open_client(struct gateway *g)
@@ -37,24 +37,14 @@ static void close_client(void *state)
 
 static const struct gateway_service client = {.open = open_client, .close = close_client};
 
-static void post_free(struct webhook_post *p)
-{
-    bytes_free(&p->url);
-    bytes_free(&p->topic);
-    bytes_free(&p->text);
-    bytes_free(&p->fields);
-    mem_free(p);
-}
-
 /* Also called for a connection that is reused, so a change of a Policy applies at once. */
 static bool allows(void *arg, const struct sockaddr *socket_address)
 {
     struct webhook_post *p = arg;
     const struct view *v = gateway_view(p->gateway);
-    struct destination_rules rules =
-        policy_resolve(v->policy, v->policies_n, bytes_slice(&p->topic)).webhooks;
+    struct destination_rules rules = policy_resolve(v->policy, v->policies_n, p->topic).webhooks;
     enum destination_verdict verdict =
-        cluster_check_destination(p->gateway, &rules, bytes_slice(&p->url), socket_address);
+        cluster_check_destination(p->gateway, &rules, p->url, socket_address);
     if (verdict != DESTINATION_ALLOWED)
         p->denied = verdict;
     return verdict == DESTINATION_ALLOWED;
@@ -72,14 +62,14 @@ static void on_response(void *arg, struct outgoing_response *r)
     p->done(p->arg,
             (struct endpoint_response){r->connected, r->status, (int64_t)r->retry_after_s * 1000},
             error);
-    post_free(p);
+    mem_free(p);
 }
 
 static void on_not_started(void *arg)
 {
     struct webhook_post *p = arg;
     p->done(p->arg, (struct endpoint_response){0}, p->err.msg);
-    post_free(p);
+    mem_free(p);
 }
 
 static void start(void *arg)
@@ -92,22 +82,32 @@ static void start(void *arg)
         gateway_timer_start(g, &p->timer, 0, on_not_started, p);
 }
 
-struct webhook_post *webhook_post(struct gateway *g, const struct webhook *w,
-                                  const struct webhook_signer *signer,
-                                  const struct webhook_message *m, webhook_post_done *done,
-                                  void *arg)
+/* Copies `s` to *end, and moves *end past it. */
+static struct slice append(uint8_t **end, struct slice s)
 {
-    struct webhook_post *p = MEM_NEW(struct webhook_post);
+    memcpy(*end, s.p, s.n);
+    *end += s.n;
+    return slice_of(*end - s.n, s.n);
+}
+
+struct webhook_post *webhook_post(struct gateway *g, const struct webhook *w,
+                                  const struct webhook_message *m,
+                                  const struct webhook_signature *signature,
+                                  webhook_post_done *done, void *arg)
+{
+    struct webhook_post *p =
+        mem_alloc(sizeof *p + w->url.n + 1 + w->topic.n + m->fields.n + signature->fields.n);
+    uint8_t *end = p->text;
     *p = (struct webhook_post){.gateway = g, .done = done, .arg = arg};
-    bytes_add_slice(&p->url, w->url);
-    bytes_add_slice(&p->topic, w->topic);
-    bytes_add_slice(&p->fields, bytes_slice(&m->fields));
-    struct slice body =
-        webhook_sign(signer, m->id, thread_time_ms(), bytes_slice(&m->body), &p->text, &p->fields);
+    p->url = append(&end, w->url);
+    *end++ = '\0';
+    p->topic = append(&end, w->topic);
+    struct slice fields = append(&end, bytes_slice(&m->fields));
+    fields.n += append(&end, bytes_slice(&signature->fields)).n;
     p->request = (struct outgoing_request){.method = "POST",
-                                           .url = bytes_cstr(&p->url),
-                                           .fields = bytes_slice(&p->fields),
-                                           .body = body,
+                                           .url = (const char *)p->url.p,
+                                           .fields = fields,
+                                           .body = bytes_slice(&m->body),
                                            .max_bytes = RESPONSE_MAX_BYTES,
                                            .truncates = true,
                                            .timeout_ms = (int)w->timeout_ms,
@@ -125,5 +125,5 @@ void webhook_post_cancel(struct webhook_post *p)
     gateway_timer_stop(p->gateway, &p->timer);
     if (p->transfer != NULL)
         outgoing_cancel(gateway_service(p->gateway, &client), p->transfer);
-    post_free(p);
+    mem_free(p);
 }

@@ -13,12 +13,12 @@ struct webhook_post;
 /* `error` says why there is no status. */
 typedef void webhook_post_done(void *arg, struct endpoint_response response, const char *error);
 
-/* Everything is copied. `done` runs once unless the request is cancelled, and never before this
- * returns. */
+/* The message's body is borrowed until the request ends; all else is copied. `done` runs once
+ * unless the request is cancelled, and never before this returns. */
 struct webhook_post *webhook_post(struct gateway *g, const struct webhook *w,
-                                  const struct webhook_signer *signer,
-                                  const struct webhook_message *m, webhook_post_done *done,
-                                  void *arg);
+                                  const struct webhook_message *m,
+                                  const struct webhook_signature *signature,
+                                  webhook_post_done *done, void *arg);
 void webhook_post_cancel(struct webhook_post *p);
 
 #endif

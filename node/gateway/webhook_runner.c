@@ -7,6 +7,7 @@
 #include "gateway/internal.h"
 #include "gateway/queue_client.h"
 #include "gateway/webhook_post.h"
+#include "gateway/webhook_signing.h"
 #include "policy/limits.h"
 #include "threads/thread.h"
 #include "webhook/outbox.h"
@@ -28,7 +29,7 @@ struct webhook_runner {
     struct webhook_runner *next, **link;
     struct gateway *gateway;
     const struct view_document *document; /* of the current view; NULL: it has retired */
-    uint64_t version, keys_rev;
+    uint64_t version;
     struct topic_id topic;
     char group[sizeof WEBHOOK_GROUP_PREFIX + POLICY_NAME_MAX];
     struct caller caller;
@@ -168,6 +169,33 @@ static void on_posted(void *arg, struct endpoint_response response, const char *
     advance(r);
 }
 
+static void abandon(struct webhook_runner *r, struct outbox_request *request)
+{
+    outbox_abandon(&r->outbox, request);
+    r->all->requests_n--;
+}
+
+/* Without a lease, the view may lack a change that forbids the delivery. */
+static bool must_suspend(const struct webhook_runner *r)
+{
+    return r->document == NULL || r->blocked.code || r->is_disabled ||
+           !gateway_view_is_confirmed(r->gateway) || !runtime_runs(r->gateway->config.runtime);
+}
+
+/* The webhook may have been changed, deleted or paused while the request was being signed. */
+static void on_signed(void *arg, const struct webhook_signature *signature)
+{
+    struct outbox_request *request = arg;
+    struct webhook_runner *r = request->owner;
+    if (!must_suspend(r) && outbox_may_start(&r->outbox, request)) {
+        request->transfer = webhook_post(r->gateway, &r->document->document->webhook,
+                                         &request->message, signature, on_posted, request);
+        return;
+    }
+    abandon(r, request);
+    advance(r);
+}
+
 static void add_record(struct webhook_runner *r, const struct holder *holder, struct item_ref item)
 {
     const struct view_topic *t = view_topic_by_id(gateway_view(r->gateway), &r->topic);
@@ -270,9 +298,7 @@ static void advance(struct webhook_runner *r)
     struct gateway *g = r->gateway;
     struct outbox *o = &r->outbox;
     int64_t now_ms = gateway_now_ms(g);
-    /* Without a lease, the view may lack a change that forbids the delivery. */
-    outbox_suspend(o, r->document == NULL || r->blocked.code || r->is_disabled ||
-                          !gateway_view_is_confirmed(g) || !runtime_runs(g->config.runtime));
+    outbox_suspend(o, must_suspend(r));
     if (r->take != NULL && o->suspended) {
         gateway_take_cancel(r->take);
         r->take = NULL;
@@ -282,11 +308,10 @@ static void advance(struct webhook_runner *r)
         return;
     }
     if (r->document != NULL) {
-        const struct webhook *w = &r->document->document->webhook;
         for (struct outbox_request *q; (q = next_request(r, now_ms)) != NULL;) {
             r->all->requests_n++;
             q->owner = r;
-            q->transfer = webhook_post(g, w, &r->signer, &q->message, on_posted, q);
+            webhook_sign_later(g, &r->signer, &q->message, on_signed, q);
         }
         int32_t wanted = outbox_wants(o, now_ms);
         if (wanted > 0 && r->take == NULL && now_ms >= r->take_after_ms)
@@ -341,8 +366,7 @@ static void adopt(struct webhook_runner *r, const struct view *v, const struct v
     r->is_disabled = view_webhook_is_disabled(v, d);
     r->outbox.has_delays = k != NULL && k->retry.n > 0;
     r->outbox.limits_attempts = webhook_attempts_are_limited(k);
-    if (keys != NULL && keys->rev != r->keys_rev) { /* also after writ webhook resume */
-        r->keys_rev = keys->rev;
+    if (keys != NULL && keys->rev != r->signer.rev) { /* also after writ webhook resume */
         webhook_signer_init(&r->signer, keys);
         endpoint_resume(&r->outbox.endpoint);
     }
@@ -380,10 +404,13 @@ void webhook_runners_abandon(struct webhook_runners *all)
 {
     for (struct webhook_runner *r = all->all, *next; r != NULL; r = next) {
         next = r->next;
-        for (struct outbox_request *q; (q = LIST_FIRST(&r->outbox.requests)) != NULL;) {
+        for (struct outbox_request *q = LIST_FIRST(&r->outbox.requests), *after; q != NULL;
+             q = after) {
+            after = LIST_NEXT(q, link);
+            if (q->transfer == NULL)
+                continue; /* it is being signed, and on_signed abandons it */
             webhook_post_cancel(q->transfer);
-            outbox_abandon(&r->outbox, q);
-            all->requests_n--;
+            abandon(r, q);
         }
         advance(r);
     }

@@ -37,6 +37,7 @@ struct inquiry {
     struct topic_id topic;
     struct gateway_call *call;
     struct webhook_post *post;
+    struct webhook_message message; /* of a test */
     int64_t started_ms;
     LIST_ENTRY(inquiry) link;
 };
@@ -46,6 +47,7 @@ static void finish(struct inquiry *i)
     json_end_object(&i->w);
     i->question->done(i->question->arg, NULL);
     LIST_REMOVE(i, link);
+    webhook_message_free(&i->message);
     mem_free(i->question);
     mem_free(i);
 }
@@ -139,26 +141,30 @@ static void on_tested(void *arg, struct endpoint_response response, const char *
 static void begin_test(struct inquiry *i, struct webhook w)
 {
     struct gateway *g = i->webhooks->runners.gateway;
-    struct webhook_message event = {0}, m = {0};
+    struct webhook_message event = {0}, *m = &i->message;
+    struct webhook_signature signature = {0};
+    struct webhook_scratch scratch = {0};
     struct webhook_signer signer;
     struct err err;
     uint8_t random[16];
     randombytes_buf(random, sizeof random);
     webhook_test_message(&w, slice_of(random, sizeof random), thread_time_ms(), &event);
-    webhook_message_join(&w, &(const struct webhook_message *){&event}, 1, &m);
-    bytes_add_str(&m.fields, "writ-test: true\r\n");
-    json_member_cstr(&i->w, "id", m.id);
+    webhook_message_join(&w, &(const struct webhook_message *){&event}, 1, m);
+    webhook_message_free(&event);
+    bytes_add_str(&m->fields, "writ-test: true\r\n");
+    json_member_cstr(&i->w, "id", m->id);
     i->webhooks->tests_n++;
     if (view_webhook_check(gateway_view(g), &w, &err) != 0) {
         on_tested(i, (struct endpoint_response){0}, err.msg);
     } else {
         w.timeout_ms = w.timeout_ms < TEST_TIMEOUT_MS ? w.timeout_ms : TEST_TIMEOUT_MS;
         webhook_signer_init(&signer, view_webhook_by_name(gateway_view(g), w.name));
-        i->post = webhook_post(g, &w, &signer, &m, on_tested, i);
+        webhook_sign(&signer, m, thread_time_ms(), &scratch, &signature);
+        webhook_scratch_free(&scratch);
         explicit_bzero(&signer, sizeof signer);
+        i->post = webhook_post(g, &w, m, &signature, on_tested, i);
+        bytes_free(&signature.fields);
     }
-    webhook_message_free(&event);
-    webhook_message_free(&m);
 }
 
 /* ---- The service ---- */

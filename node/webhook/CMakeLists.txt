@@ -1,4 +1,4 @@
 writ_room(NAME webhook PURE
   SOURCES endpoint.c history.c message.c outbox.c signature.c
   USES events catalogue policy sign base
-  LIBS libsodium)
+  LIBS libcrypto libsodium)

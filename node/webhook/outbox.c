@@ -184,6 +184,11 @@ struct outbox_request *outbox_next(struct outbox *o, const struct webhook *w, in
     return r;
 }
 
+bool outbox_may_start(const struct outbox *o, const struct outbox_request *r)
+{
+    return !o->suspended && r->epoch == o->endpoint.epoch;
+}
+
 static void drop_request(struct outbox *o, struct outbox_request *r)
 {
     LIST_REMOVE(r, link);

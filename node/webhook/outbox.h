@@ -81,6 +81,8 @@ void outbox_skip(struct outbox *o, struct receipt receipt); /* the filter does n
 
 /* The next request to send, or NULL. It is valid until outbox_finish or outbox_abandon. */
 struct outbox_request *outbox_next(struct outbox *o, const struct webhook *w, int64_t now_ms);
+/* Whether a request that has not started yet still may. Otherwise abandon it. */
+bool outbox_may_start(const struct outbox *o, const struct outbox_request *r);
 /* `error` describes a response without a status. time_ms is the time of day. */
 enum attempt_outcome outbox_finish(struct outbox *o, struct outbox_request *r,
                                    struct endpoint_response response, const char *error,

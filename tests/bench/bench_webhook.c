@@ -4,7 +4,6 @@
  *   receive      listens on loopback, prints its port, and responds 204 to every request at once;
  *                prints the number of requests so far for each line of its input */
 #include "base/check.h"
-#include "base/mem.h"
 #include "webhook/signature.h"
 
 #include <netinet/in.h>
@@ -20,19 +19,20 @@ enum { CONNECTIONS_MAX = 600, READ_BYTES = 16384, SIGNATURES = 20000 };
 static void measure_signing(size_t size)
 {
     struct webhook_signer signer;
-    struct bytes text = {0}, fields = {0};
-    uint8_t *body = mem_zalloc(size + 1, 1);
+    struct webhook_signature signature = {0};
+    struct webhook_scratch scratch = {0};
+    struct webhook_message message = {.id = "msg_1"};
+    while (message.body.n < size)
+        bytes_add_u8(&message.body, 'x');
     ASSERT(sodium_init() >= 0);
     webhook_signer_init(&signer, &(struct view_webhook){.keys.secret_n = WEBHOOK_SECRET_BYTES});
     clock_t began = clock();
-    for (int i = 0; i < SIGNATURES; i++) {
-        bytes_clear(&fields);
-        (void)webhook_sign(&signer, "msg_1", i, slice_of(body, size), &text, &fields);
-    }
+    for (int i = 0; i < SIGNATURES; i++)
+        webhook_sign(&signer, &message, i, &scratch, &signature);
     (void)printf("%.0f\n", SIGNATURES * (double)CLOCKS_PER_SEC / (double)(clock() - began));
-    bytes_free(&text);
-    bytes_free(&fields);
-    mem_free(body);
+    bytes_free(&signature.fields);
+    webhook_scratch_free(&scratch);
+    webhook_message_free(&message);
 }
 
 /* Returns false when the connection has ended. The sender does not pipeline. */

@@ -148,7 +148,7 @@ ROOM_CALLS = {
     "admit": r"crypto_generichash SHA256\w* EVP_\w+",
     "events": r"crypto_\w+",
     "formation": r"crypto_\w+ sodium_memzero",
-    "webhook": r"crypto_\w+",
+    "webhook": r"crypto_\w+ EVP_MAC_\w+",
     "broker": r"SHA256\w* EVP_\w+",
 }
 

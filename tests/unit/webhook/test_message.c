@@ -85,29 +85,46 @@ static void test_cloudevent_keeps_its_attributes(void **state)
                         "\"data_base64\":\"/g==\"}");
 }
 
-static size_t signatures_at(const struct webhook_signer *signer, int64_t time_ms)
+static size_t count_signatures(struct webhook_signature *signature)
 {
-    struct bytes text = {0}, fields = {0};
     size_t n = 0;
-    assert_true(slice_eq_str(
-        webhook_sign(signer, "msg_1", time_ms, SLICE_LIT("{}"), &text, &fields), "{}"));
-    assert_string_equal(bytes_cstr(&text), "msg_1.5.{}");
-    for (const char *p = bytes_cstr(&fields); (p = strstr(p, " v1")) != NULL; p++)
+    for (const char *p = bytes_cstr(&signature->fields); (p = strstr(p, " v1")) != NULL; p++)
         n++;
-    bytes_free(&text);
-    bytes_free(&fields);
     return n;
 }
 
-static void test_old_keys_expire(void **state)
+/* Returns the time of the signature that is sent at time_ms. */
+static int64_t refresh(const struct view_webhook *keys, int64_t time_ms,
+                       struct webhook_signature *signature)
+{
+    struct webhook_signer signer;
+    webhook_signer_init(&signer, keys);
+    struct webhook_scratch scratch = {0};
+    if (!webhook_signature_is_current(signature, &signer, time_ms))
+        webhook_sign(&signer, &(struct webhook_message){.id = "msg_1"}, time_ms, &scratch,
+                     signature);
+    webhook_scratch_free(&scratch);
+    return signature->time_ms;
+}
+
+static void test_a_signature_is_current_when_it_is_sent(void **state)
 {
     (void)state;
-    struct webhook_signer signer;
-    webhook_signer_init(
-        &signer,
-        &(struct view_webhook){.keys.secret_n = 32, .old_keys.secret_n = 24, .old_until_ms = 5500});
-    assert_int_equal(signatures_at(&signer, 5499), 4);
-    assert_int_equal(signatures_at(&signer, 5500), 2);
+    struct view_webhook keys = {
+        .rev = 1, .keys.secret_n = 32, .old_keys.secret_n = 24, .old_until_ms = 5500};
+    struct webhook_signature signature = {0};
+    assert_int_equal(refresh(&keys, 5000, &signature), 5000);
+    assert_int_equal(refresh(&keys, 5499, &signature), 5000);
+    assert_int_equal(count_signatures(&signature), 4);
+    assert_int_equal(refresh(&keys, 5500, &signature), 5500); /* the old keys have expired */
+    assert_int_equal(count_signatures(&signature), 2);
+    keys.rev++;
+    assert_int_equal(refresh(&keys, 6000, &signature), 6000);
+    assert_int_equal(refresh(&keys, 6000 + WEBHOOK_SIGNATURE_AGE_MAX_MS, &signature), 6000);
+    assert_int_equal(refresh(&keys, 9000, &signature), 9000);
+    assert_non_null(strstr(bytes_cstr(&signature.fields), "webhook-timestamp: 9\r\n"));
+    assert_int_equal(refresh(&keys, 8000, &signature), 8000); /* the clock was set back */
+    bytes_free(&signature.fields);
 }
 
 int main(void)
@@ -116,7 +133,7 @@ int main(void)
         cmocka_unit_test(test_every_value_is_json),
         cmocka_unit_test(test_headers_of_a_record),
         cmocka_unit_test(test_cloudevent_keeps_its_attributes),
-        cmocka_unit_test(test_old_keys_expire),
+        cmocka_unit_test(test_a_signature_is_current_when_it_is_sent),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     webhook_message_free(&message);

@@ -142,6 +142,25 @@ static void test_retry_after_and_gone(void **state)
     assert_int_equal(attempt(2, 200), QUEUE_ACCEPT);
 }
 
+static void test_a_request_that_is_being_signed_is_withdrawn(void **state)
+{
+    (void)state;
+    static const int statuses[] = {200, 500, -1, 410, 429};
+    for (size_t s = 0; s < sizeof statuses / sizeof *statuses; s++) {
+        begin(2, 1);
+        add(0, 1);
+        add(1, 1);
+        struct outbox_request *sent = next(), *signing = next();
+        respond(sent, statuses[s], 0);
+        assert_int_equal(outbox_may_start(&box, signing), s < 2);
+        outbox_suspend(&box, true);
+        assert_false(outbox_may_start(&box, signing));
+        outbox_clear_verdicts(&box);
+        outbox_abandon(&box, signing);
+        assert_int_equal(box.verdict[0].verdict, QUEUE_RETURN);
+    }
+}
+
 static void test_without_dead_letters_nothing_is_dropped(void **state)
 {
     (void)state;
@@ -263,6 +282,7 @@ int main(void)
         cmocka_unit_test(test_an_unreachable_endpoint_is_probed),
         cmocka_unit_test(test_a_run_of_failures_pauses),
         cmocka_unit_test(test_retry_after_and_gone),
+        cmocka_unit_test(test_a_request_that_is_being_signed_is_withdrawn),
         cmocka_unit_test(test_without_dead_letters_nothing_is_dropped),
         cmocka_unit_test(test_batches_and_locks),
         cmocka_unit_test(test_slow_endpoints_leave_requests_for_others),
