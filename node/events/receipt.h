@@ -4,6 +4,7 @@
 #define EVENTS_RECEIPT_H
 
 #include "base/slice.h"
+#include "queue/types.h"
 
 enum {
     HOLDER_RANDOM_BYTES = 12,
@@ -20,6 +21,15 @@ struct receipt {
     struct holder holder;
     int32_t partition;
     int64_t offset;
+};
+
+/* What to tell a queue about consecutive records. */
+struct acknowledgement {
+    struct receipt receipt; /* of the first record */
+    int32_t more;           /* records that follow it directly */
+    enum queue_verdict verdict;
+    int64_t delay_ms;    /* release: at least this long; renew: the lock's duration; -1: default */
+    struct slice reason; /* for a dead letter; may be SLICE_NULL */
 };
 
 struct holder holder_of(const uint8_t random[HOLDER_RANDOM_BYTES]);

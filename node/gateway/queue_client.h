@@ -10,7 +10,6 @@
 #include "events/item.h"
 #include "events/receipt.h"
 #include "gateway/client.h"
-#include "queue/types.h"
 #include "wire/queue_take.h"
 
 /* ---- Taking (queue_take.c) ---- */
@@ -55,14 +54,6 @@ void gateway_take_cancel(struct take *take);
 struct item_decoder *gateway_queue_decoder(struct gateway *g, const struct topic_id *topic);
 
 /* ---- Acknowledging (queue_acknowledge.c) ---- */
-
-struct acknowledgement {
-    struct receipt receipt; /* of the first record */
-    int32_t more;           /* records that follow it directly */
-    enum queue_verdict verdict;
-    int64_t delay_ms;    /* release: at least this long; renew: the lock's duration; -1: default */
-    struct slice reason; /* for a dead letter; may be SLICE_NULL */
-};
 
 /* Valid during the callback. */
 struct acknowledge_result {

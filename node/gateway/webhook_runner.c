@@ -20,13 +20,13 @@ enum {
     TAKE_WAIT_MS = 10000,
     TAKE_MAX_BYTES = 1 << 20,
     TAKE_RETRY_MS = 500,
-    LINGER_MS = 5, /* verdicts wait this long for others, to share a sync */
+    LINGER_MS = 5, /* acknowledgements wait this long for others, to share a sync */
     ACKNOWLEDGEMENTS_MAX = 1000,
 };
 
 struct webhook_runner {
     struct webhook_runners *all;
-    struct webhook_runner *next, **link;
+    LIST_ENTRY(webhook_runner) link;
     struct gateway *gateway;
     const struct view_document *document; /* of the current view; NULL: it has retired */
     uint64_t version;
@@ -102,8 +102,8 @@ void webhook_runners_describe(const struct webhook_runners *all, struct slice na
     webhook_history_write(&r->outbox.history, w);
 }
 
-/* Stores the 410 in the catalogue, so that it outlasts this node. */
-static void ask_to_disable(struct webhook_runner *r)
+/* Stores the 410 in the catalogue, so that it survives this node. */
+static void request_disabling(struct webhook_runner *r)
 {
     const struct gateway_config *config = &r->gateway->config;
     struct request *request = request_new(REQUEST_WEBHOOK);
@@ -116,9 +116,9 @@ static void ask_to_disable(struct webhook_runner *r)
     config->change_catalogue(config->arg, request);
 }
 
-/* ---- Verdicts ---- */
+/* ---- Acknowledgements ---- */
 
-/* A verdict that is lost lets the lock lapse, and the record is delivered again. */
+/* If an acknowledgement is lost, the lock expires and the record is delivered again. */
 static void on_acknowledged(void *arg, const struct acknowledge_result *result)
 {
     struct webhook_runners *all = arg;
@@ -126,24 +126,18 @@ static void on_acknowledged(void *arg, const struct acknowledge_result *result)
     all->acknowledging--;
 }
 
-static void send_verdicts(void *arg)
+static void send_acks(void *arg)
 {
     struct webhook_runner *r = arg;
     struct outbox *o = &r->outbox;
-    struct acknowledgement *item = mem_zalloc(o->verdicts_n + 1, sizeof *item);
-    for (size_t i = 0; i < o->verdicts_n; i++) {
-        const struct outbox_verdict *v = &o->verdict[i];
-        item[i] = (struct acknowledgement){v->receipt, v->more, v->verdict, v->delay_ms, v->reason};
-    }
-    for (size_t from = 0; from < o->verdicts_n; from += ACKNOWLEDGEMENTS_MAX) {
-        size_t n = o->verdicts_n - from;
+    for (size_t from = 0; from < o->acks_n; from += ACKNOWLEDGEMENTS_MAX) {
+        size_t n = o->acks_n - from;
         r->all->acknowledging++;
-        gateway_acknowledge(r->gateway, &r->caller, &r->topic, slice_str(r->group), item + from,
+        gateway_acknowledge(r->gateway, &r->caller, &r->topic, slice_str(r->group), o->ack + from,
                             n < ACKNOWLEDGEMENTS_MAX ? n : ACKNOWLEDGEMENTS_MAX, on_acknowledged,
                             r->all);
     }
-    mem_free(item);
-    outbox_clear_verdicts(o);
+    outbox_clear_acks(o);
 }
 
 /* ---- Delivering ---- */
@@ -164,7 +158,7 @@ static void on_posted(void *arg, struct endpoint_response response, const char *
         gateway_count(r->gateway, GATEWAY_WEBHOOK_FAILED, 1);
     if (!was_gone && r->outbox.endpoint.state == ENDPOINT_GONE && r->document != NULL) {
         r->gone_version = gateway_view(r->gateway)->version;
-        ask_to_disable(r);
+        request_disabling(r);
     }
     advance(r);
 }
@@ -250,13 +244,11 @@ static void take(struct webhook_runner *r, int32_t records)
 
 static void runner_free(struct webhook_runner *r)
 {
-    send_verdicts(r);
+    send_acks(r);
     report_state(r);
     gateway_timer_stop(r->gateway, &r->tick);
     gateway_timer_stop(r->gateway, &r->flush);
-    *r->link = r->next;
-    if (r->next != NULL)
-        r->next->link = r->link;
+    LIST_REMOVE(r, link);
     outbox_free(&r->outbox);
     arena_free(&r->arena);
     explicit_bzero(&r->signer, sizeof r->signer);
@@ -269,7 +261,7 @@ static void on_tick(void *arg)
     outbox_renew(&r->outbox, gateway_now_ms(r->gateway));
     report_state(r);
     if (r->document != NULL && r->outbox.endpoint.state == ENDPOINT_GONE && !r->is_disabled)
-        ask_to_disable(r);
+        request_disabling(r);
     advance(r);
 }
 
@@ -278,8 +270,8 @@ static void set_timers(struct webhook_runner *r, int64_t now_ms)
     struct gateway *g = r->gateway;
     int64_t probe_ms = r->outbox.endpoint.probe_ms - now_ms;
     bool is_ordered = r->document != NULL && r->document->document->webhook.ordered;
-    if (r->outbox.verdicts_n > 0 && !gateway_timer_is_running(&r->flush))
-        gateway_timer_start(g, &r->flush, is_ordered ? 0 : LINGER_MS, send_verdicts, r);
+    if (r->outbox.acks_n > 0 && !gateway_timer_is_running(&r->flush))
+        gateway_timer_start(g, &r->flush, is_ordered ? 0 : LINGER_MS, send_acks, r);
     if (probe_ms > 0 && probe_ms < TICK_MS)
         gateway_timer_start(g, &r->tick, probe_ms, on_tick, r);
     else if (!gateway_timer_is_running(&r->tick))
@@ -347,11 +339,7 @@ static struct webhook_runner *runner_new(struct webhook_runners *all, const stru
     arena_init(&r->arena, 0);
     (void)webhook_filter(&d->document->webhook, &r->arena, &r->filter, &r->bad_filter);
     outbox_init(&r->outbox, &d->document->webhook);
-    r->next = all->all;
-    r->link = &all->all;
-    if (r->next != NULL)
-        r->next->link = &r->next;
-    all->all = r;
+    LIST_INSERT_HEAD(&all->list, r, link);
     return r;
 }
 
@@ -378,7 +366,7 @@ void webhook_runners_update(struct webhook_runners *all, bool stopping)
     struct map before = all->current;
     size_t from = 0, n = stopping ? 0 : view_documents_of(v, DOCUMENT_WEBHOOK, &from);
     map_init(&all->current, gateway_seed(all->gateway));
-    for (struct webhook_runner *r = all->all; r != NULL; r = r->next)
+    for (struct webhook_runner *r = LIST_FIRST(&all->list); r != NULL; r = LIST_NEXT(r, link))
         r->document = NULL;
     for (size_t i = from; i < from + n; i++) {
         const struct view_document *d = view_document_at(v, i);
@@ -394,16 +382,16 @@ void webhook_runners_update(struct webhook_runners *all, bool stopping)
         map_put(&all->current, d->name, r);
     }
     map_free(&before);
-    for (struct webhook_runner *r = all->all, *next; r != NULL; r = next) {
-        next = r->next;
+    for (struct webhook_runner *r = LIST_FIRST(&all->list), *next; r != NULL; r = next) {
+        next = LIST_NEXT(r, link);
         advance(r);
     }
 }
 
 void webhook_runners_abandon(struct webhook_runners *all)
 {
-    for (struct webhook_runner *r = all->all, *next; r != NULL; r = next) {
-        next = r->next;
+    for (struct webhook_runner *r = LIST_FIRST(&all->list), *next; r != NULL; r = next) {
+        next = LIST_NEXT(r, link);
         for (struct outbox_request *q = LIST_FIRST(&r->outbox.requests), *after; q != NULL;
              q = after) {
             after = LIST_NEXT(q, link);

@@ -6,13 +6,15 @@
 #include "base/map.h"
 #include "gateway/loop.h"
 
+#include <sys/queue.h>
+
 /* What the runners of a node share. Zero-initialize it, apart from `gateway`. */
 struct webhook_runners {
     struct gateway *gateway;
-    struct map current; /* by name */
-    struct webhook_runner *all;
-    size_t requests_n;    /* in flight */
-    size_t acknowledging; /* calls in flight */
+    struct map current;               /* by name */
+    LIST_HEAD(, webhook_runner) list; /* including the retired ones */
+    size_t requests_n;                /* in flight */
+    size_t acknowledging;             /* calls in flight */
 };
 
 /* Starts, updates and retires runners to match the view; with `stopping`, it retires all. */

@@ -7,12 +7,12 @@
 
 #include <stdio.h>
 
-/* ---- Verdicts ---- */
+/* ---- Acknowledgements ---- */
 
-static void add_verdict(struct outbox *o, struct receipt receipt, enum queue_verdict verdict,
-                        int64_t delay_ms, struct slice reason)
+static void add_ack(struct outbox *o, struct receipt receipt, enum queue_verdict verdict,
+                    int64_t delay_ms, struct slice reason)
 {
-    struct outbox_verdict *last = o->verdicts_n ? &o->verdict[o->verdicts_n - 1] : NULL;
+    struct acknowledgement *last = o->acks_n ? &o->ack[o->acks_n - 1] : NULL;
     if (last != NULL && last->verdict == verdict && last->delay_ms == delay_ms &&
         last->reason.p == reason.p && last->receipt.partition == receipt.partition &&
         last->receipt.offset + last->more + 1 == receipt.offset &&
@@ -20,20 +20,20 @@ static void add_verdict(struct outbox *o, struct receipt receipt, enum queue_ver
         last->more++;
         return;
     }
-    MEM_ROOM(o->verdict, o->verdicts_n, o->verdicts_cap, 16);
-    o->verdict[o->verdicts_n++] = (struct outbox_verdict){receipt, 0, verdict, delay_ms, reason};
+    MEM_ROOM(o->ack, o->acks_n, o->acks_cap, 16);
+    o->ack[o->acks_n++] = (struct acknowledgement){receipt, 0, verdict, delay_ms, reason};
 }
 
-void outbox_clear_verdicts(struct outbox *o)
+void outbox_clear_acks(struct outbox *o)
 {
-    o->verdicts_n = 0;
+    o->acks_n = 0;
     arena_reset(&o->reasons);
 }
 
 static void settle(struct outbox *o, struct outbox_record *r, enum queue_verdict verdict,
                    int64_t delay_ms, struct slice reason)
 {
-    add_verdict(o, r->receipt, verdict, delay_ms > 0 ? delay_ms : -1, reason);
+    add_ack(o, r->receipt, verdict, delay_ms > 0 ? delay_ms : -1, reason);
     o->held_n--;
     o->held_bytes -= r->message.body.n;
     webhook_message_free(&r->message);
@@ -61,7 +61,7 @@ static void renew_each(struct outbox *o, struct outbox_records *list, int64_t no
         if (now_ms - r->lock_ms < OUTBOX_RENEW_MS)
             continue;
         r->lock_ms = now_ms;
-        add_verdict(o, r->receipt, QUEUE_RENEW, OUTBOX_LOCK_MS, SLICE_NULL);
+        add_ack(o, r->receipt, QUEUE_RENEW, OUTBOX_LOCK_MS, SLICE_NULL);
     }
 }
 
@@ -86,7 +86,7 @@ void outbox_free(struct outbox *o)
 {
     ASSERT(o->requests_n == 0);
     return_waiting(o);
-    mem_free(o->verdict);
+    mem_free(o->ack);
     arena_free(&o->reasons);
 }
 
@@ -146,12 +146,12 @@ void outbox_add(struct outbox *o, struct outbox_record record, int64_t now_ms)
 void outbox_skip(struct outbox *o, struct receipt receipt)
 {
     o->history.filtered++;
-    add_verdict(o, receipt, QUEUE_ACCEPT, -1, SLICE_NULL);
+    add_ack(o, receipt, QUEUE_ACCEPT, -1, SLICE_NULL);
 }
 
 /* ---- Sending ---- */
 
-/* A record that has failed travels alone, so that a bad one does not take others with it into the
+/* A record that has failed is sent alone, so that a bad one does not take others with it into the
  * dead letters. */
 static bool may_join(const struct outbox *o, const struct outbox_request *r, size_t bytes,
                      const struct outbox_record *next)

@@ -1,10 +1,9 @@
-/* The records that one webhook has taken from its queue, until each has a verdict. The outbox
+/* The records that one webhook has taken from its queue, until each is acknowledged. The outbox
  * decides how many to take, which to send and when; its caller performs that. */
 #ifndef WEBHOOK_OUTBOX_H
 #define WEBHOOK_OUTBOX_H
 
 #include "events/receipt.h"
-#include "queue/types.h"
 #include "webhook/history.h"
 
 #include <sys/queue.h>
@@ -43,15 +42,6 @@ struct outbox_request {
     LIST_ENTRY(outbox_request) link;
 };
 
-/* What to tell the queue about consecutive records. */
-struct outbox_verdict {
-    struct receipt receipt;
-    int32_t more;
-    enum queue_verdict verdict;
-    int64_t delay_ms; /* -1: none */
-    struct slice reason;
-};
-
 struct outbox {
     struct endpoint endpoint;
     struct webhook_history history;
@@ -63,8 +53,8 @@ struct outbox {
     LIST_HEAD(, outbox_request) requests;
     int32_t waiting_n, held_n, requests_n;
     size_t held_bytes;
-    struct outbox_verdict *verdict; /* the caller sends them, and calls outbox_clear_verdicts */
-    size_t verdicts_n, verdicts_cap;
+    struct acknowledgement *ack; /* the caller sends them, and calls outbox_clear_acks */
+    size_t acks_n, acks_cap;
     struct arena reasons;
 };
 
@@ -90,7 +80,7 @@ enum attempt_outcome outbox_finish(struct outbox *o, struct outbox_request *r,
 void outbox_abandon(struct outbox *o, struct outbox_request *r); /* it costs no attempt */
 
 void outbox_renew(struct outbox *o, int64_t now_ms); /* call it about once a second */
-void outbox_clear_verdicts(struct outbox *o);
+void outbox_clear_acks(struct outbox *o);
 
 /* Why a request was not delivered; "" if it was. */
 void webhook_explain(int status, const char *error, char out[ATTEMPT_ERROR_SIZE]);

@@ -38,15 +38,15 @@ static struct outbox_request *next(void)
     return outbox_next(&box, &hook, now_ms);
 }
 
-/* Status -1: no connection. Returns the first verdict that results. */
-static struct outbox_verdict respond(struct outbox_request *r, int status, int64_t retry_after_ms)
+/* Status -1: no connection. Returns the first acknowledgement that results. */
+static struct acknowledgement respond(struct outbox_request *r, int status, int64_t retry_after_ms)
 {
     assert_non_null(r);
-    outbox_clear_verdicts(&box);
+    outbox_clear_acks(&box);
     outbox_finish(&box, r,
                   (struct endpoint_response){status >= 0, status < 0 ? 0 : status, retry_after_ms},
                   "no response", now_ms, now_ms);
-    return box.verdict[0];
+    return box.ack[0];
 }
 
 static enum queue_verdict attempt(int64_t offset, int status)
@@ -63,7 +63,7 @@ static void test_one_bad_record_uses_its_attempts(void **state)
         begin(1, 1);
         for (int i = 0; i < 2 * ENDPOINT_FAILURE_RUN; i++)
             assert_int_equal(attempt(7, statuses[s]), QUEUE_RELEASE);
-        assert_int_equal(box.verdict[0].delay_ms, -1);
+        assert_int_equal(box.ack[0].delay_ms, -1);
         assert_int_equal(attempt(8, 204), QUEUE_ACCEPT);
     }
     for (int i = 0; i < 2 * ENDPOINT_FAILURE_RUN; i++)
@@ -107,7 +107,7 @@ static void test_a_run_of_failures_pauses(void **state)
                          i < ENDPOINT_UNAVAILABLE_RUN ? QUEUE_RELEASE : QUEUE_RETURN);
     now_ms += 10 * (int64_t)ENDPOINT_PATIENCE_MS;
     assert_int_equal(attempt(4, 503), QUEUE_RETURN);
-    assert_true(box.verdict[0].delay_ms > box.endpoint.backoff_ms); /* the next probe is another */
+    assert_true(box.ack[0].delay_ms > box.endpoint.backoff_ms); /* the next probe is another */
 
     begin(1, 1);
     for (int i = 1; i <= ENDPOINT_FAILURE_RUN; i++)
@@ -125,7 +125,7 @@ static void test_retry_after_and_gone(void **state)
     for (int i = 0; i < 3; i++)
         add(i, 1);
     struct outbox_request *a = next(), *b = next(), *c = next();
-    struct outbox_verdict v = respond(a, 429, 60000);
+    struct acknowledgement v = respond(a, 429, 60000);
     assert_true(v.verdict == QUEUE_RETURN && v.delay_ms == ENDPOINT_PROBE_MAX_MS);
     assert_int_equal(respond(b, 503, 90000).verdict, QUEUE_RETURN);
     assert_int_equal(respond(c, 200, 0).verdict, QUEUE_ACCEPT);
@@ -155,9 +155,9 @@ static void test_a_request_that_is_being_signed_is_withdrawn(void **state)
         assert_int_equal(outbox_may_start(&box, signing), s < 2);
         outbox_suspend(&box, true);
         assert_false(outbox_may_start(&box, signing));
-        outbox_clear_verdicts(&box);
+        outbox_clear_acks(&box);
         outbox_abandon(&box, signing);
-        assert_int_equal(box.verdict[0].verdict, QUEUE_RETURN);
+        assert_int_equal(box.ack[0].verdict, QUEUE_RETURN);
     }
 }
 
@@ -167,9 +167,9 @@ static void test_without_dead_letters_nothing_is_dropped(void **state)
     begin(1, 1);
     box.has_delays = box.limits_attempts = false;
     assert_int_equal(attempt(0, 400), QUEUE_RELEASE);
-    assert_int_equal(box.verdict[0].delay_ms, OUTBOX_DELAY_MIN_MS);
+    assert_int_equal(box.ack[0].delay_ms, OUTBOX_DELAY_MIN_MS);
     add(0, 2);
-    struct outbox_verdict v = respond(next(), 400, 0);
+    struct acknowledgement v = respond(next(), 400, 0);
     assert_true(v.verdict == QUEUE_RETURN && v.delay_ms == 7000);
 }
 
@@ -182,10 +182,9 @@ static void test_batches_and_locks(void **state)
     struct outbox_request *r = next();
     assert_string_equal(bytes_cstr(&r->message.body), "[0,1,2]");
     outbox_renew(&box, now_ms + OUTBOX_RENEW_MS - 1);
-    assert_int_equal(box.verdicts_n, 0);
+    assert_int_equal(box.acks_n, 0);
     outbox_renew(&box, now_ms + OUTBOX_RENEW_MS);
-    assert_true(box.verdicts_n == 1 && box.verdict->verdict == QUEUE_RENEW &&
-                box.verdict->more == 5);
+    assert_true(box.acks_n == 1 && box.ack->verdict == QUEUE_RENEW && box.ack->more == 5);
     assert_int_equal(respond(r, 200, 0).more, 2);
     assert_string_equal(bytes_cstr(&(r = next())->message.body), "[3]");
     respond(r, 200, 0);
@@ -229,9 +228,9 @@ static void test_slow_endpoints_leave_requests_for_others(void **state)
 enum { RECORDS = 300 };
 enum fate { AVAILABLE, HELD, DONE };
 
-static void apply_verdicts(enum fate fate[RECORDS], const bool confirmed[RECORDS])
+static void apply_acks(enum fate fate[RECORDS], const bool confirmed[RECORDS])
 {
-    for (const struct outbox_verdict *v = box.verdict; box.verdicts_n > 0; v++, box.verdicts_n--)
+    for (const struct acknowledgement *v = box.ack; box.acks_n > 0; v++, box.acks_n--)
         for (int64_t k = v->receipt.offset; k <= v->receipt.offset + v->more; k++) {
             assert_int_equal(fate[k], HELD);
             assert_int_equal(v->verdict == QUEUE_ACCEPT, confirmed[k]);
@@ -239,8 +238,8 @@ static void apply_verdicts(enum fate fate[RECORDS], const bool confirmed[RECORDS
         }
 }
 
-/* Each record gets one verdict for each take, is accepted only after a 2xx, and is delivered when
- * the endpoint has recovered. */
+/* Each record gets one acknowledgement for each take, is accepted only after a 2xx, and is
+ * delivered when the endpoint has recovered. */
 static void test_random_responses(void **state)
 {
     (void)state;
@@ -262,13 +261,13 @@ static void test_random_responses(void **state)
                 assert_true(box.requests_n <= hook.concurrency);
             struct outbox_request *r = LIST_FIRST(&box.requests);
             int status = step < 500 ? statuses[(dice >> 20) % 9] : 200;
-            apply_verdicts(fate, confirmed);
+            apply_acks(fate, confirmed);
             if (r == NULL)
                 continue;
             for (struct outbox_record *k = TAILQ_FIRST(&r->records); k; k = TAILQ_NEXT(k, link))
                 confirmed[k->receipt.offset] = status == 200;
             respond(r, status, dice >> 40 & 1 ? 2000 : 0);
-            apply_verdicts(fate, confirmed);
+            apply_acks(fate, confirmed);
         }
         assert_int_equal(box.history.delivered, RECORDS);
         assert_true(box.held_n == 0 && box.held_bytes == 0);
