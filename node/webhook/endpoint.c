@@ -1,6 +1,7 @@
 #include "webhook/endpoint.h"
 
 #include "base/minmax.h"
+#include "base/random.h"
 
 enum response_kind {
     ACCEPTED,
@@ -37,7 +38,8 @@ static enum response_kind kind_of(struct endpoint_response r)
 
 void endpoint_resume(struct endpoint *e)
 {
-    *e = (struct endpoint){.epoch = e->epoch + (e->state != ENDPOINT_ACTIVE)};
+    *e = (struct endpoint){.epoch = e->epoch + (e->state != ENDPOINT_ACTIVE),
+                           .tolerance = e->tolerance};
 }
 
 static void back_off(struct endpoint *e, int64_t now_ms)
@@ -49,6 +51,60 @@ static void back_off(struct endpoint *e, int64_t now_ms)
     e->backoff_ms =
         min_i64(max_i64(2 * e->backoff_ms, ENDPOINT_PROBE_MIN_MS), ENDPOINT_PROBE_MAX_MS);
     e->probe_ms = now_ms + e->backoff_ms;
+    e->skip = e->skipped = 0;
+    e->skipped_bytes = 0;
+}
+
+/* ---- Skipping records ---- */
+
+/* The distance grows, and returns to 0 when the records or a limit ran out. It is random within
+ * each step, so that every record gets its turn. */
+static void back_off_and_skip(struct endpoint *e, int64_t now_ms)
+{
+    int32_t least =
+        e->skipped < e->skip || e->next_skip_min >= ENDPOINT_SKIP_MAX ? 0 : e->next_skip_min;
+    back_off(e, now_ms);
+    e->next_skip_min = least > 0 ? ENDPOINT_SKIP_GROWTH * least : 1;
+    e->skip = least + (int32_t)(random_mix(e->epoch) % (uint64_t)(e->next_skip_min - least));
+}
+
+int32_t endpoint_records_to_skip(const struct endpoint *e, int64_t now_ms)
+{
+    bool may_skip = e->state == ENDPOINT_PAUSED && now_ms < e->probe_ms &&
+                    e->skipped_bytes < ENDPOINT_SKIP_MAX_BYTES;
+    return may_skip ? e->skip - e->skipped : 0;
+}
+
+int64_t endpoint_skip(struct endpoint *e, size_t bytes, int64_t now_ms)
+{
+    e->skipped++;
+    e->skipped_bytes += bytes;
+    return e->probe_ms - now_ms + e->backoff_ms;
+}
+
+/* ---- Responses ---- */
+
+static void note_success(struct endpoint *e, int64_t now_ms)
+{
+    struct endpoint_tolerance *t = &e->tolerance;
+    if (e->skipped > 0) {
+        int64_t most =
+            max_i64(ENDPOINT_TOLERANCE_FIRST, (int64_t)ENDPOINT_TOLERANCE_GROWTH * t->granted);
+        t->granted = t->left = (int32_t)min_i64(e->skipped, most);
+        t->failed_ms = now_ms;
+    }
+    endpoint_resume(e);
+}
+
+static bool tolerates_failure(struct endpoint_tolerance *t, int64_t now_ms)
+{
+    if (now_ms - t->failed_ms > ENDPOINT_TOLERANCE_MS)
+        t->granted = t->left = 0;
+    t->failed_ms = now_ms;
+    if (t->left == 0)
+        return false;
+    t->left--;
+    return true;
 }
 
 /* Returns whether the run is now long enough to blame the endpoint. */
@@ -69,13 +125,10 @@ static struct endpoint_decision note_failure(struct endpoint *e, bool is_current
     bool is_probe = e->state == ENDPOINT_PAUSED;
     if (!is_current)
         return d;
-    if (!is_probe && !extend_run(e, key, kind))
+    if (!is_probe && (tolerates_failure(&e->tolerance, now_ms) || !extend_run(e, key, kind)))
         return (struct endpoint_decision){.outcome = ATTEMPT_FAILED};
-    back_off(e, now_ms);
-    /* The probe's record may be the cause, so the next probes use others. */
-    if (is_probe)
-        d.delay_ms = min_i64(now_ms - e->paused_ms + e->backoff_ms, ENDPOINT_PATIENCE_MS);
-    if (kind == FAILED && now_ms - e->paused_ms >= ENDPOINT_PATIENCE_MS)
+    back_off_and_skip(e, now_ms);
+    if (kind == FAILED && now_ms - e->paused_ms >= ENDPOINT_LONG_PAUSE_MS)
         d.outcome = ATTEMPT_FAILED;
     return d;
 }
@@ -91,7 +144,7 @@ struct endpoint_decision endpoint_note(struct endpoint *e, uint64_t epoch, uint6
     case ACCEPTED:
     case BAD_RECORD:
         if (is_current)
-            endpoint_resume(e);
+            note_success(e, now_ms);
         d.outcome = kind == ACCEPTED ? ATTEMPT_DELIVERED : ATTEMPT_FAILED;
         break;
     case FAILED:
@@ -102,11 +155,12 @@ struct endpoint_decision endpoint_note(struct endpoint *e, uint64_t epoch, uint6
     case THROTTLED:
         if (is_current || (e->state == ENDPOINT_ACTIVE && wait_ms > 0))
             back_off(e, now_ms);
+        e->skip = e->skipped; /* no record is at fault */
         if (now_ms + wait_ms > e->probe_ms) {
             e->probe_ms = now_ms + wait_ms;
             e->epoch += wait_ms > 0; /* a probe in flight must not end this pause */
         }
-        /* The pause holds the record back. Its own delay would outlast a resumption. */
+        /* The pause holds the record back. Its own delay would continue after a resumption. */
         wait_ms = min_i64(wait_ms, ENDPOINT_PROBE_MAX_MS);
         break;
     case GONE:
@@ -114,6 +168,6 @@ struct endpoint_decision endpoint_note(struct endpoint *e, uint64_t epoch, uint6
         e->epoch++;
         break;
     }
-    d.delay_ms = kind == ACCEPTED ? 0 : max_i64(d.delay_ms, wait_ms);
+    d.delay_ms = kind == ACCEPTED ? 0 : wait_ms;
     return d;
 }

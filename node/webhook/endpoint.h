@@ -1,6 +1,10 @@
 /* Decides from a webhook's responses whether single records fail or the whole endpoint is down.
  * A record that fails uses one of its attempts. An endpoint that is down is paused and probed with
- * one request at a time, and its records lose no attempts. */
+ * one request at a time, and its records lose no attempts.
+ *
+ * A long run of bad records looks like an endpoint that is down. Successive probes therefore skip
+ * more and more records. If one succeeds, the skipped records may be at fault, so some further
+ * failures are tolerated before the next pause. */
 #ifndef WEBHOOK_ENDPOINT_H
 #define WEBHOOK_ENDPOINT_H
 
@@ -15,9 +19,15 @@ enum {
     ENDPOINT_PROBE_MIN_MS = 250,
     ENDPOINT_PROBE_MAX_MS = 10000,
     ENDPOINT_RETRY_AFTER_MAX_MS = 24 * 3600 * 1000,
-    /* After this long, probes with a status such as 500 count as attempts again. Otherwise a long
-     * run of bad records would stop the webhook permanently. */
-    ENDPOINT_PATIENCE_MS = 300000,
+    /* After a pause this long, probes with a status such as 500 count as attempts again. */
+    ENDPOINT_LONG_PAUSE_MS = 300000,
+    ENDPOINT_SKIP_GROWTH = 4,
+    ENDPOINT_SKIP_MAX = 16384, /* records before one probe */
+    ENDPOINT_SKIP_MAX_BYTES = 64 << 20,
+    /* The first tolerance is small, because an endpoint that has recovered often fails again. */
+    ENDPOINT_TOLERANCE_FIRST = 16,
+    ENDPOINT_TOLERANCE_GROWTH = 4,
+    ENDPOINT_TOLERANCE_MS = 600000, /* it ends after this long without a failure */
 };
 
 struct endpoint_response {
@@ -28,6 +38,11 @@ struct endpoint_response {
 
 enum endpoint_state { ENDPOINT_ACTIVE, ENDPOINT_PAUSED, ENDPOINT_GONE };
 
+struct endpoint_tolerance {
+    int32_t granted, left; /* failures that do not count towards a pause */
+    int64_t failed_ms;
+};
+
 /* Zero-initialize it. */
 struct endpoint {
     enum endpoint_state state;
@@ -35,6 +50,10 @@ struct endpoint {
     int64_t paused_ms, probe_ms, backoff_ms;
     uint64_t failed[ENDPOINT_FAILURE_RUN]; /* the keys of the current run */
     size_t failed_n, unavailable_n;
+    int32_t skip, skipped; /* records before the next probe: planned, and so far */
+    size_t skipped_bytes;
+    int32_t next_skip_min;
+    struct endpoint_tolerance tolerance;
 };
 
 enum attempt_outcome { ATTEMPT_DELIVERED, ATTEMPT_FAILED, ATTEMPT_POSTPONED };
@@ -48,5 +67,10 @@ struct endpoint_decision {
 struct endpoint_decision endpoint_note(struct endpoint *e, uint64_t epoch, uint64_t key,
                                        struct endpoint_response r, int64_t now_ms);
 void endpoint_resume(struct endpoint *e);
+
+/* How many more records to skip before the next probe. The probe does not wait for that. */
+int32_t endpoint_records_to_skip(const struct endpoint *e, int64_t now_ms);
+/* Counts a skipped record, and returns the delay that keeps it away from the probe. */
+int64_t endpoint_skip(struct endpoint *e, size_t bytes, int64_t now_ms);
 
 #endif

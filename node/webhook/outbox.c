@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "policy/limits.h"
 
 #include <stdio.h>
@@ -114,8 +115,16 @@ static bool may_send(const struct outbox *o, int64_t now_ms)
     return e->state == ENDPOINT_ACTIVE || (o->requests_n == 0 && now_ms >= e->probe_ms);
 }
 
+static int32_t records_to_skip(const struct outbox *o, int64_t now_ms)
+{
+    return o->suspended ? 0 : endpoint_records_to_skip(&o->endpoint, now_ms);
+}
+
 int32_t outbox_wants(const struct outbox *o, int64_t now_ms)
 {
+    int32_t skip = records_to_skip(o, now_ms);
+    if (skip > 0)
+        return (int32_t)min_i64(skip + (o->waiting_n == 0), OUTBOX_WAITING_MAX);
     if (o->suspended || o->endpoint.state != ENDPOINT_ACTIVE)
         return may_send(o, now_ms) && o->waiting_n == 0;
     int32_t window = OUTBOX_PREFETCH * o->concurrency * o->batch_size;
@@ -134,8 +143,15 @@ void outbox_add(struct outbox *o, struct outbox_record record, int64_t now_ms)
     r->lock_ms = now_ms;
     o->held_n++;
     o->held_bytes += r->message.body.n;
-    /* The take may have begun before the pause. */
-    if ((o->suspended || o->endpoint.state != ENDPOINT_ACTIVE) && outbox_wants(o, now_ms) == 0) {
+    if (o->waiting_n > 0 && records_to_skip(o, now_ms) > 0) {
+        /* The newest record waits for the probe, in case no other follows. */
+        struct outbox_record *skipped = pop(&o->waiting);
+        o->waiting_n--;
+        settle(o, skipped, QUEUE_RETURN,
+               endpoint_skip(&o->endpoint, skipped->message.body.n, now_ms), SLICE_NULL);
+    } else if ((o->suspended || o->endpoint.state != ENDPOINT_ACTIVE) &&
+               outbox_wants(o, now_ms) == 0) {
+        /* The take began before the pause, or ended after the probe began. */
         settle(o, r, QUEUE_RETURN, 0, SLICE_NULL);
         return;
     }

@@ -105,16 +105,15 @@ static void test_a_run_of_failures_pauses(void **state)
     for (int i = 1; i <= ENDPOINT_UNAVAILABLE_RUN; i++)
         assert_int_equal(attempt(i, 503),
                          i < ENDPOINT_UNAVAILABLE_RUN ? QUEUE_RELEASE : QUEUE_RETURN);
-    now_ms += 10 * (int64_t)ENDPOINT_PATIENCE_MS;
+    now_ms += 10 * (int64_t)ENDPOINT_LONG_PAUSE_MS;
     assert_int_equal(attempt(4, 503), QUEUE_RETURN);
-    assert_true(box.ack[0].delay_ms > box.endpoint.backoff_ms); /* the next probe is another */
 
     begin(1, 1);
     for (int i = 1; i <= ENDPOINT_FAILURE_RUN; i++)
         assert_int_equal(attempt(i, 500), i < ENDPOINT_FAILURE_RUN ? QUEUE_RELEASE : QUEUE_RETURN);
     now_ms += ENDPOINT_PROBE_MAX_MS;
     assert_int_equal(attempt(0, 500), QUEUE_RETURN);
-    now_ms += ENDPOINT_PATIENCE_MS;
+    now_ms += ENDPOINT_LONG_PAUSE_MS;
     assert_int_equal(attempt(0, 500), QUEUE_RELEASE);
 }
 
