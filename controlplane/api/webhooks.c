@@ -118,12 +118,6 @@ static void respond_secret(struct api_ctx *x, struct slice name, int64_t now_ms)
     json_end_object(&w);
 }
 
-void api_get_webhook_secret(struct api_ctx *x)
-{
-    if (own_webhook(x))
-        respond_secret(x, x->param[0], x->call->now_ms);
-}
-
 static bool take_secret(struct slice text, struct request *r)
 {
     const struct slice prefix = SLICE_LIT(SECRET_PREFIX);
@@ -182,6 +176,16 @@ static void submit(struct api_ctx *x, struct request *r)
     p->expires_ms = x->call->now_ms;
     p->on_result = on_changed;
     api_ask_catalogue(x, r, p);
+}
+
+/* The secret is shown only after the audit log has the entry. */
+void api_get_webhook_secret(struct api_ctx *x)
+{
+    if (!own_webhook(x))
+        return;
+    struct request *r = change_of(x, WEBHOOK_READ_SECRET);
+    r->idempotency_key = SLICE_NULL; /* a repeated key would give the secret without an entry */
+    submit(x, r);
 }
 
 void api_rotate_webhook_secret(struct api_ctx *x)

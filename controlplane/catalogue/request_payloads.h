@@ -204,7 +204,8 @@ struct request_token {
     size_t config_n;
 };
 
-enum webhook_action { WEBHOOK_ROTATE, WEBHOOK_DISABLE, WEBHOOK_RESUME };
+/* READ_SECRET changes nothing but the audit log. */
+enum webhook_action { WEBHOOK_ROTATE, WEBHOOK_DISABLE, WEBHOOK_RESUME, WEBHOOK_READ_SECRET };
 
 struct request_webhook {
     enum webhook_action action;

@@ -252,6 +252,7 @@ static const char *const actions[] = {"apply",
                                       "user.password",
                                       "user.remove",
                                       "webhook.disable",
+                                      "webhook.read-secret",
                                       "webhook.resume",
                                       "webhook.rotate"};
 

@@ -65,9 +65,10 @@ void decide_webhook(struct plan *p)
     const struct view_document *d = view_document_by_name(p->v, DOCUMENT_WEBHOOK, r->name);
     const struct view_webhook *old = view_webhook_by_name(p->v, r->name);
     struct view_webhook state = old ? *old : (struct view_webhook){0};
-    p->action = r->webhook.action == WEBHOOK_ROTATE   ? "webhook.rotate"
-                : r->webhook.action == WEBHOOK_RESUME ? "webhook.resume"
-                                                      : "webhook.disable";
+    p->action = r->webhook.action == WEBHOOK_ROTATE        ? "webhook.rotate"
+                : r->webhook.action == WEBHOOK_RESUME      ? "webhook.resume"
+                : r->webhook.action == WEBHOOK_READ_SECRET ? "webhook.read-secret"
+                                                           : "webhook.disable";
     p->target = slice_str(arena_printf(&p->arena, "Webhook/%.*s", SLICE_FMT(r->name)));
     if (!d) {
         outcome_set(p->out, ERR_NOT_FOUND, "not-found", "there is no Webhook %.*s",
@@ -78,6 +79,12 @@ void decide_webhook(struct plan *p)
         return;
     if (!old && r->webhook.action != WEBHOOK_ROTATE) {
         outcome_set(p->out, ERR_NOT_FOUND, "not-found", WEBHOOK_NO_SECRET);
+        return;
+    }
+    if (r->webhook.action == WEBHOOK_READ_SECRET) {
+        /* An entry without a fact would not be audited. */
+        struct row audited = meta_row(META_KEY_AUDITED, r->now_ms, slice_str(p->action));
+        facts_put(&p->facts, &audited, rows_rev(&p->c->rows, &audited));
         return;
     }
     if (r->webhook.action == WEBHOOK_DISABLE) {

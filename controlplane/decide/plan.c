@@ -538,6 +538,7 @@ static size_t state_limit(const struct request *r, size_t most)
     case REQUEST_SESSION_END:
     case REQUEST_LINK_USE:
     case REQUEST_RECORDS_READ:
+    case REQUEST_WEBHOOK:
     case REQUEST_NODE_REGISTER:
     case REQUEST_PRODUCER_IDS:
     case REQUEST_LEVEL:

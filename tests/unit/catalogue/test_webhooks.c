@@ -94,7 +94,8 @@ static void test_keys(void **state)
     struct view_webhook first = state_of(&w, "a"), other = state_of(&w, "b");
     assert_memory_not_equal(first.keys.secret, other.keys.secret, WEBHOOK_SECRET_BYTES);
     world_must(&w, "[" HOOK("a", "t.a", ",\"concurrency\":2") "]", true);
-    assert_int_equal(state_of(&w, "a").rev, first.rev);
+    assert_int_equal(change(&w, (struct request_webhook){.action = WEBHOOK_READ_SECRET}), 0);
+    assert_int_equal(state_of(&w, "a").rev, first.rev); /* a new one would end a pause */
     assert_int_equal(change(&w, (struct request_webhook){.secret = SLICE_LIT("short")}),
                      ERR_INVALID);
     assert_int_equal(change(&w, (struct request_webhook){.keep_ms = 1000}), 0);
