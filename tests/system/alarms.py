@@ -27,6 +27,7 @@ from prometheus import TESTED, Altered, Prometheus, fires, rule_groups
 from raw_client import Client, Transactions, text
 from share_worker import Worker
 from tls_door import Authority
+from webhook_receiver import Receiver
 
 import node
 
@@ -149,7 +150,7 @@ def test_a_healthy_cluster_is_silent() -> None:
 
 
 @fires("GroupFallsBehind", "GroupHasNobody", "GroupNeverCatchesUp", "GroupNeverCommits", "GroupRebalances",
-       "GroupHasDeadLetters", "WritTransactionHoldsReaders", "WritCompactionLate", "WebhookStalled")
+       "GroupHasDeadLetters", "WritTransactionHoldsReaders", "WritCompactionLate")
 def test_consumers() -> set[str]:
     with node.Node(*settings()) as n, watch(n) as p, Client(n) as client, Client(n) as joiner:
         declare(n, topic("old"), topic("busy"), topic("retried", retry=["1h"]),
@@ -173,9 +174,25 @@ def test_consumers() -> set[str]:
         p.fire("WritTransactionHoldsReaders", "WritCompactionLate", by=lambda: transactions.produce("compacted", b"v"))
         transactions.end(commit=False)
         p.end("GroupHasDeadLetters", "WritTransactionHoldsReaders", "WritCompactionLate")
-        apply(n, topic("empty"), {"kind": "Policy", "name": "hooks", "webhooks": {"networks": ["127.0.0.1"]}},
-              {"kind": "Webhook", "name": "w", "team": "shop", "topic": "empty", "url": n.me["admin"]})
+        return p.fired
+
+
+@fires("WebhookStalled")
+def test_queues_of_webhooks() -> set[str]:
+    policy = {"kind": "Policy", "name": "hooks", "webhooks": {"networks": ["127.0.0.1"]}}
+    with Receiver(listening=False) as r, node.Node(*settings()) as n, watch(n) as p:
+        declare(n, topic("t"), policy, r.hook("w", "t"))
+        p.scrape()
+        p.fire("WebhookStalled", by=lambda: n.produce("t", ["paused"]))
+        r.listen()
+        p.end("WebhookStalled")
         p.fire("WebhookStalled", by=lambda: n.http("DELETE", "/v1/policies/hooks"))
+        apply(n, policy)
+        p.end("WebhookStalled")
+        r.respond["/w"] = lambda _: 410
+        p.fire("WebhookStalled", by=lambda: n.produce("t", ["disabled"]))
+        writ(n, "delete", "webhook", "w")
+        p.end("WebhookStalled")
         return p.fired
 
 

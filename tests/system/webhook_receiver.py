@@ -3,6 +3,8 @@ import dataclasses
 import email.message
 import http.server
 import json
+import socket
+import ssl
 import subprocess
 import threading
 from collections.abc import Callable
@@ -62,6 +64,7 @@ class Receiver(http.server.ThreadingHTTPServer):
         self.server_bind()
         self.deliveries: list[Delivery] = []
         self.respond: dict[str, Callable[[Delivery], Any]] = {}  # by path: a status, or a status and headers
+        self.tls: ssl.SSLContext | None = None
         if listening:
             self.listen()
 
@@ -69,8 +72,18 @@ class Receiver(http.server.ThreadingHTTPServer):
         self.server_activate()
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
+    def use_certificate(self, file: str) -> None:
+        """New connections use TLS with this certificate and key."""
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(file)
+        self.tls = context
+
+    def finish_request(self, request: socket.socket, address: Any) -> None:
+        with self.tls.wrap_socket(request, server_side=True) if self.tls else request as connection:
+            super().finish_request(connection, address)
+
     def handle_error(self, *_: object) -> None:
-        pass  # a node was killed in a request
+        pass  # a node was killed in a request, or has rejected the certificate
 
     def hook(self, name: str, topic: str, **fields: Any) -> dict[str, Any]:
         return {"kind": "Webhook", "name": name, "team": "shop", "topic": topic, "timeout": "2m",

@@ -3,10 +3,12 @@ import base64
 import hmac
 import json
 import sys
+import tempfile
 import threading
 import urllib.parse
 
 from events_node import EventsCluster, EventsNode
+from tls_door import Authority
 from webhook_receiver import (
     POLICY,
     RESPONSE_BODY,
@@ -49,6 +51,17 @@ def delivers_in_each_form(n: EventsNode, r: Receiver) -> None:
     assert len({d.headers["webhook-id"] for d in r.of("new")}) == 40
 
 
+def secret_reads(n: EventsNode) -> list[tuple[str, str]]:
+    return [(e["principal"], e["target"]) for e in json.loads(writ(n, "audit", "--action", "webhook.read-secret", "-o", "json"))["items"]]
+
+
+def audits_reads_of_its_secret(n: EventsNode, _r: Receiver) -> None:
+    assert not secret_reads(n)
+    for _ in range(2):
+        assert n.http("GET", "/v1/webhooks/all/secret", headers={"Idempotency-Key": "same"})[0] == 200
+    wait(lambda: secret_reads(n) == [("admin", "Webhook/all")] * 2, seen=lambda: secret_reads(n))
+
+
 def rotates_its_secret(n: EventsNode, r: Receiver) -> None:
     def signs(*secrets: str) -> list[bool]:
         writ(n, "webhook", "test", "new")
@@ -68,6 +81,22 @@ def rotates_its_secret(n: EventsNode, r: Receiver) -> None:
         shown += json.dumps(n.http("GET", "/v1/" + path)[1])
     assert "kind: Webhook" in shown and "webhook.rotate" in shown and "already has" not in shown
     assert not any(secret[6:30] in shown for secret in (first, second, third))
+
+
+def changes_while_it_signs(n: EventsNode, r: Receiver) -> None:
+    """Many requests are in flight, so they are signed in batches on other threads."""
+    hook = r.hook("many", "shop.f", start="earliest", ordering="key", concurrency=64)
+    n.make_topic("shop.f", partitions=2)
+    produce(n, "shop.f", range(1500), keys=50)
+    apply(n, hook)
+    secrets = [writ(n, "webhook", "secret", "many"), writ(n, "webhook", "secret", "many", "--rotate", "--keep", "0s")]
+    writ(n, "delete", "webhook", "many")
+    apply(n, hook)
+    secrets.append(writ(n, "webhook", "secret", "many"))
+    wait(lambda: r.numbers("many") == set(range(1500)), 120, lambda: status_of(n, "many"))
+    assert all(sum(is_signed(d, secret) for secret in secrets) == 1 for d in r.of("many"))
+    first = list(dict.fromkeys(d.json["n"] for d in r.of("many")))
+    assert all([i for i in first if i % 50 == key] == list(range(key, 1500, 50)) for key in range(50)), first
 
 
 def retries_into_dead_letters(n: EventsNode, r: Receiver) -> None:
@@ -150,6 +179,8 @@ def reads_as_its_team(n: EventsNode, r: Receiver) -> None:
     assert [as_user(user, "GET", "mail/secret") for user in ("ann", "bob")] == [200, 403]
     assert [as_user("bob", "POST", "mail/" + what) for what in ("secret", "test", "resume")] == [403] * 3
     assert [as_user("bob", "GET", "mail/status"), as_user("ann", "GET", "new/status"), as_user("ann", "GET", "new")] == [200, 404, 404]
+    wait(lambda: ("ann", "Webhook/mail") in secret_reads(n))
+    assert ("bob", "Webhook/mail") not in secret_reads(n)
     produce(n, "shop.e", [0])
     wait(lambda: r.numbers("mail") == {0})
     writ(n, "delete", "grant", "mail")
@@ -163,9 +194,32 @@ def reads_as_its_team(n: EventsNode, r: Receiver) -> None:
 
 def test_one_node() -> None:
     with Receiver() as r, EventsNode(env={"http_proxy": f"http://127.0.0.1:{r.server_port}", "no_proxy": "127.0.0.1"}) as n:
-        for step in (delivers_in_each_form, rotates_its_secret, retries_into_dead_letters, waits_for_its_endpoint, checks_each_connection,
-                     reads_as_its_team):
+        for step in (delivers_in_each_form, audits_reads_of_its_secret, rotates_its_secret, changes_while_it_signs, retries_into_dead_letters,
+                     waits_for_its_endpoint, checks_each_connection, reads_as_its_team):
             step(n, r)
+
+
+def test_https() -> None:
+    """The contract's delay is so long that a record which lost an attempt would not arrive."""
+    with tempfile.TemporaryDirectory() as directory, Receiver() as r:
+        private, unknown = Authority(directory), Authority(directory, "unknown")
+        with EventsNode(env={"SSL_CERT_FILE": private.path}) as n:
+            n.make_topic("shop.a", retry=["1h"])
+            apply(n, POLICY, r.hook("a", "shop.a", url=f"https://127.0.0.1:{r.server_port}/a"))
+            produce(n, "shop.a", range(20))
+            for certificate, reason in ((unknown.issue("r", "127.0.0.1"), "unable to get local issuer certificate"),
+                                        (private.issue("r", "other.example"), "mismatch"),
+                                        (private.issue("r", "127.0.0.1", ends_in_s=-60), "certificate has expired")):
+                r.use_certificate(certificate)
+                assert reason in writ(n, "webhook", "test", "a", code=1)
+                writ(n, "webhook", "resume", "a")  # so that the next probe comes soon
+                has_state(n, "a", "paused", reason)
+                assert reason in writ(n, "describe", "webhook", "a")
+            assert not r.deliveries
+            r.use_certificate(private.issue("r", "127.0.0.1"))
+            wait(lambda: r.numbers("a") == set(range(20)), seen=lambda: status_of(n, "a"))
+            secret = writ(n, "webhook", "secret", "a")
+            assert all(is_signed(d, secret) for d in r.deliveries)
 
 
 def test_a_restored_webhook_waits_for_its_secret() -> None:
@@ -203,6 +257,7 @@ def test_another_node_takes_over() -> None:
         apply(c, POLICY, r.hook("a", "shop.a", ordering="key"))
         produce(c, "shop.a", range(200), keys=10)
         wait(lambda: held and all(c.at(i, "GET", "/v1/webhooks/a/status")[1]["state"] == "active" for i in (1, 2, 3)))
+        assert len({c.at(i, "GET", "/v1/webhooks/a/secret")[1]["secret"] for i in (1, 2, 3)}) == 1
         node = status_of(c, "a")["node"]
         c.call("kill", str(node))
         killed.set()
