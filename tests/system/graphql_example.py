@@ -6,6 +6,8 @@ import subprocess
 import sys
 import tempfile
 import urllib.parse
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 
 from events_node import EventsCluster, connect, request
 from pages import assert_in_order, blocks, typed
@@ -33,6 +35,28 @@ def subscribe(url, arguments):
         connection.close()
 
 
+def fail_over(c, url, cursor):
+    """Each node in turn is killed before concurrent mutations, and then frozen under a subscription."""
+    def place(quantity):
+        return order(url, "tea", quantity)["data"]["placeOrder"]["order"]
+
+    def receive(bills, orders):
+        while orders:
+            orders.discard(next(bills)["order"])
+
+    for node in "123":
+        c.call("kill", node)
+        with ThreadPoolExecutor() as pool, closing(subscribe(url, f'after: "{cursor}"')) as bills:
+            receive(bills, set(pool.map(place, (1, 2, 3))))
+        c.call("start", node, "--wait")
+    with closing(subscribe(url, f'after: "{cursor}"')) as bills:
+        receive(bills, {place(1)})
+        for node in "123":
+            c.call("stop", node)
+            receive(bills, {place(1)})
+            c.call("cont", node)
+
+
 def use(c, url):
     bills = subscribe(url, 'name: "till"')
     placed = order(url, "tea", 2)["data"]["placeOrder"]
@@ -51,8 +75,10 @@ def use(c, url):
     [error] = order(url, "tea", 0)["errors"]
     assert (error["extensions"]["code"], error["extensions"]["path"]) == ("payload.invalid", "/quantity"), error
     assert ">= 1" in error["message"], error
-    assert order(url, "soup", 1)["data"]
-    wait(lambda: b"soup is not on the menu" in c.events("GET", "/v1/topics/cafe.orders.dead.cafe.pricing/records").body)
+    for item, traceparent in ("soup", "garbage"), ("x" * 5000, f"00-{'0' * 32}-{'0' * 16}-01"):
+        assert int(order(url, item, 1, {"traceparent": traceparent})["data"]["placeOrder"]["trace"], 16)
+    for reason in b"soup is not on the menu", b"xxx is not on the menu":
+        wait(lambda reason=reason: reason in c.events("GET", "/v1/topics/cafe.orders.dead.cafe.pricing/records").body)
 
     c.call("kill", "1")  # which serves the stream
     later = {order(url, "espresso", n)["data"]["placeOrder"]["order"] for n in range(1, 7)}
@@ -63,6 +89,7 @@ def use(c, url):
     resumed.close()
 
     c.call("start", "1", "--wait")
+    fail_over(c, url, first["cursor"])
     with tempfile.TemporaryDirectory() as directory:
         lines = "".join(blocks("docs/how-to/graphql.md", "sh")[1:])
         told = typed(f"export GRAPHQL={url} WRIT_SERVER={c.status['admin'][1]} WRIT_TOKEN={c.status['token']}\n{lines}", directory)

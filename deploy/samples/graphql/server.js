@@ -9,6 +9,8 @@ import { commit, Rejected, send, stream } from "./writ.js";
 /** @typedef {import("./types.js").Bill} Bill */
 /** @typedef {import("graphql-yoga").YogaInitialContext} Context */
 
+const TRACEPARENT = /^00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}$/;
+
 const typeDefs = /* GraphQL */ `
   type Query { healthy: Boolean! }
   type Receipt { order: ID!, trace: ID! }
@@ -30,7 +32,8 @@ function forCaller(error) {
 /** @param {unknown} _ @param {Omit<Order, "id">} input @param {Context} context */
 async function placeOrder(_, { item, quantity }, { request }) {
   const hex = (/** @type {number} */ bytes) => randomBytes(bytes).toString("hex");
-  const traceparent = request.headers.get("traceparent") ?? `00-${hex(16)}-${hex(8)}-01`;
+  const given = request.headers.get("traceparent") ?? "";
+  const traceparent = TRACEPARENT.test(given) ? given : `00-${hex(16)}-${hex(8)}-01`;
   /** @type {Order} */
   const order = { id: randomUUID(), item, quantity };
   await send("cafe.orders", order.id, order, traceparent).catch((error) => Promise.reject(forCaller(error)));

@@ -3,10 +3,10 @@
 A bill is sent before its order is acknowledged, so a crash can repeat it. The contract of cafe.bills removes the repeat by
 its header order-id.
 """
+import collections
 import http.client
 import json
 import os
-import random
 import sys
 import time
 import urllib.error
@@ -16,20 +16,30 @@ from typing import Any
 
 CENTS = {"espresso": 250, "cappuccino": 380, "tea": 290}
 QUEUE = "cafe.orders/queues/cafe.pricing"
+ATTEMPTS = 60
+nodes = collections.deque(os.environ["WRIT_EVENTS"].split(","))
 
 
 def post(path: str, body: Any = None, headers: dict[str, str] | None = None) -> Any:
-    node = random.choice(os.environ["WRIT_EVENTS"].split(","))
+    """Tries the nodes in turn. Giving up at once would use up the order's attempts while one node is down."""
     fields = {"Authorization": "Bearer " + os.environ["WRIT_TOKEN"], "Content-Type": "application/json", **(headers or {})}
-    request = urllib.request.Request(f"{node}/v1/topics/{path}", b"" if body is None else json.dumps(body).encode(), fields)
-    with urllib.request.urlopen(request, timeout=60) as response:
-        return json.load(response)
+    data = b"" if body is None else json.dumps(body).encode()
+    for _ in range(ATTEMPTS):
+        try:
+            with urllib.request.urlopen(urllib.request.Request(f"{nodes[0]}/v1/topics/{path}", data, fields), timeout=20) as response:
+                return json.load(response)
+        except (OSError, http.client.HTTPException) as error:
+            if isinstance(error, urllib.error.HTTPError) and error.code < 500 and error.code != 429:
+                raise
+        nodes.rotate(-1)
+        time.sleep(0.5)
+    raise OSError("no node of the cluster responds")
 
 
 def work(item: Any) -> None:
     order = item["value"]
     if order["item"] not in CENTS:
-        post(f"{QUEUE}/reject", {"receipts": [item["receipt"]], "reason": f"{order['item']} is not on the menu"})
+        post(f"{QUEUE}/reject", {"receipts": [item["receipt"]], "reason": f"{order['item'][:100]} is not on the menu"})
         return
     headers = {h["name"]: h["value"] for h in item["headers"] if h["name"] == "traceparent"}
     query = urllib.parse.urlencode({"key": order["id"], "header": f"order-id:{order['id']}"})
@@ -40,9 +50,9 @@ def work(item: Any) -> None:
 def main() -> None:
     while True:
         try:
-            for item in post(f"{QUEUE}/take?wait=20s&lock=10s")["items"]:
+            for item in post(f"{QUEUE}/take?wait=10s&lock=30s")["items"]:
                 work(item)
-        except (OSError, http.client.HTTPException) as error:  # the order comes again when its lock lapses
+        except OSError as error:  # the order comes again when its lock lapses
             print(error, file=sys.stderr)
             time.sleep(0.2)
 

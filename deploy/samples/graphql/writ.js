@@ -1,10 +1,13 @@
 // The three requests to Writ that the server needs. WRIT_EVENTS lists the nodes, separated by commas.
 import { setTimeout as sleep } from "node:timers/promises";
 import { EventSourceParserStream } from "eventsource-parser/stream";
+import { Agent, fetch } from "undici";
 
 const nodes = (process.env.WRIT_EVENTS ?? "").split(",");
 const login = { Authorization: `Bearer ${process.env.WRIT_TOKEN}` };
 const ATTEMPTS = 60;
+const SILENCE_MS = 20_000; // A node that is silent for this long has failed. Streams have a heartbeat every 15 seconds.
+const dispatcher = new Agent({ headersTimeout: SILENCE_MS, bodyTimeout: SILENCE_MS });
 let current = 0;
 
 /** A response that no retry will change. `problem` has its code, and for a rejection the path and the rule. */
@@ -17,7 +20,7 @@ export class Rejected extends Error {
 }
 
 /**
- * Tries the nodes in turn until one responds.
+ * Tries the nodes in turn until one responds. The body that it returns fails if the node falls silent.
  * @param {string} path
  * @param {{method?: string, headers: Record<string, string>, body?: string, signal?: AbortSignal}} options
  */
@@ -25,11 +28,14 @@ async function request(path, options) {
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     options.signal?.throwIfAborted();
     const headers = { ...login, ...options.headers };
-    const response = await fetch(nodes[current] + path, { ...options, headers }).catch(() => null);
+    const node = current;
+    const response = await fetch(nodes[node] + path, { ...options, headers, dispatcher }).catch(() => null);
     if (response?.ok) return response;
-    if (response && response.status < 500 && response.status !== 429) throw new Rejected(await response.json());
+    if (response && response.status < 500 && response.status !== 429) {
+      throw new Rejected(/** @type {Rejected["problem"]} */ (await response.json()));
+    }
     await response?.body?.cancel();
-    current = (current + 1) % nodes.length;
+    if (current === node) current = (node + 1) % nodes.length; // unless a concurrent request has already moved on
     await sleep(500);
   }
   throw new Error("no node of the cluster responds");
@@ -61,8 +67,9 @@ export async function* stream(topic, start, signal) {
   const headers = { Accept: "text/event-stream" };
   while (!signal.aborted) {
     const { body } = await request(`/v1/topics/${topic}/records?${new URLSearchParams(start)}`, { headers, signal });
-    const events = body?.pipeThrough(new TextDecoderStream()).pipeThrough(new EventSourceParserStream()).getReader();
-    for (let event; (event = (await events?.read().catch(() => null))?.value); ) {
+    const bytes = /** @type {ReadableStream} */ (/** @type {unknown} */ (body)); // undici declares its own stream type
+    const events = bytes.pipeThrough(new TextDecoderStream()).pipeThrough(new EventSourceParserStream()).getReader();
+    for (let event; (event = (await events.read().catch(() => null))?.value); ) {
       const data = JSON.parse(event.data);
       if (event.event === "end" && data.status < 500) throw new Rejected(data);
       if (event.event === "gap") throw new Rejected({ code: "gap", detail: `events were lost (${data.reason})` });
