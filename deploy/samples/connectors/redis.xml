@@ -15,13 +15,19 @@
     <constructor-arg value="#{T(org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory)
                               .createRedisConfiguration('${redis.url}')}"/>
   </bean>
-  <bean id="redis" class="org.springframework.data.redis.core.StringRedisTemplate" p:connectionFactory-ref="redisConnectionFactory"/>
+  <!-- Entries are read as ISO 8859-1, which preserves every byte. -->
+  <bean id="latin1" class="org.springframework.data.redis.serializer.StringRedisSerializer">
+    <constructor-arg value="ISO-8859-1"/>
+  </bean>
+  <bean id="redis" class="org.springframework.data.redis.core.StringRedisTemplate" p:connectionFactory-ref="redisConnectionFactory"
+        p:hashKeySerializer-ref="latin1" p:hashValueSerializer-ref="latin1"/>
 
   <!-- In: new entries. The reader's network thread waits for Writ, so it has its own client, without a practical timeout. -->
   <bean id="readerConnections" parent="redisConnectionFactory" p:timeout="2147483647"/>
   <bean id="reader" class="org.springframework.integration.redis.inbound.ReactiveRedisStreamMessageProducer"
         p:consumerGroup="${redis.group}" p:consumerName="${instance}" p:autoAck="false" p:extractPayload="false"
-        p:batchSize="100" p:pollTimeout="PT2S" p:outputChannel-ref="arrived">
+        p:batchSize="100" p:pollTimeout="PT2S" p:outputChannel-ref="arrived"
+        p:serializer="#{T(org.springframework.data.redis.serializer.RedisSerializationContext.SerializationPair).fromSerializer(@latin1)}">
     <constructor-arg ref="readerConnections"/>
     <constructor-arg value="${redis.in}"/>
   </bean>
@@ -35,7 +41,10 @@
       T(org.springframework.data.redis.connection.stream.StreamOffset).fromStart('${redis.in}'))">
     <int:poller fixed-delay="5000"/>
   </int:inbound-channel-adapter>
-  <int:splitter input-channel="pending" output-channel="entries"/>
+  <int:splitter input-channel="pending" output-channel="each"/>
+  <!-- An entry that fails is logged and stays pending, and the next one is tried. -->
+  <int:publish-subscribe-channel id="each" ignore-failures="true"/>
+  <int:bridge input-channel="each" output-channel="entries"/>
 
   <!-- An entry is stored first and acknowledged second. -->
   <int:publish-subscribe-channel id="entries"/>
@@ -44,7 +53,7 @@
       <int:header name="message-id" expression="payload.stream + '/' + payload.id.value"/>
       <int:header name="key" expression="payload.stream"/>
     </int:header-enricher>
-    <int:transformer expression="payload.value['payload'] ?: payload.value.toString()"/>
+    <int:transformer expression="payload.value.getOrDefault('payload', payload.value.toString()).getBytes('ISO-8859-1')"/>
   </int:chain>
   <int:service-activator input-channel="entries" output-channel="nullChannel" order="2"
                          expression="@redis.opsForStream().acknowledge('${redis.group}', payload)"/>

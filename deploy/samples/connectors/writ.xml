@@ -13,16 +13,17 @@
 
   <context:property-placeholder/>
 
-  <!-- Add the settings for TLS and a login here. -->
-  <bean id="client" abstract="true">
-    <constructor-arg index="0">
+  <!-- The file has further settings for both clients, such as those for TLS and a login. -->
+  <bean id="client" abstract="true" class="org.springframework.beans.factory.config.PropertiesFactoryBean"
+        p:location="file:${writ.client:client.properties}" p:fileEncoding="UTF-8">
+    <property name="properties">
       <map><entry key="bootstrap.servers" value="${writ.servers}"/></map>
-    </constructor-arg>
+    </property>
   </bean>
 
   <!-- In. Sending to the channel "toWrit" returns when Writ has stored the record, however long that takes. -->
-  <bean id="producers" parent="client" class="org.springframework.kafka.core.DefaultKafkaProducerFactory">
-    <constructor-arg index="0">
+  <bean id="producerSettings" parent="client">
+    <property name="properties">
       <map merge="true">
         <entry key="acks" value="all"/>
         <entry key="enable.idempotence" value="true"/>
@@ -34,7 +35,10 @@
         <entry key="key.serializer" value="org.apache.kafka.common.serialization.StringSerializer"/>
         <entry key="value.serializer" value="org.apache.kafka.common.serialization.ByteArraySerializer"/>
       </map>
-    </constructor-arg>
+    </property>
+  </bean>
+  <bean id="producers" class="org.springframework.kafka.core.DefaultKafkaProducerFactory">
+    <constructor-arg ref="producerSettings"/>
   </bean>
   <bean id="producer" class="org.springframework.kafka.core.KafkaTemplate">
     <constructor-arg ref="producers"/>
@@ -48,8 +52,8 @@
                                       message-key-expression="headers.key" header-mapper="onlyId"/>
 
   <!-- Out. An offset is committed after the channel "fromWrit" has delivered its record. No record is ever skipped. -->
-  <bean id="consumers" parent="client" class="org.springframework.kafka.core.DefaultKafkaConsumerFactory">
-    <constructor-arg index="0">
+  <bean id="consumerSettings" parent="client">
+    <property name="properties">
       <map merge="true">
         <entry key="group.id" value="${writ.group}"/>
         <entry key="group.instance.id" value="${instance}"/>
@@ -59,7 +63,10 @@
         <entry key="key.deserializer" value="org.apache.kafka.common.serialization.StringDeserializer"/>
         <entry key="value.deserializer" value="org.apache.kafka.common.serialization.ByteArrayDeserializer"/>
       </map>
-    </constructor-arg>
+    </property>
+  </bean>
+  <bean id="consumers" class="org.springframework.kafka.core.DefaultKafkaConsumerFactory">
+    <constructor-arg ref="consumerSettings"/>
   </bean>
   <bean id="retry" class="org.springframework.kafka.listener.DefaultErrorHandler">
     <constructor-arg type="org.springframework.util.backoff.BackOff">

@@ -17,7 +17,9 @@ from governed import CANNOT, JAVA, PATIENCE_S, ROOT, Scene, free_port, postgres
 
 SAMPLES = ROOT / "deploy/samples/connectors"
 HOST = "127.0.0.1"
-INVALID = (b'{"id": "bad", "total": -1}', b'{"id": "large", "total": 1, "note": "%s"}' % (b"x" * 2**21))
+NOTE = b'{"id": "note", "note": "%s", "total": 1}'  # in the order of PostgreSQL's jsonb
+INVALID = (b'{"id": "bad", "total": -1}', NOTE % (b"x" * 9_990_000))
+OVERSIZED = NOTE % (b"x" * 11_000_000)  # more than the connector can send
 
 
 def need(program: str, module: str) -> Any:
@@ -27,6 +29,11 @@ def need(program: str, module: str) -> Any:
             return importlib.import_module(module)
     print(f"skipped: {program} or Python's {module} is missing; run deploy/install-packages connectors")
     sys.exit(CANNOT)
+
+
+def is_open(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex((HOST, port)) == 0
 
 
 class Relay:
@@ -62,12 +69,14 @@ class Server:
     """The source "orders" and the destination "invoices" of a sample."""
     has_ids = True
     backlog = 0  # further messages that arrive while the connector is dead
-    invalid: tuple[bytes, ...] = (*INVALID, b"", b"\xac\xed not JSON")
+    invalid: tuple[bytes, ...] = (*INVALID, b"", b"\xac\xed not JSON", NOTE % "café".encode("latin-1"))
     url: str  # for the connector
 
     def __init__(self, scene: Scene, stack: contextlib.ExitStack) -> None:
         self.scene, self.stack, self.directory, self.port = scene, stack, scene.directory, free_port()
         self.relay = Relay(self.port)
+        self.log = scene.work / f"{scene.name}-server.log"
+        self.log.write_text("")
         self.arrived: list[bytes] = []
         self.process: subprocess.Popen[bytes] | None = None
         self.start()
@@ -82,16 +91,13 @@ class Server:
         return list(self.arrived)
 
     def spawn(self, port: int, *words: str, **env: str) -> None:
-        with (self.scene.work / f"{self.scene.name}-server.log").open("a") as log:
+        with self.log.open("a") as log:
             process = subprocess.Popen(words, cwd=self.directory, env={**os.environ, **env}, stdin=subprocess.DEVNULL,
                                        stdout=log, stderr=log, process_group=0)
         self.process = process
         self.stack.callback(self.end, process)
         deadline = time.monotonic() + PATIENCE_S
-        while True:
-            with socket.socket() as probe:
-                if probe.connect_ex((HOST, port)) == 0:
-                    return
+        while not is_open(port):
             assert process.poll() is None and time.monotonic() < deadline, f"{words[0]} has not started; see {log.name}"
             time.sleep(0.5)
 
@@ -108,9 +114,19 @@ class Server:
         yield
         self.relay.mute = False
 
-    def restart(self) -> bool:
-        """False where the scenario does not restart the server."""
-        return False
+    def oversize(self) -> None:
+        """Publishes OVERSIZED, and checks that the server rejects it or keeps it."""
+        raise NotImplementedError
+
+    def serve(self) -> None:
+        """Starts the process and connects the client."""
+        raise NotImplementedError
+
+    def restart(self) -> None:
+        assert self.process
+        self.end(self.process)
+        self.scene.until("the server has ended", lambda: not is_open(self.port))  # RabbitMQ is a child of that process
+        self.serve()
 
 
 class PostgreSQL(Server):
@@ -134,18 +150,33 @@ class PostgreSQL(Server):
         yield
         self.sql("DROP FUNCTION fail CASCADE")
 
+    def oversize(self) -> None:
+        self.sql(f"""DO $$ BEGIN INSERT INTO outbox (key, payload) VALUES ('k', '{OVERSIZED.decode()}'); RAISE 'accepted';
+            EXCEPTION WHEN check_violation THEN END $$""")
+
+    def restart(self) -> None:
+        """When one of its processes crashes, PostgreSQL ends all others and recovers."""
+        def checkpointer() -> str:
+            with contextlib.suppress(subprocess.CalledProcessError):
+                return self.sql("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
+            return ""
+
+        old = checkpointer()
+        os.kill(int(old), signal.SIGKILL)
+        self.scene.until("PostgreSQL has recovered", lambda: checkpointer() not in ("", old))
+
 
 class Redis(Server):
     def start(self) -> None:
         self.module = need("redis-server", "redis")
         self.serve()
-        self.client = self.module.Redis(HOST, self.port)
         self.client.xgroup_create("orders", "writ", "0", mkstream=True)
         self.url = f"redis://{HOST}:{self.port}"
 
     def serve(self) -> None:
         self.spawn(self.port, "redis-server", "--bind", HOST, "--port", str(self.port), "--appendonly", "yes",
                    "--appendfsync", "always")
+        self.client = self.module.Redis(HOST, self.port)
 
     def publish(self, bodies: list[bytes]) -> None:
         for body in bodies:
@@ -160,37 +191,54 @@ class Redis(Server):
         yield
         self.client.execute_command("ACL SETUSER default +xack")
 
-    def restart(self) -> bool:
-        assert self.process
-        self.end(self.process)
-        self.serve()
-        self.client = self.module.Redis(HOST, self.port)
+    def oversize(self) -> None:
+        """It stays pending, ahead of the entries that are pending when the connector is killed."""
+        self.publish([OVERSIZED])
+        self.scene.until("an oversized entry is reported", lambda: "RecordTooLargeException" in self.scene.log.read_text())
+        assert self.client.xpending("orders", "writ")["pending"]
+
+    def restart(self) -> None:
+        super().restart()
         self.scene.until("Redis has loaded its data", lambda: not self.client.info()["loading"])
         known = len(self.scene.log.read_text())
         self.client.execute_command("ACL SETUSER default -xreadgroup")
         self.scene.until("the reader gets an error", lambda: "Cannot deserialize" in self.scene.log.read_text()[known:])
         self.client.execute_command("ACL SETUSER default +xreadgroup")
-        return True
 
 
 class RabbitMQ(Server):
+    program = "/usr/lib/rabbitmq/bin/rabbitmq-server"
+
     def start(self) -> None:
-        program, epmd, own = "/usr/lib/rabbitmq/bin/rabbitmq-server", free_port(), str(self.directory)
-        self.pika = need(program, "pika")
-        self.spawn(epmd, "epmd", "-address", HOST, "-port", str(epmd))
-        files = {f"RABBITMQ_{name}": f"{own}/{name.lower()}" for name in
-                 ("CONF_ENV_FILE", "CONFIG_FILE", "ADVANCED_CONFIG_FILE", "ENABLED_PLUGINS_FILE", "MNESIA_BASE", "LOG_BASE")}
-        self.spawn(self.port, program, **files, HOME=own, ERL_EPMD_ADDRESS=HOST, ERL_EPMD_PORT=str(epmd),
-                   ERL_FLAGS="+S 1 +sbwt none +sbwtdcpu none +sbwtdio none -kernel inet_dist_use_interface {127,0,0,1}",
-                   RABBITMQ_NODENAME="writ@localhost", RABBITMQ_NODE_IP_ADDRESS=HOST, RABBITMQ_NODE_PORT=str(self.port),
-                   RABBITMQ_DIST_PORT=str(free_port()))
-        connection = self.pika.BlockingConnection(self.pika.ConnectionParameters(HOST, self.port, heartbeat=0,
-                                                                                 stack_timeout=PATIENCE_S))
-        self.channel = connection.channel()
-        self.channel.confirm_delivery()
+        self.pika, self.epmd = need(self.program, "pika"), free_port()
+        self.spawn(self.epmd, "epmd", "-address", HOST, "-port", str(self.epmd))
+        shutil.copy(SAMPLES / "rabbitmq.conf", self.directory / "config_file.conf")
+        self.serve()
         self.channel.queue_declare("orders", durable=True)
         self.declared = False
         self.url = f"amqp://guest:guest@{HOST}:{self.relay.port}"
+
+    def serve(self) -> None:
+        own = str(self.directory)
+        files = {f"RABBITMQ_{name}": f"{own}/{name.lower()}" for name in
+                 ("CONF_ENV_FILE", "CONFIG_FILE", "ADVANCED_CONFIG_FILE", "ENABLED_PLUGINS_FILE", "MNESIA_BASE", "LOG_BASE")}
+        self.spawn(self.port, self.program, **files, HOME=own, ERL_EPMD_ADDRESS=HOST, ERL_EPMD_PORT=str(self.epmd),
+                   ERL_FLAGS="+S 1 +sbwt none +sbwtdcpu none +sbwtdio none -kernel inet_dist_use_interface {127,0,0,1}",
+                   RABBITMQ_NODENAME="writ@localhost", RABBITMQ_NODE_IP_ADDRESS=HOST, RABBITMQ_NODE_PORT=str(self.port),
+                   RABBITMQ_DIST_PORT=str(free_port()))
+        self.connection = self.pika.BlockingConnection(self.pika.ConnectionParameters(HOST, self.port, heartbeat=0,
+                                                                                      stack_timeout=PATIENCE_S))
+        self.open_channel()
+
+    def open_channel(self) -> None:
+        self.channel = self.connection.channel()
+        self.channel.confirm_delivery()
+
+    def oversize(self) -> None:
+        with contextlib.suppress(self.pika.exceptions.ChannelClosedByBroker):
+            self.publish([OVERSIZED])
+        assert self.channel.is_closed
+        self.open_channel()
 
     def publish(self, bodies: list[bytes]) -> None:
         for body in bodies:
@@ -210,18 +258,30 @@ class RabbitMQ(Server):
 
 class ActiveMQ(Server):
     def start(self) -> None:
-        stomp, port = need("activemq", "stomp"), free_port()
+        self.stomp = need("activemq", "stomp")
+        self.dead: list[bytes] = []
+        self.serve()
+        self.url = f"failover:(tcp://{HOST}:{self.relay.port})"
+
+    def serve(self) -> None:
+        port = free_port()
         self.spawn(port, *JAVA, "-Dactivemq.home=/usr/share/activemq", f"-Dactivemq.base={self.directory}", "-jar",
                    "/usr/share/activemq/bin/activemq.jar", "start",
                    f"broker:(tcp://{HOST}:{self.port},stomp://{HOST}:{port})?useJmx=false")
-        self.client = stomp.Connection([(HOST, port)], auto_decode=False)
+        self.client = self.stomp.Connection([(HOST, port)], auto_decode=False)
         self.client.set_listener("", self)
         self.client.connect(wait=True)
         self.client.subscribe("/queue/invoices", "1")
-        self.url = f"failover:(tcp://{HOST}:{self.relay.port})"
+        self.client.subscribe("/queue/ActiveMQ.DLQ", "dead")
+
+    def oversize(self) -> None:
+        self.publish([OVERSIZED])
+        self.scene.until("an oversized message is a dead letter", lambda: OVERSIZED in self.dead)
 
     def on_message(self, frame: Any) -> None:
-        if frame.headers["record"].startswith("activemq.invoices/") and frame.headers["persistent"] == "true":
+        if frame.headers["subscription"] == "dead":
+            self.dead.append(frame.body)
+        elif frame.headers["record"].startswith("activemq.invoices/") and frame.headers["persistent"] == "true":
             self.arrived.append(frame.body)
 
     def publish(self, bodies: list[bytes]) -> None:
@@ -233,28 +293,46 @@ class ActiveMQ(Server):
 class Mosquitto(Server):
     has_ids = False
     backlog = 1000  # Mosquitto's default limit
+    program = "/usr/sbin/mosquitto"
 
     def start(self) -> None:
-        program, configuration = "/usr/sbin/mosquitto", self.directory / "mosquitto.conf"
-        mqtt = need(program, "paho.mqtt.client")
-        configuration.write_text((SAMPLES / "mosquitto.conf").read_text() + f"listener {self.port} {HOST}\nallow_anonymous true\n")
-        self.spawn(self.port, program, "-c", str(configuration))
-        self.client = mqtt.Client()
-        self.client.on_message = lambda _client, _data, message: self.arrived.append(message.payload)
-        self.client.connect(HOST, self.port, keepalive=3600)
-        self.client.subscribe("invoices/+", qos=1)
-        self.client.loop_start()
-        self.stack.callback(self.client.disconnect)
-        session = mqtt.Client("writ-1-in", clean_session=False)  # as if the connector had run before
-        subscribed = threading.Event()
-        session.on_subscribe = lambda *_: subscribed.set()
-        session.connect(HOST, self.port)
-        session.subscribe("orders/#", qos=1)
-        session.loop_start()
-        assert subscribed.wait(PATIENCE_S)
+        self.mqtt = need(self.program, "paho.mqtt.client")
+        own = f"listener {self.port} {HOST}\nallow_anonymous true\nlog_type error\nlog_type notice\nlog_type subscribe\n"
+        (self.directory / "mosquitto.conf").write_text((SAMPLES / "mosquitto.conf").read_text() + own)
+        self.serve()
+        session = self.subscriber("orders/#", "writ-1-in")  # as if the connector had run before
         session.disconnect()
         session.loop_stop()
         self.url = f"tcp://{HOST}:{self.relay.port}"
+
+    def subscriber(self, topics: str, name: str) -> Any:
+        client, subscribed = self.mqtt.Client(name, clean_session=False), threading.Event()
+        client.on_subscribe = lambda *_: subscribed.set()
+        client.connect(HOST, self.port, keepalive=3600)
+        client.subscribe(topics, qos=1)
+        client.loop_start()
+        assert subscribed.wait(PATIENCE_S)
+        return client
+
+    def serve(self) -> None:
+        self.spawn(self.port, self.program, "-c", "mosquitto.conf")
+        self.client = self.subscriber("invoices/+", "test")
+        self.client.on_message = lambda _client, _data, message: self.arrived.append(message.payload)
+        self.stack.callback(self.client.disconnect)
+
+    def oversize(self) -> None:
+        publisher = self.subscriber("unused", "large")
+        publisher.publish("orders/shop", OVERSIZED, qos=1)
+        self.scene.until("an oversized message is rejected", lambda: "oversize packet" in self.log.read_text())
+        publisher.disconnect()
+        publisher.loop_stop()
+
+    def restart(self) -> None:
+        """Without persistence, Mosquitto forgets the connector's subscription."""
+        self.client.disconnect()
+        known = len(self.log.read_text())
+        super().restart()
+        self.scene.until("the connector has subscribed again", lambda: "writ-1-in 1 orders/#" in self.log.read_text()[known:])
 
     def publish(self, bodies: list[bytes]) -> None:
         for sent in [self.client.publish("orders/shop", body, qos=1) for body in bodies]:

@@ -41,8 +41,9 @@ class Scene:
                               stdout=subprocess.PIPE, text=True, env={"DEV_CLUSTER_TIMEOUT": "120", **os.environ}).stdout
         return json.loads(said.splitlines()[-1])
 
-    def up(self, contracts: pathlib.Path) -> None:
-        self.status = self.dev("up", "--nodes", "3", "--governance", "on", "--set", "group-initial-rebalance-delay=0ms")
+    def up(self, contracts: pathlib.Path, *settings: str) -> None:
+        options = [word for setting in ("group-initial-rebalance-delay=0ms", *settings) for word in ("--set", setting)]
+        self.status = self.dev("up", "--nodes", "3", "--governance", "on", *options)
         self.writ("apply", "-f", str(contracts))
 
     def writ(self, *words: str, stdin: str = "", check: bool = True) -> str:
