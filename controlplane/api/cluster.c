@@ -258,10 +258,12 @@ static void on_token_result(struct api_ctx *x, struct api_pending *p, const stru
 }
 
 /* "<id>.<secret>": 16 and 32 random bytes as base64url. */
-static struct slice make_token(struct api_ctx *x, struct arena *a)
+static struct slice make_token(struct api_ctx *x, struct arena *a, bool automatic)
 {
     struct bytes text = {0};
     base64url_add(&text, slice_of(x->call->random, 16));
+    if (automatic)
+        memcpy(text.p, JOIN_AUTOMATIC_PREFIX, sizeof JOIN_AUTOMATIC_PREFIX - 1);
     bytes_add_u8(&text, '.');
     base64url_add(&text, slice_of(x->call->random + 16, 32));
     struct slice token = arena_copy(a, bytes_slice(&text));
@@ -270,11 +272,17 @@ static struct slice make_token(struct api_ctx *x, struct arena *a)
 }
 
 static bool take_token_options(struct api_ctx *x, const struct json_doc *doc, bool new_node,
-                               int64_t *lifetime_ms, int64_t *node)
+                               int64_t *lifetime_ms, int64_t *node, bool *automatic)
 {
-    static const char *const members[] = {"lifetime", "node"};
-    if (!api_known_members(x, doc, 0, members, new_node ? 2 : 1))
+    static const char *const members[] = {"automatic", "lifetime", "node"};
+    if (!api_known_members(x, doc, 0, members, new_node ? 3 : 2))
         return false;
+    uint32_t flag = json_get(doc, 0, "automatic");
+    *automatic = flag != JSON_NONE && json_type(doc, flag) == JSON_TRUE;
+    if (flag != JSON_NONE && !*automatic && json_type(doc, flag) != JSON_FALSE) {
+        api_problem(x, 422, "value.invalid", "automatic must be true or false");
+        return false;
+    }
     uint32_t lifetime = json_get(doc, 0, "lifetime"), id = json_get(doc, 0, "node");
     if (lifetime != JSON_NONE &&
         (json_type(doc, lifetime) != JSON_STRING ||
@@ -311,10 +319,12 @@ static void ask_token(struct api_ctx *x, int32_t node)
 {
     struct json_doc doc = {0};
     int64_t lifetime_ms = API_TOKEN_LIFETIME_MS, id = node;
+    bool automatic = false;
     if (!may_admit_node(x))
         return;
     if (x->call->body.n &&
-        (!api_body(x, &doc) || !take_token_options(x, &doc, node == 0, &lifetime_ms, &id))) {
+        (!api_body(x, &doc) ||
+         !take_token_options(x, &doc, node == 0, &lifetime_ms, &id, &automatic))) {
         json_free(&doc);
         return;
     }
@@ -323,10 +333,11 @@ static void ask_token(struct api_ctx *x, int32_t node)
     r->join_token.node_id = (int32_t)id;
     r->join_token.lifetime_ms = lifetime_ms;
     r->join_token.role = x->api->config.join_role;
-    x->outcome->forget = node;
+    /* A node that the cluster waits for keeps its vote. */
+    x->outcome->forget = automatic && view_last_copies(x->view, node).n > 0 ? 0 : node;
     struct api_pending *p = api_pending_new(x);
     p->expires_ms = x->call->now_ms + lifetime_ms;
-    p->item = make_token(x, &p->arena);
+    p->item = make_token(x, &p->arena, automatic);
     r->join_token.token = arena_copy(&r->arena, p->item);
     /* Asked again, it is another token: the first one's secret is not kept where it could be told.
      */

@@ -40,8 +40,33 @@ void catalogue_join_tokens(struct catalogue *c, int64_t now_ms, struct bytes *ou
         json_member_text(&w, "id", r.cell[TOKEN_ID].b);
         json_member_int(&w, "node", r.cell[TOKEN_NODE].i);
         json_member_cstr(&w, "expires_at", until);
+        json_name(&w, "automatic");
+        json_put_bool(&w, join_is_automatic(r.cell[TOKEN_ID].b));
         json_end_object(&w);
     }
     json_end_array(&w);
     sqlite3_finalize(st);
+}
+
+static bool is_last_copy(const struct view_partition *p, int32_t node)
+{
+    int32_t own = view_ids_have(p->isr, p->isr_n, node) + view_ids_have(p->elr, p->elr_n, node);
+    return view_ids_have(p->replicas, p->replicas_n, node) && p->isr_n + p->elr_n == own;
+}
+
+struct last_copies view_last_copies(const struct view *v, int32_t node)
+{
+    struct last_copies found = {0};
+    const struct view_node *n = view_node_by_id(v, node);
+    if (!n || view_node_is_gone(n) || slice_eq_str(n->state, "joining"))
+        return found; /* no data directory with records can return */
+    for (size_t i = 0; i < v->topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(v, i);
+        for (int32_t k = 0; k < t->partitions_n; k++)
+            if (is_last_copy(&t->partition[k], node) && found.n++ == 0) {
+                found.topic = t->name;
+                found.partition = k;
+            }
+    }
+    return found;
 }

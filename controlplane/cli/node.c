@@ -270,7 +270,8 @@ static void tell_token(const struct cli *c, const struct answer *a)
         "             --peer-listen HOST:9292 --kafka-listen HOST:9092 --admin-listen HOST:9192\n"
         "HOST is the address at which other nodes and clients reach the new node. Later starts "
         "need the same\n"
-        "listeners, but not --join or --join-token.\n",
+        "listeners, but not --join or --join-token.\n"
+        "A node that has the setting cluster-nodes joins by itself, without this token.\n",
         node, answer_text(a->json, "expires_at"), node, c->target->tls ? "https" : "http", token);
 }
 

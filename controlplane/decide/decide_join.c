@@ -61,6 +61,22 @@ static bool number_free(struct plan *p, int32_t id)
     return false;
 }
 
+/* Checked again at the join, because the other copies can be lost after the token is created. */
+static bool may_replace(struct plan *p, const struct token *t, int32_t id)
+{
+    if (!join_is_automatic(t->id))
+        return true;
+    struct last_copies last = view_last_copies(p->v, id);
+    if (last.n == 0)
+        return true;
+    outcome_set(p->out, ERR_CONFLICT, "node.last-copy",
+                "the old data directory of node %d may hold the only copy of records. Start the "
+                "node with it, or, if it is permanently lost, run: writ node replace %d. "
+                "Partitions affected: %zu (%.*s/%d%s)",
+                id, id, last.n, SLICE_FMT(last.topic), last.partition, last.n > 1 ? ", ..." : "");
+    return false;
+}
+
 static void revoke(struct plan *p)
 {
     struct row row = row_new(TABLE_TOKEN);
@@ -107,7 +123,7 @@ void decide_join_token(struct plan *p)
         return;
     }
     int32_t id = r->join_token.node_id ? r->join_token.node_id : free_number(p);
-    if (!number_free(p, id))
+    if (!number_free(p, id) || !may_replace(p, &t, id))
         return;
     if (tokens_sweep(p, id) >= CATALOGUE_JOIN_TOKENS_MAX) {
         outcome_set(p->out, ERR_LIMIT, "limit.tokens", "more than %d join tokens",
@@ -188,7 +204,8 @@ void decide_node_join(struct plan *p)
                     id, n->id);
         return;
     }
-    if (!node_ok(p, &checked) || !number_free(p, id) || !raft_id_free(p, id))
+    if (!node_ok(p, &checked) || !number_free(p, id) || !raft_id_free(p, id) ||
+        !may_replace(p, &t, id))
         return;
     /* The token stays until the node has registered: the answer may be lost, and the process with
      * its folder, too. */

@@ -2,6 +2,7 @@
 #include "identity/discovery_state.h"
 
 #include "apiclient/client.h"
+#include "base/json.h"
 #include "base/mem.h"
 #include "http/http.h"
 #include "identity/secret_file.h"
@@ -88,8 +89,31 @@ static void post(struct exchange *x, struct client_target *local, const char *pa
     }
 }
 
+/* Whether an operator has created a token for the node, and so declared its data lost. The token
+ * that supersedes it is not automatic either, so an interrupted join can be repeated. */
+static bool has_operator_token(struct client_target *local, int32_t node)
+{
+    struct bytes text = {0};
+    struct json_doc doc = {0};
+    struct err err;
+    int status = 0;
+    bool found = false;
+    bool listed = client_call(local, "GET", "/v1/join-tokens", NULL, &status, &text, &err) == 0 &&
+                  status == 200 && json_parse(&doc, bytes_slice(&text), NULL, NULL) == 0;
+    uint32_t items = listed ? json_get(&doc, 0, "items") : JSON_NONE;
+    uint32_t i = items != JSON_NONE ? json_first(&doc, items) : JSON_NONE;
+    for (; i != JSON_NONE && !found; i = json_sibling(&doc, items, i)) {
+        int64_t id = 0;
+        found = json_int64(&doc, json_get(&doc, i, "node"), &id) && id == node &&
+                json_type(&doc, json_get(&doc, i, "automatic")) == JSON_FALSE;
+    }
+    json_free(&doc);
+    bytes_free(&text);
+    return found;
+}
+
 /* Does what an operator would: replaces the node, or adds it if the cluster does not know it. The
- * controller rejects both while a node with that ID is running. */
+ * controller rejects both while a node with that ID is running or holds a last copy. */
 static void create_token(struct exchange *x, struct client_target *local)
 {
     struct bytes body = {0};
@@ -104,9 +128,12 @@ static void create_token(struct exchange *x, struct client_target *local)
     (void)snprintf(local->reason, sizeof local->reason,
                    "node %d has an empty data directory and the cluster secret", node);
     (void)snprintf(path, sizeof path, "/v1/nodes/%d/replace", node);
-    post(x, local, path, NULL);
+    const char *automatic = has_operator_token(local, node) ? "false" : "true";
+    bytes_printf(&body, "{\"automatic\":%s}", automatic);
+    post(x, local, path, &body);
     if (x->response.status == 404) {
-        bytes_printf(&body, "{\"node\":%d}", node);
+        bytes_clear(&body);
+        bytes_printf(&body, "{\"automatic\":%s,\"node\":%d}", automatic, node);
         post(x, local, "/v1/join-tokens", &body);
     }
     bytes_free(&body);

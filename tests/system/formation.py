@@ -152,6 +152,49 @@ def test_lost_volumes():
         wait(lambda: "being restored" in str(c.get(1, "/readyz")), PATIENCE_S)
 
 
+def test_a_replacement_waits_for_the_last_copy():
+    with Named() as c:
+        def writ(*words):
+            return subprocess.run([BINARY, *words, "--data", f"{c.base}/1"], capture_output=True, check=False)
+
+        def records():
+            return subprocess.run(["kcat", "-C", "-b", c.address(1, "kafka"), "-t", "single", "-e", "-q"], capture_output=True,
+                                  text=True, timeout=PATIENCE_S, check=False).stdout.split()
+        for n in (1, 2, 3):
+            c.start(n, rebalance_after="0s")
+        c.cluster_of(1, 2, 3)
+        c.write("single.yaml", "{kind: Team, name: t}\n---\n"
+                "{kind: Producer, name: p, team: t, topics: [single], principals: [anonymous]}\n---\n"
+                "{kind: Topic, name: single, team: t, partitions: 3, replicas: 1, value: {format: json, schema: {}}}")
+        wait(lambda: writ("apply", "-f", f"{c.base}/single.yaml").returncode == 0, PATIENCE_S)
+
+        def produce_to_node_3():
+            listed = subprocess.run(["kcat", "-L", "-J", "-b", c.address(1, "kafka"), "-t", "single"], capture_output=True,
+                                    check=False).stdout
+            led = [p["partition"] for p in json.loads(listed or "{}")["topics"][0]["partitions"] if p["leader"] == 3]
+            return subprocess.run(["kcat", "-P", "-b", c.address(1, "kafka"), "-t", "single", "-p", str(led[0]), "-X",
+                                   "enable.idempotence=true"], input=b"42\n", check=False).returncode == 0
+        wait(produce_to_node_3, PATIENCE_S)
+        wait(lambda: sorted(c.voters()) == [1, 2, 3], PATIENCE_S)
+        before = c.voters()
+
+        c.kill(3)
+        c.start(3, data=f"{c.base}/unmounted")
+        wait(lambda: "may hold the only copy" in c.log(3), PATIENCE_S, lambda: c.log(3))
+        wait(lambda: "writ node replace 3" in c.log(3) and c.voters() == before, PATIENCE_S, c.voters)
+        c.kill(3)
+        c.start(3)
+        c.cluster_of(1, 3)
+        wait(lambda: set(records()) == {"42"}, PATIENCE_S)
+
+        c.kill(3, lose=True)
+        c.start(3)
+        c.waits(3, "may hold the only copy")
+        wait(lambda: writ("node", "replace", "3").returncode == 0, PATIENCE_S)
+        c.cluster_of(1, 3)
+        wait(lambda: c.voters()[3] != before[3], PATIENCE_S, c.voters)
+
+
 def test_one_named_node_grows_to_three():
     with Named() as c:
         c.start(1, cluster_nodes=c.address(1, "formation"))

@@ -707,6 +707,8 @@ static void test_join_token_options(void **state)
     expect(w, 422, "node");
     call_as(w, "POST", "/v1/nodes/3/replace", "{\"node\":3}", "admin");
     expect(w, 400, "field.unknown");
+    call_as(w, "POST", "/v1/nodes/3/replace", "{\"automatic\":1}", "admin");
+    expect(w, 422, "automatic");
     assert_int_equal(call(w, "POST", "/v1/nodes/3/replace"), API_CATALOGUE);
     assert_int_equal(w->out.forget, 3);
     assert_int_equal(call(w, "POST", "/v1/nodes/2/replace"), API_ANSWERED); /* it serves */

@@ -656,6 +656,32 @@ static void test_replace(void **state)
     world_close(&w);
 }
 
+static void test_automatic_replacement_keeps_the_last_copy(void **state)
+{
+    (void)state;
+    struct world w;
+    cluster_open(&w, 3);
+    cluster_topic(&w, "t", 1, 2, 2);
+    cluster_place(&w, "t", "2,3");
+    cluster_fence(&w, 2);
+    cluster_fence(&w, 3);
+
+    /* Both directories are empty. Each node gets a token, because the other has a copy. */
+    cluster_do(&w, token_request(&w, "auto--a", 2), true);
+    cluster_do(&w, token_request(&w, "auto--b", 3), true);
+    cluster_do(&w, join_request(&w, "auto--a", 2, 500), true);
+    cluster_refused(&w, join_request(&w, "auto--b", 3, 501), ERR_CONFLICT, "node.last-copy");
+    cluster_refused(&w, token_request(&w, "auto--c", 3), ERR_CONFLICT, "node.last-copy");
+
+    cluster_do(&w, token_request(&w, "operator", 3), true);
+    cluster_do(&w, join_request(&w, "operator", 3, 501), true);
+    /* The old directory is rejected from now on, so there is nothing to wait for. */
+    cluster_do(&w, token_request(&w, "auto--d", 3), true);
+    cluster_do(&w, join_request(&w, "auto--d", 3, 502), true);
+    state_is(&w, 3, "joining");
+    world_close(&w);
+}
+
 static void test_authority(void **state)
 {
     (void)state;
@@ -798,6 +824,7 @@ int main(void)
         cmocka_unit_test(test_an_awaited_voter),
         cmocka_unit_test(test_remove_joining),
         cmocka_unit_test(test_replace),
+        cmocka_unit_test(test_automatic_replacement_keeps_the_last_copy),
         cmocka_unit_test(test_authority),
         cmocka_unit_test(test_if_version),
         cmocka_unit_test(test_a_turn_of_a_wrong_clock),
