@@ -8,7 +8,7 @@ import subprocess
 import threading
 import time
 
-import yaml
+import templates
 from kubernetes import Kubernetes, certificate
 from runtime import run, wait
 
@@ -72,6 +72,23 @@ class Release:
             pod.delete()
         wait("new pods", lambda: all(self.pod(i) not in old and self.pod(i).container for i in ordinals))
 
+    def run_job(self, spec):
+        """Returns the job's pod when the job has succeeded."""
+        jobs, name = "/apis/batch/v1/namespaces/shop/jobs", f"job-{time.monotonic_ns()}"
+        self.k8s.api("POST", jobs, {"metadata": {"name": name}, "spec": spec})
+        wait("the job", lambda: self.k8s.api("GET", f"{jobs}/{name}")["status"].get("succeeded"))
+        return next(pod for key, pod in self.k8s.pods.items() if key.startswith(name))
+
+    def uninstall(self):
+        run("helm", "uninstall", "writ", "-n", "shop")
+        wait("the pods to end", lambda: not self.k8s.api(
+            "GET", f"{NAMESPACE}/pods?labelSelector=app.kubernetes.io/component%3Dnode")["items"])
+
+    def delete_claims(self, *ordinals):
+        for path in (f"{NAMESPACE}/persistentvolumeclaims/data-writ-{i}" for i in ordinals):
+            self.k8s.api("DELETE", path)
+            wait(f"{path} to be deleted", lambda path=path: not self.k8s.api("GET", path))
+
     def says(self, i, text):
         wait(f"writ-{i} to log '{text}'", lambda: text in self.pod(i).container.output())
 
@@ -104,6 +121,11 @@ class Release:
         self.check_records()
 
 
+def hook_before_the_installation(r):
+    """Argo CD runs the pre-upgrade hook at the first synchronization too, before any Secret exists."""
+    r.run_job(templates.render(r.chart, {"tls": {"secretName": "tls"}}, "writ")["Job", "writ-scale-down"]["spec"])
+
+
 def first_start(r):
     r.helm()
     assert {i: (n["role"], n["rack"]) for i, n in r.nodes().items()} == {i + 1: ("voter", f"zone-{i}") for i in range(3)}
@@ -122,10 +144,25 @@ def scale_up_and_down(r):
     with r.load():
         r.helm(replicas=4, formCluster="off")
         wait("replicas on the new node", lambda: r.nodes()[4]["replicas"] > 0)
+        # The topic needs three nodes. One of the two surplus nodes could leave, but neither may.
+        failed = run("helm", "upgrade", "writ", r.chart, "-n", "shop", "--reuse-values", "--set", "replicas=2", check=False)
+        assert "writ-scale-down" in failed.stderr and failed.returncode, failed
+        wait("four active nodes", lambda: [n["state"] for n in r.nodes().values()] == ["active"] * 4)
         assert "delete pvc data-writ-3" in r.helm(replicas=3)
         assert r.nodes()[4]["state"] == "gone"
-        r.k8s.api("DELETE", f"{NAMESPACE}/persistentvolumeclaims/data-writ-3")
+        r.delete_claims(3)
     assert [r.pod(i) for i in range(3)] == pods and not any(pod.exits for pod in pods)
+
+
+def rollback(r):
+    with r.load():
+        r.helm(replicas=4)
+        wait("replicas on the new node", lambda: r.nodes()[4]["replicas"] > 0)
+        run("helm", "rollback", "writ", "-n", "shop", "--timeout", "10m")
+        r.values["replicas"] = 3
+        wait("the StatefulSet", r.is_settled)
+        assert r.nodes()[4]["state"] == "gone"
+        r.delete_claims(3)
 
 
 def rolling_update(r):
@@ -147,10 +184,7 @@ def lost_volume(r):
 
 def backup(r):
     template = r.k8s.api("GET", "/apis/batch/v1/namespaces/shop/cronjobs/writ-backup")["spec"]["jobTemplate"]
-    jobs, name = "/apis/batch/v1/namespaces/shop/jobs", f"backup-{time.monotonic_ns()}"
-    r.k8s.api("POST", jobs, {"metadata": {"name": name}, "spec": template["spec"]})
-    wait("the backup", lambda: r.k8s.api("GET", f"{jobs}/{name}")["status"].get("succeeded"))
-    directory = next(pod for key, pod in r.k8s.pods.items() if key.startswith(name)).volumes["backup"]
+    directory = r.run_job(template["spec"]).volumes["backup"]
     run(r.host.image / "usr/bin/writ", "backup", directory / "writ", "--verify")
 
 
@@ -211,37 +245,55 @@ def tls_and_access_from_outside(r):
     backup(r)
 
 
-def check_templates(chart, scratch):
-    everything = ("tls.secretName=tls,external.enabled=true,external.type=NodePort,external.addresses={a:1,b:2,c:3},"
-                  "metrics.serviceMonitor=true,metrics.rules=true,backup.enabled=true,backup.location=s3://b/p,"
-                  "backup.environmentSecret=s3,contracts.existingConfigMap=c,antiAffinity=preferred,existingSecret=s")
-    for values in ("replicas=1", everything):
-        run("helm", "lint", "--strict", chart, "--set", values)
-    text = run("helm", "template", "a", chart, "--kube-version", "1.35.0", "--set", everything).stdout
-    objects = {o["kind"]: o for o in yaml.safe_load_all(text) if o}
-    assert "ClusterRole" not in objects and "Secret" not in objects and "WRIT_RACK" in text
-    (scratch / "rules.json").write_text(json.dumps(objects["PrometheusRule"]["spec"]))
-    run("promtool", "check", "rules", scratch / "rules.json")
-    job = objects["ServiceMonitor"]["spec"]["endpoints"][0]["relabelings"][0]["replacement"]
-    assert f'up{{job="{job}"}}' in text
-    for values in ("external.enabled=true", "backup.enabled=true", "settings.data=/d", "replicas=0", "formCluster=never"):
-        assert run("helm", "template", chart, "--set", values, check=False).returncode, values
-    return everything
+def reinstall(r):
+    """The volumes and the Secret remain, so the cluster resumes and the job's token is still valid."""
+    first = r.cluster_id()
+    r.uninstall()
+    r.helm(contracts={"files": CONTRACTS})
+    assert r.cluster_id() == first
+    r.check_records()
+
+
+def one_pod_to_five_and_back(r):
+    r.uninstall()
+    r.delete_claims(0, 1, 2)
+    r.kcat, r.sent = ["kcat", "-b", f"{SERVICE}:9092"], 0
+    single = CONTRACTS["orders.yaml"].replace("replicas: 3\nmin_insync_replicas: 2", "replicas: 1")
+    r.values = {"contracts": {"files": {**CONTRACTS, "orders.yaml": single}}, "settings": {"rebalance-after": "2s"}}
+    r.helm(replicas=1)
+    with r.load():
+        r.helm(replicas=5)
+        r.writ("node", "promote", "2")
+        wait("three voters", lambda: [n["role"] for n in r.nodes().values()].count("voter") == 3)
+        wait("a replica on node 2", lambda: (n := r.nodes()[2])["leaders"] and not n["arriving"])
+
+    # The pod gets another volume, and waits. With the old one, the records are back.
+    volume = r.pod(1).volumes["data"]
+    r.pod(1).kill()
+    volume.rename(r.host.state / "detached")
+    r.pod(1).delete()
+    wait("a new pod", lambda: not r.pod(1).killed and r.pod(1).container)
+    r.says(1, "may hold the only copy")
+    r.pod(1).kill()
+    run("rm", "-r", volume)
+    (r.host.state / "detached").rename(volume)
+    r.pod(1).delete()
+    wait("the node", lambda: not r.pod(1).killed and r.pod(1).ready)
+    r.check_records()
+
+    r.helm(replicas=1)
+    assert [n["state"] for n in r.nodes().values()] == ["active"] + ["gone"] * 4
+    r.check_records()
 
 
 def check(host, packages):
     chart = packages / "helm/writ"
-    everything = check_templates(chart, host.state)
+    templates.check(chart, host.state)
     print("ok   chart: lint and template", flush=True)
     release = Release(host, chart)
-    text = run("helm", "template", "a", chart, "--kube-version", "1.35.0", "--set", everything).stdout
-    for o in yaml.safe_load_all(text):  # the variants that are not run must at least be valid
-        if o and "coreos" not in o["apiVersion"]:
-            prefix = "/api" if o["apiVersion"] == "v1" else "/apis"
-            assert release.k8s.api("POST", f"{prefix}/{o['apiVersion']}/namespaces/shop/{o['kind'].lower()}s"
-                                           "?dryRun=All&fieldValidation=Strict", o), o["kind"]
-    for case in (first_start, scale_up_and_down, rolling_update, lost_volume, backup, two_lost_volumes, all_volumes_lost,
-                 tls_and_access_from_outside):
+    templates.validate(chart, release.k8s)
+    for case in (hook_before_the_installation, first_start, scale_up_and_down, rollback, rolling_update, lost_volume, backup,
+                 two_lost_volumes, all_volumes_lost, tls_and_access_from_outside, reinstall, one_pod_to_five_and_back):
         began = time.monotonic()
         case(release)
         assert not release.k8s.failures

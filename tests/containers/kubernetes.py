@@ -55,7 +55,7 @@ class Kubernetes:
         wait("the API server", self.is_up)
         self.start("kube-controller-manager", f"--kubeconfig={state}/kubeconfig", f"--controllers={CONTROLLERS}",
                    f"--root-ca-file={crt}", "--leader-elect=false", "--secure-port=0")
-        for i in range(4):
+        for i in range(5):
             self.api("POST", "/api/v1/nodes", {"metadata": {"name": f"machine-{i}", "labels": {
                 "topology.kubernetes.io/zone": f"zone-{i % 3}"}}})
         threading.Thread(target=self.guarded, args=(self.watch,), daemon=True).start()
@@ -136,6 +136,8 @@ class Pod:
             token = self.cluster.api("POST", f"{self.namespace}/serviceaccounts/{self.spec['serviceAccountName']}/token", request)
             return {source["path"]: token["status"]["token"].encode()}
         path = f"{self.namespace}/{kind.lower()}s/{source.get('name') or source['secretName']}"
+        if source.get("optional") and not self.cluster.api("GET", path):
+            return {}
         data = wait(path, lambda: self.cluster.api("GET", path))["data"]
         data = {key: base64.b64decode(value) if kind == "secret" else value.encode() for key, value in data.items()}
         return {item["path"]: data[item["key"]] for item in source["items"]} if "items" in source else data
@@ -173,7 +175,9 @@ class Pod:
             if "fieldRef" in source:
                 value = {"metadata.name": self.name, "spec.nodeName": self.spec["nodeName"]}[source["fieldRef"]["fieldPath"]]
             elif "secretKeyRef" in source:
-                value = self.files_of("secret", source["secretKeyRef"])[source["secretKeyRef"]["key"]].decode()
+                if not (data := self.files_of("secret", source["secretKeyRef"])):
+                    continue
+                value = data[source["secretKeyRef"]["key"]].decode()
             else:
                 value = expand(variable.get("value", ""), env)
             env[variable["name"]] = value

@@ -4,8 +4,12 @@ image:
   # Build the image from the Containerfile, and push it to a registry that the cluster can reach.
   repository: localhost/writ
   tag: "" # default: the chart's appVersion
+  digest: "" # sha256:...; it takes precedence over the tag
   pullPolicy: IfNotPresent
   pullSecrets: [] # names
+
+# The name of the StatefulSet, and the prefix of the other objects. By default it is derived from the release's name.
+fullnameOverride: ""
 
 # Change it with helm upgrade, which moves the replicas off the nodes that are removed.
 replicas: 3
@@ -24,7 +28,7 @@ settings: {}
 
 persistence:
   size: 20Gi
-  storageClass: "" # default: the cluster's
+  storageClass: "" # default: the cluster's; "-": none, for volumes that you create
 
 resources:
   requests: {cpu: 500m, memory: 1Gi}
@@ -87,6 +91,8 @@ jobs:
   timeoutSeconds: 1800 # for applying contracts and for removing nodes
   resources:
     requests: {cpu: 100m, memory: 128Mi}
+  podAnnotations: {}
+  podLabels: {} # such as sidecar.istio.io/inject: "false"
 
 # true: the pods run no node, so that writ recover can work on their volumes.
 maintenance: false

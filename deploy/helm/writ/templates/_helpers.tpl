@@ -1,6 +1,13 @@
-{{/* Short enough for the suffixes of pods, jobs and revisions. */}}
+{{/* Valid for a Service, and short enough for the suffixes of pods, jobs and revisions. The digest keeps
+     long names distinct. */}}
 {{- define "writ.name" -}}
-{{- ternary .Release.Name (printf "%s-writ" .Release.Name) (contains "writ" .Release.Name) | replace "." "-" | trunc 42 | trimSuffix "-" -}}
+{{- $name := .Release.Name | replace "." "-" }}
+{{- if .Values.fullnameOverride }}{{ $name = .Values.fullnameOverride }}
+{{- else if regexMatch "^[0-9]" $name }}{{ $name = print "writ-" $name }}
+{{- else if not (contains "writ" $name) }}{{ $name = print $name "-writ" }}
+{{- end }}
+{{- if gt (len $name) 42 }}{{ $name = printf "%s-%s" (trunc 35 $name | trimAll "-") (sha256sum $name | trunc 6) }}{{ end }}
+{{- $name }}
 {{- end }}
 
 {{- define "writ.instance" -}}
@@ -28,12 +35,12 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
 {{- define "writ.secret" -}}
-{{ .Values.existingSecret | default (include "writ.name" .) }}
+{{ .Values.existingSecret | default (include "writ.name" .) | quote }}
 {{- end }}
 
 {{/* What all containers have in common. */}}
 {{- define "writ.container" -}}
-image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}"
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext: {{ toJson .Values.securityContext }}
@@ -48,7 +55,7 @@ tolerations: {{ toJson .Values.tolerations }}
 {{- with .Values.image.pullSecrets }}
 imagePullSecrets:
 {{- range . }}
-  - name: {{ . }}
+  - {{ kindIs "map" . | ternary . (dict "name" .) | toJson }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -63,10 +70,9 @@ node
 {{- end -}}
 {{- end }}
 
-{{/* Helm reads on and off as booleans, and numbers as floating point. */}}
+{{/* Helm reads on and off as booleans. It reads numbers as floating point, which toJson prints without an exponent. */}}
 {{- define "writ.value" -}}
 {{- if kindIs "bool" . }}{{ ternary "on" "off" . | quote }}
-{{- else if kindIs "float64" . }}{{ int64 . }}
 {{- else }}{{ toJson . }}
 {{- end -}}
 {{- end }}
@@ -82,7 +88,9 @@ node
 {{- if not .Values.tls.plaintext }}{{ $_ := set $settings "kafka-listen" "off" }}{{ end }}
 {{- $listeners = prepend $listeners (printf "tls=*:9093 tls=on %s" .Values.tls.options | trim) }}
 {{- end }}
-{{- range $key, $value := .Values.settings }}{{ $_ := set $settings $key $value }}{{ end }}
+{{- range $key, $value := .Values.settings }}
+{{- if not (kindIs "invalid" $value) }}{{ $_ := set $settings $key $value }}{{ end }}
+{{- end }}
 {{- $_ := set $settings "listener" $listeners }}
 {{- range $key, $value := $settings }}
 {{ $key }}: {{ include "writ.value" $value }}
@@ -99,7 +107,8 @@ node
 {{- end }}
 
 {{/* The pod of a job that runs writ commands as the administrator. The argument has the keys root,
-     component, command, and optionally mounts, volumes, serviceAccountName and environmentSecret. */}}
+     component, command, and optionally mounts, volumes, serviceAccountName, environmentSecret, and optional
+     if the pod must start without the Secrets. */}}
 {{- define "writ.jobPod" -}}
 {{- $values := .root.Values }}
 {{- $trusts := and $values.tls.secretName $values.tls.caKey -}}
@@ -107,6 +116,10 @@ metadata:
   labels:
     {{- include "writ.labels" .root | nindent 4 }}
     app.kubernetes.io/component: {{ .component }}
+    {{- with $values.jobs.podLabels }}{{ toYaml . | nindent 4 }}{{ end }}
+  {{- with $values.jobs.podAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
   {{- include "writ.pod" .root | nindent 2 }}
   {{- with .serviceAccountName }}
@@ -124,13 +137,13 @@ spec:
           value: {{ if $values.tls.secretName }}https{{ else }}http{{ end }}://{{ include "writ.service" .root }}:9192
         - name: WRIT_TOKEN
           valueFrom:
-            secretKeyRef: {name: {{ include "writ.secret" .root }}, key: admin-token}
+            secretKeyRef: {name: {{ include "writ.secret" .root }}, key: admin-token, optional: {{ not (empty .optional) }}}
         {{- if $trusts }}
         - {name: WRIT_CA, value: /etc/writ/tls/ca.crt}
         {{- end }}
       {{- with .environmentSecret }}
       envFrom:
-        - secretRef: {name: {{ . }}}
+        - secretRef: {name: {{ quote . }}}
       {{- end }}
       volumeMounts:
         - {name: tmp, mountPath: /tmp}
@@ -145,7 +158,8 @@ spec:
     {{- if $trusts }}
     - name: authority
       secret:
-        secretName: {{ $values.tls.secretName }}
+        secretName: {{ quote $values.tls.secretName }}
+        optional: {{ not (empty .optional) }}
         items: [{key: {{ $values.tls.caKey }}, path: ca.crt}]
     {{- end }}
     {{- range .volumes }}

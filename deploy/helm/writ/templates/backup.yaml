@@ -13,6 +13,7 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: {{ include "writ.name" $ }}-backup
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "writ.labels" $ | nindent 4 }}
 spec:
   schedule: {{ .schedule | quote }}

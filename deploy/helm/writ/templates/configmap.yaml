@@ -1,5 +1,6 @@
 {{- $name := include "writ.name" . }}
 {{- $external := .Values.external }}
+{{- $addresses := $external.addresses | default list }}
 {{- $replicas := int .Values.replicas }}
 {{- range list "data" "node" "cluster-nodes" "form-cluster" "initial-voters" "advertise-host" "admin-listen" }}
 {{- if hasKey $.Values.settings . }}{{ fail (printf "settings.%s is managed by the chart" .) }}{{ end }}
@@ -8,7 +9,7 @@
 {{- if and (contains "tls=on" $external.options) (not .Values.tls.secretName) }}
 {{- fail "external.options has tls=on, which needs tls.secretName" }}
 {{- end }}
-{{- if and (not $external.domain) (lt (len $external.addresses) $replicas) }}
+{{- if and (not $external.domain) (lt (len $addresses) $replicas) }}
 {{- fail "external needs a domain, or one of external.addresses for each replica" }}
 {{- end }}
 {{- end }}
@@ -16,6 +17,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "writ.labels" . | nindent 4 }}
 data:
   writ.conf: |
@@ -32,7 +34,7 @@ data:
   {{- range $i := until $replicas }}
   {{- $port := eq $external.type "NodePort" | ternary (add $external.firstNodePort $i) (int64 $external.port) }}
   {{- $address := printf "%s-%d.%s:%d" $name $i $external.domain $port }}
-  {{- if lt $i (len $external.addresses) }}{{ $address = index $external.addresses $i }}{{ end }}
+  {{- if lt $i (len $addresses) }}{{ $address = index $addresses $i }}{{ end }}
   {{ $name }}-{{ $i }}.conf: |
     listener: {{ printf "external=*:9094 advertise=%s %s" $address $external.options | trim | quote }}
   {{- end }}

@@ -6,6 +6,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "writ.labels" $ | nindent 4 }}
 data: {{- toYaml .files | nindent 2 }}
 {{- end }}
@@ -20,6 +21,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ $name }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "writ.labels" $ | nindent 4 }}
   annotations:
     helm.sh/hook: post-install,post-upgrade

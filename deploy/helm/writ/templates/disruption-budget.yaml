@@ -2,6 +2,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ include "writ.name" . }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "writ.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1

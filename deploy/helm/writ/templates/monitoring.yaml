@@ -4,6 +4,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ $name }}
+  namespace: {{ quote $.Release.Namespace }}
   labels:
     {{- include "writ.labels" . | nindent 4 }}
     {{- with .Values.metrics.labels }}{{ toYaml . | nindent 4 }}{{ end }}
@@ -35,6 +36,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ $name }}
+  namespace: {{ quote $.Release.Namespace }}
   labels:
     {{- include "writ.labels" . | nindent 4 }}
     {{- with .Values.metrics.labels }}{{ toYaml . | nindent 4 }}{{ end }}

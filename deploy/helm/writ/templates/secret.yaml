@@ -4,6 +4,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ include "writ.name" . }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "writ.labels" . | nindent 4 }}
   annotations:
     # The volumes outlast the release, and their cluster keeps its admin token.

@@ -4,6 +4,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}-nodes
+  namespace: {{ quote $.Release.Namespace }}
   labels:
     {{- include "writ.labels" . | nindent 4 }}
     app.kubernetes.io/component: node
@@ -23,6 +24,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "writ.labels" . | nindent 4 }}
 spec:
   selector: {{- include "writ.selector" . | nindent 4 }}
@@ -36,10 +38,11 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}-{{ $i }}-external
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "writ.labels" $ | nindent 4 }}
   {{- $dns := dict }}
   {{- with $external.domain }}{{ $dns = dict "external-dns.alpha.kubernetes.io/hostname" (printf "%s-%d.%s" $name $i .) }}{{ end }}
-  annotations: {{ merge dict $external.annotations $dns | toJson }}
+  annotations: {{ merge dict ($external.annotations | default dict) $dns | toJson }}
 spec:
   type: {{ $external.type }}
   # A node leads partitions before all of its replicas are in sync.

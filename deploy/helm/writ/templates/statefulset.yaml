@@ -1,10 +1,12 @@
 {{- $name := include "writ.name" . }}
 {{- $rack := include "writ.rackSource" . }}
 {{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.tls.secretName) }}
+{{- $listener := ternary (omit .Values.external "annotations" "loadBalancerSourceRanges") dict .Values.external.enabled }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "writ.labels" . | nindent 4 }}
 spec:
   replicas: {{ int .Values.replicas }}
@@ -20,7 +22,7 @@ spec:
         {{- include "writ.selector" . | nindent 8 }}
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
-        checksum/settings: {{ print (include "writ.settings" .) (toJson .Values.external) | sha256sum }}
+        checksum/settings: {{ print (include "writ.settings" .) (toJson $listener) | sha256sum }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       {{- include "writ.pod" . | nindent 6 }}
@@ -148,18 +150,20 @@ spec:
               - configMap: {name: kube-root-ca.crt}
         {{- end }}
         {{- with .Values.tls.secretName }}
-        - {name: tls, secret: {secretName: {{ . }}, defaultMode: 288}}
+        - {name: tls, secret: {secretName: {{ quote . }}, defaultMode: 288}}
         {{- end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   # Kubernetes forbids changes here, so there are no labels that depend on the version.
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1 # the API server adds these two, which Argo CD would report as a difference
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ . }}
+        storageClassName: {{ eq . "-" | ternary "" . | quote }}
         {{- end }}
         resources:
           requests:
-            storage: {{ .Values.persistence.size }}
+            storage: {{ toJson .Values.persistence.size }}

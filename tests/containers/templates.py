@@ -1,0 +1,91 @@
+"""What the Helm chart renders from the values that it accepts, and which values it rejects."""
+import json
+
+import yaml
+from runtime import run
+
+EVERYTHING = {
+    "tls": {"secretName": "tls"}, "external": {"enabled": True, "type": "NodePort", "addresses": ["a:1", "b:2", "c:3"]},
+    "metrics": {"serviceMonitor": True, "rules": True}, "contracts": {"existingConfigMap": "c"}, "antiAffinity": "preferred",
+    "backup": {"enabled": True, "location": "s3://b/p", "environmentSecret": "s3"}, "existingSecret": "s"}
+UNUSUAL = {
+    "image": {"tag": "1.10", "digest": "sha256:" + "a" * 64, "pullSecrets": ["1", {"name": "two"}]}, "existingSecret": "12345",
+    "persistence": {"size": 10 << 30, "storageClass": "-"}, "clusterDomain": "k8s.example.com", "replicas": 5,
+    "settings": {"ledger-rows": 20000000, "governance": False, "log-level": None, "fraction": 0.5},
+    "external": {"enabled": True, "domain": "example.com", "options": "", "annotations": None, "addresses": None},
+    "contracts": {"existingConfigMap": "c"}, "backup": EVERYTHING["backup"],
+    "jobs": {"podLabels": {"sidecar.istio.io/inject": "false"}, "podAnnotations": {"a": "b"}}}
+NAMES = "1st", "a.b", "x" * 52 + "a", "x" * 52 + "b"
+REJECTED = (
+    {"external": {"enabled": True}}, {"backup": {"enabled": True}}, {"settings": {"data": "/d"}}, {"replicas": 0},
+    {"formCluster": "never"}, {"replicaCount": 5}, {"tls": {"enabled": True}}, {"persistence": {"storageClassName": "fast"}},
+    {"image": {"tag": 1.10}}, {"image": {"tag": "sha256:abc"}}, {"podAnnotations": {"prometheus.io/port": 9192}},
+    {"podLabels": {"app.kubernetes.io/instance": "other"}}, {"backup": {"arguments": ["--keep", 7]}},
+    {"external": {"addresses": ["no-port"]}})
+
+
+def template(chart, values, name="a", **options):
+    return run("helm", "template", name, chart, "-n", "shop", "--kube-version", "1.35.0", "-f", "-", input=json.dumps(values),
+               **options)
+
+
+def render(chart, values, name="a"):
+    return {(o["kind"], o["metadata"]["name"]): o for o in yaml.safe_load_all(template(chart, values, name).stdout) if o}
+
+
+def check_monitoring(chart, scratch):
+    objects = render(chart, EVERYTHING)
+    assert not {"ClusterRole", "Secret"} & {kind for kind, _ in objects} and "WRIT_RACK" in str(objects)
+    assert {o["metadata"]["namespace"] for o in objects.values()} == {"shop"}
+    rules = objects["PrometheusRule", "a-writ"]["spec"]
+    (scratch / "rules.json").write_text(json.dumps(rules))
+    run("promtool", "check", "rules", scratch / "rules.json")
+    job = objects["ServiceMonitor", "a-writ"]["spec"]["endpoints"][0]["relabelings"][0]["replacement"]
+    assert f'up{{job="{job}"}}' in str(rules)
+
+
+def check_unusual_values(chart):
+    objects = render(chart, UNUSUAL)
+    files = objects["ConfigMap", "a-writ"]["data"]
+    assert yaml.safe_load(files["writ.conf"]) == {
+        "ledger-rows": 20000000, "governance": "off", "fraction": 0.5, "join-role": "administrator", "listener": []}
+    assert "a-writ-4.a-writ-nodes.shop.svc.k8s.example.com" in files["formation.conf"]
+    spec = objects["StatefulSet", "a-writ"]["spec"]
+    assert spec["template"]["spec"]["imagePullSecrets"] == [{"name": "1"}, {"name": "two"}]
+    assert spec["template"]["spec"]["containers"][0]["image"] == "localhost/writ:1.10@sha256:" + "a" * 64
+    (claim,) = spec["volumeClaimTemplates"]
+    assert (claim["kind"], claim["spec"]["storageClassName"]) == ("PersistentVolumeClaim", "")
+    assert claim["spec"]["resources"]["requests"]["storage"] == 10 << 30
+    pods = [o["spec"]["template"]["metadata"] for (kind, _), o in objects.items() if kind == "Job"]
+    assert [(pod["labels"]["sidecar.istio.io/inject"], pod["annotations"]) for pod in pods] == [("false", {"a": "b"})] * 3
+
+
+def check_restarts(chart):
+    def pod(**external):
+        values = {**EVERYTHING, "external": {**EVERYTHING["external"], **external}}
+        return render(chart, values)["StatefulSet", "a-writ"]["spec"]["template"]
+    assert pod() == pod(annotations={"a": "b"}, loadBalancerSourceRanges=["10.0.0.0/8"]) != pod(options="tls=on")
+
+
+def check(chart, scratch):
+    for values in ({"replicas": 1}, EVERYTHING):
+        (scratch / "values.json").write_text(json.dumps(values))
+        run("helm", "lint", "--strict", chart, "-f", scratch / "values.json")
+    check_monitoring(chart, scratch)
+    check_unusual_values(chart)
+    check_restarts(chart)
+    assert render(chart, EVERYTHING) == render(chart, EVERYTHING)  # as GitOps tools require
+    assert not set(render(chart, {}, NAMES[-1])) & set(render(chart, {}, NAMES[-2]))
+    assert ("StatefulSet", "events") in render(chart, {"fullnameOverride": "events"})
+    for values in REJECTED:
+        assert template(chart, values, check=False).returncode, values
+
+
+def validate(chart, k8s):
+    """The API server must accept the variants that are not run."""
+    for values, name in [(EVERYTHING, "a"), *((UNUSUAL, name) for name in NAMES)]:
+        for (kind, _), o in render(chart, values, name).items():
+            if "coreos" not in o["apiVersion"]:
+                prefix = "/api" if o["apiVersion"] == "v1" else "/apis"
+                assert k8s.api("POST", f"{prefix}/{o['apiVersion']}/namespaces/shop/{kind.lower()}s"
+                                       "?dryRun=All&fieldValidation=Strict", o), kind
