@@ -40,7 +40,7 @@ class Release:
         output = run("helm", "upgrade", "--install", "writ", self.chart, "-n", "shop", "--timeout", "10m", "-f", "-", *flags,
                      input=json.dumps(self.values)).stdout
         if settle:
-            wait("the StatefulSet", self.is_settled, 600)
+            wait("the StatefulSet", lambda: self.is_settled() and self.is_in_dns(), 600)
         return output
 
     def is_settled(self):
@@ -92,13 +92,19 @@ class Release:
     def says(self, i, text):
         wait(f"writ-{i} to log '{text}'", lambda: text in self.pod(i).container.output())
 
+    def is_in_dns(self):
+        """DNS follows the pods' readiness with a delay."""
+        return set(self.k8s.published.get(SERVICE, [])) == {self.pod(i).network.ip for i in range(self.values.get("replicas", 3))}
+
     def check_records(self):
+        wait("the pods to be in DNS", self.is_in_dns)
         got = run(*self.kcat, "-C", "-t", "orders", "-e", "-q").stdout.split()
         assert sorted(map(int, got)) == list(range(self.sent)), f"{len(got)} records of {self.sent}"
 
     @contextlib.contextmanager
     def load(self):
         """One idempotent producer writes throughout. Afterwards each record must be there once."""
+        wait("the pods to be in DNS", self.is_in_dns)
         with open(self.host.state / "producer.out", "a", encoding="utf-8") as log:
             producer = subprocess.Popen([*self.kcat, "-P", "-E", "-t", "orders", "-X", "enable.idempotence=true"],
                                         stdin=subprocess.PIPE, stderr=log, text=True)

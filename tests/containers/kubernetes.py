@@ -36,6 +36,7 @@ class Kubernetes:
     def __init__(self, host):
         self.host, self.pods, self.failures, self.stopping = host, {}, [], False
         self.outside = {}  # further names: {name: pod}
+        self.published = {}  # {name: [address]}
         state = host.state
         crt, key = certificate(state, "api", f"IP:{GATEWAY}")
         self.tls = ssl.create_default_context(cafile=crt)
@@ -115,6 +116,7 @@ class Kubernetes:
                     if "hostname" in endpoint:
                         names[f"{endpoint['hostname']}.{service}"] = endpoint["addresses"]
         self.host.publish(names)
+        self.published = names
 
 
 class Pod:
