@@ -222,6 +222,18 @@ def test_https() -> None:
             assert all(is_signed(d, secret) for d in r.deliveries)
 
 
+def test_records_behind_many_timeouts() -> None:
+    ended = threading.Event()
+    with Receiver() as r, EventsNode() as n:
+        r.respond["/a"] = lambda d: 200 if d.json["n"] >= 100 or ended.wait(900) else 500
+        n.make_topic("shop.a", retry=["1h"])
+        produce(n, "shop.a", range(150))
+        apply(n, POLICY, r.hook("a", "shop.a", start="earliest", timeout="1s"))
+        has_state(n, "a", "paused", "timed out")
+        wait(lambda: r.numbers("a") == set(range(100, 150)), 750, lambda: status_of(n, "a"))
+        ended.set()
+
+
 def test_a_restored_webhook_waits_for_its_secret() -> None:
     with Receiver() as r, EventsNode() as old, EventsNode() as new:
         old.make_topic("shop.a")
