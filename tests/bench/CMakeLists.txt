@@ -44,7 +44,7 @@ writ_link(bench_store USES runtime log wire)
 
 # The running node, or any server that speaks Kafka's protocol; tests/bench/run starts it all.
 add_executable(bench_node EXCLUDE_FROM_ALL bench_node.c bench_load.c bench_modes.c bench_topic.c
-               bench_signed.c)
+               bench_signed.c bench_fetch.c)
 writ_link(bench_node USES testlib wire sign base LIBS libsodium)
 target_link_libraries(bench_node PUBLIC Threads::Threads)
 add_custom_target(bench_run DEPENDS bench_node bench_schema writ USES_TERMINAL

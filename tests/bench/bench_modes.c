@@ -1,4 +1,4 @@
-/* Modes produce, latency, fetch and start. */
+/* Modes produce, latency and start. */
 #include "bench_modes.h"
 
 #include "base/arena.h"
@@ -20,7 +20,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { PRODUCE_VERSION = 9, FETCH_VERSION = 11, FETCH_BYTES = 1 << 20, TIMEOUT_MS = 20000 };
+enum { PRODUCE_VERSION = 9, TIMEOUT_MS = 20000 };
 
 static int64_t wall_ms(void)
 {
@@ -29,7 +29,7 @@ static int64_t wall_ms(void)
     return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
 }
 
-static void add_frame(struct bytes *out, int16_t api, int16_t version, const void *request)
+void bench_add_frame(struct bytes *out, int16_t api, int16_t version, const void *request)
 {
     struct wire_request_header h = {
         .api_key = api, .api_version = version, .client_id = slice_str("bench_node")};
@@ -53,7 +53,7 @@ void bench_produce_frame(struct bytes *out, const char *topic, int partition, in
     r.timeout_ms = TIMEOUT_MS;
     r.topic_data = &t;
     r.topic_data_n = 1;
-    add_frame(out, WIRE_PRODUCE, PRODUCE_VERSION, &r);
+    bench_add_frame(out, WIRE_PRODUCE, PRODUCE_VERSION, &r);
 }
 
 int bench_produce_answer(struct slice frame, struct err *err)
@@ -160,6 +160,8 @@ static int run_produce(const struct bench *b, struct load_result *r, size_t *val
 {
     struct bytes value = {0}, batch = {0};
     struct wire_batch_builder bb;
+    if (b->consume && b->conns < b->partitions)
+        return err_set(err, ERR_INVALID, "--consume needs a connection for each partition");
     if (b->acks == 0 || b->conns < 1)
         return err_set(err, ERR_INVALID, "acks 0 has no answers to count");
     char *leaders;
@@ -194,8 +196,18 @@ static int run_produce(const struct bench *b, struct load_result *r, size_t *val
                              .answer = answer_produce};
     if (rv == 0 && b->idempotent)
         rv = make_idempotent(b, &p, err);
+    struct bench_consumers *consumers = NULL;
+    if (rv == 0 && b->consume)
+        rv = bench_consumers_start(&consumers, b, servers, err);
     if (rv == 0)
         rv = load_run(&plan, r, err);
+    if (consumers) {
+        double later = 0;
+        int ended = bench_consumers_end(consumers, r->answers * (uint64_t)b->batch, &later,
+                                        rv ? NULL : err);
+        r->secs += later;
+        rv = rv ? rv : ended;
+    }
     *value_n = value.n;
     for (int i = 0; i < b->conns; i++)
         bytes_free(&p.frames[i]);
@@ -287,106 +299,6 @@ int bench_latency(struct bench *b, struct err *err)
                "\"sync_p50_after_ms\":%.3f}\n",
                value_n, b->acks, r.answers, load_percentile_ms(&r, 0.5),
                load_percentile_ms(&r, 0.99), before, after);
-    load_result_free(&r);
-    return rv;
-}
-
-/* ---- fetch ---- */
-
-struct fetch {
-    const struct bench *b;
-    struct bytes *frames;
-    int64_t *offsets; /* where each connection reads next */
-    double bytes, records;
-    struct arena arena;
-};
-
-static bool next_fetch(void *ctx, int conn, uint8_t **frame, size_t *n)
-{
-    struct fetch *f = ctx;
-    struct wire_fetch_request_partition p = wire_fetch_request_partition_default;
-    struct wire_fetch_request_topic t = wire_fetch_request_topic_default;
-    struct wire_fetch_request r = wire_fetch_request_default;
-    p.partition = conn % f->b->partitions;
-    p.fetch_offset = f->offsets[conn];
-    p.partition_max_bytes = FETCH_BYTES;
-    t.topic = slice_str(f->b->topic);
-    t.partitions = &p;
-    t.partitions_n = 1;
-    r.max_wait_ms = 0;
-    r.min_bytes = 0;
-    r.max_bytes = FETCH_BYTES;
-    r.topics = &t;
-    r.topics_n = 1;
-    bytes_clear(&f->frames[conn]);
-    add_frame(&f->frames[conn], WIRE_FETCH, FETCH_VERSION, &r);
-    *frame = f->frames[conn].p;
-    *n = f->frames[conn].n;
-    return true;
-}
-
-static int answer_fetch(void *ctx, int conn, struct slice frame, struct err *err)
-{
-    struct fetch *f = ctx;
-    struct slice body;
-    int32_t id;
-    void *response;
-    arena_reset(&f->arena);
-    int rv = wire_decode_response_header(frame, WIRE_FETCH, FETCH_VERSION, &id, &body, err);
-    if (rv == 0)
-        rv = wire_decode_response(WIRE_FETCH, FETCH_VERSION, body, &f->arena, &response, err);
-    if (rv != 0)
-        return rv;
-    const struct wire_fetch_response *r = response;
-    if (r->error_code != 0 || r->responses_n != 1 || r->responses[0].partitions_n != 1 ||
-        r->responses[0].partitions[0].error_code != 0)
-        return err_set(err, ERR_INVALID, "Fetch is refused");
-    struct slice in = r->responses[0].partitions[0].records;
-    struct wire_batch b;
-    int batches = 0;
-    for (; wire_batch_parse(in, &b, NULL) == 0; in = slice_of(in.p + b.bytes.n, in.n - b.bytes.n)) {
-        f->offsets[conn] = wire_batch_last_offset(&b) + 1;
-        f->bytes += (double)b.bytes.n;
-        f->records += b.records_count;
-        batches++;
-    }
-    if (batches == 0 && f->offsets[conn] == 0)
-        return err_set(err, ERR_NOT_FOUND, "partition %d is empty: produce to it before",
-                       conn % f->b->partitions);
-    if (batches == 0)
-        f->offsets[conn] = 0; /* the end: again from the start */
-    return 0;
-}
-
-int bench_fetch(struct bench *b, struct err *err)
-{
-    struct load_result r = {0};
-    struct fetch f = {.b = b};
-    if (b->conns < 1)
-        return err_set(err, ERR_INVALID, "at least one connection");
-    f.frames = mem_zalloc((size_t)b->conns, sizeof(struct bytes));
-    f.offsets = mem_zalloc((size_t)b->conns, sizeof(int64_t));
-    arena_init(&f.arena, 0);
-    struct load_plan plan = {.bootstrap = b->bootstrap,
-                             .conns = b->conns,
-                             .inflight = 1,
-                             .secs = b->secs,
-                             .timeout_ms = TIMEOUT_MS,
-                             .ctx = &f,
-                             .next = next_fetch,
-                             .answer = answer_fetch};
-    double cpu = load_cpu_secs(b->pids);
-    int rv = load_run(&plan, &r, err);
-    cpu = load_cpu_secs(b->pids) - cpu;
-    if (rv == 0)
-        printf("{\"mode\":\"fetch\",\"conns\":%d,\"records\":%.0f,\"secs\":%.3f,"
-               "\"mb_per_s\":%.1f,\"server_cpu_s_per_gb\":%.3f}\n",
-               b->conns, f.records, r.secs, f.bytes / r.secs / 1e6, cpu / (f.bytes / 1e9));
-    for (int i = 0; i < b->conns; i++)
-        bytes_free(&f.frames[i]);
-    mem_free(f.frames);
-    mem_free(f.offsets);
-    arena_free(&f.arena);
     load_result_free(&r);
     return rv;
 }

@@ -2,10 +2,11 @@
  *
  *   produce   --bootstrap HOST:PORT --topic T [--conns 8] [--inflight 5] [--batch 100]
  *             [--size 100 | --value FILE] [--acks -1] [--partitions 4] [--replicas 1] [--secs 3]
- *             [--rate R] [--idempotent 1] [--pids P,P,...]
+ *             [--rate R] [--idempotent 1] [--consume 1] [--pids P,P,...]
  *             Connection i writes to partition i modulo --partitions, at its leader. With --rate,
  *             that many requests a second over all connections, come what may: latency then counts
- *             from the moment at which a request was due.
+ *             from the moment at which a request was due. With --consume, consumers read
+ *             every record, and the time runs until they have the last one.
  *   latency   --bootstrap HOST:PORT --topic T [--dir D] [--secs 3] ...
  *             one connection, one record at a time; --dir: fdatasync there, before and after
  *   fetch     --bootstrap HOST:PORT --topic T [--conns 4] [--partitions 4] [--secs 3]
@@ -49,7 +50,8 @@ static bool set_option(struct bench *b, const char *name, const char *value)
                    {"--batch", &b->batch},       {"--size", &b->size},
                    {"--acks", &b->acks},         {"--partitions", &b->partitions},
                    {"--replicas", &b->replicas}, {"--records", &b->records},
-                   {"--group", &b->group},       {"--idempotent", &b->idempotent}};
+                   {"--group", &b->group},       {"--idempotent", &b->idempotent},
+                   {"--consume", &b->consume}};
     const struct {
         const char *name;
         const char **to;
