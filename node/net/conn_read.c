@@ -39,6 +39,7 @@ static void deliver(struct conn *c, struct buf *frame)
 {
     struct net *n = c->net;
     c->turn_frames++;
+    c->frame_bytes = (uint32_t)frame->n;
     conn_mark(c);
     if (c->kind == CONN_DIALLED && !peer_answered(c)) {
         buf_unref(frame);
@@ -85,7 +86,11 @@ static void begin_frame(struct conn *c, uint32_t size, size_t come)
     size_t cap = 2 * come < NET_FRAME_FIRST_BYTES ? NET_FRAME_FIRST_BYTES : 2 * come;
     /* An answer was asked for, in its size too, and must not wait behind others: whole at once. */
     cap = cap < size && c->kind != CONN_DIALLED ? cap : size;
-    c->frame = budget_buf_forced(conn_budget(c), cap);
+    /* A client that has just sent half as much can claim no more by this than by doubling. */
+    bool is_usual = cap < size && size / 2 <= c->frame_bytes && c->kind == CONN_CLIENT;
+    c->frame = is_usual ? budget_buf_large(conn_budget(c), size) : NULL;
+    if (!c->frame)
+        c->frame = budget_buf_forced(conn_budget(c), cap);
     c->frame_bytes = size;
     c->frame_began_ms = uv_now(c->net->loop);
 }
@@ -212,8 +217,11 @@ static ssize_t receive(struct conn *c, size_t *asked)
     }
     bool whole = !c->frame || c->frame->cap == c->frame_bytes;
     if (whole && rest < NET_FRAME_DIRECT_BYTES) {
-        iov[k++] = (struct iovec){c->net->buffer, c->chunk_bytes};
-        *asked += c->chunk_bytes;
+        /* A large frame is likely to be followed by another, which should not be copied. */
+        size_t chunk =
+            c->frame_bytes < NET_FRAME_DIRECT_BYTES ? c->chunk_bytes : NET_FRAME_FIRST_BYTES;
+        iov[k++] = (struct iovec){c->net->buffer, chunk};
+        *asked += chunk;
     }
     if (c->tls) {
         if (iov[0].iov_len > NET_TLS_READ_BYTES) {

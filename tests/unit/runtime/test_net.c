@@ -271,6 +271,27 @@ static void test_promise_is_cheap(void **state)
     tear_down(&w);
 }
 
+/* After a large request the next one gets its whole buffer at once, up to twice that size. */
+static void test_promise_after_a_large_request(void **state)
+{
+    (void)state;
+    enum { SENT = 300000 };
+    for (uint32_t promised = 2 * SENT; promised <= 2 * SENT + 2; promised += 2) {
+        struct world w;
+        struct bytes b = {0}, payload = {0};
+        set_up(&w, 64 << 20, 1000);
+        add_frame(&b, &payload, SENT, 1);
+        feed(&w, b.p, b.n, b.n);
+        assert_int_equal(w.requests, 1);
+        be32_put(b.p, promised);
+        feed(&w, b.p, 5, 5);
+        assert_true((budget_used(&w.budget) >= promised) == (promised == 2 * SENT));
+        tear_down(&w);
+        bytes_free(&b);
+        bytes_free(&payload);
+    }
+}
+
 static void on_log(void *arg, enum log_level level, const char *room, const char *event,
                    const struct log_field *field, size_t n)
 {
@@ -674,6 +695,7 @@ int main(void)
         cmocka_unit_test(test_byte_by_byte),
         cmocka_unit_test(test_bad_sizes),
         cmocka_unit_test(test_promise_is_cheap),
+        cmocka_unit_test(test_promise_after_a_large_request),
         cmocka_unit_test(test_slow_request_is_closed),
         cmocka_unit_test(test_too_large_request_is_logged),
         cmocka_unit_test(test_budget_stalls_and_resumes),
