@@ -269,7 +269,8 @@ void broker_metrics(const struct broker *b, struct bytes *out); /* Prometheus te
 void broker_spared(const struct broker *b, struct store_spared *out);
 /* The disk takes no records, and waiting does not help: who leads here cannot be written to. */
 bool broker_is_full(const struct broker *b);
-bool broker_is_pressed(const struct broker *b); /* store_is_pressed */
+const struct store *broker_store(const struct broker *b); /* for log/tail.h */
+bool broker_is_pressed(const struct broker *b);           /* store_is_pressed */
 /* ---- groups and their lag (lag.c) ---- */
 
 /* The shard that coordinates the group here, or the Kafka error (as FindCoordinator and the

@@ -88,6 +88,11 @@ void broker_report(const struct broker *b, int64_t time_ms, struct arena *a, str
     }
 }
 
+const struct store *broker_store(const struct broker *b)
+{
+    return b->store;
+}
+
 bool broker_is_pressed(const struct broker *b)
 {
     return store_is_pressed(b->store);
@@ -238,6 +243,9 @@ static void metrics_store(const struct broker *b, struct bytes *out)
                s.checkpoints);
     metric_one(out, "writ_log_pending_bytes", "gauge", "Bytes appended and not yet durable.",
                s.pending_bytes);
+    metric_one(out, "writ_log_tail_bytes", "gauge",
+               "Memory of batches that bypassed the page cache and wait for their readers.",
+               s.tail_bytes);
     metric_one(out, "writ_log_append_room_bytes", "gauge",
                "Bytes that can be appended now; at 0, Produce returns a retriable error.",
                store_room(b->store));

@@ -346,6 +346,7 @@ static void fetch_begin(struct broker *b, struct request_row *row)
     work->arena = &row->arena;
     work->min_bytes = req->min_bytes;
     work->follower = follower;
+    work->reader = row->conn->id;
     work->committed = follower < 0 && req->isolation_level != 0;
     work->hides_gaps = conn_is_application(row->conn);
     work->skips_delay = !conn_is_application(row->conn);

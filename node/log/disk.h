@@ -82,9 +82,9 @@ struct disk_op {
     struct buf_slice
         *part; /* owned array, each with a reference; the shell unrefs after the write */
     size_t parts_n;
-    /* DISK_WRITE: nobody is going to read it soon, so it need not stay in memory. No other
-     * write to its file is under way until it is done, what lies before it in the file is never
-     * written anew with other bytes, and behind it are zeros at most, or what a removal that
+    /* DISK_WRITE: nobody is going to read it from the file soon, so it need not stay in memory. No
+     * other write to its file is under way until it is done, what lies before it in the file is
+     * never written anew with other bytes, and behind it are zeros at most, or what a removal that
      * failed has left. */
     bool unread;
 };

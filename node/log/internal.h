@@ -163,8 +163,11 @@ struct plog {
     bool large;              /* in the store's list */
     int64_t ahead_offset;    /* where the range begins that was last verified ahead */
     int64_t cold_until_ms;   /* until then reads are not expected to find the page cache filled */
-    bool was_read;           /* since its last run began */
-    int64_t reader_until_ms; /* its runs stay in memory for a reader */
+    bool was_read;           /* since its last run began, by a reader that is not in `reader` */
+    int64_t reader_until_ms; /* its runs stay in the page cache for such a reader */
+    struct log_tail *tail;   /* owned; NULL: empty */
+    struct log_tail_reader *reader; /* owned */
+    uint8_t readers_n;
 };
 
 /* ---- work under way ---- */
@@ -360,6 +363,9 @@ struct store {
     uint64_t snapshot;      /* number of the next one, from 1 */
     uint64_t snapshot_kept; /* of the newest one that is durable */
 
+    struct map tails;        /* by path */
+    struct map tail_buffers; /* the number of pieces of tails in each buffer */
+
     struct log_group group;
     struct log_journal journal;
     struct log_checkpoint checkpoint;
@@ -510,6 +516,20 @@ void log_row_issue(const struct log_row *r, struct disk_ops *ops);
 bool log_row_is_void(const struct log_row *r);
 void log_store_fail(struct store *s, const char *what, int status);
 extern const uint8_t log_zeros[16384]; /* to fill up with */
+
+/* ---- tail.c: runs that are served from memory ---- */
+enum log_run_cache {
+    RUN_PAGE_CACHE,
+    RUN_TAIL,     /* past the page cache; its batches are given to log_tail_add */
+    RUN_UNCACHED, /* past the page cache, because the partition has no reader */
+};
+/* Decides where the readers of a run that begins now are to find it. Call it for every run. */
+enum log_run_cache log_tail_choose(struct store *s, const struct log_entry *first, uint64_t bytes,
+                                   int64_t now_ms);
+void log_tail_add(struct store *s, const struct log_entry *e, int64_t now_ms);
+void log_tail_note_read(struct plog *p, int64_t offset); /* by anybody */
+void log_tail_tick(struct store *s, struct plog *p, int64_t now_ms);
+void log_tail_drop(struct store *s, struct plog *p);
 
 /* ---- plog.c: the books of one partition, and where to find it ---- */
 struct plog *log_plog_new(struct store *s, const struct plog_id *id, uint32_t no);

@@ -94,17 +94,6 @@ static bool floods(struct store *s, uint64_t bytes, int64_t now_ms)
     return s->flood_bytes > burst;
 }
 
-/* The timer starts at the first run after a read, because a consumer that waits at the end of an
- * idle partition has no reason to read again before then. */
-static bool has_reader(struct plog *p, int64_t now_ms)
-{
-    if (p->was_read) {
-        p->was_read = false;
-        p->reader_until_ms = now_ms + LOG_READER_MS;
-    }
-    return now_ms < p->reader_until_ms;
-}
-
 static void begin(struct store *s, struct plog *p, int64_t now_ms, struct disk_ops *ops)
 {
     if (log_active(p)->began > s->snapshot_kept) { /* if it is covered, so are earlier segments */
@@ -118,6 +107,12 @@ static void begin(struct store *s, struct plog *p, int64_t now_ms, struct disk_o
     const struct log_segment *g = log_segment_find(p, run.first->segment, run.first->generation);
     ASSERT(g && g->began <= s->snapshot_kept);
     const struct log_row *before = s->file_last;
+    enum log_run_cache cache = log_tail_choose(s, run.first, run.bytes, now_ms);
+    /* Only a sole write bypasses the page cache: the kernel may combine the pages of two writes,
+     * and cannot drop them while they are written to. Later writes wait for the run anyway. */
+    if (!floods(s, run.bytes, now_ms) || p->row_first) {
+        cache = RUN_PAGE_CACHE;
+    }
     p->run_from = run.first->serial;
     p->run_to = run.last->serial;
     s->runs_n++;
@@ -130,14 +125,14 @@ static void begin(struct store *s, struct plog *p, int64_t now_ms, struct disk_o
         if (e->serial <= p->run_to && e->kind == LOG_BATCH) {
             log_pack_segment(s, e, e->buf, e->bytes);
             e->in_run = true;
+            if (cache == RUN_TAIL) {
+                log_tail_add(s, e, now_ms);
+            }
         }
     }
     ASSERT(p->row_pack == p->row_last && p->row_last->bytes == run.bytes);
     p->row_last->run = true;
-    bool flood = floods(s, run.bytes, now_ms), read = has_reader(p, now_ms);
-    /* Only if this is the sole write: the kernel may combine the pages of two writes, and cannot
-     * drop them while they are written to. Later writes wait for the run anyway. */
-    p->row_last->unread = flood && !read && p->row_first == p->row_last;
+    p->row_last->unread = cache != RUN_PAGE_CACHE;
     log_pack_issue(s, before, ops);
 }
 

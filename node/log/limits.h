@@ -17,8 +17,11 @@ enum {
     LOG_SMALL_TIMES = 8, /* and a run of such must be this many times larger */
     LOG_NAMES_PART = 32, /* of the ring: large batches to new files went through it: checkpoint */
     LOG_READER_MS = 60 * 1000, /* who has read a partition may be back: longer than a rebalance */
-    LOG_FLOOD_MS = 125,        /* a burst of what bypass_from_bytes allows in this time is cached */
-    LOG_PENDING_GROUPS = 4,    /* bytes that may wait: this many times group_max_bytes */
+    LOG_TAIL_READERS = 6,      /* of one plog; for more, sendfile costs less than a copy for each */
+    LOG_TAIL_MS = 2000,        /* a batch waits this long in a tail for a reader that has stopped */
+    LOG_TAIL_MAX_BYTES = 32 << 20, /* of all tails */
+    LOG_FLOOD_MS = 125,     /* a burst of what bypass_from_bytes allows in this time is cached */
+    LOG_PENDING_GROUPS = 4, /* bytes that may wait: this many times group_max_bytes */
     LOG_PLOGS_MAX = 100000,
     LOG_SEGMENTS_MAX = 65536, /* of one plog */
     LOG_EPOCHS_MAX = 65536,   /* of one plog */

@@ -44,6 +44,7 @@ void log_plog_unlink(struct store *s, struct plog *p)
     s->plogs_n--;
     map_remove(&s->by_id, slice_of(&p->id, sizeof p->id));
     log_index_forget(s, p, -1);
+    log_tail_drop(s, p);
 }
 
 void log_plog_forget(struct store *s, const struct plog *p)
@@ -69,6 +70,8 @@ void log_plog_free(struct plog *p)
     for (uint32_t i = 0; i < p->segments_n; i++) {
         log_segment_free(&p->segment[i]);
     }
+    log_tail_drop(p->store, p);
+    mem_free(p->reader);
     mem_free(p->segment);
     mem_free(p->epoch);
     mem_free(p->cursor);

@@ -121,7 +121,9 @@ static int read_below(struct store *s, struct plog *p, int64_t offset, uint64_t 
                        (long long)offset, (long long)p->start, (long long)to->offset);
     }
     *out = (struct plog_range){.first_offset = offset, .verified = true};
-    p->was_read = true;
+    if (max_bytes > 1) { /* else it looks up one batch, and no more is expected to follow */
+        log_tail_note_read(p, offset);
+    }
     int64_t most = below_offset < to->offset ? below_offset : to->offset;
     if (offset >= most || offset < p->segment[0].base) { /* the latter: a reset is under way */
         return 0;

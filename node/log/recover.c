@@ -487,6 +487,8 @@ int store_open(struct store **out, struct disk *disk, const struct store_config 
     s->snapshot = 1;
     map_init(&s->by_id, config->seed);
     map_init(&s->by_no, config->seed);
+    map_init(&s->tails, config->seed);
+    map_init(&s->tail_buffers, config->seed);
     log_journal_init(s, config->seed ^ (uint64_t)now_ms);
     uint64_t most = LOG_PENDING_GROUPS * s->config.group_max_bytes;
     s->pending_max_bytes = s->config.journal_file_bytes / 3;

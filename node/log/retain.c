@@ -189,6 +189,7 @@ void store_tick(struct store *s, int64_t now_ms, struct disk_ops *ops, store_mov
         roll(p, log_time_ms(s, now_ms));
         log_ages_note(p, step);
         log_hole_tick(s, p, now_ms, ops);
+        log_tail_tick(s, p, now_ms);
         if (save && (p->watermark != p->watermark_saved || p->held != p->held_saved)) {
             log_watermark_push(s, p);
             s->watermarks_ms = now_ms;

@@ -2,6 +2,7 @@
 #include "log/internal.h"
 
 #include "base/mem.h"
+#include "log/tail.h"
 
 /* A scan never starts inside the segment's hole. */
 static void skip_hole(const struct log_segment *g, uint32_t *from, int64_t *offset)
@@ -54,7 +55,7 @@ int log_headers_scan(struct store *s, const struct plog *p, const struct log_seg
             uint32_t n = want < cap ? want : cap;
             n = to - from < n ? to - from : n;
             want = want < cap ? want * 2 : want; /* capped, or it would wrap to 0 */
-            int64_t got = s->disk->read(s->disk, path, from, chunk, n);
+            int64_t got = store_segment_read(s, path, log_segment_handle(p, g), from, chunk, n);
             if (got < 0) {
                 e = log_disk_error(err, "read", path, got);
                 break;

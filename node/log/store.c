@@ -16,6 +16,7 @@ struct store_config store_config_default(void)
         .group_max_bytes = 4u << 20,
         .stored_from_bytes = 60 << 10,
         .bypass_from_bytes = 128u << 20,
+        .tail_bytes = LOG_TAIL_MAX_BYTES,
         .recheck_ms = 5000,
         .hole_least_bytes = 2u << 20,
         .seed = 1,
@@ -299,6 +300,8 @@ void store_close(struct store *s)
         next = p->next;
         log_plog_free(p);
     }
+    map_free(&s->tails);
+    map_free(&s->tail_buffers);
     map_free(&s->by_id);
     map_free(&s->by_no);
     log_index_free(s->timing.index);

@@ -28,6 +28,9 @@ struct store_config {
     /* While more than this a second is written so, what nobody reads goes past the page cache
      * (disk_op.unread). Default 128 MiB; 0: never. */
     uint64_t bypass_from_bytes;
+    /* So does what is read at once, as long as no more than this waits in memory for its readers
+     * (tail.h). Default 32 MiB. */
+    uint64_t tail_bytes;
     /* A range that was written or checked longer ago is checked again before it is served. Default
      * 5 s; 0: once after each start. */
     int64_t recheck_ms;
@@ -316,6 +319,7 @@ struct store_stats {
     uint64_t stored_from_bytes; /* on this disk */
     uint64_t groups, group_bytes, syncs_failed, checkpoints, replayed_bytes;
     uint64_t journal_used_bytes, pending_bytes;
+    uint64_t tail_bytes; /* of the buffers that tails hold */
 };
 void store_stats(const struct store *s, struct store_stats *out);
 void store_check_invariants(const struct store *s);

@@ -315,7 +315,7 @@ KEY("written-once-from", written_once_from_bytes, SIZE, "60KiB", 0, MIB(256), NU
     "proportion. 0: never.")                                                                       \
 KEY("cache-bypass-from", cache_bypass_from_bytes, SIZE, "128MiB", 0, GIB(64), NULL,                \
     "While a node receives more than this many bytes per second in large batches, partitions "     \
-    "that have not been read for a minute are written with direct I/O (O_DIRECT). Producers "      \
+    "whose readers keep up, or that have none, are written with direct I/O (O_DIRECT). Producers " \
     "are faster, and later consumers read from disk. Durability is not affected. 0: never.")       \
 KEY("reading-yields", reading_yields, BOOL, "on", 0, 0, NULL,                                      \
     "Give producers priority for the disk over consumers that read old records, and evict "        \

@@ -81,13 +81,21 @@ static void advise(struct net *net, struct fdcache_file *f, uint64_t position)
     f->random = random;
 }
 
+/* Looks for the next bytes of a file range in memory, as net_handler.tail does. */
+static size_t find_in_tail(const struct conn *c, const struct out_part *o, size_t *size,
+                           struct slice *out, size_t out_max)
+{
+    const struct net_handler *h = &c->net->handler;
+    return h->tail ? h->tail(h->arg, o->file, o->position, size, out, out_max) : 0;
+}
+
 /* True: the next part of the head of the queue may be sent. False: the reader thread has been asked
  * to bring it into the page cache, so that a cold disk does not hold the loop. */
-static bool warm(struct conn *c, struct out_part *o)
+static bool warm(struct conn *c, struct out_part *o, size_t size)
 {
     if (o->position < o->warm_to)
         return true;
-    size_t n = o->n < NET_WARM_BYTES ? o->n : NET_WARM_BYTES;
+    size_t n = size < NET_WARM_BYTES ? size : NET_WARM_BYTES;
     o->warm_to = o->position + n;
     struct net *net = c->net;
     struct fdcache_file *f = o->file;
@@ -110,11 +118,51 @@ static bool warm(struct conn *c, struct out_part *o)
     return false;
 }
 
-static ssize_t send_file(struct conn *c)
+static ssize_t send_slices(struct conn *c, const struct slice *v, size_t n)
+{
+    struct iovec iov[NET_OUT_IOV];
+    size_t size = 0;
+    for (size_t i = 0; i < n; i++) {
+        iov[i] = (struct iovec){(void *)(uintptr_t)v[i].p, v[i].n};
+        size += v[i].n;
+    }
+    struct msghdr msg = {.msg_iov = iov, .msg_iovlen = n};
+    int more = size < conn_out(c, 0)->n ? MSG_MORE : 0;
+    return sendmsg(c->fd, &msg, MSG_DONTWAIT | MSG_NOSIGNAL | more);
+}
+
+/* Sends from the file range at the head of the queue. As sendmsg; EINTR if it is being warmed. */
+static ssize_t send_range(struct conn *c)
 {
     struct out_part *o = conn_out(c, 0);
+    struct slice found[NET_OUT_IOV];
+    size_t size = o->n, n = find_in_tail(c, o, &size, found, NET_OUT_IOV);
+    if (n)
+        return send_slices(c, found, n);
+    if (!warm(c, o, size)) {
+        errno = EINTR;
+        return -1;
+    }
     off_t position = (off_t)o->position;
     return sendfile(c->fd, o->file->fd, &position, o->warm_to - o->position);
+}
+
+/* Copies at most `most` bytes from the start of a file range. Returns their number, 0 if the range
+ * is being warmed, or -1 if the file no longer has them. */
+static ssize_t copy_range(struct conn *c, struct out_part *o, uint8_t *to, size_t most)
+{
+    struct slice found;
+    size_t size = o->n;
+    if (find_in_tail(c, o, &size, &found, 1)) {
+        size = found.n < most ? found.n : most;
+        memcpy(to, found.p, size);
+        return (ssize_t)size;
+    }
+    if (!warm(c, o, size))
+        return 0;
+    size = most < o->warm_to - o->position ? most : o->warm_to - o->position;
+    ssize_t got = pread(o->file->fd, to, size, (off_t)o->position);
+    return got > 0 ? got : -1;
 }
 
 /* Fills one record from the head of the queue, memory and files alike. 0: a cold range is first, or
@@ -133,12 +181,9 @@ static size_t fill_record(struct conn *c, uint8_t *p, bool *gone)
             n += take;
             continue;
         }
-        if (!warm(c, o))
-            break;
-        take = take < o->warm_to - o->position ? take : o->warm_to - o->position;
-        ssize_t got = pread(o->file->fd, p + n, take, (off_t)o->position);
-        *gone = got <= 0;
-        if (*gone)
+        ssize_t got = copy_range(c, o, p + n, take);
+        *gone = got < 0;
+        if (got <= 0)
             break;
         n += (size_t)got;
         if ((size_t)got < o->n)
@@ -169,7 +214,7 @@ static ssize_t send_some(struct conn *c)
 {
     if (c->tls)
         return send_record(c);
-    return conn_out(c, 0)->file ? send_file(c) : send_bytes(c);
+    return conn_out(c, 0)->file ? send_range(c) : send_bytes(c);
 }
 
 static void finish(struct conn *c)
@@ -198,8 +243,6 @@ void conn_write(struct conn *c)
             c->blocked = true; /* others first; the socket is writable, so poll comes back */
             break;
         }
-        if (conn_out(c, 0)->file && !warm(c, conn_out(c, 0)))
-            break;
         ssize_t got = send_some(c);
         if (got < 0 && errno == EINTR)
             continue;

@@ -35,6 +35,9 @@ struct net_handler {
     uint32_t (*pending)(void *arg, uint64_t conn); /* requests without an answer */
     /* A client's request has held the thread for so long. NULL: nobody wants to know. */
     void (*took)(void *arg, uint64_t conn, uint64_t took_ns);
+    /* Finds bytes of a file range in memory, as store_tail_find does. May be NULL. */
+    size_t (*tail)(void *arg, const struct fdcache_file *file, uint64_t position, size_t *size,
+                   struct slice *out, size_t out_max);
     /* Bring this range into the page cache, then call net_warmed. */
     void (*warm)(void *arg, uint64_t conn, const char *path, uint64_t position, size_t n);
     /* A file that had to be read from the disk is sent from on: this is in the page cache, and what

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "disk/limits.h"
 #include "kafka/kafka.h"
+#include "log/tail.h"
 #include "net/limits.h"
 #include "threads/thread.h"
 
@@ -65,6 +66,14 @@ static void on_warm(void *arg, uint64_t conn, const char *path, uint64_t positio
     snprintf(range.path, sizeof range.path, "%s", path);
     reader_push(rt->reader, MESSAGE_WARMED, conn, &range, net_is_node(rt->net, conn),
                 net_cold_since_ns(rt->net, conn));
+}
+
+static size_t on_tail(void *arg, const struct fdcache_file *file, uint64_t position, size_t *size,
+                      struct slice *out, size_t out_max)
+{
+    const struct runtime *rt = arg;
+    return store_tail_find(broker_store(rt->broker), file->path, file->tag, position, size, out,
+                           out_max);
 }
 
 static bool on_idle(void *arg)
@@ -191,6 +200,7 @@ static void init_net(struct runtime *rt)
                                   .closed = on_closed,
                                   .pending = on_pending,
                                   .took = on_took,
+                                  .tail = on_tail,
                                   .warm = on_warm,
                                   .follow = on_follow,
                                   .idle = on_idle,

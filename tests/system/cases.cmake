@@ -11,6 +11,7 @@ set(slow_cases # too long for tests/run
     "^backup_history[.]" "^backup_bucket[.]overlapping" "^backup[.]killed" "^openapi[.]requests" "^asyncapi[.]large"
     "^signed_groups[.]" "^proofs[.]"
     "^queues[.]" "^start_memory[.]"
+    "^disk[.]a_consumer_at_the_end"
     "^webhooks[.]"
     "^objects[.](removal|failover)" "^events_tls[.]revoked"
     "^console_files[.]" "^flows[.]" "^tokens[.]secrets_change" "^backup[.].*drill" "^(retries|deleting|logins|oauth|tls)[.]")

@@ -10,6 +10,7 @@ import struct
 import subprocess
 import sys
 import time
+import urllib.request
 
 import node
 
@@ -128,8 +129,16 @@ def test_history_leaves_memory():
         assert in_memory(path, 152 * MB, 196 * MB) > 40 * MB
 
 
+def skip_without_direct_io(n):
+    try:
+        os.close(os.open(os.path.join(n.base, "probe"), os.O_CREAT | os.O_RDWR | os.O_DIRECT))
+    except OSError:
+        print("skipped: this file system has no O_DIRECT")
+        sys.exit(77)
+
+
 def test_what_nobody_reads_goes_past_the_cache():
-    """Until somebody does. All of it is there after a kill."""
+    """Until a consumer is behind. All of it is there after a kill."""
     with node.Node("--governance", "off", "--set", "cache-bypass-from=1KiB", "--set", "journal-total=32MiB",
                    "--set", "journal-file=8MiB") as n:
         lines = []
@@ -139,18 +148,39 @@ def test_what_nobody_reads_goes_past_the_cache():
             n.produce("t", more)
             lines.extend(more)
             return metric(n, "writ_segment_bypassed_bytes_total")
-        try:
-            os.close(os.open(os.path.join(n.base, "probe"), os.O_CREAT | os.O_RDWR | os.O_DIRECT))
-        except OSError:
-            print("skipped: this file system has no O_DIRECT")
-            sys.exit(77)
+        skip_without_direct_io(n)
         node.wait(lambda: bypassed() > 8 * MB, 60)
-        before = metric(n, "writ_segment_bypassed_bytes_total")
         assert n.consume("t") == lines
+        before = max(bypassed() for _ in range(3))  # the consumer is now more than 16 MiB behind
         assert bypassed() == before
         n.kill()
         n.start()
         assert n.consume("t") == lines
+
+
+def test_a_consumer_at_the_end_is_served_past_the_cache():
+    """On three nodes, so that the followers read the same batches over TLS."""
+    with node.Node("--nodes", "3", "--governance", "off", "--set", "cache-bypass-from=1KiB", "--set", "journal-total=32MiB",
+                   "--set", "journal-file=8MiB") as n:
+        skip_without_direct_io(n)
+        lines = ["first"]
+        n.produce("t", lines)
+        received = pathlib.Path(n.base, "received")
+
+        def every_node_bypasses():
+            more = [f"{len(lines) + i:9}" * 55_555 for i in range(8)]
+            n.produce("t", more, "-p", "0", "-X", "enable.idempotence=true")
+            lines.extend(more)
+            node.wait(lambda: received.stat().st_size >= sum(len(line) + 1 for line in lines), 60)
+            texts = [urllib.request.urlopen(each["admin"] + "/metrics", timeout=60).read().decode() for each in n.status["nodes"]]
+            return all(float(re.search(r"^writ_segment_bypassed_bytes_total (\S+)$", text, re.MULTILINE)[1]) > 8 * MB for text in texts)
+        with received.open("w") as out, subprocess.Popen(["kcat", "-b", n.kafka, "-C", "-t", "t", "-o", "beginning", "-q", "-u"],
+                                                         stdout=out) as consumer:
+            try:
+                node.wait(every_node_bypasses, 120)
+            finally:
+                consumer.kill()
+        assert received.read_text().splitlines() == lines
 
 
 def test_border_follows_the_disk():

@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "log/clean.h"
+#include "log/tail.h"
 
 int64_t fetch_limit(const struct broker *b, const struct fetch_part *part)
 {
@@ -64,6 +65,7 @@ void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room, bool f
         part->error = WIRE_E_OFFSET_OUT_OF_RANGE;
         return;
     }
+    plog_note_reader(b->store, p->log, work->reader, part->offset);
     do {
         fetch_pass_known_gap(part, limit);
         /* Nothing is visible here yet, so wait. The reader may be ahead of the limit, because a

@@ -68,6 +68,7 @@ struct fetch_work {
     bool committed;            /* a consumer with isolation.level=read_committed */
     bool has_rack;             /* a consumer with a rack, which may read from followers */
     int32_t follower;          /* the requesting follower's node ID; -1: a consumer */
+    uint64_t reader;           /* identifies the reader from one read to the next */
     uint64_t broker_epoch;
     uint64_t view_version;         /* of the view that authorized the reader */
     struct fetch_session *session; /* the connection's, if the response is incremental */

@@ -1,6 +1,7 @@
 set(fixture log_fixture.c)
 writ_test(NAME log_store SOURCES test_store.c ${fixture} USES log harness)
 writ_test(NAME log_large SOURCES test_large.c ${fixture} USES log harness)
+writ_test(NAME log_tail SOURCES test_tail.c ${fixture} USES log harness)
 writ_test(NAME log_replica SOURCES test_replica.c ${fixture} USES log harness)
 writ_test(NAME log_retention SOURCES test_retention.c ${fixture} USES log harness)
 writ_test(NAME log_lowered SOURCES test_lowered.c ${fixture} USES log harness)

@@ -9,6 +9,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "base/random.h"
+#include "log/tail.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -160,10 +161,10 @@ static uint32_t note_number(struct world *w, const struct plog *p)
 static int64_t check_range(struct world *w, const struct model_state *st,
                            const struct plog_range *r, int64_t offset)
 {
-    struct disk *d = sim_disk_disk(w->fx.sd);
     size_t n = (size_t)r->size_bytes;
     uint8_t *bytes = mem_alloc(n);
-    CHECK(w, d->read(d, r->path, r->position, bytes, n) == (int64_t)n, "%s is short", r->path);
+    CHECK(w, store_segment_read(w->fx.s, r->path, r->segment, r->position, bytes, n) == (int64_t)n,
+          "%s is short", r->path);
     struct model_node **node;
     size_t nodes = model_chain(st, &node), i = 0, at = 0;
     while (i < nodes && node[i]->end <= offset) {
@@ -224,6 +225,9 @@ static void check_live(struct world *w, struct plog *p, struct model_plog *m)
     int64_t start = plog_start_offset(p), written = plog_written_offset(p);
     struct plog_range r;
     int64_t at = start + (int64_t)rnd(w, (uint64_t)(written - start) + 1);
+    if (w->seed % 2) { /* a known reader, for which runs stay in a tail */
+        plog_note_reader(w->fx.s, p, 1, at);
+    }
     int e = plog_read_written(w->fx.s, p, at, 1 + rnd(w, 5000), &r, &w->fx.err);
     CHECK(w, e == 0, "%s", w->fx.err.msg);
     CHECK(w, r.size_bytes || at == written || p->reset_wanted, "nothing at %lld", (long long)at);
@@ -566,6 +570,9 @@ static void compare_plog(struct world *w, struct plog *p, struct model_plog *m)
     m->note = m->note_now = m->note_certain = number;
     struct plog_range r;
     for (int64_t at = start; at < end;) {
+        if (w->seed % 2) {
+            plog_note_reader(w->fx.s, p, 1, at);
+        }
         int e = plog_read(w->fx.s, p, at, 1 + rnd(w, 5000), INT64_MAX, &r, &w->fx.err);
         CHECK(w, e == 0 && r.size_bytes, "%s", w->fx.err.msg);
         CHECK(w, plog_verify(w->fx.s, p, &r, &w->fx.err) == 0, "%s", w->fx.err.msg);

@@ -244,8 +244,8 @@ static void test_readers_keep_runs_in_memory(void **state)
     assert_true(goes_past(&fx, p));
     for (int follower = 0; follower < 2; follower++) {
         int64_t end = plog_end_offset(p); /* where it finds nothing, and waits for long */
-        assert_int_equal(follower ? plog_read_written(fx.s, p, end, 1, &r, &fx.err)
-                                  : plog_read(fx.s, p, end, 1, INT64_MAX, &r, &fx.err),
+        assert_int_equal(follower ? plog_read_written(fx.s, p, end, LARGE, &r, &fx.err)
+                                  : plog_read(fx.s, p, end, LARGE, INT64_MAX, &r, &fx.err),
                          0);
         fx.now_ms += (int64_t)10 * LOG_READER_MS;
         assert_false(goes_past(&fx, p));

@@ -81,6 +81,23 @@ static void on_warm(void *arg, uint64_t conn, const char *path, uint64_t positio
     s->warms++;
 }
 
+static size_t on_tail(void *arg, const struct fdcache_file *file, uint64_t position, size_t *size,
+                      struct slice *out, size_t out_max)
+{
+    const struct side *s = arg;
+    size_t left = PAIR_PIECE_BYTES - position % PAIR_PIECE_BYTES;
+    assert_true(file->tag == 1 && out_max > 0);
+    if (!s->tail.n)
+        return 0;
+    left = left < *size ? left : *size;
+    if (position / PAIR_PIECE_BYTES % 2) {
+        *size = left;
+        return 0;
+    }
+    out[0] = slice_of(s->tail.p + position, left);
+    return 1;
+}
+
 /* What the reader thread does. */
 static void warm(struct world *w, struct side *s)
 {
@@ -155,6 +172,7 @@ static void make_side(struct world *w, struct side *s, int32_t node)
                                   .request = on_request,
                                   .closed = on_closed,
                                   .pending = on_pending,
+                                  .tail = on_tail,
                                   .warm = on_warm,
                                   .response = on_response,
                                   .peer_closed = on_peer_closed};

@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-enum { ME = 1, OTHER = 7, ANSWER_MAX = 8 << 20 };
+enum { ME = 1, OTHER = 7, ANSWER_MAX = 8 << 20, PAIR_PIECE_BYTES = 700001 };
 
 struct side {
     struct net *net;
@@ -33,6 +33,7 @@ struct side {
     uint64_t warm_conn, warm_from; /* a cold range that was asked for */
     size_t warm_n;
     uint32_t warms;
+    struct slice tail; /* the file "segment" as it should be: every other piece is in memory */
     struct buf *ready; /* the last answer from memory, used again */
 };
 

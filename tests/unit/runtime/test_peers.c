@@ -100,6 +100,33 @@ static void test_file_range(void **state)
     pair_tear_down(&w);
 }
 
+/* The file has holes where the bytes are in memory. The second time the rest is cold. */
+static void test_range_partly_in_memory(void **state)
+{
+    struct world w;
+    pair_set_up(&w, is_secure(state));
+    struct send_part whole = pair_frame(ANSWER_MAX, 3);
+    int fd = openat(w.dir_fd, "segment", O_WRONLY | O_CREAT, 0600);
+    for (size_t at = PAIR_PIECE_BYTES; at < whole.bytes.n; at += (size_t)2 * PAIR_PIECE_BYTES) {
+        size_t n = whole.bytes.n - at < PAIR_PIECE_BYTES ? whole.bytes.n - at : PAIR_PIECE_BYTES;
+        assert_int_equal(pwrite(fd, whole.bytes.p + at, n, (off_t)at), (ssize_t)n);
+    }
+    assert_int_equal(fsync(fd), 0);
+    w.b.tail = whole.bytes;
+    w.b.answer_bytes = ANSWER_MAX;
+    w.b.answer_by_file = true;
+    for (uint32_t i = 1; i <= 2; i++) {
+        pair_ask(&w, 20);
+        SPIN_UNTIL(&w, w.a.answers == i, PAIR_WAIT_MS);
+        assert_int_equal(w.a.answers, i);
+        pair_check_answer(&w.a, ANSWER_MAX);
+        assert_int_equal(posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED), 0);
+    }
+    close(fd);
+    pair_tear_down(&w);
+    buf_unref(whole.buf);
+}
+
 static void test_names_are_looked_up(void **state)
 {
     struct world w;
@@ -350,6 +377,7 @@ int main(void)
         BOTH(test_requests_and_answers),
         cmocka_unit_test(test_hidden_requests),
         BOTH(test_file_range),
+        BOTH(test_range_partly_in_memory),
         BOTH(test_names_are_looked_up),
         BOTH(test_lost),
         cmocka_unit_test(test_connect_time_limit),
