@@ -211,7 +211,7 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.group }} is more than five minutes behind on {{ $labels.topic }}"}
       - alert: GroupNeverCommits
-        expr: max by (job, group, topic) (delta(writ_group_uncommitted_records[10m])) > 0
+        expr: max by (job, group, topic) (writ_group_uncommitted_records and delta(writ_group_uncommitted_records[10m]) > 0)
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.group }} receives new records from {{ $labels.topic }} but has never committed an offset"}

@@ -167,6 +167,8 @@ def test_consumers() -> set[str]:
             p.fire("GroupNeverCatchesUp", "GroupNeverCommits", by=lambda: n.produce("busy", ["v"] * 200), repeat=True)
         finally:
             member.end()
+        commit(n, "stuck", {"busy": 0})
+        p.end("GroupNeverCommits")  # at once, although its series was rising when it ended
         join = text("slow") + struct.pack(">i", 600000) + text("") + text("consumer") + struct.pack(">i", 1) + text("range")
         p.fire("GroupRebalances", by=lambda: joiner.call(11, 0, join + struct.pack(">i", 0), 0))  # it never syncs
         p.fire("GroupHasDeadLetters", by=lambda: n.produce("retried.dead.g", ["v"], *REASON))
