@@ -1,4 +1,4 @@
-/* Writes that will not be read soon (disk_op.unread) bypass the page cache. Copying into the
+/* Writes that will not be read from the file soon (disk_op.unread) bypass the page cache. The
  * cache needs a new page for every 4 KiB, and allocating those, not the disk, limits a node to a
  * few hundred MB/s. O_DIRECT needs whole pages, so the first page is rewritten with its existing
  * contents, as the cache would do, and the last is padded with zeros where the file already has

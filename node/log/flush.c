@@ -274,6 +274,7 @@ static void pack_batch(struct store *s, const struct log_entry *e, struct buf *b
     }
     if (!e->in_run) {
         log_pack_segment(s, e, b, bytes);
+        log_tail_note_batch(s, e, bytes);
     }
     touch(s, p)->mark = entry_end(e);
 }

@@ -165,6 +165,7 @@ struct plog {
     int64_t cold_until_ms;   /* until then reads are not expected to find the page cache filled */
     bool was_read;           /* since its last run began, by a reader that is not in `reader` */
     int64_t reader_until_ms; /* its runs stay in the page cache for such a reader */
+    int64_t tail_until_ms;   /* until then, the next run is expected to go to the tail too */
     struct log_tail *tail;   /* owned; NULL: empty */
     struct log_tail_reader *reader; /* owned */
     uint8_t readers_n;
@@ -524,9 +525,11 @@ enum log_run_cache {
     RUN_UNCACHED, /* past the page cache, because the partition has no reader */
 };
 /* Decides where the readers of a run that begins now are to find it. Call it for every run. */
-enum log_run_cache log_tail_choose(struct store *s, const struct log_entry *first, uint64_t bytes,
-                                   int64_t now_ms);
+enum log_run_cache log_tail_choose(struct store *s, const struct log_entry *first,
+                                   uint64_t memory_bytes, int64_t now_ms);
 void log_tail_add(struct store *s, const struct log_entry *e, int64_t now_ms);
+/* A batch that is not part of a run is being written to its segment. */
+void log_tail_note_batch(struct store *s, const struct log_entry *e, struct slice bytes);
 void log_tail_note_read(struct plog *p, int64_t offset); /* by anybody */
 void log_tail_tick(struct store *s, struct plog *p, int64_t now_ms);
 void log_tail_drop(struct store *s, struct plog *p);

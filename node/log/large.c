@@ -57,6 +57,7 @@ struct run {
     const struct log_entry *first, *last;
     size_t n;
     uint64_t bytes, weight;
+    uint64_t memory_bytes; /* of the buffers that hold them */
 };
 
 static struct run find_run(struct store *s, const struct plog *p)
@@ -74,6 +75,7 @@ static struct run find_run(struct store *s, const struct plog *p)
         if (!may_join(e, r.first)) {
             break;
         }
+        r.memory_bytes += r.last && r.last->buf == e->buf ? 0 : e->buf->cap;
         r.last = e;
         r.n++;
         r.bytes += e->bytes.n;
@@ -107,7 +109,7 @@ static void begin(struct store *s, struct plog *p, int64_t now_ms, struct disk_o
     const struct log_segment *g = log_segment_find(p, run.first->segment, run.first->generation);
     ASSERT(g && g->began <= s->snapshot_kept);
     const struct log_row *before = s->file_last;
-    enum log_run_cache cache = log_tail_choose(s, run.first, run.bytes, now_ms);
+    enum log_run_cache cache = log_tail_choose(s, run.first, run.memory_bytes, now_ms);
     /* Only a sole write bypasses the page cache: the kernel may combine the pages of two writes,
      * and cannot drop them while they are written to. Later writes wait for the run anyway. */
     if (!floods(s, run.bytes, now_ms) || p->row_first) {

@@ -86,10 +86,21 @@ void log_tail_drop(struct store *s, struct plog *p)
 
 void log_tail_tick(struct store *s, struct plog *p, int64_t now_ms)
 {
+    /* A reader that takes this long would have to read the following runs from the disk as well. */
+    p->was_read |= p->tail && p->tail->piece[0].added_ms < now_ms - LOG_TAIL_MS;
     trim(s, p, -1, now_ms - LOG_TAIL_MS);
 }
 
-void log_tail_add(struct store *s, const struct log_entry *e, int64_t now_ms)
+static bool has_room(const struct store *s, const struct log_entry *e, uint64_t memory_bytes)
+{
+    const struct plog *p = e->plog;
+    const struct log_segment *g = log_segment_find(e->plog, e->segment, e->generation);
+    return g && s->stats.tail_bytes + memory_bytes <= s->config.tail_bytes &&
+           (!p->tail || p->tail->segment == log_segment_handle(p, g));
+}
+
+static void append(struct store *s, const struct log_entry *e, struct buf *b, struct slice bytes,
+                   int64_t now_ms)
 {
     struct plog *p = e->plog;
     if (!p->tail) {
@@ -100,11 +111,28 @@ void log_tail_add(struct store *s, const struct log_entry *e, int64_t now_ms)
     }
     struct log_tail *t = p->tail;
     MEM_ROOM(t->piece, t->n, t->cap, 16);
-    t->piece[t->n++] = (struct piece){.buf = buffer_hold(s, e->buf),
-                                      .bytes = e->bytes,
+    t->piece[t->n++] = (struct piece){.buf = buffer_hold(s, b),
+                                      .bytes = bytes,
                                       .position = e->position,
                                       .next_offset = e->base_offset + e->records_n,
                                       .added_ms = now_ms};
+}
+
+void log_tail_add(struct store *s, const struct log_entry *e, int64_t now_ms)
+{
+    append(s, e, e->buf, e->bytes, now_ms);
+    e->plog->tail_until_ms = now_ms + LOG_FLOOD_MS;
+}
+
+/* Such a batch goes through the page cache, but the next run evicts the page that they share. It is
+ * copied, because its buffer can be the journal's. */
+void log_tail_note_batch(struct store *s, const struct log_entry *e, struct slice bytes)
+{
+    if (s->steady_ms < e->plog->tail_until_ms && has_room(s, e, bytes.n)) {
+        struct buf *copy = buf_from(bytes.p, bytes.n);
+        append(s, e, copy, buf_bytes(copy), s->steady_ms);
+        buf_unref(copy);
+    }
 }
 
 /* ---- readers ---- */
@@ -181,8 +209,8 @@ static bool readers_keep_up(const struct store *s, const struct log_entry *first
     return first->position - (at ? at->position : 0) <= s->config.tail_bytes / 2;
 }
 
-enum log_run_cache log_tail_choose(struct store *s, const struct log_entry *first, uint64_t bytes,
-                                   int64_t now_ms)
+enum log_run_cache log_tail_choose(struct store *s, const struct log_entry *first,
+                                   uint64_t memory_bytes, int64_t now_ms)
 {
     struct plog *p = first->plog;
     const struct log_segment *g = log_segment_find(p, first->segment, first->generation);
@@ -193,8 +221,7 @@ enum log_run_cache log_tail_choose(struct store *s, const struct log_entry *firs
     if (!p->readers_n) {
         return RUN_UNCACHED;
     }
-    bool fits = s->stats.tail_bytes + bytes <= s->config.tail_bytes &&
-                (!p->tail || p->tail->segment == log_segment_handle(p, g));
+    bool fits = has_room(s, first, memory_bytes);
     return fits && readers_keep_up(s, first, g) ? RUN_TAIL : RUN_PAGE_CACHE;
 }
 
@@ -260,4 +287,10 @@ int64_t store_segment_read(const struct store *s, const char *path, uint64_t seg
         }
     }
     return (int64_t)done;
+}
+
+bool store_range_read(const struct store *s, const struct plog_range *range, uint64_t position,
+                      void *to, size_t size)
+{
+    return store_segment_read(s, range->path, range->segment, position, to, size) == (int64_t)size;
 }

@@ -20,5 +20,8 @@ size_t store_tail_find(const struct store *s, const char *path, uint64_t segment
 /* Reads from such a file like disk.read, but takes what it can from the tail. */
 int64_t store_segment_read(const struct store *s, const char *path, uint64_t segment,
                            uint64_t position, void *to, size_t size);
+/* Returns true if it has read all `size` bytes at `position` of the range's file. */
+bool store_range_read(const struct store *s, const struct plog_range *range, uint64_t position,
+                      void *to, size_t size);
 
 #endif

@@ -275,8 +275,8 @@ static struct store_config store_config_of(const struct config *c, uint64_t seed
     s.stored_from_bytes = (uint64_t)c->written_once_from_bytes;
     s.bypass_from_bytes = (uint64_t)c->cache_bypass_from_bytes;
     /* Tails hold the buffers of requests, so new requests must find room beside them. */
-    if (s.tail_bytes > (uint64_t)c->memory_bytes / 2)
-        s.tail_bytes = (uint64_t)c->memory_bytes / 2;
+    if (s.tail_bytes > (uint64_t)c->memory_bytes / 4)
+        s.tail_bytes = (uint64_t)c->memory_bytes / 4;
     s.segment_bytes = (uint64_t)c->segment_bytes;
     s.segment_ms = c->segment_ms;
     s.repairs_missing = true;

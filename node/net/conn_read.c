@@ -87,7 +87,8 @@ static void begin_frame(struct conn *c, uint32_t size, size_t come)
     /* An answer was asked for, in its size too, and must not wait behind others: whole at once. */
     cap = cap < size && c->kind != CONN_DIALLED ? cap : size;
     /* A client that has just sent half as much can claim no more by this than by doubling. */
-    bool is_usual = cap < size && size / 2 <= c->frame_bytes && c->kind == CONN_CLIENT;
+    bool is_usual = cap < size && size / 2 <= c->frame_bytes && c->kind == CONN_CLIENT &&
+                    !c->waiting && uv_now(c->net->loop) - c->frame_began_ms < NET_FRAME_RECENT_MS;
     c->frame = is_usual ? budget_buf_large(conn_budget(c), size) : NULL;
     if (!c->frame)
         c->frame = budget_buf_forced(conn_budget(c), cap);

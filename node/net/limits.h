@@ -11,6 +11,7 @@ enum {
     NET_LOOP_BUFFER_BYTES = 256 * 1024, /* shared by all connections of a loop */
     NET_CHUNK_LEAST_BYTES = 16 * 1024,  /* of one read: grows with what is taken, to the whole */
     NET_FRAME_FIRST_BYTES = 4096,       /* a frame's buffer grows by what came, from here */
+    NET_FRAME_RECENT_MS = 1000,         /* a frame this recent predicts the size of the next */
     NET_FRAME_DIRECT_BYTES = 64 * 1024, /* rests larger than this are read without surplus */
     NET_READS_PER_TURN = 4,             /* of one connection, before others get their turn */
     NET_OUT_IOV = 64,                   /* memory parts of one sendmsg */

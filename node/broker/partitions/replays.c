@@ -5,6 +5,7 @@
 #include "broker/partitions/replays.h"
 #include "broker/partitions/outcomes.h"
 #include "broker/partitions/txn_outcome.h"
+#include "log/tail.h"
 
 #include <stdio.h>
 
@@ -27,7 +28,7 @@ static bool replay_load(struct broker *b, struct partition *p, int64_t offset, s
     size_t n = (size_t)range.first_batch_bytes;
     *buf = buf_new(n);
     (*buf)->n = n;
-    return b->disk->read(b->disk, range.path, range.position, (*buf)->data, n) == (int64_t)n &&
+    return store_range_read(b->store, &range, range.position, (*buf)->data, n) &&
            wire_batch_parse(buf_bytes(*buf), &batch, NULL) == 0 && wire_batch_crc_ok(&batch);
 }
 

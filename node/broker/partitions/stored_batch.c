@@ -1,6 +1,7 @@
 #include "broker/stored_batch.h"
 
 #include "broker/partitions/txn_outcome.h"
+#include "log/tail.h"
 
 int broker_stored_batch(struct broker *b, struct slice topic, int32_t partition, int64_t offset,
                         struct bytes *out, struct err *err)
@@ -27,7 +28,7 @@ int broker_stored_batch(struct broker *b, struct slice topic, int32_t partition,
                        outcome == TXN_OUTCOME_ABORTED ? "was aborted" : "is not committed yet");
     size_t n = (size_t)range.first_batch_bytes;
     bytes_reserve(out, n);
-    if (b->disk->read(b->disk, range.path, range.position, out->p + out->n, n) != (int64_t)n)
+    if (!store_range_read(b->store, &range, range.position, out->p + out->n, n))
         return err_set(err, ERR_IO, "the record cannot be read: see writ status");
     out->n += n;
     return 0;

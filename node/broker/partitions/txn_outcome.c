@@ -4,6 +4,7 @@
 #include "broker/partitions/stable.h"
 
 #include "base/codec.h"
+#include "log/tail.h"
 
 struct txn_outcome_asker txn_outcome_asker_of(const struct wire_batch *batch)
 {
@@ -19,7 +20,7 @@ bool txn_outcome_read_header(struct broker *b, struct partition *p, int64_t offs
     uint8_t h[WIRE_BATCH_HEADER_BYTES];
     if (plog_read(b->store, p->log, offset, 1, INT64_MAX, &range, NULL) || range.size_bytes == 0 ||
         (!range.verified && plog_verify(b->store, p->log, &range, NULL)) ||
-        b->disk->read(b->disk, range.path, range.position, h, sizeof h) != (int64_t)sizeof h)
+        !store_range_read(b->store, &range, range.position, h, sizeof h))
         return false;
     be32_put(h + 8, WIRE_BATCH_HEADER_BYTES - WIRE_BATCH_PREFIX_BYTES); /* parse the header only */
     if (wire_batch_parse(slice_of(h, sizeof h), out, NULL))

@@ -2,6 +2,7 @@
 #include "broker/partitions/stable.h"
 
 #include "base/codec.h"
+#include "log/tail.h"
 
 enum { BATCHES_MAX = 10000 }; /* skipped in one search */
 
@@ -37,7 +38,7 @@ static bool is_record_at(const struct broker *b, struct partition *p, int64_t of
     struct wire_batch batch;
     uint8_t h[WIRE_BATCH_HEADER_BYTES];
     if (plog_read(b->store, p->log, offset, 1, INT64_MAX, &range, NULL) || range.size_bytes == 0 ||
-        b->disk->read(b->disk, range.path, range.position, h, sizeof h) != (int64_t)sizeof h)
+        !store_range_read(b->store, &range, range.position, h, sizeof h))
         return false;
     be32_put(h + 8, WIRE_BATCH_HEADER_BYTES - WIRE_BATCH_PREFIX_BYTES); /* parse the header only */
     return !wire_batch_parse(slice_of(h, sizeof h), &batch, NULL) && batch.base_offset <= offset &&

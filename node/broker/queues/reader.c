@@ -86,13 +86,6 @@ static enum queue_read range_find(struct broker *b, struct queue_reader *r, int6
     return QUEUE_READ_LATER;
 }
 
-static bool range_read(const struct broker *b, const struct queue_reader *r, uint64_t position,
-                       void *to, size_t n)
-{
-    const struct plog_range *range = &r->range;
-    return store_segment_read(b->store, range->path, range->segment, position, to, n) == (int64_t)n;
-}
-
 static bool header_read(struct broker *b, struct queue_reader *r, uint64_t position)
 {
     uint8_t header[WIRE_BATCH_HEADER_BYTES];
@@ -101,7 +94,7 @@ static bool header_read(struct broker *b, struct queue_reader *r, uint64_t posit
         bool small = r->size_bytes > 0 && r->size_bytes < SMALL_BATCH_BYTES;
         r->chunk_at = position;
         r->chunk_n = !small ? sizeof header : left < sizeof r->chunk ? left : sizeof r->chunk;
-        if (left < sizeof header || !range_read(b, r, position, r->chunk, r->chunk_n))
+        if (left < sizeof header || !store_range_read(b->store, &r->range, position, r->chunk, r->chunk_n))
             return false;
     }
     memcpy(header, r->chunk + (position - r->chunk_at), sizeof header);
@@ -171,7 +164,7 @@ const struct queue_decoded *queue_reader_decode(struct broker *b, struct queue_r
     d->records_n = 0;
     if (r->position >= r->chunk_at && r->position + n <= r->chunk_at + r->chunk_n)
         memcpy(d->stored.p, r->chunk + (r->position - r->chunk_at), n);
-    else if (!range_read(b, r, r->position, d->stored.p, n))
+    else if (!store_range_read(b->store, &r->range, r->position, d->stored.p, n))
         return NULL;
     d->stored.n = n;
     d->segment = r->range.segment;

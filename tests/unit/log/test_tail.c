@@ -115,7 +115,27 @@ static void test_a_lookup_does_not_touch_the_file(void **state)
     fx_free(&fx);
 }
 
-/* Small batches between runs go through the page cache, and leave gaps in the tail. */
+/* A transaction marker between two runs shares a page with the second, which evicts that page. */
+static void test_small_batches_between_runs_are_in_memory(void **state)
+{
+    (void)state;
+    struct fixture fx;
+    struct plog *p = open_flooded(&fx);
+    catch_up(&fx, p, ONE);
+    assert_true(append(&fx, p));
+    catch_up(&fx, p, ONE);
+    int64_t small = fx_append(&fx, p, 1, 10, 1, 0);
+    fx_drain(&fx);
+    assert_true(append(&fx, p));
+    struct plog_range r = range_from(&fx, p, small);
+    assert_true(is_in_memory(&fx, &r));
+    assert_as_in_file(&fx, &r, 0, r.size_bytes);
+    catch_up(&fx, p, ONE);
+    assert_int_equal(fx.s->stats.tail_bytes, 0);
+    fx_free(&fx);
+}
+
+/* Small batches after a pause go only through the page cache, and leave gaps in the tail. */
 static void test_ranges_span_memory_and_file(void **state)
 {
     (void)state;
@@ -124,6 +144,8 @@ static void test_ranges_span_memory_and_file(void **state)
     int64_t from = plog_end_offset(p);
     catch_up(&fx, p, ONE);
     for (int i = 0; i < 3; i++) {
+        fx.now_ms += LOG_FLOOD_MS;
+        store_set_steady(fx.s, fx.now_ms);
         fx_append(&fx, p, 1, 10, 1, 0);
         fx_drain(&fx);
         assert_true(append(&fx, p) && append(&fx, p));
@@ -184,6 +206,40 @@ static void test_a_reader_that_has_left_is_forgotten(void **state)
     fx.now_ms += LOG_READER_MS;
     assert_true(append(&fx, p));
     assert_int_equal(fx.s->stats.tail_bytes, 0);
+    fx_free(&fx);
+}
+
+/* Few bytes behind, but too late for the tail, like a consumer of a retry topic. */
+static void test_a_late_reader_gets_the_page_cache(void **state)
+{
+    (void)state;
+    struct fixture fx;
+    struct plog *p = open_flooded(&fx);
+    catch_up(&fx, p, ONE);
+    assert_true(append(&fx, p));
+    fx.now_ms += LOG_TAIL_MS + 1;
+    fx_tick(&fx);
+    fx_drain(&fx);
+    catch_up(&fx, p, ONE);
+    assert_false(append(&fx, p));
+    fx_free(&fx);
+}
+
+/* A request can hold batches of other partitions, which the tail then keeps in memory too. */
+static void test_the_limit_counts_whole_buffers(void **state)
+{
+    (void)state;
+    struct fixture fx;
+    struct plog *p = open_flooded(&fx);
+    catch_up(&fx, p, ONE);
+    struct buf *batch = fx_batch(1, LARGE, 1, 0, 1), *request = buf_new(TAIL_BYTES + 1);
+    memcpy(request->data, batch->data, batch->n);
+    request->n = batch->n;
+    fx_append_buf(&fx, p, request, 1, 1);
+    fx_drain(&fx);
+    assert_int_equal(fx.s->stats.tail_bytes, 0);
+    buf_unref(batch);
+    buf_unref(request);
     fx_free(&fx);
 }
 
@@ -255,9 +311,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_batches_stay_until_every_reader_has_them),
         cmocka_unit_test(test_a_lookup_does_not_touch_the_file),
+        cmocka_unit_test(test_small_batches_between_runs_are_in_memory),
         cmocka_unit_test(test_ranges_span_memory_and_file),
         cmocka_unit_test(test_a_slow_reader_gets_the_page_cache),
         cmocka_unit_test(test_a_reader_that_has_left_is_forgotten),
+        cmocka_unit_test(test_a_late_reader_gets_the_page_cache),
+        cmocka_unit_test(test_the_limit_counts_whole_buffers),
         cmocka_unit_test(test_many_readers_get_the_page_cache),
         cmocka_unit_test(test_only_scans_behind_the_readers_count),
         cmocka_unit_test(test_partitions_share_one_limit),
