@@ -5,11 +5,14 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"io"
 	"log"
+	"math"
 	"os"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -23,13 +26,15 @@ const (
 	ahead      = 20000 // records by which the producer may lead the workers
 	perPoll    = 500   // as Java's max.poll.records
 	partitions = 3
+	locks      = 4000 // of a partition: the most that Kafka lets a group choose
 )
 
 var (
-	mode    = flag.String("mode", "kafka", "kafka, amqp, or stall: hold one record and release -waiting others")
+	mode    = flag.String("mode", "kafka", "kafka, amqp, or stall: hold some records and release -waiting others")
 	servers = flag.String("servers", "", "HOST:PORT,...")
 	topic   = flag.String("topic", "jobs", "the topic or queue, and the name of its group")
 	create  = flag.Int("create", 0, "create the topic with this many replicas")
+	pids    = flag.String("pids", "", "the processes of the servers, separated by commas")
 	workers = flag.Int("workers", 20, "")
 	size    = flag.Int("size", 1024, "bytes of a record")
 	waiting = flag.Int("waiting", 100000, "")
@@ -83,19 +88,16 @@ func kafkaWorker(more ...kgo.Opt) *kgo.Client {
 }
 
 // kafkaProducer also prepares the topic and the group.
-func kafkaProducer() *kgo.Client {
-	client := kafkaClient(kgo.DefaultProduceTopic(*topic), kgo.ProducerBatchCompression(kgo.NoCompression()),
-		kgo.MaxBufferedRecords(ahead), kgo.ProducerBatchMaxBytes(256<<10))
+func kafkaProducer(more ...kgo.Opt) *kgo.Client {
+	client := kafkaClient(append(more, kgo.DefaultProduceTopic(*topic), kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.MaxBufferedRecords(ahead), kgo.ProducerBatchMaxBytes(256<<10))...)
 	if *create > 0 {
 		request := kmsg.NewPtrCreateTopicsRequest()
 		request.Topics = []kmsg.CreateTopicsRequestTopic{
 			{Topic: *topic, NumPartitions: partitions, ReplicationFactor: int16(*create)}}
 		must(request.RequestWith(ctx, client))
 	}
-	settings := map[string]string{"share.auto.offset.reset": "earliest"}
-	if *mode == "stall" {
-		settings["share.record.lock.duration.ms"] = "3600000"
-	}
+	settings := map[string]string{"share.auto.offset.reset": "earliest", "share.partition.max.record.locks": fmt.Sprint(locks)}
 	for name, text := range settings {
 		request := kmsg.NewPtrIncrementalAlterConfigsRequest()
 		request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
@@ -127,22 +129,37 @@ func runKafka() {
 	}
 }
 
-// stall keeps its record until standard input ends.
+// stall holds one record of each partition until standard input ends. Every second record after
+// these is released, so that no two records that wait for a retry can be stored as one range.
 func stall() {
-	producer, payload := kafkaProducer(), value()
-	produce(producer, payload)
-	holder := kafkaWorker()
-	for holder.PollFetches(ctx).NumRecords() == 0 {
+	producer, payload := kafkaProducer(kgo.RecordPartitioner(kgo.RoundRobinPartitioner())), value()
+	for range partitions {
+		produce(producer, payload)
 	}
+	holder := kafkaWorker()
+	for holder.BufferedFetchRecords() < partitions { // a second poll would accept those of the first
+		time.Sleep(10 * time.Millisecond)
+	}
+	held := holder.PollFetches(ctx).Records()
 	holder.PauseFetchTopics(*topic)
+	go func() { // this also keeps the client from closing its connections as idle
+		for range time.Tick(5 * time.Second) {
+			for _, record := range held {
+				record.Ack(kgo.AckRenew)
+			}
+			check(holder.FlushAcks(ctx))
+		}
+	}()
 	time.Sleep(6 * time.Second) // until its waiting fetches have ended
-	for range *waiting {
+	for range 2 * *waiting {
 		produce(producer, payload)
 	}
 	releaser := kafkaWorker()
-	for released := 0; released < *waiting; {
-		released += releaser.PollFetches(ctx).NumRecords()
-		releaser.MarkAcks(kgo.AckRelease)
+	for n := 0; n < 2**waiting; {
+		releaser.PollFetches(ctx).EachRecord(func(record *kgo.Record) {
+			record.Ack([]kgo.AckStatus{kgo.AckRelease, kgo.AckAccept}[n%2])
+			n++
+		})
 		check(releaser.FlushAcks(ctx))
 	}
 	releaser.Close()
@@ -163,19 +180,29 @@ func runAMQP() {
 	go supply(func() { check(producer.PublishWithContext(ctx, "", *topic, false, false, message)) })
 	for i := range *workers {
 		channel := amqpChannel(i)
-		check(channel.Qos(perPoll, 0, false))
+		check(channel.Qos(partitions*perPoll, 0, false)) // a share consumer fetches from each leader
 		go func(deliveries <-chan amqp.Delivery) {
-			const together = 100
 			n := 0
 			for delivery := range deliveries {
-				if n++; n%together == 0 {
+				if n++; n%perPoll == 0 {
 					check(delivery.Ack(true))
-					done.Add(together)
+					done.Add(perPoll)
 				}
 			}
 			log.Fatal("the connection has ended")
 		}(must(channel.Consume(*topic, "", false, false, false, false, nil)))
 	}
+}
+
+// cpu returns the CPU time that some processes have used, in seconds.
+func cpu(pids string) (seconds float64) {
+	for pid := range strings.FieldsFuncSeq(pids, func(r rune) bool { return r == ',' }) {
+		stat := string(must(os.ReadFile("/proc/" + pid + "/stat")))
+		for _, ticks := range strings.Fields(stat[strings.LastIndex(stat, ")"):])[12:14] {
+			seconds += must(strconv.ParseFloat(ticks, 64)) / 100
+		}
+	}
+	return seconds
 }
 
 func main() {
@@ -194,13 +221,22 @@ func main() {
 		time.Sleep(10 * time.Millisecond)
 	}
 	time.Sleep(*warm)
-	before, began := done.Load(), time.Now()
-	time.Sleep(*span)
-	rate := float64(done.Load()-before) / time.Since(began).Seconds()
+	before, began, clientCPU, serverCPU := done.Load(), time.Now(), cpu("self"), cpu(*pids)
+	var seconds []int64
+	for last := before; time.Since(began) < *span; last += seconds[len(seconds)-1] {
+		time.Sleep(time.Second)
+		seconds = append(seconds, done.Load()-last)
+	}
+	elapsed := time.Since(began).Seconds()
+	result := map[string]any{
+		"rate": math.Round(float64(done.Load()-before) / elapsed), "each_second": seconds,
+		"client_cores": math.Round(100*(cpu("self")-clientCPU)/elapsed) / 100,
+		"server_cores": math.Round(100*(cpu(*pids)-serverCPU)/elapsed) / 100}
 	stopping.Store(true)
 	// A record that this process still held would be retried, and would count in a later run.
 	for patience = time.Now().Add(10 * time.Second); *mode == "kafka" && done.Load() < sent.Load() && time.Now().Before(patience); {
 		time.Sleep(10 * time.Millisecond)
 	}
-	fmt.Printf(`{"rate": %.0f, "failed": %d}`+"\n", rate, failed.Load())
+	result["failed"] = failed.Load()
+	check(json.NewEncoder(os.Stdout).Encode(result))
 }
