@@ -396,6 +396,45 @@ static const struct wire_queue_redrive_response *redrive(struct shop *s, uint64_
     return world_call(s->w, conn, WIRE_QUEUE_REDRIVE, 0, &req);
 }
 
+static void test_a_batch_is_continued_after_a_restart_and_at_the_limit_of_locks(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, "");
+    struct worker a = worker_of(s.w, "a");
+    put_jobs(&s, 0, "abcdefghijkl");
+    assert_string_equal(take(&a, 6), "0-5x1");
+    assert_int_equal(answer(&a, 0, 1, QUEUE_ACCEPT), 0);
+    assert_int_equal(answer(&a, 3, 4, QUEUE_ACCEPT), 0);
+    crash(&s);
+    assert_string_equal(take(&a, 3), "2-2x1 5-6x1");
+    assert_string_equal(a.values, "c,f,g,");
+    a.loose = true;
+    a.settings.held_max = 5;
+    assert_string_equal(take(&a, 9), "7-8x1");
+    assert_int_equal(answer(&a, 5, 5, QUEUE_RELEASE), 0);
+    assert_string_equal(take(&a, 9), "5-5x2");
+    assert_int_equal(answer(&a, 5, 8, QUEUE_ACCEPT), 0);
+    assert_string_equal(take(&a, 9), "9-11x1");
+    world_free(s.w);
+}
+
+static void test_the_gaps_of_a_compacted_batch_do_not_count_against_a_limit(void **state)
+{
+    (void)state;
+    struct shop s =
+        open_jobs(1, ",\"retention\":{\"cleanup\":\"compact\"},\"compaction\":{\"max_lag\":\"1s\"},"
+                     "\"key\":{\"format\":\"string\"}");
+    struct worker a = worker_of(s.w, "a");
+    put_jobs(&s, 0, "axbxxcxdx");
+    world_run_ms(s.w, 120000);
+    assert_string_equal(take(&a, 2), "0-0x1 2-2x1");
+    assert_int_equal(answer(&a, 2, 2, QUEUE_RELEASE), 0);
+    assert_string_equal(take(&a, 3), "2-2x2 5-5x1 7-7x1");
+    assert_string_equal(a.values, "b,c,d,");
+    assert_string_equal(take(&a, 3), "8-8x1");
+    world_free(s.w);
+}
+
 static void test_a_redrive_does_not_bring_back_a_deleted_queue(void **state)
 {
     (void)state;
@@ -609,6 +648,8 @@ int main(void)
         cmocka_unit_test(test_compaction_leaves_no_gap_or_waiting_record_unfinished),
         cmocka_unit_test(test_an_ordered_record_that_nobody_acknowledges_becomes_one_dead_letter),
         cmocka_unit_test(test_without_a_lease_nothing_is_acquired_unless_the_coordinator_agrees),
+        cmocka_unit_test(test_a_batch_is_continued_after_a_restart_and_at_the_limit_of_locks),
+        cmocka_unit_test(test_the_gaps_of_a_compacted_batch_do_not_count_against_a_limit),
         cmocka_unit_test(test_a_redrive_does_not_bring_back_a_deleted_queue),
         cmocka_unit_test(test_a_redrive_returns_each_record_once_and_keeps_the_missing_ones),
         cmocka_unit_test(test_a_record_that_leaves_the_log_while_it_is_held_blocks_no_other),
