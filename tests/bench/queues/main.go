@@ -12,6 +12,7 @@ import (
 	"log"
 	"math"
 	"os"
+	"runtime/debug"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -103,8 +104,15 @@ func kafkaProducer(more ...kgo.Opt) *kgo.Client {
 		request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
 			ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: *topic,
 			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: &text}}}}
-		if code := must(request.RequestWith(ctx, client)).Resources[0].ErrorCode; code != 0 {
-			log.Fatalf("%s: error %d", name, code)
+		for attempt := 1; ; attempt++ { // a cluster that has just formed may not have share groups yet
+			result := must(request.RequestWith(ctx, client)).Resources[0]
+			if result.ErrorCode == 0 {
+				break
+			}
+			if attempt == 60 {
+				log.Fatalf("%s: error %d", name, result.ErrorCode)
+			}
+			time.Sleep(500 * time.Millisecond)
 		}
 	}
 	return client
@@ -207,6 +215,7 @@ func cpu(pids string) (seconds float64) {
 
 func main() {
 	flag.Parse()
+	debug.SetGCPercent(400) // the client shares the cores with the servers
 	switch *mode {
 	case "stall":
 		stall()
@@ -233,8 +242,12 @@ func main() {
 		"client_cores": math.Round(100*(cpu("self")-clientCPU)/elapsed) / 100,
 		"server_cores": math.Round(100*(cpu(*pids)-serverCPU)/elapsed) / 100}
 	stopping.Store(true)
+	var unacknowledged int64
+	if *mode == "amqp" {
+		unacknowledged = int64(*workers * (perPoll - 1))
+	}
 	// A record that this process still held would be retried, and would count in a later run.
-	for patience = time.Now().Add(10 * time.Second); *mode == "kafka" && done.Load() < sent.Load() && time.Now().Before(patience); {
+	for patience = time.Now().Add(10 * time.Second); sent.Load()-done.Load() > unacknowledged && time.Now().Before(patience); {
 		time.Sleep(10 * time.Millisecond)
 	}
 	result["failed"] = failed.Load()
