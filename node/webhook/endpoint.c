@@ -127,6 +127,8 @@ static struct endpoint_decision note_failure(struct endpoint *e, bool is_current
         return d;
     if (!is_probe && (tolerates_failure(&e->tolerance, now_ms) || !extend_run(e, key, kind)))
         return (struct endpoint_decision){.outcome = ATTEMPT_FAILED};
+    if (!is_probe)
+        e->tolerance.suspect = key;
     back_off_and_skip(e, now_ms);
     if (kind == FAILED && now_ms - e->paused_ms >= ENDPOINT_LONG_PAUSE_MS)
         d.outcome = ATTEMPT_FAILED;
@@ -145,6 +147,8 @@ struct endpoint_decision endpoint_note(struct endpoint *e, uint64_t epoch, uint6
     case BAD_RECORD:
         if (is_current)
             note_success(e, now_ms);
+        if (key == e->tolerance.suspect)
+            e->tolerance = (struct endpoint_tolerance){0};
         d.outcome = kind == ACCEPTED ? ATTEMPT_DELIVERED : ATTEMPT_FAILED;
         break;
     case FAILED:

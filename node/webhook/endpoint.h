@@ -4,7 +4,8 @@
  *
  * A long run of bad records looks like an endpoint that is down. Successive probes therefore skip
  * more and more records. If one succeeds, the skipped records may be at fault, so some further
- * failures are tolerated before the next pause. */
+ * failures are tolerated before the next pause. That ends when the request that began the pause
+ * is accepted, because the endpoint was at fault then. */
 #ifndef WEBHOOK_ENDPOINT_H
 #define WEBHOOK_ENDPOINT_H
 
@@ -41,6 +42,7 @@ enum endpoint_state { ENDPOINT_ACTIVE, ENDPOINT_PAUSED, ENDPOINT_GONE };
 struct endpoint_tolerance {
     int32_t granted, left; /* failures that do not count towards a pause */
     int64_t failed_ms;
+    uint64_t suspect; /* the key of the request that began the last pause */
 };
 
 /* Zero-initialize it. */

@@ -187,6 +187,23 @@ static void test_a_relapse_uses_few_attempts(void **state)
     assert_int_equal(most, ENDPOINT_TOLERANCE_FIRST + 2 * (ENDPOINT_UNAVAILABLE_RUN - 1));
 }
 
+/* As in a crash loop: the endpoint works for a while between its outages, and has a backlog. */
+static void test_repeated_outages_use_few_attempts(void **state)
+{
+    enum { OUTAGES = 6, BACKLOG = RECORDS_MAX / OUTAGES };
+    (void)state;
+    begin(0, 0, 503, true);
+    for (int i = 0; i < OUTAGES; i++) {
+        sim.records_n += BACKLOG;
+        sim.is_down = true;
+        run(MINUTE_MS / 4, &sim.dead_n, 1);
+        sim.is_down = false;
+        assert_true(run(3 * (int64_t)MINUTE_MS, &sim.delivered_n, sim.records_n));
+    }
+    assert_int_equal(sim.failures_n, OUTAGES * (ENDPOINT_UNAVAILABLE_RUN - 1));
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -195,6 +212,7 @@ int main(void)
         cmocka_unit_test(test_one_good_record_is_found_anywhere),
         cmocka_unit_test(test_an_outage_uses_no_attempts_and_delays_nothing),
         cmocka_unit_test(test_a_relapse_uses_few_attempts),
+        cmocka_unit_test(test_repeated_outages_use_few_attempts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
