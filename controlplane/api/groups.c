@@ -287,6 +287,11 @@ static void on_deleted(struct api_ctx *x, struct api_pending *p, const struct ap
     }
     if (done)
         answer_deleted(x);
+    else if (busy &&
+             view_document_by_name(x->view, DOCUMENT_WEBHOOK, webhook_name_of_group(p->name)))
+        api_problem(x, 409, "group.not-empty",
+                    "the group has members, or belongs to a webhook, which would send its records "
+                    "again: delete the webhook first, or move it with writ group reset");
     else if (busy)
         api_problem(x, 409, "group.not-empty",
                     "the group has members: stop them, or wait until their sessions have expired "
@@ -297,13 +302,6 @@ static void on_deleted(struct api_ctx *x, struct api_pending *p, const struct ap
 
 void api_delete_group(struct api_ctx *x)
 {
-    if (view_document_by_name(x->view, DOCUMENT_WEBHOOK,
-                              webhook_name_of_group(api_group_name(x)))) {
-        api_problem(x, 409, "group.not-empty",
-                    "the group belongs to a webhook, which would send its records again: delete "
-                    "the webhook first, or move it with writ group reset");
-        return;
-    }
     struct api_pending *p = group_pending(x);
     p->question.principal = caller_principal(&p->caller);
     p->on_reply = on_own_deleted;

@@ -41,8 +41,7 @@ static void delete_begin(struct broker *b, struct request_row *row)
         error[i] = access_group(b, row, ACCESS_DELETE, req->groups_names[i], true, &c);
         if (!c)
             continue;
-        if (share_group_has_webhook(b, req->groups_names[i]) &&
-            group_share_idle(c->shard, req->groups_names[i]) == 0) {
+        if (groups_is_reserved(b, c, req->groups_names[i])) {
             error[i] = WIRE_E_NON_EMPTY_GROUP;
             continue;
         }

@@ -27,7 +27,7 @@ static void beat_begin(struct broker *b, struct request_row *row)
     if (!error)
         error = subscription_refused(b, row, req->subscribed_topic_names,
                                      req->subscribed_topic_names_n, &why);
-    if (!error && req->member_epoch >= 0 && share_group_has_webhook(b, req->group_id)) {
+    if (!error && req->member_epoch >= 0 && groups_webhook(b, req->group_id)) {
         error = WIRE_E_GROUP_AUTHORIZATION_FAILED;
         why = "the group belongs to a webhook: use another group.id";
     }

@@ -327,12 +327,15 @@ static void delete_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_delete_share_group_offsets_request *req = row->request;
     struct coordinator *c;
+    const struct webhook *hook = groups_webhook(b, req->group_id);
     offsets_begin(row, 1, delete_respond);
     struct queue_offsets *request = offsets_add(b, row, ACCESS_DELETE, req->group_id, &c);
     request->item = arena_zalloc(&row->arena, (size_t)req->topics_n + 1, sizeof *request->item);
     for (int32_t i = 0; c && i < req->topics_n; i++) {
         add_item(b, request, ACCESS_READ, req->topics[i].topic_name, 0);
         request->item[i].partition = -1;
+        if (!request->item[i].error && hook && slice_eq(hook->topic, req->topics[i].topic_name))
+            request->item[i].error = WIRE_E_NON_EMPTY_GROUP;
     }
     if (c)
         request->error = group_share_idle(c->shard, req->group_id);

@@ -5,7 +5,6 @@
 #include "broker/sessions/quotas.h"
 #include "kafka/reader_flows.h"
 #include "kafka/restoring.h"
-#include "policy/webhook_group.h"
 
 #include <stdlib.h>
 
@@ -17,11 +16,6 @@ int16_t share_group_refused(const struct broker *b, const struct request_row *ro
         return refused;
     *why = "share groups are available once every node of the cluster has been upgraded";
     return WIRE_E_UNSUPPORTED_VERSION;
-}
-
-bool share_group_has_webhook(const struct broker *b, struct slice group)
-{
-    return view_document_by_name(b->view, DOCUMENT_WEBHOOK, webhook_name_of_group(group)) != NULL;
 }
 
 int16_t share_topic_refused(const struct broker *b, const struct request_row *row,

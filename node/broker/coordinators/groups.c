@@ -4,6 +4,7 @@
 #include "broker/coordinators/queue_shard.h"
 #include "broker/lease.h"
 #include "group/share.h"
+#include "policy/webhook_group.h"
 
 #include "base/log.h"
 
@@ -315,7 +316,20 @@ void groups_metrics(const struct broker *b, struct bytes *out)
     metric_print_histogram(out, "writ_group_load_seconds", "", &b->metrics.group_load);
 }
 
+const struct webhook *groups_webhook(const struct broker *b, struct slice group_id)
+{
+    const struct view_document *d =
+        view_document_by_name(b->view, DOCUMENT_WEBHOOK, webhook_name_of_group(group_id));
+    return d ? &d->document->webhook : NULL;
+}
+
 /* ---- an operator deletes a group ---- */
+
+/* A consumer group with the same name only blocks the webhook, and can be deleted. */
+bool groups_is_reserved(const struct broker *b, const struct coordinator *c, struct slice group_id)
+{
+    return groups_webhook(b, group_id) && group_share_idle(c->shard, group_id) == 0;
+}
 
 /* The group's tombstone follows those of its queues in the log, so the reply waits for both. */
 void groups_delete_at(struct broker *b, struct coordinator *c, const struct group_call *call,
@@ -337,6 +351,10 @@ void groups_delete(struct broker *b, uint64_t id, struct slice group_id)
         bool here =
             error == WIRE_E_COORDINATOR_LOAD_IN_PROGRESS || error == WIRE_E_INVALID_GROUP_ID;
         groups_done(b, id, here ? error : WIRE_E_NOT_COORDINATOR);
+        return;
+    }
+    if (groups_is_reserved(b, c, group_id)) {
+        groups_done(b, id, WIRE_E_NON_EMPTY_GROUP);
         return;
     }
     struct group_call call = {.request = id | GROUPS_ASKED_BY_EVENT};

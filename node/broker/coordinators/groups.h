@@ -95,4 +95,9 @@ void groups_done(struct broker *b, uint64_t id, int16_t error);
 /* Items are named by topics and partitions: those that the view does not have are refused (3). */
 int16_t groups_check_partition(const struct broker *b, struct slice topic, int32_t partition);
 
+/* Returns the webhook that delivers with this group, or NULL. */
+const struct webhook *groups_webhook(const struct broker *b, struct slice group_id);
+/* Would deleting the group make a webhook send its records again? */
+bool groups_is_reserved(const struct broker *b, const struct coordinator *c, struct slice group_id);
+
 #endif

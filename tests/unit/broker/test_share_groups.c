@@ -66,6 +66,12 @@ static void test_a_webhook_keeps_its_group(void **state)
     const struct wire_delete_groups_response *r =
         world_call(w, c, WIRE_DELETE_GROUPS, 2, &deletion);
     assert_int_equal(r->results[0].error_code, WIRE_E_NON_EMPTY_GROUP);
+    struct wire_delete_share_group_offsets_request_topic own = {topic};
+    struct wire_delete_share_group_offsets_request offsets = {id, &own, 1};
+    const struct wire_delete_share_group_offsets_response *kept =
+        world_call(w, c, WIRE_DELETE_SHARE_GROUP_OFFSETS, 0, &offsets);
+    assert_int_equal(kept->error_code, 0);
+    assert_int_equal(kept->responses[0].error_code, WIRE_E_NON_EMPTY_GROUP);
     world_free(w);
 }
 
