@@ -48,10 +48,15 @@ void catalogue_join_tokens(struct catalogue *c, int64_t now_ms, struct bytes *ou
     sqlite3_finalize(st);
 }
 
-static bool is_last_copy(const struct view_partition *p, int32_t node)
+/* A copy on a node that is down does not count, because its disk may be the one that is lost. */
+static bool is_last_copy(const struct view *v, const struct view_partition *p, int32_t node)
 {
-    int32_t own = view_ids_have(p->isr, p->isr_n, node) + view_ids_have(p->elr, p->elr_n, node);
-    return view_ids_have(p->replicas, p->replicas_n, node) && p->isr_n + p->elr_n == own;
+    for (int32_t i = 0; i < p->isr_n; i++) {
+        const struct view_node *other = view_node_by_id(v, p->isr[i]);
+        if (other && other->id != node && !other->fenced)
+            return false;
+    }
+    return view_ids_have(p->replicas, p->replicas_n, node);
 }
 
 struct last_copies view_last_copies(const struct view *v, int32_t node)
@@ -63,7 +68,7 @@ struct last_copies view_last_copies(const struct view *v, int32_t node)
     for (size_t i = 0; i < v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         for (int32_t k = 0; k < t->partitions_n; k++)
-            if (is_last_copy(&t->partition[k], node) && found.n++ == 0) {
+            if (is_last_copy(v, &t->partition[k], node) && found.n++ == 0) {
                 found.topic = t->name;
                 found.partition = k;
             }

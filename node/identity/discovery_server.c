@@ -105,7 +105,7 @@ static bool has_operator_token(struct client_target *local, int32_t node)
     for (; i != JSON_NONE && !found; i = json_sibling(&doc, items, i)) {
         int64_t id = 0;
         found = json_int64(&doc, json_get(&doc, i, "node"), &id) && id == node &&
-                json_type(&doc, json_get(&doc, i, "automatic")) == JSON_FALSE;
+                json_type(&doc, json_get(&doc, i, "automatic")) != JSON_TRUE;
     }
     json_free(&doc);
     bytes_free(&text);
@@ -128,12 +128,13 @@ static void create_token(struct exchange *x, struct client_target *local)
     (void)snprintf(local->reason, sizeof local->reason,
                    "node %d has an empty data directory and the cluster secret", node);
     (void)snprintf(path, sizeof path, "/v1/nodes/%d/replace", node);
-    const char *automatic = has_operator_token(local, node) ? "false" : "true";
-    bytes_printf(&body, "{\"automatic\":%s}", automatic);
+    /* A controller of release 0.2.0 rejects the member, and has no check for a last copy. */
+    bool is_automatic = !has_operator_token(local, node);
+    bytes_add_str(&body, is_automatic ? "{\"automatic\":true}" : "{}");
     post(x, local, path, &body);
     if (x->response.status == 404) {
         bytes_clear(&body);
-        bytes_printf(&body, "{\"automatic\":%s,\"node\":%d}", automatic, node);
+        bytes_printf(&body, "{%s\"node\":%d}", is_automatic ? "\"automatic\":true," : "", node);
         post(x, local, "/v1/join-tokens", &body);
     }
     bytes_free(&body);

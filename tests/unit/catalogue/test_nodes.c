@@ -664,13 +664,12 @@ static void test_automatic_replacement_keeps_the_last_copy(void **state)
     cluster_topic(&w, "t", 1, 2, 2);
     cluster_place(&w, "t", "2,3");
     cluster_fence(&w, 2);
-    cluster_fence(&w, 3);
+    cluster_do(&w, token_request(&w, "auto--a", 2), true); /* node 3 has a copy */
 
-    /* Both directories are empty. Each node gets a token, because the other has a copy. */
-    cluster_do(&w, token_request(&w, "auto--a", 2), true);
-    cluster_do(&w, token_request(&w, "auto--b", 3), true);
-    cluster_do(&w, join_request(&w, "auto--a", 2, 500), true);
-    cluster_refused(&w, join_request(&w, "auto--b", 3, 501), ERR_CONFLICT, "node.last-copy");
+    /* Either disk may be the one that returns, so neither node is replaced. */
+    cluster_fence(&w, 3);
+    cluster_refused(&w, join_request(&w, "auto--a", 2, 500), ERR_CONFLICT, "node.last-copy");
+    cluster_refused(&w, token_request(&w, "auto--b", 2), ERR_CONFLICT, "node.last-copy");
     cluster_refused(&w, token_request(&w, "auto--c", 3), ERR_CONFLICT, "node.last-copy");
 
     cluster_do(&w, token_request(&w, "operator", 3), true);
