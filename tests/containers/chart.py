@@ -72,11 +72,11 @@ class Release:
             pod.delete()
         wait("new pods", lambda: all(self.pod(i) not in old and self.pod(i).container for i in ordinals))
 
-    def run_job(self, spec):
-        """Returns the job's pod when the job has succeeded."""
+    def run_job(self, spec, outcome="succeeded"):
+        """Returns the job's pod when the job has this outcome."""
         jobs, name = "/apis/batch/v1/namespaces/shop/jobs", f"job-{time.monotonic_ns()}"
         self.k8s.api("POST", jobs, {"metadata": {"name": name}, "spec": spec})
-        wait("the job", lambda: self.k8s.api("GET", f"{jobs}/{name}")["status"].get("succeeded"))
+        wait("the job", lambda: self.k8s.api("GET", f"{jobs}/{name}")["status"].get(outcome))
         return next(pod for key, pod in self.k8s.pods.items() if key.startswith(name))
 
     def uninstall(self):
@@ -129,7 +129,13 @@ class Release:
 
 def hook_before_the_installation(r):
     """Argo CD runs the pre-upgrade hook at the first synchronization too, before any Secret exists."""
-    r.run_job(templates.render(r.chart, {"tls": {"secretName": "tls"}}, "writ")["Job", "writ-scale-down"]["spec"])
+    spec = templates.render(r.chart, {"tls": {"secretName": "tls"}}, "writ")["Job", "writ-scale-down"]["spec"]
+    r.k8s.has_dns = False
+    wait("DNS to fail", lambda: "kubernetes" not in r.host.hosts.read_text())
+    assert "DNS does not work" in r.run_job({**spec, "backoffLimit": 0}, "failed").container.output()
+    r.k8s.has_dns = True
+    wait("DNS", lambda: "kubernetes" in r.host.hosts.read_text())
+    r.run_job(spec)
 
 
 def first_start(r):
@@ -188,9 +194,12 @@ def lost_volume(r):
         wait("its vote", lambda: r.nodes()[1]["raft_role"] == "voter")
 
 
+def backup_job(r):
+    return r.k8s.api("GET", "/apis/batch/v1/namespaces/shop/cronjobs/writ-backup")["spec"]["jobTemplate"]["spec"]
+
+
 def backup(r):
-    template = r.k8s.api("GET", "/apis/batch/v1/namespaces/shop/cronjobs/writ-backup")["spec"]["jobTemplate"]
-    directory = r.run_job(template["spec"]).volumes["backup"]
+    directory = r.run_job(backup_job(r)).volumes["backup"]
     run(r.host.image / "usr/bin/writ", "backup", directory / "writ", "--verify")
 
 
@@ -221,13 +230,15 @@ def all_volumes_lost(r):
     r.lose(0, 1, 2)
     r.says(0, "forbids a new cluster")
     old = [r.pod(i) for i in range(3)]
-    r.helm(settle=False, formCluster="restore", extraVolumeMounts=[{"name": "backup", "mountPath": "/backup"}],
-           extraVolumes=[{"name": "backup", "persistentVolumeClaim": {"claimName": "backup"}}])
+    r.helm(settle=False, formCluster="restore")
     for pod in old:
         pod.delete()
     wait("a new cluster", lambda: all(r.pod(i) not in old and r.pod(i).ready for i in range(3)))
     assert r.cluster_id() != first
-    r.writ("restore", "/backup/writ")
+    wait("the pods to be in DNS", r.is_in_dns)
+    spec = backup_job(r)
+    spec["template"]["spec"]["containers"][0]["command"] = ["writ", "restore", "/backup/writ"]
+    r.run_job(spec)
     r.check_records()
 
 

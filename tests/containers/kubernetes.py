@@ -36,6 +36,7 @@ class Kubernetes:
     def __init__(self, host):
         self.host, self.pods, self.failures, self.stopping = host, {}, [], False
         self.outside = {}  # further names: {name: pod}
+        self.has_dns = True
         self.published = {}  # {name: [address]}
         state = host.state
         crt, key = certificate(state, "api", f"IP:{GATEWAY}")
@@ -115,7 +116,8 @@ class Kubernetes:
                     names.setdefault(service, []).extend(endpoint["addresses"])
                     if "hostname" in endpoint:
                         names[f"{endpoint['hostname']}.{service}"] = endpoint["addresses"]
-        self.host.publish(names)
+        names.setdefault("kubernetes.default.svc.cluster.local", [GATEWAY])
+        self.host.publish(names if self.has_dns else {})
         self.published = names
 
 

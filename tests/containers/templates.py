@@ -67,6 +67,16 @@ def check_restarts(chart):
     assert pod() == pod(annotations={"a": "b"}, loadBalancerSourceRanges=["10.0.0.0/8"]) != pod(options="tls=on")
 
 
+def check_anti_affinity(chart):
+    pod = render(chart, {})["StatefulSet", "a-writ"]["spec"]["template"]
+    (term,) = pod["spec"]["affinity"]["podAntiAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
+    assert term["topologyKey"] == "kubernetes.io/hostname"
+    selector = term["labelSelector"]["matchLabels"].items()
+    assert selector <= pod["metadata"]["labels"].items()
+    jobs = [o["spec"]["template"] for (kind, _), o in render(chart, EVERYTHING).items() if kind == "Job"]
+    assert jobs and not any(selector <= job["metadata"]["labels"].items() for job in jobs)
+
+
 def check(chart, scratch):
     for values in ({"replicas": 1}, EVERYTHING):
         (scratch / "values.json").write_text(json.dumps(values))
@@ -74,6 +84,7 @@ def check(chart, scratch):
     check_monitoring(chart, scratch)
     check_unusual_values(chart)
     check_restarts(chart)
+    check_anti_affinity(chart)
     assert render(chart, EVERYTHING) == render(chart, EVERYTHING)  # as GitOps tools require
     assert not set(render(chart, {}, NAMES[-1])) & set(render(chart, {}, NAMES[-2]))
     assert ("StatefulSet", "events") in render(chart, {"fullnameOverride": "events"})
