@@ -7,7 +7,7 @@ import sys
 import tempfile
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, contextmanager
 
 from events_node import EventsCluster, connect, request
 from pages import assert_in_order, blocks, typed
@@ -55,6 +55,7 @@ def fail_over(c, url, cursor):
             c.call("stop", node)
             receive(bills, {place(1)})
             c.call("cont", node)
+            wait(lambda: all(c.events("GET", "/syncz", at=i, admin=True).status == 200 for i in (1, 2, 3)), 120)
 
 
 def use(c, url):
@@ -96,19 +97,33 @@ def use(c, url):
     assert_in_order(('"placeOrder"', '"cents":760', "payload.invalid", "cafe.orders/", "cafe.bills/"), told)
 
 
-def test_from_the_mutation_to_the_subscription():
+@contextmanager
+def example(cluster):
     if not shutil.which("npm"):
         sys.exit(77)
-    env = dict(os.environ, PORT="0", PATH=os.path.dirname(BINARY) + ":" + os.environ["PATH"])
-    work = os.path.join(os.path.dirname(BINARY), "clients", "graphql")
-    with EventsCluster() as c, subprocess.Popen([f"{ROOT}/deploy/samples/graphql/run", c.dir, work], env=env, text=True,
-                                                stdout=subprocess.PIPE) as example:
+    env = dict(os.environ, PORT="0", PATH=os.path.dirname(BINARY) + ":" + os.environ["PATH"], WRIT_BINARY=BINARY)
+    with tempfile.TemporaryDirectory() as work, \
+            subprocess.Popen([f"{ROOT}/deploy/samples/graphql/run", cluster, work], env=env, text=True, stdout=subprocess.PIPE) as process:
         try:
-            url = example.stdout.readline().strip()
+            url = process.stdout.readline().strip()
             assert url.startswith("http://"), "the example did not start"
-            use(c, url)
+            yield url
         finally:
-            example.terminate()
+            process.terminate()
+
+
+def test_from_the_mutation_to_the_subscription():
+    with EventsCluster() as c, example(c.dir) as url:
+        use(c, url)
+
+
+def test_one_command_starts_and_ends_everything():
+    with tempfile.TemporaryDirectory() as directory:
+        cluster = os.path.join(directory, "cafe")
+        with example(cluster) as url, closing(subscribe(url, 'name: "till"')) as bills:
+            placed = order(url, "tea", 1)["data"]["placeOrder"]["order"]
+            assert next(bills)["order"] == placed
+        assert not os.path.exists(cluster)
 
 
 if __name__ == "__main__":

@@ -19,6 +19,7 @@ team: cafe
 description: An order that a customer has placed.
 partitions: 3
 replicas: 3
+min_insync_replicas: 2
 retry: [1s, 10s]
 index: [key]
 value:
@@ -39,6 +40,7 @@ team: cafe
 description: The price of an order.
 partitions: 3
 replicas: 3
+min_insync_replicas: 2
 index: [key]
 once: {header: order-id, window: 1d}
 value:
