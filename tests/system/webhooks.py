@@ -226,7 +226,7 @@ def test_records_behind_many_timeouts() -> None:
     ended = threading.Event()
     with Receiver() as r, EventsNode() as n:
         r.respond["/a"] = lambda d: 200 if d.json["n"] >= 100 or ended.wait(900) else 500
-        n.make_topic("shop.a", retry=["1h"])
+        n.make_topic("shop.a", retry=["3m", "3m", "1h"])
         produce(n, "shop.a", range(150))
         apply(n, POLICY, r.hook("a", "shop.a", start="earliest", timeout="1s"))
         has_state(n, "a", "paused", "timed out")
@@ -269,7 +269,10 @@ def test_another_node_takes_over() -> None:
         apply(c, POLICY, r.hook("a", "shop.a", ordering="key"))
         produce(c, "shop.a", range(200), keys=10)
         wait(lambda: held and all(c.at(i, "GET", "/v1/webhooks/a/status")[1]["state"] == "active" for i in (1, 2, 3)))
-        assert len({c.at(i, "GET", "/v1/webhooks/a/secret")[1]["secret"] for i in (1, 2, 3)}) == 1
+        secrets = {}
+        for i in (1, 2, 3):  # a read is audited, so it fails while the controller changes
+            wait(lambda i=i: secrets.update({i: c.at(i, "GET", "/v1/webhooks/a/secret")[1].get("secret")}) or secrets[i], 120)
+        assert len(set(secrets.values())) == 1
         node = status_of(c, "a")["node"]
         c.call("kill", str(node))
         killed.set()
