@@ -94,7 +94,8 @@ static bool header_read(struct broker *b, struct queue_reader *r, uint64_t posit
         bool small = r->size_bytes > 0 && r->size_bytes < SMALL_BATCH_BYTES;
         r->chunk_at = position;
         r->chunk_n = !small ? sizeof header : left < sizeof r->chunk ? left : sizeof r->chunk;
-        if (left < sizeof header || !store_range_read(b->store, &r->range, position, r->chunk, r->chunk_n))
+        if (left < sizeof header ||
+            !store_range_read(b->store, &r->range, position, r->chunk, r->chunk_n))
             return false;
     }
     memcpy(header, r->chunk + (position - r->chunk_at), sizeof header);
