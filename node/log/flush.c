@@ -1,5 +1,6 @@
 /* Packing: what waits becomes one journal group and, beside it, writes to the segments. */
 #include "log/internal.h"
+#include "log/tail_internal.h"
 
 #include "base/codec.h"
 #include "base/mem.h"

@@ -7,6 +7,7 @@
  * overwrite unjournalled bytes with data from an earlier replica of the same name.
  * - The journal file is marked as holding such records, so that older releases do not open it. */
 #include "log/internal.h"
+#include "log/tail_internal.h"
 
 #include "base/codec.h"
 #include "base/mem.h"

@@ -1,5 +1,6 @@
 /* The books of one partition, and where to find it. */
 #include "log/internal.h"
+#include "log/tail_internal.h"
 
 #include "base/mem.h"
 

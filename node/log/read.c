@@ -1,5 +1,6 @@
 /* Reads: from an offset or a time to a range of a segment file, and the check of what is in it. */
 #include "log/internal.h"
+#include "log/tail_internal.h"
 
 #include "base/mem.h"
 #include "wire/batch.h"

@@ -1,5 +1,6 @@
 /* What retention asks for, by whole segments; rolling by age, log start offsets, retries. */
 #include "log/internal.h"
+#include "log/tail_internal.h"
 
 #include "base/log.h"
 

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "log/internal.h"
+#include "log/tail_internal.h"
 
 struct piece {
     struct buf *buf; /* owned reference */
