@@ -127,8 +127,6 @@ static struct endpoint_decision note_failure(struct endpoint *e, bool is_current
         return d;
     if (!is_probe && (tolerates_failure(&e->tolerance, now_ms) || !extend_run(e, key, kind)))
         return (struct endpoint_decision){.outcome = ATTEMPT_FAILED};
-    if (!is_probe)
-        e->tolerance.suspect = key;
     back_off_and_skip(e, now_ms);
     if (kind == FAILED && now_ms - e->paused_ms >= ENDPOINT_LONG_PAUSE_MS)
         d.outcome = ATTEMPT_FAILED;
@@ -141,6 +139,7 @@ struct endpoint_decision endpoint_note(struct endpoint *e, uint64_t epoch, uint6
     enum response_kind kind = kind_of(r);
     struct endpoint_decision d = {.outcome = ATTEMPT_POSTPONED};
     bool is_current = epoch == e->epoch && e->state != ENDPOINT_GONE;
+    bool was_active = e->state == ENDPOINT_ACTIVE;
     int64_t wait_ms = min_i64(r.retry_after_ms, ENDPOINT_RETRY_AFTER_MAX_MS);
     switch (kind) {
     case ACCEPTED:
@@ -172,6 +171,8 @@ struct endpoint_decision endpoint_note(struct endpoint *e, uint64_t epoch, uint6
         e->epoch++;
         break;
     }
+    if (was_active && e->state == ENDPOINT_PAUSED)
+        e->tolerance.suspect = key;
     d.delay_ms = kind == ACCEPTED ? 0 : wait_ms;
     return d;
 }

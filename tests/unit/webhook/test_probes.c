@@ -204,6 +204,25 @@ static void test_repeated_outages_use_few_attempts(void **state)
     end();
 }
 
+/* A receiver that restarts first refuses connections or throttles, and then responds with 503. */
+static void test_an_outage_can_begin_without_a_failure(void **state)
+{
+    (void)state;
+    begin(0, 0, 0, true);
+    for (int i = 0; i < 5; i++) {
+        sim.records_n += 500;
+        sim.is_down = true;
+        sim.status = i < 4 ? 429 : 503;
+        run(STEP_MS, &sim.dead_n, 1);
+        sim.status = 503;
+        run(MINUTE_MS / 4, &sim.dead_n, 1);
+        sim.is_down = false;
+        assert_true(run(3 * (int64_t)MINUTE_MS, &sim.delivered_n, sim.records_n));
+    }
+    assert_int_equal(sim.failures_n, ENDPOINT_UNAVAILABLE_RUN - 1);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -213,6 +232,7 @@ int main(void)
         cmocka_unit_test(test_an_outage_uses_no_attempts_and_delays_nothing),
         cmocka_unit_test(test_a_relapse_uses_few_attempts),
         cmocka_unit_test(test_repeated_outages_use_few_attempts),
+        cmocka_unit_test(test_an_outage_can_begin_without_a_failure),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
