@@ -62,6 +62,7 @@ struct conn {
     struct buf *frame;       /* being received; owned; n bytes of frame_bytes are there */
     uint32_t frame_bytes;    /* between frames, of the last one */
     uint64_t frame_began_ms; /* loop time */
+    uint64_t frame_ended_ms; /* of the last one */
     uint64_t stalled_ms;     /* since when the budget has let it read nothing; 0: it does */
     struct buf *rest;        /* read, but more frames than one turn takes; owned */
     size_t rest_at;          /* taken from it */

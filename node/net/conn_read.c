@@ -40,6 +40,7 @@ static void deliver(struct conn *c, struct buf *frame)
     struct net *n = c->net;
     c->turn_frames++;
     c->frame_bytes = (uint32_t)frame->n;
+    c->frame_ended_ms = uv_now(n->loop);
     conn_mark(c);
     if (c->kind == CONN_DIALLED && !peer_answered(c)) {
         buf_unref(frame);
@@ -88,7 +89,7 @@ static void begin_frame(struct conn *c, uint32_t size, size_t come)
     cap = cap < size && c->kind != CONN_DIALLED ? cap : size;
     /* A client that has just sent half as much can claim no more by this than by doubling. */
     bool is_usual = cap < size && size / 2 <= c->frame_bytes && c->kind == CONN_CLIENT &&
-                    !c->waiting && uv_now(c->net->loop) - c->frame_began_ms < NET_FRAME_RECENT_MS;
+                    !c->waiting && uv_now(c->net->loop) - c->frame_ended_ms < NET_FRAME_RECENT_MS;
     c->frame = is_usual ? budget_buf_large(conn_budget(c), size) : NULL;
     if (!c->frame)
         c->frame = budget_buf_forced(conn_budget(c), cap);

@@ -271,25 +271,38 @@ static void test_promise_is_cheap(void **state)
     tear_down(&w);
 }
 
-/* After a large request the next one gets its whole buffer at once, up to twice that size. */
+/* Returns whether a request gets its whole buffer after five bytes. *is_recent: the large request
+ * before it certainly counts as recent. */
+static bool is_promise_believed(uint32_t sent, uint32_t promised, unsigned pause_ms,
+                                bool *is_recent)
+{
+    struct world w;
+    struct bytes b = {0}, payload = {0};
+    set_up(&w, 64 << 20, 1000);
+    add_frame(&b, &payload, sent, 1);
+    uint64_t began_ns = uv_hrtime();
+    feed(&w, b.p, b.n, b.n);
+    assert_int_equal(w.requests, 1);
+    uv_sleep(pause_ms);
+    be32_put(b.p, promised);
+    feed(&w, b.p, 5, 5);
+    *is_recent = (uv_hrtime() - began_ns) / 1000000 < NET_FRAME_RECENT_MS / 2;
+    bool is_believed = budget_used(&w.budget) >= promised;
+    tear_down(&w);
+    bytes_free(&b);
+    bytes_free(&payload);
+    return is_believed;
+}
+
+/* Just after a large request, the next gets its whole buffer at once, up to twice that size. */
 static void test_promise_after_a_large_request(void **state)
 {
     (void)state;
     enum { SENT = 300000 };
-    for (uint32_t promised = 2 * SENT; promised <= 2 * SENT + 2; promised += 2) {
-        struct world w;
-        struct bytes b = {0}, payload = {0};
-        set_up(&w, 64 << 20, 1000);
-        add_frame(&b, &payload, SENT, 1);
-        feed(&w, b.p, b.n, b.n);
-        assert_int_equal(w.requests, 1);
-        be32_put(b.p, promised);
-        feed(&w, b.p, 5, 5);
-        assert_true((budget_used(&w.budget) >= promised) == (promised == 2 * SENT));
-        tear_down(&w);
-        bytes_free(&b);
-        bytes_free(&payload);
-    }
+    bool is_recent;
+    assert_true(is_promise_believed(SENT, 2 * SENT, 0, &is_recent) || !is_recent);
+    assert_false(is_promise_believed(SENT, 2 * SENT + 2, 0, &is_recent));
+    assert_false(is_promise_believed(SENT, SENT, NET_FRAME_RECENT_MS + 50, &is_recent));
 }
 
 static void on_log(void *arg, enum log_level level, const char *room, const char *event,
