@@ -21,7 +21,8 @@ REJECTED = (
     {"formCluster": "never"}, {"replicaCount": 5}, {"tls": {"enabled": True}}, {"persistence": {"storageClassName": "fast"}},
     {"image": {"tag": 1.10}}, {"image": {"tag": "sha256:abc"}}, {"podAnnotations": {"prometheus.io/port": 9192}},
     {"podLabels": {"app.kubernetes.io/instance": "other"}}, {"backup": {"arguments": ["--keep", 7]}},
-    {"external": {"addresses": ["no-port"]}})
+    {"external": {"addresses": ["no-port"]}}, {"external": {"addresses": ["a:1", "a:1"]}}, {"external": {"addresses": ["::1:9094"]}},
+    {"external": {**EVERYTHING["external"], "options": "", "loadBalancerSourceRanges": ["10.0.0.0/8"]}})
 
 
 def template(chart, values, name="a", **options):
@@ -62,7 +63,7 @@ def check_unusual_values(chart):
 
 def check_restarts(chart):
     def pod(**external):
-        values = {**EVERYTHING, "external": {**EVERYTHING["external"], **external}}
+        values = {**EVERYTHING, "external": {**EVERYTHING["external"], "type": "LoadBalancer", **external}}
         return render(chart, values)["StatefulSet", "a-writ"]["spec"]["template"]
     assert pod() == pod(annotations={"a": "b"}, loadBalancerSourceRanges=["10.0.0.0/8"]) != pod(options="tls=on")
 
@@ -77,6 +78,15 @@ def check_anti_affinity(chart):
     assert jobs and not any(selector <= job["metadata"]["labels"].items() for job in jobs)
 
 
+def check_empty_sections(chart):
+    """A section whose entries are all commented out is null, which removes its defaults."""
+    for name, default in yaml.safe_load((chart / "values.yaml").read_text()).items():
+        if isinstance(default, dict):
+            result = template(chart, {name: None}, check=False)
+            assert result.returncode == 0 or f"missing property '{name}'" in result.stderr, (name, result.stderr)
+    assert render(chart, {"settings": None, "external": {"addresses": ["[2001:db8::1]:9094"]}})
+
+
 def check(chart, scratch):
     for values in ({"replicas": 1}, EVERYTHING):
         (scratch / "values.json").write_text(json.dumps(values))
@@ -85,6 +95,7 @@ def check(chart, scratch):
     check_unusual_values(chart)
     check_restarts(chart)
     check_anti_affinity(chart)
+    check_empty_sections(chart)
     assert render(chart, EVERYTHING) == render(chart, EVERYTHING)  # as GitOps tools require
     assert not set(render(chart, {}, NAMES[-1])) & set(render(chart, {}, NAMES[-2]))
     assert ("StatefulSet", "events") in render(chart, {"fullnameOverride": "events"})

@@ -76,6 +76,7 @@ metrics:
 backup:
   enabled: false
   schedule: "17 * * * *"
+  timeoutSeconds: 86400 # no backup starts while an earlier one is running or pending
   location: "" # s3://BUCKET/PREFIX, or a directory below /backup
   existingClaim: "" # mounted at /backup
   environmentSecret: "" # a Secret with AWS_ACCESS_KEY_ID and so on

@@ -8,7 +8,7 @@ if ! nodes=$(writ node list) || ! details=$(writ node list -o json); then
         echo "The nodes cannot be listed, so the pod $name-$keep cannot be removed safely." >&2
         exit 1
     fi
-    if ! getent hosts "kubernetes.default.svc.${domain#*.svc.}" >/dev/null; then
+    if ! getent hosts "kubernetes.default.svc.${domain#*.*.svc.}" >/dev/null; then
         echo "DNS does not work in this pod, so it is unknown whether the pod $name-$keep exists." >&2
         exit 1
     fi

@@ -80,7 +80,7 @@ node
 {{- define "writ.settings" -}}
 {{- $settings := dict "join-role" "administrator" }}
 {{- $listeners := list }}
-{{- with .Values.settings.listener }}{{ $listeners = kindIs "slice" . | ternary . (list .) }}{{ end }}
+{{- with (.Values.settings).listener }}{{ $listeners = kindIs "slice" . | ternary . (list .) }}{{ end }}
 {{- if .Values.tls.secretName }}
 {{- $_ := set $settings "tls-certificate" "/etc/writ/tls/tls.crt" }}
 {{- $_ := set $settings "tls-key" "/etc/writ/tls/tls.key" }}

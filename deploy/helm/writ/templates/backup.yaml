@@ -22,6 +22,7 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 2
+      activeDeadlineSeconds: {{ int .timeoutSeconds }}
       template: {{- include "writ.jobPod" $job | nindent 8 }}
 {{- end }}
 {{- end }}

@@ -3,11 +3,14 @@
 {{- $addresses := $external.addresses | default list }}
 {{- $replicas := int .Values.replicas }}
 {{- range list "data" "node" "cluster-nodes" "form-cluster" "initial-voters" "advertise-host" "admin-listen" }}
-{{- if hasKey $.Values.settings . }}{{ fail (printf "settings.%s is managed by the chart" .) }}{{ end }}
+{{- if hasKey ($.Values.settings | default dict) . }}{{ fail (printf "settings.%s is managed by the chart" .) }}{{ end }}
 {{- end }}
 {{- if $external.enabled }}
 {{- if and (contains "tls=on" $external.options) (not .Values.tls.secretName) }}
 {{- fail "external.options has tls=on, which needs tls.secretName" }}
+{{- end }}
+{{- if and $external.loadBalancerSourceRanges (ne $external.type "LoadBalancer") }}
+{{- fail "external.loadBalancerSourceRanges needs the type LoadBalancer" }}
 {{- end }}
 {{- if and (not $external.domain) (lt (len $addresses) $replicas) }}
 {{- fail "external needs a domain, or one of external.addresses for each replica" }}
