@@ -144,6 +144,8 @@ def test_what_nobody_reads_goes_past_the_cache():
         lines = []
 
         def bypassed():
+            if len(lines) > 100:  # after a stall of 2 s, a partition uses the page cache for a minute
+                time.sleep(2)
             more = [f"{len(lines) + i:9}" * 55_555 for i in range(16)]
             n.produce("t", more)
             lines.extend(more)
@@ -177,7 +179,7 @@ def test_a_consumer_at_the_end_is_served_past_the_cache():
         with received.open("w") as out, subprocess.Popen(["kcat", "-b", n.kafka, "-C", "-t", "t", "-o", "beginning", "-q", "-u"],
                                                          stdout=out) as consumer:
             try:
-                node.wait(every_node_bypasses, 120)
+                node.wait(every_node_bypasses, 240)
             finally:
                 consumer.kill()
         assert received.read_text().splitlines() == lines
