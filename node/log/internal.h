@@ -142,7 +142,9 @@ struct plog {
     int64_t note_offset;
     struct log_cursor *cursor; /* owned; LOG_CURSORS of them once read from */
     struct log_gaps *gaps;     /* owned; NULL: no gap is known (gaps.c) */
-    uint8_t cursor_next;
+    uint8_t cursor_next, readers_n;
+    bool large;       /* in the store's list */
+    bool was_read;    /* since its last run began, by a reader that is not in `reader` */
     uint32_t repairs; /* segments that a repair has written anew */
     bool damaged;     /* false: no segment has damage or a suspicion */
     bool dir_made;    /* its folder exists or its making is under way */
@@ -160,15 +162,12 @@ struct plog {
      * its own. 0: none. */
     uint64_t run_from, run_to;
     uint64_t waiting_weight; /* of batches that wait and are in no run: log_batch_weight */
-    bool large;              /* in the store's list */
     int64_t ahead_offset;    /* where the range begins that was last verified ahead */
     int64_t cold_until_ms;   /* until then reads are not expected to find the page cache filled */
-    bool was_read;           /* since its last run began, by a reader that is not in `reader` */
     int64_t reader_until_ms; /* its runs stay in the page cache for such a reader */
     int64_t tail_until_ms;   /* until then, the next run is expected to go to the tail too */
     struct log_tail *tail;   /* owned; NULL: empty */
     struct log_tail_reader *reader; /* owned */
-    uint8_t readers_n;
 };
 
 /* ---- work under way ---- */
