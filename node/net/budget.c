@@ -64,6 +64,12 @@ struct buf *budget_buf(struct budget *b, size_t cap)
     return budget_buf_forced(b, cap);
 }
 
+bool budget_has_large(const struct budget *b, size_t cap, uint64_t spare_bytes)
+{
+    uint64_t spare = spare_bytes < b->limit_bytes / 2 ? spare_bytes : b->limit_bytes / 2;
+    return budget_has(b, cap + spare + b->limit_bytes / RESERVE_SHARE);
+}
+
 struct buf *budget_buf_large(struct budget *b, size_t cap)
 {
     uint64_t reserve = b->limit_bytes / RESERVE_SHARE;

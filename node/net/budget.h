@@ -27,8 +27,11 @@ struct buf *budget_buf(struct budget *b, size_t cap);
 /* The same for a large request that has not arrived yet: an eighth of the budget is left to small
  * ones. When it does not fit, wake is called once after some large buffer was given back. */
 struct buf *budget_buf_large(struct budget *b, size_t cap);
-/* The same for bytes that have been read already: always succeeds. The excess is bounded by one
- * loop buffer, because reading is not begun without budget_has. */
+/* Would budget_buf_large succeed and leave room for another large buffer of spare_bytes? No more
+ * than half of the budget is asked to be spare. */
+bool budget_has_large(const struct budget *b, size_t cap, uint64_t spare_bytes);
+/* The same as budget_buf for bytes that have been read already: always succeeds. The excess is
+ * bounded by one loop buffer, because reading is not begun without budget_has. */
 struct buf *budget_buf_forced(struct budget *b, size_t cap);
 
 #endif

@@ -97,22 +97,33 @@ static void begin_frame(struct conn *c, uint32_t size, size_t come)
     c->frame_began_ms = uv_now(c->net->loop);
 }
 
+/* Buffers that are smaller than their frames must leave room for the whole of the largest frame.
+ * Otherwise they could take all memory, and each would wait for the others. */
+static bool has_room_for_part(struct conn *c, size_t cap)
+{
+    return budget_has_large(conn_budget(c), cap, c->net->config.max_frame_bytes);
+}
+
 /* The buffer is full and the frame is not: a larger one, or a stall until the budget has room. */
 static bool grow_frame(struct conn *c)
 {
     struct buf *old = c->frame;
     size_t cap = 2 * old->cap < c->frame_bytes ? 2 * old->cap : c->frame_bytes;
     struct budget *b = conn_budget(c);
-    struct buf *bigger = cap > NET_FRAME_DIRECT_BYTES && c->kind == CONN_CLIENT
-                             ? budget_buf_large(b, cap)
-                             : budget_buf(b, cap);
+    bool is_large = c->frame_bytes > NET_FRAME_DIRECT_BYTES && c->kind == CONN_CLIENT;
+    if (is_large && !has_room_for_part(c, cap))
+        cap = c->frame_bytes;
+    struct buf *bigger = is_large ? budget_buf_large(b, cap) : budget_buf(b, cap);
     if (!bigger) {
-        c->stalled = true;
+        c->stalled = c->has_waited = true;
         if (!c->stalled_ms)
             c->stalled_ms = uv_now(c->net->loop);
         c->net->stats.stalled++;
         return false;
     }
+    if (c->stalled_ms) /* the wait was not its fault */
+        c->active_ms = uv_now(c->net->loop);
+    c->stalled_ms = 0;
     memcpy(bigger->data, old->data, old->n);
     bigger->n = old->n;
     c->frame = bigger;
@@ -125,6 +136,9 @@ static void finish_frame(struct conn *c)
     struct buf *frame = c->frame;
     c->frame = NULL;
     c->head_n = 0;
+    if (frame->n > NET_FRAME_DIRECT_BYTES && c->kind == CONN_CLIENT && c->has_waited)
+        c->net->relieved_ms = uv_now(c->net->loop);
+    c->has_waited = false;
     deliver(c, frame);
 }
 
@@ -219,9 +233,11 @@ static ssize_t receive(struct conn *c, size_t *asked)
     }
     bool whole = !c->frame || c->frame->cap == c->frame_bytes;
     if (whole && rest < NET_FRAME_DIRECT_BYTES) {
-        /* A large frame is likely to be followed by another, which should not be copied. */
-        size_t chunk =
-            c->frame_bytes < NET_FRAME_DIRECT_BYTES ? c->chunk_bytes : NET_FRAME_FIRST_BYTES;
+        /* A large frame is likely to be followed by another, which should not be copied. And what
+         * is read of a new frame takes up to twice its size from the budget, room or not. */
+        bool is_tight = c->kind == CONN_CLIENT && !has_room_for_part(c, 2 * c->chunk_bytes);
+        size_t chunk = c->frame_bytes < NET_FRAME_DIRECT_BYTES && !is_tight ? c->chunk_bytes
+                                                                            : NET_FRAME_FIRST_BYTES;
         iov[k++] = (struct iovec){c->net->buffer, chunk};
         *asked += chunk;
     }

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/random.h"
 #include "threads/thread.h"
 
 #include <fcntl.h>
@@ -170,8 +171,8 @@ static const char *overdue(const struct conn *c, uint64_t now_ms)
 /* Others wait for memory that this one has and does not fill. */
 static bool stands_still(const struct conn *c, uint64_t now_ms)
 {
-    return c->kind == CONN_CLIENT && c->frame && c->net->stats.stalled && !c->stalled && !c->held &&
-           !c->net->paused && now_ms - c->active_ms > NET_PRESSED_MS;
+    return c->kind == CONN_CLIENT && c->frame && c->net->stats.stalled && !c->stalled_ms &&
+           !c->held && !c->net->paused && now_ms - c->active_ms > NET_PRESSED_MS;
 }
 
 /* A connection that is only idle has not been denied anything. */
@@ -202,7 +203,7 @@ static void make_room(struct net *n, uint64_t now_ms)
         if (c->frame && (!largest || c->frame->n > largest->frame->n))
             largest = c;
     }
-    if (!long_ago || !largest)
+    if (!long_ago || !largest || now_ms - n->relieved_ms <= NET_PRESSED_MS)
         return;
     close_at_limit(largest, "memory", "other connections are waiting for memory");
 }
@@ -211,10 +212,7 @@ static void on_sweep(uv_timer_t *t)
 {
     struct net *n = t->data;
     uint64_t now_ms = uv_now(n->loop);
-    if (n->stats.stalled) { /* bytes may have come back without a word (budget.h) */
-        make_room(n, now_ms);
-        net_budget_returned(n);
-    }
+    uint64_t closed = n->stats.closed_by_limit;
     for (uint32_t i = 0; i < n->slots_n; i++) {
         struct conn *c = n->slot[i];
         if (!c || c->dead)
@@ -228,6 +226,11 @@ static void on_sweep(uv_timer_t *t)
                            : c->frame || c->head_n ? "request-timeout"
                                                    : NULL,
                            why);
+    }
+    if (n->stats.stalled) { /* bytes may have come back without a word (budget.h) */
+        if (closed == n->stats.closed_by_limit)
+            make_room(n, now_ms);
+        net_budget_returned(n);
     }
 }
 
@@ -372,10 +375,12 @@ void net_halt(struct net *n)
     rearm_all(n);
 }
 
+/* Those that resume first get the memory, so the order begins at another slot each time. */
 void net_budget_returned(struct net *n)
 {
+    uint64_t first = random_mix(n->resumptions++) >> 1;
     for (uint32_t i = 0; i < n->slots_n && n->stats.stalled; i++) {
-        struct conn *c = n->slot[i];
+        struct conn *c = n->slot[(first + i) % n->slots_n];
         if (!c || !c->stalled)
             continue;
         c->stalled = false;

@@ -1,5 +1,6 @@
 /* The rule about heavy requests, and the lane that keeps it. */
 #include "net/fair.h"
+#include "net/limits.h"
 #include "net/net.h"
 #include "threads/thread.h"
 
@@ -8,6 +9,7 @@
 
 #include "../../lib/speed.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -518,6 +520,56 @@ static void test_half_giants(void **state)
     tear_down(&w);
 }
 
+/* Requests that fit only one after another must not each hold a part and wait for the rest. */
+static void test_large_requests_take_turns(void **state)
+{
+    (void)state;
+    enum { SENDERS = 3, SIZE = 3500000, PIECE = 60000 };
+    struct world w;
+    size_t sent[SENDERS] = {0};
+    uint64_t began_ns = thread_clock_ns();
+    uint8_t *p = mem_zalloc(1, SIZE + 4);
+    be32_put(p, SIZE);
+    set_up(&w);
+    for (int round = 0; round < 1000; round++) {
+        for (int i = 0; i < SENDERS; i++) {
+            size_t left = SIZE + 4 - sent[i];
+            ssize_t n = send(w.peer[i], p + sent[i], left < PIECE ? left : PIECE, MSG_NOSIGNAL);
+            sent[i] += n > 0 ? (size_t)n : 0;
+        }
+        uv_run(&w.loop, UV_RUN_NOWAIT);
+        net_turn(w.net, true);
+    }
+    bool was_stopped = thread_clock_ns() - began_ns > NET_PRESSED_MS * MS; /* a busy machine */
+    assert_true(w.served[0] + w.served[1] + w.served[2] > 0 || was_stopped);
+    mem_free(p);
+    tear_down(&w);
+}
+
+/* The connection that holds memory and sends nothing is closed, not the one that waits for it. */
+static void test_a_silent_request_gives_way(void **state)
+{
+    (void)state;
+    enum { SIZE = 3500000 };
+    struct world w;
+    size_t sent[2] = {0};
+    uint8_t *p = mem_zalloc(1, SIZE + 4);
+    be32_put(p, SIZE);
+    set_up(&w);
+    w.budget.limit_bytes = 7 << 20;
+    for (int left = 60000; !w.served[1] && left > 0; left--) {
+        int i = sent[0] == SIZE; /* the first omits its last bytes */
+        ssize_t n = send(w.peer[i], p + sent[i], SIZE + 4 * (size_t)i - sent[i], MSG_NOSIGNAL);
+        assert_true(n >= 0 || errno == EAGAIN);
+        sent[i] += n > 0 ? (size_t)n : 0;
+        spin_ms(&w, 1);
+    }
+    assert_int_equal(w.served[1], 1);
+    assert_int_equal(w.closed, 1);
+    mem_free(p);
+    tear_down(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -531,6 +583,8 @@ int main(void)
         cmocka_unit_test(test_lane),
         cmocka_unit_test(test_gone_in_the_lane),
         cmocka_unit_test(test_half_giants),
+        cmocka_unit_test(test_large_requests_take_turns),
+        cmocka_unit_test(test_a_silent_request_gives_way),
         cmocka_unit_test(test_slices),
         cmocka_unit_test(test_storm),
         cmocka_unit_test(test_rare),
