@@ -57,6 +57,20 @@ static const char *when(struct reading *x, int64_t ms)
     return text;
 }
 
+/* A writer's text must not pass for a part of the sentence. */
+static const char *quoted(struct reading *x, struct slice s)
+{
+    char *text = arena_alloc(x->arena, 2 * s.n + 3), *to = text;
+    *to++ = '\'';
+    for (size_t i = 0; i < s.n; i++) {
+        if (s.p[i] == '\'' || s.p[i] == '\\')
+            *to++ = '\\';
+        *to++ = (char)s.p[i];
+    }
+    memcpy(to, "'", 2);
+    return text;
+}
+
 static const char *shown(struct reading *x, struct slice s)
 {
     if (s.p == NULL || s.n == 0)
@@ -64,8 +78,9 @@ static const char *shown(struct reading *x, struct slice s)
     if (!utf8_valid(s) || memchr(s.p, 0, s.n) != NULL)
         return arena_printf(x->arena, "%zu bytes of binary data", s.n);
     if (s.n <= SHOWN_MAX_BYTES)
-        return arena_strdup(x->arena, s);
-    return arena_printf(x->arena, "%.*s... (%zu bytes)", SHOWN_MAX_BYTES, (const char *)s.p, s.n);
+        return quoted(x, s);
+    return arena_printf(x->arena, "%s... (%zu bytes)", quoted(x, slice_of(s.p, SHOWN_MAX_BYTES)),
+                        s.n);
 }
 
 static bool same_text(struct reading *x, const char *name)
@@ -124,7 +139,7 @@ static const char *signature_fault(struct reading *x, uint32_t key)
     if (sign_verify(e, x->stored.r.value, public_key) != SIGN_OK)
         return "its signature does not match the value and the key";
     if (revoked_ms >= 0 && e->iat_ms >= revoked_ms)
-        return "it was signed after the key had been revoked";
+        return "by the signer's clock, it was signed after the key had been revoked";
     if (e->iat_ms < proof_time(&x->doc, key, "not_before") || (last_ms >= 0 && e->iat_ms > last_ms))
         return "it was signed outside the key's period of validity";
     return NULL;
@@ -163,18 +178,21 @@ static void explain_writer(struct reading *x)
     }
     r->kid = arena_copy(x->arena, e->kid);
     say(&r->proven,
-        "The producer %s wrote it: the key %.*s signed its topic, key and value at %s%s.",
+        "The producer %s wrote it: the key %.*s signed its topic, key and value at %s by the "
+        "producer's clock%s.",
         text_of(x, key, "producer"), SLICE_FMT(e->kid), when(x, e->iat_ms),
         e->path.leaves > 0 ? arena_printf(x->arena, ", in a group of %u", (unsigned)e->path.leaves)
                            : "");
     explain_coverage(x);
     if (proof_time(&x->doc, key, "revoked_at") < 0) {
-        say(&r->proven, "The key was valid at that time, and had not been revoked by %s.",
+        say(&r->proven,
+            "That time is in the key's period of validity, and the key had not been revoked by %s.",
             text_of(x, x->evidence, "made"));
         return;
     }
     say(&r->proven,
-        "The key was valid at that time. It was revoked later, at %s, with the reason \"%s\".",
+        "That time is in the key's period of validity. The key was revoked later, at %s, with the "
+        "reason \"%s\".",
         text_of(x, key, "revoked_at"), text_of(x, key, "reason"));
     say(&r->unproven, "That only the producer had the key before it was revoked.");
 }

@@ -70,7 +70,7 @@ def after_changes(n: Any, signer: Any) -> None:
     assert [(p["signed_by"], p["contract_version"]) for p in (first, second)] == [("shop/k1", 1), ("shop/k1", 2)]
     assert "in a group of 3" in first["proves"] and "under version 2 instead" in first["cannot_prove"], first
     assert_in_order(("revoked later", "laptop stolen", "key.add", "key.revoke", "delete", "has the digest"), second["proves"])
-    assert "Who set the header note" in second["cannot_prove"], second
+    assert "Who set the header 'note'" in second["cannot_prove"], second
 
 
 def other_records(n: Any, signer: Any) -> None:
@@ -112,7 +112,7 @@ def after_compaction(n: Any, signer: Any) -> None:
     assert verified(n, table) == kept
     told = prove(n, table, 8)
     assert told["signed_by"] == "shop/k1", told
-    assert_in_order(("at offset 8", 'own-8, and its value is {"n":8}', "in a group of 13"), told["proves"])
+    assert_in_order(("at offset 8", """own-8', and its value is '{"n":8}'""", "in a group of 13"), told["proves"])
     assert "compacted" in writ(n, "prove", table, "0", "5", "--out", "-", code=1)
 
 

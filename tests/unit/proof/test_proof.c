@@ -42,7 +42,7 @@ static void make_record(uint8_t public_key[32], struct bytes *out)
     assert_int_equal(
         sign_make(&r, SLICE_LIT("p/k"), key, SIGNED_MS, jti, NULL, 0, &signature, NULL), 0);
     struct sign_header h[] = {{SLICE_LIT(SIGN_HEADER_NAME), bytes_slice(&signature)},
-                              {SLICE_LIT("\x1b[2J\n- forged"), SLICE_NULL}};
+                              {SLICE_LIT("\x1b[2J\n- forged'\\"), SLICE_NULL}};
     r.headers = h;
     r.headers_n = 2;
     json_writer_init(&w, &text);
@@ -126,7 +126,7 @@ static void test_valid(void **state)
     assert_true(r.holds && slice_eq_str(r.kid, "p/k") && r.contract_version == 2);
     assert_non_null(strstr(bytes_cstr(&r.proven), "Audit entry 3"));
     assert_non_null(strstr(bytes_cstr(&r.proven), "has the digest"));
-    assert_non_null(strstr(bytes_cstr(&r.unproven), "\\x1b[2J\\x0a- forged"));
+    assert_non_null(strstr(bytes_cstr(&r.unproven), "'\\x1b[2J\\x0a- forged\\'\\\\':"));
     assert_null(strstr(bytes_cstr(&file), "private"));
     assert_null(strstr(bytes_cstr(&file), "\"contract\":{}"));
     proof_report_free(&r);
