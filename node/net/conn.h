@@ -64,7 +64,6 @@ struct conn {
     uint64_t frame_began_ms; /* loop time */
     uint64_t frame_ended_ms; /* of the last one */
     uint64_t stalled_ms;     /* since when the budget has let it read nothing; 0: it does */
-    bool has_waited;         /* for memory, during this frame */
     struct buf *rest;        /* read, but more frames than one turn takes; owned */
     size_t rest_at;          /* taken from it */
     uint32_t chunk_bytes;    /* most that one read brings besides the frame being received */
@@ -135,7 +134,8 @@ struct net {
     uv_poll_cb on_ready; /* of each connection */
     struct fdcache files;
     struct net_stats stats;
-    uint64_t relieved_ms; /* when a large frame that had waited for memory was last completed */
+    uint64_t swept_ms;
+    uint64_t progress_ms; /* when bytes last arrived for a large frame that has its whole buffer */
     uint32_t resumptions; /* of the connections that wait for memory */
 
     struct conn **slot; /* by the low bits of the id */

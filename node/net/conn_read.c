@@ -115,15 +115,12 @@ static bool grow_frame(struct conn *c)
         cap = c->frame_bytes;
     struct buf *bigger = is_large ? budget_buf_large(b, cap) : budget_buf(b, cap);
     if (!bigger) {
-        c->stalled = c->has_waited = true;
+        c->stalled = true;
         if (!c->stalled_ms)
             c->stalled_ms = uv_now(c->net->loop);
         c->net->stats.stalled++;
         return false;
     }
-    if (c->stalled_ms) /* the wait was not its fault */
-        c->active_ms = uv_now(c->net->loop);
-    c->stalled_ms = 0;
     memcpy(bigger->data, old->data, old->n);
     bigger->n = old->n;
     c->frame = bigger;
@@ -136,9 +133,6 @@ static void finish_frame(struct conn *c)
     struct buf *frame = c->frame;
     c->frame = NULL;
     c->head_n = 0;
-    if (frame->n > NET_FRAME_DIRECT_BYTES && c->kind == CONN_CLIENT && c->has_waited)
-        c->net->relieved_ms = uv_now(c->net->loop);
-    c->has_waited = false;
     deliver(c, frame);
 }
 
@@ -264,6 +258,9 @@ static bool accept_bytes(struct conn *c, size_t got)
         size_t take = got < rest ? got : rest;
         c->frame->n += take;
         got -= take;
+        if (c->kind == CONN_CLIENT && c->frame->cap == c->frame_bytes &&
+            c->frame_bytes > NET_FRAME_DIRECT_BYTES)
+            c->net->progress_ms = uv_now(c->net->loop);
         if (c->frame->n == c->frame_bytes)
             finish_frame(c);
         else if (c->frame->n == c->frame->cap && !grow_frame(c))

@@ -171,8 +171,11 @@ static const char *overdue(const struct conn *c, uint64_t now_ms)
 /* Others wait for memory that this one has and does not fill. */
 static bool stands_still(const struct conn *c, uint64_t now_ms)
 {
-    return c->kind == CONN_CLIENT && c->frame && c->net->stats.stalled && !c->stalled_ms &&
-           !c->held && !c->net->paused && now_ms - c->active_ms > NET_PRESSED_MS;
+    uint8_t byte;
+    bool holds = c->kind == CONN_CLIENT && c->frame && c->frame->cap > NET_FRAME_DIRECT_BYTES;
+    return holds && c->net->stats.stalled && !c->stalled && !c->held && !c->net->paused &&
+           now_ms - c->active_ms > NET_PRESSED_MS && !conn_buffered(c) &&
+           recv(c->fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) <= 0;
 }
 
 /* A connection that is only idle has not been denied anything. */
@@ -189,48 +192,59 @@ static void close_at_limit(struct conn *c, const char *limit, const char *why)
     conn_kill(c, why);
 }
 
-/* Requests that wait for memory while none comes back may hold all of it themselves: the largest
- * must go, once in each sweep. */
+/* Requests that wait for memory may hold all of it themselves: the largest must go, once in each
+ * sweep. While other large requests are arriving, they may wait for as long as request-timeout. */
 static void make_room(struct net *n, uint64_t now_ms)
 {
     struct conn *largest = NULL;
-    bool long_ago = false;
-    for (uint32_t i = 0; i < n->slots_n && n->stats.stalled; i++) {
+    uint64_t patience_ms = NET_PRESSED_MS;
+    if (now_ms - n->progress_ms <= NET_PRESSED_MS && n->config.frame_timeout_ms > patience_ms)
+        patience_ms = n->config.frame_timeout_ms;
+    for (uint32_t i = 0; i < n->slots_n; i++) {
         struct conn *c = n->slot[i];
-        if (!c || c->dead || c->kind != CONN_CLIENT || !c->stalled)
+        if (!c || c->dead || c->kind != CONN_CLIENT || !c->stalled || !c->frame)
             continue;
-        long_ago = long_ago || (c->stalled_ms && now_ms - c->stalled_ms > NET_PRESSED_MS);
-        if (c->frame && (!largest || c->frame->n > largest->frame->n))
+        if (now_ms - c->stalled_ms > patience_ms && (!largest || c->frame->n > largest->frame->n))
             largest = c;
     }
-    if (!long_ago || !largest || now_ms - n->relieved_ms <= NET_PRESSED_MS)
-        return;
-    close_at_limit(largest, "memory", "other connections are waiting for memory");
+    if (largest)
+        close_at_limit(largest, "memory", "other connections are waiting for memory");
+}
+
+static void relieve_memory(struct net *n, uint64_t now_ms)
+{
+    bool has_freed = false;
+    for (uint32_t i = 0; i < n->slots_n; i++) {
+        struct conn *c = n->slot[i];
+        if (c && !c->dead && stands_still(c, now_ms)) {
+            close_at_limit(c, "memory", "stalled while other connections are waiting for memory");
+            has_freed = true;
+        }
+    }
+    if (!has_freed)
+        make_room(n, now_ms);
 }
 
 static void on_sweep(uv_timer_t *t)
 {
     struct net *n = t->data;
     uint64_t now_ms = uv_now(n->loop);
-    uint64_t closed = n->stats.closed_by_limit;
+    bool was_stopped = now_ms - n->swept_ms > NET_PRESSED_MS; /* no client is to blame for that */
+    n->swept_ms = now_ms;
+    if (n->stats.stalled) { /* bytes may have come back without a word (budget.h) */
+        if (!was_stopped)
+            relieve_memory(n, now_ms);
+        net_budget_returned(n);
+    }
     for (uint32_t i = 0; i < n->slots_n; i++) {
         struct conn *c = n->slot[i];
-        if (!c || c->dead)
-            continue;
-        const char *why = overdue(c, now_ms);
-        if (stands_still(c, now_ms))
-            close_at_limit(c, "memory", "stalled while other connections are waiting for memory");
-        else if (why)
+        const char *why = c && !c->dead ? overdue(c, now_ms) : NULL;
+        if (why)
             close_at_limit(c,
                            c->out_n                ? "write-timeout"
                            : c->frame || c->head_n ? "request-timeout"
                                                    : NULL,
                            why);
-    }
-    if (n->stats.stalled) { /* bytes may have come back without a word (budget.h) */
-        if (closed == n->stats.closed_by_limit)
-            make_room(n, now_ms);
-        net_budget_returned(n);
     }
 }
 
