@@ -19,7 +19,7 @@ from node import BINARY, main, wait
 
 TLS = "tls=127.0.0.1:0 tls=on"
 MUTUAL = TLS + " certificates=required"
-CA = "basicConstraints=critical,CA:TRUE"
+CA = "basicConstraints=critical,CA:TRUE keyUsage=keyCertSign,cRLSign"  # Python 3.13 requires the key usage
 
 
 def shell(line: str) -> str:
@@ -31,10 +31,13 @@ def shell(line: str) -> str:
 def issue(name: str, issuer: str, extension: str = "keyUsage=digitalSignature", subject: str = "", curve: str = "P-256",
           days: int = 30) -> None:
     """NAME.key, NAME.crt, and NAME.chain with all certificates up to the root."""
-    shell(f"""echo {extension} >extension
+    # From 3.4 on, OpenSSL rejects a negative number of days, and takes dates instead.
+    has_dates = days < 0 and "-not_after" in shell("openssl x509 -help 2>&1")
+    period = "-not_before 20200101000000Z -not_after 20200102000000Z" if has_dates else f"-days {days}"
+    shell(f"""printf '%s\\n' {extension} >extension
         openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:{curve} -nodes -keyout {name}.key \
             -subj {shlex.quote(subject or "/CN=" + name)} |
-        openssl x509 -req -CA {issuer}.crt -CAkey {issuer}.key -days {days} -extfile extension -out {name}.crt
+        openssl x509 -req -CA {issuer}.crt -CAkey {issuer}.key {period} -extfile extension -out {name}.crt
         cat {name}.crt {issuer}.chain >{name}.chain""")
 
 
@@ -43,7 +46,7 @@ def company() -> Iterator[None]:
     """A temporary working directory with a root, the authority "ours" below it, and a node's certificate."""
     with tempfile.TemporaryDirectory() as directory, contextlib.chdir(directory):
         shell("""openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout root.key -subj /CN=root \
-                -days 900 -out root.crt
+                -addext keyUsage=keyCertSign,cRLSign -days 900 -out root.crt
             cp root.crt root.chain; echo for-this-test >password""")
         issue("ours", "root", CA, days=900)
         issue("node", "ours", "subjectAltName=IP:127.0.0.1")

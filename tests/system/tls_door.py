@@ -34,7 +34,14 @@ class Authority:
                 .public_key(key.public_key()).serial_number(x509.random_serial_number())
                 .not_valid_before(now - datetime.timedelta(hours=2))
                 .not_valid_after(now + datetime.timedelta(seconds=ends_in_s))
-                .add_extension(x509.BasicConstraints(ca=authority, path_length=None), critical=True))
+                .add_extension(x509.BasicConstraints(ca=authority, path_length=None), critical=True)
+                # Python 3.13 requires the key identifiers and the authority's key usage.
+                .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
+                .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(self.key.public_key()), critical=False))
+        if authority:
+            made = made.add_extension(x509.KeyUsage(
+                digital_signature=True, content_commitment=False, key_encipherment=False, data_encipherment=False,
+                key_agreement=False, key_cert_sign=True, crl_sign=True, encipher_only=False, decipher_only=False), critical=True)
         if names:
             made = made.add_extension(x509.SubjectAlternativeName([general_name(n) for n in names]), critical=False)
         return made.sign(self.key, hashes.SHA256())
