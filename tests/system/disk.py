@@ -144,8 +144,6 @@ def test_what_nobody_reads_goes_past_the_cache():
         lines = []
 
         def bypassed():
-            if len(lines) > 100:  # after a stall of 2 s, a partition uses the page cache for a minute
-                time.sleep(2)
             more = [f"{len(lines) + i:9}" * 55_555 for i in range(16)]
             n.produce("t", more)
             lines.extend(more)
@@ -170,6 +168,8 @@ def test_a_consumer_at_the_end_is_served_past_the_cache():
         received = pathlib.Path(n.base, "received")
 
         def every_node_bypasses():
+            if len(lines) > 100:  # after a stall of 2 s, a partition uses the page cache for a minute
+                time.sleep(2)
             more = [f"{len(lines) + i:9}" * 55_555 for i in range(8)]
             n.produce("t", more, "-p", "0", "-X", "enable.idempotence=true")
             lines.extend(more)
