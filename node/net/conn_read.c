@@ -97,6 +97,11 @@ static void begin_frame(struct conn *c, uint32_t size, size_t come)
     c->frame_began_ms = uv_now(c->net->loop);
 }
 
+static bool is_large_request(const struct conn *c)
+{
+    return c->kind == CONN_CLIENT && c->frame_bytes > NET_FRAME_DIRECT_BYTES;
+}
+
 /* Buffers that are smaller than their frames must leave room for the whole of the largest frame.
  * Otherwise they could take all memory, and each would wait for the others. */
 static bool has_room_for_part(struct conn *c, size_t cap)
@@ -110,7 +115,7 @@ static bool grow_frame(struct conn *c)
     struct buf *old = c->frame;
     size_t cap = 2 * old->cap < c->frame_bytes ? 2 * old->cap : c->frame_bytes;
     struct budget *b = conn_budget(c);
-    bool is_large = c->frame_bytes > NET_FRAME_DIRECT_BYTES && c->kind == CONN_CLIENT;
+    bool is_large = is_large_request(c);
     if (is_large && !has_room_for_part(c, cap))
         cap = c->frame_bytes;
     struct buf *bigger = is_large ? budget_buf_large(b, cap) : budget_buf(b, cap);
@@ -258,8 +263,7 @@ static bool accept_bytes(struct conn *c, size_t got)
         size_t take = got < rest ? got : rest;
         c->frame->n += take;
         got -= take;
-        if (c->kind == CONN_CLIENT && c->frame->cap == c->frame_bytes &&
-            c->frame_bytes > NET_FRAME_DIRECT_BYTES)
+        if (is_large_request(c) && c->frame->cap == c->frame_bytes)
             c->net->progress_ms = uv_now(c->net->loop);
         if (c->frame->n == c->frame_bytes)
             finish_frame(c);
