@@ -164,7 +164,7 @@ struct plog {
     uint64_t waiting_weight; /* of batches that wait and are in no run: log_batch_weight */
     int64_t ahead_offset;    /* where the range begins that was last verified ahead */
     int64_t cold_until_ms;   /* until then reads are not expected to find the page cache filled */
-    int64_t reader_until_ms; /* its runs stay in the page cache for such a reader */
+    int64_t reader_until_ms; /* until then, runs use the page cache because of was_read */
     int64_t tail_until_ms;   /* until then, the next run is expected to go to the tail too */
     struct log_tail *tail;   /* owned; NULL: empty */
     struct log_tail_reader *reader; /* owned */

@@ -28,7 +28,7 @@ struct store_config {
     /* While more than this a second is written so, what nobody reads goes past the page cache
      * (disk_op.unread). Default 128 MiB; 0: never. */
     uint64_t bypass_from_bytes;
-    /* So does what is read at once, as long as no more than this waits in memory for its readers
+    /* The limit on memory for batches that have bypassed the page cache and wait for their readers
      * (tail.h). Default 32 MiB. */
     uint64_t tail_bytes;
     /* A range that was written or checked longer ago is checked again before it is served. Default
