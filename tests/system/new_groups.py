@@ -11,6 +11,7 @@ from cluster import Cluster
 from confluent_kafka import (
     Consumer,
     ConsumerGroupType,
+    KafkaError,
     KafkaException,
     Producer,
     TopicPartition,
@@ -24,6 +25,7 @@ FLAGS = ("--governance", "off", "--set", "group-initial-rebalance-delay=0ms",
 NEW = {"group.protocol": "consumer"}
 EAGER = {"heartbeat.interval.ms": 200, "partition.assignment.strategy": "range"}
 COOPERATIVE = {"heartbeat.interval.ms": 200, "partition.assignment.strategy": "cooperative-sticky"}
+IN_REBALANCE = (KafkaError.REBALANCE_IN_PROGRESS, KafkaError.ILLEGAL_GENERATION, KafkaError.UNKNOWN_MEMBER_ID)
 
 
 class Group:
@@ -36,6 +38,10 @@ class Group:
         self.members: dict[str, Any] = {}
         self.owner: dict[tuple[str, int], str] = {}
         self.read: collections.Counter[bytes] = collections.Counter()
+        self.read_by: dict[str, list[bytes]] = {}
+        self.may_repeat: collections.Counter[bytes] = collections.Counter()
+        self.classic: set[str] = set()
+        self.refused: list[str] = []  # the members whose commits failed
         self.wrong: list[str] = []
         self.revoked = self.sent = 0
 
@@ -58,18 +64,32 @@ class Group:
             self.wrong.append(f"{name} has lost {parts}")
             revoked(consumer, parts)
 
+        def committed(error: Any, _: Any) -> None:
+            if error and error.code() in IN_REBALANCE:
+                self.refused.append(name)
+
+        self.read_by[name] = []
+        self.classic = self.classic - {name} if "group.protocol" in settings else self.classic | {name}
         self.members[name] = Consumer({**self.servers, "group.id": "g", "client.id": name, "fetch.wait.max.ms": 50,
-                                       "auto.offset.reset": "earliest", **settings})
+                                       "auto.offset.reset": "earliest", "on_commit": committed, **settings})
         self.members[name].subscribe([topic], on_assign=assigned, on_revoke=revoked, on_lost=lost)
 
     def leave(self, name: str) -> None:
+        """A classic member that closes during a rebalance can lose its last commit, as it does with Kafka: it
+        commits before its SyncGroup, with the generation before, or after its LeaveGroup. Only the records of
+        such a member may be read again."""
+        self.refused.clear()
         self.members.pop(name).close()
+        if name in self.classic and name in self.refused:
+            self.may_repeat.update(self.read_by[name])
 
     def poll(self) -> None:
-        for member in self.members.values():
+        for name, member in self.members.items():
             records = member.consume(100, 0.02)
             self.wrong += [str(r.error()) for r in records if r.error() and r.error().fatal()]
-            self.read.update(r.value() for r in records if not r.error())
+            values = [r.value() for r in records if not r.error()]
+            self.read.update(values)
+            self.read_by[name] += values
 
     def until(self, what: Callable[[], bool]) -> None:
         end = time.monotonic() + 90
@@ -98,7 +118,8 @@ class Group:
     def end(self) -> None:
         for name in list(self.members):
             self.leave(name)
-        assert not self.wrong and set(self.read.values()) == {1}, (self.wrong, self.read.most_common(3))
+        repeated = [value for value, times in self.read.items() if times > 1 + self.may_repeat[value]]
+        assert not self.wrong and not repeated and len(self.read) == self.sent, (self.wrong, repeated)
 
 
 def test_coordinator_is_killed_and_topics_come() -> None:
