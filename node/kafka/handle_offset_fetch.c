@@ -7,6 +7,12 @@
 
 enum { FETCH_SEVERAL = 8, FETCH_GROUP_ERROR = 2 };
 
+/* The offset that accompanies UNSTABLE_OFFSET_COMMIT; Kafka sends -1. If its assignment has changed
+ * since the request, librdkafka starts from this offset in spite of the error: -1 makes it apply
+ * auto.offset.reset, so that it repeats or skips records, and -1000 (RD_KAFKA_OFFSET_STORED) makes
+ * it ask again. Other clients ignore the offset. */
+enum { OFFSET_ASK_AGAIN = -1000 };
+
 typedef struct wire_offset_fetch_request_group asked_group;
 typedef struct wire_offset_fetch_response_group told_group;
 
@@ -55,7 +61,8 @@ static void offsets_hold_back(struct coordinator *c, told_group *out)
             struct wire_offset_fetch_response_group_partition *p = &t->partitions[k];
             if (!group_offset_is_unstable(c->shard, out->group_id, t->name, p->partition_index))
                 continue;
-            p->committed_offset = p->committed_leader_epoch = -1;
+            p->committed_offset = OFFSET_ASK_AGAIN;
+            p->committed_leader_epoch = -1;
             p->metadata = SLICE_LIT("");
             p->error_code = WIRE_E_UNSTABLE_OFFSET_COMMIT;
         }

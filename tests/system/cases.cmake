@@ -23,7 +23,7 @@ set(quick_cases # exceptions to the above
 set(release_cases # need the programs of earlier releases
     "^upgrade[.]" "_upgrade[.]" "^large[.].*release")
 set(confluent_cases # need packages from PyPI
-    "^webhook_libraries[.]"
+    "^webhook_libraries[.]" "^pending_offsets[.]"
     "^otlp(_collector)?[.]" "^events_read_clients[.]" "^flows_telemetry[.]" "^(new|share)_groups[.]" "^pages_application[.]")
 set(prometheus_cases # need Prometheus, which tests/run does not install
     "^alarms[.](a_healthy|disks)" "^dashboard[.]")
