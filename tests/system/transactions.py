@@ -141,6 +141,11 @@ class Run:
         for topic in ("in", "out"):
             subprocess.run([sys.executable, os.path.join(chaos.HERE, "chaos_topic.py"), self.bootstrap, topic,
                             str(PARTITIONS)], check=True, timeout=PATIENCE_S)
+        # Without committed offsets a worker asks for the first offset. If a rebalance overtakes the response,
+        # librdkafka asks again later and goes back to that offset, whatever it has processed since.
+        subprocess.run([node.BINARY, "group", "reset", "workers", "--topic", "in", "--to", "earliest", "--execute",
+                        "--server", self.cluster.facts["nodes"][0]["admin"]], stdout=subprocess.DEVNULL, check=True,
+                       env={**os.environ, "WRIT_TOKEN": self.cluster.facts["token"]}, timeout=PATIENCE_S)
         self.spawn("writer", os.environ["CHAOS_WRITER"], self.bootstrap, "in", str(PARTITIONS), self.path("acked"),
                    str(RECORDS_PER_S))
         self.spawn("along", *self.reader("out", "read_committed"), "-u", "-E")
