@@ -41,13 +41,13 @@ static void delete_begin(struct broker *b, struct request_row *row)
         error[i] = access_group(b, row, ACCESS_DELETE, req->groups_names[i], true, &c);
         if (!c)
             continue;
-        if (groups_is_reserved(b, c, req->groups_names[i])) {
-            error[i] = WIRE_E_NON_EMPTY_GROUP;
-            continue;
-        }
         struct group_call call = row_group_call(row, (uint32_t)i);
         row->left++;
-        groups_delete_at(b, c, &call, req->groups_names[i]);
+        int16_t refused = groups_delete_at(b, c, &call, req->groups_names[i]);
+        if (refused) {
+            error[i] = refused;
+            row->left--;
+        }
     }
     if (--row->left == 0)
         delete_answer(b, row);

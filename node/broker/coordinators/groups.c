@@ -325,20 +325,20 @@ const struct webhook *groups_webhook(const struct broker *b, struct slice group_
 
 /* ---- an operator deletes a group ---- */
 
-/* A consumer group with the same name only blocks the webhook, and can be deleted. */
-bool groups_is_reserved(const struct broker *b, const struct coordinator *c, struct slice group_id)
-{
-    return groups_webhook(b, group_id) && group_share_idle(c->shard, group_id) == 0;
-}
-
 /* The group's tombstone follows those of its queues in the log, so the reply waits for both. */
-void groups_delete_at(struct broker *b, struct coordinator *c, const struct group_call *call,
-                      struct slice group_id)
+int16_t groups_delete_at(struct broker *b, struct coordinator *c, const struct group_call *call,
+                         struct slice group_id)
 {
-    if (group_share_idle(c->shard, group_id) == 0)
+    bool is_idle_share = group_share_idle(c->shard, group_id) == 0;
+    /* Deleting its group would make a webhook send its records again. A consumer group with the
+     * same name only blocks the webhook, and can be deleted. */
+    if (is_idle_share && groups_webhook(b, group_id))
+        return WIRE_E_NON_EMPTY_GROUP;
+    if (is_idle_share)
         queue_offsets_forget(b, c, group_id);
     group_delete(c->shard, call, group_id, b->now_ms, &b->coordinators.replies);
     groups_called(b, c);
+    return 0;
 }
 
 /* NOT_COORDINATOR is the answer of a node that has nothing to do with the group: one that had may
@@ -353,10 +353,8 @@ void groups_delete(struct broker *b, uint64_t id, struct slice group_id)
         groups_done(b, id, here ? error : WIRE_E_NOT_COORDINATOR);
         return;
     }
-    if (groups_is_reserved(b, c, group_id)) {
-        groups_done(b, id, WIRE_E_NON_EMPTY_GROUP);
-        return;
-    }
     struct group_call call = {.request = id | GROUPS_ASKED_BY_EVENT};
-    groups_delete_at(b, c, &call, group_id);
+    error = groups_delete_at(b, c, &call, group_id);
+    if (error)
+        groups_done(b, id, error);
 }

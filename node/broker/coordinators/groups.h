@@ -88,16 +88,15 @@ void groups_called(struct broker *b, struct coordinator *c);
 /* For whom a shard answers that asks not by a request: EFFECT_GROUP_DONE. */
 #define GROUPS_ASKED_BY_EVENT ((uint64_t)1 << 63)
 void groups_delete(struct broker *b, uint64_t id, struct slice group_id); /* EVENT_GROUP_DELETE */
-/* Deletes a group of any kind, with its queues. The reply is that of group_delete. */
-void groups_delete_at(struct broker *b, struct coordinator *c, const struct group_call *call,
-                      struct slice group_id);
+/* Deletes a group of any kind, with its queues. Returns 0 if the reply of group_delete follows,
+ * possibly during this call, and otherwise the error. */
+int16_t groups_delete_at(struct broker *b, struct coordinator *c, const struct group_call *call,
+                         struct slice group_id);
 void groups_done(struct broker *b, uint64_t id, int16_t error);
 /* Items are named by topics and partitions: those that the view does not have are refused (3). */
 int16_t groups_check_partition(const struct broker *b, struct slice topic, int32_t partition);
 
 /* Returns the webhook that delivers with this group, or NULL. */
 const struct webhook *groups_webhook(const struct broker *b, struct slice group_id);
-/* Would deleting the group make a webhook send its records again? */
-bool groups_is_reserved(const struct broker *b, const struct coordinator *c, struct slice group_id);
 
 #endif
