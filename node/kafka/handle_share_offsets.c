@@ -317,7 +317,9 @@ static void delete_respond(struct broker *b, struct request_row *row)
         t->topic_name = request->item[i].topic;
         put_topic_id(b, &request->item[i], t->topic_id);
         t->error_code = request->item[i].error;
-        t->error_message = text_or_null(share_error_message(t->error_code));
+        t->error_message = t->error_code == WIRE_E_NON_EMPTY_GROUP
+                               ? SLICE_LIT("a webhook delivers this topic with this group")
+                               : text_or_null(share_error_message(t->error_code));
     }
     audit_change(b, row, request);
     row_answer(b, row, &resp);

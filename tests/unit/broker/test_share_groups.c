@@ -72,6 +72,8 @@ static void test_a_webhook_keeps_its_group(void **state)
         world_call(w, c, WIRE_DELETE_SHARE_GROUP_OFFSETS, 0, &offsets);
     assert_int_equal(kept->error_code, 0);
     assert_int_equal(kept->responses[0].error_code, WIRE_E_NON_EMPTY_GROUP);
+    assert_true(slice_eq_str(kept->responses[0].error_message,
+                             "a webhook delivers this topic with this group"));
     world_free(w);
 }
 
