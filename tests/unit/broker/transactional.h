@@ -148,6 +148,8 @@ static inline int64_t offset(struct world *w, bool stable)
     const struct wire_offset_fetch_response *r =
         world_call(w, world_connect(w), WIRE_OFFSET_FETCH, 7, &req);
     const struct wire_offset_fetch_response_partition *p = &r->topics[0].partitions[0];
+    if (p->error_code == WIRE_E_UNSTABLE_OFFSET_COMMIT) /* makes librdkafka ask again */
+        assert_int_equal(p->committed_offset, -1000);
     return p->error_code ? -p->error_code : p->committed_offset;
 }
 
