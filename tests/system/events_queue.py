@@ -61,6 +61,11 @@ def check_outcomes(n):
     assert post(n, "a", f"renew?receipt={second['receipt']}&lock=2h").json == {"applied": 1, "lock_ms": 7200000}
     partly = report(n, "a", "release", [first, second])
     assert (partly.status, partly.json["applied"], partly.json["expired"]) == (409, 1, [first["receipt"]]), partly
+    api = n.http("GET", "/openapi.json")[1]
+    for action in "acknowledge", "release", "reject", "renew":
+        content = api["paths"]["/v1/topics/{topic}/queues/{group}/" + action]["post"]["responses"]["409"]["content"]
+        schema = api["components"]["schemas"][content["application/problem+json"]["schema"]["$ref"].split("/")[-1]]
+        assert set(schema["required"]) <= set(partly.json) <= set(schema["properties"]), action
     rest = take_exactly(n, "a", 3)
     assert sorted((item["value"]["n"], item["attempt"]) for item in rest) == [(1, 2), (2, 1), (3, 1)]
     assert report(n, "a", "acknowledge", [second]).problem == (409, "receipt.expired")
@@ -155,7 +160,7 @@ def test_one_node():
 
 
 def test_permissions():
-    with EventsNode() as n:
+    with EventsNode("--set", "catalogue-lease=60s") as n:  # without its lease, a node responds 503 instead of denying
         n.make_topic("shop.jobs")
         apply(n, "{kind: Grant, name: w, principals: [anonymous], role: consumer, topics: [shop.jobs], groups: [mine]}\n---\n"
               "{kind: Grant, name: admins, principals: [boss], role: administrator}")
