@@ -4,7 +4,7 @@
 #     programs once. Needs npm, g++, make and rapidjson-dev.
 # librdkafka_new.sh BUILD short|full
 #     starts three nodes of $WRIT_BINARY with governance off, runs the round trip and librdkafka's
-#     own tests: short is what .ci/run has time for (3 minutes), full is 0001 to 0060 (5 minutes).
+#     own tests: short takes 3 minutes, and full, which .ci/soak runs, is 0001 to 0060 (5 minutes).
 # librdkafka_new.sh BUILD at BOOTSTRAP TEST...
 #     only these tests, against brokers that run already (any that speak Kafka's protocol; four
 #     partitions by default, topics created by use). KAFKA_PATH may name a Kafka distribution.
@@ -67,6 +67,8 @@ run_tests()
     shift
     RDKAFKA_TEST_CONF=$build/test${scenario:+-$scenario}.conf
     printf 'bootstrap.servers=%s\ntest.topic.random=true\n' "$BROKERS" >"$RDKAFKA_TEST_CONF"
+    # 0086 delays its connection and allows one request on it. A telemetry request could be that one.
+    echo enable.metrics.push=false >>"$RDKAFKA_TEST_CONF"
     mkdir -p "$build/logs" "$build/kafka/bin"
     ln -sf "$here/kafka_topics.py" "$build/kafka/bin/kafka-topics.sh"
     KAFKA_PATH=${KAFKA_PATH:-$build/kafka}

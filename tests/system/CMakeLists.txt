@@ -79,8 +79,8 @@ add_test(NAME librdkafka_new_build COMMAND ${compat}/librdkafka_new.sh ${CMAKE_B
 set_tests_properties(librdkafka_new_build PROPERTIES TIMEOUT 900 LABELS soak
                      FIXTURES_SETUP librdkafka_new FIXTURES_REQUIRED clients_packages)
 add_test(NAME compat_librdkafka_new
-         COMMAND ${compat}/librdkafka_new.sh ${CMAKE_BINARY_DIR} short)
-set_tests_properties(compat_librdkafka_new PROPERTIES TIMEOUT 900 LABELS "system;soak"
+         COMMAND ${compat}/librdkafka_new.sh ${CMAKE_BINARY_DIR} full)
+set_tests_properties(compat_librdkafka_new PROPERTIES TIMEOUT 1800 LABELS "system;soak"
                      ENVIRONMENT "WRIT_BINARY=$<TARGET_FILE:writ>")
 writ_system_test(NAME refusal_librdkafka_new LABELS soak SET governance on
                  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/refusal.sh $<TARGET_FILE:writ>
