@@ -3,28 +3,25 @@ add_executable(json_suite json_suite.c)
 writ_link(json_suite USES json)
 
 set(suite /usr/share/json-schema-test-suite)
-set(metaschemas /usr/lib/python3/dist-packages/jsonschema/schemas)
+set(python_packages /usr/lib/python3/dist-packages)
 foreach(draft 4 6 7)
-  if(EXISTS ${suite}/tests/draft${draft} AND EXISTS ${metaschemas}/draft${draft}.json)
-    add_test(NAME json_suite_draft${draft}
-             COMMAND json_suite --dialect ${draft} --remotes ${suite}/remotes=http://localhost:1234
-                     --ref http://json-schema.org/draft-0${draft}/schema=${metaschemas}/draft${draft}.json
-                     ${suite}/tests/draft${draft})
-    set_tests_properties(json_suite_draft${draft} PROPERTIES TIMEOUT 300 LABELS "unit")
-  else()
-    message(STATUS "json-schema-test-suite or python3-jsonschema missing: no draft ${draft} suite")
+  set(metaschema ${python_packages}/jsonschema/schemas/draft${draft}.json) # Debian 12
+  if(NOT EXISTS ${metaschema})
+    set(metaschema ${python_packages}/jsonschema_specifications/schemas/draft${draft}/metaschema.json)
   endif()
+  add_test(NAME json_suite_draft${draft}
+           COMMAND json_suite --dialect ${draft} --remotes ${suite}/remotes=http://localhost:1234
+                   --ref http://json-schema.org/draft-0${draft}/schema=${metaschema}
+                   ${suite}/tests/draft${draft})
+  set_tests_properties(json_suite_draft${draft} PROPERTIES TIMEOUT 300 LABELS "unit")
 endforeach()
 
 # The JSON reader beside jansson and Python. The target json_verdicts is tests/unit/base's.
-find_package(Python3 COMPONENTS Interpreter)
-find_library(jansson NAMES libjansson.so.4)
-if(Python3_FOUND AND jansson)
-  add_test(NAME json_jansson
-           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/json_jansson.py
-                   $<TARGET_FILE:json_verdicts>)
-  set_tests_properties(json_jansson PROPERTIES TIMEOUT 300 LABELS "unit")
-endif()
+find_package(Python3 COMPONENTS Interpreter REQUIRED)
+add_test(NAME json_jansson
+         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/json_jansson.py
+                 $<TARGET_FILE:json_verdicts>)
+set_tests_properties(json_jansson PROPERTIES TIMEOUT 300 LABELS "unit")
 
 # Needs PyPI: .ci/run.
 add_test(NAME json_suite_2020_12
