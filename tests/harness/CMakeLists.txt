@@ -79,7 +79,9 @@ set_tests_properties(cluster_sim_damage_exact PROPERTIES TIMEOUT 900 LABELS "uni
 file(APPEND ${CMAKE_BINARY_DIR}/simulator-modes.txt "--damage --exact\n")
 add_test(NAME cluster_sim_calls COMMAND cluster_sim --calls --count 8 --quiet)
 add_test(NAME cluster_sim_calls_exact COMMAND cluster_sim --calls --exact --count 8 --quiet)
-set_tests_properties(cluster_sim_calls cluster_sim_calls_exact PROPERTIES TIMEOUT 900 LABELS "unit;slow")
+add_test(NAME cluster_sim_calls_damage COMMAND cluster_sim --calls --damage --count 4 --quiet)
+set_tests_properties(cluster_sim_calls cluster_sim_calls_exact cluster_sim_calls_damage
+                     PROPERTIES TIMEOUT 900 LABELS "unit;slow")
 file(APPEND ${CMAKE_BINARY_DIR}/simulator-modes.txt "--calls\n--calls --exact\n--calls --damage\n")
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS found_seeds.txt)
