@@ -21,7 +21,9 @@ from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
 from node import main
 
 FLAGS = ("--governance", "off", "--set", "group-initial-rebalance-delay=0ms",
-         "--set", "group-consumer-heartbeat-interval=500ms")
+         "--set", "group-consumer-heartbeat-interval=500ms",
+         # A stall must not move the coordinator: librdkafka repeats neither a leave nor an admin request.
+         "--set", "liveness-timeout=8s", "--set", "catalogue-lease=16s")
 NEW = {"group.protocol": "consumer"}
 EAGER = {"heartbeat.interval.ms": 200, "partition.assignment.strategy": "range"}
 COOPERATIVE = {"heartbeat.interval.ms": 200, "partition.assignment.strategy": "cooperative-sticky"}
@@ -38,12 +40,12 @@ class Group:
         self.members: dict[str, Any] = {}
         self.owner: dict[tuple[str, int], str] = {}
         self.read: collections.Counter[bytes] = collections.Counter()
-        self.read_by: dict[str, list[bytes]] = {}
+        self.uncommitted: dict[str, list[Any]] = {}
         self.may_repeat: collections.Counter[bytes] = collections.Counter()
         self.classic: set[str] = set()
         self.refused: list[str] = []  # the members whose commits failed
         self.wrong: list[str] = []
-        self.revoked = self.sent = 0
+        self.revoked = self.sent = self.classic_commits = 0
 
     def create(self, topic: str, partitions: int) -> None:
         self.admin.create_topics([NewTopic(topic, partitions)])[topic].result(60)
@@ -64,11 +66,16 @@ class Group:
             self.wrong.append(f"{name} has lost {parts}")
             revoked(consumer, parts)
 
-        def committed(error: Any, _: Any) -> None:
+        def committed(error: Any, parts: list[Any]) -> None:
             if error and error.code() in IN_REBALANCE:
                 self.refused.append(name)
+            elif not error:
+                self.classic_commits += name in self.classic
+                ends = {(p.topic, p.partition): p.offset for p in parts}
+                self.uncommitted[name] = [r for r in self.uncommitted[name]
+                                          if r.offset() >= ends.get((r.topic(), r.partition()), 0)]
 
-        self.read_by[name] = []
+        self.uncommitted[name] = []
         self.classic = self.classic - {name} if "group.protocol" in settings else self.classic | {name}
         self.members[name] = Consumer({**self.servers, "group.id": "g", "client.id": name, "fetch.wait.max.ms": 50,
                                        "auto.offset.reset": "earliest", "on_commit": committed, **settings})
@@ -76,20 +83,22 @@ class Group:
 
     def leave(self, name: str) -> None:
         """A classic member that closes during a rebalance can lose its last commit, as it does with Kafka: it
-        commits before its SyncGroup, with the generation before, or after its LeaveGroup. Only the records of
-        such a member may be read again."""
+        commits before its SyncGroup, with the previous generation, or after its LeaveGroup. Only the
+        uncommitted records of such a member may be read again."""
         self.refused.clear()
         self.members.pop(name).close()
         if name in self.classic and name in self.refused:
-            self.may_repeat.update(self.read_by[name])
+            self.may_repeat.update(r.value() for r in self.uncommitted[name])
 
     def poll(self) -> None:
         for name, member in self.members.items():
             records = member.consume(100, 0.02)
             self.wrong += [str(r.error()) for r in records if r.error() and r.error().fatal()]
-            values = [r.value() for r in records if not r.error()]
-            self.read.update(values)
-            self.read_by[name] += values
+            for record in (r for r in records if not r.error()):
+                self.read[record.value()] += 1
+                self.uncommitted[name].append(record)
+                if self.read[record.value()] > 1 + self.may_repeat[record.value()]:
+                    self.wrong.append(f"{name} reads {record.value()} again")
 
     def until(self, what: Callable[[], bool]) -> None:
         end = time.monotonic() + 90
@@ -118,8 +127,7 @@ class Group:
     def end(self) -> None:
         for name in list(self.members):
             self.leave(name)
-        repeated = [value for value, times in self.read.items() if times > 1 + self.may_repeat[value]]
-        assert not self.wrong and not repeated and len(self.read) == self.sent, (self.wrong, repeated)
+        assert not self.wrong and len(self.read) == self.sent, (self.wrong, len(self.read), self.sent)
 
 
 def test_coordinator_is_killed_and_topics_come() -> None:
@@ -176,6 +184,7 @@ def test_the_protocol_changes_while_the_group_reads() -> None:
             g.until(lambda kind=kind: g.described().type.name == kind)  # type: ignore[misc]
         g.flow("t", 6)
         g.end()
+        assert g.classic_commits > 0
         reader = Consumer({**g.servers, "group.id": "g", **NEW})
         committed = reader.committed([TopicPartition("t", p) for p in range(6)], 60)
         assert sum(p.offset for p in committed) == g.sent
