@@ -118,7 +118,7 @@ def check_scripts(root, tests):
 
 
 def speed_tests(root, tests, programs):
-    marks = re.compile(r"assert_speed|speed_is_checked|RING_UNTIL|CHECK_SPEED")
+    marks = re.compile(r"assert_speed|speed_is_checked|speed_deadline_ms|RING_UNTIL|CHECK_SPEED")
     for path in files(root):
         if path.match("test_*.c") and marks.search(path.read_text()):
             yield from tests_of(programs.get(path, set()), tests)

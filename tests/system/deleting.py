@@ -33,8 +33,7 @@ def token(n: Any, name: str, role: str) -> str:
 
 def apply(n: Any, *documents: dict[str, Any]) -> None:
     """All of them, as one change."""
-    status, body, _ = n.http("POST", "/v1/apply", {"documents": list(documents)})
-    assert status == 200, body
+    n.change("POST", "/v1/apply", {"documents": list(documents)})
 
 
 def read(n: Any, topic: str, group: str) -> set[str]:

@@ -75,12 +75,11 @@ class Events:
     def make_topic(self, name, partitions=1, writers=("anonymous", "admin"), **spec):
         """A topic shop.* whose contract accepts any bytes, unless `spec` says otherwise. The writers may write to all
         such topics."""
-        self.http("PUT", "/v1/teams/shop", {"contact": "shop@example.com"})
-        self.http("PUT", "/v1/producers/web", {"team": "shop", "topics": ["shop.*"], "principals": list(writers)})
+        self.change("PUT", "/v1/teams/shop", {"contact": "shop@example.com"})
+        self.change("PUT", "/v1/producers/web", {"team": "shop", "topics": ["shop.*"], "principals": list(writers)})
         document = {"team": "shop", "partitions": partitions, "replicas": min(3, len(self.status["nodes"])),
                     "value": {"format": "bytes"}, **spec}
-        status, body, _ = self.http("PUT", f"/v1/topics/{name}", document)
-        assert status in (200, 201), body
+        self.change("PUT", f"/v1/topics/{name}", document)
         wait(lambda: all(leader is not None and leader >= 0 for leader in self.leaders(name)))
 
     def leaders(self, topic):

@@ -98,9 +98,7 @@ class Receiver(http.server.ThreadingHTTPServer):
 
 
 def apply(n: Node, *documents: dict[str, Any]) -> Any:
-    status, body, _ = n.http("POST", "/v1/apply", {"documents": list(documents)})
-    assert status == 200, body
-    return body
+    return n.change("POST", "/v1/apply", {"documents": list(documents)})
 
 
 def status_of(n: Node, name: str) -> dict[str, Any]:

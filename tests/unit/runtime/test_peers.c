@@ -62,7 +62,7 @@ static void test_hidden_requests(void **state)
         pair_ask(&w, 1000);
     for (int round = 0; round < 100 && w.b.requests < 30; round++) {
         uint32_t before = w.b.requests;
-        SPIN_UNTIL(&w, w.b.requests > before, 1000);
+        SPIN_UNTIL(&w, w.b.requests > before, PAIR_WAIT_MS);
         SPIN_UNTIL(&w, false, 5);
         assert_true(w.b.requests > before);
         for (; w.b.pending; w.b.pending--) {
