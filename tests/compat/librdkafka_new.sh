@@ -4,7 +4,7 @@
 #     programs once. Needs npm, g++, make and rapidjson-dev.
 # librdkafka_new.sh BUILD short|full
 #     starts three nodes of $WRIT_BINARY with governance off, runs the round trip and librdkafka's
-#     own tests: short takes 3 minutes, and full, which .ci/soak runs, is 0001 to 0060 (5 minutes).
+#     own tests: short takes 3 minutes, and full, which .ci/soak runs, takes 5. Both are listed below.
 # librdkafka_new.sh BUILD at BOOTSTRAP TEST...
 #     only these tests, against brokers that run already (any that speak Kafka's protocol; four
 #     partitions by default, topics created by use). KAFKA_PATH may name a Kafka distribution.
