@@ -75,11 +75,12 @@ class Events:
     def make_topic(self, name, partitions=1, writers=("anonymous", "admin"), **spec):
         """A topic shop.* whose contract accepts any bytes, unless `spec` says otherwise. The writers may write to all
         such topics."""
-        self.change("PUT", "/v1/teams/shop", {"contact": "shop@example.com"})
-        self.change("PUT", "/v1/producers/web", {"team": "shop", "topics": ["shop.*"], "principals": list(writers)})
+        producer = {"team": "shop", "topics": ["shop.*"], "principals": list(writers)}
         document = {"team": "shop", "partitions": partitions, "replicas": min(3, len(self.status["nodes"])),
                     "value": {"format": "bytes"}, **spec}
-        self.change("PUT", f"/v1/topics/{name}", document)
+        for path, body in (("/v1/teams/shop", {"contact": "shop@example.com"}), ("/v1/producers/web", producer),
+                           (f"/v1/topics/{name}", document)):
+            self.change("PUT", path, body, statuses=(200, 201))
         wait(lambda: all(leader is not None and leader >= 0 for leader in self.leaders(name)))
 
     def leaders(self, topic):

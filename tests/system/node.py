@@ -106,12 +106,12 @@ class Node:
         except urllib.error.HTTPError as e:
             return e.code, parse(e.read()), e.headers
 
-    def change(self, method, path, body):
+    def change(self, method, path, body, statuses=(200,)):
         """Changes the catalogue and returns the response. A stall can cause an election, so 503 is retried."""
         once, end = {"Idempotency-Key": os.urandom(8).hex()}, time.monotonic() + 120
         while (response := self.http(method, path, body, headers=once))[0] == 503 and time.monotonic() < end:
             time.sleep(0.1)
-        assert response[0] in (200, 201), response[:2]
+        assert response[0] in statuses, response[:2]
         return response[1]
 
     def kcat(self, *args, stdin="", check=True, timeout=120):
