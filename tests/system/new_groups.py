@@ -42,8 +42,7 @@ class Group:
         self.read: collections.Counter[bytes] = collections.Counter()
         self.uncommitted: dict[str, list[Any]] = {}
         self.may_repeat: collections.Counter[bytes] = collections.Counter()
-        self.classic: set[str] = set()
-        self.refused: list[str] = []  # the members whose commits failed
+        self.refused: list[str] = []  # the classic members whose commits failed
         self.wrong: list[str] = []
         self.revoked = self.sent = self.classic_commits = 0
 
@@ -67,16 +66,16 @@ class Group:
             revoked(consumer, parts)
 
         def committed(error: Any, parts: list[Any]) -> None:
-            if error and error.code() in IN_REBALANCE:
+            is_classic = "group.protocol" not in settings
+            if error and is_classic and error.code() in IN_REBALANCE:
                 self.refused.append(name)
             elif not error:
-                self.classic_commits += name in self.classic
+                self.classic_commits += is_classic
                 ends = {(p.topic, p.partition): p.offset for p in parts}
                 self.uncommitted[name] = [r for r in self.uncommitted[name]
                                           if r.offset() >= ends.get((r.topic(), r.partition()), 0)]
 
         self.uncommitted[name] = []
-        self.classic = self.classic - {name} if "group.protocol" in settings else self.classic | {name}
         self.members[name] = Consumer({**self.servers, "group.id": "g", "client.id": name, "fetch.wait.max.ms": 50,
                                        "auto.offset.reset": "earliest", "on_commit": committed, **settings})
         self.members[name].subscribe([topic], on_assign=assigned, on_revoke=revoked, on_lost=lost)
@@ -87,7 +86,7 @@ class Group:
         uncommitted records of such a member may be read again."""
         self.refused.clear()
         self.members.pop(name).close()
-        if name in self.classic and name in self.refused:
+        if name in self.refused:
             self.may_repeat.update(r.value() for r in self.uncommitted[name])
 
     def poll(self) -> None:
