@@ -38,18 +38,13 @@ static struct slice owning_team(struct check c)
     return is_webhook ? d->document->webhook.team : d->document->producer.team;
 }
 
-static bool is_own_team(const struct api_ctx *x, const struct view_document *d)
-{
-    return d && d->kind == DOCUMENT_TEAM && team_has_member(&d->document->team, x->principal);
-}
-
 static const char *owner_denial(struct check c)
 {
     const char *why = route_denial(c);
     if (why || !c.name.n || !api_checks_owner(c.x))
         return why;
     struct slice team = owning_team(c);
-    if (!team.n || is_own_team(c.x, view_document_by_name(c.x->view, DOCUMENT_TEAM, team)))
+    if (!team.n || view_team_has_member(c.x->view, team, c.x->principal))
         return NULL;
     return arena_printf(c.x->arena, "%.*s is not a member of the team that owns %.*s",
                         SLICE_FMT(c.x->principal), SLICE_FMT(c.name));
@@ -63,8 +58,9 @@ static const char *creation_denial(struct check c)
         return api_lacks(c.x, c.need, SLICE_NULL);
     if (!api_checks_owner(c.x))
         return NULL;
-    for (size_t i = 0; i < c.x->view->documents_n; i++)
-        if (is_own_team(c.x, view_document_at(c.x->view, i)))
+    size_t from = 0, n = view_documents_of(c.x->view, DOCUMENT_TEAM, &from);
+    for (size_t i = from; i < from + n; i++)
+        if (team_has_member(&view_document_at(c.x->view, i)->document->team, c.x->principal))
             return NULL;
     return arena_printf(c.x->arena, "%.*s is not a member of a team, which a new topic needs",
                         SLICE_FMT(c.x->principal));

@@ -176,7 +176,7 @@ void api_authenticate(struct api_ctx *x);
 /* Of the named token that calls; NULL: none does. A call that goes on after it has waited knows
  * only the token's name, and the token may have gone meanwhile. */
 const struct access_bounds *api_bounds(const struct api_ctx *x);
-/* Does the request begin a redrive of the dead letters of its own queue or webhook? */
+/* Does the request redrive the caller's own dead letters, or manage its own webhook's records? */
 bool api_manages_own_queue(struct api_ctx *x);
 struct access_question api_access_question(const struct api_ctx *x, struct access_need need,
                                            struct slice name);

@@ -90,13 +90,6 @@ static bool has_asked_by_token(const struct api_ctx *x, const struct view_change
            slice_eq_str(x->token->name, call.caller.token) && view_change_is_by_token(c, x->token);
 }
 
-static bool is_in_team(const struct api_ctx *x, const struct view_change *c)
-{
-    const struct view_document *d =
-        c->team.n ? view_document_by_name(x->view, DOCUMENT_TEAM, c->team) : NULL;
-    return d && team_has_member(&d->document->team, x->principal);
-}
-
 /* A change names topics and contains their documents. It is visible to the requester, the
  * approvers, and callers who may see all topics. */
 static bool sees(const struct api_ctx *x, const struct view_change *c)
@@ -105,7 +98,7 @@ static bool sees(const struct api_ctx *x, const struct view_change *c)
         return has_asked_by_token(x, c);
     if (slice_eq(c->principal, x->principal) || api_is_administrator(x) || api_sees_every_topic(x))
         return true;
-    return is_in_team(x, c);
+    return view_team_has_member(x->view, c->team, x->principal);
 }
 
 void api_list_changes(struct api_ctx *x)
@@ -181,15 +174,16 @@ const char *api_decision_denial(struct api_ctx *x, struct slice id, bool accepts
         return "there is no such pending change";
     if (!accepts && slice_eq(c->principal, x->principal))
         return NULL;
-    if (is_in_team(x, c) || (accepts ? api_is_administrator(x) : !api_checks_owner(x)))
+    if (view_team_has_member(x->view, c->team, x->principal) ||
+        (accepts ? api_is_administrator(x) : !api_checks_owner(x)))
         return NULL;
     return arena_printf(x->arena, "%.*s is not an approver of this change",
                         SLICE_FMT(x->principal));
 }
 
 /* The change is made on behalf of the requester, with the requester's current permissions, but
- * the issuer's groups of the original request. A
- * revoked or expired token has none, even if a new token has the same name. */
+ * the issuer's groups of the original request. A revoked or expired token has no permissions,
+ * even if a new token has the same name. */
 static bool asker_is_good(struct api_ctx *x, const struct view_change *c,
                           const struct api_call *call)
 {

@@ -1,5 +1,6 @@
 /* A webhook's status, secret, test and resumption. Its document is handled in document.c. */
 #include "api/webhooks.h"
+#include "api/actions.h"
 
 #include "api/visible.h"
 #include "base/codec.h"
@@ -27,10 +28,7 @@ static const struct webhook *visible_webhook(struct api_ctx *x)
 static const struct webhook *own_webhook(struct api_ctx *x)
 {
     const struct webhook *w = visible_webhook(x);
-    if (!w || api_is_administrator(x) || (x->token && !x->view->access))
-        return w;
-    const struct view_document *team = view_document_by_name(x->view, DOCUMENT_TEAM, w->team);
-    if (team && team_has_member(&team->document->team, x->principal))
+    if (!w || !api_checks_owner(x) || view_team_has_member(x->view, w->team, x->principal))
         return w;
     api_problem(x, 403, "access.denied", "%.*s is not a member of the team %.*s, which owns %.*s",
                 SLICE_FMT(x->principal), SLICE_FMT(w->team), SLICE_FMT(w->name));

@@ -10,6 +10,12 @@ bool team_has_member(const struct team *t, struct slice principal)
     return false;
 }
 
+bool view_team_has_member(const struct view *v, struct slice team, struct slice principal)
+{
+    const struct view_document *d = team.n ? view_document_by_name(v, DOCUMENT_TEAM, team) : NULL;
+    return d && team_has_member(&d->document->team, principal);
+}
+
 const struct team *team_of_name(const struct view *v, struct slice name)
 {
     for (; name.n; name.n--) {

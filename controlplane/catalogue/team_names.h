@@ -6,6 +6,8 @@
 #include "catalogue/view.h"
 
 bool team_has_member(const struct team *t, struct slice principal);
+/* False if there is no such team. */
+bool view_team_has_member(const struct view *v, struct slice team, struct slice principal);
 /* The i-th team whose own name begins with the prefix; NULL: there are no more. */
 const struct team *team_with_prefix(const struct view *v, struct slice prefix, size_t i);
 

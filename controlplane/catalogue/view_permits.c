@@ -29,9 +29,7 @@ bool view_is_own_webhook(const struct view *v, const struct permit_rules *r, str
     const struct view_document *d = view_group_webhook(v, group, topic);
     if (!d)
         return false;
-    const struct view_document *team =
-        view_document_by_name(v, DOCUMENT_TEAM, d->document->webhook.team);
-    return team && team_has_member(&team->document->team, r->principal) &&
+    return view_team_has_member(v, d->document->webhook.team, r->principal) &&
            !r->denies(r->arg, (struct access_need){ACCESS_READ, ACCESS_GROUP}, group) &&
            r->allows(r->arg, (struct access_need){ACCESS_ALTER, ACCESS_WEBHOOK}, d->name) &&
            r->allows(r->arg, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, topic);

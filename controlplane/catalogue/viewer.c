@@ -132,8 +132,7 @@ static enum visibility visibility_of(size_t visible, size_t all)
 
 static bool is_member(const struct viewer *s, struct slice team)
 {
-    const struct view_document *d = view_document_by_name(s->caller.view, DOCUMENT_TEAM, team);
-    return d && team_has_member(&d->document->team, s->caller.principal);
+    return view_team_has_member(s->caller.view, team, s->caller.principal);
 }
 
 static enum visibility sees_producer(struct viewer *s, const struct producer *p)

@@ -153,9 +153,7 @@ bool plan_guard(struct plan *p, int index, const char *guard, const char *pointe
 
 bool plan_is_member(const struct plan *p, struct slice team, struct slice principal)
 {
-    const struct view_document *d =
-        team.n ? view_document_by_name(p->v, DOCUMENT_TEAM, team) : NULL;
-    return d && team_has_member(&d->document->team, principal);
+    return view_team_has_member(p->v, team, principal);
 }
 
 bool plan_owner(struct plan *p, int index, struct slice team)
