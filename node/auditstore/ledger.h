@@ -25,7 +25,7 @@ struct ledger_config {
 int ledger_start(struct ledger **out, const struct ledger_config *config, struct err *err);
 /* From any thread; copies. */
 void ledger_add(struct ledger *l, const struct rejection *r);
-/* From the thread that adds the rejections; copies. */
+/* From any thread; copies. A note with entries_n must come from the thread that added those. */
 void ledger_add_note(struct ledger *l, const struct trace_note *note);
 
 struct ledger_query {

@@ -12,13 +12,10 @@ static int32_t hex_at(struct slice s, size_t at, size_t n)
 {
     int32_t v = 0;
     for (size_t i = at; i < at + n; i++) {
-        int c = i < s.n ? s.p[i] : 0, letter = c | 0x20;
-        if (c >= '0' && c <= '9')
-            v = v * 16 + c - '0';
-        else if (letter >= 'a' && letter <= 'f')
-            v = v * 16 + letter - 'a' + 10;
-        else
+        int digit = i < s.n ? hex_digit(s.p[i]) : -1;
+        if (digit < 0)
             return -1;
+        v = v * 16 + digit;
     }
     return v;
 }

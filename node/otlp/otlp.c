@@ -220,10 +220,11 @@ static const char *printable(struct slice reason, char text[REASON_BYTES])
 {
     size_t size = reason.n < REASON_BYTES ? reason.n : REASON_BYTES - 1;
     memset(text, ' ', size);
-    for (size_t at = 0, n; at<size; at += n> 0 ? n : 1) {
-        n = utf8_sequence(reason.p + at, reason.p + size);
+    for (size_t at = 0; at < size;) {
+        size_t n = utf8_sequence(reason.p + at, reason.p + size);
         if (reason.p[at] > ' ' && reason.p[at] != 0x7f)
             memcpy(text + at, reason.p + at, n);
+        at += n > 0 ? n : 1;
     }
     text[size] = '\0';
     return text;
