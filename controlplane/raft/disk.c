@@ -415,6 +415,7 @@ struct raft_disk *raft_disk_open(const struct raft_disk_config *config)
     ASSERT(uv_async_init(config->loop, &d->wake, on_wake) == 0);
     ASSERT(uv_timer_init(config->loop, &d->timer) == 0);
     ASSERT(uv_thread_create(&d->thread, raft_disk_writer, d) == 0);
+    pthread_setname_np(d->thread, "writ-raft");
     return d;
 }
 

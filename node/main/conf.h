@@ -66,7 +66,7 @@ struct config {
     int64_t scrub_rate_bytes, scrub_interval_ms;
     int64_t max_connections, max_pending_requests;
     int64_t request_timeout_ms, idle_timeout_ms, write_timeout_ms;
-    int64_t judge_threads;
+    int64_t cores, judge_threads;
     int64_t free_space_min_bytes;
     int64_t journal_file_bytes, journal_bytes, journal_group_bytes, written_once_from_bytes;
     int64_t cache_bypass_from_bytes;

@@ -303,9 +303,11 @@ KEY("idle-timeout", idle_timeout_ms, DURATION, "10m", SECONDS(1), DAYS(7), NULL,
 KEY("write-timeout", write_timeout_ms, DURATION, "30s", SECONDS(1), SECONDS(3600), NULL,           \
     "A client that reads none of its buffered responses for this long is disconnected. For "       \
     "records, which are sent from files, idle-timeout applies instead.")                           \
+KEY("cores", cores, NUMBER, "0", 0, 4096, NULL,                                                    \
+    "Number of processors for which the thread pools are sized. From 4 on, sockets and the HTTP "  \
+    "gateway use several threads. 0: the CPUs that the process may use, with cgroups respected.")  \
 KEY("judge-threads", judge_threads, NUMBER, "0", 0, 64, NULL,                                      \
-    "Number of threads that verify signatures and validate schemas. 0: one per CPU that the "      \
-    "process may use.")                                                                            \
+    "Number of threads that verify signatures and validate schemas. 0: as many as cores.")         \
 SECTION("Disk")                                                                                    \
 KEY("free-space-min", free_space_min_bytes, SIZE, "256MiB", 0, INT64_MAX, NULL,                    \
     "If the data directory has less free space than this, writes fail with a retriable error "     \

@@ -178,7 +178,8 @@ static int start_proxy(struct node *n, const struct runtime_config *config, stru
                                     .rules = c->certificate_principal,
                                     .door = door,
                                     .doors_n = d->tls_n,
-                                    .connections_max = config->max_connections};
+                                    .connections_max = config->max_connections,
+                                    .cores = config->cores};
     if (d->tls_n > d->kafka_n)
         proxy.connections_max += n->events_http.max_connections;
     int rc = tlsproxy_start(&d->proxy, &proxy, err);

@@ -307,9 +307,14 @@ static struct group_config groups_config_of(const struct config *c)
     return g;
 }
 
+static unsigned cores(const struct config *c)
+{
+    return c->cores ? (unsigned)c->cores : (unsigned)resources_cpus();
+}
+
 static unsigned judge_threads(const struct config *c)
 {
-    long n = c->judge_threads ? (long)c->judge_threads : resources_cpus();
+    long n = c->judge_threads ? (long)c->judge_threads : (long)cores(c);
     return n < 1 ? 1 : n > 64 ? 64 : (unsigned)n;
 }
 
@@ -385,6 +390,7 @@ static int start_runtime(struct node *n, struct err *err)
         .idle_timeout_ms = (uint32_t)c->idle_timeout_ms,
         .write_timeout_ms = (uint32_t)c->write_timeout_ms,
         .memory_bytes = (uint64_t)c->memory_bytes,
+        .cores = cores(c),
         .judge_threads = judge_threads(c),
         .journal_direct = c->journal_direct,
         .reading_yields = c->reading_yields,

@@ -14,6 +14,7 @@
 #include "oidc/oidc.h"
 #include "otlp/otlp.h"
 #include "threads/thread.h"
+#include "threads/usage.h"
 
 #include <dirent.h>
 #include <inttypes.h>

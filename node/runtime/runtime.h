@@ -61,6 +61,7 @@ struct runtime_config {
     uint32_t max_connections, max_pending;
     uint32_t frame_timeout_ms, idle_timeout_ms, write_timeout_ms;
     uint64_t memory_bytes; /* the budget of requests in memory */
+    unsigned cores;        /* threads/cores.h */
     unsigned judge_threads;
     bool journal_direct;      /* journal groups past the page cache (disk/direct.h) */
     bool reading_yields;      /* who reads old records leaves the disk to producers */

@@ -216,9 +216,9 @@ static int open_doors(struct tlsproxy *f, const struct tlsproxy_config *k, struc
     return rc;
 }
 
-static int start_threads(struct tlsproxy *f, struct err *err)
+static int start_threads(struct tlsproxy *f, unsigned cores, struct err *err)
 {
-    long n = resources_cpus();
+    long n = cores ? (long)cores : resources_cpus();
     n = n > TLSPROXY_CARRIERS_MAX ? TLSPROXY_CARRIERS_MAX : n;
     int rc = 0;
     for (long i = 0; i < n && !rc; i++) {
@@ -251,7 +251,7 @@ int tlsproxy_start(struct tlsproxy **out, const struct tlsproxy_config *config, 
     if (!rc)
         rc = open_doors(f, config, err);
     if (!rc)
-        rc = start_threads(f, err);
+        rc = start_threads(f, config->cores, err);
     if (rc) {
         tlsproxy_free(f);
         return rc;

@@ -60,6 +60,7 @@ struct tlsproxy_config {
     const struct tlsproxy_listener *door; /* all borrowed during tlsproxy_start */
     size_t doors_n;
     uint32_t connections_max; /* total for all listeners */
+    unsigned cores;           /* 0: the processors available */
 };
 
 int tlsproxy_start(struct tlsproxy **out, const struct tlsproxy_config *config, struct err *err);
