@@ -89,7 +89,8 @@ struct view_topic {
     /* NULL when it has none; set also where mode is off. Without schema and examples: see
      * view_topic_document and view_topic_schema. */
     const struct contract *contract;
-    int64_t updated_ms; /* time of the change that made this version */
+    struct rule_set *rules; /* the contract's and those of Policies; NULL: none */
+    int64_t updated_ms;     /* time of the change that made this version */
     int32_t schema_id;
     const struct view_partition *partition;
     int32_t partitions_n;
@@ -351,6 +352,9 @@ struct view_counts {
 void view_count(const struct view *v, int32_t node, struct view_counts *out);
 /* Does the principal belong to a producer that is granted the topic? */
 bool view_principal_may_write(const struct view *v, struct slice principal, struct slice topic);
+/* The next such producer; NULL: no more. *at begins as 0. */
+const struct producer *view_next_writer(const struct view *v, struct slice principal,
+                                        struct slice topic, size_t *at);
 bool view_producer_granted(const struct producer *p, struct slice topic);
 /* Where the cluster keeps what consumer groups have read. Made by REQUEST_GROUPS_TOPIC; nobody else
  * creates, alters or deletes it, no contract is needed or possible, and no policy concerns it. */

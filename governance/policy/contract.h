@@ -74,6 +74,21 @@ struct name_list {
     size_t n;
 };
 
+enum rule_mode { RULE_IGNORE, RULE_SHADOW, RULE_ENFORCE };
+enum rule_dialect { RULE_DIALECT_CEL, RULE_DIALECT_CONFLUENT };
+
+/* A condition on records (rule_set.h). */
+struct contract_rule {
+    struct slice name, expression, message;
+    enum rule_mode mode; /* never RULE_IGNORE */
+    enum rule_dialect dialect;
+};
+
+struct rule_list {
+    struct contract_rule *item;
+    size_t n;
+};
+
 /* Defaults stand in policy/contract.c's field table, from which docs/reference/contracts.md is
  * generated. */
 struct contract {
@@ -90,6 +105,7 @@ struct contract {
         enum framing framing;
         enum contract_accept accept;
         enum contract_tombstones tombstones;
+        enum rule_mode protovalidate;
         /* Other subjects' schemas: what the schema calls them, and "subject@version". The API puts
          * them into schema_text: a stored contract has none. */
         struct name_list reference_names, references;
@@ -150,6 +166,7 @@ struct contract {
     struct name_list retry;                 /* delays, each a duration (retry.h) */
     struct name_list index;                 /* further IDs of a record (index.h) */
     struct name_list tag_names, tag_values; /* parallel */
+    struct rule_list rules;
 };
 
 struct team {
@@ -200,12 +217,13 @@ struct policy {
     struct name_list modes_allowed;
     int64_t record_limit_max_bytes;
     struct { /* the terms of contracts that are made from registered schemas (policy_adopting) */
-        struct slice team, compatibility, mode, accept, event;
+        struct slice team, compatibility, mode, accept, event, rules;
     } adopt;
     enum proposals proposals;
     int64_t deletion_grace_ms; /* how long a deleted topic can be brought back */
     int32_t deletion_approval; /* a second person agrees to what loses records; -1 unset, 0, 1 */
     struct destination_rules webhooks;
+    struct rule_list rules; /* these accumulate, so policy_resolve leaves them out */
 };
 
 /* Who may do what: a role, or Kafka's operations, on names. */

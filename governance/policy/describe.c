@@ -139,13 +139,13 @@ static void put_tags(struct json_writer *w, const struct field *f)
 
 static void put_fields(struct json_writer *w, const struct field_table *t, bool in_path);
 
-static void put_keys(struct json_writer *w, const struct field *f)
+static void put_objects(struct json_writer *w, const struct field *f)
 {
     put_type(w, f, "array");
     json_member_int(w, "maxItems", f->most);
     json_name(w, "items");
     json_begin_object(w);
-    put_fields(w, field_table_keys(), false);
+    put_fields(w, f->type == FIELD_KEYS ? field_table_keys() : field_table_rules(), false);
     json_end_object(w);
 }
 
@@ -197,7 +197,8 @@ static void put_field(struct json_writer *w, const struct field *f, bool in_path
         json_member_cstr(w, "pattern", "^[A-Za-z0-9_-]{42}[AEIMQUYcgkosw048]$");
         break;
     case FIELD_KEYS:
-        put_keys(w, f);
+    case FIELD_RULES:
+        put_objects(w, f);
         break;
     case FIELD_SOURCE: /* a string, or any inline JSON value */
     case FIELD_NOT_BUILT:
@@ -219,7 +220,7 @@ static void put_required(struct json_writer *w, const struct field_table *t, str
                          bool in_path)
 {
     struct slice last = SLICE_NULL;
-    bool has_kind = in_group.n == 0 && !in_path && t != field_table_keys();
+    bool has_kind = in_group.n == 0 && !in_path && field_table_has_kind(t);
     /* Tools that merge the alternatives of a oneOf would demand the members of a kind that was
      * added after 0.2.0 of every document. Making them depend on `kind` allows the same documents.
      */
@@ -323,7 +324,7 @@ static void put_fields(struct json_writer *w, const struct field_table *t, bool 
     json_member_cstr(w, "description", t->about);
     json_name(w, "properties");
     json_begin_object(w);
-    if (t != field_table_keys()) {
+    if (field_table_has_kind(t)) {
         json_name(w, "kind");
         json_begin_object(w);
         if (in_path)

@@ -177,6 +177,26 @@ static const struct field_choice governances[] = {
     END_OF_CHOICES,
 };
 
+static const struct field_choice rule_modes[] = {
+    {"enforce", RULE_ENFORCE, true, "a violation is handled as the contract's `mode` says"},
+    {"shadow", RULE_SHADOW, true, "a violation is only counted and recorded in the ledger"},
+    END_OF_CHOICES,
+};
+
+static const struct field_choice schema_rule_modes[] = {
+    {"ignore", RULE_IGNORE, true, NULL},
+    {"shadow", RULE_SHADOW, true, NULL},
+    {"enforce", RULE_ENFORCE, true, NULL},
+    END_OF_CHOICES,
+};
+
+static const struct field_choice rule_dialects[] = {
+    {"cel", RULE_DIALECT_CEL, true, NULL},
+    {"confluent", RULE_DIALECT_CONFLUENT, true,
+     "a condition of Confluent's `ruleSet`, with the variable `message` and an optional guard"},
+    END_OF_CHOICES,
+};
+
 #define AT(type, member)  .offset = (uint16_t)offsetof(struct type, member)
 #define AT2(type, member) .offset2 = (uint16_t)offsetof(struct type, member)
 
@@ -221,6 +241,9 @@ static const struct field topic_fields[] = {
      .standard = "null", .later = true, .feature = "TOMBSTONES",
      .about = "Whether a record may have a null value, as Debezium sends after a delete. Default: "
               "`allow` if `retention.cleanup` includes compaction, otherwise `refuse`."},
+    {"value.protovalidate", FIELD_CHOICE, AT(contract, value.protovalidate),
+     .choices = schema_rule_modes, .standard = "ignore", .later = true, .feature = "RULES",
+     .about = "Protobuf only: whether the schema's `buf.validate` options apply as rules."},
     {"value.references", FIELD_TAGS, AT(contract, value.reference_names),
      AT2(contract, value.references), .most = POLICY_HEADERS_MAX,
      .item_most = POLICY_TOPIC_NAME_MAX, .standard = "", .later = true,
@@ -350,11 +373,27 @@ static const struct field topic_fields[] = {
      .form = "^(header:.|(key|(key)?(/([^~/]|~[01])*)+)$)",
      .about = "Further IDs by which [`writ trace`](../how-to/trace-a-request.md) finds a record: "
               "`key`, `header:NAME`, or a JSON Pointer such as `/order/id`."},
+    {"rules", FIELD_RULES, AT(contract, rules), .most = POLICY_RULES_MAX, .standard = "",
+     .later = true, .feature = "RULES", .about = "[Conditions](#rule) that each record must meet."},
     {"stale", FIELD_NOT_BUILT,
      .about = "What a node does when its copy of the catalogue is stale."},
     {"tags", FIELD_TAGS, AT(contract, tag_names), AT2(contract, tag_values),
      .most = POLICY_TAGS_MAX, .item_most = POLICY_TAG_MAX, .standard = "",
      .about = "User-defined names and values."},
+};
+
+static const struct field rule_fields[] = {
+    {"name", FIELD_NAME, AT(contract_rule, name), .least = 1, .most = POLICY_RULE_NAME_MAX,
+     .about = "The rule's name in verdicts, unique within the document."},
+    {"expression", FIELD_TEXT, AT(contract_rule, expression), .least = 1,
+     .most = POLICY_RULE_EXPRESSION_MAX, .about = "A CEL expression that must be true."},
+    {"message", FIELD_TEXT, AT(contract_rule, message), .most = POLICY_RULE_MESSAGE_MAX,
+     .standard = "", .later = true,
+     .about = "What the producer is told about a violation. Default: the expression."},
+    {"mode", FIELD_CHOICE, AT(contract_rule, mode), .choices = rule_modes, .standard = "enforce",
+     .about = "How the rule is enforced."},
+    {"dialect", FIELD_CHOICE, AT(contract_rule, dialect), .choices = rule_dialects,
+     .standard = "cel", .later = true, .about = "How the expression is read."},
 };
 
 static const struct field team_fields[] = {
@@ -479,6 +518,10 @@ static const struct field policy_fields[] = {
      .standard = "null", .later = true, .feature = "ADOPT_EVENT",
      .about = "`event` of these contracts. Default: `change` for a schema of Debezium's, otherwise "
               "`event`."},
+    {"adopt.rules", FIELD_CHOICE_TEXT, AT(policy, adopt.rules), .choices = schema_rule_modes,
+     .standard = "null", .later = true, .feature = "RULES",
+     .about = "Whether these contracts get the CEL conditions of the schema's `ruleSet` as rules, "
+              "and in which mode. Default: `ignore`."},
     {"proposals", FIELD_CHOICE, AT(policy, proposals), .choices = proposals, .standard = "null",
      .later = true,
      .about = "What happens when a serializer registers a new schema for a topic with a contract. "
@@ -504,6 +547,10 @@ static const struct field policy_fields[] = {
      .item_most = POLICY_TOPIC_NAME_MAX, .standard = "", .later = true, .feature = "WEBHOOKS",
      .about = "Host names, such as `*.example.com`, to which they may connect if the name "
               "resolves to a public address."},
+    {"rules", FIELD_RULES, AT(policy, rules), .most = POLICY_RULES_MAX, .standard = "",
+     .later = true, .feature = "RULES",
+     .about = "[Conditions](#rule) on the records of every contract with this prefix. The rules of "
+              "all matching policies apply; a longer prefix replaces a rule of the same name."},
 };
 
 static const struct field_table tables[] = {
@@ -535,6 +582,13 @@ const struct field_table *field_table_of(enum document_kind kind)
 const struct field_table *field_table_keys(void)
 {
     return &keys_table;
+}
+
+const struct field_table *field_table_rules(void)
+{
+    static const struct field_table table = {
+        "Rule", "A condition on records, in a Topic or a Policy.", rule_fields, COUNT(rule_fields)};
+    return &table;
 }
 
 const char *document_kind_name(enum document_kind k)

@@ -26,6 +26,7 @@ enum field_type {
     FIELD_TAGS,        /* struct name_list of names at offset, of values at offset2 */
     FIELD_PUBLIC_KEY,  /* 32 bytes, base64url */
     FIELD_KEYS,        /* struct producer_key *, count at offset2 */
+    FIELD_RULES,       /* struct rule_list */
     FIELD_NOT_BUILT,   /* has a name already, refused by it */
 };
 
@@ -67,5 +68,12 @@ enum { FIELDS_MAX = 64, DOCUMENT_ERRORS_MAX = 100 };
 const struct field_table *field_table_of(enum document_kind kind);
 extern const struct field_table grant_table, quota_table, webhook_table;
 const struct field_table *field_table_keys(void); /* an element of a Producer's keys */
+const struct field_table *field_table_rules(void);
+
+/* Is it the table of a whole document, which has a `kind`? */
+static inline bool field_table_has_kind(const struct field_table *t)
+{
+    return t != field_table_keys() && t != field_table_rules();
+}
 
 #endif

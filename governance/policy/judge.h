@@ -66,6 +66,11 @@ struct judge_context {
     void *find_schema_arg;
     struct judge_seen *seen;
     struct slice missing_objects; /* sorted digests of objects that the topic does not have */
+    struct rule_set *rules;       /* NULL: none */
+    bool writer_unknown;          /* rules that name `writer` are skipped */
+    /* The next Producer of the principal that is granted the topic; NULL: no more. *at begins as 0.
+     * Gets find_key_arg. May be NULL. */
+    const struct producer *(*next_producer)(void *arg, struct slice principal, size_t *at);
 };
 
 /* What the replay memory needs of an accepted signed record. */
@@ -94,14 +99,20 @@ enum verdict_code judge_record(const struct judge_context *ctx, const struct jud
                                struct judge_scratch *scratch, struct verdict *verdict,
                                struct judge_signature *signature);
 
+/* The violations of shadow rules by the record that judge_record has just accepted. They live until
+ * the scratch is used again. */
+size_t judge_shadowed(const struct judge_scratch *scratch, const struct verdict **out);
+
 /* Every rule's result, for explain: name, outcome, detail. */
 struct judge_step {
-    char rule[48]; /* "record.size", "key", "headers", "value.schema", "signature.window", ... */
+    char rule[176]; /* "record.size", "value.schema", "rules#NAME", "policy.POLICY#NAME", ... */
     enum { JUDGE_PASS, JUDGE_FAIL, JUDGE_SKIP } outcome;
     struct verdict verdict; /* with JUDGE_FAIL */
     char note[160];         /* why skipped, or what passed */
+    bool is_rule;           /* of a rule_set */
+    bool is_shadow;         /* its failure does not reject the record */
 };
-enum { JUDGE_STEPS_MAX = 32 };
+enum { JUDGE_STEPS_MAX = 224 };
 size_t judge_explain(const struct judge_context *ctx, const struct judge_record *rec,
                      struct judge_scratch *scratch, struct judge_step steps[JUDGE_STEPS_MAX]);
 

@@ -25,6 +25,11 @@ enum {
     /* A key's stay in the memory of each node, unpacked. */
     POLICY_KEY_SCHEMA_MAX_BYTES = 64 * 1024,
     POLICY_KEY_EXAMPLE_MAX_BYTES = 4 * 1024,
+    POLICY_RULES_MAX = 64,            /* in one document */
+    POLICY_INHERITED_RULES_MAX = 128, /* that one contract gets from Policies */
+    POLICY_RULE_NAME_MAX = 64,
+    POLICY_RULE_EXPRESSION_MAX = 4096,
+    POLICY_RULE_MESSAGE_MAX = 200,
     POLICY_PARTITIONS_MAX = 1000,
     POLICY_REPLICAS_MAX = 32,
     POLICY_RECORD_MAX_BYTES = 16 * 1024 * 1024,

@@ -37,7 +37,9 @@ static void unknown_field(struct parse *p, const struct field_table *t, const ch
         return; /* no name is looked for that nobody would read */
     const char *best = "kind";
     size_t best_n = 4;
-    unsigned least = group[0] == '\0' ? text_distance(name, SLICE_LIT("kind")) : UINT32_MAX;
+    unsigned least = group[0] == '\0' && field_table_has_kind(t)
+                         ? text_distance(name, SLICE_LIT("kind"))
+                         : UINT32_MAX;
     for (size_t i = 0; i < t->n; i++) {
         const char *path = t->field[i].path;
         const char *leaf = leaf_in(path, group, strlen(group));
@@ -106,7 +108,7 @@ static void parse_members(struct parse *p, const struct field_table *t, void *ba
         uint32_t value = p->doc->node[i].next;
         char at[POINTER_MAX];
         pointer_child(at, pointer, name);
-        if (group[0] == '\0' && slice_eq_str(name, "kind") && t != field_table_keys())
+        if (group[0] == '\0' && slice_eq_str(name, "kind") && field_table_has_kind(t))
             continue;
         /* A NUL inside the name would end the comparison early. */
         int found = slice_find(name, 0) != NULL || name.n == 0 ? NOT_A_FIELD
@@ -220,6 +222,8 @@ static void check_topic(struct parse *p, struct contract *c)
     if (c->value.format == SCHEMA_BYTES && c->value.framing != FRAMING_NONE)
         parse_invalid(p, "/value/framing",
                       "names a schema, and format bytes has none; leave it out");
+    if (c->value.format != SCHEMA_PROTOBUF && c->value.protovalidate != RULE_IGNORE)
+        parse_invalid(p, "/value/protovalidate", "has no meaning unless the format is protobuf");
     if (c->min_insync_replicas > c->replicas)
         document_errors_add(p->errors, "value.invalid", "/min_insync_replicas",
                             "is %d, more than the %d replicas", c->min_insync_replicas,
@@ -260,8 +264,9 @@ static void check_policy(struct parse *p, const struct policy *policy)
     if (policy->retention_min_ms >= 0 && policy->retention_max_ms >= 0 &&
         policy->retention_min_ms > policy->retention_max_ms)
         parse_invalid(p, "/retention", "min is longer than max");
-    if (!policy->adopt.team.n && (policy->adopt.compatibility.n || policy->adopt.mode.n ||
-                                  policy->adopt.accept.n || policy->adopt.event.n))
+    if (!policy->adopt.team.n &&
+        (policy->adopt.compatibility.n || policy->adopt.mode.n || policy->adopt.accept.n ||
+         policy->adopt.event.n || policy->adopt.rules.n))
         document_errors_add(p->errors, "field.missing", "/adopt/team",
                             "adopt needs the team that owns the contracts");
 }

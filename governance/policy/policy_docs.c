@@ -41,6 +41,8 @@ static const char *type_text(const struct field *f)
         return "base64url";
     case FIELD_KEYS:
         return "list of keys";
+    case FIELD_RULES:
+        return "list of rules";
     default:
         return "one of";
     }
@@ -87,6 +89,7 @@ static void put_limit(struct bytes *out, const struct field *f)
     case FIELD_SOURCES:
     case FIELD_TAGS:
     case FIELD_KEYS:
+    case FIELD_RULES:
         bytes_printf(out, " At most %lld", (long long)f->most);
         if (f->item_most > 0)
             bytes_printf(out, ", each up to %u bytes", f->item_most);
@@ -167,6 +170,8 @@ static void put_contracts(struct bytes *out)
 {
     for (unsigned k = 0; k < DOCUMENT_KINDS; k++) {
         put_table(out, field_table_of((enum document_kind)k));
+        if (k == DOCUMENT_TOPIC)
+            put_table(out, field_table_rules());
         if (k == DOCUMENT_PRODUCER)
             put_table(out, field_table_keys());
     }

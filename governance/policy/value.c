@@ -246,6 +246,7 @@ void parse_set_default(struct parse *p, const struct field *f, void *base)
     case FIELD_SOURCES:
     case FIELD_TAGS:
     case FIELD_KEYS:
+    case FIELD_RULES:
         return; /* zero is empty */
     case FIELD_BOOL:
         PUT(bool, base, f->offset) = strcmp(f->standard, "true") == 0;
@@ -401,6 +402,36 @@ static void set_keys(struct parse *p, const struct field *f, void *base, const c
     PUT(size_t, base, f->offset2) = n;
 }
 
+static void set_rules(struct parse *p, const struct field *f, void *base, const char *pointer,
+                      uint32_t node)
+{
+    if (json_type(p->doc, node) != JSON_ARRAY) {
+        parse_invalid(p, pointer, "must be a list of rules");
+        return;
+    }
+    uint32_t count = p->doc->node[node].count;
+    if (count > f->most) {
+        document_errors_add(p->errors, "limit", pointer, "has %u entries; at most %lld", count,
+                            (long long)f->most);
+        return;
+    }
+    struct rule_list list = {arena_zalloc(p->arena, count + 1, sizeof *list.item), 0};
+    for (uint32_t i = json_first(p->doc, node); i != JSON_NONE; i = json_sibling(p->doc, node, i)) {
+        char at[POINTER_MAX];
+        pointer_item(at, pointer, (uint32_t)list.n);
+        if (json_type(p->doc, i) != JSON_OBJECT) {
+            parse_invalid(p, at, "must be a rule: a map with name and expression");
+            return;
+        }
+        struct contract_rule *rule = &list.item[list.n++];
+        parse_fields(p, field_table_rules(), rule, i, at);
+        for (size_t k = 0; k + 1 < list.n; k++)
+            if (rule->name.n > 0 && slice_eq(list.item[k].name, rule->name))
+                parse_invalid(p, at, "another rule of this document has the same name");
+    }
+    PUT(struct rule_list, base, f->offset) = list;
+}
+
 static void set_scalar(struct parse *p, const struct field *f, void *base, const char *pointer,
                        uint32_t node)
 {
@@ -462,6 +493,9 @@ void parse_set_field(struct parse *p, const struct field *f, void *base, const c
         return;
     case FIELD_KEYS:
         set_keys(p, f, base, pointer, node);
+        return;
+    case FIELD_RULES:
+        set_rules(p, f, base, pointer, node);
         return;
     default:
         set_scalar(p, f, base, pointer, node);

@@ -90,7 +90,14 @@
       "Use sha256:DIGEST or URL#sha256=DIGEST; see docs/reference/attachments.md.")                \
     X(OBJECT_NOT_ALLOWED, "object.not-allowed",                                                    \
       "The record names an object in a place that the contract does not allow.",                   \
-      "Use a URL under one of attachments.prefixes, without dot segments.")
+      "Use a URL under one of attachments.prefixes, without dot segments.")                        \
+    X(RULE_FAILED, "rule.failed", "The record violates a rule of its contract or of a Policy.",    \
+      "Fix the record as the rule's message says.")                                                \
+    X(RULE_ERROR, "rule.error",                                                                    \
+      "A rule cannot be evaluated: a field is absent, or a conversion or calculation fails.",      \
+      "Fix the record, or guard the field with has() in the rule.")                                \
+    X(RULE_LIMIT, "rule.limit", "The rules need more steps or memory than a record may use.",      \
+      "Send fewer items in one record, or avoid nested iteration in the rule.")
 
 enum verdict_code {
 #define X(sym, code, cause, remedy) VERDICT_##sym,
@@ -108,10 +115,25 @@ const char *verdict_remedy(enum verdict_code c);
  * Pointer for values, a header name, ""). detail is the sentence fragment ("must be >= 0"). */
 struct verdict {
     enum verdict_code code;
-    char rule[96];
+    char rule[176];
     char path[256];
     char detail[256];
+    /* These two have a meaning only if verdict_is_of_rule. */
+    bool by_clock;      /* the rule reads the node's time */
+    uint8_t private_at; /* from here on, detail may quote the record; 0: nowhere */
 };
+
+static inline bool verdict_is_of_rule(enum verdict_code c)
+{
+    return c == VERDICT_RULE_FAILED || c == VERDICT_RULE_ERROR || c == VERDICT_RULE_LIMIT;
+}
+
+/* The detail for those who may not read the record. */
+static inline struct slice verdict_public_detail(const struct verdict *v)
+{
+    return verdict_is_of_rule(v->code) && v->private_at ? slice_of(v->detail, v->private_at)
+                                                        : slice_str(v->detail);
+}
 
 /* "payload.invalid at /total: must be >= 0 (contract shop.orders.placed v3)"; returns out. */
 const char *verdict_text(const struct verdict *v, struct slice topic, uint64_t contract_version,

@@ -86,6 +86,17 @@ static void write_keys(struct json_writer *w, const struct producer_key *keys, s
     json_end_array(w);
 }
 
+static void write_rules(struct json_writer *w, struct rule_list rules)
+{
+    json_begin_array(w);
+    for (size_t i = 0; i < rules.n; i++) {
+        json_begin_object(w);
+        write_fields(w, field_table_rules(), &rules.item[i]);
+        json_end_object(w);
+    }
+    json_end_array(w);
+}
+
 static void write_value(struct json_writer *w, const struct field *f, const void *base)
 {
     int32_t number;
@@ -144,6 +155,9 @@ static void write_value(struct json_writer *w, const struct field *f, const void
     case FIELD_KEYS:
         write_keys(w, GET(struct producer_key *, base, f->offset), GET(size_t, base, f->offset2));
         return;
+    case FIELD_RULES:
+        write_rules(w, GET(struct rule_list, base, f->offset));
+        return;
     case FIELD_NOT_BUILT:
         break;
     }
@@ -171,6 +185,8 @@ static bool is_unwritten(const struct field *f, const void *base)
     case FIELD_SOURCES:
     case FIELD_TAGS:
         return GET(struct name_list, base, f->offset).n == 0;
+    case FIELD_RULES:
+        return GET(struct rule_list, base, f->offset).n == 0;
     default:
         return GET(int64_t, base, f->offset) == -1;
     }

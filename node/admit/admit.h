@@ -22,6 +22,7 @@ enum {
     /* Kinds of faults of one batch that are described where nothing is refused for them. */
     ADMIT_SPARED_MAX = 16,
     ADMIT_TRACED_MAX = 20000, /* quarantined records of one batch that are described one by one */
+    ADMIT_RULE_COUNTS_MAX = 256,
     ADMIT_ID_KEYS_MAX = 16,
     /* Decompressed records of one batch. */
     ADMIT_RECORDS_MAX_BYTES = 64 << 20,
@@ -53,6 +54,14 @@ struct admit_spared {
 struct admit_violation {
     int32_t index;
     struct verdict verdict;
+    bool of_shadow_rule; /* the record is stored, whatever the mode */
+};
+
+/* The records of one batch that have the same verdict from the same rule. */
+struct admit_rule_count {
+    struct admit_refusal first; /* only its verdict, unless is_shadow */
+    uint32_t count;
+    bool is_shadow; /* the rule is; otherwise the records also count in admit_job.spared_code */
 };
 
 /* By what a record is stored once: a BLAKE2b of 128 bits. */
@@ -112,6 +121,9 @@ struct admit_job {
     uint32_t spared_twice;                    /* so many of them stand under two codes */
     struct admit_violation *violation;        /* owned; in order, up to the limit of outcomes */
     size_t violations_n;
+    struct admit_rule_count *by_rule; /* owned; violations of rules that reject no batch */
+    size_t by_rule_n;
+    bool spared_by_clock; /* a rule that reads the node's time is among the causes in spared_code */
     /* Mode quarantine, when records break the contract: those, and the batch without them. Owned; a
      * batch each. away_set: which ones they are, never 0. */
     struct buf *away, *kept;

@@ -43,7 +43,7 @@ static void list_violation(struct admit_job *job, int32_t index, const struct ve
         return;
     if ((n & (n - 1)) == 0) /* 0, 1, 2, 4, ...: full */
         job->violation = mem_realloc(job->violation, (n ? 2 * n : 1) * sizeof *job->violation);
-    job->violation[job->violations_n++] = (struct admit_violation){index, *verdict};
+    job->violation[job->violations_n++] = (struct admit_violation){index, *verdict, false};
 }
 
 static size_t read_ids(struct admit_job *job, const struct wire_record *record,

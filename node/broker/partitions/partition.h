@@ -16,6 +16,7 @@ struct topic_row {
     struct topic_counters counters;
     int64_t spared_from_ms; /* start of spared_told's minute (BROKER_SPARED_A_MINUTE) */
     uint32_t spared_told;
+    struct rule_counts *rule_counts;      /* owned; NULL: no rule has been violated */
     int64_t record_limit_bytes;           /* the contract's, when last compared with the node's */
     uint64_t once_bytes;                  /* once-memory used by its local replicas */
     int64_t once_full_ms, once_logged_ms; /* last time once-memory was full; 0: never */

@@ -200,7 +200,10 @@ static void test_verdict_names(void **state)
         assert_true(verdict_cause((enum verdict_code)i)[0] != '\0');
         assert_true(verdict_remedy((enum verdict_code)i)[0] != '\0');
     }
-    struct verdict v = {VERDICT_PAYLOAD_INVALID, "value.schema#minimum", "/total", "must be >= 0"};
+    struct verdict v = {.code = VERDICT_PAYLOAD_INVALID,
+                        .rule = "value.schema#minimum",
+                        .path = "/total",
+                        .detail = "must be >= 0"};
     char text[256], small[16];
     assert_string_equal(verdict_text(&v, SLICE_LIT("shop.orders.placed"), 3, text, sizeof text),
                         "payload.invalid at /total: must be >= 0 (contract shop.orders.placed v3)");
