@@ -86,6 +86,12 @@ struct log_cursor {
     uint32_t position;
 };
 
+/* Where readers are likely to continue. */
+struct log_places {
+    struct log_cursor cursor[LOG_CURSORS];
+    struct log_recent *recent; /* owned */
+};
+
 /* A segment that a truncation took out of the books; its file goes when the journal has it. */
 struct log_gone {
     int64_t base;
@@ -140,7 +146,7 @@ struct plog {
     uint32_t epochs_n, epochs_cap;
     struct buf *note;
     int64_t note_offset;
-    struct log_cursor *cursor; /* owned; LOG_CURSORS of them once read from */
+    struct log_places *places; /* owned; NULL until it is read from */
     struct log_gaps *gaps;     /* owned; NULL: no gap is known (gaps.c) */
     uint8_t cursor_next, readers_n;
     bool large;       /* in the store's list */

@@ -1,5 +1,6 @@
 /* The books of one partition, and where to find it. */
 #include "log/internal.h"
+#include "log/recent.h"
 #include "log/tail_internal.h"
 
 #include "base/mem.h"
@@ -75,8 +76,7 @@ void log_plog_free(struct plog *p)
     mem_free(p->reader);
     mem_free(p->segment);
     mem_free(p->epoch);
-    mem_free(p->cursor);
-    mem_free(p->gaps);
+    log_cursors_drop(p);
     mem_free(p->gone);
     mem_free(p->replaced);
     buf_unref(p->note);
@@ -104,6 +104,10 @@ void log_plog_account(struct store *s, struct plog *p, struct log_segment *g, in
     uint32_t lo = g->size;
     g->size += size_bytes;
     log_verified_add(s, g, lo, g->size);
+    if (p->places) {
+        log_recent_add(&p->places->recent,
+                       (struct log_recent_batch){base_offset, lo, size_bytes, records_n});
+    }
     if (size_bytes == LOG_BATCH_HEADER_BYTES) {
         log_empty_note(g, lo, g->size);
     }

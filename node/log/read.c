@@ -1,5 +1,6 @@
 /* Reads: from an offset or a time to a range of a segment file, and the check of what is in it. */
 #include "log/internal.h"
+#include "log/recent.h"
 #include "log/tail_internal.h"
 
 #include "base/mem.h"
@@ -31,9 +32,9 @@ static int seek(struct store *s, struct plog *p, struct log_segment *g, const st
     uint32_t from = 0;
     int64_t offset = g->base;
     bool known = false;
-    for (int i = 0; p->cursor && i < LOG_CURSORS && !known; i++) {
-        known = p->cursor[i].offset == k->offset && p->cursor[i].segment == g->base;
-        from = known ? p->cursor[i].position : 0;
+    for (int i = 0; p->places && i < LOG_CURSORS && !known; i++) {
+        known = p->places->cursor[i].offset == k->offset && p->places->cursor[i].segment == g->base;
+        from = known ? p->places->cursor[i].position : 0;
         offset = known ? k->offset : offset;
     }
     if (!known && k->offset > g->base) {
@@ -55,6 +56,23 @@ static int seek(struct store *s, struct plog *p, struct log_segment *g, const st
     return e;
 }
 
+/* Like seek, but it may set only the batch's offsets and size. A batch that was written too long
+ * ago to be served unchecked is looked up in the file. */
+static int seek_extent(struct store *s, struct plog *p, struct log_segment *g,
+                       const struct log_mark *to, struct seek *k, struct err *err)
+{
+    const struct log_recent_batch *r =
+        p->places ? log_recent_find(p->places->recent, k->offset) : NULL;
+    int64_t checked_ms;
+    if (!r || !log_verified_has(s, g, r->position, r->position + r->size_bytes, &checked_ms)) {
+        return seek(s, p, g, to, k, err);
+    }
+    k->position = r->position;
+    k->batch = (struct log_batch){
+        .base_offset = r->base_offset, .size_bytes = r->size_bytes, .last_delta = r->offsets_n - 1};
+    return 0;
+}
+
 /* ERR_CORRUPT if the offset lies in a known damaged range; else *next is the first one above it. */
 static int damage_ahead(const struct log_segment *g, int64_t offset,
                         const struct plog_damage **next, struct err *err)
@@ -69,18 +87,18 @@ static int damage_ahead(const struct log_segment *g, int64_t offset,
 
 static void cursor_put(struct plog *p, int64_t offset, int64_t segment, uint32_t position)
 {
-    if (!p->cursor) {
-        p->cursor = mem_alloc(LOG_CURSORS * sizeof *p->cursor);
+    if (!p->places) {
+        p->places = MEM_NEW(struct log_places);
         for (int i = 0; i < LOG_CURSORS; i++) {
-            p->cursor[i] = (struct log_cursor){.offset = -1};
+            p->places->cursor[i] = (struct log_cursor){.offset = -1};
         }
     }
     for (int i = 0; i < LOG_CURSORS; i++) {
-        if (p->cursor[i].offset == offset) {
+        if (p->places->cursor[i].offset == offset) {
             return;
         }
     }
-    p->cursor[p->cursor_next++ % LOG_CURSORS] =
+    p->places->cursor[p->cursor_next++ % LOG_CURSORS] =
         (struct log_cursor){.offset = offset, .segment = segment, .position = position};
 }
 
@@ -134,7 +152,7 @@ static int read_below(struct store *s, struct plog *p, int64_t offset, uint64_t 
     struct seek k = {.offset = offset};
     const struct plog_damage *damage;
     int e = damage_ahead(g, offset, &damage, err);
-    e = e ? e : seek(s, p, g, to, &k, err);
+    e = e ? e : seek_extent(s, p, g, to, &k, err);
     if (e) {
         return e;
     }
@@ -146,7 +164,7 @@ static int read_below(struct store *s, struct plog *p, int64_t offset, uint64_t 
     }
     if (most < limit_offset) {
         struct seek m = {.offset = most};
-        e = seek(s, p, g, to, &m, err);
+        e = seek_extent(s, p, g, to, &m, err);
         if (e) {
             return e;
         }

@@ -20,9 +20,9 @@ struct log_segment *log_segment_add(struct plog *p, int64_t base)
 
 void log_cursors_drop(struct plog *p)
 {
-    for (int i = 0; p->cursor && i < LOG_CURSORS; i++) {
-        p->cursor[i].offset = -1;
-    }
+    mem_free(p->places ? p->places->recent : NULL);
+    mem_free(p->places);
+    p->places = NULL;
     mem_free(p->gaps);
     p->gaps = NULL;
 }

@@ -306,9 +306,44 @@ static void test_deletion_drops_the_tail(void **state)
     fx_free(&fx);
 }
 
+static int64_t refuse_read(struct disk *d, const char *path, uint64_t position, void *to, size_t n)
+{
+    (void)d, (void)position, (void)to, (void)n;
+    fail_msg("%s was read", path);
+    return -1;
+}
+
+static void test_a_reader_at_the_end_reads_no_header(void **state)
+{
+    (void)state;
+    struct fixture fx;
+    struct plog_range recent, from_file;
+    struct plog_id id = fx_id(1, 0);
+    fx_init(&fx, 1);
+    assert_int_equal(fx_open(&fx), 0);
+    struct plog *p = store_create(fx.s, &id, fx.now_ms);
+    struct disk *real = fx.s->disk, refusing = {.read = refuse_read};
+    for (int i = 0; i < 100; i++) {
+        int64_t offset = fx_append(&fx, p, 1 + i % 3, 50, 1, 0);
+        int64_t below = fx_append(&fx, p, 2, 20, 1, 0);
+        fx_drain(&fx);
+        fx.s->disk = i ? &refusing : real;
+        assert_int_equal(plog_read(fx.s, p, offset, 1 << 20, below, &recent, NULL), 0);
+        fx.s->disk = real;
+        log_cursors_drop(p);
+        assert_int_equal(plog_read(fx.s, p, offset, 1 << 20, below, &from_file, NULL), 0);
+        assert_string_equal(recent.path, from_file.path);
+        assert_int_equal(recent.position, from_file.position);
+        assert_int_equal(recent.size_bytes, from_file.size_bytes);
+        assert_int_equal(recent.next_offset, below);
+    }
+    fx_free(&fx);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_reader_at_the_end_reads_no_header),
         cmocka_unit_test(test_batches_stay_until_every_reader_has_them),
         cmocka_unit_test(test_a_lookup_does_not_touch_the_file),
         cmocka_unit_test(test_small_batches_between_runs_are_in_memory),
