@@ -9,6 +9,7 @@
 #ifndef ADMIT_ADMIT_H
 #define ADMIT_ADMIT_H
 
+#include "admit/batch_notes.h"
 #include "base/buf.h"
 #include "catalogue/view.h"
 #include "policy/caller.h"
@@ -153,14 +154,14 @@ void admit_scratch_free(struct admit_scratch *s);
 
 /* Stage 1: `records` is what a Produce request carries for one partition. *out borrows from it.
  * produce_version decides about zstd (KIP-110: from 7 on). Returns 0 or Kafka's error, with a
- * sentence in why (ERR_* codes in it are not used). */
-int16_t admit_begin(struct slice records, int16_t produce_version, int64_t max_bytes,
-                    struct wire_batch *out, struct err *why);
+ * sentence in why (ERR_* codes in it are not used). `note` may be NULL, here and below. */
+int16_t admit_begin(struct slice records, const struct batch_note *note, int16_t produce_version,
+                    int64_t max_bytes, struct wire_batch *out, struct err *why);
 /* The records of an uncompressed batch: their structure (87) and their times (32). 0: good, and the
  * batch's largest time is that of its records: some clients send another, and who seeks by time or
  * keeps records for a time asks the header. */
-int16_t admit_walk(struct wire_batch *batch, const struct view_topic *topic, int64_t now_ms,
-                   struct err *why);
+int16_t admit_walk(struct wire_batch *batch, const struct batch_note *note,
+                   const struct view_topic *topic, int64_t now_ms, struct err *why);
 /* Is a record's time too far ahead (message.timestamp.after.max.ms)? Retention by time would keep
  * its segment, and all behind it, until then. */
 bool admit_is_ahead(const struct view_topic *topic, int64_t timestamp_ms, int64_t now_ms);

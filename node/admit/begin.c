@@ -14,8 +14,8 @@ static int16_t admit_error_of(int code)
     }
 }
 
-int16_t admit_begin(struct slice records, int16_t produce_version, int64_t max_bytes,
-                    struct wire_batch *out, struct err *why)
+int16_t admit_begin(struct slice records, const struct batch_note *note, int16_t produce_version,
+                    int64_t max_bytes, struct wire_batch *out, struct err *why)
 {
     if (records.n == 0) {
         err_set(why, ERR_INVALID, "the request contains no record batch for this partition");
@@ -35,7 +35,7 @@ int16_t admit_begin(struct slice records, int16_t produce_version, int64_t max_b
                 (long long)max_bytes);
         return WIRE_E_MESSAGE_TOO_LARGE;
     }
-    int code = wire_batch_check_client(out, why);
+    int code = note ? 0 : wire_batch_check_client(out, why);
     if (code)
         return admit_error_of(code);
     if (out->attributes & WIRE_BATCH_CONTROL) {
@@ -55,20 +55,12 @@ bool admit_is_ahead(const struct view_topic *topic, int64_t timestamp_ms, int64_
            !topic->log_append_time;
 }
 
-int16_t admit_walk(struct wire_batch *batch, const struct view_topic *topic, int64_t now_ms,
-                   struct err *why)
+int16_t admit_walk(struct wire_batch *batch, const struct batch_note *note,
+                   const struct view_topic *topic, int64_t now_ms, struct err *why)
 {
-    struct wire_record_iter it;
-    struct wire_record record;
-    int64_t max_ms = -1;
-    wire_record_iter_init(&it, batch->records, batch, true);
-    int more;
-    while ((more = wire_record_next(&it, &record, why)) == 1) {
-        int64_t time_ms = wire_record_timestamp(batch, &record);
-        max_ms = time_ms > max_ms ? time_ms : max_ms;
-    }
-    if (more < 0)
+    if (note && note->walked)
+        batch->max_timestamp = note->max_timestamp;
+    else if (!batch_walk(batch, &batch->max_timestamp, why))
         return WIRE_E_INVALID_RECORD;
-    batch->max_timestamp = max_ms;
-    return admit_is_ahead(topic, max_ms, now_ms) ? WIRE_E_INVALID_TIMESTAMP : 0;
+    return admit_is_ahead(topic, batch->max_timestamp, now_ms) ? WIRE_E_INVALID_TIMESTAMP : 0;
 }

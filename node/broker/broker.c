@@ -365,6 +365,12 @@ static void broker_set_time(struct broker *b, const struct event *ev, int64_t no
  *    changed. repair_notice follows the reads, any of which can find damage.
  * 5. The flush writes the appends of the whole step together. The store is checked last, because
  *    it may have failed at any point before. */
+struct batch_notes *broker_inspect(struct slice frame, bool is_response)
+{
+    return is_response ? batch_notes_of_response(frame, FETCH_VERSION)
+                       : batch_notes_of_request(frame);
+}
+
 void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struct effects *out)
 {
     broker_set_time(b, ev, now_ms);
@@ -372,7 +378,12 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
         b->woke_ms = now_ms;
     b->boot_ms = ev->boot_ms;
     b->fx = out;
+    /* Notes go by address, so the frame's memory must not be reused while they apply. */
+    struct buf *noted = ev->notes ? buf_ref(ev->frame) : NULL;
+    b->notes = ev->notes;
     broker_route(b, ev);
+    b->notes = NULL;
+    buf_unref(noted);
     waiters_tell(b);
     broker_tick(b);
     broker_second(b);

@@ -134,7 +134,12 @@ struct event {
                         * well: nothing is deleted because of its age, and who is in time by one of
                         * the two is in time */
     } time;
+    const struct batch_notes *notes; /* with frame: from broker_inspect, or NULL; borrowed */
 };
+
+/* Checks the batches in the frame of an EVENT_REQUEST or EVENT_PEER_RESPONSE in advance, on any
+ * thread (admit/batch_notes.h). The result may be NULL, and is freed with mem_free. */
+struct batch_notes *broker_inspect(struct slice frame, bool is_response);
 
 enum effect_kind {
     EFFECT_SEND,       /* parts, in order, on conn; whole responses with their length prefix, in the

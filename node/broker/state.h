@@ -70,9 +70,10 @@ struct broker {
     int64_t boot_ms;              /* CLOCK_BOOTTIME */
     bool timed;                   /* there was a step */
     struct effects *fx;
-    struct disk_ops ops;  /* scratch */
-    struct bytes out;     /* scratch: the response being encoded */
-    int64_t second_at_ms; /* what is done once a second */
+    const struct batch_notes *notes; /* of the frame that is being handled */
+    struct disk_ops ops;             /* scratch */
+    struct bytes out;                /* scratch: the response being encoded */
+    int64_t second_at_ms;            /* what is done once a second */
     bool second_wakes;
 
     /* Pending work. */

@@ -248,7 +248,11 @@ void cluster_event(struct cluster *c, struct sim_node *n, struct event *ev)
     cluster_note(c, &c->now_us, sizeof c->now_us);
     cluster_note(c, &ev->kind, sizeof ev->kind);
     c->stepping = n->at;
+    struct batch_notes *notes = NULL; /* about every other frame comes from a network thread */
+    if (ev->frame && c->now_us % 2)
+        ev->notes = notes = broker_inspect(buf_bytes(ev->frame), ev->kind == EVENT_PEER_RESPONSE);
     broker_step(n->broker, ev, node_steady_ms(c, n), &fx);
+    mem_free(notes);
     for (size_t i = 0; i < fx.n && n->life == life; i++)
         node_effect(c, n, &fx.effect[i]);
     effects_clear(&fx);

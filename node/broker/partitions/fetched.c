@@ -54,7 +54,7 @@ static int fetched_append_one(struct broker *b, struct partition *p, struct buf 
 {
     struct wire_batch batch;
     int code = wire_batch_parse(*rest, &batch, err);
-    if (code == 0)
+    if (code == 0 && !batch_notes_find(b->notes, batch.bytes))
         code = wire_batch_check(&batch, err);
     if (code)
         return code;

@@ -576,7 +576,8 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
     /* A contract limits records; only a topic without one limits batches. */
     int64_t max = t->contract ? b->config.max_request_bytes : t->max_message_bytes;
     int16_t version = part->append->forbids_zstd ? ADMIT_ZSTD_VERSION - 1 : ADMIT_ZSTD_VERSION;
-    int16_t malformed = admit_begin(records, version, max, &part->batch, &why);
+    const struct batch_note *note = batch_notes_find(b->notes, records);
+    int16_t malformed = admit_begin(records, note, version, max, &part->batch, &why);
     if (!malformed)
         malformed = part_check_producer_id(b, part, &why);
     if (!malformed)
@@ -613,7 +614,7 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
                  !attachments_are_stored(t->contract) && t->cleanup == CLEANUP_DELETE &&
                  wire_batch_codec(&part->batch) == WIRE_CODEC_NONE;
     if (!error && plain)
-        error = admit_walk(&part->batch, t, b->late_ms, &why);
+        error = admit_walk(&part->batch, note, t, b->late_ms, &why);
     if (error == WIRE_E_INVALID_TIMESTAMP) { /* the pool finds which, and it is said in its turn */
         plain = false;
         error = 0;

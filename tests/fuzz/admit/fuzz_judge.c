@@ -74,7 +74,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     struct wire_batch parsed;
     struct err why = {0};
-    if (admit_begin(bytes_slice(&batch), 9, 1 << 20, &parsed, &why) == 0) {
+    if (admit_begin(bytes_slice(&batch), NULL, 9, 1 << 20, &parsed, &why) == 0) {
         struct admit_job *job = admit_job_new();
         job->view = view_ref(view);
         job->topic = view_topic_by_name(view, slice_str(topics[data[0] >> 3 & 1]));

@@ -1,1 +1,2 @@
 writ_test(NAME admit SOURCES test_admit.c USES world)
+writ_test(NAME admit_batch_notes SOURCES test_batch_notes.c USES world)

@@ -36,20 +36,20 @@ static void test_begin(void **state)
     struct bytes b = make_batch(s.w, WIRE_CODEC_ZSTD, &r, 1);
     struct wire_batch out;
     struct err why = {0};
-    assert_int_equal(admit_begin(bytes_slice(&b), 7, 1000, &out, &why), 0);
+    assert_int_equal(admit_begin(bytes_slice(&b), NULL, 7, 1000, &out, &why), 0);
     assert_int_equal(out.records_count, 1);
     assert_ptr_equal(out.bytes.p, b.p);
-    assert_int_equal(admit_begin(bytes_slice(&b), 6, 1000, &out, &why),
+    assert_int_equal(admit_begin(bytes_slice(&b), NULL, 6, 1000, &out, &why),
                      WIRE_E_UNSUPPORTED_COMPRESSION_TYPE);
-    assert_int_equal(admit_begin(bytes_slice(&b), 7, (int64_t)b.n, &out, &why), 0);
-    assert_int_equal(admit_begin(bytes_slice(&b), 7, (int64_t)b.n - 1, &out, &why),
+    assert_int_equal(admit_begin(bytes_slice(&b), NULL, 7, (int64_t)b.n, &out, &why), 0);
+    assert_int_equal(admit_begin(bytes_slice(&b), NULL, 7, (int64_t)b.n - 1, &out, &why),
                      WIRE_E_MESSAGE_TOO_LARGE);
     /* Every cut and every flipped bit is noticed. */
     for (size_t n = 0; n < b.n; n++)
-        assert_int_not_equal(admit_begin(slice_of(b.p, n), 7, 1000, &out, &why), 0);
+        assert_int_not_equal(admit_begin(slice_of(b.p, n), NULL, 7, 1000, &out, &why), 0);
     for (size_t i = 8 * 16; i < 8 * b.n; i++) { /* from the magic on */
         b.p[i / 8] ^= (uint8_t)(1 << i % 8);
-        assert_int_not_equal(admit_begin(bytes_slice(&b), 7, 1000, &out, &why), 0);
+        assert_int_not_equal(admit_begin(bytes_slice(&b), NULL, 7, 1000, &out, &why), 0);
         b.p[i / 8] ^= (uint8_t)(1 << i % 8);
     }
     bytes_free(&b);
@@ -197,7 +197,7 @@ static void test_the_largest_time_is_the_records(void **state)
             if (codec == WIRE_CODEC_NONE) {
                 const struct view *view = world_view(s.w);
                 const struct view_topic *t = view_topic_by_name(view, SLICE_LIT("shop.off"));
-                assert_int_equal(admit_walk(&batch, t, now_ms, &why), 0);
+                assert_int_equal(admit_walk(&batch, NULL, t, now_ms, &why), 0);
                 assert_int_equal(batch.max_timestamp, now_ms - 100);
                 view_unref(view);
             }
