@@ -156,6 +156,11 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "p99 journal sync latency is {{ $value | humanizeDuration }} on {{ $labels.instance }}"}
+      - alert: WritThreadSaturated
+        expr: rate(writ_thread_cpu_seconds_total[5m]) > 0.9
+        for: 15m
+        labels: {severity: ticket}
+        annotations: {summary: "the thread {{ $labels.thread }} of {{ $labels.instance }} has no processor time to spare"}
       - alert: WritHeavyRequests
         expr: writ_connections_resting > 0
         for: 10m

@@ -348,13 +348,14 @@ def test_clocks_and_certificates() -> set[str]:
             return p.fired
 
 
-@fires("WritCataloguesDiffer", "WritRulesBehind")
+@fires("WritCataloguesDiffer", "WritRulesBehind", "WritThreadSaturated")
 def test_faults_that_need_a_bug() -> set[str]:
     """No action of a test causes these, so one value of a real node's metrics is replaced."""
     with node.Node() as n, Altered(n) as altered, Prometheus(altered.url) as p:
         p.scrape()
         p.fire("WritCataloguesDiffer", by=lambda: altered.values.update(writ_catalogue_digests_differ=1))
         p.fire("WritRulesBehind", by=lambda: altered.values.update(writ_catalogue_enforced_version=1))
+        p.fire("WritThreadSaturated", by=lambda: altered.values.update({'writ_thread_cpu_seconds_total{thread="data"}': 300}))
         return p.fired
 
 
