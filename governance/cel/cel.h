@@ -1,0 +1,113 @@
+/* Compiles and evaluates expressions of the Common Expression Language (docs/internals/cel.md).
+ * A program is immutable, so threads may share it. */
+#ifndef CEL_CEL_H
+#define CEL_CEL_H
+
+#include "cel/function.h"
+
+enum {
+    CEL_SOURCE_BYTES_MAX = 16384,
+    CEL_VARIABLES_MAX = 32,
+    CEL_WARNINGS_MAX = 8,
+    CEL_MESSAGE_SIZE = 256,
+    /* The budgets of a record. No release may lower them, or raise a price. */
+    CEL_STEPS_BASE = 10000,
+    CEL_STEPS_PER_BYTE = 32,
+    CEL_STEPS_MAX = 5000000,
+    CEL_MEMORY_BYTES_MAX = 16 << 20,
+};
+
+struct cel_variable {
+    const char *name; /* may contain dots */
+    const struct cel_type *type;
+    /* Not NULL: the value, known at compile time. What it points to must outlive the program. Its
+     * class is called during compilation, with the environment's `host` in the run. */
+    const struct cel_value *constant;
+};
+
+/* Types and rows of overloads must outlive the program. The rest is read only by cel_compile. */
+struct cel_env {
+    const struct cel_variable *variables;
+    size_t n_variables;
+    struct cel_overloads functions; /* in addition to the library */
+    const struct cel_type *result;  /* the expression must have this type or dyn; NULL: any */
+    /* CEL's own typing: a literal never adapts to the number beside it, == needs operands of one
+     * type, a message cannot be indexed, and has() is true for a map's entry that is null. */
+    bool standard;
+    /* has() of a field that the type lacks is false, and what it guards is not checked. */
+    bool policy;
+    bool unchecked; /* unknown names and wrong types are errors of the evaluation instead */
+    /* May be NULL. Gives the constant for an undeclared name, such as pkg.Enum.VALUE. */
+    bool (*resolve)(void *host, struct slice name, struct cel_value *out);
+    void *host;
+};
+
+enum cel_problem_kind {
+    CEL_PROBLEM_SYNTAX,
+    CEL_PROBLEM_TYPE,        /* also an unknown variable or field, or an invalid constant */
+    CEL_PROBLEM_UNSUPPORTED, /* an unknown function, or a part of CEL that is left out */
+    CEL_PROBLEM_LIMIT,
+    CEL_WARNING_OPTIONAL, /* an optional field is read without has() */
+    CEL_WARNING_COSTLY,   /* nested iteration */
+};
+
+struct cel_problem {
+    enum cel_problem_kind kind;
+    uint32_t offset;                /* in bytes */
+    uint32_t line, column;          /* from 1, in code points */
+    char message[CEL_MESSAGE_SIZE]; /* includes any suggestion, but not the position */
+};
+
+struct cel_read {
+    const struct cel_type *message;
+    const struct cel_field *field;
+};
+
+/* What the compiler found. It belongs to the program. */
+struct cel_info {
+    const struct cel_type *type;
+    const struct cel_value *constant; /* the result, if it does not depend on a variable */
+    uint32_t variables;               /* bit i: the expression names variable i */
+    /* The first field that it reads: value.a.b gives the index of `value`, and {"a", "b"}. If it
+     * reads none, the first variable and no names. -1: it reads no variable. */
+    int first_variable;
+    const struct slice *first_path;
+    size_t n_first_path;
+    /* The fields that it selects or tests, each once. This is a hint: a class can be asked for
+     * others, through dyn or when whole messages are compared. */
+    const struct cel_read *reads;
+    size_t n_reads;
+    const struct cel_problem *warnings;
+    size_t n_warnings;
+};
+
+struct cel_program;
+
+/* NULL: see *problem. The source is copied. */
+struct cel_program *cel_compile(const struct cel_env *env, struct slice source,
+                                struct cel_problem *problem);
+void cel_program_free(struct cel_program *p); /* NULL is allowed */
+const struct cel_info *cel_program_info(const struct cel_program *p);
+
+static inline struct cel_run cel_run_for(size_t record_bytes, struct arena *scratch, void *host)
+{
+    int64_t steps = CEL_STEPS_BASE + CEL_STEPS_PER_BYTE * (int64_t)record_bytes;
+    return (struct cel_run){steps < CEL_STEPS_MAX ? steps : CEL_STEPS_MAX, CEL_MEMORY_BYTES_MAX,
+                            scratch, host};
+}
+
+enum cel_status {
+    CEL_EVAL_OK,    /* *out may have any kind if the data does not have the declared types */
+    CEL_EVAL_ERROR, /* *out is a CEL_ERROR */
+    CEL_EVAL_LIMIT, /* likewise; a budget is exhausted */
+};
+
+/* variables[i] is the value of the environment's variable i, and may be null or an error. It is
+ * read only if the expression names it and it is not a constant. */
+enum cel_status cel_eval(const struct cel_program *p, const struct cel_value *variables,
+                         struct cel_run *run, struct cel_value *out);
+
+/* `no such field "total"`. Returns `text`. */
+const char *cel_error_text(const struct cel_error *e, char text[CEL_MESSAGE_SIZE]);
+
+#endif
