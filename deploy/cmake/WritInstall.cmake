@@ -50,6 +50,7 @@ install(DIRECTORY deploy/samples/connectors deploy/samples/contracts deploy/samp
 # system. From the same objects; `deploy/package` makes it. deploy/static-libraries builds cJSON and
 # libcurl for it.
 get_property(rooms GLOBAL PROPERTY WRIT_ROOMS)
+get_property(re2 GLOBAL PROPERTY WRIT_RE2_ARCHIVES)
 add_executable(writ_portable EXCLUDE_FROM_ALL node/main/main.c controlplane/httpclient/libcurl_linked.c)
 target_include_directories(writ_portable PRIVATE governance controlplane node ${CURL_INCLUDE_DIRS})
 foreach(room IN LISTS rooms)
@@ -65,5 +66,5 @@ target_link_libraries(
   -Wl,--start-group ${linked}
   -l:libraft.a -l:libuv_a.a -l:libnng.a -l:libmbedtls.a -l:libmbedx509.a -l:libmbedcrypto.a
   -l:libsqlite3.a -l:libcjson.a -l:libcurl.a -l:libsodium.a -l:libpcre2-8.a -l:libyaml.a
-  -l:libprotobuf.a -l:libz.a -l:libsnappy.a -l:liblz4.a -l:libzstd.a -l:libstdc++.a
+  -l:libprotobuf.a ${re2} -l:libz.a -l:libsnappy.a -l:liblz4.a -l:libzstd.a -l:libstdc++.a
   -Wl,--end-group ssl crypto m)

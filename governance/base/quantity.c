@@ -1,4 +1,5 @@
 /* Times, durations and sizes as people write them. */
+#include "base/calendar.h"
 #include "base/codec.h"
 
 #include <stdio.h>
@@ -9,7 +10,7 @@ enum { MS_SECOND = 1000, MS_MINUTE = 60 * MS_SECOND, MS_HOUR = 60 * MS_MINUTE };
 /* Days since 1970-01-01 in the proleptic Gregorian calendar, and back. The year is counted from
  * March so that the leap day comes last (Hinnant, "chrono-Compatible Low-Level Date Algorithms").
  */
-static int64_t days_from_civil(int64_t year, int month, int day)
+int64_t days_from_civil(int64_t year, int month, int day)
 {
     year -= month <= 2;
     int64_t era = (year >= 0 ? year : year - 399) / 400;
@@ -18,7 +19,7 @@ static int64_t days_from_civil(int64_t year, int month, int day)
     return era * 146097 + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719468;
 }
 
-static void civil_from_days(int64_t days, int64_t *year, int *month, int *day)
+void civil_from_days(int64_t days, int64_t *year, int *month, int *day)
 {
     days += 719468;
     int64_t era = (days >= 0 ? days : days - 146096) / 146097;
@@ -76,7 +77,7 @@ static bool literal(struct slice s, size_t *at, char upper)
     return true;
 }
 
-static int days_in_month(int year, int month)
+int days_in_month(int year, int month)
 {
     static const uint8_t days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
     bool leap = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;

@@ -6,6 +6,7 @@ Change a wall here only together with docs/internals/architecture.md and the rea
 # room -> (wing, pure, rooms whose headers it may include)
 ROOMS = {
     "base": ("governance", True, []),
+    "cel": ("governance", True, ["base"]),
     "json": ("governance", True, ["base"]),
     "avro": ("governance", True, ["base"]),
     "msgpack": ("governance", True, ["base", "json"]),
@@ -124,6 +125,8 @@ ROOM_CALLS = {
     "base": r"malloc calloc realloc free madvise abort write __errno_location",
     # Byte functions of libraries: no I/O, no state but what the caller holds.
     "json": r"pcre2_\w+_8 __u?(mod|div)ti3 __umodti3",
+    # RE2's cache changes no result (cel/regex.h). The rest converts doubles and divides 128 bits.
+    "cel": r"cel_regex_\w+ _ZSt(8to|10from)_chars\w+ __u?(mod|div)ti3 __u?divmodti4",
     "msgpack": r"_ZSt8to_charsPcS_[df]",  # shortest decimals
     # libprotobuf reads texts behind one function of its arguments (protobuf/text.h).
     "protobuf": r"proto_text_read",

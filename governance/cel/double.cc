@@ -1,0 +1,15 @@
+#include "cel/double.h"
+
+#include <charconv>
+
+size_t cel_double_to_chars(double v, char text[CEL_DOUBLE_TEXT_SIZE])
+{
+    auto result = std::to_chars(text, text + CEL_DOUBLE_TEXT_SIZE, v, std::chars_format::general);
+    return static_cast<size_t>(result.ptr - text);
+}
+
+bool cel_double_from_chars(const char *text, size_t n, double *out)
+{
+    auto result = std::from_chars(text, text + n, *out);
+    return result.ec == std::errc() && result.ptr == text + n;
+}

@@ -1,0 +1,185 @@
+/* matches(). The limit and the price of a pattern are calculated from its text, because the size of
+ * RE2's program depends on the library's version, and nodes must agree. */
+#include "base/minmax.h"
+#include "cel/cel.h"
+#include "cel/library.h"
+#include "cel/regex.h"
+
+enum {
+    PATTERN_SIZE_MAX = 10000,
+    PATTERN_UNICODE_CLASSES_MAX = 256, /* each compiles to more than a thousand instructions */
+    PATTERN_DEPTH_MAX = 64,
+    PATTERN_MEMORY_BYTES = 1 << 20,
+    PATTERN_MEMORY_BYTES_PER_ITEM = 256,
+    PATTERN_MEMORY_BYTES_PER_UNICODE_CLASS = 32 << 10,
+    /* At worst, a search visits each item of the pattern for each byte. */
+    PATTERN_VISITS_PER_STEP = 32,
+};
+
+/* With counted repetitions written out. */
+struct pattern_size {
+    int64_t items, unicode_classes;
+};
+
+struct prepared_pattern {
+    struct cel_regex *regex;
+    size_t visits_per_byte;
+};
+
+/* Removes everything up to and including `end`. False, with nothing removed: there is none. */
+static bool skip_through(struct slice *s, const char *end)
+{
+    const uint8_t *p = s->n > 0 ? memmem(s->p, s->n, end, strlen(end)) : NULL;
+    if (p != NULL)
+        *s = slice_from(*s, (size_t)(p - s->p) + strlen(end));
+    return p != NULL;
+}
+
+/* Removes a character or an escape sequence. True: it was a Unicode class. */
+static bool skip_pattern_character(struct slice *s)
+{
+    bool unicode = slice_take(s, "\\p") || slice_take(s, "\\P");
+    if (slice_take(s, unicode ? "{" : "\\x{")) {
+        skip_through(s, "}");
+        return unicode;
+    }
+    slice_take(s, "\\");
+    *s = slice_from(*s, s->n > 0);
+    while (s->n > 0 && (s->p[0] & 0xc0) == 0x80)
+        *s = slice_from(*s, 1);
+    return unicode;
+}
+
+static struct pattern_size take_pattern_item(struct slice *s)
+{
+    if (!slice_take(s, "["))
+        return (struct pattern_size){1, skip_pattern_character(s)};
+    bool unicode = false;
+    slice_take(s, "^");
+    do {
+        if (slice_take(s, "[:"))
+            skip_through(s, ":]");
+        else
+            unicode |= skip_pattern_character(s);
+    } while (s->n > 0 && !slice_take(s, "]"));
+    return (struct pattern_size){1, unicode};
+}
+
+/* Removes a repetition operator, and returns how many copies it makes. 0: there is none. */
+static int64_t take_repetition(struct slice *s)
+{
+    if (slice_take(s, "*") || slice_take(s, "+") || slice_take(s, "?"))
+        return 1;
+    struct slice rest = *s;
+    int64_t low = slice_take(&rest, "{") ? slice_take_int(&rest, INT32_MAX) : -1;
+    int64_t high = slice_take(&rest, ",") ? slice_take_int(&rest, INT32_MAX) : low;
+    if (low < 0 || !slice_take(&rest, "}"))
+        return 0;
+    *s = rest;
+    return max_i64(1, max_i64(low, high));
+}
+
+/* Removes (?i) or an empty quotation. A repetition after these applies to what precedes them. */
+static bool skip_pattern_flags(struct slice *s)
+{
+    struct slice rest = *s;
+    if (!slice_take(&rest, "(?"))
+        return slice_take(s, "\\Q\\E");
+    while (rest.n > 0 && slice_find(SLICE_LIT("imsU-"), (char)rest.p[0]) != NULL)
+        rest = slice_from(rest, 1);
+    if (!slice_take(&rest, ")"))
+        return false;
+    *s = rest;
+    return true;
+}
+
+/* Returns NULL, or which limit is exceeded. It leaves errors of syntax to RE2. */
+static const char *measure_pattern(struct slice s, struct pattern_size *total)
+{
+    struct pattern_size before[PATTERN_DEPTH_MAX], last = {0};
+    int depth = 0;
+    if (s.n > CEL_SOURCE_BYTES_MAX)
+        return "it is too long";
+    while (s.n > 0) {
+        if (skip_pattern_flags(&s))
+            continue;
+        int64_t copies = take_repetition(&s);
+        if (copies > 0) {
+            total->items += last.items * (copies - 1);
+            total->unicode_classes += last.unicode_classes * (copies - 1);
+            last = (struct pattern_size){last.items * copies, last.unicode_classes * copies};
+        } else if (slice_take(&s, "(")) {
+            if (slice_take(&s, "?<")) /* only newer versions of RE2 accept such a name */
+                return "RE2 has no lookbehind, and a named group is written (?P<name>...)";
+            if (depth == PATTERN_DEPTH_MAX)
+                return "its groups are nested too deeply";
+            slice_take(&s, "?:");
+            before[depth++] = *total;
+        } else if (depth > 0 && slice_take(&s, ")")) {
+            depth--;
+            total->items += total->items == before[depth].items;
+            last.items = total->items - before[depth].items;
+            last.unicode_classes = total->unicode_classes - before[depth].unicode_classes;
+        } else if (slice_take(&s, "\\Q")) {
+            size_t n = s.n;
+            if (!skip_through(&s, "\\E"))
+                s.n = 0;
+            total->items += (int64_t)(n - s.n);
+            last = (struct pattern_size){1, 0};
+        } else {
+            last = take_pattern_item(&s);
+            total->items += last.items;
+            total->unicode_classes += last.unicode_classes;
+        }
+        if (total->items > PATTERN_SIZE_MAX || total->unicode_classes > PATTERN_UNICODE_CLASSES_MAX)
+            return "it is too large; use size() instead of a counted repetition";
+    }
+    return NULL;
+}
+
+static const char *prepare_pattern(const struct cel_value *const *constants, struct arena *a,
+                                   void **out)
+{
+    if (constants[1] == NULL)
+        return "the pattern of matches() must be a constant";
+    struct slice text = constants[1]->s;
+    struct pattern_size size = {0};
+    struct prepared_pattern *p = arena_zalloc(a, 1, sizeof *p);
+    const char *why = measure_pattern(text, &size);
+    if (why == NULL) {
+        int64_t memory_bytes = PATTERN_MEMORY_BYTES + size.items * PATTERN_MEMORY_BYTES_PER_ITEM +
+                               size.unicode_classes * PATTERN_MEMORY_BYTES_PER_UNICODE_CLASS;
+        p->regex = cel_regex_compile((const char *)text.p, text.n, (int)memory_bytes, &why);
+    }
+    if (why != NULL)
+        return arena_printf(a, "invalid pattern: %s", why);
+    p->visits_per_byte = (size_t)size.items + PATTERN_VISITS_PER_STEP / CEL_BYTES_PER_STEP;
+    *out = p;
+    return NULL;
+}
+
+static void release_pattern(void *prepared)
+{
+    cel_regex_free(((struct prepared_pattern *)prepared)->regex);
+}
+
+static struct cel_value string_matches(const struct cel_call *c)
+{
+    const struct prepared_pattern *p = c->prepared;
+    struct slice s = c->args[0].s;
+    if (!cel_charge(c->run, s.n * p->visits_per_byte / PATTERN_VISITS_PER_STEP))
+        return cel_over_budget();
+    return cel_bool(cel_regex_search(p->regex, (const char *)s.p, s.n));
+}
+
+static const struct cel_preparer pattern_preparer = {prepare_pattern, release_pattern};
+
+#define MATCHES(member)                                                                            \
+    {                                                                                              \
+        "matches", member, CEL_T(BOOL), {CEL_T(STRING), CEL_T(STRING)}, string_matches, 0, 10,     \
+            &pattern_preparer                                                                      \
+    }
+
+static const struct cel_overload pattern_rows[] = {MATCHES(true), MATCHES(false)};
+
+const struct cel_overloads cel_pattern_overloads = CEL_ROWS(pattern_rows);
