@@ -13,8 +13,8 @@ target_link_libraries(writ_cel_regex PRIVATE -Wl,--start-group,${archives},--end
 target_include_directories(writ_cel_regex PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
 set_property(GLOBAL APPEND PROPERTY WRIT_ROOMS writ_cel_regex)
 
-set(language check.c check_call.c check_field.c compile.c emit.c eval.c fold.c inspect.c lex.c operators.c parse.c
-             types.c value.c)
+set(language check.c check_call.c check_field.c check_name.c compile.c emit.c eval.c fold.c inspect.c lex.c operators.c
+             parse.c types.c value.c)
 set(library arithmetic.c builder.c compare.c convert.c decimal.c double.cc format.c library.c pattern.c sequences.c
             strings.c time_functions.c times.c)
 writ_room(NAME cel PURE SOURCES ${language} ${library} USES base)

@@ -1,11 +1,7 @@
 /* Order and equality. */
 #include "cel/decimal.h"
 #include "cel/library.h"
-
-/* A row's variant is the set of orders for which its operator is true. NaN has none of them. */
-enum { ORDER_LESS = 1, ORDER_EQUAL = 2, ORDER_GREATER = 4 };
-#define ORDER_OF(a, b)                                                                             \
-    (((a) < (b)) * ORDER_LESS | ((a) == (b)) * ORDER_EQUAL | ((a) > (b)) * ORDER_GREATER)
+#include "cel/order.h"
 
 enum { DECIMAL_TO_DOUBLE_STEPS = 10 };
 

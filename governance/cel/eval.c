@@ -68,9 +68,6 @@ static inline void run_equal(const struct machine *m, const struct cel_instructi
         out->b = !out->b;
 }
 
-#define ORDER_OF(x, y)                                                                             \
-    (((x) < (y)) * ORDER_LESS | ((x) == (y)) * ORDER_EQUAL | ((x) > (y)) * ORDER_GREATER)
-
 static inline void run_order(const struct machine *m, const struct cel_instruction *in,
                              const struct cel_value *a, struct cel_value *out)
 {

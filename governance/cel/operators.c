@@ -191,6 +191,7 @@ struct cel_value cel_op_call(struct cel_run *run, const struct cel_instruction *
 {
     const struct cel_call_site *site = in->site;
     struct cel_value args[CEL_ARGS_MAX];
+    args[0].kind = CEL_NULL; /* for a call without arguments */
     for (uint32_t i = 0; i < site->n_args; i++)
         args[i] = banks[in->operands[i].bank][in->operands[i].index];
     bool adapts = site->n_args == 2 && site->adapts && args[0].kind != args[1].kind;

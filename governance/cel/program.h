@@ -2,6 +2,7 @@
 #ifndef CEL_PROGRAM_H
 #define CEL_PROGRAM_H
 
+#include "cel/order.h"
 #include "cel/syntax.h"
 
 enum { CEL_REGISTERS_MAX = 256 };
@@ -36,8 +37,6 @@ enum cel_opcode {
     OP_COUNT,  /* out = out + 1 */
     OP_IS_ONE, /* out = out == 1 */
 };
-
-enum { ORDER_LESS = 1, ORDER_EQUAL = 2, ORDER_GREATER = 4 };
 
 struct cel_selector {
     struct slice name;

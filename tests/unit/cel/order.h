@@ -45,6 +45,7 @@ struct order {
 static inline void order_init(struct order *o, struct slice id)
 {
     static const struct cel_class cls = {.type = &order_type, .field = order_field};
+    *o = (struct order){0};
     struct cel_value message = {.kind = CEL_MESSAGE, .object = {&cls, o->fields, 0}};
     *o = (struct order){
         .tags = {cel_string(SLICE_LIT("a")), cel_string(SLICE_LIT("b"))},
