@@ -51,6 +51,12 @@ void fdcache_free(struct fdcache *c)
     map_free(&c->by_path);
 }
 
+struct fdcache_file *fdcache_ref(struct fdcache_file *f)
+{
+    f->refs++;
+    return f;
+}
+
 void fdcache_put(struct fdcache_file *f)
 {
     ASSERT(f->refs > 0);

@@ -266,6 +266,17 @@ size_t store_tail_find(const struct store *s, const char *path, uint64_t segment
     return n;
 }
 
+struct buf_slice store_tail_ref(const struct store *s, const char *path, uint64_t segment,
+                                uint64_t position, size_t size)
+{
+    struct slice found;
+    if (!store_tail_find(s, path, segment, position, &size, &found, 1)) {
+        return (struct buf_slice){.bytes.n = size};
+    }
+    const struct log_tail *t = map_get(&s->tails, slice_str(path));
+    return (struct buf_slice){buf_ref(t->piece[piece_from(t, position)].buf), found};
+}
+
 int64_t store_segment_read(const struct store *s, const char *path, uint64_t segment,
                            uint64_t position, void *to, size_t size)
 {

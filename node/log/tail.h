@@ -17,6 +17,11 @@ void plog_note_reader(struct store *s, struct plog *p, uint64_t reader, int64_t 
 size_t store_tail_find(const struct store *s, const char *path, uint64_t segment, uint64_t position,
                        size_t *size, struct slice *out, size_t out_max);
 
+/* The same for use on another thread: the first piece of `size` bytes, with a new reference to its
+ * buffer. If buf is NULL, bytes.n bytes are only in the file. */
+struct buf_slice store_tail_ref(const struct store *s, const char *path, uint64_t segment,
+                                uint64_t position, size_t size);
+
 /* Reads from such a file like disk.read, but takes what it can from the tail. */
 int64_t store_segment_read(const struct store *s, const char *path, uint64_t segment,
                            uint64_t position, void *to, size_t size);

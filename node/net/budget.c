@@ -20,7 +20,7 @@ void budget_init(struct budget *b, uint64_t limit_bytes, void (*wake)(void *arg)
 
 uint64_t budget_used(const struct budget *b)
 {
-    return atomic_load_explicit(&b->used_bytes, memory_order_relaxed);
+    return atomic_load(&b->used_bytes);
 }
 
 bool budget_has(const struct budget *b, uint64_t size_bytes)
@@ -43,40 +43,64 @@ static void budget_release(struct buf *buf, void *arg)
         b->wake(b->wake_arg);
 }
 
-struct buf *budget_buf_forced(struct budget *b, size_t cap)
+static struct buf *counted_buf(struct budget *b, size_t cap)
 {
     struct buf *buf = buf_new(cap);
-    atomic_fetch_add(&b->used_bytes, buf->cap);
     buf->release = budget_release;
     buf->release_arg = b;
     return buf;
 }
 
+struct buf *budget_buf_forced(struct budget *b, size_t cap)
+{
+    atomic_fetch_add(&b->used_bytes, cap);
+    return counted_buf(b, cap);
+}
+
+/* Checks and takes in one step, because several threads may want the same bytes. */
+static struct buf *take_leaving(struct budget *b, size_t cap, uint64_t free_bytes)
+{
+    uint64_t used = atomic_load(&b->used_bytes);
+    while (used + cap + free_bytes <= b->limit_bytes)
+        if (atomic_compare_exchange_weak(&b->used_bytes, &used, used + cap))
+            return counted_buf(b, cap);
+    return NULL;
+}
+
+static struct buf *take_or_wait(struct budget *b, size_t cap, uint64_t free_bytes,
+                                atomic_bool *waiting)
+{
+    struct buf *buf = take_leaving(b, cap, free_bytes);
+    if (buf)
+        return buf;
+    /* Bytes may have come back between the look and the flag: look again, so that the wake-up is
+     * never missed. */
+    atomic_store(waiting, true);
+    return take_leaving(b, cap, free_bytes);
+}
+
 struct buf *budget_buf(struct budget *b, size_t cap)
 {
-    if (!budget_has(b, cap)) {
-        /* Bytes may have come back between the look and the flag: look again, so that the wake-up
-         * is never missed. */
-        atomic_store(&b->waiting, true);
-        if (!budget_has(b, cap))
-            return NULL;
-    }
-    return budget_buf_forced(b, cap);
+    return take_or_wait(b, cap, 0, &b->waiting);
+}
+
+static uint64_t left_by_large(const struct budget *b, uint64_t spare_bytes)
+{
+    uint64_t spare = spare_bytes < b->limit_bytes / 2 ? spare_bytes : b->limit_bytes / 2;
+    return spare + b->limit_bytes / RESERVE_SHARE;
 }
 
 bool budget_has_large(const struct budget *b, size_t cap, uint64_t spare_bytes)
 {
-    uint64_t spare = spare_bytes < b->limit_bytes / 2 ? spare_bytes : b->limit_bytes / 2;
-    return budget_has(b, cap + spare + b->limit_bytes / RESERVE_SHARE);
+    return budget_has(b, cap + left_by_large(b, spare_bytes));
+}
+
+struct buf *budget_buf_sparing(struct budget *b, size_t cap, uint64_t spare_bytes)
+{
+    return take_leaving(b, cap, left_by_large(b, spare_bytes));
 }
 
 struct buf *budget_buf_large(struct budget *b, size_t cap)
 {
-    uint64_t reserve = b->limit_bytes / RESERVE_SHARE;
-    if (!budget_has(b, cap + reserve)) {
-        atomic_store(&b->waiting_large, true);
-        if (!budget_has(b, cap + reserve))
-            return NULL;
-    }
-    return budget_buf_forced(b, cap);
+    return take_or_wait(b, cap, left_by_large(b, 0), &b->waiting_large);
 }

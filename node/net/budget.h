@@ -30,8 +30,10 @@ struct buf *budget_buf_large(struct budget *b, size_t cap);
 /* Would budget_buf_large succeed and leave room for another large buffer of spare_bytes? No more
  * than half of the budget is asked to be spare. */
 bool budget_has_large(const struct budget *b, size_t cap, uint64_t spare_bytes);
+/* A buffer if budget_has_large, and otherwise NULL, without a call of wake. */
+struct buf *budget_buf_sparing(struct budget *b, size_t cap, uint64_t spare_bytes);
 /* The same as budget_buf for bytes that have been read already: always succeeds. The excess is
- * bounded by one loop buffer, because reading is not begun without budget_has. */
+ * bounded by one buffer for each loop, because reading is not begun without budget_has. */
 struct buf *budget_buf_forced(struct budget *b, size_t cap);
 
 #endif

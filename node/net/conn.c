@@ -13,9 +13,14 @@
 
 enum { SLOT_BITS = 20 };
 
+uint32_t conn_slot(uint64_t id)
+{
+    return (uint32_t)(id & ((1u << SLOT_BITS) - 1));
+}
+
 struct conn *conn_find(const struct net *n, uint64_t id)
 {
-    uint32_t slot = (uint32_t)(id & ((1u << SLOT_BITS) - 1));
+    uint32_t slot = conn_slot(id);
     struct conn *c = slot < n->slots_n ? n->slot[slot] : NULL;
     return c && c->id == id && !c->dead ? c : NULL;
 }
@@ -36,6 +41,8 @@ static uint32_t take_slot(struct net *n)
 static void count_open(const struct conn *c, int delta)
 {
     struct net_stats *s = &c->net->stats;
+    if (c->half == HALF_SOCKET)
+        return;
     /* Outgoing connections are counted once they are established (peer.c). */
     if (c->kind == CONN_CLIENT) {
         s->open += (uint32_t)delta;
@@ -70,6 +77,19 @@ struct conn *conn_new(struct net *n, int fd, enum conn_kind kind, int32_t node)
     return c;
 }
 
+bool conn_attach(struct net *n, struct conn *c)
+{
+    c->net = n;
+    if (uv_poll_init(n->loop, &c->poll, c->fd))
+        return false;
+    uv_update_time(n->loop); /* the connection's times must not lie in this loop's future */
+    c->poll.data = c;
+    while (n->slots_n <= conn_slot(c->id)) /* it has the slot of its admission half */
+        take_slot(n);
+    n->slot[conn_slot(c->id)] = c;
+    return true;
+}
+
 void conn_set_options(int fd, enum conn_kind kind)
 {
     int on = 1, send_bytes = NET_SEND_BUFFER_BYTES;
@@ -96,6 +116,8 @@ void conn_greet(struct conn *c, struct slice peer, const struct broker_visitor *
     c->greeted = true;
     c->login = visitor->login_needed;
     n->handler.opened(n->handler.arg, c->id, c->node, peer, visitor);
+    if (n->threads) /* the turn splits it */
+        conn_mark(c);
     conn_arm(c);
 }
 
@@ -110,17 +132,17 @@ void conn_mark(struct conn *c)
 
 void conn_arm(struct conn *c)
 {
-    if (c->dead)
+    if (c->dead || c->half == HALF_ADMISSION)
         return;
     bool paused = c->net->halted || (c->net->paused && c->kind == CONN_CLIENT);
-    bool reading = !c->stalled && !c->held && !paused && (!c->closing || c->draining);
+    bool reading = !c->stalled && !c->held && !paused && !c->at_eof && (!c->closing || c->draining);
     uint8_t want = (uint8_t)((reading ? UV_READABLE : 0) | (c->blocked ? UV_WRITABLE : 0));
     if (c->connecting)
         want = UV_WRITABLE;
     else if (c->tls && (c->proving || c->tls->write_wants_read || c->tls->read_wants_write))
         want = c->tls->write_wants_read ? UV_READABLE : UV_WRITABLE;
     /* Detect a disconnect even while the connection is not being read. */
-    if (!want)
+    if (!want && !c->hung_up)
         want = UV_DISCONNECT;
     if (want == c->armed)
         return;
@@ -153,12 +175,16 @@ void conn_push(struct conn *c, struct out_part part)
     }
 }
 
-void conn_pop(struct conn *c)
+void out_part_release(const struct out_part *o)
 {
-    struct out_part *o = conn_out(c, 0);
     buf_unref(o->buf);
     if (o->file)
         fdcache_put(o->file);
+}
+
+void conn_pop(struct conn *c)
+{
+    out_part_release(conn_out(c, 0));
     c->out_first = (c->out_first + 1) & (c->out_cap - 1);
     c->out_n--;
     c->net->queued_parts--;
@@ -252,7 +278,7 @@ void conn_become_client(struct conn *c, const struct broker_visitor *visitor)
     count_open(c, -1);
     c->kind = CONN_CLIENT;
     c->node = PEER_CLIENT;
-    c->id = (++n->next_serial << SLOT_BITS) | (c->id & ((1u << SLOT_BITS) - 1));
+    c->id = (++n->next_serial << SLOT_BITS) | conn_slot(c->id);
     count_open(c, 1);
     conn_greet(c, slice_str(visitor->caller->address), visitor);
 }
@@ -263,7 +289,7 @@ void conn_kill(struct conn *c, const char *why)
     if (c->dead)
         return;
     c->dead = true;
-    if (why)
+    if (why && c->half != HALF_SOCKET)
         log_event(LOG_DEBUG, "runtime", "connection closed", LOG_I("conn", c->id),
                   LOG_T("why", why));
     if (c->proving)
@@ -283,14 +309,15 @@ void conn_refuse_frame(struct conn *c, uint32_t size, const char *why)
     struct net *n = c->net;
     uint64_t now_ms = uv_now(n->loop);
     n->stats.closed_by_limit++;
-    if (!n->refused_logged_ms || now_ms - n->refused_logged_ms >= NET_REFUSED_LOG_MS) {
+    uint64_t logged_ms = n->times->refused_logged_ms;
+    if ((!logged_ms || now_ms >= logged_ms + NET_REFUSED_LOG_MS) &&
+        atomic_compare_exchange_strong(&n->times->refused_logged_ms, &logged_ms, now_ms)) {
         char from[ADDRESS_TEXT_BYTES];
         struct address peer = {.size = sizeof peer.at};
         getpeername(c->fd, (struct sockaddr *)&peer.at, &peer.size);
         address_text(&peer, from);
         log_event(LOG_WARN, "runtime", "request refused and its connection closed",
                   LOG_T("from", from), LOG_I("bytes", size), LOG_T("why", why));
-        n->refused_logged_ms = now_ms;
     }
     conn_kill(c, why);
 }
@@ -299,16 +326,26 @@ static void on_closed(uv_handle_t *h)
 {
     struct conn *c = h->data;
     struct net *n = c->net;
-    uint32_t slot = (uint32_t)(c->id & ((1u << SLOT_BITS) - 1));
+    uint32_t slot = conn_slot(c->id);
     n->slot[slot] = NULL;
     n->free_slot[n->free_n++] = slot;
     mem_free(c);
+}
+
+static void on_half_closed(uv_handle_t *h)
+{
+    mem_free(h->data);
 }
 
 void conn_bury(struct conn *c)
 {
     if (c->stalled)
         c->net->stats.stalled--;
+    if (c->half == HALF_SOCKET) {
+        c->net->slot[conn_slot(c->id)] = NULL;
+        uv_close((uv_handle_t *)&c->poll, on_half_closed);
+        return;
+    }
     tls_session_free(c->tls);
     uv_close((uv_handle_t *)&c->poll, on_closed);
     /* Close last: uv_close removes the descriptor from epoll, so a new connection must not have

@@ -7,13 +7,13 @@
 #include "net/limits.h"
 #include "net/net.h"
 
+/* Bytes in memory, a file range, or both: a range that is also in the log's tail. */
 struct out_part {
-    struct buf *buf;           /* owned; NULL for a file range */
-    struct fdcache_file *file; /* owned reference; NULL for bytes */
-    union {
-        const uint8_t *p;
-        uint64_t position;
-    };
+    struct buf *buf;           /* owned, or NULL */
+    struct fdcache_file *file; /* owned reference, or NULL */
+    const uint8_t *p;          /* in buf */
+    uint64_t position;         /* in file */
+    uint64_t tail_until_ms;    /* with both: when buf is to be released */
     size_t n;
     uint64_t warm_to; /* of a file range: up to here it was in the page cache just now */
 };
@@ -24,8 +24,13 @@ enum conn_kind {
     CONN_DIALLED, /* to the replica port of another node: requests out, answers in */
 };
 
+/* See split.h. */
+enum conn_half { HALF_BOTH, HALF_SOCKET, HALF_ADMISSION };
+
 struct conn {
     struct net *net;
+    struct split *split; /* NULL with HALF_BOTH */
+    enum conn_half half;
     enum conn_kind kind;
     const char *why;   /* of a dead one: why; NULL: ordinary */
     int32_t node;      /* PEER_*, or the node at the other end */
@@ -58,6 +63,11 @@ struct conn {
     struct conn *lane_prev, *lane_next;
     struct buf *waiting; /* whole, in the lane; owned */
     uint32_t turn_aside; /* requests that it may have served at once, being served */
+
+    /* Of split connections */
+    bool asks_for_lane; /* for the body of a large request */
+    bool hung_up;       /* the peer has closed its side */
+    bool at_eof;        /* and all of its input has been read */
 
     struct buf *frame;       /* being received; owned; n bytes of frame_bytes are there */
     uint32_t frame_bytes;    /* between frames, of the last one */
@@ -127,7 +137,18 @@ struct peer {
     uint64_t logged_ms;   /* when the log was last told of a loss */
 };
 
+/* Loop times that all threads share. */
+struct net_times {
+    _Atomic uint64_t progress_ms; /* bytes arrived for a large frame that has its whole buffer */
+    _Atomic uint64_t refused_logged_ms; /* the last line about a refused frame */
+};
+
+/* The connections of one loop. That of a network thread has no handler, files, listeners, peers or
+ * lanes. */
 struct net {
+    struct net_threads *threads; /* NULL: there are none; owned by the data thread */
+    struct net_thread *self;     /* NULL on the data thread */
+    struct net_times *times;     /* owned by the data thread */
     uv_loop_t *loop;
     struct net_config config;
     struct net_handler handler;
@@ -135,7 +156,6 @@ struct net {
     struct fdcache files;
     struct net_stats stats;
     uint64_t swept_ms;
-    uint64_t progress_ms; /* when bytes last arrived for a large frame that has its whole buffer */
     uint32_t resumptions; /* of the connections that wait for memory */
 
     struct conn **slot; /* by the low bits of the id */
@@ -154,7 +174,6 @@ struct net {
     uint32_t proofs_n;
     uint64_t proof_logged_ms; /* the last line about a failed one, and how many had none since */
     uint32_t proofs_unlogged;
-    uint64_t refused_logged_ms; /* the last line about a refused frame */
     uv_timer_t sweep;
 
     struct peer *peers;
@@ -181,9 +200,12 @@ struct net {
 /* In layers: a file calls those whose sections stand above its own. */
 
 /* ---- conn.c: a connection as such ---- */
+uint32_t conn_slot(uint64_t id);
 struct conn *conn_find(const struct net *n, uint64_t id); /* NULL: it is dead */
 /* Makes a connection of this descriptor. NULL: the kernel has no room, and it is closed. */
 struct conn *conn_new(struct net *n, int fd, enum conn_kind kind, int32_t node);
+/* Adds a socket half to the loop of a network thread. False: the kernel has no room. */
+bool conn_attach(struct net *n, struct conn *c);
 /* Small answers at once, dead peers noticed, kernel memory bounded. */
 void conn_set_options(int fd, enum conn_kind kind);
 /* Tells the handler of it. */
@@ -197,6 +219,7 @@ static inline struct out_part *conn_out(struct conn *c, uint32_t i) /* of what i
 {
     return &c->out[(c->out_first + i) & (c->out_cap - 1)];
 }
+void out_part_release(const struct out_part *o);
 void conn_pop(struct conn *c);
 /* before NULL: first. */
 void lane_insert(struct lane *l, struct conn *c, struct conn *before);
@@ -247,6 +270,8 @@ void lane_charge(struct conn *c, uint64_t took_ns, size_t size, int16_t api_key)
 
 /* ---- conn_read.c ---- */
 void conn_read(struct conn *c);
+/* Passes on a complete frame, and takes the reference. */
+void conn_deliver(struct conn *c, struct buf *frame);
 /* After a lane: takes the requests that were read already, before the loop can notice that the peer
  * has closed the connection. */
 void conn_read_rest(struct conn *c);
@@ -255,7 +280,7 @@ void conn_resume(struct conn *c);
 /* The budget that its frames stand on. */
 struct budget *conn_budget(struct conn *c);
 /* Too much is unanswered or unsent to read on; share 2: half of the limits, to begin again. */
-bool conn_overfull(const struct conn *c, unsigned share);
+bool conn_overfull(struct conn *c, unsigned share);
 /* There is input that poll does not know of. */
 bool conn_buffered(const struct conn *c);
 
@@ -271,5 +296,30 @@ bool listen_is_full(const struct net *n, enum conn_kind kind);
 void listen_refuse(struct net *n, enum conn_kind kind, int fd); /* counts it; -1: it has none */
 void listen_init(struct listener *l, struct net *n, enum conn_kind kind, const char *whom);
 void listen_pause(struct listener *l, bool paused);
+
+/* ---- timeouts.c ---- */
+enum { SWEEP_MS = 1000 };
+/* Closes connections that hold memory for which others wait. */
+void timeouts_relieve_memory(struct net *n, uint64_t now_ms);
+void timeouts_sweep(struct net *n, uint64_t now_ms);
+/* The socket half has reached the idle timeout. */
+void timeouts_close_if_idle(struct conn *c);
+/* Tells the other threads whether connections of this loop wait for memory. */
+void timeouts_share_stalled(const struct net *n);
+
+/* ---- loop.c: the connections of one loop, on any thread ---- */
+struct net *loop_new(uv_loop_t *loop, const struct net_config *config, struct net_times *times);
+void loop_free(struct net *n);
+void loop_on_poll(uv_poll_t *h, int status, int events);
+/* Serves the marked connections that are alive, and ends the others. */
+void loop_turn(struct net *n, void (*serve)(struct conn *c));
+void loop_serve(struct conn *c); /* writes, and reads on if it had to wait */
+/* Frees a dead connection. An admission half first waits for the end of its socket half. */
+void loop_bury(struct conn *c);
+void loop_kill_all(struct net *n);
+void loop_warmed(struct conn *c);
+void loop_close_readers(struct net *n, const char *path, uint64_t below);
+void loop_resume_stalled(struct net *n);
+void loop_rearm(struct net *n); /* after `paused` or `halted` has changed */
 
 #endif

@@ -1,5 +1,5 @@
 /* Frames in: what is read, when nothing is, and where whole frames go. */
-#include "net/conn.h"
+#include "net/split.h"
 
 #include "address/sockets.h"
 #include "base/check.h"
@@ -40,13 +40,17 @@ static void serve_forwarded(struct conn *c, struct slice frame)
     }
 }
 
-static void deliver(struct conn *c, struct buf *frame)
+void conn_deliver(struct conn *c, struct buf *frame)
 {
     struct net *n = c->net;
     c->turn_frames++;
     c->frame_bytes = (uint32_t)frame->n;
     c->frame_ended_ms = uv_now(n->loop);
     conn_mark(c);
+    if (c->half == HALF_SOCKET) {
+        split_pass_frame(c, frame);
+        return;
+    }
     if (c->kind == CONN_DIALLED && !peer_answered(c)) {
         buf_unref(frame);
         conn_kill(c, "an unexpected response");
@@ -121,9 +125,10 @@ static bool grow_frame(struct conn *c)
     size_t cap = 2 * old->cap < c->frame_bytes ? 2 * old->cap : c->frame_bytes;
     struct budget *b = conn_budget(c);
     bool is_large = is_large_request(c);
-    if (is_large && !has_room_for_part(c, cap))
-        cap = c->frame_bytes;
-    struct buf *bigger = is_large ? budget_buf_large(b, cap) : budget_buf(b, cap);
+    struct buf *bigger =
+        is_large ? budget_buf_sparing(b, cap, c->net->config.max_frame_bytes) : budget_buf(b, cap);
+    if (is_large && !bigger)
+        bigger = budget_buf_large(b, c->frame_bytes);
     if (!bigger) {
         c->stalled = true;
         if (!c->stalled_ms)
@@ -143,7 +148,15 @@ static void finish_frame(struct conn *c)
     struct buf *frame = c->frame;
     c->frame = NULL;
     c->head_n = 0;
-    deliver(c, frame);
+    conn_deliver(c, frame);
+}
+
+/* No further frame may be passed on for now. */
+static bool must_wait(const struct conn *c)
+{
+    if (c->half == HALF_SOCKET)
+        return c->asks_for_lane || split_in_transit(c) >= NET_TRANSIT_FRAMES;
+    return c->lane != NULL;
 }
 
 /* Cuts frames out of n bytes, as many as one turn takes; how many bytes it took. The connection may
@@ -151,7 +164,7 @@ static void finish_frame(struct conn *c)
 static size_t consume(struct conn *c, const uint8_t *p, size_t n)
 {
     const uint8_t *start = p;
-    while (n && !c->dead && c->turn_frames < NET_FRAMES_PER_TURN && !c->lane) {
+    while (n && !c->dead && c->turn_frames < NET_FRAMES_PER_TURN && !must_wait(c)) {
         if (c->frame) {
             size_t take = c->frame->cap - c->frame->n;
             take = take < n ? take : n;
@@ -184,7 +197,7 @@ static size_t consume(struct conn *c, const uint8_t *p, size_t n)
             c->head_n = 0;
             p += size;
             n -= size;
-            deliver(c, frame);
+            conn_deliver(c, frame);
         } else {
             begin_frame(c, size, n);
             lane_wait_begun(c, size, n >= 2 ? (int16_t)be16_get(p) : -1);
@@ -269,7 +282,8 @@ static bool accept_bytes(struct conn *c, size_t got)
         c->frame->n += take;
         got -= take;
         if (is_large_request(c) && c->frame->cap == c->frame_bytes)
-            c->net->progress_ms = uv_now(c->net->loop);
+            atomic_store_explicit(&c->net->times->progress_ms, uv_now(c->net->loop),
+                                  memory_order_relaxed);
         if (c->frame->n == c->frame_bytes)
             finish_frame(c);
         else if (c->frame->n == c->frame->cap && !grow_frame(c))
@@ -292,16 +306,19 @@ static void throw_away(struct conn *c)
     }
 }
 
-bool conn_overfull(const struct conn *c, unsigned share)
+bool conn_overfull(struct conn *c, unsigned share)
 {
     const struct net *n = c->net;
     const struct net_config *k = &n->config;
+    if (c->half == HALF_SOCKET)
+        return split_lacks_credit(c, share);
     if (c->kind == CONN_DIALLED) /* what comes has been asked for */
         return false;
+    uint64_t unsent = split_unsent_bytes(c);
     return n->handler.pending(n->handler.arg, c->id) >= k->max_pending / share ||
-           c->out_bytes > NET_OUT_QUEUE_BYTES / share ||
-           (c->kind == CONN_CLIENT && c->out_bytes &&
-            n->stats.queued_bytes > k->max_out_bytes / share);
+           unsent > NET_OUT_QUEUE_BYTES / share ||
+           (c->kind == CONN_CLIENT && unsent &&
+            split_all_unsent_bytes(n) > k->max_out_bytes / share);
 }
 
 static bool may_read(struct conn *c)
@@ -312,7 +329,7 @@ static bool may_read(struct conn *c)
         conn_mark(c);
         return false;
     }
-    if (!consume_rest(c) || c->dead || c->lane) {
+    if (!consume_rest(c) || c->dead || must_wait(c)) {
         c->held = true; /* until the turn has answered */
         return false;
     }
@@ -344,10 +361,14 @@ void conn_resume(struct conn *c)
 
 void conn_read_rest(struct conn *c)
 {
-    if (c->dead || c->lane || !c->rest || conn_overfull(c, 1))
+    bool is_split = c->half == HALF_ADMISSION;
+    if (c->dead || c->lane || (is_split ? !c->split->n : !c->rest) || conn_overfull(c, 1))
         return;
     c->held = false;
-    conn_read(c);
+    if (is_split)
+        admission_take(c);
+    else
+        conn_read(c);
 }
 
 bool conn_buffered(const struct conn *c)
@@ -368,6 +389,11 @@ void conn_read(struct conn *c)
         ssize_t got = receive(c, &asked);
         if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK))
             break;
+        if (got == 0 && c->half == HALF_SOCKET && !c->tls) { /* responses may still follow */
+            c->hung_up = c->at_eof = true;
+            split_mail(c, MAIL_EOF);
+            break;
+        }
         if (got <= 0) {
             conn_kill(c, c->tls && got < 0 ? c->tls->why : NULL);
             return;

@@ -1,5 +1,5 @@
 /* Answers out: memory and ranges of files, plain or through TLS. */
-#include "net/conn.h"
+#include "net/split.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -35,7 +35,7 @@ static void sent(struct conn *c, size_t n)
         count_sent(c, o->file != NULL, take);
         if (o->file)
             o->position += take;
-        else
+        if (o->buf)
             o->p += take;
         o->n -= take;
         n -= take;
@@ -48,7 +48,7 @@ static ssize_t send_bytes(struct conn *c)
 {
     struct iovec iov[NET_OUT_IOV];
     uint32_t k = 0;
-    while (k < NET_OUT_IOV && k < c->out_n && !conn_out(c, k)->file) {
+    while (k < NET_OUT_IOV && k < c->out_n && conn_out(c, k)->buf) {
         struct out_part *o = conn_out(c, k);
         iov[k++] = (struct iovec){(void *)(uintptr_t)o->p, o->n};
     }
@@ -75,10 +75,25 @@ static bool resident(int fd, uint64_t position, size_t n)
 static void advise(struct net *net, struct fdcache_file *f, uint64_t position)
 {
     const struct net_handler *h = &net->handler;
-    bool random = position >= f->cold_to || !h->idle || !h->idle(h->arg);
-    if (random != f->random)
+    bool random = position >= f->cold_to ||
+                  !(net->self ? net->threads->disk_is_idle : h->idle && h->idle(h->arg));
+    if (random != f->random && atomic_exchange(&f->random, random) != random)
         posix_fadvise(f->fd, 0, 0, random ? POSIX_FADV_RANDOM : POSIX_FADV_NORMAL);
-    f->random = random;
+}
+
+/* Calls net_handler.warm or net_handler.follow for the next n bytes, on the data thread. */
+static void tell_reader(struct conn *c, enum mail_kind kind, const struct out_part *o, size_t n)
+{
+    const struct net_handler *h = &c->net->handler;
+    if (c->half == HALF_SOCKET) {
+        struct mail *m = split_mail(c, kind);
+        m->part = (struct out_part){.file = fdcache_ref(o->file), .position = o->position, .n = n};
+        m->cold_ns = c->cold_ns;
+    } else if (kind == MAIL_WARM) {
+        h->warm(h->arg, c->id, o->file->path, o->position, n);
+    } else if (h->follow) {
+        h->follow(h->arg, o->file->path, o->position, n);
+    }
 }
 
 /* Looks for the next bytes of a file range in memory, as net_handler.tail does. */
@@ -101,20 +116,21 @@ static bool warm(struct conn *c, struct out_part *o, size_t size)
     struct fdcache_file *f = o->file;
     advise(net, f, o->position);
     bool there = resident(f->fd, o->position, n);
+    uint64_t cold_to = f->cold_to;
     /* Said twice in what is read ahead, so that the disk does not stand still between two. */
     bool follows =
-        there && o->position < f->cold_to && f->cold_to - o->position < NET_FOLLOW_BYTES / 2 + n;
+        there && o->position < cold_to && cold_to - o->position < NET_FOLLOW_BYTES / 2 + n;
     if (!there || follows)
         f->cold_to = o->warm_to + NET_FOLLOW_BYTES;
-    if (follows && net->handler.follow)
-        net->handler.follow(net->handler.arg, f->path, o->position, n);
+    if (follows)
+        tell_reader(c, MAIL_FOLLOW, o, n);
     if (there)
         return true;
     c->warming = true;
     if (!c->cold_ns)
         c->cold_ns = thread_clock_ns();
     net->stats.warmed_bytes += n;
-    net->handler.warm(net->handler.arg, c->id, o->file->path, o->position, n);
+    tell_reader(c, MAIL_WARM, o, n);
     return false;
 }
 
@@ -176,7 +192,7 @@ static size_t fill_record(struct conn *c, uint8_t *p, bool *gone)
         size_t take = o->n < TLS_RECORD_BYTES - n ? o->n : TLS_RECORD_BYTES - n;
         if (!take)
             continue;
-        if (!o->file) {
+        if (o->buf) {
             memcpy(p + n, o->p, take);
             n += take;
             continue;
@@ -214,7 +230,7 @@ static ssize_t send_some(struct conn *c)
 {
     if (c->tls)
         return send_record(c);
-    return conn_out(c, 0)->file ? send_range(c) : send_bytes(c);
+    return conn_out(c, 0)->buf ? send_bytes(c) : send_range(c);
 }
 
 static void finish(struct conn *c)
@@ -232,7 +248,7 @@ static void finish(struct conn *c)
 
 void conn_write(struct conn *c)
 {
-    size_t total = 0;
+    size_t total = 0, unsent = c->out_bytes;
     c->blocked = false;
     while (c->out_n && !c->dead && !c->warming && !c->connecting && !c->proving) {
         if (!conn_out(c, 0)->n) { /* an empty part: nothing to send */
@@ -261,6 +277,8 @@ void conn_write(struct conn *c)
     }
     if (c->dead)
         return;
+    if (c->half == HALF_SOCKET && c->out_bytes < unsent)
+        split_note_written(c, unsent - c->out_bytes);
     if (!c->out_n)
         c->cold_ns = 0;
     if (!c->out_n && !c->connecting && !c->proving)

@@ -1,7 +1,7 @@
 /* Lanes, and the one of heavy requests (fair.h): connections that wait until the thread may be
  * given to one of them. Those with a whole request in memory stand before those that rest or have
  * only begun to send one. */
-#include "net/conn.h"
+#include "net/split.h"
 
 #include "base/codec.h"
 #include "threads/thread.h"
@@ -29,6 +29,8 @@ static void lane_push(struct conn *c)
     lane_insert(&n->heavy, c, before);
     c->held = true;
     n->stats.resting++;
+    if (c->half == HALF_ADMISSION) /* the turn stops its socket half */
+        conn_mark(c);
     lane_arm(n);
 }
 
@@ -46,7 +48,9 @@ void lane_wait_begun(struct conn *c, uint32_t size, int16_t api_key)
         lane_refuse(c, size);
         return;
     }
-    if (n->heavy.first || !fair_is_free(&n->fair, thread_clock_ns()))
+    if (c->half == HALF_SOCKET)
+        split_ask_for_lane(c, size, api_key);
+    else if (n->heavy.first || !fair_is_free(&n->fair, thread_clock_ns()))
         lane_push(c);
 }
 
@@ -147,7 +151,7 @@ static void on_free(uv_timer_t *t)
         c->waiting = NULL;
         if (frame)
             lane_give(c, frame);
-        else if (c->frame) {
+        else if (c->frame || c->asks_for_lane) {
             c->frame_began_ms = uv_now(n->loop);
             n->granted = c->id;
             fair_grant(&n->fair, now_ns);

@@ -1,106 +1,14 @@
-/* The net as the runtime sees it: events of connections, their time-outs, the turn. */
+/* The net as the runtime sees it: the calls of the data thread, and its turn. */
 #include "disk/limits.h"
-#include "net/conn.h"
 #include "net/limits.h"
+#include "net/split.h"
 
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "base/random.h"
 #include "threads/thread.h"
 
 #include <fcntl.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
-enum {
-    SWEEP_MS = 1000,
-    DRAIN_MS = 1000, /* how long input is thrown away after our side was shut */
-};
-
-static void finish_connect(struct conn *c)
-{
-    int error = 0;
-    socklen_t n = sizeof error;
-    if (getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &error, &n) < 0 || error) {
-        conn_kill(c, error ? strerror(error) : "cannot connect");
-        return;
-    }
-    c->connecting = false;
-    peer_connected(c);
-}
-
-/* TLS may have to write in order to read, and the other way round. */
-static void go_on_crossed(struct conn *c)
-{
-    c->tls->read_wants_write = c->tls->write_wants_read = false;
-    conn_write(c);
-    if (!c->dead)
-        conn_read(c);
-    if (c->held)
-        conn_mark(c);
-}
-
-static const struct broker_visitor nobody; /* nodes */
-
-/* It has shown who it is: whoever dialled may write, whoever came is made known. */
-static void proven(struct conn *c)
-{
-    if (c->kind == CONN_DIALLED) {
-        peer_proven(c);
-        return;
-    }
-    char *from = c->from;
-    c->from = NULL;
-    conn_greet(c, slice_str(from), &nobody);
-    mem_free(from);
-}
-
-/* Whether requests that have been read wait for their turn. A large request in the heavy lane does
- * not count: it is dropped with its connection. */
-static bool has_requests_waiting(const struct conn *c)
-{
-    const struct net *n = c->net;
-    return c->lane == &n->aside || c->lane == &n->rare ||
-           (c->lane == &n->heavy && c->rest && !c->waiting);
-}
-
-static void on_poll(uv_poll_t *h, int status, int events)
-{
-    struct conn *c = h->data;
-    if (c->dead)
-        return;
-    if (c->connecting) {
-        finish_connect(c);
-        return;
-    }
-    if (c->proving) {
-        if (conn_prove_on(c))
-            proven(c);
-        return;
-    }
-    if (has_requests_waiting(c) && (status < 0 || (events & UV_DISCONNECT))) {
-        /* What it has asked for is done all the same: members leave their group and go at once. */
-        uv_poll_stop(&c->poll);
-        c->armed = 0;
-        return;
-    }
-    /* UV_DISCONNECT is asked for only while nothing is read: the peer has gone meanwhile. */
-    if (status < 0 || ((events & UV_DISCONNECT) && c->armed == UV_DISCONNECT)) {
-        conn_kill(c, NULL);
-        return;
-    }
-    if (c->tls && (c->tls->read_wants_write || c->tls->write_wants_read)) {
-        go_on_crossed(c);
-        return;
-    }
-    if (events & UV_WRITABLE)
-        conn_write(c);
-    if (c->held) /* what is unsent has become less: the turn looks whether to read on */
-        conn_mark(c);
-    if ((events & UV_READABLE) && !c->dead)
-        conn_read(c);
-}
 
 uint64_t net_adopt(struct net *n, int fd, struct slice peer, const struct broker_visitor *visitor)
 {
@@ -124,161 +32,24 @@ void net_admit(struct net *n, uint64_t conn)
         c->login = false;
 }
 
-/* A consumer under back-pressure leaves its records unread for minutes. They take no memory, since
- * they are sent from the file: it may stay as long as one without requests. Answers in memory are
- * in the way of others, and large ones all the more when they have all the memory that is meant for
- * requests: each connection may leave one, however many are not read from. */
-static uint64_t write_patience_ms(const struct conn *c)
-{
-    const struct net_config *k = &c->net->config;
-    uint64_t queued = c->net->stats.queued_bytes;
-    if (c->kind != CONN_CLIENT)
-        return k->write_timeout_ms;
-    if (c->out_bytes > NET_OUT_QUEUE_BYTES && queued > 2 * k->max_out_bytes &&
-        k->write_timeout_ms > NET_PRESSED_MS)
-        return NET_PRESSED_MS;
-    bool holds = c->out_bytes > NET_OUT_SMALL_BYTES || (c->out_bytes && queued > k->max_out_bytes);
-    return holds || k->idle_timeout_ms < k->write_timeout_ms ? k->write_timeout_ms
-                                                             : k->idle_timeout_ms;
-}
-
-static const char *overdue(struct conn *c, uint64_t now_ms)
-{
-    const struct net_config *k = &c->net->config;
-    if (c->draining)
-        return now_ms - c->active_ms > DRAIN_MS ? "peer does not close" : NULL;
-    if (c->proving && c->kind == CONN_REPLICA)
-        return now_ms - c->active_ms > c->net->config.handshake_timeout_ms
-                   ? "the handshake timed out"
-                   : NULL;
-    if (c->warming)
-        return NULL;
-    if (c->out_n)
-        return now_ms - c->progress_ms > write_patience_ms(c) ? "peer does not read" : NULL;
-    if (c->lane)
-        return NULL;
-    if (c->frame || c->head_n) {
-        uint64_t took_ms = now_ms - c->frame_began_ms;
-        if (took_ms <= k->frame_timeout_ms)
-            return NULL;
-        uint64_t due = (took_ms - k->frame_timeout_ms) * NET_LEAST_RATE_BYTES_PER_S / 1000;
-        return (c->frame ? c->frame->n : 0) <= due ? "request arrives too slowly" : NULL;
-    }
-    /* A node that has nothing to say stays: the kernel notices when it is gone. */
-    if (c->kind != CONN_CLIENT || c->net->handler.pending(c->net->handler.arg, c->id))
-        return NULL;
-    if (now_ms - c->active_ms <= k->idle_timeout_ms)
-        return NULL;
-    if (!c->net->handler.in_use || !c->net->handler.in_use(c->net->handler.arg, c->id))
-        return "idle";
-    c->active_ms = now_ms;
-    return NULL;
-}
-
-/* Others wait for memory that this one has and does not fill. */
-static bool stands_still(const struct conn *c, uint64_t now_ms)
-{
-    uint8_t byte;
-    bool holds = c->kind == CONN_CLIENT && c->frame && c->frame->cap > NET_FRAME_DIRECT_BYTES;
-    return holds && c->net->stats.stalled && !c->stalled && !c->held && !c->net->paused &&
-           now_ms - c->active_ms > NET_PRESSED_MS && !conn_buffered(c) &&
-           recv(c->fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) <= 0;
-}
-
-/* A connection that is only idle has not been denied anything. */
-static void close_at_limit(struct conn *c, const char *limit, const char *why)
-{
-    c->net->stats.closed_by_limit++;
-    if (c->kind == CONN_CLIENT && limit) {
-        char from[ADDRESS_TEXT_BYTES];
-        struct address peer = {.size = sizeof peer.at};
-        getpeername(c->fd, (struct sockaddr *)&peer.at, &peer.size);
-        address_text(&peer, from);
-        log_limit("runtime", limit, why, LOG_T("from", from));
-    }
-    conn_kill(c, why);
-}
-
-/* Requests that wait for memory may hold all of it themselves: the largest must go, once in each
- * sweep. While other large requests are arriving, they may wait for as long as request-timeout. */
-static void make_room(struct net *n, uint64_t now_ms)
-{
-    struct conn *largest = NULL;
-    uint64_t patience_ms = NET_PRESSED_MS;
-    if (now_ms - n->progress_ms <= NET_PRESSED_MS && n->config.frame_timeout_ms > patience_ms)
-        patience_ms = n->config.frame_timeout_ms;
-    for (uint32_t i = 0; i < n->slots_n; i++) {
-        struct conn *c = n->slot[i];
-        if (!c || c->dead || c->kind != CONN_CLIENT || !c->stalled || !c->frame)
-            continue;
-        if (now_ms - c->stalled_ms > patience_ms && (!largest || c->frame->n > largest->frame->n))
-            largest = c;
-    }
-    if (largest)
-        close_at_limit(largest, "memory", "other connections are waiting for memory");
-}
-
-static void relieve_memory(struct net *n, uint64_t now_ms)
-{
-    bool has_freed = false;
-    for (uint32_t i = 0; i < n->slots_n; i++) {
-        struct conn *c = n->slot[i];
-        if (c && !c->dead && stands_still(c, now_ms)) {
-            close_at_limit(c, "memory", "stalled while other connections are waiting for memory");
-            has_freed = true;
-        }
-    }
-    if (!has_freed)
-        make_room(n, now_ms);
-}
-
-static void on_sweep(uv_timer_t *t)
-{
-    struct net *n = t->data;
-    uint64_t now_ms = uv_now(n->loop);
-    bool was_stopped = now_ms - n->swept_ms > NET_PRESSED_MS; /* no client is to blame for that */
-    n->swept_ms = now_ms;
-    if (n->stats.stalled) { /* bytes may have come back without a word (budget.h) */
-        if (!was_stopped)
-            relieve_memory(n, now_ms);
-        net_budget_returned(n);
-    }
-    for (uint32_t i = 0; i < n->slots_n; i++) {
-        struct conn *c = n->slot[i];
-        const char *why = c && !c->dead ? overdue(c, now_ms) : NULL;
-        if (why)
-            close_at_limit(c,
-                           c->out_n                ? "write-timeout"
-                           : c->frame || c->head_n ? "request-timeout"
-                                                   : NULL,
-                           why);
-    }
-}
-
 void net_new(struct net **out, uv_loop_t *loop, const struct net_config *config,
              const struct net_handler *handler)
 {
     ASSERT(config->max_connections < NET_CONNECTIONS_MAX);
-    struct net *n = MEM_NEW(struct net);
-    n->loop = loop;
-    n->config = *config;
+    struct net *n = loop_new(loop, config, MEM_NEW(struct net_times));
     if (!config->connect_timeout_ms)
         n->config.connect_timeout_ms = PEER_CONNECT_MS;
     if (!config->handshake_timeout_ms)
         n->config.handshake_timeout_ms = NET_PROOF_MS;
     n->handler = *handler;
-    n->on_ready = on_poll;
     listen_init(&n->clients, n, CONN_CLIENT, "Kafka clients");
     listen_init(&n->replicas, n, CONN_REPLICA, "other nodes");
     n->replicas_max = address_doors_share(NET_REPLICAS_MAX);
-    n->buffer = mem_alloc(NET_LOOP_BUFFER_BYTES);
     fdcache_init(&n->files, config->dir_fd, O_RDONLY, FDCACHE_READ_MAX);
     n->files.random = true;
-    uv_timer_init(loop, &n->sweep);
     peer_init(n);
     lane_init(n);
-    n->sweep.data = n;
-    uv_timer_start(&n->sweep, on_sweep, SWEEP_MS, SWEEP_MS);
+    dispatch_init(n);
     *out = n;
 }
 
@@ -290,6 +61,24 @@ static struct out_part part_from(struct net *n, const struct send_part *p)
     return (struct out_part){.file = file, .position = p->range.position, .n = p->range.size_bytes};
 }
 
+/* A network thread cannot search the log's tail, so the range is divided into the pieces that are
+ * there, each with a reference to its buffer, and the gaps between them. */
+static void push_with_tail(struct conn *c, struct out_part o)
+{
+    const struct net_handler *h = &c->net->handler;
+    while (o.n) {
+        struct buf_slice piece = h->tail_ref(h->arg, o.file, o.position, o.n);
+        o.n -= piece.bytes.n;
+        conn_push(c, (struct out_part){.buf = piece.buf,
+                                       .file = o.n ? fdcache_ref(o.file) : o.file,
+                                       .p = piece.bytes.p,
+                                       .position = o.position,
+                                       .tail_until_ms = uv_now(c->net->loop) + NET_TAIL_MS,
+                                       .n = piece.bytes.n});
+        o.position += piece.bytes.n;
+    }
+}
+
 void net_send(struct net *n, uint64_t conn, const struct send_part *part, size_t parts_n)
 {
     struct conn *c = conn_find(n, conn);
@@ -299,7 +88,9 @@ void net_send(struct net *n, uint64_t conn, const struct send_part *part, size_t
             continue;
         }
         struct out_part o = part_from(n, &part[i]);
-        if (o.buf || o.file)
+        if (o.file && o.n && n->threads && n->handler.tail_ref)
+            push_with_tail(c, o);
+        else if (o.buf || o.file)
             conn_push(c, o);
         else
             conn_kill(c, "file of a range cannot be opened");
@@ -310,14 +101,8 @@ void net_send(struct net *n, uint64_t conn, const struct send_part *part, size_t
 
 void net_close_readers(struct net *n, const char *path, uint64_t below)
 {
-    for (uint32_t i = 0; i < n->slots_n; i++) {
-        struct conn *c = n->slot[i];
-        for (uint32_t k = 0; c && !c->dead && k < c->out_n; k++) {
-            const struct out_part *o = conn_out(c, k);
-            if (o->file && o->position < below && !strcmp(o->file->path, path))
-                conn_kill(c, "the records being sent were deleted");
-        }
-    }
+    loop_close_readers(n, path, below);
+    dispatch_close_readers(n, path, below);
 }
 
 void net_close(struct net *n, uint64_t conn, const char *why)
@@ -355,9 +140,12 @@ void net_warmed(struct net *n, uint64_t conn)
     struct conn *c = conn_find(n, conn);
     if (!c)
         return;
-    c->warming = false;
-    c->progress_ms = uv_now(n->loop);
-    conn_mark(c);
+    if (c->half == HALF_ADMISSION) {
+        c->cold_ns = 0; /* the socket half keeps it, and states it with each range */
+        split_mail(c, MAIL_WARMED);
+    } else {
+        loop_warmed(c);
+    }
 }
 
 bool net_is_node(const struct net *n, uint64_t conn)
@@ -378,9 +166,8 @@ static void rearm_all(struct net *n)
     for (size_t i = 0; i < n->further_n; i++)
         listen_pause(&n->further[i], n->paused || n->halted);
     listen_pause(&n->replicas, n->halted);
-    for (uint32_t i = 0; i < n->slots_n; i++)
-        if (n->slot[i])
-            conn_arm(n->slot[i]);
+    loop_rearm(n);
+    dispatch_broadcast(n, n->halted ? MAIL_HALT : n->paused ? MAIL_PAUSE : MAIL_UNPAUSE);
 }
 
 void net_pause(struct net *n, bool paused)
@@ -400,59 +187,33 @@ void net_halt(struct net *n)
     rearm_all(n);
 }
 
-/* Those that resume first get the memory, so the order begins at another slot each time. */
 void net_budget_returned(struct net *n)
 {
-    uint64_t first = random_mix(n->resumptions++) >> 1;
-    for (uint32_t i = 0; i < n->slots_n && n->stats.stalled; i++) {
-        struct conn *c = n->slot[(first + i) % n->slots_n];
-        if (!c || !c->stalled)
-            continue;
-        c->stalled = false;
-        n->stats.stalled--;
-        c->frame_began_ms = uv_now(n->loop); /* the wait was not its fault */
-        conn_resume(c);
-    }
+    loop_resume_stalled(n);
+    dispatch_broadcast(n, MAIL_BUDGET);
 }
 
-/* It is dead: whoever counted on it goes on without. */
-static void end(struct conn *c)
+static void serve_with_threads(struct conn *c)
 {
-    lane_arrived(c);
-    if (c->peer)
-        peer_conn_gone(c);
-    conn_bury(c);
+    if (c->half == HALF_BOTH)
+        dispatch_split(c);
+    if (c->half == HALF_BOTH)
+        loop_serve(c);
+    else
+        admission_turn(c);
 }
 
 bool net_turn(struct net *n, bool looked)
 {
     lane_note_cpu(n);
+    if (looked && n->threads) {
+        dispatch_receive(n);
+        admission_round(n);
+    }
     if (looked)
         fair_begin_slice(&n->fair, thread_clock_ns());
     aside_serve(n);
-    struct conn *list = n->dirty;
-    n->dirty = NULL; /* what is marked meanwhile is for the next turn */
-    while (list) {
-        struct conn *c = list;
-        list = c->dirty_next;
-        c->dirty = false;
-        if (!c->dead && !c->blocked)
-            conn_write(c);
-        if (c->dead) {
-            if (!c->dirty) /* a kill just now has put it on the list for the next turn */
-                end(c);
-            continue;
-        }
-        c->turn_frames = 0;
-        bool again = c->again;
-        c->again = false;
-        if (c->held && !c->lane && !conn_overfull(c, 2)) {
-            c->held = false;
-            again = true;
-        }
-        if (again)
-            conn_resume(c);
-    }
+    loop_turn(n, n->threads ? serve_with_threads : loop_serve);
     size_t closed = n->closed_n;
     for (size_t i = 0; i < closed; i++)
         n->handler.closed(n->handler.arg, n->closed[i]);
@@ -467,25 +228,14 @@ bool net_has_waiting(const struct net *n)
     return !n->halted && aside_is_waiting(n); /* halted: they are not served any more */
 }
 
-bool net_drained(const struct net *n)
-{
-    return n->queued_parts == 0;
-}
-
-const struct net_stats *net_stats(const struct net *n)
-{
-    return &n->stats;
-}
-
 void net_shutdown(struct net *n)
 {
     net_stop_listening(n);
     peer_free_all(n);
-    for (uint32_t i = 0; i < n->slots_n; i++)
-        if (n->slot[i] && !n->slot[i]->dead)
-            conn_kill(n->slot[i], NULL);
+    loop_kill_all(n);
     while (net_turn(n, false))
         ;
+    dispatch_stop(n);
     uv_close((uv_handle_t *)&n->sweep, NULL);
     uv_close((uv_handle_t *)&n->dialling, NULL);
     uv_close((uv_handle_t *)&n->searched, NULL);
@@ -501,9 +251,8 @@ void net_free(struct net *n)
 {
     ASSERT(n->stats.open == 0);
     fdcache_free(&n->files);
-    mem_free(n->slot);
-    mem_free(n->free_slot);
+    dispatch_free(n);
     mem_free(n->closed);
-    mem_free(n->buffer);
-    mem_free(n);
+    mem_free(n->times);
+    loop_free(n);
 }

@@ -12,7 +12,9 @@
  * other nodes, dialled for what the broker sends there. Nodes stand beside the clients: memory of
  * their own, no part in the limits that clients fill, no end for being idle.
  *
- * One thread. Callbacks only enqueue; net_turn sends what was queued. */
+ * The functions and the handler belong to one thread, the data thread. Callbacks only enqueue;
+ * net_turn sends what was queued. With net_config.threads, network threads read and write the
+ * sockets of established connections (split.h). */
 #ifndef NET_NET_H
 #define NET_NET_H
 
@@ -38,6 +40,9 @@ struct net_handler {
     /* Finds bytes of a file range in memory, as store_tail_find does. May be NULL. */
     size_t (*tail)(void *arg, const struct fdcache_file *file, uint64_t position, size_t *size,
                    struct slice *out, size_t out_max);
+    /* Used instead with network threads, as store_tail_ref. May be NULL. */
+    struct buf_slice (*tail_ref)(void *arg, const struct fdcache_file *file, uint64_t position,
+                                 size_t size);
     /* Bring this range into the page cache, then call net_warmed. */
     void (*warm)(void *arg, uint64_t conn, const char *path, uint64_t position, size_t n);
     /* A file that had to be read from the disk is sent from on: this is in the page cache, and what
@@ -69,6 +74,7 @@ struct net_config {
     uint32_t answer_max_bytes;     /* of a dialled node */
     struct tls *tls;               /* of connections between nodes; borrowed; NULL: plain */
     int dir_fd;                    /* of the data folder, for file ranges; borrowed */
+    unsigned threads; /* network threads, at most CORES_LOOPS_MAX; started on first use */
 };
 
 struct net_stats {
@@ -110,6 +116,8 @@ void net_send(struct net *n, uint64_t conn, const struct send_part *part, size_t
 void net_close(struct net *n, uint64_t conn, const char *why);
 /* Ends the connections that still have to be sent bytes of this file below a position. */
 void net_close_readers(struct net *n, const char *path, uint64_t below);
+/* Every network thread has done so. Until then, those bytes must stay in the file. */
+bool net_readers_closed(const struct net *n);
 /* Work for a batch of this connection, of so many bytes and good signatures, has taken so long
  * elsewhere, for nothing: when it was heavy the connection rests like one whose request held the
  * data thread. */
@@ -143,12 +151,20 @@ void net_budget_returned(struct net *n);
  * looked at the sockets since the last turn. True: there is more for a next turn, which must come
  * without waiting for the world. */
 bool net_turn(struct net *n, bool looked);
+/* After the turns and before the loop polls: passes their output to the network threads. True:
+ * input from those is waiting, so the loop must not sleep. */
+bool net_flush(struct net *n);
+/* From any thread: when the longest current turn of a network thread began, by thread_clock_ns.
+ * 0: all are waiting for work. */
+uint64_t net_busy_since_ns(const struct net *n);
 /* Requests wait for the next look at the sockets, which must not wait for anything itself. */
 bool net_has_waiting(const struct net *n);
 /* Nothing is queued for sending. */
 bool net_drained(const struct net *n);
 
 const struct net_stats *net_stats(const struct net *n);
+/* Ends the network threads, without calling the handler. Only net_shutdown may follow. */
+void net_stop_threads(struct net *n);
 /* Closes all; the loop must run once more before net_free. */
 void net_shutdown(struct net *n);
 void net_free(struct net *n);

@@ -44,6 +44,13 @@ struct group_delete {
     void *arg;
 };
 
+/* Operations that have not been passed to their writer yet. */
+struct disk_batch {
+    struct disk_op *op;
+    size_t n, cap;
+    bool has_punch;
+};
+
 struct runtime {
     struct runtime_config config;
     uv_loop_t loop;
@@ -79,8 +86,7 @@ struct runtime {
     struct remover *remover;
     struct watch watch;
     uint64_t removals_told; /* to all who keep files open */
-    struct disk_op *batch;  /* operations of one turn for one writer */
-    size_t batch_n, batch_cap;
+    struct disk_batch batch[DISK_QUEUES_N];
 
     struct broker *broker;
     struct effects fx;
@@ -98,6 +104,8 @@ void group_delete_free(struct group_delete *d);
 void runtime_step(struct runtime *rt, struct event *ev); /* fills in the clock */
 /* Executes effects until there are none. looked: the loop has just looked at the sockets. */
 void runtime_turn(struct runtime *rt, bool looked);
+/* Passes a batch to its writer. */
+void runtime_submit(struct runtime *rt, enum disk_queue queue);
 void runtime_receive(void *arg, const struct inbox_message *m);
 void runtime_write_metrics(struct runtime *rt, struct metric_set *out);
 /* Nothing is under way that a client waits for. */

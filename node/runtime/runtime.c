@@ -7,6 +7,7 @@
 #include "kafka/kafka.h"
 #include "log/tail.h"
 #include "net/limits.h"
+#include "threads/cores.h"
 #include "threads/thread.h"
 
 #include <stdio.h>
@@ -80,6 +81,13 @@ static size_t on_tail(void *arg, const struct fdcache_file *file, uint64_t posit
     const struct runtime *rt = arg;
     return store_tail_find(broker_store(rt->broker), file->path, file->tag, position, size, out,
                            out_max);
+}
+
+static struct buf_slice on_tail_ref(void *arg, const struct fdcache_file *file, uint64_t position,
+                                    size_t size)
+{
+    const struct runtime *rt = arg;
+    return store_tail_ref(broker_store(rt->broker), file->path, file->tag, position, size);
 }
 
 static bool on_idle(void *arg)
@@ -199,6 +207,7 @@ static void init_net(struct runtime *rt)
         .answer_max_bytes = answer_max_bytes(&k->broker),
         .dir_fd = k->root->dir_fd,
         .tls = rt->tls,
+        .threads = cores_loops(k->cores),
     };
     struct net_handler handler = {.arg = rt,
                                   .opened = on_opened,
@@ -208,6 +217,7 @@ static void init_net(struct runtime *rt)
                                   .in_use = on_in_use,
                                   .took = on_took,
                                   .tail = on_tail,
+                                  .tail_ref = on_tail_ref,
                                   .warm = on_warm,
                                   .follow = on_follow,
                                   .idle = on_idle,
@@ -262,7 +272,8 @@ void runtime_free(struct runtime *rt)
             writer_free(rt->writer[q]); /* stopped; only now: runtime_health comes from elsewhere */
     files_free(&rt->files);
     arena_free(&rt->arena);
-    mem_free(rt->batch);
+    for (int q = 0; q < DISK_QUEUES_N; q++)
+        mem_free(rt->batch[q].op);
     mem_free(rt);
 }
 
@@ -447,6 +458,9 @@ void runtime_health(const struct runtime *rt, uint32_t *data_age_ms, uint32_t *d
     struct runtime *asked = (struct runtime *)(uintptr_t)rt; /* to ask is no change of state */
     uint64_t now_ns = thread_clock_ns(), none = 0;
     *data_age_ms = age_ms(atomic_load(&rt->ping_sent_ns), now_ns);
+    uint32_t net_age_ms = age_ms(net_busy_since_ns(rt->net), now_ns);
+    if (net_age_ms > *data_age_ms)
+        *data_age_ms = net_age_ms;
     if (atomic_compare_exchange_strong(&asked->ping_sent_ns, &none, now_ns))
         post(asked, MESSAGE_PING, 0, NULL);
     *disk_age_ms = age_ms(atomic_load_explicit(&writer_stats(rt->writer[DISK_JOURNAL])->since_ns,
@@ -544,5 +558,8 @@ void runtime_stop(struct runtime *rt, unsigned grace_ms)
         post(rt, MESSAGE_STOP, grace_ms, NULL);
         pthread_join(rt->thread, NULL);
     }
+    net_stop_threads(rt->net); /* nothing is sent from here on, so no punch has to wait */
+    for (int q = 0; q < DISK_QUEUES_N; q++)
+        runtime_submit(rt, (enum disk_queue)q);
     stop_threads(rt);
 }

@@ -204,22 +204,41 @@ static void do_send(struct runtime *rt, struct effect *fx)
 }
 
 /* Operations for one writer go over together: one lock, one wake-up. */
-static void do_disk(struct runtime *rt, enum disk_queue queue)
+void runtime_submit(struct runtime *rt, enum disk_queue queue)
 {
-    rt->batch_n = 0;
+    struct disk_batch *b = &rt->batch[queue];
+    if (b->n)
+        writer_push(rt->writer[queue], b->op, b->n);
+    b->n = 0;
+    b->has_punch = false;
+}
+
+static void do_disk(struct runtime *rt)
+{
     for (size_t i = 0; i < rt->fx.n; i++) {
         struct effect *fx = &rt->fx.effect[i];
-        if (fx->kind != EFFECT_DISK || fx->op.queue != queue)
+        if (fx->kind != EFFECT_DISK)
             continue;
-        if (fx->op.kind == DISK_PUNCH)
-            net_close_readers(rt->net, fx->op.path, fx->op.offset);
-        MEM_ROOM(rt->batch, rt->batch_n, rt->batch_cap, 32);
-        rt->batch[rt->batch_n++] = fx->op;
+        struct disk_batch *b = &rt->batch[fx->op.queue];
+        MEM_ROOM(b->op, b->n, b->cap, 32);
+        b->op[b->n++] = fx->op;
+        b->has_punch |= fx->op.kind == DISK_PUNCH;
         fx->op.part = NULL; /* taken */
         fx->op.parts_n = 0;
+        rt->disk_under_way++;
     }
-    rt->disk_under_way += rt->batch_n;
-    writer_push(rt->writer[queue], rt->batch, rt->batch_n);
+    for (int q = 0; q < DISK_QUEUES_N; q++) /* the journal first: the rest runs beside it */
+        if (!rt->batch[q].has_punch)
+            runtime_submit(rt, (enum disk_queue)q);
+}
+
+/* A punch, and with it the rest of its queue, waits until no thread can send its range any more.
+ * Otherwise a consumer would receive zeros. */
+static void submit_punches(struct runtime *rt)
+{
+    for (int q = 0; q < DISK_QUEUES_N; q++)
+        if (rt->batch[q].has_punch && net_readers_closed(rt->net))
+            runtime_submit(rt, (enum disk_queue)q);
 }
 
 static void execute(struct runtime *rt, struct effect *fx)
@@ -232,7 +251,9 @@ static void execute(struct runtime *rt, struct effect *fx)
     case EFFECT_CLOSE:
         net_close(rt->net, fx->conn, fx->message);
         break;
-    case EFFECT_DISK: /* by do_disk */
+    case EFFECT_DISK: /* taken by do_disk */
+        if (fx->op.kind == DISK_PUNCH)
+            net_close_readers(rt->net, fx->op.path, fx->op.offset);
         break;
     case EFFECT_JUDGE:
         rt->judges_under_way++;
@@ -348,8 +369,7 @@ static void set_more(struct runtime *rt, bool more)
 
 static void execute_all(struct runtime *rt)
 {
-    for (int q = 0; q < DISK_QUEUES_N; q++) /* the journal first: the rest runs beside it */
-        do_disk(rt, (enum disk_queue)q);
+    do_disk(rt);
     for (size_t i = 0; i < rt->fx.n; i++)
         execute(rt, &rt->fx.effect[i]);
     effects_clear(&rt->fx);
@@ -366,7 +386,9 @@ void runtime_turn(struct runtime *rt, bool looked)
             execute_all(rt);
         more = net_turn(rt->net, looked && !round) || rt->fx.n;
     }
-    more = more || net_has_waiting(rt->net);
+    submit_punches(rt);
+    apply_back_pressure(rt);
+    more = net_flush(rt->net) || more || net_has_waiting(rt->net);
     if (!more)
         broker_idle(rt->broker);
     if (worked) {
@@ -376,7 +398,6 @@ void runtime_turn(struct runtime *rt, bool looked)
     set_more(rt, more);
     atomic_store_explicit(&rt->watch.pressed, rt->stopping || broker_is_pressed(rt->broker),
                           memory_order_relaxed);
-    apply_back_pressure(rt);
     arm_tick(rt);
     if (rt->stopping && !more && runtime_quiet(rt))
         uv_stop(&rt->loop);
