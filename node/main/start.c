@@ -31,6 +31,7 @@
 #include "otlp/otlp.h"
 #include "policy/limits.h"
 #include "recover/install.h"
+#include "threads/cores.h"
 #include "threads/logger.h"
 #include "threads/thread.h"
 #include "wire/error.h"
@@ -329,7 +330,9 @@ static uint32_t connections(struct node *n)
     uint32_t each = doors_descriptors(c);
     struct descriptors share = descriptors_share(r.rlim_cur, UINT32_MAX);
     share.clients = events_prepare(n, share.clients, wanted * each);
-    descriptors_set_files(share.files);
+    /* The caches make room for the network threads, so that as many clients fit with any cores. */
+    uint32_t of_loops = cores_loops(cores(c)) * CORES_LOOP_DESCRIPTORS;
+    descriptors_set_files(share.files > of_loops ? share.files - of_loops : 0);
     share.clients = share.clients < each ? 1 : share.clients / each;
     if (share.clients < wanted)
         log_event(LOG_WARN, "main", "the process may open too few files for max-connections",

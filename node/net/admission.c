@@ -55,7 +55,7 @@ static struct arrival pop_arrival(struct split *s)
 void admission_discard(struct conn *c)
 {
     while (c->split->n)
-        buf_unref(pop_arrival(c->split).frame);
+        arrival_release(pop_arrival(c->split));
 }
 
 /* The limits are checked as often as they are for a socket: once for each read of the least size.
@@ -76,11 +76,19 @@ void admission_take(struct conn *c)
         c->asks_for_lane = !a.frame;
         if (a.frame) {
             unchecked_bytes += a.frame->n;
+            c->net->threads->notes = a.notes;
             conn_deliver(c, a.frame);
+            c->net->threads->notes = NULL;
+            mem_free(a.notes);
         } else {
             lane_wait_begun(c, a.size, a.api_key);
         }
     }
+}
+
+const struct batch_notes *net_frame_notes(const struct net *n)
+{
+    return n->threads ? n->threads->notes : NULL;
 }
 
 void admission_round(struct net *n)
@@ -159,10 +167,9 @@ static bool is_finished(const struct conn *c, enum split_hold hold)
         return s->ended;
     if (c->at_eof && !s->n)
         return true;
-    if (hold == HOLD_RESTING && (c->waiting || c->asks_for_lane))
-        return true;
-    bool is_held_back = hold == HOLD_FULL || (hold == HOLD_RESTING && !s->n);
-    return is_held_back && uv_now(c->net->loop) - s->taken_ms > NET_HANGUP_MS;
+    if (hold == HOLD_RESTING)
+        return c->waiting || c->asks_for_lane;
+    return hold == HOLD_FULL && uv_now(c->net->loop) - s->taken_ms > NET_HANGUP_MS;
 }
 
 void admission_turn(struct conn *c)

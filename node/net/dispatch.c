@@ -172,7 +172,7 @@ void dispatch_receive(struct net *n)
         else if (c)
             receive_for_conn(c, m);
         else if (m->kind == MAIL_ARRIVAL)
-            buf_unref(m->arrival.frame);
+            arrival_release(m->arrival);
         out_part_release(&m->part);
     }
 }

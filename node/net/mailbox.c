@@ -5,6 +5,12 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+void arrival_release(struct arrival a)
+{
+    buf_unref(a.frame);
+    mem_free(a.notes);
+}
+
 struct mail *mail_add(struct mail_list *l, enum mail_kind kind, uint64_t conn)
 {
     MEM_ROOM(l->v, l->n, l->cap, 64);

@@ -39,9 +39,10 @@ enum mail_kind {
 
 /* A complete frame, or the start of a large one that needs the lane (fair_is_feared). */
 struct arrival {
-    struct buf *frame; /* owned; NULL for a start */
-    uint32_t size;     /* of a start */
-    int16_t api_key;   /* of a start; -1: not known yet */
+    struct buf *frame;         /* owned; NULL for a start */
+    struct batch_notes *notes; /* of the frame; owned, or NULL */
+    uint32_t size;             /* of a start */
+    int16_t api_key;           /* of a start; -1: not known yet */
 };
 
 /* The receiver owns what a message refers to. */
@@ -71,6 +72,7 @@ struct mailbox {
     uv_poll_t poll;
 };
 
+void arrival_release(struct arrival a);
 /* Appends a message, whose other members are zero. The pointer is valid until the next call. */
 struct mail *mail_add(struct mail_list *l, enum mail_kind kind, uint64_t conn);
 

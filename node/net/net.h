@@ -75,6 +75,8 @@ struct net_config {
     struct tls *tls;               /* of connections between nodes; borrowed; NULL: plain */
     int dir_fd;                    /* of the data folder, for file ranges; borrowed */
     unsigned threads; /* network threads, at most CORES_LOOPS_MAX; started on first use */
+    /* Called by a network thread for each frame, as broker_inspect. May be NULL. */
+    struct batch_notes *(*inspect)(struct slice frame, bool is_response);
 };
 
 struct net_stats {
@@ -106,6 +108,8 @@ void net_stop_listening(struct net *n);
 /* Takes over a connected socket, as accept does; 0 when there is no room for it, and it is closed.
  */
 uint64_t net_adopt(struct net *n, int fd, struct slice peer, const struct broker_visitor *visitor);
+/* Within net_handler.request or .response: what `inspect` returned for the frame, or NULL. */
+const struct batch_notes *net_frame_notes(const struct net *n);
 /* It has logged in, as it had to (broker_visitor.login_needed). */
 void net_admit(struct net *n, uint64_t conn);
 

@@ -35,9 +35,12 @@ void split_note_written(const struct conn *c, size_t bytes)
 /* Every complete frame of a network thread passes here, while it is in the processor's cache. */
 void split_pass_frame(struct conn *c, struct buf *frame)
 {
+    const struct net_config *k = &c->net->config;
+    struct batch_notes *notes =
+        k->inspect ? k->inspect(buf_bytes(frame), c->kind == CONN_DIALLED) : NULL;
     c->split->passed.frames++;
     c->split->passed.bytes += (uint32_t)frame->n;
-    split_mail(c, MAIL_ARRIVAL)->arrival = (struct arrival){.frame = frame};
+    split_mail(c, MAIL_ARRIVAL)->arrival = (struct arrival){.frame = frame, .notes = notes};
 }
 
 /* The lane is granted by the return of all credit. */

@@ -89,8 +89,9 @@ struct net_threads {
     /* The data thread */
     uint64_t *ready; /* owned; connections with arrivals that can be served, in order */
     size_t ready_n, ready_cap;
-    uint32_t unconfirmed; /* MAIL_CLOSE_READERS without a response */
-    uint64_t retry_ms;    /* no thread is started before then */
+    uint32_t unconfirmed;            /* MAIL_CLOSE_READERS without a response */
+    uint64_t retry_ms;               /* no thread is started before then */
+    const struct batch_notes *notes; /* of the frame that is being delivered */
     bool stopped;
     struct net_stats total;
 

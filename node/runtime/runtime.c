@@ -1,5 +1,6 @@
 #include "runtime/internal.h"
 
+#include "admit/batch_notes.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -24,10 +25,18 @@ static void on_opened(void *arg, uint64_t conn, int32_t node, struct slice peer,
     runtime_step(arg, &ev);
 }
 
+/* On a network thread. */
+static struct batch_notes *inspect_frame(struct slice frame, bool is_response)
+{
+    return frame.n < BATCH_NOTES_FRAME_MIN_BYTES ? NULL : broker_inspect(frame, is_response);
+}
+
 static void on_request(void *arg, uint64_t conn, struct buf *frame)
 {
-    struct event ev = {.kind = EVENT_REQUEST, .conn = conn, .frame = frame};
-    runtime_step(arg, &ev);
+    struct runtime *rt = arg;
+    struct event ev = {
+        .kind = EVENT_REQUEST, .conn = conn, .frame = frame, .notes = net_frame_notes(rt->net)};
+    runtime_step(rt, &ev);
 }
 
 static void on_closed(void *arg, uint64_t conn)
@@ -38,8 +47,12 @@ static void on_closed(void *arg, uint64_t conn)
 
 static void on_response(void *arg, int32_t node, struct buf *frame)
 {
-    struct event ev = {.kind = EVENT_PEER_RESPONSE, .node = node, .frame = frame};
-    runtime_step(arg, &ev);
+    struct runtime *rt = arg;
+    struct event ev = {.kind = EVENT_PEER_RESPONSE,
+                       .node = node,
+                       .frame = frame,
+                       .notes = net_frame_notes(rt->net)};
+    runtime_step(rt, &ev);
 }
 
 static void on_peer_closed(void *arg, int32_t node)
@@ -208,6 +221,7 @@ static void init_net(struct runtime *rt)
         .dir_fd = k->root->dir_fd,
         .tls = rt->tls,
         .threads = cores_loops(k->cores),
+        .inspect = inspect_frame,
     };
     struct net_handler handler = {.arg = rt,
                                   .opened = on_opened,

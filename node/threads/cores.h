@@ -6,6 +6,7 @@ enum {
     CORES_PARALLEL_FROM =
         4,               /* with fewer, handing work to another thread costs more than it saves */
     CORES_LOOPS_MAX = 8, /* one data thread cannot keep more of them busy */
+    CORES_LOOP_DESCRIPTORS = 5, /* epoll, a pipe for signals, and two for wakeups */
 };
 
 /* The number of network threads, and of gateway loops. 0: the data thread serves its own sockets,

@@ -158,6 +158,11 @@ static void test_ranges_span_memory_and_file(void **state)
     uint64_t position = r.position + size;
     size = r.size_bytes;
     assert_int_equal(store_tail_find(fx.s, r.path, r.segment, position, &size, found, 8), 2);
+    struct buf_slice gap = store_tail_ref(fx.s, r.path, r.segment, r.position, r.size_bytes);
+    struct buf_slice held = store_tail_ref(fx.s, r.path, r.segment, position, size);
+    assert_true(!gap.buf && gap.bytes.n == r.first_batch_bytes);
+    assert_true(held.buf && held.buf->refs > 1 && slice_eq(held.bytes, found[0]));
+    buf_unref(held.buf);
     assert_int_equal(store_tail_find(fx.s, r.path, r.segment + 1, position, &size, found, 8), 0);
     for (size_t skip = 0; skip < r.size_bytes; skip += 37) {
         assert_as_in_file(&fx, &r, skip, r.size_bytes - skip);

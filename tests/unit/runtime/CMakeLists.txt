@@ -17,3 +17,14 @@ writ_test(NAME runtime_names SOURCES test_names.c pair.c certificates.c
           USES runtime base LIBS libuv libcrypto LABELS threads LINK test_resolver ALONE)
 writ_test(NAME runtime_read_throttle SOURCES test_read_throttle.c USES runtime base)
 writ_test(NAME runtime_descriptors SOURCES test_descriptors.c USES runtime base)
+writ_test(NAME runtime_split SOURCES test_split.c USES runtime base LIBS libuv LABELS threads)
+
+# The same tests with network threads (turns.h).
+foreach(name net fair peers tls faults cluster)
+  set(labels threads soak)
+  if(name MATCHES "peers|cluster")
+    set(labels threads slow)
+  endif()
+  writ_test_run(NAME runtime_${name}_cores OF runtime_${name} LABELS ${labels})
+  set_tests_properties(runtime_${name}_cores PROPERTIES ENVIRONMENT WRIT_CORES=16)
+endforeach()

@@ -1,6 +1,7 @@
 #include "pair.h"
 
 #include "base/codec.h"
+#include "turns.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -98,6 +99,16 @@ static size_t on_tail(void *arg, const struct fdcache_file *file, uint64_t posit
     return 1;
 }
 
+static struct buf_slice on_tail_ref(void *arg, const struct fdcache_file *file, uint64_t position,
+                                    size_t size)
+{
+    struct slice found;
+    if (!on_tail(arg, file, position, &size, &found, 1))
+        return (struct buf_slice){.bytes.n = size};
+    struct buf *copy = buf_from(found.p, found.n);
+    return (struct buf_slice){copy, buf_bytes(copy)};
+}
+
 /* What the reader thread does. */
 static void warm(struct world *w, struct side *s)
 {
@@ -168,6 +179,7 @@ static void make_side(struct world *w, struct side *s, int32_t node, uint32_t li
                                 .replica_budget = &s->replica_budget,
                                 .answer_max_bytes = ANSWER_MAX,
                                 .tls = s->tls,
+                                .threads = cores_loops(turns_cores()),
                                 .dir_fd = w->dir_fd};
     struct net_handler handler = {.arg = s,
                                   .opened = on_opened,
@@ -175,6 +187,7 @@ static void make_side(struct world *w, struct side *s, int32_t node, uint32_t li
                                   .closed = on_closed,
                                   .pending = on_pending,
                                   .tail = on_tail,
+                                  .tail_ref = on_tail_ref,
                                   .warm = on_warm,
                                   .response = on_response,
                                   .peer_closed = on_peer_closed};
@@ -244,6 +257,10 @@ void pair_spin(struct world *w)
         more = net_turn(w->a.net, !k);
         more |= net_turn(w->b.net, !k);
         more = more && ++k < 50;
+    }
+    if (cores_loops(turns_cores())) {
+        turns_take(w->a.net);
+        turns_take(w->b.net);
     }
 }
 

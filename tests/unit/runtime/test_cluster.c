@@ -9,6 +9,7 @@
 #include "disk/folder.h"
 #include "runtime/runtime.h"
 #include "threads/thread.h"
+#include "turns.h"
 #include "wire/api.h"
 #include "wire/batch.h"
 #include "wire/header.h"
@@ -171,6 +172,7 @@ static void make_node(struct world *w, int32_t id)
         .idle_timeout_ms = 600000,
         .write_timeout_ms = 30000,
         .memory_bytes = 32 << 20,
+        .cores = turns_cores(),
         .judge_threads = 1,
         .hooks = {w, on_catalogue, on_rejection, NULL, NULL, on_enforced, on_fatal},
     };

@@ -3,6 +3,7 @@
 #include "net/limits.h"
 #include "net/net.h"
 #include "threads/thread.h"
+#include "turns.h"
 
 #include "base/codec.h"
 #include "base/mem.h"
@@ -168,9 +169,11 @@ struct world {
     uv_loop_t loop;
     struct budget budget;
     struct net *net;
+    atomic_bool returned; /* bytes, to the budget */
     int peer[CONNS];
     uint64_t id[CONNS];
     int served[CONNS], closed;
+    int first_served; /* served[0] at the last request of another connection */
     uint64_t served_ns[CONNS], heavy_ns[CONNS];
 };
 
@@ -204,6 +207,8 @@ static void on_request(void *arg, uint64_t conn, struct buf *frame)
     struct world *w = arg;
     int i = index_of(w, conn);
     w->served[i]++;
+    if (i)
+        w->first_served = w->served[0];
     w->served_ns[i] = thread_clock_ns();
     uint16_t key = be16_get(frame->data);
     if (key == METADATA) {
@@ -230,7 +235,11 @@ static uint32_t on_pending(void *arg, uint64_t conn)
 
 static void on_wake(void *arg)
 {
-    net_budget_returned(((struct world *)arg)->net);
+    struct world *w = arg;
+    if (cores_loops(turns_cores())) /* this can be any thread */
+        w->returned = true;
+    else
+        net_budget_returned(w->net);
 }
 
 static void set_up(struct world *w)
@@ -247,6 +256,7 @@ static void set_up(struct world *w)
                                 .write_timeout_ms = 5000,
                                 .budget = &w->budget,
                                 .replica_budget = &w->budget,
+                                .threads = cores_loops(turns_cores()),
                                 .dir_fd = -1};
     struct net_handler handler = {.arg = w,
                                   .opened = on_opened,
@@ -261,14 +271,16 @@ static void set_up(struct world *w)
         w->peer[i] = pair[1];
         net_adopt(w->net, pair[0], slice_str(name), &(struct broker_visitor){0});
     }
+    turns_take(w->net);
 }
 
 static void spin_ms(struct world *w, uint64_t ms)
 {
     for (uint64_t end = thread_clock_ns() + ms * MS; thread_clock_ns() < end; usleep(500)) {
         uv_run(&w->loop, UV_RUN_NOWAIT);
-        for (int k = 0; k < 50 && net_turn(w->net, !k); k++)
-            ;
+        if (atomic_exchange(&w->returned, false))
+            net_budget_returned(w->net);
+        turns_take(w->net);
     }
 }
 
@@ -343,10 +355,16 @@ static void test_storm(void **state)
     spin_ms(&w, 5);
     send_request(&w, 1, HEARTBEAT, 20);
     send_request(&w, 2, PRODUCE, 100);
+    bool has_threads = cores_loops(turns_cores());
+    if (has_threads) /* for them to read */
+        usleep(50000);
     int before = w.served[0];
     while (!w.served[2] || !w.served[1])
         spin_ms(&w, 1);
-    assert_in_range(w.served[0] - before, 0, 20);
+    if (has_threads) /* a busy machine may delay them */
+        assert_speed(w.first_served - before <= 20);
+    else
+        assert_in_range(w.served[0] - before, 0, 20);
     while (w.served[0] < 100)
         spin_ms(&w, 10);
     assert_int_equal(w.served[0], 100);
@@ -402,7 +420,8 @@ static void test_joins_wake_the_loop(void **state)
             send_request(&w, 0, JOIN_GROUP, 20);
         uint64_t began_ns = thread_clock_ns();
         while (w.served[0] < run * 10) {
-            uv_run(&w.loop, net_has_waiting(w.net) ? UV_RUN_NOWAIT : UV_RUN_ONCE);
+            uv_run(&w.loop,
+                   net_flush(w.net) || net_has_waiting(w.net) ? UV_RUN_NOWAIT : UV_RUN_ONCE);
             for (int k = 0; net_turn(w.net, !k); k++)
                 ;
         }
@@ -539,7 +558,7 @@ static void test_large_requests_take_turns(void **state)
             sent[i] += n > 0 ? (size_t)n : 0;
         }
         uv_run(&w.loop, UV_RUN_NOWAIT);
-        net_turn(w.net, true);
+        turns_take(w.net);
     }
     bool was_stopped = thread_clock_ns() - began_ns > NET_PRESSED_MS * MS; /* a busy machine */
     assert_true(w.served[0] + w.served[1] + w.served[2] > 0 || was_stopped);

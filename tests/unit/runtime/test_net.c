@@ -5,6 +5,7 @@
 #include "net/limits.h"
 #include "net/net.h"
 #include "threads/thread.h"
+#include "turns.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -32,7 +33,7 @@ struct world {
     struct buf *kept[64]; /* frames that the "broker" still holds */
     size_t kept_n;
     bool keep;
-    bool woken;
+    atomic_bool woken;
     uint64_t warm_from;
     size_t warm_n;
     uint32_t warms;
@@ -116,6 +117,7 @@ static void set_up_with(struct world *w, uint64_t budget_bytes, uint32_t max_pen
                                 .write_timeout_ms = write_timeout_ms,
                                 .budget = &w->budget,
                                 .replica_budget = &w->budget,
+                                .threads = cores_loops(turns_cores()),
                                 .dir_fd = w->dir_fd};
     struct net_handler handler = {.arg = w,
                                   .opened = on_opened,
@@ -131,6 +133,7 @@ static void set_up_with(struct world *w, uint64_t budget_bytes, uint32_t max_pen
     w->conn = 1u << 20;
     assert_int_equal(net_adopt(w->net, pair[0], SLICE_LIT("test"), &(struct broker_visitor){0}),
                      w->conn);
+    turns_take(w->net);
 }
 
 static void set_up(struct world *w, uint64_t budget_bytes, uint32_t max_pending)
@@ -142,8 +145,7 @@ static void spin(struct world *w, int times)
 {
     for (int i = 0; i < times; i++) {
         uv_run(&w->loop, UV_RUN_NOWAIT);
-        for (int k = 0; k < 50 && net_turn(w->net, !k); k++)
-            ;
+        turns_take(w->net);
     }
 }
 
@@ -657,6 +659,8 @@ static void test_close_after_answer(void **state)
     uint8_t junk[100] = {0, 0, 0, 50};
     net_send(w.net, w.conn, &part, 1);
     net_close(w.net, w.conn, "test");
+    if (cores_loops(turns_cores())) /* the close must reach the network thread first */
+        turns_take(w.net);
     feed(&w, junk, sizeof junk, sizeof junk);
     receive_all(&w, &in, keep.n);
     assert_int_equal(in.n, keep.n);
@@ -692,6 +696,7 @@ static void test_many_small_requests(void **state)
         uint32_t before = w.requests;
         uv_run(&w.loop, UV_RUN_NOWAIT);
         net_turn(w.net, true);
+        net_flush(w.net);
         most = w.requests - before > most ? w.requests - before : most;
     }
     assert_true(most <= 2 * NET_FRAMES_PER_TURN); /* from the socket, and from what was kept */

@@ -1,6 +1,7 @@
 /* Two nodes over real sockets, plain and with TLS: requests, large answers, file ranges, lost and
  * changed addresses, time limits, and what clients must not take from nodes. */
 #include "pair.h"
+#include "turns.h"
 
 #include "../../lib/speed.h"
 
@@ -34,6 +35,7 @@ static void test_requests_and_answers(void **state)
         assert_int_equal(w.a.answers, 2);
         pair_check_answer(&w.a, size[i]);
     }
+    pair_spin(&w); /* network threads report their counts after sending */
     assert_int_equal(w.b.opened, 1);
     assert_int_equal(w.b.node, w.secure ? ME : PEER_UNPROVEN);
     assert_int_equal(w.b.requests, 8);
@@ -111,6 +113,8 @@ static void test_range_partly_in_memory(void **state)
         size_t n = whole.bytes.n - at < PAIR_PIECE_BYTES ? whole.bytes.n - at : PAIR_PIECE_BYTES;
         assert_int_equal(pwrite(fd, whole.bytes.p + at, n, (off_t)at), (ssize_t)n);
     }
+    if (cores_loops(turns_cores())) /* a network thread that is delayed continues from the file */
+        assert_int_equal(pwrite(fd, whole.bytes.p, whole.bytes.n, 0), (ssize_t)whole.bytes.n);
     assert_int_equal(fsync(fd), 0);
     w.b.tail = whole.bytes;
     w.b.answer_bytes = ANSWER_MAX;
