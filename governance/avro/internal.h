@@ -117,6 +117,14 @@ struct avro_clock {
 const struct avro_clock *readable_clock(const struct avro_schema *s, const struct avro_type *t);
 bool readable_is_scaled_decimal(const struct avro_type *t); /* Debezium's record */
 
+/* resolve.c: the position of the writer's field for the reader's i-th, or w->n. */
+uint32_t resolve_field(const struct avro_schema *reader, const struct avro_type *r, uint32_t i,
+                       const struct avro_type *w);
+/* Returns `r`, or its branch, if that reads `w`, which is `written` or one of its branches. The
+ * parts of the types are not compared. */
+const struct avro_type *resolve_type(const struct avro_schema *reader, const struct avro_type *r,
+                                     const struct avro_type *written, const struct avro_type *w);
+
 /* encode.c */
 struct encoder {
     const struct avro_schema *schema;

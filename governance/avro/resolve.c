@@ -410,6 +410,26 @@ static const struct avro_type *chosen_branch(struct resolver *v, const struct av
                : NULL;
 }
 
+uint32_t resolve_field(const struct avro_schema *reader, const struct avro_type *r, uint32_t i,
+                       const struct avro_type *w)
+{
+    return find_field(&(struct resolver){.reader = reader}, r, i, w);
+}
+
+const struct avro_type *resolve_type(const struct avro_schema *reader, const struct avro_type *r,
+                                     const struct avro_type *written, const struct avro_type *w)
+{
+    if (r->kind == AVRO_UNION) {
+        struct resolver v = {.reader = reader, .rules = RULES_MEANING};
+        const struct avro_type *branch = chosen_branch(&v, r, written, w);
+        v.rules = RULES_LOSSLESS;
+        r = branch ? branch : chosen_branch(&v, r, written, w);
+    }
+    if (r && r->kind == w->kind)
+        return r->kind != AVRO_FIXED || r->n == w->n ? r : NULL;
+    return r && promotes((enum avro_kind)w->kind, (enum avro_kind)r->kind) ? r : NULL;
+}
+
 static bool reads_chosen(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
     bool ok = true, several = w->kind == AVRO_UNION;

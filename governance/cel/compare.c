@@ -107,20 +107,22 @@ static struct cel_value equal_maps(struct cel_run *run, const struct cel_value *
     return result;
 }
 
-/* Whether b has each member of a that their type does not declare. */
+/* Whether b has each member of a, apart from the fields of a common type. */
 static struct cel_value shares_undeclared(struct cel_run *run, const struct cel_value *a,
                                           const struct cel_value *b, int depth)
 {
     const struct cel_class *cls = a->object.cls;
     struct cel_iterator i = {0};
     struct cel_value key, x, y, result = cel_bool(true);
-    if (!cls->type->open || cls->next == NULL)
+    bool common = cls->type == b->object.cls->type;
+    if ((common && !cls->type->open) || cls->next == NULL)
         return result;
     while (found_equal(result) && cel_charge(run, 1 + cls->type->n_fields / 4) &&
            cls->next(run, a, &i, &key, &x)) {
         if (key.kind == CEL_ERROR)
             return key;
-        if (x.kind == CEL_NULL || (key.kind == CEL_STRING && cel_type_field(cls->type, key.s)))
+        if (x.kind == CEL_NULL ||
+            (common && key.kind == CEL_STRING && cel_type_field(cls->type, key.s)))
             continue;
         result = cel_find(run, b, &key, &y) ? equal_values(run, &x, &y, depth) : cel_bool(false);
     }
@@ -131,8 +133,11 @@ static struct cel_value equal_messages(struct cel_run *run, const struct cel_val
                                        const struct cel_value *b, int depth)
 {
     const struct cel_type *type = a->object.cls->type;
-    struct cel_value x, y, result = cel_bool(type == b->object.cls->type);
-    for (uint32_t i = 0; i < type->n_fields && found_equal(result) && cel_charge(run, 2); i++) {
+    bool common = type == b->object.cls->type;
+    struct cel_value x, y,
+        result = cel_bool(common || (a->object.cls->next && b->object.cls->next));
+    for (uint32_t i = 0; common && i < type->n_fields && found_equal(result) && cel_charge(run, 2);
+         i++) {
         const struct cel_field *f = &type->fields[i];
         bool in_a = cel_has(run, a, f) && a->object.cls->field(run, a, f, &x);
         bool in_b = cel_has(run, b, f) && b->object.cls->field(run, b, f, &y);

@@ -13,3 +13,11 @@ bool cel_double_from_chars(const char *text, size_t n, double *out)
     auto result = std::from_chars(text, text + n, *out);
     return result.ec == std::errc() && result.ptr == text + n;
 }
+
+double cel_float_widen(float v)
+{
+    char text[CEL_DOUBLE_TEXT_SIZE];
+    double wide = v;
+    std::from_chars(text, std::to_chars(text, text + sizeof text, v).ptr, wide);
+    return wide;
+}

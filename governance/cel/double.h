@@ -16,6 +16,8 @@ enum { CEL_DOUBLE_TEXT_SIZE = 32 };
 size_t cel_double_to_chars(double v, char text[CEL_DOUBLE_TEXT_SIZE]);
 /* False: the text is not a number, or is too large or too close to zero. */
 bool cel_double_from_chars(const char *text, size_t n, double *out);
+/* The double that is nearest to the shortest decimal of a finite float. */
+double cel_float_widen(float v);
 
 #ifdef __cplusplus
 }

@@ -112,8 +112,8 @@ static const struct cel_type *join_types(const struct cel_compiler *c, const str
         bool null = a->kind == CEL_NULL || b->kind == CEL_NULL;
         return numbers || null || a->kind == CEL_DYN || b->kind == CEL_DYN ? CEL_T(DYN) : NULL;
     }
-    if (a->kind == CEL_MESSAGE)
-        return a == CEL_T(MESSAGE) || b == CEL_T(MESSAGE) ? CEL_T(DYN) : NULL;
+    if (a->kind == CEL_MESSAGE) /* JSON objects have no names, and are compared by their members */
+        return a->name == NULL || b->name == NULL ? CEL_T(DYN) : NULL;
     if (a->kind != CEL_LIST && a->kind != CEL_MAP)
         return a;
     const struct cel_type *element = join_types(c, a->element, b->element, depth + 1),

@@ -32,6 +32,11 @@ enum {
 
     JSON_COMPARE_STEPS = 3 * 1000 * 1000,        /* work for comparing two schemas, after ... */
     JSON_COMPARE_CLASS_STEPS = 40 * 1000 * 1000, /* ... that for finding what they share */
+
+    JSON_SHAPE_DEPTH_MAX = 32,          /* of lists, maps or references in a type for rules */
+    JSON_SHAPE_STEPS = 2 * 1000 * 1000, /* work for deriving those types, with ... */
+    JSON_SHAPE_PLACE_STEPS = 40,        /* ... this much for each type ... */
+    JSON_SHAPE_FIELD_STEPS = 8,         /* ... and this much for each field */
 };
 
 #endif

@@ -29,6 +29,12 @@ void reader_free(struct reader *r);
  * limit. */
 bool reader_read(struct reader *r, struct slice value, struct json_doc *doc);
 
+/* The data of a timestamp extension. False: it is not in one of the three formats, or its year is
+ * out of range. Its text is that of RFC 3339. */
+enum { READER_TIME_SIZE = 48 };
+bool reader_timestamp(struct slice data, int64_t *seconds, uint32_t *nanos);
+void reader_timestamp_text(int64_t seconds, uint32_t nanos, char out[READER_TIME_SIZE]);
+
 /* quick.c, for plain schemas (json/plain.h). True means that the value is valid; false is
  * inconclusive. */
 bool quick_is_valid(const struct json_program *program, struct slice value,

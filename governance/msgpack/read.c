@@ -112,25 +112,39 @@ static void put_base64(struct state *s, struct json_node *node, const uint8_t *p
 
 /* ---- extensions ---- */
 
-/* Writes the timestamp as RFC 3339. Returns false if it is not in one of the three formats, or
- * its year is out of range. */
-static bool put_timestamp(struct state *s, struct json_node *node, const uint8_t *p, size_t n)
+bool reader_timestamp(struct slice data, int64_t *seconds, uint32_t *nanos)
 {
     static const int64_t first = -62135596800, last = 253402300799; /* years 1 to 9999 */
+    const uint8_t *p = data.p;
+    size_t n = data.n;
     uint64_t word = n == 8 ? be64_get(p) : 0;
-    uint32_t ns = n == 8 ? (uint32_t)(word >> 34) : n == 12 ? be32_get(p) : 0;
-    int64_t seconds = n == 4   ? (int64_t)be32_get(p)
-                      : n == 8 ? (int64_t)(word & 0x3ffffffffu)
-                               : (int64_t)(n == 12 ? be64_get(p + 4) : 0);
-    char text[TIME_TEXT_SIZE], whole[48];
-    if ((n != 4 && n != 8 && n != 12) || ns > 999999999 || seconds < first || seconds > last)
-        return false;
+    *nanos = n == 8 ? (uint32_t)(word >> 34) : n == 12 ? be32_get(p) : 0;
+    *seconds = n == 4   ? (int64_t)be32_get(p)
+               : n == 8 ? (int64_t)(word & 0x3ffffffffu)
+                        : (int64_t)(n == 12 ? be64_get(p + 4) : 0);
+    return (n == 4 || n == 8 || n == 12) && *nanos <= 999999999 && *seconds >= first &&
+           *seconds <= last;
+}
+
+void reader_timestamp_text(int64_t seconds, uint32_t nanos, char out[READER_TIME_SIZE])
+{
+    char text[TIME_TEXT_SIZE];
     time_text(seconds * 1000, text);
-    if (ns == 0)
-        (void)snprintf(whole, sizeof whole, "%.19sZ", text);
+    if (nanos == 0)
+        (void)snprintf(out, READER_TIME_SIZE, "%.19sZ", text);
     else
-        (void)snprintf(whole, sizeof whole, "%.19s.%09uZ", text, ns);
-    put_string(s, node, whole);
+        (void)snprintf(out, READER_TIME_SIZE, "%.19s.%09uZ", text, nanos);
+}
+
+static bool put_timestamp(struct state *s, struct json_node *node, const uint8_t *p, size_t n)
+{
+    char text[READER_TIME_SIZE];
+    int64_t seconds;
+    uint32_t nanos;
+    if (!reader_timestamp(slice_of(p, n), &seconds, &nanos))
+        return false;
+    reader_timestamp_text(seconds, nanos, text);
+    put_string(s, node, text);
     return true;
 }
 

@@ -8,6 +8,7 @@
 #include "protobuf/field_path.h"
 #include "protobuf/outline.h"
 #include "protobuf/protobuf.h"
+#include "schema/compiled.h"
 #include "schema/field_path.h"
 #include "schema/from_json.h"
 #include "schema/numbers.h"
@@ -139,6 +140,11 @@ void schema_unref(struct schema *s)
 enum schema_format schema_format_of(const struct schema *s)
 {
     return s->format;
+}
+
+const void *schema_compiled(const struct schema *s)
+{
+    return s->compiled;
 }
 
 bool schema_warning(const struct schema *s, size_t i, struct slice *path, struct slice *message)

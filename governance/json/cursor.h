@@ -1,0 +1,59 @@
+/* Implements schema/cursor.h for the formats that a JSON Schema describes. Members are found by
+ * name, so the writer's schema is not needed. */
+#ifndef JSON_CURSOR_H
+#define JSON_CURSOR_H
+
+#include "cel/lazy.h"
+#include "json/program.h"
+
+struct json_shape_field {
+    const struct json_shape *shape;
+    struct slice fallback; /* the JSON of its default; empty: none */
+};
+
+/* What the schema says about the values in one place. A value that differs from its type is read as
+ * if there were no schema. */
+struct json_shape {
+    struct cel_class message; /* its type is NULL if objects are maps */
+    struct cel_lazy_class list, map;
+    const struct cel_type *type;
+    enum json_text_form { FORM_STRING, FORM_DATE_TIME, FORM_DATE, FORM_BASE64 } text;
+    enum cel_kind number; /* CEL_INT, CEL_DECIMAL or CEL_DOUBLE; CEL_DYN: as it is written */
+    bool standard;
+    const struct json_shape *element, *other; /* of arrays; of members that are not fields */
+    const struct json_shape_field *field;     /* parallel to the type's */
+    const uint32_t *table;                    /* field numbers from 1, by json_name_hash */
+    uint32_t mask;
+};
+
+/* The shape of the root, in the arena. It borrows the program. */
+const struct json_shape *json_shape_new(const struct json_program *program, bool standard,
+                                        struct arena *a);
+
+/* An encoding of JSON's data model. `data` starts with a valid value, and may continue after it. */
+struct json_syntax {
+    void (*value)(struct cel_run *run, const struct json_shape *shape, struct slice data,
+                  struct cel_value *out);
+    /* Advances *at to the offset of the next element of an array or, with `name`, the next member's
+     * value. *at and *left start as 0. False: the end. */
+    bool (*next)(struct cel_run *run, struct slice data, uint32_t *at, uint32_t *left,
+                 struct slice *name);
+};
+
+extern const struct json_syntax json_text_syntax;
+
+/* For implementations of json_syntax.value. */
+struct cel_value json_shape_string(struct cel_run *run, const struct json_shape *shape,
+                                   struct slice text);
+struct cel_value json_shape_integer(const struct json_shape *shape, uint64_t magnitude,
+                                    bool negative);
+struct cel_value json_shape_number(struct cel_run *run, const struct json_shape *shape,
+                                   struct slice text);
+void json_shape_container(struct cel_run *run, const struct json_shape *shape, bool is_object,
+                          const struct json_syntax *syntax, struct slice data,
+                          struct cel_value *out);
+
+/* For cursor_types.c. `message` may be NULL. */
+void json_shape_set_classes(struct json_shape *shape, const struct cel_type *message);
+
+#endif

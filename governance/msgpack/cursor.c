@@ -1,0 +1,189 @@
+/* Steps through a value that is known to be valid. It has the same JSON form as in read.c. */
+#include "msgpack/cursor.h"
+
+#include "base/codec.h"
+#include "cel/times.h"
+#include "msgpack/internal.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
+
+enum { ITEM_TEXT_SIZE = 64, ITEM_TEXT_STEPS = 8 };
+
+/* The order matters: from ITEM_STRING on, `n` bytes follow the head. */
+enum item_kind {
+    ITEM_NIL,
+    ITEM_FALSE,
+    ITEM_TRUE,
+    ITEM_UINT,
+    ITEM_INT,
+    ITEM_FLOAT,
+    ITEM_DOUBLE,
+    ITEM_ARRAY,
+    ITEM_MAP,
+    ITEM_STRING,
+    ITEM_BINARY,
+    ITEM_EXT, /* the first byte is its type */
+};
+
+struct item {
+    enum item_kind kind;
+    uint64_t n;       /* a number's bits, a count or a length */
+    const uint8_t *p; /* after the head */
+};
+
+static struct item marked_item(const uint8_t *p)
+{
+    /* For the bytes from 0xc0: the kind, and the size of the number that follows. */
+    static const uint8_t heads[32][2] = {
+        {ITEM_NIL, 0},    {ITEM_NIL, 0},    {ITEM_FALSE, 0},  {ITEM_TRUE, 0},  {ITEM_BINARY, 1},
+        {ITEM_BINARY, 2}, {ITEM_BINARY, 4}, {ITEM_EXT, 1},    {ITEM_EXT, 2},   {ITEM_EXT, 4},
+        {ITEM_FLOAT, 4},  {ITEM_DOUBLE, 8}, {ITEM_UINT, 1},   {ITEM_UINT, 2},  {ITEM_UINT, 4},
+        {ITEM_UINT, 8},   {ITEM_INT, 1},    {ITEM_INT, 2},    {ITEM_INT, 4},   {ITEM_INT, 8},
+        {ITEM_EXT, 0},    {ITEM_EXT, 0},    {ITEM_EXT, 0},    {ITEM_EXT, 0},   {ITEM_EXT, 0},
+        {ITEM_STRING, 1}, {ITEM_STRING, 2}, {ITEM_STRING, 4}, {ITEM_ARRAY, 2}, {ITEM_ARRAY, 4},
+        {ITEM_MAP, 2},    {ITEM_MAP, 4}};
+    size_t size = heads[*p - 0xc0][1];
+    struct item item = {(enum item_kind)heads[*p - 0xc0][0], 0, p + 1 + size};
+    if (item.kind == ITEM_INT && p[1] >= 0x80)
+        item.n = UINT64_MAX;
+    for (size_t i = 1; i <= size; i++)
+        item.n = item.n << 8 | p[i];
+    if (item.kind == ITEM_EXT)
+        item.n = 1 + (size ? item.n : UINT64_C(1) << (*p - 0xd4));
+    return item;
+}
+
+static inline struct item item_at(const uint8_t *p)
+{
+    if (*p >= 0xa0 && *p < 0xc0)
+        return (struct item){ITEM_STRING, *p & 0x1fu, p + 1};
+    if (*p < 0x80 || *p >= 0xe0)
+        return (struct item){ITEM_INT, (uint64_t)(int8_t)*p, p + 1};
+    if (*p < 0xa0)
+        return (struct item){*p < 0x90 ? ITEM_MAP : ITEM_ARRAY, *p & 0x0fu, p + 1};
+    return marked_item(p);
+}
+
+static inline const uint8_t *after_item(struct item item)
+{
+    return item.p + (item.kind >= ITEM_STRING ? item.n : 0);
+}
+
+static bool item_time(struct item item, int64_t *seconds, uint32_t *nanos)
+{
+    return item.kind == ITEM_EXT && *item.p == 0xff &&
+           reader_timestamp(slice_of(item.p + 1, item.n - 1), seconds, nanos);
+}
+
+static struct slice real_item_text(struct cel_run *run, struct item item, char text[ITEM_TEXT_SIZE],
+                                   bool *finite)
+{
+    bool single = item.kind == ITEM_FLOAT;
+    double d = (single ? cel_lazy_float(run, (uint32_t)item.n, true) : cel_lazy_double(item.n)).d;
+    *finite = isfinite(d);
+    if (!*finite)
+        return slice_str(isnan(d) ? "NaN" : d > 0 ? "Infinity" : "-Infinity");
+    return slice_of(text, single ? real_text_single((float)d, text) : real_text(d, text));
+}
+
+/* The text of a scalar that is not a string, or the JSON of an extension. The buffer is large
+ * enough, so it is never grown. */
+static struct slice item_text(struct cel_run *run, struct item item)
+{
+    size_t size = ITEM_TEXT_SIZE + (item.kind >= ITEM_STRING ? item.n / 3 * 4 : 0);
+    struct bytes out = {.p = cel_alloc(run, size), .cap = size};
+    char text[ITEM_TEXT_SIZE] = "";
+    int64_t seconds;
+    uint32_t nanos;
+    bool finite;
+    if (!out.p || !cel_charge(run, ITEM_TEXT_STEPS) || item.kind == ITEM_NIL)
+        return SLICE_LIT("null");
+    if (item.kind <= ITEM_TRUE)
+        return slice_str(item.kind == ITEM_TRUE ? "true" : "false");
+    if (item.kind == ITEM_UINT) {
+        (void)snprintf(text, sizeof text, "%" PRIu64, item.n);
+    } else if (item.kind == ITEM_INT) {
+        (void)snprintf(text, sizeof text, "%" PRId64, (int64_t)item.n);
+    } else if (item.kind <= ITEM_DOUBLE) {
+        return real_item_text(run, item, (char *)out.p, &finite);
+    } else if (item.kind == ITEM_BINARY) {
+        base64_add(&out, slice_of(item.p, item.n));
+    } else if (item_time(item, &seconds, &nanos)) {
+        reader_timestamp_text(seconds, nanos, text);
+    } else {
+        out.n = (size_t)snprintf((char *)out.p, size, "{\"type\":%d,\"data\":\"", (int8_t)*item.p);
+        base64_add(&out, slice_of(item.p + 1, item.n - 1));
+        bytes_add_str(&out, "\"}");
+    }
+    bytes_add_str(&out, text);
+    return slice_of(out.p, out.n);
+}
+
+static struct cel_value real_value(struct cel_run *run, const struct json_shape *shape,
+                                   struct item item)
+{
+    char buffer[ITEM_TEXT_SIZE];
+    bool finite;
+    struct slice text = real_item_text(run, item, buffer, &finite);
+    (void)cel_charge(run, ITEM_TEXT_STEPS);
+    return finite ? json_shape_number(run, shape, text) : json_shape_string(run, shape, text);
+}
+
+static void packed_value(struct cel_run *run, const struct json_shape *shape, struct slice data,
+                         struct cel_value *out)
+{
+    struct item item = item_at(data.p);
+    bool negative = item.kind == ITEM_INT && (int64_t)item.n < 0;
+    int64_t seconds;
+    uint32_t nanos;
+    if (item.kind <= ITEM_TRUE)
+        *out = item.kind == ITEM_NIL ? cel_null() : cel_bool(item.kind == ITEM_TRUE);
+    else if (item.kind <= ITEM_INT)
+        *out = json_shape_integer(shape, negative ? 0 - item.n : item.n, negative);
+    else if (item.kind <= ITEM_DOUBLE)
+        *out = real_value(run, shape, item);
+    else if (item.kind <= ITEM_MAP)
+        json_shape_container(run, shape, item.kind == ITEM_MAP, &msgpack_syntax, data, out);
+    else if (item.kind == ITEM_STRING)
+        *out = json_shape_string(run, shape, slice_of(item.p, item.n));
+    else if (item.kind == ITEM_BINARY)
+        *out = shape->text == FORM_BASE64 ? cel_bytes(slice_of(item.p, item.n))
+                                          : json_shape_string(run, shape, item_text(run, item));
+    else if (item_time(item, &seconds, &nanos))
+        *out = shape->text == FORM_DATE_TIME ? cel_timestamp(seconds, nanos)
+                                             : json_shape_string(run, shape, item_text(run, item));
+    else
+        json_text_syntax.value(run, shape, item_text(run, item), out);
+}
+
+static bool packed_next(struct cel_run *run, struct slice data, uint32_t *at, uint32_t *left,
+                        struct slice *name)
+{
+    const uint8_t *p = data.p + *at;
+    size_t steps = 1;
+    if (*at == 0) {
+        struct item head = item_at(p);
+        *left = (uint32_t)head.n;
+        p = head.p;
+    }
+    if (*left == 0)
+        return false;
+    for (uint64_t to_skip = *at > 0; to_skip > 0; to_skip--, steps++) {
+        struct item item = item_at(p);
+        to_skip += item.kind == ITEM_MAP ? 2 * item.n : item.kind == ITEM_ARRAY ? item.n : 0;
+        p = after_item(item);
+    }
+    if (name) {
+        struct item key = item_at(p);
+        *name = key.kind == ITEM_STRING ? slice_of(key.p, key.n) : item_text(run, key);
+        steps += name->n / CEL_BYTES_PER_STEP;
+        p = after_item(key);
+    }
+    --*left;
+    *at = (uint32_t)(p - data.p);
+    return cel_charge(run, steps);
+}
+
+const struct json_syntax msgpack_syntax = {.value = packed_value, .next = packed_next};

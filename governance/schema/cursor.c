@@ -1,0 +1,117 @@
+#include "schema/cursor.h"
+
+#include "avro/cursor.h"
+#include "base/mem.h"
+#include "msgpack/cursor.h"
+#include "protobuf/cursor.h"
+#include "schema/compiled.h"
+
+struct schema_types {
+    struct arena arena;
+    struct schema *schema;
+    const struct cel_type *root;
+    struct avro_types avro;
+    const struct proto_types *protobuf;
+    const struct json_shape *shape;
+};
+
+struct schema_cursor {
+    struct arena arena;
+    const struct schema_types *types;
+    struct schema *writer;
+    const struct avro_binding *binding;
+    const struct proto_message *message; /* the writer's version of the contract's message */
+    const struct json_syntax *syntax;
+};
+
+struct schema_types *schema_types_new(struct schema *s, bool standard)
+{
+    struct schema_types *t = MEM_NEW(struct schema_types);
+    const void *compiled = schema_compiled(s);
+    arena_init(&t->arena, 0);
+    t->schema = schema_ref(s);
+    switch (schema_format_of(s)) {
+    case SCHEMA_BYTES:
+        t->root = CEL_T(BYTES);
+        break;
+    case SCHEMA_AVRO:
+        avro_types_init(&t->avro, compiled, standard, &t->arena);
+        t->root = t->avro.root;
+        break;
+    case SCHEMA_PROTOBUF:
+        t->protobuf = proto_types_new(compiled, standard, &t->arena);
+        t->root = proto_value_type(t->protobuf, compiled);
+        break;
+    case SCHEMA_JSON:
+    case SCHEMA_MSGPACK:
+        t->shape = json_shape_new(compiled, standard, &t->arena);
+        t->root = t->shape->type;
+        break;
+    }
+    return t;
+}
+
+void schema_types_free(struct schema_types *t)
+{
+    if (!t)
+        return;
+    avro_types_free(&t->avro);
+    arena_free(&t->arena);
+    schema_unref(t->schema);
+    mem_free(t);
+}
+
+const struct cel_type *schema_types_root(const struct schema_types *t)
+{
+    return t->root;
+}
+
+const struct proto_types *schema_types_protobuf(const struct schema_types *t)
+{
+    return t->protobuf;
+}
+
+struct schema_cursor *schema_cursor_new(const struct schema_types *t, struct schema *writer)
+{
+    struct schema_cursor *c = MEM_NEW(struct schema_cursor);
+    enum schema_format format = schema_format_of(writer);
+    arena_init(&c->arena, 0);
+    c->types = t;
+    c->writer = schema_ref(writer);
+    if (format == SCHEMA_AVRO && t->avro.schema)
+        c->binding = avro_bind(&t->avro, schema_compiled(writer), &c->arena);
+    else if (format == SCHEMA_PROTOBUF && t->protobuf)
+        c->message = proto_counterpart(schema_compiled(t->schema), schema_compiled(writer));
+    else if ((format == SCHEMA_JSON || format == SCHEMA_MSGPACK) && t->shape)
+        c->syntax = format == SCHEMA_JSON ? &json_text_syntax : &msgpack_syntax;
+    return c;
+}
+
+void schema_cursor_free(struct schema_cursor *c)
+{
+    if (!c)
+        return;
+    arena_free(&c->arena);
+    schema_unref(c->writer);
+    mem_free(c);
+}
+
+struct cel_value schema_cursor_open(const struct schema_cursor *c, struct slice *index,
+                                    struct slice *payload, struct cel_run *run)
+{
+    struct cel_value value;
+    if (c->binding) {
+        bool unencoded =
+            index && avro_record_format.unencoded(schema_compiled(c->writer), *payload, NULL);
+        return avro_cursor_open(c->binding, *payload, unencoded, run);
+    }
+    if (c->message) {
+        if (index && proto_indexed(schema_compiled(c->writer), index, NULL) != c->message)
+            return cel_error("the value is not the message that the contract's rules describe");
+        return proto_cursor_open(c->types->root, *payload, run);
+    }
+    if (!c->syntax)
+        return schema_compiled(c->types->schema) ? cel_unreadable() : cel_bytes(*payload);
+    c->syntax->value(run, c->types->shape, *payload, &value);
+    return value;
+}
