@@ -1,6 +1,7 @@
 #include "policy/host.h"
 
 #include "base/codec.h"
+#include "base/ip.h"
 
 #include <stdio.h>
 
@@ -8,107 +9,24 @@ enum { BYTES = HOST_BITS / 8, IPV4_AT = 12, IPV4_BITS = 32 };
 
 static const uint8_t mapped[IPV4_AT] = {[10] = 0xff, [11] = 0xff};
 
-/* Removes the separator and what follows it from *text, and returns what follows, or SLICE_NULL
- * if there is no separator. */
-static struct slice take_suffix(struct slice *text, char separator)
-{
-    const uint8_t *at = text->n ? memchr(text->p, separator, text->n) : NULL;
-    if (!at)
-        return SLICE_NULL;
-    struct slice suffix = slice_of(at + 1, text->n - (size_t)(at - text->p) - 1);
-    text->n = (size_t)(at - text->p);
-    return suffix;
-}
-
-/* Rejects leading zeros, which some programs read as octal. */
-static bool parse_decimal(struct slice text, unsigned most, unsigned *out)
-{
-    int64_t v = slice_to_int(text, most);
-    *out = (unsigned)v;
-    return v >= 0 && (text.n == 1 || text.p[0] != '0');
-}
-
-static bool parse_ipv4(struct slice text, uint8_t out[4])
-{
-    for (size_t i = 0; i < 4; i++) {
-        struct slice rest = take_suffix(&text, '.');
-        unsigned value;
-        if (!parse_decimal(text, 255, &value))
-            return false;
-        out[i] = (uint8_t)value;
-        text = rest;
-    }
-    return !text.p;
-}
-
-static bool parse_group(struct slice text, uint8_t out[2])
-{
-    unsigned value = 0;
-    for (size_t i = 0; i < text.n; i++) {
-        int digit = hex_digit(text.p[i]);
-        if (digit < 0)
-            return false;
-        value = value * 16 + (unsigned)digit;
-    }
-    out[0] = (uint8_t)(value >> 8);
-    out[1] = (uint8_t)value;
-    return text.n >= 1 && text.n <= 4;
-}
-
-/* Parses groups separated by single colons. *n receives the number of bytes written. */
-static bool parse_groups(struct slice text, bool may_end_in_ipv4, uint8_t out[BYTES], size_t *n)
-{
-    *n = 0;
-    if (!text.n)
-        return true;
-    while (text.p) {
-        struct slice rest = take_suffix(&text, ':');
-        if (!rest.p && may_end_in_ipv4 && *n + 4 <= BYTES && parse_ipv4(text, out + *n))
-            *n += 4;
-        else if (*n + 2 <= BYTES && parse_group(text, out + *n))
-            *n += 2;
-        else
-            return false;
-        text = rest;
-    }
-    return true;
-}
-
-static bool parse_ipv6(struct slice text, uint8_t out[BYTES])
-{
-    const uint8_t *gap = text.n ? memmem(text.p, text.n, "::", 2) : NULL;
-    uint8_t tail[BYTES];
-    size_t head_n, tail_n;
-    if (!gap)
-        return parse_groups(text, true, out, &head_n) && head_n == BYTES;
-    size_t at = (size_t)(gap - text.p);
-    if (!parse_groups(slice_of(text.p, at), false, out, &head_n) ||
-        !parse_groups(slice_of(gap + 2, text.n - at - 2), true, tail, &tail_n) ||
-        head_n + tail_n >= BYTES)
-        return false;
-    memset(out + head_n, 0, BYTES - head_n - tail_n);
-    memcpy(out + BYTES - tail_n, tail, tail_n);
-    return true;
-}
-
 bool host_parse(struct slice text, struct host *out)
 {
-    struct slice length = take_suffix(&text, '/');
+    struct slice length = ip_take_suffix(&text, '/');
     unsigned most = HOST_BITS, bits = 0;
     *out = (struct host){.bits = HOST_BITS};
-    if (parse_ipv4(text, out->byte + IPV4_AT)) {
+    if (ip_parse_v4(text, out->byte + IPV4_AT)) {
         memcpy(out->byte, mapped, IPV4_AT);
         most = IPV4_BITS;
     } else {
         if (text.n > 2 && text.p[0] == '[' && text.p[text.n - 1] == ']')
             text = slice_of(text.p + 1, text.n - 2);
-        out->zone = take_suffix(&text, '%');
-        if ((out->zone.p && !out->zone.n) || !parse_ipv6(text, out->byte))
+        out->zone = ip_take_suffix(&text, '%');
+        if ((out->zone.p && !out->zone.n) || !ip_parse_v6(text, out->byte))
             return false;
     }
     if (!length.p)
         return true;
-    if (!parse_decimal(length, most, &bits))
+    if (!ip_parse_decimal(length, most, &bits))
         return false;
     out->bits = HOST_BITS - most + bits;
     return true;
