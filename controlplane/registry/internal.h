@@ -197,10 +197,11 @@ void registry_change(struct registry_ctx *x, enum subject_change change, struct 
 
 /* ---- proposal.c ---- */
 void registry_tell_proposal(struct registry_ctx *x, struct registry_name name, int32_t id);
-/* Would the contract stop checking something that it describes now? Such a schema is compatible,
- * as `{}` is with every JSON Schema, but only the team may approve it. */
-bool registry_drops_validation(struct registry_ctx *x, const struct view_subject *s,
-                               const struct schema *newer);
+/* Would the contract stop checking something that it describes now, or get other Protovalidate
+ * rules? Such a schema is compatible, as `{}` is with every JSON Schema, but only the team may
+ * approve it. `of_values` is NULL for a key's schema. */
+bool registry_needs_review(struct registry_ctx *x, const struct view_subject *s,
+                           const struct contract *of_values, const struct schema *newer);
 /* If the same schema was proposed recently, responds with that proposal and returns true. */
 bool registry_proposed(struct registry_ctx *x, struct registry_name name,
                        const struct registration *r);

@@ -1,6 +1,8 @@
 /* Responses to a client whose schema is not a version of the contract. */
 #include "registry/internal.h"
 
+#include "protovalidate/protovalidate.h"
+
 /* Retries within this period are not written to the catalogue again. */
 enum { PROPOSAL_COUNTED_MS = 60 * 1000 };
 
@@ -37,12 +39,15 @@ bool registry_proposed(struct registry_ctx *x, struct registry_name name,
     return false;
 }
 
-bool registry_drops_validation(struct registry_ctx *x, const struct view_subject *s,
-                               const struct schema *newer)
+bool registry_needs_review(struct registry_ctx *x, const struct view_subject *s,
+                           const struct contract *of_values, const struct schema *newer)
 {
     const struct view_version *now = view_contract_version(s);
     struct schema *older = now ? view_schema_compile(x->view, now->schema) : NULL;
-    bool drops = older && schema_drops_validation(newer, older);
+    bool has_options = of_values && of_values->value.protovalidate != RULE_IGNORE;
+    bool needs =
+        older && (schema_drops_validation(newer, older) ||
+                  (has_options && protovalidate_compare(newer, older, of_values->type) != 0));
     schema_unref(older);
-    return drops;
+    return needs;
 }

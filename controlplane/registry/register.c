@@ -201,7 +201,7 @@ static void propose(struct registry_ctx *x, struct registry_name name, const str
     struct policy rules = policy_resolve(x->view->policy, x->view->policies_n, t->name);
     bool accept = rules.proposals == PROPOSALS_COMPATIBLE &&
                   registry_compatible(x, name, s, NULL, newer, r->metadata, &reasons, NULL) &&
-                  !registry_drops_validation(x, s, newer);
+                  !registry_needs_review(x, s, x->out->is_key ? NULL : t->contract, newer);
     if (accept || !registry_proposed(x, name, r)) {
         registry_change(x, SUBJECT_PROPOSE, name, s, r);
         x->out->accept = accept ? t : NULL;

@@ -106,7 +106,8 @@ struct cel_value cel_op_index(struct cel_run *run, const struct cel_instruction 
         return *key;
     if (v->kind == CEL_LIST)
         return list_element(run, v, key);
-    if (v->kind != CEL_MAP && !names_member(in, v, key))
+    /* As in cel-go, dyn(message)["field"] works with standard typing too. */
+    if (v->kind != CEL_MAP && (v->kind != CEL_MESSAGE || key->kind != CEL_STRING))
         return cel_op_mismatch(v, "only a list or a map can be indexed");
     if (v->kind == CEL_MAP ? cel_find(run, v, key, &out)
                            : find_selected(run, v, &(struct cel_selector){.name = key->s}, &out))

@@ -1,4 +1,4 @@
-/* The tables of a compiled schema. Internal to the module. */
+/* The tables of a compiled schema. Only this module and protovalidate read them. */
 #ifndef PROTOBUF_INTERNAL_H
 #define PROTOBUF_INTERNAL_H
 
@@ -62,8 +62,9 @@ struct proto_enum {
     struct proto_symbol *symbol; /* sorted by number, then by declaration order */
     uint32_t n;
     struct proto_name *by_name;
-    bool closed; /* as in proto2: other numbers are invalid */
-    bool dense;  /* the numbers are consecutive from symbol[0].number */
+    bool closed;             /* as in proto2: other numbers are invalid */
+    bool dense;              /* the numbers are consecutive from symbol[0].number */
+    struct proto_enum *next; /* in the schema's list */
 };
 
 struct proto_field {
@@ -83,6 +84,7 @@ struct proto_field {
     bool packed;   /* is written packed */
     const struct proto_message *message;
     const struct proto_enum *symbols;
+    struct slice options; /* an encoded FieldOptions */
 };
 
 struct proto_message {
@@ -108,6 +110,9 @@ struct proto_message {
     bool entry;    /* is a map entry */
     bool held;     /* is the type of some field */
     uint8_t known; /* enum proto_known */
+
+    struct slice options;        /* an encoded MessageOptions */
+    struct slice *oneof_options; /* an encoded OneofOptions for each oneof */
 };
 
 struct proto_schema {
@@ -116,6 +121,7 @@ struct proto_schema {
     uint32_t top_n;
     struct proto_message **message; /* all messages, sorted by name */
     uint32_t messages_n;
+    struct proto_enum *enums; /* the first of all */
     const struct proto_message *root;
     bool named;   /* the contract's type names the root */
     bool unknown; /* unknown fields and enum values are accepted */

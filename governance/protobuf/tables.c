@@ -130,6 +130,8 @@ static void add_enum(struct builder *b, struct slice raw, struct slice scope)
     struct wire w = wire_of(raw);
     struct wire_item item;
     map_put(&b->enums, full, e);
+    e->next = b->schema->enums;
+    b->schema->enums = e;
     e->name = arena_copy(b->a, slice_of(full.p + 1, full.n - 1));
     e->closed = inherit(b->features, b->edition, get(raw, 3).bytes, OF_ENUM).closed;
     e->n = count(raw, 2);
@@ -204,15 +206,17 @@ static struct proto_range *ranges(struct builder *b, struct slice raw, uint32_t 
     return list;
 }
 
+/* Copies the items with this number, or the field `part` of each unless that is 0. */
 static struct slice *texts(struct builder *b, struct slice raw, uint32_t number, uint32_t *n,
-                           bool named)
+                           uint32_t part)
 {
     struct slice *list = arena_zalloc(b->a, count(raw, number) + 1, sizeof *list);
     struct wire w = wire_of(raw);
     struct wire_item item;
+    *n = 0;
     while (wire_next(&w, &item))
         if (item.number == number)
-            list[(*n)++] = arena_copy(b->a, named ? get(item.bytes, 1).bytes : item.bytes);
+            list[(*n)++] = arena_copy(b->a, part ? get(item.bytes, part).bytes : item.bytes);
     return list;
 }
 
@@ -232,8 +236,10 @@ static struct proto_message *add_message(struct builder *b, struct slice raw, st
     m->known = (uint8_t)(b->own ? known_kind(name) : KNOWN_NONE);
     m->open = ranges(b, raw, 5, &m->open_n);
     m->reserved = ranges(b, raw, 9, &m->reserved_n);
-    m->reserved_name = texts(b, raw, 10, &m->reserved_names_n, false);
-    m->oneof = texts(b, raw, 8, &m->oneofs_n, true);
+    m->reserved_name = texts(b, raw, 10, &m->reserved_names_n, 0);
+    m->oneof = texts(b, raw, 8, &m->oneofs_n, 1);
+    m->oneof_options = texts(b, raw, 8, &m->oneofs_n, 2);
+    m->options = arena_copy(b->a, get(raw, 7).bytes);
     m->inner = arena_zalloc(b->a, count(raw, 3) + 1, sizeof(void *));
     struct features outer = b->features;
     b->features = inherit(outer, b->edition, get(raw, 7).bytes, OF_MESSAGE);
@@ -346,6 +352,7 @@ static void add_field(struct builder *b, struct proto_message *m, const struct p
     }
     if (get(raw, 7).bytes.n > 0)
         f->standard = arena_copy(b->a, get(raw, 7).bytes);
+    f->options = arena_copy(b->a, options);
     f->number = (uint32_t)get(raw, 3).value;
     f->type = (uint8_t)get(raw, 5).value;
     const struct proto_message *held =

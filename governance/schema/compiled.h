@@ -1,4 +1,4 @@
-/* Internal to the module. */
+/* For this module and protovalidate, which know the formats. */
 #ifndef SCHEMA_COMPILED_H
 #define SCHEMA_COMPILED_H
 

@@ -50,6 +50,13 @@ add_test(NAME protobuf_standard
 set_tests_properties(protobuf_values PROPERTIES TIMEOUT 600 LABELS "ci")
 set_tests_properties(protobuf_standard PROPERTIES TIMEOUT 600 LABELS soak)
 
+# buf.validate options beside Protovalidate. Needs PyPI: .ci/soak.
+add_executable(protovalidate_values protovalidate_values.c)
+writ_link(protovalidate_values USES protovalidate)
+add_test(NAME protovalidate_values
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/protovalidate_values.sh ${CMAKE_BINARY_DIR})
+set_tests_properties(protovalidate_values PROPERTIES TIMEOUT 900 LABELS soak)
+
 # Which changes of a JSON Schema break values, beside a validator from PyPI: .ci/run.
 add_executable(json_changes json_changes.c)
 writ_link(json_changes USES json)

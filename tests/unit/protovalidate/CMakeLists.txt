@@ -1,0 +1,1 @@
+writ_test(NAME protovalidate SOURCES protovalidate_test.c USES protovalidate)
