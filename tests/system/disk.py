@@ -98,6 +98,29 @@ def test_what_was_sent_stays_as_it_was():
             assert LINE.encode() in answer.read(struct.unpack(">i", answer.read(4))[0])
 
 
+def test_space_is_freed_under_a_slow_reader():
+    """DeleteRecords punches a range that a network thread is sending. Its reader is closed and receives no zeros."""
+    def send(to, request):
+        to.sendall(struct.pack(">i", len(request)) + request)
+        to.recv(1, socket.MSG_PEEK)
+    topic = struct.pack(">ih", 1, 1) + b"t"
+    with node.Node("--governance", "off", "--set", "cores=16") as n:
+        n.produce("t", [LINE] * 42)
+        host, port = n.kafka.split(":")
+        with socket.create_connection((host, int(port)), 60) as slow, socket.create_connection((host, int(port)), 60) as admin:
+            slow.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 128 * 1024)
+            send(slow, struct.pack(">hhihiiiib", 1, 4, 1, 0, -1, 0, 1, 18 * MB, 0) + topic + struct.pack(">iiqi", 1, 0, 0, 18 * MB))
+            send(admin, struct.pack(">hhih", 21, 0, 1, 0) + topic + struct.pack(">iiqi", 1, 0, 40, 60_000))
+            with segments(n)[0].open("rb") as segment:
+                node.wait(lambda: os.pread(segment.fileno(), 4096, 17 * MB) == bytes(4096), 120)
+            received = bytearray()
+            with contextlib.suppress(ConnectionResetError):
+                while chunk := slow.recv(MB):
+                    received += chunk
+        assert len(received) < struct.unpack_from(">i", received)[0] and bytes(1000) not in received
+        assert read(n, "t") == 2
+
+
 def test_what_a_crash_left_goes():
     """But a file that has another name, in somebody's copy by links, keeps its bytes."""
     with node.Node("--governance", "off") as n:

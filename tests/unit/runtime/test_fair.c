@@ -274,6 +274,13 @@ static void set_up(struct world *w)
     turns_take(w->net);
 }
 
+/* The turn publishes the limit to the network threads, which have nothing to read yet. */
+static void set_memory(struct world *w, uint64_t limit_bytes)
+{
+    w->budget.limit_bytes = limit_bytes;
+    turns_take(w->net);
+}
+
 static void spin_ms(struct world *w, uint64_t ms)
 {
     for (uint64_t end = thread_clock_ns() + ms * MS; thread_clock_ns() < end; usleep(500)) {
@@ -517,7 +524,7 @@ static void test_half_giants(void **state)
     (void)state;
     struct world w;
     set_up(&w);
-    w.budget.limit_bytes = 2 << 20; /* 1.75 MB for large ones */
+    set_memory(&w, 2 << 20); /* 1.75 MB for large ones */
     uint8_t *p = mem_zalloc(1, 1 << 20);
     be32_put(p, 3 << 20);
     size_t sent[2] = {0};
@@ -576,7 +583,7 @@ static bool compete(struct world *w, uint64_t step_ms)
     uint8_t *p = mem_zalloc(1, SIZE + 4);
     uint64_t began_ns = thread_clock_ns(), now_ns = began_ns, step_ns = 0, longest_ns = 0;
     be32_put(p, SIZE);
-    w->budget.limit_bytes = 7 << 20;
+    set_memory(w, 7 << 20);
     while (!w->served[1] && now_ns - began_ns < 60000 * MS) {
         bool trickles = sent[0] >= SIZE + 4 - LAST;
         size_t want[2] = {trickles ? 0 : SIZE + 4 - LAST - sent[0],
