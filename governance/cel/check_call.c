@@ -1,5 +1,6 @@
 /* Finds the type of a call, and the overloads among which the evaluator chooses. */
 #include "cel/compiler.h"
+#include "cel/decimal.h"
 
 struct row_iterator {
     size_t table, row; /* table 0 is the host's */
@@ -152,12 +153,16 @@ static void adapt_node(const struct cel_compiler *c, struct cel_node *n, enum ce
         adapt_node(c, n->operands[2], other);
         n->type = cel_type_widen(c, n->operands[1]->type, n->operands[2]->type);
     }
-    if (n->kind != NODE_CONSTANT || !cel_adapt_literal(&n->value, other))
+    if (n->kind != NODE_CONSTANT)
+        return;
+    if (old.kind == CEL_INT && other == CEL_DECIMAL)
+        n->value = cel_decimal_of_number(&old); /* once, instead of for each record */
+    else if (!cel_adapt_literal(&n->value, other))
         return;
     n->type = &cel_types[n->value.kind];
     if (n->value.kind == CEL_DOUBLE) {
         struct cel_decimal *exact = arena_alloc(c->source.kept, sizeof *exact);
-        *exact = (struct cel_decimal){.low = old.i < 0 ? 0 - old.u : old.u, .negative = old.i < 0};
+        *exact = cel_decimal_of_number(&old).decimal;
         n->value.exact = exact;
     }
 }
@@ -222,6 +227,8 @@ static bool reachable(const struct cel_compiler *c, const struct cel_overload *o
     for (uint32_t i = 0; i < n->n; i++) {
         enum cel_kind wanted = o->args[i]->kind, kind = n->operands[i]->type->kind;
         bool fixed = c->env->standard && n->operands[i]->kind == NODE_CONSTANT;
+        if (fixed)
+            kind = n->operands[i]->value.kind;
         if (wanted != kind && wanted < CEL_DYN && kind != CEL_DYN &&
             (fixed || !cel_kind_is_number(wanted) || !cel_kind_is_number(kind)))
             return false;

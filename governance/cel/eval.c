@@ -1,5 +1,6 @@
 /* Runs a program. Each instruction costs one step. The common cases are handled here, and the
  * others in operators.c. */
+#include "cel/decimal.h"
 #include "cel/program.h"
 
 struct loop_state {
@@ -54,6 +55,12 @@ static inline void run_select(struct cel_run *run, const struct cel_selector *s,
         *out = cel_op_absent(s);
 }
 
+static inline int order_of_decimals(const struct cel_value *a, const struct cel_value *b)
+{
+    int sign = cel_decimal_compare(&a->decimal, &b->decimal);
+    return ORDER_OF(sign, 0);
+}
+
 static inline void run_equal(const struct machine *m, const struct cel_instruction *in,
                              const struct cel_value *a, struct cel_value *out)
 {
@@ -61,7 +68,9 @@ static inline void run_equal(const struct machine *m, const struct cel_instructi
     if (a->kind == CEL_INT && b->kind == CEL_INT)
         set_bool(out, a->i == b->i);
     else if (a->kind == CEL_STRING && b->kind == CEL_STRING)
-        set_bool(out, a->s.n == b->s.n && cel_charge_bytes(m->run, a->s.n) && slice_eq(a->s, b->s));
+        set_bool(out, cel_op_same_text(m->run, a->s, b->s));
+    else if (a->kind == CEL_DECIMAL && b->kind == CEL_DECIMAL)
+        set_bool(out, order_of_decimals(a, b) == ORDER_EQUAL);
     else
         *out = cel_equal(m->run, a, b);
     if (in->mode && out->kind == CEL_BOOL)
@@ -77,6 +86,10 @@ static inline void run_order(const struct machine *m, const struct cel_instructi
         order = ORDER_OF(a->i, b->i);
     else if (a->kind == CEL_DOUBLE && b->kind == CEL_DOUBLE)
         order = ORDER_OF(a->d, b->d);
+    else if (a->kind == CEL_UINT && b->kind == CEL_UINT)
+        order = ORDER_OF(a->u, b->u);
+    else if (a->kind == CEL_DECIMAL && b->kind == CEL_DECIMAL)
+        order = order_of_decimals(a, b);
     else if (a->kind == CEL_TIMESTAMP && b->kind == CEL_TIMESTAMP)
         order = a->time.seconds == b->time.seconds ? ORDER_OF(a->time.nanos, b->time.nanos)
                                                    : ORDER_OF(a->time.seconds, b->time.seconds);

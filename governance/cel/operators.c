@@ -131,6 +131,11 @@ struct cel_value cel_op_in(struct cel_run *run, const struct cel_instruction *in
         return cel_op_mismatch(v, "\"in\" needs a list or a map");
     struct cel_iterator it = {0};
     while (cel_charge(run, 1) && v->object.cls->next(run, v, &it, NULL, &element)) {
+        if (item->kind == CEL_STRING && element.kind == CEL_STRING) {
+            if (cel_op_same_text(run, item->s, element.s))
+                return cel_bool(true);
+            continue;
+        }
         struct cel_value same = cel_equal(run, item, &element);
         if (same.kind == CEL_ERROR)
             result = same;

@@ -91,6 +91,11 @@ static inline bool cel_kind_is_key(enum cel_kind kind)
     return kind == CEL_BOOL || kind == CEL_INT || kind == CEL_UINT || kind == CEL_STRING;
 }
 
+static inline bool cel_op_same_text(struct cel_run *run, struct slice a, struct slice b)
+{
+    return a.n == b.n && cel_charge_bytes(run, a.n) && slice_eq(a, b);
+}
+
 /* eval.c */
 enum cel_status cel_execute(const struct cel_code *code, const struct cel_value *variables,
                             struct cel_run *run, struct cel_value *out);
