@@ -43,7 +43,7 @@ static void on_closed(uv_handle_t *h)
     struct http_server *s = c->server;
     if (c->stream.owner)
         s->limits.streams->closed(c->stream.owner);
-    s->queued_bytes -= c->counted_bytes;
+    s->limits.totals->queued_bytes -= c->counted_bytes;
     drop_body(c);
     http_parse_reset(&c->parser);
     bytes_free(&c->stream.queued);
@@ -65,10 +65,9 @@ static void count_open(const struct http_server *s, int delta)
     s->limits.streams->counted(s->arg, delta);
 }
 
-void http_conn_close(struct http_conn *c)
+/* The connection still counts in the totals afterwards. */
+static void leave_server(struct http_conn *c)
 {
-    if (c->state == HTTP_CONN_CLOSED)
-        return;
     struct http_server *s = c->server;
     c->state = HTTP_CONN_CLOSED;
     if (c->prev)
@@ -85,6 +84,14 @@ void http_conn_close(struct http_conn *c)
     if (c->filter && !c->out.n)
         http_filter_end(c);
     uv_close((uv_handle_t *)&c->tcp, on_closed);
+}
+
+void http_conn_close(struct http_conn *c)
+{
+    if (c->state == HTTP_CONN_CLOSED)
+        return;
+    c->server->limits.totals->connections--;
+    leave_server(c);
 }
 
 /* ---- reading ---- */
@@ -305,8 +312,13 @@ static bool transfer(struct http_conn *c, struct slice rest)
     struct http_server *s = c->server;
     struct http_request req;
     uv_os_fd_t fd;
-    if (c->filter || !s->limits.is_foreign || !describe(c, &req) ||
-        !s->limits.is_foreign(s->arg, &req))
+    bool is_placed = c->is_placed, may_leave = !c->filter && s->limits.is_foreign;
+    c->is_placed = false;
+    if (is_placed || (!may_leave && !s->limits.choose) || !describe(c, &req))
+        return false;
+    bool leaves = may_leave && s->limits.is_foreign(s->arg, &req);
+    void *to = !leaves && s->limits.choose ? s->limits.choose(s->arg, &req, c->has_moved) : NULL;
+    if (!leaves && !to)
         return false;
     int own = uv_fileno((uv_handle_t *)&c->tcp, &fd) ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 0);
     if (own < 0) {
@@ -316,8 +328,18 @@ static bool transfer(struct http_conn *c, struct slice rest)
     struct http_client *client = http_client_new(own, c->tag, req.peer, req.principal);
     bytes_add_slice(&client->input, bytes_slice(&c->parser.head));
     bytes_add_slice(&client->input, rest);
-    http_conn_close(c);
-    s->limits.transfer(s->arg, client);
+    if (leaves) {
+        http_conn_close(c);
+        s->limits.transfer(s->arg, client);
+        return true;
+    }
+    client->totals = s->limits.totals;
+    client->filter = c->filter;
+    client->wire = c->wire;
+    c->filter = NULL;
+    c->wire = (struct bytes){0};
+    leave_server(c);
+    s->limits.move(to, client);
     return true;
 }
 
@@ -571,14 +593,16 @@ static struct http_conn *conn_new(struct http_server *s)
 static bool enlist(struct http_conn *c, int rc)
 {
     struct http_server *s = c->server;
-    if (!rc && s->free_n == 0)
+    bool is_full = !c->has_moved && s->limits.totals->connections++ >= s->limits.max_connections;
+    if (!rc && is_full)
         log_limit("http", s->limits.max_connections_name,
                   "a new connection was closed because the node has too many",
                   LOG_I("most", s->limits.max_connections),
                   LOG_T("do", s->limits.streams ? "raise events-max-connections, or add a node"
                                                 : "close idle connections"));
-    if (rc || s->free_n == 0 || s->stopping ||
-        (s->limits.streams && !sockets_admit(SOCKETS_HTTP, 1))) {
+    if (rc || is_full || s->stopping ||
+        (s->limits.streams && !c->has_moved && !sockets_admit(SOCKETS_HTTP, 1))) {
+        s->limits.totals->connections--;
         uv_close((uv_handle_t *)&c->tcp, on_refused);
         return false;
     }
@@ -623,6 +647,8 @@ void http_conn_adopt(struct http_server *s, struct http_client *client)
     int rc = uv_tcp_open(&c->tcp, client->fd); /* any stream socket */
     if (!rc)
         client->fd = -1;
+    c->has_moved = c->is_placed = client->totals != NULL;
+    client->totals = NULL;
     if (enlist(c, rc)) {
         memcpy(c->peer, client->peer, sizeof c->peer);
         memcpy(c->principal, client->principal, sizeof c->principal);
@@ -631,8 +657,10 @@ void http_conn_adopt(struct http_server *s, struct http_client *client)
         client->input = (struct bytes){0};
         c->filter = client->filter;
         client->filter = NULL;
+        c->wire = client->wire;
+        client->wire = (struct bytes){0};
         begin(c);
-        if (c->filter)
+        if (c->filter && !c->has_moved)
             receive(c, SLICE_LIT(""));
         else
             http_conn_resume_input(c);

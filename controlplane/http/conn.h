@@ -56,10 +56,12 @@ struct http_conn {
     char principal[HTTP_PRINCIPAL_MAX + 1]; /* "": none */
     struct bytes path;
     unsigned tag;
+    bool has_moved;   /* within its group */
+    bool is_placed;   /* it has moved here for its next request */
     bool may_wait;    /* the response may take indefinitely long */
     bool half_closed; /* the client has ended its input */
     struct http_stream stream;
-    size_t counted_bytes; /* in http_server.queued_bytes */
+    size_t counted_bytes; /* in http_totals.queued_bytes */
     bool marked;
     TAILQ_ENTRY(http_conn) next_marked;
     uint64_t deadline_ms;
@@ -88,7 +90,8 @@ struct http_server {
     uint32_t free_n;
     uint32_t next_generation;
     unsigned conns_n;
-    size_t bodies_bytes, queued_bytes;
+    size_t bodies_bytes;
+    struct http_totals own_totals;  /* limits.totals, unless it is in a group */
     TAILQ_HEAD(, http_conn) marked; /* for http_server_flush */
     size_t marked_n;
     bool stopping;

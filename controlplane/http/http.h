@@ -13,6 +13,12 @@ enum { HTTP_PRINCIPAL_MAX = 512 }; /* bytes */
 
 struct filter;
 
+/* What the servers of a group, each on its own thread, count against their limits together. */
+struct http_totals {
+    _Atomic unsigned connections;
+    _Atomic size_t queued_bytes;
+};
+
 /* A connection on its way to a server, possibly from another one. */
 struct http_client {
     int fd;
@@ -20,9 +26,9 @@ struct http_client {
     char peer[64];
     char principal[HTTP_PRINCIPAL_MAX + 1]; /* "": none */
     struct bytes input;                     /* read from the socket but not yet handled */
-    /* Owned; NULL: none. A connection with a filter has no `input`, and it stays with its server.
-     */
-    struct filter *filter;
+    struct filter *filter; /* owned; NULL: none. With one, the connection stays in its group. */
+    struct bytes wire;     /* the filter's unsent output */
+    struct http_totals *totals; /* of the group within which it moves, and still counts; or NULL */
 };
 struct http_client *http_client_new(int fd, unsigned tag, struct slice peer,
                                     struct slice principal);
@@ -52,6 +58,11 @@ struct http_limits {
      * request unread, and `transfer` takes it. May be NULL. */
     bool (*is_foreign)(void *arg, const struct http_request *head);
     void (*transfer)(void *arg, struct http_client *client);
+    /* For a server of a group; otherwise NULL. `choose` is asked once for each request. Unless it
+     * returns NULL, `move` takes the connection to that destination with the request unread. */
+    struct http_totals *totals;
+    void *(*choose)(void *arg, const struct http_request *head, bool has_moved);
+    void (*move)(void *destination, struct http_client *client);
     unsigned max_connections;
     const char *max_connections_name; /* for the log; NULL: that of the admin listener */
     unsigned head_timeout_ms, body_min_bytes_per_s, idle_timeout_ms, write_timeout_ms;

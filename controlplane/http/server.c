@@ -124,6 +124,8 @@ int http_server_start(struct http_server **out, uv_loop_t *loop, const char *add
     struct http_server *s = MEM_NEW(struct http_server);
     s->loop = loop;
     s->limits = *limits;
+    if (!limits->totals)
+        s->limits.totals = &s->own_totals;
     if (!limits->streams) /* whose owner has divided the descriptors itself */
         s->limits.max_connections = address_doors_share(limits->max_connections);
     if (!limits->max_connections_name)
@@ -173,7 +175,10 @@ void http_client_free(struct http_client *client)
 {
     if (client->fd >= 0)
         close(client->fd);
+    if (client->totals)
+        client->totals->connections--;
     filter_free(client->filter);
+    bytes_free(&client->wire);
     bytes_free(&client->input);
     mem_free(client);
 }

@@ -61,7 +61,8 @@ void http_stream_pause(struct http_conn *c, bool paused)
 static void count_queued(struct http_conn *c)
 {
     size_t n = c->out.n + c->stream.queued.n;
-    c->server->queued_bytes += n - c->counted_bytes;
+    if (n != c->counted_bytes)
+        c->server->limits.totals->queued_bytes += n - c->counted_bytes;
     c->counted_bytes = n;
 }
 
@@ -112,7 +113,7 @@ static void close_chunk(struct http_stream *st)
 static bool has_room(const struct http_conn *c)
 {
     const struct http_server *s = c->server;
-    bool scarce = s->queued_bytes >= s->limits.max_queued_bytes / 4;
+    bool scarce = s->limits.totals->queued_bytes >= s->limits.max_queued_bytes / 4;
     return c->state != HTTP_CONN_CLOSED && c->out.n == 0 && !http_server_is_congested(s) &&
            c->stream.queued.n < (scarce ? 1 : QUEUE_BYTES);
 }
@@ -172,7 +173,7 @@ static void flush(struct http_conn *c)
 
 bool http_server_is_congested(const struct http_server *s)
 {
-    return s->queued_bytes > s->limits.max_queued_bytes;
+    return s->limits.totals->queued_bytes > s->limits.max_queued_bytes;
 }
 
 bool http_server_flush(struct http_server *s)

@@ -563,7 +563,7 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
                              .join_role = join_role_of(config->join_role)};
     SHA256((const uint8_t *)folder->token, strlen(folder->token), api.token_sha256);
     a->api = api_new(&api);
-    a->passwords = passwords_new(&a->loop);
+    a->passwords = passwords_new();
     set_authorities(a, config->ca_cert_pem, config->cert_pem);
     int rc = proxies_parse(config->trusted_proxies, &a->proxies, err);
     if (!rc)

@@ -63,8 +63,8 @@ bool basic_check(struct flight *f, struct api_call *call, const struct view *v)
         return false;
     struct caller claimed = call->caller;
     struct waiting_call *w = MEM_NEW(struct waiting_call);
-    enum password_result result =
-        passwords_check(f->admin->passwords, v, authorization, &claimed, on_checked, w);
+    enum password_result result = passwords_check(f->admin->passwords, &f->admin->loop, v,
+                                                  authorization, &claimed, on_checked, w);
     if (result == PASSWORD_PENDING) {
         w->flight = f;
         w->upgrades = slice_eq_nocase(field_of(call, SLICE_LIT("upgrade")), SLICE_LIT("kafka"));

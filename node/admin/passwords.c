@@ -23,7 +23,7 @@ struct cached {
 };
 
 struct passwords {
-    uv_loop_t *loop;
+    pthread_mutex_t lock; /* for checks, guard and cache */
     unsigned checks;
     uint8_t secret[32]; /* for digests and nonexistent users' keys */
     struct login_guard guard;
@@ -42,10 +42,10 @@ struct check {
     void *arg;
 };
 
-struct passwords *passwords_new(uv_loop_t *loop)
+struct passwords *passwords_new(void)
 {
     struct passwords *p = MEM_NEW(struct passwords);
-    p->loop = loop;
+    pthread_mutex_init(&p->lock, NULL);
     ssize_t got = getrandom(p->secret, sizeof p->secret, 0);
     ASSERT(got == sizeof p->secret);
     got = getrandom(&p->guard.seed, sizeof p->guard.seed, 0);
@@ -58,13 +58,9 @@ void passwords_free(struct passwords *p)
     if (p->cache)
         OPENSSL_cleanse(p->cache, CACHED_MAX * sizeof *p->cache);
     mem_free(p->cache);
+    pthread_mutex_destroy(&p->lock);
     OPENSSL_cleanse(p, sizeof *p);
     mem_free(p);
-}
-
-bool passwords_are_pending(const struct passwords *p)
-{
-    return p->checks > 0;
 }
 
 static void wipe(struct bytes *b)
@@ -131,11 +127,13 @@ static void on_checked(uv_work_t *work, int status)
 {
     struct check *k = work->data;
     struct passwords *p = k->passwords;
+    pthread_mutex_lock(&p->lock);
     p->checks--;
     guard_ended(&p->guard, host_of(&k->caller), caller_principal(&k->caller), now_ms(), k->counted,
                 k->right);
     if (k->right)
         *place_of(p, &k->entry) = k->entry;
+    pthread_mutex_unlock(&p->lock);
     k->done(k->arg, status == 0 && k->right, &k->caller);
     wipe(&k->password);
     mem_free(k);
@@ -152,7 +150,8 @@ static bool is_cached(struct passwords *p, const struct cached *entry, const str
     return true;
 }
 
-static enum password_result begin_check(struct check *k, const struct view_credential *credential,
+static enum password_result begin_check(struct check *k, uv_loop_t *loop,
+                                        const struct view_credential *credential,
                                         struct slice password)
 {
     struct passwords *p = k->passwords;
@@ -171,12 +170,12 @@ static enum password_result begin_check(struct check *k, const struct view_crede
     pending->work.data = pending;
     bytes_add_slice(&pending->password, password);
     p->checks++;
-    int rc = uv_queue_work(p->loop, &pending->work, on_work, on_checked);
+    int rc = uv_queue_work(loop, &pending->work, on_work, on_checked);
     ASSERT(rc == 0);
     return PASSWORD_PENDING;
 }
 
-enum password_result passwords_check(struct passwords *p, const struct view *v,
+enum password_result passwords_check(struct passwords *p, uv_loop_t *loop, const struct view *v,
                                      struct slice authorization, struct caller *claimed,
                                      password_checked *done, void *arg)
 {
@@ -194,8 +193,10 @@ enum password_result passwords_check(struct passwords *p, const struct view *v,
                               .caller = *claimed,
                               .done = done,
                               .arg = arg};
-        result =
-            is_cached(p, &check.entry, claimed) ? PASSWORD_RIGHT : begin_check(&check, k, password);
+        pthread_mutex_lock(&p->lock);
+        result = is_cached(p, &check.entry, claimed) ? PASSWORD_RIGHT
+                                                     : begin_check(&check, loop, k, password);
+        pthread_mutex_unlock(&p->lock);
     }
     wipe(&pair);
     return result;

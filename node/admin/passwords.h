@@ -1,6 +1,6 @@
 /* HTTP basic authentication against the SCRAM credentials that Kafka clients use. A check takes
  * about a millisecond by design, so it runs on another thread, and a correct password is cached
- * until it changes. An instance belongs to the thread of one loop. */
+ * until it changes. Several loops may share an instance. */
 #ifndef ADMIN_PASSWORDS_H
 #define ADMIN_PASSWORDS_H
 
@@ -27,12 +27,11 @@ enum password_result {
 
 typedef void password_checked(void *arg, bool right, const struct caller *claimed);
 
-struct passwords *passwords_new(uv_loop_t *loop);
+struct passwords *passwords_new(void);
 void passwords_free(struct passwords *p);
-bool passwords_are_pending(const struct passwords *p);
 /* *claimed has the client's address. Unless the result is PASSWORD_ABSENT it becomes the user, who
  * is authenticated only if the password is right. */
-enum password_result passwords_check(struct passwords *p, const struct view *v,
+enum password_result passwords_check(struct passwords *p, uv_loop_t *loop, const struct view *v,
                                      struct slice authorization, struct caller *claimed,
                                      password_checked *done, void *arg);
 

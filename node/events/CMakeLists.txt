@@ -1,14 +1,14 @@
 writ_room(NAME events PURE
   SOURCES
     chunk.c cursor.c filter.c search_text.c item.c record_ids.c signer.c topic_schema.c value.c versions.c
-    client/call.c client/pool.c client/produce.c
+    client/call.c client/delegate.c client/pool.c client/produce.c
     http/dispatch.c http/exchange.c http/field_list.c http/origins.c http/routes.c http/websocket.c http/websocket_route.c
     keys/coverage.c keys/key_routes.c keys/search.c
-    loop/lifecycle.c loop/loop.c
+    loop/lifecycle.c loop/loop.c loop/placement.c loop/quotas.c loop/shared.c
     objects/download.c objects/transfer.c objects/upload.c
     queue/acknowledge.c queue/decoder.c queue/queue_query.c queue/queue_routes.c queue/receipt.c queue/take.c
     queue/watch.c
-    read/commits.c read/feed.c read/fetch.c read/flows.c read/group.c read/page.c read/quota.c read/read_query.c
+    read/commits.c read/feed.c read/fetch.c read/flows.c read/group.c read/page.c read/read_query.c
     read/request.c read/scan.c read/seen.c read/sse.c read/start.c read/subscription.c read/ticket.c
     read/ticket_routes.c read/topic.c
     send/batcher.c send/cloudevents.c send/convert.c send/envelope.c send/headers.c send/lanes.c send/prepare.c

@@ -34,6 +34,7 @@ struct chunk {
     struct feed *feed;
     uint64_t serial; /* of the fetch */
     int64_t fetched_ms;
+    uint64_t cached_at_bytes; /* feeds.clock_bytes when it was cached */
     size_t counted_bytes;
     TAILQ_ENTRY(chunk) in_feed, in_cache;
 };

@@ -1,6 +1,6 @@
 writ_room(NAME gateway
   SOURCES
-    frames.c gateway.c io.c login.c relay.c upstream.c webhook_listeners.c webhook_post.c wslay.c
+    frames.c gateway.c io.c login.c relay.c thread.c upstream.c webhook_listeners.c webhook_post.c wslay.c
   USES webhook httpclient events admin auditstore runtime net threads timer api http address catalogue base
   LIBS libcrypto libsodium libuv)
 

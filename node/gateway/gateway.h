@@ -1,6 +1,6 @@
-/* The gateway serves the HTTP routes that send and read records, on a thread of its own. It acts as
- * a Kafka client of the brokers on behalf of each caller. The thread starts when the node has an
- * events listener or the cluster a webhook, or else with the first connection. See
+/* The gateway serves the HTTP routes that send and read records, on threads of its own. It acts as
+ * a Kafka client of the brokers on behalf of each caller. The first thread starts when the node has
+ * an events listener or the cluster a webhook, or else with the first connection. See
  * docs/internals/gateway.md. */
 #ifndef GATEWAY_GATEWAY_H
 #define GATEWAY_GATEWAY_H
@@ -14,12 +14,13 @@
 #include "runtime/runtime.h"
 #include "webhook/question.h"
 
-struct gateway_thread;
+struct gateway_threads;
 struct request;
 
 /* All pointers but `tls` are borrowed until gateway_free. */
 struct gateway_config {
     struct gateway_settings core;
+    unsigned cores; /* see threads/cores.h */
     struct runtime *runtime;
     struct ledger *ledger;
     const char *admin_token; /* as in the data directory */
@@ -39,23 +40,25 @@ struct gateway_config {
     void (*change_catalogue)(void *arg, struct request *request);
 };
 
-int gateway_open(struct gateway_thread **out, const struct gateway_config *config, struct err *err);
-int gateway_port(const struct gateway_thread *g, size_t listener); /* of a plaintext listener */
-int gateway_run(struct gateway_thread *g, struct err *err);        /* after the first view */
+int gateway_open(struct gateway_threads **out, const struct gateway_config *config,
+                 struct err *err);
+int gateway_port(const struct gateway_threads *g, size_t listener); /* of a plaintext listener */
+int gateway_run(struct gateway_threads *g, struct err *err);        /* after the first view */
 /* Ends streams, and gives other requests grace_ms to finish. */
-void gateway_stop(struct gateway_thread *g, unsigned grace_ms);
-void gateway_free(struct gateway_thread *g);
+void gateway_stop(struct gateway_threads *g, unsigned grace_ms);
+void gateway_free(struct gateway_threads *g);
 
 /* The following may be called from any thread. */
 
 bool gateway_serves(struct slice path);
 /* Takes a connection. client->tag is 0 for the admin listener, else 1 plus a listener's index. */
-void gateway_take(struct gateway_thread *g, struct http_client *client);
-void gateway_relay(struct gateway_thread *g, const struct relayed_client *client); /* see relay.h */
-void gateway_ask_webhook(struct gateway_thread *g, const struct webhook_question *q);
-void gateway_set_view(struct gateway_thread *g, const struct view *v); /* takes the reference */
-void gateway_set_lease(struct gateway_thread *g, int64_t until_boot_ms);
-void gateway_renew(struct gateway_thread *g, const struct runtime_tls *tls); /* copies */
-void gateway_metrics(const struct gateway_thread *g, struct metric_set *out);
+void gateway_take(struct gateway_threads *g, struct http_client *client);
+void gateway_relay(struct gateway_threads *g,
+                   const struct relayed_client *client); /* see relay.h */
+void gateway_ask_webhook(struct gateway_threads *g, const struct webhook_question *q);
+void gateway_set_view(struct gateway_threads *g, const struct view *v); /* takes the reference */
+void gateway_set_lease(struct gateway_threads *g, int64_t until_boot_ms);
+void gateway_renew(struct gateway_threads *g, const struct runtime_tls *tls); /* copies */
+void gateway_metrics(const struct gateway_threads *g, struct metric_set *out);
 
 #endif

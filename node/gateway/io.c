@@ -32,6 +32,16 @@ static void fill_random(struct gateway *g, void *out, size_t n)
     randombytes_buf(out, n);
 }
 
+static void lock_shared(const struct gateway *g)
+{
+    pthread_mutex_lock(&thread_of(g)->all->core_lock);
+}
+
+static void unlock_shared(const struct gateway *g)
+{
+    pthread_mutex_unlock(&thread_of(g)->all->core_lock);
+}
+
 /* ---- Background work ---- */
 
 struct job {
@@ -70,17 +80,17 @@ static void start_job(struct gateway *g, void (*work)(void *arg), void (*done)(v
 
 static bool has_lease(const struct gateway *g)
 {
-    return thread_boot_ms() <= atomic_load(&thread_of(g)->lease_until_ms);
+    return thread_boot_ms() <= atomic_load(&thread_of(g)->all->lease_until_ms);
 }
 
 static bool broker_runs(const struct gateway *g)
 {
-    return runtime_runs(thread_of(g)->config.runtime);
+    return runtime_runs(thread_of(g)->all->config.runtime);
 }
 
 static void change_catalogue(struct gateway *g, struct request *request)
 {
-    thread_of(g)->config.change_catalogue(thread_of(g)->config.arg, request);
+    thread_of(g)->all->config.change_catalogue(thread_of(g)->all->config.arg, request);
 }
 
 /* On the data thread. */
@@ -94,7 +104,7 @@ static void merge(void *arg, struct broker *b)
 
 static void report_flows(struct gateway *g, struct flows *flows)
 {
-    runtime_ask_broker(thread_of(g)->config.runtime, merge, flows);
+    runtime_ask_broker(thread_of(g)->all->config.runtime, merge, flows);
 }
 
 static void note_rejected(struct gateway *g, const struct send_input *in,
@@ -115,14 +125,14 @@ static void note_rejected(struct gateway *g, const struct send_input *in,
                                    .batch = bytes_slice(&batch),
                                    .is_json = true};
     }
-    ledger_add_note(thread_of(g)->config.ledger, &note);
+    ledger_add_note(thread_of(g)->all->config.ledger, &note);
     bytes_free(&batch);
     bytes_free(&detail);
 }
 
 static void audit_read(struct exchange *x, struct slice topic)
 {
-    const struct gateway_config *config = &thread_of(x->gateway)->config;
+    const struct gateway_config *config = &thread_of(x->gateway)->all->config;
     if (api_is_browser(&x->caller,
                        slice_eq_str(exchange_field(x, "sec-fetch-site"), "same-origin")))
         config->audit_read(config->arg, &x->caller, topic, x->request_id);
@@ -144,6 +154,7 @@ const struct gateway_io gateway_thread_io = {
     .time_ms = unix_ms,
     .random = fill_random,
     .work = start_job,
+    .loops = {.lock = lock_shared, .unlock = unlock_shared, .post = gateway_thread_post},
     .has_lease = has_lease,
     .broker_runs = broker_runs,
     .change_catalogue = change_catalogue,

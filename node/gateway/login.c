@@ -11,7 +11,7 @@ static void reject_login(struct exchange_state *r, const struct caller *claimed,
 {
     struct gateway *g = r->x.gateway;
     gateway_count(g, GATEWAY_LOGINS_FAILED, 1);
-    refusals_add(ledger_refusals(thread_of(g)->config.ledger),
+    refusals_add(ledger_refusals(thread_of(g)->all->config.ledger),
                  &(struct refusal){.time_ms = thread_time_ms(),
                                    .principal = caller_principal(claimed),
                                    .via = slice_str(caller_via_name(CALLER_LISTENER)),
@@ -42,6 +42,7 @@ static void use_password(struct exchange_state *r, enum password_result result,
         break;
     case PASSWORD_PENDING:
         r->checking = true;
+        thread_of(g)->jobs_n++;
         break;
     case PASSWORD_WRONG:
         reject_login(r, claimed, 401, "password.wrong", PASSWORD_WRONG_TEXT);
@@ -63,6 +64,7 @@ static void on_password_checked(void *arg, bool right, const struct caller *clai
 {
     struct exchange_state *r = arg;
     r->checking = false;
+    thread_of(r->x.gateway)->jobs_n--;
     if (r->conn)
         use_password(r, right ? PASSWORD_RIGHT : PASSWORD_WRONG, claimed);
     else
@@ -75,8 +77,8 @@ static void check_password(void *arg)
     struct gateway *g = r->x.gateway;
     struct caller claimed = r->x.caller;
     enum password_result result =
-        passwords_check(thread_of(g)->passwords, g->view, exchange_field(&r->x, "authorization"),
-                        &claimed, on_password_checked, r);
+        passwords_check(thread_of(g)->all->passwords, &thread_of(g)->loop, g->view,
+                        exchange_field(&r->x, "authorization"), &claimed, on_password_checked, r);
     use_password(r, result, &claimed);
 }
 
@@ -88,7 +90,7 @@ static bool log_in_by_token(struct exchange *x, struct slice authorization, stru
     if (api_identify(thread_of(g)->api, g->view, authorization, thread_time_ms(), &x->caller))
         return true;
     if (bearer.n)
-        thread_of(g)->config.bearer(thread_of(g)->config.arg, bearer, &x->caller);
+        thread_of(g)->all->config.bearer(thread_of(g)->all->config.arg, bearer, &x->caller);
     return caller_has_entered(&x->caller);
 }
 

@@ -8,22 +8,52 @@
 #include "http/stream.h"
 #include "threads/inbox.h"
 
-struct gateway_thread {
-    struct gateway core; /* first, for thread_of */
+enum gateway_message {
+    MESSAGE_CLIENT,
+    MESSAGE_VIEW,
+    MESSAGE_WEBHOOK,
+    MESSAGE_RELAY,
+    MESSAGE_TASKS,
+    MESSAGE_STOP, /* id: the grace period */
+    /* During shutdown, from each further loop to the first. */
+    MESSAGE_DRAINING,
+    MESSAGE_STOPPED,
+};
+
+struct gateway_threads {
     struct gateway_config config;
     struct proxies proxies;
     int port[GATEWAY_LISTENERS_MAX];
+    struct gateway_thread *thread;
+    unsigned n;
+    struct passwords *passwords; /* created with the first loop */
+    struct http_totals totals;
     _Atomic int64_t lease_until_ms;
-    _Atomic bool has_new_view;
+    pthread_mutex_t core_lock; /* gateway_lock */
 
     pthread_mutex_t lock; /* protects the fields of this paragraph */
     const struct view *newest_view;
     char *ca_cert_pem, *cert_pem, *key_pem; /* NULL: nodes use plaintext */
-    bool tls_renewed;
-    bool has_loop, may_run, running;
+    bool may_run;
+
+    /* Further loops that have not sent MESSAGE_DRAINING and MESSAGE_STOPPED. They are set before
+     * MESSAGE_STOP is sent, and then belong to the first loop. */
+    unsigned serving_n, running_n;
+};
+
+struct gateway_thread {
+    struct gateway core; /* first, for thread_of */
+    struct gateway_threads *all;
+    unsigned index;
+    _Atomic bool has_new_view;
+    _Atomic int load; /* its connections, with those on their way to it */
+
+    /* Protected by all->lock. */
+    bool tls_renewed, has_loop, running;
     pthread_t thread;
 
-    /* The rest belongs to the gateway thread, as the core does. */
+    /* The rest belongs to the thread, as the core does. */
+    struct loop_tasks *outbox[GATEWAY_LOOPS_MAX]; /* for each loop; NULL: none */
     uv_loop_t loop;
     struct inbox inbox;
     uv_prepare_t prepare;
@@ -31,7 +61,6 @@ struct gateway_thread {
     unsigned jobs_n;
     struct http_server *http;
     struct api *api;
-    struct passwords *passwords;
     struct tls *tls;
 };
 
@@ -40,9 +69,16 @@ static inline struct gateway_thread *thread_of(const struct gateway *g)
     return (struct gateway_thread *)g;
 }
 
+/* thread.c. The first two do nothing if it is done already, and need all->lock. */
+int gateway_thread_open(struct gateway_thread *g, struct err *err);
+int gateway_thread_start(struct gateway_thread *g, struct err *err);
+void gateway_thread_close(struct gateway_thread *g); /* when no thread runs */
+
 /* The table of events/loop/io.h, and those of its members that have a file of their own. */
 extern const struct gateway_io gateway_thread_io;
 extern const struct frames_io gateway_frames;
+void gateway_thread_post(struct gateway *from, struct gateway *to, void (*task)(void *arg),
+                         void *arg);
 void exchange_log_in(struct exchange_state *r, struct slice authorization, struct slice bearer);
 struct webhook_post *webhook_post(struct gateway *g, const struct webhook *w,
                                   const struct webhook_message *m,

@@ -291,15 +291,15 @@ static bool load_tls(struct gateway_thread *g)
 {
     struct err err;
     int rc = 0;
-    pthread_mutex_lock(&g->lock);
-    if (g->cert_pem && !g->tls)
-        rc =
-            tls_new(&g->tls, g->ca_cert_pem, g->cert_pem, g->key_pem, g->config.core.node_id, &err);
-    else if (g->cert_pem && g->tls_renewed)
-        rc = tls_renew(g->tls, g->ca_cert_pem, g->cert_pem, g->key_pem, g->config.core.node_id,
-                       &err);
+    pthread_mutex_lock(&g->all->lock);
+    if (g->all->cert_pem && !g->tls)
+        rc = tls_new(&g->tls, g->all->ca_cert_pem, g->all->cert_pem, g->all->key_pem,
+                     g->core.config.node_id, &err);
+    else if (g->all->cert_pem && g->tls_renewed)
+        rc = tls_renew(g->tls, g->all->ca_cert_pem, g->all->cert_pem, g->all->key_pem,
+                       g->core.config.node_id, &err);
     g->tls_renewed = false;
-    pthread_mutex_unlock(&g->lock);
+    pthread_mutex_unlock(&g->all->lock);
     return rc == 0 || g->tls;
 }
 
@@ -426,7 +426,7 @@ static void start_local(void *arg)
         fail(u, "the node has too many open files");
         return;
     }
-    runtime_take_client(thread_of(u->gateway)->config.runtime, pair[1],
+    runtime_take_client(thread_of(u->gateway)->all->config.runtime, pair[1],
                         slice_str(u->caller.address),
                         &(struct broker_visitor){.caller = &u->caller, .by_gateway = true});
     established(u);

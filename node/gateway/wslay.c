@@ -3,6 +3,7 @@
 #include "base/log.h"
 
 #include <dlfcn.h>
+#include <pthread.h>
 
 static bool find(void *library, const char *name, void *function)
 {
@@ -11,7 +12,7 @@ static bool find(void *library, const char *name, void *function)
     return address != NULL;
 }
 
-const struct wslay *wslay_get(void)
+static const struct wslay *load_library(void)
 {
     static struct wslay functions;
     static bool loaded;
@@ -28,4 +29,13 @@ const struct wslay *wslay_get(void)
         log_limit("gateway", "libwslay", "a WebSocket was rejected because the library is missing",
                   LOG_T("do", "install it (on Debian: libwslay1)"));
     return loaded ? &functions : NULL;
+}
+
+const struct wslay *wslay_get(void)
+{
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    pthread_mutex_lock(&lock);
+    const struct wslay *functions = load_library();
+    pthread_mutex_unlock(&lock);
+    return functions;
 }

@@ -23,7 +23,7 @@ struct wslay {
 #undef X
 };
 
-/* On the gateway thread. Returns NULL if the library is not installed; a later call tries again. */
+/* Returns NULL if the library is not installed; a later call tries again. */
 const struct wslay *wslay_get(void);
 
 #endif

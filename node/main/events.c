@@ -102,7 +102,7 @@ static void on_change(void *arg, struct request *request)
     control_ask(n->control, request, on_changed, NULL);
 }
 
-int events_open(struct node *n, struct err *err)
+int events_open(struct node *n, unsigned cores, struct err *err)
 {
     const struct config *c = &n->config;
     const struct link_identity *id = &n->bundle->identity;
@@ -115,6 +115,7 @@ int events_open(struct node *n, struct err *err)
                  .idempotency_window_ms = c->idempotency_window_ms,
                  .max_connections = e->max_connections,
                  .max_streams_per_principal = (uint32_t)c->events_max_streams},
+        .cores = cores,
         .runtime = n->runtime,
         .ledger = n->ledger,
         .admin_token = n->folder.token,

@@ -16,7 +16,7 @@ struct events_listener {
 };
 
 struct events {
-    struct gateway_thread *gateway;
+    struct gateway_threads *gateway;
     struct conf_events set[GATEWAY_LISTENERS_MAX];
     struct events_listener listener[GATEWAY_LISTENERS_MAX];
     size_t n;
@@ -28,7 +28,8 @@ uint64_t events_descriptors(const struct config *c);
 /* Reads the settings and shares the `available` descriptors between Kafka clients and the gateway
  * (address/sockets.h). Returns the most that Kafka clients can have. */
 uint32_t events_prepare(struct node *n, uint64_t available, uint32_t kafka_wants);
-int events_open(struct node *n, struct err *err); /* after the runtime and the TLS listeners */
+/* After the runtime and the TLS listeners. */
+int events_open(struct node *n, unsigned cores, struct err *err);
 void events_relay(void *node, const struct relayed_client *client); /* admin_hooks.relay_kafka */
 void events_status(const struct node *n, struct json_writer *w);
 

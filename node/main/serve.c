@@ -54,7 +54,7 @@ void node_fatal(const char *why)
  * messages may still point to it. */
 static void stop(struct node *n)
 {
-    struct gateway_thread *gateway = n->events_http.gateway;
+    struct gateway_threads *gateway = n->events_http.gateway;
     discovery_stop(n->discovery);
     doors_stop(n);
     if (gateway)

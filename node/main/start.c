@@ -330,8 +330,8 @@ static uint32_t connections(struct node *n)
     uint32_t each = doors_descriptors(c);
     struct descriptors share = descriptors_share(r.rlim_cur, UINT32_MAX);
     share.clients = events_prepare(n, share.clients, wanted * each);
-    /* The caches make room for the network threads, so that as many clients fit with any cores. */
-    uint32_t of_loops = cores_loops(cores(c)) * CORES_LOOP_DESCRIPTORS;
+    /* The caches make room for network and gateway loops, so that these displace no clients. */
+    uint32_t of_loops = 2 * cores_loops(cores(c)) * CORES_LOOP_DESCRIPTORS;
     descriptors_set_files(share.files > of_loops ? share.files - of_loops : 0);
     share.clients = share.clients < each ? 1 : share.clients / each;
     if (share.clients < wanted)
@@ -664,7 +664,7 @@ int node_start(struct node *n, struct err *err)
     if (!rc)
         rc = start_tracer(n, err);
     if (!rc)
-        rc = events_open(n, err);
+        rc = events_open(n, cores(&n->config), err);
     if (!rc)
         rc = start_admin(n, err);
     if (rc)

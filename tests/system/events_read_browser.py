@@ -14,6 +14,7 @@ import sys
 import threading
 from collections.abc import Iterator
 
+from events_gateway import threads
 from events_node import EventsCluster, EventsNode
 from events_reader import Stream, apply
 
@@ -124,7 +125,8 @@ def test_memory_of_10000_streams() -> None:
         assert {s.value() for s in streams} == {"x" * 200}
         each = (n.private_bytes() - before) // len(streams)
         print(f"{each} bytes for each stream")
-        assert each < 16000 and n.metric("writ_events_read_decoded_total") == 1
+        loops = sum(name.startswith("writ-gateway") for name in threads(n))
+        assert each < 16000 and 1 <= n.metric("writ_events_read_decoded_total") <= loops
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/tokens.h"
-#include "events/client/pool.h"
+#include "events/client/delegate.h"
 #include "events/loop/state.h"
 #include "wire/header.h"
 
@@ -20,6 +20,7 @@ struct gateway_call {
     void *arg;
     struct bytes frame;
     struct attempt *attempt;
+    struct delegated *delegated; /* instead of `attempt` */
     struct gateway_timer timer;
     int64_t deadline_ms, backoff_ms;
     bool pausing;              /* between two attempts */
@@ -30,7 +31,7 @@ struct gateway_call {
 struct calls {
     struct pool *pool;
     LIST_HEAD(, gateway_call) all;
-    size_t frames_bytes;
+    const struct delegate_handler *handler;
     bool stopped;
 };
 
@@ -43,18 +44,21 @@ bool call_error_is_temporary(int16_t error)
 
 static void abandon(struct gateway_call *c)
 {
-    if (c->attempt && pool_abandon(c->attempt))
+    if (c->delegated)
+        delegate_abandon(c->delegated);
+    if (c->delegated || (c->attempt && pool_abandon(c->attempt)))
         c->result.in_doubt = true;
     c->attempt = NULL;
+    c->delegated = NULL;
 }
 
 static void unlist(struct gateway_call *c)
 {
-    ASSERT(c->gateway->calls->frames_bytes >= c->frame.n);
+    ASSERT(c->gateway->shared->calls_bytes >= c->frame.n);
     abandon(c);
     gateway_timer_stop(c->gateway, &c->timer);
     LIST_REMOVE(c, all);
-    c->gateway->calls->frames_bytes -= c->frame.n;
+    c->gateway->shared->calls_bytes -= c->frame.n;
     bytes_free(&c->frame);
 }
 
@@ -141,6 +145,29 @@ static bool choose_node(struct gateway_call *c)
     return false;
 }
 
+static void on_pool_busy(void *owner)
+{
+    struct gateway_call *c = owner;
+    c->delegated = NULL;
+    if (!pause_and_retry(c))
+        fail(c, CALL_BUSY, "all of this node's connections to brokers are in use");
+}
+
+/* The pools of further loops serve only the gateway's own requests. */
+static bool send_frame(struct gateway_call *c, enum pool_lane lane)
+{
+    struct gateway *g = c->gateway, *first = gateway_first_loop(g);
+    const struct delegate_handler *handler = g->calls->handler;
+    struct slice frame = bytes_slice(&c->frame);
+    if (g == first || c->caller.via == CALLER_SOCKET)
+        c->attempt =
+            pool_send(g->calls->pool, &c->caller, c->result.node, lane, frame, &handler->pool, c);
+    else
+        c->delegated = delegate_send(g, first->calls->pool, &c->caller, c->result.node, lane, frame,
+                                     handler, c);
+    return c->attempt || c->delegated;
+}
+
 static void attempt(void *arg)
 {
     struct gateway_call *c = arg;
@@ -160,18 +187,17 @@ static void attempt(void *arg)
     enum pool_lane lane = c->request.waits ? LANE_EXCLUSIVE : writes ? LANE_PRODUCE : LANE_OTHER;
     if (c->request.waits && key == WIRE_QUEUE_TAKE && c->caller.via == CALLER_SOCKET)
         lane = LANE_WEBHOOK;
-    c->attempt =
-        pool_send(g->calls->pool, &c->caller, c->result.node, lane, bytes_slice(&c->frame), c);
-    if (c->attempt)
+    if (send_frame(c, lane))
         gateway_timer_start(g, &c->timer, c->deadline_ms - gateway_now_ms(g), on_timeout, c);
-    else if (!pause_and_retry(c))
-        fail(c, CALL_BUSY, "all of this node's connections to brokers are in use");
+    else
+        on_pool_busy(c);
 }
 
 static void on_failed(void *owner, const char *why, bool was_sent)
 {
     struct gateway_call *c = owner;
     c->attempt = NULL;
+    c->delegated = NULL;
     c->result.in_doubt = c->result.in_doubt || was_sent;
     (void)snprintf(c->why, sizeof c->why, "the broker of node %d is unavailable: %s",
                    c->result.node, why);
@@ -181,7 +207,7 @@ static void on_failed(void *owner, const char *why, bool was_sent)
 static void on_response(void *owner, struct buf *frame)
 {
     struct gateway_call *c = owner;
-    ASSERT(c->attempt != NULL && !c->pausing);
+    ASSERT((c->attempt != NULL || c->delegated != NULL) && !c->pausing);
     int16_t key = c->request.api_key, version = c->request.version;
     int32_t correlation_id;
     struct slice body;
@@ -189,6 +215,7 @@ static void on_response(void *owner, struct buf *frame)
     struct err err;
     void *response = NULL;
     c->attempt = NULL;
+    c->delegated = NULL;
     arena_init(&arena, 0);
     if (wire_decode_response_header(buf_bytes(frame), key, version, &correlation_id, &body, &err) ||
         wire_decode_response(key, version, body, &arena, &response, &err)) {
@@ -229,12 +256,12 @@ struct gateway_call *gateway_call(struct gateway *g, const struct call_request *
     ASSERT(rc != ERR_UNSUPPORTED);
     wire_end_frame(&c->frame, start, 0);
     LIST_INSERT_HEAD(&calls->all, c, all);
-    calls->frames_bytes += c->frame.n;
+    g->shared->calls_bytes += c->frame.n;
     if (calls->stopped)
         fail(c, CALL_STOPPING, "the node is shutting down");
     else if (rc)
         fail(c, CALL_UNAVAILABLE, "a name in the request is too long for the Kafka protocol");
-    else if (calls->frames_bytes > GATEWAY_CALLS_MAX_BYTES)
+    else if (g->shared->calls_bytes > GATEWAY_CALLS_MAX_BYTES)
         fail(c, CALL_BUSY, "too much data is waiting for brokers");
     else
         attempt(c);
@@ -251,9 +278,10 @@ void gateway_calls_view_changed(struct gateway *g)
 
 void gateway_calls_open(struct gateway *g)
 {
-    static const struct pool_handler handler = {on_response, on_failed};
+    static const struct delegate_handler handler = {{on_response, on_failed}, on_pool_busy};
     g->calls = MEM_NEW(struct calls);
-    g->calls->pool = pool_new(g, &handler);
+    g->calls->pool = pool_new(g);
+    g->calls->handler = &handler;
 }
 
 void gateway_calls_stop(struct gateway *g)

@@ -83,12 +83,11 @@ typedef void produce_done(void *arg, const struct produce_result *result);
 /* Appends one record batch with acks=all, and takes *batch. It follows leader changes and retries
  * temporary errors until the timeout (0: 30 s). A batch without a producer ID gets the gateway's
  * ID, sequence number and a new CRC, so that no retry stores it twice; any other batch is sent
- * unchanged. Concurrent batches may be stored in any order. It cannot be cancelled. */
+ * unchanged. Concurrent batches may be stored in any order. It cannot be cancelled. Only for the
+ * first loop. */
 void gateway_produce(struct gateway *g, const struct caller *caller, const struct topic_id *topic,
                      int32_t partition, struct bytes *batch, int64_t timeout_ms, produce_done *done,
                      void *arg);
-/* How much longer a broker throttles this caller's batches; 0 if none does. */
-int64_t gateway_throttled_ms(struct gateway *g, const struct caller *caller);
 
 /* Appends bytes that are equal for two callers exactly if brokers treat them alike, so that their
  * records may share a batch. */

@@ -8,6 +8,7 @@
 struct attempt {
     STAILQ_ENTRY(attempt) next;
     struct channel *channel;
+    const struct pool_handler *handler;
     void *owner; /* NULL: abandoned */
 };
 
@@ -29,7 +30,6 @@ struct channel {
 
 struct pool {
     struct gateway *gateway;
-    const struct pool_handler *handler;
     struct map by_key;
     TAILQ_HEAD(, channel) by_use; /* least recently used first */
     size_t channels_n, exclusive_n, webhooks_n, dials_n, channels_max;
@@ -74,12 +74,12 @@ static void unlist(struct channel *c)
 static void close_channel(struct channel *c, const char *why)
 {
     ASSERT(c->upstream != NULL);
-    const struct pool_handler *handler = c->pool->handler;
     unlist(c);
     gateway_timer_stop(c->pool->gateway, &c->timer);
     c->pool->gateway->io->upstream.close(c->upstream);
     c->upstream = NULL;
     for (struct attempt *a; (a = STAILQ_FIRST(&c->attempts));) {
+        const struct pool_handler *handler = a->handler;
         void *owner = a->owner;
         STAILQ_REMOVE_HEAD(&c->attempts, next);
         mem_free(a);
@@ -144,6 +144,7 @@ static void on_frame(void *arg, struct buf *frame)
         close_channel(c, "the broker sent an unexpected response");
         return;
     }
+    const struct pool_handler *handler = a->handler;
     void *owner = a->owner;
     STAILQ_REMOVE_HEAD(&c->attempts, next);
     mem_free(a);
@@ -151,7 +152,7 @@ static void on_frame(void *arg, struct buf *frame)
         return;
     c->waiting_n--;
     close_if_unused(c);
-    c->pool->handler->response(owner, frame);
+    handler->response(owner, frame);
 }
 
 static void on_failed(void *arg, const char *why)
@@ -238,7 +239,8 @@ static struct channel *open_channel(struct pool *p, const struct caller *caller,
 }
 
 struct attempt *pool_send(struct pool *p, const struct caller *caller, int32_t node,
-                          enum pool_lane lane, struct slice frame, void *owner)
+                          enum pool_lane lane, struct slice frame,
+                          const struct pool_handler *handler, void *owner)
 {
     ASSERT(owner != NULL);
     bytes_clear(&p->key);
@@ -251,7 +253,7 @@ struct attempt *pool_send(struct pool *p, const struct caller *caller, int32_t n
     if (!c)
         return NULL;
     struct attempt *a = MEM_NEW(struct attempt);
-    *a = (struct attempt){.channel = c, .owner = owner};
+    *a = (struct attempt){.channel = c, .handler = handler, .owner = owner};
     STAILQ_INSERT_TAIL(&c->attempts, a, next);
     c->waiting_n++;
     gateway_timer_stop(p->gateway, &c->timer);
@@ -261,13 +263,12 @@ struct attempt *pool_send(struct pool *p, const struct caller *caller, int32_t n
     return a;
 }
 
-struct pool *pool_new(struct gateway *g, const struct pool_handler *handler)
+struct pool *pool_new(struct gateway *g)
 {
     enum { CHANNELS_LEAST = 8 };
     struct pool *p = MEM_NEW(struct pool);
     size_t share = CHANNELS_LEAST + g->config.max_connections / 8;
     p->gateway = g;
-    p->handler = handler;
     p->channels_max = share < GATEWAY_UPSTREAMS_MAX ? share : GATEWAY_UPSTREAMS_MAX;
     map_init(&p->by_key, g->seed);
     TAILQ_INIT(&p->by_use);

@@ -22,13 +22,14 @@ struct pool_handler {
     void (*failed)(void *owner, const char *why, bool was_sent);
 };
 
-struct pool *pool_new(struct gateway *g, const struct pool_handler *handler);
+struct pool *pool_new(struct gateway *g);
 void pool_free(struct pool *p); /* after all attempts have ended */
 
 /* Sends a complete frame. One function of the handler follows later, unless the attempt is
  * abandoned. Returns NULL if no connection is available at the moment. */
 struct attempt *pool_send(struct pool *p, const struct caller *caller, int32_t node,
-                          enum pool_lane lane, struct slice frame, void *owner);
+                          enum pool_lane lane, struct slice frame,
+                          const struct pool_handler *handler, void *owner);
 /* Returns whether the request may have reached the broker. */
 bool pool_abandon(struct attempt *a);
 /* Gives up the connections to nodes that the cluster has fenced. */

@@ -9,7 +9,6 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "events/loop/state.h"
-#include "events/read/quota.h"
 #include "wire/batch.h"
 
 enum { PRODUCE_VERSION = 13, INIT_PRODUCER_ID_VERSION = 4, RESTARTS_MAX = 2 };
@@ -54,8 +53,6 @@ struct appender {
     struct gateway *gateway;
     int64_t id[GATEWAY_PRODUCERS_MAX]; /* for the slots of that index in all partitions */
     struct map partitions;
-    struct map throttled; /* principal to the time at which its throttling ends */
-    struct quota_stamp quotas;
 };
 
 static void start(struct batch *b);
@@ -69,8 +66,6 @@ static void *appender_open(struct gateway *g)
     for (size_t i = 0; i < GATEWAY_PRODUCERS_MAX; i++)
         p->id[i] = -1;
     map_init(&p->partitions, g->seed);
-    map_init(&p->throttled, g->seed);
-    (void)quota_stamp_update(&p->quotas, g->view);
     return p;
 }
 
@@ -80,14 +75,7 @@ static void partition_free(struct partition *part)
     mem_free(part);
 }
 
-/* The brokers report the throttling again if it still applies. */
-static void end_throttling(struct appender *p)
-{
-    for (struct map_iter it = {0}; map_next(&p->throttled, &it);)
-        *(int64_t *)it.value = 0;
-}
-
-/* Forgets the partitions of deleted topics, and throttling by quotas that may have changed. */
+/* Forgets the partitions of deleted topics. */
 static void appender_view_changed(void *state)
 {
     struct appender *p = state;
@@ -102,8 +90,6 @@ static void appender_view_changed(void *state)
     for (size_t at = 0; at < gone.n; at += sizeof key)
         partition_free(map_remove(&p->partitions, slice_of(gone.p + at, sizeof key)));
     bytes_free(&gone);
-    if (quota_stamp_update(&p->quotas, p->gateway->view))
-        end_throttling(p);
 }
 
 static void appender_close(void *state)
@@ -111,38 +97,12 @@ static void appender_close(void *state)
     struct appender *p = state;
     for (struct map_iter it = {0}; map_next(&p->partitions, &it);)
         partition_free(it.value);
-    for (struct map_iter it = {0}; map_next(&p->throttled, &it);)
-        mem_free(it.value);
     map_free(&p->partitions);
-    map_free(&p->throttled);
     mem_free(p);
 }
 
 static const struct gateway_service service = {appender_open, appender_view_changed,
                                                appender_close};
-
-/* ---- Throttling ---- */
-
-static void note_throttle(struct batch *b, int32_t throttle_ms)
-{
-    if (throttle_ms <= 0)
-        return;
-    struct map *m = &b->appender->throttled;
-    int64_t *until_ms = MEM_NEW(int64_t);
-    *until_ms = gateway_now_ms(b->appender->gateway) + throttle_ms;
-    mem_free(map_put(m, caller_principal(&b->caller), until_ms));
-}
-
-int64_t gateway_throttled_ms(struct gateway *g, const struct caller *caller)
-{
-    struct appender *p = gateway_service(g, &service);
-    const int64_t *until_ms = map_get(&p->throttled, caller_principal(caller));
-    if (until_ms && *until_ms > gateway_now_ms(g))
-        return *until_ms - gateway_now_ms(g);
-    if (until_ms)
-        mem_free(map_remove(&p->throttled, caller_principal(caller)));
-    return 0;
-}
 
 /* ---- Slots ---- */
 
@@ -253,7 +213,7 @@ static bool should_resend(void *arg, const void *response)
     struct batch *b = arg;
     const struct wire_produce_response *r = response;
     int16_t error = only_partition(r)->error_code;
-    note_throttle(b, r->throttle_time_ms);
+    gateway_note_throttle(b->appender->gateway, &b->caller, r->throttle_time_ms);
     b->in_doubt = b->in_doubt || leaves_doubt(only_partition(r));
     return call_error_is_temporary(error);
 }
@@ -406,7 +366,7 @@ void gateway_produce(struct gateway *g, const struct caller *caller, const struc
 {
     struct wire_batch header;
     int rc = wire_batch_parse(bytes_slice(batch), &header, NULL);
-    ASSERT(rc == 0);
+    ASSERT(rc == 0 && g == gateway_first_loop(g));
     struct batch *b = MEM_NEW(struct batch);
     *b = (struct batch){.appender = gateway_service(g, &service),
                         .key = {*topic, partition},

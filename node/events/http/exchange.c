@@ -8,6 +8,7 @@
 
 #include <ctype.h>
 #include <inttypes.h>
+#include <stdatomic.h>
 #include <stdio.h>
 
 enum { REQUEST_ID_MAX_BYTES = 63, DETAIL_MAX_BYTES = 1024, TRACEPARENT_BYTES = 55 };
@@ -82,20 +83,21 @@ struct exchange_state *exchange_new(struct gateway *g, struct http_conn *c,
 bool exchange_add_to_body(struct exchange_state *r, struct slice piece)
 {
     struct gateway *g = r->x.gateway;
-    if (g->bodies_bytes + piece.n > GATEWAY_BODIES_MAX_BYTES) {
+    if (piece.n > 0 &&
+        atomic_fetch_add(&g->shared->bodies_bytes, piece.n) + piece.n > GATEWAY_BODIES_MAX_BYTES) {
+        g->shared->bodies_bytes -= piece.n;
         log_limit("gateway", "request bodies in memory", "a request was rejected",
                   LOG_I("most", GATEWAY_BODIES_MAX_BYTES));
         return false;
     }
-    g->bodies_bytes += piece.n;
     bytes_add_slice(&r->body, piece);
     return true;
 }
 
 void exchange_drop_body(struct exchange_state *r)
 {
-    ASSERT(r->x.gateway->bodies_bytes >= r->body.n);
-    r->x.gateway->bodies_bytes -= r->body.n;
+    ASSERT(r->x.gateway->shared->bodies_bytes >= r->body.n);
+    r->x.gateway->shared->bodies_bytes -= r->body.n;
     bytes_free(&r->body);
 }
 
@@ -111,15 +113,10 @@ static void drop_request(struct exchange_state *r)
     r->x.body = SLICE_NULL;
 }
 
-static size_t *streams_of(struct exchange *x)
+/* Returns how many streams the principal had before. */
+static size_t add_streams(struct exchange *x, int delta)
 {
-    struct map *m = &x->gateway->streams;
-    size_t *n = map_get(m, caller_principal(&x->caller));
-    if (!n) {
-        n = MEM_NEW(size_t);
-        map_put(m, caller_principal(&x->caller), n);
-    }
-    return n;
+    return tally_add(x->gateway, &x->gateway->shared->streams, &x->caller, delta).principal;
 }
 
 void exchange_free(struct exchange_state *r)
@@ -127,9 +124,8 @@ void exchange_free(struct exchange_state *r)
     ASSERT(!r->checking);
     struct gateway *g = r->x.gateway;
     if (r->streaming) {
+        (void)add_streams(&r->x, -1);
         gateway_count(g, GATEWAY_STREAMS, -1);
-        if (--*streams_of(&r->x) == 0)
-            mem_free(map_remove(&g->streams, caller_principal(&r->x.caller)));
     }
     if (g->next_request == r)
         g->next_request = LIST_NEXT(r, all);
@@ -328,9 +324,9 @@ void exchange_call_failed(struct exchange *x, const struct call_result *result)
 static bool count_stream(struct exchange *x)
 {
     ASSERT(!state_of(x)->streaming);
-    size_t *n = streams_of(x);
     uint32_t most = x->gateway->config.max_streams_per_principal;
-    if (*n >= most) {
+    if (add_streams(x, 1) >= most) {
+        (void)add_streams(x, -1);
         log_limit("gateway", "events-max-streams", "a principal has too many open streams",
                   LOG_S("principal", caller_principal(&x->caller)), LOG_I("most", most));
         exchange_problem(x, 429, "streams.too-many",
@@ -338,7 +334,6 @@ static bool count_stream(struct exchange *x)
                          SLICE_FMT(caller_principal(&x->caller)), most);
         return false;
     }
-    ++*n;
     state_of(x)->streaming = true;
     gateway_count(x->gateway, GATEWAY_STREAMS, 1);
     return true;

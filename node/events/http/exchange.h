@@ -20,6 +20,13 @@ enum { ROUTE_PARAMS_MAX = 3 };
 /* A bearer token with this prefix is a ticket. */
 #define GATEWAY_TICKET_PREFIX "writ_ticket_"
 
+/* Where a route is served if the node has several loops. */
+enum route_loop {
+    ON_FIRST_LOOP, /* its services exist once in the node */
+    ON_TOPIC_LOOP, /* preferably with the other requests for the path's first parameter */
+    ON_ANY_LOOP,
+};
+
 /* A table of routes ends with a row whose spec is NULL. */
 struct gateway_route {
     const struct route *spec; /* a query parameter that it does not list gets 400 */
@@ -32,6 +39,7 @@ struct gateway_route {
      * x->caller (keeping its address) and x->expires_ms. It returns false after it has finished the
      * exchange with a problem. NULL: the route accepts no tickets. */
     bool (*redeem_ticket)(struct exchange *x, struct slice ticket);
+    enum route_loop loop;
 };
 
 /* Why the handler should finish the exchange early. */

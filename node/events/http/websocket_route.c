@@ -377,6 +377,6 @@ static void handle(struct exchange *x)
 
 const struct gateway_route gateway_websocket_routes[] = {
     {&event_routes[ROUTE_SOCKET], .upgrade = "websocket", .handle = handle,
-     .redeem_ticket = subscription_redeem_ticket},
+     .redeem_ticket = subscription_redeem_ticket, .loop = ON_TOPIC_LOOP},
     {0},
 };

@@ -132,6 +132,6 @@ static void list_key_records(struct exchange *x)
 }
 
 const struct gateway_route gateway_key_records_routes[] = {
-    {&event_routes[ROUTE_KEY_RECORDS], .handle = list_key_records},
+    {&event_routes[ROUTE_KEY_RECORDS], .handle = list_key_records, .loop = ON_ANY_LOOP},
     {0},
 };

@@ -58,6 +58,13 @@ struct gateway_io {
     void (*random)(struct gateway *g, void *out, size_t n);
     void (*work)(struct gateway *g, void (*work)(void *arg), void (*done)(void *arg), void *arg);
 
+    /* As in shared.h. They are not called if the node has one loop. */
+    struct {
+        void (*lock)(const struct gateway *g);
+        void (*unlock)(const struct gateway *g);
+        void (*post)(struct gateway *from, struct gateway *to, void (*task)(void *arg), void *arg);
+    } loops;
+
     /* The rest of the node. */
     bool (*has_lease)(const struct gateway *g);
     bool (*broker_runs)(const struct gateway *g);

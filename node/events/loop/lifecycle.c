@@ -4,14 +4,29 @@
 #include "events/loop/state.h"
 #include "wire/queue_take.h"
 
-void gateway_init(struct gateway *g, const struct gateway_io *io, struct gateway_settings settings)
+static void init_loop(struct gateway *g, const struct gateway_io *io,
+                      struct gateway_settings settings, struct gateway_shared *shared)
 {
-    *g = (struct gateway){.io = io, .config = settings};
+    *g = (struct gateway){.io = io, .config = settings, .shared = shared};
+    ASSERT(shared->loops_n < GATEWAY_LOOPS_MAX);
+    shared->loop[shared->loops_n++] = g;
     gateway_random(g, &g->seed, sizeof g->seed);
     (void)caller_enter(&g->own_caller, CALLER_SOCKET, SLICE_LIT(TAKE_WEBHOOK_PRINCIPAL));
     caller_set_address(&g->own_caller, SLICE_LIT("127.0.0.1:0"));
-    map_init(&g->streams, g->seed);
     gateway_calls_open(g);
+}
+
+void gateway_init(struct gateway *g, const struct gateway_io *io, struct gateway_settings settings)
+{
+    init_loop(g, io, settings, MEM_NEW(struct gateway_shared));
+    map_init(&g->shared->streams.by_principal, g->seed);
+    map_init(&g->shared->send_bytes.by_principal, g->seed);
+    gateway_quotas_init(&g->shared->quotas, g->seed);
+}
+
+void gateway_init_beside(struct gateway *g, const struct gateway *first)
+{
+    init_loop(g, first->io, first->config, first->shared);
 }
 
 void gateway_use_view(struct gateway *g, const struct view *v)
@@ -19,6 +34,7 @@ void gateway_use_view(struct gateway *g, const struct view *v)
     ASSERT(v != NULL && g->phase != GATEWAY_STOPPED);
     const struct view *old = g->view;
     g->view = v;
+    gateway_quotas_view_changed(g);
     gateway_calls_view_changed(g);
     gateway_review_credentials(g);
     for (size_t i = 0; i < g->services_n; i++)
@@ -50,7 +66,7 @@ void gateway_begin_drain(struct gateway *g)
 
 bool gateway_is_drained(const struct gateway *g)
 {
-    return g->phase == GATEWAY_DRAINING &&
+    return g->phase == GATEWAY_DRAINING && g->expected_n == 0 &&
            ((LIST_EMPTY(&g->requests) && !gateway_calls_are_pending(g)) ||
             !gateway_timer_is_running(&g->drain_timer));
 }
@@ -64,7 +80,12 @@ void gateway_close(struct gateway *g)
     gateway_calls_close(g);
     deadlines_free(&g->timers);
     mem_free(g->service);
-    map_free(&g->streams);
     if (g->view)
         view_unref(g->view);
+    if (g != gateway_first_loop(g))
+        return;
+    map_free(&g->shared->streams.by_principal);
+    map_free(&g->shared->send_bytes.by_principal);
+    gateway_quotas_free(&g->shared->quotas);
+    mem_free(g->shared);
 }

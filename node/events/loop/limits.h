@@ -3,6 +3,11 @@
 #define EVENTS_LOOP_LIMITS_H
 
 enum {
+    /* Loops */
+    GATEWAY_LOOPS_MAX = 8,
+    GATEWAY_LOOP_FILL = 4,    /* connections that a loop gets in a row, to share its wake-ups */
+    GATEWAY_LOOP_SPILL = 256, /* connections that a topic's loop may have more than another */
+
     /* HTTP clients */
     GATEWAY_LISTENERS_MAX = 4,
     GATEWAY_HEAD_TIMEOUT_MS = 10000,

@@ -9,6 +9,7 @@
 #include "events/loop/config.h"
 #include "events/loop/io.h"
 #include "events/loop/limits.h"
+#include "events/loop/shared.h"
 
 #include <sys/queue.h>
 
@@ -43,6 +44,8 @@ enum gateway_phase { GATEWAY_SERVING, GATEWAY_STOPPING, GATEWAY_DRAINING, GATEWA
 struct gateway {
     const struct gateway_io *io;
     struct gateway_settings config;
+    struct gateway_shared *shared;             /* owned by the first loop */
+    int expected_n;                            /* see gateway_expect */
     _Atomic int64_t metric[GATEWAY_METRICS_N]; /* other threads read them */
     enum gateway_phase phase;
     const struct view *view;
@@ -55,8 +58,6 @@ struct gateway {
 
     LIST_HEAD(, exchange_state) requests;
     struct exchange_state *next_request; /* of a walk through them, during which any may be freed */
-    struct map streams;                  /* principal to the number of its streams */
-    size_t bodies_bytes;
     struct calls *calls;
 };
 
@@ -115,6 +116,8 @@ void gateway_interrupt_all(struct gateway *g, enum exchange_interrupt why);
 
 /* ---- lifecycle.c, in the order of a gateway's life ---- */
 void gateway_init(struct gateway *g, const struct gateway_io *io, struct gateway_settings settings);
+/* Instead, for a further loop of the same node. It must be drained and closed before `first`. */
+void gateway_init_beside(struct gateway *g, const struct gateway *first);
 void gateway_use_view(struct gateway *g, const struct view *v); /* takes the reference */
 void gateway_begin_stop(struct gateway *g);  /* ends streams and rejects new requests */
 void gateway_begin_drain(struct gateway *g); /* when the clients are gone: fails all calls */

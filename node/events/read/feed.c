@@ -31,11 +31,18 @@ static void drop(struct chunk *c)
     chunk_free(c);
 }
 
+/* The oldest chunks of the node go first, whichever cache has them. */
+static bool is_displaced(const struct feeds *all, const struct chunk *c, size_t max_bytes)
+{
+    return all->cache_bytes + all->others_bytes > max_bytes &&
+           all->clock_bytes - c->cached_at_bytes > max_bytes;
+}
+
 void feeds_evict(struct feeds *all, size_t max_bytes, int64_t now_ms)
 {
     struct chunk *c;
     while ((c = TAILQ_FIRST(&all->cache)) != NULL &&
-           (all->cache_bytes > max_bytes || now_ms - c->fetched_ms >= FEED_CACHE_MS))
+           (is_displaced(all, c, max_bytes) || now_ms - c->fetched_ms >= FEED_CACHE_MS))
         drop(c);
 }
 
@@ -43,6 +50,7 @@ void feed_recount(struct chunk *c)
 {
     size_t bytes = chunk_bytes(c);
     c->feed->feeds->cache_bytes += bytes - c->counted_bytes;
+    c->feed->feeds->clock_bytes += bytes > c->counted_bytes ? bytes - c->counted_bytes : 0;
     c->counted_bytes = bytes;
 }
 
@@ -53,6 +61,7 @@ static void keep(struct feed *f, struct chunk *c, uint64_t serial, int64_t now_m
     c->feed = f;
     c->serial = serial;
     c->fetched_ms = now_ms;
+    c->cached_at_bytes = f->feeds->clock_bytes;
     TAILQ_INSERT_HEAD(&f->chunks, c, in_feed);
     TAILQ_INSERT_TAIL(&f->feeds->cache, c, in_cache);
     f->chunks_n++;

@@ -68,6 +68,9 @@ struct feed {
 struct feeds {
     struct chunk_list cache; /* oldest first */
     size_t cache_bytes;
+    /* Advances with each byte that is cached. The shell adds those of the node's other caches. */
+    uint64_t clock_bytes;
+    size_t others_bytes; /* in those caches now; set by the shell */
     TAILQ_HEAD(, feed_demand) unsent;
     uint64_t serial; /* of the last demand that was sent */
     struct chunk_scratch scratch;
@@ -75,7 +78,8 @@ struct feeds {
 
 void feeds_init(struct feeds *all);
 void feeds_free(struct feeds *all); /* after feed_close of each feed */
-/* Drops the chunks that are too old or exceed max_bytes. Readers should run before it. */
+/* Drops the chunks that are too old or exceed max_bytes, which all caches share. Readers should run
+ * before it. */
 void feeds_evict(struct feeds *all, size_t max_bytes, int64_t now_ms);
 
 void feed_init(struct feed *f, struct feeds *all, int32_t partition, void *owner);

@@ -3,9 +3,10 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/subjects.h"
-#include "events/loop/limits.h"
+#include "events/loop/shared.h"
 #include "events/read/limits.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 
 enum {
@@ -84,6 +85,19 @@ static void fetch_cancel(struct read_fetch *fetch)
     fetch_free(fetch);
 }
 
+/* Exchanges the state of the cache with the node's other loops. */
+static void share_cache(struct read_fetcher *f)
+{
+    struct gateway_shared *node = gateway_shared(f->gateway);
+    struct feeds *own = &f->feeds;
+    size_t change = own->cache_bytes - f->shared_cache_bytes; /* modulo its range */
+    uint64_t added = own->clock_bytes - f->shared_clock_bytes;
+    own->others_bytes = atomic_fetch_add(&node->cache_bytes, change) - f->shared_cache_bytes;
+    own->clock_bytes = atomic_fetch_add(&node->cache_added_bytes, added) + added;
+    f->shared_cache_bytes = own->cache_bytes;
+    f->shared_clock_bytes = own->clock_bytes;
+}
+
 /* ---- responses ---- */
 
 /* A former leader lacks the records that a client has read from its successor. Its response looks
@@ -153,6 +167,7 @@ static void on_response(void *arg, const struct call_result *result)
 {
     struct read_fetch *fetch = arg;
     struct read_fetcher *f = fetch->fetcher;
+    share_cache(f);
     size_t at = result->status == CALL_OK ? take_response(fetch, result->response) : 0;
     if (result->status != CALL_OK)
         (void)snprintf(f->why, sizeof f->why, "%s", result->why);
@@ -303,6 +318,7 @@ int64_t read_fetcher_work(struct read_fetcher *f)
 {
     int64_t now_ms = gateway_now_ms(f->gateway);
     bool retries = send_demands(f, now_ms);
+    share_cache(f);
     feeds_evict(&f->feeds, FEED_CACHE_BYTES, now_ms);
     for (struct read_topic *t = LIST_FIRST(&f->topics), *next; t != NULL; t = next) {
         next = LIST_NEXT(t, link);
@@ -311,6 +327,7 @@ int64_t read_fetcher_work(struct read_fetcher *f)
         if (t->readers == 0 && now_ms - t->used_ms >= FEED_CACHE_MS && !read_topic_has_demands(t))
             topic_drop(f, t);
     }
+    share_cache(f);
     return retries ? FEED_RETRY_MS : LIST_EMPTY(&f->topics) ? -1 : SWEEP_MS;
 }
 

@@ -12,6 +12,8 @@ struct read_fetch;
 struct read_fetcher {
     struct gateway *gateway;
     struct feeds feeds;
+    size_t shared_cache_bytes; /* these members of `feeds`, when they were last shared */
+    uint64_t shared_clock_bytes;
     LIST_HEAD(, read_topic) topics;
     struct map by_id;
     LIST_HEAD(, read_fetch) fetches;

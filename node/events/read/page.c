@@ -1,12 +1,12 @@
 /* GET /v1/topics/{topic}/records: a page of records, or a stream if the client accepts one. */
-#include "base/mem.h"
 #include "events/http/field_list.h"
+#include "events/loop/shared.h"
 #include "events/read/sse.h"
 
 enum { PIECE_BYTES = 64 << 10 }; /* a larger page is sent in pieces, as the client reads it */
 
 struct page {
-    size_t *all_bytes; /* of the bodies of all pages */
+    _Atomic size_t *all_bytes; /* of the bodies of all pages */
     size_t counted_bytes, sent_bytes;
     struct exchange *exchange;
     struct subscription *subscription;
@@ -14,14 +14,6 @@ struct page {
     struct slice first_cursor; /* of a page that goes backward or ends a listing */
     size_t items_n;
 };
-
-static void *open_counter(struct gateway *g)
-{
-    (void)g;
-    return MEM_NEW(size_t);
-}
-
-static const struct gateway_service page_memory = {.open = open_counter, .close = mem_free};
 
 static void count_body(struct page *p)
 {
@@ -180,7 +172,7 @@ static void get_records(struct exchange *x)
     }
     struct page *p = arena_zalloc(&x->arena, 1, sizeof *p);
     p->exchange = x;
-    p->all_bytes = gateway_service(x->gateway, &page_memory);
+    p->all_bytes = &gateway_shared(x->gateway)->pages_bytes;
     p->subscription = subscription_open(x, ticket, &sink, p, &problem);
     if (p->subscription == NULL) {
         read_problem_respond(x, &problem);
@@ -191,6 +183,7 @@ static void get_records(struct exchange *x)
 }
 
 const struct gateway_route gateway_read_routes[] = {
-    {&event_routes[ROUTE_READ], .handle = get_records, .redeem_ticket = subscription_redeem_ticket},
+    {&event_routes[ROUTE_READ], .handle = get_records, .redeem_ticket = subscription_redeem_ticket,
+     .loop = ON_TOPIC_LOOP},
     {0},
 };

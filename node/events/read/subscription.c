@@ -3,9 +3,9 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "events/loop/quotas.h"
 #include "events/read/fetch.h"
 #include "events/read/flows.h"
-#include "events/read/quota.h"
 #include "events/read/scan.h"
 #include "events/read/start.h"
 
@@ -24,7 +24,6 @@ enum {
 
 struct subscriptions {
     struct read_fetcher fetcher; /* must be first */
-    struct read_quotas quotas;
     LIST_HEAD(, subscription) all;
     TAILQ_HEAD(, subscription) runnable;
     struct gateway_timer turn, sweep;
@@ -109,7 +108,7 @@ void subscription_close(struct subscription *s)
     scan_free(&s->scan);
     for (size_t i = 0; i < s->request.topics_n; i++)
         read_fetcher_leave(&all->fetcher, s->topic[i]);
-    quota_leave(&s->payer);
+    gateway_release_payer(all->fetcher.gateway, &s->payer);
     mem_free(s);
 }
 
@@ -259,8 +258,8 @@ static size_t offer_record(struct subscription *s, const struct scan_result *fou
     s->uncounted[found->topic].records++;
     s->uncounted[found->topic].bytes += wire->bytes.n;
     s->scan.moved = false;
-    (void)read_quotas_charge(&s->service->quotas, &s->payer, &s->exchange->caller, wire->bytes.n,
-                             now_of(s));
+    (void)gateway_charge_fetch(s->exchange->gateway, &s->payer, &s->exchange->caller,
+                               wire->bytes.n);
     gateway_count(s->exchange->gateway, GATEWAY_READ_RECORDS, 1);
     s->sink->record(s->arg, json);
     return RECORD_WORK + wire->bytes.n + json.n + 16 * s->scan.lanes_n +
@@ -269,7 +268,7 @@ static size_t offer_record(struct subscription *s, const struct scan_result *fou
 
 static int64_t quota_pause(struct subscription *s)
 {
-    return read_quotas_charge(&s->service->quotas, &s->payer, &s->exchange->caller, 0, now_of(s));
+    return gateway_charge_fetch(s->exchange->gateway, &s->payer, &s->exchange->caller, 0);
 }
 
 static void end_unavailable(struct subscription *s)
@@ -488,7 +487,6 @@ static void *service_open(struct gateway *g)
 {
     struct subscriptions *all = MEM_NEW(struct subscriptions);
     read_fetcher_init(&all->fetcher, g, request_turn);
-    read_quotas_init(&all->quotas, g);
     TAILQ_INIT(&all->runnable);
     return all;
 }
@@ -497,7 +495,6 @@ static void service_view_changed(void *state)
 {
     struct subscriptions *all = state;
     read_fetcher_view_changed(&all->fetcher);
-    read_quotas_update(&all->quotas, all->fetcher.gateway);
     for (struct subscription *s = LIST_FIRST(&all->all); s != NULL; s = LIST_NEXT(s, in_all)) {
         s->must_check = true;
         subscription_resume(s);
@@ -511,7 +508,6 @@ static void service_close(void *state)
     gateway_timer_stop(all->fetcher.gateway, &all->turn);
     gateway_timer_stop(all->fetcher.gateway, &all->sweep);
     read_fetcher_free(&all->fetcher);
-    quota_book_free(all->quotas.book);
     bytes_free(&all->text);
     bytes_free(&all->cursor);
     bytes_free(&all->bits);
@@ -564,7 +560,7 @@ struct subscription *subscription_open(struct exchange *x, const struct ticket *
     if (!read_request_parse(&s->request, x, sink->paged, &s->scan.cursor, problem) ||
         !is_within_quota(s, problem)) {
         cursor_free(&s->scan.cursor);
-        quota_leave(&s->payer);
+        gateway_release_payer(all->fetcher.gateway, &s->payer);
         mem_free(s);
         return NULL;
     }

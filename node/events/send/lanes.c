@@ -4,11 +4,12 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "events/client/client.h"
+#include "events/loop/shared.h"
 #include "events/send/batcher.h"
 #include "events/send/send.h"
 #include "wire/append.h"
 
-enum { REPORT_TIMEOUT_MS = 2000 };
+enum { REPORT_TIMEOUT_MS = 2000, LANE_LINGER_MS = 1 };
 
 struct lane {
     struct send_lanes *lanes;
@@ -19,6 +20,8 @@ struct lane {
     size_t batch_max_bytes;
     bool reports; /* its records could not be converted, and are only entered in the ledger */
     struct gateway_timer timer;
+    bool lingers;
+    LIST_ENTRY(lane) in_lingering;
     size_t key_n;
     uint8_t key[];
 };
@@ -31,6 +34,34 @@ static void announce(const struct send_lanes *lanes, struct send_request *done)
         struct send_request *next = done->next_done;
         lanes->completed(done);
         done = next;
+    }
+}
+
+/* One loop collects records while it is busy with their requests. From several loops they arrive
+ * one by one, so a new lane lingers until a batch that is in flight has its outcome. */
+static void lane_begin(struct lane *lane)
+{
+    struct send_lanes *lanes = lane->lanes;
+    lane->lingers = lanes->flights_n > 0 && gateway_shared(lanes->gateway)->loops_n > 1;
+    if (lane->lingers)
+        LIST_INSERT_HEAD(&lanes->lingering, lane, in_lingering);
+    gateway_timer_start(lanes->gateway, &lane->timer, lane->lingers ? LANE_LINGER_MS : 0, lane_send,
+                        lane);
+}
+
+static void stop_lingering(struct lane *lane)
+{
+    if (lane->lingers)
+        LIST_REMOVE(lane, in_lingering);
+    lane->lingers = false;
+}
+
+static void end_flight(struct send_lanes *lanes)
+{
+    lanes->flights_n--;
+    for (struct lane *lane; (lane = LIST_FIRST(&lanes->lingering));) {
+        stop_lingering(lane);
+        gateway_timer_start(lanes->gateway, &lane->timer, 0, lane_send, lane);
     }
 }
 
@@ -70,6 +101,7 @@ static void on_produced(void *arg, const struct produce_result *result)
     struct lane *lane = arg;
     ASSERT(!lane->reports);
     struct send_request *done = NULL;
+    end_flight(lane->lanes);
     if (result->call.status == CALL_OK) {
         batcher_response(&lane->batcher, result->partition, result->call.in_doubt, &done);
     } else {
@@ -118,11 +150,13 @@ static void lane_send(void *arg)
     struct send_lanes *lanes = lane->lanes;
     struct send_request *done = NULL;
     struct bytes batch = {0};
+    stop_lingering(lane);
     if (!batcher_next(&lane->batcher, lane->batch_max_bytes, &batch, &done)) {
         lane_continue(lane, done);
         return;
     }
-    lanes->batches++;
+    gateway_shared(lanes->gateway)->batches++;
+    lanes->flights_n += !lane->reports;
     gateway_count(lanes->gateway, GATEWAY_SEND_BATCHES, 1);
     if (lane->reports)
         lane_report(lane, bytes_slice(&batch));
@@ -157,7 +191,7 @@ static struct lane *lane_for(struct send_lanes *lanes, const struct caller *call
                           .key_n = key.n};
     memcpy(lane->key, key.p, key.n);
     map_put(&lanes->by_key, key, lane);
-    gateway_timer_start(lanes->gateway, &lane->timer, 0, lane_send, lane);
+    lane_begin(lane);
     return lane;
 }
 

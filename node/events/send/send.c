@@ -1,4 +1,5 @@
-/* The life of a request that sends records: admission, preparation, its lanes, and the response. */
+/* The life of a request that sends records: admission, preparation, its lanes, and the response.
+ * While it is in its lanes it belongs to the first loop, so that all loops share batches. */
 #include "events/send/send.h"
 
 #include "base/codec.h"
@@ -26,8 +27,6 @@ struct sender {
     struct gateway *gateway;
     struct send_lanes lanes;
     struct gateway_timer stop_timer;
-    size_t used_bytes;
-    struct map used_by_principal;                   /* size_t, owned */
     struct operation *ordered_first, *ordered_last; /* not in their lanes yet */
     uint64_t compiled[COMPILED_SLOTS]; /* hashes of contracts whose schemas are compiled */
     /* A broker detects the reuse of a key only in its own partition. This cache adds the case in
@@ -37,8 +36,9 @@ struct sender {
 
 struct operation {
     struct send_request request; /* must be first */
-    struct sender *sender;
-    struct send_input in; /* holds a reference to its view */
+    struct sender *sender;       /* of the client's loop */
+    struct sender *first;        /* of the first loop, once it has got there */
+    struct send_input in;        /* holds a reference to its view */
     struct caller caller;
     struct slice awaited; /* a retry or dead-letter topic that is being created */
     size_t charged_bytes;
@@ -52,37 +52,26 @@ struct operation {
 
 /* ---- Memory ---- */
 
-static size_t principal_used_bytes(const struct operation *op)
+static struct tally_sums set_charge(struct operation *op, size_t bytes)
 {
-    const size_t *used = map_get(&op->sender->used_by_principal, caller_principal(&op->caller));
-    return used ? *used : 0;
-}
-
-static void set_charge(struct operation *op, size_t bytes)
-{
-    struct sender *s = op->sender;
-    struct slice principal = caller_principal(&op->caller);
-    size_t *used = map_get(&s->used_by_principal, principal);
-    if (!used) {
-        used = MEM_NEW(size_t);
-        map_put(&s->used_by_principal, principal, used);
-    }
-    *used = *used - op->charged_bytes + bytes;
-    s->used_bytes = s->used_bytes - op->charged_bytes + bytes;
+    struct gateway *g = op->sender->gateway;
+    int64_t delta = (int64_t)bytes - (int64_t)op->charged_bytes;
     op->charged_bytes = bytes;
-    if (*used == 0)
-        mem_free(map_remove(&s->used_by_principal, principal));
+    return tally_add(g, &g->shared->send_bytes, &op->caller, delta);
 }
 
-static bool has_memory(struct operation *op)
+/* Sets the charge. Returns false if the memory was used up before that. */
+static bool take_memory(struct operation *op, size_t bytes)
 {
-    const struct sender *s = op->sender;
-    if (principal_used_bytes(op) >= SEND_MEMORY_BYTES / 2)
+    struct tally_sums used = set_charge(op, bytes);
+    if (used.principal < SEND_MEMORY_BYTES / 2 && used.total < SEND_MEMORY_BYTES)
+        return true;
+    set_charge(op, 0);
+    if (used.principal >= SEND_MEMORY_BYTES / 2)
         return send_reject(&op->request, 429, "requests.too-many",
                            "the caller's requests in progress hold %d MiB; no record was stored",
                            SEND_MEMORY_BYTES >> 21);
-    return s->used_bytes < SEND_MEMORY_BYTES ||
-           send_reject(&op->request, 503, "busy",
+    return send_reject(&op->request, 503, "busy",
                        "the requests in progress hold %d MiB; no record was stored",
                        SEND_MEMORY_BYTES >> 20);
 }
@@ -91,7 +80,7 @@ static bool has_memory(struct operation *op)
 
 static struct recent_key *recent_slot(const struct operation *op)
 {
-    struct sender *s = op->sender;
+    struct sender *s = op->first;
     if (!s->recent)
         s->recent = mem_zalloc(RECENT_KEYS, sizeof *s->recent);
     return &s->recent[be32_get(op->request.idempotency) % RECENT_KEYS];
@@ -101,9 +90,25 @@ static bool reuses_recent_key(const struct operation *op)
 {
     const uint8_t *id = op->request.idempotency;
     const struct recent_key *k = op->request.has_idempotency_key ? recent_slot(op) : NULL;
-    return k && k->until_ms > gateway_now_ms(op->sender->gateway) &&
+    return k && k->until_ms > gateway_now_ms(op->first->gateway) &&
            memcmp(k->idempotency, id, WIRE_IDEMPOTENCY_ID_BYTES) == 0 &&
            memcmp(k->idempotency, id, WIRE_IDEMPOTENCY_BYTES) != 0;
+}
+
+static void remember_key(const struct operation *op)
+{
+    const struct send_request *r = &op->request;
+    struct gateway *g = op->first->gateway;
+    if (!r->has_idempotency_key || r->problem.status || r->replayed || r->key_reused)
+        return;
+    for (size_t i = 0; i < r->records_n; i++) {
+        if (r->record[i].state != SEND_STORED)
+            continue;
+        struct recent_key *k = recent_slot(op);
+        memcpy(k->idempotency, r->idempotency, sizeof k->idempotency);
+        k->until_ms = gateway_now_ms(g) + gateway_idempotency_window_ms(g);
+        return;
+    }
 }
 
 static void count_outcomes(struct operation *op)
@@ -121,11 +126,6 @@ static void count_outcomes(struct operation *op)
         return;
     }
     gateway_count(g, GATEWAY_SEND_STORED, stored_n);
-    if (r->has_idempotency_key && stored_n > 0 && !r->key_reused) {
-        struct recent_key *k = recent_slot(op);
-        memcpy(k->idempotency, r->idempotency, sizeof k->idempotency);
-        k->until_ms = gateway_now_ms(g) + gateway_idempotency_window_ms(g);
-    }
 }
 
 static void finish(void *arg)
@@ -143,9 +143,23 @@ static void finish(void *arg)
     mem_free(op);
 }
 
+static void on_returned(void *arg)
+{
+    struct operation *op = arg;
+    gateway_expect(op->sender->gateway, -1);
+    finish(op);
+}
+
+static void return_to_client(void *arg)
+{
+    struct operation *op = arg;
+    gateway_post(op->first->gateway, op->sender->gateway, on_returned, op);
+}
+
 static void on_completed(struct send_request *request)
 {
-    finish(request);
+    remember_key((struct operation *)request);
+    return_to_client(request);
 }
 
 static void finish_soon(struct operation *op)
@@ -161,7 +175,6 @@ static void *sender_open(struct gateway *g)
     s->gateway = g;
     s->lanes = (struct send_lanes){.gateway = g, .completed = on_completed};
     map_init(&s->lanes.by_key, gateway_seed(g));
-    map_init(&s->used_by_principal, gateway_seed(g));
     return s;
 }
 
@@ -171,7 +184,6 @@ static void sender_close(void *state)
     gateway_timer_stop(s->gateway, &s->stop_timer);
     map_free(&s->lanes.by_key);
     bytes_free(&s->lanes.key);
-    map_free(&s->used_by_principal);
     mem_free(s->recent);
     mem_free(s);
 }
@@ -187,11 +199,17 @@ static void on_stop_timer(void *arg)
                                    .detail = SLICE_LIT("the node is stopping; try another one")});
 }
 
-void send_stopping(struct gateway *g)
+static void start_stop_timer(void *arg)
 {
+    struct gateway *g = arg;
     struct sender *s = gateway_service(g, &service);
     if (!gateway_timer_is_running(&s->stop_timer))
         gateway_timer_start(g, &s->stop_timer, STOP_WAIT_MS, on_stop_timer, s);
+}
+
+void send_stopping(struct gateway *g)
+{
+    gateway_post(g, gateway_first_loop(g), start_stop_timer, gateway_first_loop(g));
 }
 
 /* ---- Preparation ---- */
@@ -223,20 +241,35 @@ static void note_failed(const struct operation *op)
             g->io->note_rejected(g, &op->in, r->record[i].size_bytes ? &r->record[i] : NULL);
 }
 
+/* On the first loop. */
+static void enter_lanes(void *arg)
+{
+    struct operation *op = arg;
+    struct send_request *r = &op->request;
+    struct gateway *g = gateway_first_loop(op->sender->gateway);
+    op->first = gateway_service(g, &service);
+    if (reuses_recent_key(op))
+        r->problem = send_key_reused();
+    if (r->problem.status || r->open_n == 0)
+        gateway_timer_start(g, &op->timer, 0, return_to_client, op);
+    else
+        send_lanes_add(&op->first->lanes, &op->caller, op->in.topic, r);
+}
+
 static void enqueue(struct operation *op)
 {
     struct send_request *r = &op->request;
+    struct gateway *g = op->sender->gateway;
+    size_t bytes = sizeof *op + op->in.body.n + r->inflated.cap + r->arena.used_bytes +
+                   r->records_cap * sizeof *r->record;
     if (!r->problem.status)
         note_failed(op);
-    if (!r->problem.status && reuses_recent_key(op))
-        r->problem = send_key_reused();
-    if (r->problem.status || r->open_n == 0 || !has_memory(op)) {
+    if (r->problem.status || (r->open_n > 0 && !take_memory(op, bytes))) {
         finish_soon(op);
         return;
     }
-    set_charge(op, sizeof *op + op->in.body.n + r->inflated.cap + r->arena.used_bytes +
-                       r->records_cap * sizeof *r->record);
-    send_lanes_add(&op->sender->lanes, &op->caller, op->in.topic, r);
+    gateway_expect(g, 1);
+    gateway_post(g, gateway_first_loop(g), enter_lanes, op);
 }
 
 static void on_prepared(void *arg)
@@ -411,7 +444,7 @@ static bool admit(struct operation *op, struct slice name)
             "the caller has exceeded its quota; no record was stored; try again in %lld ms",
             (long long)throttled_ms);
     }
-    return has_memory(op);
+    return take_memory(op, 0);
 }
 
 static void proceed(struct operation *op)
@@ -444,8 +477,9 @@ static void start(struct gateway *g, const struct caller *caller, struct slice t
     op->in.principal = caller_principal(&op->caller);
     op->in.time_ms = gateway_time_ms(g);
     /* Requests that arrive between two batches choose the same partition, and share a batch. */
-    op->in.spread =
-        (uint32_t)hash_bytes(slice_of(&s->lanes.batches, sizeof s->lanes.batches), gateway_seed(g));
+    uint64_t batches = g->shared->batches;
+    op->in.spread = (uint32_t)hash_bytes(slice_of(&batches, sizeof batches),
+                                         gateway_seed(gateway_first_loop(g)));
     topic.n = topic.n < TOPIC_NAME_MAX ? topic.n : TOPIC_NAME_MAX;
     if (!gateway_allows(g, caller, (struct access_need){ACCESS_WRITE, ACCESS_TOPIC}, topic))
         deny(op, topic);

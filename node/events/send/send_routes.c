@@ -84,11 +84,15 @@ static void serve_v3(struct exchange *x)
 }
 
 const struct gateway_route gateway_send_routes[] = {
-    {&event_routes[ROUTE_SEND], serve_records, .max_body_bytes = SEND_BODY_MAX_BYTES},
-    {&event_routes[ROUTE_PROXY_V2], serve_v2_topic, .max_body_bytes = SEND_BODY_MAX_BYTES},
+    {&event_routes[ROUTE_SEND], serve_records, .max_body_bytes = SEND_BODY_MAX_BYTES,
+     .loop = ON_ANY_LOOP},
+    {&event_routes[ROUTE_PROXY_V2], serve_v2_topic, .max_body_bytes = SEND_BODY_MAX_BYTES,
+     .loop = ON_ANY_LOOP},
     {&event_routes[ROUTE_PROXY_V2_PARTITION], serve_v2_partition,
-     .max_body_bytes = SEND_BODY_MAX_BYTES},
-    {&event_routes[ROUTE_PROXY_V3], serve_v3, .max_body_bytes = SEND_BODY_MAX_BYTES},
-    {&event_routes[ROUTE_PROXY_KAFKA_V3], serve_v3, .max_body_bytes = SEND_BODY_MAX_BYTES},
+     .max_body_bytes = SEND_BODY_MAX_BYTES, .loop = ON_ANY_LOOP},
+    {&event_routes[ROUTE_PROXY_V3], serve_v3, .max_body_bytes = SEND_BODY_MAX_BYTES,
+     .loop = ON_ANY_LOOP},
+    {&event_routes[ROUTE_PROXY_KAFKA_V3], serve_v3, .max_body_bytes = SEND_BODY_MAX_BYTES,
+     .loop = ON_ANY_LOOP},
     {0},
 };

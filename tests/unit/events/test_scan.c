@@ -224,6 +224,26 @@ static void read_all_once(uint64_t seed, bool backward)
     world_free(w);
 }
 
+static void test_caches_share_their_limit(void **state)
+{
+    struct world *w = world_new(1);
+    struct scan s;
+    struct scan_result r;
+    (void)state;
+    fill(w, 20);
+    open_scan(w, &s, false);
+    assert_int_equal(next(w, &s, &r), SCAN_RECORD);
+    size_t cached_bytes = w->feeds.cache_bytes;
+    w->feeds.others_bytes = FEED_CACHE_BYTES; /* older chunks, which go first */
+    feeds_evict(&w->feeds, FEED_CACHE_BYTES, 0);
+    assert_true(cached_bytes > 0 && w->feeds.cache_bytes == cached_bytes);
+    w->feeds.clock_bytes += FEED_CACHE_BYTES; /* newer ones */
+    feeds_evict(&w->feeds, FEED_CACHE_BYTES, 0);
+    assert_int_equal(w->feeds.cache_bytes, 0);
+    scan_free(&s);
+    world_free(w);
+}
+
 static void test_each_committed_record_once_in_order(void **state)
 {
     (void)state;
@@ -426,6 +446,7 @@ static void test_cursors_of_1000_partitions_fit_a_header_line(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_caches_share_their_limit),
         cmocka_unit_test(test_each_committed_record_once_in_order),
         cmocka_unit_test(test_readers_at_the_tail_share_a_fetch),
         cmocka_unit_test(test_gaps_are_reported),

@@ -1,0 +1,50 @@
+/* What the gateway loops of a node have in common, so that each limit applies to the node as a
+ * whole. State that is more than a counter belongs to the first loop instead, and the others post
+ * work to it. See docs/internals/gateway-loops.md. */
+#ifndef EVENTS_LOOP_SHARED_H
+#define EVENTS_LOOP_SHARED_H
+
+#include "base/map.h"
+#include "events/loop/limits.h"
+#include "events/loop/loop.h"
+#include "events/loop/quotas.h"
+
+/* An amount that is limited for each principal. */
+struct tally {
+    struct map by_principal; /* size_t, owned; none is 0 */
+    size_t total;
+};
+
+struct tally_sums {
+    size_t principal, total;
+};
+
+struct gateway_shared {
+    struct gateway *loop[GATEWAY_LOOPS_MAX]; /* constant while any loop runs */
+    unsigned loops_n;
+
+    _Atomic size_t bodies_bytes, calls_bytes, pages_bytes, cache_bytes;
+    _Atomic uint64_t cache_added_bytes; /* so far */
+    _Atomic uint64_t batches;           /* sent so far */
+
+    /* Protected by gateway_lock. */
+    struct tally streams, send_bytes;
+    struct gateway_quotas quotas;
+};
+
+struct gateway_shared *gateway_shared(const struct gateway *g);
+struct gateway *gateway_first_loop(const struct gateway *g);
+void gateway_lock(const struct gateway *g);
+void gateway_unlock(const struct gateway *g);
+
+/* Adds to the principal's amount, and returns the sums as they were before. Takes the lock. */
+struct tally_sums tally_add(const struct gateway *g, struct tally *t, const struct caller *c,
+                            int64_t delta);
+
+/* Runs a task on loop `to`, whose view is then at least as new as that of `from`. Tasks keep their
+ * order, and within one loop they run at once. The first loop outlives the tasks of the others. */
+void gateway_post(struct gateway *from, struct gateway *to, void (*task)(void *arg), void *arg);
+/* Counts the tasks that this loop expects from the first. It does not stop before they have run. */
+void gateway_expect(struct gateway *g, int delta);
+
+#endif
