@@ -179,7 +179,7 @@ static void answer_steps(struct api_ctx *x, struct explaining *e, const struct j
     static const char *const outcomes[] = {"pass", "fail", "skip"};
     const struct judge_step *first = NULL;
     for (size_t i = 0; i < n && !first; i++)
-        if (steps[i].outcome == JUDGE_FAIL)
+        if (steps[i].outcome == JUDGE_FAIL && !steps[i].is_shadow)
             first = &steps[i];
     struct json_writer w;
     api_json(x, 200, &w);
@@ -204,6 +204,8 @@ static void answer_steps(struct api_ctx *x, struct explaining *e, const struct j
         json_put_cstr(&w, steps[i].rule);
         json_name(&w, "outcome");
         json_put_cstr(&w, outcomes[steps[i].outcome]);
+        if (steps[i].is_shadow)
+            json_member_bool(&w, "shadow", true);
         json_name(&w, "note");
         json_put_cstr(&w, steps[i].note);
         json_name(&w, "verdict");
@@ -304,7 +306,7 @@ static void explain_record(struct api_ctx *x, const struct view_topic *t,
 {
     struct explaining e = {0};
     if (take_record(x, t, doc, &e)) {
-        struct judge_step steps[JUDGE_STEPS_MAX];
+        struct judge_step *steps = arena_alloc(x->arena, JUDGE_STEPS_MAX * sizeof *steps);
         size_t n = judge_explain(&e.judging.ctx, &e.rec, x->api->judge_scratch, steps);
         answer_steps(x, &e, steps, n);
     }

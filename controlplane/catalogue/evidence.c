@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "catalogue/internal.h"
+#include "catalogue/rule_history.h"
 #include "catalogue/subjects.h"
 
 enum { EVIDENCE_SCHEMAS_TRIED_MAX = 64 };
@@ -46,6 +47,7 @@ void catalogue_evidence(struct catalogue *c, struct slice topic, struct slice ki
         put_key(c, &w, &key);
     else
         json_put_null(&w);
+    rule_history_write(c, topic, &w);
     arena_reset(&c->scratch);
     json_name(&w, "history");
     json_begin_array(&w);

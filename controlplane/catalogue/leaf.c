@@ -7,6 +7,7 @@
 #include "catalogue/config.h"
 #include "catalogue/retired_keys.h"
 #include "catalogue/schema_history.h"
+#include "policy/rule_set.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -166,6 +167,7 @@ struct leaf_topic *leaf_topic_move(const struct leaf_topic *old,
     *leaf = *old;
     atomic_init(&leaf->refs, 1);
     atomic_fetch_add_explicit(&leaf->body->refs, 1, memory_order_relaxed);
+    rule_set_ref(leaf->v.rules);
     size_t total = (size_t)old->v.partitions_n, k = 0;
     size_t conflict_bytes = total * sizeof *old->v.conflict;
     if (old->v.conflict)
@@ -305,6 +307,7 @@ static void body_unref(struct leaf_body *b)
 
 void leaf_topic_free(struct leaf_topic *leaf)
 {
+    rule_set_unref(leaf->v.rules);
     body_unref(leaf->body);
     mem_free((void *)(uintptr_t)leaf->v.partition);
     mem_free((void *)(uintptr_t)leaf->v.conflict);

@@ -129,6 +129,12 @@ static bool find_key(void *arg, struct slice kid, struct judge_key *out)
     return true;
 }
 
+static const struct producer *next_producer(void *arg, struct slice principal, size_t *at)
+{
+    const struct view_judging *j = arg;
+    return view_next_writer(j->view, principal, j->topic->name, at);
+}
+
 /* "7", or the beginning of its GUID. */
 static void name_text(const struct frame_name *name, char out[24])
 {
@@ -239,6 +245,8 @@ bool view_judging_begin(struct view_judging *j, const struct view *v, const stru
         .older_schema = older_schema,
         .find_schema_arg = j,
         .seen = &j->seen,
+        .rules = t->rules,
+        .next_producer = next_producer,
     };
     return view_topic_schema(t, &j->ctx.schema) && view_topic_key_schema(t, &j->ctx.key_schema);
 }

@@ -410,17 +410,25 @@ static int principal_key(const void *item, const void *key)
     return slice_cmp(((const struct leaf_principal *)item)->principal, *(const struct slice *)key);
 }
 
-bool view_principal_may_write(const struct view *v, struct slice principal, struct slice topic)
+const struct producer *view_next_writer(const struct view *v, struct slice principal,
+                                        struct slice topic, size_t *at)
 {
     const struct sorted *list = &full_of(v)->parts.documents->by_principal;
-    for (size_t i = sorted_find(list, principal_key, &principal); i < list->n; i++) {
-        const struct leaf_principal *p = sorted_at(list, i);
+    if (*at == 0)
+        *at = sorted_find(list, principal_key, &principal);
+    while (*at < list->n) {
+        const struct leaf_principal *p = sorted_at(list, (*at)++);
         if (!slice_eq(p->principal, principal))
-            return false;
+            return NULL;
         if (view_producer_granted(p->producer, topic))
-            return true;
+            return p->producer;
     }
-    return false;
+    return NULL;
+}
+
+bool view_principal_may_write(const struct view *v, struct slice principal, struct slice topic)
+{
+    return view_next_writer(v, principal, topic, &(size_t){0}) != NULL;
 }
 
 bool view_name_internal(struct slice topic_name)

@@ -78,7 +78,8 @@ static void print_changes(const cJSON *plan)
     {
         const char *code = answer_text(change, "code");
         bool warning = strcmp(code, "schema.warning") == 0 || strcmp(code, "host.unmatched") == 0 ||
-                       strcmp(code, "index.unmatched") == 0 ||
+                       strcmp(code, "index.unmatched") == 0 || strcmp(code, "rule.optional") == 0 ||
+                       strcmp(code, "rule.costly") == 0 ||
                        strcmp(code, "signing.trace-header") == 0;
         (void)printf("%s: %s %s: %s\n", warning ? "warning" : "impact", answer_text(change, "kind"),
                      answer_text(change, "name"), answer_text(change, "detail"));

@@ -120,8 +120,9 @@ static void print_steps(const cJSON *json)
         const cJSON *verdict = cJSON_GetObjectItemCaseSensitive(step, "verdict");
         const char *note =
             cJSON_IsObject(verdict) ? answer_text(verdict, "text") : answer_text(step, "note");
-        (void)printf("%-6s %-20s %s\n", answer_text(step, "outcome"), answer_text(step, "rule"),
-                     note);
+        bool only_counts = cJSON_IsObject(verdict) && cJSON_HasObjectItem(step, "shadow");
+        (void)printf("%-6s %-20s %s\n", only_counts ? "shadow" : answer_text(step, "outcome"),
+                     answer_text(step, "rule"), note);
         print_problems(step);
     }
     const cJSON *verdict = cJSON_GetObjectItemCaseSensitive(json, "verdict");

@@ -5,6 +5,7 @@
 #include "catalogue/adoption.h"
 #include "decide/decide_level.h"
 #include "decide/plan_quarantine.h"
+#include "decide/plan_rules.h"
 
 static const char action[] = "topic.adopt";
 
@@ -38,6 +39,7 @@ static void prepare(struct plan *p, struct slice text, struct request_document *
     document_compile(d, &out->schema, errors);
     document_compile_key(d, &key, errors);
     schema_unref(key);
+    plan_rules_check(p, d, out->schema, errors, NULL);
     if (!plan_has(p, DOCUMENT_TEAM, d->topic.team))
         document_errors_add(errors, "reference.team-unknown", "/team", "there is no team %.*s",
                             SLICE_FMT(d->topic.team));

@@ -6,6 +6,7 @@
 #include "decide/plan_objects.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
+#include "decide/plan_rules.h"
 #include "decide/soft_delete.h"
 #include "decide/sponsors.h"
 
@@ -116,6 +117,7 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
     case DOCUMENT_POLICY:
         plan_owner(p, index, SLICE_NULL);
         p->policies_moved = true;
+        plan_rules_end(p, d);
         break;
     case DOCUMENT_GRANT:
         p->grants_moved |= access_makes_administrators(&d->document->grant);
@@ -170,4 +172,9 @@ void decide_delete(struct plan *p)
         not_found(p);
     else if (plan_condition(p, d->version))
         plan_document_delete(p, -1, d);
+    /* Rules of shorter prefixes that it replaced apply again. */
+    for (size_t i = 0; d && p->policies_moved && d->document->policy.rules.n && i < p->v->topics_n;
+         i++)
+        if (slice_starts(view_topic_at(p->v, i)->name, d->document->policy.prefix))
+            plan_rules_topic(p, view_topic_at(p->v, i));
 }

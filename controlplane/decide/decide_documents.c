@@ -7,6 +7,7 @@
 #include "decide/plan_objects.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
+#include "decide/plan_rules.h"
 
 static void index_documents(struct plan *p)
 {
@@ -194,8 +195,16 @@ static bool next_pruned_document(struct plan *p)
     return true;
 }
 
+static bool next_rules_topic(struct plan *p)
+{
+    if (!p->policies_moved || p->at == p->v->topics_n)
+        return false;
+    plan_rules_topic(p, view_topic_at(p->v, p->at++));
+    return true;
+}
+
 static bool (*const steps[])(struct plan *p) = {next_document, next_policy_topic, next_pruned_topic,
-                                                next_pruned_document};
+                                                next_pruned_document, next_rules_topic};
 enum { STEPS_N = sizeof steps / sizeof *steps };
 
 static bool begin_documents(struct plan *p)

@@ -5,6 +5,7 @@
 #include "decide/decide_adoption.h"
 #include "decide/decide_level.h"
 #include "decide/plan_consent.h"
+#include "decide/plan_rules.h"
 #include "decide/sponsors.h"
 #include "policy/approval.h"
 #include "policy/host.h"
@@ -123,6 +124,7 @@ void plan_policy(struct plan *p, int index, const struct document *d)
     if (d->policy.deletion_approval == APPROVAL_INDEPENDENT)
         (void)plan_needs(p, FEATURE_INDEPENDENT_APPROVAL);
     p->policies_moved = true;
+    plan_rules_end(p, view_document_by_name(p->v, DOCUMENT_POLICY, d->name));
     if (d->policy.adopt.team.n)
         adoption_check_policy(p, index, &d->policy);
     if (plan_count(p, DOCUMENT_POLICY) > CATALOGUE_POLICIES_MAX)

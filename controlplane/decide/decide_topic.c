@@ -8,6 +8,7 @@
 #include "decide/plan_compaction.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_queue.h"
+#include "decide/plan_rules.h"
 #include "decide/soft_delete.h"
 
 #include <inttypes.h>
@@ -363,6 +364,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     if (old && !old->contract)
         adopted(p, old);
     plan_schemas(p, index, d, schema, schema_id, old);
+    plan_rules_contract(p, index, rd, old);
     if (!old || !old->contract)
         topic_tell_nobody(p, &d->topic);
     if (!old) {

@@ -8,15 +8,18 @@ struct tightening {
     const struct contract *was, *now;
 };
 
-/* field: as in the document. which: the records that were valid and are not any more. */
-static void tell(const struct tightening *t, const char *field, const char *which)
+void plan_tell_rejected(struct plan *p, struct slice topic, enum contract_mode mode,
+                        const char *field, const char *which)
 {
-    enum contract_mode mode = t->now->mode;
-    plan_impact(t->p, "producers.rejected", DOCUMENT_TOPIC, t->now->name, -1, "%s: %s will %s",
-                field, which,
+    plan_impact(p, "producers.rejected", DOCUMENT_TOPIC, topic, -1, "%s: %s will %s", field, which,
                 mode == MODE_SHADOW       ? "count as contract violations"
                 : mode == MODE_QUARANTINE ? "go to the quarantine"
                                           : "be rejected");
+}
+
+static void tell(const struct tightening *t, const char *field, const char *which)
+{
+    plan_tell_rejected(t->p, t->now->name, t->now->mode, field, which);
 }
 
 static const char *framed(struct plan *p, const char *what, enum framing framing)

@@ -9,6 +9,7 @@
 #include "catalogue/retired_keys.h"
 #include "catalogue/tokens.h"
 #include "catalogue/webhooks.h"
+#include "decide/plan_rules.h"
 #include "policy/caller.h"
 
 #include <string.h>
@@ -134,14 +135,14 @@ bool restore_meta(struct restoring *x, struct row *r)
     case META_COUNTER:
         return restore_counter(x, key, r);
     case META_ADDED:
-        if (found)
+        if (found || (key == META_KEY_POLICY_RULES && !x->fresh)) /* it has its own history */
             return true;
         if (r->cell[META_NUMBER].i < 0)
             return false;
         restoring_put(x, r);
-        /* Not reported: part of a user, token, team or key. */
+        /* Not reported: part of a user, token, team, key or Policy. */
         if (key == META_KEY_SPONSORS || key == META_KEY_RESTORED_KEY ||
-            key == META_KEY_DELETED_PRODUCER)
+            key == META_KEY_DELETED_PRODUCER || key == META_KEY_POLICY_RULES)
             return true;
         size_t skip = strlen(meta_name(key));
         restoring_tell(x, key == META_KEY_GROUP ? ARCHIVE_GROUP : ARCHIVE_SETTING,
@@ -246,6 +247,8 @@ static void put_document(struct restoring *x, struct row *r, struct document *d)
         d->producer.keys_n = 0;
         r->cell[PRODUCER_TEAM].b = d->producer.team;
     }
+    if (d->kind == DOCUMENT_POLICY && d->policy.rules.n > 0 && !x->fresh)
+        document_row_updated(r)->i = x->p->r->now_ms; /* proofs show since when they apply here */
     document_write(d, &text);
     document_row_text(r)->b = bytes_slice(&text);
     restoring_put(x, r);
@@ -271,6 +274,8 @@ bool restore_document(struct restoring *x, struct row *r)
                       (kind == DOCUMENT_WEBHOOK && !restoring_has_team(x, d->webhook.team))
                   ? "its team does not exist"
                   : NULL;
+    if (d && !why && kind == DOCUMENT_POLICY)
+        why = plan_rules_obstacle(x->p, &d->policy);
     if (d && !why)
         put_document(x, r, d);
     restoring_tell(x, document_kind_name(kind), name, why ? ARCHIVE_FAILED : ARCHIVE_ADDED, why);

@@ -6,6 +6,7 @@
 #include "catalogue/schema_history.h"
 #include "decide/decide_history.h"
 #include "decide/plan_objects.h"
+#include "decide/plan_rules.h"
 #include "decide/restoring.h"
 #include "decide/soft_delete.h"
 #include "decide/subject_plan.h"
@@ -433,6 +434,9 @@ bool restore_topic(struct restoring *x, struct row *r)
         why = obstacle(&t);
     }
     bool sound = why || put_topic(&t);
+    const char *misfit = !why && t.document ? plan_rules_returning(x->p, t.document) : NULL;
+    if (misfit)
+        t.note = t.note ? arena_printf(&x->p->arena, "%s; %s", t.note, misfit) : misfit;
     restoring_tell(x, kind, t.name, why ? ARCHIVE_FAILED : ARCHIVE_ADDED, why ? why : t.note);
     document_free(t.document);
     return sound;

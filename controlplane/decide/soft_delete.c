@@ -13,6 +13,7 @@
 #include "decide/plan_consent.h"
 #include "decide/plan_objects.h"
 #include "decide/plan_retry.h"
+#include "decide/plan_rules.h"
 #include "decide/plan_waiting.h"
 
 #include <inttypes.h>
@@ -220,6 +221,10 @@ void decide_undelete(struct plan *p)
         return;
     if (t->contract)
         plan_owner(p, -1, t->contract->team);
+    const char *misfit =
+        t->contract ? plan_rules_returning(p, view_topic_document(t, &p->arena)) : NULL;
+    if (misfit)
+        plan_impact(p, "producers.rejected", DOCUMENT_TOPIC, p->r->name, -1, "%s", misfit);
     soft_delete_undo(p, t);
     q = view_object_store(p->v, t);
     if (q)

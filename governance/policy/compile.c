@@ -1,5 +1,6 @@
 /* A contract's schemas compiled, and its examples judged by them. */
 #include "policy/contract.h"
+#include "policy/rule_set.h"
 
 #include <stdio.h>
 
@@ -110,6 +111,17 @@ int document_compile_key(const struct document *d, struct schema **out,
     return compile_key(d, false, out, errors);
 }
 
+static bool own_rules_fit(const struct document *d, struct schema *value, struct schema *key,
+                          struct document_errors *errors)
+{
+    if (d->kind != DOCUMENT_TOPIC)
+        return d->kind != DOCUMENT_POLICY || rules_check_policy(&d->policy, errors);
+    struct rule_set *own = rule_set_new(&d->topic, NULL, 0);
+    bool fit = rule_set_check(own, value, key, errors, NULL);
+    rule_set_unref(own);
+    return fit;
+}
+
 int document_compile_new(const struct document *d, const struct document *stored,
                          struct schema **out, struct document_errors *errors)
 {
@@ -121,6 +133,8 @@ int document_compile_new(const struct document *d, const struct document *stored
     struct schema *key = NULL;
     int rc = compile_value(d, !same_value, out, errors);
     int key_rc = compile_key(d, !same_key, &key, errors);
+    if (rc == 0 && key_rc == 0 && !own_rules_fit(d, *out, key, errors))
+        rc = ERR_INVALID;
     schema_unref(key);
     return rc != 0 ? rc : key_rc;
 }

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "policy/attachments.h"
 #include "policy/frameworks.h"
+#include "policy/judge_rules.h"
 #include "policy/policy.h"
 #include "sign/cache.h"
 
@@ -19,6 +20,7 @@ struct judge_scratch {
     struct sign_envelope envelope;
     struct sign_roots *roots;
     struct sign_cache *cache; /* created for the first group signature */
+    struct rule_scratch rules;
 };
 
 struct judge {
@@ -55,6 +57,8 @@ void judge_scratch_free(struct judge_scratch *s)
     schema_scratch_free(s->schema);
     bytes_free(&s->message);
     sign_cache_free(s->cache);
+    arena_free(&s->rules.arena);
+    mem_free(s->rules.shadowed);
     mem_free(s);
 }
 
@@ -181,17 +185,17 @@ static struct slice type_beside(const struct judge *j, bool is_key, const struct
 }
 
 /* Where `accept` lets older versions count, one of these may take a value without a name. */
-static bool older_takes(struct judge *j, bool is_key, struct slice payload)
+static struct schema *older_takes(struct judge *j, bool is_key, struct slice payload)
 {
     const struct judge_context *ctx = j->ctx;
     if (ctx->contract->value.accept == ACCEPT_LATEST || ctx->older_schema == NULL)
-        return false;
+        return NULL;
     struct schema *older;
     for (size_t i = 0; (older = ctx->older_schema(ctx->find_schema_arg, is_key, i)) != NULL; i++)
         if (schema_validate_indexed(older, type_beside(j, is_key, older), NULL, &payload,
                                     j->scratch->schema, NULL) == SCHEMA_VALID)
-            return true;
-    return false;
+            break;
+    return older;
 }
 
 /* A serializer for schema registries has written what the contract takes for the bare payload. */
@@ -248,11 +252,12 @@ static enum outcome by_schema(struct judge *j, bool is_key, struct slice data)
     struct frame frame = {.payload = data};
     if (!bare && named_schema(j, is_key, framing, data, &frame, &schema) != PASS)
         return FAIL;
-    struct frame again = frame;
+    struct rule_payload *taken = &j->scratch->rules.payload[is_key];
+    *taken = (struct rule_payload){schema, frame, !bare};
     if (validate(j, is_key, schema, &frame, bare, NULL) == SCHEMA_VALID ||
-        (bare && older_takes(j, is_key, data)))
+        (bare && (taken->schema = older_takes(j, is_key, data)) != NULL))
         return PASS;
-    return tell_invalid(j, is_key, schema, &again, bare);
+    return tell_invalid(j, is_key, schema, &taken->frame, bare);
 }
 
 /* ---- the rules ---- */
@@ -611,7 +616,13 @@ static const struct {
 };
 
 enum { RULES = sizeof rules / sizeof rules[0] };
-_Static_assert((int)RULES <= (int)JUDGE_STEPS_MAX, "explain has a step for every rule");
+_Static_assert(RULES + (int)RULE_SET_MAX < JUDGE_STEPS_MAX, "explain has a step for every rule");
+
+static struct rule_input input_of(const struct judge *j, uint32_t invalid)
+{
+    return (struct rule_input){j->ctx, j->rec, j->scratch->rules.payload,
+                               j->has_key ? j->key.producer : NULL, invalid};
+}
 
 enum verdict_code judge_record(const struct judge_context *ctx, const struct judge_record *rec,
                                struct judge_scratch *scratch, struct verdict *verdict,
@@ -619,6 +630,7 @@ enum verdict_code judge_record(const struct judge_context *ctx, const struct jud
 {
     struct judge j = {.ctx = ctx, .rec = rec, .scratch = scratch, .verdict = verdict};
     signature->present = false;
+    scratch->rules.shadowed_n = 0;
     verdict->code = VERDICT_ACCEPTED;
     verdict->rule[0] = verdict->path[0] = verdict->detail[0] = '\0';
     if (ctx->contract->mode == MODE_OFF)
@@ -629,6 +641,8 @@ enum verdict_code judge_record(const struct judge_context *ctx, const struct jud
             return verdict->code;
         }
     }
+    if (ctx->rules && !judge_rules(input_of(&j, 0), &scratch->rules, verdict))
+        return verdict->code;
     if (j.decoded) {
         const struct sign_envelope *e = &scratch->envelope;
         signature->present = true;
@@ -639,10 +653,17 @@ enum verdict_code judge_record(const struct judge_context *ctx, const struct jud
     return VERDICT_ACCEPTED;
 }
 
+size_t judge_shadowed(const struct judge_scratch *scratch, const struct verdict **out)
+{
+    *out = scratch->rules.shadowed;
+    return scratch->rules.shadowed_n;
+}
+
 size_t judge_explain(const struct judge_context *ctx, const struct judge_record *rec,
                      struct judge_scratch *scratch, struct judge_step steps[JUDGE_STEPS_MAX])
 {
     struct judge j = {.ctx = ctx, .rec = rec, .scratch = scratch};
+    uint32_t invalid = 0;
     size_t n = 0;
     for (size_t i = 0; i < RULES; i++) {
         if ((rules[i].run == rule_attachments && !attachments_are_allowed(ctx->contract)) ||
@@ -659,6 +680,10 @@ size_t judge_explain(const struct judge_context *ctx, const struct judge_record 
             step->outcome = JUDGE_PASS;
         else
             step->outcome = o == FAIL ? JUDGE_FAIL : JUDGE_SKIP;
+        if (o == FAIL && (rules[i].run == rule_key || rules[i].run == rule_schema))
+            invalid |= 1u << (rules[i].run == rule_key ? RULE_KEY : RULE_VALUE);
     }
+    if (ctx->rules)
+        n += judge_rules_explain(input_of(&j, invalid), &scratch->rules, steps + n);
     return n;
 }

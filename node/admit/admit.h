@@ -146,6 +146,12 @@ static inline int32_t admit_place(const struct admit_job *job, int32_t index)
     return job->place ? job->place[index] : index;
 }
 
+/* Does the record of job->violation[i] go to the quarantine? */
+static inline bool admit_is_quarantined(const struct admit_job *job, size_t i)
+{
+    return job->away != NULL && !job->violation[i].of_shadow_rule;
+}
+
 struct admit_scratch; /* one per pool thread */
 struct admit_scratch *admit_scratch_new(void);
 /* See judge_scratch_share. */

@@ -21,6 +21,10 @@ void admit_job_again(struct admit_job *job)
     mem_free(job->violation);
     job->violation = NULL;
     job->violations_n = 0;
+    mem_free(job->by_rule);
+    job->by_rule = NULL;
+    job->by_rule_n = 0;
+    job->spared_by_clock = false;
     bytes_free(&job->objects);
     buf_unref(job->away);
     buf_unref(job->kept);

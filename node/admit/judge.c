@@ -170,6 +170,8 @@ static bool judge_accepts(struct admit_job *job, const struct wire_batch *batch,
         judge_record(ctx, &rec, scratch->judge, verdict, signature) != VERDICT_ACCEPTED)
         return false;
     job->signed_n += signature->present;
+    if (ctx->rules)
+        admit_note_shadowed(job, record, scratch->judge);
     return true;
 }
 

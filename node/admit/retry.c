@@ -106,8 +106,11 @@ static void add(struct ladder *l, struct wire_batch_builder *to, const struct wi
     int attempts = count_of(l->said[LADDER_ATTEMPTS]) + !job->redrives;
     int redrives = count_of(l->said[LADDER_REDRIVES]) + (job->redrives && !verdict);
     struct slice origin = l->said[LADDER_ORIGIN];
-    if (verdict)
-        verdict_text(verdict, of->name, of->version, refused, sizeof refused);
+    if (verdict) {
+        struct verdict shown = *verdict;
+        shown.detail[verdict_public_detail(verdict).n] = '\0';
+        verdict_text(&shown, of->name, of->version, refused, sizeof refused);
+    }
     struct slice value[LADDER_HEADERS] = {
         [LADDER_REASON] = cut(l->said[LADDER_REASON], LADDER_REASON_MAX_BYTES),
         [LADDER_ORIGIN] = origin.n ? cut(origin, LADDER_ORIGIN_MAX_BYTES) : of->name,

@@ -27,6 +27,10 @@ void admit_list_objects(struct admit_job *job, const struct wire_batch *batch,
 void admit_describe_ids(struct admit_job *job, struct admit_refusal *r,
                         const struct wire_record *record);
 
+/* Notes the shadow rules that the record, which has just been accepted, violates. */
+void admit_note_shadowed(struct admit_job *job, const struct wire_record *record,
+                         const struct judge_scratch *judge);
+
 /* The whole batch is refused. */
 void admit_fail(struct admit_job *job, int16_t error, const char *message);
 /* Describes a record for which its batch is refused. */

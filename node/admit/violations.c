@@ -36,14 +36,15 @@ static size_t find_kind(const struct admit_job *job, const struct verdict *v)
     return job->spared_n < ADMIT_SPARED_MAX / 2 ? job->spared_n : similar;
 }
 
-static void list_violation(struct admit_job *job, int32_t index, const struct verdict *verdict)
+static void list_violation(struct admit_job *job, int32_t index, const struct verdict *verdict,
+                           bool of_shadow_rule)
 {
     size_t n = job->violations_n;
     if (n > WIRE_OUTCOME_RECORDS_MAX || (n > 0 && job->violation[n - 1].index == index))
         return;
     if ((n & (n - 1)) == 0) /* 0, 1, 2, 4, ...: full */
         job->violation = mem_realloc(job->violation, (n ? 2 * n : 1) * sizeof *job->violation);
-    job->violation[job->violations_n++] = (struct admit_violation){index, *verdict, false};
+    job->violation[job->violations_n++] = (struct admit_violation){index, *verdict, of_shadow_rule};
 }
 
 static size_t read_ids(struct admit_job *job, const struct wire_record *record,
@@ -92,6 +93,40 @@ static bool trace(struct admit_job *job, const struct wire_record *record,
     return true;
 }
 
+static void count_by_rule(struct admit_job *job, const struct wire_record *record,
+                          const struct verdict *v, bool is_shadow)
+{
+    size_t n = job->by_rule_n;
+    for (size_t i = 0; i < n; i++) {
+        const struct verdict *had = &job->by_rule[i].first.verdict;
+        if (had->code == v->code && strcmp(had->rule, v->rule) == 0) {
+            job->by_rule[i].count++;
+            return;
+        }
+    }
+    if (n == ADMIT_RULE_COUNTS_MAX)
+        return;
+    if ((n & (n - 1)) == 0) /* 0, 1, 2, 4, ...: full */
+        job->by_rule = mem_realloc(job->by_rule, (n ? 2 * n : 1) * sizeof *job->by_rule);
+    struct admit_rule_count *c = &job->by_rule[job->by_rule_n++];
+    *c = (struct admit_rule_count){.first.verdict = *v, .count = 1, .is_shadow = is_shadow};
+    if (is_shadow)
+        describe(job, &c->first, record, v);
+}
+
+void admit_note_shadowed(struct admit_job *job, const struct wire_record *record,
+                         const struct judge_scratch *judge)
+{
+    const struct verdict *v;
+    size_t n = judge_shadowed(judge, &v);
+    if (n == 0 || (job->repeats && job->repeats[record->index]))
+        return;
+    if (job->lists_violations)
+        list_violation(job, admit_place(job, record->index), v, true);
+    for (size_t i = 0; i < n; i++)
+        count_by_rule(job, record, &v[i], true);
+}
+
 void admit_spare(struct admit_job *job, const struct wire_record *record,
                  const struct verdict *verdict)
 {
@@ -99,7 +134,11 @@ void admit_spare(struct admit_job *job, const struct wire_record *record,
     size_t i = find_kind(job, verdict);
     job->spared_code[verdict->code]++;
     if (job->lists_violations)
-        list_violation(job, admit_place(job, record->index), verdict);
+        list_violation(job, admit_place(job, record->index), verdict, false);
+    if (verdict_is_of_rule(verdict->code)) {
+        job->spared_by_clock |= verdict->by_clock;
+        count_by_rule(job, record, verdict, false);
+    }
     if (i == ADMIT_SPARED_MAX)
         return;
     if (!job->spared)

@@ -10,6 +10,7 @@
 #include "broker/partitions/once_memory.h"
 #include "broker/partitions/produce.h"
 #include "broker/partitions/retry_delay.h"
+#include "broker/partitions/rule_counts.h"
 #include "broker/partitions/start.h"
 #include "broker/quarantine_report.h"
 #include "broker/queues/queues.h"

@@ -15,7 +15,7 @@ ROOMS = {
     "protovalidate": ("governance", True, ["base", "cel", "protobuf", "schema"]),
     "sign": ("governance", True, ["base"]),
     "sasl": ("governance", True, ["base"]),
-    "policy": ("governance", True, ["base", "schema", "sign"]),
+    "policy": ("governance", True, ["base", "cel", "protovalidate", "schema", "sign"]),
     "jwt": ("governance", True, ["base"]),
     "access": ("governance", True, ["base", "schema", "policy"]),
     "audit": ("governance", True, ["base"]),

@@ -89,7 +89,8 @@ void idempotency_stored(struct broker *b, struct produce_part *part)
         struct keyed_record *k = &part->keyed[i];
         while (at < quarantined_n && job->violation[at].index < k->index)
             at++;
-        if (at < quarantined_n && job->violation[at].index == k->index)
+        if (at < quarantined_n && job->violation[at].index == k->index &&
+            admit_is_quarantined(job, at))
             k->id[LAST_BYTE] |= QUARANTINED_BIT;
         txn_once_add(part->partition->keys->ids, k->id, part->base_offset + k->index, b->late_ms);
     }

@@ -54,10 +54,12 @@ void outcomes_list_violations(struct produce_part *part)
     const struct admit_job *job = part->job;
     if (!job || job->error)
         return;
-    enum wire_outcome_kind kind = job->away ? WIRE_OUTCOME_QUARANTINED : WIRE_OUTCOME_SHADOW;
-    for (size_t i = 0; i < job->violations_n; i++)
+    for (size_t i = 0; i < job->violations_n; i++) {
+        enum wire_outcome_kind kind =
+            admit_is_quarantined(job, i) ? WIRE_OUTCOME_QUARANTINED : WIRE_OUTCOME_SHADOW;
         outcome_describe(part, outcome_add(part, job->violation[i].index, kind),
                          &job->violation[i].verdict);
+    }
     outcomes_list_refusals(part, WIRE_OUTCOME_SHADOW, job->refusal, job->refusals_n);
 }
 
@@ -66,9 +68,10 @@ static void list_retried(struct produce_part *part, int32_t index, bool is_store
     const struct admit_job *job = part->job;
     const struct verdict *v = NULL;
     for (size_t i = 0; job && !job->error && i < job->violations_n; i++)
-        if (job->violation[i].index == index)
+        if (job->violation[i].index == index &&
+            (is_stored ? !admit_is_quarantined(job, i) : !job->violation[i].of_shadow_rule))
             v = &job->violation[i].verdict;
-    if (is_stored && (!v || job->away))
+    if (is_stored && !v)
         return;
     struct wire_produce_outcome *o =
         outcome_add(part, index, is_stored ? WIRE_OUTCOME_SHADOW : WIRE_OUTCOME_QUARANTINED);
@@ -126,7 +129,7 @@ void outcomes_list_copy(struct produce_part *part, int32_t index, enum wire_outc
         o->offset = offset;
     /* The first outcome of a repeated record had this verdict, too. */
     for (size_t i = 0; kind == WIRE_OUTCOME_REPEATED && job && i < job->violations_n; i++)
-        if (job->violation[i].index == index && (offset < 0) == (job->away != NULL))
+        if (job->violation[i].index == index && (offset < 0) == admit_is_quarantined(job, i))
             outcome_describe(part, o, &job->violation[i].verdict);
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "broker/partitions/produce_flows.h"
+#include "broker/partitions/rule_counts.h"
 
 #include <stdio.h>
 
@@ -100,7 +101,7 @@ static struct rejection record_rejection(struct broker *b, const struct produce_
     j.code = r->verdict.code;
     j.path = arena_copy(a, slice_str(r->verdict.path));
     j.rule = arena_copy(a, slice_str(r->verdict.rule));
-    j.detail = arena_copy(a, slice_str(r->verdict.detail));
+    j.detail = arena_copy(a, verdict_public_detail(&r->verdict));
     j.key_id = arena_copy(a, slice_str(r->key_id));
     j.correlation_id = arena_copy(a, slice_str(r->correlation_id));
     j.trace_id = arena_copy(a, slice_str(r->trace_id));
@@ -116,6 +117,7 @@ static void part_reject_record(struct broker *b, const struct produce_part *part
     j.neighbours = neighbours;
     produce_flow_rejected(b, part, j.key_id, 1);
     part->partition->topic->counters.verdict[r->verdict.code]++;
+    (void)rule_counts_add(part->partition->topic, &r->verdict, REJECTION_REFUSED, 1, b->now_ms);
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
 }
 
@@ -144,6 +146,24 @@ static void spared_tell(struct broker *b, const struct produce_part *part, struc
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
 }
 
+static void count_rule(struct broker *b, const struct produce_part *part,
+                       const struct admit_rule_count *c)
+{
+    struct topic_row *t = part->partition->topic;
+    enum rejection_outcome outcome =
+        part->job->away && !c->is_shadow ? REJECTION_QUARANTINED : REJECTION_SHADOW;
+    bool may_tell = rule_counts_add(t, &c->first.verdict, outcome, c->count, b->now_ms);
+    if (!c->is_shadow) /* it is among job->spared */
+        return;
+    t->counters.shadow[c->first.verdict.code] += c->count;
+    if (!may_tell)
+        return;
+    struct rejection j = record_rejection(b, part, &c->first);
+    j.outcome = outcome;
+    j.count = c->count;
+    broker_effect(b, EFFECT_REJECTION)->rejection = j;
+}
+
 /* Returns how many of the batch's records violated the contract. Also reports them and counts
  * them by verdict. */
 static uint64_t spared_count(struct broker *b, const struct produce_part *part)
@@ -151,6 +171,8 @@ static uint64_t spared_count(struct broker *b, const struct produce_part *part)
     const struct admit_job *job = part->job;
     struct topic_counters *c = &part->partition->topic->counters;
     uint64_t n = 0, told[VERDICT_CODE_COUNT] = {0};
+    for (size_t i = 0; i < job->by_rule_n; i++)
+        count_rule(b, part, &job->by_rule[i]);
     for (size_t i = 0; i < job->refusals_n; i++) /* replayed signatures */
         spared_tell(b, part, record_rejection(b, part, &job->refusal[i]), 1);
     for (size_t i = 0; i < job->spared_n; i++) {
@@ -206,9 +228,10 @@ void produce_tell_returned(struct produce_part *part)
         if (n == 0)
             continue;
         o->batch_index = (int32_t)n;
-        o->message = slice_str(s ? arena_printf(a, "%s%s%s: %s", verdict_code_name(code),
+        o->message = slice_str(s ? arena_printf(a, "%s%s%s: %.*s", verdict_code_name(code),
                                                 s->first.verdict.path[0] ? " at " : "",
-                                                s->first.verdict.path, s->first.verdict.detail)
+                                                s->first.verdict.path,
+                                                SLICE_FMT(verdict_public_detail(&s->first.verdict)))
                                  : verdict_code_name(code));
         part->record_errors_n++;
     }

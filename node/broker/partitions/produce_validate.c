@@ -79,9 +79,13 @@ bool produce_may_be_in_time(const struct broker *b, const struct admit_job *job)
     for (int i = 0; job->away && i < VERDICT_CODE_COUNT; i++)
         if (job->spared_code[i] > 0 && is_by_time((enum verdict_code)i))
             return true;
+    if (job->away && job->spared_by_clock)
+        return true;
     bool doubted = job->refusals_n > 0;
-    for (size_t i = 0; i < job->refusals_n && doubted; i++)
-        doubted = is_by_time(job->refusal[i].verdict.code);
+    for (size_t i = 0; i < job->refusals_n && doubted; i++) {
+        const struct verdict *v = &job->refusal[i].verdict;
+        doubted = verdict_is_of_rule(v->code) ? v->by_clock : is_by_time(v->code);
+    }
     return doubted;
 }
 

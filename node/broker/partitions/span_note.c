@@ -86,7 +86,7 @@ void span_stored(const struct broker *b, struct produce_part *part)
     reserve_verdicts(part, job->violations_n);
     for (size_t i = 0; i < s->verdicts_n; i++)
         s->verdict[i] = verdict_of(part, job->violation[i].index,
-                                   job->away != NULL ? SPAN_QUARANTINED : SPAN_SHADOW,
+                                   admit_is_quarantined(job, i) ? SPAN_QUARANTINED : SPAN_SHADOW,
                                    &job->violation[i].verdict);
 }
 

@@ -171,6 +171,7 @@ static void topic_remove(struct broker *b, struct topic_row *t)
     waiters_topic_gone(b, view_topic_name(t->view));
     mem_free(t->partition);
     mem_free((void *)t->name.p);
+    mem_free(t->rule_counts);
     mem_free(t);
 }
 
@@ -256,6 +257,7 @@ void topics_free_all(struct broker *b)
                 partition_free(b, t->partition[i]);
         mem_free(t->partition);
         mem_free((void *)t->name.p);
+        mem_free(t->rule_counts);
         mem_free(t);
     }
     map_free(&b->partitions.topics_by_id);

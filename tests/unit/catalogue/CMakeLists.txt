@@ -2,7 +2,7 @@ writ_test(NAME catalogue_sorted SOURCES test_sorted.c USES decide catalogue base
 writ_test(NAME catalogue_sessions SOURCES test_sessions.c USES catalogue base)
 if(TARGET writ_schema)
   foreach(name config consent documents grants graves keys kafka quarantine restore schemas staged subjects
-          subject_edges threads users growth once permits queues webhooks key_model)
+          subject_edges threads users growth once permits queues rules webhooks key_model)
     writ_test(NAME catalogue_${name} SOURCES test_${name}.c help.c USES decide catalogue access sign base
               LIBS libsodium)
   endforeach()

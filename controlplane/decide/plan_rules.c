@@ -1,0 +1,192 @@
+#include "decide/plan_rules.h"
+
+#include "catalogue/rule_history.h"
+#include "decide/plan_caller.h"
+#include "decide/plan_producers.h"
+#include "policy/rule_set.h"
+
+/* True the first time in a plan. */
+static bool rules_mark(struct plan *p, struct slice name)
+{
+    const char *key = arena_printf(&p->arena, "#rules %.*s", SLICE_FMT(name));
+    return map_put(&p->marks, slice_str(key), p) == NULL;
+}
+
+/* The API's worker has done the costly part, which this thread must not repeat: the schema's
+ * options, and the examples under the contract's own rules. */
+void plan_rules_check(struct plan *p, const struct document *d, struct schema *schema,
+                      struct document_errors *errors, struct document_errors *warnings)
+{
+    struct document own = *d;
+    struct contract heir = d->topic;
+    struct document_errors reported = {0};
+    struct schema *made = NULL, *key = NULL;
+    own.topic.value.protovalidate = heir.value.protovalidate = RULE_IGNORE;
+    own.topic.value.examples.n = own.topic.key.examples.n = heir.rules.n = 0;
+    struct rule_set *sets[] = {rule_set_new(&own.topic, NULL, 0),
+                               rule_set_new(&heir, p->policy, p->policies_n)};
+    bool ready = (sets[0] || sets[1]) &&
+                 (schema || document_compile(&own, &made, &reported) == 0) &&
+                 document_compile_key(&own, &key, &reported) == 0;
+    for (size_t i = 0; i < 2; i++) {
+        if (ready)
+            (void)rule_set_check(sets[i], schema ? schema : made, key, errors, warnings);
+        rule_set_unref(sets[i]);
+    }
+    schema_unref(made);
+    schema_unref(key);
+    document_errors_free(&reported);
+}
+
+static void rules_tell_warnings(struct plan *p, struct slice topic, struct document_errors *found)
+{
+    for (size_t i = 0; i < found->n; i++)
+        plan_impact(p, found->item[i].code, DOCUMENT_TOPIC, topic, -1, "%s", found->item[i].detail);
+    document_errors_free(found);
+}
+
+/* Does the set demand the same, at least as strictly? */
+static bool rules_cover(const struct rule_set *s, const struct rule_entry *e)
+{
+    const struct rule_entry *had;
+    for (size_t i = rule_set_entries(s, &had); i-- > 0;)
+        if (slice_eq(had[i].rule->expression, e->rule->expression) &&
+            had[i].rule->dialect == e->rule->dialect && had[i].rule->mode >= e->rule->mode)
+            return true;
+    return false;
+}
+
+static void rules_tell(struct plan *p, const struct contract *k, const char *id,
+                       enum rule_mode mode)
+{
+    if (plan_is_judged(p, k))
+        plan_tell_rejected(p, k->name, mode == RULE_SHADOW ? MODE_SHADOW : k->mode, id,
+                           "records that violate it");
+}
+
+static void rules_tell_new(struct plan *p, const struct view_topic *old, const struct contract *k,
+                           const struct rule_set *now)
+{
+    const struct rule_entry *e;
+    char id[RULE_ID_SIZE];
+    size_t n = rule_set_entries(now, &e);
+    for (size_t i = 0; i < n; i++)
+        if (!rules_cover(old->rules, &e[i]))
+            rules_tell(p, k, rule_entry_id(&e[i], id), e[i].rule->mode);
+    if (k->value.protovalidate > (old->contract ? old->contract->value.protovalidate : RULE_IGNORE))
+        rules_tell(p, k, "value.protovalidate", k->value.protovalidate);
+}
+
+void plan_rules_contract(struct plan *p, int index, const struct request_document *d,
+                         const struct view_topic *old)
+{
+    const struct contract *k = &d->document->topic;
+    struct document_errors errors = {0}, warnings = {0};
+    struct rule_set *now = rule_set_new(k, p->policy, p->policies_n);
+    (void)rules_mark(p, k->name);
+    if (!now)
+        return;
+    plan_rules_check(p, d->document, d->schema, &errors, &warnings);
+    plan_violations(p, index, &errors);
+    rules_tell_warnings(p, k->name, &warnings);
+    if (old)
+        rules_tell_new(p, old, k, now);
+    rule_set_unref(now);
+}
+
+/* Checks only the inherited rules. */
+static void rules_check_stored(struct plan *p, const struct view_topic *t)
+{
+    struct document_errors errors = {0}, warnings = {0};
+    struct arena a;
+    arena_init(&a, 0);
+    struct document d = *view_topic_document(t, &a);
+    d.topic.rules.n = 0;
+    plan_rules_check(p, &d, atomic_load(&leaf_of(t)->body->schema), &errors, &warnings);
+    for (size_t i = 0; i < errors.n; i++) {
+        const struct document_error *e = &errors.item[i];
+        if (strcmp(e->code, "example.invalid") == 0)
+            plan_impact(p, "policy.existing", DOCUMENT_TOPIC, t->name, -1,
+                        "would not be accepted now: %s %s (%s)", e->pointer, e->detail, e->code);
+        else if (plan_shows_topic(p, t->name))
+            plan_violation(p, -1, e->code, "", "Topic %.*s: %s", SLICE_FMT(t->name), e->detail);
+        else if (rules_mark(p, SLICE_LIT("/hidden")))
+            plan_violation(p, -1, e->code, "", "a rule does not fit a topic that you may not see");
+    }
+    rules_tell_warnings(p, t->name, &warnings);
+    document_errors_free(&errors);
+    arena_free(&a);
+}
+
+void plan_rules_topic(struct plan *p, const struct view_topic *t)
+{
+    struct rule_set *now = t->contract ? rule_set_new(t->contract, p->policy, p->policies_n) : NULL;
+    const struct rule_entry *e;
+    size_t n = rule_set_entries(now, &e);
+    bool has_new = n >= POLICY_INHERITED_RULES_MAX; /* there may be too many */
+    for (size_t i = 0; i < n && !has_new; i++)
+        has_new = !rules_cover(t->rules, &e[i]);
+    if (has_new && !plan_goes(p, DOCUMENT_TOPIC, t->name) && rules_mark(p, t->name)) {
+        rules_check_stored(p, t);
+        rules_tell_new(p, t, t->contract, now);
+    }
+    rule_set_unref(now);
+}
+
+static const char *rules_first_misfit(struct plan *p, const struct document *d)
+{
+    struct document_errors errors = {0};
+    struct document heir = *d;
+    heir.topic.rules.n = heir.topic.value.examples.n = 0;
+    plan_rules_check(p, &heir, NULL, &errors, NULL);
+    const char *why = errors.n ? arena_strdup(&p->arena, slice_str(errors.item[0].detail)) : NULL;
+    document_errors_free(&errors);
+    return why;
+}
+
+const char *plan_rules_returning(struct plan *p, const struct document *d)
+{
+    const char *why = rules_first_misfit(p, d);
+    return why ? arena_printf(&p->arena,
+                              "a Policy's rule does not fit the contract, so new records get "
+                              "rule.error until one of them is changed: %s",
+                              why)
+               : NULL;
+}
+
+const char *plan_rules_obstacle(struct plan *p, const struct policy *policy)
+{
+    const struct policy **before = p->policy;
+    const char *why = NULL;
+    struct arena a;
+    if (policy->rules.n == 0)
+        return NULL;
+    arena_init(&a, 0);
+    p->policy = arena_zalloc(&p->arena, p->policies_n + 1, sizeof(void *));
+    for (size_t i = 0; i < p->policies_n; i++)
+        p->policy[i] = before[i];
+    p->policy[p->policies_n++] = policy;
+    for (size_t i = view_topic_find(p->v, policy->prefix); i < p->v->topics_n && !why; i++) {
+        const struct view_topic *t = view_topic_at(p->v, i);
+        if (!slice_starts(t->name, policy->prefix))
+            break;
+        why = t->contract ? rules_first_misfit(p, view_topic_document(t, &a)) : NULL;
+        if (why)
+            why = arena_printf(&p->arena, "a rule does not fit the topic %.*s: %s",
+                               SLICE_FMT(t->name), why);
+        arena_reset(&a);
+    }
+    p->policy = before;
+    p->policies_n--;
+    arena_free(&a);
+    return why;
+}
+
+void plan_rules_end(struct plan *p, const struct view_document *policy)
+{
+    if (!policy || policy->document->policy.rules.n == 0)
+        return;
+    if (rules_mark(p, SLICE_LIT("/history")))
+        rule_history_trim(p->c, &p->facts);
+    rule_history_add(&p->facts, policy, p->r->now_ms, &p->arena);
+}

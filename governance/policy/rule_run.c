@@ -1,0 +1,227 @@
+#include "policy/rule_run.h"
+
+#include "base/codec.h"
+#include "cel/times.h"
+#include "policy/frameworks.h"
+#include "policy/rule_variables.h"
+#include "protovalidate/protovalidate.h"
+#include "schema/cursor.h"
+
+enum { RULE_QUOTED_MAX = 120 }; /* of an expression that stands in for a message */
+
+void rule_run_begin(struct rule_run *r, struct rule_programs *programs, const struct rule_input *in,
+                    struct arena *scratch)
+{
+    r->programs = programs;
+    r->in = in;
+    r->cel = cel_run_for(in->rec->size_bytes, scratch, NULL);
+    memset(r->ready, 0, sizeof r->ready);
+    memset(r->temporary, 0, sizeof r->temporary);
+}
+
+void rule_run_end(struct rule_run *r)
+{
+    for (int dialect = 0; dialect < RULE_DIALECTS; dialect++)
+        for (int is_key = 0; is_key < 2; is_key++)
+            if (r->temporary[dialect][is_key])
+                schema_cursor_free(r->temporary[dialect][is_key]);
+}
+
+/* ---- variables ---- */
+
+static struct cel_value plain_key(const struct contract *c, struct slice key)
+{
+    (void)frameworks_strip_window(c->key.window, key, &key);
+    return c->key.format != KEY_BYTES && utf8_valid(key) ? cel_string(key) : cel_bytes(key);
+}
+
+static struct cel_value payload_value(struct rule_run *r, enum rule_dialect dialect, bool is_key)
+{
+    const struct rule_payload *p = &r->in->payload[is_key];
+    if (is_key && !r->in->rec->key.p)
+        return cel_null();
+    if (!r->programs->schema[is_key])
+        return is_key ? plain_key(r->programs->contract, r->in->rec->key)
+                      : cel_bytes(r->in->rec->value);
+    struct frame frame = p->frame;
+    const struct schema_cursor *cursor = rule_types_cursor(
+        &r->programs->part[dialect][is_key], p->schema, &r->temporary[dialect][is_key]);
+    return schema_cursor_open(cursor, p->is_framed ? frame_index(&frame) : NULL, &frame.payload,
+                              &r->cel);
+}
+
+static int64_t arrival_ms(const struct rule_run *r)
+{
+    return r->in->ctx->came_ms ? r->in->ctx->came_ms : r->in->ctx->now_ms;
+}
+
+static bool time_is_arrival(const struct rule_run *r)
+{
+    return r->programs->contract->timestamp.source == TIMESTAMP_APPEND && arrival_ms(r) != 0;
+}
+
+static struct cel_value time_value(int64_t time_ms)
+{
+    return time_ms < 0 ? cel_error("the record has no timestamp")
+                       : cel_timestamp_of_units(time_ms, 1000);
+}
+
+static struct cel_value variable_value(struct rule_run *r, enum rule_dialect dialect, int variable)
+{
+    switch (variable) {
+    case RULE_HEADERS:
+        return rule_headers_value(r->in->rec);
+    case RULE_TIME:
+        return time_value(time_is_arrival(r) ? arrival_ms(r) : r->in->rec->timestamp_ms);
+    case RULE_NOW:
+        return time_value(arrival_ms(r));
+    case RULE_WRITER:
+        return rule_writer_value(&r->cel, r->in->ctx, r->in->signer);
+    default:
+        return payload_value(r, dialect, variable == RULE_KEY);
+    }
+}
+
+/* ---- verdicts ---- */
+
+/* Appends whole characters, as one line. */
+static void append_text(char *out, size_t size, struct slice text)
+{
+    size_t at = strlen(out);
+    for (size_t i = 0, n; i < text.n; i += n) {
+        n = text.p[i] < 0x80 ? 1 : utf8_sequence(text.p + i, text.p + text.n);
+        if (n == 0 || at + n >= size)
+            break;
+        if (text.p[i] > ' ') {
+            memcpy(out + at, text.p + i, n);
+            at += n;
+        } else if (at == 0 || out[at - 1] != ' ') {
+            out[at++] = ' ';
+        }
+    }
+    out[at] = '\0';
+}
+
+static struct slice without_final_space(struct slice text)
+{
+    while (text.n > 0 && text.p[text.n - 1] <= ' ')
+        text.n--;
+    return text;
+}
+
+static void add_detail(struct verdict *v, const char *before, struct slice text)
+{
+    append_text(v->detail, sizeof v->detail, slice_str(before));
+    append_text(v->detail, sizeof v->detail, without_final_space(text));
+}
+
+static void begin_verdict(struct verdict *v, enum verdict_code code, const char *id,
+                          const char *path)
+{
+    *v = (struct verdict){.code = code};
+    append_text(v->rule, sizeof v->rule, slice_str(id));
+    append_text(v->path, sizeof v->path, slice_str(path));
+}
+
+/* "NAME: MESSAGE". `why` is NULL if the result was false. */
+static bool violated(const struct rule_run *r, const struct rule_program *rule,
+                     enum verdict_code code, const char *why, struct verdict *out)
+{
+    const struct contract_rule *text = rule->entry->rule;
+    uint32_t of_clock = 1u << RULE_NOW | (time_is_arrival(r) ? 1u << RULE_TIME : 0);
+    begin_verdict(out, code, rule->id, rule->path);
+    out->by_clock = (rule->variables & of_clock) != 0;
+    add_detail(out, "", text->name);
+    if (text->message.n > 0) {
+        add_detail(out, ": ", text->message);
+    } else if (!why) {
+        bool fits = text->expression.n <= RULE_QUOTED_MAX;
+        add_detail(out, ": must satisfy ",
+                   fits ? text->expression : slice_of(text->expression.p, RULE_QUOTED_MAX));
+        add_detail(out, fits ? "" : "...", SLICE_LIT(""));
+    }
+    if (why)
+        add_detail(out, text->message.n > 0 ? "; " : ": ", slice_str(why));
+    return false;
+}
+
+/* A plan prevents this, but a restore can bring a contract and a Policy together. */
+static bool does_not_fit(const struct rule_program *rule, struct verdict *out)
+{
+    begin_verdict(out, VERDICT_RULE_ERROR, rule->id, "");
+    add_detail(out, "", slice_str(rule->id));
+    add_detail(out, " does not fit the contract; change one of them: ", slice_str(rule->problem));
+    return false;
+}
+
+/* ---- evaluation ---- */
+
+static bool meets_options(struct rule_run *r, struct verdict *out)
+{
+    static const enum verdict_code codes[] = {[PROTOVALIDATE_FAILED] = VERDICT_RULE_FAILED,
+                                              [PROTOVALIDATE_ERROR] = VERDICT_RULE_ERROR,
+                                              [PROTOVALIDATE_LIMIT] = VERDICT_RULE_LIMIT};
+    const struct rule_payload *p = &r->in->payload[RULE_VALUE];
+    struct frame frame = p->frame;
+    struct protovalidate_violation found;
+    struct protovalidate_input in = {
+        .writer = p->schema == r->programs->schema[RULE_VALUE] ? NULL : p->schema,
+        .index = p->is_framed ? *frame_index(&frame) : SLICE_NULL,
+        .now_ms = arrival_ms(r),
+        .skip_now = (r->in->unknown & 1u << RULE_NOW) != 0};
+    if (p->is_framed)
+        (void)schema_skip_index(p->schema, frame_index(&frame));
+    in.payload = frame.payload;
+    enum protovalidate_result result =
+        protovalidate_check(r->programs->options, &in, &r->cel, &found);
+    if (result == PROTOVALIDATE_VALID)
+        return true;
+    begin_verdict(out, codes[result], RULE_OPTIONS_ID "#", found.path);
+    append_text(out->rule, sizeof out->rule, slice_str(found.id));
+    out->by_clock = found.reads_now;
+    add_detail(out, "", slice_str(found.id[0] ? found.id : RULE_OPTIONS_ID));
+    if (found.message[0])
+        add_detail(out, ": ", slice_str(found.message));
+    if (found.computed[0]) {
+        out->private_at = (uint8_t)strlen(out->detail);
+        add_detail(out, ": ", slice_str(found.computed));
+    }
+    return false;
+}
+
+static bool is_true(enum cel_status status, const struct cel_value *v)
+{
+    return status == CEL_EVAL_OK && v->kind == CEL_BOOL && v->b;
+}
+
+bool rule_run_meets(struct rule_run *r, const struct rule_program *rule, struct verdict *out)
+{
+    if (rule->variables & r->in->unknown)
+        return true;
+    if (rule->problem)
+        return does_not_fit(rule, out);
+    if (!rule->entry)
+        return meets_options(r, out);
+    enum rule_dialect dialect = rule->entry->rule->dialect;
+    struct cel_value *variable = r->variable[dialect], result;
+    for (uint32_t missing = rule->variables & ~r->ready[dialect]; missing; missing &= missing - 1)
+        variable[__builtin_ctz(missing)] = variable_value(r, dialect, __builtin_ctz(missing));
+    r->ready[dialect] |= rule->variables;
+    enum cel_status status = CEL_EVAL_OK;
+    if (rule->guard) { /* Confluent's serializers take an error in a guard for false */
+        status = cel_eval(rule->guard, variable, &r->cel, &result);
+        if (status != CEL_EVAL_LIMIT && !is_true(status, &result))
+            return true;
+    }
+    if (status != CEL_EVAL_LIMIT)
+        status = cel_eval(rule->body, variable, &r->cel, &result);
+    if (is_true(status, &result))
+        return true;
+    char why[CEL_MESSAGE_SIZE];
+    if (status != CEL_EVAL_OK)
+        return violated(r, rule, status == CEL_EVAL_LIMIT ? VERDICT_RULE_LIMIT : VERDICT_RULE_ERROR,
+                        cel_error_text(&result.error, why), out);
+    if (result.kind != CEL_BOOL)
+        return violated(r, rule, VERDICT_RULE_ERROR, "the result is not a bool", out);
+    return violated(r, rule, VERDICT_RULE_FAILED, NULL, out);
+}

@@ -1,0 +1,125 @@
+/* The rules of Policies in plans and views, and their history. */
+#include "help.h"
+
+#include "catalogue/evidence.h"
+#include "catalogue/rule_history.h"
+#include "policy/rule_set.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define RULE(name, expression) "{\"name\":\"" name "\",\"expression\":\"" expression "\"}"
+#define RULING(name, prefix, rules)                                                                \
+    "{\"kind\":\"Policy\",\"name\":\"" name "\",\"prefix\":\"" prefix "\",\"rules\":[" rules "]}"
+#define WITH_FIELD(field, rules)                                                                   \
+    JSON_TOPIC("a.b",                                                                              \
+               "{\"type\":\"object\",\"properties\":{\"" field "\":{\"type\":\"integer\"}}}",      \
+               ",\"rules\":[" rules "]")
+
+static void open_for_rules(struct world *w)
+{
+    world_open(w);
+    catalogue_allow_level(w->a, NULL, 0);
+    catalogue_allow_level(w->b, NULL, 0);
+    world_must(w, "[" TEAM("t") "," WITH_FIELD("n", RULE("x", "has(value.n)")) "]", true);
+}
+
+static void assert_in_force(struct world *w, const char *expected)
+{
+    const struct view *v = catalogue_view(w->b);
+    const struct rule_entry *e;
+    struct bytes ids = {0};
+    char id[RULE_ID_SIZE];
+    size_t n = rule_set_entries(view_topic_by_name(v, SLICE_LIT("a.b"))->rules, &e);
+    for (size_t i = 0; i < n; i++)
+        bytes_printf(&ids, "%s%s", i ? " " : "", rule_entry_id(&e[i], id));
+    assert_string_equal(bytes_cstr(&ids), expected);
+    bytes_free(&ids);
+    view_unref(v);
+}
+
+static void test_either_side_changes(void **state)
+{
+    struct world w;
+    (void)state;
+    open_for_rules(&w);
+    world_refused(&w, "[" WITH_FIELD("m", RULE("x", "has(value.n)")) "]", "rule.invalid",
+                  "/documents/0/rules/0/expression");
+    world_refused(&w, "[" RULING("p", "", RULE("x", "value.m > 0")) "]", "rule.invalid", "");
+    world_refused(&w,
+                  "[" WITH_FIELD("n", RULE("x", "has(value.n)")) "," RULING(
+                      "p", "", RULE("x", "value.m > 0")) "]",
+                  "rule.invalid", "");
+    world_must(&w, "[" RULING("p", "", RULE("x", "!has(value.m) || value.m > 0")) "]", true);
+    struct result out = world_apply(&w, "[" RULING("p", "", RULE("x", "value.n > 0")) "]");
+    assert_non_null(strstr(bytes_cstr(&out.body), "policy.p#x: records that violate it will be"));
+    assert_non_null(strstr(bytes_cstr(&out.body), "rule.optional"));
+    result_free(&out);
+    world_refused(&w, "[" WITH_FIELD("m", "") "]", "rule.invalid", "/documents/0/rules");
+    world_close(&w);
+}
+
+static void test_longer_prefix_replaces(void **state)
+{
+    struct world w;
+    (void)state;
+    open_for_rules(&w);
+    world_must(&w, "[" RULING("near", "a.", RULE("x", "true")) "]", true);
+    world_must(&w, "[" RULING("root", "", RULE("x", "value.m > 0") "," RULE("y", "true")) "]",
+               true);
+    assert_in_force(&w, "policy.root#y policy.near#x rules#x");
+    world_refused(&w, "[" RULING("near", "b.", RULE("x", "true")) "]", "rule.invalid", "");
+    struct result out = world_delete(&w, DOCUMENT_POLICY, "near", "");
+    assert_int_equal(out.violations.n, 1);
+    result_free(&out);
+    out = world_delete(&w, DOCUMENT_POLICY, "root", "");
+    result_free(&out);
+    assert_in_force(&w, "policy.near#x rules#x");
+    world_must(&w, "[" RULING("near", "b.", RULE("x", "true")) "," WITH_FIELD("n", "") "]", true);
+    assert_in_force(&w, "");
+    world_close(&w);
+}
+
+static const char *full_policy(struct bytes *text, const char *prefix, int version, int padding)
+{
+    bytes_clear(text);
+    bytes_printf(text, "[{\"kind\":\"Policy\",\"name\":\"p%s\",\"prefix\":\"%s\",\"rules\":[",
+                 prefix, prefix);
+    for (int i = 0; i < POLICY_RULES_MAX; i++)
+        bytes_printf(text, "%s" RULE("v%d-%d", "%*s"), i ? "," : "", version, i, padding, "true");
+    bytes_add_str(text, "]}]");
+    return bytes_cstr(text);
+}
+
+static void test_rule_limits(void **state)
+{
+    enum { VERSIONS = RULE_HISTORY_MAX_BYTES / POLICY_RULES_MAX / POLICY_RULE_EXPRESSION_MAX + 2 };
+    struct world w;
+    struct bytes text = {0};
+    (void)state;
+    open_for_rules(&w);
+    for (int i = 0; i < VERSIONS; i++, w.now_ms++)
+        world_must(&w, full_policy(&text, "z", i, POLICY_RULE_EXPRESSION_MAX), true);
+    bytes_clear(&text);
+    catalogue_evidence(w.b, SLICE_LIT("zoo"), SLICE_NULL, &text);
+    assert_null(strstr(bytes_cstr(&text), "\"policies_from_ms\":0"));
+    assert_null(strstr(bytes_cstr(&text), "v0-0"));
+    assert_non_null(strstr(bytes_cstr(&text), "v1-0"));
+    world_must(&w, full_policy(&text, "", 1, 0), true);
+    world_must(&w, full_policy(&text, "a", 2, 0), true);
+    world_refused(&w, "[" RULING("more", "a.", RULE("x", "true")) "]", "rule.invalid", "");
+    bytes_free(&text);
+    world_close(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_either_side_changes),
+        cmocka_unit_test(test_longer_prefix_replaces),
+        cmocka_unit_test(test_rule_limits),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,299 @@
+/* Rules in contracts and Policies: what they see, their verdicts, and what a check finds. */
+#include "policy_help.h"
+
+#include "base/mem.h"
+#include "policy/judge.h"
+#include "policy/rule_set.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+/* In these texts, a backtick stands for a double quote. */
+#define ORDER_JSON                                                                                 \
+    "`schema`:{`type`:`object`,`required`:[`id`,`n`,`all`],`properties`:{`id`:{`type`:`string`},"  \
+    "`n`:{`type`:`integer`},`note`:{`type`:`string`},`all`:{`type`:`array`,`items`:{`type`:"       \
+    "`integer`}}}}"
+#define AS_JSON "`format`:`json`," ORDER_JSON
+#define ORDER   "{`id`:`o-1`,`n`:9007199254740993,`all`:[1,2]}"
+#define CUBIC   "value.all.all(a, value.all.all(b, value.all.all(c, a + b + c > 0)))"
+
+static const char *const order_formats[] = {
+    (AS_JSON),
+    ("`format`:`msgpack`," ORDER_JSON),
+    ("`format`:`avro`,`schema`:{`type`:`record`,`name`:`O`,`fields`:[{`name`:`id`,`type`:`string`},"
+     "{`name`:`n`,`type`:`long`},{`name`:`note`,`type`:[`null`,`string`],`default`:null},"
+     "{`name`:`all`,`type`:{`type`:`array`,`items`:`int`}}]}"),
+    ("`format`:`protobuf`,`schema`:`syntax = 'proto3'; message O { string id = 1; int64 n = 2; "
+     "optional string note = 3; repeated int32 all = 4; }`"),
+};
+
+struct ruling {
+    struct document *topic;
+    struct judge_context ctx;
+    struct judge_record rec;
+    struct judge_scratch *scratch;
+    struct verdict verdict;
+    struct bytes value;
+};
+
+__attribute__((format(printf, 1, 2))) static const char *ticked(const char *format, ...)
+{
+    static char text[4096];
+    char made[sizeof text];
+    va_list ap;
+    va_start(ap, format);
+    (void)vsnprintf(made, sizeof made, format, ap);
+    va_end(ap);
+    for (char *tick = made; (tick = strchr(tick, '`')) != NULL;)
+        *tick = '"';
+    return memcpy(text, made, sizeof text);
+}
+
+static const struct producer *two_producers(void *arg, struct slice principal, size_t *at)
+{
+    static struct producer p[2];
+    (void)arg, (void)principal;
+    p[0] = (struct producer){.name = SLICE_LIT("a"), .team = SLICE_LIT("t")};
+    p[1] = (struct producer){.name = SLICE_LIT("b"), .team = SLICE_LIT("t")};
+    return *at < 2 ? &p[(*at)++] : NULL;
+}
+
+static void ruling_value(struct ruling *r, const struct schema *schema, const char *json)
+{
+    struct schema_problem problem;
+    bytes_clear(&r->value);
+    assert_int_equal(schema_encode(schema, slice_str(ticked("%s", json)), &r->value, &problem),
+                     SCHEMA_VALID);
+    r->rec.value = bytes_slice(&r->value);
+    r->rec.size_bytes = r->value.n;
+}
+
+static void ruling_open(struct ruling *r, const char *format, const char *rules)
+{
+    struct document_errors errors = {0};
+    *r = (struct ruling){.scratch = judge_scratch_new()};
+    r->topic = help_document(
+        ticked("{`kind`:`Topic`,`name`:`a.b`,`team`:`t`,`value`:{%s,`tombstones`:`allow`},"
+               "`rules`:[%s]}",
+               format, rules));
+    r->ctx = (struct judge_context){.contract = &r->topic->topic,
+                                    .now_ms = 5000,
+                                    .principal = SLICE_LIT("alice"),
+                                    .principal_granted = true,
+                                    .next_producer = two_producers,
+                                    .rules = rule_set_new(&r->topic->topic, NULL, 0)};
+    assert_int_equal(document_compile(r->topic, &r->ctx.schema, &errors), 0);
+    r->rec = (struct judge_record){.key = SLICE_LIT("o-1"), .timestamp_ms = 4000};
+    ruling_value(r, r->ctx.schema, ORDER);
+}
+
+static void ruling_close(struct ruling *r)
+{
+    rule_set_unref(r->ctx.rules);
+    schema_unref(r->ctx.schema);
+    document_free(r->topic);
+    judge_scratch_free(r->scratch);
+    bytes_free(&r->value);
+}
+
+/* Also checks that explain agrees. */
+static enum verdict_code ruling_judge(struct ruling *r)
+{
+    struct judge_signature signature;
+    struct judge_step *step = mem_zalloc(JUDGE_STEPS_MAX, sizeof *step);
+    enum verdict_code first = VERDICT_ACCEPTED;
+    for (size_t i = judge_explain(&r->ctx, &r->rec, r->scratch, step); i-- > 0;)
+        if (step[i].outcome == JUDGE_FAIL && !step[i].is_shadow)
+            first = step[i].verdict.code;
+    mem_free(step);
+    assert_int_equal(judge_record(&r->ctx, &r->rec, r->scratch, &r->verdict, &signature), first);
+    return first;
+}
+
+static const char *one_rule(const char *expression)
+{
+    return ticked("{`name`:`r`,`expression`:`%s`}", expression);
+}
+
+static void test_one_verdict_in_all_formats(void **state)
+{
+    static const struct {
+        const char *expression;
+        enum verdict_code code;
+        const char *path;
+    } cases[] = {
+        {"key == value.id && value.n == 9007199254740993 && !has(value.note)", VERDICT_ACCEPTED,
+         ""},
+        {"value.n == 9007199254740992", VERDICT_RULE_FAILED, "/n"},
+        {"value.all[2] > 0", VERDICT_RULE_ERROR, "/all"},
+        {"now - time == duration('1s')", VERDICT_ACCEPTED, ""},
+        {"writer.principal == 'alice' && writer.producers == ['a', 'b'] && writer.teams == ['t']",
+         VERDICT_ACCEPTED, ""},
+        {"headers.same == 'x' && !('null' in headers) && size(headers) == 3", VERDICT_ACCEPTED, ""},
+        {"headers.twice == 'x'", VERDICT_RULE_ERROR, "twice"},
+        {"headers.binary != ''", VERDICT_RULE_ERROR, "binary"},
+        {"headers.none == ''", VERDICT_RULE_ERROR, "none"},
+    };
+    const struct sign_header headers[] = {
+        {SLICE_LIT("same"), SLICE_LIT("x")},      {SLICE_LIT("twice"), SLICE_LIT("x")},
+        {SLICE_LIT("same"), SLICE_LIT("x")},      {SLICE_LIT("twice"), SLICE_NULL},
+        {SLICE_LIT("binary"), SLICE_LIT("\xff")}, {SLICE_LIT("null"), SLICE_NULL}};
+    (void)state;
+    for (size_t f = 0; f < sizeof order_formats / sizeof *order_formats; f++) {
+        for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+            struct ruling r;
+            ruling_open(&r, order_formats[f], one_rule(cases[i].expression));
+            r.rec.headers = headers;
+            r.rec.headers_n = sizeof headers / sizeof *headers;
+            if (ruling_judge(&r) != cases[i].code || strcmp(r.verdict.path, cases[i].path) != 0)
+                fail_msg("format %zu, %s: %s %s", f, cases[i].expression, r.verdict.path,
+                         r.verdict.detail);
+            ruling_close(&r);
+        }
+    }
+}
+
+static void test_skipped_rules(void **state)
+{
+    struct ruling r;
+    (void)state;
+    ruling_open(&r, AS_JSON,
+                "{`name`:`v`,`expression`:`value.n < 0`,`message`:`is too\\nlarge\\n`},"
+                "{`name`:`t`,`expression`:`time >= now`},"
+                "{`name`:`w`,`expression`:`'c' in writer.producers`},"
+                "{`name`:`k`,`expression`:`key == null`}");
+    assert_int_equal(ruling_judge(&r), VERDICT_RULE_FAILED);
+    assert_string_equal(r.verdict.rule, "rules#v");
+    assert_string_equal(r.verdict.detail, "v: is too large");
+    assert_false(r.verdict.by_clock);
+    r.rec.value = SLICE_NULL;
+    assert_int_equal(ruling_judge(&r), VERDICT_RULE_FAILED);
+    assert_string_equal(r.verdict.detail, "t: must satisfy time >= now");
+    assert_true(r.verdict.by_clock);
+    r.ctx.came_ms = 4000; /* a redrive */
+    assert_int_equal(ruling_judge(&r), VERDICT_RULE_FAILED);
+    assert_string_equal(r.verdict.rule, "rules#w");
+    r.ctx.came_ms = 0;
+    r.ctx.handed_back = true;
+    assert_int_equal(ruling_judge(&r), VERDICT_RULE_FAILED);
+    assert_string_equal(r.verdict.rule, "rules#k");
+    r.rec.key = SLICE_NULL;
+    assert_int_equal(ruling_judge(&r), VERDICT_ACCEPTED);
+    r.rec.value = SLICE_LIT("{\"n\":"); /* explain must not read it */
+    assert_int_equal(ruling_judge(&r), VERDICT_PAYLOAD_MALFORMED);
+    ruling_close(&r);
+}
+
+static void test_shadow_rules_have_their_own_budget(void **state)
+{
+    static const char many[] =
+        "{`id`:``,`n`:1,`all`:[1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1]}";
+    const struct verdict *shadowed;
+    struct ruling r;
+    (void)state;
+    ruling_open(&r, AS_JSON,
+                "{`name`:`a`,`expression`:`value.n > 1`,`mode`:`shadow`},"
+                "{`name`:`b`,`expression`:`" CUBIC "`,`mode`:`shadow`},"
+                "{`name`:`c`,`expression`:`value.n > 0`}");
+    ruling_value(&r, r.ctx.schema, many);
+    assert_int_equal(ruling_judge(&r), VERDICT_ACCEPTED);
+    assert_int_equal(judge_shadowed(r.scratch, &shadowed), 2);
+    assert_int_equal(shadowed[0].code, VERDICT_RULE_FAILED);
+    assert_int_equal(shadowed[1].code, VERDICT_RULE_LIMIT);
+    ruling_value(&r, r.ctx.schema, ORDER);
+    assert_int_equal(ruling_judge(&r), VERDICT_ACCEPTED);
+    assert_int_equal(judge_shadowed(r.scratch, &shadowed), 0);
+    ruling_close(&r);
+    ruling_open(&r, AS_JSON, one_rule(CUBIC " || value.n == 1"));
+    ruling_value(&r, r.ctx.schema, many);
+    assert_int_equal(ruling_judge(&r), VERDICT_RULE_LIMIT);
+    ruling_close(&r);
+}
+
+static struct schema *the_older(void *arg, bool is_key, size_t i)
+{
+    return is_key || i > 0 ? NULL : arg;
+}
+
+static void test_older_schema(void **state)
+{
+    struct ruling r;
+    struct schema *older;
+    struct err err;
+    (void)state;
+    ruling_open(&r, order_formats[2], one_rule("value.n > 1 && !has(value.note)"));
+    struct slice text = slice_str(ticked("{`type`:`record`,`name`:`O`,`fields`:[{`name`:`n`,"
+                                         "`type`:`int`},{`name`:`id`,`type`:`string`}]}"));
+    assert_int_equal(
+        schema_compile(SCHEMA_AVRO, text, NULL, 0, &(struct schema_options){0}, &older, NULL, &err),
+        0);
+    r.topic->topic.value.accept = ACCEPT_COMPATIBLE;
+    r.ctx.older_schema = the_older;
+    r.ctx.find_schema_arg = older;
+    ruling_value(&r, older, "{`n`:2,`id`:``}");
+    assert_int_equal(ruling_judge(&r), VERDICT_ACCEPTED);
+    ruling_value(&r, older, "{`n`:1,`id`:``}");
+    assert_int_equal(ruling_judge(&r), VERDICT_RULE_FAILED);
+    schema_unref(older);
+    ruling_close(&r);
+}
+
+static void test_confluent_guard(void **state)
+{
+    struct ruling r;
+    (void)state;
+    ruling_open(&r, order_formats[2],
+                "{`name`:`a`,`dialect`:`confluent`,`expression`:`message.id == ';' ; false`},"
+                "{`name`:`b`,`dialect`:`confluent`,`expression`:`message.all[7] > 0 ; false`},"
+                "{`name`:`c`,`dialect`:`confluent`,`expression`:` ; message.n < 0`}");
+    assert_int_equal(ruling_judge(&r), VERDICT_RULE_FAILED);
+    assert_string_equal(r.verdict.rule, "rules#c");
+    ruling_close(&r);
+}
+
+static void test_check(void **state)
+{
+    static const char *const cases[][4] = {
+        {"1 > 0 && value.nose == ''", "rule.invalid", "/rules/0/expression", "\"note\""},
+        {"true &&\\n value.id > 1", "rule.invalid", "/rules/0/expression", "line 2, column"},
+        {"value.n", "rule.invalid", "/rules/0/expression", "bool"},
+        {"value.n < 0", "example.invalid", "/value/examples/0", "rules#r"},
+        {"value.note == key", "rule.optional", "/rules/0/expression", "has("},
+        {CUBIC, "rule.costly", "/rules/0/expression", "rules#r"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct document_errors found = {0};
+        struct ruling r;
+        ruling_open(&r, AS_JSON ",`examples`:[" ORDER "]", one_rule(cases[i][0]));
+        assert_int_equal(rule_set_check(r.ctx.rules, r.ctx.schema, NULL, &found, &found),
+                         strstr(cases[i][1], "invalid") == NULL);
+        assert_true(found.n > 0);
+        assert_string_equal(found.item[0].code, cases[i][1]);
+        assert_string_equal(found.item[0].pointer, cases[i][2]);
+        if (!strstr(found.item[0].detail, cases[i][3]))
+            fail_msg("%s", found.item[0].detail);
+        if (strcmp(cases[i][1], "rule.invalid") == 0) /* if it is stored anyway, nothing passes */
+            assert_int_equal(ruling_judge(&r), VERDICT_RULE_ERROR);
+        document_errors_free(&found);
+        ruling_close(&r);
+    }
+    help_refused(ticked("{`kind`:`Policy`,`name`:`p`,`rules`:[{`name`:`a`}]}"), "field.missing",
+                 "/rules/0/expression", "required");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_one_verdict_in_all_formats),
+        cmocka_unit_test(test_skipped_rules),
+        cmocka_unit_test(test_shadow_rules_have_their_own_budget),
+        cmocka_unit_test(test_older_schema),
+        cmocka_unit_test(test_confluent_guard),
+        cmocka_unit_test(test_check),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
