@@ -237,6 +237,31 @@ static void put_versions(struct proof_evidence *e, struct json_writer *w)
     json_end_array(w);
 }
 
+/* The versions of Policies with rules from the record's time on, as far as they may have applied.
+ */
+static void put_policies(struct proof_evidence *e, struct json_writer *w)
+{
+    const struct json_doc *doc = &e->catalogue;
+    const struct proof_subject *s = e->subject;
+    uint32_t list = json_get(doc, 0, "policies");
+    int64_t last_ms = s->arrived_ms > s->time_ms ? s->arrived_ms : s->time_ms;
+    if (json_type(doc, list) != JSON_ARRAY)
+        return;
+    for (size_t i = 0; i < e->versions_n; i++)
+        if (e->version[i].redriven_ms >= 0 || e->version[i].restored)
+            last_ms = INT64_MAX;
+    json_member_int(w, "policies_from_ms", proof_number(doc, 0, "policies_from_ms"));
+    json_name(w, "policies");
+    json_begin_array(w);
+    for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
+        int64_t until_ms = proof_number(doc, i, "until_ms");
+        if (proof_number(doc, i, "from_ms") - PROOF_WINDOW_MAX_MS <= last_ms &&
+            (until_ms < 0 || until_ms + PROOF_WINDOW_MAX_MS >= e->since_ms))
+            json_put_raw(w, json_raw(doc, i));
+    }
+    json_end_array(w);
+}
+
 int proof_evidence_write(struct proof_evidence *e, const struct audit_head *head, struct bytes *out,
                          struct err *err)
 {
@@ -255,6 +280,7 @@ int proof_evidence_write(struct proof_evidence *e, const struct audit_head *head
     json_name(&w, "key");
     json_put_raw(&w, json_raw(&e->catalogue, json_get(&e->catalogue, 0, "key")));
     put_versions(e, &w);
+    put_policies(e, &w);
     json_name(&w, "audit");
     json_begin_array(&w);
     for (const struct kept_entry *k = e->entries; k != NULL; k = k->next)

@@ -11,16 +11,20 @@ struct trial {
     bool lacks_named;    /* the record names a schema that is not in the file */
     bool retired;        /* the contract does not accept the schema that the record names */
     struct schema_problem problem;
+    struct schema *own, *other; /* references, or NULL: the contract's, and a registered one */
 };
 
-static struct judge_record as_judged(const struct proof_record *stored)
+static void trial_free(struct trial *t)
 {
-    const struct sign_record *r = &stored->r;
-    struct judge_record out = {
-        r->key, r->value, r->headers, r->headers_n, stored->timestamp_ms, r->key.n + r->value.n};
-    for (size_t i = 0; i < r->headers_n; i++)
-        out.size_bytes += r->headers[i].name.n + r->headers[i].value.n;
-    return out;
+    schema_unref(t->own);
+    schema_unref(t->other);
+    document_free(t->contract);
+}
+
+static struct proof_contract trial_contract(const struct trial *t)
+{
+    struct schema *used = t->registered != JSON_NONE ? t->other : t->own;
+    return (struct proof_contract){t->contract, t->own, t->lacks_named ? NULL : used};
 }
 
 /* ---- the value ---- */
@@ -68,7 +72,7 @@ static void try_framed(struct reading *x, uint32_t version, const struct schema 
                        struct trial *t)
 {
     const struct contract *c = &t->contract->topic;
-    const struct judge_record r = as_judged(&x->stored);
+    const struct judge_record r = reading_record(x);
     uint32_t named = json_get(&x->doc, json_get(&x->doc, x->record, "schemas"),
                               proof_schema_member(c->value.framing));
     struct frame frame = {0};
@@ -88,7 +92,7 @@ static void try_framed(struct reading *x, uint32_t version, const struct schema 
     t->retired =
         schema != NULL && c->value.accept == ACCEPT_LATEST && !schema_interchangeable(schema, own);
     validate_value(t, schema, frame);
-    schema_unref(schema);
+    t->other = schema;
 }
 
 static void try_unframed(struct reading *x, uint32_t version, const struct schema *own,
@@ -107,7 +111,7 @@ static void try_unframed(struct reading *x, uint32_t version, const struct schem
     validate_value(&other, schema, frame);
     if (other.value == VALUE_VALID)
         *t = other;
-    schema_unref(schema);
+    t->other = schema;
 }
 
 static void try_version(struct reading *x, uint32_t version, struct trial *t)
@@ -118,16 +122,17 @@ static void try_version(struct reading *x, uint32_t version, struct trial *t)
     *t = (struct trial){.registered = JSON_NONE};
     if (strcmp(reading_text(x, text, "kind"), "Topic") == 0)
         t->contract = document_parse(&x->doc, text, &errors);
+    bool compiles = t->contract != NULL && document_compile(t->contract, &own, &errors) == 0;
     if (t->contract == NULL || t->contract->topic.value.format == SCHEMA_BYTES ||
         x->stored.r.value.p == NULL)
         t->value = VALUE_EXEMPT;
-    else if (document_compile(t->contract, &own, &errors) != 0)
+    else if (!compiles)
         t->value = VALUE_NO_SCHEMA;
     else if (t->contract->topic.value.framing == FRAMING_NONE)
         try_unframed(x, version, own, t);
     else
         try_framed(x, version, own, t);
-    schema_unref(own);
+    t->own = own;
     document_errors_free(&errors);
 }
 
@@ -184,7 +189,7 @@ static bool meets_other_rules(struct reading *x, const struct contract *c)
                                       .handed_back = true,
                                       .principal_granted = true,
                                       .find_key = find_no_key};
-    const struct judge_record r = as_judged(&x->stored);
+    const struct judge_record r = reading_record(x);
     struct judge_step *step = mem_zalloc(JUDGE_STEPS_MAX, sizeof *step);
     struct judge_scratch *scratch = judge_scratch_new();
     bool meets = true;
@@ -201,10 +206,11 @@ static bool could_admit(struct reading *x, uint32_t version)
 {
     struct trial t;
     try_version(x, version, &t);
+    const struct proof_contract tried = trial_contract(&t);
     bool could = t.contract == NULL || !is_enforced(&t.contract->topic) ||
                  ((t.value != VALUE_INVALID || t.lacks_named) && !t.retired &&
-                  meets_other_rules(x, &t.contract->topic));
-    document_free(t.contract);
+                  meets_other_rules(x, &t.contract->topic) && proof_meets_rules(x, &tried));
+    trial_free(&t);
     return could;
 }
 
@@ -352,7 +358,9 @@ void proof_explain_contract(struct reading *x)
         proof_say(&r->unproven,
                   "That the broker enforced the contract: its mode lets invalid records pass.");
     explain_value(x, &t);
+    const struct proof_contract applied = trial_contract(&t);
+    proof_explain_rules(x, &applied, time_ms, by_writers_time ? c->signing.window_ms : 0);
     if (by_writers_time)
         explain_neighbours(x, c->signing.window_ms);
-    document_free(t.contract);
+    trial_free(&t);
 }

@@ -71,3 +71,13 @@ const char *reading_quote(struct reading *x, struct slice s)
     return arena_printf(x->arena, "%s... (%zu bytes)", quoted(x, slice_of(s.p, SHOWN_MAX_BYTES)),
                         s.n);
 }
+
+struct judge_record reading_record(const struct reading *x)
+{
+    const struct sign_record *r = &x->stored.r;
+    struct judge_record out = {
+        r->key, r->value, r->headers, r->headers_n, x->stored.timestamp_ms, r->key.n + r->value.n};
+    for (size_t i = 0; i < r->headers_n; i++)
+        out.size_bytes += r->headers[i].name.n + r->headers[i].value.n;
+    return out;
+}

@@ -2,6 +2,7 @@
 #ifndef PROOF_READING_H
 #define PROOF_READING_H
 
+#include "policy/judge.h"
 #include "proof/statement.h"
 
 struct reading {
@@ -27,10 +28,24 @@ const char *reading_text(struct reading *x, uint32_t object, const char *name);
 const char *reading_entry_text(struct reading *x, uint32_t object, const char *name);
 const char *reading_time(struct reading *x, int64_t ms);
 const char *reading_quote(struct reading *x, struct slice s);
+struct judge_record reading_record(const struct reading *x);
 
 /* ---- explain_writer.c, explain_contract.c ---- */
 
 void proof_explain_writer(struct reading *x);
 void proof_explain_contract(struct reading *x); /* sets `contract` and `key_checked` */
+
+/* ---- explain_rules.c ---- */
+
+struct proof_contract {
+    const struct document *document;
+    struct schema *own, *used; /* its value schema, and the record's; either may be NULL */
+};
+
+/* False only if the record violates an enforced rule of the contract itself. */
+bool proof_meets_rules(struct reading *x, const struct proof_contract *c);
+/* The record was validated within window_ms of time_ms. */
+void proof_explain_rules(struct reading *x, const struct proof_contract *c, int64_t time_ms,
+                         int64_t window_ms);
 
 #endif

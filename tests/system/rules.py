@@ -1,0 +1,152 @@
+"""Rules in contracts and Policies on a real node (docs/how-to/write-rules.md, docs/reference/rules.md)."""
+import contextlib
+import json
+import os
+import pathlib
+import re
+import sys
+from collections.abc import Iterator
+from typing import Any
+
+from deleting import writ
+from governing import TEAM
+from pages import assert_in_order, blocks, typed
+from proofs import next_millisecond, prove
+from signed_groups import PRODUCER, apply, new_key, post, read, signed
+
+import node
+
+PAGE = "docs/how-to/write-rules.md"
+OPEN = {**PRODUCER, "name": "open", "principals": ["anonymous", "admin"]}
+SCHEMA = {"type": "object", "required": ["n"], "properties": {"n": {"type": "integer"}}}
+POSITIVE = {"name": "positive", "expression": "value.n > 0", "message": "must be positive"}
+SMALL = {"name": "small", "expression": "value.n < 10", "mode": "shadow"}
+
+
+def topic(name: str, *rules: Any, **more: Any) -> dict[str, Any]:
+    return {"kind": "Topic", "name": name, "team": "orders", "value": {"format": "json", "schema": SCHEMA},
+            "rules": list(rules), **more}
+
+
+def policy(prefix: str, expression: str, **more: Any) -> dict[str, Any]:
+    return {"kind": "Policy", "name": prefix, "prefix": prefix, "rules": [{"name": "p", "expression": expression}], **more}
+
+
+def send(n: Any, name: str, *numbers: int, key: str = "") -> Any:
+    headers = {"Content-Type": "application/vnd.writ.records+json", **({"Idempotency-Key": key} if key else {})}
+    body = {"records": [{"value": {"n": x}, "headers": {"correlation-id": f"{name}-{x}"}} for x in numbers]}
+    return n.http("POST", f"/v1/topics/{name}/records", body, headers=headers)[1]["records"]
+
+
+def wait_counted(n: Any, name: str, rule: str, outcome: str, count: int) -> None:
+    series = f'writ_rule_violations_total{{topic="{name}",rule="{rule}",outcome="{outcome}"}} {count}\n'
+    node.wait(lambda: series in n.http("GET", "/metrics")[1])
+    node.wait(lambda: count == sum(e["count"] for e in n.http("GET", f"/v1/rejections?topic={name}")[1]["items"]
+                                   if (e["rule"], e["outcome"]) == (rule, outcome)))
+
+
+@contextlib.contextmanager
+def shared() -> Iterator[tuple[node.Node]]:
+    with node.Node() as n:
+        apply(n, TEAM, PRODUCER, OPEN)
+        yield (n,)
+
+
+def test_as_the_page_says(n: Any) -> None:
+    contract, tenants = blocks(PAGE, "yaml")
+    path = pathlib.Path(n.base, "invoices.yaml")
+    path.write_text(contract)
+    os.environ["BASE"] = n.base  # typed() rewrites paths below /tmp
+    start = f'cd "$BASE"; export WRIT_SERVER={n.me["admin"]} WRIT_TOKEN={n.status["token"]}\n'
+    assert_in_order("".join(blocks(PAGE, "text")).splitlines(), typed(start + "".join(blocks(PAGE, "sh")), n.base))
+    path.write_text('{"id": "i", "net": 1000.10, "tax": 0.20, "total": 1000.30}')
+    assert "\naccepted" in writ(n, "explain", "billing.invoices", str(path), "--record-key", "i")
+    path.write_text(contract.replace("value.total,", "value.totl,"))
+    assert_in_order(["column 32", '"total"', "rule.invalid"], writ(n, "plan", "-f", str(path), code=1))
+    path.write_text(tenants)
+    assert "policy.tenants#own-tenant: records that violate it" in writ(n, "apply", "-f", str(path))
+
+
+def test_common_rules_compile(n: Any) -> None:
+    rows = re.findall(r"\| `(.*)` \|$", pathlib.Path(node.ROOT, PAGE).read_text(), re.MULTILINE)
+    schema = """syntax = "proto3"; import "google/protobuf/timestamp.proto";
+        message M { message L { int32 quantity = 1; } enum S { NEW = 0; SHIPPED = 1; }
+        google.protobuf.Timestamp start = 1; google.protobuf.Timestamp end = 2; optional string coupon = 3;
+        S status = 4; optional string carrier = 5; repeated L lines = 6; string tenant = 7; double total = 8; }"""
+    rules = [{"name": f"r{i}", "expression": row.replace("\\|", "|")} for i, row in enumerate(rows)]
+    assert rules
+    apply(n, topic("shop.common", *rules, value={"format": "protobuf", "schema": schema}))
+
+
+def test_rejection(n: Any) -> None:
+    apply(n, topic("shop.strict", POSITIVE, SMALL))
+    bad, good = send(n, "shop.strict", 0, 11)
+    assert [bad[k] for k in ("code", "rule", "path", "detail")] == [
+        "rule.failed", "rules#positive", "/n", "positive: must be positive"], bad
+    assert good["offset"] == 0 and "rules#small" in json.dumps(good), good
+    n.produce("shop.strict", ['{"n":-1}'], check=False)
+    n.produce("shop.strict", ['{"n":12}', '{"n":13}', '{"n":1}'])
+    wait_counted(n, "shop.strict", "rules#positive", "refused", 2)
+    wait_counted(n, "shop.strict", "rules#small", "shadow", 3)
+    node.wait(lambda: "positive: must be positive" in json.dumps(n.http("GET", "/v1/trace/shop.strict-0")[1]))
+
+
+def test_quarantine_beside_shadow(n: Any) -> None:
+    sender = {"name": "sender", "expression": "writer.principal == 'anonymous' || value.n > 0"}
+    apply(n, topic("shop.held", POSITIVE, SMALL, mode="quarantine"))
+    for _ in range(2):  # the repeat has the same outcomes
+        told = send(n, "shop.held", 0, 11, 1, key="k")
+        assert [r.get("offset") for r in told] == [None, 1, 2] and told[0]["status"] == 202, told
+    n.produce("shop.held", ['{"n":-1}'])
+    wait_counted(n, "shop.held", "rules#positive", "quarantined", 2)
+    wait_counted(n, "shop.held", "rules#small", "shadow", 1)
+    apply(n, topic("shop.held", sender, mode="quarantine"))
+    assert "sender: must satisfy" in writ(n, "redrive", "shop.held")
+    assert [r["value"]["n"] for r in read(n, "shop.held")] == [11, 1, -1]
+
+
+def test_proposals_and_older_schemas(n: Any) -> None:
+    def avro(*fields: Any) -> str:
+        return json.dumps({"type": "record", "name": "R", "fields": fields})
+
+    def register(schema: str) -> Any:
+        return n.http("POST", "/subjects/shop.avro-value/versions", {"schema": schema})
+
+    number, note = {"name": "n", "type": "int"}, {"name": "note", "type": "string", "default": "none"}
+    value = {"format": "avro", "framing": "confluent", "compatibility": "BACKWARD", "schema": avro(number)}
+    apply(n, topic("shop.avro", POSITIVE, value=value),
+          policy("shop.avro", "!has(value.note) || value.note == 'none'", proposals="compatible"))
+    frame = b"\0" + register(avro(number))[1]["id"].to_bytes(4, "big")
+    assert register(avro(note, number))[0] == 200
+    assert post(n, ("shop.avro", b"k", frame + b"\2", []))["offset"] == 0
+    assert post(n, ("shop.avro", b"k", frame + b"\1", []))["rule"] == "rules#positive"
+    assert register(avro(note))[0] != 200
+    proposal = n.http("GET", "/v1/proposals")[1]["items"][0]["id"]
+    assert "rule.invalid" in json.dumps(n.http("POST", f"/v1/proposals/{proposal}/accept", {})[1])
+
+
+def test_proofs_and_restore() -> None:
+    name = "shop.proven"
+    with node.Node() as n, node.Node() as second:
+        own = {"name": "own", "expression": "writer.producers == ['shop']"}
+        apply(n, TEAM, PRODUCER, OPEN, topic(name, own, POSITIVE, signing={"groups": "allow", "window": "1h"}),
+              policy(name, "value.n < 5"))
+        assert post(n, signed(new_key(n), name, 2)[1])["offset"] == 0
+        assert send(n, name, 1)[0]["rule"] == "rules#own"
+        next_millisecond()
+        apply(n, policy(name, "value.n > 5"))
+        writ(n, "backup", f"{n.base}/backup")
+        writ(second, "restore", f"{n.base}/backup")
+        for cluster in n, second:
+            told = prove(cluster, name, 0)
+            assert_in_order([f"meets the rule policy.{name}#p (value.n < 5)", "meets the rule rules#positive"], told["proves"])
+            assert_in_order(["a Policy changed at", "rules#own"], told["cannot_prove"])
+            assert send(cluster, name, 1)[0]["rule"] == f"policy.{name}#p"
+        writ(n, "delete", "policy", name)
+        apply(n, topic(name + ".raw", value={"format": "bytes"}))
+        assert "a rule does not fit the topic" in writ(n, "restore", f"{n.base}/backup", "--beside", code=1)
+        assert "(value.n < 5)" in prove(n, name, 0)["proves"]
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
