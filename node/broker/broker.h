@@ -72,6 +72,7 @@ struct broker_config {
     uint8_t login_secret[32]; /* random, of this process: for nonces and what is remembered */
     int64_t login_session_ms; /* who has logged in does it again within this time; 0: never */
     struct broker_tokens tokens;
+    uint64_t verify_in_pool_above_bytes; /* for the ranges of fetches; 0: never */
 };
 
 enum event_kind {

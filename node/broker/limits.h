@@ -115,6 +115,7 @@ enum {
     BROKER_GAP_DOUBT_MS = 5000,
     /* Cached bytes that one fetch verifies without waiting for the reader thread. */
     BROKER_VERIFY_AT_ONCE_BYTES = 4 << 20,
+    BROKER_POOL_CHECKS_MAX = 1024, /* ranges being verified; the data thread verifies others */
     /* Silent producers are looked for so often. */
     BROKER_PRODUCER_EXPIRY_EVERY_MS = 60000,
     /* Longest client software name and version kept of a connection. */

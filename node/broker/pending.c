@@ -20,12 +20,17 @@ void broker_timers_fire(struct broker *b)
     }
 }
 
-struct effect *broker_read_begin(struct broker *b, struct broker_read *read,
-                                 const struct plog_range *range)
+void broker_read_expect(struct broker *b, struct broker_read *read)
 {
     broker_read_cancel(b, read);
     read->id = ++b->next_read_id;
     idmap_put(&b->reads, read->id, read);
+}
+
+struct effect *broker_read_begin(struct broker *b, struct broker_read *read,
+                                 const struct plog_range *range)
+{
+    broker_read_expect(b, read);
     struct effect *e = broker_effect(b, EFFECT_READ);
     e->read_id = read->id;
     e->range = *range;

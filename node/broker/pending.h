@@ -40,6 +40,8 @@ struct broker_read {
 /* Emits EFFECT_READ and returns it, so that the caller can set its options. */
 struct effect *broker_read_begin(struct broker *b, struct broker_read *read,
                                  const struct plog_range *range);
+/* Makes it pending without an effect. The caller arranges for broker_read_done. */
+void broker_read_expect(struct broker *b, struct broker_read *read);
 void broker_read_cancel(struct broker *b, struct broker_read *read); /* it need not be pending */
 void broker_read_done(struct broker *b, uint64_t id, int status);
 

@@ -15,6 +15,9 @@ struct work {
      * with threads runs such work in arrival order on a thread outside the pool, using that
      * thread's disk. */
     struct disk *disk;
+    /* If not NULL, work in the pool reads cached files through this. A shell with threads replaces
+     * it for the duration of `run`. */
+    struct disk *pool_disk;
     bool overwrites; /* writes into the middle of a file; else only appends */
     void (*run)(struct work *w);
     void (*done)(struct broker *b, struct work *w); /* in a step; takes ownership of the work */

@@ -21,6 +21,7 @@ void log_suspect(struct plog *p, struct log_segment *g, int64_t from, int64_t to
     g->suspect_from = had && g->suspect_from < from ? g->suspect_from : from;
     g->suspect_to = g->suspect_to > to ? g->suspect_to : to;
     g->verified_n = 0;
+    p->store->invalidations++;
     p->damaged = p->store->suspicion = true;
 }
 

@@ -400,7 +400,8 @@ struct store {
         struct plog *log; /* NULL: none */
         int64_t offset;
         uint64_t max_bytes;
-    } ahead; /* the read that store_verify_ahead expects next */
+    } ahead;                /* the read that store_verify_ahead expects next */
+    uint64_t invalidations; /* how often a log was cut, rewritten, suspected or freed */
     struct store_stats stats;
 };
 

@@ -20,6 +20,7 @@ struct log_segment *log_segment_add(struct plog *p, int64_t base)
 
 void log_cursors_drop(struct plog *p)
 {
+    p->store->invalidations++;
     mem_free(p->places ? p->places->recent : NULL);
     mem_free(p->places);
     p->places = NULL;

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "disk/files.h"
 #include "runtime/limits.h"
 #include "sign/cache.h"
 #include "threads/worker.h"
@@ -38,6 +39,22 @@ static void judge(struct pool *p, struct admit_job *job, struct admit_scratch **
     inbox_send(p->config.inbox, p->config.done_kind, job->id, job);
 }
 
+/* No file stays open, because an idle thread would keep the space of a removed one. */
+static void run_work(const struct pool *p, struct work *work)
+{
+    if (!work->pool_disk) {
+        work->run(work);
+        return;
+    }
+    struct files files;
+    files_init(&files, p->config.root, 1);
+    files.cache.random = true;
+    work->pool_disk = &files.disk;
+    work->run(work);
+    work->pool_disk = NULL;
+    files_free(&files);
+}
+
 static void *pool_main(void *arg)
 {
     struct pool *p = arg;
@@ -47,7 +64,7 @@ static void *pool_main(void *arg)
         if (task.job) {
             judge(p, task.job, &scratch);
         } else {
-            task.work->run(task.work);
+            run_work(p, task.work);
             inbox_send(p->config.inbox, p->config.worked_kind, task.work->id, task.work);
         }
     }

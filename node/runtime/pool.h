@@ -9,11 +9,14 @@
 #include "threads/histogram.h"
 #include "threads/inbox.h"
 
+struct files_root;
+
 struct pool_config {
     unsigned threads;
     struct inbox *inbox;
-    int done_kind;   /* message: id = job->id, p = job */
-    int worked_kind; /* message: p = work */
+    int done_kind;           /* message: id = job->id, p = job */
+    int worked_kind;         /* message: p = work */
+    struct files_root *root; /* for work.pool_disk */
 };
 
 struct pool_stats {

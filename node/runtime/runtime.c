@@ -8,6 +8,7 @@
 #include "kafka/kafka.h"
 #include "log/tail.h"
 #include "net/limits.h"
+#include "runtime/limits.h"
 #include "threads/cores.h"
 #include "threads/thread.h"
 
@@ -244,6 +245,8 @@ int runtime_open(struct runtime *rt, struct err *err)
 {
     struct broker_config config = rt->config.broker;
     config.handlers = kafka_handlers;
+    if (rt->config.cores >= CORES_PARALLEL_FROM)
+        config.verify_in_pool_above_bytes = POOL_VERIFY_ABOVE_BYTES;
     if (!config.advertised_port)
         config.advertised_port = net_port(rt->net);
     rt->epoch_told = config.broker_epoch;
@@ -364,7 +367,8 @@ static int start_threads(struct runtime *rt, struct err *err)
     struct pool_config pool = {.threads = rt->config.judge_threads,
                                .inbox = &rt->inbox,
                                .done_kind = MESSAGE_JUDGED,
-                               .worked_kind = MESSAGE_WORKED};
+                               .worked_kind = MESSAGE_WORKED,
+                               .root = rt->config.root};
     if (!rc)
         rc = pool_start(&rt->pool, &pool, err);
     struct compaction_thread_config slow = {rt->config.root, &rt->watch, &rt->inbox,

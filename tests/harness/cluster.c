@@ -339,6 +339,11 @@ void node_start(struct cluster *c, struct sim_node *n)
     store.group_max_bytes = 16 << 10;
     store.segment_bytes = 16 << 10;
     store.stored_from_bytes = n->at % 2 ? 0 : 1000; /* nodes of both kinds */
+    /* Not with a planted bug, whose stored seed needs its history. */
+    if (cluster_planted(PLANT_NONE) && config.seed % 2)
+        config.verify_in_pool_above_bytes = 100;
+    struct disk *disk = sim_disk_disk(n->disk);
+    disk->read_cached = config.verify_in_pool_above_bytes && config.seed % 3 ? disk->read : NULL;
     damage_configure(c, &config, &store);
     workloads_configure(c, &config, &store);
     store.seed = cluster_random(c, 0);

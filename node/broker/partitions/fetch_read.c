@@ -1,4 +1,5 @@
 #include "broker/partitions/fetch_read.h"
+#include "broker/partitions/pool_check.h"
 #include "broker/partitions/repair.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/visible.h"
@@ -76,6 +77,14 @@ void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room, bool f
     } while (fetch_sift(b, part, limit));
 }
 
+/* The check of the next range overlaps with the client's work on this one. */
+static void fetch_check_ahead(struct broker *b, const struct fetch_part *part)
+{
+    if (part->range.verified && pool_check_suits(b, &part->range))
+        pool_check_start(
+            b, range_check_ahead(part->partition->log, &part->range, part->was_in_pool), NULL);
+}
+
 void fetch_verify(struct broker *b, struct fetch_part *part)
 {
     struct partition *p = part->partition;
@@ -89,6 +98,10 @@ void fetch_verify(struct broker *b, struct fetch_part *part)
         /* The log may have been truncated since the read, so the data is no longer valid. */
         part->error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
         part->range.size_bytes = 0;
+        return;
+    }
+    if (part->was_in_pool && plog_range_refresh(p->log, &part->range)) {
+        fetch_check_ahead(b, part);
         return;
     }
     if (plog_verify(b->store, p->log, &part->range, &err) == 0) {
@@ -114,7 +127,13 @@ bool fetch_read_first(struct broker *b, struct fetch_work *work)
             continue;
         part->read_epoch =
             part->partition->leader_epoch; /* its verification may expire meanwhile */
-        if (part->range.size_bytes <= budget) {
+        if (fetch_ask_check(b, part, false)) {
+            work->reads++;
+            continue;
+        }
+        if (pool_check_suits(b, &part->range)) {
+            fetch_check_ahead(b, part);
+        } else if (part->range.size_bytes <= budget) {
             budget -= part->range.verified ? 0 : part->range.size_bytes;
             plog_verify_cached(b->store, part->partition->log, &part->range);
         }

@@ -1,6 +1,7 @@
 /* Fetches that wait for records in their partitions, or for a range to be read into memory.
  * They are marked, and rechecked once before the step ends. */
 #include "broker/partitions/fetch_wait.h"
+#include "broker/partitions/pool_check.h"
 #include "broker/partitions/start.h"
 
 #include "base/log.h"
@@ -130,6 +131,13 @@ static void part_read_done(struct broker *b, struct broker_read *read, int statu
 {
     struct fetch_part *part = OWNER_OF(read, struct fetch_part, read);
     struct fetch_work *work = part->work;
+    bool is_wanted = part->partition && !part->error && part->range.size_bytes > 0;
+    if (is_wanted && status == POOL_CHECK_NEEDS_LOADING) {
+        fetch_ask_read(b, part);
+        return;
+    }
+    if (is_wanted && status == 0 && fetch_ask_check(b, part, true))
+        return;
     if (status < 0 && part->partition &&
         !plog_range_is_replaced(part->partition->log, &part->range)) {
         log_event(LOG_ERROR, "broker", "reading a segment failed",
@@ -146,6 +154,16 @@ void fetch_ask_read(struct broker *b, struct fetch_part *part)
 {
     part->read.done = part_read_done;
     broker_read_begin(b, &part->read, &part->range)->read_first = part->work->follower >= 0;
+}
+
+bool fetch_ask_check(struct broker *b, struct fetch_part *part, bool is_loaded)
+{
+    part->read.done = part_read_done;
+    part->was_in_pool =
+        !part->range.verified && pool_check_suits(b, &part->range) &&
+        pool_check_start(b, range_check_begin(part->partition->log, &part->range, is_loaded),
+                         &part->read);
+    return part->was_in_pool;
 }
 
 /* ---- reads ---- */

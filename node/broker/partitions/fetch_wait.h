@@ -43,6 +43,7 @@ struct fetch_part {
     int32_t aborted_n;
     struct broker_read read;
     int32_t read_epoch; /* leader epoch when the read was requested */
+    bool was_in_pool;   /* its range */
 };
 
 _Static_assert(sizeof(struct fetch_part) <= BROKER_FETCH_PART_BYTES,
@@ -60,7 +61,7 @@ struct fetch_work {
     struct fetch_part *part;
     uint32_t parts_n;
     uint64_t known_bytes; /* found at the last check, plus later appends */
-    uint32_t reads;       /* EFFECT_READ under way */
+    uint32_t reads;       /* parts that are being loaded or verified */
     bool reading;         /* reads were requested; respond when they finish */
     bool expired;
     bool hides_gaps; /* for Kafka clients; replicas and Writ's commands get the stored log */
@@ -79,6 +80,8 @@ void fetch_link(struct fetch_part *part);                   /* add to its partit
 void fetch_unlink_all(struct fetch_work *work);             /* remove all parts from the waiters */
 /* Reads part->range into memory. Completion decrements work->reads, and resumes the work at 0. */
 void fetch_ask_read(struct broker *b, struct fetch_part *part);
+/* Likewise has the pool verify it. Returns false if the range is not one for the pool. */
+bool fetch_ask_check(struct broker *b, struct fetch_part *part, bool is_loaded);
 /* The log cannot be read at part->from: the part gets no records, and perhaps an error. */
 void fetch_unreadable(const struct broker *b, struct fetch_part *part);
 /* Does this node's role for the partition allow it to serve this reader? */

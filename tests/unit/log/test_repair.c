@@ -4,6 +4,7 @@
 
 #include "log/gaps.h"
 #include "log/limits.h"
+#include "log/range_check.h"
 #include "log/repair.h"
 #include "wire/batch.h"
 
@@ -420,12 +421,73 @@ static void test_the_next_range_is_verified_ahead(void **state)
     fx_free(&m.fx);
 }
 
-static void test_verifying_at_once_notes_empty_batches(void **state)
+/* As the pool does it, in one go. Returns whether the range should be loaded. */
+static bool complete_check(struct made *m, struct range_check *c)
+{
+    range_check_run(c, sim_disk_disk(m->fx.sd));
+    bool needs_loading = range_check_end(m->fx.s, c);
+    range_check_free(c);
+    return needs_loading;
+}
+
+static void make_unverified(struct made *m, uint64_t max_bytes, struct plog_range *r)
+{
+    make(m, false);
+    m->fx.config.recheck_ms = 5000;
+    fx_close(&m->fx);
+    reopen(m);
+    store_set_steady(m->fx.s, m->fx.now_ms + 6000);
+    sim_disk_disk(m->fx.sd)->read_cached = sim_disk_disk(m->fx.sd)->read;
+    assert_int_equal(plog_read(m->fx.s, m->p, 0, max_bytes, INT64_MAX, r, NULL), 0);
+    assert_false(r->verified);
+}
+
+static void test_a_check_counts_only_for_an_unchanged_range(void **state)
+{
+    enum { UNCHANGED, FLIPPED, SUSPECTED, TRUNCATED, CASES };
+    (void)state;
+    for (int what = 0; what < CASES; what++) {
+        struct made m;
+        struct plog_range r;
+        make_unverified(&m, 1 << 20, &r);
+        struct range_check *c = range_check_begin(m.p, &r, true);
+        if (what == FLIPPED)
+            flip(&m, 3, 90, 1);
+        range_check_run(c, sim_disk_disk(m.fx.sd));
+        if (what == SUSPECTED)
+            plog_suspect(m.p, 0, 1);
+        if (what == TRUNCATED)
+            assert_int_equal(plog_truncate(m.fx.s, m.p, 0, NULL), 0);
+        assert_false(range_check_end(m.fx.s, c));
+        assert_int_equal(plog_range_refresh(m.p, &r), what == UNCHANGED);
+        range_check_free(c);
+        unmake(&m);
+    }
+}
+
+static void test_checks_run_ahead_until_a_range_is_cold(void **state)
+{
+    struct made m;
+    struct plog_range r;
+    (void)state;
+    make_unverified(&m, 1, &r);
+    assert_false(complete_check(&m, range_check_ahead(m.p, &r, true)));
+    assert_int_equal(plog_read(m.fx.s, m.p, r.next_offset, 1, INT64_MAX, &r, NULL), 0);
+    assert_true(r.verified);
+    sim_disk_disk(m.fx.sd)->read_cached = not_cached;
+    assert_true(complete_check(&m, range_check_ahead(m.p, &r, false)));
+    assert_int_equal(plog_read(m.fx.s, m.p, r.next_offset, 1, INT64_MAX, &r, NULL), 0);
+    assert_null(range_check_begin(m.p, &r, false));
+    assert_false(complete_check(&m, range_check_begin(m.p, &r, true)));
+    assert_true(plog_range_refresh(m.p, &r));
+    unmake(&m);
+}
+
+static void verify_empty_batch(bool in_pool)
 {
     struct made m;
     struct plog_range all;
     struct buf *empty = buf_new(WIRE_BATCH_HEADER_BYTES);
-    (void)state;
     make(&m, false);
     wire_batch_put_empty(empty->data, END, END, 0);
     empty->n = WIRE_BATCH_HEADER_BYTES;
@@ -441,10 +503,20 @@ static void test_verifying_at_once_notes_empty_batches(void **state)
     assert_int_equal(plog_read(m.fx.s, m.p, 0, 1 << 20, INT64_MAX, &all, NULL), 0);
     assert_false(plog_range_may_have_gaps(m.p, &all));
     sim_disk_disk(m.fx.sd)->read_cached = sim_disk_disk(m.fx.sd)->read;
-    plog_verify_cached(m.fx.s, m.p, &all);
+    if (in_pool)
+        assert_false(complete_check(&m, range_check_begin(m.p, &all, false)));
+    else
+        plog_verify_cached(m.fx.s, m.p, &all);
     assert_true(plog_range_may_have_gaps(m.p, &all));
     buf_unref(empty);
     unmake(&m);
+}
+
+static void test_verifying_at_once_notes_empty_batches(void **state)
+{
+    (void)state;
+    verify_empty_batch(false);
+    verify_empty_batch(true);
 }
 
 int main(void)
@@ -457,6 +529,8 @@ int main(void)
         cmocka_unit_test(test_a_batch_with_a_damaged_offset_is_not_salvaged),
         cmocka_unit_test(test_cached_ranges_are_verified_at_once),
         cmocka_unit_test(test_the_next_range_is_verified_ahead),
+        cmocka_unit_test(test_a_check_counts_only_for_an_unchanged_range),
+        cmocka_unit_test(test_checks_run_ahead_until_a_range_is_cold),
         cmocka_unit_test(test_verifying_at_once_notes_empty_batches),
         cmocka_unit_test(test_a_crash_at_any_call),
         cmocka_unit_test(test_a_segment_with_a_hole),
