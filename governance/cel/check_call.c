@@ -259,6 +259,10 @@ static bool add_candidate(struct cel_compiler *c, const struct cel_node *n,
             return CEL_TYPE_ERROR(c, n->n > 0 ? n->operands[n->n - 1] : n, "%s", why);
         c->program->prepared = p;
         candidate.prepared = p->data;
+        c->prepared_weight += o->preparer->weight ? o->preparer->weight(p->data) : 0;
+        if (c->prepared_weight > CEL_PREPARED_WEIGHT_MAX)
+            return cel_report(&c->source, CEL_PROBLEM_LIMIT, n->offset,
+                              "the patterns of the expression are too large together");
     }
     site->candidates[site->n_candidates++] = candidate;
     return true;

@@ -34,6 +34,7 @@ struct cel_compiler {
     struct cel_source source;
     struct cel_program *program;
     struct cel_run folding;
+    size_t prepared_weight;
     struct cel_local locals[2 * CEL_LOOPS_MAX];
     uint32_t n_loops;
     uint32_t n_lacking; /* the has() so far that are false because the type lacks the field */

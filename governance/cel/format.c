@@ -249,7 +249,7 @@ static const char *check_format(const struct cel_value *const *constants, struct
     return why;
 }
 
-static const struct cel_preparer format_checker = {check_format, NULL};
+static const struct cel_preparer format_checker = {.prepare = check_format};
 
 static const struct cel_overload format_rows[] = {
     {"format",

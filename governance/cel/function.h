@@ -8,7 +8,8 @@
 
 #include "cel/value.h"
 
-enum { CEL_ARGS_MAX = 4 }; /* including the receiver */
+enum { CEL_ARGS_MAX = 4 };                 /* including the receiver */
+enum { CEL_PREPARED_WEIGHT_MAX = 100000 }; /* of all calls in an expression */
 
 struct cel_call {
     struct cel_run *run;
@@ -25,6 +26,8 @@ struct cel_preparer {
      * kind. Returns NULL, or why the expression is invalid (static, or in the arena). */
     const char *(*prepare)(const struct cel_value *const *constants, struct arena *a, void **out);
     void (*release)(void *prepared); /* may be NULL; not called with NULL */
+    /* May be NULL. Stands for the time and memory that preparing took. */
+    size_t (*weight)(const void *prepared);
 };
 
 /* The first row that matches the kinds of the arguments is called, a host's before the library's.

@@ -9,9 +9,9 @@ enum {
     PATTERN_SIZE_MAX = 10000,
     PATTERN_UNICODE_CLASSES_MAX = 256, /* each compiles to more than a thousand instructions */
     PATTERN_DEPTH_MAX = 64,
-    PATTERN_MEMORY_BYTES = 1 << 20,
-    PATTERN_MEMORY_BYTES_PER_ITEM = 256,
-    PATTERN_MEMORY_BYTES_PER_UNICODE_CLASS = 32 << 10,
+    PATTERN_WEIGHT_BASE = 2000, /* and one for each item */
+    PATTERN_WEIGHT_PER_UNICODE_CLASS = 256,
+    PATTERN_MEMORY_BYTES_PER_WEIGHT = 256, /* the most that RE2 may use, including its cache */
     /* At worst, a search visits each item of the pattern for each byte. */
     PATTERN_VISITS_PER_STEP = 32,
 };
@@ -23,7 +23,7 @@ struct pattern_size {
 
 struct prepared_pattern {
     struct cel_regex *regex;
-    size_t visits_per_byte;
+    size_t visits_per_byte, weight;
 };
 
 /* Removes everything up to and including `end`. False, with nothing removed: there is none. */
@@ -147,8 +147,9 @@ static const char *prepare_pattern(const struct cel_value *const *constants, str
     struct prepared_pattern *p = arena_zalloc(a, 1, sizeof *p);
     const char *why = measure_pattern(text, &size);
     if (why == NULL) {
-        int64_t memory_bytes = PATTERN_MEMORY_BYTES + size.items * PATTERN_MEMORY_BYTES_PER_ITEM +
-                               size.unicode_classes * PATTERN_MEMORY_BYTES_PER_UNICODE_CLASS;
+        p->weight = (size_t)(PATTERN_WEIGHT_BASE + size.items +
+                             size.unicode_classes * PATTERN_WEIGHT_PER_UNICODE_CLASS);
+        size_t memory_bytes = p->weight * PATTERN_MEMORY_BYTES_PER_WEIGHT;
         p->regex = cel_regex_compile((const char *)text.p, text.n, (int)memory_bytes, &why);
     }
     if (why != NULL)
@@ -163,6 +164,11 @@ static void release_pattern(void *prepared)
     cel_regex_free(((struct prepared_pattern *)prepared)->regex);
 }
 
+static size_t weigh_pattern(const void *prepared)
+{
+    return ((const struct prepared_pattern *)prepared)->weight;
+}
+
 static struct cel_value string_matches(const struct cel_call *c)
 {
     const struct prepared_pattern *p = c->prepared;
@@ -172,7 +178,8 @@ static struct cel_value string_matches(const struct cel_call *c)
     return cel_bool(cel_regex_search(p->regex, (const char *)s.p, s.n));
 }
 
-static const struct cel_preparer pattern_preparer = {prepare_pattern, release_pattern};
+static const struct cel_preparer pattern_preparer = {prepare_pattern, release_pattern,
+                                                     weigh_pattern};
 
 #define MATCHES(member)                                                                            \
     {                                                                                              \

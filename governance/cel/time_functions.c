@@ -78,7 +78,7 @@ static const char *check_zone(const struct cel_value *const *constants, struct a
     return constants[1] == NULL || cel_zone_parse(constants[1]->s, &offset) ? NULL : invalid_zone;
 }
 
-static const struct cel_preparer zone_checker = {check_zone, NULL};
+static const struct cel_preparer zone_checker = {.prepare = check_zone};
 
 #define TIME_SUM(name, sign, result, a, b)                                                         \
     CEL_FUNCTION(name, add_times, sign, 1, CEL_T(result), CEL_T(a), CEL_T(b))

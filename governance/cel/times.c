@@ -116,6 +116,18 @@ static int64_t take_time_unit(struct slice *s)
     return 0;
 }
 
+/* Removes leading digits. -1: there are none. It stops counting beyond 64 bits. */
+static int128 take_whole(struct slice *s)
+{
+    int128 whole = 0;
+    size_t i = 0;
+    for (; i < s->n && s->p[i] >= '0' && s->p[i] <= '9'; i++)
+        if (whole <= UINT64_MAX)
+            whole = whole * 10 + (s->p[i] - '0');
+    *s = slice_from(*s, i);
+    return i > 0 ? whole : -1;
+}
+
 struct cel_value cel_duration_parse(struct slice text)
 {
     bool negative = !slice_take(&text, "+") && slice_take(&text, "-");
@@ -123,14 +135,14 @@ struct cel_value cel_duration_parse(struct slice text)
     if (slice_eq_str(text, "0"))
         return cel_duration(0, 0);
     do {
-        int64_t whole = slice_take_int(&text, INT64_MAX);
+        int128 whole = take_whole(&text);
         int64_t fraction = slice_take(&text, ".") ? take_fraction(&text, FRACTION_UNIT) : -1;
         int128 unit = take_time_unit(&text);
-        if (unit == 0 || (whole == SLICE_INT_INVALID && fraction < 0))
+        if (unit == 0 || (whole < 0 && fraction < 0))
             return cel_error("a duration needs numbers with the units h, m, s, ms, us or ns");
         total +=
             (whole > 0 ? whole * unit : 0) + (fraction > 0 ? fraction * unit / FRACTION_UNIT : 0);
-        if (whole == SLICE_INT_OVERFLOW || total - negative > INT64_MAX)
+        if (total - negative > INT64_MAX)
             return cel_error("the duration is out of range");
     } while (text.n > 0);
     return cel_duration(0, (int64_t)(negative ? -total : total));

@@ -69,6 +69,12 @@ writ_link(msgpack_values USES schema)
 add_test(NAME msgpack_values COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/msgpack_values.sh ${CMAKE_BINARY_DIR})
 set_tests_properties(msgpack_values PROPERTIES TIMEOUT 600 LABELS "ci")
 
+# CEL's conformance cases. Needs npm. tests/search also compares this program with cel-go.
+add_executable(cel_values cel_values.c)
+writ_link(cel_values USES cel)
+add_test(NAME cel_spec COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cel_spec.sh ${CMAKE_BINARY_DIR})
+set_tests_properties(cel_spec PROPERTIES TIMEOUT 600 LABELS "ci")
+
 # Values of all formats through a node's routes and back.
 add_test(NAME round_trip COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/round_trip.sh ${CMAKE_BINARY_DIR})
 set_tests_properties(round_trip PROPERTIES TIMEOUT 600 LABELS "ci")
