@@ -44,20 +44,6 @@ static void sent(struct conn *c, size_t n)
     }
 }
 
-static ssize_t send_bytes(struct conn *c)
-{
-    struct iovec iov[NET_OUT_IOV];
-    uint32_t k = 0;
-    while (k < NET_OUT_IOV && k < c->out_n && conn_out(c, k)->buf) {
-        struct out_part *o = conn_out(c, k);
-        iov[k++] = (struct iovec){(void *)(uintptr_t)o->p, o->n};
-    }
-    struct msghdr msg = {.msg_iov = iov, .msg_iovlen = k};
-    /* A range of a file follows its response's head: let them share a packet. */
-    int more = k < c->out_n ? MSG_MORE : 0;
-    return sendmsg(c->fd, &msg, MSG_DONTWAIT | MSG_NOSIGNAL | more);
-}
-
 /* Whether a part of a file can be sent without waiting for the disk: looks at single bytes with
  * RWF_NOWAIT. What cannot be known (a file system without it) counts as there. */
 static bool resident(int fd, uint64_t position, size_t n)
@@ -132,6 +118,35 @@ static bool warm(struct conn *c, struct out_part *o, size_t size)
     net->stats.warmed_bytes += n;
     tell_reader(c, MAIL_WARM, o, n);
     return false;
+}
+
+/* Copying a small range costs less than the probe, the sendfile and the packets that it saves. A
+ * range that is being read from the disk is left to warm(), which paces such reads. */
+static bool read_if_cached(const struct conn *c, const struct out_part *o, const struct iovec *to)
+{
+    struct slice found;
+    size_t size = o->n;
+    return size && o->file->random && o->position >= o->file->cold_to &&
+           !find_in_tail(c, o, &size, &found, 1) && size == o->n &&
+           preadv2(o->file->fd, to, 1, (off_t)o->position, RWF_NOWAIT) == (ssize_t)size;
+}
+
+static ssize_t send_bytes(struct conn *c)
+{
+    struct iovec iov[NET_OUT_IOV];
+    uint32_t k = 0;
+    uint8_t copy[NET_OUT_COPY_BYTES];
+    for (size_t copied = 0; k < NET_OUT_IOV && k < c->out_n; k++) {
+        const struct out_part *o = conn_out(c, k);
+        iov[k] = (struct iovec){o->buf ? (void *)(uintptr_t)o->p : copy + copied, o->n};
+        if (!o->buf && (o->n > sizeof copy - copied || !read_if_cached(c, o, &iov[k])))
+            break;
+        copied += o->buf ? 0 : o->n;
+    }
+    struct msghdr msg = {.msg_iov = iov, .msg_iovlen = k};
+    /* A range of a file follows its response's head: let them share a packet. */
+    int more = k < c->out_n ? MSG_MORE : 0;
+    return sendmsg(c->fd, &msg, MSG_DONTWAIT | MSG_NOSIGNAL | more);
 }
 
 static ssize_t send_slices(struct conn *c, const struct slice *v, size_t n)

@@ -14,6 +14,7 @@ enum {
     NET_FRAME_RECENT_MS = 1000,         /* a frame this recent predicts the size of the next */
     NET_FRAME_DIRECT_BYTES = 64 * 1024, /* rests larger than this are read without surplus */
     NET_READS_PER_TURN = 4,             /* of one connection, before others get their turn */
+    NET_OUT_COPY_BYTES = 16384,         /* of small file ranges that one sendmsg takes along */
     NET_OUT_IOV = 64,                   /* memory parts of one sendmsg */
     NET_OUT_PER_TURN_BYTES = 4 << 20,   /* of one connection, before others get their turn */
     NET_OUT_QUEUE_BYTES = 1 << 20,      /* answers queued in memory: reading stops above */
