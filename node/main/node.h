@@ -72,6 +72,7 @@ struct node {
 
 /* start.c: opens everything up to the threads of the control plane and the API. */
 int node_start(struct node *n, struct err *err);
+unsigned node_cores(const struct config *c); /* the setting, or else the processors available */
 /* The data thread with the first view. */
 int node_run_data(struct node *n, struct err *err);
 /* When it serves: looks beside the service whether what it keeps is whole. */

@@ -14,6 +14,7 @@
 #include "oidc/oidc.h"
 #include "os/resources.h"
 #include "otlp/otlp.h"
+#include "threads/cores.h"
 #include "threads/logger.h"
 #include "threads/thread.h"
 
@@ -235,7 +236,8 @@ static int set_process(const struct config *c)
     sigaddset(&set, SIGHUP);
     sigprocmask(SIG_BLOCK, &set, NULL);
     signal(SIGPIPE, SIG_IGN);
-    mallopt(M_ARENA_MAX, ARENAS_MAX);
+    /* Network threads and gateway loops allocate for every request, and must not share a lock. */
+    mallopt(M_ARENA_MAX, ARENAS_MAX + 2 * (int)cores_loops(node_cores(c)));
     mallopt(M_TRIM_THRESHOLD, TRIM_BYTES);
     mallopt(M_MMAP_THRESHOLD, MAP_BYTES);
     /* As many descriptors as the connections need, and some for files; what the system allows. */

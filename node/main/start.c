@@ -308,14 +308,14 @@ static struct group_config groups_config_of(const struct config *c)
     return g;
 }
 
-static unsigned cores(const struct config *c)
+unsigned node_cores(const struct config *c)
 {
     return c->cores ? (unsigned)c->cores : (unsigned)resources_cpus();
 }
 
 static unsigned judge_threads(const struct config *c)
 {
-    long n = c->judge_threads ? (long)c->judge_threads : (long)cores(c);
+    long n = c->judge_threads ? (long)c->judge_threads : (long)node_cores(c);
     return n < 1 ? 1 : n > 64 ? 64 : (unsigned)n;
 }
 
@@ -331,7 +331,7 @@ static uint32_t connections(struct node *n)
     struct descriptors share = descriptors_share(r.rlim_cur, UINT32_MAX);
     share.clients = events_prepare(n, share.clients, wanted * each);
     /* The caches make room for network and gateway loops, so that these displace no clients. */
-    uint32_t of_loops = 2 * cores_loops(cores(c)) * CORES_LOOP_DESCRIPTORS;
+    uint32_t of_loops = 2 * cores_loops(node_cores(c)) * CORES_LOOP_DESCRIPTORS;
     descriptors_set_files(share.files > of_loops ? share.files - of_loops : 0);
     share.clients = share.clients < each ? 1 : share.clients / each;
     if (share.clients < wanted)
@@ -393,7 +393,7 @@ static int start_runtime(struct node *n, struct err *err)
         .idle_timeout_ms = (uint32_t)c->idle_timeout_ms,
         .write_timeout_ms = (uint32_t)c->write_timeout_ms,
         .memory_bytes = (uint64_t)c->memory_bytes,
-        .cores = cores(c),
+        .cores = node_cores(c),
         .judge_threads = judge_threads(c),
         .journal_direct = c->journal_direct,
         .reading_yields = c->reading_yields,
@@ -664,7 +664,7 @@ int node_start(struct node *n, struct err *err)
     if (!rc)
         rc = start_tracer(n, err);
     if (!rc)
-        rc = events_open(n, cores(&n->config), err);
+        rc = events_open(n, node_cores(&n->config), err);
     if (!rc)
         rc = start_admin(n, err);
     if (rc)
