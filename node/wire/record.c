@@ -9,7 +9,7 @@ static inline bool read_number(const uint8_t **p, const uint8_t *end, size_t max
 {
     const uint8_t *q = *p;
     size_t n;
-    if (end - q >= 2 && q[0] < 0x80) {
+    if (q < end && q[0] < 0x80) {
         n = 1;
         *v = q[0];
     } else if (end - q >= 2 && q[1] < 0x80) {
@@ -43,7 +43,7 @@ static inline bool read_varlong(const uint8_t **p, const uint8_t *end, int64_t *
 }
 
 /* A length and that many bytes; -1 is null. */
-static bool read_bytes(const uint8_t **p, const uint8_t *end, struct slice *out)
+static inline bool read_bytes(const uint8_t **p, const uint8_t *end, struct slice *out)
 {
     int32_t n;
     if (!read_varint(p, end, &n) || n < -1 || n > end - *p)
