@@ -232,6 +232,12 @@ static void broker_look_at_times(struct broker *b)
     broker_read_begin(b, &b->times_read, &range);
 }
 
+struct batch_notes *broker_inspect(struct slice frame, bool is_response)
+{
+    return is_response ? batch_notes_of_response(frame, FETCH_VERSION)
+                       : batch_notes_of_request(frame);
+}
+
 void broker_idle(struct broker *b)
 {
     store_verify_ahead(b->store);
@@ -365,12 +371,6 @@ static void broker_set_time(struct broker *b, const struct event *ev, int64_t no
  *    changed. repair_notice follows the reads, any of which can find damage.
  * 5. The flush writes the appends of the whole step together. The store is checked last, because
  *    it may have failed at any point before. */
-struct batch_notes *broker_inspect(struct slice frame, bool is_response)
-{
-    return is_response ? batch_notes_of_response(frame, FETCH_VERSION)
-                       : batch_notes_of_request(frame);
-}
-
 void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struct effects *out)
 {
     broker_set_time(b, ev, now_ms);
@@ -409,7 +409,8 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
     repair_notice(b);
     if (b->partitions.fetchers_dirty || fetchers_deadline_ms(b) <= now_ms)
         fetchers_step(b);
-    if (!b->failed)
+    b->flush_is_due = ev->more_follow;
+    if (!b->failed && !b->flush_is_due)
         broker_flush(b);
     broker_check_store(b);
     b->fx = NULL;
@@ -417,6 +418,8 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
 
 int64_t broker_deadline_ms(const struct broker *b)
 {
+    if (b->flush_is_due)
+        return b->now_ms;
     int64_t least = earlier_ms(deadlines_next_ms(&b->timers), sessions_deadline_ms(b));
     least = earlier_ms(least, partitions_deadline_ms(b));
     least = earlier_ms(least, coordinators_deadline_ms(b));

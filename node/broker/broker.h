@@ -136,6 +136,9 @@ struct event {
                         * the two is in time */
     } time;
     const struct batch_notes *notes; /* with frame: from broker_inspect, or NULL; borrowed */
+    /* Another step follows at once, if only a tick. This one leaves its writes to it, so that
+     * requests that arrive together share a sync. */
+    bool more_follow;
 };
 
 /* Checks the batches in the frame of an EVENT_REQUEST or EVENT_PEER_RESPONSE in advance, on any

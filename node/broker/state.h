@@ -69,6 +69,7 @@ struct broker {
     struct group_time group_time; /* the same, for the coordinators */
     int64_t boot_ms;              /* CLOCK_BOOTTIME */
     bool timed;                   /* there was a step */
+    bool flush_is_due;            /* the last step has left its writes to the next one */
     struct effects *fx;
     const struct batch_notes *notes; /* of the frame that is being handled */
     struct disk_ops ops;             /* scratch */

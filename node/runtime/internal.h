@@ -86,6 +86,7 @@ struct runtime {
     struct remover *remover;
     struct watch watch;
     uint64_t removals_told; /* to all who keep files open */
+    bool owes_tick;         /* event.more_follow was set for the last step */
     struct disk_batch batch[DISK_QUEUES_N];
 
     struct broker *broker;

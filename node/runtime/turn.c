@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "runtime/limits.h"
+#include "threads/cores.h"
 #include "threads/thread.h"
 
 #include <unistd.h>
@@ -13,6 +14,9 @@ void runtime_step(struct runtime *rt, struct event *ev)
 {
     ev->boot_ms = thread_boot_ms();
     thread_time_at(ev->boot_ms, &ev->time.ms, &ev->time.or_ms);
+    /* Network threads and the pool deliver in bursts, which runtime_turn ends with a tick. */
+    ev->more_follow = rt->owes_tick =
+        cores_loops(rt->config.cores) && (ev->kind == EVENT_REQUEST || ev->kind == EVENT_JUDGED);
     uint64_t start_ns = thread_clock_ns();
     broker_step(rt->broker, ev, thread_steady_ms(), &rt->fx);
     uint64_t took_ns = thread_clock_ns() - start_ns;
@@ -384,7 +388,10 @@ void runtime_turn(struct runtime *rt, bool looked)
         worked |= rt->fx.n > 0;
         if (rt->fx.n)
             execute_all(rt);
-        more = net_turn(rt->net, looked && !round) || rt->fx.n;
+        more = net_turn(rt->net, looked && !round);
+        if (rt->owes_tick)
+            runtime_step(rt, &(struct event){.kind = EVENT_TICK});
+        more |= rt->fx.n > 0;
     }
     submit_punches(rt);
     apply_back_pressure(rt);
