@@ -44,10 +44,11 @@ foreach(name IN ITEMS cleaner_has_missed cleaner_segment_ms plog_clean_need plog
 endforeach()
 
 # The gateway's core on each node, and its clients.
-target_sources(cluster_sim PRIVATE sim_gateway.c sim_http.c tagged.c http_plant.c http_senders.c http_streams.c http_uploads.c)
+target_sources(cluster_sim PRIVATE sim_gateway.c sim_http.c tagged.c http_plant.c http_senders.c http_streams.c http_uploads.c
+               http_rules.c)
 writ_link(cluster_sim USES webhook events)
 foreach(name IN ITEMS idempotency_stamp wire_batch_set_producer once_memory_find_key scan_next cursor_read ticket_open
-        object_sweep_scanned object_index_claim object_sweep_decide)
+        object_sweep_scanned object_index_claim object_sweep_decide rule_set_new)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 
