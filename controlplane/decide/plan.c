@@ -220,7 +220,7 @@ static struct slice raw_json(const struct json_doc *doc, uint32_t i)
     return json_type(doc, i) == JSON_STRING ? slice_of(s.p - 1, s.n + 2) : s;
 }
 
-/* For who plans: what is another in the schema, as far as there is room. */
+/* For who plans: what differs in a schema or the rules, as far as there is room. */
 static void put_difference(struct plan *p, struct json_writer *w, const struct json_doc *doc,
                            uint32_t i)
 {
@@ -229,15 +229,19 @@ static void put_difference(struct plan *p, struct json_writer *w, const struct j
     uint32_t old = json_get(doc, i, "old"), now = json_get(doc, i, "new");
     bool is_schema = json_string_is(doc, pointer, SLICE_LIT("/value/schema")) ||
                      json_string_is(doc, pointer, SLICE_LIT("/key/schema"));
-    if (!p->r->dry_run || !is_schema || p->difference_lines > CATALOGUE_DIFFERENCE_LINES_MAX ||
-        json_type(doc, old) != JSON_STRING || json_type(doc, now) != JSON_STRING)
+    bool is_rules = json_string_is(doc, pointer, SLICE_LIT("/rules"));
+    bool are_texts = json_type(doc, old) == JSON_STRING && json_type(doc, now) == JSON_STRING;
+    if (!p->r->dry_run || p->difference_lines > CATALOGUE_DIFFERENCE_LINES_MAX ||
+        !(is_rules || (is_schema && are_texts)))
         return;
     struct arena a;
     arena_init(&a, 0);
     json_name(w, "difference");
     json_begin_array(w);
     p->difference_lines +=
-        schema_difference(json_string(doc, old, &a), json_string(doc, now, &a), LINES_MAX, w);
+        is_rules
+            ? schema_difference(json_raw(doc, old), json_raw(doc, now), LINES_MAX, w)
+            : schema_difference(json_string(doc, old, &a), json_string(doc, now, &a), LINES_MAX, w);
     json_end_array(w);
     arena_free(&a);
 }

@@ -63,6 +63,8 @@ def test_as_the_page_says(n: Any) -> None:
     assert "\naccepted" in writ(n, "explain", "billing.invoices", str(path), "--record-key", "i")
     path.write_text(contract.replace("value.total,", "value.totl,"))
     assert_in_order(["column 32", '"total"', "rule.invalid"], writ(n, "plan", "-f", str(path), code=1))
+    path.write_text(contract.replace("< 1000", "< 500"))
+    assert '/small/expression: "value.total < 1000" -> "value.total < 500"' in writ(n, "plan", "-f", str(path))
     path.write_text(tenants)
     assert "policy.tenants#own-tenant: records that violate it" in writ(n, "apply", "-f", str(path))
 
@@ -103,6 +105,13 @@ def test_quarantine_beside_shadow(n: Any) -> None:
     apply(n, topic("shop.held", sender, mode="quarantine"))
     assert "sender: must satisfy" in writ(n, "redrive", "shop.held")
     assert [r["value"]["n"] for r in read(n, "shop.held")] == [11, 1, -1]
+
+
+def test_retry_topics(n: Any) -> None:
+    apply(n, topic("shop.again", {"name": "w", "expression": "writer.principal == 'admin'"}, POSITIVE, retry=["1s"]))
+    for number in 1, 0:
+        n.produce("shop.again.retry-1.g", [json.dumps({"n": number})], "-H", "writ-retry-reason=x", check=number > 0)
+    wait_counted(n, "shop.again.retry-1.g", "rules#positive", "refused", 1)
 
 
 def test_proposals_and_older_schemas(n: Any) -> None:

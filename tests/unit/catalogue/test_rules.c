@@ -82,6 +82,17 @@ static void test_longer_prefix_replaces(void **state)
     world_close(&w);
 }
 
+static void test_rules_need_the_level(void **state)
+{
+    struct world w;
+    (void)state;
+    world_open(&w);
+    struct result out = world_apply(&w, "[" RULING("p", "", RULE("x", "true")) "]");
+    assert_string_equal(out.reason, "nodes.older");
+    result_free(&out);
+    world_close(&w);
+}
+
 static const char *full_policy(struct bytes *text, const char *prefix, int version, int padding)
 {
     bytes_clear(text);
@@ -119,6 +130,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_either_side_changes),
         cmocka_unit_test(test_longer_prefix_replaces),
+        cmocka_unit_test(test_rules_need_the_level),
         cmocka_unit_test(test_rule_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
