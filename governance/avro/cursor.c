@@ -1,102 +1,127 @@
-/* Reads values through their bindings. A value's data runs to the end of the payload, because its
- * own end is only found by skipping it. */
+/* Reads values that are known to be valid. A container's source has no length, because its end is
+ * only found by skipping it. */
 #include "avro/cursor_internal.h"
 
 #include "avro/reader.h"
 #include "cel/decimal.h"
 #include "cel/times.h"
 
-/* ---- skipping ---- */
-
-static bool skip_container(struct cel_run *run, const struct avro_type *t, struct reader *r,
-                           uint32_t depth);
-
-static inline bool take_branch(const struct avro_type *t, struct reader *r, int64_t *branch)
+static inline int64_t take_long(const uint8_t **at)
 {
-    return read_long(r, branch) && (uint64_t)*branch < t->n;
+    const uint8_t *p = *at;
+    uint64_t v = *p & 0x7fu;
+    for (unsigned shift = 7; *p++ >= 0x80; shift += 7)
+        v |= (uint64_t)(*p & 0x7f) << shift;
+    *at = p;
+    return zigzag_decode(v);
 }
 
-static inline bool skip_value(struct cel_run *run, const struct avro_type *t, struct reader *r,
-                              uint32_t depth)
+static inline struct slice take_sized(const uint8_t **at)
 {
-    struct slice bytes;
-    int64_t branch = 0;
-    if (!cel_charge(run, 1) || (t->kind == AVRO_UNION && !take_branch(t, r, &branch)))
-        return false;
+    size_t n = (size_t)take_long(at);
+    *at += n;
+    return slice_of(*at - n, n);
+}
+
+/* The number of items in the next block of an array or map. */
+static inline uint64_t take_block(const uint8_t **at)
+{
+    int64_t n = take_long(at);
+    if (n < 0)
+        (void)take_long(at);
+    return n < 0 ? 0 - (uint64_t)n : (uint64_t)n;
+}
+
+/* ---- skipping: returns the end of the value, or NULL if the budget is exhausted ---- */
+
+static const uint8_t *skip_other(struct cel_run *run, const struct avro_type *t, const uint8_t *p);
+
+/* The caller charges for the value itself. Validation has limited its depth. */
+static inline const uint8_t *skip_value(struct cel_run *run, const struct avro_type *t,
+                                        const uint8_t *p)
+{
+    enum { VARINTS = 1 << AVRO_BOOLEAN | 1 << AVRO_INT | 1 << AVRO_LONG | 1 << AVRO_ENUM };
+    if (t->kind == AVRO_STRING || t->kind == AVRO_BYTES)
+        (void)take_sized(&p);
+    else if (VARINTS >> t->kind & 1)
+        (void)take_long(&p);
+    else
+        return skip_other(run, t, p);
+    return p;
+}
+
+static inline const uint8_t *skip_fields(struct cel_run *run, const struct avro_type *t,
+                                         const uint8_t *p)
+{
+    if (!cel_charge(run, t->n))
+        return NULL;
+    for (uint32_t i = 0; i < t->n && p; i++)
+        p = skip_value(run, t->part[i], p);
+    return p;
+}
+
+static const uint8_t *skip_other(struct cel_run *run, const struct avro_type *t, const uint8_t *p)
+{
+    if (t->kind < AVRO_RECORD)
+        return p + (t->kind == AVRO_FIXED    ? t->n
+                    : t->kind == AVRO_DOUBLE ? 8
+                    : t->kind == AVRO_FLOAT  ? 4
+                                             : 0);
+    if (t->kind == AVRO_RECORD)
+        return skip_fields(run, t, p);
+    const struct avro_type *part = t->part[t->kind == AVRO_UNION ? take_long(&p) : 0];
     if (t->kind == AVRO_UNION)
-        t = t->part[branch];
-    switch ((enum avro_kind)t->kind) {
-    case AVRO_NULL:
-        return true;
-    case AVRO_BOOLEAN:
-    case AVRO_INT:
-    case AVRO_LONG:
-    case AVRO_ENUM:
-        while (r->p < r->end)
-            if (*r->p++ < 0x80)
-                return true;
-        return false;
-    case AVRO_FLOAT:
-        return read_bytes(r, 4, &bytes);
-    case AVRO_DOUBLE:
-        return read_bytes(r, 8, &bytes);
-    case AVRO_FIXED:
-        return read_bytes(r, t->n, &bytes);
-    case AVRO_BYTES:
-    case AVRO_STRING:
-        return read_sized(r, &bytes);
-    default:
-        return depth <= AVRO_VALUE_DEPTH_MAX && skip_container(run, t, r, depth + 1);
+        return skip_value(run, part, p);
+    for (uint64_t items; p && (items = take_block(&p)) > 0;) {
+        if (!cel_charge(run, items))
+            return NULL;
+        for (; items > 0 && p; items--) {
+            if (t->kind == AVRO_MAP)
+                (void)take_sized(&p);
+            p = part->kind == AVRO_RECORD ? skip_fields(run, part, p) : skip_value(run, part, p);
+        }
     }
-}
-
-static bool skip_container(struct cel_run *run, const struct avro_type *t, struct reader *r,
-                           uint32_t depth)
-{
-    struct slice key;
-    uint64_t items;
-    int64_t size;
-    if (t->kind == AVRO_RECORD) {
-        for (uint32_t i = 0; i < t->n; i++)
-            if (!skip_value(run, t->part[i], r, depth))
-                return false;
-        return true;
-    }
-    while (read_block(r, &items, &size)) {
-        if (items == 0)
-            return true;
-        for (; items > 0; items--)
-            if ((t->kind == AVRO_MAP && !read_sized(r, &key)) ||
-                !skip_value(run, t->part[0], r, depth))
-                return false;
-    }
-    return false;
+    return p;
 }
 
 /* ---- values ---- */
 
-static struct cel_value integer_value(const struct avro_binding *b, int64_t v)
+static inline void time_value(const struct avro_binding *b, int64_t v, struct cel_value *out)
 {
-    enum { DAY_S = 24 * 60 * 60 };
-    switch (b->kind) {
-    case CEL_INT:
-        return cel_int(v);
-    case CEL_DOUBLE:
-        return cel_double(b->reader->kind == AVRO_FLOAT ? (double)(float)v : (double)v);
-    case CEL_TIMESTAMP:
-        if (b->per_second)
-            return cel_timestamp_of_units(v, b->per_second);
-        return v == (int32_t)v ? cel_timestamp(v * DAY_S, 0) : cel_unreadable();
-    case CEL_DURATION:
-        return cel_duration(v / b->per_second,
-                            v % b->per_second * (CEL_NANOS_PER_SECOND / b->per_second));
-    default:
-        return (uint64_t)v < b->writer->n && b->symbol[v].p ? cel_string(b->symbol[v])
-                                                            : cel_unreadable();
+    enum { DAY_S = 24 * 60 * 60, THOUSAND = 1000, MILLION = 1000000 };
+    int64_t seconds = 0, nanos = v;
+    if (b->digits == 3) { /* constant divisors are much faster */
+        seconds = v / THOUSAND;
+        nanos = v % THOUSAND * MILLION;
+    } else if (b->digits == 6) {
+        seconds = v / MILLION;
+        nanos = v % MILLION * THOUSAND;
+    } else if (b->digits == 0) {
+        seconds = v == (int32_t)v ? v * DAY_S : INT64_MAX;
+        nanos = 0;
     }
+    if (b->kind == CEL_TIMESTAMP)
+        cel_set_timestamp(out, seconds, nanos);
+    else
+        *out = cel_duration(seconds, nanos);
 }
 
-static struct cel_value uuid_value(struct cel_run *run, struct slice bytes)
+static inline void integer_value(const struct avro_binding *b, int64_t v, struct cel_value *out)
+{
+    if (b->kind == CEL_INT)
+        cel_set_int(out, v);
+    else if (b->kind == CEL_TIMESTAMP || b->kind == CEL_DURATION)
+        time_value(b, v, out);
+    else if (b->kind == CEL_DOUBLE)
+        *out = cel_double(b->reader->kind == AVRO_FLOAT ? (double)(float)v : (double)v);
+    else if (b->symbol[v].p)
+        cel_set_string(out, b->symbol[v]);
+    else
+        *out = cel_unreadable();
+}
+
+static __attribute__((noinline)) struct cel_value uuid_value(struct cel_run *run,
+                                                             struct slice bytes)
 {
     char text[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
     for (size_t i = 0, digit = 0; text[i]; i++)
@@ -107,48 +132,33 @@ static struct cel_value uuid_value(struct cel_run *run, struct slice bytes)
     return cel_lazy_copy(run, slice_str(text));
 }
 
-static struct cel_value bytes_value(struct cel_run *run, const struct avro_binding *b,
-                                    struct slice bytes)
+/* Validation does not look inside a big-decimal. */
+static __attribute__((noinline)) struct cel_value big_decimal(struct cel_run *run,
+                                                              struct slice bytes)
 {
-    if (b->kind == CEL_BYTES)
-        return cel_bytes(bytes);
-    if (b->kind == CEL_STRING)
-        return b->writer->kind == AVRO_STRING  ? cel_string(bytes)
-               : b->writer->kind == AVRO_FIXED ? uuid_value(run, bytes)
-                                               : cel_lazy_text(run, bytes);
-    struct reader big = {bytes.p, slice_end(bytes)};
-    int64_t scale = b->reader->scale;
-    bool ok = b->kind == CEL_DECIMAL && cel_charge_bytes(run, bytes.n) &&
-              (b->reader->logical == LOGICAL_DECIMAL ||
-               (read_sized(&big, &bytes) && read_int(&big, &scale)));
-    return ok ? cel_decimal_of_bytes(bytes, scale) : cel_unreadable();
+    struct reader r = {bytes.p, slice_end(bytes)};
+    int64_t scale;
+    return cel_charge_bytes(run, bytes.n) && read_sized(&r, &bytes) && read_int(&r, &scale)
+               ? cel_decimal_of_bytes(bytes, scale)
+               : cel_unreadable();
 }
 
-static struct cel_value scalar_value(struct cel_run *run, const struct avro_binding *b,
-                                     struct reader r)
+static inline __attribute__((always_inline)) void bytes_value(struct cel_run *run,
+                                                              const struct avro_binding *b,
+                                                              struct slice bytes,
+                                                              struct cel_value *out)
 {
-    const struct avro_type *w = b->writer;
-    struct slice s;
-    int64_t v;
-    switch ((enum avro_kind)w->kind) {
-    case AVRO_NULL:
-        return cel_null();
-    case AVRO_BOOLEAN:
-        return read_bytes(&r, 1, &s) ? cel_bool(*s.p) : cel_unreadable();
-    case AVRO_FLOAT:
-        return read_bytes(&r, 4, &s)
-                   ? cel_lazy_float(run, __builtin_bswap32(be32_get(s.p)), b->standard)
-                   : cel_unreadable();
-    case AVRO_DOUBLE:
-        return read_bytes(&r, 8, &s) ? cel_lazy_double(__builtin_bswap64(be64_get(s.p)))
-                                     : cel_unreadable();
-    case AVRO_FIXED:
-        return read_bytes(&r, w->n, &s) ? bytes_value(run, b, s) : cel_unreadable();
-    case AVRO_BYTES:
-    case AVRO_STRING:
-        return read_sized(&r, &s) ? bytes_value(run, b, s) : cel_unreadable();
-    default:
-        return read_long(&r, &v) ? integer_value(b, v) : cel_unreadable();
+    if (b->kind == CEL_DECIMAL && b->reader->logical == LOGICAL_DECIMAL) {
+        (void)cel_charge_bytes(run, bytes.n);
+        cel_set_decimal_bytes(out, bytes, b->reader->scale);
+    } else if (b->kind == CEL_DECIMAL) {
+        *out = big_decimal(run, bytes);
+    } else if (b->kind == CEL_BYTES || b->writer->kind == AVRO_STRING) {
+        *out = (struct cel_value){.kind = b->kind, .s = bytes};
+    } else if (b->writer->kind == AVRO_FIXED) {
+        *out = uuid_value(run, bytes);
+    } else {
+        cel_lazy_text(run, bytes, out);
     }
 }
 
@@ -164,34 +174,58 @@ static struct cel_value scaled_decimal(struct cel_run *run, const struct cel_val
                : cel_unreadable();
 }
 
-static void bound_value(struct cel_run *run, const struct avro_binding *b, struct reader r,
+static void other_value(struct cel_run *run, const struct avro_binding *b, const uint8_t *p,
                         struct cel_value *out)
 {
-    int64_t branch;
-    if (b->writer->kind == AVRO_UNION && b->reader && take_branch(b->writer, &r, &branch))
-        b = b->part[branch];
-    struct cel_source from = {.data = slice_of(r.p, (size_t)(r.end - r.p))};
-    if (!b->reader || b->writer->kind == AVRO_UNION) {
-        *out = cel_unreadable();
-    } else if (b->writer->kind < AVRO_RECORD) {
-        *out = scalar_value(run, b, r);
-    } else if (b->writer->kind > AVRO_RECORD) {
-        cel_lazy_collection(run, &b->lazy, from, out);
-    } else {
-        cel_lazy_message(run, &b->lazy.cls, from, out);
+    switch ((enum avro_kind)b->writer->kind) {
+    case AVRO_NULL:
+        *out = cel_null();
+        break;
+    case AVRO_BOOLEAN:
+        *out = cel_bool(*p);
+        break;
+    case AVRO_FLOAT:
+        *out = cel_lazy_float(run, __builtin_bswap32(be32_get(p)), b->standard);
+        break;
+    case AVRO_DOUBLE:
+        *out = cel_lazy_double(__builtin_bswap64(be64_get(p)));
+        break;
+    case AVRO_FIXED:
+        bytes_value(run, b, slice_of(p, b->writer->n), out);
+        break;
+    case AVRO_RECORD:
+        cel_lazy_message(run, &b->lazy.cls, slice_of(p, 0), NULL, out);
         if (b->kind == CEL_DECIMAL && out->kind == CEL_MESSAGE)
             *out = scaled_decimal(run, out);
+        break;
+    default:
+        cel_lazy_collection(run, &b->lazy, (struct cel_source){.data = slice_of(p, 0)}, out);
     }
 }
 
-struct cel_value avro_cursor_open(const struct avro_binding *b, struct slice payload,
-                                  bool unencoded, struct cel_run *run)
+static inline void bound_value(struct cel_run *run, const struct avro_binding *b, const uint8_t *p,
+                               struct cel_value *out)
 {
-    struct cel_value value;
-    if (unencoded)
-        return b->reader ? bytes_value(run, b, payload) : cel_unreadable();
-    bound_value(run, b, (struct reader){payload.p, slice_end(payload)}, &value);
-    return value;
+    if (b->writer->kind == AVRO_UNION && b->reader)
+        b = b->part[take_long(&p)];
+    uint8_t kind = b->writer->kind;
+    if (!b->reader)
+        *out = cel_unreadable();
+    else if (kind == AVRO_STRING || kind == AVRO_BYTES)
+        bytes_value(run, b, take_sized(&p), out);
+    else if (kind == AVRO_INT || kind == AVRO_LONG || kind == AVRO_ENUM)
+        integer_value(b, take_long(&p), out);
+    else
+        other_value(run, b, p, out);
+}
+
+void avro_cursor_open(const struct avro_binding *b, struct slice payload, bool unencoded,
+                      struct cel_run *run, struct cel_value *out)
+{
+    if (unencoded && b->reader)
+        bytes_value(run, b, payload, out);
+    else
+        bound_value(run, b, payload.p ? payload.p : (const uint8_t *)"", out);
 }
 
 /* it->p is the previous item, and at[0] the number of items left in its block. */
@@ -200,43 +234,37 @@ bool avro_next_item(struct cel_run *run, const struct cel_lazy_class *cls,
                     struct cel_value *out)
 {
     const struct avro_binding *item = cls->host;
-    struct reader r = {it->p ? it->p : from->data.p, slice_end(from->data)};
-    struct slice name = SLICE_NULL;
-    int64_t size;
-    if (!(it->p ? skip_value(run, item->writer, &r, 0) : cel_charge(run, 1)) ||
-        (it->at[0] == 0 && (!read_block(&r, &it->at[0], &size) || it->at[0] == 0)) ||
-        (cls->kind == CEL_MAP && !read_sized(&r, &name)))
+    const uint8_t *p = it->p ? skip_value(run, item->writer, it->p) : from->data.p;
+    if (!p || !cel_charge(run, 1) || (it->at[0] == 0 && (it->at[0] = take_block(&p)) == 0))
         return false;
-    it->p = r.p;
+    struct slice name = cls->kind == CEL_MAP ? take_sized(&p) : SLICE_NULL;
+    it->p = p;
     it->at[0]--;
     if (key)
-        *key = cel_string(name);
+        cel_set_string(key, name);
     if (out)
-        bound_value(run, item, r, out);
+        bound_value(run, item, p, out);
     return true;
 }
 
 /* ---- records: the index has the offsets of the writer's fields 0 to `count` ---- */
 
-static bool seek_field(struct cel_run *run, const struct avro_type *w, struct cel_lazy_message *m,
-                       uint32_t position, struct reader *r)
+static inline const uint8_t *seek_field(struct cel_run *run, const struct avro_type *w,
+                                        struct cel_lazy_message *m, uint32_t position)
 {
     const uint8_t *base = m->from.data.p;
-    uint32_t *offset = m->index;
-    if (!offset) {
+    uint32_t *offset = m->index, i = m->count;
+    if (position <= i)
+        return position ? base + offset[position] : base;
+    if (!offset)
         m->index = offset = cel_alloc(run, w->n * sizeof *offset);
-        if (!offset)
-            return false;
-        offset[0] = 0;
-    }
-    *r = (struct reader){base + offset[m->count], base + m->from.data.n};
-    while (m->count < position) {
-        if (!skip_value(run, w->part[m->count], r, 0))
-            return false;
-        offset[++m->count] = (uint32_t)(r->p - base);
-    }
-    r->p = base + offset[position];
-    return true;
+    if (!offset || !cel_charge(run, position - i))
+        return NULL;
+    const uint8_t *p = i ? base + offset[i] : base;
+    while (i < position && (p = skip_value(run, w->part[i], p)) != NULL)
+        offset[++i] = (uint32_t)(p - base);
+    m->count = i;
+    return p;
 }
 
 static bool record_field(struct cel_run *run, const struct cel_value *self,
@@ -245,15 +273,15 @@ static bool record_field(struct cel_run *run, const struct cel_value *self,
     const struct avro_binding *b = (const struct avro_binding *)self->object.cls;
     const struct avro_bound_field *field = &b->field[f - b->lazy.cls.type->fields];
     struct cel_lazy_message *m = cel_lazy_state(self);
-    struct reader r = {field->fallback.p, slice_end(field->fallback)};
     if (!field->binding)
         return false;
     if (cel_lazy_recall(run, m, f, out))
         return true;
-    if (r.p || seek_field(run, b->writer, m, field->position, &r))
-        bound_value(run, field->binding, r, out);
-    else
-        *out = cel_unreadable();
+    const uint8_t *p =
+        field->fallback.p ? field->fallback.p : seek_field(run, b->writer, m, field->position);
+    if (!p)
+        return false;
+    bound_value(run, field->binding, p, out);
     cel_lazy_remember(run, m, f, out);
     return out->kind != CEL_NULL || b->standard;
 }

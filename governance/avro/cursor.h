@@ -24,7 +24,7 @@ const struct avro_binding *avro_bind(const struct avro_types *t, const struct av
                                      struct arena *a);
 
 /* `unencoded`: the payload is the content of a value of type bytes, without its length. */
-struct cel_value avro_cursor_open(const struct avro_binding *b, struct slice payload,
-                                  bool unencoded, struct cel_run *run);
+void avro_cursor_open(const struct avro_binding *b, struct slice payload, bool unencoded,
+                      struct cel_run *run, struct cel_value *out);
 
 #endif

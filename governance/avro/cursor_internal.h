@@ -19,9 +19,9 @@ struct avro_binding {
     enum cel_kind kind; /* of the result; CEL_ERROR: the types do not resolve */
     bool standard;
     union {
-        int64_t per_second;                   /* of a time; 0: it counts days */
-        const struct slice *symbol;           /* for each of the writer's; empty: there is none */
-        const struct avro_binding **part;     /* the writer's branches, or its items */
+        int digits;                       /* of a time's fraction of a second; 0: it counts days */
+        const struct slice *symbol;       /* for each of the writer's; empty: there is none */
+        const struct avro_binding **part; /* the writer's branches, or its items */
         const struct avro_bound_field *field; /* for each of the reader's */
     };
     struct avro_binding *pending; /* the next that has yet to be filled in */

@@ -211,9 +211,7 @@ static void bind_parts(struct binder *b, struct avro_binding *to)
 static void bind_unit(struct binder *b, struct avro_binding *to)
 {
     const struct avro_clock *clock = readable_clock(b->types->schema, to->reader);
-    to->per_second = clock && clock->shape != CLOCK_DATE;
-    for (int i = 0; clock && i < clock->digits; i++)
-        to->per_second *= 10;
+    to->digits = clock ? clock->digits : 0;
 }
 
 const struct avro_binding *avro_bind(const struct avro_types *t, const struct avro_schema *writer,

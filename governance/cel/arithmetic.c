@@ -107,7 +107,7 @@ static struct cel_value negate_number(const struct cel_call *c)
     ON_KIND(name, op, calculate_int, INT), ON_KIND(name, op, calculate_uint, UINT)
 #define ON_DOUBLES(name, op) ON_KIND(name, op, calculate_double, DOUBLE)
 #define AS_DECIMALS(name, op, a, b)                                                                \
-    CEL_FUNCTION(name, calculate_decimal, op, 4, CEL_T(DECIMAL), CEL_T(a), CEL_T(b))
+    CEL_FUNCTION(name, calculate_decimal, op, CEL_DECIMAL_STEPS, CEL_T(DECIMAL), CEL_T(a), CEL_T(b))
 #define ON_DECIMALS(name, op)                                                                      \
     AS_DECIMALS(name, op, DECIMAL, DECIMAL), AS_DECIMALS(name, op, DECIMAL, INT),                  \
         AS_DECIMALS(name, op, INT, DECIMAL), AS_DECIMALS(name, op, DECIMAL, UINT),                 \

@@ -107,6 +107,11 @@ static void emit_operation(struct emitter *e, const struct cel_node *n, unsigned
     } else if (in->opcode == OP_SELECT || in->opcode == OP_HAS) {
         struct cel_selector s = {n->name, n->read, n->lenient};
         in->selector = cel_copy_array(e->arena, &s, 1, sizeof s);
+    } else if (in->opcode == OP_CALL &&
+               (slice_eq_str(n->name, "_+_") || slice_eq_str(n->name, "_-_"))) {
+        in->site = n->site;
+        in->mode = slice_eq_str(n->name, "_-_");
+        in->opcode = OP_SUM;
     } else if (in->opcode == OP_CALL) {
         in->site = n->site;
         in->mode = (uint8_t)((slice_find(n->name, '<') ? ORDER_LESS : 0) |

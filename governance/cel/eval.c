@@ -57,6 +57,10 @@ static inline void run_select(struct cel_run *run, const struct cel_selector *s,
 
 static inline int order_of_decimals(const struct cel_value *a, const struct cel_value *b)
 {
+    int64_t x, y;
+    int32_t exponent;
+    if (cel_decimal_align(&a->decimal, &b->decimal, &x, &y, &exponent))
+        return ORDER_OF(x, y);
     int sign = cel_decimal_compare(&a->decimal, &b->decimal);
     return ORDER_OF(sign, 0);
 }
@@ -97,6 +101,27 @@ static inline void run_order(const struct machine *m, const struct cel_instructi
         set_bool(out, (order & in->mode) != 0);
     else
         *out = cel_op_call(m->run, in, m->banks);
+}
+
+static inline void run_sum(const struct machine *m, const struct cel_instruction *in,
+                           const struct cel_value *a, struct cel_value *out)
+{
+    const struct cel_value *b = second(m, in);
+    int64_t x, y;
+    int32_t exponent;
+    if (a->kind == CEL_INT && b->kind == CEL_INT &&
+        !(in->mode ? __builtin_sub_overflow(a->i, b->i, &x)
+                   : __builtin_add_overflow(a->i, b->i, &x))) {
+        out->kind = CEL_INT;
+        out->i = x;
+    } else if (a->kind == CEL_DECIMAL && b->kind == CEL_DECIMAL &&
+               cel_decimal_align(&a->decimal, &b->decimal, &x, &y, &exponent)) {
+        x += in->mode ? -y : y;
+        (void)cel_charge(m->run, CEL_DECIMAL_STEPS);
+        cel_set_decimal(out, (uint64_t)(x < 0 ? -x : x), exponent, x < 0);
+    } else {
+        *out = cel_op_call(m->run, in, m->banks);
+    }
 }
 
 static struct cel_value begin_loop(struct machine *m, const struct cel_instruction *in,
@@ -179,7 +204,7 @@ enum cel_status cel_execute(const struct cel_code *code, const struct cel_value 
         case OP_RETURN:
             /* A wide copy of a value that was just written in parts would stall. */
             if (a->kind == CEL_BOOL)
-                *result = cel_bool(a->b);
+                set_bool(result, a->b);
             else
                 *result = *a;
             return a->kind == CEL_ERROR ? CEL_EVAL_ERROR : CEL_EVAL_OK;
@@ -191,6 +216,9 @@ enum cel_status cel_execute(const struct cel_code *code, const struct cel_value 
             break;
         case OP_ORDER:
             run_order(&m, in, a, out);
+            break;
+        case OP_SUM:
+            run_sum(&m, in, a, out);
             break;
         case OP_AND:
         case OP_OR:

@@ -218,20 +218,21 @@ void cel_lazy_collection(struct cel_run *run, const struct cel_lazy_class *cls,
 
 /* ---- messages ---- */
 
-void cel_lazy_message(struct cel_run *run, const struct cel_class *cls, struct cel_source from,
-                      struct cel_value *out)
+void cel_lazy_message(struct cel_run *run, const struct cel_class *cls, struct slice data,
+                      const void *context, struct cel_value *out)
 {
     struct cel_lazy_message *m = cel_alloc(run, sizeof *m);
     if (!m) {
         *out = cel_unreadable();
         return;
     }
-    *m = (struct cel_lazy_message){.from = from};
-    *out = (struct cel_value){.kind = CEL_MESSAGE, .object = {.cls = cls, .p = m}};
+    *m = (struct cel_lazy_message){.from = {data, context}};
+    out->kind = CEL_MESSAGE;
+    out->object = (struct cel_object){.cls = cls, .p = m};
 }
 
-bool cel_lazy_recall(struct cel_run *run, const struct cel_lazy_message *m,
-                     const struct cel_field *f, struct cel_value *out)
+bool cel_lazy_cache_get(struct cel_run *run, const struct cel_lazy_message *m,
+                        const struct cel_field *f, struct cel_value *out)
 {
     const struct cel_cached *c = m->cached;
     size_t passed = 0;
@@ -243,12 +244,10 @@ bool cel_lazy_recall(struct cel_run *run, const struct cel_lazy_message *m,
     return c != NULL;
 }
 
-void cel_lazy_remember(struct cel_run *run, struct cel_lazy_message *m, const struct cel_field *f,
-                       const struct cel_value *value)
+void cel_lazy_cache_put(struct cel_run *run, struct cel_lazy_message *m, const struct cel_field *f,
+                        const struct cel_value *value)
 {
-    bool is_long = (value->kind == CEL_STRING || value->kind == CEL_BYTES) &&
-                   value->s.n > CEL_LAZY_SHORT_BYTES;
-    struct cel_cached *c = is_long || may_be_object(value->kind) ? cel_alloc(run, sizeof *c) : NULL;
+    struct cel_cached *c = cel_alloc(run, sizeof *c);
     if (c) {
         *c = (struct cel_cached){m->cached, f, *value};
         m->cached = c;
@@ -257,24 +256,17 @@ void cel_lazy_remember(struct cel_run *run, struct cel_lazy_message *m, const st
 
 /* ---- scalars ---- */
 
-struct cel_value cel_lazy_text(struct cel_run *run, struct slice bytes)
+void cel_lazy_text(struct cel_run *run, struct slice bytes, struct cel_value *out)
 {
-    return cel_charge_bytes(run, bytes.n) && (is_ascii(bytes) || utf8_valid(bytes))
-               ? cel_string(bytes)
-               : cel_error("a string is not UTF-8");
+    cel_set_string(out, bytes);
+    if (!cel_charge_bytes(run, bytes.n) || !(is_ascii(bytes) || utf8_valid(bytes)))
+        *out = cel_error("a string is not UTF-8");
 }
 
 struct cel_value cel_lazy_copy(struct cel_run *run, struct slice text)
 {
     void *copy = cel_alloc(run, text.n);
     return copy ? cel_string(slice_of(memcpy(copy, text.p, text.n), text.n)) : cel_unreadable();
-}
-
-struct cel_value cel_lazy_double(uint64_t bits)
-{
-    double d;
-    memcpy(&d, &bits, sizeof d);
-    return cel_double(d);
 }
 
 struct cel_value cel_lazy_float(struct cel_run *run, uint32_t bits, bool standard)

@@ -30,6 +30,7 @@ enum cel_opcode {
     OP_HAS,
     OP_CALL,
     OP_ORDER,  /* a call of < <= > >=; `mode` has the ORDER bits for which it is true */
+    OP_SUM,    /* a call of + or, with `mode`, of - */
     OP_NEW,    /* out = an empty collection of the kind `mode`, with room for `count` items */
     OP_APPEND, /* adds a, or the key a with b, to out; `mode`: the key must be validated */
     OP_BEGIN,  /* starts a loop of the kind `mode` over a, with its result in out */

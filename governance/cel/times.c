@@ -78,18 +78,17 @@ static bool parse_utc_offset(struct slice s, bool lenient, int *seconds)
     return (s.p[0] == '+' || s.p[0] == '-') && hour >= 0 && minute >= 0;
 }
 
-struct cel_value cel_timestamp_parse(struct slice text, bool lenient)
+static bool parse_timestamp(struct slice text, bool lenient, struct cel_value *out)
 {
-    static const char invalid[] = "the string is not an RFC 3339 timestamp";
     const uint8_t *p = text.p;
     if (text.n < 20 || p[4] != '-' || p[7] != '-' || p[13] != ':' || p[16] != ':')
-        return cel_error(invalid);
+        return false;
     if (p[10] != 'T' && !(lenient && slice_find(SLICE_LIT("t \t\n\v\f\r"), (char)p[10])))
-        return cel_error(invalid);
+        return false;
     int century = digit_pair(p, 99), of_century = digit_pair(p + 2, 99);
     int year = century * 100 + of_century, month = digit_pair(p + 5, 12);
     if (century < 0 || of_century < 0 || month < 1)
-        return cel_error(invalid);
+        return false;
     int day = digit_pair(p + 8, days_in_month(year, month));
     int hour = digit_pair(p + 11, 23), minute = digit_pair(p + 14, 59);
     int second = digit_pair(p + 17, lenient ? 60 : 59), offset;
@@ -97,9 +96,23 @@ struct cel_value cel_timestamp_parse(struct slice text, bool lenient)
     int64_t nanos = p[19] == '.' ? take_fraction(&rest, CEL_NANOS_PER_SECOND) : 0;
     if (day < 1 || hour < 0 || minute < 0 || second < 0 || nanos < 0 ||
         !parse_utc_offset(rest, lenient, &offset))
-        return cel_error(invalid);
+        return false;
     second += hour * 3600 + minute * 60 - offset;
-    return cel_timestamp(days_from_civil(year, month, day) * CEL_SECONDS_PER_DAY + second, nanos);
+    cel_set_timestamp(out, days_from_civil(year, month, day) * CEL_SECONDS_PER_DAY + second, nanos);
+    return true;
+}
+
+void cel_timestamp_read(struct slice text, bool lenient, struct cel_value *out)
+{
+    if (!parse_timestamp(text, lenient, out))
+        *out = cel_error("the string is not an RFC 3339 timestamp");
+}
+
+struct cel_value cel_timestamp_parse(struct slice text, bool lenient)
+{
+    struct cel_value value;
+    cel_timestamp_read(text, lenient, &value);
+    return value;
 }
 
 /* In nanoseconds. 0: there is none. */

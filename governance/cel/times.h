@@ -13,6 +13,17 @@ enum { CEL_NANOS_PER_SECOND = 1000000000, CEL_SECONDS_PER_DAY = 86400, CEL_TIME_
 struct cel_value cel_timestamp(int64_t seconds, int64_t nanos);
 struct cel_value cel_duration(int64_t seconds, int64_t nanos);
 
+/* Like cel_timestamp, but common values are written in place. */
+static inline void cel_set_timestamp(struct cel_value *out, int64_t seconds, int64_t nanos)
+{
+    if ((uint64_t)seconds <= UINT32_MAX && (uint64_t)nanos < CEL_NANOS_PER_SECOND) {
+        out->kind = CEL_TIMESTAMP;
+        out->time = (struct cel_time){seconds, (int32_t)nanos};
+    } else {
+        *out = cel_timestamp(seconds, nanos);
+    }
+}
+
 /* per_second: 1, 1000, 1000000 or 1000000000. */
 static inline struct cel_value cel_timestamp_of_units(int64_t count, int64_t per_second)
 {
@@ -24,6 +35,7 @@ static inline struct cel_value cel_timestamp_of_units(int64_t count, int64_t per
  * accepts: lower case, white space for the T, short offsets, and a leap second, which is read as
  * the following second. */
 struct cel_value cel_timestamp_parse(struct slice text, bool lenient);
+void cel_timestamp_read(struct slice text, bool lenient, struct cel_value *out); /* in place */
 struct cel_value cel_duration_parse(struct slice text); /* "1h30m", "-1.5s" */
 /* "UTC", "+05:30" or "05:30". */
 bool cel_zone_parse(struct slice text, int *offset_seconds);

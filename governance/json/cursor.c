@@ -14,8 +14,6 @@ enum {
     DOUBLE_STEPS = 8, /* to convert a number with a fraction */
 };
 
-#define SCAN_ENDED UINT32_MAX
-
 /* ---- scalars ---- */
 
 static struct cel_value base64_value(struct cel_run *run, struct slice text)
@@ -26,26 +24,27 @@ static struct cel_value base64_value(struct cel_run *run, struct slice text)
                                            : cel_error("a string is not base64");
 }
 
-struct cel_value json_shape_string(struct cel_run *run, const struct json_shape *shape,
-                                   struct slice text)
+void json_shape_string(struct cel_run *run, const struct json_shape *shape, struct slice text,
+                       struct cel_value *out)
 {
     if (shape->text == FORM_STRING || !cel_charge_bytes(run, text.n))
-        return cel_string(text);
-    if (shape->text == FORM_BASE64)
-        return base64_value(run, text);
-    return shape->text == FORM_DATE ? cel_lazy_date(text) : cel_timestamp_parse(text, true);
+        cel_set_string(out, text);
+    else if (shape->text == FORM_DATE_TIME)
+        cel_timestamp_read(text, true, out);
+    else
+        *out = shape->text == FORM_DATE ? cel_lazy_date(text) : base64_value(run, text);
 }
 
-struct cel_value json_shape_integer(const struct json_shape *shape, uint64_t magnitude,
-                                    bool negative)
+void json_shape_integer(const struct json_shape *shape, uint64_t magnitude, bool negative,
+                        struct cel_value *out)
 {
     if (shape->number != CEL_DECIMAL && shape->number != CEL_DOUBLE &&
         magnitude <= (uint64_t)INT64_MAX + negative)
-        return cel_int((int64_t)(negative ? 0 - magnitude : magnitude));
-    if (shape->standard)
-        return cel_double(negative ? -(double)magnitude : (double)magnitude);
-    return (struct cel_value){.kind = CEL_DECIMAL,
-                              .decimal = {.low = magnitude, .negative = negative && magnitude}};
+        cel_set_int(out, (int64_t)(negative ? 0 - magnitude : magnitude));
+    else if (shape->standard)
+        *out = cel_double(negative ? -(double)magnitude : (double)magnitude);
+    else
+        cel_set_decimal(out, magnitude, 0, negative);
 }
 
 struct cel_value json_shape_number(struct cel_run *run, const struct json_shape *shape,
@@ -55,8 +54,11 @@ struct cel_value json_shape_number(struct cel_run *run, const struct json_shape 
     double real;
     if (shape->number == CEL_INT || (shape->number == CEL_DYN && !slice_find(text, '.'))) {
         struct decimal d = decimal_of(text);
-        if (decimal_magnitude(&d, &magnitude))
-            return json_shape_integer(shape, magnitude, d.negative);
+        struct cel_value whole;
+        if (decimal_magnitude(&d, &magnitude)) {
+            json_shape_integer(shape, magnitude, d.negative, &whole);
+            return whole;
+        }
     }
     if (!shape->standard)
         return cel_decimal_of_text(text);
@@ -69,9 +71,7 @@ struct cel_value json_shape_number(struct cel_run *run, const struct json_shape 
 
 /* ---- lists and maps ---- */
 
-/* The field's number from 1, or 0. */
-static inline uint32_t field_number(struct cel_run *run, const struct json_shape *shape,
-                                    struct slice name)
+uint32_t json_shape_lookup(struct cel_run *run, const struct json_shape *shape, struct slice name)
 {
     for (uint32_t i = json_name_hash(name);; i++) {
         uint32_t number = shape->table[i & shape->mask];
@@ -95,9 +95,9 @@ static bool next_child(struct cel_run *run, const struct cel_lazy_class *cls,
     it->at[0] = at;
     it->at[1] = left;
     if (key) {
-        uint32_t number = shape->table ? field_number(run, shape, name) : 0;
+        uint32_t number = shape->table ? json_shape_lookup(run, shape, name) : 0;
         child = number ? shape->field[number - 1].shape : shape->other;
-        *key = cel_string(name);
+        cel_set_string(key, name);
     }
     if (out)
         syntax->value(run, child, slice_from(from->data, at), out);
@@ -107,8 +107,9 @@ static bool next_child(struct cel_run *run, const struct cel_lazy_class *cls,
 /* ---- messages: the index has the offsets of the fields that the scan has passed ---- */
 
 /* False: the object has more members. */
-static bool search_first_members(struct cel_run *run, const struct cel_source *from,
-                                 struct slice wanted, uint32_t *offset)
+static __attribute__((noinline)) bool search_first_members(struct cel_run *run,
+                                                           const struct cel_source *from,
+                                                           struct slice wanted, uint32_t *offset)
 {
     const struct json_syntax *syntax = from->context;
     struct slice name;
@@ -122,30 +123,24 @@ static bool search_first_members(struct cel_run *run, const struct cel_source *f
 }
 
 /* 0: absent. */
-static uint32_t offset_of_field(struct cel_run *run, const struct json_shape *shape,
-                                struct cel_lazy_message *m, const struct cel_field *f)
+static inline uint32_t offset_of_field(struct cel_run *run, const struct json_shape *shape,
+                                       struct cel_lazy_message *m, const struct cel_field *f)
 {
     const struct json_syntax *syntax = m->from.context;
     const struct cel_type *type = shape->message.type;
     uint32_t *offset = m->index, near = 0;
-    struct slice name;
     if (!offset) {
         if (type->n_fields > WIDE_FIELDS && m->count++ < WIDE_MEMBERS &&
             search_first_members(run, &m->from, f->name, &near))
             return near;
-        size_t size = (type->n_fields + 1) * sizeof *offset;
-        if (!(offset = cel_alloc(run, size)))
+        m->index = offset = cel_lazy_index(run, (type->n_fields + 1) * sizeof *offset);
+        if (!offset)
             return 0;
-        m->index = memset(offset, 0, size);
         m->count = 0;
     }
     const uint32_t *wanted = &offset[f - type->fields + 1];
-    while (*wanted == 0 && m->at != SCAN_ENDED) {
-        if (syntax->next(run, m->from.data, &m->at, &m->count, &name))
-            offset[field_number(run, shape, name)] = m->at;
-        else
-            m->at = SCAN_ENDED;
-    }
+    if (*wanted == 0 && m->at != JSON_SCAN_ENDED)
+        syntax->scan(run, shape, m, wanted);
     return *wanted;
 }
 
@@ -227,7 +222,7 @@ void json_shape_container(struct cel_run *run, const struct json_shape *shape, b
 {
     struct cel_source from = {data, syntax};
     if (is_object && shape->message.type)
-        cel_lazy_message(run, &shape->message, from, out);
+        cel_lazy_message(run, &shape->message, data, syntax, out);
     else
         cel_lazy_collection(run, is_object ? &shape->map : &shape->list, from, out);
 }

@@ -30,28 +30,67 @@ struct json_shape {
 const struct json_shape *json_shape_new(const struct json_program *program, bool standard,
                                         struct arena *a);
 
+/* Advances *at to the offset of the next element of an array or, with `name`, the next member's
+ * value. *at and *left start as 0. False: the end. */
+typedef bool json_syntax_next(struct cel_run *run, struct slice data, uint32_t *at, uint32_t *left,
+                              struct slice *name);
+
 /* An encoding of JSON's data model. `data` starts with a valid value, and may continue after it. */
 struct json_syntax {
     void (*value)(struct cel_run *run, const struct json_shape *shape, struct slice data,
                   struct cel_value *out);
-    /* Advances *at to the offset of the next element of an array or, with `name`, the next member's
-     * value. *at and *left start as 0. False: the end. */
-    bool (*next)(struct cel_run *run, struct slice data, uint32_t *at, uint32_t *left,
-                 struct slice *name);
+    json_syntax_next *next;
+    /* json_shape_scan, with `next` inlined. */
+    void (*scan)(struct cel_run *run, const struct json_shape *shape, struct cel_lazy_message *m,
+                 const uint32_t *wanted);
 };
 
 extern const struct json_syntax json_text_syntax;
 
 /* For implementations of json_syntax.value. */
-struct cel_value json_shape_string(struct cel_run *run, const struct json_shape *shape,
-                                   struct slice text);
-struct cel_value json_shape_integer(const struct json_shape *shape, uint64_t magnitude,
-                                    bool negative);
+void json_shape_string(struct cel_run *run, const struct json_shape *shape, struct slice text,
+                       struct cel_value *out);
+void json_shape_integer(const struct json_shape *shape, uint64_t magnitude, bool negative,
+                        struct cel_value *out);
 struct cel_value json_shape_number(struct cel_run *run, const struct json_shape *shape,
                                    struct slice text);
 void json_shape_container(struct cel_run *run, const struct json_shape *shape, bool is_object,
                           const struct json_syntax *syntax, struct slice data,
                           struct cel_value *out);
+
+/* The field's number from 1, or 0. */
+uint32_t json_shape_lookup(struct cel_run *run, const struct json_shape *shape, struct slice name);
+
+#define JSON_SCAN_ENDED UINT32_MAX
+
+static inline bool json_same_name(struct slice a, struct slice b)
+{
+    if (a.n != b.n || a.n == 0 || a.n > 8)
+        return slice_eq(a, b);
+    if (a.n < 4)
+        return a.p[0] == b.p[0] && a.p[a.n / 2] == b.p[a.n / 2] && a.p[a.n - 1] == b.p[a.n - 1];
+    return memcmp(a.p, b.p, 4) == 0 && memcmp(a.p + a.n - 4, b.p + a.n - 4, 4) == 0;
+}
+
+/* Continues to note the offsets of members in the index, by field number, until *wanted is set.
+ * Entry 0 has the last number, because members mostly come in the schema's order. */
+static inline __attribute__((always_inline)) void
+json_shape_scan(struct cel_run *run, const struct json_shape *shape, struct cel_lazy_message *m,
+                const uint32_t *wanted, json_syntax_next *next)
+{
+    const struct cel_type *type = shape->message.type;
+    uint32_t *offset = m->index, number = offset[0], at = m->at, left = m->count;
+    struct slice data = m->from.data, name = SLICE_NULL;
+    while (*wanted == 0 && next(run, data, &at, &left, &name)) {
+        number = number < type->n_fields && json_same_name(type->fields[number].name, name)
+                     ? number + 1
+                     : json_shape_lookup(run, shape, name);
+        offset[number] = at;
+    }
+    offset[0] = number;
+    m->at = *wanted ? at : JSON_SCAN_ENDED;
+    m->count = left;
+}
 
 /* For cursor_types.c. `message` may be NULL. */
 void json_shape_set_classes(struct json_shape *shape, const struct cel_type *message);

@@ -3,6 +3,7 @@
 
 #include "base/json_scan.h"
 #include "base/json_text.h"
+#include "cel/decimal.h"
 
 enum { SHORT_DIGITS_MAX = 19 }; /* always fit in 64 bits */
 
@@ -35,6 +36,38 @@ static inline const uint8_t *string_at(struct cel_run *run, struct slice data, c
     return quote + 1;
 }
 
+/* Passes 16 bytes at a time from outside a string, and updates the depth. It stops outside a
+ * string: after the bracket that leaves depth 0, or before an escape or the end of the data. */
+static const uint8_t *pass_nested(const uint8_t *p, const uint8_t *end, uint32_t *depth)
+{
+#if defined(__SSE2__)
+    unsigned in_string = 0;
+    for (const uint8_t *chunk = p; end - chunk >= 16; chunk += 16) {
+        __m128i v = _mm_loadu_si128((const __m128i *)(const void *)chunk);
+        __m128i folded = _mm_or_si128(v, _mm_set1_epi8(0x20)); /* [ and ] become { and } */
+        if (_mm_movemask_epi8(_mm_cmpeq_epi8(v, _mm_set1_epi8('\\'))))
+            break;
+        unsigned quoted = (unsigned)_mm_movemask_epi8(_mm_cmpeq_epi8(v, _mm_set1_epi8('"')));
+        unsigned opens = (unsigned)_mm_movemask_epi8(_mm_cmpeq_epi8(folded, _mm_set1_epi8('{')));
+        unsigned closes = (unsigned)_mm_movemask_epi8(_mm_cmpeq_epi8(folded, _mm_set1_epi8('}')));
+        quoted ^= quoted << 1; /* each bit becomes the parity of the quotes up to it */
+        quoted ^= quoted << 2;
+        quoted ^= quoted << 4;
+        quoted ^= quoted << 8 ^ in_string;
+        in_string = 0 - (quoted >> 15 & 1);
+        for (unsigned brackets = (opens | closes) & ~quoted; brackets; brackets &= brackets - 1) {
+            int i = __builtin_ctz(brackets);
+            p = chunk + i + 1;
+            *depth += (opens >> i & 1) * 2 - 1;
+            if (*depth == 0)
+                return p;
+        }
+    }
+#endif
+    (void)end, (void)depth;
+    return p;
+}
+
 /* From a value in a container to the comma or bracket that follows it. */
 static inline const uint8_t *end_of_child(struct slice data, const uint8_t *p)
 {
@@ -45,19 +78,21 @@ static inline const uint8_t *end_of_child(struct slice data, const uint8_t *p)
     for (uint32_t depth = 0;; p++) {
         while (classes[*p] == OTHER)
             p++;
-        if (*p == '"')
+        if (*p == '"') {
             p = closing_quote(data, p + 1, &escaped);
-        else if (classes[*p] == OPENS)
+        } else if (classes[*p] == OPENS) {
             depth++;
-        else if (depth == 0)
+            p = pass_nested(p + 1, data.p + data.n, &depth) - 1;
+        } else if (depth == 0) {
             return p;
-        else
+        } else {
             depth -= classes[*p] == CLOSES;
+        }
     }
 }
 
-static bool text_next(struct cel_run *run, struct slice data, uint32_t *at, uint32_t *left,
-                      struct slice *name)
+static inline bool text_next(struct cel_run *run, struct slice data, uint32_t *at, uint32_t *left,
+                             struct slice *name)
 {
     const uint8_t *from = data.p + *at, *end = data.p + data.n;
     const uint8_t *p = *at ? end_of_child(data, from) : from;
@@ -73,49 +108,56 @@ static bool text_next(struct cel_run *run, struct slice data, uint32_t *at, uint
     return cel_charge(run, 1 + (size_t)(p - from) / CEL_BYTES_PER_STEP) && found;
 }
 
-static struct cel_value number_at(struct cel_run *run, const struct json_shape *shape,
-                                  const uint8_t *from, const uint8_t *end)
+static inline const uint8_t *append_digits(const uint8_t *p, const uint8_t *end, uint64_t *number)
 {
-    const uint8_t *first = from + (*from == '-'), *p = first;
-    uint64_t magnitude = 0;
     for (; p < end && json_is_digit(*p); p++)
-        magnitude = magnitude * 10 + (uint64_t)(*p - '0');
-    const uint8_t *point = p;
-    while (p < end &&
-           (json_is_digit(*p) || *p == '.' || (*p | 0x20) == 'e' || *p == '+' || *p == '-'))
-        p++;
-    (void)cel_charge_bytes(run, (size_t)(p - from));
-    return p == point && p - first <= SHORT_DIGITS_MAX
-               ? json_shape_integer(shape, magnitude, first != from)
-               : json_shape_number(run, shape, slice_of(from, (size_t)(p - from)));
+        *number = *number * 10 + (uint64_t)(*p - '0');
+    return p;
 }
 
-static void text_value(struct cel_run *run, const struct json_shape *shape, struct slice data,
-                       struct cel_value *out)
+static void number_at(struct cel_run *run, const struct json_shape *shape, const uint8_t *from,
+                      const uint8_t *end, struct cel_value *out)
+{
+    uint64_t digits = 0, unused = 0;
+    const uint8_t *first = from + (*from == '-'), *point = append_digits(first, end, &digits);
+    const uint8_t *p =
+        point < end && *point == '.' ? append_digits(point + 1, end, &digits) : point;
+    bool has_exponent = p < end && (*p | 0x20) == 'e';
+    bool is_short = !has_exponent && p - first <= SHORT_DIGITS_MAX;
+    if (has_exponent)
+        p = append_digits(p + 2, end, &unused);
+    (void)cel_charge_bytes(run, (size_t)(p - from));
+    if (is_short && p == point)
+        json_shape_integer(shape, digits, first != from, out);
+    else if (is_short && shape->number != CEL_INT && !shape->standard)
+        cel_set_decimal(out, digits, (int32_t)(point + 1 - p), first != from);
+    else
+        *out = json_shape_number(run, shape, slice_of(from, (size_t)(p - from)));
+}
+
+static __attribute__((flatten)) void text_value(struct cel_run *run, const struct json_shape *shape,
+                                                struct slice data, struct cel_value *out)
 {
     const uint8_t *end = data.p + data.n, *p = json_skip_space(data.p, end);
     struct slice text;
-    switch (*p) {
-    case '{':
-    case '[':
+    if (*p == '"') {
+        (void)cel_charge_bytes(run, (size_t)(string_at(run, data, p, &text) - p));
+        json_shape_string(run, shape, text, out);
+    } else if (*p <= '9') {
+        number_at(run, shape, p, end, out);
+    } else if (*p == '{' || *p == '[') {
         json_shape_container(run, shape, *p == '{', &json_text_syntax,
                              slice_of(p, (size_t)(end - p)), out);
-        break;
-    case '"':
-        *out = cel_charge_bytes(run, (size_t)(string_at(run, data, p, &text) - p))
-                   ? json_shape_string(run, shape, text)
-                   : cel_unreadable();
-        break;
-    case 't':
-    case 'f':
-        *out = cel_bool(*p == 't');
-        break;
-    case 'n':
-        *out = cel_null();
-        break;
-    default:
-        *out = number_at(run, shape, p, end);
+    } else {
+        *out = (struct cel_value){.kind = *p == 'n' ? CEL_NULL : CEL_BOOL, .b = *p == 't'};
     }
 }
 
-const struct json_syntax json_text_syntax = {.value = text_value, .next = text_next};
+static __attribute__((flatten)) void text_scan(struct cel_run *run, const struct json_shape *shape,
+                                               struct cel_lazy_message *m, const uint32_t *wanted)
+{
+    json_shape_scan(run, shape, m, wanted, text_next);
+}
+
+const struct json_syntax json_text_syntax = {
+    .value = text_value, .next = text_next, .scan = text_scan};

@@ -2,6 +2,7 @@
 #include "msgpack/cursor.h"
 
 #include "base/codec.h"
+#include "cel/decimal.h"
 #include "cel/times.h"
 #include "msgpack/internal.h"
 
@@ -33,7 +34,7 @@ struct item {
     const uint8_t *p; /* after the head */
 };
 
-static struct item marked_item(const uint8_t *p)
+static inline struct item marked_item(const uint8_t *p)
 {
     /* For the bytes from 0xc0: the kind, and the size of the number that follows. */
     static const uint8_t heads[32][2] = {
@@ -48,7 +49,9 @@ static struct item marked_item(const uint8_t *p)
     struct item item = {(enum item_kind)heads[*p - 0xc0][0], 0, p + 1 + size};
     if (item.kind == ITEM_INT && p[1] >= 0x80)
         item.n = UINT64_MAX;
-    for (size_t i = 1; i <= size; i++)
+    if (size == 8)
+        item.n = be64_get(p + 1);
+    for (size_t i = 1; i <= size % 8; i++)
         item.n = item.n << 8 | p[i];
     if (item.kind == ITEM_EXT)
         item.n = 1 + (size ? item.n : UINT64_C(1) << (*p - 0xd4));
@@ -90,7 +93,7 @@ static struct slice real_item_text(struct cel_run *run, struct item item, char t
 
 /* The text of a scalar that is not a string, or the JSON of an extension. The buffer is large
  * enough, so it is never grown. */
-static struct slice item_text(struct cel_run *run, struct item item)
+static __attribute__((noinline)) struct slice item_text(struct cel_run *run, struct item item)
 {
     size_t size = ITEM_TEXT_SIZE + (item.kind >= ITEM_STRING ? item.n / 3 * 4 : 0);
     struct bytes out = {.p = cel_alloc(run, size), .cap = size};
@@ -121,14 +124,28 @@ static struct slice item_text(struct cel_run *run, struct item item)
     return slice_of(out.p, out.n);
 }
 
-static struct cel_value real_value(struct cel_run *run, const struct json_shape *shape,
-                                   struct item item)
+/* At most one decimal of 15 digits rounds to a given double, so if one does, it is the shortest. */
+static bool short_decimal(double d, struct cel_value *out)
+{
+    int64_t scaled = fabs(d) < 1e11 ? (int64_t)(fabs(d) * 1e4 + 0.25) : 0;
+    cel_set_decimal(out, (uint64_t)scaled, -4, d < 0);
+    return (double)scaled / 1e4 == fabs(d);
+}
+
+static void real_value(struct cel_run *run, const struct json_shape *shape, struct item item,
+                       struct cel_value *out)
 {
     char buffer[ITEM_TEXT_SIZE];
     bool finite;
+    if (item.kind == ITEM_DOUBLE && shape->number == CEL_DECIMAL &&
+        short_decimal(cel_lazy_double(item.n).d, out))
+        return;
     struct slice text = real_item_text(run, item, buffer, &finite);
     (void)cel_charge(run, ITEM_TEXT_STEPS);
-    return finite ? json_shape_number(run, shape, text) : json_shape_string(run, shape, text);
+    if (finite)
+        *out = json_shape_number(run, shape, text);
+    else
+        json_shape_string(run, shape, text, out);
 }
 
 static void packed_value(struct cel_run *run, const struct json_shape *shape, struct slice data,
@@ -141,25 +158,25 @@ static void packed_value(struct cel_run *run, const struct json_shape *shape, st
     if (item.kind <= ITEM_TRUE)
         *out = item.kind == ITEM_NIL ? cel_null() : cel_bool(item.kind == ITEM_TRUE);
     else if (item.kind <= ITEM_INT)
-        *out = json_shape_integer(shape, negative ? 0 - item.n : item.n, negative);
+        json_shape_integer(shape, negative ? 0 - item.n : item.n, negative, out);
     else if (item.kind <= ITEM_DOUBLE)
-        *out = real_value(run, shape, item);
+        real_value(run, shape, item, out);
     else if (item.kind <= ITEM_MAP)
         json_shape_container(run, shape, item.kind == ITEM_MAP, &msgpack_syntax, data, out);
     else if (item.kind == ITEM_STRING)
-        *out = json_shape_string(run, shape, slice_of(item.p, item.n));
-    else if (item.kind == ITEM_BINARY)
-        *out = shape->text == FORM_BASE64 ? cel_bytes(slice_of(item.p, item.n))
-                                          : json_shape_string(run, shape, item_text(run, item));
-    else if (item_time(item, &seconds, &nanos))
-        *out = shape->text == FORM_DATE_TIME ? cel_timestamp(seconds, nanos)
-                                             : json_shape_string(run, shape, item_text(run, item));
+        json_shape_string(run, shape, slice_of(item.p, item.n), out);
+    else if (item.kind == ITEM_BINARY && shape->text == FORM_BASE64)
+        *out = cel_bytes(slice_of(item.p, item.n));
+    else if (shape->text == FORM_DATE_TIME && item_time(item, &seconds, &nanos))
+        cel_set_timestamp(out, seconds, nanos);
+    else if (item.kind == ITEM_BINARY || item_time(item, &seconds, &nanos))
+        json_shape_string(run, shape, item_text(run, item), out);
     else
         json_text_syntax.value(run, shape, item_text(run, item), out);
 }
 
-static bool packed_next(struct cel_run *run, struct slice data, uint32_t *at, uint32_t *left,
-                        struct slice *name)
+static inline bool packed_next(struct cel_run *run, struct slice data, uint32_t *at, uint32_t *left,
+                               struct slice *name)
 {
     const uint8_t *p = data.p + *at;
     size_t steps = 1;
@@ -186,4 +203,12 @@ static bool packed_next(struct cel_run *run, struct slice data, uint32_t *at, ui
     return cel_charge(run, steps);
 }
 
-const struct json_syntax msgpack_syntax = {.value = packed_value, .next = packed_next};
+static __attribute__((flatten)) void packed_scan(struct cel_run *run,
+                                                 const struct json_shape *shape,
+                                                 struct cel_lazy_message *m, const uint32_t *wanted)
+{
+    json_shape_scan(run, shape, m, wanted, packed_next);
+}
+
+const struct json_syntax msgpack_syntax = {
+    .value = packed_value, .next = packed_next, .scan = packed_scan};

@@ -641,8 +641,11 @@ enum verdict_code judge_record(const struct judge_context *ctx, const struct jud
             return verdict->code;
         }
     }
-    if (ctx->rules && !judge_rules(input_of(&j, 0), &scratch->rules, verdict))
-        return verdict->code;
+    if (ctx->rules) {
+        struct rule_input in = input_of(&j, 0);
+        if (!judge_rules(&in, &scratch->rules, verdict))
+            return verdict->code;
+    }
     if (j.decoded) {
         const struct sign_envelope *e = &scratch->envelope;
         signature->present = true;

@@ -32,18 +32,18 @@ static void run_shadow_rules(struct rule_programs *p, const struct rule_input *i
     arena_reset(&s->arena);
 }
 
-bool judge_rules(struct rule_input in, struct rule_scratch *s, struct verdict *out)
+bool judge_rules(struct rule_input *in, struct rule_scratch *s, struct verdict *out)
 {
-    struct rule_programs *p = prepare_rules(&in);
+    struct rule_programs *p = prepare_rules(in);
     struct rule_run run;
     bool meets = true;
-    rule_run_begin(&run, p, &in, &s->arena);
+    rule_run_begin(&run, p, in, &s->arena);
     for (size_t i = 0; i < p->n && meets; i++)
         meets = p->item[i].is_shadow || rule_run_meets(&run, &p->item[i], out);
     rule_run_end(&run);
     arena_reset(&s->arena);
-    if (meets && p->has_shadow && !in.ctx->handed_back) /* a retry was counted when it came */
-        run_shadow_rules(p, &in, s);
+    if (meets && p->has_shadow && !in->ctx->handed_back) /* a retry was counted when it came */
+        run_shadow_rules(p, in, s);
     return meets;
 }
 

@@ -14,7 +14,7 @@ struct rule_scratch {
 /* In both, `in.unknown` has the variables that earlier steps have found invalid. */
 
 /* False: *out has the first enforced rule that the record violates. Otherwise sets s->shadowed. */
-bool judge_rules(struct rule_input in, struct rule_scratch *s, struct verdict *out);
+bool judge_rules(struct rule_input *in, struct rule_scratch *s, struct verdict *out);
 /* Writes a step for each rule, at most RULE_SET_MAX + 1, and returns their number. */
 size_t judge_rules_explain(struct rule_input in, struct rule_scratch *s, struct judge_step *steps);
 

@@ -1,5 +1,6 @@
 #include "policy/rule_run.h"
 
+#include "base/ascii.h"
 #include "base/codec.h"
 #include "cel/times.h"
 #include "policy/frameworks.h"
@@ -29,25 +30,33 @@ void rule_run_end(struct rule_run *r)
 
 /* ---- variables ---- */
 
-static struct cel_value plain_key(const struct contract *c, struct slice key)
+static void plain_key(const struct contract *c, struct slice key, struct cel_value *out)
 {
-    (void)frameworks_strip_window(c->key.window, key, &key);
-    return c->key.format != KEY_BYTES && utf8_valid(key) ? cel_string(key) : cel_bytes(key);
+    struct slice bare;
+    if (c->key.window != KEY_WINDOW_NONE && frameworks_strip_window(c->key.window, key, &bare))
+        key = bare;
+    out->kind =
+        c->key.format != KEY_BYTES && (is_ascii(key) || utf8_valid(key)) ? CEL_STRING : CEL_BYTES;
+    out->s = key;
 }
 
-static struct cel_value payload_value(struct rule_run *r, enum rule_dialect dialect, bool is_key)
+static void payload_value(struct rule_run *r, enum rule_dialect dialect, bool is_key,
+                          struct cel_value *out)
 {
     const struct rule_payload *p = &r->in->payload[is_key];
-    if (is_key && !r->in->rec->key.p)
-        return cel_null();
-    if (!r->programs->schema[is_key])
-        return is_key ? plain_key(r->programs->contract, r->in->rec->key)
-                      : cel_bytes(r->in->rec->value);
-    struct frame frame = p->frame;
-    const struct schema_cursor *cursor = rule_types_cursor(
-        &r->programs->part[dialect][is_key], p->schema, &r->temporary[dialect][is_key]);
-    return schema_cursor_open(cursor, p->is_framed ? frame_index(&frame) : NULL, &frame.payload,
-                              &r->cel);
+    if (is_key && !r->in->rec->key.p) {
+        *out = cel_null();
+    } else if (r->programs->schema[is_key]) {
+        struct frame frame = p->frame;
+        const struct schema_cursor *cursor = rule_types_cursor(
+            &r->programs->part[dialect][is_key], p->schema, &r->temporary[dialect][is_key]);
+        schema_cursor_open(cursor, p->is_framed ? frame_index(&frame) : NULL, &frame.payload,
+                           &r->cel, out);
+    } else if (is_key) {
+        plain_key(r->programs->contract, r->in->rec->key, out);
+    } else {
+        *out = cel_bytes(r->in->rec->value);
+    }
 }
 
 static int64_t arrival_ms(const struct rule_run *r)
@@ -66,20 +75,19 @@ static struct cel_value time_value(int64_t time_ms)
                        : cel_timestamp_of_units(time_ms, 1000);
 }
 
-static struct cel_value variable_value(struct rule_run *r, enum rule_dialect dialect, int variable)
+static void load_variable(struct rule_run *r, enum rule_dialect dialect, int variable)
 {
-    switch (variable) {
-    case RULE_HEADERS:
-        return rule_headers_value(r->in->rec);
-    case RULE_TIME:
-        return time_value(time_is_arrival(r) ? arrival_ms(r) : r->in->rec->timestamp_ms);
-    case RULE_NOW:
-        return time_value(arrival_ms(r));
-    case RULE_WRITER:
-        return rule_writer_value(&r->cel, r->in->ctx, r->in->signer);
-    default:
-        return payload_value(r, dialect, variable == RULE_KEY);
-    }
+    struct cel_value *out = &r->variable[dialect][variable];
+    if (variable == RULE_HEADERS)
+        *out = rule_headers_value(r->in->rec);
+    else if (variable == RULE_TIME)
+        *out = time_value(time_is_arrival(r) ? arrival_ms(r) : r->in->rec->timestamp_ms);
+    else if (variable == RULE_NOW)
+        *out = time_value(arrival_ms(r));
+    else if (variable == RULE_WRITER)
+        *out = rule_writer_value(&r->cel, r->in->ctx, r->in->signer);
+    else
+        payload_value(r, dialect, variable == RULE_KEY, out);
 }
 
 /* ---- verdicts ---- */
@@ -205,7 +213,7 @@ bool rule_run_meets(struct rule_run *r, const struct rule_program *rule, struct 
     enum rule_dialect dialect = rule->entry->rule->dialect;
     struct cel_value *variable = r->variable[dialect], result;
     for (uint32_t missing = rule->variables & ~r->ready[dialect]; missing; missing &= missing - 1)
-        variable[__builtin_ctz(missing)] = variable_value(r, dialect, __builtin_ctz(missing));
+        load_variable(r, dialect, __builtin_ctz(missing));
     r->ready[dialect] |= rule->variables;
     enum cel_status status = CEL_EVAL_OK;
     if (rule->guard) { /* Confluent's serializers take an error in a guard for false */

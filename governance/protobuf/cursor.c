@@ -40,11 +40,47 @@ static bool take_group(struct cel_run *run, struct wire *w, struct slice *out)
     return true;
 }
 
-/* Like wire_next, but a group is one item, with its contents in `bytes`. */
-static inline bool take_item(struct cel_run *run, struct wire *w, struct wire_item *item)
+/* Returns the end of the item, or NULL. */
+static __attribute__((noinline)) const uint8_t *take_any_item(struct cel_run *run, struct wire w,
+                                                              struct wire_item *item)
 {
-    return cel_charge(run, 1) && wire_next(w, item) && item->kind != WIRE_END &&
-           (item->kind != WIRE_BEGIN || take_group(run, w, &item->bytes));
+    return wire_next(&w, item) && item->kind != WIRE_END &&
+                   (item->kind != WIRE_BEGIN || take_group(run, &w, &item->bytes))
+               ? w.p
+               : NULL;
+}
+
+/* Like wire_next, but a group is one item, with its contents in `bytes`. Numbers and sized items
+ * with a tag of one byte are read without leaving the registers. */
+static inline __attribute__((always_inline)) bool take_item(struct cel_run *run, struct wire *w,
+                                                            struct wire_item *item)
+{
+    const uint8_t *p = w->p;
+    if (!cel_charge(run, 1) || w->end - p < 2)
+        return false;
+    unsigned tag = *p++;
+    if (tag >= 8 && (tag & 0x85) == 0) {
+        uint64_t v = *p & 0x7fu;
+        for (unsigned shift = 7; *p++ >= 0x80; shift += 7) {
+            if (p == w->end || shift > 63)
+                return false;
+            v |= (uint64_t)(*p & 0x7f) << shift;
+        }
+        if (!(tag & WIRE_SIZED))
+            *item = (struct wire_item){tag >> 3, WIRE_VARINT, v, SLICE_NULL};
+        else if (v <= (uint64_t)(w->end - p))
+            *item = (struct wire_item){tag >> 3, WIRE_SIZED, 0, slice_of(p, v)};
+        else
+            return false;
+        w->p = p + item->bytes.n;
+        return true;
+    }
+    struct wire_item other;
+    if (!(p = take_any_item(run, *w, &other)))
+        return false;
+    *item = (struct wire_item){other.number, other.kind, other.value, other.bytes};
+    w->p = p;
+    return true;
 }
 
 static inline bool is_unknown_symbol(const struct proto_field *f, uint64_t value)
@@ -77,17 +113,23 @@ static bool find_extents(struct cel_run *run, const struct proto_message *m, str
         uint32_t from = (uint32_t)(w.p - data.p);
         if (!take_item(run, &w, &item))
             return false;
-        const struct proto_field *f = proto_field_at(m, item.number);
-        if (!f || !counts_for(f, &item))
+        uint32_t i = item.number - 1; /* most fields are numbered consecutively */
+        if (i >= m->n || m->field[i].number != item.number) {
+            const struct proto_field *other = proto_field_at(m, item.number);
+            if (!other)
+                continue;
+            i = (uint32_t)(other - m->field);
+        }
+        const struct proto_field *f = &m->field[i];
+        if (!counts_for(f, &item))
             continue;
-        uint32_t i = (uint32_t)(f - m->field);
         if (f->oneof) {
             uint32_t *member = &extent[m->n + f->oneof - 1].to;
             if (*member && *member != i + 1)
                 extent[*member - 1] = (struct extent){0};
             *member = i + 1;
         }
-        if (extent[i].to == 0 || !(f->repeated || f->message))
+        if (!(f->repeated || f->message) || extent[i].to == 0)
             extent[i].from = from;
         extent[i].to = (uint32_t)(w.p - data.p);
     }
@@ -101,12 +143,12 @@ static struct slice items_in(struct slice data, struct extent e)
 
 /* ---- values ---- */
 
-static void open_as(struct cel_run *run, const struct proto_view_type *as, struct slice data,
-                    struct cel_value *out);
+static inline void open_as(struct cel_run *run, const struct proto_view_type *as, struct slice data,
+                           struct cel_value *out);
 
 /* A number without a symbol is written in digits, which no symbol can equal. */
-static struct cel_value symbol_value(struct cel_run *run, const struct proto_enum *e,
-                                     int32_t number)
+static __attribute__((noinline)) struct cel_value
+symbol_value(struct cel_run *run, const struct proto_enum *e, int32_t number)
 {
     const struct proto_symbol *symbol = proto_symbol_at(e, number);
     char text[16];
@@ -135,8 +177,8 @@ static inline uint64_t integer_bits(const struct proto_field *f, uint64_t value)
     }
 }
 
-static void item_value(struct cel_run *run, const struct proto_access *a,
-                       const struct wire_item *item, struct cel_value *out)
+static inline void item_value(struct cel_run *run, const struct proto_access *a,
+                              const struct wire_item *item, struct cel_value *out)
 {
     const struct proto_field *f = a->field;
     if (a->message)
@@ -144,7 +186,7 @@ static void item_value(struct cel_run *run, const struct proto_access *a,
     else if (a->kind == CEL_INT || a->kind == CEL_UINT)
         *out = (struct cel_value){.kind = a->kind, .u = integer_bits(f, item->value)};
     else if (f->type == PROTO_STRING)
-        *out = cel_lazy_text(run, item->bytes);
+        cel_lazy_text(run, item->bytes, out);
     else if (f->type == PROTO_ENUM)
         *out = symbol_value(run, f->symbols, (int32_t)item->value);
     else if (f->type == PROTO_DOUBLE)
@@ -156,84 +198,88 @@ static void item_value(struct cel_run *run, const struct proto_access *a,
 }
 
 /* Merging messages is the same as concatenating their encodings. */
-static bool merge_pieces(struct cel_run *run, const struct proto_field *f, struct slice items,
-                         struct slice *out)
+static __attribute__((noinline)) void merged_value(struct cel_run *run,
+                                                   const struct proto_access *a, struct slice items,
+                                                   struct cel_value *out)
 {
     struct wire_item item;
     size_t n = 0;
-    for (struct wire w = wire_of(items); take_item_of(run, f, &w, &item);)
+    for (struct wire w = wire_of(items); take_item_of(run, a->field, &w, &item);)
         n += item.bytes.n;
     uint8_t *merged = cel_alloc(run, n);
-    if (!merged)
-        return false;
-    *out = slice_of(merged, 0);
-    for (struct wire w = wire_of(items); take_item_of(run, f, &w, &item); out->n += item.bytes.n)
+    n = 0;
+    for (struct wire w = wire_of(items); merged && take_item_of(run, a->field, &w, &item);
+         n += item.bytes.n)
         if (item.bytes.n > 0)
-            memcpy(merged + out->n, item.bytes.p, item.bytes.n);
-    return true;
+            memcpy(merged + n, item.bytes.p, item.bytes.n);
+    open_as(run, &a->message->as_value, slice_of(merged, n), out);
 }
 
 /* Without items, it is the default or an empty message. */
 static void field_value(struct cel_run *run, const struct proto_access *a, struct slice items,
                         struct cel_value *out)
 {
-    struct wire w = wire_of(items);
-    struct wire_item item = {0};
+    struct wire w = {items.p, items.p + items.n};
+    struct wire_item item;
     if (a->collection)
         cel_lazy_collection(run, a->collection, (struct cel_source){.data = items}, out);
-    else if (items.n == 0 && !a->message)
-        *out = a->unset;
-    else if ((items.n > 0 && !take_item(run, &w, &item)) ||
-             (w.p < w.end && !merge_pieces(run, a->field, items, &item.bytes)))
-        *out = cel_unreadable();
-    else
+    else if (items.n > 0 && take_item(run, &w, &item) && w.p == w.end)
         item_value(run, a, &item, out);
+    else if (a->message)
+        merged_value(run, a, items, out);
+    else
+        *out = a->unset;
 }
 
-static struct cel_value date_value(struct cel_run *run, const int32_t *part)
+static __attribute__((noinline)) struct cel_value date_value(struct cel_run *run,
+                                                             const int64_t *part)
 {
     char text[40];
     (void)cel_charge(run, NUMBER_TEXT_STEPS);
-    (void)snprintf(text, sizeof text, "%04d-%02d-%02d", part[0], part[1], part[2]);
+    (void)snprintf(text, sizeof text, "%04d-%02d-%02d", (int)part[0], (int)part[1], (int)part[2]);
     return cel_lazy_date(slice_str(text));
 }
 
 /* Times and decimals, whose fields are scalars with the numbers 1 to at most 4. */
-static struct cel_value scalar_view(struct cel_run *run, const struct proto_view_type *as,
-                                    struct slice data)
+static void scalar_view(struct cel_run *run, const struct proto_view_type *as, struct slice data,
+                        struct cel_value *out)
 {
-    const struct proto_message *m = as->of->message;
-    struct wire_item item, first = {0};
-    int32_t part[4] = {0};
+    bool is_decimal = as->type.kind == CEL_DECIMAL;
+    struct slice digits = SLICE_NULL;
+    struct wire_item item;
+    int64_t part[4] = {0};
     for (struct wire w = wire_of(data); w.p < w.end;) {
-        if (!take_item(run, &w, &item))
-            return cel_unreadable();
-        if (item.number > m->n || item.kind != m->field[item.number - 1].wire)
-            continue;
-        part[item.number - 1] = (int32_t)item.value;
-        if (item.number == 1)
-            first = item;
+        if (!take_item(run, &w, &item)) {
+            *out = cel_unreadable();
+            return;
+        }
+        if (item.kind == WIRE_VARINT) {
+            if (item.number <= 4)
+                part[item.number - 1] =
+                    item.number == 1 ? (int64_t)item.value : (int32_t)item.value;
+        } else if (item.bytes.p && item.number == 1 && is_decimal && item.kind != WIRE_BEGIN) {
+            digits = item.bytes;
+        }
     }
-    (void)cel_charge_bytes(run, first.bytes.n);
-    switch (as->view) {
-    case VIEW_TIMESTAMP:
-        return cel_timestamp((int64_t)first.value, part[1]);
-    case VIEW_DURATION:
-        return cel_duration((int64_t)first.value, part[1]);
-    case VIEW_SCALED_DECIMAL:
-        return cel_decimal_of_bytes(first.bytes, part[2]);
-    case VIEW_TEXT_DECIMAL:
-        return cel_decimal_of_text(first.bytes.n ? first.bytes : SLICE_LIT("0"));
-    case VIEW_DATE:
-        return date_value(run, part);
-    default:
-        return cel_duration(((int64_t)part[0] * 60 + part[1]) * 60 + part[2], part[3]);
-    }
+    (void)cel_charge_bytes(run, digits.n);
+    if (as->view == VIEW_TIMESTAMP)
+        cel_set_timestamp(out, part[0], part[1]);
+    else if (as->view == VIEW_SCALED_DECIMAL)
+        cel_set_decimal_bytes(out, digits, part[2]);
+    else if (as->view == VIEW_TEXT_DECIMAL)
+        *out = cel_decimal_of_text(digits.n ? digits : SLICE_LIT("0"));
+    else if (as->view == VIEW_DURATION)
+        *out = cel_duration(part[0], part[1]);
+    else if (as->view == VIEW_DATE)
+        *out = date_value(run, part);
+    else
+        *out = cel_duration((int32_t)part[0] * INT64_C(3600) + part[1] * 60 + part[2], part[3]);
 }
 
 /* A message that stands for one of its fields. The first field of Value is its null. */
-static void field_view(struct cel_run *run, const struct proto_view_type *as, struct slice data,
-                       struct cel_value *out)
+static __attribute__((noinline)) void field_view(struct cel_run *run,
+                                                 const struct proto_view_type *as,
+                                                 struct slice data, struct cel_value *out)
 {
     const struct proto_message *m = as->of->message;
     struct extent extent[VIEW_EXTENTS_MAX] = {0};
@@ -248,23 +294,21 @@ static void field_view(struct cel_run *run, const struct proto_view_type *as, st
     }
 }
 
-static void open_as(struct cel_run *run, const struct proto_view_type *as, struct slice data,
-                    struct cel_value *out)
+static inline void open_as(struct cel_run *run, const struct proto_view_type *as, struct slice data,
+                           struct cel_value *out)
 {
     if (as->view == VIEW_MESSAGE)
-        cel_lazy_message(run, &as->of->cls, (struct cel_source){.data = data}, out);
+        cel_lazy_message(run, &as->of->cls, data, NULL, out);
     else if (as->view == VIEW_ONLY_FIELD || as->view == VIEW_VALUE)
         field_view(run, as, data, out);
     else
-        *out = scalar_view(run, as, data);
+        scalar_view(run, as, data, out);
 }
 
-struct cel_value proto_cursor_open(const struct cel_type *type, struct slice data,
-                                   struct cel_run *run)
+void proto_cursor_read(const struct cel_type *type, struct slice data, struct cel_run *run,
+                       struct cel_value *out)
 {
-    struct cel_value value;
-    open_as(run, (const struct proto_view_type *)type, data, &value);
-    return value;
+    open_as(run, (const struct proto_view_type *)type, data, out);
 }
 
 /* ---- lists and maps: at[0] is the position, and at[1] the end of the last packed item ---- */
@@ -336,16 +380,19 @@ bool proto_next_entry(struct cel_run *run, const struct cel_lazy_class *cls,
 
 /* ---- messages ---- */
 
-static bool scan_for_field(struct cel_run *run, const struct proto_message *m,
-                           struct cel_lazy_message *state, size_t i, struct slice *items)
+static __attribute__((noinline)) bool scan_for_field(struct cel_run *run,
+                                                     const struct proto_message *m,
+                                                     struct cel_lazy_message *state, size_t i,
+                                                     struct slice *items)
 {
     struct extent temporary[SPARSE_EXTENTS_MAX];
     size_t n = m->n + m->oneofs_n;
     bool sparse = n >= SPARSE_EXTENTS_MIN && n <= SPARSE_EXTENTS_MAX && state->from.data.n < n &&
                   state->count++ < SPARSE_SCANS;
-    struct extent *extent = sparse ? temporary : cel_alloc(run, n * sizeof *extent);
+    struct extent *extent =
+        sparse ? memset(temporary, 0, n * sizeof *extent) : cel_lazy_index(run, n * sizeof *extent);
     if (!extent || !cel_charge(run, n / EXTENTS_PER_STEP) ||
-        !find_extents(run, m, state->from.data, memset(extent, 0, n * sizeof *extent)))
+        !find_extents(run, m, state->from.data, extent))
         return false;
     if (!sparse)
         state->index = extent;
@@ -369,8 +416,9 @@ static inline const struct proto_access *locate_field(struct cel_run *run,
                : NULL;
 }
 
-static bool message_field(struct cel_run *run, const struct cel_value *self,
-                          const struct cel_field *f, struct cel_value *out)
+static __attribute__((flatten)) bool message_field(struct cel_run *run,
+                                                   const struct cel_value *self,
+                                                   const struct cel_field *f, struct cel_value *out)
 {
     struct slice items;
     if (cel_lazy_recall(run, cel_lazy_state(self), f, out))

@@ -24,7 +24,15 @@ const struct proto_message *proto_counterpart(const struct proto_message *root,
 
 /* Reads any bytes as a value of proto_value_type or proto_message_type, given as `type`. A list,
  * map or message changes when it is read, so it cannot be a constant of a program. */
-struct cel_value proto_cursor_open(const struct cel_type *type, struct slice data,
-                                   struct cel_run *run);
+void proto_cursor_read(const struct cel_type *type, struct slice data, struct cel_run *run,
+                       struct cel_value *out);
+
+static inline struct cel_value proto_cursor_open(const struct cel_type *type, struct slice data,
+                                                 struct cel_run *run)
+{
+    struct cel_value value;
+    proto_cursor_read(type, data, run, &value);
+    return value;
+}
 
 #endif

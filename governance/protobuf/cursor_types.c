@@ -1,6 +1,7 @@
 /* The CEL types of a schema's messages. */
 #include "protobuf/cursor_internal.h"
 
+#include "base/codec.h"
 #include "protobuf/meaning.h"
 
 #include <stdlib.h>
@@ -148,7 +149,8 @@ static struct cel_value unset_scalar(const struct proto_field *f, bool standard,
     case CEL_BOOL:
         return cel_bool(text[0] == 't');
     case CEL_STRING:
-        return cel_lazy_text(&(struct cel_run){.steps = INT32_MAX}, slice_of(text, f->standard.n));
+        return utf8_valid(f->standard) ? cel_string(slice_of(text, f->standard.n))
+                                       : cel_unreadable();
     case CEL_BYTES:
         return cel_bytes(unescape_default(f->standard, a));
     default:

@@ -96,22 +96,20 @@ void schema_cursor_free(struct schema_cursor *c)
     mem_free(c);
 }
 
-struct cel_value schema_cursor_open(const struct schema_cursor *c, struct slice *index,
-                                    struct slice *payload, struct cel_run *run)
+void schema_cursor_open(const struct schema_cursor *c, struct slice *index, struct slice *payload,
+                        struct cel_run *run, struct cel_value *out)
 {
-    struct cel_value value;
     if (c->binding) {
         bool unencoded =
             index && avro_record_format.unencoded(schema_compiled(c->writer), *payload, NULL);
-        return avro_cursor_open(c->binding, *payload, unencoded, run);
+        avro_cursor_open(c->binding, *payload, unencoded, run, out);
+    } else if (c->syntax) {
+        c->syntax->value(run, c->types->shape, *payload, out);
+    } else if (!c->message) {
+        *out = schema_compiled(c->types->schema) ? cel_unreadable() : cel_bytes(*payload);
+    } else if (index && proto_indexed(schema_compiled(c->writer), index, NULL) != c->message) {
+        *out = cel_error("the value is not the message that the contract's rules describe");
+    } else {
+        proto_cursor_read(c->types->root, *payload, run, out);
     }
-    if (c->message) {
-        if (index && proto_indexed(schema_compiled(c->writer), index, NULL) != c->message)
-            return cel_error("the value is not the message that the contract's rules describe");
-        return proto_cursor_open(c->types->root, *payload, run);
-    }
-    if (!c->syntax)
-        return schema_compiled(c->types->schema) ? cel_unreadable() : cel_bytes(*payload);
-    c->syntax->value(run, c->types->shape, *payload, &value);
-    return value;
 }

@@ -28,7 +28,7 @@ void schema_cursor_free(struct schema_cursor *c); /* NULL is allowed */
 /* Takes `index` and `payload` as schema_validate_indexed does, which must have accepted them under
  * the writer's schema. The result may be a CEL_ERROR. It borrows the payload, and remembers what
  * was read in the run's scratch memory, so open it once for each run and use it only there. */
-struct cel_value schema_cursor_open(const struct schema_cursor *c, struct slice *index,
-                                    struct slice *payload, struct cel_run *run);
+void schema_cursor_open(const struct schema_cursor *c, struct slice *index, struct slice *payload,
+                        struct cel_run *run, struct cel_value *out);
 
 #endif

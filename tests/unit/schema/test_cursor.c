@@ -76,7 +76,8 @@ static void check_sample(struct sample s, const char *const *expressions)
         struct cel_problem problem = {0};
         struct cel_program *p = cel_compile(&env, text, &problem);
         struct cel_run run = cel_run_for(data.n, &a, NULL);
-        struct cel_value v = schema_cursor_open(cursor, s.framed ? &payload : NULL, &payload, &run);
+        struct cel_value v;
+        schema_cursor_open(cursor, s.framed ? &payload : NULL, &payload, &run, &v);
         struct cel_value out = cel_null();
         bool ok = invalid == (p == NULL);
         for (int pass = 0; p && ok && pass < 2; pass++) /* the second reads what is cached */
@@ -247,6 +248,7 @@ static void avro_blocks_and_logical_types(void **state)
          "02020f", "v == 1.5"},
         {"{'type':'fixed','name':'U','size':16,'logicalType':'uuid'}",
          "00112233445566778899aabbccddee0f", "v == '00112233-4455-6677-8899-aabbccddee0f'"},
+        {(AVRO_MONEY), "108000000000000000", "v == -92233720368547758.08"},
         {"{'type':'array','items':'null'}", "80800400", "limit:size(v) > 0"},
     };
     struct sample s = {.format = SCHEMA_AVRO, .schema = "'bytes'", .hex = "0261", .framed = true};
@@ -285,13 +287,41 @@ static void json_schemas_are_combined(void **state)
            "v['-1'] == 'YQ==' && v['true'] == {'type': 5, 'data': 'YQ=='}");
 }
 
+static void json_is_skipped_at_any_alignment(void **state)
+{
+    struct bytes text = {0};
+    (void)state;
+    for (int shift = 0; shift < 34; shift++) {
+        bytes_clear(&text);
+        bytes_printf(&text, "[[{'%*s]}':['é[{']},{'%*s\\'}\\\\':[]},'%20s'],7,'%20s']", shift, "",
+                     shift, "", "]", "");
+        struct sample s = {.format = SCHEMA_JSON, .schema = "{}", .json = bytes_cstr(&text)};
+        EXPECT(s, "v[1] == 7 && size(v) == 3 && size(v[0]) == 3");
+    }
+    bytes_free(&text);
+}
+
+static void short_and_long_decimals_agree(void **state)
+{
+    struct sample s = {.schema = "{'type':'array','items':{'type':'number'}}",
+                       .json =
+                           "[-1.50,-0.0,25e-1,0.00001,4398046511103,0.000001,99999999999.9999]"};
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        s.format = i ? SCHEMA_JSON : SCHEMA_MSGPACK;
+        EXPECT(s, "v[0] + v[2] == 1 && v[0] - v[2] == -4 && v[0] - v[0] == v[1] && v[0] < v[1]",
+               "string(v[0]) == '-1.5' && string(v[1]) == '0' && v[3] > v[5]",
+               "v[4] - v[5] == 4398046511102.999999 && v[6] + v[3] == 99999999999.99991");
+    }
+}
+
 static void lookups_in_a_loop_take_linear_time(void **state)
 {
     static const char json[] = "{'type':'object'}";
     static const char *const schemas[] = {
         [SCHEMA_JSON] = json,
-        [SCHEMA_AVRO] = "{'type':'record','name':'R','fields':[{'name':'m','type':{'type':'map',"
-                        "'values':'int'}},{'name':'l','type':{'type':'array','items':'int'}}]}",
+        [SCHEMA_AVRO] = ("{'type':'record','name':'R','fields':[{'name':'m','type':{'type':'map',"
+                         "'values':'int'}},{'name':'l','type':{'type':'array','items':'int'}}]}"),
         [SCHEMA_PROTOBUF] =
             "syntax = 'proto3'; message R { map<string, int32> m = 1; repeated int32 l = 2; }",
         [SCHEMA_MSGPACK] = json};
@@ -344,6 +374,8 @@ int main(void)
         cmocka_unit_test(older_avro_is_resolved),
         cmocka_unit_test(avro_blocks_and_logical_types),
         cmocka_unit_test(json_schemas_are_combined),
+        cmocka_unit_test(json_is_skipped_at_any_alignment),
+        cmocka_unit_test(short_and_long_decimals_agree),
         cmocka_unit_test(lookups_in_a_loop_take_linear_time),
         cmocka_unit_test(small_values_of_wide_types_are_cheap),
     };
