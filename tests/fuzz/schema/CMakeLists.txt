@@ -1,0 +1,1 @@
+writ_fuzzer(NAME schema_cursor SOURCES fuzz_schema_cursor.c USES schema cel base)
