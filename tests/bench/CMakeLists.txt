@@ -86,3 +86,7 @@ writ_link(bench_http LIBS libssl libcrypto)
 # A receiver of webhooks; tests/bench/run_webhooks starts it.
 add_executable(bench_webhook EXCLUDE_FROM_ALL bench_webhook.c)
 writ_link(bench_webhook USES webhook base LIBS libsodium)
+
+# Rules in each format; tests/bench/run_rules runs it beside cel-go.
+add_executable(bench_rules EXCLUDE_FROM_ALL bench_rules.c)
+writ_link(bench_rules USES policy schema base)
