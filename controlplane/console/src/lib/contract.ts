@@ -6,6 +6,7 @@ export interface Payload {
   schema?: string;
   framing?: string;
   compatibility?: string;
+  protovalidate?: string;
   required?: boolean;
   examples?: string[];
 }

@@ -3,6 +3,7 @@ import { isObject, parseJson, stringifyJson, type JsonObject } from "../../lib/j
 import { Input, Select, TextArea } from "../../ui";
 import { textAt } from "../shared/types";
 import { comparable, withField } from "./plan";
+import { RulesForm } from "./RulesForm";
 
 const MODES = ["enforce", "quarantine", "shadow", "off"];
 const LEVELS = ["NONE", "BACKWARD", "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE", "FULL", "FULL_TRANSITIVE"];
@@ -62,6 +63,7 @@ export function ContractForm({ text, onChange }: { text: ContractText; onChange:
         value={text.indented ?? text.schema}
         onChange={(schema) => onChange({ settings: text.settings, schema })}
       />
+      {document && <RulesForm document={document} onChange={(edited) => onChange(contractText(edited))} />}
       <details>
         <summary>All other fields</summary>
         <TextArea

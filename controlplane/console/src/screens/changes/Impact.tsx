@@ -25,11 +25,18 @@ function Item({ tone, text, code }: { tone: Tone; text: string; code?: string })
   );
 }
 
+interface Sampled {
+  refused: number;
+  detail: string | null;
+  /** `failed` is null for a rule that cannot be tried on stored records. */
+  rules?: { rule: string; failed: number | null; detail: string }[];
+}
+
 /** Validates the topic's newest records against the new contract. */
 function Sample({ document }: { document: JsonObject }) {
   const path = topicPath(textAt(document, "name"), "/samples");
   const { data, error } = useLoad(stringifyJson(document), (signal) =>
-    operate<{ refused: number; detail: string | null }>(path, { document }, { signal }),
+    operate<Sampled>(path, { document }, { signal }),
   );
   if (error) return <Item tone="neutral" text={`The stored records were not tested: ${error.message}`} />;
   if (!data)
@@ -39,10 +46,16 @@ function Sample({ document }: { document: JsonObject }) {
       </li>
     );
   return (
-    <Item
-      tone={data.refused ? "warning" : "good"}
-      text={sentence(data.detail || "the new contract would reject none of the newest records")}
-    />
+    <>
+      {" "}
+      <Item
+        tone={data.refused ? "warning" : "good"}
+        text={sentence(data.detail || "the new contract would reject none of the newest records")}
+      />
+      {data.rules?.map(({ rule, failed, detail }) => (
+        <Item key={rule} tone={failed === null ? "neutral" : failed ? "warning" : "good"} text={sentence(detail)} />
+      ))}
+    </>
   );
 }
 

@@ -1,9 +1,10 @@
 import { useLayoutEffect, useRef } from "react";
 import { get, type Page } from "../../app/api";
-import { useLoad } from "../../app/hooks";
+import { useApi, useLoad } from "../../app/hooks";
 import type { Rejection } from "../../lib/causes";
 import type { JsonObject } from "../../lib/json";
 import { placeInSchema, type Place } from "../../lib/place";
+import { placeOfRule, ruleNamed, rulesOf, type Rule } from "../../lib/rules";
 import { topicPath, withQuery } from "../../lib/urls";
 import { toYaml } from "../../lib/yaml";
 import { Escaped, Loaded } from "../../ui";
@@ -29,9 +30,11 @@ async function contractOf({ topic, contract_version }: Rejection, signal: AbortS
   return null;
 }
 
-/** A rule is either in a schema, as in value.schema#minimum, or a field of the contract, as in signing.required. */
+/** A verdict names a rule (rules#total), a place in a schema (value.schema#minimum) or a field (signing.required). */
 function placeOf(contract: JsonObject, rejection: Rejection): Place | undefined {
-  const [section = "", field = ""] = rejection.rule.split(/[.#]/);
+  const named = ruleNamed(rejection.rule);
+  if (named) return placeOfRule(rulesOf(contract), named.name);
+  const [section = "", field = ""] = rejection.rule.replace(/^protovalidate\b/, "value.schema").split(/[.#]/);
   const schema = field === "schema" && textAt(contract, section, "schema");
   if (schema) return placeInSchema(textAt(contract, section, "format"), schema, textAt(contract, "type"), rejection);
   const part = contract[section];
@@ -63,7 +66,28 @@ function Marked({ place: { text, from, to } }: { place: Place }) {
   );
 }
 
-export function MarkedRule({ rejection }: { rejection: Rejection }) {
+/** Policies have no history, so this shows the rule as it is now. */
+function InheritedRule({ topic, policy, name }: { topic: string; policy: string; name: string }) {
+  const rules = useApi<Page<Rule>>(topicPath(topic, "/rules"));
+  return (
+    <div className="stack tight">
+      <span className="label">
+        The rule, in the current version of the Policy <Escaped text={policy} />
+      </span>
+      <Loaded resource={rules} what="the rules">
+        {({ items }) => {
+          const place = placeOfRule(
+            items.flatMap(({ policy: from, ...rule }) => (from === policy ? rule : [])),
+            name,
+          );
+          return place ? <Marked place={place} /> : <p className="muted">This rule no longer applies to the topic.</p>;
+        }}
+      </Loaded>
+    </div>
+  );
+}
+
+function ContractRule({ rejection }: { rejection: Rejection }) {
   const contract = useLoad(`${rejection.topic} ${rejection.contract_version}`, (signal) =>
     contractOf(rejection, signal),
   );
@@ -85,4 +109,10 @@ export function MarkedRule({ rejection }: { rejection: Rejection }) {
       </Loaded>
     </div>
   );
+}
+
+export function MarkedRule({ rejection }: { rejection: Rejection }) {
+  const named = ruleNamed(rejection.rule);
+  if (named?.policy) return <InheritedRule topic={rejection.topic} policy={named.policy} name={named.name} />;
+  return <ContractRule rejection={rejection} />;
 }

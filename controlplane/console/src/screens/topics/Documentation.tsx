@@ -7,6 +7,7 @@ import { plural } from "../../lib/format";
 import { webUrl } from "../../lib/text";
 import { urls } from "../../lib/urls";
 import { Badge, Card, Code, Command, Empty, Facts, LinkButton, SchemaTable, Segmented, Text, Time } from "../../ui";
+import { Rules } from "./Rules";
 
 /** Text whose http and https addresses are links. */
 function Prose({ text }: { text: string }) {
@@ -105,6 +106,7 @@ function Terms({ topic, contract }: { topic: Topic; contract: Contract }) {
             join(FORMAT_NAMES[value.format], value.framing && value.framing !== "none" && `${value.framing} framing`),
           ],
           ["Compatibility", value.schema && value.compatibility?.toLowerCase().replace("_", ", ")],
+          ["Protovalidate", value.protovalidate],
           ["Key", join(FORMAT_NAMES[key?.format ?? ""] ?? "Any", key?.required ? "required" : "optional")],
           ["Headers", list(headers?.required)],
           ["Signature", signing?.required ? "Required" : "Optional"],
@@ -184,6 +186,7 @@ export function Documentation({ topic }: { topic: Topic }) {
           </div>
         </Card>
         <Schema part="Value" payload={contract.value} type={contract.type} />
+        <Rules topic={topic.name} />
         {contract.key && <Schema part="Key" payload={contract.key} />}
       </div>
       <div className="stack">
