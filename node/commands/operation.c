@@ -18,23 +18,45 @@ static const struct cli_option sample_options[] = {{"records", 0, "N", "records 
 static const struct cli_command sample_command = {
     .path = "sample", .arguments = "TOPIC", .least = 1, .most = 1, .options = sample_options};
 
+static void put_sampled_rules(const struct sample_report *report, struct json_writer *w)
+{
+    json_name(w, "rules");
+    json_begin_array(w);
+    for (size_t i = 0; i < report->rules_n; i++) {
+        const struct sample_rule *rule = &report->rule[i];
+        json_begin_object(w);
+        json_member_cstr(w, "rule", rule->id);
+        json_member_known(w, "failed", rule->tried ? rule->failed : -1);
+        json_member_text(w, "detail", bytes_slice(&rule->summary));
+        json_end_object(w);
+    }
+    json_end_array(w);
+}
+
 static int print_sample(struct cli *c, struct document *contract)
 {
-    struct bytes detail = {0}, text = {0};
+    struct bytes text = {0};
     struct json_writer w;
     const char *records = cli_value(c, "records");
-    int64_t refused = 0;
-    int rc = sample_topic(c, contract, records ? strtoul(records, NULL, 10) : 1, &detail, &refused);
+    struct policy_list policies = {0};
+    struct sample_report report = {0};
+    int rc = policy_list_load(&policies, c);
+    if (rc == 0)
+        rc =
+            sample_topic(c, contract, &policies, records ? strtoul(records, NULL, 10) : 1, &report);
     if (rc == 0) {
         json_writer_init(&w, &text);
         json_begin_object(&w);
         json_member_cstr(&w, "topic", c->argument[0]);
-        json_member_int(&w, "refused", refused);
-        json_member_text(&w, "detail", bytes_slice(&detail));
+        json_member_int(&w, "refused", report.refused);
+        json_member_text(&w, "detail", bytes_slice(&report.summary));
+        if (report.rules_n)
+            put_sampled_rules(&report, &w);
         json_end_object(&w);
         rc = output_value(c, bytes_slice(&text));
     }
-    bytes_free(&detail);
+    sample_report_free(&report);
+    policy_list_free(&policies);
     bytes_free(&text);
     return rc;
 }

@@ -9,8 +9,11 @@ enum { GROUPS_MAX = 500, SAMPLE_MAX = 1000000 };
 
 struct planning {
     struct cli *c;
-    uint64_t sample; /* 0: no sample requested */
-    cJSON *groups;   /* with committed offsets; NULL: not loaded yet */
+    uint64_t sample;                  /* 0: no sample requested */
+    cJSON *groups;                    /* with committed offsets; NULL: not loaded yet */
+    struct policy_list before, after; /* loaded only for a sample */
+    struct map settled;               /* the topics that need no further sample */
+    struct arena names;
     struct bytes impact;
     bool loses; /* rejected because the topic holds records */
     int missed; /* exit code of a failed lookup, already reported */
@@ -107,32 +110,93 @@ static int tell_readers(struct planning *p, const char *topic)
 
 /* ---- sampling the last records ---- */
 
-static struct document *document_named(const struct json_doc *request, const char *topic)
+static struct document *document_named(const struct json_doc *request, const char *kind,
+                                       struct slice name)
 {
     struct document_errors errors = {0};
     struct document *found = NULL;
     uint32_t list = json_get(request, 0, "documents");
     for (uint32_t i = json_first(request, list); i != JSON_NONE && !found;
          i = json_sibling(request, list, i)) {
-        if (json_string_is(request, json_get(request, i, "kind"), SLICE_LIT("Topic")) &&
-            json_string_is(request, json_get(request, i, "name"), slice_str(topic)))
+        if (json_string_is(request, json_get(request, i, "kind"), slice_str(kind)) &&
+            json_string_is(request, json_get(request, i, "name"), name))
             found = document_parse(request, i, &errors);
     }
     document_errors_free(&errors);
     return found;
 }
 
-static int tell_sample(struct planning *p, const struct json_doc *request, const char *topic)
+/* Returns false if the topic was settled before. */
+static bool settle(struct planning *p, struct slice topic)
 {
-    struct document *now = document_named(request, topic);
-    struct bytes text = {0};
-    int64_t refused = 0;
-    int rc = now ? sample_topic(p->c, now, p->sample, &text, &refused) : 0;
-    if (now && rc == 0)
-        add_impact(p, "sample", topic, bytes_cstr(&text), refused);
+    return map_put(&p->settled, arena_copy(&p->names, topic), p) == NULL;
+}
+
+/* Takes the contract, which may be NULL. */
+static int tell_sample(struct planning *p, struct document *now)
+{
+    struct sample_report report = {0};
+    if (!now)
+        return 0;
+    const char *topic = arena_printf(&p->names, "%.*s", SLICE_FMT(now->name));
+    int rc = sample_topic(p->c, now, &p->after, p->sample, &report);
+    if (rc == 0)
+        add_impact(p, "sample", topic, bytes_cstr(&report.summary), report.refused);
+    for (size_t i = 0; rc == 0 && i < report.rules_n; i++) {
+        struct sample_rule *rule = &report.rule[i];
+        add_impact(p, "sample.rule", topic, bytes_cstr(&rule->summary),
+                   rule->tried ? rule->failed : -1);
+    }
+    sample_report_free(&report);
     document_free(now);
-    bytes_free(&text);
     return rc;
+}
+
+static bool changes_policy(const cJSON *change)
+{
+    return strcmp(answer_text(change, "kind"), "Policy") == 0 &&
+           strcmp(answer_text(change, "action"), "unchanged") != 0;
+}
+
+static int load_policies(struct planning *p, const cJSON *list, const struct json_doc *request)
+{
+    const cJSON *change;
+    int rc = policy_list_load(&p->before, p->c);
+    policy_list_copy(&p->after, &p->before);
+    cJSON_ArrayForEach(change, list)
+    {
+        struct slice name = slice_str(answer_text(change, "name"));
+        if (!changes_policy(change))
+            continue;
+        policy_list_remove(&p->after, name);
+        policy_list_add(&p->after, document_named(request, "Policy", name));
+    }
+    return rc;
+}
+
+/* Samples the topics under the Policy's prefix that get new rules. `policy` may be NULL. */
+static void sample_under(struct planning *p, const struct policy *policy)
+{
+    struct bytes path = {0}, items = {0};
+    struct json_doc doc = {0};
+    if (!policy)
+        return;
+    bytes_add_str(&path, "/v1/topics");
+    if (policy->prefix.n)
+        query_add(&path, "prefix", arena_printf(&p->names, "%.*s", SLICE_FMT(policy->prefix)));
+    int rc = answer_list(p->c, bytes_cstr(&path), &items);
+    p->missed = rc ? rc : p->missed;
+    bool listed = rc == 0 && json_parse(&doc, bytes_slice(&items), NULL, NULL) == 0;
+    for (uint32_t i = listed ? json_first(&doc, 0) : JSON_NONE;
+         i != JSON_NONE && rc != CLI_UNREACHABLE; i = json_sibling(&doc, 0, i)) {
+        struct slice name = json_raw(&doc, json_get(&doc, i, "name"));
+        if (policy_list_adds_rules(&p->before, &p->after, name) && settle(p, name))
+            rc = tell_sample(p, listed_document(&doc, i));
+        p->missed = rc ? rc : p->missed;
+    }
+    json_free(&doc);
+    bytes_free(&items);
+    bytes_free(&path);
 }
 
 /* ---- the plan ---- */
@@ -173,8 +237,27 @@ static void look_at(struct planning *p, const cJSON *change, const struct json_d
     if (rules || gone || changes(change, "/retention/time") || changes(change, "/retention/bytes"))
         rc = tell_readers(p, topic);
     if (rc == 0 && rules && p->sample > 0)
-        rc = tell_sample(p, request, topic);
+        rc = tell_sample(p, document_named(request, "Topic", slice_str(topic)));
+    if (rules || gone)
+        (void)settle(p, slice_str(topic));
     p->missed = rc ? rc : p->missed;
+}
+
+static void look_at_all(struct planning *p, const cJSON *list, const struct json_doc *request)
+{
+    const cJSON *change;
+    if (p->sample > 0)
+        p->missed = load_policies(p, list, request);
+    cJSON_ArrayForEach(change, list) look_at(p, change, request);
+    cJSON_ArrayForEach(change, list)
+    {
+        struct slice name = slice_str(answer_text(change, "name"));
+        if (!changes_policy(change))
+            continue;
+        sample_under(p, policy_list_find(&p->after, name));
+        /* Where its rules end, those that they replaced apply again. */
+        sample_under(p, policy_list_find(&p->before, name));
+    }
 }
 
 /* Appends our items to the "impact" array of the node's response, leaving its other bytes
@@ -206,13 +289,11 @@ static int answer(void *of, const char *method, const char *path, const struct b
     struct planning *p = of;
     struct json_doc request = {0};
     struct json_limits limits = {.max_depth = 128};
-    const cJSON *change;
     p->c->instead = NULL;
     int rc = answer_any(p->c, method, path, body, out);
     if (rc == 0 && out->status == 200 &&
         json_parse(&request, bytes_slice(body), &limits, NULL) == 0) {
-        cJSON_ArrayForEach(change, cJSON_GetObjectItemCaseSensitive(out->json, "changes"))
-            look_at(p, change, &request);
+        look_at_all(p, cJSON_GetObjectItemCaseSensitive(out->json, "changes"), &request);
         put_impact(p, &out->body);
     }
     json_free(&request);
@@ -228,11 +309,17 @@ int plan_run(struct cli *c)
     if (sample != NULL && (!cli_is_number(sample) || (p.sample = strtoul(sample, NULL, 10)) == 0 ||
                            p.sample > SAMPLE_MAX))
         return cli_usage(c, "--sample must be a number from 1 to %d, not %s", SAMPLE_MAX, sample);
+    arena_init(&p.names, 0);
+    map_init(&p.settled, 0);
     c->instead = answer;
     c->of = &p;
     int rc = cli_plan(c);
     c->instead = NULL;
     cJSON_Delete(p.groups);
+    policy_list_free(&p.after);
+    policy_list_free(&p.before);
+    map_free(&p.settled);
+    arena_free(&p.names);
     bytes_free(&p.impact);
     return rc ? rc : p.missed;
 }

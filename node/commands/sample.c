@@ -17,10 +17,12 @@ struct sample {
     struct judge_scratch *scratch;
     struct sign_header *header; /* headers of the record being validated */
     size_t headers_cap;
+    struct judge_step *step; /* JUDGE_STEPS_MAX */
+    struct sample_report *report;
     uint64_t judged, refused;
     struct who who[WHO_MAX]; /* on overflow, the last entry counts the rest */
     size_t who_n;
-    char first[600];
+    struct bytes first;
 };
 
 /* The validation rules that depend only on the record and the contract. The others depend on the
@@ -39,6 +41,7 @@ static const char *const fields[] = {
     "/value/framing",
     "/value/accept",
     "/value/tombstones",
+    "/value/protovalidate",
     "/key/format",
     "/key/required",
     "/key/schema",
@@ -48,6 +51,7 @@ static const char *const fields[] = {
     "/retention/cleanup",
     "/limits/record",
     "/mode",
+    "/rules",
 };
 
 static bool is_among(const char *name, const char *const *list, size_t n)
@@ -60,7 +64,8 @@ static bool is_among(const char *name, const char *const *list, size_t n)
 
 bool sample_depends_on(const char *pointer)
 {
-    return is_among(pointer, fields, sizeof fields / sizeof fields[0]);
+    return slice_starts(slice_str(pointer), SLICE_LIT("/rules/")) ||
+           is_among(pointer, fields, sizeof fields / sizeof fields[0]);
 }
 
 /* A signature's key ID is PRODUCER/KEY. The signature is not verified here, because the record
@@ -119,22 +124,76 @@ static bool find_no_key(void *arg, struct slice kid, struct judge_key *out)
     return false;
 }
 
+static void put_example(struct bytes *out, const struct reader_record *r, const struct verdict *v)
+{
+    bytes_clear(out);
+    bytes_printf(out, "partition %d, offset %lld: %s%s%s", r->partition, (long long)r->offset,
+                 v->path, v->path[0] ? " " : "", v->detail);
+}
+
+/* The rules of every record come in the same order, so the search begins at *next. */
+static struct sample_rule *rule_of_step(struct sample_report *report, const struct judge_step *step,
+                                        size_t *next)
+{
+    for (size_t left = report->rules_n; left > 0; left--) {
+        struct sample_rule *rule = &report->rule[(*next)++ % report->rules_n];
+        if (strcmp(rule->id, step->rule) == 0)
+            return rule;
+    }
+    MEM_ROOM(report->rule, report->rules_n, report->rules_cap, 8);
+    struct sample_rule *rule = &report->rule[report->rules_n++];
+    *rule = (struct sample_rule){.is_shadow = step->is_shadow};
+    (void)snprintf(rule->id, sizeof rule->id, "%s", step->rule);
+    return rule;
+}
+
+static void count_rule(struct sample_rule *rule, const struct judge_step *step,
+                       const struct reader_record *r)
+{
+    rule->tried += step->outcome != JUDGE_SKIP;
+    if (step->outcome == JUDGE_SKIP && !rule->example.n)
+        bytes_add_str(&rule->example, step->note);
+    if (step->outcome == JUDGE_FAIL && rule->failed++ == 0)
+        put_example(&rule->example, r, &step->verdict);
+}
+
+static bool step_rejects(const struct judge_step *step)
+{
+    return step->outcome == JUDGE_FAIL && !step->is_shadow &&
+           (step->is_rule || is_among(step->rule, rules, sizeof rules / sizeof rules[0]));
+}
+
 static void judge(struct sample *s, const struct reader_record *r)
 {
     struct judge_record rec = take_record(s, r);
-    struct judge_step step[JUDGE_STEPS_MAX];
-    size_t n = judge_explain(&s->ctx, &rec, s->scratch, step), i = 0;
+    const struct verdict *verdict = NULL;
+    s->ctx.now_ms = r->time_ms; /* the log does not store the time of arrival */
+    size_t n = judge_explain(&s->ctx, &rec, s->scratch, s->step), next = 0;
     s->judged++;
-    while (i < n && (step[i].outcome != JUDGE_FAIL ||
-                     !is_among(step[i].rule, rules, sizeof rules / sizeof rules[0])))
-        i++;
-    if (i == n)
+    for (const struct judge_step *step = s->step; step < s->step + n; step++) {
+        if (step->is_rule)
+            count_rule(rule_of_step(s->report, step, &next), step, r);
+        if (!verdict && step_rejects(step))
+            verdict = &step->verdict;
+    }
+    if (!verdict)
         return;
-    const struct verdict *v = &step[i].verdict;
     if (s->refused++ == 0)
-        (void)snprintf(s->first, sizeof s->first, "partition %d, offset %lld: %s%s%s", r->partition,
-                       (long long)r->offset, v->path, v->path[0] ? " " : "", v->detail);
+        put_example(&s->first, r, verdict);
     count(s, r);
+}
+
+static void summarize_rule(struct sample_rule *rule)
+{
+    struct bytes *out = &rule->summary;
+    bytes_printf(out, "%s%s", rule->id, rule->is_shadow ? " (shadow)" : "");
+    if (rule->tried == 0)
+        bytes_printf(out, " was not tried: %s", bytes_cstr(&rule->example));
+    else
+        bytes_printf(out, " fails for %lld of %lld records", (long long)rule->failed,
+                     (long long)rule->tried);
+    if (rule->failed > 0)
+        bytes_printf(out, "; the first is at %s", bytes_cstr(&rule->example));
 }
 
 static void tell(const struct sample *s, bool refuses, struct bytes *out)
@@ -146,7 +205,7 @@ static void tell(const struct sample *s, bool refuses, struct bytes *out)
         bytes_printf(out, "%s%llu of %s", i ? ", " : ": ", (unsigned long long)s->who[i].n,
                      s->who[i].name);
     if (s->refused > 0)
-        bytes_printf(out, "; the first is at %s", s->first);
+        bytes_printf(out, "; the first is at %.*s", SLICE_FMT(bytes_slice(&s->first)));
 }
 
 static int judge_last(struct sample *s, struct kafka *k, uint64_t most)
@@ -171,10 +230,12 @@ static int judge_last(struct sample *s, struct kafka *k, uint64_t most)
                               "the records of %.*s: %s", SLICE_FMT(s->ctx.topic), err.msg);
 }
 
-int sample_topic(struct cli *c, struct document *now, uint64_t most, struct bytes *out,
-                 int64_t *refused)
+int sample_topic(struct cli *c, struct document *now, const struct policy_list *policies,
+                 uint64_t most, struct sample_report *out)
 {
-    struct sample s = {.scratch = judge_scratch_new()};
+    struct sample s = {.scratch = judge_scratch_new(),
+                       .step = mem_zalloc(JUDGE_STEPS_MAX, sizeof *s.step),
+                       .report = out};
     struct takens takens;
     struct kafka k;
     bool refuses = now->topic.mode == MODE_ENFORCE || now->topic.mode == MODE_QUARANTINE;
@@ -189,7 +250,9 @@ int sample_topic(struct cli *c, struct document *now, uint64_t most, struct byte
                                    .find_schema = takens_find,
                                    .older_schema = takens_older,
                                    .find_schema_arg = &takens,
-                                   .seen = &s.seen};
+                                   .seen = &s.seen,
+                                   .rules = rule_set_new(&now->topic, policies->item, policies->n),
+                                   .writer_unknown = true};
     if (rc == 0) {
         rc = kafka_open(&k, cli_nodes(c));
         if (rc == 0)
@@ -199,11 +262,26 @@ int sample_topic(struct cli *c, struct document *now, uint64_t most, struct byte
     if (rc == 0 && takens.named.unanswered)
         rc = cli_fail(CLI_UNREACHABLE, "no sample of %.*s: the registry did not return its schemas",
                       SLICE_FMT(now->name));
-    *refused = (int64_t)s.refused;
+    out->refused = (int64_t)s.refused;
     if (rc == 0)
-        tell(&s, refuses, out);
+        tell(&s, refuses, &out->summary);
+    for (size_t i = 0; i < out->rules_n; i++)
+        summarize_rule(&out->rule[i]);
+    rule_set_unref(s.ctx.rules);
     takens_close(&takens);
     judge_scratch_free(s.scratch);
+    bytes_free(&s.first);
+    mem_free(s.step);
     mem_free(s.header);
     return rc;
+}
+
+void sample_report_free(struct sample_report *report)
+{
+    for (size_t i = 0; i < report->rules_n; i++) {
+        bytes_free(&report->rule[i].example);
+        bytes_free(&report->rule[i].summary);
+    }
+    mem_free(report->rule);
+    bytes_free(&report->summary);
 }
