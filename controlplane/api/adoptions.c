@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "catalogue/adoption.h"
+#include "catalogue/conditions.h"
 
 #include <stdlib.h>
 
@@ -41,9 +42,22 @@ static bool is_wanted(const struct wanted *q, struct slice name)
            (api_sees_all_topics(q->x) || api_sees_topic(q->x, name));
 }
 
+static bool wants_rules(const struct api_ctx *x)
+{
+    return slice_eq_str(api_query(x, "rules"), "true");
+}
+
+/* With `rules`, a topic with a contract is listed if it is named, or if it lacks a condition. */
+static bool has_draft(const struct wanted *q, const struct view_topic *t)
+{
+    return !t->contract ||
+           (wants_rules(q->x) &&
+            (q->topic.p || conditions_missing(q->x->view, t->contract, NULL, q->x->arena).n));
+}
+
 static void collect_topic(const struct wanted *q, const struct view_topic *t, struct names *out)
 {
-    if (!t->contract && t->kind == TOPIC_PLAIN && is_wanted(q, t->name))
+    if (t->kind == TOPIC_PLAIN && is_wanted(q, t->name) && has_draft(q, t))
         add_name(out, t->name);
 }
 
@@ -107,17 +121,55 @@ static void collect(const struct wanted *q, struct names *out)
         qsort(out->item, out->n, sizeof *out->item, compare_names);
 }
 
+static void put_unenforced(struct conditions list, struct json_writer *w)
+{
+    json_name(w, "unenforced");
+    json_begin_array(w);
+    for (size_t i = 0; i < list.n; i++) {
+        if (!list.item[i].obstacle)
+            continue;
+        json_begin_object(w);
+        json_member_text(w, "name", list.item[i].rule.name);
+        json_member_cstr(w, "detail", list.item[i].obstacle);
+        json_end_object(w);
+    }
+    json_end_array(w);
+}
+
+static void put_with_rules(struct api_ctx *x, const struct view_topic *t, struct rule_list rules,
+                           struct json_writer *w)
+{
+    struct document d = *view_topic_document(t, x->arena); /* shallow copy; never freed */
+    struct bytes text = {0};
+    d.topic.rules = rules;
+    document_write(&d, &text);
+    json_put_raw(w, bytes_slice(&text));
+    bytes_free(&text);
+}
+
 static void put_adoption(struct api_ctx *x, struct slice name, struct json_writer *w)
 {
     struct adoption of = adoption_of(x->view, name, x->arena);
+    const struct contract *contract = of.settings->contract;
+    enum rule_mode mode = adoption_rule_mode(x->view, name);
     of.team = api_query(x, "team");
     of.mode = api_query(x, "mode");
     json_begin_object(w);
     json_name(w, "name");
     json_put_string(w, name);
     json_member_bool(w, "exists", living(x->view, name) != NULL);
+    if (wants_rules(x) || mode != RULE_IGNORE) {
+        struct conditions list = conditions_of_topic(x->view, name, x->arena);
+        of.rules = conditions_append(contract ? contract->rules : of.rules, list,
+                                     mode == RULE_IGNORE ? RULE_ENFORCE : mode, x->arena);
+        json_member_bool(w, "has_contract", contract != NULL);
+        put_unenforced(list, w);
+    }
     json_name(w, "document");
-    adoption_write(x->view, &of, x->arena, w);
+    if (contract)
+        put_with_rules(x, of.settings, of.rules, w);
+    else
+        adoption_write(x->view, &of, x->arena, w);
     json_end_object(w);
 }
 

@@ -8,6 +8,7 @@
 #include "api/operations.h"
 #include "api/proofs.h"
 #include "api/sessions.h"
+#include "api/topic_rules.h"
 #include "api/trace.h"
 #include "api/webhooks.h"
 
@@ -157,6 +158,10 @@ static const struct api_route routes[] = {
           .operation = "listTopicHistory", .tag = "topics", .status = 200,
           .response = "HistoryList",
           .summary = "List earlier versions of a contract, newest first"),
+    ROUTE("GET", "/v1/topics/{name}/rules", api_list_topic_rules, DESCRIBE, TOPIC,
+          .operation = "listTopicRules", .tag = "topics", .status = 200, .response = "RuleList",
+          .summary = "List the rules of a topic's Policies and contract, in the order in which "
+                     "they are evaluated"),
     ROUTE("GET", "/v1/topics/{name}/statement", api_get_record_statement, READ, TOPIC,
           .operation = "getRecordStatement", .tag = "audit", .status = 200,
           .query = PARAMS(PARAM_PARTITION, PARAM_RECORD_OFFSET, PARAM_SCOPE),
@@ -198,7 +203,8 @@ static const struct api_route routes[] = {
           .summary = "Restore a deleted topic and its records during its grace period"),
     ROUTE("GET", "/v1/adoptions", api_list_adoptions, DESCRIBE, TOPIC,
           .operation = "listAdoptions", .tag = "topics", .status = 200,
-          .query = PARAMS(LIST_QUERY, PARAM_PREFIX, PARAM_TOPIC, PARAM_TEAM, PARAM_MODE),
+          .query = PARAMS(LIST_QUERY, PARAM_PREFIX, PARAM_TOPIC, PARAM_TEAM, PARAM_MODE,
+                          PARAM_RULES),
           .response = "AdoptionList",
           .summary = "Draft contracts for topics that have none, from their subjects and "
                      "settings; team and mode are written into the drafts"),

@@ -2,6 +2,7 @@
 #include "asyncapi/internal.h"
 
 #include "base/codec.h"
+#include "policy/rule_json.h"
 
 struct channel {
     const struct view *view;
@@ -353,6 +354,19 @@ static void put_rest(struct channel *c)
     bytes_free(&text);
 }
 
+/* These are not in x-writ, because an import must not copy them into the contract. */
+static void put_inherited_rules(struct channel *c)
+{
+    struct rule_entry rules[POLICY_INHERITED_RULES_MAX];
+    size_t n = rules_inherited(c->view->policy, c->view->policies_n, c->topic->name, rules);
+    if (n == 0 || n > POLICY_INHERITED_RULES_MAX)
+        return;
+    json_name(c->w, "x-writ-inherited-rules");
+    json_begin_array(c->w);
+    rule_entries_write(rules, n, c->w);
+    json_end_array(c->w);
+}
+
 void asyncapi_put_tags(struct json_writer *w, const struct view *v, const struct contract *k)
 {
     struct channel c = {.view = v, .contract = k, .w = w};
@@ -378,6 +392,7 @@ void asyncapi_put_channel(struct json_writer *w, const struct view *v, const str
     put_tags(&c);
     put_bindings(&c);
     put_rest(&c);
+    put_inherited_rules(&c);
     json_end_object(w);
     arena_free(&c.arena);
 }

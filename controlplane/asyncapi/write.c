@@ -338,6 +338,19 @@ static void hash(EVP_MD_CTX *c, struct slice s)
     EVP_DigestUpdate(c, s.p, s.n);
 }
 
+static void hash_policy_rules(EVP_MD_CTX *c, const struct view *v)
+{
+    size_t from, n = view_documents_of(v, DOCUMENT_POLICY, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct view_document *d = view_document_at(v, i);
+        if (!d->document->policy.rules.n)
+            continue;
+        hash(c, d->name);
+        hash(c, slice_of(&d->version, sizeof d->version));
+        hash(c, slice_of(&d->updated_ms, sizeof d->updated_ms));
+    }
+}
+
 void asyncapi_tag(const struct view *v, const struct asyncapi_scope *scope, enum asyncapi_form form,
                   char tag[ASYNCAPI_TAG_SIZE])
 {
@@ -351,6 +364,7 @@ void asyncapi_tag(const struct view *v, const struct asyncapi_scope *scope, enum
     hash(c, scope->observed);
     hash(c, slice_of(&v->level, sizeof v->level));
     hash(c, slice_of(&form, sizeof form));
+    hash_policy_rules(c, v);
     for (size_t i = 0; i < v->nodes_n; i++) {
         if (!is_served(&v->node[i]))
             continue;

@@ -7,6 +7,7 @@
 #include "policy/frameworks.h"
 #include "policy/limits.h"
 #include "policy/quarantine.h"
+#include "policy/rule_json.h"
 #include "schema/bundle.h"
 
 enum {
@@ -24,6 +25,14 @@ const struct policy *view_adopting(const struct view *v, struct slice name)
         view_resolve(v, name).hands_back)
         return NULL;
     return policy;
+}
+
+enum rule_mode adoption_rule_mode(const struct view *v, struct slice name)
+{
+    const struct policy *policy = view_adopting(v, name);
+    if (policy && slice_eq_str(policy->adopt.rules, "enforce"))
+        return RULE_ENFORCE;
+    return policy && slice_eq_str(policy->adopt.rules, "shadow") ? RULE_SHADOW : RULE_IGNORE;
 }
 
 const struct view_version *adoption_version(const struct view *v, struct slice name, bool is_key)
@@ -281,5 +290,11 @@ void adoption_write(const struct view *v, const struct adoption *of, struct aren
         json_end_object(w);
     }
     put_value(v, of, policy, a, w);
+    if (of->rules.n) {
+        json_name(w, "rules");
+        json_begin_array(w);
+        rule_list_write(of->rules, w);
+        json_end_array(w);
+    }
     json_end_object(w);
 }

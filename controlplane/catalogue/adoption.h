@@ -11,6 +11,8 @@
 
 /* Was the topic's contract created by a policy? */
 bool adoption_made(const struct view_topic *t);
+/* `adopt.rules` of the policy that adopts the topic. */
+enum rule_mode adoption_rule_mode(const struct view *v, struct slice name);
 /* The latest version of the topic's subject for values or keys; NULL: there is none. */
 const struct view_version *adoption_version(const struct view *v, struct slice name, bool is_key);
 /* Finds the topic that a subject is named after. Returns false if the name does not have that
@@ -32,6 +34,7 @@ struct adoption {
     const struct view_topic *settings; /* the topic's name and Kafka settings */
     int32_t partitions, replicas;
     struct slice team, mode; /* empty: the policy's; without one, no team and `enforce` */
+    struct rule_list rules;  /* copied conditions (conditions.h) */
     bool by_policy;          /* false: it is for a person to read and edit */
 };
 /* The contract as a JSON document. Without a registered value schema its format is bytes. */

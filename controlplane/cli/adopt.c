@@ -8,6 +8,7 @@ static int fetch(struct cli *c, const char *filter, const char *name, struct byt
     query_add(&path, filter, name);
     query_add(&path, "team", cli_value(c, "team"));
     query_add(&path, "mode", cli_value(c, "mode"));
+    query_add(&path, "rules", cli_flag(c, "rules") ? "true" : NULL);
     int rc = answer_list(c, bytes_cstr(&path), items);
     bytes_free(&path);
     return rc;
@@ -49,10 +50,21 @@ static int find(struct cli *c, struct bytes *items)
     if (rc == 0 && (!exact || is_empty(items)))
         rc = fetch(c, "prefix", bytes_cstr(&name), items);
     if (rc == 0 && is_empty(items))
-        rc = cli_fail(CLI_REFUSED, "no topic without a contract begins with \"%s\"",
-                      bytes_cstr(&name));
+        rc = cli_fail(CLI_REFUSED, "no topic without a contract%s begins with \"%s\"",
+                      cli_flag(c, "rules") ? " or with conditions to copy" : "", bytes_cstr(&name));
     bytes_free(&name);
     return rc;
+}
+
+static void note_unenforced(const struct json_doc *doc, uint32_t list, struct slice topic)
+{
+    struct arena a;
+    arena_init(&a, 0);
+    for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i))
+        (void)fprintf(stderr, "%.*s: the condition %s is not copied: %s.\n", SLICE_FMT(topic),
+                      json_cstr(doc, json_get(doc, i, "name"), &a),
+                      json_cstr(doc, json_get(doc, i, "detail"), &a));
+    arena_free(&a);
 }
 
 /* Notes go to standard error, so that the output can be applied as it is. */
@@ -60,6 +72,15 @@ static int check(struct cli *c, const struct json_doc *doc, uint32_t item)
 {
     struct slice name = json_raw(doc, json_get(doc, item, "name"));
     uint32_t contract = json_get(doc, item, "document");
+    uint32_t unenforced = json_get(doc, item, "unenforced");
+    if (unenforced != JSON_NONE)
+        note_unenforced(doc, unenforced, name);
+    else if (cli_flag(c, "rules"))
+        return cli_fail(CLI_REFUSED, "the node runs a release that does not support --rules");
+    if (json_type(doc, json_get(doc, item, "has_contract")) == JSON_TRUE &&
+        (cli_value(c, "team") || cli_value(c, "mode")))
+        (void)fprintf(stderr, "%.*s has a contract, which keeps its team and mode.\n",
+                      SLICE_FMT(name));
     if (json_string_is(doc, json_get(doc, contract, "team"), SLICE_LIT("")))
         return cli_usage(c, "no policy names a team for %.*s: give its owner with --team",
                          SLICE_FMT(name));

@@ -24,7 +24,7 @@ static const struct cli_option plan_options[] = {
     CHANGE_OPTIONS,
     {"sample", 0, "N",
      "validate the last N records of each topic against its new contract, and count the rejections "
-     "by producer"},
+     "by producer and by rule"},
     END_OF_OPTIONS,
 };
 static const struct cli_option check_options[] = {
@@ -85,6 +85,8 @@ static const struct cli_option registry_import_options[] = {
 static const struct cli_option adopt_options[] = {
     {"team", 0, "TEAM", "owner of the topics (default: adopt.team of their policy)"},
     {"mode", 0, "MODE", "mode of the contracts (default: adopt.mode of their policy, or enforce)"},
+    {"rules", 0, NULL,
+     "copy the CEL conditions of the schema's ruleSet as rules, also into existing contracts"},
     END_OF_OPTIONS,
 };
 static const struct cli_option proposal_list_options[] = {

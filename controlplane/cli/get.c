@@ -369,6 +369,44 @@ static int describe_object(struct cli *c, const struct kind *k, const char *name
     return rc;
 }
 
+/* Expressions are not wrapped, so that they can be copied. */
+static void print_rule(const cJSON *rule)
+{
+    const char *policy = answer_text(rule, "policy"), *message = answer_text(rule, "message");
+    const char *dialect = answer_text(rule, "dialect");
+    struct bytes text = {0};
+    bytes_printf(&text, "%s (%s%s%s%s%s)%s%s\n%s", answer_text(rule, "name"),
+                 answer_text(rule, "mode"), *dialect ? ", dialect " : "", dialect,
+                 *policy ? ", from the Policy " : "", policy, *message ? ": " : "", message,
+                 answer_text(rule, "expression"));
+    for (size_t i = 0; i < text.n; i++) {
+        if (text.p[i] != '\n')
+            (void)putchar(text.p[i] < ' ' ? ' ' : text.p[i]);
+        else if (i + 1 < text.n)
+            (void)printf("\n    ");
+    }
+    (void)putchar('\n');
+    bytes_free(&text);
+}
+
+static int describe_rules(struct cli *c, const char *name)
+{
+    struct bytes path = {0};
+    struct answer a;
+    const cJSON *rule;
+    kind_path(&path, "topics", name);
+    bytes_add_str(&path, "/rules");
+    int rc =
+        answer_any(c, "GET", bytes_cstr(&path), NULL, &a); /* earlier releases lack the route */
+    const cJSON *items = rc == 0 && a.status == 200 ? output_member(a.json, "items") : NULL;
+    if (cJSON_GetArraySize(items) > 0)
+        table_note("\nRules");
+    cJSON_ArrayForEach(rule, items) print_rule(rule);
+    answer_free(&a);
+    bytes_free(&path);
+    return rc;
+}
+
 int cli_describe(struct cli *c)
 {
     static const struct column partitions[] = {{"PARTITION", "partition"},
@@ -397,9 +435,11 @@ int cli_describe(struct cli *c)
     int rc = describe_object(c, k, name);
     if (rc != 0 || c->format != CLI_TABLE || strcmp(k->one, "topic") != 0)
         return rc;
-    rc =
-        describe_list(c, "Partitions (LAG: records that each replica is missing, in replica order)",
-                      name, "partitions", COLUMNS(partitions));
+    rc = describe_rules(c, name);
+    if (rc == 0)
+        rc = describe_list(
+            c, "Partitions (LAG: records that each replica is missing, in replica order)", name,
+            "partitions", COLUMNS(partitions));
     if (rc == 0)
         rc = describe_list(c, "Offsets", name, "offsets", COLUMNS(offsets));
     if (rc == 0)

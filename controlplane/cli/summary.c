@@ -120,7 +120,7 @@ void summary_topic(const cJSON *topic, const char *mode_note)
     cJSON_ArrayForEach(v, document)
     {
         if (!is_one_of(v->string, "kind name description team mode partitions replicas "
-                                  "min_insync_replicas value key"))
+                                  "min_insync_replicas value key rules"))
             print_member(v);
     }
     print_member(output_member(topic, "schema_id"));

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "catalogue/adoption.h"
+#include "catalogue/conditions.h"
 #include "decide/decide_level.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_rules.h"
@@ -119,11 +120,27 @@ static bool adopt(struct plan *p, struct slice name, struct slice text)
     return good ? complete : required;
 }
 
+/* A condition that cannot be copied must not keep the topic from getting its contract. */
+static struct rule_list copy_conditions(struct plan *p, struct slice name)
+{
+    enum rule_mode mode = adoption_rule_mode(p->v, name);
+    if (mode == RULE_IGNORE)
+        return (struct rule_list){0};
+    struct conditions list = conditions_of_topic(p->v, name, &p->arena);
+    for (size_t i = 0; i < list.n; i++)
+        if (list.item[i].obstacle)
+            log_event(LOG_WARN, "catalogue", "a condition of an adopted schema is not enforced",
+                      LOG_S("topic", name), LOG_S("condition", list.item[i].rule.name),
+                      LOG_T("why", list.item[i].obstacle));
+    return conditions_append((struct rule_list){0}, list, mode, &p->arena);
+}
+
 static bool adopt_topic(struct plan *p, struct adoption of)
 {
     struct bytes text = {0};
     struct json_writer w;
     of.by_policy = true;
+    of.rules = copy_conditions(p, of.settings->name);
     json_writer_init(&w, &text);
     adoption_write(p->v, &of, &p->arena, &w);
     bool decided = adopt(p, of.settings->name, bytes_slice(&text));

@@ -1,6 +1,7 @@
 /* Contracts: a Topic document against the topic that stands under its name. */
 #include "base/check.h"
 #include "base/codec.h"
+#include "catalogue/conditions.h"
 #include "decide/assign.h"
 #include "decide/decide_level.h"
 #include "decide/decide_once.h"
@@ -278,6 +279,20 @@ static void tell_idle(struct plan *p, const struct contract *k)
                     "Policy with governance: optional enforces it");
 }
 
+static void tell_unenforced(struct plan *p, const struct request_document *rd)
+{
+    const struct contract *k = &rd->document->topic;
+    if (p->impacts >= CATALOGUE_IMPACTS_MAX)
+        return;
+    struct conditions list = conditions_missing(p->v, k, rd->schema, &p->arena);
+    for (size_t i = 0; i < list.n; i++)
+        plan_impact(p, "rule.unenforced", DOCUMENT_TOPIC, k->name, -1,
+                    "the broker does not enforce the condition %.*s of the schema's ruleSet: %s",
+                    SLICE_FMT(list.item[i].rule.name),
+                    list.item[i].obstacle ? list.item[i].obstacle
+                                          : "writ adopt --rules copies it into the contract");
+}
+
 static void add_grants(struct plan *p, const struct producer *producer)
 {
     for (size_t i = 0; i < producer->topics.n; i++)
@@ -409,7 +424,9 @@ void plan_topic(struct plan *p, int index, const struct request_document *rd)
         plan_change(p, "unchanged", DOCUMENT_TOPIC, rd->document->name, NULL, NULL);
     else
         plan_changed(p, index, &now, old, pre);
-    if (!same || p->r->dry_run)
+    if (!same || p->r->dry_run) {
         tell_idle(p, &rd->document->topic);
+        tell_unenforced(p, rd);
+    }
     prepared_free(made); /* what was written has been copied into the entry */
 }

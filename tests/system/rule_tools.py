@@ -1,0 +1,169 @@
+#!/usr/bin/env python3
+"""The tools around rules: samples, Confluent's conditions, AsyncAPI, writ describe, and the sample shop."""
+import json
+import subprocess
+import sys
+from collections.abc import Iterator
+from typing import Any
+
+from events_node import EventsNode
+
+from node import BINARY, ROOT, main, wait
+
+Json = dict[str, Any]
+ORDER: Json = {"type": "record", "name": "Order", "fields": [{"name": "total", "type": "long"}]}
+VALUE = {"format": "avro", "schema": ORDER, "framing": "confluent", "accept": "compatible"}
+
+
+def shared() -> Iterator[Any]:
+    with EventsNode("--governance", "optional") as n:
+        n.make_topic("shop.first", value=VALUE)
+        wait(lambda: n.http("GET", "/subjects/shop.first-value/versions/latest")[0] == 200)  # the registry has started
+        yield n
+
+
+def writ(n: Any, *words: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
+    done = subprocess.run([BINARY, *words, "--data", n.data], input=stdin, text=True, capture_output=True, timeout=120,
+                          check=False)
+    assert done.returncode == 0, (words, done.stdout, done.stderr)
+    return done
+
+
+def impacts(n: Any, code: str, *documents: Json) -> list[Json]:
+    text = "\n---\n".join(map(json.dumps, documents))
+    plan = json.loads(writ(n, "plan", "-f", "-", "--sample", "100", "-o", "json", stdin=text).stdout)
+    return [impact for impact in plan["impact"] if impact["code"] == code]
+
+
+def send(n: Any, topic: str, total: int) -> int:
+    return int(n.events("POST", f"/v1/topics/{topic}/records", {"total": total}).status)
+
+
+def contract(n: Any, topic: str) -> Any:
+    return n.http("GET", f"/v1/topics/{topic}")[1]["document"]
+
+
+def rule(name: str, expression: str, **more: str) -> Json:
+    return {"name": name, "expression": expression, "mode": "enforce", **more}
+
+
+def condition(name: str, expression: str, **more: object) -> Json:
+    return {"name": name, "kind": "CONDITION", "type": "CEL", "mode": "WRITE", "expr": expression, **more}
+
+
+def register(n: Any, subject: str, *rules: Json) -> None:
+    n.change("POST", f"/subjects/{subject}/versions", {"schema": json.dumps(ORDER), "ruleSet": {"domainRules": rules}})
+
+
+def test_a_sample_counts_each_rule(n: Any) -> None:
+    n.make_topic("shop.sampled", value=VALUE)
+    assert [send(n, "shop.sampled", total) for total in (5, -1, 500, -2)] == [200] * 4
+    new = contract(n, "shop.sampled") | {"rules": [
+        rule("positive", "value.total > 0", message="must be positive"), rule("not-two", "value.total != -2"),
+        rule("small", "value.total < 100", mode="shadow"), rule("punctual", "now == time"),
+        rule("known", "writer.principal == 'nobody'")]}
+    found = impacts(n, "sample.rule", new)
+    assert [impact.get("records") for impact in found] == [2, 1, 1, 0, None], found
+    assert found[0]["detail"].startswith("rules#positive fails for 2 of 4 records; the first is at partition 0, offset 1: /total")
+    assert "must be positive" in found[0]["detail"] and "(shadow)" in found[2]["detail"] and "not tried" in found[4]["detail"]
+    assert [impact["records"] for impact in impacts(n, "sample", new)] == [2]
+
+    new["value"]["schema"] = ORDER | {"fields": [{"name": "tax", "type": "long", "default": 2}, *ORDER["fields"]]}
+    new["rules"] = [rule("gross", "value.total + value.tax > 0")]
+    path = "/v1/operations/" + n.change("POST", "/v1/topics/shop.sampled/samples", {"document": new}, (202,))["id"]
+    wait(lambda: n.http("GET", path)[1]["state"] != "running")
+    result = n.http("GET", path)[1]["result"]
+    assert [(one["rule"], one["failed"]) for one in result["rules"]] == [("rules#gross", 1)], result
+
+
+def test_a_sample_tries_the_rules_of_a_policy(n: Any) -> None:
+    for topic, total in ("shop.eu.a", 1), ("shop.eu.b", -1), ("shop.eu.exempt", -1):
+        n.make_topic(topic, value=VALUE)
+        assert send(n, topic, total) == 200
+    exempt = {"kind": "Policy", "name": "exempt", "prefix": "shop.eu.exempt", "rules": [rule("positive", "true")]}
+    policy = {"kind": "Policy", "name": "eu", "prefix": "shop.eu.", "rules": [rule("positive", "value.total > 0")]}
+
+    def sampled(*documents: Json) -> list[tuple[str, int]]:
+        return [(impact["name"], impact["records"]) for impact in impacts(n, "sample", *documents)]
+
+    n.change("POST", "/v1/apply", {"documents": [exempt]})
+    assert sampled(policy) == [("shop.eu.a", 0), ("shop.eu.b", 1)]
+    stricter = contract(n, "shop.eu.a") | {"rules": [rule("large", "value.total > 1")]}
+    assert sampled(policy, stricter) == [("shop.eu.a", 1), ("shop.eu.b", 1)]
+    n.change("POST", "/v1/apply", {"documents": [policy]})
+    assert sampled(policy | {"proposals": "review"}) == []
+    assert sampled(exempt | {"rules": []}) == [("shop.eu.exempt", 1)]
+
+
+def test_conditions_are_copied_on_request(n: Any) -> None:
+    register(n, "shop.copied-value", condition("is positive", "message.total != -7 ; message.total > 0", doc="Positive.\nMore."),
+             condition("is/positive", "message.total < 100", mode="WRITEREAD", onFailure="NONE,ERROR"),
+             condition("off", "false", disabled=True), condition("reading", "false", mode="READ"),
+             condition("fields", "value != ''", type="CEL_FIELD"), condition("misspelt", "message.totl > 0"))
+    first = writ(n, "adopt", "shop.copied", "--team", "shop", "--rules", "-o", "json").stdout
+    writ(n, "apply", "-f", "-", stdin=writ(n, "adopt", "shop.copied", "--team", "shop").stdout)
+    assert send(n, "shop.copied", -1) == 200
+    wider = contract(n, "shop.copied")  # this version has no rule set
+    wider["value"]["schema"] = ORDER | {"fields": [*ORDER["fields"], {"name": "tax", "type": "long", "default": 0}]}
+    n.change("POST", "/v1/apply", {"documents": [wider]})
+    assert len(impacts(n, "rule.unenforced", wider)) == 4
+
+    done = writ(n, "adopt", "shop.cop*", "--rules")
+    assert "fields is not copied: its type is CEL_FIELD" in done.stderr and "misspelt is not copied: column" in done.stderr
+    writ(n, "apply", "-f", "-", stdin=done.stdout)
+    assert contract(n, "shop.copied")["rules"] == json.loads(first)["documents"][0]["rules"] == [
+        rule("is-positive", "message.total != -7 ; message.total > 0", message="Positive.", dialect="confluent"),
+        rule("is-positive-2", "message.total < 100", mode="shadow", dialect="confluent")]
+    assert [send(n, "shop.copied", total) for total in (-1, -7, 1, 500)] == [422, 200, 200, 200]
+    left = [impact["detail"] for impact in impacts(n, "rule.unenforced", contract(n, "shop.copied"))]
+    assert len(left) == 2 and "totl" in left[1], left
+    assert "Nothing to change" in writ(n, "apply", "-f", "-", stdin=writ(n, "adopt", "shop.copied", "--rules").stdout).stdout
+
+
+def test_conditions_that_cannot_be_copied_are_named(n: Any) -> None:
+    register(n, "shop.secret-value", condition("positive", "message.total > 0"),
+             {"name": "encrypt", "kind": "TRANSFORM", "type": "ENCRYPT", "mode": "WRITEREAD"})
+    register(n, "shop.secret-key", condition("keyed", "message.total > 1"))
+    done = writ(n, "adopt", "shop.secret", "--team", "shop", "--rules")
+    assert "rules:" not in done.stdout and "transforms values" in done.stderr and "applies to keys" in done.stderr, done
+    register(n, "shop.many-value", *(condition("é" * 40 + str(i), f"message.total != {i}", doc="€" * 99) for i in range(65)))
+    done = writ(n, "adopt", "shop.many", "--team", "shop", "--rules")
+    assert done.stderr.count("at most 64 rules") == 1, done.stderr
+    writ(n, "apply", "-f", "-", stdin=done.stdout)
+
+
+def test_a_policy_copies_conditions(n: Any) -> None:
+    for mode, copied, status in ("ignore", [], 200), ("shadow", ["shadow"], 200), ("enforce", ["enforce"], 422):
+        topic = f"shop.{mode}.orders"
+        n.change("PUT", f"/v1/policies/{mode}", {"prefix": f"shop.{mode}.", "adopt": {"team": "shop", "rules": mode}}, (201,))
+        register(n, topic + "-value", condition("positive", "message.total > 0"), condition("broken", "message.total >"))
+        n.kcat("-L", "-t", topic, "-X", "allow.auto.create.topics=true")
+        wait(lambda topic=topic: n.http("GET", f"/v1/topics/{topic}")[1].get("document"))
+        assert [one["mode"] for one in contract(n, topic).get("rules", [])] == copied
+        assert send(n, topic, -1) == status
+
+
+def test_export_and_describe(n: Any) -> None:
+    own = [rule("odd", "value.total > 0 // a: #b\n  && 'é\\n' != \"{$ref}\"\n", message="yes"), rule("1", "true", mode="shadow"),
+           rule("copied", "true ; message.total > 0", dialect="confluent")]
+    n.make_topic("shop.shown", value=VALUE, rules=own)
+    tag = n.http("GET", "/v1/asyncapi.json?topic=shop.shown")[2]["ETag"]
+    n.change("PUT", "/v1/policies/shown", {"prefix": "shop.shown", "rules": [rule("small", "value.total < 9")]}, (201,))
+    inherited = [rule("small", "value.total < 9", policy="shown")]
+    assert n.http("GET", "/v1/topics/shop.shown/rules")[1]["items"] == inherited + own
+    _, exported, headers = n.http("GET", "/v1/asyncapi.json?topic=shop.shown")
+    channel = exported["channels"]["shop.shown"]
+    assert (channel["x-writ"]["rules"], channel["x-writ-inherited-rules"]) == (own, inherited) and headers["ETag"] != tag
+    for form in "yaml", "json":
+        text = writ(n, "export", "--asyncapi", "--topic", "shop.shown", "-o", form).stdout
+        assert "Nothing to change" in writ(n, "apply", "-f", "-", stdin=text).stdout
+    assert "\nRules\nsmall (enforce, from the Policy shown)\n    value.total < 9\n" in writ(n, "describe", "topic", "shop.shown").stdout
+    assert "Rules" not in writ(n, "describe", "topic", "shop.first").stdout
+
+
+def test_the_rules_of_the_shop_compile() -> None:
+    subprocess.run([BINARY, "check", "-f", ROOT + "/deploy/samples/shop/contracts"], check=True, timeout=120)
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
