@@ -142,6 +142,42 @@ def redrive(c, page):
         page.button("Done").click()
 
 
+def read_and_edit_rules(c, page):
+    page.open("topics/sales.orders")
+    page.shows("from the Policy sales")
+    page.field("the rule retail-quantities").scroll_into_view_if_needed()
+    page.check("rules")
+    c.events("POST", "/v1/topics/sales.page-views/records", {"path": "/", "visitor": "v", "card_number": "4"},
+             token=pathlib.Path(c.dir, "shop/storefront.token").read_text().strip(), admin=True)
+    wait(lambda: items(c, "/v1/topics/sales.page-views/rejections"))
+    page.open("rejections")
+    for name in "no-card-numbers", "local-currency":
+        page.row(name).get_by_role("button").click()
+        expect(page.locator("mark")).to_contain_text("name: " + name)
+    page.check("rule-failed")
+
+    page.open("changes/edit?topic=payments.captured")
+    page.button("Add a rule").click()
+    page.field("Expression").last.fill("key != '' && value.cnets < 100")
+    expect(page.field("Rule 4").locator("mark")).to_have_text("cnets")
+    expect(page.field("Rule 4")).to_contain_text(re.compile("column 20.*cents"))
+    page.check("rule-mistake")
+    page.field("Expression").last.fill("value.cents < 100")
+    page.shows("The rules are valid.")
+    page.button("Plan").click()
+    expect(page.field("Impact")).to_contain_text(re.compile(r"rules#rule-4 fails for [1-9]"))
+    page.check("rule-sample")
+    page.button("Remove rule 4").click()
+    expect(page.field("Rule 4")).to_have_count(0)
+
+
+def test_rules():
+    with Shop() as c, browser(c) as page:
+        wait(lambda: items(c, "/v1/topics/warehouse.stock/records"))
+        c.close_shop()
+        read_and_edit_rules(c, page)
+
+
 def test_records_rejections_and_traces():
     with Shop() as c, browser(c) as page:
         follow_an_order(c, page)

@@ -74,8 +74,8 @@ def test_first_contract():
         told = typed(lines, folder)
         assert_in_order(("Applied: 3 created", '{"records":[{"partition":0,"offset":0}]}', '"status":422', "must be >= 0",
                          "\ndata: {", "9.8}", '{"records":[{"partition":0,"offset":1}]}', "payload.invalid",
-                         "must be >= 0", "must be number", "1 updated", "breaks-schema", "admin  apply", '"removed":true'),
-                        told)
+                         "must be >= 0", "must be number", "1 updated", "breaks-schema", "fails for 0 of 2 records",
+                         "1 updated", "rule.failed", "must not exceed the total", "admin  apply", '"removed":true'), told)
 
 
 def test_contracts_and_audit():

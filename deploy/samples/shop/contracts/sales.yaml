@@ -14,6 +14,15 @@ value:
       total: 17.0
       currency: EUR
 key: { format: string, required: true }
+rules:
+  - { name: keyed-by-order, expression: key == value.id, message: the key must be the order number }
+  - name: local-currency
+    expression: value.currency != "CHF" || value.customer.country in ["CH", "LI"]
+    message: francs are accepted only in Switzerland and Liechtenstein
+  - name: retail-quantities
+    expression: value.lines.all(line, line.quantity * line.price <= 999.99)
+    message: a line of 1,000 or more belongs in a wholesale order
+    mode: shadow
 headers: { required: [traceparent] }
 signing: { required: true, window: 5m }
 index: [key]

@@ -23,3 +23,7 @@ kind: Policy
 name: sales
 prefix: sales.
 deletion: { approval: true }
+rules:
+  - name: no-card-numbers
+    expression: "!has(value.card_number)"
+    message: only the payments team may handle card numbers

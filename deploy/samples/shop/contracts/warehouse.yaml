@@ -32,6 +32,12 @@ value:
   schema: ./stock.proto
   examples: [{ sku: TEA-014, onHand: 118, shelf: B-12 }]
 key: { format: string, required: true }
+rules:
+  - { name: not-oversold, expression: value.on_hand >= 0, message: cannot be negative }
+  - { name: keyed-by-article, expression: key == value.sku, message: the key must be the article }
+  - name: on-a-shelf
+    expression: value.on_hand == 0 || value.shelf.matches("^[A-Z]-[0-9]+$")
+    message: articles in stock need a shelf such as B-12
 retention: { cleanup: "compact,delete", time: 90d }
 compaction: { min_lag: 1h }
 replicas: 3
