@@ -30,7 +30,7 @@ static const struct view_topic *living(const struct view *v, struct slice name)
 }
 
 struct wanted {
-    const struct api_ctx *x;
+    struct api_ctx *x;
     struct slice cursor, prefix, topic;
     size_t n; /* one more than the page holds */
 };
@@ -42,7 +42,7 @@ static bool is_wanted(const struct wanted *q, struct slice name)
            (api_sees_all_topics(q->x) || api_sees_topic(q->x, name));
 }
 
-static bool wants_rules(const struct api_ctx *x)
+static bool wants_rules(struct api_ctx *x)
 {
     return slice_eq_str(api_query(x, "rules"), "true");
 }

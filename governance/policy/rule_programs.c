@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "policy/parse.h"
+#include "policy/rule_confluent.h"
 #include "policy/rule_variables.h"
 #include "protovalidate/protovalidate.h"
 #include "schema/cursor.h"
@@ -83,6 +84,8 @@ void rule_program_init(struct rule_program *out, const struct rule_entry *e,
         [RULE_WRITER] = {"writer", &rule_writer_type, NULL}};
     const struct cel_env env = {.variables = variables,
                                 .n_variables = RULE_VARIABLES,
+                                .functions = is_confluent ? rule_confluent_functions
+                                                          : (struct cel_overloads){0},
                                 .result = CEL_T(BOOL),
                                 .standard = is_confluent,
                                 .policy = e->policy != NULL};

@@ -216,7 +216,7 @@ bool rule_run_meets(struct rule_run *r, const struct rule_program *rule, struct 
         load_variable(r, dialect, __builtin_ctz(missing));
     r->ready[dialect] |= rule->variables;
     enum cel_status status = CEL_EVAL_OK;
-    if (rule->guard) { /* Confluent's serializers take an error in a guard for false */
+    if (rule->guard) { /* an error in a guard counts as false (how-to/confluent-rules.md) */
         status = cel_eval(rule->guard, variable, &r->cel, &result);
         if (status != CEL_EVAL_LIMIT && !is_true(status, &result))
             return true;

@@ -15,6 +15,7 @@ struct document *listed_document(const struct json_doc *list, uint32_t item)
 
 static void append_policy(struct policy_list *list, const struct policy *policy)
 {
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     MEM_ROOM(list->item, list->n, list->cap, 8);
     list->item[list->n++] = policy;
 }
@@ -25,6 +26,7 @@ void policy_list_add(struct policy_list *list, struct document *d)
         document_free(d);
         return;
     }
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     MEM_ROOM(list->owned, list->owned_n, list->owned_cap, 8);
     list->owned[list->owned_n++] = d;
     append_policy(list, &d->policy);

@@ -147,11 +147,11 @@ def read_and_edit_rules(c, page):
     page.shows("from the Policy sales")
     page.field("the rule retail-quantities").scroll_into_view_if_needed()
     page.check("rules")
-    c.events("POST", "/v1/topics/sales.page-views/records", {"path": "/", "visitor": "v", "card_number": "4"},
+    c.events("POST", "/v1/topics/sales.page-views/records", {"path": "/", "visitor": "ada@example.com"},
              token=pathlib.Path(c.dir, "shop/storefront.token").read_text().strip(), admin=True)
     wait(lambda: items(c, "/v1/topics/sales.page-views/rejections"))
     page.open("rejections")
-    for name in "no-card-numbers", "local-currency":
+    for name in "anonymous-visitors", "local-currency":
         page.row(name).get_by_role("button").click()
         expect(page.locator("mark")).to_contain_text("name: " + name)
     page.check("rule-failed")
@@ -162,7 +162,7 @@ def read_and_edit_rules(c, page):
     expect(page.field("Rule 4").locator("mark")).to_have_text("cnets")
     expect(page.field("Rule 4")).to_contain_text(re.compile("column 20.*cents"))
     page.check("rule-mistake")
-    page.field("Expression").last.fill("value.cents < 100")
+    page.field("Expression").last.fill("value.order == 'ord-10482'")  # only the example satisfies it
     page.shows("The rules are valid.")
     page.button("Plan").click()
     expect(page.field("Impact")).to_contain_text(re.compile(r"rules#rule-4 fails for [1-9]"))

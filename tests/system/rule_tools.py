@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The tools around rules: samples, Confluent's conditions, AsyncAPI, writ describe, and the sample shop."""
+import contextlib
 import json
 import subprocess
 import sys
@@ -15,6 +16,7 @@ ORDER: Json = {"type": "record", "name": "Order", "fields": [{"name": "total", "
 VALUE = {"format": "avro", "schema": ORDER, "framing": "confluent", "accept": "compatible"}
 
 
+@contextlib.contextmanager
 def shared() -> Iterator[Any]:
     with EventsNode("--governance", "optional") as n:
         n.make_topic("shop.first", value=VALUE)
@@ -109,7 +111,7 @@ def test_conditions_are_copied_on_request(n: Any) -> None:
     assert len(impacts(n, "rule.unenforced", wider)) == 4
 
     done = writ(n, "adopt", "shop.cop*", "--rules")
-    assert "fields is not copied: its type is CEL_FIELD" in done.stderr and "misspelt is not copied: column" in done.stderr
+    assert "fields is not copied: its type is CEL_FIELD" in done.stderr and "misspelt is not copied: rules#misspelt, column 9" in done.stderr
     writ(n, "apply", "-f", "-", stdin=done.stdout)
     assert contract(n, "shop.copied")["rules"] == json.loads(first)["documents"][0]["rules"] == [
         rule("is-positive", "message.total != -7 ; message.total > 0", message="Positive.", dialect="confluent"),
@@ -130,6 +132,16 @@ def test_conditions_that_cannot_be_copied_are_named(n: Any) -> None:
     done = writ(n, "adopt", "shop.many", "--team", "shop", "--rules")
     assert done.stderr.count("at most 64 rules") == 1, done.stderr
     writ(n, "apply", "-f", "-", stdin=done.stdout)
+
+
+def test_the_string_tests_of_conditions(n: Any) -> None:
+    uuid = "123e4567-e89b-12d3-A456-426614174000"
+    cases = {"isEmail": ("a@example.com", "a@"), "isHostname": ("a.example", "-a"), "isIpv4": ("192.0.2.1", "::1"),
+             "isIpv6": ("::1", "192.0.2.1"), "isUri": ("https://a.example/b", "/b"), "isUriRef": ("/b", "%"),
+             "isUuid": (uuid, uuid.replace("e", "g"))}
+    n.make_topic("shop.strings", value=VALUE, rules=[
+        rule(name, f"'{good}'.{name}() && !'{bad}'.{name}()", dialect="confluent") for name, (good, bad) in cases.items()])
+    assert send(n, "shop.strings", 1) == 200
 
 
 def test_a_policy_copies_conditions(n: Any) -> None:

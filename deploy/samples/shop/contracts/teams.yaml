@@ -24,6 +24,6 @@ name: sales
 prefix: sales.
 deletion: { approval: true }
 rules:
-  - name: no-card-numbers
-    expression: "!has(value.card_number)"
-    message: only the payments team may handle card numbers
+  - name: anonymous-visitors
+    expression: "!has(value.visitor) || !value.visitor.contains('@')"
+    message: a visitor must not be identified by an email address

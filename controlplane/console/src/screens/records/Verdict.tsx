@@ -11,6 +11,8 @@ interface Fault {
 interface Step {
   rule: string;
   outcome: string;
+  /** A failure is only counted. */
+  shadow?: boolean;
   verdict: Fault | null;
   problems?: { path: string; message: string }[];
 }
@@ -27,18 +29,18 @@ const CONSEQUENCES: Record<string, string> = {
   quarantine: "The record would be quarantined.",
 };
 
-function Failure({ step: { rule, verdict, problems } }: { step: Step }) {
+function Failure({ step: { rule, shadow, verdict, problems } }: { step: Step }) {
   const faults = problems?.length ? problems : verdict ? [{ path: verdict.path, message: verdict.detail }] : [];
   return (
     <li>
-      <span className="toned bad">
-        <Icon name="close" />
+      <span className={shadow ? "toned warning" : "toned bad"}>
+        <Icon name={shadow ? "warning" : "close"} />
       </span>
       <div className="two-lines">
         {faults.map(({ path, message }, i) => (
           <Text key={i}>{`${path} ${message}`}</Text>
         ))}
-        <code className="muted">{rule}</code>
+        <code className="muted">{shadow ? `${rule} (shadow: only counted)` : rule}</code>
       </div>
     </li>
   );
