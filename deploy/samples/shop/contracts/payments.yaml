@@ -14,7 +14,7 @@ rules:
   - { name: positive-amount, expression: value.cents > 0, message: must be positive }
   - { name: keyed-by-order, expression: key == value.order, message: the key must be the order number }
   - name: wallet-limit
-    expression: value.method != "WALLET" || value.cents <= 100000
+    expression: value.method != 'WALLET' || value.cents <= 100000
     message: a wallet pays at most 1,000
 index: [key]
 retention: { time: 90d }

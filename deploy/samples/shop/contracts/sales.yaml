@@ -17,7 +17,7 @@ key: { format: string, required: true }
 rules:
   - { name: keyed-by-order, expression: key == value.id, message: the key must be the order number }
   - name: local-currency
-    expression: value.currency != "CHF" || value.customer.country in ["CH", "LI"]
+    expression: value.currency != 'CHF' || value.customer.country in ['CH', 'LI']
     message: francs are accepted only in Switzerland and Liechtenstein
   - name: retail-quantities
     expression: value.lines.all(line, line.quantity * line.price <= 999.99)

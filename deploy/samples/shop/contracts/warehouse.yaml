@@ -36,7 +36,7 @@ rules:
   - { name: not-oversold, expression: value.on_hand >= 0, message: cannot be negative }
   - { name: keyed-by-article, expression: key == value.sku, message: the key must be the article }
   - name: on-a-shelf
-    expression: value.on_hand == 0 || value.shelf.matches("^[A-Z]-[0-9]+$")
+    expression: value.on_hand == 0 || value.shelf.matches('^[A-Z]-[0-9]+$')
     message: articles in stock need a shelf such as B-12
 retention: { cleanup: "compact,delete", time: 90d }
 compaction: { min_lag: 1h }
