@@ -4,6 +4,7 @@
 #include "decide/plan_caller.h"
 #include "decide/plan_producers.h"
 #include "policy/rule_set.h"
+#include "protovalidate/protovalidate.h"
 
 /* True the first time in a plan. */
 static bool rules_mark(struct plan *p, struct slice name)
@@ -77,6 +78,27 @@ static void rules_tell_new(struct plan *p, const struct view_topic *old, const s
         rules_tell(p, k, "value.protovalidate", k->value.protovalidate);
 }
 
+/* What a schema's own options add to the rules, or take from them. */
+static void rules_tell_options(struct plan *p, const struct contract *k, const struct schema *now,
+                               const struct view_topic *old)
+{
+    enum rule_mode before = old && old->contract ? old->contract->value.protovalidate : RULE_IGNORE;
+    struct schema *was = NULL;
+    if (protovalidate_compare(now, NULL, SLICE_NULL) == 0) {
+        plan_impact(p, "rule.options", DOCUMENT_TOPIC, k->name, -1,
+                    "value.protovalidate has no effect, because the schema has no buf.validate options");
+        return;
+    }
+    if (before == RULE_IGNORE || !view_topic_schema(old, &was) || !was)
+        return;
+    unsigned changes = protovalidate_compare(now, was, SLICE_NULL);
+    if (changes & PROTOVALIDATE_ADDED && before >= k->value.protovalidate)
+        rules_tell(p, k, "a new or changed buf.validate option", k->value.protovalidate);
+    if (changes & PROTOVALIDATE_REMOVED)
+        plan_impact(p, "rule.options", DOCUMENT_TOPIC, k->name, -1,
+                    "a buf.validate option is removed or changed, so records that violate it today may become valid");
+}
+
 void plan_rules_contract(struct plan *p, int index, const struct request_document *d,
                          const struct view_topic *old)
 {
@@ -91,6 +113,8 @@ void plan_rules_contract(struct plan *p, int index, const struct request_documen
     rules_tell_warnings(p, k->name, &warnings);
     if (old)
         rules_tell_new(p, old, k, now);
+    if (k->value.protovalidate != RULE_IGNORE && d->schema)
+        rules_tell_options(p, k, d->schema, old);
     rule_set_unref(now);
 }
 

@@ -70,7 +70,7 @@ bool pv_is_ip(struct slice s, int64_t version)
     uint8_t address[IP_V6_BYTES];
     struct slice zone = ip_take_suffix(&s, '%');
     unsigned bits = parse_address(s, version, address);
-    return zone.p ? bits == 128 && zone.n > 0 : bits > 0;
+    return zone.p ? bits == 128 && zone.n > 0 && !slice_find(zone, '\0') : bits > 0;
 }
 
 bool pv_is_ip_prefix(struct slice s, int64_t version, bool strict)

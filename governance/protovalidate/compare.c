@@ -80,26 +80,27 @@ static void compare_messages(struct comparison *c, struct message_pair pair)
             compare_fields(c, pair, older->field[i].number);
 }
 
+static const struct proto_message *namesake(const struct proto_message *root, const struct proto_message *m)
+{
+    return root ? proto_find_message(root->schema, m->name) : NULL;
+}
+
 unsigned protovalidate_compare(const struct schema *newer, const struct schema *older,
                                struct slice type)
 {
-    struct message_pair roots = {{pv_root_of(newer), pv_root_of(older)}};
+    struct message_pair roots = {{pv_root_of(newer), older ? pv_root_of(older) : NULL}};
     struct comparison c = {0};
-    if (!roots.of[NEWER] || !roots.of[OLDER])
-        return 0;
     for (int side = 0; side < SIDES; side++) {
+        if (!roots.of[side])
+            continue;
         const struct proto_schema *s = roots.of[side]->schema;
         const struct proto_message *typed = type.n ? proto_typed(roots.of[side], type) : NULL;
         if (typed)
             roots.of[side] = typed;
         c.options[side] = pv_options_of(s);
-        for (uint32_t i = 0; i < s->messages_n && !s->named && !typed; i++) {
-            struct slice name = s->message[i]->name;
+        for (uint32_t i = 0; i < s->messages_n && !s->named && !typed; i++)
             if (pv_is_selectable(s->message[i]))
-                add_pair(
-                    &c, (struct message_pair){{proto_find_message(roots.of[NEWER]->schema, name),
-                                               proto_find_message(roots.of[OLDER]->schema, name)}});
-        }
+                add_pair(&c, (struct message_pair){{namesake(roots.of[NEWER], s->message[i]), namesake(roots.of[OLDER], s->message[i])}});
     }
     add_pair(&c, roots);
     for (size_t i = 0; i < c.n && has_steps(&c); i++)

@@ -148,7 +148,6 @@ static void mark_messages_with_rules(struct protovalidate *v)
         if (own)
             mark(m, &pending);
     }
-    v->has_rules = pending != NULL;
     while (pending) {
         const struct pv_message *m = pending;
         pending = m->next_marked;
@@ -219,14 +218,4 @@ void protovalidate_free(struct protovalidate *v)
     map_free(&v->messages);
     arena_free(&v->arena);
     mem_free(v);
-}
-
-bool protovalidate_has_rules(const struct protovalidate *v)
-{
-    return v->has_rules;
-}
-
-bool protovalidate_reads_now(const struct protovalidate *v)
-{
-    return v->reads_now;
 }

@@ -21,8 +21,6 @@ struct protovalidate_reporter {
 struct protovalidate *protovalidate_compile(const struct schema *schema,
                                             const struct protovalidate_reporter *reporter);
 void protovalidate_free(struct protovalidate *v); /* NULL is allowed */
-bool protovalidate_has_rules(const struct protovalidate *v);
-bool protovalidate_reads_now(const struct protovalidate *v);
 
 struct protovalidate_input {
     struct slice payload; /* valid under `writer`, without schema ID and message index */
@@ -60,7 +58,7 @@ enum {
     PROTOVALIDATE_REMOVED = 2, /* a changed rule is both removed and added */
 };
 
-/* How the rules of two schemas differ; 0: not at all, or one has another format. `type` is the
+/* How the rules of two schemas differ; 0: not at all. `older` may be NULL, which has none. `type` is the
  * contract's, for schemas that were compiled without it. */
 unsigned protovalidate_compare(const struct schema *newer, const struct schema *older,
                                struct slice type);

@@ -71,7 +71,7 @@ struct protovalidate {
     struct pv_message *first; /* the root's */
     struct map messages;      /* by full name */
     struct pv_rule *rules;
-    bool has_rules, reads_now;
+    bool reads_now;
 };
 
 static inline bool pv_value_has_rules(const struct pv_value *v)

@@ -54,7 +54,7 @@ set_tests_properties(protobuf_standard PROPERTIES TIMEOUT 600 LABELS soak)
 add_executable(protovalidate_values protovalidate_values.c)
 writ_link(protovalidate_values USES protovalidate)
 add_test(NAME protovalidate_values
-         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/protovalidate_values.sh ${CMAKE_BINARY_DIR})
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/protovalidate_values.sh ${CMAKE_BINARY_DIR} 1)
 set_tests_properties(protovalidate_values PROPERTIES TIMEOUT 900 LABELS soak)
 
 # Which changes of a JSON Schema break values, beside a validator from PyPI: .ci/run.

@@ -4,6 +4,7 @@ import math
 import random
 import re
 import time
+import warnings
 from re import _parser
 
 from google.protobuf import message_factory, text_format
@@ -75,7 +76,7 @@ def number(hints):
 def text(hints):
     fitting = [s for key, samples in ADDRESSES.items() if re.search(key, hints, re.IGNORECASE) for s in samples]
     for literal in re.findall(r"""(?:const|in|fix|contains|pattern|paths): "(.*)"|\\'(.*?)\\'""", hints):
-        with contextlib.suppress(re.error, UnicodeError):
+        with contextlib.suppress(re.error, UnicodeError), warnings.catch_warnings(action="ignore"):
             fitting.append(matching(_parser.parse("".join(literal).replace("\\\\", "\\"))).encode().decode())
     s = random.choice(fitting if fitting and random.random() < 0.8 else [random.choice(WORDS), "a" * min(abs(number(hints)), 5000)])
     while random.random() < 0.35:

@@ -31,6 +31,8 @@ def load(files):
         for path, text in files.items():
             (root / path).parent.mkdir(parents=True, exist_ok=True)
             (root / path).write_text(text)
+        if "buf/validate/expression.proto" in files:  # the package cannot load so early a version; Writ still gets it
+            (root / VALIDATE).unlink()
         given = descriptor_pb2.FileDescriptorSet()
         for module in (descriptor_pb2, duration_pb2, field_mask_pb2, timestamp_pb2):
             given.file.add().ParseFromString(module.DESCRIPTOR.serialized_pb)
@@ -176,7 +178,7 @@ def try_projects(judge, directory):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("driver")
-    parser.add_argument("--seed", type=int, default=random.randrange(10**9))
+    parser.add_argument("seed", nargs="?", type=int, default=random.randrange(10**9))
     parser.add_argument("--schemas", type=int, default=60, help="random schemas, of 50 messages each")
     parser.add_argument("--values", type=int, default=40, help="attempts for each message")
     parser.add_argument("--projects", type=pathlib.Path, help="a directory with a subdirectory of .proto files for each project")

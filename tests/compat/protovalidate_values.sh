@@ -1,5 +1,5 @@
 #!/bin/sh
-# protovalidate_values.sh BUILD [OPTION...]: compares Writ's verdicts with those of Protovalidate from PyPI. See --help.
+# protovalidate_values.sh BUILD [SEED] [OPTION...]: compares Writ's verdicts with those of Protovalidate from PyPI. See --help.
 set -eu
 build=$(cd "$1" && pwd)
 here=$(cd "$(dirname "$0")" && pwd)

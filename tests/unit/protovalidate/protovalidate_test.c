@@ -272,6 +272,7 @@ static void recognizes_addresses(void **state)
         {"/%2", ""},
     };
     (void)state;
+    assert_false(pv_is_ip(SLICE_LIT("::1%\0"), 6));
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct slice s = slice_str(rows[i][0]);
         const bool is[] = {pv_is_email(s),
