@@ -85,8 +85,9 @@ static void rules_tell_options(struct plan *p, const struct contract *k, const s
     enum rule_mode before = old && old->contract ? old->contract->value.protovalidate : RULE_IGNORE;
     struct schema *was = NULL;
     if (protovalidate_compare(now, NULL, SLICE_NULL) == 0) {
-        plan_impact(p, "rule.options", DOCUMENT_TOPIC, k->name, -1,
-                    "value.protovalidate has no effect, because the schema has no buf.validate options");
+        plan_impact(
+            p, "rule.options", DOCUMENT_TOPIC, k->name, -1,
+            "value.protovalidate has no effect, because the schema has no buf.validate options");
         return;
     }
     if (before == RULE_IGNORE || !view_topic_schema(old, &was) || !was)
@@ -96,7 +97,8 @@ static void rules_tell_options(struct plan *p, const struct contract *k, const s
         rules_tell(p, k, "a new or changed buf.validate option", k->value.protovalidate);
     if (changes & PROTOVALIDATE_REMOVED)
         plan_impact(p, "rule.options", DOCUMENT_TOPIC, k->name, -1,
-                    "a buf.validate option is removed or changed, so records that violate it today may become valid");
+                    "a buf.validate option is removed or changed, so records that violate it today "
+                    "may become valid");
 }
 
 void plan_rules_contract(struct plan *p, int index, const struct request_document *d,

@@ -79,6 +79,7 @@ struct cel_info {
     size_t n_reads;
     const struct cel_problem *warnings;
     size_t n_warnings;
+    size_t prepared_weight; /* of its patterns; see cel_preparer */
 };
 
 struct cel_program;

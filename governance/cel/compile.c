@@ -26,6 +26,7 @@ static bool run_passes(struct cel_compiler *c, struct slice text)
         return false;
     struct cel_info *info = &c->program->info;
     info->type = t;
+    info->prepared_weight = c->prepared_weight;
     info->constant = root->kind == NODE_CONSTANT ? c->program->code.constants : NULL;
     info->first_path = cel_copy_array(s->kept, c->path, info->n_first_path, sizeof *c->path);
     cel_inspect(c, root);

@@ -116,7 +116,7 @@ static bool check_rules(struct checker *c, const struct pv_value *rules, const s
     return true;
 }
 
-static bool is_zero(struct cel_run *run, const struct cel_value *v)
+static bool is_zero(struct cel_run *run, const struct pv_value *rules, const struct cel_value *v)
 {
     switch (v->kind) {
     case CEL_BOOL:
@@ -125,7 +125,7 @@ static bool is_zero(struct cel_run *run, const struct cel_value *v)
     case CEL_UINT:
         return v->u == 0;
     case CEL_DOUBLE:
-        return v->d == 0;
+        return rules->is_message ? v->u == 0 : v->d == 0; /* a wrapper of -0.0 is not empty */
     case CEL_STRING:
     case CEL_BYTES:
         return v->s.n == 0;
@@ -149,7 +149,7 @@ static bool is_default(struct cel_run *run, const struct pv_field *f, const stru
 {
     const struct proto_field *declared = f->field->host;
     if (declared->message || declared->repeated)
-        return is_zero(run, v);
+        return is_zero(run, &f->rules->whole, v);
     struct cel_value empty = proto_cursor_open(f->owner->type, SLICE_LIT(""), run), unset;
     if (empty.kind != CEL_MESSAGE || !empty.object.cls->field(run, &empty, f->field, &unset))
         return false;
@@ -164,7 +164,7 @@ static bool check_item(struct checker *c, const struct pv_value *rules,
                        const struct pv_message *held, const struct cel_value *v,
                        const struct place *at)
 {
-    if (rules->ignore != PV_IGNORE_UNSET && is_zero(c->run, v))
+    if (rules->ignore != PV_IGNORE_UNSET && is_zero(c->run, rules, v))
         return true;
     return check_rules(c, rules, v, at) && (!held || check_message(c, held, v, at));
 }

@@ -80,7 +80,8 @@ static void compare_messages(struct comparison *c, struct message_pair pair)
             compare_fields(c, pair, older->field[i].number);
 }
 
-static const struct proto_message *namesake(const struct proto_message *root, const struct proto_message *m)
+static const struct proto_message *namesake(const struct proto_message *root,
+                                            const struct proto_message *m)
 {
     return root ? proto_find_message(root->schema, m->name) : NULL;
 }
@@ -100,7 +101,8 @@ unsigned protovalidate_compare(const struct schema *newer, const struct schema *
         c.options[side] = pv_options_of(s);
         for (uint32_t i = 0; i < s->messages_n && !s->named && !typed; i++)
             if (pv_is_selectable(s->message[i]))
-                add_pair(&c, (struct message_pair){{namesake(roots.of[NEWER], s->message[i]), namesake(roots.of[OLDER], s->message[i])}});
+                add_pair(&c, (struct message_pair){{namesake(roots.of[NEWER], s->message[i]),
+                                                    namesake(roots.of[OLDER], s->message[i])}});
     }
     add_pair(&c, roots);
     for (size_t i = 0; i < c.n && has_steps(&c); i++)

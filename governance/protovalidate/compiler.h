@@ -17,7 +17,7 @@ struct pv_compiler {
     struct map enums;             /* by full name */
     struct pv_message *last;      /* of the queue */
     struct slice message, member; /* the current place */
-    size_t problems, programs, source_bytes;
+    size_t problems, programs, source_bytes, prepared_weight;
 };
 
 /* Where expressions are compiled, and where they go. */

@@ -156,6 +156,9 @@ void pv_add_expression(struct pv_compiler *c, const struct pv_scope *scope, stru
     struct cel_program *p =
         c->problems < PV_PROBLEMS_MAX ? compile_source(c, scope, id, source) : NULL;
     const struct cel_info *info = p ? cel_program_info(p) : NULL;
+    c->prepared_weight += info ? info->prepared_weight : 0;
+    if (c->prepared_weight > PV_PREPARED_WEIGHT_MAX)
+        report_size(c);
     if (!info || always_passes(info)) {
         cel_program_free(p);
         return;

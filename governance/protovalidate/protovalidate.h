@@ -58,8 +58,8 @@ enum {
     PROTOVALIDATE_REMOVED = 2, /* a changed rule is both removed and added */
 };
 
-/* How the rules of two schemas differ; 0: not at all. `older` may be NULL, which has none. `type` is the
- * contract's, for schemas that were compiled without it. */
+/* How the rules of two schemas differ; 0: not at all. `older` may be NULL, which has none. `type`
+ * is the contract's, for schemas that were compiled without it. */
 unsigned protovalidate_compare(const struct schema *newer, const struct schema *older,
                                struct slice type);
 

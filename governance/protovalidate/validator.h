@@ -27,6 +27,7 @@ struct pv_value {
     struct pv_rule *first, *last;
     const struct proto_enum *defined; /* for enum.defined_only */
     enum pv_ignore ignore;
+    bool is_message; /* on the wire; a wrapper is a scalar in expressions */
 };
 
 /* Shared by the fields that have the same type and options. */

@@ -129,6 +129,7 @@ static void add_value(struct pv_compiler *c, const struct subject *s,
                                               {"ignore_empty", CEL_BOOL},
                                               {0}};
     const struct pv_member *member;
+    s->out->is_message = s->field->message != NULL;
     s->out->ignore = ignore_of(c, option);
     if (s->out->ignore == PV_IGNORE_ALWAYS)
         return;

@@ -73,7 +73,7 @@ int main(void)
         for (size_t i = 0; i < out.n; i++)
             out.p[i] = out.p[i] < ' ' ? ' ' : out.p[i];
         puts(bytes_cstr(&out));
-        fflush(stdout);
+        (void)fflush(stdout);
     }
     protovalidate_free(v);
     schema_unref(schema);

@@ -15,7 +15,14 @@ import tempfile
 
 import protovalidate
 import protovalidate_random as generate
-from google.protobuf import descriptor_pb2, descriptor_pool, duration_pb2, field_mask_pb2, text_format, timestamp_pb2
+from google.protobuf import (
+    descriptor_pb2,
+    descriptor_pool,
+    duration_pb2,
+    field_mask_pb2,
+    text_format,
+    timestamp_pb2,
+)
 from grpc_tools import protoc
 from protovalidate._gen.buf.validate import validate_pb
 

@@ -175,6 +175,9 @@ static void sees_what_a_consumer_sees(void **state)
     (void)state;
     expect_bytes("int32 a = 1" IS(POSITIVE), SLICE_LIT("\x08\x01\x08\x00"), "failed gt");
     expect_bytes("int32 a = 1" IS("required: true"), SLICE_LIT("\x08\x00"), "failed required");
+    expect_bytes("repeated google.protobuf.FloatValue a = 1" IS(
+                     "repeated {items {ignore: 1 cel_expression: 'false'}}"),
+                 SLICE_LIT("\x0a\0\x0a\x05\x0d\0\0\0\x80"), "failed false /a/1");
     expect_bytes("Inner a = 1;", SLICE_LIT("\x0a\x02\x08\x01\x0a\x00"), "valid");
     expect_bytes("map<int32, Inner> a = 1;", SLICE_LIT("\x0a\x02\x08\x01"), "failed gt /a/1/n");
 }
@@ -192,6 +195,17 @@ static void stays_within_the_budget(void **state)
     expect_bytes("repeated fixed32 a = 1" IS("cel {id: 'x' expression: 'this.all(i, i in this)'}"),
                  slice_of(value.p, 5000), "limit x /a");
     bytes_free(&value);
+}
+
+static void limits_the_patterns_of_a_schema(void **state)
+{
+    struct bytes body = {0};
+    (void)state;
+    for (int i = 1; i <= 600; i++)
+        bytes_printf(&body, "string a%d = %d" IS("cel_expression: 'this.matches(\"%d\")'"), i, i,
+                     i);
+    expect_bytes(bytes_cstr(&body), SLICE_LIT(""), "unsupported M.a5");
+    bytes_free(&body);
 }
 
 static void finds_the_message_of_an_older_schema(void **state)
@@ -296,6 +310,7 @@ int main(void)
         cmocka_unit_test(sees_what_a_consumer_sees),
         cmocka_unit_test(stays_within_the_budget),
         cmocka_unit_test(finds_the_message_of_an_older_schema),
+        cmocka_unit_test(limits_the_patterns_of_a_schema),
         cmocka_unit_test(reads_the_time),
         cmocka_unit_test(compares_rules),
         cmocka_unit_test(recognizes_addresses),
