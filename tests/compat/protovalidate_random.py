@@ -196,6 +196,8 @@ def declaration(values, syntax, n):
         kind, rules = "repeated " + kind, field_rules(values, "repeated", f"items {{ {rules} }}")
         if group in (None, "timestamp", "duration", "any", "field_mask"):  # only Writ can compare these
             rules = rules.replace("unique: true", "")
+        if group == "any":  # Writ does not unpack it
+            rules = rules.replace(CUSTOM["repeated"][0], "size(this) != 2")
     elif shape == 1:
         key = random.choice(["string", "sint32", "uint64", "bool"])
         kind, rules = f"map<{key}, {kind}>", field_rules(values, "map", f"keys {{ {field_rules(values, key)} }} values {{ {rules} }}")

@@ -76,7 +76,7 @@ def expected(validator, message):
         return "rejected", [(str(e), [])]
     except protovalidate.EvaluationError as e:
         return "error", [(str(e), [])]
-    return "failed" if found else "valid", found
+    return "failed" if found else "valid", sorted(found, key=str)
 
 
 def agrees(answer, verdict, found):
@@ -125,7 +125,7 @@ class Judge:
         for i in range(self.tries):
             if i == 1 or not message.IsInitialized():
                 values.fill(message)
-            data = message.SerializeToString()
+            data = message.SerializeToString(deterministic=True)
             verdict, found = expected(validator, message)
             if compiled != "ok" and verdict in ("rejected", "error"):
                 self.counts["messages rejected by both"] += 1
