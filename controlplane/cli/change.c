@@ -12,6 +12,17 @@
 
 enum { ERRORS_TOLD = 100 }; /* by the node, at most */
 
+bool cli_is_warning(struct slice code)
+{
+    static const char *const codes[] = {"host.unmatched",      "index.unmatched", "rule.costly",
+                                        "rule.optional",       "rule.symbol",     "schema.warning",
+                                        "signing.trace-header"};
+    for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
+        if (slice_eq_str(code, codes[i]))
+            return true;
+    return false;
+}
+
 static void tell_errors(const struct documents *d, const cJSON *errors)
 {
     struct bytes place = {0}, detail = {0};
@@ -76,11 +87,7 @@ static void print_changes(const cJSON *plan)
     }
     cJSON_ArrayForEach(change, cJSON_GetObjectItemCaseSensitive(plan, "impact"))
     {
-        const char *code = answer_text(change, "code");
-        bool warning = strcmp(code, "schema.warning") == 0 || strcmp(code, "host.unmatched") == 0 ||
-                       strcmp(code, "index.unmatched") == 0 || strcmp(code, "rule.optional") == 0 ||
-                       strcmp(code, "rule.costly") == 0 ||
-                       strcmp(code, "signing.trace-header") == 0;
+        bool warning = cli_is_warning(slice_str(answer_text(change, "code")));
         (void)printf("%s: %s %s: %s\n", warning ? "warning" : "impact", answer_text(change, "kind"),
                      answer_text(change, "name"), answer_text(change, "detail"));
     }

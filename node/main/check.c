@@ -165,16 +165,12 @@ static void put_warnings(struct json_writer *w, const struct json_doc *doc, uint
 {
     json_begin_array(w);
     for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i))
-        if (json_string_is(doc, json_get(doc, i, "code"), SLICE_LIT("schema.warning")) ||
-            json_string_is(doc, json_get(doc, i, "code"), SLICE_LIT("rule.optional")) ||
-            json_string_is(doc, json_get(doc, i, "code"), SLICE_LIT("rule.costly")) ||
-            json_string_is(doc, json_get(doc, i, "code"), SLICE_LIT("signing.trace-header")) ||
-            json_string_is(doc, json_get(doc, i, "code"), SLICE_LIT("index.unmatched")))
+        if (cli_is_warning(json_raw(doc, json_get(doc, i, "code"))))
             json_put_raw(w, json_raw(doc, i));
     json_end_array(w);
 }
 
-/* Without a baseline everything is new, so drop the changes and all impacts but schema warnings. */
+/* Without a baseline everything is new, so drop the changes and all impacts but warnings. */
 static void leave_news_out(struct bytes *body)
 {
     struct json_doc doc = {0};
