@@ -144,6 +144,16 @@ static void rules_check_stored(struct plan *p, const struct view_topic *t)
     arena_free(&a);
 }
 
+/* Another copy demands nothing new, but counts towards the limit on patterns. */
+static size_t rules_inherited_copies(const struct rule_set *s, const struct rule_entry *e)
+{
+    const struct rule_entry *all;
+    size_t n = 0;
+    for (size_t i = rule_set_entries(s, &all); i-- > 0;)
+        n += all[i].policy && slice_eq(all[i].rule->expression, e->rule->expression);
+    return n;
+}
+
 void plan_rules_topic(struct plan *p, const struct view_topic *t)
 {
     struct rule_set *now = t->contract ? rule_set_new(t->contract, p->policy, p->policies_n) : NULL;
@@ -151,7 +161,8 @@ void plan_rules_topic(struct plan *p, const struct view_topic *t)
     size_t n = rule_set_entries(now, &e);
     bool has_new = n >= POLICY_INHERITED_RULES_MAX; /* there may be too many */
     for (size_t i = 0; i < n && !has_new; i++)
-        has_new = !rules_cover(t->rules, &e[i]);
+        has_new = !rules_cover(t->rules, &e[i]) ||
+                  rules_inherited_copies(now, &e[i]) > rules_inherited_copies(t->rules, &e[i]);
     if (has_new && !plan_goes(p, DOCUMENT_TOPIC, t->name) && rules_mark(p, t->name)) {
         rules_check_stored(p, t);
         rules_tell_new(p, t, t->contract, now);

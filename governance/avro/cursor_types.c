@@ -73,6 +73,8 @@ static const struct cel_type *type_of_value(struct typer *b, const struct avro_t
     const struct cel_type *record = t->kind == AVRO_RECORD ? type_of_record(b, t) : NULL;
     for (uint32_t i = 0; t->kind == AVRO_UNION && i < t->n; i++)
         (void)type_of_value(b, t->part[i]);
+    if (t->kind == AVRO_ENUM && kind == CEL_STRING)
+        return cel_enum_type(b->a, t->symbol, t->n);
     if (kind == CEL_LIST)
         return cel_list_type(b->a, type_of_value(b, t->part[0]));
     if (kind == CEL_MAP)

@@ -40,6 +40,12 @@ struct cel_env {
     /* May be NULL. Gives the constant for an undeclared name, such as pkg.Enum.VALUE. */
     bool (*resolve)(void *host, struct slice name, struct cel_value *out);
     void *host;
+    uint32_t pathless; /* bit i: the fields of variable i do not count for `first_path` */
+    /* May be NULL. Adds up the effort of compiling patterns, also if the expression is invalid. */
+    size_t *shared_effort;
+    /* Patterns are known to be valid, and are compiled at first use. Threads must not share such a
+     * program. */
+    bool defers_patterns;
 };
 
 enum cel_problem_kind {
@@ -49,6 +55,7 @@ enum cel_problem_kind {
     CEL_PROBLEM_LIMIT,
     CEL_WARNING_OPTIONAL, /* an optional field is read without has() */
     CEL_WARNING_COSTLY,   /* nested iteration */
+    CEL_WARNING_SYMBOL,   /* an enum is compared with a string that is not one of its symbols */
 };
 
 struct cel_problem {

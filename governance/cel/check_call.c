@@ -236,6 +236,18 @@ static bool reachable(const struct cel_compiler *c, const struct cel_overload *o
     return true;
 }
 
+static bool add_effort(struct cel_compiler *c, const struct cel_node *n, size_t effort)
+{
+    size_t *sum = c->env->shared_effort;
+    if (sum == NULL)
+        return true;
+    *sum += effort;
+    return *sum <= CEL_SHARED_EFFORT_MAX ||
+           cel_report(&c->source, CEL_PROBLEM_LIMIT, n->offset,
+                      "the patterns of all rules are too large together; use size() instead of "
+                      "counted repetitions");
+}
+
 static bool add_candidate(struct cel_compiler *c, const struct cel_node *n,
                           const struct cel_overload *o, struct cel_call_site *site)
 {
@@ -252,13 +264,19 @@ static bool add_candidate(struct cel_compiler *c, const struct cel_node *n,
         }
     }
     if (o->preparer) {
+        if (o->preparer->effort && !add_effort(c, n, 0))
+            return false;
         struct cel_prepared *p = arena_alloc(c->source.kept, sizeof *p);
         *p = (struct cel_prepared){.next = c->program->prepared, .preparer = o->preparer};
         const char *why = o->preparer->prepare(constants, c->source.kept, &p->data);
+        if (!why && o->preparer->finish && !c->env->defers_patterns)
+            why = o->preparer->finish(p->data, c->source.kept);
         if (why)
             return CEL_TYPE_ERROR(c, n->n > 0 ? n->operands[n->n - 1] : n, "%s", why);
         c->program->prepared = p;
         candidate.prepared = p->data;
+        if (o->preparer->effort && !add_effort(c, n, o->preparer->effort(p->data)))
+            return false;
         c->prepared_weight += o->preparer->weight ? o->preparer->weight(p->data) : 0;
         if (c->prepared_weight > CEL_PREPARED_WEIGHT_MAX)
             return cel_report(&c->source, CEL_PROBLEM_LIMIT, n->offset,

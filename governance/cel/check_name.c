@@ -84,7 +84,7 @@ static void use_variable(struct cel_compiler *c, struct cel_node *n, const struc
                            .uses = CEL_USES_VARIABLE};
     if (info->first_variable < 0)
         info->first_variable = (int)index;
-    if (info->n_first_path == 0) {
+    if (info->n_first_path == 0 && !(c->env->pathless & 1U << index)) {
         c->path_variable = index;
         c->path_end = n;
     }

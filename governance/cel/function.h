@@ -10,6 +10,7 @@
 
 enum { CEL_ARGS_MAX = 4 };                 /* including the receiver */
 enum { CEL_PREPARED_WEIGHT_MAX = 100000 }; /* of all calls in an expression */
+enum { CEL_SHARED_EFFORT_MAX = 200000 };   /* of all expressions that share a counter */
 
 struct cel_call {
     struct cel_run *run;
@@ -26,8 +27,12 @@ struct cel_preparer {
      * kind. Returns NULL, or why the expression is invalid (static, or in the arena). */
     const char *(*prepare)(const struct cel_value *const *constants, struct arena *a, void **out);
     void (*release)(void *prepared); /* may be NULL; not called with NULL */
-    /* May be NULL. Stands for the time and memory that preparing took. */
+    /* May be NULL. They stand for the memory that it may hold, and the time that it took. */
     size_t (*weight)(const void *prepared);
+    size_t (*effort)(const void *prepared);
+    /* May be NULL. The costly part, with a result like `prepare`. If the environment defers it,
+     * the overload's `call` does it. */
+    const char *(*finish)(void *prepared, struct arena *a);
 };
 
 /* The first row that matches the kinds of the arguments is called, a host's before the library's.

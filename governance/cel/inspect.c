@@ -3,17 +3,22 @@
 
 #include "base/mem.h"
 
+enum { SYMBOL_COMPARISONS_MAX = 50000 }; /* in an expression; later strings are not checked */
+
 struct inspection {
     const struct cel_compiler *compiler;
     const struct cel_node **selections; /* of known fields, in the order of the source */
     size_t n_selections, capacity;
     struct cel_problem warnings[CEL_WARNINGS_MAX];
-    size_t n_warnings;
+    size_t n_warnings, n_comparisons;
+    bool is_costly;
 };
 
 static void add_warning(struct inspection *in, enum cel_problem_kind kind, const struct cel_node *n,
                         const char *message)
 {
+    if (in->n_warnings == CEL_WARNINGS_MAX)
+        return;
     struct cel_source source = in->compiler->source;
     source.problem = &in->warnings[in->n_warnings++];
     cel_report(&source, kind, n->offset, "%s", message);
@@ -31,13 +36,56 @@ static bool within_item(const struct cel_node *range, const struct cel_node *out
     return range->uses == 1U << outer->index;
 }
 
+static void check_symbol(struct inspection *in, const struct cel_type *t, const struct cel_node *n,
+                         const struct cel_value *v)
+{
+    in->n_comparisons += t->n_symbols;
+    if (v->kind != CEL_STRING || in->n_warnings == CEL_WARNINGS_MAX ||
+        in->n_comparisons > SYMBOL_COMPARISONS_MAX)
+        return;
+    for (uint32_t i = 0; i < t->n_symbols; i++)
+        if (slice_eq(t->symbol(t->host, i), v->s))
+            return;
+    struct cel_suggestion s = {.written = v->s};
+    for (uint32_t i = 0; i < t->n_symbols; i++)
+        cel_suggest(&s, t->symbol(t->host, i));
+    add_warning(in, CEL_WARNING_SYMBOL, n,
+                arena_printf(in->compiler->source.temporary, "the enum has no symbol \"%.*s\"%s",
+                             SLICE_FMT(v->s), cel_suggestion_text(in->compiler, &s)));
+}
+
+/* Checks the constants in `n`, which is compared with a value of the type. Either may be a list. */
+static void check_symbols(struct inspection *in, const struct cel_type *t, const struct cel_node *n)
+{
+    if (t && t->kind == CEL_LIST)
+        t = t->element;
+    if (t == NULL || t->n_symbols == 0)
+        return;
+    for (uint32_t i = 0; n->kind == NODE_LIST && i < n->n; i++)
+        check_symbols(in, t, n->operands[i]);
+    if (n->kind != NODE_CONSTANT)
+        return;
+    check_symbol(in, t, n, &n->value);
+    struct cel_run run = in->compiler->folding;
+    struct cel_iterator it = {0};
+    struct cel_value item;
+    while (n->value.kind == CEL_LIST && in->n_comparisons < SYMBOL_COMPARISONS_MAX &&
+           n->value.object.cls->next(&run, &n->value, &it, NULL, &item))
+        check_symbol(in, t, n, &item);
+}
+
 /* `outer` is the nearest enclosing loop whose length depends on the record. */
 static void visit(struct inspection *in, const struct cel_node *n, const struct cel_node *outer)
 {
     bool grows = n->kind == NODE_LOOP && n->operands[0]->uses && n->operands[0]->kind != NODE_LIST;
-    if (grows && outer && in->n_warnings == 0 && !within_item(n->operands[0], outer))
+    if (grows && outer && !in->is_costly && !within_item(n->operands[0], outer)) {
+        in->is_costly = true;
         add_warning(in, CEL_WARNING_COSTLY, n,
                     "nested iteration can exhaust the budget of a record with many items");
+    }
+    if (n->kind == NODE_EQUAL || n->kind == NODE_UNEQUAL || n->kind == NODE_IN)
+        for (uint32_t i = 0; i < 2; i++)
+            check_symbols(in, n->operands[i]->type, n->operands[1 - i]);
     for (uint32_t i = 0; i < n->n; i++)
         visit(in, n->operands[i], grows && i > 0 ? n : outer);
     if (n->read.field == NULL)

@@ -14,6 +14,11 @@ enum {
     PATTERN_MEMORY_BYTES_PER_WEIGHT = 256, /* the most that RE2 may use, including its cache */
     /* At worst, a search visits each item of the pattern for each byte. */
     PATTERN_VISITS_PER_STEP = 32,
+    PATTERN_EFFORT_BASE = 200, /* in place of PATTERN_WEIGHT_BASE */
+    /* Each floating item can double the number of states. Without its cache, RE2 is much slower. */
+    PATTERN_FLOATING_CACHED_MAX = 12,
+    PATTERN_VISITS_PER_FLOATING_ITEM = 8,
+    PATTERN_FLOATING_ANCHORED_MAX = 64, /* half of the budget that a byte brings */
 };
 
 /* With counted repetitions written out. */
@@ -22,7 +27,8 @@ struct pattern_size {
 };
 
 struct prepared_pattern {
-    struct cel_regex *regex;
+    struct cel_regex *regex; /* NULL: deferred */
+    struct slice text;
     size_t visits_per_byte, weight;
 };
 
@@ -93,6 +99,74 @@ static bool skip_pattern_flags(struct slice *s)
     return true;
 }
 
+/* Whether a search can be at several places of the pattern at once. */
+enum pattern_drift { DRIFT_NONE, DRIFT_UNTIL_SEPARATOR, DRIFT_ALWAYS };
+
+static bool is_among(uint8_t c, const char *set)
+{
+    return c != 0 && strchr(set, c) != NULL;
+}
+
+static bool is_pattern_class(struct slice item)
+{
+    return is_among(item.p[0], "[.") || (item.n > 1 && is_among(item.p[1], "dDwWsSpPC"));
+}
+
+static enum pattern_drift drift_after(enum pattern_drift drift, struct slice item)
+{
+    if (slice_eq_str(item, "^") || slice_eq_str(item, "\\A"))
+        return DRIFT_NONE;
+    bool separates = !is_pattern_class(item) && is_among(item.p[item.n - 1], " #,-./:;=@_");
+    return separates && drift == DRIFT_UNTIL_SEPARATOR ? DRIFT_NONE : drift;
+}
+
+/* Estimates how many classes and alternations of a measured pattern have no fixed position. */
+static int64_t count_floating(struct slice s)
+{
+    struct {
+        enum pattern_drift drift; /* at its start */
+        int64_t floating;
+        bool alternates;
+    } group[PATTERN_DEPTH_MAX + 1] = {{.drift = DRIFT_ALWAYS}};
+    enum pattern_drift drift = DRIFT_ALWAYS, repeated = DRIFT_NONE;
+    int64_t floating = 0, last = 0;
+    for (int depth = 0; s.n > 0;) {
+        const uint8_t *start = s.p;
+        if (skip_pattern_flags(&s))
+            continue;
+        int64_t copies = take_repetition(&s);
+        if (copies > 0) {
+            floating += last * (copies - 1);
+            last *= copies;
+            if (drift < repeated && (*start == '{' ? s.p[-2] == ',' : *start != '?'))
+                drift = repeated;
+        } else if (depth < PATTERN_DEPTH_MAX && slice_take(&s, "(")) {
+            slice_take(&s, "?:");
+            group[++depth].drift = drift;
+            group[depth].floating = floating;
+            group[depth].alternates = false;
+        } else if (slice_take(&s, "|")) {
+            drift = group[depth].drift;
+            group[depth].alternates = true;
+        } else if (depth > 0 && slice_take(&s, ")")) {
+            floating += group[depth].alternates && drift != DRIFT_NONE;
+            last = floating - group[depth--].floating;
+        } else if (slice_take(&s, "\\Q")) {
+            if (!skip_through(&s, "\\E"))
+                break;
+            last = 0;
+        } else {
+            take_pattern_item(&s);
+            struct slice item = slice_of(start, (size_t)(s.p - start));
+            last = drift != DRIFT_NONE && is_pattern_class(item);
+            floating += last;
+            drift = drift_after(drift, item);
+            repeated = *start == '.' ? DRIFT_ALWAYS : drift_after(DRIFT_UNTIL_SEPARATOR, item);
+        }
+    }
+    return floating;
+}
+
 /* Returns NULL, or which limit is exceeded. It leaves errors of syntax to RE2. */
 static const char *measure_pattern(struct slice s, struct pattern_size *total)
 {
@@ -146,17 +220,29 @@ static const char *prepare_pattern(const struct cel_value *const *constants, str
     struct pattern_size size = {0};
     struct prepared_pattern *p = arena_zalloc(a, 1, sizeof *p);
     const char *why = measure_pattern(text, &size);
-    if (why == NULL) {
-        p->weight = (size_t)(PATTERN_WEIGHT_BASE + size.items +
-                             size.unicode_classes * PATTERN_WEIGHT_PER_UNICODE_CLASS);
-        size_t memory_bytes = p->weight * PATTERN_MEMORY_BYTES_PER_WEIGHT;
-        p->regex = cel_regex_compile((const char *)text.p, text.n, (int)memory_bytes, &why);
-    }
     if (why != NULL)
         return arena_printf(a, "invalid pattern: %s", why);
+    p->text = arena_copy(a, text);
+    p->weight = (size_t)(PATTERN_WEIGHT_BASE + size.items +
+                         size.unicode_classes * PATTERN_WEIGHT_PER_UNICODE_CLASS);
     p->visits_per_byte = (size_t)size.items + PATTERN_VISITS_PER_STEP / CEL_BYTES_PER_STEP;
+    int64_t floating = count_floating(text);
+    skip_pattern_flags(&text);
+    if (slice_take(&text, "^") || slice_take(&text, "\\A"))
+        floating = min_i64(floating, PATTERN_FLOATING_ANCHORED_MAX);
+    if (floating > PATTERN_FLOATING_CACHED_MAX)
+        p->visits_per_byte += (size_t)floating * PATTERN_VISITS_PER_FLOATING_ITEM;
     *out = p;
     return NULL;
+}
+
+static const char *finish_pattern(void *prepared, struct arena *a)
+{
+    struct prepared_pattern *p = prepared;
+    const char *why = NULL;
+    size_t memory_bytes = p->weight * PATTERN_MEMORY_BYTES_PER_WEIGHT;
+    p->regex = cel_regex_compile((const char *)p->text.p, p->text.n, (int)memory_bytes, &why);
+    return p->regex ? NULL : arena_printf(a, "invalid pattern: %s", why);
 }
 
 static void release_pattern(void *prepared)
@@ -169,17 +255,24 @@ static size_t weigh_pattern(const void *prepared)
     return ((const struct prepared_pattern *)prepared)->weight;
 }
 
+static size_t pattern_effort(const void *prepared)
+{
+    return weigh_pattern(prepared) - PATTERN_WEIGHT_BASE + PATTERN_EFFORT_BASE;
+}
+
 static struct cel_value string_matches(const struct cel_call *c)
 {
     const struct prepared_pattern *p = c->prepared;
     struct slice s = c->args[0].s;
     if (!cel_charge(c->run, s.n * p->visits_per_byte / PATTERN_VISITS_PER_STEP))
         return cel_over_budget();
+    if (p->regex == NULL && finish_pattern((void *)(uintptr_t)p, c->run->scratch) != NULL)
+        return cel_error("invalid pattern");
     return cel_bool(cel_regex_search(p->regex, (const char *)s.p, s.n));
 }
 
 static const struct cel_preparer pattern_preparer = {prepare_pattern, release_pattern,
-                                                     weigh_pattern};
+                                                     weigh_pattern, pattern_effort, finish_pattern};
 
 #define MATCHES(member)                                                                            \
     {                                                                                              \

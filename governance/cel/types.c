@@ -65,6 +65,19 @@ const struct cel_type *cel_map_type(struct arena *a, const struct cel_type *key,
     return t;
 }
 
+static struct slice listed_symbol(const void *host, uint32_t i)
+{
+    return ((const struct slice *)host)[i];
+}
+
+const struct cel_type *cel_enum_type(struct arena *a, const struct slice *symbols, uint32_t n)
+{
+    struct cel_type *t = arena_alloc(a, sizeof *t);
+    *t = (struct cel_type){
+        .kind = CEL_STRING, .host = symbols, .symbol = listed_symbol, .n_symbols = n};
+    return t;
+}
+
 const struct cel_field *cel_type_field(const struct cel_type *t, struct slice name)
 {
     for (uint32_t i = 0; i < t->n_fields; i++)
@@ -115,7 +128,7 @@ static const struct cel_type *join_types(const struct cel_compiler *c, const str
     if (a->kind == CEL_MESSAGE) /* JSON objects have no names, and are compared by their members */
         return a->name == NULL || b->name == NULL ? CEL_T(DYN) : NULL;
     if (a->kind != CEL_LIST && a->kind != CEL_MAP)
-        return a;
+        return a->n_symbols > 0 ? CEL_T(STRING) : a;
     const struct cel_type *element = join_types(c, a->element, b->element, depth + 1),
                           *key = a->key;
     if (!element || (a->kind == CEL_MAP && !(key = join_types(c, key, b->key, TYPE_DEPTH_MAX))))

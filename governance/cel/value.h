@@ -44,6 +44,9 @@ struct cel_type {
     uint32_t n_fields;
     bool open; /* the message may have other members, which m["name"] reads through `find` */
     const void *host;
+    /* Of a string that is an enum. They serve only for warnings. */
+    struct slice (*symbol)(const void *host, uint32_t i);
+    uint32_t n_symbols;
 };
 
 /* One type for each kind. The list and the map hold dyn, and the message matches any message. */
@@ -53,6 +56,8 @@ extern const struct cel_type cel_types[CEL_KINDS];
 const struct cel_type *cel_list_type(struct arena *a, const struct cel_type *element);
 const struct cel_type *cel_map_type(struct arena *a, const struct cel_type *key,
                                     const struct cel_type *element);
+/* The symbols are not copied. */
+const struct cel_type *cel_enum_type(struct arena *a, const struct slice *symbols, uint32_t n);
 const struct cel_field *cel_type_field(const struct cel_type *t, struct slice name); /* or NULL */
 const char *cel_type_text(struct arena *a, const struct cel_type *t); /* "list(string)" */
 const char *cel_kind_name(enum cel_kind kind); /* as type() gives it: "int", "null_type" */

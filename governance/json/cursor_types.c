@@ -13,6 +13,7 @@ struct summary {
     uint8_t types;
     uint8_t text; /* enum json_text_form */
     bool known;
+    const struct rule_values *symbols; /* if not NULL, every allowed string is among them */
 };
 
 /* Sets of subschemas, as rule * 2 + 1 if it is certain, and otherwise rule * 2. */
@@ -88,7 +89,8 @@ static enum json_text_form form_at(struct shaper *b, const struct json_doc *doc,
 
 static struct summary both_of(struct summary a, struct summary b)
 {
-    return (struct summary){a.types & b.types, a.text ? a.text : b.text, true};
+    return (struct summary){a.types & b.types, a.text ? a.text : b.text, true,
+                            a.symbols ? a.symbols : b.symbols};
 }
 
 static struct summary either_of(struct summary a, struct summary b)
@@ -96,7 +98,10 @@ static struct summary either_of(struct summary a, struct summary b)
     uint8_t text = !(a.types & TYPE_STRING)                       ? b.text
                    : !(b.types & TYPE_STRING) || a.text == b.text ? a.text
                                                                   : FORM_STRING;
-    return (struct summary){a.types | b.types, text, true};
+    const struct rule_values *symbols = !(a.types & TYPE_STRING)   ? b.symbols
+                                        : !(b.types & TYPE_STRING) ? a.symbols
+                                                                   : NULL;
+    return (struct summary){a.types | b.types, text, true, symbols};
 }
 
 static uint8_t types_of_constants(const struct json_program *p, const struct rule_values *values)
@@ -117,7 +122,7 @@ static struct summary summarize(struct shaper *b, uint32_t rule, uint32_t depth)
     if (b->summaries[rule].known)
         return b->summaries[rule];
     struct summary s = {r->never ? 0 : r->types,
-                        (uint8_t)form_at(b, &b->documents[r->document], r->node), true};
+                        (uint8_t)form_at(b, &b->documents[r->document], r->node), true, r->values};
     uint8_t constants =
         types_of_constants(b->program, r->values) & types_of_constants(b->program, r->constant);
     if (s.types != TYPE_ANY && constants & TYPE_INTEGER)
@@ -151,6 +156,7 @@ static struct summary summarize_terms(struct shaper *b, const struct terms *t)
         else if (s.types != TYPE_ANY)
             possible = either_of(possible, s);
     }
+    possible.symbols = NULL; /* none of the alternatives need apply */
     return certain.types == TYPE_ANY && possible.types ? both_of(certain, possible) : certain;
 }
 
@@ -263,6 +269,17 @@ static const struct cel_type *type_of_shape(struct shaper *b, const struct json_
     }
 }
 
+static const struct cel_type *type_of_enum(struct shaper *b, const struct rule_values *values)
+{
+    const struct json_doc *doc = &b->program->constants;
+    struct slice *symbols = arena_zalloc(b->a, values->n, sizeof *symbols);
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < values->n; i++)
+        if (json_type(doc, values->list[i].node) == JSON_STRING)
+            symbols[n++] = json_string(doc, values->list[i].node, b->a);
+    return cel_enum_type(b->a, symbols, n);
+}
+
 static int compare_terms(const void *a, const void *b)
 {
     uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
@@ -301,7 +318,8 @@ static const struct json_shape *shape_of(struct shaper *b, struct terms t, enum 
         return b->any;
     struct summary sum = summarize_terms(b, &t);
     form = form ? form : (enum json_text_form)sum.text;
-    const uint8_t scalar[] = {sum.types, (uint8_t)form};
+    uint8_t scalar[2 + sizeof(void *)] = {sum.types, (uint8_t)form}; /* no terms have this size */
+    memcpy(scalar + 2, &sum.symbols, sizeof(void *));
     bool nests = sum.types & (TYPE_OBJECT | TYPE_ARRAY);
     struct slice key = nests ? key_of_terms(b, &t, form) : slice_of(scalar, sizeof scalar);
     struct json_shape *s = map_get(&b->shapes, key);
@@ -309,7 +327,7 @@ static const struct json_shape *shape_of(struct shaper *b, struct terms t, enum 
         return s ? s : b->any;
     s = memcpy(arena_alloc(b->a, sizeof *s), b->any, sizeof *s);
     map_put(&b->shapes, key, s);
-    b->steps -= JSON_SHAPE_PLACE_STEPS;
+    b->steps -= nests ? JSON_SHAPE_PLACE_STEPS : 0;
     s->text = form;
     if (sum.types != TYPE_ANY && sum.types & TYPE_INTEGER)
         s->number = !(sum.types & TYPE_NUMBER) ? CEL_INT : b->standard ? CEL_DOUBLE : CEL_DECIMAL;
@@ -324,6 +342,8 @@ static const struct json_shape *shape_of(struct shaper *b, struct terms t, enum 
     s->other = shape_of(b, facts.others, FORM_STRING, depth + 1);
     if (!message)
         s->type = type_of_shape(b, s, sum.types);
+    if (s->type->kind == CEL_STRING && sum.symbols)
+        s->type = type_of_enum(b, sum.symbols);
     json_shape_set_classes(s, message);
     return s;
 }

@@ -18,12 +18,15 @@ static void report_rule(struct document_errors *to, const char *code,
 static void report_warnings(struct rule_programs *p, const struct rule_program *rule,
                             struct document_errors *warnings)
 {
+    static const char *const codes[] = {[CEL_WARNING_OPTIONAL] = "rule.optional",
+                                        [CEL_WARNING_COSTLY] = "rule.costly",
+                                        [CEL_WARNING_SYMBOL] = "rule.symbol"};
     const struct cel_info *info = cel_program_info(rule->body);
     for (size_t i = 0; i < info->n_warnings; i++) {
-        bool is_costly = info->warnings[i].kind == CEL_WARNING_COSTLY;
-        if (is_costly || !rule->guard)
-            report_rule(warnings, is_costly ? "rule.costly" : "rule.optional", rule,
-                        &p->contract->rules, rule_problem_text(&info->warnings[i], &p->arena));
+        enum cel_problem_kind kind = info->warnings[i].kind;
+        if (kind != CEL_WARNING_OPTIONAL || !rule->guard)
+            report_rule(warnings, codes[kind], rule, &p->contract->rules,
+                        rule_problem_text(&info->warnings[i], &p->arena));
     }
 }
 
@@ -105,12 +108,13 @@ bool rule_set_check(struct rule_set *s, struct schema *value, struct schema *key
 bool rules_check_policy(const struct policy *policy, struct document_errors *errors)
 {
     struct arena a;
+    size_t effort = 0;
     bool ok = true;
     arena_init(&a, 0);
     for (size_t i = 0; i < policy->rules.n; i++) {
         const struct rule_entry e = {&policy->rules.item[i], policy};
         struct rule_program rule;
-        rule_program_init(&rule, &e, CEL_T(DYN), CEL_T(DYN), &a);
+        rule_program_init(&rule, &e, CEL_T(DYN), CEL_T(DYN), &effort, false, &a);
         ok &= !rule.problem;
         if (rule.problem)
             report_rule(errors, "rule.invalid", &rule, &policy->rules, rule.problem);

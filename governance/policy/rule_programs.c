@@ -72,7 +72,8 @@ static const char *first_place(const struct cel_info *info, struct arena *a)
 }
 
 void rule_program_init(struct rule_program *out, const struct rule_entry *e,
-                       const struct cel_type *value, const struct cel_type *key, struct arena *a)
+                       const struct cel_type *value, const struct cel_type *key, size_t *effort,
+                       bool defers_patterns, struct arena *a)
 {
     bool is_confluent = e->rule->dialect == RULE_DIALECT_CONFLUENT, has_guard = false;
     const struct cel_variable variables[RULE_VARIABLES] = {
@@ -88,7 +89,10 @@ void rule_program_init(struct rule_program *out, const struct rule_entry *e,
                                                           : (struct cel_overloads){0},
                                 .result = CEL_T(BOOL),
                                 .standard = is_confluent,
-                                .policy = e->policy != NULL};
+                                .policy = e->policy != NULL,
+                                .pathless = 1u << RULE_KEY | 1u << RULE_WRITER,
+                                .shared_effort = effort,
+                                .defers_patterns = defers_patterns};
     struct cel_problem problem;
     char id[RULE_ID_SIZE];
     struct slice text = e->rule->expression;
@@ -159,14 +163,20 @@ struct rule_programs *rule_programs_new(const struct rule_set *s, struct schema 
     p->schema[RULE_KEY] = key ? schema_ref(key) : NULL;
     if (s->contract->value.protovalidate != RULE_IGNORE)
         compile_options(p, errors);
+    size_t effort[2] = {0}; /* own and inherited rules, which a plan checks separately */
     for (size_t i = 0; i < s->n; i++) {
         enum rule_dialect dialect = s->entry[i].rule->dialect;
         struct rule_program *rule = &p->item[p->n++];
         rule_program_init(rule, &s->entry[i], part_type(p, dialect, false),
-                          part_type(p, dialect, true), &p->arena);
-        if (s->has_too_many && i + 1 == POLICY_INHERITED_RULES_MAX)
+                          part_type(p, dialect, true), &effort[s->entry[i].policy != NULL],
+                          errors && s->entry[i].policy, &p->arena);
+        if (s->has_too_many && i + 1 == POLICY_INHERITED_RULES_MAX) {
+            /* It stands for the rules that were left out, so nothing may skip it. */
+            rule->is_shadow = false;
+            rule->variables = 0;
             rule->problem = arena_printf(&p->arena, "the topic's Policies have more than %d rules",
                                          POLICY_INHERITED_RULES_MAX);
+        }
     }
     for (size_t i = 0; i < p->n; i++)
         p->has_shadow |= p->item[i].is_shadow;

@@ -55,7 +55,9 @@ struct rule_set {
     struct rule_entry entry[];
 };
 
-/* Cannot fail. Problems of the schema's options go to `errors`, which may be NULL. */
+/* Cannot fail. Problems of the schema's options go to `errors`, which may be NULL. With it, the
+ * result is only for one thread: the patterns of Policies, which rules_check_policy has compiled,
+ * are not compiled again for each topic unless an example needs them. */
 struct rule_programs *rule_programs_new(const struct rule_set *s, struct schema *value,
                                         struct schema *key, struct document_errors *errors);
 void rule_programs_free(struct rule_programs *p); /* NULL is allowed */
@@ -67,9 +69,11 @@ struct schema_cursor;
 const struct schema_cursor *rule_types_cursor(struct rule_types *t, struct schema *writer,
                                               struct schema_cursor **temporary);
 
-/* Compiles one rule for the given types of value and key. Texts go into the arena. */
+/* Compiles one rule for the given types of value and key. Texts go into the arena. Rules whose
+ * patterns are limited together share `effort`. */
 void rule_program_init(struct rule_program *out, const struct rule_entry *e,
-                       const struct cel_type *value, const struct cel_type *key, struct arena *a);
+                       const struct cel_type *value, const struct cel_type *key, size_t *effort,
+                       bool defers_patterns, struct arena *a);
 void rule_program_free(struct rule_program *p);
 /* "column 7: ..." */
 const char *rule_problem_text(const struct cel_problem *problem, struct arena *a);

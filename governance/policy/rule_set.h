@@ -38,7 +38,7 @@ size_t rule_set_entries(const struct rule_set *s, const struct rule_entry **out)
 
 /* Checks the set against the contract's compiled schemas (NULL: it has none) and its examples.
  * Errors are rule.invalid, rule.unsupported and example.invalid. Warnings, which may be NULL, are
- * rule.optional and rule.costly. The pointer is /rules/I/expression, or /rules for an inherited
+ * rule.optional and the like. The pointer is /rules/I/expression, or /rules for an inherited
  * rule. False if there is an error. */
 bool rule_set_check(struct rule_set *s, struct schema *value, struct schema *key,
                     struct document_errors *errors, struct document_errors *warnings);

@@ -158,15 +158,29 @@ static struct cel_value unset_scalar(const struct proto_field *f, bool standard,
     }
 }
 
-static const struct cel_type *item_type(const struct proto_types *t, const struct proto_field *f)
+static struct slice declared_symbol(const void *host, uint32_t i)
 {
+    return ((const struct proto_enum *)host)->symbol[i].name;
+}
+
+static const struct cel_type *item_type(const struct proto_types *t, const struct proto_field *f,
+                                        struct arena *a)
+{
+    if (f->symbols && !t->standard) {
+        struct cel_type *type = arena_alloc(a, sizeof *type);
+        *type = (struct cel_type){.kind = CEL_STRING,
+                                  .host = f->symbols,
+                                  .symbol = declared_symbol,
+                                  .n_symbols = f->symbols->n};
+        return type;
+    }
     return f->message ? proto_value_type(t, f->message) : &cel_types[scalar_kind(f, t->standard)];
 }
 
 static struct cel_field describe_field(const struct proto_types *t, const struct proto_field *f,
                                        struct proto_access *access, struct arena *a)
 {
-    const struct cel_type *type = item_type(t, f);
+    const struct cel_type *type = item_type(t, f, a);
     *access = (struct proto_access){.field = f, .kind = type->kind, .standard = t->standard};
     if (f->message)
         access->message = class_of(t, f->message);
@@ -178,7 +192,7 @@ static struct cel_field describe_field(const struct proto_types *t, const struct
             f->message && f->message->entry ? f->message->field : NULL;
         *cls = entry ? cel_lazy_map_class(proto_next_entry, access)
                      : cel_lazy_list_class(proto_next_element, type->kind, access);
-        type = entry ? cel_map_type(a, item_type(t, &entry[0]), item_type(t, &entry[1]))
+        type = entry ? cel_map_type(a, item_type(t, &entry[0], a), item_type(t, &entry[1], a))
                      : cel_list_type(a, type);
         access->collection = cls;
     }

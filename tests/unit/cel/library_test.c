@@ -142,6 +142,24 @@ static void patterns_are_bounded(void **state)
 }
 
 /* A higher price would reject records that a node of an earlier release accepts. */
+static void patterns_can_be_deferred(void **state)
+{
+    const struct cel_variable s = {"s", CEL_T(STRING), NULL};
+    const struct cel_env env = {.variables = &s, .n_variables = 1, .defers_patterns = true};
+    struct cel_problem problem;
+    struct arena a = {0};
+    struct cel_run run = cel_run_for(0, &a, NULL);
+    struct cel_value in = cel_string(SLICE_LIT("a")), out;
+    (void)state;
+    struct cel_program *p =
+        cel_compile(&env, SLICE_LIT("s.matches('(') || s.matches('a')"), &problem);
+    assert_non_null(p);
+    assert_int_equal(cel_eval(p, &in, &run, &out), CEL_EVAL_OK);
+    assert_true(out.b);
+    cel_program_free(p);
+    arena_free(&a);
+}
+
 static void prices_are_fixed(void **state)
 {
     static const struct {
@@ -158,6 +176,10 @@ static void prices_are_fixed(void **state)
         {"key.replace('ab', '').upperAscii().reverse().trim() != ''", 60},
         {"int(key.substring(70)) > 0", 27},
         {"key.matches('^[0-9]{38},')", 122},
+        {"key.matches('[0-9]{38},')", 879},
+        {"key.matches('^.*[0-9]{37},')", 862},
+        {"key.matches('^[0-9]+.{0,253}$')", 1942},
+        {"key.matches('^[0-9]+,.{37}')", 122},
         {"'%s %.1f'.format([headers, value.weight]) != ''", 124},
         {"timestamp(string(value.at)).getHours() == 0", 68},
     };
@@ -169,9 +191,10 @@ static void prices_are_fixed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(decimals_are_exact),     cmocka_unit_test(decimals_from_bytes),
-        cmocka_unit_test(times_have_one_reading), cmocka_unit_test(strings_and_equality),
-        cmocka_unit_test(patterns_are_bounded),   cmocka_unit_test(prices_are_fixed),
+        cmocka_unit_test(decimals_are_exact),       cmocka_unit_test(decimals_from_bytes),
+        cmocka_unit_test(times_have_one_reading),   cmocka_unit_test(strings_and_equality),
+        cmocka_unit_test(patterns_are_bounded),     cmocka_unit_test(prices_are_fixed),
+        cmocka_unit_test(patterns_can_be_deferred),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

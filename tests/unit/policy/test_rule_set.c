@@ -128,6 +128,7 @@ static void test_one_verdict_in_all_formats(void **state)
         {"key == value.id && value.n == 9007199254740993 && !has(value.note)", VERDICT_ACCEPTED,
          ""},
         {"value.n == 9007199254740992", VERDICT_RULE_FAILED, "/n"},
+        {"writer.principal == value.id", VERDICT_RULE_FAILED, "/id"},
         {"value.all[2] > 0", VERDICT_RULE_ERROR, "/all"},
         {"now - time == duration('1s')", VERDICT_ACCEPTED, ""},
         {"writer.principal == 'alice' && writer.producers == ['a', 'b'] && writer.teams == ['t']",
@@ -285,6 +286,74 @@ static void test_check(void **state)
                  "/rules/0/expression", "required");
 }
 
+static void test_misspelt_symbol(void **state)
+{
+    static const char *const formats[] = {
+        ("`format`:`json`,`schema`:{`required`:[`s`],`properties`:{`s`:{`$ref`:`#/$defs/s`}},"
+         "`$defs`:{`s`:{`enum`:[`NEW`,`PAID`]}}}"),
+        ("`format`:`avro`,`schema`:{`type`:`record`,`name`:`O`,`fields`:[{`name`:`s`,`type`:"
+         "{`type`:`enum`,`name`:`S`,`symbols`:[`NEW`,`PAID`]}}]}"),
+        ("`format`:`protobuf`,`schema`:`syntax = 'proto3'; message O { S s = 1; } "
+         "enum S { NEW = 0; PAID = 1; }`")};
+    (void)state;
+    for (size_t f = 0; f < sizeof formats / sizeof *formats; f++) {
+        struct document_errors found = {0};
+        struct schema *schema = NULL;
+        struct document *d = help_document(ticked(
+            "{`kind`:`Topic`,`name`:`a.b`,`team`:`t`,`value`:{%s},`rules`:[%s]}", formats[f],
+            one_rule("value.s == 'PIAD' || 'paid' != value.s || value.s in ['NEW', 'PAYD'] || "
+                     "value.s == 'PAID' || (key == '' ? value.s : key) == 'x'")));
+        struct rule_set *set = rule_set_new(&d->topic, NULL, 0);
+        assert_int_equal(document_compile(d, &schema, &found), 0);
+        assert_true(rule_set_check(set, schema, NULL, &found, &found));
+        assert_int_equal(found.n, 3);
+        for (size_t i = 0; i < found.n; i++) {
+            assert_string_equal(found.item[i].code, "rule.symbol");
+            assert_non_null(strstr(found.item[i].detail, "did you mean \"PAID\""));
+        }
+        document_errors_free(&found);
+        rule_set_unref(set);
+        schema_unref(schema);
+        document_free(d);
+    }
+}
+
+static void test_patterns_are_limited_together(void **state)
+{
+    struct document_errors found = {0};
+    struct ruling r;
+    const char *rules = "";
+    (void)state;
+    for (int i = 0; i < 20; i++)
+        rules = ticked("%s%s{`name`:`r%d`,`expression`:`key.matches('(abcdefghij){1000}')`}", rules,
+                       i ? "," : "", i);
+    ruling_open(&r, AS_JSON, rules);
+    assert_false(rule_set_check(r.ctx.rules, r.ctx.schema, NULL, &found, NULL));
+    assert_int_equal(found.n, 1);
+    assert_string_equal(found.item[0].pointer, "/rules/19/expression");
+    document_errors_free(&found);
+    ruling_close(&r);
+}
+
+static void test_too_many_inherited_rules_reject(void **state)
+{
+    struct contract_rule rules[POLICY_INHERITED_RULES_MAX + 1];
+    const struct policy policy = {.name = SLICE_LIT("p"),
+                                  .prefix = SLICE_LIT("a"),
+                                  .rules = {.item = rules, .n = POLICY_INHERITED_RULES_MAX + 1}};
+    struct ruling r;
+    (void)state;
+    for (size_t i = 0; i < policy.rules.n; i++)
+        rules[i] = (struct contract_rule){.name = SLICE_LIT("r"),
+                                          .expression = SLICE_LIT("false"),
+                                          .mode = i < POLICY_INHERITED_RULES_MAX ? RULE_SHADOW
+                                                                                 : RULE_ENFORCE};
+    ruling_open(&r, AS_JSON, "");
+    r.ctx.rules = rule_set_new(r.ctx.contract, (const struct policy *[]){&policy}, 1);
+    assert_int_equal(ruling_judge(&r), VERDICT_RULE_ERROR);
+    ruling_close(&r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -294,6 +363,9 @@ int main(void)
         cmocka_unit_test(test_older_schema),
         cmocka_unit_test(test_confluent_guard),
         cmocka_unit_test(test_check),
+        cmocka_unit_test(test_too_many_inherited_rules_reject),
+        cmocka_unit_test(test_misspelt_symbol),
+        cmocka_unit_test(test_patterns_are_limited_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
