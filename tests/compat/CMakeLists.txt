@@ -74,6 +74,8 @@ add_executable(cel_values cel_values.c)
 writ_link(cel_values USES cel)
 add_test(NAME cel_spec COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cel_spec.sh ${CMAKE_BINARY_DIR})
 set_tests_properties(cel_spec PROPERTIES TIMEOUT 600 LABELS "ci")
+add_test(NAME cel_random COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cel_random.sh ${CMAKE_BINARY_DIR})
+set_tests_properties(cel_random PROPERTIES TIMEOUT 900 LABELS soak)
 
 # Values of all formats through a node's routes and back.
 add_test(NAME round_trip COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/round_trip.sh ${CMAKE_BINARY_DIR})
