@@ -35,6 +35,24 @@ static bool unknown_field(struct cel_compiler *c, const struct cel_node *n)
                           SLICE_FMT(n->name), s.nearest.n ? cel_suggestion_text(c, &s) : known);
 }
 
+static bool tests_name(const struct cel_node *n, struct slice name)
+{
+    for (uint32_t i = 0; i < n->n; i++)
+        if (tests_name(n->operands[i], name))
+            return true;
+    return n->kind == NODE_HAS && slice_eq(n->name, name);
+}
+
+/* A Policy's guarded rule reads an undeclared member at run time. Otherwise a team could escape it
+ * by leaving the member out of its schema. */
+static bool reads_undeclared(struct cel_compiler *c, const struct cel_node *n)
+{
+    if (!c->env->policy || !n->operands[0]->type->open)
+        return false;
+    c->tests_undeclared = c->tests_undeclared || n->lenient || tests_name(c->root, n->name);
+    return c->tests_undeclared;
+}
+
 bool cel_check_selection(struct cel_compiler *c, struct cel_node *n)
 {
     const struct cel_type *t = n->operands[0]->type;
@@ -44,7 +62,7 @@ bool cel_check_selection(struct cel_compiler *c, struct cel_node *n)
     if (f) {
         n->read = (struct cel_read){t, f};
         n->type = f->type;
-    } else if (t->kind == CEL_DYN || t == CEL_T(MESSAGE)) {
+    } else if (t->kind == CEL_DYN || t == CEL_T(MESSAGE) || reads_undeclared(c, n)) {
         n->type = CEL_T(DYN);
     } else if (t->kind == CEL_MAP && (t->key->kind == CEL_STRING || t->key->kind == CEL_DYN)) {
         n->type = t->element;

@@ -15,6 +15,7 @@ static bool run_passes(struct cel_compiler *c, struct slice text)
         return cel_report(s, CEL_PROBLEM_SYNTAX, 0, "the expression is not valid UTF-8");
     s->text = arena_copy(s->kept, text);
     struct cel_node *root = cel_parse(s);
+    c->root = root;
     if (root == NULL || !cel_check(c, root))
         return false;
     const struct cel_type *wanted = c->env->result, *t = root->type;

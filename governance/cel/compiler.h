@@ -37,7 +37,9 @@ struct cel_compiler {
     size_t prepared_weight;
     struct cel_local locals[2 * CEL_LOOPS_MAX];
     uint32_t n_loops;
-    uint32_t n_lacking; /* the has() so far that are false because the type lacks the field */
+    uint32_t n_lacking;    /* the has() so far that are false because the type lacks the field */
+    bool tests_undeclared; /* there was a has() of a member that an open type does not declare */
+    const struct cel_node *root;
     /* The path of the first field, its variable, and the node that a selection may extend. */
     struct slice path[CEL_HEIGHT_MAX];
     uint32_t path_variable;

@@ -52,6 +52,12 @@ def shared() -> Iterator[tuple[node.Node]]:
         yield (n,)
 
 
+def test_an_undeclared_property_does_not_avoid_a_policy(n: Any) -> None:
+    apply(n, policy("shop.loose", "!has(value.tenant) || value.tenant == 'a'"), topic("shop.loose"))
+    statuses = [n.http("POST", "/v1/topics/shop.loose/records", {"n": 1, **more})[0] for more in ({}, {"tenant": "a"}, {"tenant": "b"})]
+    assert [status < 300 for status in statuses] == [True, True, False], statuses
+
+
 def test_as_the_page_says(n: Any) -> None:
     contract, tenants = blocks(PAGE, "yaml")
     path = pathlib.Path(n.base, "invoices.yaml")
