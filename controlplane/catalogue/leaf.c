@@ -164,8 +164,9 @@ struct leaf_topic *leaf_topic_move(const struct leaf_topic *old,
                                    const struct touched_partition *moved, size_t n)
 {
     struct leaf_topic *leaf = MEM_NEW(struct leaf_topic);
-    *leaf = *old;
-    atomic_init(&leaf->refs, 1);
+    /* Not copied whole, because other threads change old->refs meanwhile. */
+    *leaf = (struct leaf_topic){.v = old->v, .refs = 1, .body = old->body, .rev = old->rev};
+    memcpy(leaf->content, old->content, sizeof leaf->content);
     atomic_fetch_add_explicit(&leaf->body->refs, 1, memory_order_relaxed);
     rule_set_ref(leaf->v.rules);
     size_t total = (size_t)old->v.partitions_n, k = 0;
