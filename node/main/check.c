@@ -165,7 +165,9 @@ static void put_warnings(struct json_writer *w, const struct json_doc *doc, uint
 {
     json_begin_array(w);
     for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i))
-        if (cli_is_warning(json_raw(doc, json_get(doc, i, "code"))))
+        if (cli_is_warning(json_raw(doc, json_get(doc, i, "code"))) &&
+            /* Release 0.3.0 leaves it out, and scripts may rely on that. */
+            !json_string_is(doc, json_get(doc, i, "code"), SLICE_LIT("host.unmatched")))
             json_put_raw(w, json_raw(doc, i));
     json_end_array(w);
 }
