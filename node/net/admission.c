@@ -35,7 +35,6 @@ void admission_push(struct conn *c, struct arrival a)
     }
     MEM_ROOM(s->queue, s->n, s->cap, 4);
     s->queue[s->n++] = a;
-    s->arrived_bytes += a.frame ? (uint32_t)a.frame->n : 0;
     conn_mark(c);
     if (c->kind != CONN_CLIENT) /* nodes do not wait for a round */
         admission_take(c);
@@ -143,6 +142,19 @@ static enum split_hold find_hold(struct conn *c)
     return conn_overfull(c, share) ? HOLD_FULL : HOLD_NONE;
 }
 
+static void note_throttling(struct conn *c, enum split_hold hold)
+{
+    const struct net_handler *h = &c->net->handler;
+    struct split *s = c->split;
+    uint64_t now_ms = uv_now(c->net->loop);
+    if (hold != HOLD_NONE && h->pending(h->arg, c->id) == UINT32_MAX) {
+        s->throttled_ms = now_ms;
+        s->was_throttled = true;
+    } else if (s->was_throttled && now_ms - s->throttled_ms > NET_THROTTLED_MS) {
+        s->was_throttled = false;
+    }
+}
+
 static void return_credit(struct conn *c, enum split_hold hold)
 {
     struct split *s = c->split;
@@ -181,6 +193,7 @@ void admission_turn(struct conn *c)
     enum split_hold hold = find_hold(c);
     c->held = c->held && hold != HOLD_NONE;
     c->turn_frames = 0;
+    note_throttling(c, hold);
     return_credit(c, hold);
     make_ready(c);
     bool was_finishing = s->finishing;

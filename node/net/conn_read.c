@@ -99,7 +99,8 @@ static void begin_frame(struct conn *c, uint32_t size, size_t come)
     /* A client that has just sent half as much can claim no more by this than by doubling. */
     bool is_usual = cap < size && size / 2 <= c->frame_bytes && c->kind == CONN_CLIENT &&
                     !c->waiting && uv_now(c->net->loop) - c->frame_ended_ms < NET_FRAME_RECENT_MS;
-    c->frame = is_usual ? budget_buf_large(conn_budget(c), size) : NULL;
+    bool must_pause = split_is_narrow(c, size) && split_in_transit(c) > 0;
+    c->frame = is_usual && !must_pause ? budget_buf_large(conn_budget(c), size) : NULL;
     if (!c->frame)
         c->frame = budget_buf_forced(conn_budget(c), cap);
     c->frame_bytes = size;
@@ -250,6 +251,8 @@ static ssize_t receive(struct conn *c, size_t *asked)
     }
     bool whole = !c->frame || c->frame->cap == c->frame_bytes;
     if (whole && rest < NET_FRAME_DIRECT_BYTES) {
+        if (split_is_narrow(c, c->frame_bytes))
+            c->chunk_bytes = NET_CHUNK_LEAST_BYTES;
         /* A large frame is likely to be followed by another, which should not be copied. And what
          * is read of a new frame takes up to twice its size from the budget, room or not. */
         bool is_tight = c->kind == CONN_CLIENT && !has_room_for_part(c, 2 * c->chunk_bytes);
@@ -315,7 +318,8 @@ bool conn_overfull(struct conn *c, unsigned share)
     if (c->kind == CONN_DIALLED) /* what comes has been asked for */
         return false;
     uint64_t unsent = split_unsent_bytes(c);
-    return n->handler.pending(n->handler.arg, c->id) >= k->max_pending / share ||
+    uint32_t max_pending = k->max_pending > share ? k->max_pending / share : 1;
+    return n->handler.pending(n->handler.arg, c->id) >= max_pending ||
            unsent > NET_OUT_QUEUE_BYTES / share ||
            (c->kind == CONN_CLIENT && unsent &&
             split_all_unsent_bytes(n) > k->max_out_bytes / share);

@@ -32,10 +32,12 @@ enum {
     /* Network threads */
     NET_TRANSIT_FRAMES = 64,        /* of one connection that the data thread has not taken */
     NET_TRANSIT_BYTES = 512 * 1024, /* of those frames: reading stops above */
-    NET_ROUND_NS = 2000000, /* of clients' frames, before nodes and the disk are served again */
-    NET_HANGUP_MS = 500,    /* a limit may hold back the requests of a client that has left */
-    NET_TAIL_MS = 1000,     /* the first sweep after this releases a buffer of the log's tail */
-    NET_MAIL_KEPT = 4096,   /* messages for which a list keeps its memory */
+    NET_AHEAD_SHARE = 4,      /* clients are read ahead only within this fraction of the budget */
+    NET_THROTTLED_MS = 10000, /* and not for this long after a quota has held them */
+    NET_ROUND_NS = 2000000,   /* of clients' frames, before nodes and the disk are served again */
+    NET_HANGUP_MS = 500,      /* a limit may hold back the requests of a client that has left */
+    NET_TAIL_MS = 1000,       /* the first sweep after this releases a buffer of the log's tail */
+    NET_MAIL_KEPT = 4096,     /* messages for which a list keeps its memory */
     NET_THREAD_RETRY_MS = 10000, /* after a thread could not be started */
 
     /* Between nodes */

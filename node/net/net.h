@@ -34,7 +34,7 @@ struct net_handler {
                    const struct broker_visitor *visitor);
     void (*request)(void *arg, uint64_t conn, struct buf *frame); /* takes the reference */
     void (*closed)(void *arg, uint64_t conn);
-    uint32_t (*pending)(void *arg, uint64_t conn); /* requests without an answer */
+    uint32_t (*pending)(void *arg, uint64_t conn); /* unanswered; UINT32_MAX: throttled */
     /* A client's request has held the thread for so long. NULL: nobody wants to know. */
     void (*took)(void *arg, uint64_t conn, uint64_t took_ns);
     /* Finds bytes of a file range in memory, as store_tail_find does. May be NULL. */

@@ -57,11 +57,20 @@ uint32_t split_in_transit(const struct conn *c)
     return c->split->passed.frames - c->split->credited_frames;
 }
 
+bool split_is_narrow(const struct conn *c, uint32_t frame_bytes)
+{
+    const struct budget *b = c->net->config.budget;
+    return c->half == HALF_SOCKET && c->kind == CONN_CLIENT &&
+           (c->split->was_throttled ||
+            budget_used(b) + frame_bytes > b->limit_bytes / NET_AHEAD_SHARE);
+}
+
 /* `hold` is read after the credit, because it is written before it. */
 static bool has_credit(const struct conn *c, unsigned share)
 {
     const struct split *s = c->split;
-    return split_in_transit(c) < (c->asks_for_lane ? 1 : NET_TRANSIT_FRAMES / share) &&
+    bool is_single = c->asks_for_lane || split_is_narrow(c, c->frame_bytes);
+    return split_in_transit(c) < (is_single ? 1 : NET_TRANSIT_FRAMES / share) &&
            s->passed.bytes - s->credited_bytes < NET_TRANSIT_BYTES / share && s->hold == HOLD_NONE;
 }
 
@@ -72,7 +81,7 @@ bool split_lacks_credit(struct conn *c, unsigned share)
         if (!has_credit(c, share))
             return true;
     }
-    if (c->asks_for_lane)
+    if (c->asks_for_lane || c->held) /* the wait was not its fault */
         c->frame_began_ms = uv_now(c->net->loop);
     c->asks_for_lane = false;
     return false;
@@ -82,5 +91,7 @@ bool split_is_delayed(const struct conn *c)
 {
     bool has_arrivals = split_in_transit(c) > 0;
     int hold = c->split->hold;
-    return hold == HOLD_RESTING || (hold == HOLD_NONE && has_arrivals);
+    bool holds_little = !c->frame || c->frame->cap <= NET_FRAME_DIRECT_BYTES;
+    return has_arrivals || hold == HOLD_RESTING ||
+           (hold == HOLD_FULL && c->split->was_throttled && holds_little);
 }

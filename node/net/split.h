@@ -26,6 +26,7 @@ struct split {
      * state, and then posts a message if it finds the flag. */
     _Atomic uint32_t credited_frames, credited_bytes;
     atomic_int hold;
+    atomic_bool was_throttled;     /* within NET_THROTTLED_MS */
     _Atomic uint64_t unsent_bytes; /* in memory, including those in a mailbox */
     atomic_bool wants_credit, wants_written;
 
@@ -36,7 +37,7 @@ struct split {
     struct net_thread *thread;
     struct arrival *queue; /* owned; waiting from `first` to `n` */
     uint32_t first, n, cap;
-    uint32_t arrived_bytes;
+    uint64_t throttled_ms;
     struct split_count taken;
     uint64_t taken_ms; /* when one was last taken, or arrived in an empty queue */
     bool ready;        /* in net_threads.ready */
@@ -115,6 +116,9 @@ void split_count_unsent(const struct conn *c, int64_t bytes);
 void split_pass_frame(struct conn *c, struct buf *frame); /* takes the reference */
 void split_ask_for_lane(struct conn *c, uint32_t size, int16_t api_key);
 uint32_t split_in_transit(const struct conn *c); /* arrivals */
+/* Whether a frame of this size must stay in the kernel until all earlier ones have been taken.
+ * False for a connection that is not split. */
+bool split_is_narrow(const struct conn *c, uint32_t frame_bytes);
 /* As conn_overfull. If it returns true, MAIL_CREDIT will follow. */
 bool split_lacks_credit(struct conn *c, unsigned share);
 /* It waits for the data thread, which is not the client's fault. */

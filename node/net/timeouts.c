@@ -101,21 +101,9 @@ static const char *overdue(struct conn *c, uint64_t now_ms)
     return is_idle(c, now_ms) ? "idle" : NULL;
 }
 
-/* Frames that were read just before the connection reached a limit have as long as an incomplete
- * one. */
-static bool has_stuck_arrivals(const struct conn *c, uint64_t now_ms)
-{
-    const struct split *s = c->split;
-    return c->kind == CONN_CLIENT && s->hold == HOLD_FULL &&
-           s->arrived_bytes - s->taken.bytes > NET_FRAME_DIRECT_BYTES &&
-           now_ms - s->taken_ms > c->net->config.frame_timeout_ms;
-}
-
 /* Others wait for memory that this one has and does not fill. */
 static bool stands_still(const struct conn *c, uint64_t now_ms)
 {
-    if (c->half == HALF_ADMISSION)
-        return has_stuck_arrivals(c, now_ms);
     uint8_t byte;
     bool holds = c->kind == CONN_CLIENT && c->frame && c->frame->cap > NET_FRAME_DIRECT_BYTES;
     return holds && !c->stalled && !c->held && !c->net->paused &&

@@ -39,6 +39,8 @@ struct rig {
     struct buf *segment; /* the file's bytes */
     struct split_client client[CLIENTS];
     uint32_t served, closed, pending;
+    uint32_t pending_after; /* each request; 0: unchanged */
+    bool holds_all;         /* `pending` applies to all clients, not only the first */
     bool echoes, has_tail;
 };
 
@@ -56,6 +58,8 @@ static void rig_request(void *arg, uint64_t conn, struct buf *frame)
     assert_int_equal(conn, c->conn);
     assert_int_equal(be32_get(frame->data + 4), c->served++);
     r->served++;
+    if (r->pending_after)
+        r->pending = r->pending_after;
     if (r->echoes) {
         struct buf *number = buf_from(frame->data + 4, 4);
         net_send(r->net, conn, &(struct send_part){.buf = number, .bytes = buf_bytes(number)}, 1);
@@ -72,7 +76,7 @@ static void rig_closed(void *arg, uint64_t conn)
 static uint32_t rig_pending(void *arg, uint64_t conn)
 {
     const struct rig *r = arg;
-    return conn == r->client[0].conn ? r->pending : 0;
+    return r->holds_all || conn == r->client[0].conn ? r->pending : 0;
 }
 
 static struct buf_slice rig_tail(void *arg, const struct fdcache_file *file, uint64_t position,
@@ -128,7 +132,8 @@ static void rig_step(struct rig *r, uint64_t began_ns)
     for (uint64_t began_ns = thread_clock_ns(); !(condition);)                                     \
     rig_step(r, began_ns)
 
-static void rig_start(struct rig *r, uint32_t idle_timeout_ms)
+static void rig_start_with(struct rig *r, uint32_t idle_timeout_ms, uint32_t frame_timeout_ms,
+                           uint32_t max_pending)
 {
     *r = (struct rig){.dir = "/tmp/writ-split-XXXXXX", .segment = buf_new(SEGMENT_BYTES)};
     assert_non_null(mkdtemp(r->dir));
@@ -141,9 +146,9 @@ static void rig_start(struct rig *r, uint32_t idle_timeout_ms)
     budget_init(&r->budget, BUDGET_BYTES, rig_returned, r);
     struct net_config config = {.max_connections = CLIENTS,
                                 .max_frame_bytes = 1 << 20,
-                                .max_pending = 8,
+                                .max_pending = max_pending,
                                 .max_out_bytes = BUDGET_BYTES,
-                                .frame_timeout_ms = LONG_MS,
+                                .frame_timeout_ms = frame_timeout_ms,
                                 .idle_timeout_ms = idle_timeout_ms,
                                 .write_timeout_ms = LONG_MS,
                                 .budget = &r->budget,
@@ -167,6 +172,11 @@ static void rig_start(struct rig *r, uint32_t idle_timeout_ms)
     }
     net_turn(r->net, false);
     net_flush(r->net);
+}
+
+static void rig_start(struct rig *r, uint32_t idle_timeout_ms)
+{
+    rig_start_with(r, idle_timeout_ms, LONG_MS, 8);
 }
 
 static void rig_stop(struct rig *r)
@@ -259,6 +269,88 @@ static void test_credit_bounds_what_is_read(void **state)
         STEP_UNTIL(&r, r.client[0].served == r.client[0].queued);
         rig_stop(&r);
     }
+}
+
+/* The clients send while the data thread is busy elsewhere. */
+static void send_unattended(struct rig *r)
+{
+    for (int k = 0; k < 50; k++, usleep(1000))
+        for (int i = 0; i < CLIENTS; i++)
+            exchange_bytes(&r->client[i]);
+}
+
+static void release_first(struct rig *r)
+{
+    r->pending = 0;
+    net_resume(r->net, r->client[0].conn);
+    net_turn(r->net, true);
+    net_flush(r->net);
+}
+
+static void test_throttled_client_is_not_read_ahead(void **state)
+{
+    enum { SIZE = 100000 };
+    struct rig r;
+    (void)state;
+    rig_start(&r, LONG_MS);
+    r.pending_after = UINT32_MAX;
+    queue_request(&r, 0, 0, SIZE);
+    STEP_UNTIL(&r, r.served);
+    for (int k = 0; k < 10; k++)
+        queue_request(&r, 0, 0, SIZE);
+    release_first(&r);
+    send_unattended(&r);
+    STEP_UNTIL(&r, r.served == 2);
+    assert_in_range(budget_used(&r.budget), 0, 2 * NET_CHUNK_LEAST_BYTES);
+    rig_stop(&r);
+}
+
+static void test_held_clients_leave_memory_to_others(void **state)
+{
+    struct rig r;
+    (void)state;
+    rig_start(&r, LONG_MS);
+    r.holds_all = true;
+    r.pending = 8;
+    for (int k = 0; k < 30 * CLIENTS; k++)
+        queue_request(&r, k % CLIENTS, 0, 20000);
+    send_unattended(&r);
+    assert_true(budget_has(&r.budget, NET_LOOP_BUFFER_BYTES));
+    rig_stop(&r);
+}
+
+/* The second client really is slow. It shows that their thread has looked for timeouts. */
+static void test_held_client_is_not_too_slow(void **state)
+{
+    struct rig r;
+    (void)state;
+    rig_start_with(&r, LONG_MS, 1, 8);
+    r.pending = UINT32_MAX;
+    queue_request(&r, 0, 0, 20);
+    queue_request(&r, 0, 0, 20);
+    queue_request(&r, CORES_LOOPS_MAX, 0, 20);
+    r.client[0].out.n--;
+    r.client[CORES_LOOPS_MAX].out.n--;
+    STEP_UNTIL(&r, r.client[CORES_LOOPS_MAX].at_eof);
+    STEP_UNTIL(&r, net_stats(r.net)->closed_by_limit);
+    assert_int_equal(net_stats(r.net)->closed_by_limit, 1);
+    rig_stop(&r);
+}
+
+static void test_one_pending_request(void **state)
+{
+    struct rig r;
+    (void)state;
+    rig_start_with(&r, LONG_MS, LONG_MS, 1);
+    r.pending_after = 1;
+    for (int k = 0; k < 3; k++)
+        queue_request(&r, 0, 0, NET_CHUNK_LEAST_BYTES);
+    send_unattended(&r);
+    for (uint32_t k = 1; k <= 3; k++) {
+        STEP_UNTIL(&r, r.served >= k);
+        release_first(&r);
+    }
+    rig_stop(&r);
 }
 
 static void test_exhausted_budget(void **state)
@@ -358,6 +450,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_order_up_to_the_end),
         cmocka_unit_test(test_credit_bounds_what_is_read),
+        cmocka_unit_test(test_throttled_client_is_not_read_ahead),
+        cmocka_unit_test(test_held_clients_leave_memory_to_others),
+        cmocka_unit_test(test_held_client_is_not_too_slow),
+        cmocka_unit_test(test_one_pending_request),
         cmocka_unit_test(test_exhausted_budget),
         cmocka_unit_test(test_punch_under_slow_readers),
         cmocka_unit_test(test_revocation_under_a_slow_reader),
