@@ -9,10 +9,12 @@ struct pool_check {
     struct range_check *check;
 };
 
+/* The pool works in order of arrival, and a fetch must not wait for the validation of batches. */
 bool pool_check_suits(const struct broker *b, const struct plog_range *r)
 {
     uint64_t above_bytes = b->config.verify_in_pool_above_bytes;
     return above_bytes > 0 && r->size_bytes > above_bytes &&
+           b->partitions.judging.n < POOL_CHECK_BACKLOG &&
            b->partitions.pool_checks_n < BROKER_POOL_CHECKS_MAX;
 }
 

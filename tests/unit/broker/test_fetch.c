@@ -2,6 +2,8 @@
 #include "harness/client.h"
 
 #include "base/mem.h"
+#include "broker/partitions/partition.h"
+#include "broker/partitions/pool_check.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -383,6 +385,18 @@ static void test_begins_while_its_topic_is_deleted(void **state)
     world_free(w);
 }
 
+static void test_no_range_waits_behind_validation(void **state)
+{
+    (void)state;
+    struct broker *b = MEM_NEW(struct broker);
+    b->config = (struct broker_config){.verify_in_pool_above_bytes = 1};
+    b->partitions.judging.n = POOL_CHECK_BACKLOG - 1;
+    assert_true(pool_check_suits(b, &(struct plog_range){.size_bytes = 2}));
+    b->partitions.judging.n = POOL_CHECK_BACKLOG;
+    assert_false(pool_check_suits(b, &(struct plog_range){.size_bytes = 2}));
+    mem_free(b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -398,6 +412,7 @@ int main(void)
         cmocka_unit_test(test_a_reader_that_leaves),
         cmocka_unit_test(test_deleted_topic_ends_the_wait),
         cmocka_unit_test(test_begins_while_its_topic_is_deleted),
+        cmocka_unit_test(test_no_range_waits_behind_validation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
