@@ -317,10 +317,14 @@ static bool transfer(struct http_conn *c, struct slice rest)
     if (is_placed || (!may_leave && !s->limits.choose) || !describe(c, &req))
         return false;
     bool leaves = may_leave && s->limits.is_foreign(s->arg, &req);
-    void *to = !leaves && s->limits.choose ? s->limits.choose(s->arg, &req, c->has_moved) : NULL;
+    void *to = !leaves && s->limits.choose ? s->limits.choose(s->arg, &req, &c->placement) : NULL;
     if (!leaves && !to)
         return false;
     int own = uv_fileno((uv_handle_t *)&c->tcp, &fd) ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    if (own < 0 && !leaves && !c->placement.must_move) {
+        c->placement.stay = 0;
+        return false;
+    }
     if (own < 0) {
         answer_error(c, SLICE_NULL, 503, "the node has too many open files; try again");
         return true;
@@ -334,6 +338,7 @@ static bool transfer(struct http_conn *c, struct slice rest)
         return true;
     }
     client->totals = s->limits.totals;
+    client->placement = c->placement;
     client->filter = c->filter;
     client->wire = c->wire;
     c->filter = NULL;
@@ -390,7 +395,7 @@ void http_conn_read_body(struct http_conn *c, bool known)
 static void on_head(struct http_conn *c)
 {
     const struct http_limits *l = &c->server->limits;
-    c->close_after = !c->parser.keep_alive;
+    c->close_after |= !c->parser.keep_alive;
     c->head_method = slice_eq_str(c->parser.method, "HEAD");
     c->may_wait = slice_eq_str(c->parser.method, "GET");
     c->known = false;
@@ -551,26 +556,6 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     receive(c, slice_of(buf->base, (size_t)n));
 }
 
-static void peer_text(struct http_conn *c)
-{
-    struct sockaddr_storage ss;
-    int len = sizeof ss;
-    char ip[48] = "?";
-    int port = 0;
-    if (uv_tcp_getpeername(&c->tcp, (struct sockaddr *)&ss, &len) == 0) {
-        if (ss.ss_family == AF_INET) {
-            const struct sockaddr_in *a = (const struct sockaddr_in *)&ss;
-            uv_ip4_name(a, ip, sizeof ip);
-            port = ntohs(a->sin_port);
-        } else if (ss.ss_family == AF_INET6) {
-            const struct sockaddr_in6 *a = (const struct sockaddr_in6 *)&ss;
-            uv_ip6_name(a, ip, sizeof ip);
-            port = ntohs(a->sin6_port);
-        }
-    }
-    snprintf(c->peer, sizeof c->peer, "%s:%d", ip, port);
-}
-
 static void on_refused(uv_handle_t *h)
 {
     struct http_conn *c = h->data;
@@ -630,15 +615,15 @@ static void begin(struct http_conn *c)
     set_reading(c, true);
 }
 
-void http_conn_accept(struct http_server *s, struct http_listener *listener)
+struct http_conn *http_conn_accept(struct http_server *s, struct http_listener *listener)
 {
     struct http_conn *c = conn_new(s);
     if (!enlist(c, uv_accept((uv_stream_t *)&listener->tcp, (uv_stream_t *)&c->tcp)))
-        return;
+        return NULL;
     c->tag = listener->tag;
-    peer_text(c);
     uv_tcp_nodelay(&c->tcp, 1);
     begin(c);
+    return c;
 }
 
 void http_conn_adopt(struct http_server *s, struct http_client *client)
@@ -653,6 +638,7 @@ void http_conn_adopt(struct http_server *s, struct http_client *client)
         memcpy(c->peer, client->peer, sizeof c->peer);
         memcpy(c->principal, client->principal, sizeof c->principal);
         c->tag = client->tag;
+        c->placement = client->placement;
         c->pending = client->input;
         client->input = (struct bytes){0};
         c->filter = client->filter;
@@ -662,6 +648,8 @@ void http_conn_adopt(struct http_server *s, struct http_client *client)
         begin(c);
         if (c->filter && !c->has_moved)
             receive(c, SLICE_LIT(""));
+        else if (c->filter && !http_filter_check_moved(c))
+            http_conn_close(c);
         else
             http_conn_resume_input(c);
     }

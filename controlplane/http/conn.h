@@ -60,6 +60,7 @@ struct http_conn {
     bool is_placed;   /* it has moved here for its next request */
     bool may_wait;    /* the response may take indefinitely long */
     bool half_closed; /* the client has ended its input */
+    struct http_placement placement;
     struct http_stream stream;
     size_t counted_bytes; /* in http_totals.queued_bytes */
     bool marked;
@@ -103,7 +104,8 @@ struct http_server {
     char read_buf[65536]; /* emptied before the read callback returns */
 };
 
-void http_conn_accept(struct http_server *s, struct http_listener *listener);
+/* NULL: it was closed. */
+struct http_conn *http_conn_accept(struct http_server *s, struct http_listener *listener);
 void http_conn_adopt(struct http_server *s, struct http_client *client); /* takes it */
 void http_conn_answer(struct http_conn *c, struct http_response *r);
 void http_conn_read_body(struct http_conn *c, bool known);
@@ -144,6 +146,7 @@ bool http_filter_encode(struct http_conn *c);                   /* replaces `out
 bool http_filter_send_now(struct http_conn *c, struct slice plain);
 void http_filter_end(struct http_conn *c); /* what the socket does not accept stays in `wire` */
 bool http_filter_check(struct http_conn *c, uint64_t now_ms);
+bool http_filter_check_moved(struct http_conn *c);
 void http_conn_stop_reading(struct http_conn *c); /* conn.c */
 
 /* response.c. A negative length is unknown. */

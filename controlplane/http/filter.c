@@ -63,6 +63,15 @@ void http_filter_end(struct http_conn *c)
     send_wire(c);
 }
 
+/* A connection that keeps moving may miss every sweep. If it has expired, the request for which it
+ * has moved is its last. */
+bool http_filter_check_moved(struct http_conn *c)
+{
+    enum filter_verdict verdict = c->filter->methods->check(c->filter);
+    c->close_after = verdict == FILTER_EXPIRED;
+    return verdict != FILTER_REVOKED;
+}
+
 bool http_filter_check(struct http_conn *c, uint64_t now_ms)
 {
     enum filter_verdict verdict = c->filter->methods->check(c->filter);

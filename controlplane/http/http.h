@@ -19,6 +19,12 @@ struct http_totals {
     _Atomic size_t queued_bytes;
 };
 
+/* What http_limits.choose keeps with a connection. */
+struct http_placement {
+    unsigned stay;  /* for its own use; 0 at first, and after a move has failed */
+    bool must_move; /* only the destination can serve the current request */
+};
+
 /* A connection on its way to a server, possibly from another one. */
 struct http_client {
     int fd;
@@ -29,10 +35,14 @@ struct http_client {
     struct filter *filter; /* owned; NULL: none. With one, the connection stays in its group. */
     struct bytes wire;     /* the filter's unsent output */
     struct http_totals *totals; /* of the group within which it moves, and still counts; or NULL */
+    struct http_placement placement;
 };
 struct http_client *http_client_new(int fd, unsigned tag, struct slice peer,
                                     struct slice principal);
 void http_client_free(struct http_client *client); /* closes the socket */
+/* The same when no server can take it. If a request has been read, it first gets a 503 with this
+ * problem, as far as the socket accepts that at once. */
+void http_client_refuse(struct http_client *client, const char *code, const char *detail);
 
 struct http_server;
 struct http_stream_hooks;
@@ -61,7 +71,7 @@ struct http_limits {
     /* For a server of a group; otherwise NULL. `choose` is asked once for each request. Unless it
      * returns NULL, `move` takes the connection to that destination with the request unread. */
     struct http_totals *totals;
-    void *(*choose)(void *arg, const struct http_request *head, bool has_moved);
+    void *(*choose)(void *arg, const struct http_request *head, struct http_placement *placement);
     void (*move)(void *destination, struct http_client *client);
     unsigned max_connections;
     const char *max_connections_name; /* for the log; NULL: that of the admin listener */

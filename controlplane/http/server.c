@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { SWEEP_MS = 100, BACKLOG = 4096 };
+enum { SWEEP_MS = 100, BACKLOG = 4096, REFUSED_READS_MAX = 256 };
 
 void http_server_handle_closed(struct http_server *s)
 {
@@ -29,10 +29,32 @@ static void on_handle_closed(uv_handle_t *h)
     http_server_handle_closed(h->data);
 }
 
+static void peer_text(struct http_conn *c)
+{
+    struct sockaddr_storage ss;
+    int len = sizeof ss;
+    char ip[48] = "?";
+    int port = 0;
+    if (uv_tcp_getpeername(&c->tcp, (struct sockaddr *)&ss, &len) == 0) {
+        if (ss.ss_family == AF_INET) {
+            const struct sockaddr_in *a = (const struct sockaddr_in *)&ss;
+            uv_ip4_name(a, ip, sizeof ip);
+            port = ntohs(a->sin_port);
+        } else if (ss.ss_family == AF_INET6) {
+            const struct sockaddr_in6 *a = (const struct sockaddr_in6 *)&ss;
+            uv_ip6_name(a, ip, sizeof ip);
+            port = ntohs(a->sin6_port);
+        }
+    }
+    snprintf(c->peer, sizeof c->peer, "%s:%d", ip, port);
+}
+
 static void on_connection(uv_stream_t *listener, int status)
 {
-    if (status == 0)
-        http_conn_accept(listener->data, (struct http_listener *)listener);
+    struct http_conn *c =
+        status ? NULL : http_conn_accept(listener->data, (struct http_listener *)listener);
+    if (c)
+        peer_text(c);
 }
 
 static void on_sweep(uv_timer_t *timer)
@@ -55,7 +77,8 @@ static void on_sweep(uv_timer_t *timer)
 
 void http_server_start_sweep(struct http_server *s)
 {
-    uv_timer_start(&s->sweep, on_sweep, SWEEP_MS, SWEEP_MS);
+    if (!uv_is_active((uv_handle_t *)&s->sweep))
+        uv_timer_start(&s->sweep, on_sweep, SWEEP_MS, SWEEP_MS);
 }
 
 static int open_doors(const char *host, int port, struct address_doors *out, struct err *err)
@@ -181,6 +204,40 @@ void http_client_free(struct http_client *client)
     bytes_free(&client->wire);
     bytes_free(&client->input);
     mem_free(client);
+}
+
+static void put_refusal(struct bytes *out, bool has_body, const char *code, const char *detail)
+{
+    struct bytes body = {0};
+    bytes_printf(&body,
+                 "{\"type\":\"about:blank\",\"title\":\"%s\",\"status\":503,\"detail\":\"%s\","
+                 "\"code\":\"%s\"}",
+                 http_status_phrase(503), detail, code);
+    bytes_printf(out,
+                 "HTTP/1.1 503 %s\r\nContent-Type: application/problem+json\r\n"
+                 "Content-Length: %zu\r\nRetry-After: 1\r\nConnection: close\r\n\r\n%s",
+                 http_status_phrase(503), body.n, has_body ? bytes_cstr(&body) : "");
+    bytes_free(&body);
+}
+
+void http_client_refuse(struct http_client *client, const char *code, const char *detail)
+{
+    struct filter *f = client->filter;
+    struct bytes plain = {0}, *out = f ? &client->wire : &plain;
+    char unread[16384];
+    if (client->input.n) {
+        bool is_head = client->input.n > 5 && memcmp(client->input.p, "HEAD ", 5) == 0;
+        put_refusal(&plain, !is_head, code, detail);
+        if (f && f->methods->encode(f, bytes_slice(&plain), out))
+            f->methods->end(f, out);
+        (void)send(client->fd, out->p, out->n, MSG_DONTWAIT | MSG_NOSIGNAL);
+        /* Unread input would turn the close into a reset. */
+        for (int i = 0; i < REFUSED_READS_MAX; i++)
+            if (recv(client->fd, unread, sizeof unread, MSG_DONTWAIT) <= 0)
+                break;
+    }
+    bytes_free(&plain);
+    http_client_free(client);
 }
 
 int http_server_port(const struct http_server *s)

@@ -163,7 +163,7 @@ static void on_arrival(struct gateway_thread *g, struct http_client *client)
     if (g->core.phase == GATEWAY_SERVING)
         http_server_resume(g->http, client);
     else
-        http_client_free(client);
+        http_client_refuse(client, "stopping", "the node is shutting down");
 }
 
 static void receive(void *arg, const struct inbox_message *m)
@@ -217,7 +217,8 @@ static void give_back(void *arg, struct http_client *client)
     g->all->config.give_back(g->all->config.arg, client);
 }
 
-static void *choose_loop(void *arg, const struct http_request *head, bool has_moved)
+static void *choose_loop(void *arg, const struct http_request *head,
+                         struct http_placement *placement)
 {
     struct gateway_thread *g = arg;
     struct gateway_threads *all = g->all;
@@ -225,7 +226,9 @@ static void *choose_loop(void *arg, const struct http_request *head, bool has_mo
     struct err err;
     for (unsigned i = 0; i < all->n; i++)
         loads.connections[i] = (unsigned)all->thread[i].load;
-    struct gateway_thread *to = &all->thread[gateway_place(&loads, g->index, has_moved, head)];
+    struct loop_choice choice = gateway_place(&loads, g->index, &placement->stay, head);
+    struct gateway_thread *to = &all->thread[choice.loop];
+    placement->must_move = choice.is_required;
     if (to == g || g->core.phase != GATEWAY_SERVING)
         return NULL;
     if (to->index == 0)

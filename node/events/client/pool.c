@@ -21,7 +21,8 @@ struct channel {
     int32_t node;
     enum pool_lane lane;
     bool exclusive, open;
-    bool retired; /* takes no further requests, and is closed after the last response */
+    bool retired;  /* takes no further requests, and is closed after the last response */
+    bool reserved; /* it does not count against the node's limit */
     int64_t opened_ms;
     STAILQ_HEAD(, attempt) attempts;
     size_t waiting_n; /* attempts that are not abandoned */
@@ -32,7 +33,7 @@ struct pool {
     struct gateway *gateway;
     struct map by_key;
     TAILQ_HEAD(, channel) by_use; /* least recently used first */
-    size_t channels_n, exclusive_n, webhooks_n, dials_n, channels_max;
+    size_t webhooks_n, channels_max;
     struct bytes key;
 };
 
@@ -50,6 +51,24 @@ void gateway_caller_key(const struct caller *caller, struct bytes *out)
     bytes_add_u8(out, 0);
 }
 
+static bool is_first_pool(const struct pool *p)
+{
+    return p->gateway == gateway_first_loop(p->gateway);
+}
+
+static void count_channel(const struct channel *c, int delta)
+{
+    const struct gateway *g = c->pool->gateway;
+    if (c->lane == LANE_WEBHOOK)
+        c->pool->webhooks_n += (size_t)delta;
+    else if (!c->reserved)
+        g->shared->channels_n += (size_t)delta;
+    if (c->lane == LANE_EXCLUSIVE && !c->reserved)
+        g->shared->exclusive_n += (size_t)delta;
+    if (!c->open && c->node != g->config.node_id)
+        g->shared->dials_n += (size_t)delta;
+}
+
 /* ---- Closing ---- */
 
 static void unlist(struct channel *c)
@@ -65,10 +84,7 @@ static void unlist(struct channel *c)
     else
         map_remove(&p->by_key, key);
     TAILQ_REMOVE(&p->by_use, c, by_use);
-    p->channels_n--;
-    p->exclusive_n -= c->lane == LANE_EXCLUSIVE;
-    p->webhooks_n -= c->lane == LANE_WEBHOOK;
-    p->dials_n -= !c->open && c->node != p->gateway->config.node_id;
+    count_channel(c, -1);
 }
 
 static void close_channel(struct channel *c, const char *why)
@@ -97,9 +113,10 @@ static void on_unused(void *arg)
 
 static void close_if_unused(struct channel *c)
 {
+    int64_t idle_ms =
+        c->reserved || is_first_pool(c->pool) ? GATEWAY_UPSTREAM_IDLE_MS : GATEWAY_BORROWED_IDLE_MS;
     if (c->upstream && c->waiting_n == 0)
-        gateway_timer_start(c->pool->gateway, &c->timer, c->retired ? 0 : GATEWAY_UPSTREAM_IDLE_MS,
-                            on_unused, c);
+        gateway_timer_start(c->pool->gateway, &c->timer, c->retired ? 0 : idle_ms, on_unused, c);
 }
 
 bool pool_abandon(struct attempt *a)
@@ -132,7 +149,7 @@ static void on_opened(void *arg)
     struct channel *c = arg;
     ASSERT(!c->open);
     c->open = true;
-    c->pool->dials_n -= c->node != c->pool->gateway->config.node_id;
+    c->pool->gateway->shared->dials_n -= c->node != c->pool->gateway->config.node_id;
 }
 
 static void on_frame(void *arg, struct buf *frame)
@@ -187,7 +204,7 @@ static struct channel *find(struct pool *p, const struct caller *caller)
 static bool evict(struct pool *p, unsigned lanes)
 {
     for (struct channel *c = TAILQ_FIRST(&p->by_use); c; c = TAILQ_NEXT(c, by_use)) {
-        if (c->waiting_n == 0 && (lanes & 1U << c->lane)) {
+        if (c->waiting_n == 0 && !c->reserved && (lanes & 1U << c->lane)) {
             close_channel(c, NULL);
             return true;
         }
@@ -201,15 +218,28 @@ static bool make_room(struct pool *p, const struct caller *caller, enum pool_lan
 {
     if (lane == LANE_WEBHOOK) /* those without a connection poll */
         return p->webhooks_n < p->channels_max * 3 / 4 || evict(p, 1U << lane);
+    const struct gateway_shared *all = p->gateway->shared;
     size_t extra = caller->via == CALLER_SOCKET ? p->channels_max / 4 : 0;
-    bool full = lane == LANE_EXCLUSIVE && p->exclusive_n >= p->channels_max / 2 + extra
-                    ? !evict(p, 1U << lane)
-                    : p->channels_n - p->webhooks_n >= p->channels_max + extra &&
-                          !evict(p, ~(1U << LANE_WEBHOOK));
+    bool full =
+        lane == LANE_EXCLUSIVE && all->exclusive_n >= p->channels_max / 2 + extra
+            ? !evict(p, 1U << lane)
+            : all->channels_n >= p->channels_max + extra && !evict(p, ~(1U << LANE_WEBHOOK));
     if (full)
         log_limit("gateway", "connections to brokers", "a request waits for a free connection",
                   LOG_I("most", p->channels_max));
     return !full;
+}
+
+/* A further loop cannot evict the connections of others, so it has those without which its readers
+ * would starve in reserve. */
+static bool has_reserve(const struct pool *p)
+{
+    if (is_first_pool(p))
+        return false;
+    unsigned n = 0;
+    for (struct channel *c = map_get(&p->by_key, bytes_slice(&p->key)); c; c = c->same_key)
+        n += c->reserved && !c->retired;
+    return n < GATEWAY_LOOP_POLLS;
 }
 
 static struct channel *open_channel(struct pool *p, const struct caller *caller, int32_t node,
@@ -218,12 +248,15 @@ static struct channel *open_channel(struct pool *p, const struct caller *caller,
     static const struct upstream_handler handler = {
         .opened = on_opened, .frame = on_frame, .failed = on_failed};
     bool remote = node != p->gateway->config.node_id;
-    if ((remote && p->dials_n >= GATEWAY_DIALS_MAX) || !make_room(p, caller, lane))
+    bool reserved = has_reserve(p);
+    if ((remote && p->gateway->shared->dials_n >= GATEWAY_DIALS_MAX) ||
+        (!reserved && !make_room(p, caller, lane)))
         return NULL;
     struct channel *c = MEM_NEW(struct channel);
     c->pool = p;
     c->node = node;
     c->lane = lane;
+    c->reserved = reserved;
     c->exclusive = lane == LANE_EXCLUSIVE || lane == LANE_WEBHOOK;
     c->opened_ms = gateway_now_ms(p->gateway);
     STAILQ_INIT(&c->attempts);
@@ -231,10 +264,7 @@ static struct channel *open_channel(struct pool *p, const struct caller *caller,
     c->same_key = map_put(&p->by_key, bytes_slice(&c->key), c);
     c->upstream = p->gateway->io->upstream.open(p->gateway, node, caller, &handler, c);
     TAILQ_INSERT_TAIL(&p->by_use, c, by_use);
-    p->channels_n++;
-    p->exclusive_n += lane == LANE_EXCLUSIVE;
-    p->webhooks_n += lane == LANE_WEBHOOK;
-    p->dials_n += remote;
+    count_channel(c, 1);
     return c;
 }
 
@@ -277,8 +307,11 @@ struct pool *pool_new(struct gateway *g)
 
 void pool_free(struct pool *p)
 {
-    while (evict(p, ~0U))
-        ;
+    for (struct channel *c = TAILQ_FIRST(&p->by_use), *next; c; c = next) {
+        next = TAILQ_NEXT(c, by_use);
+        if (c->waiting_n == 0)
+            close_channel(c, NULL);
+    }
     map_free(&p->by_key);
     bytes_free(&p->key);
     mem_free(p);

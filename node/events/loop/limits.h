@@ -7,6 +7,8 @@ enum {
     GATEWAY_LOOPS_MAX = 8,
     GATEWAY_LOOP_FILL = 4,    /* connections that a loop gets in a row, to share its wake-ups */
     GATEWAY_LOOP_SPILL = 256, /* connections that a topic's loop may have more than another */
+    GATEWAY_LOOP_STAY = 16,   /* requests on a loop that an earlier request has chosen */
+    GATEWAY_LOOP_POLLS = 2,   /* long polls to each leader that no other loop can take away */
 
     /* HTTP clients */
     GATEWAY_LISTENERS_MAX = 4,
@@ -28,6 +30,8 @@ enum {
     GATEWAY_DIALS_MAX = 16,   /* connections to other nodes that are being established */
     GATEWAY_DIAL_TIMEOUT_MS = 3000,
     GATEWAY_UPSTREAM_IDLE_MS = 30000,
+    GATEWAY_BORROWED_IDLE_MS = 1000, /* of a further loop, because the first cannot evict it */
+    GATEWAY_LEADER_BUCKETS = 251,    /* leaders whose IDs are equal modulo this share a count */
     GATEWAY_FRAME_MAX_BYTES = 1 << 30,
     GATEWAY_CALLS_MAX_BYTES = 256 << 20, /* encoded requests that await a response */
     GATEWAY_CALL_TIMEOUT_MS = 30000,

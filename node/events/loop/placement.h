@@ -10,8 +10,14 @@ struct loop_loads {
     unsigned connections[GATEWAY_LOOPS_MAX];
 };
 
-/* The request's connection counts at loop `at`. has_moved: it was on another loop before. */
-unsigned gateway_place(const struct loop_loads *loads, unsigned at, bool has_moved,
-                       const struct http_request *head);
+struct loop_choice {
+    unsigned loop;
+    bool is_required; /* no other loop can serve the request */
+};
+
+/* The request's connection counts at loop `at`. *stay is kept with the connection and starts at 0:
+ * the number of requests before it goes to the least loaded loop. */
+struct loop_choice gateway_place(const struct loop_loads *loads, unsigned at, unsigned *stay,
+                                 const struct http_request *head);
 
 #endif

@@ -27,6 +27,9 @@ struct gateway_shared {
     _Atomic uint64_t cache_added_bytes; /* so far */
     _Atomic uint64_t batches;           /* sent so far */
 
+    _Atomic size_t channels_n, exclusive_n, dials_n;       /* client/pool.c */
+    _Atomic unsigned fetches_n[GATEWAY_LEADER_BUCKETS][2]; /* read/fetch.c: prompt, and waiting */
+
     /* Protected by gateway_lock. */
     struct tally streams, send_bytes;
     struct gateway_quotas quotas;

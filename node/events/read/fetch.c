@@ -69,8 +69,15 @@ static int32_t partition_bytes(const struct feed_demand *d)
                                          : share;
 }
 
+static _Atomic unsigned *fetches_of_all_loops(const struct read_fetcher *f, int32_t node,
+                                              bool waits)
+{
+    return &gateway_shared(f->gateway)->fetches_n[node % GATEWAY_LEADER_BUCKETS][waits];
+}
+
 static void fetch_free(struct read_fetch *fetch)
 {
+    --*fetches_of_all_loops(fetch->fetcher, fetch->node, fetch->waits);
     LIST_REMOVE(fetch, link);
     mem_free(fetch->demand);
     mem_free(fetch);
@@ -238,13 +245,17 @@ static struct read_fetch *fetch_for(struct read_fetcher *f, int32_t node, bool w
         smallest = smallest == NULL || fetch->n < smallest->n ? fetch : smallest;
         n++;
     }
-    if (n >= FETCHES_PER_NODE && !waits)
+    /* No loop waits for another. With a single long poll, each new demand would replace it. */
+    _Atomic unsigned *all_n = fetches_of_all_loops(f, node, waits);
+    bool is_full = smallest != NULL && *all_n >= FETCHES_PER_NODE;
+    if (is_full && !waits)
         return NULL;
-    if (n >= FETCHES_PER_NODE) {
+    if (is_full && n >= GATEWAY_LOOP_POLLS) {
         gateway_call_cancel(smallest->call);
         smallest->call = NULL;
         return smallest;
     }
+    ++*all_n;
     fetch = MEM_NEW(struct read_fetch);
     *fetch = (struct read_fetch){.fetcher = f, .node = node, .waits = waits};
     LIST_INSERT_HEAD(&f->fetches, fetch, link);

@@ -6,12 +6,18 @@
 
 #include <cmocka.h>
 
-static unsigned place(const struct loop_loads *loads, unsigned at, bool has_moved,
-                      const char *method, const char *path)
+static struct loop_choice choose(const struct loop_loads *loads, unsigned at, unsigned *stay,
+                                 const char *method, const char *path)
 {
     return gateway_place(
-        loads, at, has_moved,
+        loads, at, stay,
         &(struct http_request){.method = slice_str(method), .path = slice_str(path)});
+}
+
+static unsigned place(const struct loop_loads *loads, unsigned at, bool stays, const char *method,
+                      const char *path)
+{
+    return choose(loads, at, &(unsigned){stays}, method, path).loop;
 }
 
 static struct loop_loads after_clients(unsigned loops_n, unsigned clients_n, const char *method)
@@ -62,12 +68,30 @@ static void test_queues_and_objects_have_one_loop(void **state)
     assert_int_equal(place(&loads, 1, true, "GET", "/readyz"), 1);
 }
 
+static void test_a_sender_leaves_the_loop_of_an_earlier_request(void **state)
+{
+    static const char *const earlier[] = {"/v1/topics/t/objects/d", "/v1/topics/t/records"};
+    (void)state;
+    for (int k = 0; k < 2; k++) {
+        struct loop_loads loads = {8, {100}};
+        unsigned stay = 0;
+        struct loop_choice first = choose(&loads, 1, &stay, "GET", earlier[k]);
+        assert_int_equal(first.is_required, k == 0);
+        loads.connections[first.loop] = 100;
+        for (int i = 0; i <= GATEWAY_LOOP_STAY; i++) {
+            unsigned to = choose(&loads, first.loop, &stay, "POST", "/v1/topics/t/records").loop;
+            assert_int_equal(to == first.loop, i < GATEWAY_LOOP_STAY);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_senders_are_spread),
         cmocka_unit_test(test_readers_of_a_topic_stay_together_until_they_are_many),
         cmocka_unit_test(test_queues_and_objects_have_one_loop),
+        cmocka_unit_test(test_a_sender_leaves_the_loop_of_an_earlier_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,8 @@
 /* The streaming server, over socket pairs and with the loop driven by the test. */
 #include "http/stream.h"
 
+#include "address/filter.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,6 +10,7 @@
 
 #include <cmocka.h>
 #include <signal.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -21,6 +24,9 @@ static struct fixture {
     struct bytes body, received;
     bool body_ended, writable, closed;
     int bad_status;
+    bool moves, must_move;
+    struct http_client *moving;
+    enum filter_verdict verdict;
 } f;
 
 static void on_head(void *arg, struct http_conn *c, const struct http_request *request)
@@ -65,6 +71,19 @@ static void on_counted(void *arg, int delta)
     (void)arg, (void)delta;
 }
 
+static void *on_choose(void *arg, const struct http_request *head, struct http_placement *placement)
+{
+    (void)head;
+    placement->must_move = f.must_move;
+    return f.moves ? arg : NULL;
+}
+
+static void on_move(void *destination, struct http_client *client)
+{
+    (void)destination;
+    f.moving = client;
+}
+
 static void iterate(void)
 {
     uv_run(&f.loop, UV_RUN_NOWAIT);
@@ -94,6 +113,8 @@ static int set_up(void **state)
                                                    on_writable, on_closed, on_counted};
     struct http_limits limits = {.streams = &hooks,
                                  .max_queued_bytes = QUEUED_MAX,
+                                 .choose = on_choose,
+                                 .move = on_move,
                                  .max_connections = 2,
                                  .head_timeout_ms = 3600000,
                                  .body_min_bytes_per_s = 1,
@@ -216,6 +237,90 @@ static void test_congestion_disconnects_a_client_that_does_not_read(void **state
     assert_false(http_server_is_congested(f.server));
 }
 
+static bool mock_encode(struct filter *filter, struct slice plain, struct bytes *wire)
+{
+    (void)filter;
+    bytes_add_slice(wire, plain);
+    return true;
+}
+
+static void mock_end(struct filter *filter, struct bytes *wire)
+{
+    (void)filter, (void)wire;
+}
+
+static enum filter_verdict mock_check(struct filter *filter)
+{
+    (void)filter;
+    return f.verdict;
+}
+
+static void mock_destroy(struct filter *filter)
+{
+    (void)filter;
+}
+
+static struct http_client *begin_move(enum filter_verdict verdict)
+{
+    static const struct filter_methods methods = {NULL, mock_encode, mock_end, mock_check,
+                                                  mock_destroy};
+    static struct filter filter = {&methods};
+    f.moves = true;
+    f.verdict = verdict;
+    send_text("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
+    f.moving->filter = &filter;
+    return f.moving;
+}
+
+static void test_revocation_is_noticed_in_a_move(void **state)
+{
+    (void)state;
+    http_server_resume(f.server, begin_move(FILTER_REVOKED));
+    assert_null(f.conn);
+    assert_false(receive());
+}
+
+static void test_expiry_is_noticed_in_a_move(void **state)
+{
+    (void)state;
+    http_server_resume(f.server, begin_move(FILTER_EXPIRED));
+    assert_string_equal(respond("", 11), "0123456789a");
+    assert_non_null(strstr(bytes_cstr(&f.received), "Connection: close"));
+}
+
+static void test_a_move_without_a_destination(void **state)
+{
+    (void)state;
+    struct http_client *client = begin_move(FILTER_VALID);
+    send_text("unread");
+    http_client_refuse(client, "code", "detail");
+    receive();
+    assert_non_null(strstr(bytes_cstr(&f.received), "HTTP/1.1 503"));
+    assert_false(receive());
+}
+
+static void send_without_descriptors(void)
+{
+    struct rlimit old;
+    getrlimit(RLIMIT_NOFILE, &old);
+    setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, old.rlim_max});
+    send_text("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
+    setrlimit(RLIMIT_NOFILE, &old);
+}
+
+static void test_a_move_without_descriptors(void **state)
+{
+    (void)state;
+    f.moves = true;
+    send_without_descriptors();
+    assert_non_null(f.conn);
+    assert_string_equal(respond("", 11), "0123456789a");
+    f.must_move = true;
+    send_without_descriptors();
+    receive();
+    assert_non_null(strstr(bytes_cstr(&f.received), "HTTP/1.1 503"));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -226,6 +331,10 @@ int main(void)
         TEST(test_a_body_beyond_its_limit),
         TEST(test_a_slow_client_holds_up_its_writer),
         TEST(test_congestion_disconnects_a_client_that_does_not_read),
+        TEST(test_revocation_is_noticed_in_a_move),
+        TEST(test_expiry_is_noticed_in_a_move),
+        TEST(test_a_move_without_a_destination),
+        TEST(test_a_move_without_descriptors),
     };
     (void)signal(SIGPIPE, SIG_IGN);
     return cmocka_run_group_tests(tests, NULL, NULL);
