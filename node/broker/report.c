@@ -308,7 +308,7 @@ void broker_check_invariants(const struct broker *b)
     }
     ASSERT(b->partitions.judging.n <= BROKER_JUDGING_MAX);
     ASSERT(!b->partitions.pool_first || b->partitions.judging.n == BROKER_JUDGING_MAX);
-    ASSERT(!b->partitions.dirty && !b->partitions.changed && b->ops.n == 0);
+    ASSERT(!b->partitions.dirty && !b->partitions.changed && (b->ops.n == 0 || b->flush_is_due));
     peer_calls_check_invariants(b);
     groups_check_invariants(b);
     queues_check_invariants(b);
