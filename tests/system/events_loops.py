@@ -44,7 +44,7 @@ def spread(n: EventsNode, count: int = 16) -> Iterator[list[http.client.HTTPConn
         clients = [stack.enter_context(contextlib.closing(connect(n.url()))) for _ in range(count)]
         for c in clients:
             assert request(c, "POST", path("shop.missing"), "1").status == 404
-        assert "writ-gateway-4" in threads(n)
+        assert "writ-gateway-2" in threads(n)
         yield clients
 
 

@@ -5,7 +5,7 @@
 enum {
     /* Loops */
     GATEWAY_LOOPS_MAX = 8,
-    GATEWAY_LOOP_FILL = 4,    /* connections that a loop gets in a row, to share its wake-ups */
+    GATEWAY_LOOP_FILL = 8,    /* connections that a loop gets in a row, to share its wake-ups */
     GATEWAY_LOOP_SPILL = 256, /* connections that a topic's loop may have more than another */
     GATEWAY_LOOP_STAY = 16,   /* requests on a loop that an earlier request has chosen */
     GATEWAY_LOOP_POLLS = 2,   /* long polls to each leader that no other loop can take away */
