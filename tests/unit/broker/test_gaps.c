@@ -339,7 +339,7 @@ static void test_earlier_gaps_cost_nothing(void **state)
         calls[gaps] = reads_at(s, 4, 1 << 20);
         scene_close(s);
     }
-    assert_int_equal(calls[0], 2); /* the first header, and the sending itself */
+    assert_int_equal(calls[0], 1); /* the sending itself */
     assert_int_equal(calls[1], calls[0]);
 }
 
