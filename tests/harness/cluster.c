@@ -251,7 +251,8 @@ void cluster_event(struct cluster *c, struct sim_node *n, struct event *ev)
     struct batch_notes *notes = NULL; /* about every other frame comes from a network thread */
     if (ev->frame && c->now_us % 2)
         ev->notes = notes = broker_inspect(buf_bytes(ev->frame), ev->kind == EVENT_PEER_RESPONSE);
-    ev->more_follow = ev->kind == EVENT_REQUEST && c->now_us % 8 == 1;
+    /* Not with a planted bug, whose stored seed needs its history. */
+    ev->more_follow = cluster_planted(PLANT_NONE) && ev->kind == EVENT_REQUEST && c->now_us % 8 == 1;
     broker_step(n->broker, ev, node_steady_ms(c, n), &fx);
     mem_free(notes);
     for (size_t i = 0; i < fx.n && n->life == life; i++)
