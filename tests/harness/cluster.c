@@ -252,7 +252,8 @@ void cluster_event(struct cluster *c, struct sim_node *n, struct event *ev)
     if (ev->frame && c->now_us % 2)
         ev->notes = notes = broker_inspect(buf_bytes(ev->frame), ev->kind == EVENT_PEER_RESPONSE);
     /* Not with a planted bug, whose stored seed needs its history. */
-    ev->more_follow = cluster_planted(PLANT_NONE) && ev->kind == EVENT_REQUEST && c->now_us % 8 == 1;
+    ev->more_follow =
+        cluster_planted(PLANT_NONE) && ev->kind == EVENT_REQUEST && c->now_us % 8 == 1;
     broker_step(n->broker, ev, node_steady_ms(c, n), &fx);
     mem_free(notes);
     for (size_t i = 0; i < fx.n && n->life == life; i++)
