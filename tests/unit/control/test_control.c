@@ -391,12 +391,14 @@ static void test_large_beside_others(void **state)
         fail_msg("the folder got another answer: %.200s", bytes_cstr(&a.result.body));
     result_free(&a.result);
     drain(n, false);
+    for (int i = 0; i < NODES; i++)
+        end(&node[i]);
 }
 
 static void test_asked_anywhere(void **state)
 {
     struct asked a;
-    (void)state;
+    start_three(state);
     for (int i = 0; i < NODES; i++) {
         char name[16];
         snprintf(name, sizeof name, "topic-%d", i);
@@ -548,6 +550,8 @@ static void test_no_majority(void **state)
 static int open_folder(void **state)
 {
     (void)state;
+    memset(node, 0, sizeof node);
+    memset(folder + strlen(folder) - 6, 'X', 6);
     return mkdtemp(folder) == NULL;
 }
 
@@ -567,10 +571,15 @@ static int remove_folder(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_large_beside_others), cmocka_unit_test(test_asked_anywhere),
-        cmocka_unit_test(test_waits_for_all),       cmocka_unit_test(test_http),
-        cmocka_unit_test(test_controller_leaves),   cmocka_unit_test(test_certificates_are_renewed),
+        cmocka_unit_test(test_asked_anywhere),
+        cmocka_unit_test(test_waits_for_all),
+        cmocka_unit_test(test_http),
+        cmocka_unit_test(test_controller_leaves),
+        cmocka_unit_test(test_certificates_are_renewed),
         cmocka_unit_test(test_no_majority),
     };
-    return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, open_folder, remove_folder);
+    /* In its own cluster: on a busy machine, its topics make later requests time out. */
+    const struct CMUnitTest large[] = {cmocka_unit_test(test_large_beside_others)};
+    return sodium_init() < 0 || cmocka_run_group_tests(tests, open_folder, remove_folder) ||
+           cmocka_run_group_tests(large, open_folder, remove_folder);
 }
