@@ -39,6 +39,7 @@
 
 #include "base/log.h"
 #include "log/watermark.h"
+#include "tier/op.h"
 
 static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
     [PEER_CALL_QUARANTINE] = quarantine_serve,
@@ -336,6 +337,9 @@ static void broker_route(struct broker *b, const struct event *ev)
         break;
     case EVENT_STOP:
         store_save_watermarks(b->store);
+        break;
+    case EVENT_TIER_DONE:
+        tier_op_free(ev->tier_op);
         break;
     }
 }

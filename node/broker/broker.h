@@ -15,10 +15,12 @@
 #include "group/group.h"
 #include "log/store.h"
 #include "policy/access.h"
+#include "tier/config.h"
 
 struct broker;
 struct handler;
 struct issuer_groups;
+struct tier_op;
 
 /* Tokens of OAUTHBEARER. check: called on any thread; true, and whom the token is of, and until
  * when (of the day, 0: for ever). NULL: that mechanism is not offered. */
@@ -73,6 +75,7 @@ struct broker_config {
     int64_t login_session_ms; /* who has logged in does it again within this time; 0: never */
     struct broker_tokens tokens;
     uint64_t verify_in_pool_above_bytes; /* for the ranges of fetches; 0: never */
+    struct tier_config tier;
 };
 
 enum event_kind {
@@ -95,6 +98,7 @@ enum event_kind {
     EVENT_GROUP_DELETE, /* group: an operator deletes it; id, below 2^63, comes back with the effect
                          */
     EVENT_STOP,         /* the node is stopping: what is stored late is stored now */
+    EVENT_TIER_DONE,    /* tier_op, with its result */
 };
 
 /* Who is at the other end of a connection (EVENT_CONN_OPEN, event.node). */
@@ -119,6 +123,7 @@ struct event {
     int status;              /* DISK_DONE, READ_DONE: 0 or -errno */
     struct admit_job *job;   /* JUDGED: comes back */
     struct work *work;       /* WORKED: likewise */
+    struct tier_op *tier_op; /* TIER_DONE: taken */
     const struct view *view; /* VIEW: the reference is taken */
     struct result *result;   /* CATALOGUE: taken */
     struct slice group;      /* GROUP_DELETE: borrowed during the step */
@@ -169,6 +174,7 @@ enum effect_kind {
                         * NOT_COORDINATOR (not here), or one that asks to try again */
     EFFECT_PEER_CLOSE, /* the connection to `node`: it broke the protocol, or is not needed */
     EFFECT_RESUME,     /* conn: its pause is over, it may be read from again */
+    EFFECT_TIER,       /* tier_op to the object store; comes back as EVENT_TIER_DONE */
 };
 
 /* A piece of a response: bytes, or a range of a segment file for sendfile. */
@@ -216,6 +222,7 @@ struct effect {
     struct disk_op op;             /* DISK: taken */
     struct admit_job *job;         /* JUDGE: taken until it comes back */
     struct work *work;             /* WORK: the same */
+    struct tier_op *tier_op;       /* TIER: the same */
     struct request *request;       /* CATALOGUE: taken */
     struct rejection rejection;    /* REJECTION: slices in the effects' arena */
     const struct batch_span *span; /* SPAN: in the effects' arena */
@@ -239,8 +246,9 @@ struct effects {
     struct arena arena; /* reset by effects_clear */
 };
 /* Zero-initialise. The shell takes a thing by clearing its place: part[i].buf = NULL, op.part =
- * NULL with parts_n = 0, job = NULL, work = NULL, request = NULL. effects_clear releases what was
- * not taken and empties the list; memory is kept for the next step. effects_free gives it back. */
+ * NULL with parts_n = 0, job = NULL, work = NULL, tier_op = NULL, request = NULL. effects_clear
+ * releases what was not taken and empties the list; memory is kept for the next step. effects_free
+ * gives it back. */
 void effects_clear(struct effects *fx);
 void effects_free(struct effects *fx);
 

@@ -1,6 +1,7 @@
 /* The list of effects that a step produces for the shell. */
 #include "broker/state.h"
 #include "broker/trace_note.h"
+#include "tier/op.h"
 
 enum { NOTE_TEXT_MAX_BYTES = 1024 };
 
@@ -46,6 +47,7 @@ static void effect_release(struct effect *e)
         admit_job_free(e->job);
     if (e->work)
         e->work->free(e->work);
+    tier_op_free(e->tier_op);
     if (e->request)
         request_free(e->request);
     if (e->note && e->note->buf)

@@ -312,6 +312,8 @@ static void execute(struct runtime *rt, struct effect *fx)
     case EFFECT_RESUME:
         net_resume(rt->net, fx->conn);
         break;
+    case EFFECT_TIER:
+        break;
     }
 }
 

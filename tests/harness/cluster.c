@@ -219,6 +219,7 @@ static void node_effect(struct cluster *c, struct sim_node *n, struct effect *e)
     case EFFECT_PEER_CLOSE:
         net_peer_close(c, n, e->node - 1);
         break;
+    case EFFECT_TIER:
     case EFFECT_RESUME: /* nobody has a quota */
         break;
     }

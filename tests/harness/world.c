@@ -216,6 +216,7 @@ static void world_effect(struct world *w, struct effect *e)
     case EFFECT_PEER_SEND:
     case EFFECT_PEER_CLOSE:
     case EFFECT_RESUME:
+    case EFFECT_TIER:
         break;
     }
 }

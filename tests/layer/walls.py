@@ -43,6 +43,7 @@ ROOMS = {
                                     "os", "apiclient", "documents"]),
     "wire": ("node", True, ["base"]),
     "log": ("node", True, ["base", "wire"]),
+    "tier": ("node", True, ["base", "catalogue", "wire", "log"]),
     "txn": ("node", True, ["base", "timer", "wire"]),
     "admit": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire", "events"]),
     "replica": ("node", True, ["base"]),
@@ -53,7 +54,7 @@ ROOMS = {
     "queue": ("node", True, ["base", "timer"]),
     "group": ("node", True, ["base", "timer", "wire"]),
     "broker": ("node", True, ["base", "flows", "access", "schema", "sign", "sasl", "policy", "audit", "catalogue", "wire",
-                              "log", "txn", "admit", "replica", "timer", "quota", "objects", "group", "queue"]),
+                              "log", "txn", "admit", "replica", "timer", "quota", "objects", "group", "queue", "tier"]),
     "kafka": ("node", True, ["base", "flows", "access", "policy", "catalogue", "wire", "log", "txn", "replica", "timer",
                              "quota", "group", "queue", "broker"]),
     "events": ("node", True, ["base", "json", "schema", "sign", "policy", "catalogue", "wire", "timer", "queue",
@@ -154,6 +155,7 @@ ROOM_CALLS = {
     "events": r"crypto_\w+ SHA256 EVP_(MD_CTX_|Digest|sha256)\w*",
     "formation": r"crypto_\w+ sodium_memzero",
     "webhook": r"crypto_\w+ EVP_MAC_\w+",
+    "tier": r"SHA256",
     "broker": r"SHA256\w* EVP_\w+",
 }
 

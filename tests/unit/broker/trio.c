@@ -467,6 +467,7 @@ static void effect_one(struct trio *t, int32_t node, struct effect *e)
         break;
     case EFFECT_READ:
     case EFFECT_RESUME:
+    case EFFECT_TIER:
     case EFFECT_JUDGE:
     case EFFECT_REJECTION:
     case EFFECT_SPAN:
