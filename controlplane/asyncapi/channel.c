@@ -307,6 +307,25 @@ static bool is_elsewhere(struct slice name)
     return false;
 }
 
+/* The Kafka binding has the rest of `retention`, but no place for these. */
+static void put_local_retention(struct json_writer *w, const struct json_doc *doc, uint32_t object)
+{
+    static const char *const names[] = {"local", "local_bytes"};
+    if (json_get(doc, object, names[0]) == JSON_NONE &&
+        json_get(doc, object, names[1]) == JSON_NONE)
+        return;
+    json_name(w, "retention");
+    json_begin_object(w);
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        uint32_t value = json_get(doc, object, names[i]);
+        if (value == JSON_NONE)
+            continue;
+        json_name(w, names[i]);
+        put_raw(w, doc, value);
+    }
+    json_end_object(w);
+}
+
 /* Writes the non-empty members, one or two levels deep. */
 static void put_members(struct json_writer *w, const struct json_doc *doc, uint32_t object,
                         bool top)
@@ -315,6 +334,8 @@ static void put_members(struct json_writer *w, const struct json_doc *doc, uint3
     for (uint32_t i = json_first(doc, object); i != JSON_NONE;) {
         uint32_t value = json_sibling(doc, object, i);
         struct slice name = json_raw(doc, i); /* field names have no escapes */
+        if (top && slice_eq_str(name, "retention"))
+            put_local_retention(w, doc, value);
         if (!is_empty(doc, value) && !(top && is_elsewhere(name))) {
             json_name_slice(w, name);
             if (top && json_type(doc, value) == JSON_OBJECT && !slice_eq_str(name, "tags"))

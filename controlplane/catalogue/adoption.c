@@ -205,6 +205,20 @@ static void put_compaction(const struct view_topic *t, const struct view_topic *
     json_end_object(w);
 }
 
+/* A contract needs a local limit to keep tiering on, so a topic without one gets its total. */
+static void put_local_limits(const struct view_topic *settings, struct json_writer *w)
+{
+    static const int64_t century_ms = INT64_C(36500) * 86400000;
+    struct view_topic t = *settings;
+    config_settle_tiering(&t);
+    if (t.tiering.local_ms >= 0)
+        put_duration(w, "local", t.tiering.local_ms, DURATION_MIN_MS);
+    if (t.tiering.local_bytes >= 0)
+        put_size(w, "local_bytes", t.tiering.local_bytes);
+    if (t.tiering.on && t.tiering.local_ms < 0 && t.tiering.local_bytes < 0)
+        put_duration(w, "local", t.retention_ms < 0 ? century_ms : t.retention_ms, DURATION_MIN_MS);
+}
+
 static void put_settings(const struct adoption *of, const struct policy *rules,
                          struct json_writer *w)
 {
@@ -223,6 +237,7 @@ static void put_settings(const struct adoption *of, const struct policy *rules,
     put_duration(w, "time", t->retention_ms, DURATION_MIN_MS);
     put_size(w, "bytes", t->retention_bytes);
     json_member_cstr(w, "cleanup", cleanups[t->cleanup]);
+    put_local_limits(t, w);
     json_end_object(w);
     if (t->cleanup != CLEANUP_DELETE)
         put_compaction(t, &standard, w);

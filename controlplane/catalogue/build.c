@@ -9,6 +9,7 @@
 #include "catalogue/retired_keys.h"
 #include "catalogue/subject.h"
 #include "catalogue/ticket_key.h"
+#include "catalogue/tier_rows.h"
 #include "catalogue/webhooks.h"
 #include "policy/rule_set.h"
 
@@ -402,6 +403,7 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
     v->documents_n = p->documents->by_name.n;
     build_access(c, full, old, t);
     build_changes(c, full, old, t);
+    tier_build(c, full, old, t);
     p->topics = SHARE(old->parts.topics);
     view_count_topics(v);
     share_load(full, &old->v);

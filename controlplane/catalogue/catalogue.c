@@ -136,6 +136,11 @@ void catalogue_set_without_history(struct catalogue *c, bool without)
     c->without_history = without;
 }
 
+void catalogue_set_tier_store(struct catalogue *c, bool configured)
+{
+    c->lacks_tier_store = !configured;
+}
+
 bool catalogue_supports(const struct catalogue *c, enum feature feature)
 {
     const struct older_nodes *behind = &c->below_level[feature_row(feature)->level];

@@ -44,6 +44,9 @@ bool catalogue_supports(const struct catalogue *c, enum feature feature);
 /* For a catalogue that is built from documents alone: it has no history of schemas, so contracts
  * must not get subjects that pretend to be complete. */
 void catalogue_set_without_history(struct catalogue *c, bool without);
+/* Whether the deciding node has an object store. Without one, tiering can be turned on only if the
+ * cluster already knows a store. Before the first call, a store is assumed. */
+void catalogue_set_tier_store(struct catalogue *c, bool configured);
 /* The controller's node id for the views to come (-1 unknown): not part of the state. */
 void catalogue_set_controller(struct catalogue *c, int32_t node_id);
 

@@ -3,6 +3,7 @@
 #include "catalogue/leaf.h"
 #include "catalogue/partition.h"
 #include "catalogue/subject.h"
+#include "catalogue/tier_rows.h"
 
 static int64_t number(struct catalogue *c, const char *sql)
 {
@@ -77,7 +78,10 @@ static void check_rows(struct catalogue *c, const struct view_topic *t)
         ASSERT(partition_same(&x, &y) && x.leader_epoch == y.leader_epoch &&
                x.partition_epoch == y.partition_epoch);
         ASSERT(leaf_of(t)->partition_rev[i] == fresh->partition_rev[i]);
+        ASSERT(view_tier(t, i).version == view_tier(&fresh->v, i).version &&
+               view_tier(t, i).end == view_tier(&fresh->v, i).end);
     }
+    ASSERT(!t->tier == !fresh->v.tier && tier_was_used(t) == tier_was_used(&fresh->v));
     leaf_topic_unref(&fresh->v);
     arena_reset(&c->scratch);
 }
@@ -118,6 +122,8 @@ static void check_view(struct catalogue *c)
     ASSERT((int64_t)v->documents_n - newer ==
            number(c, "SELECT (SELECT count(*) FROM team)+(SELECT count(*) FROM producer)"
                      "+(SELECT count(*) FROM policy)"));
+    ASSERT((int64_t)v->tier_purges_n ==
+           number(c, "SELECT count(*) FROM meta WHERE name GLOB 'tier_purge/*'"));
     ASSERT((int64_t)v->nodes_n == number(c, "SELECT count(*) FROM node"));
     for (size_t i = 0; i < v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);

@@ -24,7 +24,7 @@ struct known {
     .is = {name, SETTING_##type, fallback, NULL, about, true}
 
 #define FOREVER     "9223372036854775807"
-#define NO_REMOTE   "Remote storage is not supported; all data stays on the nodes' disks."
+#define NO_COPY_LAG "Ignored: the node setting tier-upload-after limits the wait for an upload."
 #define NO_LEVEL    "Batches are stored as the producer compressed them."
 #define SYNCED      "Ignored: every record is synced before it is acknowledged."
 #define NO_THROTTLE "Accepted but not stored: the node setting move-rate limits replica moves."
@@ -56,9 +56,13 @@ static const struct known settings[] = {
              "The index interval is not configurable."),
      0, INT32_MAX},
     {SETTING("leader.replication.throttled.replicas", LIST, "", NULL, NO_THROTTLE)},
-    {SETTING("local.retention.bytes", LONG, "-2", "log.local.retention.bytes", NO_REMOTE), -2,
-     INT64_MAX},
-    {SETTING("local.retention.ms", LONG, "-2", "log.local.retention.ms", NO_REMOTE), -2, INT64_MAX},
+    {SETTING("local.retention.bytes", LONG, "-2", "log.local.retention.bytes",
+             "With tiered storage, the size per partition that stays on the nodes' disks; -2: "
+             "retention.bytes."),
+     -2, INT64_MAX, .offset = AT(tiering.local_bytes)},
+    {SETTING("local.retention.ms", LONG, "-2", "log.local.retention.ms",
+             "With tiered storage, how long records stay on the nodes' disks; -2: retention.ms."),
+     -2, INT64_MAX, .offset = AT(tiering.local_ms)},
     {SETTING("max.compaction.lag.ms", LONG, FOREVER, "log.cleaner.max.compaction.lag.ms",
              "Replaced and deleted records are removed within this time, even on an idle topic."),
      1, INT64_MAX, .offset = AT(compaction.max_lag_ms)},
@@ -93,12 +97,14 @@ static const struct known settings[] = {
      1, 32},
     {SETTING("preallocate", BOOLEAN, "false", "log.preallocate",
              "Space is reserved as the segments grow.")},
-    {PASSING("remote.copy.lag.bytes", LONG, "0", NO_REMOTE), -1, INT64_MAX},
-    {PASSING("remote.copy.lag.ms", LONG, "0", NO_REMOTE), -1, INT64_MAX},
-    {SETTING("remote.log.copy.disable", BOOLEAN, "false", NULL, NO_REMOTE)},
-    {SETTING("remote.log.delete.on.disable", BOOLEAN, "false", NULL, NO_REMOTE)},
-    {SETTING("remote.storage.enable", BOOLEAN, "false", NULL, NO_REMOTE),
-     .only = "remote storage is not supported; all data stays on the nodes' disks"},
+    {PASSING("remote.copy.lag.bytes", LONG, "0", NO_COPY_LAG), -1, INT64_MAX},
+    {PASSING("remote.copy.lag.ms", LONG, "0", NO_COPY_LAG), -1, INT64_MAX},
+    {SETTING("remote.log.copy.disable", BOOLEAN, "false", NULL,
+             "Stops uploads, like remote.storage.enable=false.")},
+    {SETTING("remote.log.delete.on.disable", BOOLEAN, "false", NULL,
+             "Ignored: uploaded records stay readable until retention deletes them.")},
+    {SETTING("remote.storage.enable", BOOLEAN, "false", NULL,
+             "Tiered storage: records are uploaded to the cluster's object store.")},
     {SETTING("retention.bytes", LONG, "-1", "log.retention.bytes",
              "Partition size above which the oldest records are deleted; -1: no limit."),
      INT64_MIN, INT64_MAX, .offset = AT(retention_bytes)},
@@ -317,6 +323,7 @@ void config_defaults(struct view_topic *t)
     t->min_insync_replicas = 1;
     t->cleanup = CLEANUP_DELETE;
     t->log_append_time = false;
+    t->tiering.on = false;
     t->compaction.on = t->compaction.held = false;
     t->compaction.dirty_ratio = 0.5;
 }
@@ -338,6 +345,8 @@ void config_apply(const struct view_config *config, struct view_topic *t)
         policy_parse(config->value, &t->cleanup);
     if (slice_eq_str(config->name, "message.timestamp.type"))
         t->log_append_time = slice_eq_str(config->value, "LogAppendTime");
+    if (slice_eq_str(config->name, "remote.storage.enable"))
+        t->tiering.on = slice_eq_str(config->value, "true");
     if (k == &mark)
         t->compaction.on = slice_eq_str(config->value, "on");
     if (slice_eq_str(config->name, "min.cleanable.dirty.ratio"))
@@ -348,6 +357,18 @@ void config_apply(const struct view_config *config, struct view_topic *t)
         memcpy((char *)t + k->offset, &v, sizeof v);
     else if (slice_eq_str(config->name, "min.insync.replicas"))
         t->min_insync_replicas = (int32_t)v;
+}
+
+void config_settle_tiering(struct view_topic *t)
+{
+    t->tiering.on &= t->kind == TOPIC_PLAIN && t->cleanup == CLEANUP_DELETE;
+    for (size_t i = 0; i < t->config_n; i++)
+        if (slice_eq_str(t->config[i].name, "remote.log.copy.disable"))
+            t->tiering.on &= !slice_eq_str(t->config[i].value, "true");
+    if (!t->tiering.on || t->tiering.local_ms < 0)
+        t->tiering.local_ms = -1;
+    if (!t->tiering.on || t->tiering.local_bytes < 0)
+        t->tiering.local_bytes = -1;
 }
 
 int64_t config_own_number(const struct view_topic *t, const char *name)

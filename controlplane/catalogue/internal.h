@@ -26,6 +26,7 @@ struct leaf_topic {
     struct leaf_body *body; /* a reference: shared by leaves that differ in placement only */
     uint64_t
         *partition_rev; /* of each partition's row; in the block of v.partition, which is owned */
+    struct partition_tier *tier; /* owned: v.tier */
     uint64_t rev;
     uint8_t content[DIGEST_BYTES]; /* of the whole document */
 };
@@ -48,6 +49,7 @@ struct leaf_body {
     struct packed_text schema_text, examples;
     struct partition_history *history; /* owned, its changes too */
     int32_t history_n;
+    bool was_tiered;            /* tier_rows.h */
     struct slice schema_starts; /* owned (schema_history.h) */
     struct view_cut *cut;       /* owned */
     struct view_config *config; /* owned, its slices too */
@@ -113,6 +115,7 @@ struct view_parts {
     struct part_groups *groups;   /* the same */
     struct part_webhooks *webhooks;
     struct part_retired *retired; /* retired_keys.c */
+    struct part_purges *purges;   /* tier_rows.c */
 };
 
 /* The first key cells of the rows that an entry wrote to one table; after touched_settle, sorted
@@ -248,6 +251,7 @@ struct catalogue {
     struct json_doc json;      /* the same, to parse what is stored */
     struct schema_scratch *schema_scratch; /* for examples; made when needed */
     bool without_history;                  /* catalogue_set_without_history */
+    bool lacks_tier_store;                 /* catalogue_set_tier_store */
 };
 
 static inline const struct view *cat_view(const struct catalogue *c)
@@ -274,6 +278,8 @@ struct touched_partition {
     struct slice topic, replicas, isr, elr, target;
     uint64_t rev;
     int32_t number, leader, leader_epoch, partition_epoch, last_leader, adding;
+    bool is_tier; /* it is the row of tiered storage instead: only topic, number and tier are set */
+    struct slice tier; /* in touched.arena; empty: it was deleted */
 };
 struct touched {
     struct touched_name *name;
@@ -283,7 +289,7 @@ struct touched {
     struct topic_id *tombstone; /* may repeat, and be gone */
     size_t tombstones_n, tombstones_cap;
     struct touched_keys users, tokens, retired;
-    bool nodes, meta, changes, groups, webhooks;
+    bool nodes, meta, changes, groups, webhooks, tier_meta;
     bool everything;
     bool settled; /* touched_settle was there */
     size_t built; /* so many of the names are in the view that is being made */

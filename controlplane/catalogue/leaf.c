@@ -7,6 +7,7 @@
 #include "catalogue/config.h"
 #include "catalogue/retired_keys.h"
 #include "catalogue/schema_history.h"
+#include "catalogue/tier_rows.h"
 #include "policy/rule_set.h"
 
 #include <stdatomic.h>
@@ -160,6 +161,18 @@ static void cap_min_insync(struct view_topic *t)
     }
 }
 
+static void move_tier(struct leaf_topic *leaf, const struct leaf_topic *old,
+                      const struct touched_partition *moved, size_t n)
+{
+    size_t size = (size_t)old->v.partitions_n * sizeof *old->tier;
+    if (old->tier)
+        leaf->v.tier = leaf->tier = memcpy(mem_alloc(size), old->tier, size);
+    for (size_t i = 0; i < n; i++)
+        if (moved[i].is_tier)
+            tier_set(leaf, moved[i].number, moved[i].tier);
+    tier_settle(leaf);
+}
+
 struct leaf_topic *leaf_topic_move(const struct leaf_topic *old,
                                    const struct touched_partition *moved, size_t n)
 {
@@ -175,13 +188,17 @@ struct leaf_topic *leaf_topic_move(const struct leaf_topic *old,
         leaf->v.conflict = memcpy(mem_alloc(conflict_bytes), old->v.conflict, conflict_bytes);
     struct laying l = {0};
     for (size_t i = 0; i < total; i++) {
-        if (k < n && (size_t)moved[k].number == i)
-            lay_row(&l, &moved[k++]);
+        const struct touched_partition *row = NULL;
+        for (; k < n && (size_t)moved[k].number == i; k++)
+            row = moved[k].is_tier ? row : &moved[k];
+        if (row)
+            lay_row(&l, row);
         else
             lay_same(&l, i, old);
     }
     ASSERT(k == n);
     lay_end(&l, leaf);
+    move_tier(leaf, old, moved, n);
     cap_min_insync(&leaf->v);
     lay_free(&l);
     return leaf;
@@ -232,6 +249,15 @@ static bool take_state(const struct row *r, struct leaf_topic *leaf)
     struct slice name = r->cell[CONFIG_NAME].b, history = SLICE_LIT(TOPIC_HISTORY);
     struct slice conflict = SLICE_LIT(TOPIC_CONFLICT);
     struct view_topic *t = &leaf->v;
+    int32_t tiered = tier_row_partition(r);
+    if (tiered >= 0) {
+        tier_set(leaf, tiered, text);
+        return true;
+    }
+    if (slice_eq_str(name, TOPIC_WAS_TIERED)) {
+        leaf->body->was_tiered = true;
+        return true;
+    }
     if (slice_starts(name, conflict)) {
         take_conflict(slice_of(name.p + conflict.n, name.n - conflict.n), text, leaf);
         return true;
@@ -312,6 +338,7 @@ void leaf_topic_free(struct leaf_topic *leaf)
     body_unref(leaf->body);
     mem_free((void *)(uintptr_t)leaf->v.partition);
     mem_free((void *)(uintptr_t)leaf->v.conflict);
+    mem_free(leaf->tier);
     mem_free(leaf);
 }
 
@@ -519,6 +546,9 @@ static void settings_of(struct view_topic *t)
     t->retention_ms = k->retention.time_ms;
     t->retention_bytes = k->retention.size_bytes;
     t->cleanup = k->retention.cleanup;
+    t->tiering.on = contract_is_tiered(k);
+    t->tiering.local_ms = k->retention.local_ms;
+    t->tiering.local_bytes = k->retention.local_bytes;
     t->compaction.on = true;
     if (k->compaction.min_lag_ms >= 0)
         t->compaction.min_lag_ms = k->compaction.min_lag_ms;
@@ -541,6 +571,7 @@ void leaf_settings(struct view_topic *t)
     t->min_insync_wanted = t->min_insync_replicas;
     cap_min_insync(t);
     settle_kept(t);
+    config_settle_tiering(t);
     bool asks = t->cleanup != CLEANUP_DELETE && !view_name_internal(t->name) && !t->kept_until_ms;
     t->compaction.held = asks && !t->compaction.on;
     t->compaction.on &= asks;

@@ -54,6 +54,8 @@ enum meta_treatment {
     X(LOST_HISTORY, "lost_history", META_LEFT_OUT, "every restore sets it")                        \
     X(RESTORING, "restoring", META_LEFT_OUT, "the state of a restore into this cluster")           \
     X(PRODUCER_IDS_FROM, "producer_ids_from", META_LEFT_OUT, "every restore sets it")              \
+    X(TIER_STORE, "tier_store", META_LEFT_OUT, "the marker is below this cluster's ID")            \
+    X(TIER_PURGE, "tier_purge/", META_LEFT_OUT, "the objects are below this cluster's ID")         \
     X(BACKUP_COMPLETED, "backup_completed", META_LEFT_OUT, "a new cluster has no backup yet")
 
 #define META_KEY_NUMBER(key, name, treatment, reason) META_KEY_##key,

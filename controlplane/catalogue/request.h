@@ -67,6 +67,7 @@ struct request {
         struct request_subject *subject;
         struct request_topic topic;
         struct request_partitions partitions;
+        struct request_tier tier;
         struct request_cut cut;
         struct request_damage damage;
         struct request_producer_ids producer_ids;

@@ -7,6 +7,7 @@
 #include "catalogue/pack.h"
 #include "catalogue/partition.h"
 #include "catalogue/request_wire.h"
+#include "catalogue/tier_rows.h"
 
 enum { REQUEST_FORMAT = 1, RESULT_FORMAT = 1, NAMES_MAX = 1000, CONFIGS_MAX = 1000 };
 
@@ -163,6 +164,49 @@ static void get_credentials(struct unpack *u, struct request *r, struct request_
     }
 }
 
+static void put_tier(struct bytes *out, const struct request_tier *t)
+{
+    pack_i64(out, t->sender_id);
+    pack_u64(out, t->sender_epoch);
+    pack_u64(out, t->store_id);
+    pack_u64(out, t->n);
+    for (size_t i = 0; i < t->n; i++) {
+        const struct request_tier_item *item = &t->item[i];
+        pack_slice(out, slice_of(item->topic.bytes, sizeof item->topic.bytes));
+        pack_i64(out, item->partition);
+        pack_i64(out, item->leader_epoch);
+        pack_u64(out, item->topic_version);
+        pack_u64(out, item->removes);
+        tier_pack(out, &item->row);
+    }
+    pack_u64(out, t->purged_n);
+    for (size_t i = 0; i < t->purged_n; i++)
+        pack_slice(out, slice_of(t->purged[i].bytes, sizeof t->purged[i].bytes));
+}
+
+static void get_tier(struct unpack *u, struct arena *a, struct request_tier *t)
+{
+    t->sender_id = unpack_i32(u);
+    t->sender_epoch = unpack_u64(u);
+    t->store_id = unpack_u64(u);
+    t->n = unpack_count(u, REQUEST_TIER_ITEMS_MAX);
+    struct request_tier_item *item = arena_zalloc(a, t->n + 1, sizeof *item);
+    t->item = item;
+    for (size_t i = 0; i < t->n; i++, item++) {
+        unpack_exactly(u, item->topic.bytes, sizeof item->topic.bytes);
+        item->partition = unpack_i32(u);
+        item->leader_epoch = unpack_i32(u);
+        item->topic_version = unpack_u64(u);
+        item->removes = unpack_bool(u);
+        item->row = tier_unpack(u);
+    }
+    t->purged_n = unpack_count(u, REQUEST_TIER_ITEMS_MAX);
+    struct topic_id *purged = arena_zalloc(a, t->purged_n + 1, sizeof *purged);
+    t->purged = purged;
+    for (size_t i = 0; i < t->purged_n; i++)
+        unpack_exactly(u, purged[i].bytes, sizeof purged[i].bytes);
+}
+
 /* A prune scope belongs to documents, which are not sent this way. Its place tells how the caller
  * came in and, on a second line, its reason: a node of 0.1.0 reads over it. */
 static void put_caller(const struct request *r, struct bytes *out)
@@ -227,6 +271,8 @@ void request_encode(const struct request *r, struct bytes *out)
     pack_u64(out, w->partitions_n);
     for (size_t i = 0; i < w->partitions_n; i++)
         put_partition(out, &w->partition[i]);
+    if (r->kind == REQUEST_TIER)
+        put_tier(out, &w->tier);
     if (r->kind != REQUEST_CREDENTIALS) /* which older programs do not read at all */
         return;
     pack_u64(out, w->credentials_n);
@@ -300,6 +346,8 @@ int request_decode(struct slice in, struct request **out, struct err *err)
     get_lists(&u, r, w);
     if (r->kind == REQUEST_CREDENTIALS)
         get_credentials(&u, r, w);
+    if (r->kind == REQUEST_TIER)
+        get_tier(&u, &r->arena, &w->tier);
     request_from_wire(r, wire);
     if (u.failed || u.p != u.end || !request_can_be_forwarded(r)) {
         request_free(r);

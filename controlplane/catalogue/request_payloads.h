@@ -97,6 +97,28 @@ struct request_partitions {
     enum yield_cause cause; /* YIELD */
 };
 
+enum { REQUEST_TIER_ITEMS_MAX = 1000 }; /* also of purged topics */
+
+/* Takes effect only if the sender leads the partition in leader_epoch, row.version is the stored
+ * version plus one, and neither offset decreases. Otherwise it is skipped. */
+struct request_tier_item {
+    struct topic_id topic;
+    int32_t partition, leader_epoch;
+    uint64_t topic_version; /* to create a row: the topic's current version, with tiering on */
+    bool removes;           /* deletes the row, if tiering is off; only row.version is used */
+    struct partition_tier row;
+};
+
+struct request_tier {
+    const struct request_tier_item *item;
+    size_t n;
+    int32_t sender_id;
+    uint64_t sender_epoch;         /* the sender's broker epoch */
+    uint64_t store_id;             /* not 0: becomes view.tier_store_id if that is 0 */
+    const struct topic_id *purged; /* removed from view.tier_purge */
+    size_t purged_n;
+};
+
 struct request_cut {
     const int64_t *offset; /* the new start of each of the first n partitions */
     int32_t n;

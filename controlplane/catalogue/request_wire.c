@@ -41,6 +41,7 @@ LAYOUT(partitions,
        FIELD(partitions.sender_id, node.id),
        FIELD(partitions.sender_epoch, node.broker_epoch),
        FIELD(partitions.cause, count));
+LAYOUT(tier, FIELD(tier, tier));
 LAYOUT(cut, FIELD(cut.n, count));
 LAYOUT(damage,
        FIELD(damage.event, count),

@@ -23,6 +23,7 @@ struct request_wire {
     size_t partitions_n;
     const struct request_credential *credential;
     size_t credentials_n;
+    struct request_tier tier;
 };
 
 struct request_wire request_to_wire(const struct request *r);

@@ -6,6 +6,7 @@
 #include "catalogue/leaf.h"
 #include "catalogue/retired_keys.h"
 #include "catalogue/subject.h"
+#include "catalogue/tier_rows.h"
 #include "catalogue/webhooks.h"
 
 #include <stdlib.h>
@@ -23,6 +24,21 @@ static void touched_partition(struct touched *t, const struct row *r)
 {
     MEM_ROOM(t->partition, t->partitions_n, t->partitions_cap, 16);
     t->partition[t->partitions_n++] = leaf_partition_row(r);
+}
+
+/* Unlike other rows of config, these change without the topic's row, which counts as a document. */
+static void touched_tier(struct touched *t, const struct row *r, bool written)
+{
+    int32_t number = tier_row_partition(r);
+    if (number < 0 || r->cell[CONFIG_TOPIC].b.n != sizeof(struct topic_id))
+        return;
+    MEM_ROOM(t->partition, t->partitions_n, t->partitions_cap, 16);
+    t->partition[t->partitions_n++] = (struct touched_partition){
+        .topic = arena_copy(&t->arena, r->cell[CONFIG_TOPIC].b),
+        .number = number,
+        .is_tier = true,
+        .tier = written ? arena_copy(&t->arena, r->cell[CONFIG_VALUE].b) : SLICE_NULL,
+    };
 }
 
 static void touched_tombstone(struct touched *t, struct slice id)
@@ -68,6 +84,11 @@ void touched_add(struct touched *t, const struct row *r, bool written)
         t->meta |= slice_eq_str(name, "governance_off");
         t->groups |= slice_starts(name, SLICE_LIT(META_GROUP));
         t->webhooks |= slice_starts(name, SLICE_LIT(META_WEBHOOK));
+        t->tier_meta |= slice_eq_str(name, meta_name(META_KEY_TIER_STORE)) ||
+                        slice_starts(name, slice_str(meta_name(META_KEY_TIER_PURGE)));
+        break;
+    case TABLE_CONFIG:
+        touched_tier(t, r, written); /* settings move together with their topic */
         break;
     case TABLE_ACCESS_TOKEN:
         touched_keys_add(&t->tokens, arena_copy(&t->arena, name));
@@ -86,7 +107,7 @@ void touched_add(struct touched *t, const struct row *r, bool written)
         touched_registry(t, r);
         break;
     default:
-        break; /* settings move together with their topic */
+        break;
     }
 }
 

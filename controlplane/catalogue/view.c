@@ -5,6 +5,7 @@
 #include "catalogue/limits.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/subject.h"
+#include "catalogue/tier_rows.h"
 #include "catalogue/webhooks.h"
 
 #include <stdatomic.h>
@@ -150,6 +151,7 @@ void view_unref(const struct view *v)
     part_groups_unref(full->parts.groups);
     part_webhooks_unref(full->parts.webhooks);
     retired_unref(full->parts.retired);
+    tier_purges_unref(full->parts.purges);
     part_tokens_unref(full->parts.tokens);
     bytes_free(&full->sessions_ended);
     mem_free(full->load);

@@ -8,6 +8,7 @@
 #include "base/slice.h"
 #include "catalogue/features.h"
 #include "catalogue/partition_history.h"
+#include "catalogue/partition_tier.h"
 #include "catalogue/secrets.h"
 #include "policy/access.h"
 #include "policy/attachments.h"
@@ -113,8 +114,14 @@ struct view_topic {
         int64_t min_lag_ms, max_lag_ms, delete_retention_ms;
         double dirty_ratio;
     } compaction;
-    bool log_append_time;             /* message.timestamp.type; false: CreateTime */
-    const struct view_config *config; /* set explicitly through Kafka */
+    /* Never on for derived, internal or compacted topics. */
+    struct {
+        bool on;
+        int64_t local_ms, local_bytes; /* -1: no local limit of that kind */
+    } tiering;
+    const struct partition_tier *tier; /* view_tier; NULL: no partition has a row */
+    bool log_append_time;              /* message.timestamp.type; false: CreateTime */
+    const struct view_config *config;  /* set explicitly through Kafka */
     size_t config_n;
     /* Deleted: kept for a while so that the reason is topic.deleted. Not in view.topic; the
      * look-ups by name (when no topic of that name lives) and by id give it. Name, id, version and
@@ -125,6 +132,15 @@ struct view_topic {
      * stand behind view.topics_n; of the look-ups only view_topic_by_id and view_topic_kept give
      * them. */
     int64_t kept_until_ms;
+};
+
+/* All zero if the partition has no row. */
+struct partition_tier view_tier(const struct view_topic *t, int32_t partition);
+
+/* A removed topic whose objects may still be in the store. */
+struct view_tier_purge {
+    struct topic_id topic;
+    int64_t removed_ms;
 };
 
 /* The whole contract, schema and examples too; NULL: the topic has none. Lives as long as the arena
@@ -260,6 +276,9 @@ struct view {
     const struct view_load *load; /* by node id; nodes that hold nothing may be missing */
     size_t loads_n;
     int32_t partitions_n, moving; /* of all topics; how many of them are being reassigned */
+    uint64_t tier_store_id;       /* of the store's marker, 63 bits; 0: none yet */
+    const struct view_tier_purge *tier_purge; /* sorted by topic ID */
+    size_t tier_purges_n;
 };
 
 /* The rules of who may do what, as they are or would be were access on; access_unref. */

@@ -279,6 +279,25 @@ static void describe_histories(const cJSON *partitions)
 }
 
 /* One part of describe: a title and a list below it. */
+/* Prints nothing unless the items are the offsets of a topic that uses tiered storage. */
+static void describe_tier(const cJSON *offsets)
+{
+    static const struct column columns[] = {{"PARTITION", "partition"},
+                                            {"LOCAL_START", "tier.local_start"},
+                                            {"LOCAL_BYTES", "size_bytes"},
+                                            {"TIERED_END", "tier.end"},
+                                            {"TIERED_BYTES", "tier.size_bytes"},
+                                            {"OBJECTS", "tier.objects"},
+                                            {"WAITING_BYTES", "tier.unuploaded_bytes"}};
+    const cJSON *uploads = output_member(cJSON_GetArrayItem(offsets, 0), "tier.uploads");
+    if (uploads == NULL)
+        return;
+    table_note("\nTiered storage (%s)", cJSON_IsTrue(uploads)
+                                            ? "WAITING_BYTES: not uploaded yet"
+                                            : "off: uploaded records stay until they expire");
+    output_table(offsets, columns, sizeof columns / sizeof columns[0]);
+}
+
 static int describe_list(struct cli *c, const char *title, const char *name, const char *what,
                          const struct column *columns, size_t n)
 {
@@ -303,6 +322,7 @@ static int describe_list(struct cli *c, const char *title, const char *name, con
                          bytes_cstr(&ids));
         bytes_free(&ids);
         describe_histories(items);
+        describe_tier(items);
     }
     answer_free(&a);
     bytes_free(&path);

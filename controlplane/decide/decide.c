@@ -11,6 +11,7 @@
 #include "decide/decide_recover.h"
 #include "decide/decide_restore.h"
 #include "decide/decide_sessions.h"
+#include "decide/decide_tier.h"
 #include "decide/decide_webhook.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_quarantine.h"
@@ -107,6 +108,7 @@ static void decide_kind(struct plan *p)
         [REQUEST_RECORDS_READ] = decide_records_read,
         [REQUEST_HISTORY_START] = decide_history_start,
         [REQUEST_YIELD] = decide_yield,
+        [REQUEST_TIER] = decide_tier,
     };
     _Static_assert(sizeof decide / sizeof *decide == REQUEST_KINDS, "a new kind needs a function");
     if (decide[p->r->kind])

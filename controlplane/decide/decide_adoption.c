@@ -176,6 +176,8 @@ bool adoption_at_creation(struct plan *p, struct view_config *config, size_t *co
     for (size_t i = 0; i < *config_n; i++)
         if (config[i].value.p)
             config_apply(&config[i], &settings);
+    settings.config = config;
+    settings.config_n = *config_n;
     return adopt_topic(p, (struct adoption){.settings = &settings,
                                             .partitions = r->topic.partitions,
                                             .replicas = r->topic.replicas});

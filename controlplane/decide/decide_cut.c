@@ -36,7 +36,11 @@ static int64_t count_lost(struct plan *p, const struct view_topic *t)
                         (long long)of[k]->high_watermark);
             return -1;
         }
-        lost += offset && offset > of[k]->log_start_offset ? offset - of[k]->log_start_offset : 0;
+        if (!offset)
+            continue;
+        struct partition_tier tier = view_tier(t, k);
+        int64_t start = tier.version ? tier.start : of[k]->log_start_offset;
+        lost += offset > start ? offset - start : 0;
     }
     return lost;
 }

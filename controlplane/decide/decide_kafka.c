@@ -11,6 +11,7 @@
 #include "decide/plan_objects.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
+#include "decide/plan_tiering.h"
 #include "decide/soft_delete.h"
 #include "policy/quarantine.h"
 
@@ -219,7 +220,7 @@ void decide_topic_create(struct plan *p)
     struct view_config *config = check_new_topic(p) ? read_configs(p) : NULL;
     size_t config_n = p->r->topic.config_n;
     if (!config || !check_min_insync(p, config, 1, p->r->topic.replicas) ||
-        adoption_at_creation(p, config, &config_n))
+        !tiering_check_settings(p, NULL, config) || adoption_at_creation(p, config, &config_n))
         return;
     put_new_topic(p, p->r->name, p->r->topic.replicas, config, config_n);
     struct view_config mark = compaction_mark(p, NULL, config);
@@ -408,7 +409,8 @@ void decide_config_set(struct plan *p)
     if (!config ||
         !check_min_insync(p, config, t->min_insync_replicas,
                           partition_replicas_wanted(&t->partition[0])) ||
-        cuts_alone(p, t, config) || !compaction_may_begin(p, t, config))
+        cuts_alone(p, t, config) || !compaction_may_begin(p, t, config) ||
+        !tiering_check_settings(p, t, config))
         return;
     struct bytes fields = {0};
     struct view_config mark = compaction_mark(p, t, config);

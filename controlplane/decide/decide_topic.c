@@ -10,6 +10,7 @@
 #include "decide/plan_consent.h"
 #include "decide/plan_queue.h"
 #include "decide/plan_rules.h"
+#include "decide/plan_tiering.h"
 #include "decide/soft_delete.h"
 
 #include <inttypes.h>
@@ -369,6 +370,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     if (old)
         check_retention(p, index, &d->topic, old);
     compaction_check_contract(p, index, &d->topic, old);
+    tiering_check_contract(p, index, &d->topic, old);
     if (old && old->contract)
         plan_owner(p, index, old->contract->team);
     if (!old || !old->contract || !slice_eq(old->contract->team, d->topic.team))

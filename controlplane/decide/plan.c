@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "catalogue/team_names.h"
+#include "catalogue/tier_rows.h"
 #include "decide/plan_caller.h"
 #include "policy/index.h"
 #include "schema/difference.h"
@@ -528,15 +529,19 @@ static void put_bookkeeping(struct plan *p)
 
 /* What takes nothing more, or makes room, goes on when the state is full; and when it is larger
  * than an older node would let it become, or nobody could take the place of a dead one. */
-static size_t state_limit(const struct request *r, size_t most)
+static size_t state_limit(const struct plan *p, size_t most)
 {
+    const struct request *r = p->r;
+    size_t tiered = p->v->tier_store_id ? (size_t)p->v->partitions_n : 0;
+    size_t with_reserve =
+        CATALOGUE_STATE_MAX_BYTES + CATALOGUE_STATE_RESERVE_BYTES + tiered * TIER_ROW_MAX_BYTES;
     switch (r->kind) {
     case REQUEST_SUBJECT:
         if (r->subject->change == SUBJECT_REGISTER || r->subject->change == SUBJECT_PROPOSE)
             return CATALOGUE_REGISTRY_MAX_BYTES;
         if (r->subject->change != SUBJECT_DELETE && r->subject->change != SUBJECT_REFUSE)
             return most;
-        return CATALOGUE_STATE_MAX_BYTES + CATALOGUE_STATE_RESERVE_BYTES;
+        return with_reserve;
     case REQUEST_DELETE:
     case REQUEST_TOPIC_DELETE:
     case REQUEST_EXPIRE:
@@ -561,10 +566,11 @@ static size_t state_limit(const struct request *r, size_t most)
     case REQUEST_PARTITION_ALTER:
     case REQUEST_HISTORY_START:
     case REQUEST_YIELD:
+    case REQUEST_TIER:
     case REQUEST_ELECT:
     case REQUEST_REASSIGN:
     case REQUEST_DAMAGE:
-        return CATALOGUE_STATE_MAX_BYTES + CATALOGUE_STATE_RESERVE_BYTES;
+        return with_reserve;
     default:
         return most;
     }
@@ -573,8 +579,8 @@ static size_t state_limit(const struct request *r, size_t most)
 static void check_size(struct plan *p, size_t entry_bytes)
 {
     size_t have = catalogue_size_bytes(p->c);
-    size_t limit = state_limit(p->r, p->facts.part_bytes ? CATALOGUE_STATE_MAX_BYTES
-                                                         : CATALOGUE_STATE_OLDER_MAX_BYTES);
+    size_t limit = state_limit(p, p->facts.part_bytes ? CATALOGUE_STATE_MAX_BYTES
+                                                      : CATALOGUE_STATE_OLDER_MAX_BYTES);
     if (have + entry_bytes > limit)
         outcome_set(p->out, ERR_LIMIT, "catalogue.full",
                     "the catalogue's state is %zu bytes and this adds up to %zu, exceeding its "

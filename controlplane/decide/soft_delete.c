@@ -10,6 +10,7 @@
 #include "catalogue/schema_history.h"
 #include "decide/decide_conflict.h"
 #include "decide/decide_history.h"
+#include "decide/decide_tier.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_objects.h"
 #include "decide/plan_retry.h"
@@ -103,6 +104,7 @@ void soft_delete_end(struct plan *p, const struct view_topic *t)
             facts_delete_any(&p->facts, &config);
     }
     history_delete(p, t);
+    tier_topic_removed(p, t);
     for (int32_t i = 0; t->conflict && i < t->partitions_n; i++)
         conflict_end(p, t, i, 0);
     delete_versions(p, id);

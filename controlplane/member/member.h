@@ -187,6 +187,7 @@ struct member_config {
     struct view_node self;
     uint64_t last_epoch; /* as stored in the data directory; 0: none */
     bool linked;         /* there is a link to other nodes */
+    bool has_tier_store; /* the node has the setting tier-store */
     int64_t liveness_ms, lease_ms, rebalance_ms;
     const struct member_voter *voter; /* initial voters; must outlive the member */
     size_t voters_n;

@@ -188,6 +188,7 @@ static void set_facts(struct member *m, const struct report *report)
             catalogue_allow_levels_to(m->catalogue, level, unfit, n);
         }
     }
+    catalogue_set_tier_store(m->catalogue, m->config.has_tier_store);
     catalogue_set_report(m->catalogue, report);
 }
 
@@ -343,6 +344,8 @@ static bool may_ask(const struct request *r, int32_t from)
     case REQUEST_HISTORY_START:
     case REQUEST_YIELD:
         return r->partitions.sender_id == from;
+    case REQUEST_TIER:
+        return r->tier.sender_id == from;
     case REQUEST_DAMAGE:
         return r->damage.node_id == from;
     default:

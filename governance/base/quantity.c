@@ -178,8 +178,10 @@ struct unit {
     int64_t factor;
 };
 
+/* Years come after the unit that divides everything, so they are read but never written. */
 static const struct unit duration_units[] = {
-    {"d", 24 * (int64_t)MS_HOUR}, {"h", MS_HOUR}, {"m", MS_MINUTE}, {"s", MS_SECOND}, {"ms", 1}};
+    {"d", 24 * (int64_t)MS_HOUR}, {"h", MS_HOUR}, {"m", MS_MINUTE}, {"s", MS_SECOND}, {"ms", 1},
+    {"y", 365 * (int64_t)MS_DAY}};
 
 static const struct unit size_units[] = {{"TiB", INT64_C(1) << 40},
                                          {"GiB", INT64_C(1) << 30},

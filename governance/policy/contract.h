@@ -139,6 +139,7 @@ struct contract {
         int64_t time_ms;    /* -1: forever */
         int64_t size_bytes; /* -1: unlimited */
         enum contract_cleanup cleanup;
+        int64_t local_ms, local_bytes; /* -1: unset; see contract_is_tiered */
     } retention;
     struct {
         int64_t min_lag_ms, max_lag_ms, delete_retention_ms; /* -1: unset */
@@ -341,6 +342,11 @@ enum { CONTRACT_ONCE_SLACK_MS = 60000 };
 /* Ids and signatures are read from the log after a start: so long after the time in its header a
  * batch is needed for that. */
 int64_t contract_remembers_ms(const struct contract *c);
+
+static inline bool contract_is_tiered(const struct contract *c)
+{
+    return c->retention.local_ms > 0 || c->retention.local_bytes > 0;
+}
 
 static inline bool contract_allows_tombstones(const struct contract *c)
 {

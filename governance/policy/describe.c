@@ -90,7 +90,8 @@ static void put_quantity(struct json_writer *w, const struct field *f)
     json_put_cstr(w, "null");
     json_end_array(w);
     struct bytes form = {0};
-    bytes_printf(&form, "^[0-9]+(\\.[0-9]{1,6})?%s$", size ? "([KMGT]i?B|kB|B)?" : "(ms|s|m|h|d)");
+    bytes_printf(&form, "^[0-9]+(\\.[0-9]{1,6})?%s$",
+                 size ? "([KMGT]i?B|kB|B)?" : "(ms|s|m|h|d|y)");
     if (unbounded)
         bytes_printf(&form, "|^(forever|unlimited)$");
     json_name(w, "pattern");

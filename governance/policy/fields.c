@@ -310,6 +310,14 @@ static const struct field topic_fields[] = {
      .most = INT64_MAX, .standard = "unlimited", .about = "Maximum size retained per partition."},
     {"retention.cleanup", FIELD_CHOICE, AT(contract, retention.cleanup), .choices = cleanups,
      .standard = "delete", .about = "How old records are removed."},
+    {"retention.local", FIELD_DURATION, AT(contract, retention.local_ms), .least = 1000,
+     .most = INT64_MAX, .standard = "null", .later = true, .feature = "TIERING",
+     .about = "Turns tiered storage on: older records are kept only in the object store. At most "
+              "`retention.time`."},
+    {"retention.local_bytes", FIELD_SIZE, AT(contract, retention.local_bytes), .least = 1,
+     .most = INT64_MAX, .standard = "null", .later = true, .feature = "TIERING",
+     .about = "Turns tiered storage on: the size per partition that stays on the nodes' disks. At "
+              "most `retention.bytes`."},
     {"compaction.min_lag", FIELD_DURATION, AT(contract, compaction.min_lag_ms), .most = INT64_MAX,
      .standard = "null", .later = true,
      .about = "Records younger than this are not compacted. Default: 0s."},

@@ -148,7 +148,9 @@ void ladder_check(struct document_errors *errors, const struct contract *c)
         char at[32];
         int64_t ms = 0;
         (void)snprintf(at, sizeof at, "/retry/%zu", i);
-        if (!duration_parse(c->retry.item[i], &ms) || ms < LADDER_DELAY_MIN_MS ||
+        /* The text is stored as it is, and releases before 0.4.0 cannot read years. */
+        struct slice text = c->retry.item[i];
+        if (!duration_parse(text, &ms) || text.p[text.n - 1] == 'y' || ms < LADDER_DELAY_MIN_MS ||
             ms > LADDER_DELAY_MAX_MS)
             document_errors_add(errors, "value.invalid", at,
                                 "must be a duration from 100ms to 30d, such as 10s or 5m");

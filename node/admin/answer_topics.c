@@ -24,6 +24,24 @@ static void put_followers(struct json_writer *w, const struct report_partition *
     json_end_array(w);
 }
 
+/* Only for a topic that uses tiered storage, or still has records there. */
+static void put_tier(struct json_writer *w, const struct view *v, const struct report_partition *p)
+{
+    const struct view_topic *t = v ? view_topic_by_name(v, p->topic) : NULL;
+    if (!t || (!t->tiering.on && !t->tier))
+        return;
+    struct partition_tier row = view_tier(t, p->partition);
+    json_name(w, "tier");
+    json_begin_object(w);
+    json_member_bool(w, "uploads", t->tiering.on);
+    json_member_int(w, "local_start", p->local_start_offset);
+    put_known(w, "end", row.version != 0, row.end);
+    json_member_int(w, "size_bytes", row.size_bytes);
+    json_member_int(w, "objects", row.objects);
+    json_member_int(w, "unuploaded_bytes", p->unuploaded_bytes);
+    json_end_object(w);
+}
+
 /* Writes the items without the enclosing array. */
 int answer_offsets(struct ask *a, struct broker *b, struct err *err)
 {
@@ -51,6 +69,7 @@ int answer_offsets(struct ask *a, struct broker *b, struct err *err)
         json_put_bool(&w, p->leads);
         if (broker_is_full(b))
             json_member_bool(&w, "disk_full", true);
+        put_tier(&w, broker_view(b), p);
         put_followers(&w, p);
         json_end_object(&w);
     }

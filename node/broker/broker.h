@@ -315,6 +315,7 @@ void broker_group_queues(struct broker *b, struct slice group_id,
 /* The groups here in the order of their ids, from one id on, until visit returns false. */
 void broker_groups_in_order(const struct broker *b, struct slice from, bool inclusive,
                             bool (*visit)(void *arg, const struct group_fact *g), void *arg);
+const struct view *broker_view(const struct broker *b); /* borrowed; NULL before the first */
 /* Id and leader (-1: none) of a partition by this node's view. False: there is none. */
 bool broker_lag_place(const struct broker *b, struct slice topic, int32_t partition,
                       uint8_t topic_id[16], int32_t *leader);

@@ -315,3 +315,8 @@ void broker_check_invariants(const struct broker *b)
     txn_replay_check_invariants(b->partitions.replay);
     store_check_invariants(b->store);
 }
+
+const struct view *broker_view(const struct broker *b)
+{
+    return b->view;
+}

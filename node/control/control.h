@@ -71,6 +71,7 @@ struct control_config {
     bool plain;                        /* the link without TLS: loopback only */
     bool governance_off;               /* for the first start of the cluster */
     bool governance_optional;          /* with governance_off: but contracts count */
+    bool has_tier_store;               /* the node has the setting tier-store */
     const char *kafka_host;            /* what the node registers as */
     int kafka_port;
     const char *replica_host;

@@ -62,21 +62,35 @@ static void free_copy(struct report_copy *r)
 
 /* ---- On the wire ---- */
 
+/* A partition that uses tiered storage is followed by a second record with this name, which no
+ * topic can have. Releases before 0.4.0 take it for a partition of an unknown topic. */
+#define TIER_RECORD "/tier"
+
+static void encode_one(const struct report_partition *p, struct bytes *out)
+{
+    bytes_add_be16(out, (uint16_t)p->topic.n);
+    bytes_add_slice(out, p->topic);
+    bytes_add_be32(out, (uint32_t)p->partition);
+    bytes_add_be64(out, (uint64_t)p->log_start_offset);
+    bytes_add_be64(out, (uint64_t)p->high_watermark);
+    bytes_add_be64(out, (uint64_t)p->log_end_offset);
+    bytes_add_be64(out, (uint64_t)p->size_bytes);
+    bytes_add_be64(out, (uint64_t)p->max_timestamp_ms);
+}
+
 static void encode(const struct report *r, struct bytes *out)
 {
     bytes_add_be64(out, (uint64_t)r->made_at_ms);
     for (size_t i = 0; i < r->partitions_n; i++) {
         const struct report_partition *p = &r->partition[i];
-        if (out->n + p->topic.n + 2 + PARTITION_BYTES > LINK_MESSAGE_MAX)
+        if (out->n + p->topic.n + sizeof TIER_RECORD + 2 * (2 + PARTITION_BYTES) > LINK_MESSAGE_MAX)
             return; /* hundreds of thousands of partitions: the rest is not known */
-        bytes_add_be16(out, (uint16_t)p->topic.n);
-        bytes_add_slice(out, p->topic);
-        bytes_add_be32(out, (uint32_t)p->partition);
-        bytes_add_be64(out, (uint64_t)p->log_start_offset);
-        bytes_add_be64(out, (uint64_t)p->high_watermark);
-        bytes_add_be64(out, (uint64_t)p->log_end_offset);
-        bytes_add_be64(out, (uint64_t)p->size_bytes);
-        bytes_add_be64(out, (uint64_t)p->max_timestamp_ms);
+        encode_one(p, out);
+        if (p->local_start_offset > p->log_start_offset || p->unuploaded_bytes)
+            encode_one(&(struct report_partition){.topic = SLICE_LIT(TIER_RECORD),
+                                                  .log_start_offset = p->local_start_offset,
+                                                  .size_bytes = p->unuploaded_bytes},
+                       out);
     }
 }
 
@@ -94,6 +108,21 @@ static bool decode_one(struct slice *in, struct report_partition *p)
                                    .size_bytes = (int64_t)be64_get(at + 28),
                                    .max_timestamp_ms = (int64_t)be64_get(at + 36)};
     *in = slice_of(at + PARTITION_BYTES, in->n - 2 - n - PARTITION_BYTES);
+    return true;
+}
+
+static bool decode_partition(struct slice *in, struct report_partition *p)
+{
+    struct report_partition tier;
+    if (!decode_one(in, p))
+        return false;
+    struct slice rest = *in;
+    p->local_start_offset = p->log_start_offset;
+    if (decode_one(&rest, &tier) && slice_eq_str(tier.topic, TIER_RECORD)) {
+        p->local_start_offset = tier.log_start_offset;
+        p->unuploaded_bytes = tier.size_bytes;
+        *in = rest;
+    }
     return true;
 }
 
@@ -133,6 +162,8 @@ static void fold(struct part *into, const struct report_partition *p)
     q->high_watermark = max_i64(q->high_watermark, p->high_watermark);
     q->log_end_offset = max_i64(q->log_end_offset, p->log_end_offset);
     q->size_bytes = max_i64(q->size_bytes, p->size_bytes);
+    q->local_start_offset = max_i64(q->local_start_offset, p->local_start_offset);
+    q->unuploaded_bytes = max_i64(q->unuploaded_bytes, p->unuploaded_bytes);
     q->max_timestamp_ms = max_i64(q->max_timestamp_ms, p->max_timestamp_ms);
 }
 
@@ -198,7 +229,7 @@ static void on_remote(void *arg, enum err_code code, struct slice body)
     if (wanted && code == ERR_OK && body.n >= 8) {
         oldest(g, (int64_t)be64_get(body.p));
         struct slice rest = slice_of(body.p + 8, body.n - 8);
-        while (decode_one(&rest, &p))
+        while (decode_partition(&rest, &p))
             add(c, r->node, &p);
     }
     if (wanted)

@@ -47,6 +47,12 @@ static const char *config_in_force(const struct view_topic *t, const char *name,
         return config_number(a, t->compaction.max_lag_ms);
     if (slice_eq_str(n, "delete.retention.ms"))
         return config_number(a, t->compaction.delete_retention_ms);
+    if (t->contract && slice_eq_str(n, "remote.storage.enable"))
+        return t->tiering.on ? "true" : "false";
+    if (t->contract && t->tiering.local_ms >= 0 && slice_eq_str(n, "local.retention.ms"))
+        return config_number(a, t->tiering.local_ms);
+    if (t->contract && t->tiering.local_bytes >= 0 && slice_eq_str(n, "local.retention.bytes"))
+        return config_number(a, t->tiering.local_bytes);
     if (t->contract && slice_eq_str(n, "min.cleanable.dirty.ratio"))
         return arena_printf(a, "%g", t->compaction.dirty_ratio);
     if (t->contract && slice_eq_str(n, "cleanup.policy"))

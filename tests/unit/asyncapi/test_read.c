@@ -67,6 +67,11 @@ static void test_rest(void **state)
            "retention':{'time'"
            ":'5ms'}}",
            "a second tag a is not imported;amqp is not imported: contracts have no equivalent;");
+    expect("{'x-writ':{'value':{'format':'bytes'},'retention':{'local':'2d'}},"
+           "'bindings':{'kafka':{'topicConfiguration':{'retention.ms':-1}}}}",
+           "{'kind':'Topic','name':'c','value':{'format':'bytes'},"
+           "'retention':{'local':'2d','time':'forever'},'tags':{},'team':'t'}",
+           "");
     expect("{'address':'a.{b}'}", "",
            "a.{b} is not imported: a channel with parameters stands for many topics; choose them "
            "with --parameter NAME=VALUE;");

@@ -225,6 +225,9 @@ static void durations_and_sizes(void **state)
         size_text(v, text);
         assert_string_equal(text, sizes[i].shortest);
     }
+    assert_true(duration_parse(SLICE_LIT("7y"), &v));
+    duration_text(v, text);
+    assert_string_equal(text, "2555d");
     static const char *const bad_durations[] = {"",
                                                 "5",
                                                 "d",

@@ -66,6 +66,7 @@ static void test_values_are_read_as_kafka_does(void **state)
         {"message.downconversion.enable", "false", "false"},
         {"leader.replication.throttled.replicas", "0:1,1:2", ""},
         {"remote.storage.enable", "FALSE", "false"},
+        {"remote.storage.enable", "True", "true"},
     };
     static const char *const bad[][3] = {
         {"retention.ms", "7d", "bad: retention.ms=7d is not a whole number"},
@@ -93,9 +94,6 @@ static void test_values_are_read_as_kafka_does(void **state)
         {"message.format.version", "latest", "bad: message.format.version=latest is not a version"},
         {"no.such", "1", "bad: unknown setting no.such"},
         {"Retention.ms", "1", "bad: unknown setting Retention.ms"},
-        {"remote.storage.enable", "true",
-         "not here: remote.storage.enable=true is not supported: remote storage is not supported; "
-         "all data stays on the nodes' disks"},
         {"message.timestamp.before.max.ms", "1000",
          "not here: message.timestamp.before.max.ms=1000 is not supported: records are not "
          "rejected for being old"},

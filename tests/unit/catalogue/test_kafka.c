@@ -119,7 +119,7 @@ static void test_configs(void **state)
                                          {"cleanup.policy", "delete,compact,delete"},
                                          {"message.timestamp.type", "createtime"},
                                          {"segment.ms", "0"},
-                                         {"remote.storage.enable", "true"},
+                                         {"unclean.leader.election.enable", "true"},
                                          {"no.such", "1"},
                                          {"max.message.bytes", "1.5"}};
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {

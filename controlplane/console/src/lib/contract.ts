@@ -21,7 +21,7 @@ export interface Contract {
   headers?: { required?: string[] };
   signing?: { required?: boolean; window?: string; headers?: string[] };
   once?: { id?: string; header?: string; window?: string };
-  retention?: { time?: string; bytes?: string; cleanup?: string };
+  retention?: { time?: string; bytes?: string; cleanup?: string; local?: string; local_bytes?: string };
   limits?: { record?: string };
   replicas?: number;
   min_insync_replicas?: number;

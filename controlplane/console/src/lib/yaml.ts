@@ -7,7 +7,7 @@ const KEYWORD = /^(y|n|yes|no|on|off|true|false|null)$/i;
 const UNPRINTABLE = /[^\P{Cc}\n\t]|[\p{Cf}\p{Cs}\u2028\u2029\ufffe\uffff]/gu;
 
 function quoted(text: string): string {
-  const isQuantity = /^\d+(ms|s|m|h|d|[KMGT]iB)$/.test(text);
+  const isQuantity = /^\d+(ms|s|m|h|d|y|[KMGT]iB)$/.test(text);
   if (isQuantity || (PLAIN.test(text) && !KEYWORD.test(text) && !text.endsWith(" "))) return text;
   const escape = (character: string) => `\\U${(character.codePointAt(0) ?? 0).toString(16).padStart(8, "0")}`;
   return JSON.stringify(text).replace(UNPRINTABLE, escape);

@@ -119,6 +119,7 @@ function Terms({ topic, contract }: { topic: Topic; contract: Contract }) {
               cleanup.includes("compact") && "the latest record of each key",
             ),
           ],
+          ["Kept on disk", join(retention?.local, retention?.local_bytes)],
           ["Record size", limits?.record && `at most ${limits.record}`],
           [
             "Storage",

@@ -20,10 +20,20 @@ interface Partition extends PartitionHealth {
   history?: HistoryChange[];
 }
 
+interface Tier {
+  uploads: boolean;
+  local_start: Num;
+  end: Num | null;
+  size_bytes: Num;
+  objects: Num;
+  unuploaded_bytes: Num;
+}
+
 interface Offsets {
   partition: number;
   size_bytes?: Num;
   max_timestamp_ms?: Num;
+  tier?: Tier;
 }
 
 const CHANGE_COLUMNS: Column<HistoryChange & { partition: number }>[] = [
@@ -44,6 +54,33 @@ function HistoryChanges({ partitions }: { partitions: Partition[] }) {
         rows={rows}
         rowKey={(row) => `${row.partition}/${row.leader_epoch}`}
       />
+    </Card>
+  );
+}
+
+const TIER_COLUMNS: Column<Tier & { partition: number; local_bytes: Num | undefined }>[] = [
+  { id: "partition", label: "Partition", cell: (row) => row.partition },
+  { id: "local_start", label: "First local offset", numeric: true, cell: (row) => String(row.local_start) },
+  { id: "local_bytes", label: "Local size", numeric: true, cell: (row) => bytes(row.local_bytes) },
+  { id: "end", label: "Tiered up to", numeric: true, cell: (row) => String(row.end ?? UNKNOWN) },
+  { id: "size_bytes", label: "Tiered size", numeric: true, cell: (row) => bytes(row.size_bytes) },
+  { id: "objects", label: "Objects", numeric: true, cell: (row) => String(row.objects) },
+  {
+    id: "unuploaded_bytes",
+    label: "Waiting for upload",
+    numeric: true,
+    cell: (row) => (row.uploads ? bytes(row.unuploaded_bytes) : "Tiering is off"),
+  },
+];
+
+function TieredStorage({ offsets }: { offsets: Offsets[] }) {
+  const rows = offsets.flatMap(({ partition, size_bytes, tier }) =>
+    tier ? [{ ...tier, partition, local_bytes: size_bytes }] : [],
+  );
+  if (rows.length === 0) return null;
+  return (
+    <Card title="Tiered storage" flush>
+      <Table label="Tiered storage" columns={TIER_COLUMNS} rows={rows} rowKey={(row) => row.partition} />
     </Card>
   );
 }
@@ -93,6 +130,7 @@ export function Partitions({ topic: { name } }: { topic: Topic }) {
             />
             <Pager cursor={cursor} next={next} />
           </Card>
+          <TieredStorage offsets={offsets?.items ?? []} />
           <HistoryChanges partitions={items} />
         </>
       )}

@@ -1,0 +1,36 @@
+/* How the catalogue stores what it knows of tiered storage. A partition's row is a row of the
+ * table config; the store's ID and the topics to purge are rows of meta. Backups omit them all. */
+#ifndef CATALOGUE_TIER_ROWS_H
+#define CATALOGUE_TIER_ROWS_H
+
+#include "catalogue/internal.h"
+#include "catalogue/pack.h"
+
+#define TOPIC_TIER "~tier/" /* followed by the number of a partition */
+/* Written when tiering is turned off, because objects may exist that no row refers to. */
+#define TOPIC_WAS_TIERED "~tiered/before"
+
+enum { TIER_ROW_MAX_BYTES = 384 }; /* in the database, with its key and its page's free space */
+
+void tier_pack(struct bytes *out, const struct partition_tier *row);
+struct partition_tier tier_unpack(struct unpack *u);
+
+/* The row borrows from the topic and the arena. With `state` NULL, it has only its key. */
+struct row tier_row(const struct view_topic *t, int32_t partition,
+                    const struct partition_tier *state, struct arena *a);
+/* The partition that a row of config describes; -1: it is another kind of row. */
+int32_t tier_row_partition(const struct row *r);
+/* Sets a partition's row in a leaf that is not published yet. An empty text removes it. */
+void tier_set(struct leaf_topic *leaf, int32_t partition, struct slice text);
+/* Frees the leaf's array if no row is left. */
+void tier_settle(struct leaf_topic *leaf);
+/* Could the store hold objects of this topic? */
+bool tier_was_used(const struct view_topic *t);
+
+struct row tier_purge_row(const struct topic_id *topic, int64_t removed_ms, struct arena *a);
+/* Sets the store's ID and the topics to purge, which are read again only if they were touched. */
+void tier_build(struct catalogue *c, struct view_full *full, const struct view_full *old,
+                const struct touched *t);
+void tier_purges_unref(struct part_purges *p);
+
+#endif
