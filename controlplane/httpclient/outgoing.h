@@ -5,6 +5,7 @@
 #ifndef HTTPCLIENT_OUTGOING_H
 #define HTTPCLIENT_OUTGOING_H
 
+#include "base/buf.h"
 #include "base/bytes.h"
 #include "base/err.h"
 
@@ -46,6 +47,7 @@ struct outgoing_response {
     int retry_after_s;   /* from a number or a date; 0: none */
     bool reused;         /* no new connection was made */
     bool connected;      /* false: the request has not been sent */
+    bool timed_out;      /* with ERR_UNAVAILABLE */
     bool address_denied; /* `allows` rejected every address */
     /* The proxy could not be reached or gave no tunnel; or, without TLS, the status is one with
      * which proxies reject a request, although it may also be the server's. */
@@ -64,9 +66,14 @@ struct outgoing_request {
     int max_redirects;            /* 0: a redirect is the response. TLS is never given up. */
     bool direct;                  /* ignore the proxy variables */
     struct slice authorities_pem; /* trusted in place of the client's CAs, unless empty */
-    /* Signs the request. All of `fields` are signed, and none may be empty. The path must be
-     * encoded as S3 requires, and there must be no query. NULL: unsigned. */
+    /* Receives the body of a 2xx response instead of response.body. What exceeds its capacity is
+     * cut off. Borrowed until the request ends; may be NULL. */
+    struct buf *into;
+    /* Signs the request. All of `fields` are signed, and none may be empty. The path and the query
+     * must be in canonical form: all but unreserved characters percent-encoded in upper case, and
+     * parameters as NAME=VALUE, sorted by name. NULL: unsigned. */
     const struct outgoing_s3 *s3;
+    const uint8_t *body_sha256; /* for the signature; NULL: outgoing_start computes it */
     /* Sees each resolved address before it is connected to, and that of a reused connection before
      * anything is sent. A proxy resolves names itself, so with one this sees only an address that
      * is written in `url`. It must not call this module. NULL: all are allowed. */
@@ -88,6 +95,8 @@ void outgoing_free(struct outgoing *o);
 int outgoing_start(struct outgoing *o, const struct outgoing_request *r, struct transfer **out,
                    struct err *err);
 void outgoing_cancel(struct outgoing *o, struct transfer *t); /* `done` is not called */
+/* The bytes that have been sent and received so far. */
+uint64_t outgoing_progress(const struct transfer *t);
 
 /* For a client without a loop: advances its requests, and blocks for at most wait_ms. */
 void outgoing_wait(struct outgoing *o, int wait_ms);

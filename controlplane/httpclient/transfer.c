@@ -50,6 +50,7 @@ size_t transfer_on_header(const char *p, size_t size, size_t n, void *arg)
     } else if (trim(line).n == 0) {
         (void)t->curl->easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
         t->head_ended = status >= 200;
+        t->fills = t->r.into != NULL && status / 100 == 2;
     } else if (!t->head_ended) {
         bytes_add_slice(&t->fields, line);
     } else if (slice_find(line, ':') == NULL) {
@@ -63,10 +64,25 @@ size_t transfer_on_header(const char *p, size_t size, size_t n, void *arg)
 size_t transfer_on_body(const char *p, size_t size, size_t n, void *arg)
 {
     struct transfer *t = arg;
-    size_t left = t->r.max_bytes - t->body.n;
+    struct buf *into = t->r.into;
+    size_t left = t->fills ? into->cap - into->n : t->r.max_bytes - t->body.n;
     t->too_large = size * n > left;
-    bytes_add(&t->body, p, t->too_large ? left : size * n);
+    size_t taken = t->too_large ? left : size * n;
+    if (t->fills) {
+        memcpy(into->data + into->n, p, taken);
+        into->n += taken;
+    } else {
+        bytes_add(&t->body, p, taken);
+    }
     return t->too_large ? 0 : size * n;
+}
+
+uint64_t outgoing_progress(const struct transfer *t)
+{
+    curl_off_t sent = 0, received = 0;
+    (void)t->curl->easy_getinfo(t->easy, CURLINFO_SIZE_UPLOAD_T, &sent);
+    (void)t->curl->easy_getinfo(t->easy, CURLINFO_SIZE_DOWNLOAD_T, &received);
+    return (uint64_t)sent + (uint64_t)received + t->head_bytes;
 }
 
 static bool is_allowed(struct transfer *t, const struct sockaddr *address, socklen_t n)

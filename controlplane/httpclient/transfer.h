@@ -26,6 +26,7 @@ struct transfer {
     bool checks_name; /* OpenSSL checks the certificate's name, in place of libcurl */
     bool bad_option;  /* libcurl has rejected an option */
     bool dialed, began_tls, connected, head_ended, too_large, bad_trailer;
+    bool fills; /* the body goes to r.into */
     size_t head_bytes;
     struct bytes fields, body; /* of the response */
 };

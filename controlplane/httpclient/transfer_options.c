@@ -14,6 +14,8 @@
 #define SET(t, option, value)                                                                      \
     ((t)->bad_option |= (t)->curl->easy_setopt((t)->easy, CURLOPT_##option, value) != CURLE_OK)
 
+enum { BULK_BUFFER_BYTES = 128 << 10 }; /* libcurl's default needs a system call for 16 KiB */
+
 static const char token_characters[] =
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!#$%&'*+-.^_`|~";
 
@@ -65,15 +67,53 @@ static const uint8_t *body_of(const struct transfer *t)
     return t->r.body.n > 0 ? t->r.body.p : (const uint8_t *)"";
 }
 
+static bool is_unreserved(int c)
+{
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+           (c != 0 && strchr("-._~", c) != NULL);
+}
+
+/* The length of the prefix of p that is encoded as in a canonical request. */
+static size_t encoded_length(const char *p)
+{
+    for (size_t n = 0;;) {
+        if (is_unreserved(p[n]))
+            n++;
+        else if (p[n] == '%' && strspn(p + n + 1, "0123456789ABCDEF") >= 2 &&
+                 !is_unreserved(16 * hex_digit((uint8_t)p[n + 1]) + hex_digit((uint8_t)p[n + 2])))
+            n += 3;
+        else
+            return n;
+    }
+}
+
+/* libcurl 7.88 signs a query as it is, and later versions first put it into canonical form. */
+static bool is_canonical(const char *query)
+{
+    for (struct slice last = SLICE_LIT("");; query++) {
+        struct slice name = slice_of(query, encoded_length(query));
+        if (query[name.n] != '=' || slice_cmp(last, name) >= 0)
+            return false;
+        query += name.n + 1 + encoded_length(query + name.n + 1);
+        if (*query != '&')
+            return *query == '\0';
+        last = name;
+    }
+}
+
 /* libcurl 7.88 adds only the date. S3 also requires the payload hash in a header. */
 static int set_signature(struct transfer *t, struct err *err)
 {
     const struct outgoing_s3 *s3 = t->r.s3;
     uint8_t digest[SHA256_DIGEST_LENGTH];
     struct bytes text = {0};
-    if (strchr(t->r.url, '?') != NULL) /* libcurl 7.88 does not put it into canonical form */
-        return err_set(err, ERR_INVALID, "a signed request cannot have a query");
-    SHA256(body_of(t), t->r.body.n, digest);
+    const char *query = strchr(t->r.url, '?');
+    if (query != NULL && !is_canonical(query + 1))
+        return err_set(err, ERR_INVALID, "the query of a signed request is not in canonical form");
+    if (t->r.body_sha256 != NULL)
+        memcpy(digest, t->r.body_sha256, sizeof digest);
+    else
+        SHA256(body_of(t), t->r.body.n, digest);
     bytes_add_str(&text, "x-amz-content-sha256: ");
     hex_add(&text, slice_of(digest, sizeof digest));
     int rc = add_field(t, &text, err);
@@ -189,6 +229,8 @@ int transfer_prepare(struct transfer *t, struct err *err)
     set_route(t);
     set_tls(t);
     set_timeouts(t);
+    if (t->r.into != NULL && t->r.into->cap > BULK_BUFFER_BYTES)
+        SET(t, BUFFERSIZE, (long)BULK_BUFFER_BYTES);
     (void)snprintf(agent, sizeof agent, "writ/%s", writ_version);
     SET(t, USERAGENT, agent);
     SET(t, HTTPHEADER, t->headers);

@@ -97,7 +97,7 @@ static int not_completed(const struct transfer *t, CURLcode code, struct err *er
 
 static int classify(const struct transfer *t, CURLcode code, struct err *err)
 {
-    if ((code == CURLE_OK && t->head_ended) || (t->too_large && t->r.truncates))
+    if ((code == CURLE_OK && t->head_ended) || (t->too_large && (t->r.truncates || t->fills)))
         return 0;
     if (t->connected && !t->head_ended &&
         (code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_WEIRD_SERVER_REPLY))
@@ -134,6 +134,7 @@ void transfer_finish(struct transfer *t, CURLcode code)
         .retry_after_s = retry_s > 0 && retry_s <= INT32_MAX ? (int)retry_s : 0,
         .proxy_failed = proxy_failed(t),
         .connected = t->connected,
+        .timed_out = code == CURLE_OPERATION_TIMEDOUT,
         .address_denied = !t->connected && t->denied[0] != '\0' && !t->dialed,
         .proxied = t->proxied,
         .reused = t->connected && number(t, CURLINFO_NUM_CONNECTS) == 0};

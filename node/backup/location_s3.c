@@ -57,8 +57,9 @@ static int probe(struct bucket *b, struct err *err)
     (void)snprintf(name, sizeof name, "probe-%08x", randombytes_random());
     int rc = send_object(b, "PUT", name, SLICE_LIT("probe\n"), NULL, err);
     if (rc != 0)
-        return rc == ERR_NOT_FOUND ? err_set(err, ERR_IO, "s3://%s does not exist", b->s3.name)
-                                   : rc;
+        return rc == ERR_NOT_FOUND
+                   ? err_set(err, ERR_IO, "s3://%s does not exist", b->s3.address.name)
+                   : rc;
     bool tagged = https_etag(b->s3.https)[0] != '\0';
     rc = s3_call(&b->s3, &(struct s3_request){.method = "GET", .name = name}, &response, err);
     b->readable = rc == 0;
@@ -79,10 +80,11 @@ static int probe(struct bucket *b, struct err *err)
         (void)fprintf(stderr,
                       "Warning: s3://%s does not support conditional writes or sends no ETag. "
                       "Make sure that two runs of writ backup never overlap there.\n",
-                      b->s3.name);
+                      b->s3.address.name);
     bytes_free(&response);
-    return rc == ERR_NOT_FOUND ? err_set(err, ERR_IO, "s3://%s loses what is written", b->s3.name)
-                               : rc;
+    return rc == ERR_NOT_FOUND
+               ? err_set(err, ERR_IO, "s3://%s loses what is written", b->s3.address.name)
+               : rc;
 }
 
 /* Without the permission s3:ListBucket, Amazon reports a missing object as 403 AccessDenied. */
@@ -92,16 +94,16 @@ static int fetch(struct bucket *b, const char *name, size_t most, struct bytes *
     struct s3_request r = {.method = "GET", .name = name, .most = most};
     int rc = s3_call(&b->s3, &r, out, err);
     b->readable |= rc == 0;
-    if (rc != ERR_DENIED || b->s3.status != 403 ||
-        (b->s3.code[0] != '\0' && strcmp(b->s3.code, "AccessDenied") != 0))
+    if (rc != ERR_DENIED || b->s3.error.status != 403 ||
+        (b->s3.error.code[0] != '\0' && !s3_error_is(&b->s3.error, "AccessDenied")))
         return rc;
     if (b->readable)
-        return err_set(err, ERR_NOT_FOUND, "s3://%s/%s does not exist", b->s3.name, name);
+        return err_set(err, ERR_NOT_FOUND, "s3://%s/%s does not exist", b->s3.address.name, name);
     return err_set(err, ERR_DENIED,
                    "s3://%s/%s: the store responded with 403 AccessDenied: either the permission "
                    "s3:GetObject is missing, or the object does not exist and s3:ListBucket is "
                    "missing",
-                   b->s3.name, name);
+                   b->s3.address.name, name);
 }
 
 static void note_version(struct bucket *b, struct guard *g, struct slice content)
@@ -127,7 +129,7 @@ static int overtaken(const struct bucket *b, struct err *err)
     return err_set(err, ERR_CONFLICT,
                    "another run of writ backup has written to s3://%s in the meantime; this run "
                    "stops, and the backup is intact",
-                   b->s3.name);
+                   b->s3.address.name);
 }
 
 static int put_guarded(struct bucket *b, struct guard *g, struct slice data, struct err *err)

@@ -3,20 +3,18 @@
 #ifndef BACKUP_S3_H
 #define BACKUP_S3_H
 
-#include "base/arena.h"
 #include "httpclient/https.h"
-
-enum { S3_NAME_BYTES = 1100, S3_PATH_BYTES = 2200 };
+#include "s3/address.h"
+#include "s3/credentials.h"
+#include "s3/response.h"
 
 struct s3 {
     struct https *https;
-    struct outgoing_s3 credentials; /* from the environment */
-    struct arena arena;             /* owns their strings */
-    bool away;                      /* retries ran out; try the next request only once */
-    char name[S3_NAME_BYTES];       /* "bucket/prefix", for messages */
-    char before[S3_PATH_BYTES];     /* what precedes each object's name in the path */
-    int status;                     /* of the last response; 0: there was none */
-    char code[64];                  /* its <Code>, if it was an error */
+    struct s3_address address;
+    struct s3_credentials credentials;
+    struct outgoing_s3 signing; /* borrows from both */
+    bool away;                  /* retries ran out; try the next request only once */
+    struct s3_error error;      /* of the last response; status 0: there was none */
 };
 
 struct s3_request {

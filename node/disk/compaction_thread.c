@@ -23,6 +23,8 @@ struct compaction_thread {
  * the store is under pressure. Returns how many of `bytes` the next piece may cover. */
 static size_t rest(struct compaction_thread *s, size_t bytes)
 {
+    if (s->config.uploads)
+        return bytes < COMPACTION_ALONE_PIECE_BYTES ? bytes : COMPACTION_ALONE_PIECE_BYTES;
     struct watch *w = s->config.watch;
     uint64_t now_ns = thread_clock_ns();
     uint64_t synced_ns = atomic_load_explicit(&w->synced_ns, memory_order_relaxed);
@@ -131,7 +133,8 @@ int compaction_thread_start(struct compaction_thread **out,
     s->files.disk.read = compaction_thread_read;
     s->files.disk.write = compaction_thread_write;
     worker_init(&s->worker, WORKER_UNLIMITED);
-    int rc = worker_start(&s->worker, "writ-cleaner", compaction_thread_main, s, err);
+    int rc = worker_start(&s->worker, config->uploads ? "writ-uploads" : "writ-cleaner",
+                          compaction_thread_main, s, err);
     if (rc) {
         compaction_thread_stop(s);
         return rc;

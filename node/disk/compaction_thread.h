@@ -1,5 +1,6 @@
 /* The thread for work with lengthy file I/O (work.disk), such as compaction. It gives the work
- * its own disk, which does I/O in pieces and pauses between them while producers are syncing. */
+ * its own disk, which does I/O in pieces and pauses between them while producers are syncing.
+ * A second instance, which does not pause, prepares uploads (work.uploads). */
 #ifndef DISK_COMPACTION_THREAD_H
 #define DISK_COMPACTION_THREAD_H
 
@@ -12,6 +13,7 @@ struct compaction_thread_config {
     struct watch *watch;
     struct inbox *inbox;
     int worked_kind; /* message: p = work */
+    bool uploads;
 };
 
 struct compaction_thread;

@@ -10,6 +10,7 @@
 #include "main/conf_keys.h"
 #include "main/conf_listener.h"
 #include "main/conf_table.h"
+#include "main/conf_tier.h"
 #include "main/conf_variables.h"
 #include "oidc/oidc.h"
 #include "threads/logger.h"
@@ -499,6 +500,7 @@ static const struct {
     {check_replica, "replica-listen replica-advertise"},
     {check_join, "join join-token join-token-file bundle new-cluster peer-listen peer-advertise"},
     {conf_check_formation, "cluster-nodes cluster-secret-file node peer-listen peer-advertise"},
+    {conf_check_tier, "tier-store tier-endpoint tier-region tier-rate data"},
 };
 
 _Static_assert(sizeof checks / sizeof *checks < 64, "conf_failures has a bit for each check");
@@ -543,6 +545,7 @@ void conf_warnings(const struct config *c, struct bytes *out)
     warn_advertised("peer", c->peer_listen, c->peer_advertise, "nodes", out);
     warn_advertised("replica", c->replica_listen, c->replica_advertise, "nodes", out);
     warn_advertised("admin", "", c->admin_advertise, "clients", out);
+    conf_tier_warnings(c, out);
 }
 
 /* Is one of the words among the refused keys? */
@@ -580,6 +583,7 @@ size_t conf_examine(const char *path, struct bytes *problems, struct bytes *warn
     if (!p.n) {
         conf_warnings(&c, warnings);
         conf_secret_warnings(&c, warnings);
+        conf_tier_file_warnings(&c, warnings);
     }
     if (!p.n && conf_keys_check(&c, warnings, &err) != 0) {
         bytes_printf(&p.text, "%s: %s\n", path, err.msg);

@@ -74,6 +74,9 @@ struct config {
     bool reading_yields;
     int64_t segment_bytes, segment_ms;
     int64_t index_rate_bytes;
+    char tier_store[CONFIG_TEXT_MAX], tier_credentials_file[CONFIG_TEXT_MAX]; /* conf_tier.h */
+    char tier_endpoint[CONFIG_TEXT_MAX], tier_region[64];
+    int64_t tier_cache_bytes, tier_rate_bytes, tier_upload_after_ms;
     int64_t ledger_rows, ledger_ms;
     int64_t stop_grace_ms;
     bool borrowed;               /* not a key: the temporary node of offline.h */

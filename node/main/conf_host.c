@@ -2,6 +2,7 @@
 
 #include "address/address.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "identity/secret_file.h"
 #include "main/conf_key.h"
 #include "os/resources.h"
@@ -201,6 +202,14 @@ static void fit_memory(struct config *c, int64_t limit_bytes)
     scale(c, "replay-memory", mib, 0, &c->replay_memory_bytes);
     scale(c, "once-memory", mib, 0, &c->once_memory_bytes);
     scale(c, "compaction-memory", mib, 0, &c->compaction_memory_bytes);
+    scale(c, "tier-cache", mib, 0, &c->tier_cache_bytes);
+}
+
+static void fit_tier_cache(struct config *c)
+{
+    int64_t most = max_i64(c->memory_bytes / 4, conf_key_named("tier-cache")->least);
+    if (is_given(c, "memory") && !is_given(c, "tier-cache"))
+        c->tier_cache_bytes = min_i64(c->tier_cache_bytes, most);
 }
 
 int conf_derive(struct config *c, const struct conf_host *host, struct err *err)
@@ -213,6 +222,7 @@ int conf_derive(struct config *c, const struct conf_host *host, struct err *err)
     if (rc == 0 && *c->advertise_host != '\0')
         rc = take_advertise_host(c, err);
     fit_memory(c, host->memory_limit_bytes);
+    fit_tier_cache(c);
     return rc;
 }
 

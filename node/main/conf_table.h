@@ -269,7 +269,7 @@ KEY("memory", memory_bytes, SIZE, "128MiB", MIB(8), INT64_MAX, NULL,            
     "connections.")                                                                                \
 KEY("memory-from-cgroup", memory_from_cgroup, BOOL, "off", 0, 0, NULL,                             \
     "Under a cgroup memory limit below 1GiB, the defaults of memory, replay-memory, "              \
-    "once-memory and compaction-memory shrink in proportion.")                                     \
+    "once-memory, compaction-memory and tier-cache shrink in proportion.")                         \
 KEY("replay-memory", replay_memory_bytes, SIZE, "64MiB", MIB(1), INT64_MAX, NULL,                  \
     "Memory for recently seen signatures, used to detect replays. When it is full, signed "        \
     "topics return a retriable error.")                                                            \
@@ -346,6 +346,28 @@ KEY("scrub-interval", scrub_interval_ms, DURATION, "1d", SECONDS(1), DAYS(365), 
     "within a minute after the node starts.")                                                      \
 KEY("index-rate", index_rate_bytes, SIZE, "256MiB", 0, GIB(64), NULL,                              \
     "Maximum bytes per second that are read to build the index for writ trace. 0 turns it off.")   \
+SECTION("Tiered storage")                                                                          \
+KEY("tier-store", tier_store, TEXT, "", 0, 1000, "s3://bucket/writ",                               \
+    "Where topics with a local retention keep their older records: s3://BUCKET/PREFIX, or an "     \
+    "existing directory outside the data directory that all nodes share. Must be the same store "  \
+    "on all nodes. Empty: the node has none.")                                                     \
+KEY("tier-credentials-file", tier_credentials_file, TEXT, "", 0, 1000, "/etc/writ/tier.credentials", \
+    "File with the bucket's keys, in the format of the AWS shared credentials file. Reloaded "     \
+    "when it changes. Empty: AWS_ACCESS_KEY_ID, AWS_SHARED_CREDENTIALS_FILE or "                   \
+    "AWS_WEB_IDENTITY_TOKEN_FILE, in this order.")                                                 \
+KEY("tier-endpoint", tier_endpoint, TEXT, "", 0, 1000, "https://s3.example.com:9000",              \
+    "URL of an S3-compatible server. Empty: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or Amazon S3.") \
+KEY("tier-region", tier_region, TEXT, "", 0, 60, "eu-west-1",                                      \
+    "The bucket's region. Empty: AWS_REGION, AWS_DEFAULT_REGION, or us-east-1.")                   \
+KEY("tier-cache", tier_cache_bytes, SIZE, "256MiB", MIB(8), GIB(1024), NULL,                       \
+    "Memory for records downloaded from the store, allocated on demand. If memory is set, the "    \
+    "default is at most a quarter of it.")                                                         \
+KEY("tier-rate", tier_rate_bytes, SIZE, "0", 0, GIB(64), NULL,                                     \
+    "Maximum average bytes per second that this node uploads to the store, and likewise "          \
+    "downloads. 0: no limit.")                                                                     \
+KEY("tier-upload-after", tier_upload_after_ms, DURATION, "1h", 100, DAYS(365), NULL,               \
+    "Records are uploaded after this time even if they do not fill an object. A shorter time "     \
+    "makes more and smaller objects.")                                                             \
 SECTION("Rejection ledger")                                                                        \
 KEY("ledger-rows", ledger_rows, NUMBER, "1000000", 1000, 100000000, NULL,                          \
     "Maximum number of rejections kept in the ledger; the oldest are deleted first.")              \

@@ -21,6 +21,8 @@
 #include "identity/identity.h"
 #include "main/advertise.h"
 #include "main/conf_host.h"
+#include "main/conf_parts.h"
+#include "main/conf_tier.h"
 #include "main/issuer.h"
 #include "main/listeners.h"
 #include "main/log_file.h"
@@ -276,38 +278,6 @@ static void on_events_client(void *arg, struct http_client *client)
 
 /* ---- Start ---- */
 
-static struct store_config store_config_of(const struct config *c, uint64_t seed)
-{
-    struct store_config s = store_config_default();
-    s.journal_file_bytes = (uint64_t)c->journal_file_bytes;
-    s.journal_total_bytes = (uint64_t)c->journal_bytes;
-    s.group_max_bytes = (uint64_t)c->journal_group_bytes;
-    s.stored_from_bytes = (uint64_t)c->written_once_from_bytes;
-    s.bypass_from_bytes = (uint64_t)c->cache_bypass_from_bytes;
-    /* Tails hold the buffers of requests, so new requests must find room beside them. */
-    if (s.tail_bytes > (uint64_t)c->memory_bytes / 4)
-        s.tail_bytes = (uint64_t)c->memory_bytes / 4;
-    s.segment_bytes = (uint64_t)c->segment_bytes;
-    s.segment_ms = c->segment_ms;
-    s.repairs_missing = true;
-    s.seed = seed;
-    return s;
-}
-
-static struct group_config groups_config_of(const struct config *c)
-{
-    struct group_config g = group_config_default();
-    g.session_timeout_min_ms = (int32_t)c->group_min_session_timeout_ms;
-    g.session_timeout_max_ms = (int32_t)c->group_max_session_timeout_ms;
-    g.initial_rebalance_delay_ms = (int32_t)c->group_initial_rebalance_delay_ms;
-    g.consumer_session_timeout_ms = (int32_t)c->group_consumer_session_timeout_ms;
-    g.consumer_heartbeat_interval_ms = (int32_t)c->group_consumer_heartbeat_interval_ms;
-    g.members_max = (int32_t)c->group_max_members;
-    g.offsets_retention_ms = c->offsets_retention_ms;
-    g.memory_max_bytes = (uint64_t)c->group_memory_bytes;
-    return g;
-}
-
 unsigned node_cores(const struct config *c)
 {
     return c->cores ? (unsigned)c->cores : (unsigned)resources_cpus();
@@ -355,6 +325,7 @@ static int start_runtime(struct node *n, struct err *err)
     struct runtime_tls tls = {.ca_cert_pem = n->bundle->identity.ca_cert_pem,
                               .cert_pem = n->bundle->identity.cert_pem,
                               .key_pem = n->bundle->identity.key_pem};
+    struct tierstore_config tier_store = conf_tier_store(c, node_cores(c));
     struct runtime_config config = {
         .broker = {.node_id = n->folder.node_id,
                    .log_dir = slice_str(n->folder.path),
@@ -381,7 +352,9 @@ static int start_runtime(struct node *n, struct err *err)
                    .transaction_timeout_max_ms = (int32_t)c->transaction_max_timeout_ms,
                    .login_session_ms = c->login_lifetime_ms,
                    .tokens = {.check = n->oidc ? issuer_check : NULL, .arg = n->oidc},
+                   .tier = conf_tier(c),
                    .seed = seed[0]},
+        .tier_store = *c->tier_store ? &tier_store : NULL,
         .store = store_config_of(c, seed[1]),
         .root = &n->root,
         .replica_address = n->linked ? replica : NULL,

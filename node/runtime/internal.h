@@ -16,6 +16,7 @@ enum message_kind {
     MESSAGE_JUDGED,
     MESSAGE_WORKED,
     MESSAGE_READ_DONE,
+    MESSAGE_TIER_DONE,
     MESSAGE_WARMED, /* id: the connection */
     MESSAGE_VIEW,
     MESSAGE_ANSWER,
@@ -82,6 +83,8 @@ struct runtime {
     struct writer *writer[DISK_QUEUES_N];
     struct pool *pool;
     struct compaction_thread *slow;
+    struct compaction_thread *uploads; /* NULL until it is needed */
+    struct tierstore *tier_store;      /* may be NULL */
     struct reader *reader;
     struct remover *remover;
     struct watch watch;

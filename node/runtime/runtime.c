@@ -11,6 +11,7 @@
 #include "runtime/limits.h"
 #include "threads/cores.h"
 #include "threads/thread.h"
+#include "tierstore/tierstore.h"
 
 #include <stdio.h>
 #include <sys/random.h>
@@ -264,6 +265,7 @@ bool runtime_was_clean(const struct runtime *rt)
 void runtime_free(struct runtime *rt)
 {
     rt->ended = true;
+    tierstore_free(rt->tier_store);
     inbox_drain(&rt->inbox);
     net_shutdown(rt->net);
     uv_handle_t *handle[] = {(uv_handle_t *)&rt->prepare, (uv_handle_t *)&rt->check,
@@ -322,7 +324,11 @@ int runtime_new(struct runtime **out, const struct runtime_config *config, struc
     init_loop(rt);
     files_init(&rt->files, config->root, FDCACHE_DISK_MAX);
     init_net(rt);
-    rc = listen_for_clients(rt, config, err);
+    rt->config.tier_store = NULL; /* likewise */
+    if (config->tier_store)
+        rc = tierstore_new(&rt->tier_store, config->tier_store, err);
+    if (!rc)
+        rc = listen_for_clients(rt, config, err);
     if (!rc && config->replica_address)
         rc = net_listen_replicas(rt->net, config->replica_address, config->replica_port, err);
     if (rc) {
@@ -341,6 +347,11 @@ int runtime_kafka_port(const struct runtime *rt)
 int runtime_replica_port(const struct runtime *rt)
 {
     return net_replica_port(rt->net);
+}
+
+struct tierstore *runtime_tier_store(const struct runtime *rt)
+{
+    return rt->tier_store;
 }
 
 static int start_threads(struct runtime *rt, struct err *err)
@@ -371,8 +382,8 @@ static int start_threads(struct runtime *rt, struct err *err)
                                .root = rt->config.root};
     if (!rc)
         rc = pool_start(&rt->pool, &pool, err);
-    struct compaction_thread_config slow = {rt->config.root, &rt->watch, &rt->inbox,
-                                            MESSAGE_WORKED};
+    struct compaction_thread_config slow = {rt->config.root, &rt->watch, &rt->inbox, MESSAGE_WORKED,
+                                            false};
     if (!rc)
         rc = compaction_thread_start(&rt->slow, &slow, err);
     struct reader_config reader = {.root = rt->config.root,
@@ -387,6 +398,10 @@ static int start_threads(struct runtime *rt, struct err *err)
 static void stop_threads(struct runtime *rt)
 {
     atomic_store(&rt->watch.pressed, true);
+    if (rt->tier_store)
+        tierstore_stop(rt->tier_store);
+    if (rt->uploads)
+        compaction_thread_stop(rt->uploads);
     if (rt->reader)
         reader_stop(rt->reader);
     if (rt->slow)

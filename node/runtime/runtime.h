@@ -18,6 +18,8 @@
 #include "disk/files.h"
 
 struct runtime;
+struct tierstore;
+struct tierstore_config;
 
 /* Called on the data thread; they must not wait. */
 struct runtime_hooks {
@@ -66,12 +68,16 @@ struct runtime_config {
     bool journal_direct;      /* journal groups past the page cache (disk/direct.h) */
     bool reading_yields;      /* who reads old records leaves the disk to producers */
     uint64_t watermark_bytes; /* free space below which appends are refused */
+    /* Borrowed during runtime_new. Required if, and only if, broker.tier.has_store. */
+    const struct tierstore_config *tier_store;
     struct runtime_hooks hooks;
 };
 
 int runtime_new(struct runtime **out, const struct runtime_config *config, struct err *err);
 int runtime_kafka_port(const struct runtime *rt);
 int runtime_replica_port(const struct runtime *rt);
+/* For any thread (tierstore/tierstore.h), until runtime_free. NULL: the node has no store. */
+struct tierstore *runtime_tier_store(const struct runtime *rt);
 int runtime_open(struct runtime *rt, struct err *err);
 bool runtime_was_clean(const struct runtime *rt); /* after runtime_open: log/store.h says of what */
 int runtime_run(struct runtime *rt, const struct view *view /* a reference is taken */,

@@ -5,6 +5,7 @@
 #include "runtime/limits.h"
 #include "threads/cores.h"
 #include "threads/thread.h"
+#include "tierstore/tierstore.h"
 
 #include <unistd.h>
 
@@ -93,6 +94,9 @@ static void discard(const struct inbox_message *m)
     case MESSAGE_WORKED:
         ((struct work *)m->p)->free(m->p);
         break;
+    case MESSAGE_TIER_DONE:
+        tier_op_free(m->p);
+        break;
     case MESSAGE_VIEW:
         view_unref(m->p);
         break;
@@ -152,6 +156,10 @@ void runtime_receive(void *arg, const struct inbox_message *m)
         break;
     case MESSAGE_READ_DONE:
         ev.kind = EVENT_READ_DONE;
+        break;
+    case MESSAGE_TIER_DONE:
+        ev.kind = EVENT_TIER_DONE;
+        ev.tier_op = m->p;
         break;
     case MESSAGE_VIEW:
         ev.kind = EVENT_VIEW;
@@ -245,6 +253,33 @@ static void submit_punches(struct runtime *rt)
             runtime_submit(rt, (enum disk_queue)q);
 }
 
+/* If the thread for uploads cannot start, they share that of compaction. */
+static void do_work(struct runtime *rt, struct work *work)
+{
+    if (!work->disk) {
+        pool_push_work(rt->pool, work);
+        return;
+    }
+    struct compaction_thread_config uploads = {rt->config.root, &rt->watch, &rt->inbox,
+                                               MESSAGE_WORKED, true};
+    if (work->uploads && !rt->uploads)
+        (void)compaction_thread_start(&rt->uploads, &uploads, NULL);
+    compaction_thread_push(work->uploads && rt->uploads ? rt->uploads : rt->slow, work);
+}
+
+static void on_tier_done(void *arg, struct tier_op *op)
+{
+    struct runtime *rt = arg;
+    inbox_send(&rt->inbox, MESSAGE_TIER_DONE, op->id, op);
+}
+
+static void do_tier(struct runtime *rt, struct effect *fx)
+{
+    ASSERT(rt->tier_store != NULL);
+    tierstore_submit(rt->tier_store, fx->tier_op, on_tier_done, rt);
+    fx->tier_op = NULL; /* taken */
+}
+
 static void execute(struct runtime *rt, struct effect *fx)
 {
     const struct runtime_hooks *hooks = &rt->config.hooks;
@@ -265,10 +300,7 @@ static void execute(struct runtime *rt, struct effect *fx)
         fx->job = NULL;
         break;
     case EFFECT_WORK:
-        if (fx->work->disk)
-            compaction_thread_push(rt->slow, fx->work);
-        else
-            pool_push_work(rt->pool, fx->work);
+        do_work(rt, fx->work);
         fx->work = NULL;
         break;
     case EFFECT_ADMIT:
@@ -313,6 +345,7 @@ static void execute(struct runtime *rt, struct effect *fx)
         net_resume(rt->net, fx->conn);
         break;
     case EFFECT_TIER:
+        do_tier(rt, fx);
         break;
     }
 }

@@ -49,6 +49,8 @@ target_link_libraries(fault_io PRIVATE ${CMAKE_DL_LIBS})
 set(environment WRIT_BINARY=$<TARGET_FILE:writ> FAULT_IO=$<TARGET_FILE:fault_io>
     WRIT_RELEASES=${CMAKE_BINARY_DIR}/releases CHAOS_WRITER=$<TARGET_FILE:chaos_writer>
     TRANSACTIONS_WORKER=$<TARGET_FILE:transactions_worker>)
+add_executable(tierstore_driver tierstore_driver.c) # for tier_store.py
+writ_link(tierstore_driver USES tierstore base)
 include(cases.cmake)
 
 # writ_script_test(NAME LABELS TIMEOUT SCRIPT [ARGUMENT...]): a script that has no test_* functions.

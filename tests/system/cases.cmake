@@ -49,6 +49,7 @@ list(APPEND soak_cases "^completeness[.]random")
 list(APPEND soak_cases "^console_provider[.]")
 list(APPEND soak_cases "^console_outage[.]") # takes minutes
 list(APPEND soak_cases "^logs[.]fatal") # a dying node waits only briefly for its peer
+list(APPEND soak_cases "^tier_store[.]operations_with") # install their servers
 set(otlp_packages "confluent-kafka==2.16.1 protobuf==7.37.1 opentelemetry-proto==1.45.1 opentelemetry-sdk==1.45.1 \
 opentelemetry-exporter-otlp-proto-http==1.45.1 opentelemetry-instrumentation-confluent-kafka==0.66b1")
 set(own_runner backup_s3) # files that a script of the same name runs as a whole

@@ -160,7 +160,11 @@ static void test_what_cannot_be_signed(void **state)
     (void)state;
     EXPECT(o, "SignedHeaders=host;x-amz-content-sha256;x-amz-date,", .url = server_url("/x"),
            .s3 = &s3);
-    EXPECT(o, "cannot have a query", .url = server_url("/x?uploads"), .s3 = &s3);
+    EXPECT(o, "SignedHeaders=host;", .url = server_url("/x?a=&b=c%2F~"), .s3 = &s3);
+    const char *const queries[] = {"/x?",      "/x?uploads", "/x?b=1&a=2", "/x?a=1&a=2", "/x?a=b/c",
+                                   "/x?a=%2f", "/x?a=%41",   "/x?a=%2",    "/x?a=1&"};
+    for (size_t i = 0; i < sizeof queries / sizeof *queries; i++)
+        EXPECT(o, "not in canonical form", .url = server_url(queries[i]), .s3 = &s3);
     EXPECT(o, "is empty", .url = server_url("/x"), .s3 = &s3, .fields = SLICE_LIT("A: \r\n"));
     finish(o);
 }

@@ -1,0 +1,19 @@
+/* A store in a directory. The calls block, and any number of threads may make them at once. */
+#ifndef TIERSTORE_DIRECTORY_H
+#define TIERSTORE_DIRECTORY_H
+
+#include "tier/op.h"
+#include "tierstore/progress.h"
+
+struct directory {
+    char *path, *data; /* the store, and the node's data directory */
+    int32_t node_id;
+    uint64_t run_id;            /* random; tells this process's temporary files from earlier ones */
+    _Atomic uint64_t files;     /* temporary files so far */
+    _Atomic uint64_t device;    /* of the store when it was last used, plus 1; 0: not yet */
+    _Atomic int64_t cleaned_ms; /* the last search for stale temporary files; 0: none */
+};
+
+void directory_execute(struct directory *d, struct tier_op *op, struct progress *p);
+
+#endif

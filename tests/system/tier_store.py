@@ -1,0 +1,318 @@
+"""node/tierstore by itself, against a directory and S3 servers, and the credentials that it shares with backups."""
+import contextlib
+import hashlib
+import os
+import random
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import NamedTuple
+
+from backup import backup, writ
+from object_stores import DirectoryStore, MotoStore, SeaweedStore, SmallStore, Store
+from outgoing import NAME, Proxy
+from small_s3 import Handler
+from tls_door import Authority
+
+import node
+
+DRIVER = Path(node.BINARY).parent / "tests/system/tierstore_driver"
+MIB = 1 << 20
+for variable in [name for name in os.environ if name.startswith("AWS_")]:
+    del os.environ[variable]
+
+
+class Result(NamedTuple):
+    status: str
+    has_more: bool
+    text: str
+
+
+class Driver:
+    def __init__(self, process: subprocess.Popen[str], base: Path) -> None:
+        self.process, self.base, self.last_id, self.results = process, base, 0, {}
+
+    def submit(self, *words: object) -> int:
+        self.last_id += 1
+        print(self.last_id, *words, file=self.process.stdin, flush=True)
+        return self.last_id
+
+    def result(self, number: int) -> Result:
+        while number not in self.results:
+            found, status, has_more, text = self.process.stdout.readline().rstrip("\n").split(" ", 3)
+            self.results[int(found)] = Result(status, has_more == "1", text)
+        return self.results.pop(number)
+
+    def start_put(self, name: str, data: bytes) -> int:
+        path = self.base / f"body-{hashlib.sha256(data).hexdigest()}"
+        if not path.exists():
+            path.write_bytes(data)
+        return self.submit("put", name, path)
+
+    def start_get(self, name: str, expected: bytes = b"", position: int = 0) -> int:
+        return self.submit("get", name, position, len(expected), hashlib.sha256(expected).hexdigest())
+
+    def put(self, name: str, data: bytes) -> Result:
+        return self.result(self.start_put(name, data))
+
+    def get(self, name: str, expected: bytes = b"", position: int = 0) -> Result:
+        return self.result(self.start_get(name, expected, position))
+
+    def delete(self, name: str) -> Result:
+        return self.result(self.submit("delete", name))
+
+    def list(self, prefix: str, after: str = "") -> Result:
+        return self.result(self.submit("list", prefix, after))
+
+    def names(self, prefix: str, after: str = "") -> Iterator[str]:
+        for _ in range(2000):
+            page = self.list(prefix, after)
+            names = page.text.split()
+            assert page.status == "ok" and len(names) <= 1000 and (names or not page.has_more), page
+            yield from names
+            if not page.has_more:
+                return
+            after = names[-1]
+        raise AssertionError("the listing does not end")
+
+
+@contextlib.contextmanager
+def driver(store: Store, /, stall_ms: int = 120000, rate: int = 0, env: dict[str, str] | None = None, **changed: str) -> Iterator[Driver]:
+    settings = [changed.get(key.replace("-", "_"), store.settings.get("tier-" + key, ""))
+                for key in ("store", "endpoint", "region", "credentials-file")]
+    with (store.base / "driver.log").open("a") as log, subprocess.Popen(
+            [DRIVER, *settings, str(stall_ms), str(rate)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True,
+            env={**os.environ, **(env or {})}) as process:
+        try:
+            yield Driver(process, store.base)
+            process.communicate(timeout=60)
+        finally:
+            process.kill()
+    assert process.returncode == 0, (store.base / "driver.log").read_text()
+
+
+def expect(result: Result, status: str, *words: str) -> None:
+    assert result.status == status and all(word in result.text for word in words), result
+
+
+def check_operations(store: Store, object_bytes: int, many: int) -> None:
+    data = random.Random(1).randbytes(object_bytes)
+    with driver(store) as d:
+        assert list(d.names("c/")) == []
+        expect(d.get("c/-t/0/data/none"), "missing")
+        expect(d.get("c/-t/0/data/none", b"abc", 7), "missing")
+        expect(d.delete("c/-t/0/data/none"), "ok")
+        objects = [f"c/-t/0/data/{i}" for i in range(4)]
+        for number in [d.start_put(name, data) for name in objects]:
+            expect(d.result(number), "ok")
+        expect(d.put(objects[0], data), "ok")
+        assert store.sizes() == dict.fromkeys(objects, len(data)) and store.read(objects[3]) == data
+        size = len(data) // 16
+        for number in [d.start_get(name, data[at:at + size], at) for name in objects for at in range(0, len(data), size)]:
+            expect(d.result(number), "ok")
+        expect(d.get(objects[0]), "ok")
+        expect(d.get(objects[0], data[-1:], len(data) - 1), "ok")
+        expect(d.get(objects[0], data[1:101], 2), "damaged", "checksum")
+        expect(d.get(objects[0], data[-10:] + b"x", len(data) - 10), "damaged", "shorter")
+        expect(d.get(objects[0], b"x", len(data) + 5), "damaged", "shorter")
+        expect(d.put("c/empty", b""), "ok")
+        expect(d.get("c/empty"), "ok")
+        expect(d.get("c/-t/0"), "missing")
+
+        small = [f"c/-t/1/root/{i:05}{suffix}" for i in range(many // 2) for suffix in ("", ".copy")] + ["c/-t/10/root/0", "c/_u/0/index/0"]
+        for at in range(0, len(small), 64):
+            for number in [d.start_put(name, b"x") for name in small[at:at + 64]]:
+                expect(d.result(number), "ok")
+        store.write("c/-t/1/not ours", b"x")
+        store.write("cc/other", b"x")
+        everything = sorted([*objects, *small, "c/empty"])
+        assert list(d.names("c/")) == everything
+        assert list(d.names("c/-t/1/")) == sorted(small[:-2])
+        for after in everything[2], everything[6], everything[-3], everything[-1]:
+            assert list(d.names("c/", after)) == [name for name in everything if name > after], after
+        for at in range(0, len(everything), 64):
+            for number in [d.submit("delete", name) for name in everything[at:at + 64]]:
+                expect(d.result(number), "ok")
+        assert list(d.names("c/")) == [] and sorted(store.sizes()) == ["c/-t/1/not ours", "cc/other"]
+
+
+def test_operations() -> None:
+    with DirectoryStore() as directory, SmallStore() as bucket:
+        check_operations(directory, 2 * MIB, 10)
+        bucket.server.page_keys = 7
+        check_operations(bucket, 2 * MIB, 10)
+        assert bucket.server.requests["connection"] <= 64
+
+
+def test_operations_with_moto() -> None:
+    with MotoStore() as store:
+        check_operations(store, 16 * MIB, 1100)
+        store.write_credentials(store.key, "wrong")
+        with driver(store) as d:
+            expect(d.list("c/"), "denied", "SignatureDoesNotMatch")
+
+
+def test_operations_with_seaweedfs() -> None:
+    with SeaweedStore() as store:
+        check_operations(store, 16 * MIB, 2100)
+        with driver(store, store="s3://absent/tier") as d:
+            expect(d.get("c/x"), "unavailable", "NoSuchBucket")
+        store.write_credentials(store.key, "wrong")
+        with driver(store) as d:
+            expect(d.list("c/"), "denied", "SignatureDoesNotMatch")
+
+
+def test_failures_are_named() -> None:
+    with SmallStore() as store:
+        server = store.server
+        with driver(store) as d:
+            expect(d.put("c/a", b"0123456789"), "ok")
+            server.denied = {"get", "put", "delete", "list"}
+            expect(d.get("c/a"), "denied", "get in s3://bucket/tier: 403 AccessDenied", "s3:GetObject")
+            expect(d.put("c/a", bytes(2 * MIB)), "denied", "s3:PutObject")
+            expect(d.delete("c/a"), "denied", "s3:DeleteObject")
+            expect(d.list("c/"), "denied", "s3:ListBucket")
+            server.denied = {"list"}
+            expect(d.get("c/none"), "denied", "s3:ListBucket")
+            server.denied = set()
+            for mode, status, word in ("throttle", "slow", "503 SlowDown"), ("full", "full", "507"), ("down", "unavailable", "127.0.0.1"):
+                server.mode = mode
+                expect(d.put("c/b", b"x"), status, word)
+            server.mode, server.honours_range = "up", False
+            expect(d.get("c/a", b"012"), "ok")
+            expect(d.get("c/a", b"123", 1), "unavailable", "Range")
+            server.needs_md5 = True
+            expect(d.put("c/b", b"x"), "ok")
+            server.page_keys = 2
+            for i in range(7):
+                store.write(f"c/a {i}", b"")
+            assert d.list("c/", "c/a") == ("ok", False, "c/b ")
+            expect(d.put("c/../b", b"x"), "denied", "invalid")
+        with driver(store, store="s3://absent") as d:
+            expect(d.get("c/a"), "unavailable", "404 NoSuchBucket", "create the bucket")
+        with driver(store, region="eu-west-1") as d:
+            expect(d.get("c/a"), "unavailable", "set tier-region to us-east-1")
+        with driver(store, credentials_file="") as d:
+            expect(d.get("c/a"), "denied", "there are no credentials")
+        with driver(store, credentials_file=str(store.base / "absent")) as d:
+            expect(d.get("c/a"), "denied", "absent: No such file")
+
+
+def test_a_hanging_server() -> None:
+    with SmallStore() as store:
+        store.write("c/a", b"abc")
+        store.server.mode = "hang"
+        with driver(store, stall_ms=300) as d:
+            for number in [d.start_get("c/a", b"abc"), d.start_put("c/b", b"x"), d.submit("list", "c/"), d.submit("delete", "c/b")]:
+                expect(d.result(number), "slow")
+        with driver(store) as d:  # stops long before this deadline
+            number = d.start_get("c/a", b"abc")
+            d.process.stdin.close()
+            d.process.stdin = None
+            expect(d.result(number), "unavailable", "stopping")
+
+        def hold_uploads(request: Handler) -> None:
+            while request.command == "PUT" and store.server.before is hold_uploads and not store.server.ended:
+                time.sleep(0.01)
+
+        store.server.mode, store.server.before = "up", hold_uploads
+        with driver(store) as d:
+            uploads = [d.start_put(f"c/{i}", bytes(MIB)) for i in range(8)]
+            expect(d.get("c/a", b"abc"), "ok")
+            assert not d.results
+            store.server.before = lambda request: None
+            for number in uploads:
+                expect(d.result(number), "ok")
+
+
+def test_the_rate_is_a_limit() -> None:
+    data = bytes(MIB)
+    with SmallStore() as store, driver(store, rate=4 * MIB) as d:
+        start = time.monotonic()
+        for number in [d.start_put(f"c/{i}", data) for i in range(3)]:
+            expect(d.result(number), "ok")
+        assert time.monotonic() - start >= 0.49
+    with SmallStore() as store, driver(store, rate=1000) as d:
+        store.write("c/a", data)
+        expect(d.put("c/b", data), "ok")
+        d.start_put("c/waits", data)  # for a quarter of an hour
+        expect(d.put("c/small", b"x"), "ok")
+        expect(d.get("c/a", data), "ok")
+        assert "c/waits" not in store.sizes()
+
+
+def test_an_odd_prefix_with_tls_and_a_proxy() -> None:
+    with SmallStore() as store:
+        authority, prefix = Authority(str(store.base)), "a b/ü+=&<?#%41~*"
+        store.server.use_tls(authority.issue("store", NAME))
+        place = {"store": "s3://bucket/" + prefix, "endpoint": f"https://{NAME}"}
+        with Proxy(store.port) as proxy:
+            with driver(store, env={**proxy.env(), "SSL_CERT_FILE": authority.path}, **place) as d:
+                for name in "c/a", "c/b":
+                    expect(d.put(name, b"abc"), "ok")
+                expect(d.get("c/a", b"bc", 1), "ok")
+                assert list(d.names("c/", "c/a")) == ["c/b"] and prefix + "/c/a" in store.server.sizes()
+                assert proxy.seen == [f"{NAME}:443"]
+            with driver(store, env={**proxy.env(), "SSL_CERT_FILE": Authority(str(store.base), "other").path}, **place) as d:
+                expect(d.get("c/a"), "unavailable", "certificate is not accepted")
+
+
+def test_keys_are_rotated() -> None:
+    """As Kubernetes does it: the file is a link into a directory, to which another link is replaced."""
+    with SmallStore() as store:
+        def publish(version: str, text: str) -> None:
+            (store.base / version).mkdir()
+            (store.base / version / "keys").write_text(text)
+            (store.base / "link").symlink_to(version)
+            (store.base / "link").replace(store.base / "current")
+
+        publish("1", store.credentials.read_text())
+        (store.base / "keys").symlink_to("current/keys")
+        store.server.keys["second"] = "second-secret", "token/+=", float("inf")
+        with driver(store, credentials_file=str(store.base / "keys"), env={"AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b"}) as d:
+            expect(d.put("c/a", b"x"), "ok")
+            publish("2", "[default]\naws_access_key_id = second\naws_secret_acc")
+            node.wait(lambda: "previous ones remain in use" in (store.base / "driver.log").read_text())
+            expect(d.get("c/a"), "ok")
+            publish("3", "[default]\naws_access_key_id=second\naws_secret_access_key=second-secret\naws_session_token=token/+=\n")
+            node.wait(lambda: expect(d.get("c/a"), "ok") or store.server.last_key == "second")
+        assert "second" not in (store.base / "driver.log").read_text()
+
+
+def web_identity(store: SmallStore, token: str) -> dict[str, str]:
+    store.server.web_tokens = {token}
+    (store.base / "token").write_text(token + "\n")
+    return {"AWS_WEB_IDENTITY_TOKEN_FILE": str(store.base / "token"), "AWS_ROLE_ARN": "arn:aws:iam::123456789012:role/writ",
+            "AWS_ENDPOINT_URL_STS": store.endpoint}
+
+
+def test_a_web_identity() -> None:
+    with SmallStore() as store:
+        server, env = store.server, web_identity(store, "first.to+ken")
+        server.session_s, server.web_tokens = 4, set()
+        with driver(store, credentials_file="", env=env) as d:
+            expect(d.get("c/a"), "denied", "role/writ", "InvalidIdentityToken")
+            web_identity(store, "second.to+ken")
+            node.wait(lambda: d.put("c/a", b"x").status == "ok")
+            first, server.session_s = server.last_key, 3600
+            node.wait(lambda: d.get("c/a").status == "ok" and server.last_key != first)
+        assert "to+ken" not in (store.base / "driver.log").read_text()
+
+
+def test_backups_use_the_same_credentials() -> None:
+    with SmallStore() as store, node.Node("--governance", "off") as n:
+        n.produce("a", ["one"])
+        where, role = "s3://bucket/backup", web_identity(store, "token")
+        backup(n, where, env=store.env)
+        assert store.server.last_key == "key"
+        assert "Whole" in writ("backup", where, "--verify", env={**store.env, **role, "AWS_SHARED_CREDENTIALS_FILE": ""}).stdout
+        assert store.server.last_key.startswith("ASIA") and store.server.requests["sts"] == 1
+        store.server.keys["own"] = "own-secret", None, float("inf")
+        writ("backup", where, "--verify", env={**store.env, **role, "AWS_ACCESS_KEY_ID": "own", "AWS_SECRET_ACCESS_KEY": "own-secret"})
+        assert store.server.last_key == "own" and store.server.requests["sts"] == 1
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
