@@ -413,6 +413,7 @@ static int start_control(struct node *n, struct err *err)
         .admin_url = n->admin_url,
         .listeners = n->doors->others_told,
         .rack = c->rack,
+        .has_tier_store = *c->tier_store != '\0',
         .liveness_ms = c->liveness_ms,
         .rebalance_ms = c->rebalance_ms,
         .group_lag_ms = c->group_lag_ms,
