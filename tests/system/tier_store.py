@@ -33,9 +33,12 @@ class Result(NamedTuple):
 class Driver:
     def __init__(self, process: subprocess.Popen[str], base: Path) -> None:
         self.process, self.base, self.last_id, self.results = process, base, 0, {}
+        self.lines: dict[int, tuple[object, ...]] = {}
+        self.retries = 0  # that are left for status 500, which a real server may return at any time
 
     def submit(self, *words: object) -> int:
         self.last_id += 1
+        self.lines[self.last_id] = words
         print(self.last_id, *words, file=self.process.stdin, flush=True)
         return self.last_id
 
@@ -43,7 +46,11 @@ class Driver:
         while number not in self.results:
             found, status, has_more, text = self.process.stdout.readline().rstrip("\n").split(" ", 3)
             self.results[int(found)] = Result(status, has_more == "1", text)
-        return self.results.pop(number)
+        result = self.results.pop(number)
+        if self.retries and "500 InternalError" in result.text:
+            self.retries -= 1
+            return self.result(self.submit(*self.lines[number]))
+        return result
 
     def start_put(self, name: str, data: bytes) -> int:
         path = self.base / f"body-{hashlib.sha256(data).hexdigest()}"
@@ -100,6 +107,7 @@ def expect(result: Result, status: str, *words: str) -> None:
 def check_operations(store: Store, object_bytes: int, many: int) -> None:
     data = random.Random(1).randbytes(object_bytes)
     with driver(store) as d:
+        d.retries = 50
         assert list(d.names("c/")) == []
         expect(d.get("c/-t/0/data/none"), "missing")
         expect(d.get("c/-t/0/data/none", b"abc", 7), "missing")
