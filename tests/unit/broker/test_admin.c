@@ -418,6 +418,40 @@ static int16_t alter_of(struct world *w, uint64_t c, int8_t type, const char *re
     return r->responses[0].error_code;
 }
 
+static void expect_setting(struct world *w, uint64_t c, const char *topic, const char *name,
+                           const char *value, int source)
+{
+    const struct wire_describe_configs_response_config *s = setting(w, c, topic, name);
+    assert_true(slice_eq_str(s->value, value));
+    assert_int_equal(s->config_source, source);
+}
+
+static void test_configs_of_tiering(void **state)
+{
+    (void)state;
+    enum { TOPIC = 2, OWN = 1, DEFAULT = 5 };
+    struct world *w = open_world(6);
+    uint64_t c = world_connect(w);
+    client_create_topic(w, c, "a", 1);
+    expect_setting(w, c, "a", "remote.storage.enable", "false", DEFAULT);
+    assert_int_equal(alter_of(w, c, TOPIC, "a", "remote.storage.enable", 0, "true"), 0);
+    assert_int_equal(alter_of(w, c, TOPIC, "a", "local.retention.bytes", 0, "-1"), 0);
+    assert_int_equal(alter_of(w, c, TOPIC, "a", "cleanup.policy", 0, "compact"),
+                     WIRE_E_INVALID_CONFIG);
+    expect_setting(w, c, "a", "remote.storage.enable", "true", OWN);
+    expect_setting(w, c, "a", "local.retention.ms", "-2", DEFAULT);
+    expect_setting(w, c, "a", "local.retention.bytes", "-1", OWN);
+
+    world_apply(
+        w, "[{\"kind\":\"Team\",\"name\":\"t\"},"
+           "{\"kind\":\"Topic\",\"name\":\"b\",\"team\":\"t\",\"value\":{\"format\":\"bytes\"},"
+           "\"retention\":{\"local\":\"1h\"}}]");
+    expect_setting(w, c, "b", "remote.storage.enable", "true", OWN);
+    expect_setting(w, c, "b", "local.retention.ms", "3600000", OWN);
+    expect_setting(w, c, "b", "local.retention.bytes", "-2", DEFAULT);
+    world_free(w);
+}
+
 static int16_t alter(struct world *w, uint64_t c, const char *name, int8_t operation,
                      const char *value)
 {
@@ -687,15 +721,15 @@ static void test_too_many_topics(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_metadata),          cmocka_unit_test(test_auto_creation),
-        cmocka_unit_test(test_create_topics),     cmocka_unit_test(test_delete_topics),
-        cmocka_unit_test(test_create_partitions), cmocka_unit_test(test_configs),
-        cmocka_unit_test(test_validate_only),     cmocka_unit_test(test_all_configs),
-        cmocka_unit_test(test_config_lists),      cmocka_unit_test(test_compacted_topic),
-        cmocka_unit_test(test_log_append_time),   cmocka_unit_test(test_delete_records),
-        cmocka_unit_test(test_time_far_ahead),    cmocka_unit_test(test_throttles),
-        cmocka_unit_test(test_describe),          cmocka_unit_test(test_configs_of_groups),
-        cmocka_unit_test(test_too_many_topics),
+        cmocka_unit_test(test_metadata),           cmocka_unit_test(test_auto_creation),
+        cmocka_unit_test(test_create_topics),      cmocka_unit_test(test_delete_topics),
+        cmocka_unit_test(test_create_partitions),  cmocka_unit_test(test_configs),
+        cmocka_unit_test(test_configs_of_tiering), cmocka_unit_test(test_validate_only),
+        cmocka_unit_test(test_all_configs),        cmocka_unit_test(test_config_lists),
+        cmocka_unit_test(test_compacted_topic),    cmocka_unit_test(test_log_append_time),
+        cmocka_unit_test(test_delete_records),     cmocka_unit_test(test_time_far_ahead),
+        cmocka_unit_test(test_throttles),          cmocka_unit_test(test_describe),
+        cmocka_unit_test(test_configs_of_groups),  cmocka_unit_test(test_too_many_topics),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -125,6 +125,12 @@ static void test_nodes_come_and_go_in_a_large_state(void **state)
     struct result out = world_do(&w, r);
     assert_string_equal(out.reason, "");
     result_free(&out);
+    catalogue_allow_level(w.a, NULL, 0);
+    r = world_request(&w, REQUEST_TIER);
+    r->tier.store_id = 1;
+    out = world_do(&w, r);
+    assert_true(out.code == ERR_OK && out.changed);
+    result_free(&out);
     world_close(&w);
 }
 

@@ -418,6 +418,26 @@ static void test_the_first_store_id_stays(void **state)
     world_close(&w);
 }
 
+static void test_commits_during_a_restore_with_access_control(void **state)
+{
+    (void)state;
+    struct world w;
+    open_tiered(&w);
+    struct request *r = world_request(&w, REQUEST_ACCESS);
+    struct slice accept = SLICE_LIT("no-administrator");
+    r->access.enforce = true;
+    r->accept = (struct name_list){&accept, 1};
+    cluster_do(&w, r, true);
+    r = world_request(&w, REQUEST_RESTORE);
+    r->restore = (struct request_restore){.step = RESTORE_STEP_BEGIN, .backup_id = SLICE_LIT("b")};
+    cluster_do(&w, r, true);
+    assert_true(view_of(&w)->access && view_of(&w)->restore == RESTORE_BESIDE);
+    r = next_row(&w, 0, 10);
+    r->principal = SLICE_LIT("node");
+    send(&w, r, true);
+    world_close(&w);
+}
+
 static void expect_deletion_loses(struct world *w, const char *records)
 {
     struct result out = world_delete(w, DOCUMENT_TOPIC, "t", NULL);
@@ -477,6 +497,7 @@ int main(void)
         cmocka_unit_test(test_a_removed_topic_is_purged),
         cmocka_unit_test(test_uploads_without_a_row_are_purged),
         cmocka_unit_test(test_the_first_store_id_stays),
+        cmocka_unit_test(test_commits_during_a_restore_with_access_control),
         cmocka_unit_test(test_guards_count_tiered_records),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -29,7 +29,8 @@ struct node {
     char data[128], listen[64];
     int dir_fd;
     _Atomic bool serving, holds, left;
-    _Atomic uint64_t held, enforced, leases;
+    _Atomic uint64_t held, enforced, leases, broker_epoch;
+    _Atomic bool reports_tier;
 };
 
 static struct node node[NODES];
@@ -66,6 +67,7 @@ static void on_registered(void *arg, const struct view *v, uint64_t broker_epoch
 {
     struct node *n = arg;
     assert_true(broker_epoch > 0);
+    atomic_store(&n->broker_epoch, broker_epoch);
     control_runs(n->control);
     enforce(n, v->version);
 }
@@ -91,7 +93,15 @@ static void on_health(void *arg, uint32_t *data_age_ms, uint32_t *disk_age_ms, b
 static void on_want_report(void *arg)
 {
     struct node *n = arg;
-    struct report r = {.made_at_ms = 1};
+    struct report_partition p[] = {
+        {.topic = SLICE_LIT("tiered"),
+         .log_end_offset = 15,
+         .size_bytes = 900,
+         .local_start_offset = 6,
+         .unuploaded_bytes = 500},
+        {.topic = SLICE_LIT("tiered"), .partition = 1, .log_end_offset = 1, .size_bytes = 7},
+    };
+    struct report r = {.made_at_ms = 1, .partition = p, .partitions_n = n->reports_tier ? 2 : 0};
     control_report(n->control, &r);
 }
 
@@ -161,6 +171,7 @@ static void begin(struct node *n)
         .peer_advertise = "",
         .plain = true,
         .governance_off = true,
+        .has_tier_store = true,
         .kafka_host = "127.0.0.1",
         .kafka_port = 1,
         .replica_host = "127.0.0.1",
@@ -416,6 +427,66 @@ static void test_asked_anywhere(void **state)
     result_free(&a.result);
 }
 
+static struct result ask_and_wait(struct node *n, struct request *r)
+{
+    struct asked a = {0};
+    control_ask(n->control, r, on_result, &a);
+    wait_done(&a);
+    return a.result;
+}
+
+/* A topic with tiering on and two partitions, both on this node. */
+static struct topic_id create_tiered(const int32_t *id)
+{
+    const struct view_config on = {SLICE_LIT("remote.storage.enable"), SLICE_LIT("true")};
+    const struct request_partition place[] = {{.replica = id, .replicas_n = 1},
+                                              {.partition = 1, .replica = id, .replicas_n = 1}};
+    struct request *r = request_of(REQUEST_TOPIC_CREATE);
+    r->name = SLICE_LIT("tiered");
+    r->topic = (struct request_topic){2, 1, &on, 1, false, place, 2};
+    struct result out = ask_and_wait(&node[*id - 1], r);
+    assert_int_equal(out.code, ERR_OK);
+    struct topic_id topic = out.topic_id;
+    result_free(&out);
+    return topic;
+}
+
+/* A follower commits a row, and its report of the partition reaches the controller's guards. */
+static void test_tiered_storage(void **state)
+{
+    (void)state;
+    const int32_t id = (controller() + 1) % NODES + 1;
+    struct node *n = &node[id - 1];
+    const struct request_tier_item item = {.topic = create_tiered(&id),
+                                           .topic_version = 1,
+                                           .row = {.version = 1, .end = 10, .size_bytes = 1000}};
+    for (int repeated = 0; repeated < 2; repeated++) {
+        struct request *r = request_of(REQUEST_TIER);
+        r->tier = (struct request_tier){
+            .item = &item, .n = 1, .sender_id = id, .sender_epoch = n->broker_epoch};
+        struct result out = ask_and_wait(n, r);
+        assert_int_equal(out.code, ERR_OK);
+        assert_int_equal(out.changed, !repeated);
+        assert_true(out.version > 0 && atomic_load(&n->enforced) >= out.version);
+        result_free(&out);
+    }
+    static const char text[] =
+        "{\"kind\":\"Topic\",\"name\":\"tiered\",\"team\":\"t\",\"partitions\":2,"
+        "\"value\":{\"format\":\"bytes\"},\"retention\":{\"time\":\"1h\"}}";
+    struct json_doc doc = {0};
+    struct document_errors errors = {0};
+    struct request *r = request_of(REQUEST_APPLY);
+    assert_int_equal(json_parse(&doc, slice_str(text), NULL, NULL), 0);
+    r->apply = (struct request_apply){MEM_NEW(struct request_document), .documents_n = 1};
+    r->apply.documents->document = document_parse(&doc, 0, &errors);
+    atomic_store(&n->reports_tier, true);
+    struct result out = ask_and_wait(&node[controller()], r);
+    if (!strstr(bytes_cstr(&out.body), "up to 16 records (1507 bytes"))
+        fail_msg("%s", bytes_cstr(&out.body));
+    result_free(&out);
+    json_free(&doc);
+}
+
 /* One node does not enforce what the request changes, until it does. */
 static void ask_beside_slow(struct request *r)
 {
@@ -571,11 +642,9 @@ static int remove_folder(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_asked_anywhere),
-        cmocka_unit_test(test_waits_for_all),
-        cmocka_unit_test(test_http),
-        cmocka_unit_test(test_controller_leaves),
-        cmocka_unit_test(test_certificates_are_renewed),
+        cmocka_unit_test(test_asked_anywhere),    cmocka_unit_test(test_tiered_storage),
+        cmocka_unit_test(test_waits_for_all),     cmocka_unit_test(test_http),
+        cmocka_unit_test(test_controller_leaves), cmocka_unit_test(test_certificates_are_renewed),
         cmocka_unit_test(test_no_majority),
     };
     /* In its own cluster: on a busy machine, its topics make later requests time out. */
