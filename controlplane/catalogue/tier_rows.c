@@ -116,7 +116,7 @@ bool tier_was_used(const struct view_topic *t)
     return t->tiering.on || t->tier || leaf_of(t)->body->was_tiered;
 }
 
-/* --- the store and the topics to purge --- */
+/* --- the topics to purge --- */
 
 struct row tier_purge_row(const struct topic_id *topic, int64_t removed_ms, struct arena *a)
 {
@@ -153,13 +153,10 @@ void tier_build(struct catalogue *c, struct view_full *full, const struct view_f
                 const struct touched *t)
 {
     struct part_purges *p = old->parts.purges;
-    if (p && !t->tier_meta) {
+    if (p && !t->tier_meta)
         atomic_fetch_add_explicit(&p->refs, 1, memory_order_relaxed);
-        full->v.tier_store_id = old->v.tier_store_id;
-    } else {
+    else
         p = purges_read(c);
-        full->v.tier_store_id = (uint64_t)meta_number(c, meta_name(META_KEY_TIER_STORE), 0);
-    }
     full->parts.purges = p;
     full->v.tier_purge = p->item;
     full->v.tier_purges_n = p->n;

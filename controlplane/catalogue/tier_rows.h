@@ -28,7 +28,7 @@ void tier_settle(struct leaf_topic *leaf);
 bool tier_was_used(const struct view_topic *t);
 
 struct row tier_purge_row(const struct topic_id *topic, int64_t removed_ms, struct arena *a);
-/* Sets the store's ID and the topics to purge, which are read again only if they were touched. */
+/* Sets the topics to purge, which are read again only if they were touched. */
 void tier_build(struct catalogue *c, struct view_full *full, const struct view_full *old,
                 const struct touched *t);
 void tier_purges_unref(struct part_purges *p);

@@ -84,8 +84,7 @@ void touched_add(struct touched *t, const struct row *r, bool written)
         t->meta |= slice_eq_str(name, "governance_off");
         t->groups |= slice_starts(name, SLICE_LIT(META_GROUP));
         t->webhooks |= slice_starts(name, SLICE_LIT(META_WEBHOOK));
-        t->tier_meta |= slice_eq_str(name, meta_name(META_KEY_TIER_STORE)) ||
-                        slice_starts(name, slice_str(meta_name(META_KEY_TIER_PURGE)));
+        t->tier_meta |= slice_starts(name, slice_str(meta_name(META_KEY_TIER_PURGE)));
         break;
     case TABLE_CONFIG:
         touched_tier(t, r, written); /* settings move together with their topic */
