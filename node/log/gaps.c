@@ -129,3 +129,23 @@ int plog_range_sift(struct store *s, struct plog *p, const struct plog_range *r,
         gap_remember(p, out->gap_first, out->gap_next);
     return e;
 }
+
+void plog_range_sift_memory(struct slice memory, const struct plog_range *r,
+                            const struct plog_sieve *sieve, struct plog_sifted *out)
+{
+    struct sifting k = {.sieve = sieve, .out = out};
+    uint64_t at = r->position, end = r->position + r->size_bytes;
+    uint8_t rest[WIRE_BATCH_HEADER_BYTES];
+    struct wire_batch first;
+    struct log_batch b;
+    ASSERT(sieve->max_pieces > 0 && end <= memory.n);
+    *out = (struct plog_sifted){
+        .piece = out->piece, .gap_first = sieve->offset, .gap_next = r->next_offset};
+    if (wire_batch_parse(slice_from(memory, at), &first, NULL) == 0 &&
+        first.records_count < wire_batch_offsets(&first) &&
+        wire_batch_last_offset(&first) + 1 < sieve->limit &&
+        wire_batch_rest(&first, sieve->offset, LOG_DECOMPRESS_MAX_BYTES, rest))
+        at += first.bytes.n;
+    while (at < end && log_batch_parse(memory.p + at, &b) && sift_batch(&k, (uint32_t)at, &b))
+        at += b.size_bytes;
+}

@@ -33,6 +33,9 @@ bool plog_range_may_have_gaps(const struct plog *p, const struct plog_range *r);
  * the rest of that batch only if they receive it. Errors as in plog_read. */
 int plog_range_sift(struct store *s, struct plog *p, const struct plog_range *r,
                     const struct plog_sieve *sieve, struct plog_sifted *out, struct err *err);
+/* The same for a verified range whose bytes are in memory, in which its position counts. */
+void plog_range_sift_memory(struct slice memory, const struct plog_range *r,
+                            const struct plog_sieve *sieve, struct plog_sifted *out);
 /* Returns the end of a recently sifted gap that contains `offset`, or else `offset` itself. */
 int64_t plog_gap_end(const struct plog *p, int64_t offset);
 

@@ -409,12 +409,12 @@ static bool time_visit(void *arg, uint32_t position, const struct log_batch *b)
     return !found && !t->error;
 }
 
-static int find_time(struct store *s, struct plog *p, int64_t ms, bool by_header, int64_t *offset,
-                     int64_t *timestamp_ms, struct err *err)
+static int find_time(struct store *s, struct plog *p, int64_t from, int64_t ms, bool by_header,
+                     int64_t *offset, int64_t *timestamp_ms, struct err *err)
 {
     *offset = *timestamp_ms = -1;
     log_times_own(s);
-    for (uint32_t i = log_segment_at(p, p->start); i < p->segments_n; i++) {
+    for (uint32_t i = log_segment_at(p, from); i < p->segments_n; i++) {
         struct log_segment *g = &p->segment[i];
         log_times_settle(s, p, g);
         if (g->max_timestamp < ms || !log_readable(p, g, &p->stable)) {
@@ -429,7 +429,7 @@ static int find_time(struct store *s, struct plog *p, int64_t ms, bool by_header
         struct by_time t = {.s = s,
                             .p = p,
                             .g = g,
-                            .from = p->start,
+                            .from = from,
                             .ms = ms,
                             .by_header = by_header,
                             .err = err,
@@ -452,14 +452,26 @@ static int find_time(struct store *s, struct plog *p, int64_t ms, bool by_header
 int plog_find_time(struct store *s, struct plog *p, int64_t ms, int64_t *offset,
                    int64_t *timestamp_ms, struct err *err)
 {
-    return find_time(s, p, ms, false, offset, timestamp_ms, err);
+    return find_time(s, p, p->start, ms, false, offset, timestamp_ms, err);
+}
+
+int plog_find_time_from(struct store *s, struct plog *p, int64_t from, int64_t ms, int64_t *offset,
+                        int64_t *timestamp_ms, struct err *err)
+{
+    return find_time(s, p, from > p->start ? from : p->start, ms, false, offset, timestamp_ms, err);
+}
+
+bool plog_range_is_timed(const struct plog *p, const struct plog_range *r)
+{
+    const struct log_segment *g = &p->segment[log_segment_at(p, r->first_offset)];
+    return g->timed && !g->belied;
 }
 
 int plog_find_batch_time(struct store *s, struct plog *p, int64_t ms, int64_t *offset,
                          struct err *err)
 {
     int64_t timestamp_ms;
-    return find_time(s, p, ms, true, offset, &timestamp_ms, err);
+    return find_time(s, p, p->start, ms, true, offset, &timestamp_ms, err);
 }
 
 int plog_time_at(struct store *s, struct plog *p, int64_t offset, int64_t *timestamp_ms,

@@ -47,9 +47,10 @@ void plog_advance_start(struct store *s, struct plog *p, int64_t offset)
  * next segment began. Clients choose timestamps, so also records from long ago stay for a while
  * (Kafka looks every five minutes): those who wrote them can read them. A segment that was begun
  * later than now was begun while the clock was wrong: nobody knows when. */
-static bool expired(const struct plog *p, const struct log_segment *g, int64_t time_ms)
+static bool expired(const struct plog *p, const struct log_segment *g, int64_t keep_ms,
+                    int64_t time_ms)
 {
-    int64_t keep_ms = p->settings.retention_ms, last_ms = g->appended_ms;
+    int64_t last_ms = g->appended_ms;
     if (keep_ms < 0 || !g->size || !g->timed || p->store->time_doubted) {
         return false;
     }
@@ -67,7 +68,8 @@ static void roll(struct plog *p, int64_t time_ms)
             time_ms; /* begun by a clock that was ahead: else it stays for as long */
     }
     if (active->size && whole && log_segment_may_add(p) &&
-        (expired(p, active, time_ms) || time_ms - active->created_ms >= log_segment_most_ms(p))) {
+        (expired(p, active, p->settings.retention_ms, time_ms) ||
+         time_ms - active->created_ms >= log_segment_most_ms(p))) {
         log_roll(p);
         log_active(p)->created_ms = time_ms; /* until it has a batch */
     }
@@ -81,12 +83,12 @@ static bool is_spared(const struct plog *p, const struct log_segment *g, uint64_
     const struct log_segment *last = log_active(p);
     last -= !last->size; /* g is behind it at the latest */
     return g->spared && time_ms < p->store->spared.until_ms && rest < log_segment_full_bytes(p) &&
-           !expired(p, last, time_ms);
+           !expired(p, last, p->settings.retention_ms, time_ms);
 }
 
-static int64_t retention_offset(const struct plog *p, int64_t now_ms, bool spares, uint64_t *bytes)
+static int64_t retention_offset(const struct plog *p, const struct plog_settings *set,
+                                int64_t now_ms, bool spares, uint64_t *bytes)
 {
-    const struct plog_settings *set = &p->settings;
     int64_t start = p->start_wanted, time_ms = log_time_ms(p->store, now_ms);
     *bytes = 0;
     if (set->retention_ms < 0 && set->retention_bytes < 0) {
@@ -102,7 +104,7 @@ static int64_t retention_offset(const struct plog *p, int64_t now_ms, bool spare
             continue; /* on its way out */
         }
         bool much = set->retention_bytes >= 0 && total >= (uint64_t)set->retention_bytes;
-        if (!(much || expired(p, g, time_ms)) ||
+        if (!(much || expired(p, g, set->retention_ms, time_ms)) ||
             (spares && is_spared(p, g, total + g->size, time_ms))) {
             break;
         }
@@ -118,12 +120,20 @@ static int64_t retention_offset(const struct plog *p, int64_t now_ms, bool spare
 int64_t plog_retention_offset(const struct plog *p, int64_t now_ms)
 {
     uint64_t bytes;
-    return retention_offset(p, now_ms, true, &bytes);
+    return retention_offset(p, &p->settings, now_ms, true, &bytes);
+}
+
+int64_t plog_retention_within(const struct plog *p, int64_t retention_ms, int64_t retention_bytes,
+                              int64_t now_ms)
+{
+    struct plog_settings set = {.retention_ms = retention_ms, .retention_bytes = retention_bytes};
+    uint64_t bytes;
+    return retention_offset(p, &set, now_ms, true, &bytes);
 }
 
 int64_t plog_retention_later(const struct plog *p, int64_t now_ms, uint64_t *bytes)
 {
-    return retention_offset(p, now_ms, false, bytes);
+    return retention_offset(p, &p->settings, now_ms, false, bytes);
 }
 
 void store_spared(const struct store *s, struct store_spared *out)

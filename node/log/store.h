@@ -154,9 +154,12 @@ int64_t store_deadline_ms(const struct store *s);
  * not go back when another replica leads. At most the high watermark. Ages are judged by
  * store_set_time. */
 int64_t plog_retention_offset(const struct plog *p, int64_t now_ms);
-/* The same, and within the oldest segment where that holds more than the topic's tolerance allows,
- * as it does after a limit was lowered. May read from the disk, a bounded number of times a tick.
- */
+/* The same for other limits than the log's own. */
+int64_t plog_retention_within(const struct plog *p, int64_t retention_ms, int64_t retention_bytes,
+                              int64_t now_ms);
+/* As plog_retention_offset, and within the oldest segment where that holds more than the topic's
+ * tolerance allows, as it does after a limit was lowered. May read from the disk, a bounded number
+ * of times a tick. */
 int64_t plog_retention_look(struct store *s, struct plog *p, int64_t now_ms);
 /* What waits because an earlier release would have kept it (a folder of one was opened): the offset
  * that retention will ask for when the hour is over, and the bytes up to there. The same as
@@ -243,6 +246,11 @@ int plog_find_batch_time(struct store *s, struct plog *p, int64_t ms, int64_t *o
 /* ListOffsets by time: first offset whose timestamp >= ms, exact; -1 none. */
 int plog_find_time(struct store *s, struct plog *p, int64_t ms, int64_t *offset,
                    int64_t *timestamp_ms, struct err *err);
+/* The same among the records from an offset on. */
+int plog_find_time_from(struct store *s, struct plog *p, int64_t from, int64_t ms, int64_t *offset,
+                        int64_t *timestamp_ms, struct err *err);
+/* Do the headers of the range's batches state their largest timestamps correctly? */
+bool plog_range_is_timed(const struct plog *p, const struct plog_range *r);
 
 /* The time of the record at `offset`, from its batch's header alone: when it was appended, where
  * that is what the topic keeps, else the batch's first timestamp; -1 where it has none. So that of

@@ -486,6 +486,21 @@ void txn_encode_keeping(const struct txn_producers *t, bool (*keeps)(void *arg, 
     mem_free((void *)taken);
 }
 
+void txn_encode_before(const struct txn_producers *t, int64_t offset, size_t max_bytes,
+                       struct bytes *out)
+{
+    struct txn_producers *then = txn_producers_new(&t->config);
+    for (const struct producer *p = t->oldest; p; p = p->younger) {
+        for (uint8_t i = 0; i < p->n && stored_at(p, i)->base_offset < offset; i++) {
+            const struct stored *s = stored_at(p, i);
+            struct txn_batch b = {p->id, p->epoch, s->base_sequence, s->records_n};
+            txn_record(then, &b, s->base_offset, s->append_time_ms, p->last_ms);
+        }
+    }
+    txn_encode_keeping(then, NULL, NULL, max_bytes, out);
+    txn_producers_free(then);
+}
+
 static int malformed(struct err *err)
 {
     return err_set(err, ERR_CORRUPT, "the producers' note is malformed");

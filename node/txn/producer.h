@@ -124,6 +124,10 @@ void txn_encode(const struct txn_producers *t, struct bytes *out);
  * the older ones have only their last batch, and then the oldest are left out. */
 void txn_encode_keeping(const struct txn_producers *t, bool (*keeps)(void *arg, int64_t id),
                         void *arg, size_t max_bytes, struct bytes *out);
+/* The memory as it was before the batch at `offset`, for a replica whose log begins there. A
+ * producer that has since written as many batches as are remembered is left out. */
+void txn_encode_before(const struct txn_producers *t, int64_t offset, size_t max_bytes,
+                       struct bytes *out);
 /* Into an empty table; takes all that is there, also beyond producers_max. Silence counts from now:
  * the times in a note are of another life's clock. ERR_CORRUPT: malformed; ERR_UNSUPPORTED: of a
  * newer version. */

@@ -1,0 +1,20 @@
+/* How much of a log lies above an offset. The position of the offset is looked up once, so that the
+ * question can be repeated without I/O while the log grows. */
+#ifndef LOG_PLACE_H
+#define LOG_PLACE_H
+
+#include "log/store.h"
+
+/* Zero: the beginning of the log. */
+struct plog_place {
+    int64_t offset;
+    uint64_t segment; /* its handle */
+    uint32_t position;
+};
+
+/* Does nothing if the place has this offset already. An offset that cannot be looked up counts as
+ * the beginning of its segment. */
+void plog_place_find(struct store *s, struct plog *p, int64_t offset, struct plog_place *place);
+uint64_t plog_bytes_from(const struct plog *p, const struct plog_place *place);
+
+#endif
