@@ -1,0 +1,272 @@
+#include "tier/manifest.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "base/minmax.h"
+
+enum { DROPPED_MAX = 1024 }; /* by one change; the next one continues */
+
+/* A root in the making. */
+struct draft {
+    const struct tier_source *source;
+    const struct tier_change *change;
+    struct tier_manifest m;
+    struct tier_entry *entry; /* owned */
+    size_t n, cap;
+    struct bytes gaps;
+    bool differs;
+};
+
+static void entry_add(struct draft *d, struct tier_entry e)
+{
+    MEM_ROOM(d->entry, d->n, d->cap, 64);
+    d->entry[d->n++] = e;
+}
+
+static void drop(struct tier_manifest *m, struct tier_entry e)
+{
+    MEM_ROOM(m->dropped, m->dropped_n, m->dropped_cap, 8);
+    m->dropped[m->dropped_n++] = e;
+}
+
+/* Appends the entries of a root or a page, up to the end that its entry gives. */
+static enum tier_result entries_add(struct draft *d, const struct tier_entry *of,
+                                    struct tier_block *block)
+{
+    struct slice bytes;
+    enum tier_result result = d->source->get(d->source->arg, of, &bytes);
+    if (result != TIER_FOUND)
+        return result;
+    if (!tier_block_open(bytes, block))
+        return TIER_FAILED;
+    for (uint32_t i = 0; i < block->entries_n; i++) {
+        struct tier_entry e = tier_block_entry(block, i);
+        e.end = min_i64(e.end, of->end);
+        if (e.first < e.end)
+            entry_add(d, e);
+    }
+    return TIER_FOUND;
+}
+
+static void gap_add(struct draft *d, struct tier_gap gap)
+{
+    gap.end = min_i64(gap.end, d->m.row.end);
+    if (gap.first < gap.end && gap.end > d->m.row.start)
+        tier_gap_write(&d->gaps, gap);
+}
+
+/* Begins with the current root or an adopted one, and sets the new end. */
+static enum tier_result load(struct draft *d, const struct partition_tier *row)
+{
+    const struct tier_change *c = d->change;
+    struct partition_tier *next = &d->m.row;
+    struct tier_entry root = c->adopted ? *c->adopted : tier_entry_of_row(row);
+    struct tier_block block = {0};
+    int64_t covered = next->start;
+    root.end = next->end = c->attach_end ? c->attach_end : row->end;
+    enum tier_result result = root.block_bytes ? entries_add(d, &root, &block) : TIER_FOUND;
+    if (result != TIER_FOUND)
+        return result;
+    if (c->adopted && d->n > 0)
+        next->start = max_i64(next->start, d->entry->first);
+    struct slice gaps = tier_block_section(&block, TIER_SECTION_GAPS);
+    for (struct tier_gap gap; tier_gap_take(&gaps, &gap);)
+        gap_add(d, gap);
+    if (c->attach_end)
+        gap_add(d, (struct tier_gap){d->n ? d->entry[d->n - 1].end : covered, next->end});
+    gap_add(d, c->skip);
+    return TIER_FOUND;
+}
+
+static bool is_passed(const struct tier_retention *r, const struct tier_entry *first,
+                      int64_t total_bytes)
+{
+    return (first->newest_ms < r->expired_ms && first->end <= r->expirable) ||
+           (r->keep_bytes >= 0 && total_bytes - first->size_bytes >= r->keep_bytes);
+}
+
+/* Replaces the first entry, a page, by its entries. */
+static enum tier_result expand(struct draft *d)
+{
+    struct draft expanded = {.source = d->source};
+    struct tier_block block;
+    enum tier_result result = entries_add(&expanded, d->entry, &block);
+    if (result != TIER_FOUND)
+        return result;
+    drop(&d->m, *d->entry);
+    for (size_t i = 1; i < d->n; i++)
+        entry_add(&expanded, d->entry[i]);
+    mem_free(d->entry);
+    d->entry = expanded.entry;
+    d->n = expanded.n;
+    d->cap = expanded.cap;
+    return TIER_FOUND;
+}
+
+/* Drops what the start or retention has passed, until the first entry is an object that stays. A
+ * page that cannot be read ends this early, and does not hold up the rest of the change. */
+static enum tier_result prune(struct draft *d)
+{
+    struct partition_tier *next = &d->m.row;
+    while (d->n > 0 && d->m.dropped_n < DROPPED_MAX) {
+        struct tier_entry first = *d->entry;
+        int64_t total = 0;
+        for (size_t i = 0; i < d->n; i++)
+            total += d->entry[i].size_bytes;
+        if (first.end <= next->start || is_passed(&d->change->retention, &first, total)) {
+            next->start = max_i64(next->start, first.end);
+            d->m.leaves_orphans |= first.level != TIER_LEVEL_OBJECT;
+            drop(&d->m, first);
+            memmove(d->entry, d->entry + 1, --d->n * sizeof *d->entry);
+        } else {
+            enum tier_result result = first.level == TIER_LEVEL_OBJECT ? TIER_NONE : expand(d);
+            if (result != TIER_FOUND)
+                return result == TIER_WAIT ? TIER_WAIT : TIER_FOUND;
+        }
+        d->differs = true;
+    }
+    return TIER_FOUND;
+}
+
+static struct tier_entry file_add(struct draft *d, const struct tier_entry *entry, size_t n,
+                                  uint8_t level)
+{
+    struct tier_manifest *m = &d->m;
+    struct bytes block = {0};
+    tier_block_write(&block, entry, n);
+    if (level == TIER_LEVEL_ROOT)
+        tier_section_write(&block, TIER_SECTION_GAPS, bytes_slice(&d->gaps));
+    struct tier_entry over = tier_entry_over(entry, n, level, bytes_slice(&block));
+    over.first = level == TIER_LEVEL_ROOT ? 0 : over.first;
+    over.leader_epoch = d->change->leader_epoch;
+    over.version = m->row.version;
+    MEM_ROOM(m->file, m->files_n, m->files_cap, 2);
+    m->file[m->files_n++] = (struct tier_file){over, buf_from(block.p, block.n)};
+    bytes_free(&block);
+    return over;
+}
+
+/* Moves runs of entries of one level into pages. The first entry stays, because retention looks
+ * at it. So do the rest of a page that prune has expanded, which are fewer than a page. */
+static void fold(struct draft *d)
+{
+    size_t page = d->change->page_entries, run = 0;
+    for (size_t i = 1; i < d->n; i++) {
+        run = run > 0 && d->entry[i].level == d->entry[i - 1].level ? run + 1 : 1;
+        if (run < page || d->entry[i].level + 1 >= TIER_LEVEL_ROOT)
+            continue;
+        struct tier_entry *from = &d->entry[i + 1 - page];
+        *from = file_add(d, from, page, (uint8_t)(from->level + 1));
+        memmove(from + 1, from + page, (d->n - i - 1) * sizeof *from);
+        d->n -= page - 1;
+        i = run = 0; /* the new page may complete a run of pages */
+    }
+}
+
+static void row_without_manifest(struct partition_tier *row)
+{
+    *row = (struct partition_tier){.version = row->version,
+                                   .start = row->end,
+                                   .end = row->end,
+                                   .last_epoch = row->last_epoch,
+                                   .newest_ms = -1,
+                                   .oldest_ms = -1};
+}
+
+static void finish(struct draft *d)
+{
+    struct partition_tier *next = &d->m.row;
+    if (d->n == 0) { /* gaps alone are not kept */
+        row_without_manifest(next);
+        return;
+    }
+    fold(d);
+    struct tier_entry root = file_add(d, d->entry, d->n, TIER_LEVEL_ROOT);
+    next->size_bytes = root.size_bytes;
+    next->objects = root.objects;
+    next->newest_ms = root.newest_ms;
+    next->oldest_end = d->entry->end;
+    next->oldest_bytes = d->entry->size_bytes;
+    next->oldest_ms = d->entry->newest_ms;
+    next->root = (struct tier_root){
+        .size_bytes = root.block_bytes, .leader_epoch = root.leader_epoch, .version = root.version};
+    memcpy(next->root.digest, root.digest, sizeof root.digest);
+}
+
+static enum tier_result draw_up(struct draft *d, const struct partition_tier *row)
+{
+    const struct tier_change *c = d->change;
+    struct partition_tier *next = &d->m.row;
+    enum tier_result result = load(d, row);
+    if (result != TIER_FOUND)
+        return result;
+    for (size_t i = 0; i < c->objects_n; i++) {
+        ASSERT(c->object[i].first == next->end && c->object[i].level == TIER_LEVEL_OBJECT);
+        entry_add(d, c->object[i]);
+        next->end = c->object[i].end;
+    }
+    ASSERT(next->start <= next->end);
+    next->last_epoch = next->end == row->end ? row->last_epoch : c->last_epoch;
+    result = prune(d);
+    if (result != TIER_FOUND)
+        return result;
+    if (!d->differs && next->start == row->start && next->end == row->end && !c->adopted &&
+        c->skip.first >= c->skip.end)
+        return TIER_NONE;
+    if (row->root.size_bytes)
+        drop(&d->m, tier_entry_of_row(row));
+    d->m.leaves_orphans |= c->adopted != NULL;
+    finish(d);
+    return TIER_FOUND;
+}
+
+enum tier_result tier_manifest_next(const struct tier_source *source,
+                                    const struct partition_tier *row,
+                                    const struct tier_change *change, struct tier_manifest *out)
+{
+    ASSERT(change->page_entries >= 2 && (change->attach_end || !change->adopted));
+    ASSERT(!change->attach_end || (change->attach_end >= row->end && change->objects_n == 0));
+    struct draft d = {.source = source, .change = change, .m.row = *row};
+    d.m.row.version++;
+    d.m.row.start = max_i64(row->start, change->start);
+    enum tier_result result = draw_up(&d, row);
+    mem_free(d.entry);
+    bytes_free(&d.gaps);
+    if (result == TIER_FOUND)
+        *out = d.m;
+    else
+        tier_manifest_free(&d.m);
+    return result;
+}
+
+void tier_manifest_raise_start(const struct partition_tier *row, int64_t start, int32_t last_epoch,
+                               struct tier_manifest *out)
+{
+    ASSERT(start >= row->start);
+    *out = (struct tier_manifest){.row = *row};
+    out->row.version++;
+    out->row.start = start;
+    if (start < row->end)
+        return;
+    out->row.last_epoch = start > row->end ? last_epoch : row->last_epoch;
+    out->row.end = start;
+    out->leaves_orphans = row->root.size_bytes > 0;
+    row_without_manifest(&out->row);
+}
+
+void tier_manifest_free(struct tier_manifest *m)
+{
+    for (size_t i = 0; i < m->files_n; i++)
+        buf_unref(m->file[i].body);
+    mem_free(m->file);
+    mem_free(m->dropped);
+    *m = (struct tier_manifest){0};
+}
+
+bool tier_retention_is_due(const struct partition_tier *row, const struct tier_retention *r)
+{
+    struct tier_entry first = {
+        .end = row->oldest_end, .size_bytes = row->oldest_bytes, .newest_ms = row->oldest_ms};
+    return row->root.size_bytes > 0 &&
+           (first.end <= row->start || is_passed(r, &first, row->size_bytes));
+}
