@@ -23,6 +23,7 @@
 #include "broker/partitions/scrub.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/topics.h"
 #include "broker/partitions/waiters.h"
 #include "broker/queues/acknowledge.h"
@@ -39,7 +40,6 @@
 
 #include "base/log.h"
 #include "log/watermark.h"
-#include "tier/op.h"
 
 static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
     [PEER_CALL_QUARANTINE] = quarantine_serve,
@@ -339,7 +339,7 @@ static void broker_route(struct broker *b, const struct event *ev)
         store_save_watermarks(b->store);
         break;
     case EVENT_TIER_DONE:
-        tier_op_free(ev->tier_op);
+        tiering_returned(b, ev->tier_op);
         break;
     }
 }
@@ -398,6 +398,7 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
     orphans_step(b);
     repair_step_all(b);
     scrub_step(b);
+    tiering_step(b);
     waiters_tell(b);
     do {
         groups_step(b);

@@ -1,6 +1,7 @@
 #include "broker/health.h"
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/once_memory.h"
+#include "broker/partitions/tier/report.h"
 #include "broker/queues/queues.h"
 
 #include <stdio.h>
@@ -80,5 +81,7 @@ void broker_health(const struct broker *b, struct broker_health *h)
     alarm_replay(b, h);
     alarm_outdated(b, h);
     alarm_compaction(b, h);
+    h->alarms_n += tier_store_alarm(b, h->alarm[h->alarms_n], BROKER_HEALTH_ALARM_BYTES);
+    h->alarms_n += tier_damage_alarm(b, h->alarm[h->alarms_n], BROKER_HEALTH_ALARM_BYTES);
     h->alarms_n += queues_alarm(b, h->alarm[h->alarms_n], BROKER_HEALTH_ALARM_BYTES);
 }

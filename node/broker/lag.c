@@ -5,6 +5,7 @@
 #include "broker/coordinators/queue_offsets.h"
 #include "broker/partitions/quarantine.h"
 #include "broker/partitions/retry_delay.h"
+#include "broker/partitions/tier/read.h"
 #include "broker/partitions/unread.h"
 #include "catalogue/view_groups.h"
 #include "group/share.h"
@@ -144,7 +145,7 @@ bool broker_lag_look(struct broker *b, const uint8_t topic_id[16], int32_t parti
     if (!p || !p->lead || p->high_watermark < replica_leader_epoch_start(p->lead))
         return false;
     out->known = true;
-    out->start = plog_start_offset(p->log);
+    out->start = partition_start(p);
     out->end = ladder_bound(b, p, false, p->high_watermark);
     out->first = offset > out->start ? offset : out->start;
     if (unread_is_known_empty(p, out->first, out->end))
@@ -152,6 +153,11 @@ bool broker_lag_look(struct broker *b, const uint8_t topic_id[16], int32_t parti
     if (out->first >= out->end || out->first == time_of || !may_look ||
         (offset < 0 && !may_have_no_record(b, p)))
         return false;
+    if (tier_serves(p, out->first)) {
+        if (offset >= 0 && partition_time_at(b, p, out->first, &out->time_ms) != TIER_FOUND)
+            out->first = -1;
+        return true;
+    }
     struct unread unread = unread_first(b, p, out->first, out->end);
     if (unread.offset >= out->end)
         out->end = out->first;

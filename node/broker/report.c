@@ -1,4 +1,5 @@
 /* What the broker tells about itself: the report for the catalogue's guards, and metrics. */
+#include "broker/partitions/tier/report.h"
 #include "broker/coordinators/groups.h"
 #include "broker/damage.h"
 #include "broker/partitions/cleaner.h"
@@ -16,6 +17,8 @@
 #include "broker/queues/queues.h"
 #include "broker/sessions/conn.h"
 #include "broker/transactions.h"
+
+#include "base/minmax.h"
 
 static size_t report_count(const struct broker *b)
 {
@@ -39,9 +42,10 @@ static void report_one(const struct broker *b, const struct partition *p, struct
                        struct arena *a, struct report *r)
 {
     const struct plog *log = p->log;
-    int64_t start = p->lead ? start_told(p) : p->start_held;
+    int64_t start = start_for_clients(p);
     if (start < 0) /* nobody has told yet: a moment after a start */
         start = plog_start_offset(log);
+    struct partition_tier tier = partition_tier_row(p);
     struct report_partition *out = &r->partition[r->partitions_n++];
     *out = (struct report_partition){
         .topic = topic,
@@ -50,7 +54,10 @@ static void report_one(const struct broker *b, const struct partition *p, struct
         .high_watermark = p->high_watermark,
         .log_end_offset = plog_end_offset(log),
         .size_bytes = (int64_t)plog_size_bytes(log),
-        .max_timestamp_ms = plog_max_timestamp_ms(log, NULL),
+        .local_start_offset = max_i64(plog_start_offset(log), start),
+        .unuploaded_bytes = (int64_t)tier_waiting_bytes(p),
+        .max_timestamp_ms =
+            max_i64(plog_max_timestamp_ms(log, NULL), tier.objects ? tier.newest_ms : -1),
         .leader_epoch = p->leader_epoch,
         .leads = p->role == ROLE_LEADER,
         .follows = p->role == ROLE_FOLLOWER,
@@ -215,6 +222,7 @@ void broker_metrics(const struct broker *b, struct metric_set *out)
     queues_metrics(b, out);
     transactions_metrics(b, out);
     cleaner_metrics(b, out);
+    tier_metrics(b, out);
     object_store_metrics(b, out);
     broker_damage_metrics(b, out);
 }

@@ -32,6 +32,8 @@ void fetch_refuse(struct broker *b, struct request_row *row, int16_t error);
 int16_t fetch_who(const struct request_row *row, int32_t proven, int32_t *follower);
 /* Has the follower's log, or a consumer's position, diverged from this log? (KIP-320, KIP-595) */
 bool fetch_has_parted(struct fetch_part *part);
+/* For a follower that will begin at the leader's local start. In the work's arena. */
+struct slice fetch_producers_at_start(const struct fetch_part *part);
 /* Records the progress that the follower reports, before anything is read for it. */
 int16_t fetch_progress(struct broker *b, struct fetch_part *part,
                        const struct wire_fetch_request_partition *in);

@@ -61,8 +61,8 @@ static int32_t nearest_follower(const struct broker *b, const struct fetch_part 
     const struct wire_fetch_request *req = fetch_row(part)->request;
     const struct partition *p = part->partition;
     if (!view_allows(b->view, FEATURE_FOLLOWER_FETCH) || start_told(p) < 0 ||
-        part->offset < p->start_wish || part->offset > p->high_watermark ||
-        does_not_go(b, fetch_row(part)->conn) ||
+        part->offset < p->start_wish || part->offset < partition_start(p) ||
+        part->offset > p->high_watermark || does_not_go(b, fetch_row(part)->conn) ||
         stands_in(view_node_by_id(b->view, b->config.node_id), req->rack_id))
         return -1;
     for (int32_t i = 0; i < p->view->replicas_n; i++) {
@@ -84,7 +84,7 @@ static bool follower_serves(const struct broker *b, const struct partition *p, i
     return view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id) &&
            p->leader_high_watermark >= 0 && p->fetcher->failures == 0 &&
            p->fetch_failures < REFUSALS_MAX && offset >= plog_start_offset(p->log) &&
-           offset <= plog_end_offset(p->log);
+           offset >= partition_start(p) && offset <= plog_end_offset(p->log);
 }
 
 void fetch_begin_following(struct broker *b, struct fetch_part *part, const struct topic_row *t,

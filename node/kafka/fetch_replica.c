@@ -5,6 +5,8 @@
 #include "broker/partitions/start.h"
 #include "kafka/fetch.h"
 
+#include "base/minmax.h"
+
 /* Only a node of this cluster may call itself a replica, and only as the node that it is: on the
  * client port a replica id would let anybody read above the high watermark and move it. */
 int16_t fetch_who(const struct request_row *row, int32_t proven, int32_t *follower)
@@ -30,9 +32,34 @@ bool fetch_has_parted(struct fetch_part *part)
         return false;
     plog_epoch_end(log, part->last_epoch, &epoch, &end);
     part->diverges = replica_diverges(part->last_epoch, part->offset, epoch, end);
+    /* The log has forgotten the epochs that are only in the tier, but the catalogue knows where
+     * they were cut short. */
+    const struct partition *p = part->partition;
+    int64_t resume;
+    if (epoch < 0 && p->tier && part->work->follower < 0 &&
+        history_locate(view_history(p->topic->view, p->index), part->offset, part->last_epoch,
+                       &resume) == HISTORY_REWIND &&
+        resume < end) {
+        part->diverges = true;
+        epoch = part->last_epoch;
+        end = resume;
+    }
     part->diverging_epoch = epoch;
     part->diverging_end = end;
     return part->diverges;
+}
+
+/* The local limits may be so small that a producer still repeats a batch that is only in the tier.
+ */
+struct slice fetch_producers_at_start(const struct fetch_part *part)
+{
+    enum { ALL_BYTES = 4 << 20, ONE_BYTES = 256 << 10, LEAST_BYTES = 1024 };
+    int64_t most = min_i64(max_i64(ALL_BYTES / part->work->parts_n, LEAST_BYTES), ONE_BYTES);
+    struct bytes note = {0};
+    txn_encode_before(part->partition->producers, part->partition->start_wish, (size_t)most, &note);
+    struct slice copy = arena_copy(part->work->arena, bytes_slice(&note));
+    bytes_free(&note);
+    return copy;
 }
 
 int16_t fetch_progress(struct broker *b, struct fetch_part *part,

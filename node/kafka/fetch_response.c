@@ -25,6 +25,8 @@ void fetch_find_aborted(struct request_row *row)
     const struct fetch_work *work = row->work;
     for (uint32_t i = 0; i < work->parts_n && work->committed; i++) {
         struct fetch_part *part = &work->part[i];
+        if (part->tiered) /* it has the list of its object */
+            continue;
         part->aborted = NULL; /* discard the result of an earlier pass */
         part->aborted_n = 0;
         if (part->range.size_bytes == 0)
@@ -96,10 +98,12 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
         o->high_watermark = visible_offset(b, work->skips_delay, part->partition, false);
         o->last_stable_offset = visible_offset(b, work->skips_delay, part->partition, true);
     }
-    o->log_start_offset = p->lead || !work->has_rack ? start_told(p) : p->start_held;
+    o->log_start_offset = p->lead || work->has_rack ? start_for_clients(p) : -1;
     if (work->follower >= 0 && p->lead) {
-        o->held_start_offset = o->log_start_offset;
+        o->held_start_offset = start_told(p);
         o->log_start_offset = p->start_wish;
+        if (p->tier && part->error == WIRE_E_OFFSET_OUT_OF_RANGE)
+            o->producers = fetch_producers_at_start(part);
     }
     const struct conn *c = fetch_row(part)->conn;
     if (work->follower >= 0 || (c && (c->backs_up || c->administers)))
@@ -120,7 +124,7 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
     }
 }
 
-/* Stores the file ranges that a part sends in `out` and returns their number. */
+/* Stores the ranges that a part sends in `out` and returns their number. */
 static size_t fetch_put_ranges(const struct fetch_part *from, struct send_part *out)
 {
     if (from->range.size_bytes == 0)
@@ -131,7 +135,12 @@ static size_t fetch_put_ranges(const struct fetch_part *from, struct send_part *
         out[i].range.position = from->sifted.piece[i].position;
         out[i].range.size_bytes = from->sifted.piece[i].size_bytes;
     }
-    return from->sifted.pieces_n > 0 ? from->sifted.pieces_n : 1;
+    size_t n = from->sifted.pieces_n > 0 ? from->sifted.pieces_n : 1;
+    for (size_t i = 0; i < n && from->tiered; i++)
+        out[i] = (struct send_part){
+            .buf = buf_ref(from->tiered),
+            .bytes = slice_of(from->tiered->data + out[i].range.position, out[i].range.size_bytes)};
+    return n;
 }
 
 static struct send_part fetch_text(struct buf *text, size_t from, size_t to)

@@ -77,6 +77,7 @@ static uint64_t fetch_look_all(struct broker *b, struct request_row *row, bool *
     uint64_t quota = row->conn ? quotas_fetch_most(b, row->conn) : UINT64_MAX;
     room = room < quota ? room : quota;
     work->pieces = work->searches = 0;
+    work->has_tiered = false;
     for (uint32_t i = 0; i < work->parts_n; i++) {
         struct fetch_part *part = &work->part[i];
         if (part->partition && !part->error && fetch_is_served(b, part))
@@ -87,6 +88,7 @@ static uint64_t fetch_look_all(struct broker *b, struct request_row *row, bool *
         }
         found += part->range.size_bytes; /* includes skipped bytes, so gaps add no wait */
         used += fetch_size_bytes(part);
+        work->has_tiered |= part->tiered && part->range.size_bytes > 0;
     }
     return found;
 }
@@ -164,7 +166,7 @@ static void fetch_decide(struct broker *b, struct request_row *row)
     if (work->reads)
         return; /* decide when the reads finish */
     uint64_t found = fetch_look_all(b, row, &wrong);
-    bool enough = found >= (uint64_t)(req->min_bytes > 0 ? req->min_bytes : 0);
+    bool enough = work->has_tiered || found >= (uint64_t)(req->min_bytes > 0 ? req->min_bytes : 0);
     /* A consumer that closes its session requests no partitions, and waits for the response. */
     bool idle = work->parts_n == 0 && work->follower < 0 && !work->session;
     if (work->expired && found == 0 && !wrong && work->hides_gaps)
@@ -346,6 +348,7 @@ static void fetch_begin(struct broker *b, struct request_row *row)
     work->owner = row;
     work->arena = &row->arena;
     work->min_bytes = req->min_bytes;
+    work->never_waits = req->max_wait_ms <= 0;
     work->follower = follower;
     work->reader = row->conn->id;
     work->committed = follower < 0 && req->isolation_level != 0;

@@ -2,19 +2,24 @@
  * time. For read_committed the log ends at its last stable offset. */
 #include "broker/partitions/objects/store.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/tier/read.h"
 #include "broker/partitions/visible.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 
 #include "base/log.h"
+#include "base/minmax.h"
 
 enum {
     LIST_LATEST = -1,
     LIST_EARLIEST = -2,
     LIST_MAX_TIMESTAMP = -3,
-    LIST_EARLIEST_LOCAL = -4, /* no tiered storage, so the same as earliest */
+    LIST_EARLIEST_LOCAL = -4,
     LIST_LATEST_TIERED = -5,
 };
+
+/* In place of an error, while a partition waits for the tier. It is never sent. */
+enum { LIST_DOWNLOADING = WIRE_E_OFFSET_MOVED_TO_TIERED_STORAGE };
 
 /* LEADER_NOT_AVAILABLE is unambiguous here, because partition_find never returns it. */
 static int16_t list_not_known(int16_t version)
@@ -46,10 +51,23 @@ static int16_t list_visible(const struct broker *b, const struct request_row *ro
     return 0;
 }
 
+/* A search in the tier is repeated until its downloads have ended. */
+static int16_t list_found(const struct broker *b, struct request_row *row, struct partition *p,
+                          enum tier_result result, struct partition_time found,
+                          struct wire_list_offsets_response_partition *out)
+{
+    if (result != TIER_FOUND)
+        return result == TIER_WAIT ? LIST_DOWNLOADING : WIRE_E_KAFKA_STORAGE_ERROR;
+    out->offset = found.offset;
+    out->timestamp = found.timestamp_ms;
+    return list_visible(b, row, p, found.offset >= 0, out);
+}
+
 static int16_t list_one(struct broker *b, struct request_row *row, struct partition *p,
                         int64_t wanted, struct wire_list_offsets_response_partition *out)
 {
-    struct err err = {0};
+    struct partition_time found = {-1, -1};
+    enum tier_result result;
     int16_t version = row->header.api_version, error = 0;
     switch (wanted) {
     case LIST_LATEST:
@@ -61,23 +79,25 @@ static int16_t list_one(struct broker *b, struct request_row *row, struct partit
             return WIRE_E_UNSUPPORTED_VERSION;
         /* fallthrough */
     case LIST_EARLIEST:
-        out->offset = start_told(p);
+        out->offset = start_for_clients(p);
+        if (out->offset >= 0 && wanted == LIST_EARLIEST_LOCAL)
+            out->offset = max_i64(out->offset, plog_start_offset(p->log));
         if (out->offset < 0) /* briefly after a failover */
             error = list_not_known(version);
         break;
     case LIST_MAX_TIMESTAMP:
         if (version < 7)
             return WIRE_E_UNSUPPORTED_VERSION;
-        out->timestamp = plog_max_timestamp_ms(p->log, &out->offset);
-        if (out->timestamp < 0)
-            out->offset = -1;
-        else
-            error = list_visible(b, row, p, true, out);
+        result = partition_find_newest(b, p, &found);
+        if (result != TIER_FOUND || found.offset >= 0)
+            error = list_found(b, row, p, result, found, out);
         break;
     case LIST_LATEST_TIERED:
         if (version < 9)
             return WIRE_E_UNSUPPORTED_VERSION;
-        break; /* no tiered storage */
+        if (partition_tier_row(p).start < partition_tier_row(p).end)
+            out->offset = partition_tier_row(p).end - 1;
+        break;
     default:
         if (wanted < 0)
             return WIRE_E_UNSUPPORTED_VERSION;
@@ -87,18 +107,12 @@ static int16_t list_one(struct broker *b, struct request_row *row, struct partit
                       LOG_I("most", BROKER_TIME_LOOKUPS_MAX));
             return WIRE_E_INVALID_REQUEST;
         }
-        if (plog_find_time(b->store, p->log, wanted, &out->offset, &out->timestamp, &err)) {
-            log_event(LOG_ERROR, "broker", "time look-up failed", LOG_S("topic", p->topic->name),
-                      LOG_I("partition", p->index), LOG_T("why", err.msg));
-            return WIRE_E_KAFKA_STORAGE_ERROR;
-        }
-        if (out->offset < 0)
-            out->timestamp = -1;
-        error = list_visible(b, row, p, out->offset >= 0, out);
+        result = partition_find_time(b, p, wanted, &found);
+        error = list_found(b, row, p, result, found, out);
     }
     if (error)
         out->offset = out->timestamp = -1;
-    if (out->offset >= 0)
+    if (out->offset >= 0 && !tier_serves(p, out->offset))
         out->leader_epoch =
             wanted == LIST_LATEST ? p->leader_epoch : plog_epoch_at(p->log, out->offset);
     return error;
@@ -123,23 +137,27 @@ static int16_t list_partition(struct broker *b, struct request_row *row, struct 
  * retries. */
 static void list_look(struct broker *b, struct request_row *row)
 {
-    enum { WAIT_MS = 3000, AGAIN_MS = 20 };
+    enum { WAIT_MS = 3000, DOWNLOAD_MS = 20000, AGAIN_MS = 20 };
     const struct wire_list_offsets_request *req = row->request;
     struct wire_list_offsets_response *resp = row->work;
     int16_t not_known = list_not_known(row->header.api_version);
+    int64_t waited_ms = b->now_ms - row->received_ms;
     bool waits = false;
     row->left = 0;
     for (int32_t i = 0; i < req->topics_n; i++) {
         const struct wire_list_offsets_request_topic *in = &req->topics[i];
         for (int32_t j = 0; j < in->partitions_n; j++) {
             struct wire_list_offsets_response_partition *o = &resp->topics[i].partitions[j];
-            if (o->error_code != not_known)
+            if (o->error_code != not_known && o->error_code != LIST_DOWNLOADING)
                 continue;
             o->error_code = list_partition(b, row, in->name, &in->partitions[j], o);
-            waits |= o->error_code == not_known;
+            if (o->error_code == LIST_DOWNLOADING && waited_ms >= DOWNLOAD_MS)
+                o->error_code = WIRE_E_KAFKA_STORAGE_ERROR;
+            waits |= o->error_code == LIST_DOWNLOADING ||
+                     (o->error_code == not_known && waited_ms < WAIT_MS);
         }
     }
-    if (waits && b->now_ms - row->received_ms < WAIT_MS)
+    if (waits)
         row_set_deadline(b, row, AGAIN_MS);
     else
         row_answer(b, row, resp);

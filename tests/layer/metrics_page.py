@@ -13,6 +13,7 @@ SECTIONS = {  # in the page's order, with their introductions
     "Disk and journal": "",
     "Damage and scrubs": "",
     "Compaction": "",
+    "Tiered storage": "Only nodes that have `tier-store`, or replicas of a tiered topic, report these.",
     "Attachments": "The leader of partition 0 of a topic's [object store](attachments.md) reports these.",
     "Admin API, audit log and ledger": "",
     "Connections and network": "",

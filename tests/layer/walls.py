@@ -56,7 +56,7 @@ ROOMS = {
     "broker": ("node", True, ["base", "flows", "access", "schema", "sign", "sasl", "policy", "audit", "catalogue", "wire",
                               "log", "txn", "admit", "replica", "timer", "quota", "objects", "group", "queue", "tier"]),
     "kafka": ("node", True, ["base", "flows", "access", "policy", "catalogue", "wire", "log", "txn", "replica", "timer",
-                             "quota", "group", "queue", "broker"]),
+                             "quota", "group", "queue", "tier", "broker"]),
     "events": ("node", True, ["base", "json", "schema", "sign", "policy", "catalogue", "wire", "timer", "queue",
                               "access", "flows", "objects", "quota", "routes"]),
     "webhook": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire", "events", "queue"]),
@@ -109,7 +109,7 @@ BROKER_PARTS = {
     "coordinators": ["partitions/partition.h", "partitions/coordinator_hooks.h"],
     # A queue reads the log of a partition that this node leads.
     "queues": ["partitions/partition.h", "partitions/queue_hooks.h", "partitions/repair.h", "partitions/repair_peer.h",
-               "partitions/retry_delay.h", "partitions/stable.h", "partitions/visible.h"],
+               "partitions/retry_delay.h", "partitions/stable.h", "partitions/tier/read.h", "partitions/visible.h"],
 }
 
 # What any pure room may call besides other rooms: functions of their arguments alone.

@@ -2,6 +2,7 @@
  * only then may it be reported. */
 #include "broker/partitions/deletes.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/tier/tiering.h"
 
 void deletes_settle(struct broker *b, struct delete_part *part, int16_t error, int64_t low)
 {
@@ -13,7 +14,7 @@ void deletes_settle(struct broker *b, struct delete_part *part, int16_t error, i
 
 void deletes_moved(struct broker *b, struct partition *p)
 {
-    int64_t start = start_told(p);
+    int64_t start = p->lead ? start_for_clients(p) : -1;
     struct delete_part **at = &p->deletes;
     while (*at) {
         struct delete_part *part = *at;
@@ -45,7 +46,10 @@ void deletes_begin(struct broker *b, struct delete_part *part, struct partition 
     part->partition = p;
     part->next = p->deletes;
     p->deletes = part;
-    start_wish(b, p, part->wanted);
+    if (p->tier)
+        tiering_delete_before(b, p, part->wanted);
+    else
+        start_wish(b, p, part->wanted);
     deletes_moved(b, p); /* the start may already be there */
 }
 

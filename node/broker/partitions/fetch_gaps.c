@@ -38,7 +38,7 @@ static bool is_sent_whole(const struct fetch_part *part)
 {
     const struct plog_range *r = &part->range;
     bool fits = r->size_bytes <= part->room || r->size_bytes == r->first_batch_bytes;
-    return fits && !plog_range_may_have_gaps(part->partition->log, r);
+    return fits && !part->tiered && !plog_range_may_have_gaps(part->partition->log, r);
 }
 
 bool fetch_needs_sifting(const struct fetch_part *part)
@@ -74,7 +74,10 @@ bool fetch_sift(struct broker *b, struct fetch_part *part, int64_t limit)
         .max_bytes = part->room,
         .max_pieces = work->pieces < BROKER_FETCH_PIECES_ALL ? BROKER_FETCH_PIECES : 1};
     struct err err = {0};
-    if (plog_range_sift(b->store, part->partition->log, &part->range, &sieve, &found, &err)) {
+    if (part->tiered) {
+        plog_range_sift_memory(buf_bytes(part->tiered), &part->range, &sieve, &found);
+    } else if (plog_range_sift(b->store, part->partition->log, &part->range, &sieve, &found,
+                               &err)) {
         sift_failed(b, part, &err);
         return false;
     }

@@ -2,6 +2,7 @@
 #include "broker/partitions/pool_check.h"
 #include "broker/partitions/repair.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/tier/read.h"
 #include "broker/partitions/visible.h"
 
 #include "base/log.h"
@@ -16,8 +17,7 @@ int64_t fetch_limit(const struct broker *b, const struct fetch_part *part)
                                : visible_offset(b, work->skips_delay, p, work->committed);
 }
 
-/* Finds the range that starts at part->from. */
-static void fetch_find(struct broker *b, struct fetch_part *part, int64_t limit)
+static void fetch_find_local(struct broker *b, struct fetch_part *part, int64_t limit, uint64_t max)
 {
     struct partition *p = part->partition;
     const struct fetch_work *work = part->work;
@@ -26,9 +26,6 @@ static void fetch_find(struct broker *b, struct fetch_part *part, int64_t limit)
         fetch_unreadable(b, part);
         return;
     }
-    uint64_t max = part->room;
-    if (part->from > part->offset && max < BROKER_FETCH_SEARCH_BYTES)
-        max = BROKER_FETCH_SEARCH_BYTES; /* fetch_sift still enforces part->room */
     int code = work->follower >= 0
                    ? plog_read_written(b->store, p->log, part->from, max, &part->range, &err)
                    : plog_read(b->store, p->log, part->from, max, limit, &part->range, &err);
@@ -39,10 +36,23 @@ static void fetch_find(struct broker *b, struct fetch_part *part, int64_t limit)
                   LOG_I("partition", p->index), LOG_I("offset", part->from), LOG_T("why", err.msg));
         fetch_unreadable(b, part);
     }
-    if (part->error || (part->range.first_batch_bytes > part->room && !part->is_first))
-        part->range.size_bytes = 0;
     if (work->searches >= BROKER_FETCH_SEARCHES && part->from > part->offset)
         part->range.verified = false; /* resume the search after the reader thread's turn */
+}
+
+/* Finds the range that starts at part->from. */
+static void fetch_find(struct broker *b, struct fetch_part *part, int64_t limit)
+{
+    uint64_t max = part->room;
+    if (part->from > part->offset && max < BROKER_FETCH_SEARCH_BYTES)
+        max = BROKER_FETCH_SEARCH_BYTES; /* fetch_sift still enforces part->room */
+    part->tiered = NULL;
+    if (part->work->follower < 0 && tier_serves(part->partition, part->from))
+        fetch_find_tiered(b, part, limit, max);
+    else
+        fetch_find_local(b, part, limit, max);
+    if (part->error || (part->range.first_batch_bytes > part->room && !part->is_first))
+        part->range.size_bytes = 0;
     part->is_sifted = false;
     part->sifted.pieces_n = 0;
 }
@@ -53,20 +63,23 @@ void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room, bool f
     const struct fetch_work *work = part->work;
     int64_t limit = fetch_limit(b, part);
     uint64_t max = part->max_bytes < 0 ? 0 : (uint64_t)part->max_bytes;
+    int64_t start = work->follower < 0 ? partition_start(p) : plog_start_offset(p->log);
     part->range = (struct plog_range){0};
+    part->tiered = NULL;
     part->seen_bytes = limit == plog_end_offset(p->log) ? plog_size_bytes(p->log) : UINT64_MAX;
     part->room = max < room ? max : room;
     part->is_first = first;
     /* The offset is below a log start that may not be reported to consumers yet, so wait. */
-    if (part->offset < plog_start_offset(p->log) && work->follower < 0 && start_told(p) < 0) {
+    if (part->offset < start && work->follower < 0 && (!p->lead || start_for_clients(p) < 0)) {
         part->from = part->offset;
         return;
     }
-    if (part->offset < plog_start_offset(p->log) || part->offset > plog_end_offset(p->log)) {
+    if (part->offset < start || part->offset > plog_end_offset(p->log)) {
         part->error = WIRE_E_OFFSET_OUT_OF_RANGE;
         return;
     }
-    plog_note_reader(b->store, p->log, work->reader, part->offset);
+    if (part->offset >= plog_start_offset(p->log))
+        plog_note_reader(b->store, p->log, work->reader, part->offset);
     do {
         fetch_pass_known_gap(part, limit);
         /* Nothing is visible here yet, so wait. The reader may be ahead of the limit, because a
@@ -89,6 +102,13 @@ void fetch_verify(struct broker *b, struct fetch_part *part)
 {
     struct partition *p = part->partition;
     struct err err = {0};
+    if (part->tiered) { /* the cache may have dropped it while other parts were being read */
+        part->tiered = NULL;
+        part->range.size_bytes = 0;
+        if (p && !part->error && tier_serves(p, part->from) && part->from < fetch_limit(b, part))
+            fetch_find(b, part, fetch_limit(b, part));
+        return;
+    }
     if (p && plog_range_is_replaced(p->log, &part->range))
         part->range.size_bytes = 0; /* compacted meanwhile; the client will retry */
     if (!p || part->error || part->range.size_bytes == 0 ||
@@ -123,7 +143,7 @@ bool fetch_read_first(struct broker *b, struct fetch_work *work)
     uint64_t budget = BROKER_VERIFY_AT_ONCE_BYTES;
     for (uint32_t i = 0; i < work->parts_n; i++) {
         struct fetch_part *part = &work->part[i];
-        if (part->range.size_bytes == 0)
+        if (part->range.size_bytes == 0 || part->tiered)
             continue;
         part->read_epoch =
             part->partition->leader_epoch; /* its verification may expire meanwhile */

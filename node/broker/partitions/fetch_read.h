@@ -17,6 +17,12 @@ void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room, bool f
 bool fetch_read_first(struct broker *b, struct fetch_work *work);
 void fetch_verify(struct broker *b, struct fetch_part *part);
 
+/* ---- fetch_tier.c ---- */
+
+/* Finds the range that starts at part->from, an offset that tier_serves. */
+void fetch_find_tiered(struct broker *b, struct fetch_part *part, int64_t limit,
+                       uint64_t max_bytes);
+
 /* ---- fetch_gaps.c: offsets without a record ---- */
 
 /* Advances part->from past offsets known to have no record, but not beyond `limit`. */

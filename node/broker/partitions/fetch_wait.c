@@ -125,6 +125,13 @@ void fetch_repaired(struct broker *b, struct partition *p)
         fetch_mark(b, part->work);
 }
 
+void fetch_tier_moved(struct broker *b, struct partition *p)
+{
+    for (struct fetch_part *part = LIST_FIRST(&p->waiters); part; part = LIST_NEXT(part, link))
+        if (part->work->follower < 0 && part->from < p->high_watermark)
+            fetch_mark(b, part->work);
+}
+
 /* ---- cold ranges ---- */
 
 static void part_read_done(struct broker *b, struct broker_read *read, int status)
@@ -138,8 +145,10 @@ static void part_read_done(struct broker *b, struct broker_read *read, int statu
     }
     if (is_wanted && status == 0 && fetch_ask_check(b, part, true))
         return;
-    if (status < 0 && part->partition &&
-        !plog_range_is_replaced(part->partition->log, &part->range)) {
+    if (status < 0 && part->partition && part->from < plog_start_offset(part->partition->log)) {
+        part->range.size_bytes = 0; /* removed meanwhile; the client will retry */
+    } else if (status < 0 && part->partition &&
+               !plog_range_is_replaced(part->partition->log, &part->range)) {
         log_event(LOG_ERROR, "broker", "reading a segment failed",
                   LOG_S("topic", part->partition->topic->name),
                   LOG_I("partition", part->partition->index), LOG_I("status", status));

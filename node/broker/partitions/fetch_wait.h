@@ -36,6 +36,8 @@ struct fetch_part {
     int64_t diverging_end;
     int16_t error;
     struct plog_range range;
+    /* If not NULL, the range is in this buffer of the tier's cache. Borrowed during the step. */
+    struct buf *tiered;
     bool is_sifted;            /* the range has been searched for gaps */
     struct plog_sifted sifted; /* pieces of range to send (none: all); in the work's arena */
     uint32_t pieces_cap;
@@ -63,7 +65,8 @@ struct fetch_work {
     uint64_t known_bytes; /* found at the last check, plus later appends */
     uint32_t reads;       /* parts that are being loaded or verified */
     bool reading;         /* reads were requested; respond when they finish */
-    bool expired;
+    bool expired, never_waits;
+    bool has_tiered; /* it has found records in the tier, where waiting adds none to a response */
     bool hides_gaps; /* for Kafka clients; replicas and Writ's commands get the stored log */
     uint32_t pieces, searches; /* since all parts were last checked */
     bool committed;            /* a consumer with isolation.level=read_committed */
@@ -96,7 +99,8 @@ void fetch_moved(struct broker *b, struct partition *p, bool visible);
 void fetch_start_moved(struct broker *b, struct partition *p);
 /* This node's role for the partition has changed, so waiting fetches are rechecked. */
 void fetch_role_moved(struct broker *b, struct partition *p);
-void fetch_repaired(struct broker *b, struct partition *p); /* some damage may be repaired */
+void fetch_repaired(struct broker *b, struct partition *p);   /* some damage may be repaired */
+void fetch_tier_moved(struct broker *b, struct partition *p); /* a download may have ended */
 void fetch_fail_all(struct broker *b, struct partition *p, int16_t error);
 void fetch_look_again(struct broker *b); /* resumes marked reads before each step ends */
 

@@ -6,6 +6,7 @@
 #include "broker/partitions/offsets.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/tier/tiering.h"
 
 #include "base/log.h"
 #include "log/clean.h"
@@ -142,13 +143,14 @@ static void fetched_truncate(struct broker *b, struct partition *p,
     fetcher_bar(b, p);
 }
 
-static void fetched_reset(struct broker *b, struct partition *p, int64_t offset)
+static void fetched_reset(struct broker *b, struct partition *p, int64_t offset,
+                          struct slice producers)
 {
     log_event(LOG_INFO, "broker", "begins anew at its leader's log start",
               LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
               LOG_I("from", plog_end_offset(p->log)), LOG_I("to", offset));
     plog_reset(b->store, p->log, offset);
-    rebuild_reset(b, p);
+    rebuild_reset(b, p, producers);
     p->high_watermark = plog_high_watermark(p->log) > 0 ? plog_high_watermark(p->log) : 0;
     fetcher_bar(b, p);
 }
@@ -260,7 +262,9 @@ static void fetched_one(struct broker *b, struct partition *p,
         if (in->high_watermark >= 0)
             p->leader_high_watermark = in->high_watermark;
         copy_took(b, p, in->records.n);
-        start_follow(b, p, in->log_start_offset, in->held_start_offset);
+        start_follow(b, p,
+                     tiering_local_start_consent(b, p, in->log_start_offset, in->held_start_offset),
+                     in->held_start_offset);
         plog_set_held_start(p->log, in->held_start_offset);
         offsets_watermark(b, p);
         break;
@@ -268,7 +272,7 @@ static void fetched_one(struct broker *b, struct partition *p,
         fetched_truncate(b, p, &d);
         break;
     case REPLICA_RESET:
-        fetched_reset(b, p, d.offset);
+        fetched_reset(b, p, d.offset, in->producers);
         break;
     case REPLICA_WAIT:
         fetched_waits(b, p, in->error_code);

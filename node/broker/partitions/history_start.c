@@ -1,6 +1,8 @@
 #include "broker/partitions/history_start.h"
 #include "broker/catalogue_wait.h"
 
+#include "base/minmax.h"
+
 enum { HISTORY_START_AGAIN_MS = 100 };
 
 static bool has_unrecorded_loss(const struct partition *p)
@@ -47,13 +49,15 @@ static size_t collect(const struct broker *b, struct request_partition *out)
             const struct partition *p = t->partition[i];
             if (!p || !history_start_is_due(b, p))
                 continue;
-            /* A crash could still take what is not stable, and free those offsets too. */
-            out[n++] = (struct request_partition){.topic = t->id,
-                                                  .partition = i,
-                                                  .leader_epoch = p->view->leader_epoch,
-                                                  .unclean = has_unrecorded_loss(p),
-                                                  .end_offset = plog_stable_offset(p->log),
-                                                  .last_epoch = plog_last_epoch(p->log)};
+            /* A crash could still take what is not stable, and free those offsets too. It
+             * cannot take what is tiered. */
+            out[n++] = (struct request_partition){
+                .topic = t->id,
+                .partition = i,
+                .leader_epoch = p->view->leader_epoch,
+                .unclean = has_unrecorded_loss(p),
+                .end_offset = max_i64(plog_stable_offset(p->log), partition_tier_row(p).end),
+                .last_epoch = plog_last_epoch(p->log)};
         }
     }
     return n;

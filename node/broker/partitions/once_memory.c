@@ -202,7 +202,7 @@ static int64_t batch_stored_ms(const struct broker *b, const struct wire_batch *
  * stamped batch was stored before the window, so were all earlier ones. Batches from before the
  * contract had `once` are not stamped, so the log's index is consulted too. The index alone is
  * not enough, because a rebuilt index uses the records' timestamps. */
-static int64_t memory_find_begin(struct broker *b, const struct once_memory *m)
+int64_t once_memory_window_start(struct broker *b, const struct once_memory *m)
 {
     struct partition *p = m->partition;
     struct wire_batch batch;
@@ -284,7 +284,7 @@ static int64_t memory_read(struct broker *b, struct once_memory *m, int64_t byte
     struct partition *p = m->partition;
     struct memory_reading r = {.b = b, .m = m, .left_bytes = bytes};
     if (m->known_to < 0)
-        m->known_to = memory_find_begin(b, m);
+        m->known_to = once_memory_window_start(b, m);
     if (plog_scan(b->store, p->log, m->known_to, reading_batch, &r, &r.err))
         m->stuck = true;
     if (!m->stuck && r.left_bytes > 0 && m->known_to < plog_stable_offset(p->log))

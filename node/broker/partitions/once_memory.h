@@ -27,6 +27,8 @@ int64_t once_memory_retention_ms(const struct view_topic *t);
 void once_memory_apply(struct broker *b, struct partition *p);
 void once_memory_free(struct broker *b, struct partition *p);
 void once_memory_moved(struct broker *b, struct partition *p); /* the stable offset has advanced */
+/* The first offset that a replica reads to reload the IDs. May read from the disk. */
+int64_t once_memory_window_start(struct broker *b, const struct once_memory *m);
 void once_memory_truncated(struct broker *b, struct partition *p);
 /* Call when the leader appends records without adding their IDs. */
 void once_memory_bypassed(struct partition *p);

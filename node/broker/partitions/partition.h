@@ -37,6 +37,7 @@ enum partition_change {
     CHANGED_ROLE = 1 << 4,      /* the leader epoch */
     CHANGED_ISR = 1 << 5,
     CHANGED_HEAD = 1 << 6, /* the batch at the head of the admission queue may proceed */
+    CHANGED_TIER = 1 << 7, /* a read of tiered records may succeed now */
 };
 
 enum partition_role {
@@ -126,7 +127,7 @@ struct partition {
     enum partition_role role;
     int32_t leader_epoch;   /* of the role */
     int64_t high_watermark; /* as this node knows it; never above the stable offset */
-    /* The log start (start.c). On a leader, the offset to which followers must raise theirs; the
+    /* The local start (start.c). On a leader, the offset to which followers must raise theirs; the
      * leader raises its own last. On a follower, the value last reported to the leader. */
     int64_t start_wish;
     int64_t start_noted;         /* start_told at the last check */
@@ -189,7 +190,11 @@ struct partition {
     bool handed_over;              /* the leader of the previous epoch had not failed */
     struct object_keeper *objects; /* owned; on the leader of an object index */
     uint64_t object_scans;         /* sweeps that have begun to scan it (objects/sweep.h) */
-    unsigned changed;              /* partition_change bits; not 0: on b->partitions.changed */
+    struct tier_leader *tier;      /* owned; on the leader of a tiered partition */
+    bool is_local_only; /* of a borrowed directory without a store: the tier is ignored */
+    bool awaits_tier;   /* it is in the list of those whose readers wait for a block */
+    LIST_ENTRY(partition) tier_link;
+    unsigned changed; /* partition_change bits; not 0: on b->partitions.changed */
     struct partition *changed_next;
     bool waits_room; /* on the broker's list of partitions that wait for the store */
     struct partition *room_next;
@@ -203,6 +208,21 @@ static inline void partition_note(struct broker *b, struct partition *p,
         b->partitions.changed = p;
     }
     p->changed |= change;
+}
+
+static inline struct partition_tier partition_tier_row(const struct partition *p)
+{
+    return view_tier(p->topic->view, p->index);
+}
+
+/* The first offset that is not deleted. It is plog_start_offset unless the partition has used the
+ * tier, and may then be lower or higher (docs/internals/tier.md). */
+static inline int64_t partition_start(const struct partition *p)
+{
+    if (!p->topic->view->tier)
+        return plog_start_offset(p->log);
+    struct partition_tier row = partition_tier_row(p);
+    return row.version > 0 && !p->is_local_only ? row.start : plog_start_offset(p->log);
 }
 
 /* Transaction markers of this partition may have become durable. */

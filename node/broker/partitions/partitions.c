@@ -9,6 +9,7 @@
 #include "broker/partitions/positions_ask.h"
 #include "broker/partitions/repair.h"
 #include "broker/partitions/scrub.h"
+#include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/topics.h"
 #include "broker/partitions/txn_gate.h"
 #include "broker/partitions/txn_markers.h"
@@ -25,6 +26,7 @@ void partitions_init(struct broker *b, const struct broker_seeds *seeds,
     all->cleaner = cleaner_new();
     all->repairs = repairs_new();
     all->scrubber = scrubber_new(config, b->now_ms);
+    tiering_init(b);
     arena_init(&all->replica_arena, 0);
     /* A response that is meant for an earlier run of this node must match no request. */
     all->txn.next_question = (uint64_t)b->now_ms << 20;
@@ -38,6 +40,7 @@ void partitions_free(struct broker *b)
     struct partitions *all = &b->partitions;
     gate_free_all(b);
     markers_free_all(b);
+    tiering_free(b);
     topics_free_all(b);
     cleaner_free(all->cleaner);
     repairs_free(all->repairs);
@@ -61,6 +64,7 @@ int64_t partitions_deadline_ms(const struct broker *b)
     least = earlier_ms(least, once_memory_deadline_ms(b));
     least = earlier_ms(least, repair_deadline_ms(b));
     least = earlier_ms(least, scrub_deadline_ms(b));
+    least = earlier_ms(least, tiering_deadline_ms(b));
     least = earlier_ms(least, history_start_deadline_ms(b));
     least = earlier_ms(least, positions_deadline_ms(b));
     least = earlier_ms(least, earlier_ms(compare_deadline_ms(b), orphans_deadline_ms(b)));

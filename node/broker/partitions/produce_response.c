@@ -28,7 +28,7 @@ void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
     struct partition *p = part->partition;
     part->error = error;
     part->state = PART_ANSWERED;
-    part->start_offset = start_told(p);
+    part->start_offset = p->lead ? start_for_clients(p) : -1;
     part->partition = NULL;
     admit_job_free(part->job);
     part->job = NULL;

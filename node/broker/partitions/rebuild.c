@@ -371,9 +371,11 @@ void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_go
 
 /* Of producers that wrote what was missed only the leader knows the sequences. Who is unknown here
  * is told so, and begins anew; by what was known before, its next batch would look like a gap. */
-void rebuild_reset(struct broker *b, struct partition *p)
+void rebuild_reset(struct broker *b, struct partition *p, struct slice producers)
 {
     memories_empty(b, p);
+    if (producers.n > 0 && txn_decode(p->producers, producers, b->now_ms, NULL))
+        memories_empty(b, p);
     rebuild_truncated(b, p, false);
 }
 

@@ -20,8 +20,9 @@ bool rebuild_before_truncation(struct broker *b, struct partition *p, int64_t to
 /* Call after truncation. Removes all traces of the records from producer state and the replay
  * memory. */
 void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_gone);
-/* Call when the log restarts at a later offset, skipping records that this node never had. */
-void rebuild_reset(struct broker *b, struct partition *p);
+/* Call when the log restarts at a later offset, skipping records that this node never had.
+ * `producers` is their state at that offset (txn_encode_before), or empty. */
+void rebuild_reset(struct broker *b, struct partition *p, struct slice producers);
 void rebuild_note(struct broker *b, struct partition *p);
 void rebuild_appended(struct broker *b, struct partition *p, size_t n);
 /* Runs once a second. Saves the state of idle partitions, so that a restart has nothing to scan. */

@@ -11,6 +11,8 @@
 #include "broker/partitions/positions_ask.h"
 #include "broker/partitions/standing.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/tier/align.h"
+#include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/waiters.h"
 
 #include "base/log.h"
@@ -23,6 +25,7 @@ static void role_resign(struct broker *b, struct partition *p)
         b->partitions.led_replicated -= p->replicated;
     }
     object_store_resign(b, p);
+    tiering_resign(b, p);
     lead_end(p);
     p->replicated = false;
     fetcher_leave(b, p);
@@ -102,8 +105,12 @@ void role_apply(struct broker *b, struct partition *p)
         p->handed_over = role_was_handed_over(b, p);
     p->known_leader = v->leader;
     p->known_partition_epoch = v->partition_epoch;
-    if (v->leader_epoch != p->leader_epoch || role != p->role) {
+    bool is_elected = role == ROLE_LEADER || history_start_is_due(b, p);
+    bool is_new = v->leader_epoch != p->leader_epoch || role != p->role;
+    if (is_new) {
         role_resign(b, p);
+        if (is_elected && !p->is_local_only && tier_log_is_misaligned(p))
+            tier_log_align(b, p);
         p->leader_epoch = v->leader_epoch;
         if (role == ROLE_LEADER)
             role_lead(b, p);
@@ -114,6 +121,7 @@ void role_apply(struct broker *b, struct partition *p)
         lead_assign(b, p);
         partition_note(b, p, CHANGED_ISR);
     }
+    tiering_apply(b, p);
     history_start_look(b, p);
     role_count_replicated(b, p);
     start_moved(b, p); /* who holds it back may have left the ISR */

@@ -9,12 +9,22 @@
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/stable.h"
+#include "broker/partitions/tier/state.h"
 
 #include "base/log.h"
 
 int64_t start_told(const struct partition *p)
 {
     return p->lead && replica_leader_start_is_held(p->lead) ? plog_start_offset(p->log) : -1;
+}
+
+int64_t start_for_clients(const struct partition *p)
+{
+    if (p->topic->view->tier && partition_tier_row(p).version > 0)
+        return partition_start(p);
+    if (p->tier && p->tier->is_detached)
+        return -1;
+    return p->lead ? start_told(p) : p->start_held;
 }
 
 static void start_raise(struct broker *b, struct partition *p)
@@ -75,15 +85,18 @@ void start_follow(struct broker *b, struct partition *p, int64_t wish, int64_t h
     p->start_held = held > p->start_held ? held : p->start_held;
 }
 
-/* What an operator has cut off. Like DeleteRecords, it does not wait for open transactions. */
-static int64_t start_cut(const struct partition *p)
+/* Like DeleteRecords, it does not wait for open transactions. */
+int64_t start_cut(const struct partition *p)
 {
     const struct view_topic *t = p->topic->view;
     int32_t epoch;
     int64_t end;
-    if (p->index >= t->cuts_n || t->cut[p->index].offset <= p->start_wish)
+    if (p->index >= t->cuts_n ||
+        t->cut[p->index].offset <= (p->tier ? partition_start(p) : p->start_wish))
         return 0;
     plog_epoch_end(p->log, t->cut[p->index].leader_epoch, &epoch, &end);
+    if (epoch < 0 && p->tier) /* that epoch is in the tier */
+        (void)history_locate(view_history(t, p->index), end, t->cut[p->index].leader_epoch, &end);
     end = end < p->high_watermark ? end : p->high_watermark;
     return end < t->cut[p->index].offset ? end : t->cut[p->index].offset;
 }
@@ -97,10 +110,12 @@ void start_retain(struct broker *b)
             struct partition *p = t->partition[i];
             if (!p || !p->lead)
                 continue;
-            int64_t offset = plog_retention_look(b->store, p->log, b->now_ms);
-            int64_t stable = partition_stable_offset(p); /* an open transaction stays whole */
-            start_wish(b, p, offset < stable ? offset : stable);
-            start_wish(b, p, start_cut(p));
+            if (!p->tier) { /* else tier/retain.c decides */
+                int64_t offset = plog_retention_look(b->store, p->log, b->now_ms);
+                int64_t stable = partition_stable_offset(p); /* an open transaction stays whole */
+                start_wish(b, p, offset < stable ? offset : stable);
+                start_wish(b, p, start_cut(p));
+            }
             start_raise(b, p); /* the ISR may be another one */
         }
     }

@@ -1,4 +1,5 @@
-/* The log start (start.c). Once reported to a client, it never moves back. */
+/* The start of the local log (start.c). Unless the partition is tiered it is also the log start,
+ * which never moves back once it has been reported to a client. */
 #ifndef BROKER_PARTITIONS_START_H
 #define BROKER_PARTITIONS_START_H
 
@@ -6,10 +7,13 @@
 
 /* These functions notify no waiters. They only record changes (CHANGED_START, CHANGED_WISH). */
 
-/* Returns the log start that may be reported to clients. Returns -1 if this node is not the
- * leader, or has just become leader and a replica that may lead has not yet reported its own
- * start. */
+/* Returns the local start that every replica that may lead has. Returns -1 if this node is not the
+ * leader, or has just become leader and such a replica has not yet reported its own start. */
 int64_t start_told(const struct partition *p);
+/* Returns the log start that may be reported to clients, also by a follower; -1: not known yet. */
+int64_t start_for_clients(const struct partition *p);
+/* What an operator has cut off; 0: nothing that is not deleted yet. */
+int64_t start_cut(const struct partition *p);
 void start_lead(struct partition *p);   /* this node becomes the leader */
 void start_resign(struct partition *p); /* this node stops leading */
 /* For DeleteRecords and retention: raises the start to `offset` once the in-sync replicas have

@@ -63,6 +63,7 @@ struct partitions {
     struct cleaner *cleaner;   /* owned */
     struct repairs *repairs;   /* owned */
     struct scrubber *scrubber; /* owned */
+    struct tiering *tiering;   /* owned */
     unsigned pool_checks_n;    /* ranges that the pool is verifying */
 
     /* Both lists are empty between steps. */

@@ -8,6 +8,7 @@
 #include "broker/partitions/produce.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/role.h"
+#include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/waiters.h"
 
 #include "base/log.h"
@@ -19,18 +20,28 @@ static bool partition_is_here(const struct broker *b, const struct view_partitio
     return view_ids_have(vp->replicas, vp->replicas_n, b->config.node_id);
 }
 
+/* -1 means unlimited. */
+static int64_t lower_limit(int64_t a, int64_t b)
+{
+    return a < 0 || (b >= 0 && b < a) ? b : a;
+}
+
 static void partition_apply(struct broker *b, struct partition *p)
 {
     const struct view_topic *t = p->topic->view;
     bool forever = t->cleanup == CLEANUP_COMPACT; /* the newest value of a key stays */
+    int64_t local_ms = t->tiering.on ? t->tiering.local_ms : -1;
+    int64_t local_bytes = t->tiering.on ? t->tiering.local_bytes : -1;
     p->view = &t->partition[p->index];
-    plog_set_settings(p->log, &(struct plog_settings){
-                                  .retention_ms = forever ? -1 : once_memory_retention_ms(t),
-                                  .retention_bytes = forever ? -1 : t->retention_bytes,
-                                  .segment_bytes = (uint64_t)t->segment_bytes,
-                                  .segment_ms = cleaner_segment_ms(b, t),
-                                  .batch_bytes = (uint64_t)t->max_message_bytes,
-                              });
+    plog_set_settings(
+        p->log,
+        &(struct plog_settings){
+            .retention_ms = forever ? -1 : lower_limit(once_memory_retention_ms(t), local_ms),
+            .retention_bytes = forever ? -1 : lower_limit(t->retention_bytes, local_bytes),
+            .segment_bytes = (uint64_t)t->segment_bytes,
+            .segment_ms = cleaner_segment_ms(b, t),
+            .batch_bytes = (uint64_t)t->max_message_bytes,
+        });
     rebuild_replay(b, p);
     once_memory_apply(b, p);
     role_apply(b, p);
@@ -42,6 +53,7 @@ static struct partition *partition_new(struct broker *b, struct topic_row *t, in
     p->topic = t;
     p->index = index;
     p->leader_epoch = -1;
+    p->is_local_only = b->config.borrowed && !b->config.tier.has_store;
     p->leader_high_watermark = p->start_held = -1;
     p->standing = (struct partition_standing){.unproven = !b->partitions.has_view,
                                               .term = {.leader_epoch = -1}};
@@ -61,6 +73,7 @@ static struct partition *partition_new(struct broker *b, struct topic_row *t, in
 static void partition_free(struct broker *b, struct partition *p)
 {
     object_store_forget(p);
+    tiering_forget(p);
     once_memory_free(b, p);
     replica_leader_free(p->lead);
     txn_producers_free(p->producers);

@@ -22,6 +22,8 @@ static void tell_readers(struct broker *b, struct partition *p, unsigned change)
         fetch_moved(b, p, false);
     if (change & CHANGED_WISH)
         fetch_start_moved(b, p);
+    if (change & CHANGED_TIER)
+        fetch_tier_moved(b, p);
 }
 
 static void tell_fetcher(struct broker *b, struct partition *p, unsigned change)
@@ -46,7 +48,7 @@ static void tell(struct broker *b, struct partition *p, unsigned change)
         tell_readers(b, p, change);
     if (p->coordinator && change & (CHANGED_LOG | CHANGED_WATERMARK | CHANGED_ISR))
         b->partitions.hooks->moved(b, p);
-    if (p->queues && change & (CHANGED_WATERMARK | CHANGED_START))
+    if (p->queues && change & (CHANGED_WATERMARK | CHANGED_START | CHANGED_TIER))
         b->partitions.queue_hooks->moved(b, p);
     if (p->fetcher)
         tell_fetcher(b, p, change);

@@ -60,11 +60,30 @@ static struct send_part *piece_add(struct acquisition *a, uint64_t size_bytes)
     return &part->piece[part->pieces_n++];
 }
 
+static void send_tiered(struct acquisition *a)
+{
+    const struct queue_reader *r = &a->reader;
+    struct queue_take_part *part = a->part;
+    struct send_part *piece = part->pieces_n ? &part->piece[part->pieces_n - 1] : NULL;
+    const uint8_t *batch = r->tiered->data + r->position;
+    if (piece && piece->buf == r->tiered && slice_end(piece->bytes) == batch) {
+        piece->bytes.n += r->size_bytes;
+        part->size_bytes += r->size_bytes;
+    } else {
+        *piece_add(a, r->size_bytes) =
+            (struct send_part){.buf = buf_ref(r->tiered), .bytes = slice_of(batch, r->size_bytes)};
+    }
+}
+
 static void send_whole(struct acquisition *a)
 {
     const struct queue_reader *r = &a->reader;
     struct queue_take_part *part = a->part;
     struct send_part *piece = part->pieces_n ? &part->piece[part->pieces_n - 1] : NULL;
+    if (r->tiered) {
+        send_tiered(a);
+        return;
+    }
     if (piece && !piece->buf && piece->range.segment == r->range.segment &&
         piece->range.position + piece->range.size_bytes == r->position) {
         piece->range.size_bytes += r->size_bytes;
@@ -120,8 +139,7 @@ static bool send_cut(struct broker *b, struct acquisition *a, int64_t max_bytes)
 static bool has_nothing(const struct acquisition *a, const struct wire_batch *batch)
 {
     return batch->records_count == 0 || batch->attributes & WIRE_BATCH_CONTROL ||
-           (a->part->take->settings.committed && batch->attributes & WIRE_BATCH_TRANSACTIONAL &&
-            partition_is_aborted(a->queue->partition, batch->producer_id, batch->base_offset));
+           (a->part->take->settings.committed && queue_reader_is_aborted(&a->reader));
 }
 
 /* Tells the queue of each gap from `offset` on, and of at most `most` new records. */
@@ -235,6 +253,7 @@ void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct qu
             b->now_ms + (take->settings.lock_ms > 0 ? take->settings.lock_ms : QUEUE_LOCK_MS),
         .acquired = range_add,
         .arg = &a};
+    q->is_downloading = false;
     if (take->ends_inherited)
         led_queue_end_inherited(q, a.request.holder);
     if (!queue_claim_admits(b, q, take, budget))

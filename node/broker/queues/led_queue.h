@@ -104,6 +104,8 @@ struct led_queue {
 
     struct broker_read read;
     struct plog_range cold; /* that is being read */
+    bool is_downloading;    /* its last read found that it must wait for the tier */
+    bool seeks_start;       /* where a new queue would begin is still being looked up in the tier */
     bool unreadable;        /* that read has failed */
     struct queue_decoded decoded;
     struct queue_letter_writer writer;
@@ -199,6 +201,8 @@ struct queue_reader {
     struct led_queue *queue;
     int64_t limit;
     struct plog_range range; /* verified */
+    struct buf *tiered;      /* if not NULL, the range is in this borrowed buffer, */
+    struct slice aborted;    /* and these are its aborted transactions */
     struct wire_batch batch; /* the header of the current one */
     uint64_t position, size_bytes;
     uint32_t batches;
@@ -210,6 +214,7 @@ struct queue_reader {
 void queue_reader_init(struct queue_reader *r, struct led_queue *q, int64_t limit);
 /* Moves to the batch that covers the offset. */
 enum queue_read queue_reader_seek(struct broker *b, struct queue_reader *r, int64_t offset);
+bool queue_reader_is_aborted(const struct queue_reader *r); /* the current batch */
 /* Decodes the current batch. NULL: it cannot be read. */
 const struct queue_decoded *queue_reader_decode(struct broker *b, struct queue_reader *r);
 /* After that has failed: is the batch as it was written, so that no retry or repair can help? */

@@ -1,6 +1,7 @@
 /* Creates queues, and keeps their state with the coordinator of their group (queue_calls.h). One
  * call is in flight at a time, and all changes that are made meanwhile share the next one. */
 #include "broker/catalogue_wait.h"
+#include "broker/partitions/tier/read.h"
 #include "broker/partitions/visible.h"
 #include "broker/queue_calls.h"
 #include "broker/queues/led_queue.h"
@@ -64,7 +65,7 @@ const struct queue_policy *led_queue_policy(const struct broker *b, struct led_q
 void led_queue_trim(struct broker *b, struct led_queue *q)
 {
     ASSERT(q->core);
-    int64_t start = plog_start_offset(q->partition->log);
+    int64_t start = partition_start(q->partition);
     q->trimmed = start;
     if (queue_stats(q->core).start >= start) /* a held record stays until its attempt ends */
         return;
@@ -101,6 +102,44 @@ static int16_t opened(struct broker *b, struct led_queue *q, struct slice respon
     return 0;
 }
 
+/* Returns -1 if the log cannot be searched, or not yet. */
+static int64_t start_of(struct broker *b, struct partition *p, struct slice group,
+                        const struct queue_settings *s)
+{
+    struct partition_time found = {.offset = -1};
+    if (s->start == QUEUE_START_EARLIEST)
+        return partition_start(p);
+    int64_t start_ms = s->start_ms;
+    int64_t fixed = s->start == QUEUE_START_TIME
+                        ? view_group_start(b->view, group, p->topic->view, p->index, &start_ms)
+                        : -1;
+    if (fixed >= 0)
+        return max_i64(partition_start(p), min_i64(fixed, plog_end_offset(p->log)));
+    if (s->start == QUEUE_START_TIME && partition_find_time(b, p, start_ms, &found) != TIER_FOUND)
+        return -1;
+    return found.offset >= 0 ? found.offset : visible_offset(b, false, p, s->committed);
+}
+
+/* Without a start, only an existing queue can be opened, which thus does not wait for the tier. */
+static void open_request_put(struct broker *b, struct led_queue *q,
+                             const struct queue_settings *settings, int64_t start)
+{
+    const struct partition *p = q->partition;
+    struct queue_head head = {.token = broker_random(b) | 1,
+                              .start = max_i64(start, 0),
+                              .front = max_i64(start, 0),
+                              .leader_epoch = p->leader_epoch,
+                              .partitions_n = settings->must_exist || start < 0
+                                                  ? QUEUE_OPEN_EXISTING
+                                                  : p->topic->view->partitions_n,
+                              .ordered = settings->ordered};
+    memcpy(head.topic_id, p->topic->id.bytes, sizeof head.topic_id);
+    q->seeks_start = start < 0 && !settings->must_exist;
+    bytes_clear(&q->payload);
+    queue_name_put(&q->payload, &q->name);
+    queue_head_put(&q->payload, &head);
+}
+
 static void answered(struct broker *b, struct peer_call *call, int16_t error, struct slice response)
 {
     struct led_queue *q = OWNER_OF(call, struct led_queue, call);
@@ -118,6 +157,11 @@ static void answered(struct broker *b, struct peer_call *call, int16_t error, st
         b->queues.fenced++;
         q->is_fenced = true;
         q->error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+    } else if (q->seeks_start &&
+               (error == WIRE_E_GROUP_ID_NOT_FOUND || error == QUEUE_E_NO_STATE)) {
+        open_request_put(b, q, &q->settings,
+                         start_of(b, q->partition, q->name.group, &q->settings));
+        q->again_ms = b->now_ms + TIER_ASK_AGAIN_MS;
     } else if (error == WIRE_E_GROUP_ID_NOT_FOUND || error == WIRE_E_INVALID_GROUP_ID ||
                error == QUEUE_E_NO_STATE) {
         q->error = error;
@@ -225,26 +269,6 @@ void led_queues_send_last_saves(struct broker *b)
 
 /* ---- creation ---- */
 
-/* Returns -1 if the log cannot be searched. */
-static int64_t start_of(struct broker *b, struct partition *p, struct slice group,
-                        const struct queue_settings *s)
-{
-    int64_t offset = -1, timestamp_ms;
-    struct err err = {0};
-    if (s->start == QUEUE_START_EARLIEST)
-        return plog_start_offset(p->log);
-    int64_t start_ms = s->start_ms;
-    int64_t fixed = s->start == QUEUE_START_TIME
-                        ? view_group_start(b->view, group, p->topic->view, p->index, &start_ms)
-                        : -1;
-    if (fixed >= 0)
-        return max_i64(plog_start_offset(p->log), min_i64(fixed, plog_end_offset(p->log)));
-    if (s->start == QUEUE_START_TIME &&
-        plog_find_time(b->store, p->log, start_ms, &offset, &timestamp_ms, &err))
-        return -1;
-    return offset >= 0 ? offset : visible_offset(b, false, p, s->committed);
-}
-
 static struct led_queue *led_queue_new(struct broker *b, struct partition *p, struct slice group)
 {
     ASSERT(p->role == ROLE_LEADER);
@@ -277,19 +301,10 @@ static int16_t led_queue_open(struct broker *b, struct partition *p, struct slic
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;
     }
     int64_t start = start_of(b, p, group, settings);
-    if (start < 0)
+    if (start < 0 && !p->tier)
         return WIRE_E_KAFKA_STORAGE_ERROR;
     struct led_queue *q = led_queue_new(b, p, group);
-    struct queue_head head = {.token = broker_random(b) | 1,
-                              .start = start,
-                              .front = start,
-                              .leader_epoch = p->leader_epoch,
-                              .partitions_n = settings->must_exist ? QUEUE_OPEN_EXISTING
-                                                                   : p->topic->view->partitions_n,
-                              .ordered = settings->ordered};
-    memcpy(head.topic_id, p->topic->id.bytes, sizeof head.topic_id);
-    queue_name_put(&q->payload, &q->name);
-    queue_head_put(&q->payload, &head);
+    open_request_put(b, q, settings, start);
     return 0;
 }
 

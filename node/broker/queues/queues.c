@@ -68,7 +68,7 @@ void queues_free(struct broker *b)
 static void hook_moved(struct broker *b, struct partition *p)
 {
     for (struct led_queue *q = p->queues; q; q = q->sibling)
-        if (!TAILQ_EMPTY(&q->takes) || plog_start_offset(p->log) > q->trimmed)
+        if (!TAILQ_EMPTY(&q->takes) || partition_start(p) > q->trimmed)
             led_queue_notify(b, q);
 }
 

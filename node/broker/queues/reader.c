@@ -1,6 +1,8 @@
 /* Walks over the batches of a queue's partition. Only headers are read, unless the records are
  * needed. As for a Fetch, nothing is used that has not been verified recently. */
 #include "broker/partitions/repair.h"
+#include "broker/partitions/stable.h"
+#include "broker/partitions/tier/read.h"
 #include "broker/queues/led_queue.h"
 
 #include "base/codec.h"
@@ -60,12 +62,47 @@ static enum queue_read damaged(struct broker *b, struct led_queue *q, int64_t of
     return QUEUE_READ_LATER;
 }
 
+/* The partition's hook wakes waiting takes, and the timer the writer of dead letters. */
+static enum queue_read range_find_tiered(struct broker *b, struct queue_reader *r, int64_t offset,
+                                         bool is_retry)
+{
+    struct led_queue *q = r->queue;
+    struct tier_reading reading = {offset, r->limit, is_retry ? RETRY_BYTES : LOOK_BYTES,
+                                   !is_retry};
+    struct tier_range found;
+    enum tier_result result = tier_read(b, q->partition, reading, &found);
+    q->is_downloading = result == TIER_WAIT;
+    if (result == TIER_WAIT)
+        led_queue_wake_in(b, q, TIER_ASK_AGAIN_MS);
+    if (result != TIER_FOUND)
+        return result == TIER_WAIT ? QUEUE_READ_LATER : QUEUE_READ_FAILED;
+    r->tiered = found.buf;
+    r->aborted = found.aborted;
+    r->range = (struct plog_range){.position = (uint64_t)(found.batches.bytes.p - found.buf->data),
+                                   .size_bytes = found.batches.bytes.n,
+                                   .first_offset = found.batches.first_offset,
+                                   .next_offset = found.batches.next_offset,
+                                   .verified = true};
+    return r->range.size_bytes > 0 ? QUEUE_READ_FOUND : QUEUE_READ_END;
+}
+
+static bool range_read(struct broker *b, const struct queue_reader *r, uint64_t position, void *out,
+                       size_t n)
+{
+    if (r->tiered)
+        memcpy(out, r->tiered->data + position, n);
+    return r->tiered || store_range_read(b->store, &r->range, position, out, n);
+}
+
 static enum queue_read range_find(struct broker *b, struct queue_reader *r, int64_t offset)
 {
     struct led_queue *q = r->queue;
     struct plog *log = q->partition->log;
     struct err err = {0};
     bool is_retry = offset < queue_head(q->core)->front;
+    r->tiered = NULL;
+    if (tier_serves(q->partition, offset))
+        return range_find_tiered(b, r, offset, is_retry);
     if (q->unreadable || repair_blocks(q->partition, offset))
         return damaged(b, q, offset);
     int code = plog_read(b->store, log, offset, is_retry ? RETRY_BYTES : LOOK_BYTES, r->limit,
@@ -95,8 +132,7 @@ static bool header_read(struct broker *b, struct queue_reader *r, uint64_t posit
         bool small = r->size_bytes > 0 && r->size_bytes < SMALL_BATCH_BYTES;
         r->chunk_at = position;
         r->chunk_n = !small ? sizeof header : left < sizeof r->chunk ? left : sizeof r->chunk;
-        if (left < sizeof header ||
-            !store_range_read(b->store, &r->range, position, r->chunk, r->chunk_n))
+        if (left < sizeof header || !range_read(b, r, position, r->chunk, r->chunk_n))
             return false;
     }
     memcpy(header, r->chunk + (position - r->chunk_at), sizeof header);
@@ -130,6 +166,15 @@ enum queue_read queue_reader_seek(struct broker *b, struct queue_reader *r, int6
         if (!header_read(b, r, r->position + r->size_bytes))
             return read_failed(r->queue, offset, "the header of a batch cannot be read");
     return QUEUE_READ_FOUND;
+}
+
+bool queue_reader_is_aborted(const struct queue_reader *r)
+{
+    const struct wire_batch *batch = &r->batch;
+    return batch->attributes & WIRE_BATCH_TRANSACTIONAL &&
+           (r->tiered ? tier_aborted_has(r->aborted, batch->producer_id, batch->base_offset)
+                      : partition_is_aborted(r->queue->partition, batch->producer_id,
+                                             batch->base_offset));
 }
 
 /* ---- records ---- */
@@ -181,7 +226,7 @@ const struct queue_decoded *queue_reader_decode(struct broker *b, struct queue_r
     struct queue_decoded *d = &r->queue->decoded;
     size_t n = (size_t)r->size_bytes;
     if (d->stored.n > 0 && d->segment == r->range.segment && d->position == r->position &&
-        d->batch.crc == r->batch.crc)
+        d->batch.crc == r->batch.crc && d->batch.base_offset == r->batch.base_offset)
         return decoded_use(b, r->queue);
     bytes_clear(&d->stored);
     bytes_clear(&d->plain);
@@ -189,7 +234,7 @@ const struct queue_decoded *queue_reader_decode(struct broker *b, struct queue_r
     d->records_n = 0;
     if (r->position >= r->chunk_at && r->position + n <= r->chunk_at + r->chunk_n)
         memcpy(d->stored.p, r->chunk + (r->position - r->chunk_at), n);
-    else if (!store_range_read(b->store, &r->range, r->position, d->stored.p, n))
+    else if (!range_read(b, r, r->position, d->stored.p, n))
         return NULL;
     d->stored.n = n;
     d->segment = r->range.segment;

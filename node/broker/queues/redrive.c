@@ -1,4 +1,5 @@
 #include "broker/queues/redrive.h"
+#include "broker/partitions/tier/read.h"
 #include "broker/queue_calls.h"
 #include "broker/queues/led_queue.h"
 
@@ -13,6 +14,7 @@ void queue_redrive_cancel(struct broker *b, struct queue_redrive *r)
     queue_take_cancel(b, &r->take);
     queue_ack_cancel(b, &r->ack);
     peer_call_cancel(b, &r->call);
+    broker_timer_stop(b, &r->timer);
 }
 
 static void finish(struct broker *b, struct queue_redrive *r, int16_t error, const char *why)
@@ -82,17 +84,19 @@ static bool search_batch(void *arg, int64_t base_offset, struct slice bytes)
     return s->next < s->end;
 }
 
-static bool records_find(struct broker *b, struct queue_redrive *r, struct partition *p)
+/* Continues where the last call has stopped. */
+static enum tier_result records_find(struct broker *b, struct queue_redrive *r, struct partition *p)
 {
-    struct search s = {admit_scratch_new(), r->record, r->record + r->header.records_count,
-                       plog_start_offset(p->log),
+    struct search s = {admit_scratch_new(), r->record + r->searched_n,
+                       r->record + r->header.records_count, partition_start(p),
                        history_reused_from(view_history(p->topic->view, p->index))};
-    struct err err = {0};
-    int code = plog_scan(b->store, p->log, r->record->offset, search_batch, &s, &err);
+    int64_t from = s.next->offset;
+    enum tier_result result = partition_scan(b, p, &from, search_batch, &s);
     admit_scratch_free(s.scratch);
-    for (const struct returning *one = r->record; one < s.end; one++)
+    r->searched_n = (int32_t)(s.next - r->record);
+    for (const struct returning *one = r->record; one < s.end && result == TIER_FOUND; one++)
         r->missing += !one->exists;
-    return code == 0;
+    return result;
 }
 
 /* ---- the steps, from the last to the first ---- */
@@ -203,17 +207,16 @@ static void queue_is_open(struct broker *b, struct queue_take *take)
     led_queue_notify(b, q);
 }
 
-void queue_redrive(struct broker *b, struct queue_redrive *r)
+static void search_step(struct broker *b, struct broker_timer *timer)
 {
-    ASSERT(r->done && r->arena && !r->record);
+    struct queue_redrive *r = OWNER_OF(timer, struct queue_redrive, timer);
     int16_t error;
     struct partition *p = led_queue_partition(b, &r->topic, r->partition, &error);
-    if (!p) {
-        finish(b, r, error, NULL);
-    } else if (!letters_read(r)) {
-        finish(b, r, WIRE_E_INVALID_RECORD, "the batch is not one of a queue's dead letters");
-    } else if (!records_find(b, r, p)) {
-        finish(b, r, WIRE_E_KAFKA_STORAGE_ERROR, NULL);
+    enum tier_result result = p ? records_find(b, r, p) : TIER_FAILED;
+    if (result == TIER_WAIT) {
+        broker_timer_set(b, timer, TIER_ASK_AGAIN_MS);
+    } else if (result != TIER_FOUND) {
+        finish(b, r, p ? WIRE_E_KAFKA_STORAGE_ERROR : error, NULL);
     } else if (r->dry_run) {
         finish(b, r, 0, NULL);
     } else {
@@ -225,4 +228,17 @@ void queue_redrive(struct broker *b, struct queue_redrive *r)
                                       .owner = r};
         queue_take_existing(b, &r->take);
     }
+}
+
+void queue_redrive(struct broker *b, struct queue_redrive *r)
+{
+    ASSERT(r->done && r->arena && !r->record);
+    int16_t error;
+    r->timer.fire = search_step;
+    if (!led_queue_partition(b, &r->topic, r->partition, &error))
+        finish(b, r, error, NULL);
+    else if (!letters_read(r))
+        finish(b, r, WIRE_E_INVALID_RECORD, "the batch is not one of a queue's dead letters");
+    else
+        search_step(b, &r->timer);
 }

@@ -25,6 +25,8 @@ struct queue_redrive {
     /* Not for the caller. */
     struct wire_batch header;
     struct returning *record;
+    int32_t searched_n;        /* records that have been looked for */
+    struct broker_timer timer; /* while the search waits for the tier */
     struct queue_take take;
     struct queue_take_part part;
     struct queue_ack ack;

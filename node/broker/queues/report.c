@@ -1,5 +1,6 @@
 /* The metrics and alarms of queues. */
 #include "base/minmax.h"
+#include "broker/partitions/tier/read.h"
 #include "broker/queues/led_queue.h"
 #include "broker/queues/queues.h"
 #include "policy/dead_letters.h"
@@ -15,9 +16,8 @@ enum gauge { HELD, WAITING, BEHIND, GIVEN_UP, OLDEST, FULL, AT_RISK, SERVED, GAU
 static int64_t record_age_ms(const struct broker *b, const struct led_queue *q, int64_t offset)
 {
     int64_t time_ms = -1;
-    struct err err = {0};
     if (offset >= q->partition->high_watermark ||
-        plog_time_at(b->store, q->partition->log, offset, &time_ms, &err))
+        !partition_time_near(b, q->partition, offset, &time_ms))
         return 0;
     return time_ms >= 0 && time_ms < b->time_ms ? b->time_ms - time_ms : 0;
 }
@@ -31,10 +31,11 @@ static bool is_at_risk(const struct led_queue *q, const struct queue_stats *s, i
         return false;
     if (k->retention.time_ms > 0 && age_ms / AT_RISK_PERCENT >= k->retention.time_ms / 100)
         return true;
-    int64_t end = plog_end_offset(log), offsets = end - plog_start_offset(log);
+    int64_t end = plog_end_offset(log), offsets = end - partition_start(q->partition);
     if (k->retention.size_bytes <= 0 || offsets <= 0)
         return false;
-    double behind_bytes = (double)plog_size_bytes(log) * (double)(end - s->start) / (double)offsets;
+    double behind_bytes =
+        (double)partition_size_bytes(q->partition) * (double)(end - s->start) / (double)offsets;
     return behind_bytes * 100 >= (double)k->retention.size_bytes * AT_RISK_PERCENT;
 }
 

@@ -134,7 +134,7 @@ void queue_take_existing(struct broker *b, struct queue_take *take)
 static bool part_is_busy(const struct broker *b, const struct queue_take_part *part)
 {
     const struct led_queue *q = part->queue;
-    return q && (!q->core || q->token_unchecked || q->read.id ||
+    return q && (!q->core || q->token_unchecked || q->read.id || q->is_downloading ||
                  (q->wake_ms && q->wake_ms <= b->now_ms + 1));
 }
 

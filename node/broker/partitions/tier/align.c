@@ -1,0 +1,30 @@
+#include "broker/partitions/tier/align.h"
+#include "broker/partitions/rebuild.h"
+
+#include "base/log.h"
+
+bool tier_log_is_misaligned(const struct partition *p)
+{
+    struct partition_tier row = partition_tier_row(p);
+    if (plog_end_offset(p->log) < row.end)
+        return true;
+    bool was_forced =
+        history_changed_since(view_history(p->topic->view, p->index), p->view->leader_epoch - 1);
+    return row.version > 0 && was_forced && row.last_epoch >= 0 &&
+           plog_start_wanted(p->log) < row.end &&
+           plog_epoch_at(p->log, row.end - 1) != row.last_epoch;
+}
+
+void tier_log_align(struct broker *b, struct partition *p)
+{
+    struct partition_tier row = partition_tier_row(p);
+    ASSERT(p->role == ROLE_NONE);
+    log_event(LOG_WARN, "tier", "the elected replica begins again at the tiered end",
+              LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+              LOG_I("from", plog_end_offset(p->log)), LOG_I("to", row.end));
+    plog_reset(b->store, p->log, row.end);
+    if (row.last_epoch >= 0 && row.last_epoch < p->view->leader_epoch)
+        plog_set_epoch(b->store, p->log, row.last_epoch);
+    rebuild_reset(b, p, SLICE_NULL);
+    p->high_watermark = plog_stable_offset(p->log);
+}

@@ -1,0 +1,107 @@
+#include "broker/partitions/tier/attach.h"
+#include "broker/partitions/tier/cache.h"
+#include "broker/partitions/tier/call.h"
+
+#include "base/log.h"
+#include "base/minmax.h"
+
+#include <stdio.h>
+
+static bool was_recovered(const struct partition *p)
+{
+    struct partition_history h = view_history(p->topic->view, p->index);
+    for (int32_t i = 0; i < h.n; i++)
+        if (h.change[i].cause == HISTORY_BY_RECOVERY)
+            return true;
+    return false;
+}
+
+void tier_attach_look(struct broker *b, struct tier_leader *l)
+{
+    const struct partition *p = l->partition;
+    if (l->row.version == 0)
+        l->is_detached = p->start_wish > 0 && !l->attach.is_done && was_recovered(p);
+    else
+        l->is_detached = p->start_wish > l->row.end || l->damage.is_root;
+    if (!l->is_detached && l->attach.listing.prefix[0])
+        tier_attach_reset(b, l);
+}
+
+void tier_attach_reset(struct broker *b, struct tier_leader *l)
+{
+    tier_listing_end(b, &l->attach.listing);
+    l->attach.newest = (struct tier_entry){0};
+}
+
+static bool is_newer(const struct tier_entry *a, const struct tier_entry *than)
+{
+    return a->leader_epoch != than->leader_epoch ? a->leader_epoch > than->leader_epoch
+                                                 : a->version > than->version;
+}
+
+static enum tier_result list_roots(struct broker *b, struct tier_leader *l)
+{
+    struct tier_attach *a = &l->attach;
+    struct tier_entry current = tier_entry_of_row(&l->row), root;
+    char path[TIER_NAME_MAX];
+    struct slice name;
+    enum tier_result result;
+    if (!a->listing.prefix[0]) {
+        (void)snprintf(path, sizeof path, "%s" TIER_ROOTS, l->prefix);
+        tier_listing_begin(b, &a->listing, path);
+    }
+    while ((result = tier_listing_peek(b, &a->listing, &name)) == TIER_FOUND) {
+        (void)snprintf(path, sizeof path, TIER_ROOTS "%.*s", SLICE_FMT(name));
+        if (tier_name_parse(slice_str(path), &root) && is_newer(&root, &current) &&
+            is_newer(&root, &a->newest))
+            a->newest = root;
+        tier_listing_pass(&a->listing);
+    }
+    return result;
+}
+
+/* A root that was never committed is as good as one that was: it lists only stable records, and its
+ * files were stored before it. TIER_NONE: there is none that has all that the row has. */
+static enum tier_result check_newest(struct broker *b, struct tier_leader *l)
+{
+    struct tier_asker asker;
+    struct tier_block block;
+    struct slice bytes;
+    if (l->attach.newest.block_bytes == 0)
+        return TIER_NONE;
+    tier_asker_init(&asker, b, l->partition);
+    enum tier_result result = asker.source.get(asker.source.arg, &l->attach.newest, &bytes);
+    if (result != TIER_FOUND)
+        return result;
+    if (!tier_block_open(bytes, &block))
+        return TIER_FAILED;
+    bool covers =
+        block.entries_n > 0 && tier_block_entry(&block, block.entries_n - 1).end >= l->row.end;
+    return covers ? TIER_FOUND : TIER_NONE;
+}
+
+enum tier_result tier_attach_search(struct broker *b, struct tier_leader *l,
+                                    struct tier_change *change)
+{
+    const struct partition *p = l->partition;
+    if (!tier_is_usable(b) || b->now_ms < l->attach.again_ms)
+        return TIER_WAIT;
+    enum tier_result result = list_roots(b, l);
+    if (result == TIER_NONE)
+        result = check_newest(b, l);
+    if (result == TIER_WAIT) {
+        tier_cache_await(b, l->partition);
+        return result;
+    }
+    bool has_hole = l->row.version > 0 && p->start_wish > l->row.end && !l->damage.is_root;
+    if (result == TIER_FAILED || (result == TIER_NONE && !has_hole)) {
+        tier_attach_reset(b, l);
+        l->attach.is_done = result == TIER_NONE;
+        l->attach.again_ms = b->now_ms + TIER_READ_ERROR_MS;
+        return result;
+    }
+    change->attach_end = max_i64(l->row.end, p->start_wish);
+    change->adopted = result == TIER_FOUND ? &l->attach.newest : NULL;
+    change->last_epoch = -1;
+    return TIER_FOUND;
+}

@@ -1,0 +1,99 @@
+#include "broker/partitions/tier/build.h"
+#include "broker/partitions/repair.h"
+#include "broker/partitions/stable.h"
+
+#include "log/batch.h"
+#include "log/batch_reader.h"
+
+static int range_copy(struct tier_build *job, size_t i, struct tier_writer *w)
+{
+    const struct plog_range *range = &job->range[i];
+    struct log_reader r = {.disk = job->work.disk,
+                           .path = range->path,
+                           .position = range->position,
+                           .end = range->position + range->size_bytes,
+                           .offset = range->first_offset,
+                           .epoch = range->epoch,
+                           .epoch_until = range->epoch_until};
+    struct slice bytes;
+    int code;
+    while ((code = log_reader_next(&r, &bytes, &job->err)) == 1) {
+        struct log_batch batch;
+        (void)log_batch_parse(bytes.p, &batch);
+        tier_writer_add(w, bytes, job->is_timed[i] ? batch.max_timestamp : log_batch_newest(bytes));
+    }
+    if (code == 0 && r.offset != range->next_offset)
+        code = err_set(&job->err, ERR_CORRUPT, "%s ends at the wrong offset", range->path);
+    job->failed_offset = r.offset;
+    mem_free(r.bytes);
+    return code;
+}
+
+static void build_run(struct work *work)
+{
+    struct tier_build *job = (struct tier_build *)work;
+    struct tier_writer w;
+    int code = 0;
+    tier_writer_init(&w, job->first, job->piece_bytes, job->size_bytes);
+    for (size_t i = 0; i < job->ranges_n && code == 0; i++)
+        code = range_copy(job, i, &w);
+    if (code == 0) {
+        tier_section_write(&w.sections, TIER_SECTION_ABORTED, bytes_slice(&job->aborted));
+        job->entry = tier_writer_finish(&w, job->leader_epoch, job->time_ms);
+        job->body = buf_ref(w.body);
+    }
+    tier_writer_free(&w);
+}
+
+void tier_build_free(struct work *work)
+{
+    struct tier_build *job = (struct tier_build *)work;
+    bytes_free(&job->aborted);
+    buf_unref(job->body);
+    mem_free(job);
+}
+
+static void aborted_add(void *arg, int64_t producer_id, int64_t first_offset, int64_t last_offset)
+{
+    tier_aborted_write(arg, (struct tier_aborted){producer_id, first_offset, last_offset});
+}
+
+/* A range stays within one leader epoch, so that the epoch of each batch is checked exactly. */
+static bool range_add(struct broker *b, struct partition *p, struct tier_build *job, int64_t limit,
+                      uint64_t max_bytes)
+{
+    struct plog_range *r = &job->range[job->ranges_n];
+    uint64_t room = max_bytes - job->size_bytes;
+    if (repair_blocks(p, job->end) || plog_read(b->store, p->log, job->end, room, limit, r, NULL))
+        return false;
+    if (r->size_bytes > 0 && r->epoch_until > job->end && r->epoch_until < r->next_offset &&
+        plog_read(b->store, p->log, job->end, room, r->epoch_until, r, NULL))
+        return false;
+    if (r->size_bytes == 0 || (r->size_bytes > room && job->ranges_n > 0))
+        return false;
+    job->is_timed[job->ranges_n++] = plog_range_is_timed(p->log, r);
+    job->size_bytes += r->size_bytes;
+    job->end = r->next_offset;
+    return true;
+}
+
+struct tier_build *tier_build_new(struct broker *b, struct partition *p, int64_t first,
+                                  int64_t limit, uint64_t max_bytes)
+{
+    struct tier_build *job = MEM_NEW(struct tier_build);
+    job->work =
+        (struct work){.disk = b->disk, .uploads = true, .run = build_run, .free = tier_build_free};
+    job->first = job->end = first;
+    job->time_ms = b->time_ms;
+    job->leader_epoch = p->leader_epoch;
+    job->piece_bytes = b->partitions.tiering->config.piece_bytes;
+    while (job->ranges_n < TIER_UPLOAD_RANGES && job->end < limit && job->size_bytes < max_bytes &&
+           range_add(b, p, job, limit, max_bytes))
+        ;
+    if (job->ranges_n == 0) {
+        tier_build_free(&job->work);
+        return NULL;
+    }
+    partition_aborted(p, job->range->first_offset, job->end, aborted_add, &job->aborted);
+    return job;
+}

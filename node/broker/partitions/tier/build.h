@@ -1,0 +1,34 @@
+/* Makes an object of ranges of the local log, on another thread. */
+#ifndef BROKER_PARTITIONS_TIER_BUILD_H
+#define BROKER_PARTITIONS_TIER_BUILD_H
+
+#include "broker/partitions/tier/state.h"
+#include "tier/object.h"
+
+struct tier_build {
+    struct work work;
+    struct tier_upload *upload; /* NULL: no longer wanted. Only for the broker's thread. */
+
+    struct plog_range range[TIER_UPLOAD_RANGES];
+    bool is_timed[TIER_UPLOAD_RANGES]; /* plog_range_is_timed */
+    size_t ranges_n;
+    int64_t first, end, time_ms;
+    uint64_t size_bytes;
+    int32_t leader_epoch;
+    uint32_t piece_bytes;
+    struct bytes aborted;
+
+    /* The result. */
+    struct err err;
+    int64_t failed_offset;
+    struct tier_entry entry;
+    struct buf *body;
+};
+
+/* For the batches from `first` that end at or below `limit`: about max_bytes, and at least one.
+ * Returns NULL if there is none, or it cannot be read. */
+struct tier_build *tier_build_new(struct broker *b, struct partition *p, int64_t first,
+                                  int64_t limit, uint64_t max_bytes);
+void tier_build_free(struct work *work);
+
+#endif

@@ -1,0 +1,326 @@
+#include "broker/partitions/tier/cache.h"
+#include "broker/partitions/tier/call.h"
+
+#include "base/log.h"
+#include "base/minmax.h"
+
+#include <stdio.h>
+
+static struct tier_pool *pool_of(struct tiering *all, const struct tier_entry *entry)
+{
+    return entry->level == TIER_LEVEL_PIECE ? &all->pieces : &all->index;
+}
+
+static uint64_t limit_of(const struct tiering *all, const struct tier_pool *pool)
+{
+    uint64_t index = all->config.cache_bytes / 8;
+    if (pool == &all->pieces)
+        return all->config.cache_bytes - index;
+    return index > TIER_INDEX_LEAST_BYTES ? index : TIER_INDEX_LEAST_BYTES;
+}
+
+static uint64_t charge_of(const struct tier_entry *entry)
+{
+    return entry->block_bytes + sizeof(struct tier_cached);
+}
+
+static struct tier_cached_key key_of(const struct partition *p, const struct tier_entry *entry)
+{
+    struct tier_cached_key key = {.partition = *plog_id(p->log)};
+    _Static_assert(sizeof key == 16 + 4 + TIER_DIGEST_BYTES, "the key has no padding");
+    memcpy(key.digest, entry->digest, sizeof key.digest);
+    return key;
+}
+
+static struct partition *partition_of(struct broker *b, const struct tier_cached *c)
+{
+    const struct plog *log = store_find(b->store, &c->key.partition);
+    return log ? plog_user(log) : NULL;
+}
+
+static void block_free(struct broker *b, struct tier_cached *c)
+{
+    struct tiering *all = b->partitions.tiering;
+    struct tier_pool *pool = pool_of(all, &c->entry);
+    all->downloads_n -= !c->bytes;
+    tier_call_cancel(b, &c->call);
+    map_remove(&all->cache, slice_of(&c->key, sizeof c->key));
+    TAILQ_REMOVE(&pool->blocks, c, link);
+    pool->bytes -= charge_of(&c->entry);
+    buf_unref(c->bytes);
+    mem_free(c);
+}
+
+static struct tier_cached *block_new(struct broker *b, const struct partition *p,
+                                     const struct tier_entry *entry)
+{
+    struct tiering *all = b->partitions.tiering;
+    struct tier_pool *pool = pool_of(all, entry);
+    struct tier_cached *c = MEM_NEW(struct tier_cached);
+    c->key = key_of(p, entry);
+    c->entry = *entry;
+    c->used_ms = b->now_ms;
+    map_put(&all->cache, slice_of(&c->key, sizeof c->key), c);
+    TAILQ_INSERT_TAIL(&pool->blocks, c, link);
+    pool->bytes += charge_of(entry);
+    return c;
+}
+
+/* ---- readers that wait ---- */
+
+static void awaited_tell(struct broker *b, struct partition *p)
+{
+    tier_cache_forget_partition(p);
+    partition_note(b, p, CHANGED_TIER);
+    if (p->tier)
+        tier_wake(b, p->tier);
+}
+
+static void poll_fire(struct broker *b, struct broker_timer *timer)
+{
+    struct tiering *all = OWNER_OF(timer, struct tiering, poll);
+    while (!LIST_EMPTY(&all->awaited))
+        awaited_tell(b, LIST_FIRST(&all->awaited));
+}
+
+void tier_cache_await(struct broker *b, struct partition *p)
+{
+    struct tiering *all = b->partitions.tiering;
+    if (!p->awaits_tier)
+        LIST_INSERT_HEAD(&all->awaited, p, tier_link);
+    p->awaits_tier = true;
+    all->poll.fire = poll_fire;
+    if (!broker_timer_is_set(&all->poll))
+        broker_timer_set(b, &all->poll, TIER_POLL_MS);
+}
+
+void tier_cache_forget_partition(struct partition *p)
+{
+    if (p->awaits_tier)
+        LIST_REMOVE(p, tier_link);
+    p->awaits_tier = false;
+}
+
+/* ---- downloads ---- */
+
+/* Roots and pages have two copies, which are tried in turn. */
+static void name_of(const struct broker *b, const struct tier_cached *c, char out[TIER_NAME_MAX])
+{
+    char prefix[TIER_PREFIX_MAX];
+    struct topic_id topic;
+    memcpy(topic.bytes, c->key.partition.topic, sizeof topic.bytes);
+    tier_prefix(b->view->cluster_id, &topic, c->key.partition.partition, prefix);
+    tier_name(prefix, &c->object, c->object.level != TIER_LEVEL_OBJECT && c->call.failures % 2,
+              out);
+}
+
+static void note_damage(struct broker *b, const struct tier_cached *c, const struct tier_op *op)
+{
+    struct partition *p = partition_of(b, c);
+    const struct tier_entry *lost = op->status == TIER_MISSING ? &c->object : &c->entry;
+    if (!p || !p->tier || lost->end <= partition_start(p))
+        return;
+    bool is_root = lost->level == TIER_LEVEL_ROOT;
+    if (is_root && memcmp(lost->digest, p->tier->row.root.digest, sizeof lost->digest) != 0)
+        return; /* it has been replaced */
+    struct tier_damage *d = &p->tier->damage;
+    struct tier_damage found = {
+        .first = max_i64(lost->first, partition_start(p)), .end = lost->end, .is_root = is_root};
+    (void)snprintf(found.message, sizeof found.message, "%s: %s", op->name, op->message);
+    if (d->first != found.first || d->end != found.end)
+        log_event(LOG_ERROR, "tier", "tiered records are damaged or missing",
+                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+                  LOG_I("first", found.first), LOG_I("last", found.end - 1),
+                  LOG_T("why", found.message));
+    *d = found;
+    tier_wake(b, p->tier);
+}
+
+static void download_failed(struct broker *b, struct tier_call *call, const struct tier_op *op)
+{
+    struct tier_cached *c = OWNER_OF(call, struct tier_cached, call);
+    c->damaged_n += op->status == TIER_MISSING || op->status == TIER_DAMAGED;
+    if (c->damaged_n >= TIER_DAMAGE_FAILURES && !b->partitions.tiering->marker.is_missing)
+        note_damage(b, c, op);
+    name_of(b, c, call->request->name);
+}
+
+static void download_done(struct broker *b, struct tier_call *call, struct tier_op *op)
+{
+    struct tier_cached *c = OWNER_OF(call, struct tier_cached, call);
+    struct partition *p = partition_of(b, c);
+    b->partitions.tiering->downloads_n--;
+    c->bytes = op->body;
+    op->body = NULL;
+    c->used_ms = b->now_ms;
+    if (c->entry.level == TIER_LEVEL_PIECE) {
+        c->kept_until_ms = b->now_ms + TIER_UNREAD_KEPT_MS;
+    } else if (!tier_block_is_valid(buf_bytes(c->bytes), c->entry.level)) {
+        tier_op_fail(op, TIER_DAMAGED, "it has a format that this release cannot read");
+        note_damage(b, c, op);
+        c->bytes->n = 0; /* it does not open, and is not downloaded again and again */
+        return;
+    }
+    struct tier_damage *d = p && p->tier ? &p->tier->damage : NULL;
+    if (d && c->entry.first <= d->first && d->first < c->entry.end &&
+        (d->is_root || c->entry.level == TIER_LEVEL_PIECE))
+        *d = (struct tier_damage){0};
+    if (p && p->awaits_tier)
+        awaited_tell(b, p);
+}
+
+static bool is_evictable(const struct broker *b, const struct tier_cached *c)
+{
+    return c->bytes && c->used_ms < b->now_ms && c->kept_until_ms <= b->now_ms;
+}
+
+/* Pieces that were read to their end go first. Returns false if the rest are all in use. */
+static bool make_room(struct broker *b, struct tier_pool *pool, uint64_t size_bytes)
+{
+    uint64_t limit = limit_of(b->partitions.tiering, pool);
+    for (int pass = 0; pass < 2; pass++) {
+        struct tier_cached *c = TAILQ_FIRST(&pool->blocks), *next;
+        for (; c && pool->bytes + size_bytes > limit; c = next) {
+            next = TAILQ_NEXT(c, link);
+            if (is_evictable(b, c) && (pass == 1 || c->is_done))
+                block_free(b, c);
+        }
+    }
+    return pool->bytes + size_bytes <= limit || pool->bytes == 0;
+}
+
+/* Half of the memory and a quarter of the downloads are left for readers that wait. */
+static bool may_read_ahead(const struct tiering *all, const struct tier_entry *entry)
+{
+    uint64_t unread = charge_of(entry);
+    if (all->downloads_n >= TIER_DOWNLOADS_MAX - TIER_DOWNLOADS_MAX / 4)
+        return false;
+    if (all->pieces.bytes + unread <= limit_of(all, &all->pieces) / 2)
+        return true;
+    for (const struct tier_cached *c = TAILQ_FIRST(&all->pieces.blocks); c; c = TAILQ_NEXT(c, link))
+        unread += c->is_done ? 0 : charge_of(&c->entry);
+    return unread <= limit_of(all, &all->pieces) / 2;
+}
+
+/* A reader needs several index blocks at once, so those are admitted even without room. */
+static bool may_download(const struct tier_asker *a, const struct tier_entry *entry)
+{
+    struct tiering *all = a->b->partitions.tiering;
+    if (all->downloads_n >= TIER_DOWNLOADS_MAX || (a->is_ahead && !may_read_ahead(all, entry)))
+        return false;
+    return make_room(a->b, pool_of(all, entry), charge_of(entry)) ||
+           entry->level != TIER_LEVEL_PIECE;
+}
+
+static struct tier_cached *download(const struct tier_asker *a, const struct tier_entry *entry,
+                                    const struct tier_entry *object)
+{
+    struct tier_cached *c = block_new(a->b, a->partition, entry);
+    struct tier_op *op = tier_op_new(TIER_OP_GET, "");
+    c->object = *object;
+    c->call = (struct tier_call){.done = download_done, .failed = download_failed};
+    name_of(a->b, c, op->name);
+    op->position = entry->position;
+    op->size_bytes = entry->block_bytes;
+    memcpy(op->digest, entry->digest, sizeof op->digest);
+    a->b->partitions.tiering->downloads_n++;
+    tier_call_begin(a->b, &c->call, op);
+    return c;
+}
+
+/* A reader that gets no download of its own fails when those that are in its way do. */
+static bool is_overdue(const struct broker *b, const struct tier_cached *c)
+{
+    const struct tier_call *call = c ? &c->call : TAILQ_FIRST(&b->partitions.tiering->calls);
+    while (call && call->done != download_done)
+        call = TAILQ_NEXT(call, link);
+    return call && b->now_ms - call->begun_ms >= TIER_READ_ERROR_MS;
+}
+
+enum tier_result tier_cache_get(const struct tier_asker *a, const struct tier_entry *entry,
+                                const struct tier_entry *object, struct tier_cached **out)
+{
+    struct broker *b = a->b;
+    struct tiering *all = b->partitions.tiering;
+    struct tier_cached_key key = key_of(a->partition, entry);
+    struct tier_cached *c = *out = map_get(&all->cache, slice_of(&key, sizeof key));
+    if (!c && !all->config.has_store)
+        return TIER_FAILED;
+    if (!c && may_download(a, entry))
+        c = *out = download(a, entry, object);
+    if (c) {
+        struct tier_pool *pool = pool_of(all, entry);
+        c->used_ms = b->now_ms;
+        c->was_awaited |= !c->bytes && !a->is_ahead;
+        TAILQ_REMOVE(&pool->blocks, c, link);
+        TAILQ_INSERT_TAIL(&pool->blocks, c, link);
+    }
+    if (c && c->bytes)
+        return TIER_FOUND;
+    if (!a->is_ahead)
+        tier_cache_await(b, a->partition);
+    return is_overdue(b, c) ? TIER_FAILED : TIER_WAIT;
+}
+
+static enum tier_result source_get(void *arg, const struct tier_entry *entry, struct slice *out)
+{
+    struct tier_cached *c;
+    enum tier_result result = tier_cache_get(arg, entry, entry, &c);
+    if (result == TIER_FOUND)
+        *out = buf_bytes(c->bytes);
+    return result;
+}
+
+void tier_asker_init(struct tier_asker *a, struct broker *b, struct partition *p)
+{
+    *a = (struct tier_asker){.source = {source_get, a}, .b = b, .partition = p};
+}
+
+struct tier_cached *tier_cache_add(struct broker *b, const struct partition *p,
+                                   const struct tier_entry *entry, struct buf *bytes)
+{
+    struct tiering *all = b->partitions.tiering;
+    struct tier_cached_key key = key_of(p, entry);
+    struct tier_cached *c = map_get(&all->cache, slice_of(&key, sizeof key));
+    if (c && c->bytes) {
+        c->used_ms = b->now_ms;
+        return c;
+    }
+    if (c)
+        block_free(b, c);
+    (void)make_room(b, pool_of(all, entry), charge_of(entry));
+    c = block_new(b, p, entry);
+    c->bytes = buf_ref(bytes);
+    c->is_done = true;
+    return c;
+}
+
+void tier_cache_release(struct tier_cached *piece)
+{
+    piece->is_done = true;
+    piece->kept_until_ms = 0;
+}
+
+static void pool_expire(struct broker *b, struct tier_pool *pool, bool all)
+{
+    for (struct tier_cached *c = TAILQ_FIRST(&pool->blocks), *next; c; c = next) {
+        bool has_failed = !c->bytes && c->call.failures > 0;
+        next = TAILQ_NEXT(c, link);
+        if (all ||
+            b->now_ms - c->used_ms >= (c->is_done || has_failed ? TIER_DONE_MS : TIER_IDLE_MS))
+            block_free(b, c);
+    }
+}
+
+void tier_cache_tick(struct broker *b)
+{
+    pool_expire(b, &b->partitions.tiering->pieces, false);
+    pool_expire(b, &b->partitions.tiering->index, false);
+}
+
+void tier_cache_free(struct broker *b)
+{
+    pool_expire(b, &b->partitions.tiering->pieces, true);
+    pool_expire(b, &b->partitions.tiering->index, true);
+    map_free(&b->partitions.tiering->cache);
+}

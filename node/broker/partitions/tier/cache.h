@@ -1,0 +1,36 @@
+/* The blocks that were downloaded from the store, in memory. Pieces and other blocks have separate
+ * limits, so that neither can displace the other. */
+#ifndef BROKER_PARTITIONS_TIER_CACHE_H
+#define BROKER_PARTITIONS_TIER_CACHE_H
+
+#include "broker/partitions/tier/state.h"
+
+/* Who asks for the blocks of a partition. */
+struct tier_asker {
+    struct tier_source source;
+    struct broker *b;
+    struct partition *partition;
+    bool is_ahead; /* nobody waits for them yet */
+};
+
+/* The asker must stay where it is. */
+void tier_asker_init(struct tier_asker *a, struct broker *b, struct partition *p);
+
+/* Finds the block, or begins to download it. `object` is the entry that has its name, and may be
+ * the same. A block that is found stays valid until the step ends. After TIER_WAIT or TIER_FAILED,
+ * the partition gets CHANGED_TIER when it is worth asking again. *out is NULL if no download could
+ * begin. */
+enum tier_result tier_cache_get(const struct tier_asker *a, const struct tier_entry *entry,
+                                const struct tier_entry *object, struct tier_cached **out);
+/* Adds a block that this node has made itself. Takes a new reference. */
+struct tier_cached *tier_cache_add(struct broker *b, const struct partition *p,
+                                   const struct tier_entry *entry, struct buf *bytes);
+/* Its reader has reached the end of the piece, which may now make room for another. */
+void tier_cache_release(struct tier_cached *piece);
+/* Has the partition's readers look again soon. */
+void tier_cache_await(struct broker *b, struct partition *p);
+void tier_cache_forget_partition(struct partition *p); /* before it is freed */
+void tier_cache_tick(struct broker *b);
+void tier_cache_free(struct broker *b);
+
+#endif

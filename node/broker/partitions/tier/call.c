@@ -1,0 +1,155 @@
+#include "broker/partitions/tier/call.h"
+
+#include "base/backoff.h"
+#include "base/log.h"
+
+#include <stdio.h>
+
+static void attempt(struct broker *b, struct broker_timer *timer)
+{
+    struct tier_call *call = OWNER_OF(timer, struct tier_call, timer);
+    struct tiering *all = b->partitions.tiering;
+    if (!b->fx || all->in_flight >= TIER_OPS_MAX) { /* between steps, no effect can be emitted */
+        broker_timer_set(b, timer, b->fx ? TIER_RETRY_FIRST_MS : 0);
+        return;
+    }
+    struct tier_op *op = memcpy(mem_alloc(sizeof *op), call->request, sizeof *op);
+    op->id = call->id = ++all->last_id;
+    op->body = op->body ? buf_ref(op->body) : NULL;
+    op->status = TIER_OK;
+    op->message[0] = 0;
+    idmap_put(&all->attempts, call->id, call);
+    all->in_flight++;
+    broker_effect(b, EFFECT_TIER)->tier_op = op;
+}
+
+void tier_call_begin(struct broker *b, struct tier_call *call, struct tier_op *request)
+{
+    ASSERT(call->done && !call->request && b->partitions.tiering->config.has_store);
+    ASSERT(request->kind == TIER_OP_GET || !b->config.borrowed);
+    call->request = request;
+    call->failures = 0;
+    call->begun_ms = b->now_ms;
+    call->timer.fire = attempt;
+    TAILQ_INSERT_TAIL(&b->partitions.tiering->calls, call, link);
+    attempt(b, &call->timer);
+}
+
+void tier_call_cancel(struct broker *b, struct tier_call *call)
+{
+    struct tiering *all = b->partitions.tiering;
+    if (!call->request)
+        return;
+    if (call->id)
+        idmap_remove(&all->attempts, call->id);
+    broker_timer_stop(b, &call->timer);
+    TAILQ_REMOVE(&all->calls, call, link);
+    tier_op_free(call->request);
+    call->request = NULL;
+    call->id = 0;
+}
+
+static void call_failed(struct broker *b, struct tier_call *call, const struct tier_op *op)
+{
+    tier_op_fail(call->request, op->status, "%s", op->message);
+    call->failures++;
+    if (call->failures == 2 || call->failures % 64 == 0)
+        log_event(LOG_WARN, "tier", "an operation on the store keeps failing",
+                  LOG_T("operation", tier_op_kind_name(op->kind)), LOG_T("name", op->name),
+                  LOG_T("status", tier_status_name(op->status)), LOG_T("why", op->message));
+    int64_t pause_ms = backoff_after_ms(call->failures, TIER_RETRY_FIRST_MS, TIER_RETRY_MOST_MS);
+    broker_timer_set(b, &call->timer,
+                     pause_ms / 2 + (int64_t)(broker_random(b) % (uint64_t)(pause_ms / 2)));
+    if (call->failed)
+        call->failed(b, call, op);
+}
+
+void tier_call_returned(struct broker *b, struct tier_op *op)
+{
+    struct tiering *all = b->partitions.tiering;
+    struct tier_counters *c = &all->counters;
+    struct tier_call *call = idmap_remove(&all->attempts, op->id);
+    size_t size_bytes = op->status == TIER_OK && op->body ? op->body->n : 0;
+    ASSERT(all->in_flight > 0);
+    all->in_flight--;
+    c->operations[op->kind]++;
+    c->failures[op->kind][op->status] += op->status != TIER_OK;
+    c->uploaded_bytes += op->kind == TIER_OP_PUT ? size_bytes : 0;
+    c->downloaded_bytes += op->kind == TIER_OP_GET ? size_bytes : 0;
+    if (call)
+        call->id = 0;
+    if (call && op->status != TIER_OK) {
+        call_failed(b, call, op);
+    } else if (call) {
+        tier_call_cancel(b, call);
+        call->done(b, call, op);
+    }
+    tier_op_free(op);
+}
+
+struct tier_op *tier_put_request(const char *name, struct buf *body)
+{
+    struct tier_op *op = tier_op_new(TIER_OP_PUT, name);
+    op->body = buf_ref(body);
+    return op;
+}
+
+/* ---- listings ---- */
+
+static void page_arrived(struct broker *b, struct tier_call *call, struct tier_op *op)
+{
+    struct tier_listing *l = OWNER_OF(call, struct tier_listing, call);
+    l->names = op->body;
+    l->has_more = op->has_more && op->body && op->body->n > 0;
+    op->body = NULL;
+    b->partitions.tiering->is_due = true;
+}
+
+void tier_listing_begin(struct broker *b, struct tier_listing *l, const char *prefix)
+{
+    tier_listing_end(b, l);
+    (void)snprintf(l->prefix, sizeof l->prefix, "%s", prefix);
+    l->has_more = true;
+    l->call.done = page_arrived;
+}
+
+static struct slice current_line(const struct tier_listing *l)
+{
+    struct slice rest = l->names ? slice_from(buf_bytes(l->names), l->at) : SLICE_NULL;
+    const uint8_t *end = slice_find(rest, '\n');
+    return end ? slice_of(rest.p, (size_t)(end - rest.p)) : SLICE_NULL;
+}
+
+void tier_listing_pass(struct tier_listing *l)
+{
+    struct slice line = current_line(l);
+    ASSERT(line.p);
+    (void)snprintf(l->after, sizeof l->after, "%.*s", SLICE_FMT(line));
+    l->at += line.n + 1;
+}
+
+enum tier_result tier_listing_peek(struct broker *b, struct tier_listing *l, struct slice *name)
+{
+    ASSERT(l->prefix[0]);
+    for (; (*name = current_line(l)).p; tier_listing_pass(l))
+        if (name->n < TIER_NAME_MAX && slice_take(name, l->prefix))
+            return TIER_FOUND;
+    if (!l->has_more)
+        return TIER_NONE;
+    if (!tier_call_is_pending(&l->call)) {
+        struct tier_op *op = tier_op_new(TIER_OP_LIST, l->prefix);
+        memcpy(op->after, l->after, sizeof op->after);
+        buf_unref(l->names);
+        l->names = NULL;
+        l->at = 0;
+        tier_call_begin(b, &l->call, op);
+    }
+    return TIER_WAIT;
+}
+
+void tier_listing_end(struct broker *b, struct tier_listing *l)
+{
+    tier_call_cancel(b, &l->call);
+    buf_unref(l->names);
+    *l = (struct tier_listing){0};
+}

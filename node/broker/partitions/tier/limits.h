@@ -1,0 +1,38 @@
+/* Limits and intervals of tiered storage. Those that a node or a test sets are in tier/config.h. */
+#ifndef BROKER_PARTITIONS_TIER_LIMITS_H
+#define BROKER_PARTITIONS_TIER_LIMITS_H
+
+enum {
+    TIER_TICK_MS = 1000,
+    TIER_RETRY_FIRST_MS = 100, /* between two attempts of an operation */
+    TIER_RETRY_MOST_MS = 3000,
+    TIER_POLL_MS = 100,         /* until readers that wait look again */
+    TIER_READ_ERROR_MS = 10000, /* until a reader of a block that does not arrive gets an error */
+    TIER_ALARM_MS = 15000,      /* until an operation that keeps failing raises an alarm */
+    TIER_LAG_ALARM_MS = 300000, /* as in alarms.yaml */
+    TIER_MARKER_MS = 30000,     /* between two looks at the marker */
+
+    TIER_UPLOADS_MAX = 4,       /* objects in memory */
+    TIER_UPLOAD_RANGES = 64,    /* segments in one object */
+    TIER_STAGED_MAX = 256,      /* objects of a partition that wait for their commit */
+    TIER_MANIFESTS_MAX = 16,    /* that are being written */
+    TIER_COMMIT_ITEMS = 1000,   /* rows in one request */
+    TIER_COMMIT_PAUSE_MS = 250, /* after a request to the catalogue */
+    /* A deletion waits this long for a manifest, and twice as long each time that was in vain. */
+    TIER_PATIENCE_FIRST_MS = 2000,
+    TIER_PATIENCE_MOST_MS = 16000,
+
+    TIER_DOWNLOADS_MAX = 64,
+    TIER_AHEAD_MAX = 48,              /* pieces that are downloaded ahead of one reader */
+    TIER_INDEX_LEAST_BYTES = 4 << 20, /* of the cache, for blocks other than pieces */
+    TIER_UNREAD_KEPT_MS = 5000,       /* a downloaded piece waits this long for its reader */
+    TIER_IDLE_MS = 60000,             /* until an unused block leaves the cache */
+    TIER_DONE_MS = 10000,     /* likewise one that was read to its end, or has not arrived */
+    TIER_DAMAGE_FAILURES = 4, /* downloads of a block, after which it counts as damaged */
+
+    TIER_DELETES_MAX = 8,    /* in flight */
+    TIER_GARBAGE_MAX = 4096, /* names that wait for their deletion */
+    TIER_SWEEP_STEP = 200,   /* names that are examined in one step */
+};
+
+#endif

@@ -1,0 +1,194 @@
+#include "broker/partitions/tier/propose.h"
+#include "broker/partitions/start.h"
+#include "broker/partitions/tier/attach.h"
+#include "broker/partitions/tier/cache.h"
+#include "broker/partitions/tier/call.h"
+#include "broker/partitions/tier/upload.h"
+
+#include "base/backoff.h"
+#include "base/minmax.h"
+
+void tier_proposal_end(struct broker *b, struct tier_leader *l)
+{
+    struct tier_proposal *proposal = &l->proposal;
+    b->partitions.tiering->manifests_n -= proposal->state == PROPOSAL_WRITING;
+    tier_call_cancel(b, &proposal->put);
+    tier_manifest_free(&proposal->manifest);
+    *proposal = (struct tier_proposal){.patience_ms = proposal->patience_ms};
+}
+
+static void make_ready(struct broker *b, struct tier_leader *l)
+{
+    struct tiering *all = b->partitions.tiering;
+    l->proposal.state = PROPOSAL_READY;
+    l->proposal.topic_version = l->partition->topic->view->version;
+    all->has_ready = all->is_due = true;
+}
+
+/* ---- storing the manifest ---- */
+
+static void file_stored(struct broker *b, struct tier_call *call, struct tier_op *op);
+
+static void file_store(struct broker *b, struct tier_leader *l)
+{
+    struct tier_proposal *proposal = &l->proposal;
+    const struct tier_file *file = &proposal->manifest.file[proposal->written / 2];
+    char name[TIER_NAME_MAX];
+    tier_name(l->prefix, &file->entry, proposal->written % 2, name);
+    proposal->put.done = file_stored;
+    tier_call_begin(b, &proposal->put, tier_put_request(name, file->body));
+}
+
+static void file_stored(struct broker *b, struct tier_call *call, struct tier_op *op)
+{
+    struct tier_leader *l = OWNER_OF(call, struct tier_leader, proposal.put);
+    (void)op;
+    if (++l->proposal.written < 2 * l->proposal.manifest.files_n) {
+        file_store(b, l);
+        return;
+    }
+    b->partitions.tiering->manifests_n--;
+    l->proposal.patience_ms = 0;
+    make_ready(b, l);
+}
+
+/* Without a row, the first one continues from the local start. */
+static struct partition_tier row_in_force(const struct tier_leader *l)
+{
+    int64_t base = tier_upload_base(l);
+    return l->row.version ? l->row
+                          : (struct partition_tier){.start = base, .end = base, .last_epoch = -1};
+}
+
+static enum tier_result propose_manifest(struct broker *b, struct tier_leader *l,
+                                         const struct partition_tier *row,
+                                         struct tier_change *change)
+{
+    struct tiering *all = b->partitions.tiering;
+    struct tier_proposal *proposal = &l->proposal;
+    struct tier_asker a;
+    if (all->manifests_n >= TIER_MANIFESTS_MAX) {
+        tier_cache_await(b, l->partition);
+        return TIER_WAIT;
+    }
+    tier_asker_init(&a, b, l->partition);
+    change->leader_epoch = l->partition->leader_epoch;
+    change->page_entries = all->config.page_entries;
+    enum tier_result result = tier_manifest_next(&a.source, row, change, &proposal->manifest);
+    if (result != TIER_FOUND)
+        return result;
+    proposal->skip = change->skip;
+    proposal->attaches = change->attach_end > 0;
+    if (proposal->manifest.files_n == 0) {
+        make_ready(b, l);
+        return TIER_FOUND;
+    }
+    proposal->state = PROPOSAL_WRITING;
+    proposal->begun_ms = b->now_ms;
+    all->manifests_n++;
+    file_store(b, l);
+    return TIER_FOUND;
+}
+
+/* ---- the kinds of proposal ---- */
+
+static void propose_start(struct broker *b, struct tier_leader *l, int64_t start)
+{
+    struct partition_tier row = row_in_force(l);
+    const struct plog *log = l->partition->log;
+    int32_t last_epoch = start > plog_start_offset(log) ? plog_epoch_at(log, start - 1) : -1;
+    tier_manifest_raise_start(&row, max_i64(start, row.start), last_epoch, &l->proposal.manifest);
+    make_ready(b, l);
+}
+
+static enum tier_result propose_attach(struct broker *b, struct tier_leader *l)
+{
+    struct tier_change change = {.retention = {.expired_ms = INT64_MIN, .keep_bytes = -1}};
+    enum tier_result result = tier_attach_search(b, l, &change);
+    return result == TIER_FOUND ? propose_manifest(b, l, &l->row, &change) : result;
+}
+
+static enum tier_result propose_uploads(struct broker *b, struct tier_leader *l)
+{
+    struct partition_tier row = row_in_force(l);
+    struct tier_entry *object = mem_zalloc(l->uploads_n + 1, sizeof *object);
+    struct tier_change change = {.object = object, .retention = l->retention, .skip = l->skip};
+    const struct tier_upload *u = TAILQ_FIRST(&l->uploads);
+    int64_t end = row.end;
+    for (; u && u->is_stored; u = TAILQ_NEXT(u, link)) {
+        object[change.objects_n++] = u->entry;
+        change.last_epoch = u->last_epoch;
+        end = u->entry.end;
+        /* These bytes were counted as not yet tiered. */
+        change.retention.keep_bytes += l->retention.keep_bytes > 0 ? u->entry.size_bytes : 0;
+    }
+    if (l->retention.keep_bytes == 0 && change.objects_n > 0)
+        change.retention.keep_bytes = l->partition->topic->view->retention_bytes;
+    change.start = min_i64(l->start_wish, end);
+    enum tier_result result = propose_manifest(b, l, &row, &change);
+    mem_free(object);
+    return result;
+}
+
+/* Commits cost requests and an audit record, so most wait for the next routine one. */
+static bool wants_manifest(const struct broker *b, struct tier_leader *l)
+{
+    const struct tier_upload *first = TAILQ_FIRST(&l->uploads);
+    bool has_objects = first && first->is_stored;
+    if (!tier_is_usable(b))
+        return false;
+    bool is_due = has_objects || tier_retention_is_due(&l->row, &l->retention);
+    l->is_routine = is_due && (l->is_routine || b->partitions.tiering->is_routine);
+    return l->is_routine || l->skip.end > 0 ||
+           (has_objects && (l->wanted_end > tier_upload_base(l) || l->row.version == 0 ||
+                            l->uploads_n >= TIER_STAGED_MAX / 2));
+}
+
+/* Tiering is off and has left nothing, and the replicas keep the log start by themselves again. */
+static bool row_is_spent(const struct tier_leader *l)
+{
+    const struct partition *p = l->partition;
+    return !p->topic->view->tiering.on && l->row.version > 0 && l->row.root.size_bytes == 0 &&
+           l->is_swept && start_told(p) >= l->row.start;
+}
+
+/* A deletion must not depend on the store, so it does not wait long for a manifest. */
+static bool gives_way(struct broker *b, struct tier_leader *l)
+{
+    struct tier_proposal *proposal = &l->proposal;
+    int64_t patience_ms =
+        backoff_next_ms(proposal->patience_ms, TIER_PATIENCE_FIRST_MS, TIER_PATIENCE_MOST_MS);
+    if (proposal->state != PROPOSAL_WRITING || b->now_ms - proposal->begun_ms < patience_ms)
+        return false;
+    proposal->patience_ms = patience_ms;
+    tier_proposal_end(b, l);
+    return true;
+}
+
+void tier_propose(struct broker *b, struct tier_leader *l)
+{
+    int64_t start = max_i64(l->start_wish, 0), base = tier_upload_base(l);
+    /* Without a manifest, only giving up all of it is possible. */
+    if (l->damage.is_root && l->skip.end >= base)
+        start = max_i64(start, base);
+    bool deletes = start > partition_start(l->partition) &&
+                   (!l->is_detached || start >= l->partition->start_wish);
+    if (deletes && gives_way(b, l))
+        propose_start(b, l, start);
+    if (l->proposal.state != PROPOSAL_NONE)
+        return;
+    enum tier_result result = TIER_NONE;
+    if (deletes && (start >= base || l->is_detached))
+        result = TIER_NONE;
+    else if (l->is_detached)
+        result = propose_attach(b, l);
+    else if (wants_manifest(b, l))
+        result = propose_uploads(b, l);
+    l->is_routine &= result == TIER_WAIT;
+    if (result != TIER_FOUND && deletes) {
+        propose_start(b, l, start);
+    } else if (result == TIER_NONE && row_is_spent(l)) {
+        propose_start(b, l, l->row.start);
+        l->proposal.removes_row = true;
+    }
+}

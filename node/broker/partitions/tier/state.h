@@ -1,0 +1,213 @@
+/* The broker's state for tiered storage (docs/internals/tier.md). Lower files record in it what has
+ * happened, and tiering.c acts on that before the step ends. */
+#ifndef BROKER_PARTITIONS_TIER_STATE_H
+#define BROKER_PARTITIONS_TIER_STATE_H
+
+#include "broker/partitions/partition.h"
+#include "broker/partitions/tier/limits.h"
+#include "log/place.h"
+#include "tier/manifest.h"
+
+/* An operation on the store that is repeated until it succeeds (call.h). Embedded in its owner. */
+struct tier_call {
+    void (*done)(struct broker *b, struct tier_call *call, struct tier_op *op);
+    /* Optional. May change `request` for the next attempt, or cancel the call. */
+    void (*failed)(struct broker *b, struct tier_call *call, const struct tier_op *op);
+    struct tier_op *request; /* owned; NULL: not pending. Has the result of the last attempt. */
+    uint64_t id;             /* of the attempt in flight */
+    uint32_t failures;
+    int64_t begun_ms;
+    struct broker_timer timer;
+    TAILQ_ENTRY(tier_call) link;
+};
+
+/* The names below a prefix, page by page (call.h). */
+struct tier_listing {
+    struct tier_call call;
+    char prefix[TIER_NAME_MAX]; /* "": not begun */
+    char after[TIER_NAME_MAX];
+    struct buf *names;
+    size_t at;
+    bool has_more;
+};
+
+/* A block that is in memory or on its way there (cache.c). */
+struct tier_cached {
+    struct tier_cached_key {
+        struct plog_id partition;
+        uint8_t digest[TIER_DIGEST_BYTES];
+    } key;
+    struct tier_entry entry, object; /* the latter gives the name */
+    struct buf *bytes;               /* NULL: not yet */
+    struct tier_call call;
+    uint32_t damaged_n; /* downloads that found it missing or damaged */
+    int64_t used_ms;
+    int64_t kept_until_ms; /* it is not evicted before */
+    bool was_awaited, has_read_ahead;
+    bool is_done;   /* it was read to its end */
+    uint32_t ahead; /* pieces that its reader has in flight after it */
+    TAILQ_ENTRY(tier_cached) link;
+};
+
+struct tier_pool {
+    TAILQ_HEAD(, tier_cached) blocks; /* least recently used first */
+    uint64_t bytes;                   /* with those on their way */
+};
+
+/* An object between its first read and its commit (upload.c). */
+struct tier_upload {
+    struct tier_leader *leader;
+    struct tier_build *build; /* on another thread; else NULL */
+    struct tier_call put;
+    struct tier_entry entry; /* until it is built, only the offsets and the size */
+    int32_t last_epoch;
+    bool is_stored;
+    TAILQ_ENTRY(tier_upload) link;
+};
+
+enum tier_proposal_state {
+    PROPOSAL_NONE,
+    PROPOSAL_WRITING, /* its files */
+    PROPOSAL_READY,   /* for the catalogue; an earlier request may still take effect */
+    PROPOSAL_SENT,
+};
+
+/* The next row of a partition (propose.c, commit.c). */
+struct tier_proposal {
+    enum tier_proposal_state state;
+    struct tier_manifest manifest;
+    bool removes_row, attaches;
+    struct tier_gap skip;
+    uint64_t topic_version;
+    size_t written; /* files, counting each copy */
+    struct tier_call put;
+    int64_t begun_ms, patience_ms;
+};
+
+/* Offsets that the store cannot return intact. */
+struct tier_damage {
+    int64_t first, end; /* end 0: none */
+    bool is_root;
+    char message[TIER_NAME_MAX + TIER_MESSAGE_MAX];
+};
+
+/* The search for a newer manifest than the row's (attach.c). */
+struct tier_attach {
+    struct tier_listing listing;
+    struct tier_entry newest; /* block_bytes 0: none */
+    bool is_done;             /* it has found nothing */
+    int64_t again_ms;
+};
+
+/* Of a partition that this node leads, and that is tiered or has a row. */
+struct tier_leader {
+    struct partition *partition;
+    char prefix[TIER_PREFIX_MAX];
+    struct partition_tier row; /* as last acted on */
+    int64_t start_wish;        /* for the log start; the partition's own is for the local start */
+    struct tier_gap skip;      /* what an operator has given up, until it is committed */
+
+    TAILQ_HEAD(tier_uploads, tier_upload) uploads; /* contiguous from the row's end */
+    uint32_t uploads_n;
+    int64_t upload_again_ms;
+    /* Records below waiting_end that no upload has were first seen then; 0: there are none. */
+    int64_t waiting_since_ms, waiting_end;
+    int64_t wanted_end; /* the local limits would remove the records below it */
+    struct plog_place end_place, next_place;
+    /* The upload of the records below due_end has been due since due_ms; 0: none is. */
+    int64_t due_end, due_ms;
+    struct tier_retention retention;
+
+    struct tier_proposal proposal;
+    bool is_routine; /* it takes part in the current routine commit */
+    struct tier_attach attach;
+    bool is_detached; /* the row may be outdated, so nothing is uploaded or deleted (attach.h) */
+    struct tier_damage damage;
+    int64_t sweep_ms; /* of the next sweep */
+    bool is_swept;    /* one has begun and ended under the current row */
+
+    TAILQ_ENTRY(tier_leader) link, woken_link, upload_link;
+    bool is_woken, awaits_upload;
+};
+
+struct tier_marker {
+    struct tier_call probe, check;
+    uint64_t id;                /* of the marker that this node may write */
+    bool is_probed;             /* all four operations have worked */
+    bool is_written;            /* this node's marker is in the store */
+    bool is_found;              /* the catalogue's is */
+    bool is_missing;            /* the store has said that it is not */
+    int64_t probe_ms, check_ms; /* the earliest times of the next ones */
+};
+
+struct tier_garbage {
+    struct tier_call call[TIER_DELETES_MAX];
+    struct bytes names; /* each ends with a NUL */
+    size_t at, n;
+};
+
+struct tier_sweep {
+    struct tier_leader *leader; /* NULL: none is under way */
+    uint64_t version;           /* of the row at its beginning */
+    struct tier_listing listing;
+};
+
+struct tier_purge {
+    struct tier_listing listing;
+    struct topic_id topic;
+    bool is_final, found_any;
+    bool is_finished; /* the catalogue may forget the topic */
+    struct map begun; /* the topics that have had their first pass */
+};
+
+struct tier_counters {
+    uint64_t operations[TIER_OP_KINDS], failures[TIER_OP_KINDS][TIER_STATUSES];
+    uint64_t uploaded_bytes, downloaded_bytes, commits, orphans, read_errors;
+};
+
+struct tiering {
+    struct tier_config config; /* with the defaults filled in */
+    int64_t tick_ms;
+    bool is_due; /* something has happened for tiering_step */
+
+    TAILQ_HEAD(, tier_call) calls; /* pending, oldest first */
+    struct idmap attempts;         /* ID -> struct tier_call */
+    uint64_t last_id;
+    uint32_t in_flight; /* with cancelled ones */
+
+    struct map cache; /* struct tier_cached_key -> struct tier_cached */
+    struct tier_pool pieces, index;
+    uint32_t downloads_n;
+    LIST_HEAD(, partition) awaited; /* whose readers wait for a block */
+    struct broker_timer poll;
+
+    TAILQ_HEAD(, tier_leader) leaders, woken, uploaders;
+    uint32_t uploading_n, manifests_n;
+    int64_t routine_ms;      /* of the next commit that nothing waits for */
+    bool is_routine;         /* this tick proposes such commits */
+    bool has_ready, is_sent; /* proposals for the catalogue; a request is with it */
+    int64_t commit_again_ms;
+
+    struct tier_marker marker;
+    struct tier_garbage garbage;
+    struct tier_sweep sweep;
+    struct tier_purge purge;
+    struct tier_counters counters;
+};
+
+/* Has tiering_step look at the partition. */
+static inline void tier_wake(struct broker *b, struct tier_leader *l)
+{
+    struct tiering *all = b->partitions.tiering;
+    if (!l->is_woken)
+        TAILQ_INSERT_TAIL(&all->woken, l, woken_link);
+    l->is_woken = all->is_due = true;
+}
+
+/* May this node change the store? */
+static inline bool tier_is_usable(const struct broker *b)
+{
+    return b->partitions.tiering->marker.is_found && !b->config.borrowed;
+}
+
+#endif
