@@ -1,6 +1,6 @@
 writ_room(NAME httpclient
-  SOURCES https.c keyfile.c libcurl.c outgoing.c proxy.c response.c stream.c transfer.c
-          transfer_options.c transfer_result.c url.c
+  SOURCES https.c keyfile.c libcurl.c outgoing.c proxy.c response.c signature.c stream.c
+          transfer.c transfer_options.c transfer_result.c url.c
   USES os base LIBS libssl libcrypto libuv)
 
 # Only libcurl's headers are needed here: libcurl.c loads the library on first use.

@@ -3,13 +3,16 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/mem.h"
 #include "base/version.h"
 #include "httpclient/proxy.h"
+#include "httpclient/signature.h"
 
 #include <openssl/sha.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <time.h>
 
 #define SET(t, option, value)                                                                      \
     ((t)->bad_option |= (t)->curl->easy_setopt((t)->easy, CURLOPT_##option, value) != CURLE_OK)
@@ -37,7 +40,7 @@ static int add_field(struct transfer *t, struct bytes *line, struct err *err)
             return err_set(err, ERR_INVALID, "the header %.*s contains a control character",
                            (int)name_n, text);
     if (name_n + 1 + strspn(text + name_n + 1, " \t") == line->n) {
-        if (t->r.s3 != NULL) /* libcurl 7.88 signs such a header incorrectly */
+        if (t->r.s3 != NULL) /* its notation for libcurl could not be signed */
             return err_set(err, ERR_INVALID, "the header %.*s is empty", (int)name_n, text);
         line->p[name_n] = ';'; /* libcurl's notation; "Name:" would remove the header */
         line->n = name_n + 1;
@@ -67,71 +70,67 @@ static const uint8_t *body_of(const struct transfer *t)
     return t->r.body.n > 0 ? t->r.body.p : (const uint8_t *)"";
 }
 
-static bool is_unreserved(int c)
+static int add_named(struct transfer *t, const char *name, const char *value, struct err *err)
 {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           (c != 0 && strchr("-._~", c) != NULL);
+    struct bytes line = {0};
+    bytes_printf(&line, "%s: %s", name, value);
+    int rc = add_field(t, &line, err);
+    bytes_free(&line);
+    return rc;
 }
 
-/* The length of the prefix of p that is encoded as in a canonical request. */
-static size_t encoded_length(const char *p)
+/* Host is set here so that it is sent as it is signed. Like libcurl, it omits the usual port. */
+static int add_signed_fields(struct transfer *t, const struct signed_request *r, struct err *err)
 {
-    for (size_t n = 0;;) {
-        if (is_unreserved(p[n]))
-            n++;
-        else if (p[n] == '%' && strspn(p + n + 1, "0123456789ABCDEF") >= 2 &&
-                 !is_unreserved(16 * hex_digit((uint8_t)p[n + 1]) + hex_digit((uint8_t)p[n + 2])))
-            n += 3;
-        else
-            return n;
-    }
+    struct web_url server = t->url;
+    char host[WEB_TOLD_BYTES];
+    if (strcmp(server.port, server.tls ? "443" : "80") == 0)
+        server.port[0] = '\0';
+    web_url_told(&server, host);
+    int rc = add_named(t, "Host", host, err);
+    if (rc == 0)
+        rc = add_named(t, "x-amz-date", r->date, err);
+    if (rc == 0)
+        rc = add_named(t, "x-amz-content-sha256", r->payload_hash, err);
+    if (rc == 0 && t->r.s3->session_token != NULL)
+        rc = add_named(t, "x-amz-security-token", t->r.s3->session_token, err);
+    return rc;
 }
 
-/* libcurl 7.88 signs a query as it is, and later versions first put it into canonical form. */
-static bool is_canonical(const char *query)
-{
-    for (struct slice last = SLICE_LIT("");; query++) {
-        struct slice name = slice_of(query, encoded_length(query));
-        if (query[name.n] != '=' || slice_cmp(last, name) >= 0)
-            return false;
-        query += name.n + 1 + encoded_length(query + name.n + 1);
-        if (*query != '&')
-            return *query == '\0';
-        last = name;
-    }
-}
-
-/* libcurl 7.88 adds only the date. S3 also requires the payload hash in a header. */
+/* Signs the headers that have been added so far. */
 static int set_signature(struct transfer *t, struct err *err)
 {
     const struct outgoing_s3 *s3 = t->r.s3;
     uint8_t digest[SHA256_DIGEST_LENGTH];
-    struct bytes text = {0};
-    const char *query = strchr(t->r.url, '?');
-    if (query != NULL && !is_canonical(query + 1))
-        return err_set(err, ERR_INVALID, "the query of a signed request is not in canonical form");
+    struct bytes hash = {0}, line = {0};
+    char date[TIME_TEXT_SIZE];
+    struct tm utc;
+    size_t cap = 0;
+    if (strpbrk(s3->access_key, "\r\n") != NULL || strpbrk(s3->region, ":\r\n") != NULL)
+        return err_set(err, ERR_INVALID,
+                       "the access key or the region contains an invalid character");
     if (t->r.body_sha256 != NULL)
         memcpy(digest, t->r.body_sha256, sizeof digest);
     else
         SHA256(body_of(t), t->r.body.n, digest);
-    bytes_add_str(&text, "x-amz-content-sha256: ");
-    hex_add(&text, slice_of(digest, sizeof digest));
-    int rc = add_field(t, &text, err);
-    if (rc == 0 && s3->session_token != NULL) {
-        bytes_clear(&text);
-        bytes_printf(&text, "x-amz-security-token: %s", s3->session_token);
-        rc = add_field(t, &text, err);
+    hex_add(&hash, slice_of(digest, sizeof digest));
+    (void)strftime(date, sizeof date, "%Y%m%dT%H%M%SZ", gmtime_r(&(time_t){time(NULL)}, &utc));
+    struct signed_request r = {.method = t->r.method,
+                               .target = t->url.path,
+                               .payload_hash = bytes_cstr(&hash),
+                               .date = date};
+    int rc = add_signed_fields(t, &r, err);
+    for (const struct curl_slist *h = t->headers; h != NULL; h = h->next) {
+        MEM_ROOM(r.header, r.headers_n, cap, 8);
+        r.header[r.headers_n++] = h->data;
     }
-    if (rc == 0 &&
-        (strpbrk(s3->access_key, "\r\n") != NULL || strpbrk(s3->region, ":\r\n") != NULL))
-        rc =
-            err_set(err, ERR_INVALID, "the access key or the region contains an invalid character");
-    bytes_clear(&text);
-    bytes_printf(&text, "aws:amz:%s:s3", s3->region);
-    SET(t, AWS_SIGV4, bytes_cstr(&text));
-    SET(t, USERNAME, s3->access_key);
-    SET(t, PASSWORD, s3->secret_key);
-    bytes_free(&text);
+    if (rc == 0)
+        rc = signature_add(&r, s3, &line, err);
+    if (rc == 0)
+        rc = add_field(t, &line, err);
+    mem_free((void *)r.header);
+    bytes_free(&hash);
+    bytes_free(&line);
     return rc;
 }
 
@@ -149,7 +148,7 @@ static void set_method(struct transfer *t)
     SET(t, POSTFIELDSIZE_LARGE, (curl_off_t)t->r.body.n);
     SET(t, POSTFIELDS, body_of(t));
     /* libcurl would add a form's Content-Type, and Expect for a large body. An empty value removes
-     * a header, but libcurl 7.88 would still sign it. */
+     * a header, so a signed request has none. */
     if (outgoing_field(t->r.fields, "Content-Type").p == NULL)
         add_header(t, t->r.s3 != NULL ? "Content-Type: application/octet-stream" : "Content-Type:");
     if (t->r.s3 == NULL)
@@ -217,15 +216,15 @@ int transfer_prepare(struct transfer *t, struct err *err)
     t->easy = t->curl->easy_init();
     t->location = t->curl->url();
     ASSERT(t->easy != NULL && t->location != NULL);
-    /* An object's name may contain "/../". libcurl 8.14 does not sign with CURLOPT_PATH_AS_IS. */
+    /* An object's name may contain "/../". */
     if (t->curl->url_set(t->location, CURLUPART_URL, t->r.url, CURLU_PATH_AS_IS) != CURLUE_OK)
         return err_set(err, ERR_INVALID, "the URL is invalid");
     int rc = add_fields(t, err);
+    set_method(t);
     if (rc == 0 && t->r.s3 != NULL)
         rc = set_signature(t, err);
     if (rc != 0)
         return rc;
-    set_method(t);
     set_route(t);
     set_tls(t);
     set_timeouts(t);

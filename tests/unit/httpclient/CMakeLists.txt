@@ -4,3 +4,4 @@ writ_test(NAME httpclient_https SOURCES test_https.c server.c USES httpclient ba
 writ_test(NAME httpclient_outgoing SOURCES test_outgoing.c server.c USES httpclient base)
 writ_test(NAME httpclient_trust SOURCES test_trust.c server.c ../runtime/certificates.c
           USES httpclient base)
+writ_test(NAME httpclient_signature SOURCES test_signature.c USES httpclient base)
