@@ -75,7 +75,11 @@ static int use_endpoint(struct s3_address *a, const char *url, const char *bucke
     struct arena arena;
     while (n > 0 && path[n - 1] == '/')
         n--;
-    if (memchr(host, '@', (size_t)(path - host)) != NULL)
+    const char *colon = memchr(host, ':', (size_t)(path - host)); /* a secret may contain a slash */
+    bool is_server =
+        colon == NULL || *host == '[' || colon + 1 + strspn(colon + 1, "0123456789") == path;
+    if (memchr(host, '@', (size_t)(path - host)) != NULL ||
+        (!is_server && strchr(path, '@') != NULL))
         return err_set(err, ERR_INVALID, "the endpoint must not contain a user name or password");
     if ((size_t)(path - url) >= sizeof a->server || n >= S3_NAME_BYTES - 2 || strpbrk(path, "?#"))
         return err_set(err, ERR_INVALID,

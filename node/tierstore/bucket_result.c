@@ -26,7 +26,6 @@ static const struct cause {
     {"QuotaExceeded", TIER_FULL, "a quota is exhausted"},                  /* Ceph */
     {"XMinioAdminBucketQuotaExceeded", TIER_FULL, "a quota is exhausted"}, /* MinIO */
     {"XMinioStorageFull", TIER_FULL, "the store is full"},
-    {"InsufficientCapacity", TIER_FULL, "the store is full"}, /* Ceph */
 };
 
 static void fail(const struct s3_address *a, struct tier_op *op, enum tier_status status,
@@ -65,7 +64,10 @@ static struct cause cause_of(const struct s3_error *e, enum tier_op_kind kind)
     if (e->status == 407)
         return (struct cause){NULL, TIER_DENIED, "the proxy requires a login"};
     if (s3_error_is_transient(e))
-        return (struct cause){NULL, TIER_UNAVAILABLE, "the store has failed"};
+        return (struct cause){NULL, TIER_UNAVAILABLE, /* SeaweedFS has no code for a full disk */
+                              kind == TIER_OP_PUT && e->status == 500
+                                  ? "the store has failed, or is full"
+                                  : "the store has failed"};
     return (struct cause){NULL, TIER_UNAVAILABLE,
                           e->code[0] == '\0' ? "this is not a response of S3; check tier-endpoint"
                                              : "the store has rejected the request"};

@@ -58,6 +58,8 @@ void name_list_finish(struct name_list *v, struct tier_op *op)
         size_bytes += strlen(v->name[i]) + 1;
     struct buf *body = buf_new(size_bytes);
     for (size_t i = 0; i < v->n; i++) {
+        if (i > 0 && strcmp(v->name[i], v->name[i - 1]) == 0) /* a server has repeated it */
+            continue;
         size_t n = strlen(v->name[i]);
         memcpy(body->data + body->n, v->name[i], n);
         body->n += n;
