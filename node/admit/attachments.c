@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-static void record_objects(const struct wire_record *record, admit_object_seen seen, void *arg)
+void admit_record_objects(const struct wire_record *record, admit_object_seen seen, void *arg)
 {
     struct wire_header_iter it;
     struct wire_record_header h;
@@ -26,7 +26,7 @@ static int records_objects(const struct wire_batch *batch, struct slice records,
     int more;
     wire_record_iter_init(&it, records, batch, false);
     while ((more = wire_record_next(&it, &record, err)) == 1)
-        record_objects(&record, seen, arg);
+        admit_record_objects(&record, seen, arg);
     return more;
 }
 

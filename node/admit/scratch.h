@@ -20,6 +20,7 @@ int admit_leave_out(struct admit_job *job, struct admit_scratch *scratch, struct
 
 void admit_id_of(const struct contract *c, const struct wire_record *record, struct admit_id *out);
 
+void admit_record_objects(const struct wire_record *record, admit_object_seen seen, void *arg);
 /* Fills job->objects. */
 void admit_list_objects(struct admit_job *job, const struct wire_batch *batch,
                         struct slice records);

@@ -114,6 +114,11 @@ void record_ids_select(struct record_ids *x, const struct view *v, const struct 
     values_use_topic(&x->values, v, x->contract ? t : NULL);
 }
 
+bool record_ids_reads_content(const struct record_ids *x)
+{
+    return x->contract != NULL;
+}
+
 void record_ids_expect_json(struct record_ids *x, bool on)
 {
     x->expects_json = on;
@@ -444,4 +449,11 @@ size_t record_ids_read_stored(struct record_ids *x, int32_t partition, const str
     size_t n = read_all_ids(x, r, out);
     *undecodable = x->undecodable;
     return n;
+}
+
+uint32_t record_ids_hash(struct slice id, uint64_t key)
+{
+    char room[TRACE_ID_SIZE];
+    struct slice normal = trace_id_normal(id, room);
+    return (uint32_t)hash_bytes(normal.n ? normal : id, key);
 }

@@ -27,6 +27,8 @@ const struct view_topic *record_ids_origin(const struct view *v, const struct vi
 uint64_t record_ids_digest(const struct view *v, const struct view_topic *t);
 /* Selects the topic of the following records. Both are borrowed until then; t may be NULL. */
 void record_ids_select(struct record_ids *x, const struct view *v, const struct view_topic *t);
+/* Can a record of the selected topic have IDs without having headers? */
+bool record_ids_reads_content(const struct record_ids *x);
 /* Whether keys and values are the JSON or text that an HTTP sender gave, whatever their format. */
 void record_ids_expect_json(struct record_ids *x, bool on);
 /* For an arriving record. Returns the number of IDs. They are valid until the next call, and as
@@ -38,5 +40,7 @@ size_t record_ids_read(struct record_ids *x, const struct wire_record *r,
 size_t record_ids_read_stored(struct record_ids *x, int32_t partition, const struct wire_batch *b,
                               const struct wire_record *r, const struct record_id **out,
                               bool *undecodable);
+/* For indexes, which store it. All spellings of a trace ID have the same hash. */
+uint32_t record_ids_hash(struct slice id, uint64_t key);
 
 #endif

@@ -44,7 +44,8 @@ struct tier_entry tier_block_entry(const struct tier_block *block, uint32_t i)
                            .objects = (int64_t)be64_get(p + 48),
                            .version = be64_get(p + 56),
                            .position = be32_get(p + 64),
-                           .block_bytes = be32_get(p + 68)};
+                           .block_bytes = be32_get(p + 68),
+                           .oldest_ms = (int64_t)be64_get(p + 104)};
     memcpy(e.digest, p + 72, sizeof e.digest);
     return e;
 }
@@ -63,6 +64,7 @@ static void entry_write(struct bytes *out, const struct tier_entry *e)
     bytes_add_be32(out, e->position);
     bytes_add_be32(out, e->block_bytes);
     bytes_add(out, e->digest, sizeof e->digest);
+    bytes_add_be64(out, (uint64_t)e->oldest_ms);
 }
 
 static bool section_take(struct slice *rest, uint32_t *tag, struct slice *content)
@@ -155,9 +157,11 @@ struct tier_entry tier_entry_over(const struct tier_entry *entry, size_t n, uint
                               .end = entry[n - 1].end,
                               .first_ms = entry->first_ms,
                               .newest_ms = -1,
+                              .oldest_ms = entry->oldest_ms,
                               .block_bytes = (uint32_t)block.n};
     for (size_t i = 0; i < n; i++) {
         over.newest_ms = max_i64(over.newest_ms, entry[i].newest_ms);
+        over.oldest_ms = min_i64(over.oldest_ms, entry[i].oldest_ms);
         over.size_bytes += entry[i].size_bytes;
         over.objects += entry[i].objects;
     }
@@ -218,6 +222,23 @@ bool tier_gap_take(struct slice *section, struct tier_gap *out)
     *out = (struct tier_gap){(int64_t)be64_get(section->p), (int64_t)be64_get(section->p + 8)};
     *section = slice_from(*section, TIER_GAP_BYTES);
     return true;
+}
+
+void tier_reference_write(struct bytes *out, const struct tier_entry *block)
+{
+    bytes_add_be32(out, block->position);
+    bytes_add_be32(out, block->block_bytes);
+    bytes_add(out, block->digest, sizeof block->digest);
+}
+
+bool tier_reference_at(struct slice list, size_t i, struct tier_entry *out)
+{
+    if (i >= list.n / TIER_REFERENCE_BYTES)
+        return false;
+    const uint8_t *p = list.p + i * TIER_REFERENCE_BYTES;
+    *out = (struct tier_entry){.position = be32_get(p), .block_bytes = be32_get(p + 4)};
+    memcpy(out->digest, p + 8, sizeof out->digest);
+    return out->block_bytes <= TIER_BLOCK_MAX_BYTES;
 }
 
 /* ---- names ---- */

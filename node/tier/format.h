@@ -11,12 +11,15 @@ enum { TIER_LEVEL_PIECE, TIER_LEVEL_OBJECT, TIER_LEVEL_PAGE, TIER_LEVEL_ROOT = 3
 
 /* These too. A reader ignores sections that it does not know. */
 enum tier_section {
-    TIER_SECTION_ABORTED = 1, /* in a footer: struct tier_aborted, by first offset */
-    TIER_SECTION_GAPS = 2,    /* in a root: struct tier_gap */
+    TIER_SECTION_ABORTED = 1,     /* in a footer: struct tier_aborted, by first offset */
+    TIER_SECTION_GAPS = 2,        /* in a root: struct tier_gap */
+    TIER_SECTION_ATTACHMENTS = 3, /* in a footer: tier/attachments.h */
+    TIER_SECTION_IDS = 4,         /* in a footer: tier/ids.h */
 };
 
 enum {
-    TIER_ENTRY_BYTES = 104,
+    TIER_ENTRY_BYTES = 112,
+    TIER_REFERENCE_BYTES = 8 + TIER_DIGEST_BYTES,
     TIER_ABORTED_BYTES = 24,
     TIER_GAP_BYTES = 16,
     TIER_BLOCK_MAX_BYTES = 1 << 30,
@@ -29,6 +32,7 @@ struct tier_entry {
     int64_t first_ms; /* the time of its first record; -1: none */
     /* The largest timestamp; -1: none. An object without any has the time of its upload. */
     int64_t newest_ms;
+    int64_t oldest_ms;           /* 0, or the smallest timestamp if that is larger; a piece has 0 */
     int64_t size_bytes, objects; /* of all batches and objects below it */
     /* For the name. A piece has that of its object. */
     int32_t leader_epoch;
@@ -79,6 +83,10 @@ bool tier_aborted_take(struct slice *section, struct tier_aborted *out);
 bool tier_aborted_has(struct slice section, int64_t producer_id, int64_t offset);
 void tier_gap_write(struct bytes *out, struct tier_gap gap);
 bool tier_gap_take(struct slice *section, struct tier_gap *out);
+/* A reference to a further block of an object (tier_writer_add_block). Its size may be 0. */
+void tier_reference_write(struct bytes *out, const struct tier_entry *block);
+/* The i-th of a list of them, as the entry of a piece without offsets. False: there is none. */
+bool tier_reference_at(struct slice list, size_t i, struct tier_entry *out);
 
 /* ---- names ---- */
 

@@ -234,14 +234,6 @@ void index_sweep(struct index *x)
 /* A batch with an undecodable record has an entry for the empty ID, which no record has. */
 #define UNDECODABLE_ID SLICE_LIT("")
 
-/* All spellings of a trace ID have the same hash. */
-static uint32_t hash_of(const struct index *x, struct slice id)
-{
-    char room[TRACE_ID_SIZE];
-    struct slice normal = trace_id_normal(id, room);
-    return (uint32_t)hash_bytes(normal.n ? normal : id, x->seed);
-}
-
 uint32_t index_backlog_bytes(struct index *x, const struct index_replica *r, size_t i)
 {
     const struct plog_segment *g = &r->log->segment[i];
@@ -262,11 +254,11 @@ static size_t add_batch(struct index *x, int32_t partition, const struct wire_ba
     while (wire_record_next(&it, &record, NULL) == 1) {
         for (size_t k = record_ids_read_stored(x->ids, partition, b, &record, &id, &undecodable);
              k-- > 0;)
-            entries_add(&x->fresh, hash_of(x, id[k].text), position);
+            entries_add(&x->fresh, record_ids_hash(id[k].text, x->seed), position);
         any_undecodable |= undecodable;
     }
     if (any_undecodable)
-        entries_add(&x->fresh, hash_of(x, UNDECODABLE_ID), position);
+        entries_add(&x->fresh, record_ids_hash(UNDECODABLE_ID, x->seed), position);
     return size > b->bytes.n ? size : b->bytes.n;
 }
 
@@ -385,7 +377,7 @@ static enum index_outcome look_up_id(struct index *x, const struct index_replica
     ASSERT(q->found);
     const struct plog_segment *g = &r->log->segment[i];
     struct file *f = file_open(x, r, i);
-    uint32_t hash = hash_of(x, q->id);
+    uint32_t hash = record_ids_hash(q->id, x->seed);
     bool damaged = g->damage_n && g->damage[g->damage_n - 1].next > r->log->start;
     struct wire_batch b;
     for (uint32_t k = 0; k < f->runs_n; k++) {

@@ -26,6 +26,7 @@ list(APPEND slow_cases
      "^history[.]shared" "^large[.]everybody" "^modes[.]quarantine_while" "^snapshots[.](an_operator|records)"
      "^tokens[.](audit|marked|revoked|roles)")
 list(APPEND slow_cases "^rules[.]proofs")
+list(APPEND slow_cases "^tier_features[.]")
 set(quick_cases # exceptions to the above
     "^cluster[.](leader_is_killed|every_node_answers|a_node_joins)" "^compaction[.]the_newest_stays"
     "^retries[.]up_the_ladder_and_back$" "^deleting[.]goes_in_its_time$" "^logins[.]backup_has_users$"

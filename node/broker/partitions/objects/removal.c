@@ -8,6 +8,7 @@
 
 enum {
     CALL_TIMEOUT_MS = 10000,
+    DOWNLOAD_WAIT_MS = 20, /* after a scan that waits for the tier */
     SWEEP_SOON_MS = 500,
     SWEEP_IDLE_MS = 10000,
     PAUSE_PER_SOURCE_MS = 50,
@@ -192,8 +193,10 @@ static void scan_answered(struct broker *b, struct peer_call *c, int16_t error,
                                      .compacted = (int64_t)be64_get(response.p + 24),
                                      .uses = slice_of(response.p + OBJECT_SCANNED_HEAD_BYTES,
                                                       response.n - OBJECT_SCANNED_HEAD_BYTES)};
+    struct object_scan scan;
+    bool waits = object_sweep_next(k->index, &scan) && !scan.first && scanned.next == scan.from;
     object_sweep_scanned(k->index, &scanned);
-    broker_timer_set(b, &k->timer, OBJECT_STEP_MS);
+    broker_timer_set(b, &k->timer, waits ? DOWNLOAD_WAIT_MS : OBJECT_STEP_MS);
 }
 
 /* Abandons the sweep if the source is gone or has another leader. */

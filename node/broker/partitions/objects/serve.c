@@ -2,10 +2,12 @@
 #include "broker/partitions/lead.h"
 #include "broker/partitions/objects/claim.h"
 #include "broker/partitions/objects/keeper.h"
+#include "broker/partitions/tier/uses.h"
 
 #include "base/codec.h"
 #include "log/clean.h"
 #include "log/repair.h"
+#include "tier/attachments.h"
 
 /* ---- scans ---- */
 
@@ -29,7 +31,7 @@ static int64_t compaction_state(const struct partition *p)
 static int64_t scan_from(const struct scanning *s, const struct partition *p)
 {
     int64_t from = object_scan_from(&s->request, compaction_state(p));
-    return from > plog_start_offset(p->log) ? from : plog_start_offset(p->log);
+    return from > partition_start(p) ? from : partition_start(p);
 }
 
 /* Both nodes must agree on both leaders. From then on, claims from here go to that index leader
@@ -50,7 +52,7 @@ static struct partition *scanned_partition(const struct scanning *s, int16_t *er
         *error = WIRE_E_FENCED_LEADER_EPOCH;
     else if (plog_has_damage(p->log))
         *error = WIRE_E_CORRUPT_MESSAGE;
-    else if (!lead_is_settled(p))
+    else if (!lead_is_settled(p) || tier_start_is_doubted(p))
         *error = WIRE_E_NOT_ENOUGH_REPLICAS;
     else
         return p;
@@ -88,6 +90,21 @@ static bool scan_batch(void *arg, int64_t base_offset, struct slice bytes)
     return s->bytes < OBJECT_READ_BYTES;
 }
 
+/* While a block is on its way, the scan makes no progress. */
+static int16_t scan_tier(struct scanning *s, struct partition *p)
+{
+    _Static_assert((int)TIER_USE_BYTES == OBJECT_USE_BYTES,
+                   "the tier stores uses as they are sent");
+    int64_t from = s->next;
+    enum tier_result result =
+        tier_read_uses(s->broker, p, &s->next, OBJECT_READ_BYTES, &s->response);
+    if (result == TIER_NONE)
+        result = partition_scan(s->broker, p, &from, scan_batch, s);
+    if (s->unreadable)
+        return WIRE_E_CORRUPT_MESSAGE;
+    return result == TIER_FAILED ? WIRE_E_KAFKA_STORAGE_ERROR : 0;
+}
+
 static int16_t scan(struct scanning *s, struct partition *p)
 {
     ASSERT(p->lead != NULL);
@@ -97,9 +114,14 @@ static int16_t scan(struct scanning *s, struct partition *p)
         return WIRE_E_NOT_ENOUGH_REPLICAS;
     bytes_add(&s->response, head, sizeof head);
     s->next = scan_from(s, p);
-    if (plog_scan(b->store, p->log, s->next, scan_batch, s, NULL) || s->unreadable)
-        return WIRE_E_CORRUPT_MESSAGE;
-    be64_put(s->response.p, (uint64_t)plog_start_offset(p->log));
+    int16_t error = 0;
+    if (tier_serves(p, s->next))
+        error = scan_tier(s, p);
+    else if (plog_scan(b->store, p->log, s->next, scan_batch, s, NULL) || s->unreadable)
+        error = WIRE_E_CORRUPT_MESSAGE;
+    if (error)
+        return error;
+    be64_put(s->response.p, (uint64_t)partition_start(p));
     be64_put(s->response.p + 8, (uint64_t)plog_end_offset(p->log));
     be64_put(s->response.p + 16, (uint64_t)s->next);
     be64_put(s->response.p + 24, (uint64_t)compaction_state(p));
@@ -143,7 +165,7 @@ void object_serve_scan(struct broker *b, struct peer_incoming *in)
         .compacted = (int64_t)be64_get(text + OBJECT_SCAN_COMPACTED)};
     memcpy(s->request.source.topic, text + OBJECT_SCAN_TOPIC, sizeof s->request.source.topic);
     struct partition *p = scanned_partition(s, &error);
-    if (p &&
+    if (p && !tier_serves(p, scan_from(s, p)) &&
         plog_read(b->store, p->log, scan_from(s, p), OBJECT_READ_BYTES, INT64_MAX, &range, NULL) ==
             0 &&
         range.size_bytes > 0 && !range.verified)

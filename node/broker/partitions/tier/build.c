@@ -2,10 +2,51 @@
 #include "broker/partitions/repair.h"
 #include "broker/partitions/stable.h"
 
+#include "admit/survey.h"
+#include "base/codec.h"
+#include "base/minmax.h"
 #include "log/batch.h"
 #include "log/batch_reader.h"
+#include "tier/attachments.h"
+#include "tier/ids.h"
 
-static int range_copy(struct tier_build *job, size_t i, struct tier_writer *w)
+/* ---- on the other thread ---- */
+
+struct building {
+    struct tier_writer writer;
+    struct admit_survey survey;
+    struct tier_uses uses;
+    struct tier_ids ids;
+    int64_t base_offset; /* of the current batch, as is: */
+    uint32_t position;
+};
+
+static void attachment_seen(void *arg, int32_t offset_delta, const uint8_t *sha256)
+{
+    struct building *x = arg;
+    tier_uses_add(&x->uses, sha256, x->base_offset + offset_delta);
+}
+
+static void id_seen(void *arg, uint32_t hash)
+{
+    struct building *x = arg;
+    tier_ids_add(&x->ids, hash, x->position);
+}
+
+/* Attachments are listed whatever the contract says, because it may allow them later. */
+static void batch_add(struct building *x, struct slice bytes, bool is_timed)
+{
+    struct wire_batch batch;
+    struct log_batch head;
+    (void)log_batch_parse(bytes.p, &head);
+    x->base_offset = head.base_offset;
+    x->position = (uint32_t)x->writer.body->n;
+    tier_writer_add(&x->writer, bytes, is_timed ? head.max_timestamp : log_batch_newest(bytes));
+    if (wire_batch_parse(bytes, &batch, NULL) || !admit_survey_batch(&x->survey, &batch))
+        x->uses.is_partial = x->survey.has_undecodable = true;
+}
+
+static int range_copy(struct tier_build *job, size_t i, struct building *x)
 {
     const struct plog_range *range = &job->range[i];
     struct log_reader r = {.disk = job->work.disk,
@@ -17,11 +58,8 @@ static int range_copy(struct tier_build *job, size_t i, struct tier_writer *w)
                            .epoch_until = range->epoch_until};
     struct slice bytes;
     int code;
-    while ((code = log_reader_next(&r, &bytes, &job->err)) == 1) {
-        struct log_batch batch;
-        (void)log_batch_parse(bytes.p, &batch);
-        tier_writer_add(w, bytes, job->is_timed[i] ? batch.max_timestamp : log_batch_newest(bytes));
-    }
+    while ((code = log_reader_next(&r, &bytes, &job->err)) == 1)
+        batch_add(x, bytes, job->is_timed[i]);
     if (code == 0 && r.offset != range->next_offset)
         code = err_set(&job->err, ERR_CORRUPT, "%s ends at the wrong offset", range->path);
     job->failed_offset = r.offset;
@@ -29,25 +67,50 @@ static int range_copy(struct tier_build *job, size_t i, struct tier_writer *w)
     return code;
 }
 
+static void object_finish(struct tier_build *job, struct building *x)
+{
+    struct tier_writer *w = &x->writer;
+    x->ids.head = (struct tier_ids_head){.key = x->survey.key,
+                                         .rules = admit_survey_rules(&x->survey),
+                                         .has_undecodable = x->survey.has_undecodable};
+    tier_section_write(&w->sections, TIER_SECTION_ABORTED, bytes_slice(&job->aborted));
+    tier_uses_write(&x->uses, w);
+    tier_ids_write(&x->ids, w);
+    job->entry = tier_writer_finish(w, job->leader_epoch, job->time_ms);
+    job->entry.oldest_ms =
+        max_i64(x->survey.has_records ? x->survey.oldest_ms : job->entry.newest_ms, 0);
+    job->body = buf_ref(w->body);
+}
+
 static void build_run(struct work *work)
 {
     struct tier_build *job = (struct tier_build *)work;
-    struct tier_writer w;
+    struct building x = {.survey = {.view = job->view,
+                                    .topic = job->topic,
+                                    .partition = job->partition,
+                                    .key = be64_get(job->topic->id.bytes),
+                                    .object_seen = attachment_seen,
+                                    .id_seen = id_seen,
+                                    .arg = &x}};
     int code = 0;
-    tier_writer_init(&w, job->first, job->piece_bytes, job->size_bytes);
+    tier_writer_init(&x.writer, job->first, job->piece_bytes, job->size_bytes);
+    tier_uses_init(&x.uses, x.survey.key + (uint64_t)job->time_ms);
     for (size_t i = 0; i < job->ranges_n && code == 0; i++)
-        code = range_copy(job, i, &w);
-    if (code == 0) {
-        tier_section_write(&w.sections, TIER_SECTION_ABORTED, bytes_slice(&job->aborted));
-        job->entry = tier_writer_finish(&w, job->leader_epoch, job->time_ms);
-        job->body = buf_ref(w.body);
-    }
-    tier_writer_free(&w);
+        code = range_copy(job, i, &x);
+    if (code == 0)
+        object_finish(job, &x);
+    admit_survey_free(&x.survey);
+    tier_ids_free(&x.ids);
+    tier_uses_free(&x.uses);
+    tier_writer_free(&x.writer);
 }
+
+/* ---- on the broker's thread ---- */
 
 void tier_build_free(struct work *work)
 {
     struct tier_build *job = (struct tier_build *)work;
+    view_unref(job->view);
     bytes_free(&job->aborted);
     buf_unref(job->body);
     mem_free(job);
@@ -83,6 +146,9 @@ struct tier_build *tier_build_new(struct broker *b, struct partition *p, int64_t
     struct tier_build *job = MEM_NEW(struct tier_build);
     job->work =
         (struct work){.disk = b->disk, .uploads = true, .run = build_run, .free = tier_build_free};
+    job->view = view_ref(b->view);
+    job->topic = p->topic->view;
+    job->partition = p->index;
     job->first = job->end = first;
     job->time_ms = b->time_ms;
     job->leader_epoch = p->leader_epoch;

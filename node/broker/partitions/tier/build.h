@@ -17,6 +17,9 @@ struct tier_build {
     int32_t leader_epoch;
     uint32_t piece_bytes;
     struct bytes aborted;
+    const struct view *view; /* a reference, for the rules by which records have IDs */
+    const struct view_topic *topic;
+    int32_t partition;
 
     /* The result. */
     struct err err;
