@@ -44,12 +44,6 @@ void repairs_free(struct repairs *r)
     mem_free(r);
 }
 
-bool repair_blocks(const struct partition *p, int64_t offset)
-{
-    const struct plog_damage *d = plog_damage_from(p->log, offset);
-    return (d && d->first <= offset) || plog_is_suspect(p->log, offset);
-}
-
 static void wake_at(struct repairs *r, int64_t ms)
 {
     r->wake_ms = ms < r->wake_ms ? ms : r->wake_ms;

@@ -5,12 +5,17 @@
 
 #include "broker/partitions/partition.h"
 #include "broker/partitions/repair_peer.h"
+#include "log/repair.h"
 
 struct repairs *repairs_new(void);
 void repairs_free(struct repairs *r);
 
 /* Is the log known or suspected to be unreadable at this offset? */
-bool repair_blocks(const struct partition *p, int64_t offset);
+static inline bool repair_blocks(const struct partition *p, int64_t offset)
+{
+    const struct plog_damage *d = plog_damage_from(p->log, offset);
+    return (d && d->first <= offset) || plog_is_suspect(p->log, offset);
+}
 
 void repair_step_all(struct broker *b);
 void repair_notice(struct broker *b); /* call after a step, whose reads may have failed */
