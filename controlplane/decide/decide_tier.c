@@ -130,6 +130,8 @@ void tier_topic_removed(struct plan *p, const struct view_topic *t)
     mark.cell[CONFIG_TOPIC].b = slice_of(t->id.bytes, sizeof t->id.bytes);
     mark.cell[CONFIG_NAME].b = SLICE_LIT(TOPIC_WAS_TIERED);
     facts_delete_any(&p->facts, &mark);
+    if (!p->v->tier_store_id) /* nothing was ever uploaded, and no node could purge it */
+        return;
     struct row purge = tier_purge_row(&t->id, p->r->now_ms, &p->arena);
     facts_put_any(&p->facts, &purge);
 }

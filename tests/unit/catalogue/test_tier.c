@@ -243,6 +243,14 @@ static struct bytes decided(struct world *w, struct request *r)
     return entry;
 }
 
+static void open_with_store(struct world *w)
+{
+    open_tiered(w);
+    struct request *r = world_request(w, REQUEST_TIER);
+    r->tier.store_id = 1;
+    send(w, r, true);
+}
+
 /* Applies an entry that was decided earlier, and closes the world. Returns the purge count. */
 static size_t finish_with(struct world *w, struct bytes entry, enum err_code code)
 {
@@ -290,7 +298,7 @@ static void test_a_first_row_arrives_during_a_large_decision(void **state)
     send(&w, next_row(&w, 0, 10), true);
     finish_with(&w, entry, ERR_CONFLICT);
 
-    open_tiered(&w);
+    open_with_store(&w);
     r = world_request(&w, REQUEST_DELETE);
     r->deletion.kind = DOCUMENT_TOPIC;
     r->name = request_text(r, "t");
@@ -349,7 +357,7 @@ static void test_a_removed_topic_is_purged(void **state)
 {
     (void)state;
     struct world w;
-    open_tiered(&w);
+    open_with_store(&w);
     struct topic_id id = topic_of(&w)->id;
     world_must(&w, "[" GRACE "]", true);
     send(&w, next_row(&w, 0, 10), true);
@@ -380,7 +388,11 @@ static void test_uploads_without_a_row_are_purged(void **state)
 {
     (void)state;
     struct world w;
-    open_tiered(&w);
+    open_tiered(&w); /* without a store, nothing was uploaded and no node could purge */
+    delete_topic(&w);
+    assert_int_equal(view_of(&w)->tier_purges_n, 0);
+    world_close(&w);
+    open_with_store(&w);
     delete_topic(&w);
     assert_int_equal(view_of(&w)->tier_purges_n, 1);
     world_must(&w, "[" TIERED(ON) "]", true);
