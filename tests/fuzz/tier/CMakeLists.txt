@@ -1,0 +1,1 @@
+writ_fuzzer(NAME tier_blocks SOURCES fuzz_blocks.c USES tier log wire base)
