@@ -20,6 +20,7 @@ struct fetch {
     int64_t *offsets; /* where each connection reads next */
     double bytes, records;
     struct arena arena;
+    bool is_behind;          /* the last response had no records, but the log has more */
     bool follows;            /* waits at the end of the log instead of starting again */
     _Atomic uint64_t wanted; /* records; UINT64_MAX until the producers have finished */
     uint64_t last_ns;        /* when the last record arrived */
@@ -39,8 +40,8 @@ static bool next_fetch(void *ctx, int conn, uint8_t **frame, size_t *n)
     t.topic = slice_str(f->b->topic);
     t.partitions = &p;
     t.partitions_n = 1;
-    r.max_wait_ms = f->follows ? FOLLOW_WAIT_MS : 0;
-    r.min_bytes = f->follows;
+    r.max_wait_ms = f->follows || f->is_behind ? FOLLOW_WAIT_MS : 0;
+    r.min_bytes = f->follows || f->is_behind;
     r.max_bytes = FETCH_BYTES;
     r.topics = &t;
     r.topics_n = 1;
@@ -78,7 +79,8 @@ static int answer_fetch(void *ctx, int conn, struct slice frame, struct err *err
     }
     if (batches > 0)
         f->last_ns = load_now_ns();
-    if (f->follows)
+    f->is_behind = batches == 0 && f->offsets[conn] < r->responses[0].partitions[0].high_watermark;
+    if (f->follows || f->is_behind) /* tiered records are being downloaded */
         return 0;
     if (batches == 0 && f->offsets[conn] == 0)
         return err_set(err, ERR_NOT_FOUND, "partition %d is empty: produce to it before",

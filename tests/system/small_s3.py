@@ -54,6 +54,8 @@ class Server(http.server.ThreadingHTTPServer):
         self.mode = "up"
         self.denied: set[str] = set()  # of "get", "put", "delete" and "list"
         self.delay = 0.0  # seconds before each response
+        self.bytes_per_s: float | None = None  # of a link that all downloads share
+        self.link_free_at = 0.0
         self.checks_payload = True  # a benchmark can save the processor time
         self.honours_range, self.needs_md5, self.page_keys = True, False, 1000
         self.before: Callable[[Handler], None] = lambda request: None  # may raise RejectionError
@@ -79,6 +81,12 @@ class Server(http.server.ThreadingHTTPServer):
         with self.lock:
             self.requests[what] += 1
             self.bytes[what] += size
+
+    def await_link(self, size: int) -> None:
+        if self.bytes_per_s:
+            with self.lock:
+                self.link_free_at = sent_at = max(self.link_free_at, time.monotonic()) + size / self.bytes_per_s
+            time.sleep(max(0.0, sent_at - time.monotonic()))
 
     def store(self, key: str, body: bytes | None) -> None:
         """None deletes."""
@@ -183,6 +191,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 size = last + 1 - first
                 self.respond(206, size=size, Content_Range=f"bytes {first}-{last}/{whole}")
             self.server.count("get", size)
+            self.server.await_link(size)
             if size:
                 self.connection.sendfile(file, first, size)
 
