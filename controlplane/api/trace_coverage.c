@@ -3,17 +3,41 @@
 
 #include "base/codec.h"
 #include "base/map.h"
+#include "base/minmax.h"
 #include "catalogue/features.h"
 #include "catalogue/lost_history.h"
 #include "catalogue/partition_history.h"
 
-enum coverage { COVERED, UNDECODABLE, TIMEOUT, DAMAGED, LEADER_MISSING, UNAVAILABLE, COVERAGES };
+/* From the best to the worst. */
+enum coverage {
+    COVERED,
+    UNDECODABLE,
+    TIER_LIMIT,
+    TIMEOUT,
+    TIER_STORE,
+    DAMAGED,
+    LEADER_MISSING,
+    TIER_LEADER,
+    UNAVAILABLE,
+    COVERAGES
+};
+
+struct partition_gap {
+    enum coverage coverage;
+    int64_t until_ms; /* if positive, it concerns only earlier times */
+};
 
 static const struct {
     const char *reason, *detail;
 } partition_gaps[COVERAGES] = {
     [UNDECODABLE] = {"undecodable", "some records cannot be decoded or have too many IDs, so their "
                                     "fields were not all searched"},
+    [TIER_LIMIT] =
+        {"tier-limit",
+         "the search of tiered records reached its limit: narrow it with --since and --until"},
+    [TIER_STORE] = {"tier-store", "the tier store did not return some records: see writ status"},
+    [TIER_LEADER] = {"tier-leader",
+                     "only the leader searches tiered records, and it did not respond"},
     [TIMEOUT] = {"timeout", "the search ran out of time, because the index is still being built "
                             "or too many records have this ID"},
     [DAMAGED] = {"damaged", "some records are damaged on all replicas that responded"},
@@ -65,7 +89,7 @@ struct survey {
     const struct json_doc *doc;
     size_t n;
     int64_t now_ms;
-    struct map gaps; /* key_of -> enum coverage */
+    struct map gaps; /* key_of -> struct partition_gap */
     /* From when on any ledger keeps entries. 0: unknown, or the caller has chosen the times. */
     int64_t kept_from_ms;
     struct json_writer earlier; /* the array "earlier_gaps" */
@@ -100,6 +124,20 @@ static struct slice key_of(struct arena *a, int32_t node, struct slice topic, in
     return slice_str(arena_printf(a, "%d/%.*s/%lld", node, SLICE_FMT(topic), (long long)partition));
 }
 
+/* A node may report one gap for its local records and one for the tiered ones. */
+static void note_partition_gap(struct survey *s, struct slice key, struct slice reason,
+                               int64_t until_ms)
+{
+    struct partition_gap *gap = arena_alloc(s->x->arena, sizeof *gap);
+    const struct partition_gap *other = map_get(&s->gaps, key);
+    *gap = (struct partition_gap){TIMEOUT, until_ms};
+    for (enum coverage c = COVERED + 1; c < COVERAGES; c++)
+        if (slice_eq_str(reason, partition_gaps[c].reason))
+            gap->coverage = c;
+    if (!other || other->coverage < gap->coverage)
+        map_put(&s->gaps, key, gap);
+}
+
 static void read_gaps(struct survey *s, struct json_writer *w, size_t i)
 {
     struct arena *a = s->x->arena;
@@ -109,14 +147,10 @@ static void read_gaps(struct survey *s, struct json_writer *w, size_t i)
     TRACE_EACH(g, doc, gaps)
     {
         struct slice reason = trace_text(doc, g, "reason"), topic = trace_text(doc, g, "topic");
-        if (topic.n) {
-            enum coverage *c = arena_alloc(a, sizeof *c);
-            *c = slice_eq_str(reason, "damaged")       ? DAMAGED
-                 : slice_eq_str(reason, "undecodable") ? UNDECODABLE
-                                                       : TIMEOUT;
-            map_put(&s->gaps, key_of(a, node, topic, trace_number(doc, g, "partition")), c);
-        }
         int64_t until_ms = trace_number(doc, g, "until_ms");
+        if (topic.n)
+            note_partition_gap(s, key_of(a, node, topic, trace_number(doc, g, "partition")), reason,
+                               until_ms);
         if (slice_eq_str(reason, "ledger-time") && (!s->kept_from_ms || until_ms < s->kept_from_ms))
             s->kept_from_ms = until_ms;
         const char *when = until_ms > 0 ? arena_printf(a, " before %s", TIME_TEXT(until_ms)) : "";
@@ -140,29 +174,45 @@ static bool has_responded(const struct survey *s, int32_t node)
     return false;
 }
 
-static enum coverage coverage_of(const struct survey *s, const struct view_topic *t, int32_t index)
+static struct partition_gap coverage_of(const struct survey *s, const struct view_topic *t,
+                                        int32_t index)
 {
     const struct view_partition *p = &t->partition[index];
-    enum coverage best = UNAVAILABLE;
+    struct partition_gap best = {UNAVAILABLE, 0};
     for (int32_t i = 0; i < p->isr_n + p->elr_n; i++) {
         int32_t node = i < p->isr_n ? p->isr[i] : p->elr[i - p->isr_n];
         if (!has_responded(s, node))
             continue;
-        const enum coverage *gap =
+        const struct partition_gap *gap =
             s->gaps.n ? map_get(&s->gaps, key_of(s->x->arena, node, t->name, index)) : NULL;
         if (!gap)
-            return has_responded(s, p->leader) ? COVERED : LEADER_MISSING;
-        best = *gap < best ? *gap : best;
+            return (struct partition_gap){has_responded(s, p->leader) ? COVERED : LEADER_MISSING,
+                                          0};
+        best = gap->coverage < best.coverage ? *gap : best;
     }
     return best;
+}
+
+static void put_tier_limit(const struct survey *s, struct json_writer *w, int64_t until_ms)
+{
+    json_member_time(w, "until", until_ms);
+    json_member_cstr(w, "detail",
+                     arena_printf(s->x->arena,
+                                  "the search of tiered records reached its limit: continue with "
+                                  "--until %s, or narrow it with --since and --until",
+                                  TIME_TEXT(until_ms)));
 }
 
 static void put_topic(const struct survey *s, struct json_writer *w, const struct view_topic *t)
 {
     enum coverage *of = arena_zalloc(s->x->arena, (size_t)t->partitions_n + 1, sizeof *of);
     bool any[COVERAGES] = {false};
+    int64_t until_ms = 0; /* of TIER_LIMIT */
     for (int32_t i = 0; i < t->partitions_n; i++) {
-        of[i] = coverage_of(s, t, i);
+        struct partition_gap gap = coverage_of(s, t, i);
+        of[i] = gap.coverage;
+        if (of[i] == TIER_LIMIT)
+            until_ms = max_i64(until_ms, gap.until_ms > 0 ? gap.until_ms : INT64_MAX);
         any[of[i]] = true;
     }
     if (t->internal) {
@@ -182,7 +232,10 @@ static void put_topic(const struct survey *s, struct json_writer *w, const struc
             if (of[i] == c)
                 json_put_int(w, i);
         json_end_array(w);
-        json_member_cstr(w, "detail", partition_gaps[c].detail);
+        if (c == TIER_LIMIT && until_ms < INT64_MAX)
+            put_tier_limit(s, w, until_ms);
+        else
+            json_member_cstr(w, "detail", partition_gaps[c].detail);
         json_end_object(w);
     }
 }

@@ -82,17 +82,33 @@ static int find_record(struct ask *a, struct ledger *l, struct err *err)
     return rc;
 }
 
+static void with_batch(void *arg, const struct err *err)
+{
+    if (err)
+        ask_done(arg, err);
+    else
+        ask_ledger(arg, find_record);
+}
+
+static void drop(void *arg)
+{
+    flight_drop(((struct ask *)arg)->flight);
+}
+
 static void with_broker(void *arg, struct broker *b)
 {
     struct ask *a = arg;
     const struct api_record *q = &a->question->record;
-    struct err err;
     if (b == NULL)
-        flight_drop(a->flight);
-    else if (broker_stored_batch(b, q->topic, q->partition, q->offset, &a->reply->body, &err))
-        ask_done(a, &err);
+        drop(a);
     else
-        ask_ledger(a, find_record);
+        broker_stored_batch(b, &(struct stored_batch_request){.topic = q->topic,
+                                                              .partition = q->partition,
+                                                              .offset = q->offset,
+                                                              .out = &a->reply->body,
+                                                              .done = with_batch,
+                                                              .dropped = drop,
+                                                              .arg = a});
 }
 
 void answer_record_statement(struct ask *a)

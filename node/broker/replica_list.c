@@ -3,6 +3,18 @@
 #include "broker/partitions/stable.h"
 #include "broker/queues/attempts.h"
 
+static struct listed_replica replica_of(const struct partition *p, struct arena *a)
+{
+    struct listed_replica r = {.topic = p->topic->view,
+                               .log = plog_list_segments(p->log, a),
+                               .high_watermark = p->high_watermark,
+                               .leads = p->role == ROLE_LEADER,
+                               .has_tiered = partition_start(p) < plog_start_offset(p->log)};
+    if (r.log.start < partition_start(p)) /* the catalogue deletes records before the log does */
+        r.log.start = partition_start(p);
+    return r;
+}
+
 struct replica_list broker_list_replicas(struct broker *b, struct arena *a)
 {
     struct replica_list list = {.store_id = store_id(b->store)};
@@ -16,10 +28,7 @@ struct replica_list broker_list_replicas(struct broker *b, struct arena *a)
     for (struct plog *log = NULL; (log = store_next(b->store, log));) {
         const struct partition *p = plog_user(log);
         if (p)
-            list.replica[list.n++] = (struct listed_replica){.topic = p->topic->view,
-                                                             .log = plog_list_segments(log, a),
-                                                             .high_watermark = p->high_watermark,
-                                                             .leads = p->role == ROLE_LEADER};
+            list.replica[list.n++] = replica_of(p, a);
     }
     return list;
 }

@@ -11,6 +11,7 @@ struct listed_replica {
     struct plog_segments log;
     int64_t high_watermark;
     bool leads;
+    bool has_tiered; /* only the tier has the records below log.start */
 };
 
 struct replica_list {

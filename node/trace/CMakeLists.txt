@@ -1,3 +1,3 @@
 writ_room(NAME trace PURE
-  SOURCES batch_reader.c commits.c index.c record_item.c run.c timeline.c
-  USES events queue log catalogue wire policy sign base)
+  SOURCES batch_reader.c batch_search.c commits.c index.c record_item.c run.c tiered.c timeline.c
+  USES events queue tier log catalogue wire policy sign base)

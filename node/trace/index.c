@@ -2,7 +2,6 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "policy/trace_id.h"
 #include "trace/batch_reader.h"
 #include "trace/run.h"
 
@@ -344,33 +343,6 @@ struct index_progress index_extend(struct index *x, const struct index_replica *
 
 /* ---- searching ---- */
 
-static void search_batch(struct index *x, const struct index_replica *r, const struct wire_batch *b,
-                         const struct index_search *q)
-{
-    struct wire_record_iter it;
-    struct wire_record record;
-    const struct record_id *id;
-    if (!batch_reader_records(&x->reader, b, &it))
-        return;
-    char room[TRACE_ID_SIZE];
-    struct slice normal = trace_id_normal(q->id, room);
-    while (wire_record_next(&it, &record, NULL) == 1) {
-        int64_t offset = wire_record_offset(b, &record);
-        if (offset < r->log->start || offset >= q->below)
-            continue;
-        bool undecodable;
-        size_t n = record_ids_read_stored(x->ids, r->log->id.partition, b, &record, &id,
-                                          &undecodable),
-               k = 0;
-        if (undecodable && q->undecodable)
-            *q->undecodable = true;
-        while (k < n && !slice_eq(id[k].text, id[k].is_normal ? normal : q->id))
-            k++;
-        if (k < n)
-            q->found(q->arg, b, &record, &id[k]);
-    }
-}
-
 static enum index_outcome look_up_id(struct index *x, const struct index_replica *r, size_t i,
                                      const struct index_search *q)
 {
@@ -398,7 +370,7 @@ static enum index_outcome look_up_id(struct index *x, const struct index_replica
             if (position < g->from)
                 continue;
             if (batch_reader_get(&x->reader, position, false, &b))
-                search_batch(x, r, &b, q);
+                batch_search(&x->reader, x->ids, r->log->id.partition, r->log->start, &b, q);
             else
                 damaged = true;
         }
@@ -434,7 +406,7 @@ enum index_outcome index_scan(struct index *x, const struct index_replica *r, si
             return INDEX_LATE;
         if (!batch_reader_get(&x->reader, position, true, &b))
             return INDEX_DAMAGED;
-        search_batch(x, r, &b, q);
+        batch_search(&x->reader, x->ids, r->log->id.partition, r->log->start, &b, q);
     }
     return INDEX_COMPLETE;
 }

@@ -4,8 +4,8 @@
 #ifndef TRACE_INDEX_H
 #define TRACE_INDEX_H
 
-#include "events/record_ids.h"
 #include "log/segment_list.h"
+#include "trace/batch_search.h"
 
 #define INDEX_DIRECTORY "ids"
 
@@ -40,15 +40,6 @@ struct index_progress {
 struct index_progress index_extend(struct index *x, const struct index_replica *r, size_t i,
                                    uint32_t max_bytes);
 
-struct index_search {
-    struct slice id; /* correlation_canonical */
-    int64_t below;   /* only offsets from the log start up to this one */
-    void (*found)(void *arg, const struct wire_batch *b, const struct wire_record *record,
-                  const struct record_id *id);
-    bool (*is_late)(void *arg); /* asked before each batch; may be NULL */
-    void *arg;
-    bool *undecodable; /* set if the IDs of some record are not all known; may be NULL */
-};
 enum index_outcome { INDEX_COMPLETE, INDEX_LATE, INDEX_DAMAGED };
 
 /* Together, in this order, these report each matching record of the i-th segment once: first from

@@ -102,7 +102,7 @@ static void put_retry(struct json_writer *w, const struct record_hit *hit,
     json_member_text(w, "principal", header_of(hit, ladder_header_name[LADDER_BY]));
 }
 
-void record_item_add(struct timeline *t, const struct record_hit *hit)
+struct timeline_item *record_item_add(struct timeline *t, const struct record_hit *hit)
 {
     const struct wire_batch *b = hit->batch;
     int64_t offset = wire_record_offset(b, hit->record);
@@ -113,7 +113,7 @@ void record_item_add(struct timeline *t, const struct record_hit *hit)
     struct timeline_item *item = timeline_add(t, TIMELINE_RECORD, time_ms, hit->topic->name,
                                               hit->partition->partition, offset, &w);
     if (!item)
-        return;
+        return NULL;
     item->is_transactional = (b->attributes & WIRE_BATCH_TRANSACTIONAL) != 0;
     item->partition = *hit->partition;
     item->producer_id = b->producer_id;
@@ -143,4 +143,5 @@ void record_item_add(struct timeline *t, const struct record_hit *hit)
         put_retry(&w, hit, &hit->topic->parent);
     }
     put_writer(&w, *hit, principal);
+    return item;
 }

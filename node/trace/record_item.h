@@ -14,6 +14,7 @@ struct record_hit {
     const struct record_id *id;
 };
 
-void record_item_add(struct timeline *t, const struct record_hit *hit);
+/* Returns the item, or NULL if it does not belong on the page. */
+struct timeline_item *record_item_add(struct timeline *t, const struct record_hit *hit);
 
 #endif

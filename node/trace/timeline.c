@@ -85,6 +85,12 @@ void timeline_add_entry(struct timeline *t, enum timeline_kind kind, int64_t tim
 
 void timeline_add_gap(struct timeline *t, const char *reason, struct slice topic, int32_t partition)
 {
+    timeline_add_gap_until(t, reason, topic, partition, 0);
+}
+
+void timeline_add_gap_until(struct timeline *t, const char *reason, struct slice topic,
+                            int32_t partition, int64_t until_ms)
+{
     struct json_writer w;
     if (topic.n && t->gaps_n > TIMELINE_GAPS_MAX)
         return;
@@ -99,6 +105,8 @@ void timeline_add_gap(struct timeline *t, const char *reason, struct slice topic
     json_member_cstr(&w, "reason", reason);
     json_member_text(&w, "topic", topic);
     json_member_known(&w, "partition", topic.n ? partition : -1);
+    if (topic.n && until_ms > 0 && until_ms <= TIME_MAX_MS)
+        json_member_int(&w, "until_ms", until_ms);
     json_end_object(&w);
 }
 

@@ -55,6 +55,9 @@ void timeline_add_entry(struct timeline *t, enum timeline_kind kind, int64_t tim
 /* Notes that the search was incomplete: for one partition, or with an empty topic for the node. */
 void timeline_add_gap(struct timeline *t, const char *reason, struct slice topic,
                       int32_t partition);
+/* The same, if until_ms is positive, for a gap that concerns only earlier times. */
+void timeline_add_gap_until(struct timeline *t, const char *reason, struct slice topic,
+                            int32_t partition, int64_t until_ms);
 /* Notes that the node lacks entries of this period, unless the search excludes it. */
 void timeline_add_period_gap(struct timeline *t, const char *reason, int64_t first_ms,
                              int64_t last_ms);

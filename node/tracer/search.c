@@ -5,9 +5,7 @@
 #include "policy/correlation.h"
 #include "threads/thread.h"
 #include "trace/record_item.h"
-
-#include <errno.h>
-#include <semaphore.h>
+#include "tracer/broker_call.h"
 
 #define COMMITS_PATH     INDEX_DIRECTORY "/commits"
 #define COMMITS_NEW_PATH INDEX_DIRECTORY "/commits.new"
@@ -17,34 +15,9 @@ enum {
     SMALL_BACKLOG_BYTES = 1 << 20,
     COMMITS_STEP_BYTES = 1 << 20, /* per replica */
     COMMITS_FILE_MAX_BYTES = 256 << 20,
-    GROUPS_MAX = 20000, /* in one response */
+    TIER_MAX_BYTES = 512 << 20, /* of blocks that one search reads */
+    GROUPS_MAX = 20000,         /* in one response */
 };
-
-/* ---- calls on the data thread ---- */
-
-struct broker_call {
-    void (*run)(void *arg, struct broker *b);
-    void *arg;
-    sem_t done;
-};
-
-static void on_broker(void *arg, struct broker *b)
-{
-    struct broker_call *call = arg;
-    if (b)
-        call->run(call->arg, b);
-    (void)sem_post(&call->done);
-}
-
-static void call_broker(struct runtime *rt, void (*run)(void *arg, struct broker *b), void *arg)
-{
-    struct broker_call call = {.run = run, .arg = arg};
-    (void)sem_init(&call.done, 0, 0);
-    runtime_ask_broker(rt, on_broker, &call);
-    while (sem_wait(&call.done) < 0 && errno == EINTR)
-        ;
-    (void)sem_destroy(&call.done);
-}
 
 /* ---- state ---- */
 
@@ -53,10 +26,12 @@ void search_state_init(struct search_state *s, const struct tracer_config *confi
     *s = (struct search_state){.runtime = config->runtime};
     plain_disk_init(&s->disk, config->dir_fd);
     arena_init(&s->arena, 0);
+    tier_thread_init(&s->tier, config->runtime);
 }
 
 void search_state_free(struct search_state *s)
 {
+    tier_thread_free(&s->tier);
     if (s->list.view)
         view_unref(s->list.view);
     if (s->index) {
@@ -268,7 +243,34 @@ static struct slice next_field(struct slice *rest, char separator)
     return field;
 }
 
-static void search_records(struct search_state *s, struct tracer_job *job)
+/* The leader's local start, as it was listed for the search of its segments, divides the records
+ * exactly, wherever it moves meanwhile. Returns NULL if no tiered record has to be searched. */
+static struct tiered *plan_tier(const struct search *q)
+{
+    const struct replica_list *list = &q->state->list;
+    struct timeline *t = q->job->timeline;
+    struct tiered *tiered = NULL;
+    for (const struct listed_replica *r = list->replica; r < list->replica + list->n; r++) {
+        if (!r->has_tiered || !is_searched(q, r->topic))
+            continue;
+        struct partition_tier row = view_tier(r->topic, r->log.id.partition);
+        if (row.end >= r->log.start && row.newest_ms < t->since_ms)
+            continue;
+        if (!r->leads) {
+            timeline_add_gap(t, "tier-leader", r->topic->name, r->log.id.partition);
+            continue;
+        }
+        if (!tiered)
+            tiered = tiered_new(&(struct tiered_query){.id = correlation_canonical(q->job->id),
+                                                       .view = list->view,
+                                                       .timeline = t,
+                                                       .max_bytes = TIER_MAX_BYTES});
+        tiered_add(tiered, r->topic, &r->log.id, r->log.start);
+    }
+    return tiered;
+}
+
+static struct tiered *search_records(struct search_state *s, struct tracer_job *job)
 {
     ASSERT(s->list.view && job->timeline);
     struct search q = {.state = s, .job = job};
@@ -281,10 +283,12 @@ static void search_records(struct search_state *s, struct tracer_job *job)
         timeline_clear(job->timeline);
         (void)search_replicas(&q);
     }
+    struct tiered *tiered = plan_tier(&q);
     map_free(&q.topics);
     timeline_trim(job->timeline);
     if (job->timeline->n)
         call_broker(s->runtime, read_transactions, job->timeline);
+    return tiered;
 }
 
 /* ---- commits ---- */
@@ -361,9 +365,13 @@ void search_run(struct search_state *s, struct tracer_job *job)
         job->done(job, &err);
         return;
     }
+    struct tiered *tiered = NULL;
     if (job->places.p)
         search_commits(s, job);
     else
-        search_records(s, job);
-    job->done(job, NULL);
+        tiered = search_records(s, job);
+    if (tiered)
+        tier_thread_submit(&s->tier, job, tiered, view_ref(s->list.view));
+    else
+        job->done(job, NULL);
 }

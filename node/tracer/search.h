@@ -6,6 +6,7 @@
 #include "trace/commits.h"
 #include "trace/index.h"
 #include "tracer/plain_disk.h"
+#include "tracer/tier_thread.h"
 #include "tracer/tracer.h"
 
 struct search_state {
@@ -16,6 +17,7 @@ struct search_state {
     struct index *index; /* NULL until the first list has arrived, as is: */
     struct commits *commits;
     bool commits_changed; /* since they were saved */
+    struct tier_thread tier;
 };
 
 void search_state_init(struct search_state *s, const struct tracer_config *config);

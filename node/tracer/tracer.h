@@ -40,7 +40,7 @@ struct tracer_job {
 };
 
 int tracer_start(struct tracer **out, const struct tracer_config *config, struct err *err);
-/* From any thread. Calls job->done exactly once, on the tracer thread or immediately. */
+/* From any thread. Calls job->done exactly once, on a thread of the tracer or immediately. */
 void tracer_submit(struct tracer *t, struct tracer_job *job);
 /* From any thread. */
 void tracer_metrics(const struct tracer *t, struct metric_set *out);

@@ -60,7 +60,7 @@ ROOMS = {
     "events": ("node", True, ["base", "json", "schema", "sign", "policy", "catalogue", "wire", "timer", "queue",
                               "access", "flows", "objects", "quota", "routes"]),
     "webhook": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire", "events", "queue"]),
-    "trace": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire", "log", "group", "queue", "events"]),
+    "trace": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire", "log", "group", "queue", "events", "tier"]),
     "tracer": ("node", False, ["base", "policy", "log", "broker", "trace", "threads", "disk", "runtime"]),
     "threads": ("node", False, ["base"]),
     "disk": ("node", False, ["base", "address", "log", "broker", "threads"]),

@@ -262,6 +262,42 @@ enum tier_result tier_cache_get(const struct tier_asker *a, const struct tier_en
     return is_overdue(b, c) ? TIER_FAILED : TIER_WAIT;
 }
 
+/* The partition's next download that has failed. Begin with NULL. */
+static const struct tier_cached *next_failing(const struct broker *b, const struct partition *p,
+                                              const struct tier_cached *after)
+{
+    struct tier_call *call =
+        after ? TAILQ_NEXT(&after->call, link) : TAILQ_FIRST(&b->partitions.tiering->calls);
+    for (; call; call = TAILQ_NEXT(call, link)) {
+        if (call->done != download_done || call->failures == 0)
+            continue;
+        const struct tier_cached *c = OWNER_OF(call, struct tier_cached, call);
+        if (memcmp(&c->key.partition, plog_id(p->log), sizeof c->key.partition) == 0)
+            return c;
+    }
+    return NULL;
+}
+
+bool tier_cache_is_lost(const struct broker *b, const struct partition *p, int64_t offset)
+{
+    for (const struct tier_cached *c = NULL; (c = next_failing(b, p, c));)
+        if (c->damaged_n >= TIER_DAMAGE_FAILURES && c->entry.first <= offset &&
+            offset < c->entry.end)
+            return true;
+    return false;
+}
+
+const char *tier_cache_failure(const struct broker *b, const struct partition *p)
+{
+    const struct tier_cached *c = next_failing(b, p, NULL);
+    if (!b->partitions.tiering->config.has_store)
+        return "the partition's leader has no tier-store";
+    if (c)
+        return c->call.request->message;
+    return p->tier && p->tier->is_detached ? "the leader is searching for the partition's manifest"
+                                           : "it has not responded in time";
+}
+
 static enum tier_result source_get(void *arg, const struct tier_entry *entry, struct slice *out)
 {
     struct tier_cached *c;

@@ -180,6 +180,7 @@ struct tiering {
     uint32_t downloads_n;
     LIST_HEAD(, partition) awaited; /* whose readers wait for a block */
     struct broker_timer poll;
+    struct stored_batch_wait *batch_waits; /* stored_batch.c */
 
     TAILQ_HEAD(, tier_leader) leaders, woken, uploaders;
     uint32_t uploading_n, manifests_n;

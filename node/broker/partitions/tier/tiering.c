@@ -1,4 +1,5 @@
 #include "broker/partitions/tier/tiering.h"
+#include "broker/partitions/stored_batch_wait.h"
 #include "broker/partitions/tier/attach.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
@@ -43,6 +44,7 @@ void tiering_free(struct broker *b)
     struct tiering *all = b->partitions.tiering;
     while (!TAILQ_EMPTY(&all->leaders))
         tiering_resign(b, TAILQ_FIRST(&all->leaders)->partition);
+    stored_batch_waits_free(b);
     tier_cache_free(b);
     tier_sweep_free(b);
     tier_call_cancel(b, &all->marker.probe);

@@ -1,0 +1,37 @@
+#include "broker/partitions/tier/cache.h"
+#include "broker/tier_blocks.h"
+
+enum { FAILURES_MAX = 3 };
+
+static struct partition *partition_of(struct broker *b, const struct plog_id *id)
+{
+    const struct plog *log = store_find(b->store, id);
+    return log ? plog_user(log) : NULL;
+}
+
+bool broker_tier_row(struct broker *b, const struct plog_id *id, struct partition_tier *out)
+{
+    const struct partition *p = partition_of(b, id);
+    if (p)
+        *out = partition_tier_row(p);
+    return p != NULL;
+}
+
+enum tier_result broker_tier_block(struct broker *b, const struct plog_id *id,
+                                   const struct tier_entry *entry, const struct tier_entry *object,
+                                   struct buf **out)
+{
+    struct partition *p = partition_of(b, id);
+    struct tier_asker a;
+    struct tier_cached *c;
+    if (!p)
+        return TIER_FAILED;
+    tier_asker_init(&a, b, p);
+    enum tier_result result = tier_cache_get(&a, entry, object, &c);
+    if (result != TIER_FOUND)
+        return c && c->call.failures >= FAILURES_MAX ? TIER_FAILED : result;
+    if (entry->level == TIER_LEVEL_PIECE)
+        tier_cache_release(c);
+    *out = c->bytes;
+    return TIER_FOUND;
+}
