@@ -3,6 +3,7 @@
 #include "broker/partitions/tier/attach.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
+#include "broker/partitions/tier/sweep.h"
 #include "broker/partitions/tier/upload.h"
 
 #include "base/backoff.h"
@@ -140,16 +141,17 @@ static bool wants_manifest(const struct broker *b, struct tier_leader *l)
     bool is_due = has_objects || tier_retention_is_due(&l->row, &l->retention);
     l->is_routine = is_due && (l->is_routine || b->partitions.tiering->is_routine);
     return l->is_routine || l->skip.end > 0 ||
-           (has_objects && (l->wanted_end > tier_upload_base(l) || l->row.version == 0 ||
+           (has_objects && (l->wanted_end > tier_upload_base(l) || l->row.version == 1 ||
                             l->uploads_n >= TIER_STAGED_MAX / 2));
 }
 
 /* Tiering is off and has left nothing, and the replicas keep the log start by themselves again. */
-static bool row_is_spent(const struct tier_leader *l)
+static bool row_is_spent(const struct broker *b, const struct tier_leader *l)
 {
     const struct partition *p = l->partition;
     return !p->topic->view->tiering.on && l->row.version > 0 && l->row.root.size_bytes == 0 &&
-           l->is_swept && start_told(p) >= l->row.start;
+           l->uploads_n == 0 && l->is_swept && tier_garbage_is_gone(b->partitions.tiering) &&
+           start_told(p) >= l->row.start;
 }
 
 /* A deletion must not depend on the store, so it does not wait long for a manifest. */
@@ -187,8 +189,11 @@ void tier_propose(struct broker *b, struct tier_leader *l)
     l->is_routine &= result == TIER_WAIT;
     if (result != TIER_FOUND && deletes) {
         propose_start(b, l, start);
-    } else if (result == TIER_NONE && row_is_spent(l)) {
+    } else if (result == TIER_NONE && row_is_spent(b, l)) {
         propose_start(b, l, l->row.start);
         l->proposal.removes_row = true;
+    } else if (l->row.version == 0 && !l->is_detached && result == TIER_NONE && l->due_ms &&
+               tier_is_usable(b)) {
+        propose_start(b, l, base); /* the first upload waits for a row */
     }
 }

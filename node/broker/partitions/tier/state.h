@@ -124,7 +124,7 @@ struct tier_leader {
     bool is_detached; /* the row may be outdated, so nothing is uploaded or deleted (attach.h) */
     struct tier_damage damage;
     int64_t sweep_ms; /* of the next sweep */
-    bool is_swept;    /* one has begun and ended under the current row */
+    bool is_swept;    /* one has begun and ended under the current row, and decided every name */
 
     TAILQ_ENTRY(tier_leader) link, woken_link, upload_link;
     bool is_woken, awaits_upload;
@@ -149,6 +149,7 @@ struct tier_garbage {
 struct tier_sweep {
     struct tier_leader *leader; /* NULL: none is under way */
     uint64_t version;           /* of the row at its beginning */
+    bool has_undecided;         /* it has left a file that may yet be committed */
     struct tier_listing listing;
 };
 

@@ -60,7 +60,7 @@ static bool garbage_has_room(const struct tiering *all)
     return all->garbage.n < TIER_GARBAGE_MAX / 2;
 }
 
-static bool garbage_is_gone(const struct tiering *all)
+bool tier_garbage_is_gone(const struct tiering *all)
 {
     for (int i = 0; i < TIER_DELETES_MAX; i++)
         if (tier_call_is_pending(&all->garbage.call[i]))
@@ -72,14 +72,19 @@ static bool garbage_is_gone(const struct tiering *all)
 
 /* Only this leader can commit a file of its epoch, and it appends only at the row's end and in the
  * row's next version. No leader of an earlier epoch can commit anything. */
-enum tier_result tier_sweep_keeps(struct broker *b, struct tier_leader *l,
-                                  const struct tier_entry *name)
+static bool may_be_committed(const struct tier_leader *l, const struct tier_entry *name)
 {
     int32_t epoch = l->partition->leader_epoch;
     bool is_passed = name->level == TIER_LEVEL_OBJECT ? name->first < l->row.end
                                                       : name->version <= l->row.version;
+    return name->leader_epoch > epoch || (name->leader_epoch == epoch && !is_passed);
+}
+
+enum tier_result tier_sweep_keeps(struct broker *b, struct tier_leader *l,
+                                  const struct tier_entry *name)
+{
     struct tier_asker a;
-    if (name->leader_epoch > epoch || (name->leader_epoch == epoch && !is_passed))
+    if (may_be_committed(l, name))
         return TIER_FOUND;
     tier_asker_init(&a, b, l->partition);
     return tier_needs(&a.source, &l->row, name);
@@ -123,8 +128,10 @@ static enum tier_result sweep_names(struct broker *b, struct tier_sweep *s)
             result = row_is_current(b, s->leader);
         if (result != TIER_FOUND)
             return result;
-        result =
-            tier_name_parse(name, &entry) ? tier_sweep_keeps(b, s->leader, &entry) : TIER_FOUND;
+        if (tier_name_parse(name, &entry)) {
+            result = tier_sweep_keeps(b, s->leader, &entry);
+            s->has_undecided |= may_be_committed(s->leader, &entry);
+        }
         if (result == TIER_WAIT || result == TIER_FAILED)
             return result;
         if (result == TIER_NONE)
@@ -148,6 +155,7 @@ static void sweep_begin(struct broker *b, struct tier_sweep *s)
     l->sweep_ms = b->now_ms + all->config.sweep_ms;
     s->leader = l;
     s->version = l->row.version;
+    s->has_undecided = false;
     tier_listing_begin(b, &s->listing, l->prefix);
 }
 
@@ -159,7 +167,7 @@ static void sweep_step(struct broker *b, bool is_tick)
     /* Ends at the latest with the next sweep, which waits for its first page. */
     for (enum tier_result result; s->leader && (result = sweep_names(b, s)) != TIER_WAIT;) {
         struct tier_leader *l = s->leader;
-        l->is_swept = result == TIER_NONE && l->row.version == s->version;
+        l->is_swept = result == TIER_NONE && l->row.version == s->version && !s->has_undecided;
         if (result == TIER_FAILED)
             l->sweep_ms = min_i64(l->sweep_ms, b->now_ms + TIER_IDLE_MS);
         tier_sweep_cancel(b, l);
@@ -209,7 +217,7 @@ static void purge_step(struct broker *b, bool is_tick)
     struct tier_purge *purge = &all->purge;
     enum tier_result result = TIER_WAIT;
     struct slice name;
-    if (!purge->listing.prefix[0] && is_tick && !purge->is_finished && garbage_is_gone(all) &&
+    if (!purge->listing.prefix[0] && is_tick && !purge->is_finished && tier_garbage_is_gone(all) &&
         b->view->controller == b->config.node_id)
         purge_begin(b, purge);
     while (purge->listing.prefix[0] && garbage_has_room(all) &&

@@ -141,11 +141,10 @@ int64_t tiering_local_start_consent(const struct broker *b, const struct partiti
 static void leader_step(struct broker *b, struct tier_leader *l)
 {
     tier_attach_look(b, l);
-    tier_uploads_settle(b, l); /* without a row, they follow the local start */
     tier_retain(b, l);
     tier_trim(b, l);
-    tier_propose(b, l);
     tier_upload_look(b, l);
+    tier_propose(b, l);
 }
 
 static void tick(struct broker *b)

@@ -180,10 +180,11 @@ static bool is_due(struct broker *b, struct tier_leader *l)
            object_bytes(all, t);
 }
 
+/* Only a partition that has a row is swept after tiering is turned off, so the row comes first. */
 static bool may_begin(const struct broker *b, const struct tier_leader *l)
 {
     const struct partition *p = l->partition;
-    return tier_is_usable(b) && !l->is_detached && !p->incomplete &&
+    return tier_is_usable(b) && l->row.version > 0 && !l->is_detached && !p->incomplete &&
            l->uploads_n < TIER_STAGED_MAX && b->now_ms >= l->upload_again_ms &&
            l->start_wish <= next_offset(l) && next_offset(l) >= plog_start_wanted(p->log);
 }
