@@ -80,11 +80,26 @@ static enum tier_result check_newest(struct broker *b, struct tier_leader *l)
     return covers ? TIER_FOUND : TIER_NONE;
 }
 
+/* Only a later commit deletes both copies of a root. Any other failure says nothing about the row,
+ * and a newer root may then be an orphan whose pages are being swept. Asking for the root keeps its
+ * download going, which ends the damage if it succeeds. */
+static bool root_may_return(struct broker *b, struct tier_leader *l)
+{
+    struct tier_entry root = tier_entry_of_row(&l->row);
+    struct tier_asker asker;
+    struct tier_cached *c;
+    if (!l->damage.is_root)
+        return false;
+    tier_asker_init(&asker, b, l->partition);
+    (void)tier_cache_get(&asker, &root, &root, &c);
+    return !l->damage.is_missing && l->partition->start_wish <= l->row.end;
+}
+
 enum tier_result tier_attach_search(struct broker *b, struct tier_leader *l,
                                     struct tier_change *change)
 {
     const struct partition *p = l->partition;
-    if (!tier_is_usable(b) || b->now_ms < l->attach.again_ms)
+    if (!tier_is_usable(b) || root_may_return(b, l) || b->now_ms < l->attach.again_ms)
         return TIER_WAIT;
     enum tier_result result = list_roots(b, l);
     if (result == TIER_NONE)

@@ -124,8 +124,10 @@ static void note_damage(struct broker *b, const struct tier_cached *c, const str
     if (is_root && memcmp(lost->digest, p->tier->row.root.digest, sizeof lost->digest) != 0)
         return; /* it has been replaced */
     struct tier_damage *d = &p->tier->damage;
-    struct tier_damage found = {
-        .first = max_i64(lost->first, partition_start(p)), .end = lost->end, .is_root = is_root};
+    struct tier_damage found = {.first = max_i64(lost->first, partition_start(p)),
+                                .end = lost->end,
+                                .is_root = is_root,
+                                .is_missing = op->status == TIER_MISSING && c->missing_n >= 2};
     (void)snprintf(found.message, sizeof found.message, "%s: %s", op->name, op->message);
     if (d->first != found.first || d->end != found.end)
         log_event(LOG_ERROR, "tier", "tiered records are damaged or missing",
@@ -140,6 +142,7 @@ static void download_failed(struct broker *b, struct tier_call *call, const stru
 {
     struct tier_cached *c = OWNER_OF(call, struct tier_cached, call);
     c->damaged_n += op->status == TIER_MISSING || op->status == TIER_DAMAGED;
+    c->missing_n = op->status == TIER_MISSING ? c->missing_n + 1 : 0;
     if (c->damaged_n >= TIER_DAMAGE_FAILURES && !b->partitions.tiering->marker.is_missing)
         note_damage(b, c, op);
     name_of(b, c, call->request->name);

@@ -41,6 +41,7 @@ struct tier_cached {
     struct buf *bytes;               /* NULL: not yet */
     struct tier_call call;
     uint32_t damaged_n; /* downloads that found it missing or damaged */
+    uint32_t missing_n; /* the latest ones in a row that found it missing */
     int64_t used_ms;
     int64_t kept_until_ms; /* it is not evicted before */
     bool was_awaited, has_read_ahead;
@@ -88,6 +89,7 @@ struct tier_proposal {
 struct tier_damage {
     int64_t first, end; /* end 0: none */
     bool is_root;
+    bool is_missing; /* the store has no copy of the file */
     char message[TIER_NAME_MAX + TIER_MESSAGE_MAX];
 };
 
