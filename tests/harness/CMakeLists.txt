@@ -1,6 +1,9 @@
 # What unit tests of several rooms share. A library of its own: tests say USES harness.
 add_compile_options(-O1)
 add_library(writ_harness STATIC sim_disk.c)
+add_library(writ_sim_store STATIC sim_store.c)
+target_include_directories(writ_sim_store PUBLIC ${CMAKE_SOURCE_DIR}/tests)
+target_link_libraries(writ_sim_store PUBLIC writ_tier)
 target_include_directories(writ_harness PUBLIC ${CMAKE_SOURCE_DIR}/tests)
 target_link_libraries(writ_harness PUBLIC writ_log)
 
@@ -76,6 +79,14 @@ endforeach()
 # Disks that are put back or emptied, and unclean elections.
 target_sources(cluster_sim PRIVATE accident.c accident_plant.c loss.c loss_check.c)
 foreach(name IN ITEMS standing_look replica_compare history_changed_since history_settle)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+
+# Tiered storage, beside the clients of any mode.
+target_sources(cluster_sim PRIVATE tiered.c tiered_audit.c tiered_check.c tiered_plant.c tiered_bucket.c tiered_topics.c)
+writ_link(cluster_sim USES sim_store)
+foreach(name IN ITEMS tier_trim decide_tier tier_name_parse tier_needs tier_op_verify txn_encode_before tier_manifest_next
+        tier_sweep_step partition_find_time tier_section_write tier_log_is_misaligned)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 

@@ -75,7 +75,7 @@ struct loss_place {
     bool acked_last; /* since all faults have ended */
     struct loss_record *record;
     size_t records_n, records_cap;
-    struct loss_log log[CLUSTER_NODES_MAX];
+    struct loss_log log[CLUSTER_NODES_MAX], tiered;
     int32_t accepted_epoch; /* the operator has given up the records of earlier epochs */
 };
 

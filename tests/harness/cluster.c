@@ -5,6 +5,7 @@
 #include "harness/damage.h"
 #include "harness/exact.h"
 #include "harness/sim_gateway.h"
+#include "harness/tiered.h"
 #include "harness/workload.h"
 
 #include "base/log.h"
@@ -220,6 +221,9 @@ static void node_effect(struct cluster *c, struct sim_node *n, struct effect *e)
         net_peer_close(c, n, e->node - 1);
         break;
     case EFFECT_TIER:
+        bucket_submit(c, n, e->tier_op);
+        e->tier_op = NULL;
+        break;
     case EFFECT_RESUME: /* nobody has a quota */
         break;
     }

@@ -1,6 +1,7 @@
 /* What must hold in the simulated cluster, whatever happens (docs/internals/invariants.md). */
 #include "harness/cluster_impl.h"
 #include "harness/damage.h"
+#include "harness/tiered.h"
 
 #include "broker/partitions/standing.h"
 
@@ -147,7 +148,7 @@ static void check_log(struct cluster *c, struct sim_node *n, int partition, stru
     }
     seen->led_epoch = leads ? p->view->leader_epoch : -1;
     seen->high_watermark = hw;
-    if (partition == DELETED && leads && seen->start < c->delete_told &&
+    if (partition == DELETED && leads && tiered_log_start(c, p->log) < c->delete_told &&
         truth(c, partition)->leader == n->at + 1 && standing_may_lead(p)) /* 13 */
         cluster_violation(c, "partition %d: leader %d starts at %lld, a client was told %lld",
                           partition, n->at + 1, (long long)plog_start_offset(p->log),
@@ -155,7 +156,7 @@ static void check_log(struct cluster *c, struct sim_node *n, int partition, stru
     /* 14: in the world's minute nothing is too old, whatever clocks say that were set on the way.
      */
     if (partition != DELETED && !c->options.retention_bytes && !c->misled &&
-        plog_start_offset(p->log) > 0)
+        tiered_log_start(c, p->log) > 0)
         cluster_violation(c, "partition %d: node %d has deleted all below %lld", partition,
                           n->at + 1, (long long)plog_start_offset(p->log));
     if (seen->checked < plog_start_offset(p->log))
@@ -266,13 +267,21 @@ int64_t told_start(const struct cluster *c, int partition, int32_t epoch)
     return most;
 }
 
+static bool row_has_start(const struct cluster *c, int partition, int64_t start)
+{
+    struct plog_id id;
+    memcpy(id.topic, c->topic[client_place(partition, &id.partition)].bytes, sizeof id.topic);
+    const struct tiered_partition *t = tiered_find(c, &id);
+    return t && t->row.version > 0 && t->row.start >= start;
+}
+
 /* Who may lead next must have the start that was told. A disk that was lost does not count: its
  * node is on its way out of the ISR. */
 static void check_start_at(struct cluster *c, int partition, int32_t node, int64_t start)
 {
     const struct seen *seen = &c->node[node - 1].seen[partition];
     bool lost = c->node[node - 1].wiped || c->now_us - seen->lost_us < UNDER_WAY_US;
-    if (seen->start < start && !lost)
+    if (seen->start < start && !lost && !row_has_start(c, partition, start))
         cluster_violation(c,
                           "partition %d: clients hear of log start %lld, but node %d, which may "
                           "lead next, has %lld",
@@ -407,7 +416,7 @@ static int64_t last_start(struct cluster *c, int partition, const struct view_pa
     int64_t start = 0;
     for (int32_t k = 0; k < v->replicas_n; k++) {
         int64_t s =
-            plog_start_offset(node_partition(c, &c->node[v->replicas[k] - 1], partition)->log);
+            tiered_log_start(c, node_partition(c, &c->node[v->replicas[k] - 1], partition)->log);
         start = s > start ? s : start;
     }
     return start;
@@ -423,12 +432,11 @@ void check_end(struct cluster *c)
             struct sim_node *n = &c->node[v->replicas[k] - 1];
             struct partition *p = node_partition(c, n, i);
             struct whole w = {.c = c, .partition = i};
-            struct err err = {0};
             for (int j = 0; j < WRITERS; j++)
                 w.next[j] = i == QUARANTINED ? 0 : whole_first(&c->writer[j], start);
             damage_hide(c, n, true); /* below the log start */
-            if (plog_scan(n->broker->store, p->log, start, whole_batch, &w, &err))
-                cluster_violation(c, "node %d cannot read its log: %s", n->at + 1, err.msg);
+            if (tiered_scan(c, n, p->log, start, whole_batch, &w))
+                cluster_violation(c, "node %d cannot read its log", n->at + 1);
             damage_hide(c, n, false);
             if (k && w.hash != hash) /* 18 */
                 cluster_violation(c, "partition %d: nodes %d and %d differ", i, v->replicas[0],

@@ -1,5 +1,6 @@
 /* The clients of the simulated cluster: consumers, and an operator who makes topics, takes grants
  * away and gives them back. Producers: cluster_writer.c. */
+#include "harness/tiered.h"
 #include "harness/workload.h"
 
 #include <stdio.h>
@@ -334,6 +335,8 @@ struct request *client_documents(struct cluster *c, const char *documents)
         d->document = document_parse(&doc, i, &errors);
         if (!d->document || document_compile(d->document, &d->schema, &errors))
             cluster_violation(c, "document refused: %s", errors.n ? errors.item[0].detail : "?");
+        else if (d->document->kind == DOCUMENT_TOPIC)
+            tiered_note_document(c, json_raw(&doc, i));
     }
     document_errors_free(&errors);
     json_free(&doc);

@@ -40,7 +40,9 @@ static void beat(struct cluster *c, struct group_member *m, enum asked what, int
         req.server_assignor = m->wish % 2 ? SLICE_LIT("range") : SLICE_LIT("uniform");
         req.subscribed_topic_names = &topic;
         req.subscribed_topic_names_n = m->life % 2;
-        req.subscribed_topic_regex = m->life % 2 ? SLICE_LIT("") : SLICE_LIT("t\\..*");
+        req.subscribed_topic_regex = m->life % 2 ? SLICE_LIT("")
+                                     : c->tiered ? SLICE_LIT("t\\.d.*") /* it has more topics */
+                                                 : SLICE_LIT("t\\..*");
     }
     memcpy(owned.topic_id, c->topic[0].bytes, sizeof owned.topic_id);
     owned.partitions = partition;

@@ -289,6 +289,7 @@ void control_start(struct cluster *c, struct sim_node *n)
     struct member_config config = {.self = row_of(n),
                                    .last_epoch = n->last_epoch,
                                    .linked = true,
+                                   .has_tier_store = c->tiered != NULL,
                                    .liveness_ms = LIVENESS_MS,
                                    .lease_ms = LEASE_MS,
                                    .bootstrap = bootstrap(c)};

@@ -397,6 +397,7 @@ struct cluster {
     struct accidents *accidents;   /* accident.h; NULL: none happen */
     struct losses *losses;         /* accident.h; NULL: that is not played */
     struct damage *damage;         /* damage.h; NULL: no bytes change */
+    struct tiered *tiered;         /* tiered.h; NULL: nodes have no object store */
 
     struct bytes *entry; /* committed */
     size_t entries_n;

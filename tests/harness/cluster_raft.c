@@ -2,7 +2,7 @@
  * can reach both ways; it is replaced one to two election time-outs after it lost it, and finds out
  * by itself in the same time, so for a while two nodes may think that they lead. What a deposed
  * leader had proposed is committed or lost by chance. Raft itself is played by raft_sim. */
-#include "harness/cluster_impl.h"
+#include "harness/tiered.h"
 
 #include <stdlib.h>
 
@@ -20,6 +20,7 @@ static void log_append(struct cluster *c, struct slice entry)
     catalogue_apply(c->truth, c->entries_n, entry, NULL, &out, &audit);
     catalogue_check_invariants(c->truth);
     catalogue_digest(c->truth, c->digest[c->entries_n - 1]);
+    tiered_committed(c);
     result_free(&out);
     bytes_free(&audit);
 }

@@ -3,6 +3,7 @@
  * is missing. Rules 19 to 24: a transaction ends alike everywhere, and as its producer asked. */
 #include "harness/damage.h"
 #include "harness/exact_txn.h"
+#include "harness/tiered.h"
 
 #include "broker/partitions/stable.h"
 
@@ -153,7 +154,7 @@ void ledger_follow(struct cluster *c, struct sim_node *n)
         struct ledger *l = &c->exact->ledger[place];
         int64_t from = l->n;
         l->committed = f.below > l->committed ? f.below : l->committed;
-        if (f.below > from && plog_scan(n->broker->store, p->log, from, follow_batch, &f, NULL) &&
+        if (f.below > from && tiered_scan(c, n, p->log, from, follow_batch, &f) &&
             !damage_is_in(c, n, p->log))
             cluster_violation(c, "node %d cannot read its log", n->at + 1);
     }

@@ -2,6 +2,7 @@
  */
 #include "harness/damage.h"
 #include "harness/jobs.h"
+#include "harness/tiered.h"
 
 #include "broker/queue_calls.h"
 
@@ -129,8 +130,7 @@ static bool scan_jobs_batch(void *arg, int64_t base_offset, struct slice bytes)
 static void scan_jobs(struct jobs_scan s, struct sim_node *n, const struct partition *p)
 {
     s.below = p->high_watermark;
-    if (s.below > *s.next &&
-        plog_scan(n->broker->store, p->log, *s.next, scan_jobs_batch, &s, NULL) &&
+    if (s.below > *s.next && tiered_scan(s.c, n, p->log, *s.next, scan_jobs_batch, &s) &&
         !damage_is_in(s.c, n, p->log))
         cluster_violation(s.c, "node %d cannot read its log", n->at + 1);
 }
@@ -143,7 +143,7 @@ void jobs_follow(struct cluster *c, struct jobs *j, struct sim_node *n)
         struct jobs_partition *p = &j->partition[i];
         if (t->partition[i])
             scan_jobs((struct jobs_scan){c, j, i, &p->end, .read = read_job}, n, t->partition[i]);
-        while (t->partition[i] && p->start < plog_start_offset(t->partition[i]->log))
+        while (t->partition[i] && p->start < tiered_log_start(c, t->partition[i]->log))
             job_at(j, i, p->start++)->is_excused = true;
         if (dead && dead->partition[i])
             scan_jobs((struct jobs_scan){c, j, i, &p->letters_end, .read = read_letter}, n,

@@ -1,5 +1,6 @@
 /* Follows what each disk holds in --losses, and checks every record that a node deletes. */
 #include "harness/accident.h"
+#include "harness/tiered.h"
 
 #include <stdio.h>
 
@@ -39,7 +40,8 @@ static void check_deleted(struct cluster *c, const struct sim_node *n, int at, i
     const struct loss_log *own = &place->log[n->at];
     for (int64_t offset = from; offset < own->n; offset++) {
         const struct loss_record *r = &place->record[own->record[offset]];
-        bool last = r->acked == offset && r->epoch >= place->accepted_epoch;
+        bool last = r->acked == offset && r->epoch >= place->accepted_epoch &&
+                    !holds(&place->tiered, offset, own->record[offset]);
         for (int i = 0; i < c->nodes; i++)
             last &= i == n->at || !holds(&place->log[i], offset, own->record[offset]);
         if (!last)
@@ -92,15 +94,35 @@ static void note_accepted(struct cluster *c, int at)
     c->losses->place[at].accepted_epoch = h.n > 0 ? h.change[h.n - 1].leader_epoch : 0;
 }
 
+/* Below its local start, a node counts as having the records of the tier. Returns the offset up to
+ * which it still has those that it had. */
+static int64_t kept_end(struct cluster *c, struct reading r, const struct plog *log)
+{
+    struct loss_log *tiered = &r.place->tiered;
+    tiered_scan_archive(c, plog_id(log), tiered->n, read_batch, &(struct reading){r.place, tiered});
+    for (int64_t offset = 0; offset < plog_start_wanted(log) && offset < r.log->n; offset++)
+        if (!holds(tiered, offset, r.log->record[offset]))
+            return offset;
+    return plog_end_offset(log);
+}
+
+static void add_tiered(struct reading r, int64_t start)
+{
+    for (struct loss_log *own = r.log; own->n < start && own->n < r.place->tiered.n; own->n++) {
+        MEM_ROOM(own->record, own->n, own->cap, 64);
+        own->record[own->n] = r.place->tiered.record[own->n];
+    }
+}
+
 void loss_follow(struct cluster *c, struct sim_node *n)
 {
     for (int at = 0; at < LOSS_PLACES; at++) {
         struct reading r = {&c->losses->place[at], &c->losses->place[at].log[n->at]};
         struct plog *log = log_of(c, n, at);
-        int64_t end = log ? plog_end_offset(log) : 0;
         if (r.log->life != n->life) /* a crash can undo a truncation */
             r.log->n = 0;
         r.log->life = n->life;
+        int64_t end = log ? kept_end(c, r, log) : 0, start = log ? plog_start_wanted(log) : 0;
         if (end < r.log->n) {
             note_accepted(c, at);
             check_deleted(c, n, at, end);
@@ -108,7 +130,8 @@ void loss_follow(struct cluster *c, struct sim_node *n)
             c->result->truncations++;
         }
         r.log->high_watermark = log ? plog_high_watermark(log) : 0;
-        if (log && plog_stable_offset(log) > r.log->n &&
+        add_tiered(r, start);
+        if (log && r.log->n >= start && plog_stable_offset(log) > r.log->n &&
             plog_scan(n->broker->store, log, r.log->n, read_batch, &r, NULL))
             cluster_violation(c, "place %d: node %d cannot read its log", at, n->at + 1);
     }

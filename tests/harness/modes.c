@@ -5,6 +5,7 @@
 #include "harness/damage.h"
 #include "harness/exact_plant.h"
 #include "harness/table_plant.h"
+#include "harness/tiered_plant.h"
 #include "harness/workload.h"
 
 enum {
@@ -37,7 +38,7 @@ bool modes_go_together(uint32_t modes)
     for (int i = 0; i < WORKLOADS; i++)
         if (modes & 1u << i && modes & workloads[i]->excludes)
             return false;
-    if (modes & MODE_BIT(losses) && (modes & ANY_WORKLOAD) != MODE_BIT(losses))
+    if (modes & MODE_BIT(losses) && (modes & ANY_WORKLOAD & ~MODE_BIT(tier)) != MODE_BIT(losses))
         return false;
     /* The checks of damage remember the bytes of a disk, which accidents replace. */
     if (modes & MODE_BIT(damage) && modes & (MODE_BIT(snapshots) | MODE_BIT(losses)))
@@ -71,7 +72,9 @@ uint32_t modes_mix(uint32_t modes, uint64_t seed)
     if (has_main)
         modes = modes_complete(perhaps_add(modes, seed, drawn, 1));
     for (int i = MODE_losses + 1; i < WORKLOADS; i++)
-        modes = perhaps_add(modes, seed, i, has_main ? BESIDE_MAIN_ONE_IN : AMONG_OTHERS_ONE_IN);
+        if (i != MODE_tier)
+            modes =
+                perhaps_add(modes, seed, i, has_main ? BESIDE_MAIN_ONE_IN : AMONG_OTHERS_ONE_IN);
     modes = perhaps_add(modes, seed, MODE_schemas, 4);
     modes = perhaps_add(modes, seed, MODE_damage, 3);
     if (!(modes & MODE_BIT(losses)))
@@ -92,6 +95,8 @@ static uint32_t modes_of_plant(unsigned number)
         {PLANT_CALLS_FIRST, PLANT_CALLS_END, MODE_BIT(calls)},
         {PLANT_ACCIDENT_FIRST, PLANT_LOSS_FIRST, MODE_BIT(snapshots)},
         {PLANT_LOSS_FIRST, PLANT_ACCIDENT_END, MODE_BIT(losses)},
+        {PLANT_NO_ABORTED_LIST, PLANT_NOT_ALIGNED, MODE_BIT(exact)},
+        {PLANT_NOT_ALIGNED, PLANT_TIER_END, MODE_BIT(losses)},
     };
     for (size_t i = 0; i < sizeof range / sizeof *range; i++)
         if (number >= range[i].first && number < range[i].end)
@@ -106,7 +111,7 @@ const struct cluster_plant *modes_plant_at(unsigned place, uint32_t *modes)
         for (; p && p->rule; p++) {
             if (place-- > 0)
                 continue;
-            *modes = i < 0 ? modes_of_plant(p->number) : 1u << i;
+            *modes = modes_of_plant(p->number) | (i < 0 ? 0 : 1u << i);
             return p;
         }
     }

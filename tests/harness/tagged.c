@@ -1,6 +1,7 @@
 #include "harness/tagged.h"
 
 #include "harness/damage.h"
+#include "harness/tiered.h"
 
 #include <inttypes.h>
 
@@ -181,8 +182,8 @@ void tagged_follow(struct cluster *c, struct tagged_topic *t, const struct sim_n
             continue;
         if (p->high_watermark > known->committed)
             known->committed = p->high_watermark;
-        if (plog_scan(n->broker->store, p->log, known->followed, note_batch,
-                      &(struct tagged_scan){c, t, p}, NULL) &&
+        if (tiered_scan(c, n, p->log, known->followed, note_batch,
+                        &(struct tagged_scan){c, t, p}) &&
             !damage_is_in(c, n, p->log))
             cluster_violation(c, "node %d cannot read its log of %s", n->at + 1, t->name);
     }
@@ -198,7 +199,7 @@ bool tagged_is_settled(struct cluster *c, const struct tagged_topic *t)
         for (int i = 0; i < TAGGED_PARTITIONS; i++)
             if (row->partition[i] &&
                 (plog_end_offset(row->partition[i]->log) != t->partition[i].followed ||
-                 plog_start_offset(row->partition[i]->log) != t->partition[i].cut))
+                 tiered_log_start(c, row->partition[i]->log) != t->partition[i].cut))
                 return false;
     }
     return true;

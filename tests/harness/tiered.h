@@ -1,0 +1,161 @@
+/* `--tier`: an object store with faults, an operator who makes the topics of all workloads tiered,
+ * and the checks of invariants 87 to 94, which hold for any topic. */
+#ifndef HARNESS_TIERED_H
+#define HARNESS_TIERED_H
+
+#include "harness/exact.h"
+#include "harness/sim_store.h"
+
+#include "tier/format.h"
+
+enum {
+    TIERED_PARTITIONS_MAX = 64,
+    TIERED_DOCUMENTS_MAX = 32,
+    TIERED_AUDITORS = 2,
+    TIERED_WRITERS = 3,
+    TIERED_REPEATERS = 3,
+};
+
+struct tiered_batch {
+    int64_t first, end;
+    struct slice bytes; /* in the arena of struct tiered */
+};
+
+/* A partition that is tiered or has been. */
+struct tiered_partition {
+    struct plog_id id;
+    char label[64]; /* "topic/partition" */
+    char prefix[TIER_PREFIX_MAX];
+    struct partition_tier row; /* as committed */
+    int32_t leader_epoch;      /* before the last entry of the catalogue */
+    bool is_removed, had_row;
+    /* The archive: every batch that a committed manifest has had, in order. */
+    struct tiered_batch *batch;
+    size_t batches_n, batches_cap;
+    int64_t start;      /* the highest that a row has had */
+    int64_t deleted;    /* the highest local start of a replica while there was no row */
+    int64_t told_start; /* the highest log start that an auditor has heard */
+    int64_t audited;    /* after the faults, the archive has been read back up to here */
+    struct tiered_replica {
+        uint64_t life;
+        int64_t compared; /* with the archive, up to here */
+        int64_t start;    /* local; INT64_MAX: the node has no replica */
+        int64_t floor;    /* the least local start of the others when it was empty */
+    } replica[CLUSTER_NODES_MAX];
+};
+
+enum store_fault {
+    STORE_WELL,
+    STORE_SLOW,
+    STORE_HANGS,
+    STORE_DOWN,
+    STORE_FULL,
+    STORE_DENIES,  /* one kind of operation */
+    STORE_FLAKY,   /* loses responses, and executes after it has reported a failure */
+    STORE_DAMAGES, /* the bytes of responses */
+    STORE_FAULTS,
+};
+
+struct bucket {
+    struct sim_store objects;
+    struct idmap requests; /* that are in flight, by their own IDs */
+    uint64_t last_id;
+    enum store_fault fault;
+    enum tier_op_kind denied;
+    int only_node; /* that has the fault; -1: all */
+    int64_t until_us;
+    unsigned operations, failures, late, hurt;
+};
+
+struct auditor {
+    struct line line; /* the first member */
+    struct tiered_partition *of;
+    int32_t leader_epoch;
+    int64_t offset, time_ms, told_start;
+    size_t archived; /* batches, when it asked */
+};
+
+struct tiered_writer {
+    struct line line; /* the first member */
+    const char *topic;
+    int32_t partition;
+    int64_t sent_ms;
+    /* A repeater is idempotent, and sends each batch again for some seconds. */
+    bool repeats;
+    int64_t producer_id, offset, next_us;
+    int32_t sequence;
+};
+
+struct tiered {
+    struct tier_config config;
+    uint64_t segment_bytes;
+    struct bucket store;
+    struct tiered_partition partition[TIERED_PARTITIONS_MAX];
+    size_t partitions_n;
+    struct arena arena;
+    struct auditor auditor[TIERED_AUDITORS];
+    unsigned commits, reads, lookups;
+
+    /* The operator. */
+    const char *document[TIERED_DOCUMENTS_MAX]; /* of topics, as JSON */
+    size_t documents_n;
+    int64_t operator_us;
+    bool turns_off;
+    unsigned switches, removals;
+
+    /* The workload's own topics. */
+    struct tiered_writer writer[TIERED_WRITERS + TIERED_REPEATERS];
+    int64_t retention_ms, retention_bytes; /* of TIERED_KEPT; -1: unlimited */
+    int64_t *stamp_ms; /* of the acknowledged records of its first partition; else 0 */
+    int64_t batch_bytes, appended, retained; /* of that partition: its highest end and start */
+    int64_t topics_us;
+    unsigned repeats;
+};
+
+#define TIERED_KEPT "t.kept" /* has a retention */
+#define TIERED_GONE "t.gone" /* is deleted and created again */
+
+typedef bool batch_visit(void *arg, int64_t base_offset, struct slice batch);
+
+/* ---- For the other workloads. All may be called in every mode. ---- */
+
+/* Where the log begins for clients, whatever the replica's view says. */
+int64_t tiered_log_start(const struct cluster *c, const struct plog *log);
+/* As plog_scan, with the batches below the local start from the archive. */
+int tiered_scan(const struct cluster *c, const struct sim_node *n, struct plog *log, int64_t from,
+                batch_visit *visit, void *arg);
+void tiered_scan_archive(const struct cluster *c, const struct plog_id *id, int64_t from,
+                         batch_visit *visit, void *arg);
+void tiered_committed(struct cluster *c); /* after each entry of c->truth */
+void tiered_note_document(struct cluster *c, struct slice topic_json);
+
+/* ---- tiered_bucket.c ---- */
+
+void bucket_submit(struct cluster *c, const struct sim_node *n, struct tier_op *op); /* takes it */
+void bucket_faults_tick(struct cluster *c);
+void bucket_add_foreign(struct cluster *c, const char *prefix, const char *name);
+void bucket_close(struct cluster *c);
+
+/* ---- tiered_check.c ---- */
+
+struct tiered_partition *tiered_find(const struct cluster *c, const struct plog_id *id);
+/* As committed, and borrowed as by truth(). NULL: it is removed. */
+const struct view_topic *tiered_topic(const struct cluster *c, const struct tiered_partition *t);
+/* The position of the first batch of the archive that ends above the offset. */
+size_t tiered_seek(const struct tiered_partition *t, int64_t offset);
+void tiered_check_replicas(struct cluster *c, struct sim_node *n);
+bool tiered_is_tidy(struct cluster *c, char *why, size_t size);
+
+/* ---- tiered_audit.c ---- */
+
+void auditors_tick(struct cluster *c);
+bool auditors_are_done(const struct cluster *c, char *why, size_t size);
+
+/* ---- tiered_topics.c ---- */
+
+void own_topics_open(struct cluster *c);
+void own_topics_tick(struct cluster *c);
+void own_topics_check(struct cluster *c, struct sim_node *n);
+bool own_topics_are_done(const struct cluster *c, char *why, size_t size);
+
+#endif
