@@ -251,6 +251,12 @@ static void hex_text(const uint8_t *p, size_t n, char *out)
         (void)snprintf(out + 2 * i, 3, "%02x", p[i]);
 }
 
+void tier_store_marker_name(struct slice cluster_id, uint64_t store_id, char out[TIER_NAME_MAX])
+{
+    (void)snprintf(out, TIER_NAME_MAX, "%.*s/store-%016llx", SLICE_FMT(cluster_id),
+                   (unsigned long long)store_id);
+}
+
 void tier_prefix(struct slice cluster_id, const struct topic_id *topic, int32_t partition,
                  char out[TIER_PREFIX_MAX])
 {

@@ -98,6 +98,7 @@ enum { TIER_PREFIX_MAX = 96 };
 /* "CLUSTER/TOPIC-ID/PARTITION/", or without the last part if the partition is negative. */
 void tier_prefix(struct slice cluster_id, const struct topic_id *topic, int32_t partition,
                  char out[TIER_PREFIX_MAX]);
+void tier_store_marker_name(struct slice cluster_id, uint64_t store_id, char out[TIER_NAME_MAX]);
 /* The entry is not a piece's. */
 void tier_name(const char *prefix, const struct tier_entry *entry, bool is_copy,
                char out[TIER_NAME_MAX]);

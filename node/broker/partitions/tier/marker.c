@@ -11,8 +11,7 @@
 
 void tier_marker_name(const struct broker *b, uint64_t id, char out[TIER_NAME_MAX])
 {
-    (void)snprintf(out, TIER_NAME_MAX, "%.*s/store-%016" PRIx64, SLICE_FMT(b->view->cluster_id),
-                   id);
+    tier_store_marker_name(b->view->cluster_id, id, out);
 }
 
 static struct tier_op *text_request(const char *name)
