@@ -24,9 +24,15 @@ CUSTOM = {
     "service": {"type": "LoadBalancer", "annotations": {"internal": "true"}, "loadBalancerSourceRanges": ["10.0.0.0/8"]},
     "extraContainers": [SIDECAR], "extraInitContainers": [{**SIDECAR, "name": "prepare"}],
     "extraVolumes": [{"name": "extra", "emptyDir": {}}]}
+BUCKET = {
+    "tier": {"bucket": "s3://b/p", "endpoint": "https://s3.test", "region": "r", "credentialsSecret": "1", "environmentSecret": "2"},
+    "webIdentity": {"roleArn": "arn:aws:iam::1:role/writ", "endpoint": "https://sts.test"}, "backup": EVERYTHING["backup"]}
+VOLUME = {"tier": {"existingClaim": "shared"}}
 NAMES = "1st", "a.b", "x" * 52 + "a", "x" * 52 + "b"
 REJECTED = (
     {"external": {"enabled": True}}, {"backup": {"enabled": True}}, {"settings": {"data": "/d"}}, {"replicas": 0},
+    {"tier": {"bucket": "b"}}, {"tier": {"bucket": "s3://b", "existingClaim": "c"}}, {"tier": {"credentialsSecret": "s"}},
+    {"tier": {"bucket": "s3://b", "endpoint": "s3.test"}},
     {"formCluster": "never"}, {"replicaCount": 5}, {"tls": {"enabled": True}}, {"persistence": {"storageClassName": "fast"}},
     {"image": {"tag": 1.10}}, {"image": {"tag": "sha256:abc"}}, {"podAnnotations": {"prometheus.io/port": 9192}},
     {"podLabels": {"app.kubernetes.io/instance": "other"}}, {"backup": {"arguments": ["--keep", 7]}},
@@ -114,6 +120,34 @@ def check_customization(chart):
     assert (pod["affinity"], pod["initContainers"]) == (own["affinity"], [SIDECAR])
 
 
+def volume_at(pod, path):
+    (name,) = (m["name"] for m in pod["containers"][0]["volumeMounts"] if m["mountPath"] == path)
+    return next(v for v in pod["volumes"] if v["name"] == name)
+
+
+def check_tier(chart):
+    def parts(values):
+        objects = render(chart, values)
+        return (yaml.safe_load(objects["ConfigMap", "a-writ"]["data"]["writ.conf"]),
+                objects["StatefulSet", "a-writ"]["spec"]["template"]["spec"], objects.get(("CronJob", "a-writ-backup")))
+
+    settings, node, backup = parts(BUCKET)
+    assert [settings["tier-" + key] for key in ("store", "endpoint", "region")] == ["s3://b/p", "https://s3.test", "r"]
+    assert volume_at(node, settings["tier-credentials-file"].removesuffix("/credentials"))["secret"]["secretName"] == "1"
+    assert node["containers"][0]["envFrom"] == [{"secretRef": {"name": "2"}}]
+    for pod in node, backup["spec"]["jobTemplate"]["spec"]["template"]["spec"]:
+        env = {e["name"]: e.get("value") for e in pod["containers"][0]["env"]}
+        directory, _, file = env["AWS_WEB_IDENTITY_TOKEN_FILE"].rpartition("/")
+        token = volume_at(pod, directory)["projected"]["sources"][0]["serviceAccountToken"]
+        assert (token["path"], token["audience"], pod["serviceAccountName"]) == (file, "sts.amazonaws.com", "a-writ")
+        assert [env["AWS_ROLE_ARN"], env["AWS_ENDPOINT_URL_STS"]] == list(BUCKET["webIdentity"].values())
+    settings, node, _ = parts(VOLUME)
+    assert volume_at(node, settings["tier-store"])["persistentVolumeClaim"] == {"claimName": "shared"}
+    plain = parts({"backup": BUCKET["backup"]})  # helm upgrade --reuse-values has none of a newer chart's defaults
+    assert plain == parts({"backup": BUCKET["backup"], "tier": None, "webIdentity": None})
+    assert "tier" not in str(plain) and "AWS" not in str(plain)
+
+
 def check_empty_sections(chart):
     """A section whose entries are all commented out is null, which removes its defaults."""
     for name, default in yaml.safe_load((chart / "values.yaml").read_text()).items():
@@ -132,6 +166,7 @@ def check(chart, scratch):
     check_restarts(chart)
     check_anti_affinity(chart)
     check_customization(chart)
+    check_tier(chart)
     check_empty_sections(chart)
     assert render(chart, EVERYTHING) == render(chart, EVERYTHING)  # as GitOps tools require
     assert not set(render(chart, {}, NAMES[-1])) & set(render(chart, {}, NAMES[-2]))
@@ -142,7 +177,7 @@ def check(chart, scratch):
 
 def validate(chart, k8s):
     """The API server must accept the variants that are not run."""
-    for values, name in [(EVERYTHING, "a"), (CUSTOM, "a"), *((UNUSUAL, name) for name in NAMES)]:
+    for values, name in [(EVERYTHING, "a"), (CUSTOM, "a"), (BUCKET, "a"), (VOLUME, "a"), *((UNUSUAL, name) for name in NAMES)]:
         for (kind, _), o in render(chart, values, name).items():
             if "coreos" not in o["apiVersion"]:
                 prefix = "/api" if o["apiVersion"] == "v1" else "/apis"

@@ -32,6 +32,24 @@ persistence:
   size: 20Gi
   storageClass: "" # default: the cluster's; "-": none, for volumes that you create
 
+# The store for tiered storage: a bucket or a shared volume. Put tier-cache and the like under settings.
+tier:
+  bucket: "" # s3://BUCKET/PREFIX
+  endpoint: "" # of a store other than Amazon S3
+  region: ""
+  # Its keys, unless you use webIdentity. The first can be rotated without a restart.
+  credentialsSecret: "" # a Secret whose key "credentials" is an AWS shared credentials file
+  environmentSecret: "" # a Secret with AWS_ACCESS_KEY_ID and so on
+  # Instead of a bucket: a ReadWriteMany claim, which is mounted at /tier.
+  existingClaim: ""
+
+# The nodes and the backup job exchange a token of their service account for this role's credentials,
+# unless they have keys.
+webIdentity:
+  roleArn: ""
+  audience: sts.amazonaws.com
+  endpoint: "" # of an STS other than Amazon's
+
 resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 2Gi}

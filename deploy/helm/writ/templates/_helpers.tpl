@@ -100,6 +100,13 @@ node
 {{- if not .Values.tls.plaintext }}{{ $_ := set $settings "kafka-listen" "off" }}{{ end }}
 {{- $listeners = prepend $listeners (printf "tls=*:9093 tls=on %s" .Values.tls.options | trim) }}
 {{- end }}
+{{- with .Values.tier }}
+{{- with .bucket }}{{ $_ := set $settings "tier-store" . }}{{ end }}
+{{- with .endpoint }}{{ $_ := set $settings "tier-endpoint" . }}{{ end }}
+{{- with .region }}{{ $_ := set $settings "tier-region" . }}{{ end }}
+{{- if .credentialsSecret }}{{ $_ := set $settings "tier-credentials-file" "/etc/writ/tier/credentials" }}{{ end }}
+{{- if .existingClaim }}{{ $_ := set $settings "tier-store" "/tier" }}{{ end }}
+{{- end }}
 {{- range $key, $value := .Values.settings }}
 {{- if not (kindIs "invalid" $value) }}{{ $_ := set $settings $key $value }}{{ end }}
 {{- end }}
@@ -107,6 +114,22 @@ node
 {{- range $key, $value := $settings }}
 {{ $key }}: {{ include "writ.value" $value }}
 {{- end }}
+{{- end }}
+
+{{/* The variables and the volume for a webIdentity that has a roleArn. */}}
+{{- define "writ.identityEnv" -}}
+- {name: AWS_ROLE_ARN, value: {{ quote .roleArn }}}
+- {name: AWS_WEB_IDENTITY_TOKEN_FILE, value: /etc/writ/identity/token}
+{{- with .endpoint }}
+- {name: AWS_ENDPOINT_URL_STS, value: {{ quote . }}}
+{{- end }}
+{{- end }}
+
+{{- define "writ.identityVolume" -}}
+- name: web-identity
+  projected:
+    sources:
+      - serviceAccountToken: {path: token, audience: {{ .audience | default "sts.amazonaws.com" | quote }}, expirationSeconds: 3600}
 {{- end }}
 
 {{- define "writ.kafkaPorts" -}}
@@ -119,8 +142,8 @@ node
 {{- end }}
 
 {{/* The pod of a job that runs writ commands as the administrator. The argument has the keys root,
-     component, command, and optionally mounts, volumes, serviceAccountName, environmentSecret, and optional
-     if the pod must start without the Secrets. */}}
+     component, command, and optionally mounts, volumes, serviceAccountName, environmentSecret, identity,
+     and optional if the pod must start without the Secrets. */}}
 {{- define "writ.jobPod" -}}
 {{- $values := .root.Values }}
 {{- $trusts := and $values.tls.secretName $values.tls.caKey -}}
@@ -153,6 +176,7 @@ spec:
         {{- if $trusts }}
         - {name: WRIT_CA, value: /etc/writ/tls/ca.crt}
         {{- end }}
+        {{- with .identity }}{{ include "writ.identityEnv" . | nindent 8 }}{{ end }}
       {{- with .environmentSecret }}
       envFrom:
         - secretRef: {name: {{ quote . }}}
@@ -161,6 +185,9 @@ spec:
         - {name: tmp, mountPath: /tmp}
         {{- if $trusts }}
         - {name: authority, mountPath: /etc/writ/tls, readOnly: true}
+        {{- end }}
+        {{- if .identity }}
+        - {name: web-identity, mountPath: /etc/writ/identity, readOnly: true}
         {{- end }}
         {{- range .mounts }}
         - {{ toJson . }}
@@ -174,6 +201,7 @@ spec:
         optional: {{ not (empty .optional) }}
         items: [{key: {{ $values.tls.caKey }}, path: ca.crt}]
     {{- end }}
+    {{- with .identity }}{{ include "writ.identityVolume" . | nindent 4 }}{{ end }}
     {{- range .volumes }}
     - {{ toJson . }}
     {{- end }}

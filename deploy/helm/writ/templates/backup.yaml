@@ -5,6 +5,7 @@
 {{- end }}
 {{- $job := dict "root" $ "component" "backup" "environmentSecret" .environmentSecret "serviceAccountName" (include "writ.name" $) }}
 {{- $_ := set $job "command" (concat (list "writ" "backup" .location) .arguments) }}
+{{- if ($.Values.webIdentity).roleArn }}{{ $_ := set $job "identity" $.Values.webIdentity }}{{ end }}
 {{- with .existingClaim }}
 {{- $_ := set $job "mounts" (list (dict "name" "backup" "mountPath" "/backup")) }}
 {{- $_ := set $job "volumes" (list (dict "name" "backup" "persistentVolumeClaim" (dict "claimName" .))) }}

@@ -5,6 +5,12 @@
 {{- range list "data" "node" "cluster-nodes" "form-cluster" "initial-voters" "advertise-host" "admin-listen" }}
 {{- if hasKey ($.Values.settings | default dict) . }}{{ fail (printf "settings.%s is managed by the chart" .) }}{{ end }}
 {{- end }}
+{{- with .Values.tier }}
+{{- if and .bucket .existingClaim }}{{ fail "set either tier.bucket or tier.existingClaim" }}{{ end }}
+{{- if and (not .bucket) (or .endpoint .region .credentialsSecret .environmentSecret) }}
+{{- fail "tier.endpoint, tier.region and the tier's Secrets need tier.bucket" }}
+{{- end }}
+{{- end }}
 {{- if $external.enabled }}
 {{- if and (contains "tls=on" $external.options) (not .Values.tls.secretName) }}
 {{- fail "external.options has tls=on, which needs tls.secretName" }}

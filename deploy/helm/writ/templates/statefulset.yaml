@@ -1,5 +1,7 @@
 {{- $name := include "writ.name" . }}
 {{- $rack := include "writ.rackSource" . }}
+{{- $tier := .Values.tier | default dict }}
+{{- $identity := ternary dict .Values.webIdentity (empty (.Values.webIdentity).roleArn) }}
 {{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.tls.secretName) }}
 {{- $listener := ternary (omit .Values.external "annotations" "loadBalancerSourceRanges") dict .Values.external.enabled }}
 apiVersion: apps/v1
@@ -120,7 +122,12 @@ spec:
             - name: WRIT_RACK
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ .Values.rack.label }}']"}}
             {{- end }}
+            {{- with $identity }}{{ include "writ.identityEnv" . | nindent 12 }}{{ end }}
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
+          {{- with $tier.environmentSecret }}
+          envFrom:
+            - secretRef: {name: {{ quote . }}}
+          {{- end }}
           ports:
             {{- include "writ.kafkaPorts" . | replace "port:" "containerPort:" | trim | nindent 12 }}
             {{- if .Values.external.enabled }}
@@ -142,6 +149,15 @@ spec:
             {{- if .Values.tls.secretName }}
             - {name: tls, mountPath: /etc/writ/tls, readOnly: true}
             {{- end }}
+            {{- if $tier.credentialsSecret }}
+            - {name: tier-credentials, mountPath: /etc/writ/tier, readOnly: true}
+            {{- end }}
+            {{- if $tier.existingClaim }}
+            - {name: tier-store, mountPath: /tier}
+            {{- end }}
+            {{- if $identity }}
+            - {name: web-identity, mountPath: /etc/writ/identity, readOnly: true}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
         {{- with .Values.extraContainers }}{{ toYaml . | nindent 8 }}{{ end }}
       volumes:
@@ -159,6 +175,13 @@ spec:
         {{- with .Values.tls.secretName }}
         - {name: tls, secret: {secretName: {{ quote . }}, defaultMode: 288}}
         {{- end }}
+        {{- with $tier.credentialsSecret }}
+        - {name: tier-credentials, secret: {secretName: {{ quote . }}, defaultMode: 288}}
+        {{- end }}
+        {{- with $tier.existingClaim }}
+        - {name: tier-store, persistentVolumeClaim: {claimName: {{ quote . }}}}
+        {{- end }}
+        {{- with $identity }}{{ include "writ.identityVolume" . | nindent 8 }}{{ end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   # Kubernetes forbids changes here, so there are no labels that depend on the version.
   volumeClaimTemplates:
