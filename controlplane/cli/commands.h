@@ -21,6 +21,12 @@ extern const struct cli_section *const cli_sections[]; /* ends with NULL */
 
 /* clang-format off */
 #define END_OF_OPTIONS {NULL, 0, NULL, NULL}
+/* For the commands that can read the data directory of a stopped node. */
+#define TIER_OPTIONS \
+    {"tier-store", 0, "STORE", "with --data of a stopped node: also read its tier from here"}, \
+    {"tier-endpoint", 0, "URL", "for that store, as in the node's settings"}, \
+    {"tier-region", 0, "REGION", "likewise"}, \
+    {"tier-credentials-file", 0, "FILE", "likewise"}
 #define CLI_SECTION(title, rows, builtin) {title, rows, sizeof(rows) / sizeof((rows)[0]), builtin}
 /* clang-format on */
 

@@ -10,6 +10,7 @@ static const struct cli_option backup_options[] = {
     {"forget-deleted", 0, NULL,
      "remove deleted topics, and records that were cut, from the backup"},
     {"forget-lost", 0, NULL, "remove the earlier histories of partitions from the backup"},
+    TIER_OPTIONS,
     END_OF_OPTIONS,
 };
 static const struct cli_option restore_options[] = {
@@ -45,7 +46,8 @@ static const struct cli_command commands[] = {
      "  writ backup s3://backups/writ --topic 'shop.*'\n"
      "  writ backup /backup/week-51 --verify\n\n"
      "s3:// uses AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and, for a store\n"
-     "other than Amazon S3, AWS_ENDPOINT_URL.\n"},
+     "other than Amazon S3, AWS_ENDPOINT_URL. Without the keys, it uses\n"
+     "AWS_SHARED_CREDENTIALS_FILE, or AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN.\n"},
     {"restore", "DIR|s3://BUCKET/PREFIX", 0, 1, restore_options, true, false, NULL,
      "restore a backup into an empty cluster, or add what a cluster lacks",
      "Records keep their offsets, timestamps and headers, and groups their positions.\n"

@@ -79,6 +79,7 @@ static const struct cli_option read_options[] = {
     {"follow", 'f', NULL, "keep printing new records as they arrive"},
     {"readable", 0, NULL,
      "show decimals, dates, times and UUIDs as such (default on a terminal, except with -o)"},
+    TIER_OPTIONS,
     END_OF_OPTIONS,
 };
 static const struct cli_option send_options[] = {

@@ -67,6 +67,11 @@ struct cli {
     /* The server is a temporary node on a copy of a data directory: its audit records from this
      * number on are not the cluster's. 0: it is a real node. */
     int64_t audit_end;
+    /* Set if that node cannot read all tiered records. True if this partition has such records,
+     * which the sentence then names. */
+    bool (*unreadable)(const void *arg, const char *topic, int32_t partition,
+                       struct bytes *sentence);
+    const void *unreadable_arg;
 };
 
 /* args.c. 0, or CLI_USAGE after a message that says what is right. */

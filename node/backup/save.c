@@ -206,11 +206,13 @@ static int claim_backup(struct save *s, const char **where, const char **foreign
     const char *given = *where;
     const char *cluster_id = json_cstr(&s->doc, json_get(&s->doc, 0, "cluster_id"), &s->arena);
     /* The logs of an isolated node can end in records that no other node has and that the
-     * cluster later replaces. A backup is therefore continued only from the same source. */
-    const char *source = !s->c->audit_end
-                             ? ""
-                             : arena_printf(&s->arena, "data directory of node %d at version %lld",
-                                            s->k.node[0].id, (long long)s->c->audit_end - 1);
+     * cluster later replaces. A backup is therefore continued only from the same source. Without
+     * the tier, a run would take the tiered records for expired. */
+    const char *source =
+        !s->c->audit_end ? ""
+                         : arena_printf(&s->arena, "data directory of node %d at version %lld%s",
+                                        s->k.node[0].id, (long long)s->c->audit_end - 1,
+                                        s->c->unreadable ? ", without tiered records" : "");
     int rc = save_open(s, err);
     const char *why = *foreign = rc == 0 ? why_foreign(s, cluster_id, source) : NULL;
     for (int number = 1; why != NULL; number++) {

@@ -578,6 +578,11 @@ static void prepare(struct save *s, const struct manifest_topic *t, const struct
                          (long long)p->end, save_why_unreachable(s, b));
         return;
     }
+    struct bytes sentence = {0};
+    if (s->c->unreadable &&
+        s->c->unreadable(s->c->unreadable_arg, t->name, b->partition, &sentence))
+        save_missing(s, "%s", bytes_cstr(&sentence));
+    bytes_free(&sentence);
     save_follow_start(s, p, b);
     p->withheld_n = 0; /* committed by the last run's time, so in this cut */
     s->total += (uint64_t)(end > p->end ? end - p->end : 0);

@@ -1,6 +1,7 @@
 #include "main/offline.h"
 
 #include "main/conf.h"
+#include "main/offline_tier.h"
 #include "main/serve.h"
 #include "recover/install.h"
 #include "recover/rewrite.h"
@@ -86,18 +87,16 @@ static void configure(struct config *c, const char *path)
     c->group_memory_bytes = INT64_C(4) << 30;
 }
 
-static pid_t spawn(const char *path)
+static pid_t spawn(const struct config *config)
 {
     (void)fflush(NULL);
     pid_t parent = getpid(), pid = fork();
     if (pid)
         return pid;
-    struct config config;
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent || setsid() < 0)
         _exit(1);
     (void)unsetenv("NOTIFY_SOCKET");
-    configure(&config, path);
-    _exit(serve(&config));
+    _exit(serve(config));
 }
 
 static int await_ready(pid_t *pid, const char *path, struct err *err)
@@ -158,13 +157,16 @@ static int load(struct remains **r, const char *data, enum state state, struct e
     return rc ? rc : salvage_unknown_replicas(*r, err);
 }
 
-static int run_on(struct cli *c, int (*run)(struct cli *c), const struct remains *r)
+static int run_on(struct cli *c, int (*run)(struct cli *c), const struct remains *r,
+                  const struct offline_tier *tier)
 {
     struct cli own = *c;
     for (size_t i = 0; i < own.given_n; i++)
         if (!strcmp(own.given[i].option->name, "data"))
             own.given[i].value = r->shadow.path;
     own.audit_end = (int64_t)r->self.version + 1;
+    own.unreadable = offline_tier_is_partial(tier, NULL, false) ? offline_tier_unreadable : NULL;
+    own.unreadable_arg = tier;
     return run(&own);
 }
 
@@ -174,12 +176,21 @@ static int run_alone(struct cli *c, int (*run)(struct cli *c), const char *topic
     const struct recovery plan = {
         .survivor = &self, .survivors_n = 1, .first_voter = self.id, .read_only = true};
     struct err err;
+    struct config config;
+    configure(&config, r->shadow.path);
+    if (offline_tier_configure(c, r->view, &config, &err))
+        return cli_fail(err.code == ERR_INVALID ? CLI_USAGE : CLI_UNREACHABLE, "%s", err.msg);
+    const struct offline_tier tier = {r->view, &plan, *config.tier_store != '\0'};
     if (rewrite_directory(r, &plan, NULL, r->shadow.path, &err))
         return cli_fail(CLI_UNREACHABLE, "%s", err.msg);
-    pid_t pid = spawn(r->shadow.path);
+    pid_t pid = spawn(&config);
     int rc = pid < 0 ? err_set(&err, ERR_IO, "cannot start a process: %s", strerror(errno))
                      : await_ready(&pid, r->shadow.path, &err);
-    rc = rc ? cli_fail(CLI_UNREACHABLE, "%s", err.msg) : run_on(c, run, r);
+    rc = rc ? cli_fail(CLI_UNREACHABLE, "%s", err.msg) : run_on(c, run, r, &tier);
+    /* A backup names these records itself. */
+    if (offline_tier_is_partial(&tier, topic, topic != NULL) && !topic && !tier.has_store)
+        (void)fprintf(
+            stderr, "writ: to save tiered records too, add --tier-store and use a new location\n");
     bool lost = r->damage.catalogue_lost || r->damage.records_lost;
     if ((tell_behind(r, &plan, topic) || lost) && !rc && !topic)
         rc = CLI_REFUSED;

@@ -299,6 +299,8 @@ static uint32_t connections(struct node *n)
         r.rlim_cur = UINT32_MAX;
     uint32_t each = doors_descriptors(c);
     struct descriptors share = descriptors_share(r.rlim_cur, UINT32_MAX);
+    if (*c->tier_store && share.clients > 2 * TIER_OPS_MAX)
+        share.clients -= TIER_OPS_MAX; /* a connection or a file for each operation */
     share.clients = events_prepare(n, share.clients, wanted * each);
     /* The caches make room for network and gateway loops, so that these displace no clients. */
     uint32_t of_loops = 2 * cores_loops(node_cores(c)) * CORES_LOOP_DESCRIPTORS;

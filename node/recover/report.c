@@ -34,6 +34,8 @@ static void put_partition(struct json_writer *w, const struct view_topic *t, int
     json_put_string(w, t->name);
     json_member_int(w, "partition", number);
     json_member_cstr(w, "state", states[x->state]);
+    if (view_tier(t, number).version > 0)
+        json_member_int(w, "tiered_end_offset", view_tier(t, number).end);
     if (x->log) {
         json_member_int(w, "node", x->leader);
         json_member_int(w, "start_offset", x->log->start);
@@ -112,7 +114,12 @@ static void print_topic(const struct view_topic *t, const struct recovery *plan,
         y->of[x.state]++;
         y->groups += t->internal && x.state != RECOVER_IN_SYNC;
         weaker |= surviving(&t->partition[k], plan) < t->min_insync_replicas;
-        if (x.state == RECOVER_BEHIND)
+        struct partition_tier row = view_tier(t, k);
+        if (x.state != RECOVER_IN_SYNC && row.version > 0 && (!x.log || x.log->end < row.end))
+            printf("  %.*s/%d: it continues after its tiered records; those from offset %lld on "
+                   "are lost\n",
+                   SLICE_FMT(t->name), k, (long long)row.end);
+        else if (x.state == RECOVER_BEHIND)
             printf("  %.*s/%d: node %d was out of sync; records from offset %lld on are lost\n",
                    SLICE_FMT(t->name), k, x.leader, (long long)x.log->end);
         else if (x.state == RECOVER_LOST)

@@ -16,6 +16,7 @@ ROOT = Path(__file__).resolve().parents[2]
 # The modules through which the system tests of a file reach the program. Any other file tests `main`, which uses all.
 SYSTEM_TESTS = {
     r"backup\w*|restore\w*": "backup admin",
+    r"tier_store": "tierstore backup admin",
     r"rescue\w*": "recover admin",
     r"events_\w+|objects|webhook\w+": "gateway",
     r"console_\w+|sessions|activity|openapi|probes|registry": "admin",

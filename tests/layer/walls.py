@@ -93,7 +93,7 @@ ROOMS = {
     "main": ("node", False, ["base", "otlp", "logstore", "decide", "schema", "sign", "policy", "audit", "catalogue", "placement",
                              "raft", "address", "link", "http", "api", "os", "apiclient", "documents", "cli", "wire", "log", "broker",
                              "threads", "disk", "runtime", "tlsproxy", "oidc", "backup", "commands", "recover", "identity", "auditstore", "control", "admin",
-                             "asyncapi", "events", "formation", "gateway", "tracer", "tierstore"]),
+                             "asyncapi", "events", "formation", "gateway", "tracer", "tier", "tierstore"]),
 }
 
 # node and controlplane meet in these headers only (design: the view, a request, a report).

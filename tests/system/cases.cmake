@@ -27,6 +27,7 @@ list(APPEND slow_cases
      "^tokens[.](audit|marked|revoked|roles)")
 list(APPEND slow_cases "^rules[.]proofs")
 list(APPEND slow_cases "^tier_features[.]")
+list(APPEND slow_cases "^tier_offline[.]" "^tier_store[.](keys_are|a_web)")
 set(quick_cases # exceptions to the above
     "^cluster[.](leader_is_killed|every_node_answers|a_node_joins)" "^compaction[.]the_newest_stays"
     "^retries[.]up_the_ladder_and_back$" "^deleting[.]goes_in_its_time$" "^logins[.]backup_has_users$"

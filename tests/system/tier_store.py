@@ -309,6 +309,27 @@ def test_a_web_identity() -> None:
         assert "to+ken" not in (store.base / "driver.log").read_text()
 
 
+def test_check_config() -> None:
+    with DirectoryStore() as store:
+        def check(*lines: str) -> tuple[int, str]:
+            (store.base / "writ.conf").write_text("\n".join([f"data: {store.base}/data", *lines, ""]))
+            done = writ("check-config", store.base / "writ.conf", check=False)
+            assert "hunter2" not in done.stdout + done.stderr
+            return done.returncode, done.stdout + done.stderr
+
+        (store.base / "keys").write_text("[default]\naws_access_key_id hunter2\naws_secret_access_key = hunter2\n")
+        assert check(f"tier-store: {store.path}") == check()
+        for is_error, says, *lines in (
+                (True, "inside the data directory", f"tier-store: {store.base}/data/tier"),
+                (True, "tier-endpoint: ", "tier-store: s3://b", "tier-endpoint: http://key:hunter2@127.0.0.1"),
+                (True, "tier-cache: ", "tier-cache: 1MiB"), (True, "tier-rate must be", "tier-rate: 10"),
+                (False, "a node does not create it", f"tier-store: {store.base}/absent"),
+                (False, "there are no credentials", "tier-store: s3://b"), (False, "it has no effect", "tier-region: r"),
+                (False, "has no aws_access_key_id", "tier-store: s3://b", f"tier-credentials-file: {store.base}/keys")):
+            status, text = check(*lines)
+            assert bool(status) == is_error and says in text, (lines, status, text)
+
+
 def test_backups_use_the_same_credentials() -> None:
     with SmallStore() as store, node.Node("--governance", "off") as n:
         n.produce("a", ["one"])

@@ -248,10 +248,24 @@ static void test_budgets_follow_the_memory_limit(void **state)
     limit_bytes = 0;
 }
 
+static void test_the_tier_cache_follows_memory(void **state)
+{
+    (void)state;
+    assert_int_equal(configure("h", LIST("WRIT_RACK=r"), NULL), 0);
+    assert_int_equal(c.tier_cache_bytes, 256 << 20);
+    assert_int_equal(configure("h", LIST("WRIT_MEMORY=256MiB"), NULL), 0);
+    assert_int_equal(c.tier_cache_bytes, 64 << 20);
+    assert_int_equal(configure("h", LIST("WRIT_MEMORY=8MiB", "WRIT_REQUEST_MAX=1MiB"), NULL), 0);
+    assert_int_equal(c.tier_cache_bytes, 8 << 20);
+    assert_int_equal(configure("h", LIST("WRIT_MEMORY=256MiB"), LIST("--tier-cache=1GiB")), 0);
+    assert_int_equal(c.tier_cache_bytes, 1 << 30);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_flags_and_the_file_win),
+        cmocka_unit_test(test_the_tier_cache_follows_memory),
         cmocka_unit_test(test_no_key_takes_a_reserved_name),
         cmocka_unit_test(test_unusable_variables_are_ignored),
         cmocka_unit_test(test_only_guards_stop_the_node),

@@ -1,0 +1,61 @@
+"""writ read and writ backup on the data directory of a stopped node whose older records are tiered."""
+import json
+import sys
+from pathlib import Path
+
+from backup import Place, restore, writ
+from kafka.admin import KafkaAdminClient, NewTopic
+from object_stores import SmallStore
+
+import node
+
+RECORDS = [f"{i} " + "x" * 1000 for i in range(3000)]
+
+
+def fill(n: node.Node) -> None:
+    admin = KafkaAdminClient(bootstrap_servers=n.kafka)
+    admin.create_topics([NewTopic("t", 1, 1, topic_configs={"remote.storage.enable": "true", "local.retention.bytes": str(1 << 20),
+                                                            "segment.bytes": str(1 << 20)})])
+    admin.close()
+    n.produce("t", RECORDS, "-X", "batch.num.messages=50")
+    n.produce("plain", ["one"])
+    node.wait(lambda: n.http("GET", "/v1/topics/t/offsets")[1]["items"][0]["tier"]["local_start"] > 0, 120,
+              lambda: n.http("GET", "/v1/topics/t/offsets")[1])
+
+
+def test_with_and_without_the_store() -> None:
+    with Place() as place, SmallStore() as store, node.Node("--governance", "off", "--set", "tier-upload-after=200ms", *store.flags) as n:
+        fill(n)
+        n.kill()
+        data, tier = ["--data", n.data], [word for key, value in store.settings.items() for word in ("--" + key, value)]
+        whole, part = Path(place.path, "whole"), Path(place.path, "part")
+        before, store.server.denied = store.sizes(), {"put", "delete"}
+
+        local = writ("read", "t", "--from", "start", "-o", "json", *data)
+        first = json.loads(local.stdout.splitlines()[0])["offset"]
+        missing = f"t/0, offsets 0-{first - 1}: they are only in the tier"
+        assert first > 0 and missing in local.stderr, local.stderr
+        assert "tier" not in writ("read", "plain", *data).stderr.replace(n.data, "")
+        read = writ("read", "t", "--from", "start", "-o", "json", *data, *tier)
+        assert [json.loads(line)["value"] for line in read.stdout.splitlines()] == RECORDS and "not read" not in read.stderr
+
+        partial = writ("backup", part, *data, check=False)
+        assert partial.returncode and missing in partial.stderr and "incomplete" in partial.stderr, partial.stderr
+        assert missing in (part / "manifest.json").read_text()
+        writ("backup", whole, *data, *tier)
+        again = writ("backup", whole, *data, check=False)
+        assert again.returncode and "new location" in again.stderr, again.stderr
+        wrong = writ("backup", whole, *data, "--tier-store", store.base, check=False)
+        assert wrong.returncode and "is not this cluster's tier store" in wrong.stderr, wrong.stderr
+        store.server.denied = {"get"}
+        assert "s3:GetObject" in writ("read", "t", *data, *tier, check=False).stderr
+        assert store.sizes() == before
+
+        with node.Node("--governance", "off", *store.flags) as other:
+            store.server.denied = set()
+            restore(other, whole)
+            assert other.consume("t") == RECORDS
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
