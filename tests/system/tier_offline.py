@@ -1,4 +1,4 @@
-"""writ read and writ backup on the data directory of a stopped node whose older records are tiered."""
+"""writ read, writ backup and writ recover on the data directory of a stopped node whose older records are tiered."""
 import json
 import sys
 from pathlib import Path
@@ -6,6 +6,7 @@ from pathlib import Path
 from backup import Place, restore, writ
 from kafka.admin import KafkaAdminClient, NewTopic
 from object_stores import SmallStore
+from rescue import Cluster, of_each
 
 import node
 
@@ -55,6 +56,29 @@ def test_with_and_without_the_store() -> None:
             store.server.denied = set()
             restore(other, whole)
             assert other.consume("t") == RECORDS
+
+
+def test_a_recovery_keeps_tiered_records() -> None:
+    """Two of the three partitions lose their only replica."""
+    with SmallStore() as store, Cluster(3, "--governance", "off", "--set", "tier-upload-after=200ms", *store.flags) as c:
+        admin = KafkaAdminClient(bootstrap_servers=c.kafka)
+        admin.create_topics([NewTopic("t", 3, 1, topic_configs={"remote.storage.enable": "true"})])
+        admin.close()
+        c.write(1, "t", ["a", "b"])
+        node.wait(lambda: [p["tier"]["end"] for p in c.http("GET", "/v1/topics/t/offsets")[1]["items"]] == [2, 2, 2], 120)
+        Path(c.base, "team.yaml").write_text('{"kind": "Team", "name": "later"}')
+        c.sh(1, "writ apply -f team.yaml")  # returns when every node has it, and so the rows
+        store.server.mode = "hang"  # which must not keep the node from stopping
+        for number in 2, 3:
+            c.call("kill", number)
+        c.call("term", 1)
+        store.server.mode = "up"
+        report = c.sh(1, "writ recover --data /var/lib/writ --accept loses-records")
+        assert report.count("it continues after its tiered records; those from offset 2 on are lost") == 2, report
+        c.call("start", 1)
+        c.await_ready(1)
+        c.write(1, "t", ["c"])
+        assert c.records(1, "t") == of_each("a", "b", "c")
 
 
 if __name__ == "__main__":
