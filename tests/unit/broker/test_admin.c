@@ -631,6 +631,31 @@ static void test_delete_records(void **state)
     world_free(w);
 }
 
+static void test_the_largest_timestamp_is_not_that_of_a_deleted_record(void **state)
+{
+    (void)state;
+    const int64_t age_ms[] = {1, 900, 40, 700, 40};
+    struct world *w = open_world(7);
+    uint64_t c = world_connect(w);
+    int64_t now_ms = world_now_ms(w);
+    client_create_topic(w, c, "a", 1);
+    for (size_t i = 0; i < 5; i++) {
+        struct client_record record = {.value = SLICE_LIT("x"), .timestamp_ms = now_ms - age_ms[i]};
+        client_produce(w, c, "a", 0, &CLIENT_PRODUCER_NONE, &record, 1);
+    }
+    assert_int_equal(client_list_offset(w, c, "a", 0, -3), 0);
+    const int64_t start[] = {1, 3, 5}, newest[] = {2, 4, -1};
+    for (size_t i = 0; i < 3; i++) {
+        struct wire_delete_records_request_partition p = {.offset = start[i]};
+        struct wire_delete_records_request_topic t = {
+            .name = SLICE_LIT("a"), .partitions = &p, .partitions_n = 1};
+        struct wire_delete_records_request req = {.topics = &t, .topics_n = 1};
+        world_call(w, c, WIRE_DELETE_RECORDS, 2, &req);
+        assert_int_equal(client_list_offset(w, c, "a", 0, -3), newest[i]);
+    }
+    world_free(w);
+}
+
 static void test_describe(void **state)
 {
     (void)state;
@@ -721,15 +746,25 @@ static void test_too_many_topics(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_metadata),           cmocka_unit_test(test_auto_creation),
-        cmocka_unit_test(test_create_topics),      cmocka_unit_test(test_delete_topics),
-        cmocka_unit_test(test_create_partitions),  cmocka_unit_test(test_configs),
-        cmocka_unit_test(test_configs_of_tiering), cmocka_unit_test(test_validate_only),
-        cmocka_unit_test(test_all_configs),        cmocka_unit_test(test_config_lists),
-        cmocka_unit_test(test_compacted_topic),    cmocka_unit_test(test_log_append_time),
-        cmocka_unit_test(test_delete_records),     cmocka_unit_test(test_time_far_ahead),
-        cmocka_unit_test(test_throttles),          cmocka_unit_test(test_describe),
-        cmocka_unit_test(test_configs_of_groups),  cmocka_unit_test(test_too_many_topics),
+        cmocka_unit_test(test_metadata),
+        cmocka_unit_test(test_auto_creation),
+        cmocka_unit_test(test_create_topics),
+        cmocka_unit_test(test_delete_topics),
+        cmocka_unit_test(test_create_partitions),
+        cmocka_unit_test(test_configs),
+        cmocka_unit_test(test_configs_of_tiering),
+        cmocka_unit_test(test_validate_only),
+        cmocka_unit_test(test_all_configs),
+        cmocka_unit_test(test_config_lists),
+        cmocka_unit_test(test_compacted_topic),
+        cmocka_unit_test(test_log_append_time),
+        cmocka_unit_test(test_delete_records),
+        cmocka_unit_test(test_time_far_ahead),
+        cmocka_unit_test(test_throttles),
+        cmocka_unit_test(test_the_largest_timestamp_is_not_that_of_a_deleted_record),
+        cmocka_unit_test(test_describe),
+        cmocka_unit_test(test_configs_of_groups),
+        cmocka_unit_test(test_too_many_topics),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -206,21 +206,33 @@ enum tier_result partition_find_time(struct broker *b, struct partition *p, int6
     return TIER_FOUND;
 }
 
+/* The largest timestamp that a segment or an object notes may be that of a deleted record. The
+ * largest one that is left is then found by bisection. */
 enum tier_result partition_find_newest(struct broker *b, struct partition *p,
                                        struct partition_time *out)
 {
     struct partition_tier row = partition_tier_row(p);
-    struct partition_time tiered;
+    int64_t tiered_ms = row.root.size_bytes > 0 && !p->is_local_only ? row.newest_ms : -1;
     out->timestamp_ms = plog_max_timestamp_ms(p->log, &out->offset);
-    if (out->timestamp_ms < 0)
-        out->offset = -1;
-    if (row.root.size_bytes == 0 || p->is_local_only || row.newest_ms < out->timestamp_ms)
+    if (out->timestamp_ms > tiered_ms && out->offset >= partition_start(p))
         return TIER_FOUND;
-    enum tier_result result =
-        tier_find_time(b, p, plog_start_offset(p->log), row.newest_ms, &tiered);
-    if (result == TIER_FOUND)
-        *out = tiered;
-    return counted(b, result == TIER_NONE ? TIER_FOUND : result);
+    int64_t low = 0, high = max_i64(out->timestamp_ms, tiered_ms);
+    *out = (struct partition_time){-1, -1};
+    for (int64_t ms = high; low <= high; ms = low + (high - low) / 2) {
+        struct partition_time found;
+        enum tier_result result = partition_find_time(b, p, ms, &found);
+        if (result != TIER_FOUND)
+            return result;
+        if (found.offset < 0) {
+            high = ms - 1;
+            continue;
+        }
+        *out = found;
+        if (found.timestamp_ms >= high)
+            break;
+        low = found.timestamp_ms + 1;
+    }
+    return TIER_FOUND;
 }
 
 enum tier_result partition_time_at(struct broker *b, struct partition *p, int64_t offset,
