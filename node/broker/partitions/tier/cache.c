@@ -42,7 +42,7 @@ static void block_free(struct broker *b, struct tier_cached *c)
 {
     struct tiering *all = b->partitions.tiering;
     struct tier_pool *pool = pool_of(all, &c->entry);
-    all->downloads_n -= !c->bytes;
+    all->downloads_n -= !c->bytes && c->damaged_n == 0;
     tier_call_cancel(b, &c->call);
     map_remove(&all->cache, slice_of(&c->key, sizeof c->key));
     TAILQ_REMOVE(&pool->blocks, c, link);
@@ -141,7 +141,9 @@ static void note_damage(struct broker *b, const struct tier_cached *c, const str
 static void download_failed(struct broker *b, struct tier_call *call, const struct tier_op *op)
 {
     struct tier_cached *c = OWNER_OF(call, struct tier_cached, call);
-    c->damaged_n += op->status == TIER_MISSING || op->status == TIER_DAMAGED;
+    /* It may never succeed, and so must not keep the downloads of intact blocks waiting. */
+    if ((op->status == TIER_MISSING || op->status == TIER_DAMAGED) && c->damaged_n++ == 0)
+        b->partitions.tiering->downloads_n--;
     c->missing_n = op->status == TIER_MISSING ? c->missing_n + 1 : 0;
     if (c->damaged_n >= TIER_DAMAGE_FAILURES && !b->partitions.tiering->marker.is_missing)
         note_damage(b, c, op);
@@ -152,7 +154,7 @@ static void download_done(struct broker *b, struct tier_call *call, struct tier_
 {
     struct tier_cached *c = OWNER_OF(call, struct tier_cached, call);
     struct partition *p = partition_of(b, c);
-    b->partitions.tiering->downloads_n--;
+    b->partitions.tiering->downloads_n -= c->damaged_n == 0;
     c->bytes = op->body;
     op->body = NULL;
     c->used_ms = b->now_ms;
@@ -234,10 +236,11 @@ static struct tier_cached *download(const struct tier_asker *a, const struct tie
 /* A reader that gets no download of its own fails when those that are in its way do. */
 static bool is_overdue(const struct broker *b, const struct tier_cached *c)
 {
-    const struct tier_call *call = c ? &c->call : TAILQ_FIRST(&b->partitions.tiering->calls);
-    while (call && call->done != download_done)
-        call = TAILQ_NEXT(call, link);
-    return call && b->now_ms - call->begun_ms >= TIER_READ_ERROR_MS;
+    struct tier_call *call = TAILQ_FIRST(&b->partitions.tiering->calls);
+    for (; call && !c; call = TAILQ_NEXT(call, link))
+        if (call->done == download_done && OWNER_OF(call, struct tier_cached, call)->damaged_n == 0)
+            c = OWNER_OF(call, struct tier_cached, call);
+    return c && b->now_ms - c->call.begun_ms >= TIER_READ_ERROR_MS;
 }
 
 enum tier_result tier_cache_get(const struct tier_asker *a, const struct tier_entry *entry,

@@ -180,7 +180,7 @@ struct tiering {
 
     struct map cache; /* struct tier_cached_key -> struct tier_cached */
     struct tier_pool pieces, index;
-    uint32_t downloads_n;
+    uint32_t downloads_n; /* without those that have found their block damaged or missing */
     LIST_HEAD(, partition) awaited; /* whose readers wait for a block */
     struct broker_timer poll;
     struct stored_batch_wait *batch_waits; /* stored_batch.c */
