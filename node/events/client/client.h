@@ -51,7 +51,8 @@ struct call_request {
     int16_t api_key, version;
     const void *body;   /* struct wire_..._request */
     int64_t timeout_ms; /* for all attempts together; 0: 30 s */
-    /* The broker may hold the request (Fetch with max_wait_ms), so it gets its own connection. */
+    /* The broker may hold the request (Fetch with max_wait_ms, or whatever waits for the tier), so
+     * it gets its own connection. */
     bool waits;
     /* If set, the request is sent again after a failed connection and after each response for which
      * this returns true, until the timeout. NULL: there is one attempt. */

@@ -103,7 +103,9 @@ static const char *examine_fetched(struct key_search *s,
     struct chunk *c =
         chunk_new(got, (struct position){s->at.offset, -1}, SEARCH_CHUNK_BYTES, &s->scratch);
     if (c == NULL)
-        return "the leader does not serve them now";
+        return s->at.offset < view_tier(t, (int32_t)s->at.partition).end
+                   ? "the leader does not get them from the tier store"
+                   : "the leader does not serve them now";
     if (c->unreadable)
         key_search_gap(s, t->name, s->at.partition, "unreadable",
                        "the records at offsets %lld to %lld cannot be decoded",
@@ -222,8 +224,10 @@ static void search_seek(struct key_search *s)
     request.topics = t;
     request.topics_n = 2;
     call_leader(s,
-                (struct call_request){
-                    .api_key = WIRE_LIST_OFFSETS, .version = SEARCH_LIST_VERSION, .body = &request},
+                (struct call_request){.api_key = WIRE_LIST_OFFSETS,
+                                      .version = SEARCH_LIST_VERSION,
+                                      .body = &request,
+                                      .waits = searched_topic(s)->tier != NULL},
                 on_search_start);
 }
 

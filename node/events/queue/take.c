@@ -276,7 +276,8 @@ static void ask_next(struct take *t)
     bool hurries = t->result.records_n > 0 && t->result.lock_ms < LONG_LOCK_MS;
     struct call_request call = {.caller = &t->caller,
                                 .node = t->node[(t->first + t->asked_n++) % t->nodes_n],
-                                .timeout_ms = hurries ? CALL_HOLDING_MS : CALL_MS};
+                                .timeout_ms = hurries ? CALL_HOLDING_MS : CALL_MS,
+                                .waits = topic->tier != NULL};
     t->is_calling = true;
     (void)queue_call_leader(t->gateway, topic, call, t->request, on_response, t);
 }

@@ -177,6 +177,16 @@ static void finish(struct feed_demand *d, enum feed_news news, int64_t offset)
     demand_free(d);
 }
 
+static void await_download(struct feed_demand *d, int64_t now_ms)
+{
+    d->download_since_ms = d->is_downloading ? d->download_since_ms : now_ms;
+    d->is_downloading = true;
+    if (d->failed || now_ms - d->download_since_ms >= FEED_DOWNLOAD_MS)
+        feed_demand_failed(d, now_ms);
+    else
+        feed_demand_again(d);
+}
+
 static size_t take_records(struct feed_demand *d, const struct wire_fetch_response_partition *got,
                            size_t max_bytes, int64_t now_ms)
 {
@@ -192,6 +202,8 @@ static size_t take_records(struct feed_demand *d, const struct wire_fetch_respon
         finish(d, FEED_RECORDS, 0);
     else if (behind ? got->records.n > 0 : d->at.offset < got->unconfirmed_end)
         feed_demand_failed(d, now_ms);
+    else if (behind && d->is_tiered)
+        await_download(d, now_ms);
     else if (behind || (d->waits && !d->failed))
         feed_demand_again(d);
     else

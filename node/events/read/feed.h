@@ -42,9 +42,14 @@ struct feed_demand {
     int64_t not_before_ms;
     int32_t reader_epoch;   /* the newest in which a backward reader of it began; 0: none */
     int64_t ahead_since_ms; /* its epoch is newer than the view's; 0: not seen */
-    /* Set by the shell: the epoch of the leader that responds (-1: unknown), and the partition's
-     * history, which is borrowed during feed_demand_done. */
+    /* The leader has responded without the records, and is downloading them from the tier. The
+     * broker may hold the request. */
+    bool is_downloading;
+    int64_t download_since_ms;
+    /* Set by the shell: the epoch of the leader that responds (-1: unknown), whether the position
+     * is in the tier, and the partition's history, which is borrowed during feed_demand_done. */
     int32_t leader_epoch;
+    bool is_tiered;
     struct partition_history history;
     LIST_HEAD(, feed_waiter) waiters;
     LIST_ENTRY(feed_demand) in_feed;

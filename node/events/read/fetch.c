@@ -12,6 +12,7 @@
 enum {
     FETCH_VERSION = 13,
     POLL_WAIT_MS = 5000,
+    DOWNLOAD_WAIT_MS = 500, /* of a long poll that waits for the tier */
     /* Not 0, because a new leader of release 0.3.0 waits for its high watermark only in a request
        that may wait. */
     PROMPT_WAIT_MS = 1,
@@ -54,10 +55,16 @@ static int32_t leader_epoch_of(const struct feed_demand *d)
     return t != NULL ? t->partition[d->feed->partition].leader_epoch : -1;
 }
 
+static bool is_tiered(const struct feed_demand *d)
+{
+    const struct view_topic *t = topic_of(d)->topic;
+    return t != NULL && d->at.offset < view_tier(t, d->feed->partition).end;
+}
+
 /* After a failure, readers must learn at once that the partition is available again. */
 static bool may_wait(const struct feed_demand *d)
 {
-    return d->waits && !d->failed;
+    return (d->waits || d->is_downloading) && !d->failed;
 }
 
 /* A merge needs a chunk of every partition, so chunks are small if there are many. */
@@ -127,6 +134,22 @@ static bool may_be_from_former_leader(struct read_fetcher *f, struct feed_demand
     return now_ms - d->ahead_since_ms < GATEWAY_VIEW_DELAY_MS;
 }
 
+static void note_trouble(struct read_fetch *fetch, const struct feed_demand *d,
+                         const struct wire_fetch_response_partition *p)
+{
+    struct read_fetcher *f = fetch->fetcher;
+    bool lacks_records =
+        p->error_code == 0 ? p->records.n == 0 : p->error_code == WIRE_E_KAFKA_STORAGE_ERROR;
+    if (d->is_tiered && lacks_records)
+        (void)snprintf(f->why, sizeof f->why,
+                       "node %d does not get its records from the tier store", fetch->node);
+    else if (p->error_code != 0 && p->error_code != WIRE_E_OFFSET_OUT_OF_RANGE)
+        (void)snprintf(f->why, sizeof f->why, "node %d responds with %s", fetch->node,
+                       wire_error_name(p->error_code));
+    else if (p->unconfirmed_end > 0)
+        (void)snprintf(f->why, sizeof f->why, "its new leader waits for the other replicas");
+}
+
 /* Returns the number of demands that the response has settled. */
 static size_t take_response(struct read_fetch *fetch, const struct wire_fetch_response *response)
 {
@@ -141,12 +164,8 @@ static size_t take_response(struct read_fetch *fetch, const struct wire_fetch_re
             if (p->partition_index != d->feed->partition ||
                 memcmp(t->topic_id, topic_of(d)->id.bytes, sizeof t->topic_id) != 0)
                 return at;
-            if (p->error_code != 0 && p->error_code != WIRE_E_OFFSET_OUT_OF_RANGE)
-                (void)snprintf(f->why, sizeof f->why, "node %d responds with %s", fetch->node,
-                               wire_error_name(p->error_code));
-            else if (p->unconfirmed_end > 0)
-                (void)snprintf(f->why, sizeof f->why,
-                               "its new leader waits for the other replicas");
+            d->is_tiered = is_tiered(d);
+            note_trouble(fetch, d, p);
             if (decoded > DECODED_MAX_BYTES || leader_of(d) != fetch->node ||
                 leader_epoch_of(d) != d->leader_epoch) {
                 feed_demand_again(d);
@@ -195,6 +214,7 @@ static void fetch_send(struct read_fetch *fetch)
     struct wire_fetch_request_topic *t = NULL;
     request.topics = mem_alloc(fetch->n * sizeof *request.topics);
     request.topics_n = 0;
+    request.max_wait_ms = fetch->waits ? POLL_WAIT_MS : PROMPT_WAIT_MS;
     for (size_t i = 0; i < fetch->n; i++) {
         struct feed_demand *d = fetch->demand[i];
         if (t == NULL || topic_of(d) != topic_of(fetch->demand[i - 1])) {
@@ -212,8 +232,9 @@ static void fetch_send(struct read_fetch *fetch)
         /* If the records are cached, only the state of the log is needed. */
         p[i].partition_max_bytes = feed_chunk_after(d->feed, d->at) ? 1 : partition_bytes(d);
         t->partitions_n++;
+        if (fetch->waits && d->is_downloading)
+            request.max_wait_ms = DOWNLOAD_WAIT_MS;
     }
-    request.max_wait_ms = fetch->waits ? POLL_WAIT_MS : PROMPT_WAIT_MS;
     request.min_bytes = 1;
     request.max_bytes = RESPONSE_BYTES;
     request.isolation_level = 1;

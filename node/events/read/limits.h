@@ -27,6 +27,9 @@ enum {
     FEED_CACHE_BYTES = 64 << 20,
     FEED_CACHE_MS = 10000,
     FEED_RETRY_MS = 100,
+    /* A partition is unavailable if its tiered records take longer. Less than READ_PAGE_MS, so that
+     * a page has the records of the other partitions. */
+    FEED_DOWNLOAD_MS = 3500,
 };
 
 #endif

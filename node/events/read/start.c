@@ -181,7 +181,8 @@ static void list_offsets(struct read_start *s, const struct view_topic *t, int32
                                 .api_key = WIRE_LIST_OFFSETS,
                                 .version = LIST_VERSION,
                                 .body = &request,
-                                .timeout_ms = ATTEMPT_MS};
+                                .timeout_ms = ATTEMPT_MS,
+                                .waits = t->tier && lookup_of(s, first) == LOOKUP_TIME};
     s->call = gateway_call(g, &call, on_offsets, s);
     mem_free(p);
 }

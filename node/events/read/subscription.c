@@ -271,11 +271,20 @@ static int64_t quota_pause(struct subscription *s)
     return gateway_charge_fetch(s->exchange->gateway, &s->payer, &s->exchange->caller, 0);
 }
 
+static bool seeks_in_tier(const struct subscription *s)
+{
+    for (size_t i = 0; i < s->request.topics_n && s->start != NULL; i++)
+        if (s->topic[i]->topic != NULL && s->topic[i]->topic->tier != NULL)
+            return true;
+    return false;
+}
+
 static void end_unavailable(struct subscription *s)
 {
     struct read_problem p;
     read_problem_set(&p, 503, "partition.unavailable", "a partition cannot be read now: %s",
-                     s->service->fetcher.why);
+                     seeks_in_tier(s) ? "its leader or the tier store does not respond"
+                                      : s->service->fetcher.why);
     s->sink->ended(s->arg, &p);
 }
 

@@ -24,6 +24,7 @@ struct log {
     int32_t epoch;
     int64_t epoch_start;
     bool down;
+    bool downloads; /* its records are in the tier, and have not arrived */
 };
 
 struct world {
@@ -31,7 +32,7 @@ struct world {
     struct feeds feeds;
     struct feed feed[PARTITIONS];
     size_t cache_bytes, fetch_batches, fetches;
-    int64_t now_ms;
+    int64_t now_ms, response_ms;
     uint64_t random;
 };
 
@@ -127,12 +128,13 @@ static void respond(struct world *w, struct feed_demand *d)
         if (wire_batch_last_offset(&b) >= d->at.offset && ++taken)
             bytes_add_slice(&records, b.bytes);
     }
-    got.records = bytes_slice(&records);
+    got.records = l->downloads ? SLICE_NULL : bytes_slice(&records);
+    d->is_tiered = l->downloads;
     if (l->change.leader_epoch > 0) {
         d->history = (struct partition_history){.change = &l->change, .n = 1};
         d->leader_epoch = l->epoch;
     }
-    (void)feed_demand_done(d, &got, 100 + pick(w, 1000), 0);
+    (void)feed_demand_done(d, &got, 100 + pick(w, 1000), w->response_ms);
     bytes_free(&records);
     w->fetches++;
 }
@@ -382,6 +384,34 @@ static void test_an_unavailable_partition_delays_no_other(void **state)
     world_free(w);
 }
 
+static void test_a_download_is_awaited_and_then_reported(void **state)
+{
+    (void)state;
+    struct world *w = world_new(1);
+    struct scan s;
+    struct scan_result found;
+    append(w, &w->log[0], 1, 0, 0);
+    append(w, &w->log[1], 1, 0, 0);
+    w->log[0].downloads = true;
+    open_scan(w, &s, false);
+    for (; w->response_ms < FEED_DOWNLOAD_MS; w->response_ms += FEED_DOWNLOAD_MS / 5) {
+        assert_int_equal(scan_next(&s, &found), SCAN_PENDING);
+        serve(w);
+        assert_true(LIST_FIRST(&w->feed[0].demands)->is_downloading);
+    }
+    assert_int_equal(next(w, &s, &found), SCAN_RECORD);
+    assert_int_equal(found.partition, 1);
+    assert_int_equal(next(w, &s, &found), SCAN_END);
+    assert_true(s.failed_n == 1 && scan_has_more(&s));
+    assert_true(LIST_FIRST(&w->feed[0].demands)->not_before_ms > w->response_ms);
+    w->log[0].downloads = false;
+    serve(w);
+    assert_int_equal(next(w, &s, &found), SCAN_RECORD);
+    assert_true(found.partition == 0 && found.record->offset == 0 && s.failed_n == 0);
+    scan_free(&s);
+    world_free(w);
+}
+
 static void test_a_deferred_position_is_held_and_survives_in_the_cursor(void **state)
 {
     (void)state;
@@ -452,6 +482,7 @@ int main(void)
         cmocka_unit_test(test_gaps_are_reported),
         cmocka_unit_test(test_the_catalogue_says_where_histories_diverge),
         cmocka_unit_test(test_an_unavailable_partition_delays_no_other),
+        cmocka_unit_test(test_a_download_is_awaited_and_then_reported),
         cmocka_unit_test(test_a_deferred_position_is_held_and_survives_in_the_cursor),
         cmocka_unit_test(test_cursors_of_1000_partitions_fit_a_header_line),
     };
