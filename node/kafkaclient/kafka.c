@@ -283,8 +283,12 @@ int kafka_error_of(const char *right, int16_t code, const char *what, struct sli
                        SLICE_FMT(name));
     if (partition >= 0)
         (void)snprintf(number, sizeof number, "/%d", partition);
+    bool is_read_error = code == WIRE_E_KAFKA_STORAGE_ERROR &&
+                         (strcmp(right, "read") == 0 || strcmp(right, "describe") == 0);
     return err_set(err, wire_error_is_retriable(code) ? ERR_UNAVAILABLE : ERR_CONFLICT,
-                   "%s %.*s%s: %s", what, SLICE_FMT(name), number, wire_error_name(code));
+                   "%s %.*s%s: %s%s", what, SLICE_FMT(name), number, wire_error_name(code),
+                   is_read_error ? " (its leader's disk or tier store fails; see writ status)"
+                                 : "");
 }
 
 int kafka_error(int16_t code, const char *what, struct slice name, int32_t partition,

@@ -54,6 +54,9 @@ int records_fetch(struct kafka *k, struct slice topic, int32_t partition, int64_
     int rc = fetch(k, topic, partition, offset, false, RECORDS_FETCH_BYTES, &got, err);
     if (got != NULL)
         *records = got->records;
+    if (rc == 0 && got != NULL && got->records.n == 0 && offset < got->last_stable_offset)
+        return err_set(err, ERR_UNAVAILABLE, "%.*s/%d: offset %lld exists, but does not arrive",
+                       SLICE_FMT(topic), partition, (long long)offset);
     return rc;
 }
 

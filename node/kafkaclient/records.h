@@ -12,12 +12,14 @@
 enum { RECORDS_FETCH_BYTES = 8 << 20 }; /* per response, unless a single batch is larger */
 
 /* Returns whole batches, starting with the one that holds `offset`, valid until the next call.
- * The result is empty if nothing arrived for half a second. ERR_LIMIT: the offset is not in the
+ * The result is empty if nothing arrived for half a second; if the leader has the offset and is
+ * still downloading or repairing it, that is ERR_UNAVAILABLE. ERR_LIMIT: the offset is not in the
  * log. */
 int records_fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
                   struct slice *records, struct err *err);
 
-/* Like records_fetch with isolation.level=read_committed. Also returns the aborted transactions. */
+/* Like records_fetch with isolation.level=read_committed. Also returns the aborted transactions.
+ * Here and in the next function, an empty result is never an error. */
 int records_fetch_committed(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
                             const struct wire_fetch_response_partition **got, struct err *err);
 
