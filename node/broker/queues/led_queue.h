@@ -10,6 +10,7 @@
 enum {
     QUEUES_MAX = 50000,              /* on one node */
     QUEUE_WAIT_MS = 10000,           /* for a queue to open, and for a save */
+    QUEUE_DOWNLOAD_MS = 1000,        /* for tiered records, in a take that has no wait of its own */
     QUEUE_AGAIN_MS = 100,            /* after a call has failed */
     QUEUE_CHECK_MS = 5000,           /* a queue in use tests its token so often */
     QUEUE_TRUST_MS = 1000,           /* and so often on a node that has no lease */

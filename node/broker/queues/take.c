@@ -138,6 +138,14 @@ static bool part_is_busy(const struct broker *b, const struct queue_take_part *p
                  (q->wake_ms && q->wake_ms <= b->now_ms + 1));
 }
 
+/* A download delays a take only briefly, because other leaders may have records for its holder. */
+static bool part_misses_tier(const struct broker *b, const struct queue_take_part *part)
+{
+    const struct led_queue *q = part->queue;
+    return q && (q->core ? q->is_downloading : q->seeks_start) && part->records_n == 0 &&
+           b->now_ms >= part->take->load_until_ms - QUEUE_WAIT_MS + QUEUE_DOWNLOAD_MS;
+}
+
 /* The take has acquired one record. On its last attempt, it matters whether the holder has others:
  * a client that fetches ahead may still be working on the record that will crash it. */
 static void note_if_alone(struct broker *b, struct queue_take *take)
@@ -173,8 +181,11 @@ void queue_take_serve(struct broker *b, struct queue_take *take)
         } else if (q && !q->core && overdue) {
             part->error = WIRE_E_COORDINATOR_NOT_AVAILABLE;
         }
+        bool misses_tier = part_misses_tier(b, part);
+        if (misses_tier && !take->is_member && !part->error) /* the gateway asks again */
+            part->error = WIRE_E_KAFKA_STORAGE_ERROR;
         failed |= part->error != 0;
-        busy |= part_is_busy(b, part);
+        busy |= part_is_busy(b, part) && !(misses_tier && q->core);
     }
     if (budget.pause_ms)
         take->until_ms = earlier_ms(take->until_ms, b->now_ms + budget.pause_ms);

@@ -193,14 +193,21 @@ static void keep_records(struct take *t, const struct wire_share_fetch_response_
         bytes < (size_t)t->request.max_bytes ? (int32_t)bytes : t->request.max_bytes;
 }
 
+static bool is_tier_error(const struct take *t, int16_t error)
+{
+    const struct view_topic *topic = view_topic_by_id(gateway_view(t->gateway), &t->topic);
+    return error == WIRE_E_KAFKA_STORAGE_ERROR && topic != NULL && topic->tier != NULL;
+}
+
 /* Returns the error unless it is temporary. */
 static int16_t note_error(struct take *t, int16_t error, struct slice message)
 {
     if (message.n > 0)
         (void)snprintf(t->why, sizeof t->why, "%.*s", SLICE_FMT(message));
     else
-        (void)snprintf(t->why, sizeof t->why, "the broker responded with %s",
-                       wire_error_name(error));
+        (void)snprintf(
+            t->why, sizeof t->why, "the broker responded with %s%s", wire_error_name(error),
+            is_tier_error(t, error) ? ": records do not arrive from the tier store" : "");
     t->troubled = true;
     /* The other node may have an older view. */
     bool temporary = call_error_is_temporary(error) || error == WIRE_E_UNSUPPORTED_VERSION;
