@@ -202,7 +202,7 @@ static size_t take_records(struct feed_demand *d, const struct wire_fetch_respon
         finish(d, FEED_RECORDS, 0);
     else if (behind ? got->records.n > 0 : d->at.offset < got->unconfirmed_end)
         feed_demand_failed(d, now_ms);
-    else if (behind && d->is_tiered)
+    else if (behind && d->at.offset < f->tiered_end)
         await_download(d, now_ms);
     else if (behind || (d->waits && !d->failed))
         feed_demand_again(d);

@@ -46,10 +46,9 @@ struct feed_demand {
      * broker may hold the request. */
     bool is_downloading;
     int64_t download_since_ms;
-    /* Set by the shell: the epoch of the leader that responds (-1: unknown), whether the position
-     * is in the tier, and the partition's history, which is borrowed during feed_demand_done. */
+    /* Set by the shell: the epoch of the leader that responds (-1: unknown), and the partition's
+     * history, which is borrowed during feed_demand_done. */
     int32_t leader_epoch;
-    bool is_tiered;
     struct partition_history history;
     LIST_HEAD(, feed_waiter) waiters;
     LIST_ENTRY(feed_demand) in_feed;
@@ -64,6 +63,7 @@ struct feed {
     void *owner;
     int32_t partition;
     int64_t start;            /* of the log, as last reported */
+    int64_t tiered_end;       /* earlier records may be only in the tier; set by the shell */
     uint64_t serial;          /* of the latest fetch that succeeded */
     struct chunk_list chunks; /* newest first */
     size_t chunks_n;

@@ -55,12 +55,6 @@ static int32_t leader_epoch_of(const struct feed_demand *d)
     return t != NULL ? t->partition[d->feed->partition].leader_epoch : -1;
 }
 
-static bool is_tiered(const struct feed_demand *d)
-{
-    const struct view_topic *t = topic_of(d)->topic;
-    return t != NULL && d->at.offset < view_tier(t, d->feed->partition).end;
-}
-
 /* After a failure, readers must learn at once that the partition is available again. */
 static bool may_wait(const struct feed_demand *d)
 {
@@ -140,7 +134,7 @@ static void note_trouble(struct read_fetch *fetch, const struct feed_demand *d,
     struct read_fetcher *f = fetch->fetcher;
     bool lacks_records =
         p->error_code == 0 ? p->records.n == 0 : p->error_code == WIRE_E_KAFKA_STORAGE_ERROR;
-    if (d->is_tiered && lacks_records)
+    if (d->at.offset < d->feed->tiered_end && lacks_records)
         (void)snprintf(f->why, sizeof f->why,
                        "node %d does not get its records from the tier store", fetch->node);
     else if (p->error_code != 0 && p->error_code != WIRE_E_OFFSET_OUT_OF_RANGE)
@@ -164,7 +158,6 @@ static size_t take_response(struct read_fetch *fetch, const struct wire_fetch_re
             if (p->partition_index != d->feed->partition ||
                 memcmp(t->topic_id, topic_of(d)->id.bytes, sizeof t->topic_id) != 0)
                 return at;
-            d->is_tiered = is_tiered(d);
             note_trouble(fetch, d, p);
             if (decoded > DECODED_MAX_BYTES || leader_of(d) != fetch->node ||
                 leader_epoch_of(d) != d->leader_epoch) {

@@ -66,9 +66,12 @@ static void note_forward(struct scan_lane *l, const struct feed_result *r)
     l->gap_to = to;
 }
 
+/* The newest records do not wait for the tier. */
 static int64_t window_start(const struct scan_lane *l)
 {
-    int64_t from = position_of(l)->offset - l->window;
+    int64_t offset = position_of(l)->offset, from = offset - l->window;
+    if (from < l->feed->tiered_end && l->feed->tiered_end < offset)
+        from = l->feed->tiered_end;
     return from > l->feed->start ? from : l->feed->start;
 }
 

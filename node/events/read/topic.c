@@ -73,6 +73,8 @@ void read_topic_update(struct read_topic *t, struct feeds *all, const struct vie
         t->feed[t->feeds_n] = MEM_NEW(struct feed);
         feed_init(t->feed[t->feeds_n], all, t->feeds_n, t);
     }
+    for (int32_t i = 0; i < t->feeds_n; i++)
+        t->feed[i]->tiered_end = view_tier(now, i).end;
 }
 
 struct read_topic *read_topic_new(struct feeds *all, const struct view *v,

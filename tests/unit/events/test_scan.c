@@ -129,7 +129,6 @@ static void respond(struct world *w, struct feed_demand *d)
             bytes_add_slice(&records, b.bytes);
     }
     got.records = l->downloads ? SLICE_NULL : bytes_slice(&records);
-    d->is_tiered = l->downloads;
     if (l->change.leader_epoch > 0) {
         d->history = (struct partition_history){.change = &l->change, .n = 1};
         d->leader_epoch = l->epoch;
@@ -206,6 +205,7 @@ static void read_all_once(uint64_t seed, bool backward)
     w->log[1].start = (int64_t)pick(w, 30);
     w->cache_bytes = seed % 2 ? 0 : FEED_CACHE_BYTES;
     w->fetch_batches = 1 + pick(w, 40);
+    w->feed[1].tiered_end = (int64_t)pick(w, 300);
     open_scan(w, &s, backward);
     while (next(w, &s, &r) == SCAN_RECORD) {
         struct log *l = &w->log[r.partition];
@@ -393,6 +393,7 @@ static void test_a_download_is_awaited_and_then_reported(void **state)
     append(w, &w->log[0], 1, 0, 0);
     append(w, &w->log[1], 1, 0, 0);
     w->log[0].downloads = true;
+    w->feed[0].tiered_end = 1;
     open_scan(w, &s, false);
     for (; w->response_ms < FEED_DOWNLOAD_MS; w->response_ms += FEED_DOWNLOAD_MS / 5) {
         assert_int_equal(scan_next(&s, &found), SCAN_PENDING);
