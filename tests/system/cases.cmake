@@ -52,6 +52,10 @@ list(APPEND soak_cases "^console_provider[.]")
 list(APPEND soak_cases "^console_outage[.]") # takes minutes
 list(APPEND soak_cases "^logs[.]fatal") # a dying node waits only briefly for its peer
 list(APPEND soak_cases "^tier_store[.]operations_with") # install their servers
+list(APPEND slow_cases "^tier(_readers|_cluster)?[.]")
+list(APPEND confluent_cases "^tier_confluent[.]")
+list(APPEND soak_cases "^tier_(faults|backup|confluent|history|endurance)[.]" "^tier_readers[.]redrive" "^alarms[.]tier")
+set(store_cases "^tier(_readers|_cluster|_backup|_confluent|_history)?[.]") # the soak repeats them with other stores
 set(otlp_packages "confluent-kafka==2.16.1 protobuf==7.37.1 opentelemetry-proto==1.45.1 opentelemetry-sdk==1.45.1 \
 opentelemetry-exporter-otlp-proto-http==1.45.1 opentelemetry-instrumentation-confluent-kafka==0.66b1")
 set(own_runner backup_s3) # files that a script of the same name runs as a whole
@@ -67,7 +71,7 @@ function(matches_any result text)
 endfunction()
 
 function(add_case file case selector)
-  foreach(kind slow quick release previous_release confluent tool soak)
+  foreach(kind slow quick release previous_release confluent tool soak store)
     matches_any(${kind} ${file}.${case} ${${kind}_cases})
   endforeach()
   set(name system_${file}.${case})
@@ -94,6 +98,17 @@ function(add_case file case selector)
     set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED previous_release)
   elseif(release)
     set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED releases)
+  endif()
+  if(store)
+    set(kinds moto seaweedfs)
+    if(file STREQUAL tier_readers) # its default is the slow store
+      list(APPEND kinds directory)
+    endif()
+    foreach(kind IN LISTS kinds)
+      add_test(NAME ${name}.${kind} COMMAND ${command} ${CMAKE_CURRENT_SOURCE_DIR}/${file}.py =${selector})
+      set_tests_properties(${name}.${kind} PROPERTIES LABELS "system;soak" TIMEOUT 1800 COST 20 SKIP_RETURN_CODE 77
+                           ENVIRONMENT "${environment};WRIT_TEST_STORE=${kind}")
+    endforeach()
   endif()
 endfunction()
 

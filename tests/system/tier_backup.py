@@ -1,0 +1,57 @@
+"""Backups of tiered topics, and clusters that share a store."""
+import sys
+
+from tier_node import MOVES, TierNode, chosen_store, lines
+
+import node
+
+TOPIC = "shop.t"
+
+
+def test_three_clusters_in_one_store() -> None:
+    """The backup has eight times the local limit. Each cluster deletes only its own objects."""
+    with chosen_store("slow") as store, TierNode(store) as first, TierNode(store) as other, TierNode(store) as restored:
+        place = f"{first.base}/backup"
+        for n in first, other:
+            n.make_tiered(TOPIC, retention={**MOVES, "local_bytes": "1MiB"})
+        other.produce(TOPIC, lines([7]))
+        for numbers in range(700), range(700, 800):
+            first.produce(TOPIC, lines(numbers, 10000), "-X", "transactional.id=t")
+            first.drain(TOPIC)
+            first.command("backup", place)
+        first.command("backup", place, "--verify")
+
+        restored.command("restore", place)
+        restored.drain(TOPIC)
+        restored.command("restore", place, "--beside")  # compares with tiered records, and adds nothing
+        assert restored.numbers(TOPIC) == list(range(800))
+        other.drain(TOPIC)
+        kept, deleted = first.files() | other.files(), restored.prefix(TOPIC)
+        restored.command("delete", "topic", TOPIC, "--now", "--accept", "loses-records")
+        node.wait(lambda: not restored.files(deleted), 120, restored.files)
+        assert {name for name in kept if "/data/" in name or "/store-" in name} <= first.files() | other.files()
+        assert first.numbers(TOPIC) == list(range(800)) and other.numbers(TOPIC) == [7]
+
+        first.command("delete", "topic", TOPIC, "--now", "--accept", "loses-records")
+        first.command("restore", place, "--beside", "--topic", TOPIC)
+        first.drain(TOPIC)
+        assert first.numbers(TOPIC) == list(range(800))
+
+
+def test_restore_without_a_store() -> None:
+    with chosen_store() as store, TierNode(store) as first, TierNode(None) as plain:
+        place = f"{first.base}/backup"
+        first.make_tiered(TOPIC)
+        first.produce(TOPIC, lines(range(100)))
+        first.drain(TOPIC)
+        first.command("backup", place)
+        plain.command("restore", place)
+        node.wait(lambda: "this node has no tier-store" in plain.alarms(), seen=plain.alarms)
+        assert plain.numbers(TOPIC) == list(range(100)) and plain.offsets(TOPIC)["tier"]["local_start"] == 0
+        plain.contracts = first.contracts
+        plain.retain(TOPIC, {"time": "7y"})
+        node.wait(lambda: not plain.alarms(), seen=plain.alarms)
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])

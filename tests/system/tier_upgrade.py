@@ -1,0 +1,36 @@
+"""Tiering begins only when no node of release 0.3.0 is left, and then takes the records that it wrote."""
+import os
+import sys
+
+from object_stores import DirectoryStore
+from tier_node import MOVES, lines, numbers_in
+from upgrade import Upgraded
+
+import node
+
+TOPIC = {"kind": "Topic", "name": "t", "team": "shop", "value": {"format": "bytes"}, "replicas": 3}
+OTHERS = [{"kind": "Team", "name": "shop"}, {"kind": "Producer", "name": "p", "team": "shop", "topics": ["t"], "principals": ["anonymous"]}]
+
+
+def test_rolling() -> None:
+    with DirectoryStore() as store, Upgraded(3, "0.3.0") as c:
+        tiered = [{**TOPIC, "retention": MOVES | {"time": "30d"}}]
+        c.apply_at_new_level([*OTHERS, TOPIC])
+        c.produce("t", lines(range(100)))
+        c.env["WRIT_TIER_STORE"] = os.fspath(store.path)
+        for number in 1, 2:
+            c.restart(number)
+            status = []
+            node.wait(lambda number=number, status=status: status.append(c.at(number, "POST", "/v1/apply", {"documents": tiered})[0])
+                      or status[-1] != 503)
+            assert status[-1] in (409, 422) and not store.sizes(), (status, store.sizes())
+        c.restart(3)
+        node.wait(lambda: c.http("POST", "/v1/apply", {"documents": tiered})[0] == 200)
+        c.produce("t", lines(range(100, 200)))
+        node.wait(lambda: {item["tier"]["local_start"] for item in c.http("GET", "/v1/topics/t/offsets")[1]["items"]} == {200}, 120,
+                  lambda: c.http("GET", "/v1/topics/t/offsets")[1])
+        assert numbers_in(c.consume("t")) == list(range(200))
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
