@@ -213,6 +213,31 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "the ledger on {{ $labels.instance }} is dropping rejections: it cannot keep up or cannot write"}
 
+  - name: writ-tier
+    rules:
+      - alert: WritTierStoreFails
+        expr: writ_tier_failing_seconds > 60
+        labels: {severity: ticket}
+        annotations: {summary: "the tier store fails the operation {{ $labels.operation }} of {{ $labels.instance }}: {{ $labels.cause }}"}
+      - alert: WritTierStoreNotReady
+        expr: writ_tier_store_ready == 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has no tier store, or has not found the cluster's marker in it"}
+      - alert: WritTierUploadsBehind
+        expr: writ_tier_upload_lag_seconds > 300
+        labels: {severity: ticket}
+        annotations: {summary: "uploads of {{ $labels.instance }} are {{ $value | humanizeDuration }} behind, and its disk is filling"}
+      - alert: WritTierReadsFail
+        expr: increase(writ_tier_read_errors_total[2m]) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations: {summary: "readers on {{ $labels.instance }} cannot get tiered records"}
+      - alert: WritTierDamaged
+        expr: writ_tier_damaged_partitions > 0
+        labels: {severity: page}
+        annotations: {summary: "{{ $value }} partitions of {{ $labels.instance }} have damaged or missing objects in the tier store"}
+
   # A verdict's series begins with its first records, which increase() misses. A series with fewer samples than its node
   # is therefore counted in full.
   - name: writ-contracts

@@ -24,10 +24,12 @@ from issuer import Issuer
 from kafka import KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.admin import ConfigResource, KafkaAdminClient
 from kafka.structs import OffsetAndMetadata
+from object_stores import SmallStore
 from prometheus import TESTED, Altered, Prometheus, fires, rule_groups
 from raw_client import Client, Transactions, text
 from share_worker import Worker
 from snapshots import Snapshots, outdated_node_is_elected
+from tier_node import TierNode
 from tls_door import Authority
 from webhook_receiver import Receiver
 
@@ -95,6 +97,7 @@ def use_every_feature(c: Cluster) -> None:
         topic("both", once={"header": "id"}, **compacted), topic("transactions"), topic("live"), topic("assigned"),
         topic("quarantined", value=checked, mode="quarantine"), topic("shadowed", value=checked, mode="shadow"),
         topic("enforced", value=checked), topic("signed", signing={"required": True}), topic("deleted"),
+        topic("tiered", retention={"local": "1s"}),
         {"kind": "Quota", "name": "all", "client_id": "rdkafka", "produce": "10MiB"})
     c.produce("retried", ["v"])
     c.produce("retried.retry-1.g", ["waits"], *REASON)
@@ -111,6 +114,7 @@ def use_every_feature(c: Cluster) -> None:
     send(c, "signed", [[("x-jws-signature", signer.sign("signed", None, b"v"))]])
     assert c.consume("signed") == ["v"]
     c.produce("deleted", ["v"])
+    c.produce("tiered", ["v"])
     commit(c, "g", {"retried": 1, "retried.retry-1.g": 0, "once": 1, "compacted": 4, "both": 1, "transactions": 1,
                     "quarantined": 1, "shadowed": 2, "enforced": 1, "signed": 1, "deleted": 1})
     writ(c, "delete", "topic", "deleted", "--accept", "loses-records")
@@ -124,7 +128,7 @@ def test_a_healthy_cluster_is_silent() -> None:
     with contextlib.ExitStack() as stack:
         directory = stack.enter_context(tempfile.TemporaryDirectory())
         issuer = stack.enter_context(Issuer())
-        c = stack.enter_context(Cluster(*settings(
+        c = stack.enter_context(Cluster("--tier", *settings(
             oauth_issuer=issuer.url, oauth_audience="writ", **tls_settings(directory, 90)[1])))
         p = stack.enter_context(watch(c))
         use_every_feature(c)
@@ -356,6 +360,23 @@ def test_faults_that_need_a_bug() -> set[str]:
         p.fire("WritCataloguesDiffer", by=lambda: altered.values.update(writ_catalogue_digests_differ=1))
         p.fire("WritRulesBehind", by=lambda: altered.values.update(writ_catalogue_enforced_version=1))
         p.fire("WritThreadSaturated", by=lambda: altered.values.update({'writ_thread_cpu_seconds_total{thread="data"}': 300}))
+        return p.fired
+
+
+@fires("WritTierStoreFails", "WritTierStoreNotReady", "WritTierUploadsBehind", "WritTierReadsFail", "WritTierDamaged")
+def test_tier() -> set[str]:
+    with SmallStore() as store, TierNode(store) as n, watch(n) as p:
+        n.make_tiered("shop.t")
+        n.produce("shop.t", ["intact"])
+        n.drain("shop.t")
+        p.scrape()
+        (name,), (marker,) = n.files(n.prefix("shop.t") + "0/data/"), n.files("store-")
+        p.fire("WritTierStoreFails", "WritTierUploadsBehind", by=lambda: (store.server.denied.add("put"), n.produce("shop.t", ["v"])))
+        store.server.denied.clear()
+        p.end("WritTierStoreFails", "WritTierUploadsBehind")
+        store.write(name, store.read(name).replace(b"intact", b"broken"))
+        p.fire("WritTierDamaged", "WritTierReadsFail", by=lambda: n.fetch_error("shop.t", 0), repeat=True)
+        p.fire("WritTierStoreNotReady", by=lambda: store.delete(marker))
         return p.fired
 
 

@@ -18,8 +18,8 @@ def expand(query: str) -> str:
 
 def test_every_query_returns_data() -> None:
     objects = {"format": "json", "schema": {"type": "object"}}
-    with EventsNode("--set", "group-lag-interval=200ms") as n, Prometheus(n.me["admin"]) as p:
-        n.make_topic("shop.a", value=objects)
+    with EventsNode("--tier", "--set", "group-lag-interval=200ms") as n, Prometheus(n.me["admin"]) as p:
+        n.make_topic("shop.a", value=objects, retention={"local": "1d"})
         n.make_topic("shop.b", value=objects, mode="quarantine")
         p.scrape(1)
         for topic in ("shop.a", "shop.b"):

@@ -58,7 +58,7 @@ def test_alarms_are_made_of_metrics():
     with open(rules, encoding="utf-8") as f:
         expressions = re.findall(r"^ +expr: (.*)$", f.read(), re.M)
     issuer = {"oauth_issuer": f"http://127.0.0.1:{node.port_stem()}1", "oauth_audience": "writ"}
-    with node.Node("--governance", "off", *tls.settings(tls.files(), "outside=127.0.0.1:0 tls=on", **issuer)) as n:
+    with node.Node("--governance", "off", "--tier", *tls.settings(tls.files(), "outside=127.0.0.1:0 tls=on", **issuer)) as n:
         there = set(re.findall(r"^# TYPE (\S+)", metrics(n), re.M))
     for expression in expressions:
         for name in re.findall(r"\b(?:writ|process)_\w+", expression):
