@@ -56,7 +56,8 @@ void api_start_scrub(struct api_ctx *x)
     if (topic.p && !topic_or_404(x, topic))
         return;
     struct api_pending *p = api_pending_new(x);
-    p->question.name = arena_copy(&p->arena, topic);
+    p->question.scrub.topic = arena_copy(&p->arena, topic);
+    p->question.scrub.with_tier = slice_eq_str(api_query(x, "tier"), "true");
     ask(x, p, x->call->query);
 }
 

@@ -75,6 +75,11 @@ struct api_record {
     struct slice origin; /* the topic whose contract applies */
 };
 
+struct api_scrub {
+    struct slice topic; /* empty: all */
+    bool with_tier;
+};
+
 struct api_skip {
     struct slice topic, reason;
     int32_t partition;
@@ -113,6 +118,7 @@ struct api_question {
         struct api_trace trace;         /* getTrace */
         struct api_record record;       /* getRecordStatement */
         struct proof_subject evidence;  /* getEvidenceStatement */
+        struct api_scrub scrub;         /* startScrub */
         struct api_skip skip;           /* skipDamage */
         struct api_kafka kafka;         /* takeKafka */
         struct api_promotion promotion; /* promoteNode */

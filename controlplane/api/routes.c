@@ -507,7 +507,7 @@ static const struct api_route routes[] = {
           .summary = "Give up the damaged records of a partition that have no intact copy"),
     ROUTE("POST", "/v1/scrub", api_start_scrub, ALTER, CLUSTER,
           .operation = "startScrub", .tag = "nodes", .status = 200,
-          .query = PARAMS(PARAM_TOPIC, PARAM_SCOPE),
+          .query = PARAMS(PARAM_TOPIC, PARAM_TIER, PARAM_SCOPE),
           .response = "Damage", .summary = "Check all stored records now, or those of one topic"),
 
     ROUTE("GET", "/v1/jobs", api_list_jobs, DESCRIBE, CLUSTER,

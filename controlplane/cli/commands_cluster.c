@@ -29,6 +29,7 @@ static const struct cli_option logs_options[] = {
 };
 static const struct cli_option scrub_options[] = {
     {"topic", 0, "TOPIC", "check only this topic"},
+    {"tier", 0, NULL, "also download and check the records in the tier store"},
     {"no-wait", 0, NULL, "start the scrub and return"},
     {"status", 0, NULL, "start nothing; show the progress and the known damage"},
     END_OF_OPTIONS,

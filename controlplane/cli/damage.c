@@ -154,6 +154,11 @@ static int verdict(const cJSON *damage, const cJSON *ranges)
     int rc = CLI_DONE;
     cJSON_ArrayForEach(range, ranges)
     {
+        if (rc == CLI_DONE && cJSON_IsTrue(member(range, "tier")))
+            rc = cli_fail(CLI_REFUSED,
+                          "some records are damaged or missing in the tier store; put their files "
+                          "back, or to see what giving them up means, run writ topic skip %s %lld",
+                          answer_text(range, "topic"), (long long)number(range, "partition"));
         if (rc == CLI_DONE && is_in(range, "lost"))
             rc = cli_fail(CLI_REFUSED,
                           "some records have no intact copy; writ topic repair takes them from a "
@@ -180,6 +185,7 @@ int cli_scrub(struct cli *c)
     struct answer a;
     bytes_add_str(&path, starts ? "/v1/scrub" : "/v1/damage");
     query_add(&path, "topic", starts ? topic : NULL);
+    query_add(&path, "tier", starts && cli_flag(c, "tier") ? "true" : NULL);
     int rc = answer_get(c, starts ? "POST" : "GET", bytes_cstr(&path), NULL, &a);
     cJSON *before = rc == 0 && waits ? cJSON_Duplicate(a.json, true) : NULL;
     if (rc == 0 && waits)

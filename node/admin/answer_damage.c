@@ -12,7 +12,10 @@ int answer_damage(struct ask *a, struct broker *b, struct err *err)
 
 int answer_scrub(struct ask *a, struct broker *b, struct err *err)
 {
-    int code = broker_scrub(b, a->question->name, err);
+    const struct api_scrub *q = &a->question->scrub;
+    int code = broker_scrub(b, q->topic, err);
+    if (code == 0 && q->with_tier)
+        broker_scrub_tier(b, q->topic);
     return code ? code : answer_damage(a, b, err);
 }
 

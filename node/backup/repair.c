@@ -51,7 +51,8 @@ static bool range_at(const struct repair *r, size_t i, struct damaged_range *out
         cJSON_ArrayForEach(range, cJSON_GetObjectItemCaseSensitive(node, "ranges"))
         {
             if (strcmp(answer_text(range, "topic"), r->topic) != 0 ||
-                number(range, "partition") != r->partition || i-- > 0)
+                number(range, "partition") != r->partition ||
+                cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(range, "tier")) || i-- > 0)
                 continue;
             *out = (struct damaged_range){
                 (int32_t)number(range, "node"), number(range, "first_offset"),

@@ -20,6 +20,8 @@ void broker_damage_metrics(const struct broker *b, struct metric_set *out);
 
 /* Requests a scrub of the topic, or of all topics if it is NULL. May fail with ERR_NOT_FOUND. */
 int broker_scrub(struct broker *b, struct slice topic, struct err *err);
+/* After it: adds the tiered records of the partitions that this node leads. */
+void broker_scrub_tier(struct broker *b, struct slice topic);
 
 /* Offers whole batches as the originals of damaged offsets of this node's replica. They replace the
  * previous offer, and are used in the background like the copies of another replica. Fails unless

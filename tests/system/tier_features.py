@@ -12,7 +12,7 @@ from object_stores import DirectoryStore
 from objects import exists, put, send
 from proofs import prove
 from raw_client import Client, Transactions
-from tracing import PARENT, TRACE, trace
+from tracing import PARENT, TRACE, node_command, trace
 
 from node import Node, main, wait
 
@@ -109,6 +109,19 @@ def test_proofs_and_traces() -> None:
         assert "before offset 1 have been deleted" in writ(n, "prove", "t.a", "0", "0", "--out", f"{n.base}/proof", code=1)
 
 
+def test_the_records_of_a_key() -> None:
+    with tiered() as (n, _):
+        key = json.loads(node_command("key", "new", "--out", f"{n.base}/key", "--kid", "web/k1", "-o", "json"))
+        apply(n, topic("t.a", signing={"required": True, "window": "2s"}),  # records stay local during the window
+              {"kind": "Producer", "name": "web", "team": "t", "topics": ["t.a"], "keys": [{"id": "k1", "public_key": key["public_key"]}]})
+        sign = "sign", "--key", f"{n.base}/key", "--topic", "t.a"
+        wait(lambda: n.produce("t.a", ["{}"], "-H", node_command(*sign, stdin="{}").strip(), check=False).returncode == 0)
+        wait_tiered(n, "t.a", 1)
+        found = json.loads(writ(n, "key", "signed", "web", "k1", "-o", "json"))
+        assert [i["offset"] for i in found["items"]] == [0] and not found["not_covered"], found
+        assert "wrote it" in prove(n, "t.a", 0)["proves"]
+
+
 def test_a_trace_while_the_border_moves() -> None:
     with DirectoryStore() as store, Cluster(*store.flags, "--set", "tier-upload-after=1s") as c:
         apply(c, TEAM, ANYBODY, topic("t.a", replicas=3, min_insync_replicas=2))
@@ -121,6 +134,86 @@ def test_a_trace_while_the_border_moves() -> None:
         first = trace(c, "r-1")
         assert len(first["items"]) == 2 or {"tier-leader", "tier-limit"} & {g["reason"] for g in first["not_covered"]}, first
         expect(c, "r-1", [0, 1], ("node",))
+
+
+def damage(n: Node) -> list[tuple[int, int, str]]:
+    return [(r["first_offset"], r["last_offset"], r["state"]) for each in n.http("GET", "/v1/damage")[1]["nodes"] for r in each["ranges"]]
+
+
+def skips(n: Node) -> list[Any]:
+    return list(n.http("GET", "/v1/audit?action=damage.skipped")[1]["items"])
+
+
+def flip(path: Path, text: bytes) -> None:
+    with path.open("r+b") as f:
+        f.seek(f.read().index(text))
+        f.write(b"#")
+
+
+def test_damage_in_the_tier() -> None:
+    lines = [json.dumps({"n": f"record-{i}"}) for i in range(3)]
+    with tiered() as (n, store):
+        apply(n, topic("t.a"))
+        for i, line in enumerate(lines):
+            n.produce("t.a", [line], "-H", "correlation-id=r-1")
+            wait_tiered(n, "t.a", i + 1)
+        writ(n, "scrub", "--tier")
+        first, second, _ = objects_of(store)
+        saved = first.read_bytes()
+        first.unlink()
+        flip(second, b"record-1")
+        writ(n, "scrub")
+        assert "missing in the tier store" in writ(n, "scrub", "--tier", "--topic", "t.a", code=1)
+        assert damage(n) == [(0, 0, "lost"), (1, 1, "lost")]
+        assert "wrong checksum" in writ(n, "prove", "t.a", "0", "1", "--out", f"{n.base}/proof", code=3)
+        expect(n, "r-1", [2], ("tier-store",))
+        assert "--accept loses-records" in writ(n, "topic", "skip", "t.a", "0", code=1)
+
+        first.write_bytes(saved)  # what has come back is not given up
+        writ(n, "topic", "skip", "t.a", "0", "--accept", "loses-records", "--reason", "a bad byte")
+        assert damage(n) == [] and n.consume("t.a") == [lines[0], lines[2]]
+        expect(n, "r-1", [0, 2])
+        wait(lambda: skips(n))
+        assert [(s["detail"]["reason"], s["detail"]["offsets"]) for s in skips(n)] == [("a bad byte", "1-1")], skips(n)
+        assert second.name in skips(n)[0]["detail"]["file"]
+        writ(n, "scrub", "--tier")
+
+
+def test_a_lost_manifest() -> None:
+    with tiered() as (n, store):
+        apply(n, topic("t.a"))
+        n.produce("t.a", ["{}"])
+        wait_tiered(n, "t.a", 1)
+        n.call("term", "1")
+        for path in store.path.glob("*/*/*/root/*"):
+            path.unlink()
+        n.start()
+        wait(lambda: n.http("POST", "/v1/scrub?tier=true") and damage(n) == [(0, 0, "lost")])
+        writ(n, "topic", "skip", "t.a", "0", "--accept", "loses-records")
+        n.produce("t.a", ['{"n": 1}'])
+        wait_tiered(n, "t.a", 2)
+        assert n.consume("t.a") == ['{"n": 1}'] and len(skips(n)) == 1
+
+
+def test_local_damage_that_the_tier_covers() -> None:
+    """It is dropped and never skipped. Within a window of IDs, that takes an operator."""
+    lines = [json.dumps({"n": f"record-{i}"}) for i in range(3)]
+    kept = {"time": "7d", "local": "2d"}
+    with tiered() as (n, _):
+        apply(n, topic("t.a", retention=kept), topic("t.once", retention=kept, once={"header": "id", "window": "1h"}))
+        for i, line in enumerate(lines):
+            for name in "t.a", "t.once":
+                n.produce(name, [line], "-H", f"id={i}")
+        wait(lambda: partition(n, "t.a")["tier"]["end"] == partition(n, "t.once")["tier"]["end"] == 3)
+        for path in Path(n.data).glob("topics/*/*.log"):
+            if b"record-1" in path.read_bytes():
+                flip(path, b"record-1")
+        wait(lambda: n.http("POST", "/v1/scrub") and partition(n, "t.a")["tier"]["local_start"] == 2 and damage(n) == [(1, 1, "waiting")],
+             seen=lambda: damage(n))
+        assert n.consume("t.once") == lines and partition(n, "t.once")["tier"]["local_start"] == 0
+        writ(n, "topic", "skip", "t.once", "0", "--accept", "loses-records")
+        assert n.consume("t.a") == n.consume("t.once") == lines and damage(n) == []
+        assert not skips(n) and not n.http("GET", "/v1/audit?action=damage.lost")[1]["items"]
 
 
 if __name__ == "__main__":

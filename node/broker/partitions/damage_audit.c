@@ -4,15 +4,18 @@
 #include "broker/partitions/repair_state.h"
 
 #include "base/log.h"
+#include "tier/op.h"
 
 #include <stdio.h>
+
+_Static_assert((int)DISK_PATH_MAX <= TIER_NAME_MAX, "a note has room for either name");
 
 struct damage_note {
     struct damage_note *next;
     enum damage_event event;
     struct request_partition partition;
     int32_t other;
-    char topic[BROKER_TOPIC_NAME_MAX + 1], offsets[OFFSET_LIST_TEXT], file[DISK_PATH_MAX];
+    char topic[BROKER_TOPIC_NAME_MAX + 1], offsets[OFFSET_LIST_TEXT], file[TIER_NAME_MAX];
     struct caller caller; /* of a skip */
     char reason[sizeof((struct repairs *)0)->skip_reason];
 };
@@ -85,16 +88,24 @@ static struct request *request_of(const struct broker *b, const struct damage_no
 void damage_tell(struct broker *b, const struct partition *p, enum damage_event event,
                  const struct offset_list *offsets, int32_t other)
 {
+    char path[DISK_PATH_MAX];
+    if (!offsets->n)
+        return;
+    plog_path_at(p->log, offsets->range[0].first, path);
+    damage_tell_of(b, p, event, offsets, other, path);
+}
+
+void damage_tell_of(struct broker *b, const struct partition *p, enum damage_event event,
+                    const struct offset_list *offsets, int32_t other, const char *file)
+{
     static const char *const names[] = {[DAMAGE_EVENT_FOUND] = "damaged records found",
                                         [DAMAGE_EVENT_REPAIRED] = "damaged records repaired",
                                         [DAMAGE_EVENT_LOST] = "damaged records have no intact copy",
                                         [DAMAGE_EVENT_SKIPPED] = "damaged records skipped"};
     struct repairs *r = b->partitions.repairs;
-    if (!offsets->n)
-        return;
     struct damage_note n = note_of(p, event, other), **last = &r->notes;
     offset_list_text(offsets, n.offsets);
-    plog_path_at(p->log, offsets->range[0].first, n.file);
+    (void)snprintf(n.file, sizeof n.file, "%s", file);
     n.caller = r->skipper;
     memcpy(n.reason, r->skip_reason, sizeof n.reason);
     log_event(event == DAMAGE_EVENT_REPAIRED ? LOG_WARN : LOG_ERROR, "broker", names[event],

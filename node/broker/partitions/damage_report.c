@@ -1,9 +1,12 @@
 #include "broker/damage.h"
 #include "broker/partitions/repair_state.h"
 #include "broker/partitions/scrub.h"
+#include "broker/partitions/tier/skip.h"
+#include "broker/partitions/tier/verify.h"
 
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/minmax.h"
 
 #include <stdio.h>
 
@@ -23,12 +26,31 @@ static int64_t first_of(const struct partition *p, const struct plog_damage *d)
     return d->first > start ? d->first : start;
 }
 
+/* The leader has all replicas drop such a range, or its tiered part (tier/retain.c). */
+static bool is_tiered(const struct partition *p, const struct plog_damage *d)
+{
+    return first_of(p, d) < repair_tiered_end(p);
+}
+
+static enum damage_state state_of(const struct partition *p, const struct plog_damage *d)
+{
+    return d->marks.state == DAMAGE_LOST && is_tiered(p, d) ? DAMAGE_WAITING : d->marks.state;
+}
+
+static const char *why_of(const struct partition *p, const struct plog_damage *d)
+{
+    if (d->marks.state == DAMAGE_LOST && is_tiered(p, d))
+        return "readers get them from the tier, and the replicas have yet to drop them";
+    return d->marks.state == DAMAGE_WAITING ? p->repair.why : NULL;
+}
+
 /* ---- status and metrics ---- */
 
 struct replica_damage {
     struct offset_list lost, pending;
     uint64_t ranges, lost_ranges;
     bool waits;
+    bool is_needed; /* the tier lacks some of them */
 };
 
 static struct replica_damage damage_of(const struct partition *p)
@@ -36,11 +58,12 @@ static struct replica_damage damage_of(const struct partition *p)
     struct replica_damage all = {0};
     for (const struct plog_damage *d = plog_damage_from(p->log, 0); d;
          d = plog_damage_from(p->log, d->next)) {
-        bool lost = d->marks.state == DAMAGE_LOST;
+        bool lost = state_of(p, d) == DAMAGE_LOST;
         offset_list_add(lost ? &all.lost : &all.pending, first_of(p, d), d->next);
         all.ranges++;
         all.lost_ranges += lost;
         all.waits |= d->marks.state == DAMAGE_WAITING;
+        all.is_needed |= d->next > repair_tiered_end(p);
     }
     return all;
 }
@@ -60,6 +83,11 @@ static void alarm_of(const struct partition *p, const struct replica_damage *d,
                  "--offsets %lld-%lld --accept loses-records",
                  offsets, SLICE_FMT(name), p->index, SLICE_FMT(name), p->index,
                  (long long)l->range[0].first, (long long)l->range[0].next - 1);
+    else if (d->pending.n && !d->is_needed)
+        snprintf(out, DAMAGE_ALARM_BYTES,
+                 "offsets %s of %.*s/%d are damaged on this node, and readers get them from the "
+                 "tier; they are being repaired or dropped",
+                 offsets, SLICE_FMT(name), p->index);
     else if (d->pending.n)
         snprintf(out, DAMAGE_ALARM_BYTES,
                  "offsets %s of %.*s/%d are damaged on this node and are not served: %s%s", offsets,
@@ -126,22 +154,57 @@ static void put_range(const struct broker *b, struct json_writer *w, const struc
     json_member_int(w, "partition", p->index);
     json_member_int(w, "first_offset", first_of(p, d));
     json_member_int(w, "last_offset", d->next - 1);
-    json_member_cstr(w, "state", states[d->marks.state]);
-    json_member_bool(w, "skipping", d->marks.skip != DAMAGE_KEEP);
-    json_member_cstr(w, "why", d->marks.state == DAMAGE_WAITING ? p->repair.why : NULL);
+    json_member_cstr(w, "state", states[state_of(p, d)]);
+    json_member_bool(w, "skipping",
+                     d->marks.skip != DAMAGE_KEEP ||
+                         (p->tier && p->tier->drop_end > first_of(p, d)));
+    json_member_cstr(w, "why", why_of(p, d));
     json_member_cstr(w, "file", path);
     json_member_int(w, "position", d->position);
     json_member_int(w, "size_bytes", d->end - d->position);
     json_end_object(w);
 }
 
-static void put_scrub(struct json_writer *w, const struct scrubber *s)
+static void put_tiered_range(const struct broker *b, struct json_writer *w,
+                             const struct tier_leader *l, const struct tier_damage *d)
 {
+    const struct tier_entry *lost = d->status == TIER_MISSING ? &d->object : &d->entry;
+    bool is_file = d->status == TIER_MISSING;
+    char name[TIER_NAME_MAX];
+    tier_name(l->prefix, &d->object, false, name);
+    json_begin_object(w);
+    json_member_int(w, "node", b->config.node_id);
+    json_member_text(w, "topic", view_topic_name(l->partition->topic->view));
+    json_member_int(w, "partition", l->partition->index);
+    json_member_int(w, "first_offset", d->first);
+    json_member_int(w, "last_offset", d->end - 1);
+    json_member_cstr(w, "state", "lost");
+    json_member_bool(w, "skipping", d->skip != TIER_SKIP_NO);
+    json_member_cstr(w, "why", d->skip != TIER_SKIP_NO ? tier_skip_obstacle(b) : d->message);
+    json_member_cstr(w, "file", name);
+    json_member_int(w, "position", is_file ? 0 : lost->position);
+    json_member_int(w, "size_bytes", (int64_t)lost->block_bytes + (is_file ? lost->position : 0));
+    json_member_bool(w, "tier", true);
+    json_end_object(w);
+}
+
+static void put_scrub(struct json_writer *w, const struct broker *b)
+{
+    const struct scrubber *s = b->partitions.scrubber;
     const struct scrub *pass = s->pass[SCRUB_REQUESTED];
     struct scrub_progress progress = pass ? scrub_progress(pass) : s->last;
+    bool verifies = tier_verify_is_running(b);
+    if (verifies || s->with_tier) {
+        struct scrub_progress tier = b->partitions.tiering->verify.progress;
+        bool is_complete = !verifies && tier.unreadable == 0;
+        progress.done_bytes +=
+            is_complete || tier.done_bytes > tier.total_bytes ? tier.total_bytes : tier.done_bytes;
+        progress.total_bytes += tier.total_bytes;
+        progress.unreadable += tier.unreadable;
+    }
     json_name(w, "scrub");
     json_begin_object(w);
-    json_member_bool(w, "running", pass || s->requested);
+    json_member_bool(w, "running", pass || s->requested || verifies);
     json_member_int(w, "done_bytes", (int64_t)progress.done_bytes);
     json_member_int(w, "total_bytes", (int64_t)progress.total_bytes);
     json_member_int(w, "unreadable_files", (int64_t)progress.unreadable);
@@ -168,13 +231,18 @@ void broker_damage_json(struct broker *b, struct bytes *out)
             if (ranges++ < BROKER_DAMAGE_LISTED)
                 put_range(b, &w, p, d);
     }
+    const struct tier_leader *l = TAILQ_FIRST(&b->partitions.tiering->leaders);
+    for (; l; l = TAILQ_NEXT(l, link))
+        for (size_t i = 0; i < l->damages_n; i++)
+            if (ranges++ < BROKER_DAMAGE_LISTED)
+                put_tiered_range(b, &w, l, &l->damages[i]);
     json_end_array(&w);
     json_member_int(&w, "ranges_total", ranges);
     json_member_bool(&w, "examining", examining);
     json_member_int(&w, "found", (int64_t)r->found);
     json_member_int(&w, "repaired", (int64_t)r->repaired);
     json_member_int(&w, "skipped", (int64_t)r->skipped);
-    put_scrub(&w, b->partitions.scrubber);
+    put_scrub(&w, b);
     json_end_object(&w);
 }
 
@@ -191,9 +259,18 @@ int broker_scrub(struct broker *b, struct slice topic, struct err *err)
     if (topic.n && !t)
         return err_set(err, ERR_NOT_FOUND, "topic %.*s does not exist", SLICE_FMT(topic));
     scrub_request(b, t ? &t->id : NULL);
+    b->partitions.scrubber->with_tier = tier_verify_is_running(b);
     for (struct partition *p = NULL; (p = next_damaged(b, p));)
         attempt_now(b, p);
     return 0;
+}
+
+void broker_scrub_tier(struct broker *b, struct slice topic)
+{
+    const struct topic_row *t = topic.n ? topic_by_name(b, topic) : NULL;
+    b->partitions.scrubber->with_tier = true;
+    if (t || !topic.n)
+        tier_verify_request(b, t ? &t->id : NULL);
 }
 
 int broker_offer_copies(struct broker *b, struct slice topic, int32_t partition,
@@ -213,12 +290,17 @@ uint64_t broker_skip_damage(struct broker *b, const struct damage_skip_request *
 {
     const struct topic_row *t = topic_by_name(b, request->topic);
     struct partition *p = t ? repair_partition(b, &t->id, request->partition) : NULL;
-    uint64_t n = 0;
+    uint64_t n = p && p->tier ? tier_skip_request(b, p->tier, request->first, request->last) : 0;
     for (const struct plog_damage *d = p ? plog_damage_from(p->log, request->first) : NULL;
          d && d->next - 1 <= request->last; d = plog_damage_from(p->log, d->next)) {
         struct damage_marks marks = d->marks;
         if (first_of(p, d) < request->first || (marks.state != DAMAGE_LOST && !request->force))
             continue;
+        if (is_tiered(p, d)) { /* empty batches would hide the records that the tier has */
+            if (p->tier)
+                p->tier->drop_end = min_i64(d->next, repair_tiered_end(p));
+            continue;
+        }
         marks.skip = request->force ? DAMAGE_SKIP_ALWAYS : DAMAGE_SKIP_IF_LOST;
         plog_damage_mark(p->log, d->first, marks);
         n++;

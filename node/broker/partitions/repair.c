@@ -9,6 +9,7 @@
 
 #include "base/backoff.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "log/clean.h"
 
 struct repair_work {
@@ -184,8 +185,8 @@ static void mark_ranges(struct broker *b, const struct repair_job *job, struct p
             marks.state = gap->state;
         else if (failed || (gap && gap->first < d->next))
             marks.state = DAMAGE_WAITING;
-        if (marks.state == DAMAGE_LOST && !marks.announced_lost)
-            offset_list_add(&lost, shown_first(p, d), d->next);
+        if (marks.state == DAMAGE_LOST && !marks.announced_lost && d->next > repair_tiered_end(p))
+            offset_list_add(&lost, max_i64(shown_first(p, d), repair_tiered_end(p)), d->next);
         marks.announced_lost |= marks.state == DAMAGE_LOST;
         plog_damage_mark(p->log, d->first, marks);
     }

@@ -83,6 +83,12 @@ static inline struct partition *repair_partition(const struct broker *b,
     return t && index >= 0 && index < t->partitions_n ? t->partition[index] : NULL;
 }
 
+/* Readers get damaged records below this offset from the tier, so those are not lost. */
+static inline int64_t repair_tiered_end(const struct partition *p)
+{
+    return p->topic->view->tier && !p->is_local_only ? partition_tier_row(p).end : 0;
+}
+
 static inline uint64_t repair_step_bytes(const struct broker *b)
 {
     return b->config.compaction_step_bytes ? b->config.compaction_step_bytes
@@ -96,6 +102,9 @@ void offset_list_text(const struct offset_list *l, char out[OFFSET_LIST_TEXT]);
 /* other: the node that provided the copy, or -1. An empty list is not reported. */
 void damage_tell(struct broker *b, const struct partition *p, enum damage_event event,
                  const struct offset_list *offsets, int32_t other);
+/* The same for a file that need not be a segment. */
+void damage_tell_of(struct broker *b, const struct partition *p, enum damage_event event,
+                    const struct offset_list *offsets, int32_t other, const char *file);
 void damage_hand_over(struct broker *b, struct partition *p, int32_t to);
 void damage_notes_send(struct broker *b);
 int64_t damage_notes_deadline_ms(const struct broker *b);

@@ -14,6 +14,7 @@ struct scrubber {
     bool is_whole;                   /* the requested pass covers all topics */
     bool requested, of_topic;        /* a pass is pending; it covers one topic */
     struct topic_id topic;           /* that topic */
+    bool with_tier;                  /* the last request included the tier */
     bool busy;
     int64_t next_ms; /* the next background pass; INT64_MAX: never */
     int64_t wake_ms;

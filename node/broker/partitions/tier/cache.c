@@ -1,7 +1,7 @@
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
+#include "broker/partitions/tier/damage.h"
 
-#include "base/log.h"
 #include "base/minmax.h"
 
 #include <stdio.h>
@@ -114,30 +114,6 @@ static void name_of(const struct broker *b, const struct tier_cached *c, char ou
               out);
 }
 
-static void note_damage(struct broker *b, const struct tier_cached *c, const struct tier_op *op)
-{
-    struct partition *p = partition_of(b, c);
-    const struct tier_entry *lost = op->status == TIER_MISSING ? &c->object : &c->entry;
-    if (!p || !p->tier || lost->end <= partition_start(p))
-        return;
-    bool is_root = lost->level == TIER_LEVEL_ROOT;
-    if (is_root && memcmp(lost->digest, p->tier->row.root.digest, sizeof lost->digest) != 0)
-        return; /* it has been replaced */
-    struct tier_damage *d = &p->tier->damage;
-    struct tier_damage found = {.first = max_i64(lost->first, partition_start(p)),
-                                .end = lost->end,
-                                .is_root = is_root,
-                                .is_missing = op->status == TIER_MISSING && c->missing_n >= 2};
-    (void)snprintf(found.message, sizeof found.message, "%s: %s", op->name, op->message);
-    if (d->first != found.first || d->end != found.end)
-        log_event(LOG_ERROR, "tier", "tiered records are damaged or missing",
-                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
-                  LOG_I("first", found.first), LOG_I("last", found.end - 1),
-                  LOG_T("why", found.message));
-    *d = found;
-    tier_wake(b, p->tier);
-}
-
 static void download_failed(struct broker *b, struct tier_call *call, const struct tier_op *op)
 {
     struct tier_cached *c = OWNER_OF(call, struct tier_cached, call);
@@ -145,8 +121,8 @@ static void download_failed(struct broker *b, struct tier_call *call, const stru
     if ((op->status == TIER_MISSING || op->status == TIER_DAMAGED) && c->damaged_n++ == 0)
         b->partitions.tiering->downloads_n--;
     c->missing_n = op->status == TIER_MISSING ? c->missing_n + 1 : 0;
-    if (c->damaged_n >= TIER_DAMAGE_FAILURES && !b->partitions.tiering->marker.is_missing)
-        note_damage(b, c, op);
+    if (c->damaged_n >= TIER_DAMAGE_FAILURES)
+        tier_damage_note(b, partition_of(b, c), &c->entry, &c->object, op, c->missing_n >= 2);
     name_of(b, c, call->request->name);
 }
 
@@ -162,14 +138,11 @@ static void download_done(struct broker *b, struct tier_call *call, struct tier_
         c->kept_until_ms = b->now_ms + TIER_UNREAD_KEPT_MS;
     } else if (!tier_block_is_valid(buf_bytes(c->bytes), c->entry.level)) {
         tier_op_fail(op, TIER_DAMAGED, "it has a format that this release cannot read");
-        note_damage(b, c, op);
+        tier_damage_note(b, p, &c->entry, &c->object, op, false);
         c->bytes->n = 0; /* it does not open, and is not downloaded again and again */
         return;
     }
-    struct tier_damage *d = p && p->tier ? &p->tier->damage : NULL;
-    if (d && c->entry.first <= d->first && d->first < c->entry.end &&
-        (d->is_root || c->entry.level == TIER_LEVEL_PIECE))
-        *d = (struct tier_damage){0};
+    tier_damage_heal(b, p, &c->entry);
     if (p && p->awaits_tier)
         awaited_tell(b, p);
 }
@@ -282,6 +255,19 @@ static const struct tier_cached *next_failing(const struct broker *b, const stru
             return c;
     }
     return NULL;
+}
+
+void tier_cache_cancel(struct broker *b, const struct partition *p, struct tier_gap gap)
+{
+    for (struct tier_call *call = TAILQ_FIRST(&b->partitions.tiering->calls), *next; call;
+         call = next) {
+        next = TAILQ_NEXT(call, link);
+        struct tier_cached *c =
+            call->done == download_done ? OWNER_OF(call, struct tier_cached, call) : NULL;
+        if (c && c->object.first < gap.end && gap.first < c->object.end &&
+            memcmp(&c->key.partition, plog_id(p->log), sizeof c->key.partition) == 0)
+            block_free(b, c);
+    }
 }
 
 bool tier_cache_is_lost(const struct broker *b, const struct partition *p, int64_t offset)

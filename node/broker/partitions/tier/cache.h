@@ -29,6 +29,9 @@ struct tier_cached *tier_cache_add(struct broker *b, const struct partition *p,
 void tier_cache_release(struct tier_cached *piece);
 /* Has the partition's readers look again soon. */
 void tier_cache_await(struct broker *b, struct partition *p);
+/* Ends the downloads from files that overlap a new gap. Readers of other offsets begin them again.
+ */
+void tier_cache_cancel(struct broker *b, const struct partition *p, struct tier_gap gap);
 /* Does a download that the offset needs keep finding its block damaged or missing? */
 bool tier_cache_is_lost(const struct broker *b, const struct partition *p, int64_t offset);
 /* Why a read of the partition does not succeed, for a person. Valid until the step ends. */

@@ -2,6 +2,7 @@
 #include "broker/catalogue_wait.h"
 #include "broker/partitions/tier/attach.h"
 #include "broker/partitions/tier/cache.h"
+#include "broker/partitions/tier/damage.h"
 #include "broker/partitions/tier/marker.h"
 #include "broker/partitions/tier/propose.h"
 #include "broker/partitions/tier/sweep.h"
@@ -39,11 +40,12 @@ static void committed(struct broker *b, struct tier_leader *l)
                   LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
                   LOG_I("from", l->row.end), LOG_I("to", m->row.end),
                   LOG_T("by", l->attach.newest.block_bytes ? "a newer manifest" : "a gap"));
+    if (proposal->skip.end > 0) {
+        l->skipped = proposal->skip;
+        tier_cache_cancel(b, p, proposal->skip);
+    }
     if (proposal->skip.first == l->skip.first && proposal->skip.end == l->skip.end)
         l->skip = (struct tier_gap){0};
-    if ((proposal->skip.first <= l->damage.first && l->damage.end <= proposal->skip.end) ||
-        (l->damage.is_root && m->files_n > 0))
-        l->damage = (struct tier_damage){0};
 }
 
 void tier_commit_observe(struct broker *b, struct tier_leader *l)
@@ -58,10 +60,9 @@ void tier_commit_observe(struct broker *b, struct tier_leader *l)
     partition_note(b, l->partition, CHANGED_TIER);
     l->row = row;
     l->is_swept = false;
-    if (l->damage.end <= row.start)
-        l->damage = (struct tier_damage){0};
     if (l->skip.end <= row.start)
         l->skip = (struct tier_gap){0};
+    tier_damage_settle(b, l);
     if (!l->partition->topic->view->tiering.on && row.root.size_bytes == 0)
         l->sweep_ms = min_i64(l->sweep_ms, b->now_ms); /* before the row is removed */
     tier_proposal_end(b, l);

@@ -30,6 +30,10 @@ enum {
     TIER_DONE_MS = 10000,     /* likewise one that was read to its end, or has not arrived */
     TIER_DAMAGE_FAILURES = 4, /* downloads of a block, after which it counts as damaged */
 
+    TIER_DAMAGES_MAX = 1000, /* ranges that are known of one partition */
+    TIER_RECHECK_MS = 5000,  /* between two looks at them */
+    TIER_VERIFY_DOWNLOADS = 8,
+
     TIER_DELETES_MAX = 8,    /* in flight */
     TIER_GARBAGE_MAX = 4096, /* names that wait for their deletion */
     TIER_SWEEP_STEP = 200,   /* names that are examined in one step */

@@ -103,15 +103,18 @@ bool tier_store_alarm(const struct broker *b, char *out, size_t cap)
 bool tier_damage_alarm(const struct broker *b, char *out, size_t cap)
 {
     const struct tier_leader *l = summarize(b).first_damaged;
-    if (l)
-        (void)snprintf(out, cap,
-                       "offsets %" PRId64 " to %" PRId64 " of %.*s, partition %d, are damaged or "
-                       "missing in the tier store: put the file back, or give them up with writ "
-                       "topic skip (%s)",
-                       l->damage.first, l->damage.end - 1,
-                       SLICE_FMT(view_topic_name(l->partition->topic->view)), l->partition->index,
-                       l->damage.message);
-    return l != NULL;
+    char name[TIER_NAME_MAX];
+    if (!l)
+        return false;
+    struct slice topic = view_topic_name(l->partition->topic->view);
+    tier_name(l->prefix, &l->damage.object, false, name);
+    (void)snprintf(out, cap,
+                   "offsets %" PRId64 " to %" PRId64 " of %.*s, partition %d, are damaged or "
+                   "missing in the tier store: put the file back, or give them up with writ "
+                   "topic skip; writ scrub --status lists all such ranges (%s: %s)",
+                   l->damage.first, l->damage.end - 1, SLICE_FMT(topic), l->partition->index, name,
+                   l->damage.message);
+    return true;
 }
 
 /* ---- metrics ---- */

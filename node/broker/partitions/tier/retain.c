@@ -2,6 +2,7 @@
 #include "broker/partitions/once_memory.h"
 #include "broker/partitions/stable.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/tier/damage.h"
 #include "broker/partitions/tier/upload.h"
 
 #include "base/minmax.h"
@@ -54,10 +55,28 @@ void tier_retain_locally(struct broker *b, struct tier_leader *l)
     l->wanted_end = offset > p->start_wish ? min_i64(offset, windows_start(b, p)) : 0;
 }
 
+/* The end of the tiered records that no replica has intact on its disk. */
+static int64_t lost_end(struct broker *b, const struct tier_leader *l)
+{
+    struct partition *p = l->partition;
+    int64_t end = 0;
+    for (const struct plog_damage *d = plog_has_damage(p->log) ? plog_damage_from(p->log, 0) : NULL;
+         d && d->first < l->row.end; d = plog_damage_from(p->log, d->next))
+        end = d->marks.state == DAMAGE_LOST ? min_i64(d->next, l->row.end) : end;
+    return end > p->start_wish && end <= windows_start(b, p) ? end : 0;
+}
+
+/* Local records may be the last copy of those that are damaged in the tier. */
+static int64_t trim_limit(const struct tier_leader *l)
+{
+    const struct tier_damage *d = tier_damage_from(l, l->partition->start_wish);
+    return d ? d->first : l->row.end;
+}
+
 void tier_trim(struct broker *b, struct tier_leader *l)
 {
     struct partition *p = l->partition;
-    int64_t offset =
-        tier_is_usable(b) && !l->damage.is_root ? min_i64(l->wanted_end, l->row.end) : 0;
+    int64_t wanted = max_i64(max_i64(l->wanted_end, l->drop_end), lost_end(b, l));
+    int64_t offset = tier_is_usable(b) && !l->damage.is_root ? min_i64(wanted, trim_limit(l)) : 0;
     start_wish(b, p, min_i64(max_i64(offset, l->row.start), p->high_watermark));
 }

@@ -6,6 +6,7 @@
 #include "broker/partitions/partition.h"
 #include "broker/partitions/tier/limits.h"
 #include "log/place.h"
+#include "log/repair.h"
 #include "tier/manifest.h"
 
 /* An operation on the store that is repeated until it succeeds (call.h). Embedded in its owner. */
@@ -85,12 +86,47 @@ struct tier_proposal {
     int64_t begun_ms, patience_ms;
 };
 
-/* Offsets that the store cannot return intact. */
+enum tier_skip {
+    TIER_SKIP_NO,
+    TIER_SKIP_WANTED,    /* by an operator */
+    TIER_SKIP_CONFIRMED, /* and it was still lost after that */
+    TIER_SKIP_PROPOSED,  /* it is part of the leader's `skip` */
+};
+
+/* Offsets that the store cannot return intact (damage.c, skip.c). */
 struct tier_damage {
     int64_t first, end; /* end 0: none */
     bool is_root;
-    bool is_missing; /* the store has no copy of the file */
-    char message[TIER_NAME_MAX + TIER_MESSAGE_MAX];
+    bool is_missing;                 /* the store has no copy of the file */
+    struct tier_entry entry, object; /* the block that showed it, and the entry with its name */
+    enum tier_status status;
+    char message[TIER_MESSAGE_MAX];
+    enum tier_skip skip;
+    int64_t look_ms; /* of the next probe */
+};
+
+/* A download that only tests a block (probe.h). */
+struct tier_probe {
+    struct tier_call call;
+    /* `op` is its last attempt. Unless that succeeded or is_lost is set, nothing is known. */
+    void (*done)(struct broker *b, struct tier_probe *probe, const struct tier_op *op);
+    struct plog_id partition;
+    struct tier_entry entry, object;
+    uint32_t lost_n;    /* attempts in a row that found it missing or damaged */
+    uint32_t missing_n; /* likewise, missing */
+    bool is_lost;
+};
+
+/* A scrub (verify.c). */
+struct tier_verify {
+    struct tier_verified {
+        struct plog_id id;
+        int64_t offset, end;
+        int64_t footer_end; /* of the last object whose footer was probed */
+    } * part;               /* owned */
+    size_t at, n, cap;
+    struct tier_probe probe[TIER_VERIFY_DOWNLOADS];
+    struct scrub_progress progress;
 };
 
 /* The search for a newer manifest than the row's (attach.c). */
@@ -108,6 +144,7 @@ struct tier_leader {
     struct partition_tier row; /* as last acted on */
     int64_t start_wish;        /* for the log start; the partition's own is for the local start */
     struct tier_gap skip;      /* what an operator has given up, until it is committed */
+    struct tier_gap skipped;   /* the last that was; a probe may still report it */
 
     TAILQ_HEAD(tier_uploads, tier_upload) uploads; /* contiguous from the row's end */
     uint32_t uploads_n;
@@ -124,7 +161,11 @@ struct tier_leader {
     bool is_routine; /* it takes part in the current routine commit */
     struct tier_attach attach;
     bool is_detached; /* the row may be outdated, so nothing is uploaded or deleted (attach.h) */
-    struct tier_damage damage;
+    struct tier_damage *damages; /* owned; ascending */
+    size_t damages_n, damages_cap;
+    struct tier_damage damage; /* a copy of the first */
+    int64_t drop_end; /* an operator lets the local records below it go, because some are damaged */
+    bool awaits_verify;
     int64_t sweep_ms; /* of the next sweep */
     bool is_swept;    /* one has begun and ended under the current row, and decided every name */
 
@@ -196,6 +237,9 @@ struct tiering {
     struct tier_garbage garbage;
     struct tier_sweep sweep;
     struct tier_purge purge;
+    struct tier_verify verify;
+    struct tier_probe recheck; /* of known damage */
+    bool recheck_failed;       /* the last one got no result */
     struct tier_counters counters;
 };
 

@@ -7,8 +7,10 @@
 #include "broker/partitions/tier/marker.h"
 #include "broker/partitions/tier/propose.h"
 #include "broker/partitions/tier/retain.h"
+#include "broker/partitions/tier/skip.h"
 #include "broker/partitions/tier/sweep.h"
 #include "broker/partitions/tier/upload.h"
+#include "broker/partitions/tier/verify.h"
 
 #include "base/minmax.h"
 
@@ -47,6 +49,8 @@ void tiering_free(struct broker *b)
     stored_batch_waits_free(b);
     tier_cache_free(b);
     tier_sweep_free(b);
+    tier_verify_free(b);
+    tier_call_cancel(b, &all->recheck.call);
     tier_call_cancel(b, &all->marker.probe);
     tier_call_cancel(b, &all->marker.check);
     ASSERT(TAILQ_EMPTY(&all->calls));
@@ -89,6 +93,7 @@ void tiering_resign(struct broker *b, struct partition *p)
     if (l->is_woken)
         TAILQ_REMOVE(&all->woken, l, woken_link);
     TAILQ_REMOVE(&all->leaders, l, link);
+    mem_free(l->damages);
     mem_free(l);
     p->tier = NULL;
 }
@@ -121,12 +126,6 @@ void tiering_delete_before(struct broker *b, struct partition *p, int64_t offset
     tier_wake(b, p->tier);
 }
 
-void tiering_skip(struct broker *b, struct partition *p, int64_t first, int64_t end)
-{
-    p->tier->skip = (struct tier_gap){first, min_i64(end, p->tier->row.end)};
-    tier_wake(b, p->tier);
-}
-
 /* A replica that has not found the store could not serve what it gives up. */
 int64_t tiering_local_start_consent(const struct broker *b, const struct partition *p, int64_t wish,
                                     int64_t held)
@@ -140,6 +139,7 @@ int64_t tiering_local_start_consent(const struct broker *b, const struct partiti
 
 static void leader_step(struct broker *b, struct tier_leader *l)
 {
+    tier_skip_look(b, l);
     tier_attach_look(b, l);
     tier_retain(b, l);
     tier_trim(b, l);
@@ -162,7 +162,8 @@ static void tick(struct broker *b)
 static bool is_idle(const struct broker *b)
 {
     const struct tiering *all = b->partitions.tiering;
-    return !b->view || (!all->config.has_store && TAILQ_EMPTY(&all->leaders));
+    return !b->view || (!all->config.has_store && TAILQ_EMPTY(&all->leaders) &&
+                        all->verify.at == all->verify.n);
 }
 
 void tiering_step(struct broker *b)
@@ -186,6 +187,7 @@ void tiering_step(struct broker *b)
     all->is_routine = false;
     tier_uploads_start(b);
     tier_sweep_step(b, is_tick);
+    tier_verify_step(b);
     tier_commit_step(b);
     all->is_due = false;
 }

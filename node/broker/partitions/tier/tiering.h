@@ -18,9 +18,6 @@ void tiering_forget(struct partition *p); /* before it is freed */
 
 /* For a partition that has p->tier: deletes the records below the offset. */
 void tiering_delete_before(struct broker *b, struct partition *p, int64_t offset);
-/* Likewise: makes readers pass over these tiered offsets, which are lost. The change is committed
- * in the background. If the root is lost, only the whole tier can be given up. */
-void tiering_skip(struct broker *b, struct partition *p, int64_t first, int64_t end);
 /* On a follower: how far it follows its leader's wish for a higher local start, which the leader's
  * own log has up to `held`. */
 int64_t tiering_local_start_consent(const struct broker *b, const struct partition *p, int64_t wish,

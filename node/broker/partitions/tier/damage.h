@@ -1,0 +1,22 @@
+/* The ranges of a partition's tiered records that its leader has found damaged or missing. They are
+ * kept in memory, so another leader has to find them again. */
+#ifndef BROKER_PARTITIONS_TIER_DAMAGE_H
+#define BROKER_PARTITIONS_TIER_DAMAGE_H
+
+#include "broker/partitions/tier/state.h"
+
+/* The download of this block keeps failing as `op` did. `object` is the entry that has its name.
+ * is_missing: the store has no copy of the file. */
+void tier_damage_note(struct broker *b, struct partition *p, const struct tier_entry *entry,
+                      const struct tier_entry *object, const struct tier_op *op, bool is_missing);
+/* This block has been downloaded intact. */
+void tier_damage_heal(struct broker *b, struct partition *p, const struct tier_entry *entry);
+/* Call when l->row has changed. Removes the ranges that were skipped, deleted or replaced. */
+void tier_damage_settle(struct broker *b, struct tier_leader *l);
+void tier_damage_remove(struct tier_leader *l, struct tier_damage *d);
+/* The first range that ends above the offset; NULL: none. Valid until the list changes. */
+struct tier_damage *tier_damage_from(const struct tier_leader *l, int64_t offset);
+/* The range that this block has shown; likewise. */
+struct tier_damage *tier_damage_of(const struct tier_leader *l, const struct tier_entry *entry);
+
+#endif

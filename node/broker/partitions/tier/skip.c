@@ -1,0 +1,85 @@
+#include "broker/partitions/tier/skip.h"
+#include "broker/partitions/tier/damage.h"
+#include "broker/partitions/tier/probe.h"
+
+#include "base/minmax.h"
+
+uint64_t tier_skip_request(struct broker *b, struct tier_leader *l, int64_t first, int64_t last)
+{
+    uint64_t n = 0;
+    for (struct tier_damage *d = l->damages; d && d < l->damages + l->damages_n; d++) {
+        if (d->first < first || d->end - 1 > last)
+            continue;
+        d->skip = d->skip == TIER_SKIP_NO ? TIER_SKIP_WANTED : d->skip;
+        d->look_ms = 0;
+        n++;
+    }
+    tier_wake(b, l);
+    return n;
+}
+
+const char *tier_skip_obstacle(const struct broker *b)
+{
+    const struct tiering *all = b->partitions.tiering;
+    if (!tier_is_usable(b))
+        return "this node does not find the cluster's marker in the tier store";
+    for (const struct tier_call *c = TAILQ_FIRST(&all->calls); c; c = TAILQ_NEXT(c, link))
+        if (c->failures > 0 && c->request->status != TIER_MISSING &&
+            c->request->status != TIER_DAMAGED)
+            return "the tier store fails; see writ status";
+    return all->recheck_failed ? "the tier store fails; see this node's log" : NULL;
+}
+
+/* A file that is back with other damage is noted anew, with the range that is really lost. */
+static void rechecked(struct broker *b, struct tier_probe *probe, const struct tier_op *op)
+{
+    struct tier_leader *l = tier_leader_by_id(b, &probe->partition);
+    struct tier_damage *d = l ? tier_damage_of(l, &probe->entry) : NULL;
+    b->partitions.tiering->recheck_failed = op->status != TIER_OK && !probe->is_lost;
+    if (l)
+        tier_wake(b, l);
+    if (!d || !probe->is_lost || d->skip == TIER_SKIP_PROPOSED)
+        return;
+    if (d->status == TIER_MISSING && op->status == TIER_DAMAGED &&
+        d->object.level == TIER_LEVEL_OBJECT) {
+        enum tier_skip skip = d->skip;
+        tier_damage_remove(l, d);
+        tier_damage_note(b, l->partition, &probe->entry, &probe->object, op, false);
+        d = tier_damage_of(l, &probe->entry);
+        if (d && skip != TIER_SKIP_NO)
+            d->skip = TIER_SKIP_WANTED;
+    } else if (d->skip == TIER_SKIP_WANTED && d->look_ms > 0) {
+        d->skip = TIER_SKIP_CONFIRMED;
+    }
+}
+
+/* One commit makes one gap, of as many adjacent ranges as are confirmed. */
+static void propose_skip(struct tier_leader *l)
+{
+    for (size_t i = 0; i < l->damages_n; i++) {
+        struct tier_damage *d = &l->damages[i];
+        if (d->skip != TIER_SKIP_CONFIRMED || (l->skip.end > 0 && l->skip.end != d->first))
+            continue;
+        l->skip = (struct tier_gap){l->skip.end > 0 ? l->skip.first : d->first,
+                                    min_i64(d->end, l->row.end)};
+        d->skip = TIER_SKIP_PROPOSED;
+    }
+}
+
+void tier_skip_look(struct broker *b, struct tier_leader *l)
+{
+    struct tier_probe *probe = &b->partitions.tiering->recheck;
+    struct tier_damage *next = NULL;
+    if (l->damages_n == 0 || !tier_is_usable(b))
+        return;
+    if (l->skip.end == 0)
+        propose_skip(l);
+    for (struct tier_damage *d = l->damages; d < l->damages + l->damages_n; d++)
+        if (d->skip <= TIER_SKIP_WANTED && (!next || d->look_ms < next->look_ms))
+            next = d;
+    if (!next || next->look_ms > b->now_ms || !tier_probe_is_idle(probe))
+        return;
+    next->look_ms = b->now_ms + TIER_RECHECK_MS * (int64_t)l->damages_n;
+    probe->done = rechecked;
+    tier_probe_begin(b, probe, l, &next->entry, &next->object);
+}
