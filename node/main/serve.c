@@ -17,7 +17,6 @@
 #include "threads/cores.h"
 #include "threads/logger.h"
 #include "threads/thread.h"
-#include "tierstore/tierstore.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -63,8 +62,6 @@ static void stop(struct node *n)
         gateway_stop(gateway, API_GRACE_MS);
     if (n->admin)
         admin_stop(n->admin, API_GRACE_MS);
-    if (n->runtime && runtime_tier_store(n->runtime)) /* the tracer may wait for it */
-        tierstore_interrupt(runtime_tier_store(n->runtime));
     if (n->tracer)
         tracer_stop(n->tracer);
     if (n->runtime)

@@ -349,11 +349,6 @@ int runtime_replica_port(const struct runtime *rt)
     return net_replica_port(rt->net);
 }
 
-struct tierstore *runtime_tier_store(const struct runtime *rt)
-{
-    return rt->tier_store;
-}
-
 static int start_threads(struct runtime *rt, struct err *err)
 {
     static const char *const name[DISK_QUEUES_N] = {

@@ -76,8 +76,6 @@ struct runtime_config {
 int runtime_new(struct runtime **out, const struct runtime_config *config, struct err *err);
 int runtime_kafka_port(const struct runtime *rt);
 int runtime_replica_port(const struct runtime *rt);
-/* For any thread (tierstore/tierstore.h), until runtime_free. NULL: the node has no store. */
-struct tierstore *runtime_tier_store(const struct runtime *rt);
 int runtime_open(struct runtime *rt, struct err *err);
 bool runtime_was_clean(const struct runtime *rt); /* after runtime_open: log/store.h says of what */
 int runtime_run(struct runtime *rt, const struct view *view /* a reference is taken */,

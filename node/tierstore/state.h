@@ -13,7 +13,7 @@
 
 #include <sys/queue.h>
 
-enum { MESSAGE_JOB, MESSAGE_RAN, MESSAGE_KEYS, MESSAGE_INTERRUPT, MESSAGE_STOP };
+enum { MESSAGE_JOB, MESSAGE_RAN, MESSAGE_KEYS, MESSAGE_STOP };
 
 /* Each has its own threads, so that uploads cannot hold up downloads. */
 enum lane_kind { LANE_DOWN, LANE_UP, LANE_OTHER, LANES };
@@ -39,7 +39,6 @@ struct job {
     struct tier_op *original; /* NULL: it has returned */
     tierstore_done *done;
     void *arg;
-    bool blocks; /* of tierstore_execute */
     int64_t start_ms;
     struct progress progress;
     job_step *run, *then; /* on a thread of the lane; afterwards on the store's */
@@ -74,7 +73,7 @@ struct tierstore {
     /* Any thread may use these, the last three under the lock. */
     pthread_mutex_t lock;
     pthread_cond_t executed;
-    bool started, stopped, interrupted;
+    bool started, stopped;
 
     pthread_t thread;
     uv_loop_t loop;

@@ -131,13 +131,13 @@ static void admit(struct tierstore *s, struct job *j)
     }
 }
 
-static void abort_jobs(struct tierstore *s, bool only_blocking)
+static void stop_loop(struct tierstore *s)
 {
     for (struct job *j = TAILQ_FIRST(&s->jobs), *next; j != NULL; j = next) {
         next = TAILQ_NEXT(j, link);
-        if (j->blocks || !only_blocking)
-            tier_job_abort(j, TIER_UNAVAILABLE, stopping);
+        tier_job_abort(j, TIER_UNAVAILABLE, stopping);
     }
+    uv_stop(&s->loop);
 }
 
 static void receive(void *arg, const struct inbox_message *m)
@@ -150,9 +150,7 @@ static void receive(void *arg, const struct inbox_message *m)
     else if (m->kind == MESSAGE_KEYS)
         bucket_take_keys(s, m->p);
     else
-        abort_jobs(s, m->kind == MESSAGE_INTERRUPT);
-    if (m->kind == MESSAGE_STOP)
-        uv_stop(&s->loop);
+        stop_loop(s);
 }
 
 static void *store_main(void *arg)
@@ -183,8 +181,7 @@ static int start_thread(struct tierstore *s, struct err *err)
     return rc;
 }
 
-static void submit(struct tierstore *s, struct tier_op *op, tierstore_done *done, void *arg,
-                   bool blocks)
+void tierstore_submit(struct tierstore *s, struct tier_op *op, tierstore_done *done, void *arg)
 {
     struct err err;
     struct job *j = MEM_NEW(struct job);
@@ -195,13 +192,11 @@ static void submit(struct tierstore *s, struct tier_op *op, tierstore_done *done
     op->status = TIER_OK;
     op->message[0] = '\0';
     op->has_more = false;
-    *j = (struct job){
-        .store = s, .op = *op, .original = op, .done = done, .arg = arg, .blocks = blocks};
+    *j = (struct job){.store = s, .op = *op, .original = op, .done = done, .arg = arg};
     if (op->body != NULL)
         (void)buf_ref(op->body);
     pthread_mutex_lock(&s->lock);
-    int rc = s->stopped || (blocks && s->interrupted)
-                 ? err_set(&err, ERR_UNAVAILABLE, "%s", stopping)
+    int rc = s->stopped   ? err_set(&err, ERR_UNAVAILABLE, "%s", stopping)
              : s->started ? 0
                           : start_thread(s, &err);
     if (rc == 0)
@@ -213,11 +208,6 @@ static void submit(struct tierstore *s, struct tier_op *op, tierstore_done *done
     tier_op_fail(op, TIER_UNAVAILABLE, "%s in %s: %s", tier_op_kind_name(op->kind), s->location,
                  err.msg);
     done(arg, op);
-}
-
-void tierstore_submit(struct tierstore *s, struct tier_op *op, tierstore_done *done, void *arg)
-{
-    submit(s, op, done, arg, false);
 }
 
 struct waiter {
@@ -239,19 +229,10 @@ static void wake_waiter(void *arg, struct tier_op *op)
 void tierstore_execute(struct tierstore *s, struct tier_op *op)
 {
     struct waiter w = {.store = s};
-    submit(s, op, wake_waiter, &w, true);
+    tierstore_submit(s, op, wake_waiter, &w);
     pthread_mutex_lock(&s->lock);
     while (!w.is_done)
         pthread_cond_wait(&s->executed, &s->lock);
-    pthread_mutex_unlock(&s->lock);
-}
-
-void tierstore_interrupt(struct tierstore *s)
-{
-    pthread_mutex_lock(&s->lock);
-    s->interrupted = true;
-    if (s->started && !s->stopped)
-        inbox_send(&s->inbox, MESSAGE_INTERRUPT, 0, NULL);
     pthread_mutex_unlock(&s->lock);
 }
 

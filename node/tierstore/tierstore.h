@@ -37,8 +37,6 @@ typedef void tierstore_done(void *arg, struct tier_op *op);
 void tierstore_submit(struct tierstore *s, struct tier_op *op, tierstore_done *done, void *arg);
 /* Blocks until *op has its result. */
 void tierstore_execute(struct tierstore *s, struct tier_op *op);
-/* From now on, all calls of tierstore_execute end at once with TIER_UNAVAILABLE. */
-void tierstore_interrupt(struct tierstore *s);
 
 /* Fails all operations and ends the threads. It leaves behind those that hang. */
 void tierstore_stop(struct tierstore *s);

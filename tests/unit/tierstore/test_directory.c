@@ -285,9 +285,8 @@ static void test_hanging_uploads_hold_up_nothing(void **state)
     while (hanging < TIERSTORE_WRITE_THREADS)
         clock_pause_ms(1);
     assert_int_equal(run(TIER_OP_GET, "c/x") | run(TIER_OP_LIST, "c/"), TIER_OK);
-    tierstore_interrupt(store);
-    assert_int_equal(run(TIER_OP_GET, "c/x"), TIER_UNAVAILABLE);
     tierstore_stop(store);
+    assert_int_equal(run(TIER_OP_GET, "c/x"), TIER_UNAVAILABLE);
     tierstore_submit(store, new_op(TIER_OP_GET, "c/x"), count, NULL);
     assert_int_equal(statuses[TIER_UNAVAILABLE], TIERSTORE_WRITE_THREADS + 2);
     assert_int_equal(hanging, TIERSTORE_WRITE_THREADS);
