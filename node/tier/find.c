@@ -3,8 +3,8 @@
 #include "base/check.h"
 #include "base/minmax.h"
 
-static enum tier_result block_of(const struct tier_source *source, const struct tier_entry *entry,
-                                 struct tier_block *out)
+enum tier_result tier_source_open(const struct tier_source *source, const struct tier_entry *entry,
+                                  struct tier_block *out)
 {
     struct slice bytes;
     enum tier_result result = source->get(source->arg, entry, &bytes);
@@ -49,7 +49,7 @@ static enum tier_result descend(const struct tier_source *source, struct tier_bl
             return TIER_NONE;
         if (out->entry.level <= query->level)
             return TIER_FOUND;
-        enum tier_result result = block_of(source, &out->entry, &block);
+        enum tier_result result = tier_source_open(source, &out->entry, &block);
         if (result != TIER_FOUND)
             return result;
         end = out->entry.end;
@@ -69,7 +69,7 @@ enum tier_result tier_find(const struct tier_source *source, const struct partit
     *out = (struct tier_place){0};
     if (query.offset >= row->end || row->newest_ms < query.least_ms)
         return TIER_NONE;
-    enum tier_result result = top.block_bytes ? block_of(source, &top, &root) : TIER_FAILED;
+    enum tier_result result = top.block_bytes ? tier_source_open(source, &top, &root) : TIER_FAILED;
     if (result != TIER_FOUND)
         return result;
     while (query.offset < row->end) { /* each round raises the offset */
@@ -109,7 +109,7 @@ enum tier_result tier_needs(const struct tier_source *source, const struct parti
         if (entry.level == TIER_LEVEL_OBJECT || name->level == TIER_LEVEL_ROOT ||
             query.offset >= entry.end)
             return TIER_NONE;
-        enum tier_result result = block_of(source, &entry, &block);
+        enum tier_result result = tier_source_open(source, &entry, &block);
         if (result != TIER_FOUND)
             return result;
         if (!entry_in(&block, &query, entry.end, &entry))

@@ -20,6 +20,9 @@ struct tier_source {
     void *arg;
 };
 
+enum tier_result tier_source_open(const struct tier_source *source, const struct tier_entry *entry,
+                                  struct tier_block *out); /* `get` and tier_block_open */
+
 struct tier_query {
     int64_t offset;
     int64_t least_ms; /* only entries with a timestamp at least this large; INT64_MIN: all */

@@ -2,14 +2,6 @@
 
 #include "base/minmax.h"
 
-static enum tier_result block_of(const struct tier_source *source, const struct tier_entry *entry,
-                                 struct tier_block *out)
-{
-    struct slice bytes;
-    enum tier_result result = source->get(source->arg, entry, &bytes);
-    return result == TIER_FOUND && !tier_block_open(bytes, out) ? TIER_FAILED : result;
-}
-
 /* The last gap that begins below the offset, or else an empty one at 0. */
 static struct tier_gap gap_below(const struct tier_block *root, int64_t offset)
 {
@@ -27,7 +19,8 @@ static bool last_in(const struct tier_block *block, const struct tier_cursor *cu
                     int64_t end, struct tier_entry *out, int64_t *newest_ms)
 {
     uint32_t i = tier_block_search(block, end - 1);
-    for (i += i<block->entries_n; i--> 0;) {
+    i = i < block->entries_n ? i + 1 : i;
+    while (i-- > 0) {
         *out = tier_block_entry(block, i);
         if (out->end <= first)
             return false;
@@ -59,7 +52,7 @@ static enum tier_result descend(const struct tier_source *source, struct tier_bl
             return TIER_FOUND;
         }
         first = max_i64(out->first, first);
-        enum tier_result result = block_of(source, out, &block);
+        enum tier_result result = tier_source_open(source, out, &block);
         if (result != TIER_FOUND)
             return result;
     }
@@ -78,7 +71,7 @@ enum tier_result tier_find_last(const struct tier_source *source, const struct p
     if (row->newest_ms < cursor->since_ms)
         return TIER_NONE;
     cursor->newest_ms = min_i64(cursor->newest_ms, row->newest_ms);
-    enum tier_result result = top.block_bytes ? block_of(source, &top, &root) : TIER_FAILED;
+    enum tier_result result = top.block_bytes ? tier_source_open(source, &top, &root) : TIER_FAILED;
     if (result != TIER_FOUND)
         return result;
     while (cursor->below > row->start) { /* each round lowers it */

@@ -33,12 +33,9 @@ static void drop(struct tier_manifest *m, struct tier_entry e)
 static enum tier_result entries_add(struct draft *d, const struct tier_entry *of,
                                     struct tier_block *block)
 {
-    struct slice bytes;
-    enum tier_result result = d->source->get(d->source->arg, of, &bytes);
+    enum tier_result result = tier_source_open(d->source, of, block);
     if (result != TIER_FOUND)
         return result;
-    if (!tier_block_open(bytes, block))
-        return TIER_FAILED;
     for (uint32_t i = 0; i < block->entries_n; i++) {
         struct tier_entry e = tier_block_entry(block, i);
         e.end = min_i64(e.end, of->end);

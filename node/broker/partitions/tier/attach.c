@@ -66,15 +66,12 @@ static enum tier_result check_newest(struct broker *b, struct tier_leader *l)
 {
     struct tier_asker asker;
     struct tier_block block;
-    struct slice bytes;
     if (l->attach.newest.block_bytes == 0)
         return TIER_NONE;
     tier_asker_init(&asker, b, l->partition);
-    enum tier_result result = asker.source.get(asker.source.arg, &l->attach.newest, &bytes);
+    enum tier_result result = tier_source_open(&asker.source, &l->attach.newest, &block);
     if (result != TIER_FOUND)
         return result;
-    if (!tier_block_open(bytes, &block))
-        return TIER_FAILED;
     bool covers =
         block.entries_n > 0 && tier_block_entry(&block, block.entries_n - 1).end >= l->row.end;
     return covers ? TIER_FOUND : TIER_NONE;
