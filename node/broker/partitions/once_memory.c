@@ -323,13 +323,34 @@ enum once_knows once_memory_knows(struct broker *b, struct partition *p)
     return memory_knows(b, p->once);
 }
 
+static int64_t keys_window_ms(const struct broker *b)
+{
+    return b->config.idempotency_window_ms ? b->config.idempotency_window_ms
+                                           : BROKER_IDEMPOTENCY_WINDOW_MS;
+}
+
+int64_t once_memory_keys_start(struct broker *b, struct partition *p)
+{
+    return once_memory_window_start(
+        b, &(struct once_memory){.partition = p, .window_ms = keys_window_ms(b)});
+}
+
+bool once_memory_loads_keys(struct broker *b, struct partition *p, int64_t end)
+{
+    if (once_memory_knows_keys(b, p) == ONCE_KNOWS_ALL)
+        return true;
+    bool is_loaded = p->keys->known_to >= end;
+    if (is_loaded && txn_once_count(p->keys->ids) == 0)
+        memory_free(b, &p->keys); /* it would go on reading what is appended */
+    return is_loaded;
+}
+
 enum once_knows once_memory_knows_keys(struct broker *b, struct partition *p)
 {
     if (!p->keys) {
-        int64_t window_ms = b->config.idempotency_window_ms;
         p->keys = memory_new(b, p);
         p->keys->of_keys = true;
-        p->keys->window_ms = window_ms ? window_ms : BROKER_IDEMPOTENCY_WINDOW_MS;
+        p->keys->window_ms = keys_window_ms(b);
         memory_begin_anew(b, p->keys);
     }
     return memory_knows(b, p->keys);

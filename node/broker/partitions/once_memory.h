@@ -46,6 +46,10 @@ enum once_knows once_memory_knows(struct broker *b, struct partition *p);
 int64_t once_memory_find(const struct broker *b, const struct partition *p, const uint8_t *id);
 /* The same for idempotency keys. The first call creates p->keys. See txn_once_get for `stored`. */
 enum once_knows once_memory_knows_keys(struct broker *b, struct partition *p);
+/* As once_memory_window_start, whether or not p->keys exists. */
+int64_t once_memory_keys_start(struct broker *b, struct partition *p);
+/* Returns true once the keys below `end` are loaded. If there are none, p->keys may be NULL. */
+bool once_memory_loads_keys(struct broker *b, struct partition *p, int64_t end);
 int64_t once_memory_find_key(const struct broker *b, const struct partition *p, const uint8_t *id,
                              uint8_t *stored);
 

@@ -31,14 +31,28 @@ void tier_retain(struct broker *b, struct tier_leader *l)
         l->start_wish = max_i64(l->start_wish, offset);
 }
 
-/* IDs and signatures are reloaded from the local log, so their windows stay there. */
-static int64_t windows_start(struct broker *b, struct partition *p)
+/* Any topic may have idempotency keys, and a leader loads them only when a request brings one. It
+ * therefore looks for those of earlier leaders before it removes records of their window. */
+static int64_t keys_start(struct broker *b, struct tier_leader *l, int64_t offset)
 {
-    int64_t first = INT64_MAX, signed_from;
+    struct partition *p = l->partition;
+    if (l->inherited_end > 0) {
+        int64_t first = once_memory_keys_start(b, p);
+        if (first >= offset ||
+            (first < l->inherited_end && !once_memory_loads_keys(b, p, l->inherited_end)))
+            return first;
+        l->inherited_end = 0;
+    }
+    return p->keys && txn_once_count(p->keys->ids) > 0 ? once_memory_keys_start(b, p) : INT64_MAX;
+}
+
+/* IDs and signatures are reloaded from the local log, so their windows stay there. */
+static int64_t windows_start(struct broker *b, struct tier_leader *l, int64_t offset)
+{
+    struct partition *p = l->partition;
+    int64_t first = keys_start(b, l, offset), signed_from;
     if (p->once)
-        first = once_memory_window_start(b, p->once);
-    if (p->keys)
-        first = min_i64(first, once_memory_window_start(b, p->keys));
+        first = min_i64(first, once_memory_window_start(b, p->once));
     if (p->signed_until_ms <= b->early_ms)
         return first;
     if (plog_find_batch_time(b->store, p->log, b->early_ms - 2 * p->replay_window_ms, &signed_from,
@@ -52,7 +66,7 @@ void tier_retain_locally(struct broker *b, struct tier_leader *l)
     struct partition *p = l->partition;
     int64_t offset = plog_retention_look(b->store, p->log, b->now_ms);
     offset = min_i64(offset, partition_stable_offset(p));
-    l->wanted_end = offset > p->start_wish ? min_i64(offset, windows_start(b, p)) : 0;
+    l->wanted_end = offset > p->start_wish ? min_i64(offset, windows_start(b, l, offset)) : 0;
 }
 
 /* The end of the tiered records that no replica has intact on its disk. */
@@ -63,7 +77,7 @@ static int64_t lost_end(struct broker *b, const struct tier_leader *l)
     for (const struct plog_damage *d = plog_has_damage(p->log) ? plog_damage_from(p->log, 0) : NULL;
          d && d->first < l->row.end; d = plog_damage_from(p->log, d->next))
         end = d->marks.state == DAMAGE_LOST ? min_i64(d->next, l->row.end) : end;
-    return end > p->start_wish && end <= windows_start(b, p) ? end : 0;
+    return end > p->start_wish && end <= windows_start(b, p->tier, end) ? end : 0;
 }
 
 /* Local records may be the last copy of those that are damaged in the tier. */

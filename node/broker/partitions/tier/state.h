@@ -151,7 +151,8 @@ struct tier_leader {
     int64_t upload_again_ms;
     /* Records below waiting_end that no upload has were first seen then; 0: there are none. */
     int64_t waiting_since_ms, waiting_end;
-    int64_t wanted_end; /* the local limits would remove the records below it */
+    int64_t wanted_end;    /* the local limits would remove the records below it */
+    int64_t inherited_end; /* the records below it may have idempotency keys that are not loaded */
     struct plog_place end_place, next_place;
     /* The upload of the records below due_end has been due since due_ms; 0: none is. */
     int64_t due_end, due_ms;

@@ -71,6 +71,7 @@ static void leader_begin(struct broker *b, struct partition *p)
     struct tier_leader *l = p->tier = MEM_NEW(struct tier_leader);
     l->partition = p;
     l->row = partition_tier_row(p);
+    l->inherited_end = plog_end_offset(p->log);
     l->retention = (struct tier_retention){.expired_ms = INT64_MIN, .keep_bytes = -1};
     /* Late enough for the requests of the previous leader to have ended. */
     l->sweep_ms = b->now_ms + min_i64(all->config.sweep_ms, TIER_IDLE_MS);
