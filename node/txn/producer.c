@@ -491,8 +491,10 @@ void txn_encode_before(const struct txn_producers *t, int64_t offset, size_t max
 {
     struct txn_producers *then = txn_producers_new(&t->config);
     for (const struct producer *p = t->oldest; p; p = p->younger) {
-        for (uint8_t i = 0; i < p->n && stored_at(p, i)->base_offset < offset; i++) {
+        for (uint8_t i = 0; i < p->n; i++) {
             const struct stored *s = stored_at(p, i);
+            if (s->base_offset + s->records_n > offset) /* the replica will fetch it */
+                break;
             struct txn_batch b = {p->id, p->epoch, s->base_sequence, s->records_n};
             txn_record(then, &b, s->base_offset, s->append_time_ms, p->last_ms);
         }
