@@ -114,6 +114,15 @@ static void name_of(const struct broker *b, const struct tier_cached *c, char ou
               out);
 }
 
+bool tier_cache_is_replaced(struct broker *b, struct partition *p, const struct tier_entry *entry)
+{
+    struct tier_asker a;
+    if (!p || !p->tier || entry->level < TIER_LEVEL_PAGE || entry->level == TIER_LEVEL_ROOT)
+        return false;
+    tier_asker_init(&a, b, p);
+    return tier_needs(&a.source, &p->tier->row, entry) == TIER_NONE;
+}
+
 static void download_failed(struct broker *b, struct tier_call *call, const struct tier_op *op)
 {
     struct tier_cached *c = OWNER_OF(call, struct tier_cached, call);
@@ -121,7 +130,8 @@ static void download_failed(struct broker *b, struct tier_call *call, const stru
     if ((op->status == TIER_MISSING || op->status == TIER_DAMAGED) && c->damaged_n++ == 0)
         b->partitions.tiering->downloads_n--;
     c->missing_n = op->status == TIER_MISSING ? c->missing_n + 1 : 0;
-    if (c->damaged_n >= TIER_DAMAGE_FAILURES)
+    if (c->damaged_n >= TIER_DAMAGE_FAILURES &&
+        !tier_cache_is_replaced(b, partition_of(b, c), &c->entry))
         tier_damage_note(b, partition_of(b, c), &c->entry, &c->object, op, c->missing_n >= 2);
     name_of(b, c, call->request->name);
 }

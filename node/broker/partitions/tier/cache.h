@@ -25,6 +25,8 @@ enum tier_result tier_cache_get(const struct tier_asker *a, const struct tier_en
 /* Adds a block that this node has made itself. Takes a new reference. */
 struct tier_cached *tier_cache_add(struct broker *b, const struct partition *p,
                                    const struct tier_entry *entry, struct buf *bytes);
+/* Is it a page that the leader's manifest is known not to have? A download outlives its row. */
+bool tier_cache_is_replaced(struct broker *b, struct partition *p, const struct tier_entry *entry);
 /* Its reader has reached the end of the piece, which may now make room for another. */
 void tier_cache_release(struct tier_cached *piece);
 /* Has the partition's readers look again soon. */

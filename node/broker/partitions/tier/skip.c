@@ -1,4 +1,5 @@
 #include "broker/partitions/tier/skip.h"
+#include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/damage.h"
 #include "broker/partitions/tier/probe.h"
 
@@ -72,6 +73,10 @@ void tier_skip_look(struct broker *b, struct tier_leader *l)
     struct tier_damage *next = NULL;
     if (l->damages_n == 0 || !tier_is_usable(b))
         return;
+    for (size_t i = l->damages_n; i-- > 0;)
+        if (l->damages[i].skip != TIER_SKIP_PROPOSED &&
+            tier_cache_is_replaced(b, l->partition, &l->damages[i].entry))
+            tier_damage_remove(l, &l->damages[i]);
     if (l->skip.end == 0)
         propose_skip(l);
     for (struct tier_damage *d = l->damages; d < l->damages + l->damages_n; d++)
