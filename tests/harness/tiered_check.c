@@ -4,6 +4,7 @@
 #include "harness/tiered.h"
 
 #include "base/minmax.h"
+#include "broker/partitions/once_memory.h"
 #include "broker/partitions/tier/report.h"
 #include "tier/piece.h"
 
@@ -315,7 +316,7 @@ static bool exceeds_local_limits(const struct cluster *c, const struct partition
     enum { BATCH_MOST_BYTES = 12000 };
     const struct view_topic *topic = p->topic->view;
     int64_t size = (int64_t)plog_size_bytes(p->log);
-    if (!topic->tiering.on || p->once || p->keys)
+    if (!topic->tiering.on || !p->lead || p->once || (p->keys && txn_once_count(p->keys->ids) > 0))
         return false;
     if (topic->tiering.local_bytes >= 0)
         return size >
@@ -324,18 +325,34 @@ static bool exceeds_local_limits(const struct cluster *c, const struct partition
     return size > 0 && age_ms > 0 && !c->options.clock_ms;
 }
 
+static bool lags_behind(const struct cluster *c, const struct tiered_partition *t,
+                        const struct plog *log)
+{
+    const struct view_topic *topic = tiered_topic(c, t);
+    int32_t leader = topic ? topic->partition[t->id.partition].leader : -1;
+    return leader < 1 || plog_start_offset(log) < t->replica[leader - 1].start;
+}
+
 static bool node_is_tidy(struct cluster *c, struct sim_node *n, char *why, size_t size)
 {
     for (size_t i = 0; i < c->tiered->partitions_n; i++) {
         const struct tiered_partition *t = &c->tiered->partition[i];
         const struct plog *log = store_find(n->broker->store, &t->id);
-        if (!log || !plog_user(log) || !exceeds_local_limits(c, plog_user(log)))
+        if (!log || !plog_user(log) ||
+            (!exceeds_local_limits(c, plog_user(log)) && !lags_behind(c, t, log)))
             continue;
         (void)snprintf(why, size, "%s: node %d keeps %" PRIu64 " bytes from offset %" PRId64,
                        t->label, n->at + 1, plog_size_bytes(log), plog_start_offset(log));
         return false;
     }
     return !tier_store_alarm(n->broker, why, size) && !tier_damage_alarm(n->broker, why, size);
+}
+
+static bool may_be_committed(const struct tiered_partition *t, struct slice name)
+{
+    struct tier_entry e;
+    return tier_name_parse(name, &e) && e.leader_epoch == t->leader_epoch &&
+           (e.level == TIER_LEVEL_OBJECT ? e.first >= t->row.end : e.version > t->row.version);
 }
 
 /* A node that dies may leave its probe, or a marker that was not chosen. An upload may take effect
@@ -345,9 +362,12 @@ static bool may_remain(const struct cluster *c, const struct sim_object *o)
 {
     for (size_t i = 0; i < c->tiered->partitions_n; i++) {
         const struct tiered_partition *t = &c->tiered->partition[i];
-        if (slice_starts(slice_str(o->name), slice_str(t->prefix)))
-            return t->is_removed ? c->result->jumps > 0
-                                 : t->had_row && !t->row.version && !o->was_listed;
+        struct slice name = slice_str(o->name);
+        if (!slice_take(&name, t->prefix))
+            continue;
+        if (t->is_removed)
+            return c->result->jumps > 0;
+        return t->row.version ? may_be_committed(t, name) : t->had_row && !o->was_listed;
     }
     return strstr(o->name, "/store-") || strstr(o->name, "/probe/");
 }

@@ -14,7 +14,7 @@ enum {
     REMOVE_ONE_IN = 10, /* of those intervals */
     REPEAT_US = 250000,
     NEXT_BATCH_MOST_US = 12000000,
-    CLOCK_SLACK_MS = 100,
+    CLOCK_SLACK_MS = 200, /* between the nodes */
     IDS_VERSION = 4,
 };
 
@@ -178,8 +178,12 @@ void own_topics_check(struct cluster *c, struct sim_node *n)
     all->appended = max_i64(all->appended, plog_end_offset(log));
     for (int64_t start = tiered_log_start(c, log); all->retained < start; all->retained++)
         if (!may_delete(c, all->retained))
-            cluster_violation(c, TIERED_KEPT ": offset %" PRId64 " of %" PRId64 " is deleted early",
-                              all->retained, all->appended);
+            cluster_violation(
+                c,
+                TIERED_KEPT ": offset %" PRId64 " of %" PRId64 " is deleted at the age of %" PRId64
+                            " ms; retention is %" PRId64 " ms or %" PRId64 " bytes",
+                all->retained, all->appended, c->now_us / 1000 - all->stamp_ms[all->retained],
+                all->retention_ms, all->retention_bytes);
 }
 
 bool own_topics_are_done(const struct cluster *c, char *why, size_t size)
