@@ -9,7 +9,7 @@ target_link_libraries(writ_harness PUBLIC writ_log)
 
 # The deterministic world around one broker: tests say USES world.
 add_library(writ_world STATIC catalogue_play.c client.c client_play.c world.c)
-writ_link(writ_world USES harness kafka broker decide catalogue policy sign LIBS libsodium cmocka)
+writ_link(writ_world USES harness sim_store kafka broker decide catalogue policy sign LIBS libsodium cmocka)
 
 # Several brokers, the catalogue, placement and replication in one process. The functions that the
 # linker wraps are those that cluster_plant*.c break on request.

@@ -14,6 +14,7 @@ enum item_kind {
     ITEM_JUDGE,
     ITEM_WORK,
     ITEM_READ,
+    ITEM_TIER,
     ITEM_DECIDE,  /* the catalogue takes a request */
     ITEM_VIEW,    /* a view reaches the broker */
     ITEM_RESULT,  /* a result reaches the broker */
@@ -29,6 +30,7 @@ struct item {
     int status;
     struct admit_job *job;
     struct work *work;
+    struct tier_op *tier_op;
     struct request *request;
     const struct view *view;
     struct result *result;

@@ -44,9 +44,10 @@ struct sim_object *sim_store_put(struct sim_store *s, const char *name, struct b
         size_t at = sim_store_seek(s, name), size = strlen(name) + 1;
         o = mem_zalloc(1, sizeof *o + size);
         memcpy(o->name, name, size);
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         MEM_ROOM(s->object, s->n, s->cap, 64);
         memmove((void *)(s->object + at + 1), (void *)(s->object + at),
-                (s->n++ - at) * sizeof *s->object);
+                (s->n++ - at) * sizeof(struct sim_object *));
         s->object[at] = o;
     }
     buf_ref(body);
@@ -76,7 +77,7 @@ static void execute_delete(struct sim_store *s, const char *name)
         return;
     object_free(s->object[at]);
     memmove((void *)(s->object + at), (void *)(s->object + at + 1),
-            (--s->n - at) * sizeof *s->object);
+            (--s->n - at) * sizeof(struct sim_object *));
 }
 
 static void execute_list(const struct sim_store *s, struct tier_op *op)

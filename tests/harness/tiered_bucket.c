@@ -168,7 +168,8 @@ void bucket_faults_tick(struct cluster *c)
         hurt_a_copy(c, s);
     if (c->now_us < s->until_us)
         return;
-    s->fault = cluster_random(c, 2) ? STORE_WELL : cluster_between(c, 1, STORE_FAULTS - 1);
+    s->fault = cluster_random(c, 2) ? STORE_WELL
+                                    : (enum store_fault)cluster_between(c, 1, STORE_FAULTS - 1);
     s->denied = (enum tier_op_kind)cluster_random(c, TIER_OP_KINDS);
     s->only_node = cluster_random(c, 3) ? -1 : (int)cluster_random(c, (uint64_t)c->nodes);
     s->until_us =

@@ -1,5 +1,6 @@
 #include "base/random.h"
 #include "harness/inside.h"
+#include "harness/sim_store.h"
 
 #include "kafka/kafka.h"
 
@@ -105,6 +106,7 @@ static void item_release(struct item *item)
         result_free(item->result);
         mem_free(item->result);
     }
+    tier_op_free(item->tier_op);
     buf_unref(item->frame);
 }
 
@@ -197,6 +199,11 @@ static void world_effect(struct world *w, struct effect *e)
     case EFFECT_READ:
         item_push(w, (struct item){.kind = ITEM_READ, .id = e->read_id}, world_delay(w, 100, 3000));
         break;
+    case EFFECT_TIER:
+        item_push(w, (struct item){.kind = ITEM_TIER, .tier_op = e->tier_op},
+                  world_delay(w, 500, 10000));
+        e->tier_op = NULL;
+        break;
     case EFFECT_SPAN:
     case EFFECT_TRACE_NOTE:
         break;
@@ -216,7 +223,6 @@ static void world_effect(struct world *w, struct effect *e)
     case EFFECT_PEER_SEND:
     case EFFECT_PEER_CLOSE:
     case EFFECT_RESUME:
-    case EFFECT_TIER:
         break;
     }
 }
@@ -259,6 +265,11 @@ static void world_play(struct world *w, struct item *item)
         break;
     case ITEM_READ:
         world_event(w, &(struct event){.kind = EVENT_READ_DONE, .id = item->id});
+        break;
+    case ITEM_TIER:
+        sim_store_execute(w->options.tier_store, item->tier_op);
+        tier_op_verify(item->tier_op);
+        world_event(w, &(struct event){.kind = EVENT_TIER_DONE, .tier_op = item->tier_op});
         break;
     case ITEM_DECIDE:
         play_decide(w, item->request);
@@ -388,7 +399,9 @@ int world_start(struct world *w, struct err *err)
         .listeners_n = w->options.listeners_n,
         .login_session_ms = w->options.login_session_ms,
         .tokens = w->options.tokens,
+        .tier = w->options.tier,
     };
+    config.tier.has_store = w->options.tier_store != NULL;
     struct store_config store = store_config_default();
     uint64_t scale = w->options.large_journal ? 16 : 1;
     store.journal_file_bytes = scale * (256 << 10);
@@ -406,7 +419,11 @@ int world_start(struct world *w, struct err *err)
         return code;
     }
     world_set_space(w, w->free_bytes, w->watermark_bytes);
-    world_event(w, &(struct event){.kind = EVENT_VIEW, .view = catalogue_view(w->catalogue)});
+    const struct view *view = catalogue_view(w->catalogue);
+    if (w->options.tier_store) /* the catalogue takes rows only from a node's current run */
+        world_event(
+            w, &(struct event){.kind = EVENT_EPOCH, .id = view_node_by_id(view, 1)->broker_epoch});
+    world_event(w, &(struct event){.kind = EVENT_VIEW, .view = view});
     return 0;
 }
 

@@ -23,6 +23,7 @@
 
 struct world;
 struct sim_disk;
+struct sim_store;
 
 struct world_options {
     uint64_t seed;
@@ -39,8 +40,10 @@ struct world_options {
     access_function *access;                /* who may do what; NULL: everybody everything */
     const struct broker_listener *listener; /* beside the first; they outlive the world */
     size_t listeners_n;
-    int64_t login_session_ms;    /* 0: logins last */
-    struct broker_tokens tokens; /* of OAUTHBEARER */
+    int64_t login_session_ms;     /* 0: logins last */
+    struct broker_tokens tokens;  /* of OAUTHBEARER */
+    struct sim_store *tier_store; /* outlives the world; NULL: the node has none */
+    struct tier_config tier;      /* with tier_store */
     bool unchecked; /* the invariants are not checked after each step: they cost as much
                      * as there is pending */
 };
