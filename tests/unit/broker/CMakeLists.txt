@@ -29,6 +29,7 @@ writ_test(NAME broker_lease SOURCES test_lease.c USES world)
 writ_test(NAME broker_groups SOURCES test_groups.c USES world)
 writ_test(NAME broker_transactions SOURCES test_transactions.c USES world)
 writ_test(NAME broker_transactions_log SOURCES test_transactions_log.c USES world)
+writ_test(NAME broker_tier SOURCES test_tier.c USES world)
 # The same over many more histories.
 writ_test_run(NAME broker_crash_long OF broker_crash ARGS 1500 TIMEOUT 900 LABELS soak)
 # Several brokers and the network between them.
