@@ -81,9 +81,13 @@ def test_ten_times_the_limit_under_kills() -> None:
         finally:
             ended.set()
         segments, whole = peaks.result()
+        with_orphans = sum(store.sizes().values())
+        node.wait(lambda: sum(store.sizes().values()) < 10.1 * LIMIT, 180, lambda: sum(store.sizes().values()))
+        list(pool.map(lambda partition: read(c.kafka, partition), range(PARTITIONS)))  # the sweep has taken nothing else
         print(f"limit {LIMIT // MIB} MiB, written and read {10 * LIMIT // MIB} MiB, {kills} kills; at most {segments // MIB} MiB of segments "
-              f"and {whole // MIB} MiB in a data directory; {sum(store.sizes().values()) // MIB} MiB in the store")
-        assert kills >= 4 and segments < 3 * LIMIT, (kills, segments)
+              f"and {whole // MIB} MiB in a data directory; {with_orphans // MIB} MiB in the store, "
+              f"and {sum(store.sizes().values()) // MIB} MiB after the sweep")
+        assert kills >= 4 and segments < 2 * LIMIT, (kills, segments)
         assert {r["end"] for r in c.replicas("shop.t") if r["leads"]} == {RECORDS}
 
 

@@ -10,6 +10,7 @@ import websockets
 from alarms import declare, send, topic
 from events_queue import numbers_of, report, take
 from events_reader import Stream, all_pages, page, path_of
+from events_websocket import receive
 from raw_client import Client
 from tier_node import MOVES, STAYS, TierNode, chosen_store, lines
 from webhook_receiver import POLICY, Receiver, apply
@@ -69,15 +70,13 @@ def test_pages(n: TierNode) -> None:
 
 
 def test_streams(n: TierNode) -> None:
-    async def receive() -> list[int]:
-        url = n.url().replace("http", "ws", 1) + path_of("shop.socket", from_="earliest", limit=40)
+    async def over_a_socket() -> list[int]:
+        url = n.url().replace("http", "ws", 1) + path_of("shop.socket", from_="earliest")
         async with websockets.connect(url, open_timeout=100, ping_interval=None) as socket:
-            events = [json.loads(message) async for message in socket]
-        assert not [e for e in events if e["event"] == "gap"], events
-        return in_order([e for e in events if e["event"] == "record"])
+            return in_order([await receive(socket, "record") for _ in range(40)])
 
     with contextlib.closing(Stream(n, "shop.stream", from_="earliest")) as stream:
-        assert asyncio.run(receive()) == list(range(40))
+        assert asyncio.run(over_a_socket()) == list(range(40))
         assert [stream.value()["n"] for _ in range(40)] == list(range(40))
 
 
