@@ -113,8 +113,7 @@ void fetch_verify(struct broker *b, struct fetch_part *part)
         part->range.size_bytes = 0; /* compacted meanwhile; the client will retry */
     if (p && part->from < plog_start_offset(p->log))
         part->range.size_bytes = 0; /* its file may be gone, although the range is verified */
-    if (!p || part->error || part->range.size_bytes == 0 ||
-        store_range_is_verified(b->store, &part->range))
+    if (!p || part->error || part->range.size_bytes == 0)
         return;
     if (!fetch_role_serves(part) || p->leader_epoch != part->read_epoch) {
         /* The log may have been truncated since the read, so the data is no longer valid. */
@@ -122,6 +121,8 @@ void fetch_verify(struct broker *b, struct fetch_part *part)
         part->range.size_bytes = 0;
         return;
     }
+    if (store_range_is_verified(b->store, &part->range))
+        return;
     if (part->was_in_pool && plog_range_refresh(p->log, &part->range)) {
         fetch_check_ahead(b, part);
         return;
