@@ -15,6 +15,7 @@ enum {
     WITHOUT_MAIN_ONE_IN = 3,
     AMONG_OTHERS_ONE_IN = 2,
     BESIDE_MAIN_ONE_IN = 8,
+    TIER_ONE_IN = 4,
 };
 
 const char *mode_option(int mode)
@@ -75,6 +76,7 @@ uint32_t modes_mix(uint32_t modes, uint64_t seed)
         if (i != MODE_tier)
             modes =
                 perhaps_add(modes, seed, i, has_main ? BESIDE_MAIN_ONE_IN : AMONG_OTHERS_ONE_IN);
+    modes = perhaps_add(modes, seed, MODE_tier, TIER_ONE_IN);
     modes = perhaps_add(modes, seed, MODE_schemas, 4);
     modes = perhaps_add(modes, seed, MODE_damage, 3);
     if (!(modes & MODE_BIT(losses)))

@@ -38,9 +38,10 @@ struct tiered_partition {
     int64_t audited;    /* after the faults, the archive has been read back up to here */
     struct tiered_replica {
         uint64_t life;
+        bool was_seen;    /* in this life */
         int64_t compared; /* with the archive, up to here */
         int64_t start;    /* local; INT64_MAX: the node has no replica */
-        int64_t floor;    /* the least local start of the others when it was empty */
+        int64_t floor;    /* the least local start of the others when it began empty */
     } replica[CLUSTER_NODES_MAX];
 };
 

@@ -273,16 +273,19 @@ static void check_new_replica(struct cluster *c, const struct sim_node *n,
                               struct tiered_partition *t, const struct plog *log)
 {
     struct tiered_replica *r = &t->replica[n->at];
-    if (plog_end_offset(log) == 0) {
+    if (!r->was_seen && plog_end_offset(log) == 0) {
         r->floor = INT64_MAX;
         for (int i = 0; i < c->nodes; i++)
             r->floor = i == n->at ? r->floor : min_i64(r->floor, t->replica[i].start);
-    } else if (r->floor < INT64_MAX && plog_start_wanted(log) < r->floor && !c->losses &&
-               !c->result->snapshots) {
+    }
+    if (r->floor == INT64_MAX || ((const struct partition *)plog_user(log))->lead || c->accidents)
+        r->floor = 0;
+    if (plog_end_offset(log) > 0 && plog_start_wanted(log) < r->floor) {
         cluster_violation(c, "%s: the new replica on node %d has offsets below %" PRId64, t->label,
                           n->at + 1, r->floor);
     }
     r->start = plog_start_offset(log);
+    r->was_seen = true;
 }
 
 void tiered_check_replicas(struct cluster *c, struct sim_node *n)
@@ -292,8 +295,7 @@ void tiered_check_replicas(struct cluster *c, struct sim_node *n)
         struct tiered_replica *r = &t->replica[n->at];
         const struct plog *log = t->is_removed ? NULL : store_find(n->broker->store, &t->id);
         if (r->life != n->life)
-            r->compared = 0;
-        r->life = n->life;
+            *r = (struct tiered_replica){.life = n->life, .start = r->start};
         if (!log || !plog_user(log))
             continue;
         int64_t start = plog_start_wanted(log);
