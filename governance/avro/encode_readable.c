@@ -39,6 +39,26 @@ static bool is_printable(struct slice s)
     return true;
 }
 
+/* Is it a number with stray characters, such as "12.50\r" or one with a pound sign? Every string is
+ * also the bytes of some decimal, so this must hold for very few: about 1 in 10,000. */
+static bool is_untidy_number(struct slice s)
+{
+    size_t digits = 0;
+    bool has_words = false;
+    for (size_t i = 0; i < s.n; i++) {
+        uint8_t c = s.p[i];
+        if (is_digit(c))
+            digits++;
+        else if (c == 0xc2 && slice_find(SLICE_LIT("\xa0\xa2\xa3\xa4\xa5"), (char)s.p[i + 1]))
+            i++; /* a no-break space or a currency sign */
+        else if (c > '~' || (c < ' ' && c != '\t' && c != '\n' && c != '\r'))
+            return false;
+        else
+            has_words |= c > ' ' && !slice_find(SLICE_LIT(".,+-$"), (char)c);
+    }
+    return digits >= (has_words ? 3 : 2);
+}
+
 static const char *unscaled_of(struct encoder *e, const struct decimal *d, int64_t scale,
                                struct slice *out)
 {
@@ -224,8 +244,8 @@ static bool take_decimal(struct encoder *e, const struct avro_type *t, uint32_t 
     struct slice text = text_of(e, node);
     bool is_string = json_type(e->doc, node) == JSON_STRING;
     struct decimal d;
-    if (is_string &&
-        (!is_printable(text) || (e->dialect == DIALECT_CONFLUENT && t->kind != AVRO_RECORD)))
+    bool is_text = is_printable(text) || (e->dialect == DIALECT_NATIVE && is_untidy_number(text));
+    if (is_string && (!is_text || (e->dialect == DIALECT_CONFLUENT && t->kind != AVRO_RECORD)))
         return false;
     if (!decimal_parse(text, &d)) {
         *why = slice_find(text, ',') ? "must be a number such as 1234.50; a comma is ambiguous"
