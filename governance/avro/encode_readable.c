@@ -202,10 +202,32 @@ static bool put_duration(struct encoder *e, struct slice s)
     return true;
 }
 
-/* Digits for a date, such as "20260131" or "2026", are a date in some notation. */
+/* Are the digits a date from 1900 to 2099, with or without a time, as in "20260131093000"? */
+static bool is_compact_time(struct slice digits)
+{
+    char text[] = "0000-00-00T00:00:00Z";
+    int64_t ms;
+    if (digits.n < 8 || (digits.n < 14 && digits.n % 2))
+        return false;
+    for (size_t at = 0, i = 0; text[at] && i < digits.n; at++)
+        if (text[at] == '0')
+            text[at] = (char)digits.p[i++];
+    return (slice_starts(digits, SLICE_LIT("19")) || slice_starts(digits, SLICE_LIT("20"))) &&
+           time_parse(slice_str(text), &ms);
+}
+
+/* Digits for a date, such as "20260131" or "2026", are a date in some notation. So are those for a
+ * timestamp if they spell a date, unless they count a time from 1971 to about 2286. */
 static bool is_count(const struct avro_clock *c, struct slice text)
 {
-    return c->shape != CLOCK_DATE && is_plain_number(text);
+    enum { YEAR_S = 365 * 24 * 60 * 60, SECONDS_MAX_DIGITS = 10 };
+    if (c->shape == CLOCK_DATE || !is_plain_number(text))
+        return false;
+    struct slice digits = slice_of(text.p, skip_digits(text, 0));
+    if (c->shape == CLOCK_TIME || !is_compact_time(digits))
+        return true;
+    size_t n = digits.n > (size_t)c->digits ? digits.n - (size_t)c->digits : 0;
+    return n <= SECONDS_MAX_DIGITS && slice_to_int(slice_of(digits.p, n), INT64_MAX) >= YEAR_S;
 }
 
 static struct slice text_of(struct encoder *e, uint32_t node)

@@ -12,6 +12,7 @@
 #define FIXED(size, more)   "{\"type\":\"fixed\",\"name\":\"F\",\"size\":" #size "," more "}"
 #define FIXED_MONEY         FIXED(8, "\"logicalType\":\"decimal\",\"precision\":6,\"scale\":2")
 #define NO_NUMBER           "!must be a number such as 1234.50"
+#define NO_TIME             "!must be a time such as 2026-01-31T09:30:00Z"
 
 static const struct {
     const char *schema, *json;
@@ -55,7 +56,17 @@ static const struct {
     {LOGICAL("int", "date"), "\"2026\"", "!must be a date such as 2026-01-31"},
     {LOGICAL("int", "date"), "\"-20260131\"", "!must be a date such as 2026-01-31"},
     {LOGICAL("int", "date"), "20484", "\"2026-01-31\""},
-    {LOGICAL("long", "timestamp-millis"), "\"20260131\"", "\"1970-01-01T05:37:40.131Z\""},
+    {LOGICAL("long", "timestamp-millis"), "\"20260131\"", NO_TIME},
+    {LOGICAL("long", "timestamp-millis"), "\"20260131093000\"", NO_TIME},
+    {LOGICAL("long", "timestamp-micros"), "\"202601310930\"", NO_TIME},
+    {LOGICAL("long", "timestamp-nanos"), "\"20260131093000123\"", NO_TIME},
+    {LOGICAL("long", "timestamp-millis"), "20260131", "\"1970-01-01T05:37:40.131Z\""},
+    {LOGICAL("long", "timestamp-millis"), "\"0\"", "\"1970-01-01T00:00:00.000Z\""},
+    {LOGICAL("long", "timestamp-millis"), "\"86400000\"", "\"1970-01-02T00:00:00.000Z\""},
+    {LOGICAL("long", "timestamp-millis"), "\"2001010100000\"", "\"2033-05-29T20:08:20.000Z\""},
+    {LOGICAL("long", "timestamp-micros"), "\"2001010100000000\"",
+     "\"2033-05-29T20:08:20.000000Z\""},
+    {LOGICAL("int", "time-millis"), "\"20260131\"", "\"05:37:40.131\""},
     {FIXED(16, "\"logicalType\":\"uuid\""), "\"0011223344556677\"", "!is not a UUID"},
     {FIXED(12, "\"logicalType\":\"duration\""), "\"P1Y2M3DT4H5M\"",
      "!must be a duration such as P1M2DT3.004S"},
