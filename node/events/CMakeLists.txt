@@ -11,7 +11,7 @@ writ_room(NAME events PURE
     read/commits.c read/feed.c read/fetch.c read/flows.c read/group.c read/page.c read/read_query.c
     read/request.c read/scan.c read/seen.c read/sse.c read/start.c read/subscription.c read/ticket.c
     read/ticket_routes.c read/topic.c
-    send/batcher.c send/cloudevents.c send/convert.c send/envelope.c send/headers.c send/lanes.c send/prepare.c
-    send/plain.c send/proxy.c send/record.c send/response.c send/send.c send/send_routes.c
+    send/batcher.c send/broken_text.c send/cloudevents.c send/convert.c send/envelope.c send/headers.c send/lanes.c
+    send/prepare.c send/plain.c send/proxy.c send/record.c send/response.c send/send.c send/send_routes.c
   USES routes catalogue access flows objects quota queue wire timer policy sign schema base
   LIBS libcrypto libsodium)

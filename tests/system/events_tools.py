@@ -118,6 +118,16 @@ def test_arrays_and_keys(n):
     assert post(n, "shop.any", batch, key="a", key_field="id").problem == (400, "query.invalid")
 
 
+def test_quarantined_lines(n):
+    n.make_topic("shop.lines", value=OBJECT, mode="quarantine")
+    broken = b'{"id":"caf\xe9"}'
+    assert post(n, "shop.lines", b'[{"id":"a"},%s]' % broken, split="true").status == 202
+    assert post(n, "shop.lines", b'[{"value":%s},{"value":{"id":"b"}}]' % broken, envelope="true").status == 202
+    assert values(n, "shop.lines") == [{"id": "a"}, {"id": "b"}]
+    kept = page(n, "shop.lines.quarantine", raw="true")["items"]
+    assert [base64.b64decode(r["value_base64"]) for r in kept] == [broken] * 2
+
+
 def test_deflate(n):
     n.make_topic("shop.deflate", value=OBJECT)
     packed = zlib.compress(b'{"a": 1}')

@@ -111,7 +111,8 @@ static void convert_to(struct converting *c, struct send_record *r, bool is_key,
     enum dialect dialect = d->form == FORM_READ     ? DIALECT_PRINTED
                            : d->form == FORM_SCHEMA ? DIALECT_CONFLUENT
                                                     : DIALECT_NATIVE;
-    if (t->format == SCHEMA_JSON && d->form != FORM_TEXT && !c->p->in->topic->governed &&
+    bool broker_validates = c->p->in->topic->governed && t == &c->contract[is_key].converter;
+    if (t->format == SCHEMA_JSON && d->form != FORM_TEXT && !broker_validates &&
         !check_json(c, r, is_key, d->bytes))
         return;
     enum schema_verdict v = d->form == FORM_TEXT ? converter_text(t, d->bytes, &problem)
@@ -138,7 +139,8 @@ static void keep_without_schema(struct converting *c, struct send_record *r, boo
 {
     struct send_data *d = is_key ? &r->key : &r->value;
     bool is_string = (d->form == FORM_MEMBER || d->form == FORM_READ) && d->bytes.p[0] == '"';
-    if ((d->form == FORM_JSON || is_string) && !check_json(c, r, is_key, d->bytes))
+    bool may_be_broken = d->form == FORM_JSON || (d->form != FORM_TEXT && c->p->had_broken);
+    if ((may_be_broken || is_string) && !check_json(c, r, is_key, d->bytes))
         return;
     if (is_string)
         d->bytes = json_string(&c->p->doc, 0, c->p->arena);

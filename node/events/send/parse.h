@@ -3,6 +3,7 @@
 #define EVENTS_SEND_PARSE_H
 
 #include "base/json.h"
+#include "events/send/broken_text.h"
 #include "events/send/request.h"
 
 struct send_parser {
@@ -11,6 +12,8 @@ struct send_parser {
     struct arena *arena; /* the request's */
     struct slice body;   /* decompressed */
     struct json_doc doc;
+    struct broken_text broken;   /* of the last text that held records */
+    bool had_broken;             /* of any such text */
     struct send_record defaults; /* from the query */
     bool splits;                 /* the elements of an array are records */
     struct slice fingerprint;    /* stands for the body in a repeated request; or SLICE_NULL */
@@ -36,6 +39,9 @@ struct wire_record_header *send_find_header(const struct send_record *r, struct 
 
 /* Parses text into p->doc. Returns NULL, or the reason why it is not JSON. */
 const char *send_parse_json(struct send_parser *p, struct slice text);
+/* The same for a text that holds records. If it has broken strings, p->doc is of p->broken.masked.
+ */
+const char *send_parse_records(struct send_parser *p, struct slice text);
 bool send_parse_body(struct send_parser *p); /* the same for the whole body */
 /* The text of a node as it was sent, including the quotes of a string. */
 struct slice send_json_text(const struct json_doc *doc, uint32_t node);

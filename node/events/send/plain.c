@@ -22,7 +22,7 @@ bool send_parse_value(struct send_parser *p, struct slice json)
     p->request->has_whole_array |= is_array && !p->splits;
     if (!is_array || !p->splits)
         return send_add_value(p, json, FORM_JSON);
-    const char *why = send_parse_json(p, json);
+    const char *why = send_parse_records(p, json);
     if (why) {
         struct send_record *r = send_add_record(p);
         if (r)
@@ -30,7 +30,8 @@ bool send_parse_value(struct send_parser *p, struct slice json)
         return r != NULL;
     }
     for (uint32_t i = json_first(&p->doc, 0); i != JSON_NONE; i = json_sibling(&p->doc, 0, i))
-        if (!send_add_value(p, send_json_text(&p->doc, i), FORM_JSON))
+        if (!send_add_value(p, broken_text_restore(&p->broken, send_json_text(&p->doc, i)),
+                            FORM_JSON))
             return false;
     return true;
 }

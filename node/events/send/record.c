@@ -4,6 +4,8 @@
 #include "base/codec.h"
 #include "base/mem.h"
 
+#define BROKEN_STRING "a string with invalid UTF-8, a control character or an invalid escape"
+
 static struct slice format_text(struct arena *a, const char *format, va_list ap)
 {
     struct bytes text = {0};
@@ -148,16 +150,32 @@ static int parse_json(struct send_parser *p, struct slice text)
     return json_parse(&p->doc, text, &limits, NULL);
 }
 
+static int parse_records(struct send_parser *p, struct slice text)
+{
+    int code = parse_json(p, text);
+    p->broken = code == ERR_INVALID ? broken_text_mask(text, p->arena) : (struct broken_text){0};
+    p->had_broken |= p->broken.masked.p != NULL;
+    return p->broken.masked.p ? parse_json(p, p->broken.masked) : code;
+}
+
+static const char *why_not_json(struct send_parser *p)
+{
+    return arena_printf(p->arena, "is not JSON: %s at byte %u", p->doc.error, p->doc.error_offset);
+}
+
 const char *send_parse_json(struct send_parser *p, struct slice text)
 {
-    if (parse_json(p, text) == 0)
-        return NULL;
-    return arena_printf(p->arena, "is not JSON: %s at byte %u", p->doc.error, p->doc.error_offset);
+    return parse_json(p, text) == 0 ? NULL : why_not_json(p);
+}
+
+const char *send_parse_records(struct send_parser *p, struct slice text)
+{
+    return parse_records(p, text) == 0 ? NULL : why_not_json(p);
 }
 
 bool send_parse_body(struct send_parser *p)
 {
-    int code = parse_json(p, p->body);
+    int code = parse_records(p, p->body);
     if (code == ERR_LIMIT)
         return send_reject(p->request, 413, "body.too-complex",
                            "the body may nest %d levels deep and hold %d JSON values",
@@ -234,6 +252,24 @@ static bool has_repeated_name(const struct json_doc *doc, uint32_t object)
     return false;
 }
 
+/* Gives a key or value in JSON its broken strings back, and returns the number of such bytes. */
+static size_t restore_data(const struct send_parser *p, struct send_data *d)
+{
+    if (d->form == FORM_BYTES || d->form == FORM_TEXT)
+        return 0;
+    size_t n = broken_text_count(&p->broken, d->bytes);
+    d->bytes = broken_text_restore(&p->broken, d->bytes);
+    return n;
+}
+
+/* A broken key or value is validated as if it had come alone. No masked text may be stored. */
+static void restore_record(struct send_parser *p, struct send_record *r, uint32_t node)
+{
+    size_t restored_n = restore_data(p, &r->key) + restore_data(p, &r->value);
+    if (broken_text_count(&p->broken, json_raw(&p->doc, node)) > restored_n)
+        send_fail(p, r, "record.invalid", SLICE_NULL, "the record has " BROKEN_STRING);
+}
+
 bool send_read_record(struct send_parser *p, uint32_t node, send_record_reader *read)
 {
     struct send_record *r = send_add_record(p);
@@ -245,6 +281,8 @@ bool send_read_record(struct send_parser *p, uint32_t node, send_record_reader *
         send_fail(p, r, "record.invalid", SLICE_NULL, "the record has the same member twice");
     else
         read(p, r, node);
+    if (p->broken.masked.p)
+        restore_record(p, r, node);
     return true;
 }
 
@@ -252,6 +290,10 @@ bool send_read_records(struct send_parser *p, uint32_t array, send_record_reader
 {
     if (json_type(&p->doc, array) != JSON_ARRAY)
         return send_reject(p->request, 422, "body.invalid", "the records must be a JSON array");
+    if (broken_text_count(&p->broken, p->doc.text) >
+        broken_text_count(&p->broken, json_raw(&p->doc, array)))
+        return send_reject(p->request, 400, "body.malformed",
+                           "the body is not JSON: outside its records, it has " BROKEN_STRING);
     for (uint32_t i = json_first(&p->doc, array); i != JSON_NONE;
          i = json_sibling(&p->doc, array, i))
         if (!send_read_record(p, i, read))
@@ -261,7 +303,7 @@ bool send_read_records(struct send_parser *p, uint32_t array, send_record_reader
 
 bool send_read_text(struct send_parser *p, struct slice text, send_record_reader *read)
 {
-    const char *why = send_parse_json(p, text);
+    const char *why = send_parse_records(p, text);
     if (!why)
         return send_read_record(p, 0, read);
     struct send_record *r = send_add_record(p);

@@ -207,6 +207,45 @@ static void invalid_records_fail_alone(void **state)
     }
 }
 
+static void a_broken_string_spares_its_neighbours(void **state)
+{
+    (void)state;
+    static const char *const broken[] = {"caf\xe9", "cut \\ud83d", "a\tb", "\\x", "\xf0\x9f"};
+    static const struct {
+        enum send_dialect dialect;
+        const char *type, *before, *after;
+    } forms[] = {
+        {SEND_NATIVE, "application/json", "[1,{\"m\":\"", "\"},\"\\\"?\"]"},
+        {SEND_NATIVE, SEND_ENVELOPE_TYPE, "[{\"value\":1},{\"value\":[\"", "\"]},{\"value\":3}]"},
+        {SEND_NATIVE, SEND_ENVELOPE_TYPE, "[{\"value\":1},{\"value\":2,\"headers\":{\"h\":\"",
+         "\"}},{\"value\":3}]"},
+        {SEND_PROXY_V2, "application/vnd.kafka.json.v2+json",
+         "{\"records\":[{\"value\":1},{\"key\":\"", "\",\"value\":2},{\"value\":3}]}"},
+    };
+    const struct wire_record_header split = {SLICE_LIT("split"), SLICE_LIT("true")};
+    for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
+        for (size_t k = 0; k < sizeof broken / sizeof *broken; k++) {
+            struct bytes body = {0};
+            struct send_request r = {0};
+            bytes_printf(&body, "%s%s%s", forms[i].before, broken[k], forms[i].after);
+            send_prepare(&r, &(struct send_input){.dialect = forms[i].dialect,
+                                                  .topic = &topic,
+                                                  .media_type = slice_str(forms[i].type),
+                                                  .body = bytes_slice(&body),
+                                                  .query = &split,
+                                                  .query_n = 1});
+            assert_int_equal(r.records_n, 3);
+            assert_int_equal(r.open_n, 2);
+            assert_int_equal(r.record[1].state, SEND_FAILED);
+            send_request_free(&r);
+            bytes_free(&body);
+        }
+    }
+    struct sent s;
+    prepare(&s, SEND_ENVELOPE_TYPE, "{\"idempotency_fingerprint\":\"\xe9\",\"records\":[]}", NULL);
+    expect_response(&s, 400, "outside its records");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -216,6 +255,7 @@ int main(void)
         cmocka_unit_test(requests_with_one_idempotency_key_never_share_a_batch),
         cmocka_unit_test(a_late_response_does_not_touch_abandoned_records),
         cmocka_unit_test(invalid_records_fail_alone),
+        cmocka_unit_test(a_broken_string_spares_its_neighbours),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
