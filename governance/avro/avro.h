@@ -76,5 +76,9 @@ enum schema_verdict avro_encode(const struct avro_schema *s, struct slice json, 
  * integers and decimals written as strings. */
 enum schema_verdict avro_from_json(const void *schema, const struct conversion *c);
 void avro_compare_json(const void *newer, const void *older, struct conversion_difference *out);
+/* Do the decimals and times in JSON that was written for `sent` mean the same under `stored`? If
+ * not, *problem has the first that does not. The JSON is not validated. */
+bool avro_json_agrees(const struct avro_schema *stored, const struct avro_schema *sent,
+                      struct slice json, struct schema_problem *problem);
 
 #endif

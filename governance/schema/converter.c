@@ -53,6 +53,7 @@ static enum schema_verdict convert_by(struct converter *c, const struct converte
     bytes_clear(&c->header);
     bytes_clear(&c->out);
     c->schema_id = frame ? v->name.id : 0;
+    c->schema = v->schema;
     c->data = job->json;
     if (frame)
         frame_write(c->framing, &v->name, frame);

@@ -35,6 +35,7 @@ struct converter {
     struct slice data;
     struct bytes header; /* the value of the schema header, with FRAMING_HEADER */
     int32_t schema_id;
+    const struct schema *schema; /* that converted it; may be NULL */
 
     /* Working memory, initially zero: */
     struct converter_older *older;

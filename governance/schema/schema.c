@@ -473,6 +473,13 @@ struct conversion_difference schema_compare_json(const struct schema *newer,
     return found;
 }
 
+bool schema_json_agrees(const struct schema *stored, const struct schema *sent, struct slice json,
+                        struct schema_problem *problem)
+{
+    return stored->format != SCHEMA_AVRO || sent->format != SCHEMA_AVRO ||
+           avro_json_agrees(stored->compiled, sent->compiled, json, problem);
+}
+
 bool schema_takes_typed(const struct schema *newer, const struct schema *older, struct slice type)
 {
     return newer->room != older->room || !newer->room || !newer->room->takes ||

@@ -12,7 +12,7 @@ import threading
 import zlib
 
 from events_node import EventsCluster, EventsNode, bearer
-from events_reader import STREAM, Stream, page, path_of, values
+from events_reader import STREAM, Stream, apply, page, path_of, values
 
 import node
 
@@ -126,6 +126,26 @@ def test_quarantined_lines(n):
     assert values(n, "shop.lines") == [{"id": "a"}, {"id": "b"}]
     kept = page(n, "shop.lines.quarantine", raw="true")["items"]
     assert [base64.b64decode(r["value_base64"]) for r in kept] == [broken] * 2
+
+
+def test_the_senders_schema(n):
+    millis, micros = ({"type": "long", "logicalType": f"timestamp-{unit}"} for unit in ("millis", "micros"))
+    n.make_topic("shop.times", value={"format": "avro", "schema": micros})
+    other = n.http("POST", "/subjects/other/versions", {"schema": json.dumps(millis)})[1]["id"]
+    cluster = n.events("POST", "/v3/clusters/x/topics/shop.times/records", "{}").json["message"].split()[-1]
+    for member, schema, agrees in (("schema", json.dumps(millis), False), ("schema_id", other, False),
+                                   ("schema", json.dumps(micros), True), ("schema", '"long"', True), ("schema", "?", True)):
+        reply = n.events("POST", "/topics/shop.times", {f"value_{member}": schema, "records": [{"value": 5}]},
+                         {"Content-Type": "application/vnd.kafka.avro.v2+json"})
+        assert reply.status == (200 if agrees else 422), reply
+        reply = n.events("POST", f"/v3/clusters/{cluster}/topics/shop.times/records", {"value": {member: schema, "data": 5}})
+        assert reply.json["error_code"] == (200 if agrees else 400), reply
+    n.make_topic("shop.retimed", value={"format": "avro", "schema": millis})
+    apply(n, json.dumps({"kind": "Topic", "name": "shop.retimed", "team": "shop", "value": {"format": "avro", "schema": micros}}),
+          "--accept", "breaks-schema")
+    for version, code in (1, 400), (2, 200):
+        reply = n.events("POST", f"/v3/clusters/{cluster}/topics/shop.retimed/records", {"value": {"schema_version": version, "data": 5}})
+        assert reply.json["error_code"] == code, reply
 
 
 def test_deflate(n):

@@ -3,6 +3,7 @@
 
 #include "catalogue/view_converter.h"
 #include "events/topic_schema.h"
+#include "schema/from_json.h"
 
 /* Arrays have one element for values [0] and one for keys [1]. */
 struct converting {
@@ -10,6 +11,8 @@ struct converting {
     struct view_converter contract[2];
     struct converter registered[2]; /* for the last schema that a record named */
     struct schema *named[2];        /* that schema, owned */
+    struct slice given_text[2];     /* of the last schema that a record gave as text */
+    struct schema *given[2];        /* that schema, owned; NULL: it is not Avro */
     size_t total_bytes;
 };
 
@@ -47,6 +50,37 @@ static struct converter *converter_of_id(struct converting *c, bool is_key, int3
     t->current = view_converter_version(s, schema);
     t->canonical = c->contract[is_key].converter.canonical;
     return t;
+}
+
+/* Returns NULL unless the request has an Avro schema for the data that can be compiled. */
+static const struct schema *senders_schema(struct converting *c, const struct send_data *d,
+                                           bool is_key)
+{
+    static const struct schema_options options = {.brief = true, .bounded = true, .lenient = true};
+    struct slice *text = &c->given_text[is_key];
+    if (d->schema_id || d->schema_text.n == 0) {
+        const struct converter *t =
+            converter_of_id(c, is_key, d->schema_id ? d->schema_id : d->version_id);
+        return t ? t->current.schema : NULL;
+    }
+    if (text->p != d->schema_text.p && !slice_eq(*text, d->schema_text)) {
+        schema_unref(c->given[is_key]);
+        *text = d->schema_text;
+        if (schema_compile(SCHEMA_AVRO, *text, NULL, 0, &options, &c->given[is_key], NULL, NULL))
+            c->given[is_key] = NULL;
+    }
+    return c->given[is_key];
+}
+
+/* After `t` has converted the data: has it read what the sender meant? */
+static bool is_as_meant(struct converting *c, const struct send_data *d, bool is_key,
+                        const struct converter *t, struct schema_problem *problem)
+{
+    if (d->form != FORM_SCHEMA || t->format != SCHEMA_AVRO || t != &c->contract[is_key].converter ||
+        (d->schema_id && d->schema_id == t->schema_id))
+        return true;
+    const struct schema *sent = senders_schema(c, d, is_key);
+    return !sent || schema_json_agrees(t->schema, sent, d->bytes, problem);
 }
 
 /* The verdict is the one that the broker gives for the same fault. */
@@ -117,7 +151,7 @@ static void convert_to(struct converting *c, struct send_record *r, bool is_key,
         return;
     enum schema_verdict v = d->form == FORM_TEXT ? converter_text(t, d->bytes, &problem)
                                                  : converter_json(t, d->bytes, dialect, &problem);
-    if (v != SCHEMA_VALID) {
+    if (v != SCHEMA_VALID || !is_as_meant(c, d, is_key, t, &problem)) {
         fail_conversion(c, r, is_key, v == SCHEMA_MALFORMED, &problem);
         return;
     }
@@ -183,6 +217,7 @@ bool send_convert(struct send_parser *p)
         converter_free(&c.contract[i].converter);
         converter_free(&c.registered[i]);
         schema_unref(c.named[i]);
+        schema_unref(c.given[i]);
     }
     return ok;
 }

@@ -1,6 +1,8 @@
 /* The request bodies of the produce routes of Confluent's REST Proxy, versions 2 and 3. */
 #include "events/send/parse.h"
 
+#include "catalogue/subjects.h"
+
 enum proxy_type {
     PROXY_BINARY,
     PROXY_JSON,
@@ -142,6 +144,8 @@ static void v2_record(struct send_parser *p, struct send_record *r, uint32_t obj
     enum proxy_type type = v2_type(p->in->media_type);
     r->key = data_of(p, r, object, "key", type, json_get(doc, 0, "key_schema_id"));
     r->value = data_of(p, r, object, "value", type, json_get(doc, 0, "value_schema_id"));
+    r->key.schema_text = p->schema_text[1];
+    r->value.schema_text = p->schema_text[0];
     take_headers(p, r, object, "key"); /* as Strimzi's bridge accepts them */
     if (p->defaults.partition < 0)
         send_member_partition(p, r, object, "partition");
@@ -164,6 +168,8 @@ bool send_parse_proxy_v2(struct send_parser *p)
         !is_schema_id(&p->doc, json_get(&p->doc, 0, "value_schema_id")))
         return send_reject(p->request, 422, "body.invalid",
                            "\"key_schema_id\" and \"value_schema_id\" must be 32-bit integers");
+    p->schema_text[0] = json_string(&p->doc, json_get(&p->doc, 0, "value_schema"), p->arena);
+    p->schema_text[1] = json_string(&p->doc, json_get(&p->doc, 0, "key_schema"), p->arena);
     uint32_t list = json_get(&p->doc, 0, "records");
     for (uint32_t i = json_first(&p->doc, list); i != JSON_NONE;
          i = json_sibling(&p->doc, list, i)) {
@@ -202,11 +208,35 @@ static struct send_data v3_data(struct send_parser *p, struct send_record *r, ui
     return (struct send_data){0};
 }
 
+/* Notes the schema that the object gives as text, or as a version of the topic's own subject. */
+static void v3_schema(struct send_parser *p, uint32_t object, bool is_key, struct send_data *data)
+{
+    const struct json_doc *doc = &p->doc;
+    const struct contract *c = p->in->topic->contract;
+    int64_t version;
+    if (!c || (is_key ? c->key.format != KEY_AVRO : c->value.format != SCHEMA_AVRO))
+        return;
+    data->schema_text = json_string(doc, json_get(doc, object, "schema"), p->arena);
+    if (!json_int64(doc, json_get(doc, object, "schema_version"), &version))
+        return;
+    const struct view_subject *s = view_topic_subject(p->in->view, p->in->topic, is_key);
+    uint32_t name = json_get(doc, object, "subject");
+    if (!s || (json_type(doc, name) != JSON_NULL && !json_string_is(doc, name, s->name)))
+        return;
+    for (size_t i = 0; i < s->versions_n; i++)
+        if (s->version[i].version == version)
+            data->version_id = s->version[i].schema->id;
+}
+
 static void v3_record(struct send_parser *p, struct send_record *r, uint32_t object)
 {
     fail_if_misplaced(p, r, object, v3_members);
     r->key = v3_data(p, r, object, "key");
     r->value = v3_data(p, r, object, "value");
+    if (r->key.form == FORM_SCHEMA)
+        v3_schema(p, json_get(&p->doc, object, "key"), true, &r->key);
+    if (r->value.form == FORM_SCHEMA)
+        v3_schema(p, json_get(&p->doc, object, "value"), false, &r->value);
     take_headers(p, r, object, "name");
     send_member_partition(p, r, object, "partition_id");
     send_member_time(p, r, object, "timestamp");

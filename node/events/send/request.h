@@ -58,8 +58,10 @@ struct send_data {
     struct slice bytes;  /* p == NULL: null */
     struct slice source; /* the JSON, if it was converted to other bytes */
     enum send_form form;
-    int32_t schema_id; /* in the registry, for FORM_SCHEMA on a topic without a schema; 0: none */
-    const char *type;  /* the REST Proxy's name for the form, or NULL */
+    int32_t schema_id;        /* the sender's schema in the registry, for FORM_SCHEMA; 0: none */
+    int32_t version_id;       /* or the ID of the version that it names; 0: none */
+    struct slice schema_text; /* or its text; empty: none */
+    const char *type;         /* the REST Proxy's name for the form, or NULL */
 };
 
 enum send_state {

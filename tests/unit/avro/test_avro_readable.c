@@ -123,8 +123,60 @@ static void values_are_exact_or_rejected(void **state)
     avro_scratch_free(scratch);
 }
 
+#define MILLS      "{\"type\":\"bytes\",\"logicalType\":\"decimal\",\"precision\":9,\"scale\":3}"
+#define MILLIS     LOGICAL("long", "timestamp-millis")
+#define MICROS     LOGICAL("long", "timestamp-micros")
+#define OR_NULL(t) "[\"null\"," t "]"
+#define LIST(t)    "{\"type\":\"array\",\"items\":" t "}"
+#define PAIR(a, t, b, u)                                                                           \
+    "{\"type\":\"record\",\"name\":\"R\",\"fields\":[{\"name\":\"" a "\",\"type\":" t              \
+    "},{\"name\":\"" b "\",\"type\":" u "}]}"
+
+static const struct {
+    const char *stored, *sent, *json;
+    const char *differs_at; /* NULL: they agree */
+} senders[] = {
+    {MONEY, MILLS, "\"\\u0003\\u00e8\"", ""},
+    {MONEY, MILLS, "1.5", NULL},
+    {MONEY, FIXED_MONEY, "\"12345678\"", NULL},
+    {MONEY, "\"bytes\"", "\"12\"", NULL},
+    {MONEY, "\"string\"", "\"12.50\"", ""},
+    {MICROS, MILLIS, "-5", ""},
+    {MICROS, MILLIS, "\"2026-01-31T09:30:00Z\"", NULL},
+    {MICROS, "\"long\"", "5", NULL},
+    {MILLIS, LOGICAL("long", "local-timestamp-millis"), "5", NULL},
+    {MILLIS, LOGICAL("int", "time-millis"), "5", ""},
+    {"[" MILLIS "," LOGICAL("int", "date") "]", "[" MILLIS "," LOGICAL("int", "date") "]", "5",
+     NULL},
+    {OR_NULL(MICROS), OR_NULL(MILLIS), "null", NULL},
+    {OR_NULL(MICROS), OR_NULL(MILLIS), "{\"long\":5}", "/long"},
+    {LIST(OR_NULL(MICROS)), LIST(MILLIS), "[5]", "/0"},
+    {"[\"string\"," MONEY "]", "[\"string\"," MONEY "]", "\"12\"", NULL},
+    {PAIR("a", MILLIS, "b", MICROS), PAIR("b", MICROS, "a", MILLIS), "{\"b\":1,\"a\":2}", NULL},
+    {PAIR("a", MILLIS, "b", MICROS), PAIR("b", MILLIS, "a", MILLIS), "{\"a\":1,\"b\":2}", "/b"},
+};
+
+static void a_senders_schema_may_not_change_a_meaning(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < sizeof senders / sizeof *senders; i++) {
+        struct avro_schema *stored, *sent;
+        struct schema_problem problem = {0};
+        const char *at = senders[i].differs_at;
+        assert_int_equal(avro_compile(slice_str(senders[i].stored), NULL, 0, &stored, NULL, NULL),
+                         0);
+        assert_int_equal(avro_compile(slice_str(senders[i].sent), NULL, 0, &sent, NULL, NULL), 0);
+        if (avro_json_agrees(stored, sent, slice_str(senders[i].json), &problem) != !at)
+            fail_msg("row %zu", i);
+        assert_string_equal(problem.path, at ? at : "");
+        avro_free(stored);
+        avro_free(sent);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(values_are_exact_or_rejected)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(values_are_exact_or_rejected),
+                                       cmocka_unit_test(a_senders_schema_may_not_change_a_meaning)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
