@@ -189,7 +189,8 @@ typedef void (*admit_signature_seen)(void *arg, int32_t offset_delta,
                                      const struct judge_signature *signature);
 int admit_signatures(struct slice batch, struct admit_scratch *scratch, admit_signature_seen seen,
                      void *arg, struct err *err);
-/* Reads the record's idempotency header (wire/outcome.h). */
+/* Reads the record's idempotency header (wire/outcome.h), and adds its attachments to the checksum.
+ */
 void admit_idempotency_id(const struct wire_record *record, struct admit_id *out);
 /* Like admit_signatures, for the ids of a contract with `once`, or for idempotency headers if `c`
  * is NULL. */

@@ -3,6 +3,7 @@
 #include "admit/scratch.h"
 
 #include "base/codec.h"
+#include "policy/attachments.h"
 #include "wire/once_checksum.h"
 #include "wire/outcome.h"
 
@@ -75,6 +76,21 @@ void admit_id_of(const struct contract *c, const struct wire_record *record, str
     }
 }
 
+/* Makes the record's attachments part of its checksum. The header's checksum leaves them out, so
+ * that it is the same at a node of any release, and in the records that such a node has stored. */
+static void add_attachments(const struct wire_record *record, struct admit_id *id)
+{
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    struct attachment a;
+    uint8_t *checksum = id->bytes + WIRE_IDEMPOTENCY_ID_BYTES;
+    wire_header_iter_init(&it, record);
+    while (wire_header_next(&it, &h))
+        while (h.value.p && slice_eq_nocase(h.key, SLICE_LIT(ATTACHMENT_HEADER)))
+            if (attachment_parse(attachment_next(&h.value), &a)) /* the last bit is the broker's */
+                be32_put(checksum, be32_get(checksum) + (be32_get(a.sha256) & ~1U));
+}
+
 void admit_idempotency_id(const struct wire_record *record, struct admit_id *out)
 {
     _Static_assert(sizeof out->bytes == WIRE_IDEMPOTENCY_BYTES, "the header holds one ID");
@@ -82,6 +98,8 @@ void admit_idempotency_id(const struct wire_record *record, struct admit_id *out
     size_t n = 0;
     out->present = value.n > 0 && base64url_get(value, out->bytes, sizeof out->bytes, &n) &&
                    n == sizeof out->bytes;
+    if (out->present)
+        add_attachments(record, out);
 }
 
 int admit_ids(const struct wire_batch *batch, const struct contract *c,

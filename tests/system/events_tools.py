@@ -148,6 +148,14 @@ def test_the_senders_schema(n):
         assert reply.json["error_code"] == code, reply
 
 
+def test_a_key_covers_the_attachment(n):
+    n.make_topic("shop.attached", value=OBJECT, attachments={"max_size": "1MiB"})
+    first, second = ({"Writ-Object": n.events("PUT", "/v1/topics/shop.attached/objects", data).json["reference"]} for data in "ab")
+    replies = [post(n, "shop.attached", {}, headers, idempotency_key="k") for headers in (first, second, {}, first)]
+    assert [reply.json.get("code") for reply in replies] == [None, "idempotency.key-reused", "idempotency.key-reused", None], replies
+    assert values(n, "shop.attached") == [{}]
+
+
 def test_deflate(n):
     n.make_topic("shop.deflate", value=OBJECT)
     packed = zlib.compress(b'{"a": 1}')
