@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "wire/error.h"
+#include "wire/outcome.h"
 
 #include <inttypes.h>
 #include <openssl/sha.h>
@@ -147,6 +148,20 @@ static void judge_as_it_came(const struct admit_job *job, const struct admit_ret
     ctx->principal = principal;
 }
 
+/* A redrive stores such a record without a key, if the contract allows that. */
+static bool lacks_key_field(const struct admit_job *job, const struct wire_record *record,
+                            struct verdict *out)
+{
+    struct slice pointer;
+    if (record->key.p || job->redrives || job->topic->contract->mode != MODE_QUARANTINE ||
+        !wire_record_header_find(record, WIRE_KEY_FIELD_HEADER, &pointer))
+        return false;
+    *out = (struct verdict){.code = VERDICT_KEY_REQUIRED,
+                            .rule = "key_field",
+                            .detail = "key_field finds no key in the value"};
+    return true;
+}
+
 static bool judge_accepts(struct admit_job *job, const struct wire_batch *batch,
                           const struct admit_returned *was, const struct judge_context *ctx,
                           struct admit_scratch *scratch, struct verdict *verdict)
@@ -169,6 +184,10 @@ static bool judge_accepts(struct admit_job *job, const struct wire_batch *batch,
     if (judge_is_ahead(job, batch, record, verdict) ||
         judge_record(ctx, &rec, scratch->judge, verdict, signature) != VERDICT_ACCEPTED)
         return false;
+    if (lacks_key_field(job, record, verdict)) {
+        signature->present = false;
+        return false;
+    }
     job->signed_n += signature->present;
     if (ctx->rules)
         admit_note_shadowed(job, record, scratch->judge);

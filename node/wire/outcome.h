@@ -22,4 +22,8 @@ enum wire_outcome_kind {
 #define WIRE_IDEMPOTENCY_HEADER "writ-idempotency"
 enum { WIRE_IDEMPOTENCY_ID_BYTES = 12, WIRE_IDEMPOTENCY_BYTES = 16 };
 
+/* Marks a record in which key_field has found no key, and holds that pointer. In the mode
+ * quarantine, such a record is treated as if the contract required a key. */
+#define WIRE_KEY_FIELD_HEADER "writ-key-field"
+
 #endif

@@ -126,6 +126,9 @@ def test_quarantined_lines(n):
     assert values(n, "shop.lines") == [{"id": "a"}, {"id": "b"}]
     kept = page(n, "shop.lines.quarantine", raw="true")["items"]
     assert [base64.b64decode(r["value_base64"]) for r in kept] == [broken] * 2
+    reply = post(n, "shop.lines", b'[{},{"id":"c"},%s]' % broken, split="true", key_field="/id")
+    assert reply.status == 202 and [r.get("code") for r in reply.json["records"]] == ["key.required", None, "payload.malformed"], reply
+    assert page(n, "shop.lines.quarantine")["items"][2]["value"] == {} and values(n, "shop.lines")[2:] == [{"id": "c"}]
 
 
 def test_the_senders_schema(n):

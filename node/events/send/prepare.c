@@ -176,6 +176,8 @@ static struct send_data key_of_field(struct send_parser *p, uint32_t node)
 static bool take_keys_from_values(struct send_parser *p)
 {
     enum { POINTER_MAX_BYTES = 255 };
+    const struct view_topic *t = p->in->topic;
+    bool quarantines = t->governed && t->contract && t->contract->mode == MODE_QUARANTINE;
     struct slice pointer = send_query(p, "key_field");
     if (!pointer.p)
         return true;
@@ -197,6 +199,8 @@ static bool take_keys_from_values(struct send_parser *p)
         uint32_t node = why ? JSON_NONE : json_at(&p->doc, 0, pointer);
         if (json_type(&p->doc, node) != JSON_NULL)
             r->key = key_of_field(p, node);
+        else if (quarantines)
+            send_add_header(p, r, SLICE_LIT(WIRE_KEY_FIELD_HEADER), pointer);
         else
             send_fail(p, r, "record.invalid", pointer, "key_field finds no key: the value %s",
                       why ? why : "lacks this field, or it is null");
