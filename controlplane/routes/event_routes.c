@@ -112,7 +112,7 @@ const struct route event_routes[EVENT_ROUTES] = {
         .parameters = PARAMS(PARAM_SEND_TOPIC, PARAM_SEND_KEY, PARAM_SEND_KEY_BASE64,
         PARAM_SEND_PARTITION, PARAM_SEND_HEADER, PARAM_SEND_ENVELOPE, PARAM_SEND_TOMBSTONE,
         PARAM_SEND_IDEMPOTENCY_KEY, PARAM_SEND_SPLIT, PARAM_SEND_JSON, PARAM_SEND_KEY_FIELD,
-        PARAM_HEADER_IDEMPOTENCY_KEY), .body = send_body,
+        PARAM_SEND_PARTITION_BY_KEY, PARAM_HEADER_IDEMPOTENCY_KEY), .body = send_body,
         .responses = send_responses, .summary = "Send records to a topic"},
     [ROUTE_PROXY_V2] = {"POST", "/topics/{topic}", "proxyProduce",
         .parameters = PARAMS(PARAM_SEND_TOPIC, PARAM_HEADER_IDEMPOTENCY_KEY), .body = proxy_v2_body,

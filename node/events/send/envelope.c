@@ -113,7 +113,8 @@ void send_envelope_record(struct send_parser *p, struct send_record *r, uint32_t
     else if (!r->value.bytes.p && (tombstone == JSON_FALSE || (was_read && tombstone != JSON_TRUE)))
         r->value = (struct send_data){.bytes = SLICE_LIT("null"), .form = form};
     take_headers(p, r, json_get(doc, object, "headers"));
-    send_member_partition(p, r, object, "partition");
+    if (!p->partitions_by_key)
+        send_member_partition(p, r, object, "partition");
     send_member_time(p, r, object, "time");
 }
 

@@ -113,6 +113,8 @@ static void request_checksum(const struct send_parser *p, uint8_t out[WIRE_IDEMP
         hash_part(&h, slice_of(&(uint8_t){p->splits}, 1));
         hash_part(&h, send_query(p, "key_field"));
     }
+    if (p->partitions_by_key)
+        hash_part(&h, SLICE_LIT("partition_by_key"));
     crypto_generichash_final(&h, out, WIRE_IDEMPOTENCY_BYTES);
 }
 

@@ -16,6 +16,7 @@ struct send_parser {
     bool had_broken;             /* of any such text */
     struct send_record defaults; /* from the query */
     struct slice schema_text[2]; /* of a REST Proxy v2 request, for values [0] and keys [1] */
+    bool partitions_by_key;      /* the partition numbers of an envelope are ignored */
     bool splits;                 /* the elements of an array are records */
     struct slice fingerprint;    /* stands for the body in a repeated request; or SLICE_NULL */
 };

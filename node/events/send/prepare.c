@@ -214,8 +214,12 @@ static bool parse_native(struct send_parser *p)
     bool envelope, tombstone, is_json;
     if (!take_key(p) || !take_flag(p, PARAM_SEND_ENVELOPE, &envelope) ||
         !take_flag(p, PARAM_SEND_TOMBSTONE, &tombstone) ||
-        !take_flag(p, PARAM_SEND_SPLIT, &p->splits) || !take_flag(p, PARAM_SEND_JSON, &is_json))
+        !take_flag(p, PARAM_SEND_SPLIT, &p->splits) || !take_flag(p, PARAM_SEND_JSON, &is_json) ||
+        !take_flag(p, PARAM_SEND_PARTITION_BY_KEY, &p->partitions_by_key))
         return false;
+    if (p->partitions_by_key && p->defaults.partition >= 0)
+        return send_reject(p->request, 400, "query.invalid",
+                           "give \"partition\" or \"partition_by_key\", not both");
     if (is_json && slice_eq_str(type, "text/plain"))
         type = SLICE_LIT("application/json");
     if (p->splits && (send_is_cloudevent(p) || slice_eq_str(type, "application/octet-stream")))

@@ -246,6 +246,29 @@ static void a_broken_string_spares_its_neighbours(void **state)
     expect_response(&s, 400, "outside its records");
 }
 
+static void a_copied_page_can_be_partitioned_by_key(void **state)
+{
+    (void)state;
+    const struct wire_record_header query[] = {{SLICE_LIT("partition_by_key"), SLICE_LIT("true")},
+                                               {SLICE_LIT("partition"), SLICE_LIT("0")}};
+    const int32_t expected[] = {7, send_partition_of(SLICE_LIT("k"), 3)};
+    for (size_t n = 0; n <= 2; n++) {
+        struct send_request r = {0};
+        send_prepare(
+            &r, &(struct send_input){
+                    .topic = &topic,
+                    .media_type = SLICE_LIT(SEND_ENVELOPE_TYPE),
+                    .body = SLICE_LIT(
+                        "{\"items\":[{\"offset\":0,\"partition\":7,\"key\":\"k\",\"value\":1}]}"),
+                    .query = query,
+                    .query_n = n});
+        if (n < 2)
+            assert_int_equal(r.record[0].partition, expected[n]);
+        assert_int_equal(r.problem.status, n < 2 ? 0 : 400);
+        send_request_free(&r);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -255,6 +278,7 @@ int main(void)
         cmocka_unit_test(requests_with_one_idempotency_key_never_share_a_batch),
         cmocka_unit_test(a_late_response_does_not_touch_abandoned_records),
         cmocka_unit_test(invalid_records_fail_alone),
+        cmocka_unit_test(a_copied_page_can_be_partitioned_by_key),
         cmocka_unit_test(a_broken_string_spares_its_neighbours),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
