@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "events/read/limits.h"
 #include "events/search_text.h"
+#include "events/spelling.h"
 
 /* ---- parsing ---- */
 
@@ -146,17 +147,37 @@ int filter_add(struct filter *f, struct slice name, struct slice value, struct a
     return add_term(f, t, a, err);
 }
 
+/* Stored tickets and webhooks are not checked, because they must go on working. */
+int filter_check_new(struct slice name, struct slice value, struct err *err)
+{
+    struct slice rest, pointer = split(value, '=', &rest);
+    size_t n = pointer.n;
+    if (!slice_eq_str(name, "where") || rest.p == NULL || n < 3 ||
+        !slice_find(SLICE_LIT("<>!"), (char)pointer.p[n - 1]) || pointer.p[n - 2] == '/' ||
+        slice_find(slice_of(pointer.p, n - 1), '<')) /* a name such as List<String> */
+        return 0;
+    return err_set(err, ERR_INVALID, "where tests only equality, as in /status=paid; it has no %c=",
+                   pointer.p[n - 1]);
+}
+
 /* ---- matching ---- */
+
+static enum schema_format format_of(const struct values_part *part)
+{
+    return part->schema != NULL ? schema_format_of(part->schema) : SCHEMA_BYTES;
+}
 
 /* A string is compared with the term's text alone. Otherwise a ticket for the customer "x", with
  * the quotes as part of the name, would also show the records of the customer x. */
-static bool equals(const struct filter_term *t, const struct json_doc *doc, uint32_t node)
+static bool equals(const struct filter_term *t, enum schema_format format,
+                   const struct json_doc *doc, uint32_t node)
 {
     if (node == JSON_NONE)
         return false;
     if (json_type(doc, node) == JSON_STRING)
-        return json_string_is(doc, node, t->value);
-    return t->json.n > 0 && json_equal(doc, node, &t->json, 0);
+        return json_string_is(doc, node, t->value) || spelling_is_time(format, doc, node, t->value);
+    return t->json.n > 0 &&
+           (json_equal(doc, node, &t->json, 0) || spelling_is_value(format, doc, node, &t->json));
 }
 
 static bool term_denotes(const struct filter_term *t, struct slice bytes)
@@ -172,7 +193,19 @@ static bool has_key(const struct filter_term *t, struct item_ref r)
         return false;
     if (t->kind == FILTER_KEY_BYTES || item_key(r, &text) != SHOWN_JSON)
         return slice_eq(key, t->value) || term_denotes(t, key);
-    return json_parse(doc, text, &values_limits, NULL) == 0 && equals(t, doc, 0);
+    return json_parse(doc, text, &values_limits, NULL) == 0 &&
+           equals(t, format_of(&r.decoder->values.key), doc, 0);
+}
+
+/* A term that was split at a colon may instead have one in its name, as in ns:x=1. */
+static bool has_colon_in_name(const struct filter_term *t, const struct wire_record_header *h)
+{
+    if (t->value.p == NULL || t->name.p[t->name.n] != ':' || h->key.n <= t->name.n)
+        return false;
+    struct slice value, name = split(slice_of(t->name.p, t->name.n + 1 + t->value.n), '=', &value);
+    return slice_eq(h->key, name) &&
+           (value.p == NULL || (h->value.p != NULL && slice_eq(h->value, value)) ||
+            (t->any_spelling && search_text_denotes(value, h->value)));
 }
 
 static bool has_header(const struct filter_term *t, const struct wire_record *r)
@@ -181,9 +214,10 @@ static bool has_header(const struct filter_term *t, const struct wire_record *r)
     struct wire_record_header h;
     wire_header_iter_init(&it, r);
     while (wire_header_next(&it, &h))
-        if (slice_eq(h.key, t->name) &&
-            (t->value.p == NULL || (h.value.p != NULL && slice_eq(h.value, t->value)) ||
-             term_denotes(t, h.value)))
+        if (slice_eq(h.key, t->name)
+                ? t->value.p == NULL || (h.value.p != NULL && slice_eq(h.value, t->value)) ||
+                      term_denotes(t, h.value)
+                : has_colon_in_name(t, &h))
             return true;
     return false;
 }
@@ -247,7 +281,8 @@ static bool contains(const struct filter_term *t, struct item_ref r)
 static bool has_field(const struct filter_term *t, struct item_ref r)
 {
     const struct json_doc *doc = item_value(r);
-    return doc != NULL && equals(t, doc, json_at(doc, 0, t->name));
+    enum schema_format format = format_of(&r.decoder->values.value);
+    return doc != NULL && equals(t, format, doc, spelling_find(format, doc, t->name));
 }
 
 /* For a term that has failed, and so has decoded what it tests. */
@@ -339,8 +374,9 @@ static void project(const struct selection *s, uint32_t node, struct bytes *out)
     bytes_add_u8(out, is_object ? '}' : ']');
 }
 
-void filter_project(const struct filter *f, const struct json_doc *value, struct bytes *out)
+void filter_project(const struct filter *f, struct item_ref r, struct bytes *out)
 {
+    const struct json_doc *value = item_value(r);
     struct selection s = {.doc = value};
     if (value == NULL ||
         (json_type(value, 0) != JSON_OBJECT && json_type(value, 0) != JSON_ARRAY)) {
@@ -349,7 +385,7 @@ void filter_project(const struct filter *f, const struct json_doc *value, struct
     }
     for (const struct filter_term *t = f->first; t != NULL; t = t->next)
         if (t->kind == FILTER_FIELD)
-            s.node[s.n++] = json_at(value, 0, t->name);
+            s.node[s.n++] = spelling_find(format_of(&r.decoder->values.value), value, t->name);
     project(&s, 0, out);
 }
 

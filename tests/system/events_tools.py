@@ -159,6 +159,17 @@ def test_a_key_covers_the_attachment(n):
     assert values(n, "shop.attached") == [{}]
 
 
+def test_filters_as_sent(n):
+    message = {"format": "protobuf", "schema": 'syntax = "proto3"; message M { int64 order_id = 1; string note = 2; }'}
+    n.make_topic("shop.spelled", value=message, key=message)
+    assert all(post(n, "shop.spelled", {"order_id": i}, key=json.dumps({"order_id": i})).status == 200 for i in (7, 8))
+    for condition in {"key": '{"order_id":7}'}, {"where": "/order_id=7"}:
+        assert values(n, "shop.spelled", fields="/order_id", **condition) == [{"orderId": "7"}]
+    n.make_topic("shop.timed", value={"format": "avro", "schema": {"type": "long", "logicalType": "timestamp-millis"}})
+    assert post(n, "shop.timed", '"2026-01-31T09:30:00Z"').status == 200
+    assert len(values(n, "shop.timed", where="=2026-01-31T09:30:00Z")) == 1
+
+
 def test_deflate(n):
     n.make_topic("shop.deflate", value=OBJECT)
     packed = zlib.compress(b'{"a": 1}')

@@ -235,7 +235,7 @@ static struct slice select_record(struct subscription *s, struct item_ref item)
     if (!fields->has_fields)
         return item_json(item);
     bytes_clear(&s->service->text);
-    filter_project(fields, item_value(item), &s->service->text);
+    filter_project(fields, item, &s->service->text);
     return item_json_with(item, bytes_slice(&s->service->text));
 }
 

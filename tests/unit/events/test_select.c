@@ -1,6 +1,7 @@
 /* The JSON form of records, filters, and tickets. */
 #include "events/read/ticket.h"
 #include "events/search_text.h"
+#include "events/spelling.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -30,7 +31,8 @@ static int set_up(void **state)
     (void)state;
     struct wire_record_header headers[] = {{SLICE_LIT("region"), SLICE_LIT("eu=1")},
                                            {SLICE_LIT("raw"), SLICE_LIT("\xff")},
-                                           {SLICE_LIT("none"), SLICE_NULL}};
+                                           {SLICE_LIT("none"), SLICE_NULL},
+                                           {SLICE_LIT("ns:x"), SLICE_LIT("1")}};
     struct wire_fetch_response_partition got = wire_fetch_response_partition_default;
     struct chunk_scratch scratch = {0};
     struct wire_batch_builder b;
@@ -38,7 +40,7 @@ static int set_up(void **state)
     wire_batch_builder_init(&b, WIRE_CODEC_ZSTD);
     wire_batch_builder_add(&b, 0, SLICE_LIT("k1"), SLICE_LIT(ORDER), headers, 1);
     wire_batch_builder_add(&b, 1, SLICE_LIT(""), SLICE_NULL, NULL, 0);
-    wire_batch_builder_add(&b, 2, SLICE_LIT("\x01"), SLICE_LIT("\xfe"), headers + 1, 2);
+    wire_batch_builder_add(&b, 2, SLICE_LIT("\x01"), SLICE_LIT("\xfe"), headers + 1, 3);
     assert_int_equal(wire_batch_builder_finish(&b, &batch, NULL), 0);
     got.records = bytes_slice(&batch);
     struct chunk *c = chunk_new(&got, (struct position){0, -1}, 1 << 20, &scratch);
@@ -79,7 +81,7 @@ static const char *projected(struct item_ref r, const char *fields)
 {
     struct filter f = filter("fields", fields);
     struct bytes out = {0};
-    filter_project(&f, item_value(r), &out);
+    filter_project(&f, r, &out);
     const char *text = arena_strdup(&arena, bytes_slice(&out));
     bytes_free(&out);
     return text;
@@ -95,7 +97,8 @@ static void test_records_as_json(void **state)
     assert_non_null(
         strstr(arena_strdup(&arena, item_json(binary)),
                "\"key_base64\":\"AQ==\",\"headers\":[{\"name\":\"raw\",\"value_base64\":\"/w==\"},"
-               "{\"name\":\"none\",\"value\":null}],\"value_base64\":\"/g==\"}"));
+               "{\"name\":\"none\",\"value\":null},{\"name\":\"ns:x\",\"value\":\"1\"}],\"value_"
+               "base64\":\"/g==\"}"));
     assert_non_null(strstr(arena_strdup(&arena, item_json(order)),
                            "\"value\":{\"id\":9007199254740993,\"price\":1.10,"));
     assert_non_null(strstr(arena_strdup(&arena, item_json_raw(order)), "\"key_base64\":\"azE=\""));
@@ -129,6 +132,43 @@ static void test_conditions(void **state)
                      ERR_INVALID);
     assert_int_equal(filter_add(&f, SLICE_LIT("where"), SLICE_LIT("/id"), &arena, NULL),
                      ERR_INVALID);
+}
+
+static void test_other_spellings(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *shown, *given;
+        enum schema_format format;
+        bool same;
+    } cases[] = {
+        {"{\"orderId\":\"7\",\"note\":\"\"}", "{\"order_id\":7}", SCHEMA_PROTOBUF, true},
+        {"{\"orderId\":\"7\",\"note\":\"a\"}", "{\"order_id\":7}", SCHEMA_PROTOBUF, false},
+        {"{\"orderId\":\"7\"}", "{\"orderId\":7,\"other\":0}", SCHEMA_PROTOBUF, false},
+        {"[\"7\",\"8\"]", "[7,9]", SCHEMA_PROTOBUF, false},
+        {"{\"id\":\"7\"}", "{\"id\":7}", SCHEMA_AVRO, false},
+        {"\"2026-01-31T09:30:00.000Z\"", "\"2026-01-31T10:30:00+01:00\"", SCHEMA_AVRO, true},
+        {"\"2026-01-31T09:30:00.000Z\"", "\"2026-01-31T09:30:00Z\"", SCHEMA_JSON, false},
+        {"\"2026-01-31T09:30:00.000001Z\"", "\"2026-01-31T09:30:00Z\"", SCHEMA_AVRO, false},
+        {"\"2026-01-31T09:30:00.000\"", "\"2026-01-31T09:30:00Z\"", SCHEMA_AVRO, false},
+        {"\"09:30:00.500\"", "\"09:30:00.5\"", SCHEMA_AVRO, true},
+    };
+    struct json_doc shown = {0}, given = {0};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(json_parse(&shown, slice_str(cases[i].shown), NULL, NULL), 0);
+        assert_int_equal(json_parse(&given, slice_str(cases[i].given), NULL, NULL), 0);
+        if (spelling_is_value(cases[i].format, &shown, 0, &given) != cases[i].same)
+            fail_msg("row %zu", i);
+    }
+    assert_int_equal(json_parse(&shown, SLICE_LIT("{\"aB\":[{\"cD\":1,\"c_d\":2}]}"), NULL, NULL),
+                     0);
+    assert_int_equal(spelling_find(SCHEMA_PROTOBUF, &shown, SLICE_LIT("/a_b/0/c_d")), 7);
+    assert_int_equal(spelling_find(SCHEMA_JSON, &shown, SLICE_LIT("/a_b")), JSON_NONE);
+    json_free(&shown);
+    json_free(&given);
+    assert_true(matches(binary, "header", "ns:x=1") && matches(binary, "header", "ns:x"));
+    assert_false(matches(binary, "header", "ns:x=2") || matches(binary, "header", "ns=x"));
+    assert_int_equal(filter_check_new(SLICE_LIT("where"), SLICE_LIT("/List<A>=a!=b"), NULL), 0);
 }
 
 static void test_search(void **state)
@@ -225,9 +265,13 @@ static void test_a_ticket_cannot_be_changed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_records_as_json), cmocka_unit_test(test_conditions),
-        cmocka_unit_test(test_contains),        cmocka_unit_test(test_search),
-        cmocka_unit_test(test_fields),          cmocka_unit_test(test_a_ticket_cannot_be_changed),
+        cmocka_unit_test(test_records_as_json),
+        cmocka_unit_test(test_conditions),
+        cmocka_unit_test(test_contains),
+        cmocka_unit_test(test_search),
+        cmocka_unit_test(test_fields),
+        cmocka_unit_test(test_other_spellings),
+        cmocka_unit_test(test_a_ticket_cannot_be_changed),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -80,7 +80,7 @@ static void try_query(struct slice in, struct arena *a)
     values_init(&decoder.values, no_schema, NULL);
     (void)filter_matches(&q.filter, item);
     ASSERT(filter_is_within(&(struct filter){0}, &q.filter));
-    filter_project(&q.filter, item_value(item), &fields);
+    filter_project(&q.filter, item, &fields);
     ASSERT(json_parse(&doc, bytes_slice(&fields), &values_limits, NULL) == 0);
     ASSERT(slice_find(item_json(item), '\n') == NULL && slice_find(item_json(item), '\r') == NULL);
     json_free(&doc);

@@ -1,0 +1,156 @@
+#include "events/spelling.h"
+
+#include "base/codec.h"
+#include "base/field_path.h"
+#include "events/read/limits.h"
+
+#include <stdio.h>
+
+static bool has_spellings(enum schema_format format)
+{
+    return format == SCHEMA_AVRO || format == SCHEMA_PROTOBUF;
+}
+
+/* ---- Names ---- */
+
+/* Protobuf's JSON name drops each underscore and capitalizes the letter after it. */
+static bool is_json_name_of(struct slice shown, struct slice name)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < name.n; i++) {
+        uint8_t c = name.p[i];
+        if (c == '_')
+            continue;
+        if (i > 0 && name.p[i - 1] == '_' && c >= 'a' && c <= 'z')
+            c -= 'a' - 'A';
+        if (n == shown.n || shown.p[n++] != c)
+            return false;
+    }
+    return n == shown.n;
+}
+
+static uint32_t member_by_proto_name(const struct json_doc *doc, uint32_t object, struct slice name)
+{
+    if (json_type(doc, object) != JSON_OBJECT || !slice_find(name, '_'))
+        return JSON_NONE;
+    for (uint32_t i = object + 1; i < doc->node[object].next; i = doc->node[i + 1].next)
+        if (is_json_name_of(json_raw(doc, i), name))
+            return i + 1;
+    return JSON_NONE;
+}
+
+uint32_t spelling_find(enum schema_format format, const struct json_doc *shown,
+                       struct slice pointer)
+{
+    uint32_t at = 0;
+    if (format != SCHEMA_PROTOBUF || !slice_find(pointer, '_'))
+        return json_at(shown, 0, pointer);
+    while (pointer.n > 0 && at != JSON_NONE) {
+        struct slice step = field_path_step(pointer);
+        uint32_t exact = json_at(shown, at, step);
+        at = exact != JSON_NONE ? exact : member_by_proto_name(shown, at, slice_from(step, 1));
+        pointer = slice_from(pointer, step.n);
+    }
+    return at;
+}
+
+/* ---- Times ---- */
+
+/* The digits after the seconds, without trailing zeros. */
+static struct slice fraction_of(struct slice time)
+{
+    const uint8_t *dot = slice_find(time, '.');
+    size_t n = 0;
+    for (const uint8_t *p = dot ? dot + 1 : slice_end(time);
+         p < slice_end(time) && *p >= '0' && *p <= '9'; p++)
+        n = *p != '0' ? (size_t)(p - dot) : n;
+    return n > 0 ? slice_of(dot + 1, n) : SLICE_LIT("");
+}
+
+static bool read_time(const char *before, struct slice time, const char *after, int64_t *ms)
+{
+    enum { TIME_MAX_BYTES = 48 };
+    char text[2 * TIME_MAX_BYTES];
+    if (time.n > TIME_MAX_BYTES || slice_find(time, '\0'))
+        return false;
+    (void)snprintf(text, sizeof text, "%s%.*s%s", before, SLICE_FMT(time), after);
+    return time_parse(slice_str(text), ms);
+}
+
+bool spelling_is_time(enum schema_format format, const struct json_doc *shown, uint32_t node,
+                      struct slice text)
+{
+    /* A timestamp, a local one, and a time of day. */
+    static const char *const around[][2] = {{"", ""}, {"", "Z"}, {"1970-01-01T", "Z"}};
+    struct slice time = json_raw(shown, node);
+    int64_t a, b;
+    if (!has_spellings(format) || !slice_find(text, ':') ||
+        !slice_eq(fraction_of(time), fraction_of(text)))
+        return false;
+    for (size_t i = 0; i < sizeof around / sizeof *around; i++)
+        if (read_time(around[i][0], text, around[i][1], &a))
+            return read_time(around[i][0], time, around[i][1], &b) && a == b;
+    return false;
+}
+
+/* ---- Values ---- */
+
+struct comparison {
+    enum schema_format format;
+    const struct json_doc *shown, *given;
+};
+
+static bool is_zero(const struct json_doc *doc, uint32_t node)
+{
+    enum json_type type = json_type(doc, node);
+    if (type == JSON_ARRAY || type == JSON_OBJECT)
+        return doc->node[node].count == 0;
+    return type == JSON_FALSE || json_raw(doc, node).n == 0 ||
+           slice_eq_str(json_raw(doc, node), "0");
+}
+
+static bool is_same(const struct comparison *c, uint32_t shown, uint32_t given, int depth);
+
+static bool has_same_members(const struct comparison *c, uint32_t shown, uint32_t given, int depth)
+{
+    const struct json_doc *s = c->shown, *g = c->given;
+    bool is_proto = c->format == SCHEMA_PROTOBUF;
+    uint32_t found_n = 0;
+    for (uint32_t i = shown + 1; i < s->node[shown].next; i = s->node[i + 1].next) {
+        uint32_t k = given + 1;
+        while (k < g->node[given].next && !slice_eq(json_raw(s, i), json_raw(g, k)) &&
+               !(is_proto && is_json_name_of(json_raw(s, i), json_raw(g, k))))
+            k = g->node[k + 1].next;
+        bool found = k < g->node[given].next;
+        if (found ? !is_same(c, i + 1, k + 1, depth + 1) : !is_proto || !is_zero(s, i + 1))
+            return false;
+        found_n += found;
+    }
+    return found_n == g->node[given].count;
+}
+
+static bool is_same(const struct comparison *c, uint32_t shown, uint32_t given, int depth)
+{
+    const struct json_doc *s = c->shown, *g = c->given;
+    enum json_type type = json_type(s, shown), given_type = json_type(g, given);
+    if (type == JSON_STRING && given_type == JSON_NUMBER)
+        return c->format == SCHEMA_PROTOBUF && slice_eq(json_raw(s, shown), json_raw(g, given));
+    if (type == JSON_STRING && given_type == JSON_STRING &&
+        spelling_is_time(c->format, s, shown, json_raw(g, given)))
+        return true;
+    if (type != given_type || type < JSON_ARRAY || depth == FILTER_DEPTH_MAX)
+        return json_equal(s, shown, g, given);
+    if (type == JSON_OBJECT)
+        return has_same_members(c, shown, given, depth);
+    bool same = s->node[shown].count == g->node[given].count;
+    for (uint32_t i = shown + 1, k = given + 1; same && i < s->node[shown].next;
+         i = s->node[i].next, k = g->node[k].next)
+        same = is_same(c, i, k, depth + 1);
+    return same;
+}
+
+bool spelling_is_value(enum schema_format format, const struct json_doc *shown, uint32_t node,
+                       const struct json_doc *given)
+{
+    return has_spellings(format) && is_same(&(struct comparison){format, shown, given}, node, 0, 0);
+}
