@@ -148,6 +148,7 @@ def test_bad_requests(n: EventsNode) -> None:
     assert n.events("GET", path_of("json", topics="nothing")).problem == (404, "topic.unknown")
     assert n.events("GET", path_of("json", partition=3)).problem == (404, "partition.unknown")
     assert n.events("HEAD", path_of("json"), headers=STREAM).status == 200
+    assert [gap["reason"] for gap in page(n, "json", partition=0, from_=10**6)["gaps"]] == ["beyond-end"]
 
 
 def test_cut_anywhere(n: EventsNode) -> None:

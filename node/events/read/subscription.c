@@ -188,6 +188,16 @@ static void send_event(struct subscription *s, const char *name, struct json_wri
     s->sink->event(s->arg, name, bytes_slice(&s->service->text));
 }
 
+/* The reader has asked for an offset beyond the end of a log that has never been truncated. */
+static bool began_beyond_end(const struct subscription *s, const struct scan_result *gap)
+{
+    const struct read_query *q = &s->request.query;
+    const struct view_topic *t = s->topic[gap->topic]->topic;
+    return gap->reason == GAP_TRUNCATED && q->from == FROM_OFFSET && gap->from == q->from_value &&
+           s->scanned == 0 && t != NULL && view_history(t, gap->partition).n == 0 &&
+           view_allows(gateway_view(s->exchange->gateway), FEATURE_HISTORY);
+}
+
 /* A result without a reason stands for a topic that was deleted and created again. */
 static void send_gap(struct subscription *s, const struct scan_result *gap)
 {
@@ -198,7 +208,7 @@ static void send_gap(struct subscription *s, const struct scan_result *gap)
     struct json_writer w;
     begin_event(s, &w);
     json_member_text(&w, "topic", s->request.name[gap->topic]);
-    json_member_cstr(&w, "reason", reasons[gap->reason]);
+    json_member_cstr(&w, "reason", began_beyond_end(s, gap) ? "beyond-end" : reasons[gap->reason]);
     if (gap->reason != GAP_NONE) {
         json_member_int(&w, "partition", gap->partition);
         json_member_int(&w, "from", gap->from);

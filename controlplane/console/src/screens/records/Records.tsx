@@ -22,6 +22,7 @@ import { selectionPages, useRecords, type Reading } from "./useRecords";
 const GAPS: Record<string, string> = {
   retention: "were deleted by retention",
   truncated: "were lost when the log was truncated",
+  "beyond-end": "do not exist yet",
   unreadable: "are in a batch that cannot be read",
 };
 
