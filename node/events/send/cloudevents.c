@@ -48,7 +48,9 @@ static void add_attribute(struct send_parser *p, struct send_record *r, struct s
     if (send_find_header(r, header))
         send_fail(p, r, INVALID, name, "the attribute is given twice");
     else if (!utf8_valid(value))
-        send_fail(p, r, INVALID, name, "the attribute is not UTF-8 text");
+        send_fail(p, r, INVALID, name,
+                  "the attribute is not UTF-8 text; in an HTTP field, percent-encode its UTF-8 "
+                  "bytes, as in Z%%C3%%BCrich, or send the event in the structured mode");
     else
         send_add_header(p, r, header, value);
 }

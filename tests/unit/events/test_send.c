@@ -269,6 +269,15 @@ static void a_copied_page_can_be_partitioned_by_key(void **state)
     }
 }
 
+static void a_latin1_attribute_is_told_the_remedy(void **state)
+{
+    (void)state;
+    struct sent s = {.field = {SLICE_LIT("ce-subject"), SLICE_LIT("Z\xfcrich")}};
+    s.in = (struct send_input){.topic = &topic, .field = &s.field, .fields_n = 1};
+    send_prepare(&s.request, &s.in);
+    expect_response(&s, 422, "percent-encode");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -278,6 +287,7 @@ int main(void)
         cmocka_unit_test(requests_with_one_idempotency_key_never_share_a_batch),
         cmocka_unit_test(a_late_response_does_not_touch_abandoned_records),
         cmocka_unit_test(invalid_records_fail_alone),
+        cmocka_unit_test(a_latin1_attribute_is_told_the_remedy),
         cmocka_unit_test(a_copied_page_can_be_partitioned_by_key),
         cmocka_unit_test(a_broken_string_spares_its_neighbours),
     };
