@@ -3,7 +3,8 @@
 #include "catalogue/rule_history.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_producers.h"
-#include "policy/rule_set.h"
+#include "decide/subject_plan.h"
+#include "policy/rule_effect.h"
 #include "protovalidate/protovalidate.h"
 
 /* True the first time in a plan. */
@@ -65,17 +66,65 @@ static void rules_tell(struct plan *p, const struct contract *k, const char *id,
                            "records that violate it");
 }
 
-static void rules_tell_new(struct plan *p, const struct view_topic *old, const struct contract *k,
-                           const struct rule_set *now)
+/* A Policy accepts a producer's schema without review only if every rule keeps its meaning. */
+static void rules_tell_change(struct plan *p, const struct contract *k, const char *id,
+                              const struct rule_effect *e)
+{
+    const char *text = arena_printf(
+        &p->arena, "%s reads %s, which the new schema %s", id, e->field,
+        e->change == RULE_LOSES_FIELD ? "lacks, so records that violate it today may become valid"
+        : e->change == RULE_GAINS_FIELD
+            ? "adds, so records that are valid today may violate it"
+            : "declares differently, so records may get other verdicts");
+    if (p->apply->keeps_versions)
+        plan_violation(p, -1, "rule.affected", "", "%s", text);
+    else
+        plan_impact(p, "rule.affected", DOCUMENT_TOPIC, k->name, -1, "%s", text);
+}
+
+/* `now` and `was` have the schemas of the value and the key. */
+static void rules_tell_effects(struct plan *p, const struct view_topic *old,
+                               const struct contract *k, const struct rule_set *set,
+                               struct schema *const now[2], struct schema *const was[2])
 {
     const struct rule_entry *e;
     char id[RULE_ID_SIZE];
-    size_t n = rule_set_entries(now, &e);
-    for (size_t i = 0; i < n; i++)
-        if (!rules_cover(old->rules, &e[i]))
+    struct arena a;
+    arena_init(&a, 0);
+    const struct rule_effect *effect = rule_set_effects(set, now, was, &a);
+    for (size_t i = 0, n = rule_set_entries(set, &e); i < n; i++) {
+        bool is_new = !rules_cover(old->rules, &e[i]);
+        if (is_new && !effect[i].always_holds)
             rules_tell(p, k, rule_entry_id(&e[i], id), e[i].rule->mode);
+        else if (!is_new && effect[i].change != RULE_READS_THE_SAME)
+            rules_tell_change(p, k, rule_entry_id(&e[i], id), &effect[i]);
+    }
+    arena_free(&a);
+}
+
+/* `schema` is the value's, or NULL if that is not compiled. `before` is the contract as it was,
+ * with its schemas' texts, or NULL if they stay. */
+static void rules_tell_new(struct plan *p, const struct view_topic *old, const struct document *d,
+                           struct schema *schema, const struct contract *before,
+                           const struct rule_set *set)
+{
+    const struct contract *k = &d->topic;
+    struct document_errors reported = {0};
+    struct schema *made = NULL, *key = NULL;
+    if ((schema || document_compile(d, &made, &reported) == 0) &&
+        document_compile_key(d, &key, &reported) == 0) {
+        struct schema *now[] = {schema ? schema : made, key}, *was[] = {now[0], key};
+        if (before && !slice_eq(before->value.schema_text, k->value.schema_text))
+            (void)view_topic_schema(old, &was[0]);
+        if (before && contract_key_changes(before, k))
+            (void)view_topic_key_schema(old, &was[1]);
+        rules_tell_effects(p, old, k, set, now, was);
+    }
     if (k->value.protovalidate > (old->contract ? old->contract->value.protovalidate : RULE_IGNORE))
         rules_tell(p, k, "value.protovalidate", k->value.protovalidate);
+    schema_unref(made);
+    schema_unref(key);
+    document_errors_free(&reported);
 }
 
 /* What a schema's own options add to the rules, or take from them. */
@@ -114,21 +163,27 @@ void plan_rules_contract(struct plan *p, int index, const struct request_documen
     plan_violations(p, index, &errors);
     rules_tell_warnings(p, k->name, &warnings);
     if (old)
-        rules_tell_new(p, old, k, now);
+        rules_tell_new(p, old, d->document, d->schema,
+                       old->rules ? &view_topic_document(old, &p->arena)->topic : NULL, now);
     if (k->value.protovalidate != RULE_IGNORE && d->schema)
         rules_tell_options(p, k, d->schema, old);
     rule_set_unref(now);
 }
 
 /* Checks only the inherited rules. */
-static void rules_check_stored(struct plan *p, const struct view_topic *t)
+static void rules_check_stored(struct plan *p, const struct view_topic *t,
+                               const struct rule_set *set)
 {
-    struct document_errors errors = {0}, warnings = {0};
+    struct document_errors errors = {0}, warnings = {0}, reported = {0};
     struct arena a;
     arena_init(&a, 0);
     struct document d = *view_topic_document(t, &a);
+    struct schema *schema = atomic_load(&leaf_of(t)->body->schema), *made = NULL;
+    if (!schema && document_compile(&d, &made, &reported) == 0)
+        schema = made;
+    document_errors_free(&reported);
     d.topic.rules.n = 0;
-    plan_rules_check(p, &d, atomic_load(&leaf_of(t)->body->schema), &errors, &warnings);
+    plan_rules_check(p, &d, schema, &errors, &warnings);
     for (size_t i = 0; i < errors.n; i++) {
         const struct document_error *e = &errors.item[i];
         if (strcmp(e->code, "example.invalid") == 0)
@@ -140,6 +195,8 @@ static void rules_check_stored(struct plan *p, const struct view_topic *t)
             plan_violation(p, -1, e->code, "", "a rule does not fit a topic that you may not see");
     }
     rules_tell_warnings(p, t->name, &warnings);
+    rules_tell_new(p, t, &d, schema, NULL, set);
+    schema_unref(made);
     document_errors_free(&errors);
     arena_free(&a);
 }
@@ -163,10 +220,8 @@ void plan_rules_topic(struct plan *p, const struct view_topic *t)
     for (size_t i = 0; i < n && !has_new; i++)
         has_new = !rules_cover(t->rules, &e[i]) ||
                   rules_inherited_copies(now, &e[i]) > rules_inherited_copies(t->rules, &e[i]);
-    if (has_new && !plan_goes(p, DOCUMENT_TOPIC, t->name) && rules_mark(p, t->name)) {
-        rules_check_stored(p, t);
-        rules_tell_new(p, t, t->contract, now);
-    }
+    if (has_new && !plan_goes(p, DOCUMENT_TOPIC, t->name) && rules_mark(p, t->name))
+        rules_check_stored(p, t, now);
     rule_set_unref(now);
 }
 

@@ -19,6 +19,9 @@ struct avro_binding;
 void avro_types_init(struct avro_types *t, const struct avro_schema *s, bool standard,
                      struct arena *a);
 void avro_types_free(struct avro_types *t); /* also if it is zeroed */
+/* Implements schema_types_same_field for field i of record a and field k of record b. */
+bool avro_same_field(const struct avro_types *ta, const struct cel_type *a, size_t i,
+                     const struct avro_types *tb, const struct cel_type *b, size_t k);
 /* Applies the specification's schema resolution once, for all values of the writer. */
 const struct avro_binding *avro_bind(const struct avro_types *t, const struct avro_schema *writer,
                                      struct arena *a);

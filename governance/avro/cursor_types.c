@@ -107,6 +107,67 @@ void avro_types_free(struct avro_types *t)
     map_free(&t->records);
 }
 
+/* ---- comparing two versions ---- */
+
+enum { COMPARED_TYPES_MAX = 1000 }; /* within one union; a larger one counts as changed */
+
+struct versions {
+    const struct avro_types *a, *b;
+    struct map seen; /* pairs of records */
+    int left;
+};
+
+static bool same_node(const struct json_doc *a, uint32_t i, const struct json_doc *b, uint32_t k)
+{
+    return i == JSON_NONE || k == JSON_NONE ? i == k : json_equal(a, i, b, k);
+}
+
+static bool same_declaration(const struct versions *v, const struct avro_type *a, size_t i,
+                             const struct avro_type *b, size_t k)
+{
+    const struct json_doc *x = &v->a->schema->documents[a->document];
+    const struct json_doc *y = &v->b->schema->documents[b->document];
+    return slice_eq(a->field[i].name, b->field[k].name) &&
+           same_node(x, a->field[i].standard, y, b->field[k].standard) &&
+           same_node(x, a->field[i].aliases, y, b->field[k].aliases);
+}
+
+/* An expression can read any part of a union without that being known at compile time. */
+static bool same_union_part(struct versions *v, const struct avro_type *a,
+                            const struct avro_type *b)
+{
+    const struct avro_type *pair[] = {a, b};
+    if (v->left-- <= 0 || a->kind != b->kind || a->n != b->n ||
+        value_kind(v->a, a) != value_kind(v->b, b))
+        return false;
+    if (a->kind == AVRO_RECORD && map_put(&v->seen, slice_of(pair, sizeof pair), v))
+        return true;
+    bool same = true;
+    for (uint32_t i = 0; same && a->kind != AVRO_FIXED && i < a->n; i++)
+        same = a->kind == AVRO_ENUM ? slice_eq(a->symbol[i], b->symbol[i])
+                                    : (a->kind != AVRO_RECORD || same_declaration(v, a, i, b, i)) &&
+                                          same_union_part(v, a->part[i], b->part[i]);
+    return same;
+}
+
+static const struct avro_type *innermost_item(const struct avro_type *t)
+{
+    for (t = without_null(t); t->kind == AVRO_ARRAY || t->kind == AVRO_MAP;)
+        t = without_null(t->part[0]);
+    return t;
+}
+
+bool avro_same_field(const struct avro_types *ta, const struct cel_type *a, size_t i,
+                     const struct avro_types *tb, const struct cel_type *b, size_t k)
+{
+    const struct avro_type *x = a->host, *y = b->host, *item = innermost_item(x->part[i]);
+    struct versions v = {.a = ta, .b = tb, .left = COMPARED_TYPES_MAX};
+    bool same = same_declaration(&v, x, i, y, k) &&
+                (item->kind != AVRO_UNION || same_union_part(&v, item, innermost_item(y->part[k])));
+    map_free(&v.seen);
+    return same;
+}
+
 /* ---- bindings ---- */
 
 struct binder {

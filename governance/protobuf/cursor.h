@@ -18,6 +18,9 @@ const struct cel_type *proto_value_type(const struct proto_types *t, const struc
 const struct cel_type *proto_message_type(const struct proto_types *t,
                                           const struct proto_message *m);
 
+/* Implements schema_types_same_field. */
+bool proto_same_field(const struct cel_field *a, const struct cel_field *b);
+
 /* The message of another version that has the root's name, or else `writer`, its root. */
 const struct proto_message *proto_counterpart(const struct proto_message *root,
                                               const struct proto_message *writer);

@@ -240,6 +240,26 @@ const struct cel_type *proto_message_type(const struct proto_types *t,
     return &class_of(t, m)->as_message.type;
 }
 
+static const struct proto_enum *symbols_of_items(const struct proto_field *f)
+{
+    return f->message && f->message->entry ? f->message->field[1].symbols : f->symbols;
+}
+
+bool proto_same_field(const struct cel_field *a, const struct cel_field *b)
+{
+    const struct proto_field *x = a->host, *y = b->host;
+    const struct proto_enum *was = symbols_of_items(x), *now = symbols_of_items(y);
+    if (x->number != y->number || x->presence != y->presence || !was != !now ||
+        !slice_eq(x->standard, y->standard))
+        return false;
+    for (uint32_t i = 0; was && i < was->n; i++) {
+        const struct proto_symbol *symbol = proto_symbol_at(now, was->symbol[i].number);
+        if (!symbol || !slice_eq(symbol->name, proto_symbol_at(was, was->symbol[i].number)->name))
+            return false;
+    }
+    return !was || x->repeated || slice_eq(meaning_default(x), meaning_default(y));
+}
+
 const struct proto_message *proto_counterpart(const struct proto_message *root,
                                               const struct proto_message *writer)
 {

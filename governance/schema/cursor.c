@@ -71,6 +71,43 @@ const struct proto_types *schema_types_protobuf(const struct schema_types *t)
     return t->protobuf;
 }
 
+static bool same_type(const struct cel_type *was, const struct cel_type *now)
+{
+    for (; was->kind == now->kind && was->element; was = was->element)
+        now = now->element;
+    struct map symbols = {0};
+    bool same = was->kind == now->kind;
+    for (uint32_t i = 0; i < now->n_symbols; i++)
+        map_put(&symbols, now->symbol(now->host, i), &symbols);
+    for (uint32_t i = 0; same && i < was->n_symbols; i++)
+        same = map_get(&symbols, was->symbol(was->host, i)) != NULL;
+    map_free(&symbols);
+    return same;
+}
+
+bool schema_types_same_root(const struct schema_types *was, const struct schema_types *now)
+{
+    if (was->protobuf && now->protobuf && was->root->name && now->root->name &&
+        strcmp(was->root->name, now->root->name) != 0)
+        return false;
+    return same_type(was->root, now->root);
+}
+
+bool schema_types_same_field(const struct schema_types *was, struct cel_read a,
+                             const struct schema_types *now, struct cel_read b)
+{
+    if (schema_format_of(was->schema) != schema_format_of(now->schema) ||
+        a.field->optional != b.field->optional || !same_type(a.field->type, b.field->type))
+        return false;
+    if (was->protobuf)
+        return proto_same_field(a.field, b.field);
+    if (was->avro.schema)
+        return avro_same_field(&was->avro, a.message, (size_t)(a.field - a.message->fields),
+                               &now->avro, b.message, (size_t)(b.field - b.message->fields));
+    const struct json_shape_field *x = a.field->host, *y = b.field->host;
+    return slice_eq(x->fallback, y->fallback);
+}
+
 struct schema_cursor *schema_cursor_new(const struct schema_types *t, struct schema *writer)
 {
     struct schema_cursor *c = MEM_NEW(struct schema_cursor);

@@ -5,7 +5,7 @@
 #ifndef SCHEMA_CURSOR_H
 #define SCHEMA_CURSOR_H
 
-#include "cel/value.h"
+#include "cel/cel.h"
 #include "schema/schema.h"
 
 struct schema_types;
@@ -19,6 +19,13 @@ void schema_types_free(struct schema_types *t); /* NULL is allowed */
 const struct cel_type *schema_types_root(const struct schema_types *t);
 /* For protobuf/cursor.h. NULL: the schema has another format. */
 const struct proto_types *schema_types_protobuf(const struct schema_types *t);
+
+/* Whether an expression sees the same in a later version of the schema. New symbols of an enum do
+ * not count. Neither do the fields of a message, which the caller compares as far as it reads them.
+ */
+bool schema_types_same_root(const struct schema_types *was, const struct schema_types *now);
+bool schema_types_same_field(const struct schema_types *was, struct cel_read a,
+                             const struct schema_types *now, struct cel_read b);
 
 /* `writer` is the schema of the types, or another version of it. Takes a reference to it, and
  * borrows the types. It cannot fail: what does not resolve is a CEL_ERROR when it is read. */

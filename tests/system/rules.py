@@ -128,11 +128,15 @@ def test_proposals_and_older_schemas(n: Any) -> None:
         return n.http("POST", "/subjects/shop.avro-value/versions", {"schema": schema})
 
     number, note = {"name": "n", "type": "int"}, {"name": "note", "type": "string", "default": "none"}
-    value = {"format": "avro", "framing": "confluent", "compatibility": "BACKWARD", "schema": avro(number)}
+    value = {"format": "avro", "framing": "confluent", "compatibility": "BACKWARD", "accept": "compatible",
+             "schema": avro(number)}
     apply(n, topic("shop.avro", POSITIVE, value=value),
           policy("shop.avro", "!has(value.note) || value.note == 'none'", proposals="compatible"))
     frame = b"\0" + register(avro(number))[1]["id"].to_bytes(4, "big")
-    assert register(avro(note, number))[0] == 200
+    assert register(avro(note, number))[0] == 422  # the Policy's rule begins to apply
+    proposal = n.http("GET", "/v1/proposals")[1]["items"][0]["id"]
+    assert "rule.affected" in json.dumps(n.http("POST", f"/v1/proposals/{proposal}/accept", {})[1])
+    assert register(avro(note, number, {"name": "other", "type": "int", "default": 0}))[0] == 200
     assert post(n, ("shop.avro", b"k", frame + b"\2", []))["offset"] == 0
     assert post(n, ("shop.avro", b"k", frame + b"\1", []))["rule"] == "rules#positive"
     assert register(avro(note))[0] != 200

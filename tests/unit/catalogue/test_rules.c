@@ -82,6 +82,83 @@ static void test_longer_prefix_replaces(void **state)
     world_close(&w);
 }
 
+/* In a schema, a backtick stands for a double quote. */
+static struct result apply_schema(struct world *w, const char *format, const char *schema,
+                                  bool by_policy)
+{
+    struct bytes text = {0};
+    bytes_printf(&text,
+                 "[{`kind`:`Topic`,`name`:`b`,`team`:`t`,`value`:{`format`:`%s`,`schema`:%s}}]",
+                 format, schema);
+    for (size_t i = 0; i < text.n; i++)
+        text.p[i] = text.p[i] == '`' ? '"' : text.p[i];
+    struct request *r = world_documents(w, bytes_cstr(&text));
+    r->apply.keeps_versions = by_policy;
+    bytes_free(&text);
+    return world_do(w, r);
+}
+
+#define PROTO(fields) "`syntax = 'proto3'; message M { " fields " }`"
+#define AVRO(fields)  "{`type`:`record`,`name`:`A`,`fields`:[{`name`:`o`,`type`:`int`}" fields "]}"
+#define AVRO_X(type)  AVRO(",{`name`:`x`,`type`:" type "}")
+#define UNION(field)                                                                               \
+    "[`int`,{`type`:`record`,`name`:`B`,`fields`:[{`name`:`" field "`,`type`:`int`,`default`:0}]}" \
+                                                                   "]"
+
+static void test_schema_changes_what_a_rule_reads(void **state)
+{
+    static const char *const cases[][4] = {
+        {"protobuf", PROTO("string x = 1;"), PROTO("string y = 1;"), "lacks"},
+        {"protobuf", PROTO("string x = 1;"), PROTO("string y = 1; string x = 2;"), "declares"},
+        {"protobuf", PROTO("int32 x = 1;"), PROTO("optional int32 x = 1;"), "declares"},
+        {"protobuf", PROTO("enum E { A = 0; B = 1; } E x = 1;"),
+         PROTO("enum E { A = 0; C = 1; B = 2; } E x = 1;"), "declares"},
+        {"protobuf", PROTO("enum E { A = 0; } E x = 1; int32 y = 2;"),
+         PROTO("enum E { A = 0; B = 1; } E x = 1; int32 z = 2;"), NULL},
+        {"avro", AVRO_X("`int`"), AVRO(""), "lacks"},
+        {"avro", AVRO(""), AVRO_X("`int`,`default`:0"), "adds"},
+        {"avro", AVRO_X("`int`,`default`:1"), AVRO_X("`int`,`default`:0"), "declares"},
+        {"avro", AVRO_X(UNION("a")), AVRO_X(UNION("b")), "declares"},
+        {"avro", AVRO_X(UNION("a")), AVRO_X(UNION("a") ",`doc`:`d`"), NULL},
+        {"avro", AVRO_X("`int`"), AVRO_X("`long`"), NULL},
+        {"json", "{`properties`:{`x`:{`type`:`integer`}},`required`:[`x`]}",
+         "{`properties`:{`x`:{`type`:`integer`}}}", "declares"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const char *format = cases[i][0], *told = cases[i][3];
+        struct world w;
+        open_for_rules(&w);
+        world_must(&w, "[" RULING("p", "b", RULE("x", "!has(value.x) || writer.teams == []")) "]",
+                   true);
+        struct result out = apply_schema(&w, format, cases[i][1], false);
+        assert_int_equal(out.code, ERR_OK);
+        result_free(&out);
+        out = apply_schema(&w, format, cases[i][2], true);
+        if ((out.code != ERR_OK) != (told != NULL))
+            fail_msg("case %zu: %s", i, out.message);
+        result_free(&out);
+        out = apply_schema(&w, format, cases[i][2], false);
+        const char *found = strstr(bytes_cstr(&out.body), "p#x reads x, which the new schema");
+        if (told ? !found || !strstr(found, told) : found != NULL)
+            fail_msg("case %zu: %s %s", i, out.message, bytes_cstr(&out.body));
+        result_free(&out);
+        world_close(&w);
+    }
+}
+
+static void test_rule_that_always_holds_rejects_nothing(void **state)
+{
+    struct world w;
+    (void)state;
+    open_for_rules(&w);
+    struct result out = world_apply(&w, "[" RULING("p", "", RULE("x", "true")) "]");
+    assert_int_equal(out.code, ERR_OK);
+    assert_null(strstr(bytes_cstr(&out.body), "producers.rejected"));
+    result_free(&out);
+    world_close(&w);
+}
+
 static void test_rules_need_the_level(void **state)
 {
     struct world w;
@@ -130,6 +207,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_either_side_changes),
         cmocka_unit_test(test_longer_prefix_replaces),
+        cmocka_unit_test(test_schema_changes_what_a_rule_reads),
+        cmocka_unit_test(test_rule_that_always_holds_rejects_nothing),
         cmocka_unit_test(test_rules_need_the_level),
         cmocka_unit_test(test_rule_limits),
     };
