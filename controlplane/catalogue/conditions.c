@@ -120,7 +120,7 @@ static void add_rule_set(struct collection *c, struct slice set, const char *obs
     add_conditions(c, "encodingRules", "it applies to encoded bytes");
 }
 
-/* The versions that a contract adds have no rule set, so the one before them still counts. */
+/* If a contract has added a version without the rule set, the one before it still counts. */
 static const struct view_schema *schema_with_rules(const struct view *v, struct slice name,
                                                    bool is_key)
 {

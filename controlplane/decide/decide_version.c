@@ -79,6 +79,8 @@ static void put_schema(struct plan *p, const struct contract_schema *s)
     row.cell[SCHEMA_TEXT].b = s->digest;
     row.cell[SCHEMA_SOURCE].i = s->is_value;
     row.cell[SCHEMA_REFERENCES].b = s->references;
+    row.cell[SCHEMA_METADATA].b = s->metadata;
+    row.cell[SCHEMA_RULES].b = s->rules;
     if (s->part)
         plan_text(p, s->part);
     facts_put(&p->facts, &row, known ? known->rev : 0);
@@ -378,6 +380,16 @@ static bool take_over(struct plan *p, struct subject_edit *s, const struct contr
     return is_there;
 }
 
+/* A proposal of this schema may have come with the rule set or without it. */
+static void settle_and_inherit(struct plan *p, const struct subject_edit *s,
+                               const struct contract *k, bool is_key, struct contract_schema *of)
+{
+    proposals_settle(p, k->name, is_key, of->identity);
+    inherit_rule_set(p, s->is, k->name, of);
+    if (of->rules.n)
+        proposals_settle(p, k->name, is_key, of->identity);
+}
+
 static bool add_value(struct plan *p, struct subject_edit *s, const struct request_document *d,
                       const struct view_topic *old, const struct text_part *part, int32_t id)
 {
@@ -397,7 +409,7 @@ static bool add_value(struct plan *p, struct subject_edit *s, const struct reque
     of.text = k->value.schema_text;
     schema_identity(of.format, k->value.schema_text, NULL, 0, SLICE_NULL, SLICE_NULL, of.identity);
     make_room(p, s);
-    proposals_settle(p, k->name, false, of.identity);
+    settle_and_inherit(p, s, k, false, &of);
     add_version(p, s, &of, since, p->r->now_ms);
     return true;
 }
@@ -407,6 +419,7 @@ int32_t contract_key_id(struct plan *p, const struct view_subject *s, const stru
 {
     enum schema_format format = contract_key_schema(k);
     int32_t id = registered_id(p, s, k, format, k->key.schema_text, now);
+    id = id ? id : inherited_schema_id(p, s, format, k->key.schema_text);
     return id ? id : contract_schema_id(p, format, k->key.schema_text);
 }
 
@@ -429,7 +442,7 @@ static bool add_key_version(struct plan *p, struct subject_edit *s, const struct
     of.digest = slice_of(part->digest, DIGEST_BYTES);
     schema_identity(of.format, part->text, NULL, 0, SLICE_NULL, SLICE_NULL, of.identity);
     make_room(p, s);
-    proposals_settle(p, k->name, true, of.identity);
+    settle_and_inherit(p, s, k, true, &of);
     add_version(p, s, &of, since, p->r->now_ms);
     return true;
 }
@@ -453,6 +466,7 @@ int32_t contract_value_id(struct plan *p, const struct request_document *d)
     const struct contract *k = &d->document->topic;
     struct subject_edit s = open_subject(p, k->name, false);
     int32_t id = registered_id(p, s.is, k, k->value.format, k->value.schema_text, d->schema);
+    id = id ? id : inherited_schema_id(p, s.is, k->value.format, k->value.schema_text);
     return id ? id : contract_schema_id(p, k->value.format, k->value.schema_text);
 }
 

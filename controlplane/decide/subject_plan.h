@@ -33,7 +33,8 @@ struct contract_schema {
     bool is_value;                /* the text is stored there as a JSON value */
     const struct text_part *part; /* the text, unless it is written elsewhere */
     struct slice text;
-    struct slice references; /* packed */
+    struct slice references;      /* packed */
+    struct slice metadata, rules; /* inherited (decide_inherit.c) */
     uint8_t identity[DIGEST_BYTES];
 };
 int32_t contract_schema_id(struct plan *p, enum schema_format format, struct slice text);
@@ -64,6 +65,13 @@ bool version_is_adoptable(struct plan *p, const struct view_version *v, const st
 /* Adds the next version of the subject and returns its number. `since` is stored as given. */
 int32_t contract_version_put(struct plan *p, struct subject_edit *s,
                              const struct contract_schema *of, int32_t since, int64_t time_ms);
+/* decide_inherit.c. The ID of a new version of the subject, which may be NULL, with the rule set of
+ * the version before. 0: there is none to inherit. */
+int32_t inherited_schema_id(struct plan *p, const struct view_subject *s, enum schema_format format,
+                            struct slice text);
+/* If of->id is such an ID, sets the rule set, the metadata and the identity. */
+void inherit_rule_set(struct plan *p, const struct view_subject *s, struct slice topic,
+                      struct contract_schema *of);
 /* decide_files.c: the files embedded in a contract's schema, as separate subjects. NULL: none. */
 struct contract_files;
 struct contract_files *contract_files_open(struct plan *p, const struct subject_edit *s,

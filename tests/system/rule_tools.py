@@ -105,7 +105,7 @@ def test_conditions_are_copied_on_request(n: Any) -> None:
     first = writ(n, "adopt", "shop.copied", "--team", "shop", "--rules", "-o", "json").stdout
     writ(n, "apply", "-f", "-", stdin=writ(n, "adopt", "shop.copied", "--team", "shop").stdout)
     assert send(n, "shop.copied", -1) == 200
-    wider = contract(n, "shop.copied")  # this version has no rule set
+    wider = contract(n, "shop.copied")
     wider["value"]["schema"] = ORDER | {"fields": [*ORDER["fields"], {"name": "tax", "type": "long", "default": 0}]}
     n.change("POST", "/v1/apply", {"documents": [wider]})
     assert len(impacts(n, "rule.unenforced", wider)) == 4
@@ -120,6 +120,29 @@ def test_conditions_are_copied_on_request(n: Any) -> None:
     left = [impact["detail"] for impact in impacts(n, "rule.unenforced", contract(n, "shop.copied"))]
     assert len(left) == 2 and "totl" in left[1], left
     assert "Nothing to change" in writ(n, "apply", "-f", "-", stdin=writ(n, "adopt", "shop.copied", "--rules").stdout).stdout
+
+
+def test_a_new_version_inherits_the_rule_set(n: Any) -> None:
+    mask = {"name": "mask", "kind": "TRANSFORM", "type": "CEL_FIELD", "mode": "WRITE", "tags": ["PII"], "expr": "0"}
+    subjects = ["shop.masked-value", "shop.masked-key"]
+    for subject in subjects:
+        n.change("POST", f"/subjects/{subject}/versions",
+                 {"schema": json.dumps(ORDER), "ruleSet": {"domainRules": [mask]}, "metadata": {"tags": {"Order.total": ["PII"]}}})
+    writ(n, "apply", "-f", "-", stdin=writ(n, "adopt", "shop.masked", "--team", "shop").stdout)
+
+    def widen(field: str, *words: str) -> list[Any]:
+        wider = contract(n, "shop.masked")
+        schema = ORDER | {"fields": [*ORDER["fields"], {"name": field, "type": "long", "default": 0}]}
+        wider["value"]["schema"] = wider["key"]["schema"] = schema
+        assert "ruleSet" in writ(n, "apply", "-f", "-", "--accept", "breaks-schema", *words, stdin=json.dumps(wider)).stdout
+        latest = [n.http("GET", f"/subjects/{subject}/versions/latest")[1] for subject in subjects]
+        assert n.change("POST", f"/subjects/{subjects[0]}/versions", {"schema": json.dumps(schema)})["id"] == latest[0]["id"]
+        assert send(n, "shop.masked", 1) == 200
+        return [(field in one["schema"], one.get("ruleSet"), "PII" in str(one.get("metadata"))) for one in latest]
+
+    for field in "tax", "fee":
+        assert [(new, rules["domainRules"][0]["name"], tags) for new, rules, tags in widen(field)] == [(True, "mask", True)] * 2
+    assert widen("tip", "--accept", "drops-rule-set") == [(True, None, False)] * 2
 
 
 def test_conditions_that_cannot_be_copied_are_named(n: Any) -> None:
