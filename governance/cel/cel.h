@@ -75,6 +75,7 @@ struct cel_info {
     const struct cel_type *type;
     const struct cel_value *constant; /* the result, if it does not depend on a variable */
     uint32_t variables;               /* bit i: the expression names variable i */
+    uint32_t null_tested; /* bit i: it compares variable i itself with null; 0 if `standard` */
     /* The first field that it reads: value.a.b gives the index of `value`, and {"a", "b"}. If it
      * reads none, the first variable and no names. -1: it reads no variable. */
     int first_variable;

@@ -110,19 +110,23 @@ static const struct cel_type *common_type(const struct cel_compiler *c, const st
 }
 
 /* An absent field equals null, because the formats differ in which of the two they can express. */
-static void allow_absence(struct cel_node *n, const struct cel_node *other)
+static void allow_absence(const struct cel_compiler *c, struct cel_node *n,
+                          const struct cel_node *other)
 {
-    if (other->kind == NODE_CONSTANT && other->value.kind == CEL_NULL)
-        for (; n->kind == NODE_SELECT; n = n->operands[0])
-            n->lenient = true;
+    if (other->kind != NODE_CONSTANT || other->value.kind != CEL_NULL)
+        return;
+    if (n->kind == NODE_VARIABLE)
+        c->program->info.null_tested |= 1U << n->index;
+    for (; n->kind == NODE_SELECT; n = n->operands[0])
+        n->lenient = true;
 }
 
 static bool check_equality(const struct cel_compiler *c, struct cel_node *n)
 {
     struct cel_node *a = n->operands[0], *b = n->operands[1];
     if (!c->env->standard) {
-        allow_absence(a, b);
-        allow_absence(b, a);
+        allow_absence(c, a, b);
+        allow_absence(c, b, a);
     }
     bool text = (1 << a->type->kind | 1 << b->type->kind) == (1 << CEL_STRING | 1 << CEL_BYTES);
     n->type = CEL_T(BOOL);

@@ -49,7 +49,7 @@ bool judge_rules(struct rule_input *in, struct rule_scratch *s, struct verdict *
 
 static const char *why_skipped(const struct rule_input *in, const struct rule_program *rule)
 {
-    uint32_t unknown = rule->variables & in->unknown;
+    uint32_t unknown = rule_lacks(in, rule);
     if (in->ctx->contract->mode == MODE_OFF)
         return "the contract's mode is off";
     if (unknown & 1u << RULE_VALUE)

@@ -27,6 +27,7 @@ struct rule_program {
     const char *problem; /* why it does not compile; NULL: it does */
     uint32_t variables;  /* bits */
     bool is_shadow;
+    bool tests_tombstone; /* it compares `value` with null */
 };
 
 /* How one dialect sees values, or keys. */

@@ -44,7 +44,7 @@ static void payload_value(struct rule_run *r, enum rule_dialect dialect, bool is
                           struct cel_value *out)
 {
     const struct rule_payload *p = &r->in->payload[is_key];
-    if (is_key && !r->in->rec->key.p) {
+    if (!(is_key ? r->in->rec->key : r->in->rec->value).p) {
         *out = cel_null();
     } else if (r->programs->schema[is_key]) {
         struct frame frame = p->frame;
@@ -204,7 +204,7 @@ static bool is_true(enum cel_status status, const struct cel_value *v)
 
 bool rule_run_meets(struct rule_run *r, const struct rule_program *rule, struct verdict *out)
 {
-    if (rule->variables & r->in->unknown)
+    if (rule_lacks(r->in, rule))
         return true;
     if (rule->problem)
         return does_not_fit(rule, out);

@@ -32,6 +32,13 @@ struct rule_run {
 
 void rule_run_begin(struct rule_run *r, struct rule_programs *programs, const struct rule_input *in,
                     struct arena *scratch);
+/* The variables, as bits, for whose lack the rule is skipped. */
+static inline uint32_t rule_lacks(const struct rule_input *in, const struct rule_program *rule)
+{
+    uint32_t known = rule->tests_tombstone && !in->rec->value.p ? 1u << RULE_VALUE : 0;
+    return rule->variables & in->unknown & ~known;
+}
+
 /* False: the record violates the rule, and *out is set. A rule that is skipped is met. */
 bool rule_run_meets(struct rule_run *r, const struct rule_program *rule, struct verdict *out);
 void rule_run_end(struct rule_run *r); /* the caller resets the scratch */

@@ -188,6 +188,25 @@ static void test_skipped_rules(void **state)
     ruling_close(&r);
 }
 
+static void test_rule_about_tombstones(void **state)
+{
+    (void)state;
+    for (size_t f = 0; f < sizeof order_formats / sizeof *order_formats; f++) {
+        struct ruling r;
+        ruling_open(&r, order_formats[f],
+                    "{`name`:`a`,`expression`:`value.note != null || value.n > 0`},"
+                    "{`name`:`b`,`expression`:`null == value || value.n > 0`},"
+                    "{`name`:`c`,`expression`:`value != null || writer.principal == 'root'`}");
+        assert_int_equal(ruling_judge(&r), VERDICT_ACCEPTED);
+        r.rec.value = SLICE_NULL;
+        assert_int_equal(ruling_judge(&r), VERDICT_RULE_FAILED);
+        assert_string_equal(r.verdict.rule, "rules#c");
+        r.ctx.principal = SLICE_LIT("root");
+        assert_int_equal(ruling_judge(&r), VERDICT_ACCEPTED);
+        ruling_close(&r);
+    }
+}
+
 static void test_shadow_rules_have_their_own_budget(void **state)
 {
     static const char many[] =
@@ -359,6 +378,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_one_verdict_in_all_formats),
         cmocka_unit_test(test_skipped_rules),
+        cmocka_unit_test(test_rule_about_tombstones),
         cmocka_unit_test(test_shadow_rules_have_their_own_budget),
         cmocka_unit_test(test_older_schema),
         cmocka_unit_test(test_confluent_guard),
