@@ -56,6 +56,7 @@ enum cel_problem_kind {
     CEL_WARNING_OPTIONAL, /* an optional field is read without has() */
     CEL_WARNING_COSTLY,   /* nested iteration */
     CEL_WARNING_SYMBOL,   /* an enum is compared with a string that is not one of its symbols */
+    CEL_WARNING_FIELD,    /* a Policy tests a field that the type lacks, and it has a similar one */
 };
 
 struct cel_problem {

@@ -35,6 +35,23 @@ static bool unknown_field(struct cel_compiler *c, const struct cel_node *n)
                           SLICE_FMT(n->name), s.nearest.n ? cel_suggestion_text(c, &s) : known);
 }
 
+/* A Policy may test a field that many schemas lack, so only a near miss gets a warning. */
+static void note_if_misspelt(struct cel_compiler *c, const struct cel_node *n)
+{
+    enum { SEARCHES_MAX = 8 };
+    const struct cel_type *t = n->operands[0]->type;
+    struct cel_suggestion s = {.written = n->name};
+    struct cel_source source = c->source;
+    if (c->misspelt.line > 0 || c->n_searched++ >= SEARCHES_MAX)
+        return;
+    for (uint32_t i = 0; i < t->n_fields; i++)
+        cel_suggest(&s, t->fields[i].name);
+    source.problem = &c->misspelt;
+    if (s.nearest.n > 0)
+        cel_report(&source, CEL_WARNING_FIELD, n->offset, "the schema has no field \"%.*s\"%s",
+                   SLICE_FMT(n->name), cel_suggestion_text(c, &s));
+}
+
 static bool tests_name(const struct cel_node *n, struct slice name)
 {
     for (uint32_t i = 0; i < n->n; i++)
@@ -59,6 +76,8 @@ bool cel_check_selection(struct cel_compiler *c, struct cel_node *n)
     const struct cel_field *f = t->kind == CEL_MESSAGE ? cel_type_field(t, n->name) : NULL;
     bool has = n->kind == NODE_HAS;
     extend_path(c, n, n->operands[0], n->name);
+    if (!f && c->env->policy && (has || n->lenient))
+        note_if_misspelt(c, n);
     if (f) {
         n->read = (struct cel_read){t, f};
         n->type = f->type;

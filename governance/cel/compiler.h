@@ -39,6 +39,8 @@ struct cel_compiler {
     uint32_t n_loops;
     uint32_t n_lacking;    /* the has() so far that are false because the type lacks the field */
     bool tests_undeclared; /* there was a has() of a member that an open type does not declare */
+    uint32_t n_searched;   /* such fields for which a similar one was sought */
+    struct cel_problem misspelt; /* the first that was found; line 0: none */
     const struct cel_node *root;
     /* The path of the first field, its variable, and the node that a selection may extend. */
     struct slice path[CEL_HEIGHT_MAX];

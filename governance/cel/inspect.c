@@ -126,6 +126,8 @@ void cel_inspect(struct cel_compiler *c, const struct cel_node *root)
 {
     struct inspection in = {.compiler = c};
     struct cel_info *info = &c->program->info;
+    if (c->misspelt.line > 0)
+        in.warnings[in.n_warnings++] = c->misspelt;
     visit(&in, root, NULL);
     struct cel_read *reads = arena_zalloc(c->source.kept, in.n_selections, sizeof *reads);
     for (size_t i = 0; i < in.n_selections; i++) {

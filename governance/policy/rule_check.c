@@ -20,7 +20,8 @@ static void report_warnings(struct rule_programs *p, const struct rule_program *
 {
     static const char *const codes[] = {[CEL_WARNING_OPTIONAL] = "rule.optional",
                                         [CEL_WARNING_COSTLY] = "rule.costly",
-                                        [CEL_WARNING_SYMBOL] = "rule.symbol"};
+                                        [CEL_WARNING_SYMBOL] = "rule.symbol",
+                                        [CEL_WARNING_FIELD] = "rule.field"};
     const struct cel_info *info = cel_program_info(rule->body);
     for (size_t i = 0; i < info->n_warnings; i++) {
         enum cel_problem_kind kind = info->warnings[i].kind;

@@ -103,7 +103,7 @@ static struct result apply_schema(struct world *w, const char *format, const cha
 #define AVRO_X(type)  AVRO(",{`name`:`x`,`type`:" type "}")
 #define UNION(field)                                                                               \
     "[`int`,{`type`:`record`,`name`:`B`,`fields`:[{`name`:`" field "`,`type`:`int`,`default`:0}]}" \
-                                                                   "]"
+    "]"
 
 static void test_schema_changes_what_a_rule_reads(void **state)
 {
@@ -159,6 +159,21 @@ static void test_rule_that_always_holds_rejects_nothing(void **state)
     world_close(&w);
 }
 
+static void test_misspelt_field_of_a_policy(void **state)
+{
+    struct world w;
+    (void)state;
+    open_for_rules(&w);
+    world_must(&w, "[" WITH_FIELD("tenant", "") "]", true);
+    struct result out = world_apply(
+        &w, "[" RULING("p", "",
+                       RULE("x", "!has(value.tennant)") "," RULE("y", "!has(value.region)")) "]");
+    assert_non_null(strstr(bytes_cstr(&out.body), "\\\"tennant\\\"; did you mean \\\"tenant"));
+    assert_null(strstr(bytes_cstr(&out.body), "no field \\\"region"));
+    result_free(&out);
+    world_close(&w);
+}
+
 static void test_rules_need_the_level(void **state)
 {
     struct world w;
@@ -209,6 +224,7 @@ int main(void)
         cmocka_unit_test(test_longer_prefix_replaces),
         cmocka_unit_test(test_schema_changes_what_a_rule_reads),
         cmocka_unit_test(test_rule_that_always_holds_rejects_nothing),
+        cmocka_unit_test(test_misspelt_field_of_a_policy),
         cmocka_unit_test(test_rules_need_the_level),
         cmocka_unit_test(test_rule_limits),
     };
