@@ -68,6 +68,7 @@ struct judge_context {
     struct slice missing_objects; /* sorted digests of objects that the topic does not have */
     struct rule_set *rules;       /* NULL: none */
     bool writer_unknown;          /* rules that name `writer` are skipped */
+    bool now_is_time; /* now_ms is the record's timestamp, so rules that name both are skipped */
     /* The next Producer of the principal that is granted the topic; NULL: no more. *at begins as 0.
      * Gets find_key_arg. May be NULL. */
     const struct producer *(*next_producer)(void *arg, struct slice principal, size_t *at);
@@ -110,7 +111,8 @@ struct judge_step {
     struct verdict verdict; /* with JUDGE_FAIL */
     char note[160];         /* why skipped, or what passed */
     bool is_rule;           /* of a rule_set */
-    bool is_shadow;         /* its failure does not reject the record */
+    bool is_undecided; /* a rule that was skipped here, and would run when the record arrives */
+    bool is_shadow;    /* its failure does not reject the record */
 };
 enum { JUDGE_STEPS_MAX = 224 };
 size_t judge_explain(const struct judge_context *ctx, const struct judge_record *rec,

@@ -47,6 +47,18 @@ bool judge_rules(struct rule_input *in, struct rule_scratch *s, struct verdict *
     return meets;
 }
 
+static bool needs_arrival(const struct rule_input *in, const struct rule_program *rule)
+{
+    const uint32_t both = 1u << RULE_TIME | 1u << RULE_NOW;
+    return in->ctx->now_is_time && (rule->variables & both) == both;
+}
+
+static bool is_undecided(const struct rule_input *in, const struct rule_program *rule)
+{
+    uint32_t unknown = rule_lacks(in, rule);
+    return !(unknown & (1u << RULE_VALUE | 1u << RULE_KEY)) && (unknown || needs_arrival(in, rule));
+}
+
 static const char *why_skipped(const struct rule_input *in, const struct rule_program *rule)
 {
     uint32_t unknown = rule_lacks(in, rule);
@@ -58,7 +70,7 @@ static const char *why_skipped(const struct rule_input *in, const struct rule_pr
         return "the key cannot be read by its format or schema";
     if (unknown & 1u << RULE_WRITER)
         return "the writer is not known";
-    return unknown ? "the time of arrival is not known" : NULL;
+    return unknown || needs_arrival(in, rule) ? "the time of arrival is not known" : NULL;
 }
 
 size_t judge_rules_explain(struct rule_input in, struct rule_scratch *s, struct judge_step *steps)
@@ -73,6 +85,7 @@ size_t judge_rules_explain(struct rule_input in, struct rule_scratch *s, struct 
         struct judge_step *step = &steps[i];
         *step = (struct judge_step){.outcome = why ? JUDGE_SKIP : JUDGE_PASS,
                                     .is_rule = true,
+                                    .is_undecided = is_undecided(&in, rule),
                                     .is_shadow = rule->is_shadow};
         (void)snprintf(step->rule, sizeof step->rule, "%s", rule->id);
         if (why)

@@ -23,6 +23,7 @@ struct sample {
     struct who who[WHO_MAX]; /* on overflow, the last entry counts the rest */
     size_t who_n;
     struct bytes first;
+    char untried[RULE_ID_SIZE]; /* the first enforced rule that stored records cannot answer */
 };
 
 /* The validation rules that depend only on the record and the contract. The others depend on the
@@ -173,6 +174,8 @@ static void judge(struct sample *s, const struct reader_record *r)
     for (const struct judge_step *step = s->step; step < s->step + n; step++) {
         if (step->is_rule)
             count_rule(rule_of_step(s->report, step, &next), step, r);
+        if (step->is_undecided && !step->is_shadow && !s->untried[0])
+            (void)snprintf(s->untried, sizeof s->untried, "%s", step->rule);
         if (!verdict && step_rejects(step))
             verdict = &step->verdict;
     }
@@ -198,9 +201,12 @@ static void summarize_rule(struct sample_rule *rule)
 
 static void tell(const struct sample *s, bool refuses, struct bytes *out)
 {
-    bytes_printf(out, "of the last %llu records the new contract would refuse %llu%s",
-                 (unsigned long long)s->judged, (unsigned long long)s->refused,
-                 refuses ? "" : " with mode: enforce");
+    if (s->untried[0])
+        bytes_printf(out, "the count is incomplete, because %s cannot be tried on stored records; ",
+                     s->untried);
+    bytes_printf(out, "of the last %llu records %s %llu%s", (unsigned long long)s->judged,
+                 s->untried[0] ? "the other checks would reject" : "the new contract would refuse",
+                 (unsigned long long)s->refused, refuses ? "" : " with mode: enforce");
     for (size_t i = 0; i < s->who_n; i++)
         bytes_printf(out, "%s%llu of %s", i ? ", " : ": ", (unsigned long long)s->who[i].n,
                      s->who[i].name);
@@ -252,7 +258,8 @@ int sample_topic(struct cli *c, struct document *now, const struct policy_list *
                                    .find_schema_arg = &takens,
                                    .seen = &s.seen,
                                    .rules = rule_set_new(&now->topic, policies->item, policies->n),
-                                   .writer_unknown = true};
+                                   .writer_unknown = true,
+                                   .now_is_time = true};
     if (rc == 0) {
         rc = kafka_open(&k, cli_nodes(c));
         if (rc == 0)

@@ -65,10 +65,11 @@ def test_a_sample_counts_each_rule(n: Any) -> None:
         rule("small", "value.total < 100", mode="shadow"), rule("punctual", "now == time"),
         rule("known", "writer.principal == 'nobody'")]}
     found = impacts(n, "sample.rule", new)
-    assert [impact.get("records") for impact in found] == [2, 1, 1, 0, None], found
+    assert [impact.get("records") for impact in found] == [2, 1, 1, None, None], found
     assert found[0]["detail"].startswith("rules#positive fails for 2 of 4 records; the first is at partition 0, offset 1: /total")
     assert "must be positive" in found[0]["detail"] and "(shadow)" in found[2]["detail"] and "not tried" in found[4]["detail"]
-    assert [impact["records"] for impact in impacts(n, "sample", new)] == [2]
+    (total,) = impacts(n, "sample", new)
+    assert total["records"] == 2 and "incomplete, because rules#punctual cannot be tried" in total["detail"], total
 
     new["value"]["schema"] = ORDER | {"fields": [{"name": "tax", "type": "long", "default": 2}, *ORDER["fields"]]}
     new["rules"] = [rule("gross", "value.total + value.tax > 0")]
