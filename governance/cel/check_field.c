@@ -148,6 +148,8 @@ bool cel_check_in(struct cel_compiler *c, struct cel_node *n)
         return CEL_TYPE_ERROR(c, n, "%s cannot be in %s", cel_node_type_text(c, item),
                               cel_node_type_text(c, container));
     }
+    if (container->kind == NODE_CONSTANT && container->value.kind == CEL_LIST && item->uses)
+        container->sorted = cel_list_sort(&c->folding, &container->value, c->source.kept);
     n->type = CEL_T(BOOL);
     return true;
 }

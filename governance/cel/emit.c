@@ -104,6 +104,8 @@ static void emit_operation(struct emitter *e, const struct cel_node *n, unsigned
     memcpy(in->operands, operands, sizeof operands);
     if (in->opcode == OP_EQUAL) {
         in->mode = n->kind == NODE_UNEQUAL;
+    } else if (in->opcode == OP_IN && n->operands[1]->sorted) {
+        in->opcode = OP_IN_SORTED;
     } else if (in->opcode == OP_SELECT || in->opcode == OP_HAS) {
         struct cel_selector s = {n->name, n->read, n->lenient};
         in->selector = cel_copy_array(e->arena, &s, 1, sizeof s);

@@ -159,6 +159,11 @@ static inline void run_operation(const struct machine *m, const struct cel_instr
     case OP_IN:
         *out = cel_op_in(m->run, in, a, second(m, in));
         break;
+    case OP_IN_SORTED:
+        *out = a->kind == ((const struct cel_value *)second(m, in)->object.p)->kind
+                   ? cel_bool(cel_list_search(m->run, second(m, in), a))
+                   : cel_op_in(m->run, in, a, second(m, in));
+        break;
     case OP_INDEX:
         *out = cel_op_index(m->run, in, a, second(m, in));
         break;

@@ -24,7 +24,7 @@ enum { CEL_VALUE_DEPTH_MAX = 128 }; /* of a value that is compared or formatted 
 
 extern const struct cel_overloads cel_arithmetic_overloads, cel_order_overloads,
     cel_conversion_overloads, cel_sequence_overloads, cel_string_overloads, cel_format_overloads,
-    cel_time_overloads, cel_pattern_overloads;
+    cel_time_overloads, cel_pattern_overloads, cel_list_overloads;
 
 static inline struct cel_value cel_over_budget(void)
 {

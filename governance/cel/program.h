@@ -24,7 +24,8 @@ enum cel_opcode {
     OP_NOT,
     OP_EQUAL, /* `mode`: negated */
     OP_IN,
-    OP_INDEX, /* `mode`: CEL's standard typing */
+    OP_IN_SORTED, /* b is a result of cel_list_sort */
+    OP_INDEX,     /* `mode`: CEL's standard typing */
     OP_TYPE,
     OP_SELECT,
     OP_HAS,
@@ -100,6 +101,13 @@ static inline bool cel_op_same_text(struct cel_run *run, struct slice a, struct 
 /* eval.c */
 enum cel_status cel_execute(const struct cel_code *code, const struct cel_value *variables,
                             struct cel_run *run, struct cel_value *out);
+
+/* lists.c. Replaces a long constant list of one kind by a sorted copy in the arena. False: it is
+ * another list, or `run` has too few steps left. */
+bool cel_list_sort(struct cel_run *run, struct cel_value *list, struct arena *a);
+/* `item` has the kind of the list's items. */
+bool cel_list_search(struct cel_run *run, const struct cel_value *sorted,
+                     const struct cel_value *item);
 
 /* operators.c. Operands may have any kind, and may be errors. */
 struct cel_value cel_op_mismatch(const struct cel_value *v, const char *why); /* v, if an error */

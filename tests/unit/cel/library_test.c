@@ -126,6 +126,24 @@ static void strings_and_equality(void **state)
     evaluates_to("key.replace('', key).replace('', key) == '' || key != ''", "limit");
 }
 
+static void long_constant_lists_are_bisected(void **state)
+{
+    struct bytes source = {0};
+    (void)state;
+    bytes_add_str(&source, "value.order_id in [");
+    for (int i = 0; i < 248; i++)
+        bytes_printf(&source, "'%c%d', ", 'z' - i % 26, i);
+    bytes_add_str(&source, "'id']");
+    assert_in_range(holds(bytes_cstr(&source)), 1, 11);
+    bytes_free(&source);
+    holds("[9, -1, 5, 3, 0, 7, 2, 8, -4, 1, 10].map(x, x in [9, -1, 5, 3, 0, 7, 2, 8, -4]) == "
+          "[true, true, true, true, true, true, true, true, true, false, false]");
+    holds("value.total * 10 in [1, 2, 3, 4, 5, 6, 7, 8, 9] && value.stock in [1, 2, 3, 4, 5, 6, 7, "
+          "8, 9]");
+    holds("!(value.weight * double('nan') in [1.0, 2.0, 3.0, 4.0, 5.0, 6.0, 7.0, 8.0, 9.0])");
+    evaluates_to("value.note in ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i']", "no such field");
+}
+
 static void patterns_are_bounded(void **state)
 {
     (void)state;
@@ -191,9 +209,13 @@ static void prices_are_fixed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(decimals_are_exact),       cmocka_unit_test(decimals_from_bytes),
-        cmocka_unit_test(times_have_one_reading),   cmocka_unit_test(strings_and_equality),
-        cmocka_unit_test(patterns_are_bounded),     cmocka_unit_test(prices_are_fixed),
+        cmocka_unit_test(decimals_are_exact),
+        cmocka_unit_test(decimals_from_bytes),
+        cmocka_unit_test(times_have_one_reading),
+        cmocka_unit_test(strings_and_equality),
+        cmocka_unit_test(long_constant_lists_are_bisected),
+        cmocka_unit_test(patterns_are_bounded),
+        cmocka_unit_test(prices_are_fixed),
         cmocka_unit_test(patterns_can_be_deferred),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
