@@ -227,6 +227,11 @@ static bool reachable(const struct cel_compiler *c, const struct cel_overload *o
     for (uint32_t i = 0; i < n->n; i++) {
         enum cel_kind wanted = o->args[i]->kind, kind = n->operands[i]->type->kind;
         bool fixed = c->env->standard && n->operands[i]->kind == NODE_CONSTANT;
+        const struct cel_type *item = n->operands[i]->type->element;
+        if (wanted == CEL_LIST && kind == CEL_LIST && cel_kind_is_number(item->kind) &&
+            cel_kind_is_number(o->args[i]->element->kind) &&
+            o->args[i]->element->kind != item->kind)
+            return false; /* the evaluator sees only that it is a list */
         if (fixed)
             kind = n->operands[i]->value.kind;
         if (wanted != kind && wanted < CEL_DYN && kind != CEL_DYN &&

@@ -133,8 +133,57 @@ static struct cel_value call_unique(const struct cel_call *c)
     return sortable ? unique_by_sorting(c->run, items, n) : unique_by_pairs(c->run, items, n);
 }
 
+/* ---- sum() ---- */
+
+static struct cel_value add_numbers(struct cel_run *run, struct cel_value a, struct cel_value b)
+{
+    if (a.kind == b.kind && (a.kind == CEL_INT || a.kind == CEL_UINT)) {
+        bool overflows = a.kind == CEL_INT ? __builtin_add_overflow(a.i, b.i, &a.i)
+                                           : __builtin_add_overflow(a.u, b.u, &a.u);
+        return overflows ? cel_error("integer overflow") : a;
+    }
+    if (a.kind == CEL_DOUBLE && b.kind == CEL_DOUBLE)
+        return cel_double(a.d + b.d);
+    if (a.kind == CEL_DOUBLE || b.kind == CEL_DOUBLE)
+        return cel_error("sum() cannot add a double and another number");
+    (void)cel_charge(run, CEL_DECIMAL_STEPS);
+    a = cel_decimal_of_number(&a);
+    b = cel_decimal_of_number(&b);
+    return cel_decimal_add(&a.decimal, &b.decimal);
+}
+
+static struct cel_value call_sum(const struct cel_call *c)
+{
+    const struct cel_value *list = &c->args[0];
+    struct cel_value sum = {.kind = c->overload->result->kind}, item;
+    struct cel_iterator it = {0};
+    if (sum.kind == CEL_DECIMAL)
+        cel_set_decimal(&sum, 0, 0, false);
+    else if (sum.kind == CEL_DOUBLE)
+        sum = cel_double(0);
+    else
+        sum.u = 0;
+    for (bool first = true; sum.kind != CEL_ERROR && cel_charge(c->run, 1) &&
+                            list->object.cls->next(c->run, list, &it, NULL, &item);
+         first = false) {
+        if (!cel_kind_is_number(item.kind))
+            return cel_op_mismatch(&item, "sum() needs numbers");
+        sum = first ? item : add_numbers(c->run, sum, item);
+    }
+    return sum;
+}
+
+static const struct cel_type numbers[] = {{.kind = CEL_LIST, .element = CEL_T(INT)},
+                                          {.kind = CEL_LIST, .element = CEL_T(UINT)},
+                                          {.kind = CEL_LIST, .element = CEL_T(DOUBLE)},
+                                          {.kind = CEL_LIST, .element = CEL_T(DECIMAL)}};
+
 static const struct cel_overload list_rows[] = {
     CEL_METHOD("unique", call_unique, 0, 0, CEL_T(BOOL), CEL_T(LIST)),
+    CEL_METHOD("sum", call_sum, 0, 0, CEL_T(INT), &numbers[0]),
+    CEL_METHOD("sum", call_sum, 0, 0, CEL_T(UINT), &numbers[1]),
+    CEL_METHOD("sum", call_sum, 0, 0, CEL_T(DOUBLE), &numbers[2]),
+    CEL_METHOD("sum", call_sum, 0, 0, CEL_T(DECIMAL), &numbers[3]),
 };
 
 const struct cel_overloads cel_list_overloads = CEL_ROWS(list_rows);

@@ -78,7 +78,7 @@ def test_as_the_page_says(n: Any) -> None:
 def test_common_rules_compile(n: Any) -> None:
     rows = re.findall(r"\| `(.*)` \|$", pathlib.Path(node.ROOT, PAGE).read_text(), re.MULTILINE)
     schema = """syntax = "proto3"; import "google/protobuf/timestamp.proto";
-        message M { message L { int32 quantity = 1; } enum S { NEW = 0; SHIPPED = 1; }
+        message M { message L { int32 quantity = 1; string sku = 2; } enum S { NEW = 0; SHIPPED = 1; }
         google.protobuf.Timestamp start = 1; google.protobuf.Timestamp end = 2; optional string coupon = 3;
         S status = 4; optional string carrier = 5; repeated L lines = 6; string tenant = 7; double total = 8; }"""
     rules = [{"name": f"r{i}", "expression": row.replace("\\|", "|")} for i, row in enumerate(rows)]

@@ -144,6 +144,21 @@ static void long_constant_lists_are_bisected(void **state)
     evaluates_to("value.note in ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i']", "no such field");
 }
 
+static void whole_lists(void **state)
+{
+    (void)state;
+    holds("value.tags.unique() && !(value.tags + value.tags + ['c']).unique() && [].unique()");
+    holds("![1, 2, 3, 4, 3].map(x, value.total * x).unique() && ![value.count, 3u].unique()");
+    holds("[1, 2, 3, 4, 5].map(x, value.at + duration(string(x) + 'ns')).unique()");
+    holds("[1, 2, 7].map(x, value.total * x).sum() == 3 && [value.count, 4].sum() == 7");
+    holds("[value.count, value.huge].sum() - 4 == 18446744073709551615u");
+    holds("value.parts.map(p, p.weight).sum() + value.weight == 1.5");
+    holds("value.parts.map(p, p.total).sum() == 0 && [any.weight, any.weight].sum() == 3");
+    evaluates_to("[value.count, 9223372036854775807].sum()", "overflow");
+    evaluates_to("[any.count, any.tags].sum()", "needs numbers");
+    evaluates_to("value.tags.sum()", "there is no list(string).sum()");
+}
+
 static void patterns_are_bounded(void **state)
 {
     (void)state;
@@ -214,6 +229,7 @@ int main(void)
         cmocka_unit_test(times_have_one_reading),
         cmocka_unit_test(strings_and_equality),
         cmocka_unit_test(long_constant_lists_are_bisected),
+        cmocka_unit_test(whole_lists),
         cmocka_unit_test(patterns_are_bounded),
         cmocka_unit_test(prices_are_fixed),
         cmocka_unit_test(patterns_can_be_deferred),
