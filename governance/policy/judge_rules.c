@@ -25,8 +25,12 @@ static void run_shadow_rules(struct rule_programs *p, const struct rule_input *i
     rule_run_begin(&run, p, in, &s->arena);
     for (size_t i = 0; i < p->n; i++) {
         MEM_ROOM(s->shadowed, s->shadowed_n, s->shadowed_cap, 4);
-        if (p->item[i].is_shadow && !rule_run_meets(&run, &p->item[i], &s->shadowed[s->shadowed_n]))
-            s->shadowed_n++;
+        struct verdict *v = &s->shadowed[s->shadowed_n];
+        if (!p->item[i].is_shadow || rule_run_meets(&run, &p->item[i], v))
+            continue;
+        s->shadowed_n++;
+        if (v->code == VERDICT_RULE_LIMIT)
+            break; /* the others would get the same verdict, whatever they say */
     }
     rule_run_end(&run);
     arena_reset(&s->arena);
@@ -77,11 +81,14 @@ size_t judge_rules_explain(struct rule_input in, struct rule_scratch *s, struct 
 {
     struct rule_programs *p = prepare_rules(&in);
     struct rule_run enforced, shadow;
+    bool exhausted[2] = {false}; /* by is_shadow */
     rule_run_begin(&enforced, p, &in, &s->arena);
     rule_run_begin(&shadow, p, &in, &s->arena);
     for (size_t i = 0; i < p->n; i++) {
         const struct rule_program *rule = &p->item[i];
         const char *why = why_skipped(&in, rule);
+        if (!why && exhausted[rule->is_shadow])
+            why = "an earlier rule has exhausted the budget";
         struct judge_step *step = &steps[i];
         *step = (struct judge_step){.outcome = why ? JUDGE_SKIP : JUDGE_PASS,
                                     .is_rule = true,
@@ -92,6 +99,8 @@ size_t judge_rules_explain(struct rule_input in, struct rule_scratch *s, struct 
             (void)snprintf(step->note, sizeof step->note, "%s", why);
         else if (!rule_run_meets(rule->is_shadow ? &shadow : &enforced, rule, &step->verdict))
             step->outcome = JUDGE_FAIL;
+        exhausted[rule->is_shadow] |=
+            step->outcome == JUDGE_FAIL && step->verdict.code == VERDICT_RULE_LIMIT;
     }
     rule_run_end(&enforced);
     rule_run_end(&shadow);

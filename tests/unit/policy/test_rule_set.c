@@ -217,6 +217,7 @@ static void test_shadow_rules_have_their_own_budget(void **state)
     ruling_open(&r, AS_JSON,
                 "{`name`:`a`,`expression`:`value.n > 1`,`mode`:`shadow`},"
                 "{`name`:`b`,`expression`:`" CUBIC "`,`mode`:`shadow`},"
+                "{`name`:`after`,`expression`:`value.n > 0`,`mode`:`shadow`},"
                 "{`name`:`c`,`expression`:`value.n > 0`}");
     ruling_value(&r, r.ctx.schema, many);
     assert_int_equal(ruling_judge(&r), VERDICT_ACCEPTED);
