@@ -6,6 +6,12 @@ static struct cel_value named_error(const char *why, struct slice name)
     return (struct cel_value){.kind = CEL_ERROR, .error = {why, name}};
 }
 
+static struct cel_value missing_key(const struct cel_value *container, struct slice name)
+{
+    const char *why = container->object.cls->no_such_key;
+    return named_error(why ? why : "no such key", name);
+}
+
 struct cel_value cel_op_mismatch(const struct cel_value *v, const char *why)
 {
     return v->kind == CEL_ERROR ? *v : cel_error(why);
@@ -58,8 +64,7 @@ struct cel_value cel_op_select(struct cel_run *run, const struct cel_value *v,
         return without_fields(v, s->name);
     if (find_selected(run, v, s, &out))
         return out;
-    return v->kind == CEL_MAP && !s->lenient ? named_error("no such key", s->name)
-                                             : cel_op_absent(s);
+    return v->kind == CEL_MAP && !s->lenient ? missing_key(v, s->name) : cel_op_absent(s);
 }
 
 struct cel_value cel_op_has(struct cel_run *run, const struct cel_value *v,
@@ -114,7 +119,7 @@ struct cel_value cel_op_index(struct cel_run *run, const struct cel_instruction 
         return out;
     /* A computed key may come from the record, which an error must not quote. */
     bool written = key->kind == CEL_STRING && in->operands[1].bank == BANK_CONSTANT;
-    return named_error("no such key", written ? key->s : SLICE_NULL);
+    return missing_key(v, written ? key->s : SLICE_NULL);
 }
 
 struct cel_value cel_op_in(struct cel_run *run, const struct cel_instruction *in,

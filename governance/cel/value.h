@@ -160,6 +160,7 @@ struct cel_class {
      * numbers are one key). False: there is none. May be NULL: cel_find then uses `next`. */
     bool (*find)(struct cel_run *run, const struct cel_value *self, const struct cel_value *key,
                  struct cel_value *out);
+    const char *no_such_key; /* of a map: the error's text; may be NULL */
 };
 
 /* Call these instead of the class's optional operations. */

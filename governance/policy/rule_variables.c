@@ -10,6 +10,15 @@ static struct cel_value checked_text(struct cel_run *run, struct slice text, con
 
 /* ---- headers ---- */
 
+/* Writ adds these to a record, so a rule that limits the headers must not see them. */
+static bool is_added_by_writ(struct slice name)
+{
+    if (!slice_take(&name, "writ-"))
+        return false;
+    return slice_eq_str(name, "idempotency") || slice_eq_str(name, "once-checksum") ||
+           slice_starts(name, SLICE_LIT("retry-"));
+}
+
 /* The next header of this name at or after `from`, or self->object.n. */
 static size_t header_named(struct cel_run *run, const struct cel_value *self, struct slice name,
                            size_t from)
@@ -43,7 +52,9 @@ static bool header_value(struct cel_run *run, const struct cel_value *self, size
 static bool headers_find(struct cel_run *run, const struct cel_value *self,
                          const struct cel_value *key, struct cel_value *out)
 {
-    size_t i = key->kind == CEL_STRING ? header_named(run, self, key->s, 0) : self->object.n;
+    size_t i = key->kind == CEL_STRING && !is_added_by_writ(key->s)
+                   ? header_named(run, self, key->s, 0)
+                   : self->object.n;
     return i < self->object.n && header_value(run, self, i, out);
 }
 
@@ -54,7 +65,7 @@ static bool headers_next(struct cel_run *run, const struct cel_value *self, stru
     struct cel_value unused;
     while (it->at[0] < self->object.n && run->steps >= 0) {
         size_t i = it->at[0]++;
-        if (header_named(run, self, h[i].name, 0) == i &&
+        if (header_named(run, self, h[i].name, 0) == i && !is_added_by_writ(h[i].name) &&
             header_value(run, self, i, out ? out : &unused)) {
             *key = checked_text(run, h[i].name, "the name of a header is not UTF-8 text");
             return true;
@@ -78,8 +89,10 @@ const struct cel_type rule_headers_type = {
 
 struct cel_value rule_headers_value(const struct judge_record *rec)
 {
-    static const struct cel_class cls = {
-        .size = headers_size, .next = headers_next, .find = headers_find};
+    static const struct cel_class cls = {.size = headers_size,
+                                         .next = headers_next,
+                                         .find = headers_find,
+                                         .no_such_key = VERDICT_NO_SUCH_HEADER};
     return (struct cel_value){.kind = CEL_MAP, .object = {&cls, rec->headers, rec->headers_n}};
 }
 

@@ -110,6 +110,9 @@ const char *verdict_code_name(enum verdict_code c); /* "payload.invalid" */
 const char *verdict_cause(enum verdict_code c);
 const char *verdict_remedy(enum verdict_code c);
 
+/* In the detail of a rule.error. */
+#define VERDICT_NO_SUCH_HEADER "no such header"
+
 /* One record's verdict. rule is the place in the contract
  * ("value.schema#/properties/total/minimum", "signing.window"); path the place in the record (JSON
  * Pointer for values, a header name, ""). detail is the sentence fragment ("must be >= 0"). */

@@ -99,6 +99,14 @@ def test_rejection(n: Any) -> None:
     node.wait(lambda: "positive: must be positive" in json.dumps(n.http("GET", "/v1/trace/shop.strict-0")[1]))
 
 
+def test_a_missing_header_over_http(n: Any) -> None:
+    apply(n, topic("shop.headed", {"name": "a", "expression": "'a' in headers"},
+                   {"name": "b", "expression": "string(value.n) == headers['b']"}))
+    for query, hinted in ("", True), ("header=a:1", True), ("header=a:1&header=b:2", False):
+        status, body = n.http("POST", f"/v1/topics/shop.headed/records?{query}", {"n": 1})[:2]
+        assert status == 422 and ("?header=NAME:VALUE" in json.dumps(body)) == hinted, body
+
+
 def test_quarantine_beside_shadow(n: Any) -> None:
     sender = {"name": "sender", "expression": "writer.principal == 'anonymous' || value.n > 0"}
     apply(n, topic("shop.held", POSITIVE, SMALL, mode="quarantine"))

@@ -176,11 +176,29 @@ void batcher_fail(struct batcher *q, const struct send_problem *problem, bool in
     fail_flight(q, problem, SEND_FAILED, done);
 }
 
+/* The path of a rule's verdict is a JSON Pointer or the name of a header. */
+static bool rule_lacks_header(const struct send_record *r, const struct wire_produce_outcome *o)
+{
+    const struct slice text = SLICE_LIT(VERDICT_NO_SUCH_HEADER);
+    if (!slice_starts(o->rule, SLICE_LIT("rules#")) && !slice_starts(o->rule, SLICE_LIT("policy.")))
+        return false;
+    bool lacks = o->path.n > 0 && o->path.p[0] != '/' && slice_starts(o->code, SLICE_LIT("rule."));
+    for (size_t i = 0; lacks && i < r->headers_n; i++)
+        lacks = !slice_eq(r->header[i].key, o->path);
+    return lacks || (o->detail.n > 0 && memmem(o->detail.p, o->detail.n, text.p, text.n));
+}
+
 static const struct send_problem *verdict_problem(struct send_record *r,
                                                   const struct wire_produce_outcome *o)
 {
     struct send_problem problem = {
         .status = 422, .code = o->code, .detail = o->detail, .path = o->path, .rule = o->rule};
+    if (rule_lacks_header(r, o))
+        problem.detail = slice_str(
+            arena_printf(&r->request->arena,
+                         "%.*s; pass a header as ?header=NAME:VALUE, or list it in the contract's "
+                         "headers.required to take it from the HTTP request",
+                         SLICE_FMT(o->detail)));
     return problem_copy(r->request, &problem);
 }
 

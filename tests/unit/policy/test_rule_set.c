@@ -138,10 +138,14 @@ static void test_one_verdict_in_all_formats(void **state)
         {"headers.binary != ''", VERDICT_RULE_ERROR, "binary"},
         {"headers.none == ''", VERDICT_RULE_ERROR, "none"},
     };
-    const struct sign_header headers[] = {
-        {SLICE_LIT("same"), SLICE_LIT("x")},      {SLICE_LIT("twice"), SLICE_LIT("x")},
-        {SLICE_LIT("same"), SLICE_LIT("x")},      {SLICE_LIT("twice"), SLICE_NULL},
-        {SLICE_LIT("binary"), SLICE_LIT("\xff")}, {SLICE_LIT("null"), SLICE_NULL}};
+    const struct sign_header headers[] = {{SLICE_LIT("same"), SLICE_LIT("x")},
+                                          {SLICE_LIT("twice"), SLICE_LIT("x")},
+                                          {SLICE_LIT("same"), SLICE_LIT("x")},
+                                          {SLICE_LIT("twice"), SLICE_NULL},
+                                          {SLICE_LIT("binary"), SLICE_LIT("\xff")},
+                                          {SLICE_LIT("null"), SLICE_NULL},
+                                          {SLICE_LIT("writ-idempotency"), SLICE_LIT("x")},
+                                          {SLICE_LIT("writ-retry-by"), SLICE_LIT("x")}};
     (void)state;
     for (size_t f = 0; f < sizeof order_formats / sizeof *order_formats; f++) {
         for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
