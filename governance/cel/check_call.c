@@ -199,7 +199,7 @@ static bool wrong_operands(const struct cel_compiler *c, const struct cel_node *
     const char *hint = "";
     if (cel_kind_is_number(args[0]->kind) && cel_kind_is_number(args[1]->kind))
         hint = n->name.p[1] == '/'   ? "; convert both with double()"
-               : n->name.p[1] == '%' ? "; convert both with int()"
+               : n->name.p[1] == '%' ? "; convert both with decimal()"
                                      : "; convert one to the type of the other";
     return CEL_TYPE_ERROR(c, n, "\"%.*s\" cannot be applied to %s and %s%s",
                           SLICE_FMT(written_name(n)), cel_type_text(a, args[0]),

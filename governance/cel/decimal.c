@@ -21,7 +21,7 @@ struct unpacked {
 
 static struct cel_value too_many_digits(void)
 {
-    return cel_error("a decimal needs more than 38 digits");
+    return cel_error("a number has more than 38 digits, and decimals are never rounded");
 }
 
 static struct cel_value exponent_out_of_range(void)
