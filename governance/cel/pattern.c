@@ -99,8 +99,10 @@ static bool skip_pattern_flags(struct slice *s)
     return true;
 }
 
-/* Whether a search can be at several places of the pattern at once. */
-enum pattern_drift { DRIFT_NONE, DRIFT_UNTIL_SEPARATOR, DRIFT_ALWAYS };
+/* A *drift* says whether a search can be at several places of the pattern at once. It is 0, or has
+ * DRIFTS and a bit for each separator that a repetition can consume, and that does not end it. */
+static const char separators[] = " #,-./:;=@_";
+enum { DRIFTS = 1 << (sizeof separators - 1), DRIFTS_ALWAYS = 2 * DRIFTS - 1 };
 
 static bool is_among(uint8_t c, const char *set)
 {
@@ -112,59 +114,123 @@ static bool is_pattern_class(struct slice item)
     return is_among(item.p[0], "[.") || (item.n > 1 && is_among(item.p[1], "dDwWsSpPC"));
 }
 
-static enum pattern_drift drift_after(enum pattern_drift drift, struct slice item)
+static unsigned separators_between(uint8_t low, uint8_t high)
 {
-    if (slice_eq_str(item, "^") || slice_eq_str(item, "\\A"))
-        return DRIFT_NONE;
-    bool separates = !is_pattern_class(item) && is_among(item.p[item.n - 1], " #,-./:;=@_");
-    return separates && drift == DRIFT_UNTIL_SEPARATOR ? DRIFT_NONE : drift;
+    unsigned bits = 0;
+    for (size_t i = 0; separators[i]; i++)
+        bits |= (unsigned)(separators[i] >= low && separators[i] <= high) << i;
+    return bits;
+}
+
+/* The drift that repeating the item causes. What is not understood may match every separator. */
+static unsigned drift_of_item(struct slice item)
+{
+    if (slice_eq_str(item, "."))
+        return DRIFTS_ALWAYS;
+    bool bracketed = slice_take(&item, "["), negated = bracketed && slice_take(&item, "^");
+    size_t end = item.n - (bracketed && item.n > 0);
+    unsigned bits = 0;
+    for (size_t i = 0; i < end; i++) {
+        bool escaped = item.p[i] == '\\' && i + 1 < end;
+        uint8_t c = item.p[i += escaped], high = c;
+        if (escaped ? is_among(c, "DWSpPCx01234567") : c == '[')
+            return DRIFTS_ALWAYS;
+        if (escaped && is_among(c, "sw"))
+            c = high = c == 's' ? ' ' : '_';
+        else if (i + 2 < end && item.p[i + 1] == '-')
+            high = item.p[i += 2];
+        if (high == '\\' && c != high)
+            return DRIFTS_ALWAYS;
+        bits |= separators_between(c, high);
+    }
+    return DRIFTS | (negated ? ~bits & (DRIFTS - 1) : bits);
+}
+
+struct pattern_group {
+    unsigned start, end; /* the drift before it, and after its earlier alternatives */
+    unsigned consumes;   /* the drift that repeating it causes */
+    int64_t floating;    /* before it */
+    bool alternates;
+};
+
+struct pattern_walk {
+    struct pattern_group group[PATTERN_DEPTH_MAX + 1];
+    int depth;
+    unsigned drift;
+    int64_t floating;
+    /* Of the last item or group: the drift before it and if it is repeated, and how much floats. */
+    unsigned before, repeated;
+    int64_t last;
+};
+
+static void walk_item(struct pattern_walk *w, struct slice item)
+{
+    struct pattern_group *g = &w->group[w->depth];
+    unsigned own = drift_of_item(item),
+             separator = is_pattern_class(item) ? 0 : own & ~(unsigned)DRIFTS;
+    w->before = w->drift;
+    w->last = w->drift != 0 && is_pattern_class(item);
+    w->floating += w->last;
+    if (slice_eq_str(item, "^") || slice_eq_str(item, "\\A") || (separator & ~w->drift))
+        w->drift = 0;
+    w->repeated = separator & ~g->consumes ? 0 : own;
+    g->consumes |= own;
+}
+
+/* A group that ends with a separator, and has it nowhere else, can be repeated in only one way. */
+static void close_group(struct pattern_walk *w)
+{
+    const struct pattern_group *g = &w->group[w->depth--];
+    w->drift |= g->end;
+    w->floating += g->alternates && w->drift != 0;
+    w->last = w->floating - g->floating;
+    w->before = g->start;
+    w->repeated = w->repeated || g->alternates ? g->consumes : 0;
+    w->group[w->depth].consumes |= g->consumes;
+}
+
+static void walk_repetition(struct pattern_walk *w, struct slice text, int64_t copies)
+{
+    w->floating += w->last * (copies - 1);
+    w->last *= copies;
+    if (text.p[0] == '{' ? text.p[text.n - 2] == ',' : text.p[0] != '?')
+        w->drift |= w->repeated;
+    if (is_among(text.p[0], "*?") || slice_starts(text, SLICE_LIT("{0"))) {
+        w->drift |= w->before;
+        w->repeated |= DRIFTS;
+    }
 }
 
 /* Estimates how many classes and alternations of a measured pattern have no fixed position. */
 static int64_t count_floating(struct slice s)
 {
-    struct {
-        enum pattern_drift drift; /* at its start */
-        int64_t floating;
-        bool alternates;
-    } group[PATTERN_DEPTH_MAX + 1] = {{.drift = DRIFT_ALWAYS}};
-    enum pattern_drift drift = DRIFT_ALWAYS, repeated = DRIFT_NONE;
-    int64_t floating = 0, last = 0;
-    for (int depth = 0; s.n > 0;) {
+    struct pattern_walk w = {.group = {{.start = DRIFTS_ALWAYS}}, .drift = DRIFTS_ALWAYS};
+    while (s.n > 0) {
         const uint8_t *start = s.p;
         if (skip_pattern_flags(&s))
             continue;
         int64_t copies = take_repetition(&s);
         if (copies > 0) {
-            floating += last * (copies - 1);
-            last *= copies;
-            if (drift < repeated && (*start == '{' ? s.p[-2] == ',' : *start != '?'))
-                drift = repeated;
-        } else if (depth < PATTERN_DEPTH_MAX && slice_take(&s, "(")) {
+            walk_repetition(&w, slice_of(start, (size_t)(s.p - start)), copies);
+        } else if (w.depth < PATTERN_DEPTH_MAX && slice_take(&s, "(")) {
             slice_take(&s, "?:");
-            group[++depth].drift = drift;
-            group[depth].floating = floating;
-            group[depth].alternates = false;
+            w.group[++w.depth] = (struct pattern_group){.start = w.drift, .floating = w.floating};
         } else if (slice_take(&s, "|")) {
-            drift = group[depth].drift;
-            group[depth].alternates = true;
-        } else if (depth > 0 && slice_take(&s, ")")) {
-            floating += group[depth].alternates && drift != DRIFT_NONE;
-            last = floating - group[depth--].floating;
+            w.group[w.depth].end |= w.drift;
+            w.group[w.depth].alternates = true;
+            w.drift = w.group[w.depth].start;
+        } else if (w.depth > 0 && slice_take(&s, ")")) {
+            close_group(&w);
         } else if (slice_take(&s, "\\Q")) {
             if (!skip_through(&s, "\\E"))
                 break;
-            last = 0;
+            w.last = 0;
         } else {
             take_pattern_item(&s);
-            struct slice item = slice_of(start, (size_t)(s.p - start));
-            last = drift != DRIFT_NONE && is_pattern_class(item);
-            floating += last;
-            drift = drift_after(drift, item);
-            repeated = *start == '.' ? DRIFT_ALWAYS : drift_after(DRIFT_UNTIL_SEPARATOR, item);
+            walk_item(&w, slice_of(start, (size_t)(s.p - start)));
         }
     }
-    return floating;
+    return w.floating;
 }
 
 /* Returns NULL, or which limit is exceeded. It leaves errors of syntax to RE2. */

@@ -7,6 +7,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
@@ -159,6 +160,27 @@ static void whole_lists(void **state)
     evaluates_to("value.tags.sum()", "there is no list(string).sum()");
 }
 
+static void separators_that_end_no_repetition(void **state)
+{
+    static const struct {
+        const char *pattern;
+        bool floats;
+    } cases[] = {
+        {"^[a@]*@[a@]{26}c", true},      {"^[?-B]*@[A@]{26}c", true},
+        {"^[^x]*@[a@]{26}c", true},      {"^(a|@)*@[a@]{26}c", true},
+        {"^[ab]*-?a[ab]{26}c", true},    {"^[ab]*(a|-)[ab]{26}c", true},
+        {"^\\w*_\\w{26}c", true},        {"^[^@]*@[a@]{26}c", false},
+        {"^[a-z.-]+@[a-z]{26}c", false}, {"^([a-z]+\\.)+[a-z]{26}c", false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char source[64];
+        (void)snprintf(source, sizeof source, "!key.matches(r'%s')", cases[i].pattern);
+        if ((holds(source) > 300) != cases[i].floats)
+            fail_msg("%s", source);
+    }
+}
+
 static void patterns_are_bounded(void **state)
 {
     (void)state;
@@ -230,6 +252,7 @@ int main(void)
         cmocka_unit_test(strings_and_equality),
         cmocka_unit_test(long_constant_lists_are_bisected),
         cmocka_unit_test(whole_lists),
+        cmocka_unit_test(separators_that_end_no_repetition),
         cmocka_unit_test(patterns_are_bounded),
         cmocka_unit_test(prices_are_fixed),
         cmocka_unit_test(patterns_can_be_deferred),
