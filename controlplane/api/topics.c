@@ -165,12 +165,28 @@ void api_on_topic_result(struct api_ctx *x, struct api_pending *p, const struct 
         api_answer_resource(x, DOCUMENT_TOPIC, p->name, 200);
 }
 
+/* The topic, with the member `impact` if the plan has any. */
+static void on_undeleted(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    struct json_doc plan = {0};
+    struct bytes *body = &x->resp->body;
+    api_on_topic_result(x, p, r);
+    if (x->resp->status == 200 && json_parse(&plan, bytes_slice(&r->body), NULL, NULL) == 0) {
+        uint32_t impact = json_get(&plan, 0, "impact");
+        if (json_type(&plan, impact) == JSON_ARRAY && json_first(&plan, impact) != JSON_NONE) {
+            body->n--; /* the closing brace */
+            bytes_printf(body, ",\"impact\":%.*s}", SLICE_FMT(json_raw(&plan, impact)));
+        }
+    }
+    json_free(&plan);
+}
+
 void api_undelete_topic(struct api_ctx *x)
 {
     struct request *r = api_request_new(x, REQUEST_UNDELETE);
     struct api_pending *p = api_pending_new(x);
     r->name = arena_copy(&r->arena, x->param[0]);
     p->name = arena_copy(&p->arena, x->param[0]);
-    p->on_result = api_on_topic_result;
+    p->on_result = on_undeleted;
     api_ask_catalogue(x, r, p);
 }

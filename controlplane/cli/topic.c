@@ -152,6 +152,11 @@ int cli_topic_undelete(struct cli *c)
         (void)printf("Topic %s is restored. Its retention applies again, so expired records will "
                      "be deleted within minutes.\n",
                      c->argument[0]);
+    const cJSON *impact;
+    cJSON_ArrayForEach(impact, cJSON_GetObjectItemCaseSensitive(a.json, "impact"))
+    {
+        (void)fprintf(stderr, "warning: %s\n", answer_text(impact, "detail"));
+    }
     answer_free(&a);
     bytes_free(&path);
     return rc;

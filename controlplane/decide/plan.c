@@ -593,7 +593,8 @@ static void encode(struct plan *p, struct bytes *entry)
     struct bytes detail = {0}, body = {0}, outcomes = {0};
     uint8_t digest[DIGEST_BYTES];
     write_detail(p, &detail);
-    if (p->r->kind == REQUEST_APPLY || p->r->kind == REQUEST_DELETE)
+    if (p->r->kind == REQUEST_APPLY || p->r->kind == REQUEST_DELETE ||
+        (p->r->kind == REQUEST_UNDELETE && p->impact.n))
         write_body(p, true, &body);
     bytes_add_slice(&body, bytes_slice(&p->body));
     outcome_pack_partitions(p->out, &outcomes);

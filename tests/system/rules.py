@@ -107,6 +107,13 @@ def test_a_missing_header_over_http(n: Any) -> None:
         assert status == 422 and ("?header=NAME:VALUE" in json.dumps(body)) == hinted, body
 
 
+def test_undelete_warns_of_a_rule_that_does_not_fit(n: Any) -> None:
+    apply(n, topic("shop.back"), policy("shop.back", "true", deletion={"grace": "1h"}))
+    writ(n, "delete", "topic", "shop.back", "--accept", "loses-records")
+    apply(n, policy("shop.back", "value.other > 0", deletion={"grace": "1h"}))
+    assert "warning: a Policy's rule does not fit" in writ(n, "topic", "undelete", "shop.back")
+
+
 def test_quarantine_beside_shadow(n: Any) -> None:
     sender = {"name": "sender", "expression": "writer.principal == 'anonymous' || value.n > 0"}
     apply(n, topic("shop.held", POSITIVE, SMALL, mode="quarantine"))
