@@ -16,6 +16,7 @@ struct unfinished {
     struct json_writer w;
     int64_t count;
     bool exists;
+    struct bytes silent; /* the partitions that could not be reached, separated by commas */
 };
 
 static void unfinished_add(struct unfinished *u, const struct wire_queue_manage_record *r)
@@ -86,6 +87,7 @@ static int unfinished_ask(struct unfinished *u, struct err *err)
 static int unfinished_ask_all(struct unfinished *u, struct err *err)
 {
     struct wire_queue_manage_request *req = &u->request;
+    struct err why = {0};
     int rc = kafka_metadata(&u->k, true, err);
     const struct wire_metadata_response_topic *t = rc == 0 ? kafka_topic(&u->k, req->topic) : NULL;
     int32_t end = t != NULL ? t->partitions_n : 0;
@@ -93,11 +95,19 @@ static int unfinished_ask_all(struct unfinished *u, struct err *err)
         end = req->partition + 1;
     for (; rc == 0 && req->partition < end; req->partition++) {
         int64_t since_ms = 0;
-        int tries = 0;
+        int tries = u->silent.n > 0 ? MANAGE_TRIES - 1 : 0; /* the cluster has had its time */
         do
             rc = unfinished_ask(u, err);
         while (++tries < MANAGE_TRIES && kafka_again(&u->k, rc, &since_ms));
+        if (rc == ERR_UNAVAILABLE && req->offset < 0) {
+            bytes_printf(&u->silent, "%s%d", u->silent.n > 0 ? ", " : "", req->partition);
+            why = *err;
+            rc = 0;
+        }
     }
+    if (rc == 0 && u->silent.n > 0)
+        return err_set(err, ERR_UNAVAILABLE, "these partitions are not included: %s (%s)",
+                       bytes_cstr(&u->silent), why.msg);
     if (rc == 0 && !u->exists)
         return err_set(err, ERR_NOT_FOUND, "the group has no queue on this topic or partition");
     if (rc == 0 && u->count == 0 && req->offset >= 0 && (req->retry || req->give_up))
@@ -164,13 +174,14 @@ int group_records_run(struct cli *c)
         rc = kafka_open(&u.k, cli_nodes(c));
     if (rc == 0) {
         rc = unfinished_ask_all(&u, &err);
-        if (rc == 0)
+        if (rc == 0 || (u.exists && u.request.offset < 0)) /* some partitions have responded */
             unfinished_print(c, &u);
-        else
+        if (rc != 0)
             rc = cli_fail(rc == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err.msg);
     }
     kafka_close(&u.k);
     bytes_free(&u.json);
     bytes_free(&u.table);
+    bytes_free(&u.silent);
     return rc;
 }
