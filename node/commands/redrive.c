@@ -15,6 +15,7 @@
 #include "commands/redrive_queue.h"
 #include "commands/superseded.h"
 #include "kafkaclient/records.h"
+#include "policy/dead_letter_reasons.h"
 #include "policy/dead_letters.h"
 #include "policy/quarantine.h"
 #include "policy/retry.h"
@@ -46,7 +47,8 @@ struct redrive {
     uint64_t left_out, repeats; /* among `seen`: superseded; dropped by `once` */
     struct superseded superseded;
     struct superseded letters; /* the same for a queue's dead letters, from the first of them on */
-    uint64_t undecided;        /* offsets held back by an open transaction */
+    struct queue_return queue;
+    uint64_t undecided; /* offsets held back by an open transaction */
     struct reason reason[REASONS_MAX];
     size_t reasons_n;
     struct progress progress;
@@ -107,72 +109,114 @@ static int partition_of(const struct wire_batch *b, int32_t *out, struct err *er
     return rc;
 }
 
-/* A group's retry and dead-letter topics all have the same number of partitions. */
-static int rung_partition(const struct redrive *r, int32_t from, int32_t *out, struct err *err)
+static int no_retry_topic(const struct redrive *r, struct err *err)
 {
-    const struct wire_metadata_response_topic *t = kafka_topic(&r->k, r->topic);
-    *out = from;
-    return t != NULL
-               ? 0
-               : err_set(err, ERR_NOT_FOUND,
-                         "there is no topic %.*s: it is created when the group subscribes to it",
-                         SLICE_FMT(r->topic));
+    return err_set(err, ERR_NOT_FOUND,
+                   "there is no topic %.*s: it is created when the group subscribes to it",
+                   SLICE_FMT(r->topic));
 }
 
-/* Sets r->batch to the dead letters whose key has not been written since. */
-static int keep_current(struct redrive *r, int32_t partition, const struct wire_batch *b,
-                        int32_t *left_out, bool *waits, struct err *err)
+/* Reads what has been written to the topic after the dead letters. */
+static int read_later_writes(struct redrive *r, int32_t partition, bool *waits, struct err *err)
 {
     struct superseded *s = &r->letters;
     const char *topic = r->c->argument[0];
     int rc = 0;
-    bytes_clear(&r->batch);
     if (!s->of_queue && !cli_flag(r->c, "overwrite")) {
         if (superseded_init(s, r->c, topic) != 0)
             return err_set(err, ERR_CONFLICT, "the contract of %s cannot be read", topic);
         s->of_queue = true;
-        if (s->compacted)
+        if (superseded_applies(s))
             rc = superseded_scan(s, &r->k, slice_str(topic), slice_str(r->quarantine), err);
         s->of_queue = rc == 0;
     }
-    if (!s->compacted) {
-        bytes_add_slice(&r->batch, b->bytes);
-        return 0;
+    return rc != 0 || !superseded_applies(s) ? rc : superseded_catch_up(s, partition, waits, err);
+}
+
+/* Sets r->batch to the dead letters, uncompressed. Those whose key has been written since are left
+ * out, or in a topic of changes listed in the request, which has room for all. */
+static int select_letters(struct redrive *r, const struct wire_batch *b, int32_t *left_out,
+                          struct err *err)
+{
+    struct wire_queue_redrive_request *req = &r->queue.request;
+    struct bytes plain = {0};
+    struct wire_record_iter it;
+    struct wire_record letter;
+    struct wire_batch_builder rest;
+    int rc = wire_record_iter_open(&it, b, 64 << 20, NULL, &plain, err);
+    wire_batch_builder_init(&rest, WIRE_CODEC_NONE);
+    while (rc >= 0 && (rc = wire_record_next(&it, &letter, err)) == 1) {
+        bool superseded =
+            superseded_applies(&r->letters) && superseded_has(&r->letters, b, &letter);
+        *left_out += superseded;
+        if (superseded && r->letters.of_changes)
+            req->superseded[req->superseded_n++] = rest.records_count;
+        if (!superseded || r->letters.of_changes)
+            wire_batch_builder_copy(&rest, b, &letter, NULL, 0);
     }
-    if (rc == 0)
-        rc = superseded_catch_up(s, partition, waits, err);
-    return rc != 0 ? rc : superseded_filter(s, b, false, &r->batch, left_out, err);
+    bytes_clear(&r->batch);
+    if (rc == 0 && rest.records_count > 0)
+        rc = wire_batch_builder_finish(&rest, &r->batch, err);
+    wire_batch_builder_free(&rest);
+    bytes_free(&plain);
+    return rc;
+}
+
+static void count_staying(struct redrive *r, const struct wire_queue_redrive_response *got)
+{
+    int32_t missing = got->missing - got->superseded - got->foreign - got->altered;
+    if (missing > 0)
+        count_reason(r, SLICE_LIT(DEAD_LETTER_MISSING), (uint64_t)missing);
+    if (got->foreign > 0)
+        count_reason(r, SLICE_LIT(DEAD_LETTER_FOREIGN), (uint64_t)got->foreign);
+    if (got->altered > 0)
+        count_reason(r, SLICE_LIT(DEAD_LETTER_ALTERED), (uint64_t)got->altered);
 }
 
 static int hand_to_queue(struct redrive *r, int32_t partition, const struct wire_batch *b,
                          bool *waits, struct err *err)
 {
-    struct wire_queue_redrive_request req = wire_queue_redrive_request_default;
-    int64_t since_ms = 0;
-    int32_t missing = 0, left_out = 0;
-    int rc = keep_current(r, partition, b, &left_out, waits, err);
+    struct queue_return *q = &r->queue;
+    int32_t left_out = 0;
+    int rc = read_later_writes(r, partition, waits, err);
     if (rc != 0 || *waits)
         return rc;
-    req.group_id = slice_str(r->group);
-    req.topic = slice_str(r->c->argument[0]);
-    req.partition = partition;
-    req.dry_run = r->asks;
-    req.records = bytes_slice(&r->batch);
-    if (r->batch.n > 0) {
+    *q = (struct queue_return){
+        .k = &r->k,
+        .dead_letters = slice_str(r->quarantine),
+        .end = wire_batch_last_offset(b) + 1,
+        .request = {.group_id = slice_str(r->group),
+                    .topic = slice_str(r->c->argument[0]),
+                    .partition = partition,
+                    .dry_run = r->asks,
+                    .superseded = mem_zalloc((size_t)b->records_count, sizeof(int32_t)),
+                    .last_batch = q->request.last_batch}};
+    rc = select_letters(r, b, &left_out, err);
+    if (rc == 0 && r->batch.n > 0) {
         wire_batch_set_producer(r->batch.p, r->batch.n, producer_of(r, partition), 0,
                                 (int32_t)(b->base_offset & INT32_MAX));
-        do
-            rc = redrive_to_queue(&r->k, &req, &missing, err);
-        while (kafka_again(&r->k, rc, &since_ms));
+        q->request.records = bytes_slice(&r->batch);
+        rc = redrive_to_queue(q, err);
     }
-    if (rc != 0)
+    mem_free(q->request.superseded);
+    r->to_queue |= rc == 0;
+    if (rc != 0 || q->was_taken)
         return rc;
-    if (missing > 0)
-        count_reason(r, SLICE_LIT(DEAD_LETTER_MISSING), (uint64_t)missing);
+    count_staying(r, &q->response);
     r->seen += (uint64_t)b->records_count;
     r->left_out += (uint64_t)left_out;
-    r->to_queue = true;
     return 0;
+}
+
+/* Without a retry topic, a client's dead letters have nowhere to go. The group's queue, if there is
+ * one, puts them behind its own. */
+static int hand_on_foreign(struct redrive *r, int32_t partition, const struct wire_batch *b,
+                           bool *waits, struct err *err)
+{
+    int rc = hand_to_queue(r, partition, b, waits, err);
+    return rc == ERR_CONFLICT && r->queue.response.error_code != WIRE_E_POLICY_VIOLATION
+               ? no_retry_topic(r, err)
+               : rc;
 }
 
 /* Submits one batch. Sets *waits and does nothing if an open transaction in the topic may have
@@ -182,13 +226,15 @@ static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b
 {
     const struct wire_append_response *answer = NULL;
     int64_t since_ms = 0;
-    int32_t partition = 0, left_out = 0;
+    int32_t partition = from, left_out = 0;
     bool keeps = r->superseded.of_changes && !r->asks;
     if (r->group != NULL &&
         redrive_is_of_queue(b, slice_str(r->c->argument[0]), slice_str(r->group)))
         return hand_to_queue(r, from, b, waits, err);
-    int rc = r->group != NULL ? rung_partition(r, from, &partition, err)
-                              : partition_of(b, &partition, err);
+    if (r->group != NULL && kafka_topic(&r->k, r->topic) == NULL)
+        return hand_on_foreign(r, from, b, waits, err);
+    /* A group's retry and dead-letter topics all have the same number of partitions. */
+    int rc = r->group != NULL ? 0 : partition_of(b, &partition, err);
     if (rc == 0 && superseded_applies(&r->superseded))
         rc = superseded_catch_up(&r->superseded, partition, waits, err);
     bytes_clear(&r->batch);
@@ -297,6 +343,18 @@ static int redrive_batches(struct redrive *r, int32_t partition, struct fetched 
     return rc;
 }
 
+/* Another redrive may have moved the records at *next. Returns whether *next has advanced. */
+static bool skip_deleted(struct redrive *r, int32_t partition, int64_t *next)
+{
+    struct err ignored = {0};
+    int64_t start = 0, end = 0;
+    if (kafka_offsets(&r->k, slice_str(r->quarantine), partition, &start, &end, &ignored) != 0 ||
+        start <= *next)
+        return false;
+    *next = start;
+    return true;
+}
+
 static int redrive_partition(struct redrive *r, int32_t partition, int64_t next, int64_t end,
                              struct err *err)
 {
@@ -309,6 +367,10 @@ static int redrive_partition(struct redrive *r, int32_t partition, int64_t next,
             rc = records_fetch_committed(&r->k, slice_str(r->quarantine), partition, next, &got,
                                          err);
         while (kafka_again(&r->k, rc, &since_ms));
+        if (rc != 0 && skip_deleted(r, partition, &next)) {
+            rc = 0;
+            continue;
+        }
         if (rc != 0)
             break;
         if (records_are_undecided(got, next)) {
@@ -425,6 +487,11 @@ static uint64_t written(const struct redrive *r)
     return r->seen - r->refused - r->left_out - r->repeats;
 }
 
+static bool keeps_some(const struct redrive *r)
+{
+    return r->left_out > 0 && (r->superseded.of_changes || r->letters.of_changes);
+}
+
 static void tell_json(const struct redrive *r)
 {
     struct bytes text = {0};
@@ -441,7 +508,7 @@ static void tell_json(const struct redrive *r)
     json_put_int(&w, (int64_t)r->refused);
     if (r->left_out > 0)
         json_member_int(&w, "superseded", (int64_t)r->left_out);
-    if (r->left_out > 0 && r->superseded.of_changes)
+    if (keeps_some(r))
         json_member_int(&w, "kept", (int64_t)r->left_out);
     if (r->repeats > 0)
         json_member_int(&w, "repeats", (int64_t)r->repeats);
@@ -483,13 +550,14 @@ static void tell(const struct redrive *r)
     (void)printf("\n");
     for (size_t i = 0; i < r->reasons_n; i++)
         (void)printf("%8" PRIu64 "  %s\n", r->reason[i].n, r->reason[i].text);
-    if (r->left_out > 0 && r->superseded.of_changes)
-        (void)printf("%" PRIu64 " %s in the quarantine, because the key has been written or "
+    if (keeps_some(r))
+        (void)printf("%" PRIu64 " %s in the %s, because the key has been written or "
                      "deleted since; --overwrite writes them too\n",
                      r->left_out,
                      r->asks            ? "would stay"
                      : r->left_out == 1 ? "stays"
-                                        : "stay");
+                                        : "stay",
+                     r->group != NULL ? "dead-letter topic" : "quarantine");
     else if (r->left_out > 0)
         (void)printf("%" PRIu64
                      " %s left out, because the key has been written or deleted since%s\n",

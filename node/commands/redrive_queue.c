@@ -2,6 +2,8 @@
 
 #include "policy/retry.h"
 
+enum { OVERTAKEN_MAX = 10 };
+
 static bool has_header(const struct wire_record *record, const char *name, struct slice value)
 {
     struct slice found;
@@ -20,19 +22,67 @@ bool redrive_is_of_queue(const struct wire_batch *b, struct slice topic, struct 
            has_header(&first, DEAD_LETTER_PREFIX "group", group);
 }
 
-int redrive_to_queue(struct kafka *k, const struct wire_queue_redrive_request *req,
-                     int32_t *missing, struct err *err)
+static int send_once(struct queue_return *q, struct err *err)
 {
+    const struct wire_queue_redrive_request *req = &q->request;
     void *response = NULL;
     int32_t node;
-    int rc = kafka_leader(k, req->topic, req->partition, &node, err);
+    int rc = kafka_leader(q->k, req->topic, req->partition, &node, err);
     if (rc == 0)
-        rc = kafka_call(k, node, WIRE_QUEUE_REDRIVE, 0, req, &response, err);
+        rc = kafka_call(q->k, node, WIRE_QUEUE_REDRIVE, 0, req, &response, err);
     if (rc != 0)
         return rc;
     const struct wire_queue_redrive_response *got = response;
-    *missing = got->missing;
+    q->response = *got;
+    q->response.error_message = SLICE_NULL;
     if (got->error_code != 0 && got->error_message.n > 0)
         return err_set(err, ERR_CONFLICT, "%.*s", SLICE_FMT(got->error_message));
     return kafka_error_of("alter", got->error_code, "topic", req->topic, req->partition, err);
+}
+
+/* A node of release 0.3.0 would return the superseded letters too. */
+static int check_node_keeps(struct queue_return *q, struct err *err)
+{
+    bool dry_run = q->request.dry_run;
+    q->request.dry_run = true;
+    int rc = send_once(q, err);
+    q->request.dry_run = dry_run;
+    if (rc != 0 || q->response.superseded == q->request.superseded_n)
+        return rc;
+    return err_set(err, ERR_CONFLICT,
+                   "the key of a dead letter has been written or deleted since, and a node of an "
+                   "earlier release cannot skip it, so it stays with those after it: finish the "
+                   "upgrade, or return them all with --overwrite");
+}
+
+/* A redrive deletes each batch before it sends the next. So if the batch is still there, and the
+ * queue's last batch is the same before and after that was seen, it has not come back earlier. */
+static int send_if_still_there(struct queue_return *q, struct err *err)
+{
+    int64_t start = 0, end = 0;
+    int rc = kafka_offsets(q->k, q->dead_letters, q->request.partition, &start, &end, err);
+    q->was_taken = rc == 0 && start >= q->end;
+    if (rc == 0 && !q->was_taken && q->request.superseded_n > 0)
+        rc = check_node_keeps(q, err);
+    return rc != 0 || q->was_taken ? rc : send_once(q, err);
+}
+
+int redrive_to_queue(struct queue_return *q, struct err *err)
+{
+    q->request.is_conditional = true;
+    for (int i = 0; i < OVERTAKEN_MAX; i++) {
+        int64_t since_ms = 0;
+        int rc, sent = 0;
+        do {
+            rc = send_if_still_there(q, err);
+            sent++;
+        } while (kafka_again(q->k, rc, &since_ms));
+        if (rc != 0 || q->was_taken)
+            return rc;
+        q->request.last_batch = q->response.last_batch;
+        q->was_taken = q->response.is_repeat && sent == 1;
+        if (!q->response.is_overtaken)
+            return 0;
+    }
+    return err_set(err, ERR_CONFLICT, "another redrive is running");
 }

@@ -7,8 +7,18 @@
 
 /* Was this batch of dead letters written by the group's queue on the topic? */
 bool redrive_is_of_queue(const struct wire_batch *b, struct slice topic, struct slice group);
-/* Sends the request once. *missing: how many of the records the topic no longer has. */
-int redrive_to_queue(struct kafka *k, const struct wire_queue_redrive_request *req,
-                     int32_t *missing, struct err *err);
+
+/* Zero-initialize it, and keep it for the whole redrive. */
+struct queue_return {
+    struct kafka *k;
+    struct slice dead_letters;
+    int64_t end; /* of the batch in them */
+    struct wire_queue_redrive_request request;
+    struct wire_queue_redrive_response response; /* without its message */
+    bool was_taken; /* result: another redrive has returned the batch */
+};
+
+/* Returns the batch of the request to its queue, unless another redrive has done so. */
+int redrive_to_queue(struct queue_return *q, struct err *err);
 
 #endif

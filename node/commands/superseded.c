@@ -288,8 +288,8 @@ static bool has_overtaken(const struct write *w, const struct origin *o, int64_t
     return w->stamped || w->time_ms == time_ms ? w->early : w->time_ms > time_ms;
 }
 
-static bool is_superseded(struct superseded *s, const struct wire_batch *b,
-                          const struct wire_record *record)
+bool superseded_has(struct superseded *s, const struct wire_batch *b,
+                    const struct wire_record *record)
 {
     struct origin o = origin_of(s, record);
     const struct writes *w =
@@ -315,7 +315,7 @@ int superseded_filter(struct superseded *s, const struct wire_batch *b, bool mar
     int rc = wire_record_iter_open(&it, b, 64 << 20, s->topic.codec, &plain, err);
     wire_batch_builder_init(&rest, wire_batch_codec(b));
     while (rc >= 0 && (rc = wire_record_next(&it, &record, err)) == 1) {
-        bool superseded = is_superseded(s, b, &record);
+        bool superseded = superseded_has(s, b, &record);
         *left_out += superseded;
         if (!superseded || marks)
             wire_batch_builder_copy(&rest, b, &record, &keep, superseded ? 1 : 0);

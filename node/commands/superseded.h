@@ -1,6 +1,6 @@
 /* Finds the quarantined records of a compacted topic, or of a topic of changes, whose key has been
  * written since. Redriving one would make an old value current, or bring back a deleted key. The
- * same holds for the workers of a queue and the dead letters of a compacted topic. */
+ * same holds for the workers of a queue and its dead letters. */
 #ifndef COMMANDS_SUPERSEDED_H
 #define COMMANDS_SUPERSEDED_H
 
@@ -41,6 +41,8 @@ int superseded_scan(struct superseded *s, struct kafka *k, struct slice topic,
 /* Reads what has been written to the partition since the last read. Sets *undecided if an open
  * transaction hides part of it. */
 int superseded_catch_up(struct superseded *s, int32_t partition, bool *undecided, struct err *err);
+bool superseded_has(struct superseded *s, const struct wire_batch *b,
+                    const struct wire_record *record);
 /* Appends the quarantine's batch without its superseded records, or nothing if none is left, and
  * sets *left_out to their number. With `marks`, they remain and get QUARANTINE_KEEP_HEADER. */
 int superseded_filter(struct superseded *s, const struct wire_batch *b, bool marks,

@@ -4,11 +4,7 @@
 
 static void redrive_answer(struct broker *b, struct queue_redrive *r)
 {
-    struct wire_queue_redrive_response resp = wire_queue_redrive_response_default;
-    resp.error_code = r->error;
-    resp.error_message = text_or_null(r->why);
-    resp.missing = r->missing;
-    row_answer(b, r->owner, &resp);
+    row_answer(b, r->owner, &r->response);
 }
 
 static void redrive_begin(struct broker *b, struct request_row *row)
@@ -17,20 +13,18 @@ static void redrive_begin(struct broker *b, struct request_row *row)
     const struct topic_row *t = topic_by_name(b, req->topic);
     const struct view_topic *dead = view_dead_letters(b->view, req->topic, req->group_id);
     struct queue_redrive *r = row->work = arena_alloc(&row->arena, sizeof *r);
-    *r = (struct queue_redrive){.group = req->group_id,
-                                .partition = req->partition,
-                                .batch = req->records,
-                                .dry_run = req->dry_run,
+    *r = (struct queue_redrive){.request = req,
                                 .arena = &row->arena,
                                 .done = redrive_answer,
-                                .owner = row};
+                                .owner = row,
+                                .response = wire_queue_redrive_response_default};
     if (!view_allows(b->view, FEATURE_QUEUES)) {
-        r->error = WIRE_E_UNSUPPORTED_VERSION;
+        r->response.error_code = WIRE_E_UNSUPPORTED_VERSION;
     } else if (!(dead && access_may_redrive_own(b, row, dead->name)) &&
                !access_may_redrive(b, row, req->topic)) {
-        r->error = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
+        r->response.error_code = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
     } else if (!t) {
-        r->error = WIRE_E_UNKNOWN_TOPIC_OR_PARTITION;
+        r->response.error_code = WIRE_E_UNKNOWN_TOPIC_OR_PARTITION;
     } else {
         r->topic = t->id;
         queue_redrive(b, r);

@@ -100,6 +100,42 @@ def test_a_redrive_leaves_out_dead_letters_whose_key_has_changed_since() -> None
             assert mail.process({2: ACCEPT}) == {2: 1} and dead_letters(n) == []
 
 
+def test_a_redrive_keeps_the_dead_letters_that_cannot_return() -> None:
+    def redrive(*flags: str) -> Any:
+        return json.loads(writ(n, "redrive", JOBS, "--group", "mail", "-o", "json", *flags))
+
+    with node.Node(*FLAGS) as n:
+        declare(n, retry=["1d"], event="change", key={"format": "string"})
+        with Worker(n, JOBS, "mail") as mail:
+            n.produce(JOBS, ["a:old", "b:bad", "a:new", "c:good"], "-K:")
+            assert len(mail.process({0: REJECT, 1: REJECT, 2: ACCEPT, 3: REJECT})) == 4
+            node.wait(lambda: len(dead_letters(n)) == 3)
+            n.produce(DEAD, ["foreign" * 20], "-z", "gzip", "-H", "writ-retry-reason=x")
+            headers = ("writ-retry-reason=x", *(f"__dlq.errors.{h}" for h in (f"topic={JOBS}", "group=mail", "partition=0", "offset=1")))
+            n.produce(DEAD, ["b:corrected"], "-K:", *(word for h in headers for word in ("-H", h)))
+            for flags, accepted in ((("--dry-run",), 2), ((), 2), ((), 0)):
+                told = redrive(*flags)
+                assert (told["accepted"], told["kept"], told["refused"], len(told["reasons"])) == (accepted, 1, 2, 2), told
+            assert mail.process({1: ACCEPT, 3: ACCEPT}) == {1: 1, 3: 1}
+            assert dead_letters(n) == ["old", "foreign" * 20, "corrected"]
+            assert redrive("--overwrite")["accepted"] == 1 and mail.process({0: ACCEPT}) == {0: 1}
+
+
+def test_group_records_reports_its_effect_while_a_partition_has_no_leader() -> None:
+    with Cluster(*FLAGS) as c:
+        declare(c, replicas=1, partitions=3, retry=["1d"])
+        with Worker(c, JOBS, "mail") as worker:
+            c.produce(JOBS, ["x"], "-p", "0")
+            worker.process({0: RELEASE})
+        alive = c.partition(JOBS)["leader"]
+        number, leader = next((p, leader) for p in (1, 2) if (leader := c.partition(JOBS, number=p)["leader"]) not in (alive, 1))
+        c.call("kill", str(leader))
+        node.wait(lambda: c.partition(JOBS, number=number)["leader"] != leader
+                  and all(c.partition("__consumer_offsets", number=p)["leader"] not in (leader, -1, None) for p in range(3)), 120)
+        told = c.writ("group", "records", "mail", "--topic", JOBS, "--retry", "all", check=False)
+        assert told.returncode == 3 and "1 record is due now" in told.stdout and f"not included: {number} " in told.stderr, told
+
+
 def test_nothing_is_lost_or_repeated_when_each_node_is_killed() -> None:
     """So the partition's leader, the coordinator and the leader of the dead letters each fail once."""
     records = 600

@@ -89,6 +89,7 @@ struct led_queue {
     int64_t lost_ms;             /* when retention last took an unfinished record; 0: never */
     int64_t ready_ms;            /* since when some record has been ready; 0: none is */
     bool had_webhook;            /* at some time since it was opened */
+    bool has_worker;             /* its last consumer was not a webhook */
 
     TAILQ_HEAD(take_parts, queue_take_part) takes;
     TAILQ_HEAD(, queue_ack_item) acks;
@@ -248,6 +249,11 @@ void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct qu
 /* ---- letters.c ---- */
 
 void queue_letters_note(struct led_queue *q, const struct queue_ack_item *item);
+/* Returns the record without the headers of an earlier failure, whose place `own` takes. Its other
+ * headers are in *kept. */
+struct wire_record queue_letters_without_failure(const struct wire_record *record,
+                                                 const struct wire_record_header *own, size_t own_n,
+                                                 struct bytes *kept);
 void queue_letters_step(struct broker *b, struct led_queue *q);
 void queue_letters_free(struct led_queue *q);
 const struct view_topic *queue_letters_topic(const struct broker *b, struct slice topic,

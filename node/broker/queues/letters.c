@@ -80,11 +80,9 @@ static const char *cause_text(enum queue_cause cause)
                : "the consumer released the record on its last attempt";
 }
 
-/* Returns the record without the headers of an earlier failure, whose place the letter's own take.
- * Its other headers are in *kept. */
-static struct wire_record without_failure(const struct wire_record *record,
-                                          const struct wire_record_header *own, size_t own_n,
-                                          struct bytes *kept)
+struct wire_record queue_letters_without_failure(const struct wire_record *record,
+                                                 const struct wire_record_header *own, size_t own_n,
+                                                 struct bytes *kept)
 {
     struct wire_record out = *record;
     struct wire_header_iter it;
@@ -137,7 +135,7 @@ static void letter_add(struct led_queue *q, const struct queue_letter *letter,
         return;
     }
     struct bytes kept = {0};
-    struct wire_record copy = without_failure(record, header, n, &kept);
+    struct wire_record copy = queue_letters_without_failure(record, header, n, &kept);
     /* With too many headers nobody could read the letter. Its own are worth more. */
     n = (size_t)copy.headers_count + n <= WIRE_RECORD_HEADERS_MAX ? n : 0;
     wire_batch_builder_copy(&q->writer.builder, &d->batch, &copy, header, n);

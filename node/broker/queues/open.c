@@ -320,6 +320,8 @@ struct led_queue *led_queue_get(struct broker *b, struct partition *p, struct sl
         q = p->queues;
     }
     q->settings = *settings;
+    if (!settings->must_exist)
+        q->has_worker = !view_group_webhook(b->view, group, q->name.topic);
     q->used_ms = b->now_ms;
     led_queue_mark(b, q);
     return q;

@@ -3,10 +3,17 @@
 #include "broker/queue_calls.h"
 #include "broker/queues/led_queue.h"
 
+#include "catalogue/view_groups.h"
+#include "policy/dead_letter_reasons.h"
+#include "policy/webhook_group.h"
+
+enum { RECORD_MIN_BYTES = 7 };
+enum fate { FATE_MISSING, FATE_SUPERSEDED, FATE_FOREIGN, FATE_ALTERED, FATE_RETURNS };
+
 struct returning {
     struct wire_record letter;
     int64_t offset;
-    bool exists;
+    enum fate fate; /* FATE_MISSING until its record is found */
 };
 
 void queue_redrive_cancel(struct broker *b, struct queue_redrive *r)
@@ -19,8 +26,8 @@ void queue_redrive_cancel(struct broker *b, struct queue_redrive *r)
 
 static void finish(struct broker *b, struct queue_redrive *r, int16_t error, const char *why)
 {
-    r->error = error;
-    r->why = why;
+    r->response.error_code = error;
+    r->response.error_message = why ? slice_str(why) : SLICE_NULL;
     r->done(b, r);
 }
 
@@ -36,23 +43,36 @@ static bool origin_of(const struct wire_record *letter, int64_t *offset)
     return *offset >= 0;
 }
 
-/* A queue writes ascending offsets of one page, uncompressed. */
+/* A queue writes ascending offsets of one page. A client may have written anything else. */
 static bool letters_read(struct queue_redrive *r)
 {
+    const struct wire_queue_redrive_request *req = r->request;
     struct wire_batch *batch = &r->header;
     struct wire_record_iter it;
-    if (wire_batch_parse(r->batch, batch, NULL) || wire_batch_check(batch, NULL) ||
+    int64_t first = -1, last = -1;
+    if (wire_batch_parse(req->records, batch, NULL) || wire_batch_check(batch, NULL) ||
         wire_batch_codec(batch) != WIRE_CODEC_NONE || batch->producer_id < 0 ||
-        batch->records_count < 1 || batch->records_count > QUEUE_PAGE_OFFSETS)
+        batch->records_count < 1 ||
+        (size_t)batch->records_count > batch->records.n / RECORD_MIN_BYTES)
         return false;
     r->record = arena_zalloc(r->arena, (size_t)batch->records_count, sizeof *r->record);
     wire_record_iter_init(&it, batch->records, batch, false);
-    for (struct returning *one = r->record; one < r->record + batch->records_count; one++)
-        if (wire_record_next(&it, &one->letter, NULL) != 1 ||
-            !origin_of(&one->letter, &one->offset) ||
-            one->offset - r->record->offset >= QUEUE_PAGE_OFFSETS ||
-            (one > r->record && one->offset <= one[-1].offset))
+    for (struct returning *one = r->record; one < r->record + batch->records_count; one++) {
+        if (wire_record_next(&it, &one->letter, NULL) != 1)
             return false;
+        if (!origin_of(&one->letter, &one->offset) || one->offset <= last ||
+            (first >= 0 && one->offset - first >= QUEUE_PAGE_OFFSETS)) {
+            one->fate = FATE_FOREIGN;
+            continue;
+        }
+        first = first < 0 ? one->offset : first;
+        last = one->offset;
+    }
+    for (int32_t i = 0; i < req->superseded_n; i++) {
+        if (req->superseded[i] < 0 || req->superseded[i] >= batch->records_count)
+            return false;
+        r->record[req->superseded[i]].fate = FATE_SUPERSEDED;
+    }
     return true;
 }
 
@@ -63,12 +83,51 @@ struct search {
     int64_t reused_from;
 };
 
-/* Where offsets have been assigned again, the record may be another one than the letter's. */
-static bool is_original(const struct search *s, const struct wire_record *record)
+/* Passes over the headers that describe a failure. */
+static bool own_header_next(struct wire_header_iter *it, struct wire_record_header *h)
+{
+    while (wire_header_next(it, h)) {
+        bool is_own = !slice_starts(h->key, SLICE_LIT(DEAD_LETTER_PREFIX));
+        for (int i = 0; i < LADDER_HEADERS; i++)
+            is_own &= !slice_eq_str(h->key, ladder_header_name[i]);
+        if (is_own)
+            return true;
+    }
+    return false;
+}
+
+static bool is_copy(const struct wire_record *letter, const struct wire_record *record)
+{
+    struct wire_header_iter a, b;
+    struct wire_record_header x, y;
+    wire_header_iter_init(&a, letter);
+    wire_header_iter_init(&b, record);
+    while (own_header_next(&a, &x))
+        if (!own_header_next(&b, &y) || !slice_eq(x.key, y.key) || !slice_eq(x.value, y.value))
+            return false;
+    return !own_header_next(&b, &y) && slice_eq(record->key, letter->key) &&
+           slice_eq(record->value, letter->value);
+}
+
+/* The queue would deliver the record, not the letter. A client may have written a corrected letter,
+ * or the offset may have been assigned again. */
+static enum fate fate_of(const struct search *s, const struct wire_record *record)
 {
     const struct wire_record *letter = &s->next->letter;
-    return s->next->offset < s->reused_from ||
-           (slice_eq(record->key, letter->key) && slice_eq(record->value, letter->value));
+    if (is_copy(letter, record))
+        return FATE_RETURNS;
+    if (s->next->offset >= s->reused_from)
+        return FATE_MISSING;
+    /* The letter of a batch that could not be decoded only says where the record is. */
+    return letter->key.p || letter->value.p ? FATE_ALTERED : FATE_RETURNS;
+}
+
+/* Moves on to a letter whose record must be looked for. Returns whether there is one. */
+static bool search_continues(struct search *s)
+{
+    while (s->next < s->end && s->next->fate != FATE_MISSING)
+        s->next++;
+    return s->next < s->end;
 }
 
 static bool search_batch(void *arg, int64_t base_offset, struct slice bytes)
@@ -76,11 +135,11 @@ static bool search_batch(void *arg, int64_t base_offset, struct slice bytes)
     struct search *s = arg;
     struct admit_cursor c;
     bool open = admit_cursor_open(&c, s->scratch, 0, bytes);
-    for (; s->next < s->end && s->next->offset <= base_offset + c.batch.last_offset_delta;
+    for (; search_continues(s) && s->next->offset <= base_offset + c.batch.last_offset_delta;
          s->next++)
-        s->next->exists = open && s->next->offset >= base_offset && s->next->offset >= s->start &&
-                          admit_cursor_at(&c, (int32_t)(s->next->offset - base_offset)) &&
-                          is_original(s, &c.record);
+        if (open && s->next->offset >= base_offset && s->next->offset >= s->start &&
+            admit_cursor_at(&c, (int32_t)(s->next->offset - base_offset)))
+            s->next->fate = fate_of(s, &c.record);
     return s->next < s->end;
 }
 
@@ -90,12 +149,19 @@ static enum tier_result records_find(struct broker *b, struct queue_redrive *r, 
     struct search s = {admit_scratch_new(), r->record + r->searched_n,
                        r->record + r->header.records_count, partition_start(p),
                        history_reused_from(view_history(p->topic->view, p->index))};
-    int64_t from = s.next->offset;
-    enum tier_result result = partition_scan(b, p, &from, search_batch, &s);
+    enum tier_result result = TIER_FOUND;
+    if (search_continues(&s)) {
+        int64_t from = s.next->offset;
+        result = partition_scan(b, p, &from, search_batch, &s);
+    }
     admit_scratch_free(s.scratch);
     r->searched_n = (int32_t)(s.next - r->record);
-    for (const struct returning *one = r->record; one < s.end && result == TIER_FOUND; one++)
-        r->missing += !one->exists;
+    for (const struct returning *one = r->record; one < s.end && result == TIER_FOUND; one++) {
+        r->response.missing += one->fate != FATE_RETURNS;
+        r->response.superseded += one->fate == FATE_SUPERSEDED;
+        r->response.foreign += one->fate == FATE_FOREIGN;
+        r->response.altered += one->fate == FATE_ALTERED;
+    }
     return result;
 }
 
@@ -108,25 +174,33 @@ static void missing_stored(struct broker *b, struct peer_call *call, int16_t err
     finish(b, call->arg, error ? WIRE_E_NOT_ENOUGH_REPLICAS : 0, NULL);
 }
 
+static void missing_add(struct wire_batch_builder *builder, const struct wire_batch *from,
+                        const struct returning *one)
+{
+    static const char *const reasons[FATE_RETURNS] = {[FATE_MISSING] = DEAD_LETTER_MISSING,
+                                                      [FATE_SUPERSEDED] = DEAD_LETTER_SUPERSEDED,
+                                                      [FATE_FOREIGN] = DEAD_LETTER_FOREIGN,
+                                                      [FATE_ALTERED] = DEAD_LETTER_ALTERED};
+    const struct wire_record_header why = {slice_str(ladder_header_name[LADDER_REFUSED]),
+                                           slice_str(reasons[one->fate])};
+    struct bytes kept = {0};
+    struct wire_record copy = queue_letters_without_failure(&one->letter, NULL, 0, &kept);
+    wire_batch_builder_copy(builder, from, &copy, &why,
+                            copy.headers_count < WIRE_RECORD_HEADERS_MAX);
+    bytes_free(&kept);
+}
+
 static void missing_build(const struct queue_redrive *r, struct bytes *out)
 {
-    ASSERT(r->missing > 0);
-    const struct wire_record_header why = {slice_str(ladder_header_name[LADDER_REFUSED]),
-                                           SLICE_LIT(DEAD_LETTER_MISSING)};
+    ASSERT(r->response.missing > 0);
     struct wire_batch_builder builder;
-    struct slice earlier;
     wire_batch_builder_init(&builder, WIRE_CODEC_NONE);
     builder.producer_id = r->header.producer_id;
     builder.producer_epoch = r->header.producer_epoch;
     builder.base_sequence = r->header.base_sequence;
-    for (const struct returning *one = r->record; one < r->record + r->header.records_count;
-         one++) {
-        bool adds =
-            one->letter.headers_count < WIRE_RECORD_HEADERS_MAX &&
-            !wire_record_header_find(&one->letter, ladder_header_name[LADDER_REFUSED], &earlier);
-        if (!one->exists)
-            wire_batch_builder_copy(&builder, &r->header, &one->letter, &why, adds);
-    }
+    for (const struct returning *one = r->record; one < r->record + r->header.records_count; one++)
+        if (one->fate != FATE_RETURNS)
+            missing_add(&builder, &r->header, one);
     int code = wire_batch_builder_finish(&builder, out, NULL);
     ASSERT(code == 0);
     wire_batch_builder_free(&builder);
@@ -136,19 +210,20 @@ static void revived(struct broker *b, struct queue_ack *ack)
 {
     struct queue_redrive *r = ack->owner;
     struct bytes batch = {0};
-    if (r->item.error || r->missing == 0) {
+    if (r->item.error || r->response.missing == 0) {
         finish(b, r, r->item.error, NULL);
         return;
     }
     const struct topic_row *of = topic_by_id_live(b, r->topic.bytes);
-    const struct view_topic *dead = of ? queue_letters_topic(b, of->name, r->group) : NULL;
+    const struct view_topic *dead =
+        of ? queue_letters_topic(b, of->name, r->request->group_id) : NULL;
     if (!dead) {
         finish(b, r, WIRE_E_UNKNOWN_TOPIC_OR_PARTITION, NULL);
         return;
     }
     missing_build(r, &batch);
     r->call = (struct peer_call){.done = missing_stored, .arg = r};
-    queue_letters_send(b, &r->call, dead, r->partition, -1, &batch);
+    queue_letters_send(b, &r->call, dead, r->request->partition, -1, &batch);
     bytes_free(&batch);
 }
 
@@ -157,21 +232,44 @@ static int16_t revive(struct broker *b, struct queue_redrive *r, struct led_queu
 {
     const struct returning *end = r->record + r->header.records_count;
     uint64_t id = random_mix((uint64_t)r->header.producer_id + (uint32_t)r->header.base_sequence);
-    if (queue_last_redrive(q->core) == id)
+    uint64_t last = queue_last_redrive(q->core);
+    r->response.last_batch = (int64_t)last;
+    r->response.is_repeat = last == id;
+    /* Only the last batch is remembered, so this one may have come back before it. */
+    r->response.is_overtaken =
+        last != id && r->request->is_conditional && r->request->last_batch != (int64_t)last;
+    if (r->response.is_repeat || r->response.is_overtaken)
         return 0;
     /* If the queue has not yet learned that a letter is stored, it would finish the record later.
      */
     for (const struct returning *one = r->record; one < end; one++)
-        if (queue_is_given_up(q->core, one->offset))
+        if (one->fate == FATE_RETURNS && queue_is_given_up(q->core, one->offset))
             return WIRE_E_REQUEST_TIMED_OUT;
     if (queue_stats(q->core).unfinished >= QUEUE_UNFINISHED_MAX)
         return WIRE_E_POLICY_VIOLATION;
     (void)led_queue_policy(b, q);
     for (const struct returning *one = r->record; one < end; one++)
-        if (one->exists)
+        if (one->fate == FATE_RETURNS)
             queue_revive(q->core, one->offset, q->ordered ? queue_key(one->letter.key) : 0);
     queue_set_redrive(q->core, id);
+    r->response.last_batch = (int64_t)id;
     return 0;
+}
+
+/* The group of a webhook outlasts it. Other workers may use such a name while no webhook has it. */
+static const char *why_nobody_delivers(const struct broker *b, const struct queue_redrive *r,
+                                       const struct led_queue *q)
+{
+    struct slice group = r->request->group_id, name = webhook_name_of_group(group);
+    if (name.n == 0 || view_group_webhook(b->view, group, r->request->topic))
+        return NULL;
+    if (view_document_by_name(b->view, DOCUMENT_WEBHOOK, name))
+        return "the webhook now has another topic, so nothing would deliver these records: give it "
+               "this topic again, and repeat the command";
+    if (q && q->has_worker)
+        return NULL;
+    return "the webhook no longer exists, so nothing would deliver these records: create it again "
+           "or start a worker of its group, and repeat the command";
 }
 
 static void queue_is_open(struct broker *b, struct queue_take *take)
@@ -179,8 +277,13 @@ static void queue_is_open(struct broker *b, struct queue_take *take)
     struct queue_redrive *r = take->owner;
     int16_t error = r->part.error;
     const struct partition *p =
-        error ? NULL : led_queue_partition(b, &r->topic, r->partition, &error);
-    struct led_queue *q = p ? led_queue_find(p, r->group) : NULL;
+        error ? NULL : led_queue_partition(b, &r->topic, r->request->partition, &error);
+    struct led_queue *q = p ? led_queue_find(p, r->request->group_id) : NULL;
+    const char *why = p || error == QUEUE_E_NO_STATE ? why_nobody_delivers(b, r, q) : NULL;
+    if (why) {
+        finish(b, r, WIRE_E_POLICY_VIOLATION, why);
+        return;
+    }
     if (!q || !q->core) {
         if (!error)
             error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
@@ -192,8 +295,9 @@ static void queue_is_open(struct broker *b, struct queue_take *take)
                 : NULL);
         return;
     }
-    error = revive(b, r, q);
-    if (error) {
+    if (!r->request->dry_run)
+        error = revive(b, r, q);
+    if (error || r->request->dry_run || r->response.is_overtaken) {
         finish(b, r, error,
                error == WIRE_E_POLICY_VIOLATION ? "the group has too many unfinished records: run "
                                                   "the command again when it has processed some"
@@ -211,17 +315,15 @@ static void search_step(struct broker *b, struct broker_timer *timer)
 {
     struct queue_redrive *r = OWNER_OF(timer, struct queue_redrive, timer);
     int16_t error;
-    struct partition *p = led_queue_partition(b, &r->topic, r->partition, &error);
+    struct partition *p = led_queue_partition(b, &r->topic, r->request->partition, &error);
     enum tier_result result = p ? records_find(b, r, p) : TIER_FAILED;
     if (result == TIER_WAIT) {
         broker_timer_set(b, timer, TIER_ASK_AGAIN_MS);
     } else if (result != TIER_FOUND) {
         finish(b, r, p ? WIRE_E_KAFKA_STORAGE_ERROR : error, NULL);
-    } else if (r->dry_run) {
-        finish(b, r, 0, NULL);
     } else {
-        r->part = (struct queue_take_part){.topic = r->topic, .partition = r->partition};
-        r->take = (struct queue_take){.group = r->group,
+        r->part = (struct queue_take_part){.topic = r->topic, .partition = r->request->partition};
+        r->take = (struct queue_take){.group = r->request->group_id,
                                       .part = &r->part,
                                       .arena = r->arena,
                                       .done = queue_is_open,
@@ -235,10 +337,10 @@ void queue_redrive(struct broker *b, struct queue_redrive *r)
     ASSERT(r->done && r->arena && !r->record);
     int16_t error;
     r->timer.fire = search_step;
-    if (!led_queue_partition(b, &r->topic, r->partition, &error))
+    if (!led_queue_partition(b, &r->topic, r->request->partition, &error))
         finish(b, r, error, NULL);
     else if (!letters_read(r))
-        finish(b, r, WIRE_E_INVALID_RECORD, "the batch is not one of a queue's dead letters");
+        finish(b, r, WIRE_E_INVALID_RECORD, "the batch of dead letters is malformed");
     else
         search_step(b, &r->timer);
 }

@@ -1,5 +1,5 @@
 /* Returns dead letters to the queue that gave them up. The records are not written again: their
- * offsets become unfinished for this group. Those that the partition no longer has are appended to
+ * offsets become unfinished for this group. Letters that cannot return in this way are appended to
  * the dead letters once more, so the caller can delete the whole batch there. */
 #ifndef BROKER_QUEUES_REDRIVE_H
 #define BROKER_QUEUES_REDRIVE_H
@@ -9,18 +9,13 @@
 
 /* Zero-initialize it. Everything is borrowed until `done` or queue_redrive_cancel. */
 struct queue_redrive {
-    struct slice group;
     struct topic_id topic;
-    int32_t partition;
-    struct slice batch; /* as the queue wrote it, but with a producer ID and sequence of its own */
-    bool dry_run;
+    const struct wire_queue_redrive_request *request;
     struct arena *arena;
     void (*done)(struct broker *b, struct queue_redrive *r); /* once; perhaps at once */
     void *owner;
 
-    int16_t error;
-    const char *why; /* static, or NULL */
-    int32_t missing;
+    struct wire_queue_redrive_response response;
 
     /* Not for the caller. */
     struct wire_batch header;

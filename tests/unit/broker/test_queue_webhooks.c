@@ -156,12 +156,78 @@ static void test_a_leader_waits_for_the_document(void **state)
     world_free(s.w);
 }
 
+/* Sends a dead letter back, as writ redrive does. Its place in the dead letters is its offset. */
+static struct wire_queue_redrive_response
+redrive(struct shop *s, struct wire_queue_redrive_request req, int64_t offset)
+{
+    struct caller caller = {.principal = "anonymous"};
+    struct wire_batch batch;
+    const struct wire_fetch_response *got =
+        client_fetch(s->w, s->conn, JOBS ".dead.webhook.h", 0,
+                     &(struct client_fetch){.offset = offset, .leader_epoch = -1});
+    assert_int_equal(wire_batch_parse(got->responses[0].partitions[0].records, &batch, NULL), 0);
+    wire_batch_set_producer((uint8_t *)batch.bytes.p, batch.bytes.n, INT64_MAX, 0, (int32_t)offset);
+    req.group_id = SLICE_LIT("webhook.h");
+    req.topic = SLICE_LIT(JOBS);
+    req.records = arena_copy(world_arena(s->w), batch.bytes);
+    uint64_t conn = world_connect_as(s->w, (struct broker_visitor){.caller = &caller});
+    return *(const struct wire_queue_redrive_response *)world_call(s->w, conn, WIRE_QUEUE_REDRIVE,
+                                                                   0, &req);
+}
+
+static void reject(struct worker *k, int64_t offset, struct shop *s)
+{
+    assert_int_equal(answer(k, offset, offset, QUEUE_REJECT), 0);
+    world_run_ms(s->w, 2000);
+}
+
+static void test_no_redrive_goes_to_a_former_topic(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, ",\"retry\":[\"1s\"]");
+    struct worker k;
+    hold_first(&s, &k, "");
+    reject(&k, 0, &s);
+    apply_hook(&s, OTHER, "");
+    for (int dry_run = 0; dry_run < 2; dry_run++)
+        assert_int_equal(
+            redrive(&s, (struct wire_queue_redrive_request){.dry_run = dry_run}, 0).error_code,
+            WIRE_E_POLICY_VIOLATION);
+    apply_hook(&s, JOBS, "");
+    assert_int_equal(redrive(&s, (struct wire_queue_redrive_request){0}, 0).error_code, 0);
+    assert_string_equal(take(&k, 1), "0-0x1");
+    world_free(s.w);
+}
+
+static void test_a_redrive_that_is_overtaken_returns_nothing(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, ",\"retry\":[\"1s\"]");
+    struct worker k;
+    struct wire_queue_redrive_request slow = {.is_conditional = true}, fast = slow;
+    hold_first(&s, &k, "");
+    reject(&k, 0, &s);
+    put_jobs(&s, 0, "b");
+    assert_string_equal(take(&k, 1), "1-1x1");
+    reject(&k, 1, &s);
+    fast.last_batch = redrive(&s, fast, 0).last_batch;
+    assert_true(redrive(&s, slow, 0).is_repeat);
+    assert_false(redrive(&s, fast, 1).is_overtaken);
+    assert_string_equal(take(&k, 9), "0-1x1");
+    assert_int_equal(answer(&k, 0, 1, QUEUE_ACCEPT), 0);
+    assert_true(redrive(&s, slow, 0).is_overtaken);
+    assert_string_equal(take(&k, 9), "");
+    world_free(s.w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_resume_ends_delays_once),
         cmocka_unit_test(test_losing_its_retry_drops_no_record),
         cmocka_unit_test(test_a_former_topic_reports_no_loss),
+        cmocka_unit_test(test_no_redrive_goes_to_a_former_topic),
+        cmocka_unit_test(test_a_redrive_that_is_overtaken_returns_nothing),
         cmocka_unit_test(test_a_planned_delay_is_not_overdue),
         cmocka_unit_test(test_a_leader_waits_for_the_document),
     };

@@ -381,17 +381,17 @@ static void test_without_a_lease_nothing_is_acquired_unless_the_coordinator_agre
     world_free(w);
 }
 
-/* Sends the dead letters from this offset on, as writ redrive does, through the admin listener. */
+/* Sends the first batch of dead letters, as writ redrive does, through the admin listener. */
 static const struct wire_queue_redrive_response *redrive(struct shop *s, uint64_t conn,
-                                                         int64_t offset)
+                                                         bool dry_run)
 {
-    struct wire_queue_redrive_request req = {SLICE_LIT("mail"), SLICE_LIT(JOBS), 0, false,
-                                             SLICE_NULL};
-    const struct wire_fetch_response *got = client_fetch(
-        s->w, s->conn, DEAD, 0, &(struct client_fetch){.offset = offset, .leader_epoch = -1});
+    struct wire_queue_redrive_request req = {
+        .group_id = SLICE_LIT("mail"), .topic = SLICE_LIT(JOBS), .dry_run = dry_run};
+    const struct wire_fetch_response *got =
+        client_fetch(s->w, s->conn, DEAD, 0, &(struct client_fetch){.leader_epoch = -1});
     struct wire_batch batch;
     assert_int_equal(wire_batch_parse(got->responses[0].partitions[0].records, &batch, NULL), 0);
-    wire_batch_set_producer((uint8_t *)batch.bytes.p, batch.bytes.n, INT64_MAX, 0, (int32_t)offset);
+    wire_batch_set_producer((uint8_t *)batch.bytes.p, batch.bytes.n, INT64_MAX, 0, 0);
     req.records = batch.bytes;
     return world_call(s->w, conn, WIRE_QUEUE_REDRIVE, 0, &req);
 }
@@ -447,8 +447,12 @@ static void test_a_redrive_does_not_bring_back_a_deleted_queue(void **state)
     assert_int_equal(answer(&a, 0, 0, QUEUE_REJECT), 0);
     world_run_ms(s.w, 2000);
     assert_int_equal(offsets(&a, QUEUE_OFFSETS_DELETE, 0).error, 0);
-    const struct wire_queue_redrive_response *r = redrive(&s, world_connect_as(s.w, command), 0);
-    assert_true(r->error_code && slice_starts(r->error_message, SLICE_LIT("the group no longer")));
+    for (int dry_run = 0; dry_run < 2; dry_run++) {
+        const struct wire_queue_redrive_response *r =
+            redrive(&s, world_connect_as(s.w, command), dry_run);
+        assert_true(r->error_code &&
+                    slice_starts(r->error_message, SLICE_LIT("the group no longer")));
+    }
     assert_string_equal(take(&a, 9), "0-2x1");
     world_free(s.w);
 }
@@ -471,10 +475,10 @@ static void test_a_redrive_returns_each_record_once_and_keeps_the_missing_ones(v
     assert_int_equal(answer(&a, 3, 3, QUEUE_ACCEPT), 0);
     assert_int_equal(answer(&a, 0, 2, QUEUE_REJECT), 0);
     world_run_ms(s.w, 120000);
-    assert_null(redrive(&s, world_connect(s.w), 0)); /* a client's connection is closed */
+    assert_null(redrive(&s, world_connect(s.w), false)); /* a client's connection is closed */
     for (int attempt = 0; attempt < 2; attempt++) {
         const struct wire_queue_redrive_response *r =
-            redrive(&s, world_connect_as(s.w, command), 0);
+            redrive(&s, world_connect_as(s.w, command), false);
         assert_true(r->error_code == 0 && r->missing == 1);
         crash(&s);
         assert_string_equal(take(&a, 9), attempt == 0 ? "0-0x1 2-2x1" : "");
