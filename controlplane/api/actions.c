@@ -82,6 +82,12 @@ static const char *queue_denial(struct check c)
                                                                              : offsets_denial(c);
 }
 
+static const char *reset_denial(struct check c)
+{
+    const struct access_question q = api_access_question(c.x, c.need, c.name);
+    return !c.topic.n && view_is_own_webhook_group_api(&q, c.name) ? NULL : queue_denial(c);
+}
+
 static const char *redrive_denial(struct check c)
 {
     const struct access_question q = api_access_question(c.x, c.need, c.topic);
@@ -115,7 +121,7 @@ static const struct {
     {"topic.read", {ACCESS_READ, ACCESS_TOPIC}, client_denial},
     {"topic.send", {ACCESS_WRITE, ACCESS_TOPIC}, client_denial},
     {"topic.redrive", {ACCESS_ALTER, ACCESS_TOPIC}, owner_denial},
-    {"group.reset", {ACCESS_READ, ACCESS_GROUP}, offsets_denial},
+    {"group.reset", {ACCESS_READ, ACCESS_GROUP}, reset_denial},
     {"group.delete", {ACCESS_DELETE, ACCESS_GROUP}, offsets_denial},
     {"group.records", {ACCESS_READ, ACCESS_GROUP}, queue_denial},
     {"group.redrive", {ACCESS_ALTER, ACCESS_TOPIC}, redrive_denial},

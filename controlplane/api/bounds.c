@@ -64,6 +64,8 @@ bool api_manages_own_queue(struct api_ctx *x)
     const struct access_question q = api_access_question(x, x->route->need, x->param[0]);
     if (is_operation(x, "startGroupRecords"))
         return view_is_own_webhook_api(&q, api_group_name(x), body_string(x, "topic"));
+    if (is_operation(x, "getGroup") || is_operation(x, "startReset"))
+        return view_is_own_webhook_group_api(&q, api_group_name(x));
     struct slice group = is_operation(x, "beginRedrive")   ? api_query(x, "group")
                          : is_operation(x, "startRedrive") ? body_string(x, "group")
                                                            : SLICE_NULL;

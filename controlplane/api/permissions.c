@@ -7,6 +7,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "catalogue/view_permits.h"
+#include "catalogue/webhooks.h"
 
 #include <stdlib.h>
 
@@ -383,6 +384,33 @@ static void judge(struct deed *d)
         d->answer = answer;
 }
 
+/* Webhooks read as the gateway, so they are not among the clients' operations. */
+static void put_blocked_webhooks(struct api_ctx *x, struct viewer *s,
+                                 const struct access_rules *rules, struct json_writer *w)
+{
+    size_t from = 0, n = view_documents_of(x->view, DOCUMENT_WEBHOOK, &from), told = 0;
+    for (size_t i = from; i < from + n; i++) {
+        const struct document *d = view_document_at(x->view, i)->document;
+        const struct webhook *hook = &d->webhook;
+        const struct view_topic *t = view_topic_by_name(x->view, hook->topic);
+        if (!t || t->deleted || viewer_sees_document(s, d) == VISIBLE_NOT ||
+            view_team_would_read(x->view, rules, view_topic_team(x->view, t), hook->team,
+                                 hook->topic))
+            continue;
+        if (told++ == 0) {
+            json_name(w, "webhooks");
+            json_begin_array(w);
+        }
+        json_begin_object(w);
+        json_member_text(w, "name", hook->name);
+        json_member_text(w, "team", hook->team);
+        json_member_text(w, "topic", hook->topic);
+        json_end_object(w);
+    }
+    if (told > 0)
+        json_end_array(w);
+}
+
 static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_part *part,
                      size_t n)
 {
@@ -430,6 +458,7 @@ static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_
     for (size_t i = 0; i < refused.n && i < TOLD_MAX; i++)
         put_deed(x, &viewer, &w, &refused.item[i]);
     json_end_array(&w);
+    put_blocked_webhooks(x, &viewer, rules, &w);
     api_put_missing(&w, part, n);
     json_end_object(&w);
     map_free(&refused.by_key);

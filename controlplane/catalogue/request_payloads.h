@@ -248,13 +248,14 @@ enum webhook_action {
     WEBHOOK_READ_SECRET,
     WEBHOOK_PAUSE,
     WEBHOOK_SET_HEADERS,
+    WEBHOOK_HOLD, /* the endpoint has sent a long Retry-After */
 };
 
 struct request_webhook {
     enum webhook_action action;
     struct slice secret; /* ROTATE: the new one, or empty to generate it; SET_HEADERS: the lines */
-    int64_t keep_ms;     /* ROTATE: how long the previous keys still sign */
-    uint64_t version;    /* DISABLE: of the catalogue when the endpoint responded 410 */
+    int64_t keep_ms;     /* ROTATE: how long the previous keys still sign; HOLD: the wait */
+    uint64_t version;    /* DISABLE, HOLD: of the catalogue when the endpoint responded */
 };
 
 struct request_admin_token {

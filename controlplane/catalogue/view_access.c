@@ -3,6 +3,7 @@
 #include "catalogue/config.h"
 #include "catalogue/internal.h"
 #include "catalogue/joins.h"
+#include "catalogue/view_permits.h"
 
 struct slice view_topic_team(const struct view *v, const struct view_topic *t)
 {
@@ -33,7 +34,7 @@ static struct slice origin_of(const struct view *v, struct slice topic, bool *ha
     return r.parent.topic;
 }
 
-static struct access_builder *begin_rules(void)
+struct access_builder *view_access_begin(void)
 {
     struct access_builder *b = access_begin(team_of);
     access_set_origins(b, origin_of);
@@ -42,7 +43,7 @@ static struct access_builder *begin_rules(void)
 
 struct access_rules *view_access_rules(const struct view *v)
 {
-    struct access_builder *b = begin_rules();
+    struct access_builder *b = view_access_begin();
     for (size_t i = 0; i < v->documents_n; i++)
         access_add(b, view_document_at(v, i)->document);
     return access_end(b);
@@ -120,7 +121,7 @@ static struct access_rules *next_rules(struct view_full *full, const struct view
     }
     if (!touched)
         return access_ref(before);
-    struct access_builder *b = begin_rules();
+    struct access_builder *b = view_access_begin();
     access_set_base(b, before);
     for (size_t i = 0; i < full->recent_n; i++)
         access_add(b, full->recent[i]->document);

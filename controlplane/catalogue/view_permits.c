@@ -5,6 +5,7 @@
 #include "catalogue/tokens.h"
 #include "catalogue/view_groups.h"
 #include "policy/policy.h"
+#include "policy/webhook_group.h"
 
 /* A ladder holds its parent's records, so only a reader of the parent reads them, and only one that
  * reads it as this group hands records back, whatever else it may write. */
@@ -33,6 +34,16 @@ bool view_is_own_webhook(const struct view *v, const struct permit_rules *r, str
            !r->denies(r->arg, (struct access_need){ACCESS_READ, ACCESS_GROUP}, group) &&
            r->allows(r->arg, (struct access_need){ACCESS_ALTER, ACCESS_WEBHOOK}, d->name) &&
            r->allows(r->arg, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, topic);
+}
+
+bool view_is_own_webhook_group(const struct view *v, const struct permit_rules *r,
+                               struct slice group)
+{
+    struct slice name = webhook_name_of_group(group);
+    const struct view_document *d =
+        v->access && name.n ? view_document_by_name(v, DOCUMENT_WEBHOOK, name) : NULL;
+    return d && !r->denies(r->arg, (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP}, group) &&
+           view_is_own_webhook(v, r, group, d->document->webhook.topic);
 }
 
 static bool is_of_own_webhook(const struct view *v, const struct permit_rules *r,
@@ -127,6 +138,13 @@ bool view_is_own_webhook_api(const struct access_question *q, struct slice group
     struct access_question copy = *q;
     const struct permit_rules rules = {question_allows, question_denies, &copy, q->principal};
     return view_is_own_webhook(q->view, &rules, group, topic);
+}
+
+bool view_is_own_webhook_group_api(const struct access_question *q, struct slice group)
+{
+    struct access_question copy = *q;
+    const struct permit_rules rules = {question_allows, question_denies, &copy, q->principal};
+    return view_is_own_webhook_group(q->view, &rules, group);
 }
 
 bool view_may_redrive_own_api(const struct access_question *q, struct slice name)

@@ -6,6 +6,9 @@
 #include "catalogue/view.h"
 #include "policy/caller.h"
 
+/* Begins rules that know the teams and the derived topics of a view (access/rules.h). */
+struct access_builder *view_access_begin(void);
+
 /* How a request arrives. */
 enum permit_path {
     PERMIT_CLIENT, /* from a Kafka client, or on an event route */
@@ -34,6 +37,11 @@ bool view_is_own_webhook(const struct view *v, const struct permit_rules *r, str
                          struct slice topic);
 bool view_is_own_webhook_api(const struct access_question *q, struct slice group,
                              struct slice topic);
+/* The same for whichever topic the group's webhook has. Then the caller may describe the group and
+ * reset its offsets, through the admin listener. */
+bool view_is_own_webhook_group(const struct view *v, const struct permit_rules *r,
+                               struct slice group);
+bool view_is_own_webhook_group_api(const struct access_question *q, struct slice group);
 
 /* Is this the dead-letter topic of a queue that the caller may read as its group, or of a webhook
  * of the caller's team? Then it may redrive them without a permission to alter their topic. */

@@ -25,6 +25,7 @@ enum { /* positions in the extension */
        TOPIC_AT = 19,
        RESUMED_MS_AT = 35,
        EXTENSION_HEAD_BYTES = 43,
+       HOLD_BYTES = 16, /* optional, at the end */
 };
 _Static_assert(sizeof(struct webhook_keys) == KEYS_BYTES, "the struct is the stored form");
 
@@ -52,6 +53,10 @@ static void encode_extension(const struct view_webhook *w, struct bytes *out)
     }
     bytes_add_slice(out, w->headers);
     bytes_add_slice(out, w->start.offsets);
+    if (w->held_until_ms) {
+        bytes_add_be64(out, (uint64_t)w->held_until_ms);
+        bytes_add_be64(out, w->held_version);
+    }
 }
 
 static bool decode_extension(struct slice in, struct view_webhook *w)
@@ -78,6 +83,11 @@ static bool decode_extension(struct slice in, struct view_webhook *w)
     }
     w->headers = slice_of(p, headers_n);
     w->start.offsets = slice_of(p + headers_n, offsets_bytes);
+    p += headers_n + offsets_bytes;
+    if (slice_end(in) - p >= HOLD_BYTES) {
+        w->held_until_ms = (int64_t)be64_get(p);
+        w->held_version = be64_get(p + 8);
+    }
     return true;
 }
 
@@ -90,7 +100,8 @@ struct slice webhook_state_encode(const struct view_webhook *w, struct arena *a)
     memcpy(p + KEYS_AT, &w->keys, KEYS_BYTES);
     memcpy(p + KEYS_AT + KEYS_BYTES, &w->old_keys, KEYS_BYTES);
     bytes_add(&row, p, sizeof p);
-    if (w->is_paused || w->resumed_ms || w->older_n || w->headers.n || w->start.time_ms)
+    if (w->is_paused || w->resumed_ms || w->older_n || w->headers.n || w->start.time_ms ||
+        w->held_until_ms)
         encode_extension(w, &row);
     struct slice content = arena_copy(a, bytes_slice(&row));
     bytes_free(&row);

@@ -17,6 +17,12 @@ bool view_webhook_is_disabled(const struct view *v, const struct view_document *
     return w && w->disabled_version == d->version;
 }
 
+int64_t view_webhook_held_until_ms(const struct view *v, const struct view_document *d)
+{
+    const struct view_webhook *w = view_webhook_by_name(v, d->name);
+    return w && w->held_version == d->version ? w->held_until_ms : 0;
+}
+
 int64_t webhook_start_offset(const struct webhook_start *s, const struct view_topic *t,
                              int32_t partition)
 {
@@ -87,18 +93,23 @@ int32_t view_webhook_node(const struct view *v, struct slice name)
     return best;
 }
 
-bool view_team_may_read(const struct view *v, struct slice team, struct slice topic)
+bool view_team_would_read(const struct view *v, const struct access_rules *rules,
+                          struct slice owner, struct slice team, struct slice topic)
 {
     char principal[sizeof "team:" + POLICY_NAME_MAX];
     (void)snprintf(principal, sizeof principal, "team:%.*s", SLICE_FMT(team));
     const struct access_question q = {.principal = slice_str(principal),
                                       .need = {ACCESS_READ, ACCESS_TOPIC},
                                       .name = topic,
-                                      .rules = v->access,
+                                      .rules = rules,
                                       .view = v};
+    return view_permits_api(&q) || (slice_eq(owner, team) && !access_denies(&q));
+}
+
+bool view_team_may_read(const struct view *v, struct slice team, struct slice topic)
+{
     const struct view_topic *t = view_topic_live(v, topic);
-    return view_permits_api(&q) ||
-           (t && slice_eq(view_topic_team(v, t), team) && !access_denies(&q));
+    return view_team_would_read(v, v->access, t ? view_topic_team(v, t) : SLICE_NULL, team, topic);
 }
 
 int view_webhook_check(const struct view *v, const struct webhook *w, struct err *err)

@@ -54,14 +54,21 @@ struct view_webhook {
     int64_t resumed_ms;   /* grows with each resume; 0: there was none */
     struct slice headers; /* secret lines for each request, which end with CRLF */
     struct webhook_start start;
+    int64_t held_until_ms; /* the end of a long Retry-After; 0: there was none */
+    uint64_t held_version; /* the version of the document that got it */
 };
 
 const struct view_webhook *view_webhook_by_name(const struct view *v, struct slice name);
 bool view_webhook_is_disabled(const struct view *v, const struct view_document *d);
+/* The time before which the endpoint has asked for no requests, or 0. */
+int64_t view_webhook_held_until_ms(const struct view *v, const struct view_document *d);
 /* The node that delivers; -1 if all are fenced. Only the webhooks of a node that leaves move. */
 int32_t view_webhook_node(const struct view *v, struct slice name);
 /* By the Grants to "team:NAME" and "*", or as the topic's owner. */
 bool view_team_may_read(const struct view *v, struct slice team, struct slice topic);
+/* The same under other rules, and if `owner` owned the topic. */
+bool view_team_would_read(const struct view *v, const struct access_rules *rules,
+                          struct slice owner, struct slice team, struct slice topic);
 /* 0 if the webhook may deliver; otherwise the error says why not. */
 int view_webhook_check(const struct view *v, const struct webhook *w, struct err *err);
 

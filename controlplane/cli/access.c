@@ -111,6 +111,17 @@ int cli_access_status(struct cli *c)
     return rc;
 }
 
+static void tell_blocked_webhooks(const cJSON *preview)
+{
+    const cJSON *webhook;
+    cJSON_ArrayForEach(webhook, cJSON_GetObjectItemCaseSensitive(preview, "webhooks"))
+    {
+        (void)printf("The webhook %s would be blocked, because team:%s may not read %s.\n",
+                     answer_text(webhook, "name"), answer_text(webhook, "team"),
+                     answer_text(webhook, "topic"));
+    }
+}
+
 int cli_access_preview(struct cli *c)
 {
     static const struct column columns[] = {{"PRINCIPAL", "principal"},
@@ -138,6 +149,7 @@ int cli_access_preview(struct cli *c)
         (void)printf(*last != '\0' ? "A client without a login (anonymous) was last active at %s.\n"
                                    : "No client without a login (anonymous) was active.%s\n",
                      last);
+        tell_blocked_webhooks(a.json);
         cJSON_ArrayForEach(node, cJSON_GetObjectItemCaseSensitive(a.json, "missing"))(void) fprintf(
             stderr, "writ: node %d did not respond, so the operations of its clients are missing\n",
             node->valueint);

@@ -257,6 +257,7 @@ static const char *const actions[] = {"apply",
                                       "user.password",
                                       "user.remove",
                                       "webhook.disable",
+                                      "webhook.hold",
                                       "webhook.read-secret",
                                       "webhook.resume",
                                       "webhook.rotate"};

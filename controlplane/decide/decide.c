@@ -154,6 +154,7 @@ bool decision_more(struct decision *d, size_t work)
     grants_settle(p);
     consent_ask_policies(p);
     plan_tell_blocked_webhooks(p);
+    plan_tell_denied_webhooks(p);
     plan_finish(p, &d->last);
     d->decided = true;
     arena_reset(&p->c->scratch);

@@ -2,6 +2,7 @@
 #include "access/rules.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/view_permits.h"
 #include "decide/decide_level.h"
 #include "decide/plan_caller.h"
 
@@ -59,9 +60,8 @@ static void add_assuming(struct plan *p, struct access_builder *b, const struct 
     access_add(b, d);
 }
 
-static bool ends_with_administrator(struct access_builder *b)
+static bool ends_with_administrator(struct access_rules *rules)
 {
-    struct access_rules *rules = access_end(b);
     bool has = access_has_administrator(rules);
     access_unref(rules);
     return has;
@@ -75,16 +75,15 @@ static bool had_named_administrator(struct plan *p)
         if (names_administrators(d->kind))
             add_assuming(p, b, d->document, ASSUME_NOBODY_ALLOWED);
     }
-    return ends_with_administrator(b);
+    return ends_with_administrator(access_end(b));
 }
 
-/* After the change, would the documents allow anyone other than root to change them? */
-static bool has_administrator(struct plan *p, unsigned assumptions)
+static struct access_rules *rules_after(struct plan *p, struct access_builder *b,
+                                        unsigned assumptions)
 {
     const struct request *r = p->r;
     size_t acls_n = r->kind == REQUEST_GRANTS ? r->grants.n : 0;
     struct document **acl = arena_zalloc(&p->arena, acls_n + 1, sizeof(struct document *));
-    struct access_builder *b = access_begin(NULL);
     for (size_t i = 0; i < acls_n; i++) {
         struct document_errors errors = {0};
         acl[i] = r->grants.item[i].value.p ? parse_document(r->grants.item[i].value, &errors, NULL)
@@ -101,10 +100,21 @@ static bool has_administrator(struct plan *p, unsigned assumptions)
         if (names_administrators(d->kind) && stays(p, d)) /* its deny was accepted earlier */
             add_assuming(p, b, d->document, assumptions & ASSUME_NOBODY_ALLOWED);
     }
-    bool has = ends_with_administrator(b);
+    struct access_rules *rules = access_end(b);
     for (size_t i = 0; i < acls_n; i++)
         document_free(acl[i]);
-    return has;
+    return rules;
+}
+
+struct access_rules *plan_access_rules(struct plan *p)
+{
+    return rules_after(p, view_access_begin(), 0);
+}
+
+/* After the change, would the documents allow anyone other than root to change them? */
+static bool has_administrator(struct plan *p, unsigned assumptions)
+{
+    return ends_with_administrator(rules_after(p, access_begin(NULL), assumptions));
 }
 
 static void guard(struct plan *p)

@@ -120,6 +120,7 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         plan_rules_end(p, d);
         break;
     case DOCUMENT_GRANT:
+        p->grants_narrowed = true;
         p->grants_moved |= access_makes_administrators(&d->document->grant);
         if (p->r->owner_checked && !consent_owns_grant(p, &d->document->grant))
             consent_refuse_grant(p, index, &d->document->grant);

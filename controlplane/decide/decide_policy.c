@@ -180,6 +180,7 @@ void plan_grant(struct plan *p, int index, const struct document *d)
         const struct grant *was = old ? &old->document->grant : NULL;
         tell_unknown_teams(p, &d->grant);
         p->grants_moved |= may_end_administrator(was, &d->grant);
+        p->grants_narrowed |= was || d->grant.deny;
         consent_ask_grant(p, index, &d->grant, was);
         sponsors_note_grant(p, &d->grant);
     }

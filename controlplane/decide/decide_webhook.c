@@ -123,6 +123,7 @@ void decide_webhook(struct plan *p)
     p->action = r->webhook.action == WEBHOOK_ROTATE        ? "webhook.rotate"
                 : r->webhook.action == WEBHOOK_RESUME      ? "webhook.resume"
                 : r->webhook.action == WEBHOOK_PAUSE       ? "webhook.pause"
+                : r->webhook.action == WEBHOOK_HOLD        ? "webhook.hold"
                 : r->webhook.action == WEBHOOK_SET_HEADERS ? "webhook.set-headers"
                 : r->webhook.action == WEBHOOK_READ_SECRET ? "webhook.read-secret"
                                                            : "webhook.disable";
@@ -145,10 +146,15 @@ void decide_webhook(struct plan *p)
         facts_put(&p->facts, &audited, rows_rev(&p->c->rows, &audited));
         return;
     }
-    if (r->webhook.action == WEBHOOK_DISABLE) {
-        /* The webhook may have been changed or resumed since the node received the response. */
-        if (r->webhook.version < d->version || r->webhook.version < state.rev)
-            return;
+    /* The webhook may have been changed or resumed since the node received the response. */
+    if ((r->webhook.action == WEBHOOK_DISABLE || r->webhook.action == WEBHOOK_HOLD) &&
+        (r->webhook.version < d->version || r->webhook.version < state.rev))
+        return;
+    state.held_until_ms = 0; /* each change of the state ends a pause */
+    if (r->webhook.action == WEBHOOK_HOLD && plan_needs(p, FEATURE_WEBHOOK_STATE)) {
+        state.held_until_ms = r->now_ms + r->webhook.keep_ms;
+        state.held_version = d->version;
+    } else if (r->webhook.action == WEBHOOK_DISABLE) {
         state.disabled_version = d->version;
     } else if (r->webhook.action == WEBHOOK_RESUME) {
         state.disabled_version = 0;

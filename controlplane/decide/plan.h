@@ -57,6 +57,7 @@ struct plan {
     size_t policies_n;
     bool policies_moved, policies_checked;
     bool grants_moved;
+    bool grants_narrowed;      /* somebody may lose a permission */
     enum view_level raised_to; /* decide_level.c */
     size_t difference_lines;   /* of schemas, told so far */
     bool times_told;           /* one word on old times is enough for a folder */
@@ -155,6 +156,8 @@ void decide_topic_create(struct plan *p);
 void decide_access(struct plan *p);
 void decide_grants(struct plan *p);
 void grants_settle(struct plan *p); /* access is on: who could change it then? */
+/* The Grants and Teams as they will be. The caller releases them with access_unref. */
+struct access_rules *plan_access_rules(struct plan *p);
 void decide_groups_topic(struct plan *p);
 void decide_topic_delete(struct plan *p);
 void decide_partitions_add(struct plan *p);

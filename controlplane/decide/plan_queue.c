@@ -1,6 +1,7 @@
 #include "decide/plan_queue.h"
 
 #include "base/codec.h"
+#include "catalogue/webhooks.h"
 #include "policy/retry.h"
 
 static bool is_ordered(const struct contract *k)
@@ -33,7 +34,9 @@ static bool delays_outlast_records(const struct contract *k)
            total_delay_ms(k) >= k->retention.time_ms;
 }
 
-static void tell_retention(struct plan *p, const struct contract *k, const struct contract *before)
+/* `webhook` has the delays of k, or is NULL if they are the contract's. */
+static void tell_retention(struct plan *p, const struct contract *k, const struct contract *before,
+                           const struct webhook *webhook)
 {
     char delays[TIME_TEXT_SIZE], retention[TIME_TEXT_SIZE];
     if (!delays_outlast_records(k) ||
@@ -43,22 +46,55 @@ static void tell_retention(struct plan *p, const struct contract *k, const struc
     duration_text(total_delay_ms(k), delays);
     duration_text(k->retention.time_ms, retention);
     plan_impact(p, "queue.retention", DOCUMENT_TOPIC, k->name, -1,
-                "the retry delays add up to %s and the retention is %s, so a share group, an HTTP "
-                "queue or a webhook can lose a record that waits for a retry",
-                delays, retention);
+                "the retry delays add up to %s and the retention is %s, so %s can lose a record "
+                "that waits for a retry",
+                delays, retention,
+                webhook ? arena_printf(&p->arena, "the webhook %.*s", SLICE_FMT(webhook->name))
+                        : "a share group, an HTTP queue or a webhook");
 }
 
 void plan_tell_webhook_retention(struct plan *p, const struct webhook *w, const struct contract *k)
 {
     struct contract own = *k;
     own.retry = w->retry;
-    tell_retention(p, &own, NULL);
+    tell_retention(p, &own, NULL, NULL);
+}
+
+/* A webhook that the request changes reports this itself. */
+static bool is_unchanged(struct plan *p, const struct document *d)
+{
+    const struct request_document *now = plan_document(p, DOCUMENT_WEBHOOK, d->name);
+    struct bytes a = {0}, b = {0};
+    if (!now)
+        return !plan_goes(p, DOCUMENT_WEBHOOK, d->name);
+    document_write(d, &a);
+    document_write(now->document, &b);
+    bool same = slice_eq(bytes_slice(&a), bytes_slice(&b));
+    bytes_free(&a);
+    bytes_free(&b);
+    return same;
+}
+
+static void tell_retention_of_webhooks(struct plan *p, const struct contract *k,
+                                       const struct contract *before)
+{
+    size_t from = 0, n = view_documents_of(p->v, DOCUMENT_WEBHOOK, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct document *d = view_document_at(p->v, i)->document;
+        if (!slice_eq(d->webhook.topic, k->name) || !webhook_has_retry(&d->webhook, k) ||
+            !is_unchanged(p, d))
+            continue;
+        struct contract own = *k, own_before = before ? *before : *k;
+        own.retry = own_before.retry = d->webhook.retry;
+        tell_retention(p, &own, before ? &own_before : NULL, &d->webhook);
+    }
 }
 
 void plan_tell_queues(struct plan *p, const struct contract *k, const struct view_topic *old)
 {
     const struct contract *before = old ? old->contract : NULL;
-    tell_retention(p, k, before);
+    tell_retention(p, k, before, NULL);
+    tell_retention_of_webhooks(p, k, before);
     if (old && k->partitions > old->partitions_n &&
         (is_ordered(k) || has_ordered_webhook(p, k->name)))
         plan_impact(

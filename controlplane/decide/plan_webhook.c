@@ -66,6 +66,13 @@ void plan_webhook(struct plan *p, int index, const struct document *d)
         plan_owner(p, index, old->document->webhook.team);
     plan_owner(p, index, w->team);
     check_topic(p, index, w);
+    if (old && old->document->webhook.ordered && !w->ordered &&
+        slice_eq(old->document->webhook.topic, w->topic))
+        plan_impact(p, "webhook.ordering", DOCUMENT_WEBHOOK, w->name, -1,
+                    "if its group began with ordering: key, records still wait for their key; to "
+                    "end that, delete the webhook and the group " WEBHOOK_GROUP_PREFIX
+                    "%.*s, and create the webhook again",
+                    SLICE_FMT(w->name));
     p->policies_checked = true;
     enum destination_verdict verdict = plan_webhook_verdict(p->policy, p->policies_n, w);
     if (verdict != DESTINATION_ALLOWED)
@@ -74,4 +81,34 @@ void plan_webhook(struct plan *p, int index, const struct document *d)
     plan_webhook_state(p, w, old);
     if (!old && plan_count(p, DOCUMENT_WEBHOOK) > WEBHOOKS_MAX)
         plan_violation(p, index, "limit.webhooks", "", "more than %d webhooks", WEBHOOKS_MAX);
+}
+
+/* A Grant may change, or the topic may go to another team. */
+void plan_tell_denied_webhooks(struct plan *p)
+{
+    size_t from = 0, n = p->v->access && (p->grants_narrowed || p->updated > 0)
+                             ? view_documents_of(p->v, DOCUMENT_WEBHOOK, &from)
+                             : 0;
+    if (n == 0)
+        return;
+    struct access_rules *rules =
+        p->grants_narrowed ? plan_access_rules(p) : access_ref(p->v->access);
+    for (size_t i = from; i < from + n; i++) {
+        const struct document *d = view_document_at(p->v, i)->document;
+        const struct request_document *now = plan_document(p, DOCUMENT_WEBHOOK, d->name);
+        const struct webhook *w = now ? &now->document->webhook : &d->webhook;
+        const struct view_topic *t = view_topic_live(p->v, w->topic);
+        if (!t || plan_goes(p, DOCUMENT_WEBHOOK, w->name))
+            continue;
+        const struct request_document *topic =
+            plan_document(p, DOCUMENT_TOPIC, view_is_derived(t) ? t->parent.topic : t->name);
+        struct slice owner = topic ? topic->document->topic.team : view_topic_team(p->v, t);
+        if (!view_team_would_read(p->v, rules, owner, w->team, w->topic) &&
+            view_team_may_read(p->v, w->team, w->topic) &&
+            (now || viewer_sees_document(plan_viewer(p), d) != VISIBLE_NOT))
+            plan_impact(p, "webhook.blocked", DOCUMENT_WEBHOOK, w->name, -1,
+                        "stops delivering, because team:%.*s may no longer read %.*s",
+                        SLICE_FMT(w->team), SLICE_FMT(w->topic));
+    }
+    access_unref(rules);
 }

@@ -165,6 +165,13 @@ static bool redrives_ladder(struct asker *a, struct access_need need, struct sli
            asker_may(a, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, r.parent.topic);
 }
 
+/* The requests of writ group reset for a queue. */
+static bool is_step_of_reset(int16_t api_key)
+{
+    return api_key == WIRE_FIND_COORDINATOR || api_key == WIRE_DESCRIBE_SHARE_GROUP_OFFSETS ||
+           api_key == WIRE_ALTER_SHARE_GROUP_OFFSETS;
+}
+
 /* ---- restores and redrives by administrators ---- */
 
 /* Requests that a restore needs beyond those of a backup, as it writes every topic and group. */
@@ -211,6 +218,9 @@ static inline bool may(const struct broker *b, const struct request_row *row,
     const struct conn *c = conn_of(b, row);
     bool is_own = is_of_node(c) || (c && (c->by_api || c->by_gateway));
     const struct permit_rules rules = rules_of(&a);
+    if (row->conn && row->conn->by_api && need.resource == ACCESS_GROUP &&
+        is_step_of_reset(row->header.api_key) && view_is_own_webhook_group(b->view, &rules, name))
+        return true;
     return view_permits(b->view, is_own ? PERMIT_OWN : PERMIT_CLIENT, &rules, need, name);
 }
 

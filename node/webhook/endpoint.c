@@ -56,6 +56,14 @@ static void back_off(struct endpoint *e, int64_t now_ms)
     e->blames_records = false;
 }
 
+void endpoint_hold(struct endpoint *e, int64_t wait_ms, int64_t now_ms)
+{
+    if (wait_ms <= 0)
+        return;
+    back_off(e, now_ms);
+    e->probe_ms = now_ms + min_i64(wait_ms, ENDPOINT_RETRY_AFTER_MAX_MS);
+}
+
 /* ---- Skipping records ---- */
 
 /* The distance grows, and returns to 0 when the records or a limit ran out. It is random within

@@ -70,6 +70,8 @@ struct endpoint_decision {
 struct endpoint_decision endpoint_note(struct endpoint *e, uint64_t epoch, uint64_t key,
                                        struct endpoint_response r, int64_t now_ms);
 void endpoint_resume(struct endpoint *e);
+/* Continues the pause of a Retry-After that was received earlier, perhaps by another node. */
+void endpoint_hold(struct endpoint *e, int64_t wait_ms, int64_t now_ms);
 
 /* How many more records to skip before the next probe. The probe does not wait for that. */
 int32_t endpoint_records_to_skip(const struct endpoint *e, int64_t now_ms);

@@ -21,6 +21,7 @@ enum {
     TAKE_RETRY_MS = 500,
     LINGER_MS = 5, /* acknowledgements wait this long for others, to share a sync */
     ACKNOWLEDGEMENTS_MAX = 1000,
+    HOLD_MIN_MS = 300000, /* a shorter Retry-After is not worth a change of the catalogue */
 };
 
 struct webhook_runner {
@@ -68,6 +69,8 @@ static const char *state_of_runner(const struct webhook_runner *r, const char **
     if (o->endpoint.state == ENDPOINT_ACTIVE)
         return "active";
     *reason = webhook_history_last_error(&o->history);
+    if (*reason == NULL)
+        *reason = "the endpoint has asked for a pause with Retry-After";
     return "paused";
 }
 
@@ -104,17 +107,37 @@ void webhook_runners_describe(const struct webhook_runners *all, struct slice na
     webhook_history_write(&r->outbox.history, w);
 }
 
-/* Stores the 410 in the catalogue, so that it survives this node. */
-static void request_disabling(struct webhook_runner *r)
+/* Stores a response in the catalogue, so that it survives this node. */
+static void request_change(struct webhook_runner *r, struct request_webhook change)
 {
     struct request *request = request_new(REQUEST_WEBHOOK);
     request->name = arena_copy(&request->arena, name_of(r));
     request->principal = arena_copy(&request->arena, caller_principal(&r->caller));
     request->now_ms = gateway_time_ms(r->gateway);
     gateway_random(r->gateway, request->random, sizeof request->random);
-    request->webhook =
-        (struct request_webhook){.action = WEBHOOK_DISABLE, .version = r->gone_version};
+    request->webhook = change;
     r->gateway->io->change_catalogue(r->gateway, request);
+}
+
+static void request_disabling(struct webhook_runner *r)
+{
+    request_change(r,
+                   (struct request_webhook){.action = WEBHOOK_DISABLE, .version = r->gone_version});
+}
+
+static int64_t stored_wait_ms(const struct webhook_runner *r, const struct view *v)
+{
+    return max_i64(view_webhook_held_until_ms(v, r->document) - gateway_time_ms(r->gateway), 0);
+}
+
+static void store_long_wait(struct webhook_runner *r)
+{
+    const struct view *v = gateway_view(r->gateway);
+    int64_t wait_ms = r->outbox.endpoint.probe_ms - gateway_now_ms(r->gateway);
+    if (r->outbox.endpoint.state == ENDPOINT_PAUSED &&
+        wait_ms - stored_wait_ms(r, v) > HOLD_MIN_MS && view_allows(v, FEATURE_WEBHOOK_STATE))
+        request_change(r, (struct request_webhook){
+                              .action = WEBHOOK_HOLD, .keep_ms = wait_ms, .version = v->version});
 }
 
 /* ---- Acknowledgements ---- */
@@ -295,6 +318,8 @@ static void on_tick(void *arg)
     report_state(r);
     if (r->document != NULL && r->outbox.endpoint.state == ENDPOINT_GONE && !r->is_disabled)
         request_disabling(r);
+    if (r->document != NULL)
+        store_long_wait(r);
     advance(r);
 }
 
@@ -393,6 +418,7 @@ static void adopt(struct webhook_runner *r, const struct view *v, const struct v
     if (keys != NULL && keys->rev != r->signer.rev) { /* also after writ webhook resume */
         webhook_signer_init(&r->signer, keys);
         endpoint_resume(&r->outbox.endpoint);
+        endpoint_hold(&r->outbox.endpoint, stored_wait_ms(r, v), gateway_now_ms(r->gateway));
     }
 }
 

@@ -251,6 +251,10 @@ def check_its_team_manages_records(n: EventsNode, r: Receiver) -> None:
         assert call_as(n, "ann", "POST", path, body)[0] == 403, (path, body)
     assert perform(redrives, {"group": "webhook.later"})["accepted"] == 1
     wait(lambda: r.numbers("later") == {2})
+    replay = {"to": "earliest", "execute": True}
+    assert call_as(n, "ann", "POST", "groups/webhook.owner/resets", replay)[0] == 403
+    perform("groups/webhook.later/resets", replay)
+    wait(lambda: r.numbers("later") == {0, 1, 2})
 
 
 def test_reads_as_its_team(n: EventsNode, r: Receiver) -> None:
@@ -281,6 +285,11 @@ def test_reads_as_its_team(n: EventsNode, r: Receiver) -> None:
     produce(n, "shop.e", [0])
     wait(lambda: r.numbers("mail") == {0})
     writ(n, "delete", "grant", "mail")
+    has_state(n, "mail", "blocked", "lacks the permission")
+    assert n.http("PUT", "/v1/access", {"access": "off"})[0] == 200
+    assert [w["name"] for w in n.http("GET", "/v1/access/preview")[1]["webhooks"]] == ["mail"]
+    assert "The webhook mail would be blocked" in writ(n, "access", "preview")
+    assert n.http("PUT", "/v1/access", {"access": "on"})[0] == 200
     has_state(n, "mail", "blocked", "lacks the permission")
     produce(n, "shop.e", [1])
     wait(lambda: r.numbers("owner") == {0, 1})

@@ -162,6 +162,101 @@ static void test_disabling(void **state)
     world_close(&w);
 }
 
+static bool plan_says(struct world *w, const char *documents, const char *text)
+{
+    struct request *r = world_documents(w, documents);
+    r->dry_run = true;
+    struct result out = world_do(w, r);
+    assert_int_equal(out.code, ERR_OK);
+    bool says = strstr(bytes_cstr(&out.body), text) != NULL;
+    result_free(&out);
+    return says;
+}
+
+#define KEPT(time) BYTES_TOPIC("t.a", ",\"retention\":{\"time\":\"" time "\"}")
+#define SLOW_HOOK  HOOK("a", "t.a", ",\"retry\":[\"1d\"],\"ordering\":\"key\"")
+
+static void test_impacts_of_retention_and_ordering(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_webhooks(&w);
+    world_must(&w, "[" SLOW_HOOK "]", true);
+    world_report(&w, "t.a", 0);
+    assert_false(plan_says(&w, "[" KEPT("2d") "]", "queue.retention"));
+    assert_true(plan_says(&w, "[" KEPT("1h") "]", "the webhook a can lose"));
+    assert_true(plan_says(&w, "[" KEPT("1h") "," SLOW_HOOK "]", "queue.retention"));
+    assert_false(plan_says(&w, "[" KEPT("1h") "," HOOK("a", "t.a", "") "]", "queue.retention"));
+    assert_true(plan_says(&w, "[" HOOK("a", "t.a", "") "]", "webhook.ordering"));
+    world_close(&w);
+}
+
+#define GRANT(name, who, more)                                                                     \
+    "{\"kind\":\"Grant\",\"name\":\"" name "\",\"principals\":[\"" who "\"]," more "}"
+#define READS "\"operations\":[\"read\"],\"topics\":[\"t.a\"]"
+#define FOREIGN_HOOK                                                                               \
+    "{\"kind\":\"Webhook\",\"name\":\"c\",\"team\":\"u\",\"topic\":\"t.a\",\"url\":\"http://"      \
+    "10.1.0.1/\"}"
+#define MOVED_TOPIC                                                                                \
+    "{\"kind\":\"Topic\",\"name\":\"t.a\",\"team\":\"u\",\"value\":{\"format\":\"bytes\"}}"
+
+static void test_impacts_of_permissions(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_webhooks(&w);
+    world_must(&w,
+               "[" TEAM("u") "," GRANT("r", "team:u", READS) "," FOREIGN_HOOK "," GRANT(
+                   "admin", "ada", "\"role\":\"administrator\"") "]",
+               true);
+    assert_false(
+        plan_says(&w, "[" GRANT("r", "bob", READS) "]", "webhook.blocked")); /* access is off */
+    struct request *on = world_request(&w, REQUEST_ACCESS);
+    on->access.enforce = true;
+    struct result r = world_do(&w, on);
+    assert_int_equal(r.code, ERR_OK);
+    result_free(&r);
+    assert_true(
+        plan_says(&w, "[" GRANT("r", "bob", READS) "," FOREIGN_HOOK "]", "team:u may no longer"));
+    assert_false(plan_says(&w, "[" GRANT("r", "bob", READS) "," GRANT("s", "*", READS) "]",
+                           "webhook.blocked"));
+    assert_true(plan_says(&w, "[" GRANT("d", "team:t", READS ",\"effect\":\"deny\"") "]",
+                          "team:t may no longer"));
+    assert_true(plan_says(&w, "[" MOVED_TOPIC "]", "team:t may no longer"));
+    r = world_delete(&w, DOCUMENT_GRANT, "r", NULL);
+    assert_non_null(strstr(bytes_cstr(&r.body), "team:u may no longer"));
+    result_free(&r);
+    world_close(&w);
+}
+
+static int64_t held_until_ms(struct world *w)
+{
+    const struct view *v = catalogue_view(w->b);
+    int64_t ms =
+        view_webhook_held_until_ms(v, view_document_by_name(v, DOCUMENT_WEBHOOK, SLICE_LIT("a")));
+    view_unref(v);
+    return ms;
+}
+
+static void test_a_long_retry_after_is_stored(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_webhooks(&w);
+    struct request_webhook hold = {
+        .action = WEBHOOK_HOLD, .keep_ms = 3600000, .version = state_of(&w, "a").rev};
+    assert_int_equal(change(&w, hold), 0);
+    assert_true(held_until_ms(&w) >= hold.keep_ms);
+    assert_int_equal(change(&w, (struct request_webhook){.action = WEBHOOK_RESUME}), 0);
+    assert_int_equal(change(&w, hold), 0); /* a late repeat */
+    assert_int_equal(held_until_ms(&w), 0);
+    hold.version = state_of(&w, "a").rev;
+    assert_int_equal(change(&w, hold), 0);
+    world_must(&w, "[" HOOK("a", "t.a", ",\"concurrency\":2") "]", true);
+    assert_int_equal(held_until_ms(&w), 0);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -170,6 +265,9 @@ int main(void)
         cmocka_unit_test(test_the_start_is_fixed),
         cmocka_unit_test(test_the_start_applies_only_to_its_topic),
         cmocka_unit_test(test_disabling),
+        cmocka_unit_test(test_impacts_of_retention_and_ordering),
+        cmocka_unit_test(test_impacts_of_permissions),
+        cmocka_unit_test(test_a_long_retry_after_is_stored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
