@@ -52,9 +52,9 @@ list(APPEND soak_cases "^console_provider[.]")
 list(APPEND soak_cases "^console_outage[.]") # takes minutes
 list(APPEND soak_cases "^logs[.]fatal") # a dying node waits only briefly for its peer
 list(APPEND soak_cases "^tier_store[.]operations_with") # install their servers
-list(APPEND slow_cases "^tier(_readers|_cluster)?[.]")
+list(APPEND slow_cases "^tier(_readers|_cluster|_history)?[.]")
 list(APPEND confluent_cases "^tier_confluent[.]")
-list(APPEND soak_cases "^tier_(faults|backup|confluent|history|endurance)[.]" "^tier_readers[.]redrive" "^alarms[.]tier")
+list(APPEND soak_cases "^tier_(faults|backup|confluent|endurance)[.]" "^tier_history[.](an_unclean|recovery_with)" "^tier_readers[.]redrive" "^alarms[.]tier")
 set(store_cases "^tier(_readers|_cluster|_backup|_confluent|_history)?[.]") # the soak repeats them with other stores
 set(otlp_packages "confluent-kafka==2.16.1 protobuf==7.37.1 opentelemetry-proto==1.45.1 opentelemetry-sdk==1.45.1 \
 opentelemetry-exporter-otlp-proto-http==1.45.1 opentelemetry-instrumentation-confluent-kafka==0.66b1")

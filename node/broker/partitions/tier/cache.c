@@ -226,6 +226,15 @@ static bool is_overdue(const struct broker *b, const struct tier_cached *c)
     return c && b->now_ms - c->call.begun_ms >= TIER_READ_ERROR_MS;
 }
 
+/* The same content may be stored again under another name, while the earlier file is gone. */
+static bool fails_at_earlier_name(const struct tier_cached *c, const struct tier_entry *object)
+{
+    return !c->bytes && c->call.failures > 0 &&
+           (c->object.leader_epoch != object->leader_epoch
+                ? c->object.leader_epoch < object->leader_epoch
+                : c->object.version < object->version);
+}
+
 enum tier_result tier_cache_get(const struct tier_asker *a, const struct tier_entry *entry,
                                 const struct tier_entry *object, struct tier_cached **out)
 {
@@ -233,6 +242,8 @@ enum tier_result tier_cache_get(const struct tier_asker *a, const struct tier_en
     struct tiering *all = b->partitions.tiering;
     struct tier_cached_key key = key_of(a->partition, entry);
     struct tier_cached *c = *out = map_get(&all->cache, slice_of(&key, sizeof key));
+    if (c && fails_at_earlier_name(c, object))
+        c->is_misnamed = true; /* not freed here, because its own callback may be the caller */
     if (!c && !all->config.has_store)
         return TIER_FAILED;
     if (!c && may_download(a, entry))
@@ -344,7 +355,7 @@ static void pool_expire(struct broker *b, struct tier_pool *pool, bool all)
     for (struct tier_cached *c = TAILQ_FIRST(&pool->blocks), *next; c; c = next) {
         bool has_failed = !c->bytes && c->call.failures > 0;
         next = TAILQ_NEXT(c, link);
-        if (all ||
+        if (all || (has_failed && c->is_misnamed) ||
             b->now_ms - c->used_ms >= (c->is_done || has_failed ? TIER_DONE_MS : TIER_IDLE_MS))
             block_free(b, c);
     }

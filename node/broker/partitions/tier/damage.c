@@ -65,9 +65,11 @@ static bool insert(struct tier_leader *l, const struct tier_damage *found)
     return true;
 }
 
+/* The root that replaces a lost one may have the same content. */
 static bool is_current_root(const struct tier_leader *l, const struct tier_entry *root)
 {
-    return memcmp(root->digest, l->row.root.digest, sizeof root->digest) == 0;
+    return root->version == l->row.root.version && root->leader_epoch == l->row.root.leader_epoch &&
+           memcmp(root->digest, l->row.root.digest, sizeof root->digest) == 0;
 }
 
 void tier_damage_note(struct broker *b, struct partition *p, const struct tier_entry *entry,

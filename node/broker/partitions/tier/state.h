@@ -46,8 +46,9 @@ struct tier_cached {
     int64_t used_ms;
     int64_t kept_until_ms; /* it is not evicted before */
     bool was_awaited, has_read_ahead;
-    bool is_done;   /* it was read to its end */
-    uint32_t ahead; /* pieces that its reader has in flight after it */
+    bool is_done;     /* it was read to its end */
+    bool is_misnamed; /* its download fails, and a reader knows a newer file that has it */
+    uint32_t ahead;   /* pieces that its reader has in flight after it */
     TAILQ_ENTRY(tier_cached) link;
 };
 
