@@ -132,8 +132,8 @@ class Tiering:
             return client.send(METADATA, 10, b"\0\2" + bytes(16) + name + bytes(5)).partition(name)[2][:16].hex() + "/"
 
     def alarms(self) -> str:
-        """What writ status says about the tier."""
-        return "\n".join(line for line in self.command("status", code=None).stdout.splitlines() if "tier" in line)
+        """What the running nodes say about the tier."""
+        return "\n".join(alarm for n in self.http("GET", "/v1/status")[1]["nodes"] for alarm in n["alarms"] if "tier" in alarm)
 
 
 class TierNode(Tiering, EventsNode):
