@@ -260,6 +260,8 @@ bool fetch_session_news(struct fetch_session *s, struct session_part *sp, bool u
     bool news = unusual || out->records.n > 0 || sp->told_watermark != out->high_watermark ||
                 (s->consumer && sp->told_stable != out->last_stable_offset) ||
                 sp->told_start != out->log_start_offset || sp->told_held != out->held_start_offset;
+    /* A follower may put a higher start off, and does not remember it (tier/tiering.h). */
+    news |= !s->consumer && sp->asked.log_start_offset < out->log_start_offset;
     /* Clients take no offsets from such an answer. */
     sp->told_watermark = unusual && s->consumer ? NOT_TOLD : out->high_watermark;
     sp->told_stable = out->last_stable_offset;
