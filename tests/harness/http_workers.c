@@ -2,6 +2,7 @@
  * They disconnect while they wait, let locks lapse, and repeat what was not confirmed. */
 #include "harness/jobs.h"
 #include "harness/tagged.h"
+#include "harness/tiered.h"
 
 #include "events/queue/client.h"
 #include "events/queue/watch.h"
@@ -265,6 +266,8 @@ static const char *takers_documents(struct cluster *c)
 static void takers_tick(struct cluster *c)
 {
     jobs_tick(c, takers->jobs);
+    if (tiered_workers_rest(c))
+        return;
     for (struct http_worker *w = takers->worker; w < takers->worker + HTTP_WORKERS; w++) {
         if (!sim_http_is_idle(c, &w->http, w->patience_us) || c->now_us < w->next_us)
             continue;

@@ -1,6 +1,7 @@
 /* `cluster_sim --share`: the members of a share group work through jobs. Each has a share session
  * with every leader, as Java's consumer has. They are slow, renew locks, leave and crash. */
 #include "harness/jobs.h"
+#include "harness/tiered.h"
 
 #include "broker/queues/acknowledge.h"
 #include "catalogue/group_settings.h"
@@ -406,7 +407,7 @@ static void share_play_tick(struct cluster *c)
     if (!share->is_configured && line_is_free(c, &share->settings))
         send_settings(c);
     jobs_tick(c, share->jobs);
-    for (int i = 0; share->is_configured && i < SHARE_WORKERS; i++)
+    for (int i = 0; share->is_configured && !tiered_workers_rest(c) && i < SHARE_WORKERS; i++)
         share_worker_tick(c, &share->worker[i]);
 }
 

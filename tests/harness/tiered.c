@@ -117,6 +117,12 @@ static void operator_play(struct cluster *c)
 
 /* ---- the workload ---- */
 
+bool tiered_workers_rest(const struct cluster *c)
+{
+    return c->tiered && c->now_us >= c->tiered->rest_from_us &&
+           c->now_us < c->tiered->rest_until_us;
+}
+
 static void tiered_open(struct cluster *c)
 {
     struct tiered *all = c->tiered = MEM_NEW(struct tiered);
@@ -134,6 +140,8 @@ static void tiered_open(struct cluster *c)
     all->segment_bytes = (uint64_t)ONE_OF(c, 1024, 4096);
     all->turns_off = cluster_random(c, 2);
     own_topics_open(c);
+    all->rest_from_us = c->now_us + (int64_t)(c->options.seed % 5) * 1000000;
+    all->rest_until_us = c->faults_end_us - (int64_t)(c->options.seed % 3) * 2000000;
 }
 
 static void tiered_configure(struct cluster *c, struct broker_config *config,

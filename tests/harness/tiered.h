@@ -90,6 +90,7 @@ struct tiered_writer {
 struct tiered {
     struct tier_config config;
     uint64_t segment_bytes;
+    int64_t rest_from_us, rest_until_us;
     struct bucket store;
     struct tiered_partition partition[TIERED_PARTITIONS_MAX];
     size_t partitions_n;
@@ -127,6 +128,8 @@ int tiered_scan(const struct cluster *c, const struct sim_node *n, struct plog *
                 batch_visit *visit, void *arg);
 void tiered_scan_archive(const struct cluster *c, const struct plog_id *id, int64_t from,
                          batch_visit *visit, void *arg);
+/* Whether the workers of queues do nothing for now, so that their records leave the disks. */
+bool tiered_workers_rest(const struct cluster *c);
 void tiered_committed(struct cluster *c); /* after each entry of c->truth */
 void tiered_note_document(struct cluster *c, struct slice topic_json);
 
