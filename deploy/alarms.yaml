@@ -223,7 +223,7 @@ groups:
         expr: writ_tier_store_ready == 0
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} has no tier store, or has not found the cluster's marker in it"}
+        annotations: {summary: "{{ $labels.instance }} has no tier store, has not found the cluster's marker in it, or shares it with a copy of the cluster"}
       - alert: WritTierUploadsBehind
         expr: writ_tier_upload_lag_seconds > 300
         labels: {severity: ticket}

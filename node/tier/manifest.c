@@ -61,7 +61,8 @@ static enum tier_result load(struct draft *d, const struct partition_tier *row)
     struct tier_block block = {0};
     int64_t covered = next->start;
     root.end = next->end = c->attach_end ? c->attach_end : row->end;
-    enum tier_result result = root.block_bytes ? entries_add(d, &root, &block) : TIER_FOUND;
+    enum tier_result result =
+        root.block_bytes && !c->ignores_root ? entries_add(d, &root, &block) : TIER_FOUND;
     if (result != TIER_FOUND)
         return result;
     if (c->adopted && d->n > 0)
@@ -69,9 +70,17 @@ static enum tier_result load(struct draft *d, const struct partition_tier *row)
     struct slice gaps = tier_block_section(&block, TIER_SECTION_GAPS);
     for (struct tier_gap gap; tier_gap_take(&gaps, &gap);)
         gap_add(d, gap);
-    if (c->attach_end)
+    if (c->attach_end || c->ignores_root)
         gap_add(d, (struct tier_gap){d->n ? d->entry[d->n - 1].end : covered, next->end});
     gap_add(d, c->skip);
+    /* A manifest needs an entry. This one names no file, and lies wholly in the gap. */
+    if (d->n == 0 && d->gaps.n > 0)
+        entry_add(d, (struct tier_entry){.level = TIER_LEVEL_OBJECT,
+                                         .first = next->start,
+                                         .end = next->end,
+                                         .first_ms = -1,
+                                         .newest_ms = c->ignores_root ? row->newest_ms : c->time_ms,
+                                         .block_bytes = 1});
     return TIER_FOUND;
 }
 
@@ -208,11 +217,11 @@ static enum tier_result draw_up(struct draft *d, const struct partition_tier *ro
     if (result != TIER_FOUND)
         return result;
     if (!d->differs && next->start == row->start && next->end == row->end && !c->adopted &&
-        c->skip.first >= c->skip.end)
+        !c->renews_root && c->skip.first >= c->skip.end)
         return TIER_NONE;
     if (row->root.size_bytes)
         drop(&d->m, tier_entry_of_row(row));
-    d->m.leaves_orphans |= c->adopted != NULL;
+    d->m.leaves_orphans |= c->adopted != NULL || c->ignores_root;
     finish(d);
     return TIER_FOUND;
 }

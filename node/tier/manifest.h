@@ -23,6 +23,9 @@ struct tier_change {
      * manifest lacks below it becomes a gap. 0: unused. */
     int64_t attach_end;
     const struct tier_entry *adopted; /* with attach_end: a root in place of the row's, or NULL */
+    bool ignores_root;                /* it is lost, and all of the row's offsets become a gap */
+    bool renews_root;                 /* a root is written even if nothing changes */
+    int64_t time_ms;                  /* from which a manifest of only a gap ages */
 };
 
 struct tier_file {

@@ -4,6 +4,8 @@
 
 #include "base/mem.h"
 #include "broker/partitions/tier/report.h"
+#include "broker/partitions/tier/skip.h"
+#include "broker/partitions/tier/verify.h"
 #include "txn/producer.h"
 
 #include <setjmp.h>
@@ -21,10 +23,10 @@ struct scene {
     uint64_t conn;
 };
 
-static void set_tiering(struct scene *s, const char *on)
+static void set_local_bytes(struct scene *s, const char *bytes)
 {
-    const struct view_config config[] = {{SLICE_LIT("remote.storage.enable"), slice_str(on)},
-                                         {SLICE_LIT("local.retention.bytes"), SLICE_LIT("1")}};
+    const struct view_config config[] = {{SLICE_LIT("remote.storage.enable"), SLICE_LIT("true")},
+                                         {SLICE_LIT("local.retention.bytes"), slice_str(bytes)}};
     struct request *r = request_new(REQUEST_CONFIG_SET);
     r->name = SLICE_LIT("t");
     r->topic = (struct request_topic){.config = config, .config_n = 2};
@@ -37,15 +39,18 @@ static void set_tiering(struct scene *s, const char *on)
 static int scene_open(void **state)
 {
     struct scene *s = *state = MEM_NEW(struct scene);
-    s->w = world_new(&(struct world_options){
-        .seed = 1,
-        .governance_off = true,
-        .segment_bytes = 1024,
-        .tier_store = &s->store,
-        .tier = {.piece_bytes = 500, .page_entries = 3, .commit_ms = 1000, .sweep_ms = 2000}});
+    s->w = world_new(&(struct world_options){.seed = 1,
+                                             .governance_off = true,
+                                             .segment_bytes = 1024,
+                                             .tier_store = &s->store,
+                                             .tier = {.piece_bytes = 500,
+                                                      .page_entries = 3,
+                                                      .upload_after_ms = 1000,
+                                                      .commit_ms = 1000,
+                                                      .sweep_ms = 2000}});
     s->conn = world_connect(s->w);
     client_create_topic(s->w, s->conn, "t", 1);
-    set_tiering(s, "true");
+    set_local_bytes(s, "1");
     world_run_ms(s->w, SETTLE_MS);
     return 0;
 }
@@ -164,6 +169,101 @@ static void test_a_damaged_root_is_not_replaced_by_an_orphan(void **state)
     expect_all(s);
 }
 
+static void lose_files(const struct scene *s, const char *part)
+{
+    for (size_t i = 0; i < s->store.n; i++)
+        s->store.object[i]->is_lost |= strstr(s->store.object[i]->name, part) != NULL;
+}
+
+static void scrub(struct scene *s)
+{
+    tier_verify_request(world_broker(s->w), NULL);
+    world_run_ms(s->w, 6 * SETTLE_MS);
+}
+
+static void test_a_lost_object_is_uploaded_again_from_the_disk(void **state)
+{
+    struct scene *s = *state;
+    set_local_bytes(s, "1000000");
+    fill(s);
+    lose_files(s, "/data/");
+    scrub(s);
+    assert_false(has_alarm(s));
+    set_local_bytes(s, "1");
+    fill(s);
+    restart(s);
+    assert_true(client_list_offset(s->w, s->conn, "t", 0, EARLIEST_LOCAL) > RECORDS);
+    expect_all(s);
+}
+
+static void test_a_scrub_writes_the_root_again(void **state)
+{
+    struct scene *s = *state;
+    fill(s);
+    lose_files(s, "/root/");
+    scrub(s);
+    restart(s);
+    expect_all(s);
+}
+
+/* A backup would delete its copy of the records below a raised start. */
+static void test_skipping_a_lost_root_leaves_the_log_start(void **state)
+{
+    struct scene *s = *state;
+    fill(s);
+    lose_files(s, "/root/");
+    restart(s);
+    expect_storage_error(s);
+    struct broker *b = world_broker(s->w);
+    struct tier_leader *l = TAILQ_FIRST(&b->partitions.tiering->leaders);
+    assert_int_equal(tier_skip_request(b, l, 0, INT64_MAX), 1);
+    world_run_ms(s->w, 2 * SETTLE_MS);
+    assert_false(has_alarm(s));
+    fill(s);
+    assert_int_equal(l->row.start, 0);
+    assert_int_equal(l->row.end, 2 * RECORDS);
+    struct client_fetch from_start = {.max_wait_ms = 1000, .leader_epoch = -1};
+    const struct wire_fetch_response *r = client_fetch(s->w, s->conn, "t", 0, &from_start);
+    assert_int_equal(r->responses[0].partitions[0].error_code, 0);
+    assert_true(r->responses[0].partitions[0].records.n > 0);
+}
+
+static void test_a_store_that_is_gone_is_no_damage(void **state)
+{
+    struct scene *s = *state;
+    fill(s);
+    lose_files(s, "/");
+    expect_storage_error(s);
+    assert_false(has_alarm(s));
+}
+
+/* The twin is a node that keeps writing its beacon. The orphan is an object that it needs. */
+static void test_nothing_is_deleted_from_a_store_that_a_twin_uses(void **state)
+{
+    struct scene *s = *state;
+    char beacon[TIER_NAME_MAX], orphan[TIER_NAME_MAX], text[1000];
+    fill(s);
+    struct buf *body = buf_from("x", 1);
+    (void)snprintf(beacon, sizeof beacon, "%s0", first_file(s, "/probe/run-")->name);
+    (void)snprintf(orphan, sizeof orphan, "%s", first_file(s, "/data/")->name);
+    orphan[strlen(orphan) - 1] = orphan[strlen(orphan) - 1] == '0' ? '1' : '0';
+    sim_store_put(&s->store, beacon, body);
+    sim_store_put(&s->store, orphan, body);
+    restart(s);
+    for (int i = 0; i < 20; i++) {
+        sim_store_put(&s->store, beacon, body);
+        world_run_ms(s->w, 1000);
+    }
+    world_run_ms(s->w, 600000); /* the twin is stopped */
+    assert_true(tier_store_alarm(world_broker(s->w), text, sizeof text));
+    assert_non_null(strstr(text, "another cluster"));
+    assert_non_null(first_file(s, orphan));
+    restart(s);
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    assert_null(first_file(s, orphan));
+    buf_unref(body);
+}
+
 /* Nothing would sweep such objects once tiering is off. */
 static void test_nothing_is_uploaded_without_a_row(void **state)
 {
@@ -202,6 +302,11 @@ int main(void)
         SCENE(test_records_are_read_across_the_border_after_a_crash),
         SCENE(test_the_alarm_for_a_lost_object_ends_when_it_is_back),
         SCENE(test_a_damaged_root_is_not_replaced_by_an_orphan),
+        SCENE(test_a_lost_object_is_uploaded_again_from_the_disk),
+        SCENE(test_a_scrub_writes_the_root_again),
+        SCENE(test_skipping_a_lost_root_leaves_the_log_start),
+        SCENE(test_a_store_that_is_gone_is_no_damage),
+        SCENE(test_nothing_is_deleted_from_a_store_that_a_twin_uses),
         SCENE(test_nothing_is_uploaded_without_a_row),
         cmocka_unit_test(test_the_state_of_producers_omits_a_batch_across_the_start),
     };

@@ -31,12 +31,26 @@ void tier_attach_reset(struct broker *b, struct tier_leader *l)
 {
     tier_listing_end(b, &l->attach.listing);
     l->attach.newest = (struct tier_entry){0};
+    mem_free(l->attach.root);
+    l->attach.root = NULL;
+    l->attach.roots_n = l->attach.roots_cap = 0;
 }
 
 static bool is_newer(const struct tier_entry *a, const struct tier_entry *than)
 {
     return a->leader_epoch != than->leader_epoch ? a->leader_epoch > than->leader_epoch
                                                  : a->version > than->version;
+}
+
+static void root_add(struct tier_attach *a, const struct tier_entry *root)
+{
+    if (is_newer(root, &a->newest))
+        a->newest = *root;
+    if (a->roots_n == TIER_GARBAGE_MAX ||
+        (a->roots_n > 0 && tier_name_eq(root, &a->root[a->roots_n - 1])))
+        return;
+    MEM_ROOM(a->root, a->roots_n, a->roots_cap, 2);
+    a->root[a->roots_n++] = *root;
 }
 
 static enum tier_result list_roots(struct broker *b, struct tier_leader *l)
@@ -52,9 +66,8 @@ static enum tier_result list_roots(struct broker *b, struct tier_leader *l)
     }
     while ((result = tier_listing_peek(b, &a->listing, &name)) == TIER_FOUND) {
         (void)snprintf(path, sizeof path, TIER_ROOTS "%.*s", SLICE_FMT(name));
-        if (tier_name_parse(slice_str(path), &root) && is_newer(&root, &current) &&
-            is_newer(&root, &a->newest))
-            a->newest = root;
+        if (tier_name_parse(slice_str(path), &root) && is_newer(&root, &current))
+            root_add(a, &root);
         tier_listing_pass(&a->listing);
     }
     return result;

@@ -372,4 +372,7 @@ void tier_cache_free(struct broker *b)
     pool_expire(b, &b->partitions.tiering->pieces, true);
     pool_expire(b, &b->partitions.tiering->index, true);
     map_free(&b->partitions.tiering->cache);
+    while (!LIST_EMPTY(&b->partitions.tiering->awaited))
+        tier_cache_forget_partition(LIST_FIRST(&b->partitions.tiering->awaited));
+    broker_timer_stop(b, &b->partitions.tiering->poll);
 }

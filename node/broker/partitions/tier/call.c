@@ -53,6 +53,10 @@ static void call_failed(struct broker *b, struct tier_call *call, const struct t
 {
     tier_op_fail(call->request, op->status, "%s", op->message);
     call->failures++;
+    if (call->failures == 1 && op->status == TIER_MISSING) { /* is the whole store gone? */
+        b->partitions.tiering->marker.check_ms = 0;
+        b->partitions.tiering->is_due = true;
+    }
     if (call->failures == 2 || call->failures % 64 == 0)
         log_event(LOG_WARN, "tier", "an operation on the store keeps failing",
                   LOG_T("operation", tier_op_kind_name(op->kind)), LOG_T("name", op->name),

@@ -31,6 +31,11 @@ static void committed(struct broker *b, struct tier_leader *l)
     b->partitions.tiering->counters.commits++;
     for (size_t i = 0; i < m->dropped_n; i++)
         leaves_orphans |= !tier_garbage_add(b, l->prefix, &m->dropped[i]);
+    /* A root of an abandoned history may have a high epoch, and must not be adopted later. */
+    struct tier_entry own = tier_entry_of_row(&m->row);
+    for (size_t i = 0; proposal->attaches && i < l->attach.roots_n; i++)
+        if (!tier_name_eq(&l->attach.root[i], &own))
+            (void)tier_garbage_add(b, l->prefix, &l->attach.root[i]);
     if (leaves_orphans)
         l->sweep_ms = min_i64(l->sweep_ms, b->now_ms);
     if (m->files_n > 0)
@@ -58,6 +63,7 @@ void tier_commit_observe(struct broker *b, struct tier_leader *l)
     if (row.start != l->row.start)
         partition_note(b, l->partition, CHANGED_START);
     partition_note(b, l->partition, CHANGED_TIER);
+    l->renews_root &= row.root.size_bytes > 0 && row.root.version == l->row.root.version;
     l->row = row;
     l->is_swept = false;
     if (l->skip.end <= row.start)

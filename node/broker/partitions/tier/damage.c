@@ -34,6 +34,15 @@ void tier_damage_remove(struct tier_leader *l, struct tier_damage *d)
     summarize(l);
 }
 
+void tier_damage_forget_all(struct broker *b)
+{
+    struct tier_leader *l = TAILQ_FIRST(&b->partitions.tiering->leaders);
+    for (; l; l = TAILQ_NEXT(l, link))
+        for (size_t i = l->damages_n; i-- > 0;)
+            if (l->damages[i].skip != TIER_SKIP_PROPOSED)
+                tier_damage_remove(l, &l->damages[i]);
+}
+
 /* The ranges ascend and do not overlap. One that has been given up waits for its commit, unless the
  * root is lost too. */
 static bool insert(struct tier_leader *l, const struct tier_damage *found)
@@ -77,7 +86,7 @@ void tier_damage_note(struct broker *b, struct partition *p, const struct tier_e
 {
     const struct tier_entry *lost = op->status == TIER_MISSING ? object : entry;
     if (!p || !p->tier || lost->end <= partition_start(p) ||
-        b->partitions.tiering->marker.is_missing)
+        !b->partitions.tiering->marker.is_found)
         return;
     struct tier_damage found = {.first = max_i64(lost->first, partition_start(p)),
                                 .end = lost->end,
@@ -105,7 +114,6 @@ void tier_damage_heal(struct broker *b, struct partition *p, const struct tier_e
         return;
     log_event(LOG_INFO, "tier", "tiered records can be read again", LOG_S("topic", p->topic->name),
               LOG_I("partition", p->index), LOG_I("first", d->first), LOG_I("last", d->end - 1));
-    b->partitions.repairs->repaired++;
     tier_damage_remove(l, d);
     tier_wake(b, l);
 }

@@ -12,6 +12,10 @@ enum {
     TIER_LAG_ALARM_MS = 300000, /* as in alarms.yaml */
     TIER_MARKER_MS = 30000,     /* between two looks at the marker */
 
+    TIER_BEACON_MS = 5000,          /* between two looks of a node at its own beacon */
+    TIER_BEACON_RETURN_PERIODS = 3, /* of those, until a deleted beacon has to be back */
+    TIER_CENSUS_PERIODS = 120,      /* and between two looks at all beacons */
+
     TIER_UPLOADS_MAX = 4,       /* objects in memory */
     TIER_UPLOAD_RANGES = 64,    /* segments in one object */
     TIER_STAGED_MAX = 256,      /* objects of a partition that wait for their commit */
@@ -34,9 +38,10 @@ enum {
     TIER_RECHECK_MS = 5000,  /* between two looks at them */
     TIER_VERIFY_DOWNLOADS = 8,
 
-    TIER_DELETES_MAX = 8,    /* in flight */
-    TIER_GARBAGE_MAX = 4096, /* names that wait for their deletion */
-    TIER_SWEEP_STEP = 200,   /* names that are examined in one step */
+    TIER_DELETES_MAX = 8,        /* in flight */
+    TIER_GARBAGE_MAX = 4096,     /* names that wait for their deletion */
+    TIER_DELETE_TURN_MS = 20000, /* until one that keeps failing lets the others go first */
+    TIER_SWEEP_STEP = 200,       /* names that are examined in one step */
 };
 
 #endif

@@ -1,5 +1,6 @@
 #include "broker/partitions/tier/marker.h"
 #include "broker/partitions/tier/call.h"
+#include "broker/partitions/tier/damage.h"
 
 #include "base/log.h"
 
@@ -14,10 +15,15 @@ void tier_marker_name(const struct broker *b, uint64_t id, char out[TIER_NAME_MA
     tier_store_marker_name(b->view->cluster_id, id, out);
 }
 
-static struct tier_op *text_request(const char *name)
+struct tier_op *tier_marker_request(enum tier_op_kind kind, const char *name)
 {
-    struct tier_op *op = tier_op_new(TIER_OP_PUT, name);
-    op->body = buf_from(MARKER_TEXT, sizeof MARKER_TEXT - 1);
+    struct tier_op *op = tier_op_new(kind, name);
+    if (kind == TIER_OP_PUT)
+        op->body = buf_from(MARKER_TEXT, sizeof MARKER_TEXT - 1);
+    if (kind == TIER_OP_GET) {
+        op->size_bytes = sizeof MARKER_TEXT - 1;
+        SHA256((const uint8_t *)MARKER_TEXT, op->size_bytes, op->digest);
+    }
     return op;
 }
 
@@ -29,14 +35,7 @@ static struct tier_op *probe_request(const struct broker *b, enum tier_op_kind k
     int n = snprintf(name, sizeof name, "%.*s/probe/", SLICE_FMT(b->view->cluster_id));
     if (kind != TIER_OP_LIST)
         (void)snprintf(name + n, sizeof name - (size_t)n, "node-%d", b->config.node_id);
-    if (kind == TIER_OP_PUT)
-        return text_request(name);
-    struct tier_op *op = tier_op_new(kind, name);
-    if (kind == TIER_OP_GET) {
-        op->size_bytes = sizeof MARKER_TEXT - 1;
-        SHA256((const uint8_t *)MARKER_TEXT, op->size_bytes, op->digest);
-    }
-    return op;
+    return tier_marker_request(kind, name);
 }
 
 static void probe_done(struct broker *b, struct tier_call *call, struct tier_op *op)
@@ -86,6 +85,7 @@ static void marker_failed(struct broker *b, struct tier_call *call, const struct
         return;
     m->is_found = false;
     m->is_missing = true;
+    tier_damage_forget_all(b); /* such as a mount that is gone */
 }
 
 uint64_t tier_marker_offer(const struct broker *b)
@@ -118,6 +118,6 @@ void tier_marker_step(struct broker *b)
     } else if (!id && m->is_probed && !m->is_written) {
         m->id = broker_random(b) >> 1 | 1;
         tier_marker_name(b, m->id, name);
-        tier_call_begin(b, &m->check, text_request(name));
+        tier_call_begin(b, &m->check, tier_marker_request(TIER_OP_PUT, name));
     }
 }

@@ -35,7 +35,7 @@ static void probe_failed(struct broker *b, struct tier_call *call, const struct 
         return;
     }
     probe->is_lost =
-        l && probe->lost_n >= PROBE_DAMAGE_FAILURES && !b->partitions.tiering->marker.is_missing;
+        l && probe->lost_n >= PROBE_DAMAGE_FAILURES && b->partitions.tiering->marker.is_found;
     tier_call_cancel(b, call);
     if (probe->is_lost)
         tier_damage_note(b, l->partition, &probe->entry, &probe->object, op, probe->missing_n >= 2);

@@ -13,6 +13,7 @@ void tier_proposal_end(struct broker *b, struct tier_leader *l)
 {
     struct tier_proposal *proposal = &l->proposal;
     b->partitions.tiering->manifests_n -= proposal->state == PROPOSAL_WRITING;
+    b->partitions.tiering->is_due |= proposal->state == PROPOSAL_WRITING;
     tier_call_cancel(b, &proposal->put);
     tier_manifest_free(&proposal->manifest);
     *proposal = (struct tier_proposal){.patience_ms = proposal->patience_ms};
@@ -27,6 +28,36 @@ static void make_ready(struct broker *b, struct tier_leader *l)
 }
 
 /* ---- storing the manifest ---- */
+
+void tier_writers_leave(struct broker *b, struct tier_leader *l)
+{
+    if (l->awaits_writing)
+        TAILQ_REMOVE(&b->partitions.tiering->writers, l, writer_link);
+    l->awaits_writing = false;
+}
+
+bool tier_writers_wake(struct broker *b)
+{
+    struct tiering *all = b->partitions.tiering;
+    struct tier_leader *l = TAILQ_FIRST(&all->writers);
+    if (!l || all->manifests_n >= TIER_MANIFESTS_MAX)
+        return false;
+    tier_writers_leave(b, l);
+    tier_wake(b, l);
+    return true;
+}
+
+/* Routine commits come last. */
+static void writers_join(struct tiering *all, struct tier_leader *l)
+{
+    if (l->awaits_writing)
+        return;
+    if (l->is_routine && l->wanted_end <= tier_upload_base(l))
+        TAILQ_INSERT_TAIL(&all->writers, l, writer_link);
+    else
+        TAILQ_INSERT_HEAD(&all->writers, l, writer_link);
+    l->awaits_writing = true;
+}
 
 static void file_stored(struct broker *b, struct tier_call *call, struct tier_op *op);
 
@@ -69,12 +100,13 @@ static enum tier_result propose_manifest(struct broker *b, struct tier_leader *l
     struct tier_proposal *proposal = &l->proposal;
     struct tier_asker a;
     if (all->manifests_n >= TIER_MANIFESTS_MAX) {
-        tier_cache_await(b, l->partition);
+        writers_join(all, l);
         return TIER_WAIT;
     }
     tier_asker_init(&a, b, l->partition);
     change->leader_epoch = l->partition->leader_epoch;
     change->page_entries = all->config.page_entries;
+    change->time_ms = b->time_ms;
     enum tier_result result = tier_manifest_next(&a.source, row, change, &proposal->manifest);
     if (result != TIER_FOUND)
         return result;
@@ -109,6 +141,15 @@ static enum tier_result propose_attach(struct broker *b, struct tier_leader *l)
     return result == TIER_FOUND ? propose_manifest(b, l, &l->row, &change) : result;
 }
 
+/* The log start stays, so that local records remain readable, and a backup keeps its copy. */
+static enum tier_result propose_without_root(struct broker *b, struct tier_leader *l)
+{
+    struct tier_change change = {.retention = {.expired_ms = INT64_MIN, .keep_bytes = -1},
+                                 .skip = l->skip,
+                                 .ignores_root = true};
+    return propose_manifest(b, l, &l->row, &change);
+}
+
 static enum tier_result propose_uploads(struct broker *b, struct tier_leader *l)
 {
     struct partition_tier row = row_in_force(l);
@@ -126,6 +167,7 @@ static enum tier_result propose_uploads(struct broker *b, struct tier_leader *l)
     if (l->retention.keep_bytes == 0 && change.objects_n > 0)
         change.retention.keep_bytes = l->partition->topic->view->retention_bytes;
     change.start = min_i64(l->start_wish, end);
+    change.renews_root = l->renews_root;
     enum tier_result result = propose_manifest(b, l, &row, &change);
     mem_free(object);
     return result;
@@ -140,7 +182,7 @@ static bool wants_manifest(const struct broker *b, struct tier_leader *l)
         return false;
     bool is_due = has_objects || tier_retention_is_due(&l->row, &l->retention);
     l->is_routine = is_due && (l->is_routine || b->partitions.tiering->is_routine);
-    return l->is_routine || l->skip.end > 0 ||
+    return l->is_routine || l->skip.end > 0 || l->renews_root ||
            (has_objects && (l->wanted_end > tier_upload_base(l) || l->row.version == 1 ||
                             l->uploads_n >= TIER_STAGED_MAX / 2));
 }
@@ -151,7 +193,7 @@ static bool row_is_spent(const struct broker *b, const struct tier_leader *l)
     const struct partition *p = l->partition;
     return !p->topic->view->tiering.on && l->row.version > 0 && l->row.root.size_bytes == 0 &&
            l->uploads_n == 0 && l->is_swept && tier_garbage_is_gone(b->partitions.tiering) &&
-           start_told(p) >= l->row.start;
+           b->partitions.tiering->census.is_alone && start_told(p) >= l->row.start;
 }
 
 /* A deletion must not depend on the store, so it does not wait long for a manifest. */
@@ -170,9 +212,6 @@ static bool gives_way(struct broker *b, struct tier_leader *l)
 void tier_propose(struct broker *b, struct tier_leader *l)
 {
     int64_t start = max_i64(l->start_wish, 0), base = tier_upload_base(l);
-    /* Without a manifest, only giving up all of it is possible. */
-    if (l->damage.is_root && l->skip.end >= base)
-        start = max_i64(start, base);
     bool deletes = start > partition_start(l->partition) &&
                    (!l->is_detached || start >= l->partition->start_wish);
     if (deletes && gives_way(b, l))
@@ -182,6 +221,8 @@ void tier_propose(struct broker *b, struct tier_leader *l)
     enum tier_result result = TIER_NONE;
     if (deletes && (start >= base || l->is_detached))
         result = TIER_NONE;
+    else if (l->damage.is_root && l->skip.end >= base)
+        result = propose_without_root(b, l);
     else if (l->is_detached)
         result = propose_attach(b, l);
     else if (wants_manifest(b, l))

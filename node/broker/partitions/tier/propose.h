@@ -8,5 +8,8 @@
 void tier_propose(struct broker *b, struct tier_leader *l);
 /* Forgets it. One that was sent may still be committed. */
 void tier_proposal_end(struct broker *b, struct tier_leader *l);
+/* Wakes the next partition that has waited to write its manifest. False: none can go on. */
+bool tier_writers_wake(struct broker *b);
+void tier_writers_leave(struct broker *b, struct tier_leader *l);
 
 #endif

@@ -84,6 +84,12 @@ bool tier_store_alarm(const struct broker *b, char *out, size_t cap)
                        "uploaded or removed from the disks: check that tier-store names the same "
                        "bucket or shared directory on every node, and that it is mounted",
                        marker);
+    } else if (all->census.twin[0]) {
+        (void)snprintf(out, cap,
+                       "another cluster with the same ID uses the tier store, such as one started "
+                       "from disk snapshots, so this node deletes nothing there: give the copy a "
+                       "store of its own, and restart the nodes that still report this (%s)",
+                       all->census.twin);
     } else if (call && b->now_ms - call->begun_ms >= TIER_ALARM_MS) {
         (void)snprintf(out, cap, "the tier store %s the operation %s: %s",
                        cause_of(call->request->status), tier_op_kind_name(call->request->kind),

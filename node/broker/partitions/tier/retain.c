@@ -3,6 +3,7 @@
 #include "broker/partitions/stable.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/damage.h"
+#include "broker/partitions/tier/reupload.h"
 #include "broker/partitions/tier/upload.h"
 
 #include "base/minmax.h"
@@ -84,7 +85,7 @@ static int64_t lost_end(struct broker *b, const struct tier_leader *l)
 static int64_t trim_limit(const struct tier_leader *l)
 {
     const struct tier_damage *d = tier_damage_from(l, l->partition->start_wish);
-    return d ? d->first : l->row.end;
+    return !d ? l->row.end : tier_reupload_is_possible(l, d) ? d->object.first : d->first;
 }
 
 void tier_trim(struct broker *b, struct tier_leader *l)

@@ -103,7 +103,9 @@ struct tier_damage {
     enum tier_status status;
     char message[TIER_MESSAGE_MAX];
     enum tier_skip skip;
-    int64_t look_ms; /* of the next probe */
+    int64_t look_ms;      /* of the next probe */
+    int64_t reupload_ms;  /* of the next attempt (reupload.h) */
+    bool differs_locally; /* the local records make another object than the lost one */
 };
 
 /* A download that only tests a block (probe.h). */
@@ -134,7 +136,9 @@ struct tier_verify {
 struct tier_attach {
     struct tier_listing listing;
     struct tier_entry newest; /* block_bytes 0: none */
-    bool is_done;             /* it has found nothing */
+    struct tier_entry *root;  /* owned; those that were listed, to be deleted after the commit */
+    size_t roots_n, roots_cap;
+    bool is_done; /* it has found nothing */
     int64_t again_ms;
 };
 
@@ -168,11 +172,12 @@ struct tier_leader {
     struct tier_damage damage; /* a copy of the first */
     int64_t drop_end; /* an operator lets the local records below it go, because some are damaged */
     bool awaits_verify;
+    bool renews_root; /* a scrub wants both copies written again */
     int64_t sweep_ms; /* of the next sweep */
     bool is_swept;    /* one has begun and ended under the current row, and decided every name */
 
-    TAILQ_ENTRY(tier_leader) link, woken_link, upload_link;
-    bool is_woken, awaits_upload;
+    TAILQ_ENTRY(tier_leader) link, woken_link, upload_link, writer_link;
+    bool is_woken, awaits_upload, awaits_writing;
 };
 
 struct tier_marker {
@@ -183,6 +188,27 @@ struct tier_marker {
     bool is_found;              /* the catalogue's is */
     bool is_missing;            /* the store has said that it is not */
     int64_t probe_ms, check_ms; /* the earliest times of the next ones */
+};
+
+struct tier_census {
+    struct tier_call beacon, removal;
+    struct tier_listing listing;
+    uint64_t run; /* random */
+    bool has_beacon;
+    int64_t beacon_ms, next_ms; /* of the next look at its own beacon, and at all */
+    /* The foreign beacons of the last round and of this one; each ends with a NUL. */
+    struct bytes deleted, deleting;
+    char returned[TIER_NAME_MAX]; /* one that is in both */
+    uint32_t returns;             /* rounds in a row that had such a one */
+    bool is_alone, was_alone;     /* this node may delete; it has been allowed to */
+    char twin[TIER_NAME_MAX];     /* the beacon that shows a twin; "": none is known */
+};
+
+struct tier_reupload {
+    struct tier_leader *leader; /* NULL: none is wanted */
+    struct tier_entry object;
+    bool is_building;
+    struct tier_call put;
 };
 
 struct tier_garbage {
@@ -211,6 +237,8 @@ struct tier_counters {
     uint64_t uploaded_bytes, downloaded_bytes, commits, orphans, read_errors;
 };
 
+TAILQ_HEAD(tier_writers, tier_leader);
+
 struct tiering {
     struct tier_config config; /* with the defaults filled in */
     int64_t tick_ms;
@@ -229,6 +257,7 @@ struct tiering {
     struct stored_batch_wait *batch_waits; /* stored_batch.c */
 
     TAILQ_HEAD(, tier_leader) leaders, woken, uploaders;
+    struct tier_writers writers; /* they wait until fewer manifests are being written */
     uint32_t uploading_n, manifests_n;
     int64_t routine_ms;      /* of the next commit that nothing waits for */
     bool is_routine;         /* this tick proposes such commits */
@@ -236,6 +265,8 @@ struct tiering {
     int64_t commit_again_ms;
 
     struct tier_marker marker;
+    struct tier_census census;
+    struct tier_reupload reupload;
     struct tier_garbage garbage;
     struct tier_sweep sweep;
     struct tier_purge purge;

@@ -33,9 +33,25 @@ static void deleted(struct broker *b, struct tier_call *call, struct tier_op *op
     b->partitions.tiering->is_due = true;
 }
 
+/* A file that cannot be deleted, such as a locked one, must not hold up the others. */
+static void garbage_take_turns(struct broker *b, struct tier_garbage *g)
+{
+    for (struct tier_call *call = g->call; call < g->call + TIER_DELETES_MAX; call++)
+        if (!tier_call_is_pending(call) || call->failures == 0)
+            return;
+    /* The first one stays, and keeps the alarm up. */
+    for (struct tier_call *call = g->call + 1; call < g->call + TIER_DELETES_MAX; call++) {
+        if (g->n == 0 || b->now_ms - call->begun_ms < TIER_DELETE_TURN_MS)
+            continue;
+        garbage_add(g, "", slice_str(call->request->name));
+        tier_call_cancel(b, call);
+    }
+}
+
 static void garbage_step(struct broker *b)
 {
     struct tier_garbage *g = &b->partitions.tiering->garbage;
+    garbage_take_turns(b, g);
     for (struct tier_call *call = g->call; call < g->call + TIER_DELETES_MAX && g->n > 0; call++) {
         if (tier_call_is_pending(call))
             continue;
@@ -194,7 +210,9 @@ static void purge_begin(struct broker *b, struct tier_purge *purge)
     for (size_t i = 0; i < b->view->tier_purges_n; i++) {
         const struct view_tier_purge *row = &b->view->tier_purge[i];
         purge->is_final = b->early_ms - row->removed_ms >= all->config.purge_ms;
-        if (!purge->is_final && map_get(&purge->begun, key_of(&row->topic)))
+        /* A further pass would find what is still being deleted. */
+        if (map_get(&purge->begun, key_of(&row->topic)) &&
+            (!purge->is_final || !tier_garbage_is_gone(all)))
             continue;
         purge->topic = row->topic;
         purge->found_any = false;
@@ -217,7 +235,7 @@ static void purge_step(struct broker *b, bool is_tick)
     struct tier_purge *purge = &all->purge;
     enum tier_result result = TIER_WAIT;
     struct slice name;
-    if (!purge->listing.prefix[0] && is_tick && !purge->is_finished && tier_garbage_is_gone(all) &&
+    if (!purge->listing.prefix[0] && is_tick && !purge->is_finished &&
         b->view->controller == b->config.node_id)
         purge_begin(b, purge);
     while (purge->listing.prefix[0] && garbage_has_room(all) &&
@@ -236,9 +254,24 @@ static void purge_step(struct broker *b, bool is_tick)
     all->has_ready |= purge->is_finished;
 }
 
+/* Later sweeps find again what is still to be deleted. */
+static void deletions_end(struct broker *b)
+{
+    struct tiering *all = b->partitions.tiering;
+    for (int i = 0; i < TIER_DELETES_MAX; i++)
+        tier_call_cancel(b, &all->garbage.call[i]);
+    bytes_free(&all->garbage.names);
+    all->garbage.at = all->garbage.n = 0;
+    tier_sweep_cancel(b, all->sweep.leader);
+    tier_listing_end(b, &all->purge.listing);
+}
+
 void tier_sweep_step(struct broker *b, bool is_tick)
 {
-    if (!tier_is_usable(b))
+    const struct tier_census *census = &b->partitions.tiering->census;
+    if (census->twin[0])
+        deletions_end(b);
+    if (!tier_is_usable(b) || !census->is_alone)
         return;
     purge_step(b, is_tick);
     sweep_step(b, is_tick);
@@ -247,11 +280,6 @@ void tier_sweep_step(struct broker *b, bool is_tick)
 
 void tier_sweep_free(struct broker *b)
 {
-    struct tiering *all = b->partitions.tiering;
-    for (int i = 0; i < TIER_DELETES_MAX; i++)
-        tier_call_cancel(b, &all->garbage.call[i]);
-    bytes_free(&all->garbage.names);
-    tier_listing_end(b, &all->sweep.listing);
-    tier_listing_end(b, &all->purge.listing);
-    map_free(&all->purge.begun);
+    deletions_end(b);
+    map_free(&b->partitions.tiering->purge.begun);
 }

@@ -3,10 +3,12 @@
 #include "broker/partitions/tier/attach.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
+#include "broker/partitions/tier/census.h"
 #include "broker/partitions/tier/commit.h"
 #include "broker/partitions/tier/marker.h"
 #include "broker/partitions/tier/propose.h"
 #include "broker/partitions/tier/retain.h"
+#include "broker/partitions/tier/reupload.h"
 #include "broker/partitions/tier/skip.h"
 #include "broker/partitions/tier/sweep.h"
 #include "broker/partitions/tier/upload.h"
@@ -39,6 +41,7 @@ void tiering_init(struct broker *b)
     TAILQ_INIT(&all->leaders);
     TAILQ_INIT(&all->woken);
     TAILQ_INIT(&all->uploaders);
+    TAILQ_INIT(&all->writers);
 }
 
 void tiering_free(struct broker *b)
@@ -48,6 +51,7 @@ void tiering_free(struct broker *b)
         tiering_resign(b, TAILQ_FIRST(&all->leaders)->partition);
     stored_batch_waits_free(b);
     tier_cache_free(b);
+    tier_census_free(b);
     tier_sweep_free(b);
     tier_verify_free(b);
     tier_call_cancel(b, &all->recheck.call);
@@ -91,6 +95,8 @@ void tiering_resign(struct broker *b, struct partition *p)
     tier_proposal_end(b, l);
     tier_attach_reset(b, l);
     tier_sweep_cancel(b, l);
+    tier_reupload_cancel(b, l);
+    tier_writers_leave(b, l);
     if (l->is_woken)
         TAILQ_REMOVE(&all->woken, l, woken_link);
     TAILQ_REMOVE(&all->leaders, l, link);
@@ -140,6 +146,7 @@ int64_t tiering_local_start_consent(const struct broker *b, const struct partiti
 
 static void leader_step(struct broker *b, struct tier_leader *l)
 {
+    tier_reupload_look(b, l);
     tier_skip_look(b, l);
     tier_attach_look(b, l);
     tier_retain(b, l);
@@ -177,7 +184,8 @@ void tiering_step(struct broker *b)
         tick(b);
     if (all->config.has_store && !b->config.borrowed)
         tier_marker_step(b);
-    while (!TAILQ_EMPTY(&all->woken)) {
+    tier_census_step(b);
+    while (!TAILQ_EMPTY(&all->woken) || tier_writers_wake(b)) {
         struct tier_leader *l = TAILQ_FIRST(&all->woken);
         leader_step(b, l);
         TAILQ_REMOVE(&all->woken, l, woken_link);

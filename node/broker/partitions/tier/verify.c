@@ -31,6 +31,8 @@ void tier_verify_request(struct broker *b, const struct topic_id *topic)
             l->row.start == l->row.end || l->awaits_verify)
             continue;
         l->awaits_verify = true;
+        l->renews_root = l->row.root.size_bytes > 0; /* the cache may have the last copy */
+        tier_wake(b, l);
         MEM_ROOM(v->part, v->n, v->cap, 16);
         v->part[v->n++] =
             (struct tier_verified){.id = *plog_id(l->partition->log), .end = l->row.end};
