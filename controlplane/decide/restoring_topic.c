@@ -4,7 +4,9 @@
 #include "catalogue/archive.h"
 #include "catalogue/config.h"
 #include "catalogue/schema_history.h"
+#include "decide/assign.h"
 #include "decide/decide_history.h"
+#include "decide/placing.h"
 #include "decide/plan_objects.h"
 #include "decide/plan_rules.h"
 #include "decide/restoring.h"
@@ -23,9 +25,10 @@ struct returning {
     struct slice name;
     struct document *document; /* owned; NULL: it has no contract */
     int64_t partitions, replicas;
-    bool hold;       /* keep its records regardless of their age */
-    bool deleted;    /* deleted before the backup saved the registry */
-    bool registered; /* its subjects have been restored exactly as they were */
+    int64_t replicas_wanted; /* 0 unless it gets fewer for now */
+    bool hold;               /* keep its records regardless of their age */
+    bool deleted;            /* deleted before the backup saved the registry */
+    bool registered;         /* its subjects have been restored exactly as they were */
     const char *note;
 };
 
@@ -330,6 +333,29 @@ static void adjust(struct returning *t, int64_t least_partitions)
         c[TOPIC_VERSION].i = first;
 }
 
+/* A cluster in use that has lost nodes, as in a recovery, takes the topic with the replicas that it
+ * can have. If it rejected the topic, a client could create another one under that name. */
+static void fit_replicas(struct returning *t)
+{
+    const struct view *v = t->x->p->v;
+    int32_t serving, nodes = assign_eligible(plan_assign(t->x->p), &serving);
+    bool has_lost = false;
+    for (size_t i = 0; i < v->nodes_n; i++)
+        has_lost |= view_node_is_gone(&v->node[i]);
+    if (t->x->fresh || !has_lost || nodes == 0 || t->replicas <= nodes)
+        return;
+    t->replicas_wanted = t->replicas;
+    t->replicas = nodes;
+}
+
+static const char *replicas_note(const struct returning *t)
+{
+    return arena_printf(&t->x->p->arena,
+                        "%s%sit has %lld of its %lld replicas until nodes are added",
+                        t->note ? t->note : "", t->note ? "; " : "", (long long)t->replicas,
+                        (long long)t->replicas_wanted);
+}
+
 void restoring_put_origin(struct plan *p, struct slice id, const struct topic_id *origin)
 {
     struct row r = row_new(TABLE_CONFIG);
@@ -395,6 +421,8 @@ static bool put_topic(struct returning *t)
     p->first_epoch = history_unused_epoch(p);
     topic_put_partitions(p, t->row->cell[TOPIC_ID].b, NULL, (int32_t)t->partitions,
                          (int32_t)t->replicas);
+    if (t->replicas_wanted)
+        placing_want(p, &(struct view_topic){.id = *id}, (int32_t)t->replicas_wanted);
     return t->document ? put_contract(t) : put_plain(t);
 }
 
@@ -431,12 +459,15 @@ bool restore_topic(struct restoring *x, struct row *r)
                                    r->cell[TOPIC_EXAMPLES].b, &why);
     if (t.document || !why) {
         adjust(&t, read_count(x, "at_least", CATALOGUE_TOPIC_PARTITIONS_MAX, &least) ? least : 0);
+        fit_replicas(&t);
         why = obstacle(&t);
     }
     bool sound = why || put_topic(&t);
     const char *misfit = !why && t.document ? plan_rules_returning(x->p, t.document) : NULL;
     if (misfit)
         t.note = t.note ? arena_printf(&x->p->arena, "%s; %s", t.note, misfit) : misfit;
+    if (t.replicas_wanted)
+        t.note = replicas_note(&t);
     restoring_tell(x, kind, t.name, why ? ARCHIVE_FAILED : ARCHIVE_ADDED, why ? why : t.note);
     document_free(t.document);
     return sound;

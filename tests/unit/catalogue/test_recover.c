@@ -2,6 +2,7 @@
  * gets its replicas and its min.insync.replicas back. */
 #include "cluster.h"
 
+#include "catalogue/archive.h"
 #include "decide/recover.h"
 
 #include <setjmp.h>
@@ -108,8 +109,58 @@ static void test_two_of_five_survive(void **state)
     world_close(&w);
 }
 
+static void restore_step(struct world *w, enum restore_step step, struct slice units)
+{
+    struct request *r = world_request(w, REQUEST_RESTORE);
+    r->restore = (struct request_restore){
+        .step = step, .backup_id = SLICE_LIT("b"), .units = arena_copy(&r->arena, units)};
+    struct result out = world_do(w, r);
+    if (out.code != ERR_OK)
+        fail_msg("%s", out.message);
+    result_free(&out);
+}
+
+static void test_an_unknown_topic_is_restored_on_the_survivor(void **state)
+{
+    (void)state;
+    struct world ahead, w;
+    struct bytes text = {0}, units = {0};
+    struct archive *a = NULL;
+    cluster_open(&ahead, 3);
+    cluster_topic(&ahead, "later", 1, 2, 2);
+    assert_int_equal(catalogue_save(ahead.a, &text, NULL), 0);
+    assert_int_equal(archive_open(bytes_slice(&text), ahead.now_ms, &a, NULL), 0);
+
+    cluster_open(&w, 3);
+    const struct recover_node node = {.id = 1};
+    recover(&w, &(struct recovery){.survivor = &node, .survivors_n = 1, .first_voter = 1});
+    cluster_unfence(&w, 1);
+    catalogue_allow_level(w.a, NULL, 0);
+    catalogue_allow_level(w.b, NULL, 0);
+    const struct archive_selection everything = {0};
+    archive_select(a, &everything);
+    restore_step(&w, RESTORE_STEP_BEGIN, SLICE_NULL);
+    for (enum archive_piece kind; (kind = archive_next(a, &units)) != ARCHIVE_END;)
+        if (kind == ARCHIVE_STATE)
+            restore_step(&w, RESTORE_STEP_UNITS, bytes_slice(&units));
+    const struct view *v = catalogue_view(w.a);
+    const struct view_topic *t = view_topic_by_name(v, SLICE_LIT("later"));
+    assert_non_null(t);
+    assert_true(t->partition[0].replicas_n == 1 && t->replicas_wanted == 2);
+    assert_true(t->min_insync_replicas == 1 && t->min_insync_wanted == 2);
+    view_unref(v);
+    archive_free(a);
+    bytes_free(&text);
+    bytes_free(&units);
+    world_close(&ahead);
+    world_close(&w);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_two_of_five_survive)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_two_of_five_survive),
+        cmocka_unit_test(test_an_unknown_topic_is_restored_on_the_survivor),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
