@@ -5,5 +5,6 @@ writ_room(NAME backup
           kept.c manifest_json.c overlap.c save_changes.c save_cut.c save_history.c save_read.c
           save_records.c save_state.c save_topics.c secrets.c verify.c
           repair.c repair_source.c restore_refill.c restore_transactions.c
+          lost_tier.c restore_failure.c restore_lost_tier.c
   USES kafkaclient decide catalogue group queue txn wire cli s3 httpclient base LIBS libcjson libsodium libcrypto)
 target_link_libraries(writ PRIVATE writ_backup)

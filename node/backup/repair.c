@@ -3,6 +3,7 @@
  * That is established here, by comparing the batches beside the damage. */
 #include "backup/backup.h"
 
+#include "backup/lost_tier.h"
 #include "backup/repair_source.h"
 #include "base/check.h"
 
@@ -229,12 +230,32 @@ static int tell_remaining(const struct repair *r)
                              r->where, r->topic, r->partition);
 }
 
+/* Returns an exit code, which is 0 if the last listing has no such range of the partition. */
+static int tell_lost_tier(const struct repair *r)
+{
+    struct lost_range d;
+    size_t n = 0;
+    for (size_t i = 0; lost_tier_at(&r->damage, i, &d); i++) {
+        if (strcmp(d.topic, r->topic) != 0 || d.partition != r->partition)
+            continue;
+        (void)fprintf(stderr, "Lost in the tier store: offsets %lld-%lld.\n", (long long)d.first,
+                      (long long)d.end - 1);
+        n++;
+    }
+    if (n == 0)
+        return 0;
+    lost_tier_tell_remedy(r->topic, r->source.topic != NULL ? r->where : "BACKUP");
+    return cli_fail(CLI_REFUSED, "this command repairs only the nodes' disks, not the tier store");
+}
+
 static int repair_all(struct repair *r)
 {
     struct err err = {0};
     int64_t left, at_first, progress_ms = clock_monotonic_ms();
     size_t offers;
     int rc = 0, exit = list_damage(r, &left);
+    if (exit == 0 && left == 0)
+        exit = tell_lost_tier(r);
     if (exit == 0 && left == 0)
         return cli_fail(CLI_REFUSED,
                         "no damage is known in partition %d of %s; writ scrub --topic %s searches "
@@ -254,7 +275,9 @@ static int repair_all(struct repair *r)
     if (exit == 0 && left < at_first)
         (void)printf("Repaired %s/%d%s.\n", r->topic, r->partition, left > 0 ? " in part" : "");
     (void)fflush(stdout);
-    return exit != 0 ? exit : rc != 0 ? parts_fail(&err) : tell_remaining(r);
+    if (exit == 0)
+        exit = rc != 0 ? parts_fail(&err) : tell_remaining(r);
+    return exit != 0 ? exit : tell_lost_tier(r);
 }
 
 int repair_run(struct cli *c)

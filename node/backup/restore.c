@@ -118,6 +118,8 @@ static int restore_all(struct restore *r)
         check_cuts(r);
     if (exit == 0 && restore_records(r, &err) != 0)
         exit = parts_fail(&err);
+    if (exit == 0 && r->beside)
+        restore_tell_lost_tier(r);
     return finish(r, exit);
 }
 

@@ -67,9 +67,18 @@ int refill_end(struct restore *r, size_t i, const bool *filled, bool adopts, str
 int restore_end_transactions(struct restore *r, const struct manifest_partition *p,
                              const struct bound *before, struct err *err);
 
-/* restore_records.c */
+/* restore_failure.c */
 /* Reports something that could not be restored. The run continues, and ends with an error. */
 void restore_failed(struct restore *r, const char *kind, struct slice name, const struct err *why);
+
+/* restore_lost_tier.c */
+/* As records_compare, but says that it waits, and does not wait for what is lost in the tier. */
+int restore_compare(struct restore *r, const struct manifest_partition *p, const struct bound *now,
+                    enum likeness *out, struct err *err);
+/* Reports the saved records that the cluster lists as lost in the tier. */
+void restore_tell_lost_tier(struct restore *r);
+
+/* restore_records.c */
 /* Restores the records of the CREATED, RELATED and FOREIGN topics, then the offsets of their
  * groups. Fails only if the whole restore must stop. */
 int restore_records(struct restore *r, struct err *err);

@@ -4,13 +4,6 @@
 
 #include "base/mem.h"
 
-void restore_failed(struct restore *r, const char *kind, struct slice name, const struct err *why)
-{
-    (void)fprintf(stderr, "Not restored: %s %.*s: %s.\n", kind, SLICE_FMT(name), why->msg);
-    r->failures++;
-    r->unreachable += why->code == ERR_UNAVAILABLE;
-}
-
 /* The partitions of one topic in the cluster. */
 struct target {
     struct bound *bound;
@@ -105,7 +98,7 @@ static int compare_topic(struct restore *r, size_t i, const struct target *to, s
          * compaction makes differences too. */
         bool longer = k < t->partitions_n && related && b->offset[BOUND_END] >= t->partition[k].end;
         if (k < t->partitions_n && (!longer || (r->beside && saved && !saved->compaction.on)))
-            rc = records_compare(&r->l.k, r->l.place, &t->partition[k], b, &like, err);
+            rc = restore_compare(r, &t->partition[k], b, &like, err);
         if (rc == 0 && k < t->partitions_n && !longer && like == LIKE_UNKNOWN && must_refill(r, c))
             rc = refill_compare_age(r, t, b, &like, err);
         rc = longer ? 0 : rc;

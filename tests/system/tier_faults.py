@@ -2,6 +2,7 @@
 import concurrent.futures
 import contextlib
 import json
+import shutil
 import sys
 import time
 
@@ -132,6 +133,31 @@ def test_a_damaged_object_is_not_served() -> None:
         node.wait(lambda: n.fetch_error("shop.t", 0) == 0)
         assert n.numbers("shop.t") == list(range(10))
         await_silence(n)
+
+
+def test_a_backup_replaces_what_the_store_has_lost() -> None:
+    """As docs/how-to/tiered-storage.md describes it."""
+    with DirectoryStore() as store, TierNode(store) as n:
+        place = f"{n.base}/backup"
+        n.make_tiered("shop.t")
+        n.produce("shop.t", lines(range(10)))
+        n.command("backup", place)
+        n.drain("shop.t")
+        n.call("term", "all")
+        for directory in store.path.glob("*/*/0/data"):
+            shutil.rmtree(directory)
+        n.call("start", "all", "--wait")
+        for words in ("restore", place, "--beside"), ("topic", "repair", "shop.t", "0", "--from", place):
+            told = n.command(*words, code=1).stderr
+            assert "ost in the tier store" in told and f"writ restore {place} --beside --topic shop.t" in told, told
+            n.command("scrub", "--tier", code=1)
+
+        n.produce("shop.t", lines(range(10, 20)))
+        n.command("backup", place)
+        n.command("backup", place, "--verify")
+        n.command("delete", "topic", "shop.t", "--now", "--accept", "loses-records")
+        n.command("restore", place, "--beside", "--topic", "shop.t")
+        assert n.numbers("shop.t") == list(range(20))
 
 
 def test_the_store_is_moved_and_its_marker_made_again() -> None:
