@@ -46,8 +46,9 @@ static const struct cli_option recover_options[] = {
     {"save", 0, "FILE", "only describe this survivor in a file, for the other survivors"},
     {"survivor", 0, "FILE", "file written by --save; repeat it for every survivor"},
     {"await-restore", 0, NULL, "hold the partitions that lose records for writ restore --beside"},
-    {"accept", 0, "GUARD", "override the named guard: loses-records, split-cluster"},
+    {"accept", 0, "GUARD", "override the named guard: loses-records, split-cluster, ignores-tier"},
     {"reason", 0, "TEXT", "reason to record in the audit log"},
+    TIER_OPTIONS,
     END_OF_OPTIONS,
 };
 static const struct cli_option wait_options[] = {
@@ -248,6 +249,8 @@ static const struct cli_command commands[] = {
      "directories.\n\n"
      "  writ recover --data /var/lib/writ\n"
      "  writ recover --data /var/lib/writ --accept loses-records\n\n"
+     "With tiered storage, add --tier-store, so that the records which the lost nodes uploaded "
+     "are kept.\n\n"
      "With several survivors, first save a file on each of them. Then run the command on each of "
      "them with all the files:\n\n"
      "  writ recover --data /var/lib/writ --save 1.json\n"

@@ -2,6 +2,8 @@
  * replicas, and a topic that lost some records its previous count (view_topic.replicas_wanted). */
 #include "decide/decide_recover.h"
 
+#include "base/minmax.h"
+#include "catalogue/tier_rows.h"
 #include "decide/decide_conflict.h"
 #include "decide/decide_history.h"
 #include "decide/decide_salvage.h"
@@ -38,12 +40,33 @@ static bool is_longer(const struct recover_replica *a, const struct recover_repl
                                                                            : a->end > b->end);
 }
 
+bool recover_uses_tier(const struct view_topic *t)
+{
+    return tier_was_used(t);
+}
+
+/* A log that ends below the tier was out of sync, whatever the catalogue says. */
+static void add_tier(const struct recovery *r, const struct view_topic *t,
+                     const struct recover_replica *key, struct recover_partition *x)
+{
+    const struct recover_tier *found =
+        r->tiers_n ? bsearch(key, r->tier, r->tiers_n, sizeof *found, recover_replica_compare)
+                   : NULL;
+    x->tier = found ? found->row : view_tier(t, key->partition);
+    x->end = max_i64(x->log ? x->log->end : 0, x->tier.end);
+    if (found && x->tier.root.leader_epoch > x->last_epoch)
+        x->last_epoch = x->tier.root.leader_epoch;
+    if (x->log && x->log->end < x->end)
+        x->state = RECOVER_BEHIND;
+}
+
 struct recover_partition recover_partition(const struct recovery *r, const struct view_topic *t,
                                            int32_t number)
 {
     const struct view_partition *p = &t->partition[number];
     const struct recover_replica key = {.topic = t->id, .partition = number};
-    struct recover_partition out = {RECOVER_LOST, -1, NULL, p->leader_epoch};
+    struct recover_partition out = {
+        .state = RECOVER_LOST, .leader = -1, .last_epoch = p->leader_epoch};
     for (const struct recover_node *n = r->survivor; n < r->survivor + r->survivors_n; n++) {
         const struct recover_replica *log =
             n->replicas_n
@@ -61,6 +84,7 @@ struct recover_partition recover_partition(const struct recovery *r, const struc
             out.leader = n->id;
         }
     }
+    add_tier(r, t, &key, &out);
     return out;
 }
 
@@ -110,8 +134,7 @@ static void count(struct tally *y, const struct view_topic *t, int32_t number,
         y->of[RECOVER_BEHIND] + y->of[RECOVER_LOST] > CATALOGUE_AUDIT_PARTITIONS_MAX)
         return;
     bytes_printf(&y->told, "%s{\"topic\":\"%.*s\",\"partition\":%d,\"end_offset\":%lld}",
-                 y->told.n ? "," : "", SLICE_FMT(t->name), number,
-                 x->log ? (long long)x->log->end : 0);
+                 y->told.n ? "," : "", SLICE_FMT(t->name), number, (long long)x->end);
 }
 
 /* The partition has no leader until the chosen node registers. The other survivors then follow
@@ -142,6 +165,16 @@ static struct partition_state recovered(const struct recovery *r, const struct v
     return s;
 }
 
+/* An epoch whose changes of history the surviving records have seen; -1: none. */
+static int32_t surviving_epoch(const struct recover_partition *x)
+{
+    if (x->log && x->log->end == x->end)
+        return x->log->last_epoch;
+    if (x->tier.root.size_bytes)
+        return x->tier.root.leader_epoch;
+    return x->tier.version ? x->tier.last_epoch : -1;
+}
+
 static void put_topic(struct plan *p, const struct view_topic *t, struct tally *y)
 {
     const struct recovery *r = p->r->recovery;
@@ -153,11 +186,14 @@ static void put_topic(struct plan *p, const struct view_topic *t, struct tally *
         struct row row = partition_row(p, id, k, &s);
         int32_t had = partition_replicas_wanted(&t->partition[k]);
         facts_put_any(&p->facts, &row);
+        if (x.tier.version != view_tier(t, k).version) {
+            row = tier_row(t, k, &x.tier, &p->arena);
+            facts_put_any(&p->facts, &row);
+        }
         /* Also where a survivor was in sync: its catalogue may be older than the failure. */
         if (!r->read_only)
-            history_recovered(p, t, k, s.leader_epoch,
-                              conflict_end(p, t, k, x.log ? x.log->end : 0),
-                              x.log ? x.log->last_epoch : -1,
+            history_recovered(p, t, k, s.leader_epoch, conflict_end(p, t, k, x.end),
+                              surviving_epoch(&x),
                               r->awaits_restore && !t->internal && x.state != RECOVER_IN_SYNC);
         wanted = s.replicas.n < had && had > wanted ? had : wanted;
         count(y, t, k, &x);

@@ -20,6 +20,12 @@ struct recover_node {
     size_t replicas_n;
 };
 
+/* A partition's row as the tier store has it, which is newer than the catalogue's. */
+struct recover_tier {
+    struct recover_replica key; /* only the topic and the partition */
+    struct partition_tier row;
+};
+
 struct salvaged_name {
     struct topic_id id;
     struct slice name;
@@ -42,7 +48,9 @@ struct recovery {
     /* For a temporary copy that is only read: the replica lists stay as they are, and a partition
      * without a surviving replica gets no leader. */
     bool read_only;
-    bool awaits_restore; /* partitions that lose records are held for a refill */
+    bool awaits_restore;             /* partitions that lose records are held for a refill */
+    const struct recover_tier *tier; /* sorted by recover_replica_compare */
+    size_t tiers_n;
 };
 
 enum recover_state {
@@ -56,10 +64,13 @@ struct recover_partition {
     int32_t leader;                    /* the survivor with the longest log; -1: none */
     const struct recover_replica *log; /* that node's log; NULL: none */
     int32_t last_epoch;                /* the highest in the catalogue and in all surviving logs */
+    struct partition_tier tier;        /* its row after the recovery */
+    int64_t end;                       /* of the log or the tier, whichever is higher */
 };
 
 int recover_replica_compare(const void *a, const void *b);
 bool recover_survives(const struct recovery *r, int32_t node);
+bool recover_uses_tier(const struct view_topic *t); /* now or earlier */
 struct recover_partition recover_partition(const struct recovery *r, const struct view_topic *t,
                                            int32_t number);
 

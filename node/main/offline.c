@@ -130,7 +130,7 @@ static size_t tell_behind(const struct remains *r, const struct recovery *plan, 
                 (void)fprintf(stderr,
                               "writ: this replica of %.*s/%d was out of sync: records from offset "
                               "%lld on may be missing\n",
-                              SLICE_FMT(t->name), k, (long long)x.log->end);
+                              SLICE_FMT(t->name), k, (long long)x.end);
         }
     }
     if (n > NAMED_MAX)
@@ -170,15 +170,20 @@ static int run_on(struct cli *c, int (*run)(struct cli *c), const struct remains
     return run(&own);
 }
 
-static int run_alone(struct cli *c, int (*run)(struct cli *c), const char *topic, struct remains *r)
+static int run_alone(struct cli *c, int (*run)(struct cli *c), const char *topic, struct remains *r,
+                     struct tier_search *search)
 {
     const struct recover_node self = {r->self.id, r->self.replica, r->self.replicas_n};
-    const struct recovery plan = {
+    struct recovery plan = {
         .survivor = &self, .survivors_n = 1, .first_voter = self.id, .read_only = true};
     struct err err;
     struct config config;
     configure(&config, r->shadow.path);
-    if (offline_tier_configure(c, r->view, &config, &err))
+    int searched = offline_tier_configure(c, &config, &err);
+    searched = searched ? searched : offline_tier_search(search, &config, r->view, &plan, &err);
+    if (searched == ERR_CORRUPT)
+        (void)fprintf(stderr, "writ: records may be missing: %s\n", err.msg);
+    else if (searched)
         return cli_fail(err.code == ERR_INVALID ? CLI_USAGE : CLI_UNREACHABLE, "%s", err.msg);
     const struct offline_tier tier = {r->view, &plan, *config.tier_store != '\0'};
     if (rewrite_directory(r, &plan, NULL, r->shadow.path, &err))
@@ -191,7 +196,7 @@ static int run_alone(struct cli *c, int (*run)(struct cli *c), const char *topic
     if (offline_tier_is_partial(&tier, topic, topic != NULL) && !topic && !tier.has_store)
         (void)fprintf(
             stderr, "writ: to save tiered records too, add --tier-store and use a new location\n");
-    bool lost = r->damage.catalogue_lost || r->damage.records_lost;
+    bool lost = r->damage.catalogue_lost || r->damage.records_lost || searched;
     if ((tell_behind(r, &plan, topic) || lost) && !rc && !topic)
         rc = CLI_REFUSED;
     if (pid > 0 && kill(pid, SIGKILL) == 0)
@@ -203,6 +208,7 @@ int alone_run(struct cli *c, int (*run)(struct cli *c), const char *topic)
 {
     const char *data = cli_value(c, "data");
     struct remains *r = NULL;
+    struct tier_search search = {0};
     struct err err;
     enum state state = data && is_readable(data) ? state_of(data) : IN_CLUSTER;
     if (state == IN_CLUSTER)
@@ -213,8 +219,9 @@ int alone_run(struct cli *c, int (*run)(struct cli *c), const char *topic)
                       state == STOPPED ? "is not running" : "cannot reach a majority of the voters",
                       data);
         remains_tell_damage(r);
-        rc = run_alone(c, run, topic, r);
+        rc = run_alone(c, run, topic, r, &search);
     }
+    tier_search_free(&search);
     remains_close(r);
     return rc;
 }

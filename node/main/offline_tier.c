@@ -1,36 +1,12 @@
 #include "main/offline_tier.h"
 
 #include "main/conf_tier.h"
-#include "tier/format.h"
 
 #include <stdio.h>
 
 enum { NAMED_MAX = 20 };
 
-/* Without this, a wrong store would fail each partition in turn, after a wait and with no cause. */
-static int find_marker(const struct config *config, const struct view *view, struct err *err)
-{
-    struct tierstore_config settings = conf_tier_store(config, 1);
-    struct tierstore *store;
-    char name[TIER_NAME_MAX];
-    int rc = tierstore_new(&store, &settings, err);
-    if (rc != 0)
-        return rc;
-    tier_store_marker_name(view->cluster_id, view->tier_store_id, name);
-    struct tier_op *op = tier_op_new(TIER_OP_GET, name);
-    tierstore_execute(store, op);
-    if (op->status == TIER_MISSING)
-        rc = err_set(err, ERR_NOT_FOUND, "%s is not this cluster's tier store: it has no %s",
-                     config->tier_store, name);
-    else if (op->status != TIER_OK)
-        rc = err_set(err, ERR_UNAVAILABLE, "the tier cannot be read: %s", op->message);
-    tier_op_free(op);
-    tierstore_free(store);
-    return rc;
-}
-
-int offline_tier_configure(const struct cli *c, const struct view *view, struct config *config,
-                           struct err *err)
+int offline_tier_configure(const struct cli *c, struct config *config, struct err *err)
 {
     static const char *const keys[] = {"tier-store", "tier-endpoint", "tier-region",
                                        "tier-credentials-file"};
@@ -38,25 +14,27 @@ int offline_tier_configure(const struct cli *c, const struct view *view, struct 
     for (size_t i = 0; i < sizeof keys / sizeof *keys && rc == 0; i++)
         if (cli_value(c, keys[i]) != NULL)
             rc = conf_set(config, slice_str(keys[i]), slice_str(cli_value(c, keys[i])), err);
-    if (rc == 0)
-        rc = conf_check_tier(config, err);
-    if (rc == 0 && *config->tier_store != '\0' && view->tier_store_id != 0)
-        rc = find_marker(config, view, err);
-    return rc;
+    return rc != 0 ? rc : conf_check_tier(config, err);
+}
+
+int offline_tier_search(struct tier_search *s, const struct config *config, const struct view *view,
+                        struct recovery *plan, struct err *err)
+{
+    struct tierstore_config store = conf_tier_store(config, 1);
+    return *config->tier_store != '\0' ? tier_search_run(s, &store, view, plan, err) : 0;
 }
 
 static bool describe(const struct offline_tier *t, const struct view_topic *topic,
                      int32_t partition, struct bytes *sentence)
 {
-    struct partition_tier row = view_tier(topic, partition);
-    const struct recover_replica *log =
-        row.version > 0 ? recover_partition(t->plan, topic, partition).log : NULL;
-    int64_t first = t->has_store ? row.end : row.start;
+    struct recover_partition x = recover_partition(t->plan, topic, partition);
+    const struct recover_replica *log = x.tier.version > 0 ? x.log : NULL;
+    int64_t first = t->has_store ? x.tier.end : x.tier.start;
     if (log == NULL || first >= log->start)
         return false;
     bytes_printf(sentence, "%.*s/%d, offsets %lld-%lld: %s", SLICE_FMT(topic->name), partition,
                  (long long)first, (long long)log->start - 1,
-                 t->has_store ? "they were tiered after this directory's catalogue was written"
+                 t->has_store ? "the tier has no manifest that lists them"
                               : "they are only in the tier, and --tier-store was not given");
     return true;
 }

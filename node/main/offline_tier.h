@@ -5,6 +5,7 @@
 #include "cli/tool.h"
 #include "main/conf.h"
 #include "recover/survivor.h"
+#include "recover/tier_search.h"
 
 struct offline_tier {
     const struct view *view;
@@ -12,10 +13,11 @@ struct offline_tier {
     bool has_store;
 };
 
-/* Copies the command's --tier-* options into the settings, and validates them. If the cluster has
- * used a store, the store must have the cluster's marker. */
-int offline_tier_configure(const struct cli *c, const struct view *view, struct config *config,
-                           struct err *err);
+/* Copies the command's --tier-* options into the settings, and validates them. */
+int offline_tier_configure(const struct cli *c, struct config *config, struct err *err);
+/* Calls tier_search_run if the settings have a store. */
+int offline_tier_search(struct tier_search *s, const struct config *config, const struct view *view,
+                        struct recovery *plan, struct err *err);
 
 /* For cli.unreadable; `arg` is a struct offline_tier. */
 bool offline_tier_unreadable(const void *arg, const char *topic, int32_t partition,

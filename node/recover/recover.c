@@ -6,6 +6,7 @@
 #include "recover/install.h"
 #include "recover/report.h"
 #include "recover/rewrite.h"
+#include "recover/tier_search.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +15,7 @@
 
 enum { PROBE_MS = 1000, REASON_MAX_BYTES = 400 };
 
-static const char *const guards[] = {"loses-records", "split-cluster"};
+static const char *const guards[] = {"loses-records", "split-cluster", "ignores-tier"};
 
 struct job {
     struct cli *c;
@@ -24,6 +25,7 @@ struct job {
     size_t files_n;
     struct recover_node node[CLI_OPTIONS_MAX + 1];
     struct recovery plan;
+    struct tier_search tier;
 };
 
 static bool accepts(const struct cli *c, const char *guard)
@@ -209,6 +211,37 @@ static int check_needed(const struct job *j)
                     lost ? ", and replace the lost nodes with writ node replace" : "");
 }
 
+/* ---- the tier ---- */
+
+/* Sets *is_unread, and says why, if the store may have records that the plan lacks. */
+static int search_tier(struct job *j, bool *is_unread)
+{
+    const struct tierstore_config store = {.location = cli_value(j->c, "tier-store"),
+                                           .credentials_file =
+                                               cli_value(j->c, "tier-credentials-file"),
+                                           .endpoint = cli_value(j->c, "tier-endpoint"),
+                                           .region = cli_value(j->c, "tier-region"),
+                                           .data = j->r->shadow.path,
+                                           .node_id = j->r->self.id,
+                                           .cores = 1,
+                                           .read_only = true};
+    struct err err;
+    if (j->plan.first_voter != j->r->self.id)
+        return 0;
+    int rc = store.location ? tier_search_run(&j->tier, &store, j->r->view, &j->plan, &err)
+                            : err_set(&err, ERR_NOT_FOUND, "--tier-store was not given");
+    if (rc == ERR_INVALID)
+        return cli_fail(CLI_USAGE, "%s", err.msg);
+    *is_unread = rc && (store.location || j->r->view->tier_store_id);
+    if (*is_unread)
+        (void)fprintf(stderr,
+                      "Warning: the cluster has a tier store, but %s.\nRecords that the lost nodes "
+                      "uploaded, and that no survivor has, would be lost: new records take their "
+                      "offsets, and their objects are deleted from the store.\n",
+                      err.msg);
+    return 0;
+}
+
 /* ---- the command ---- */
 
 static void tell_done(const struct job *j)
@@ -223,9 +256,11 @@ static int recover(struct job *j)
 {
     struct err err;
     bool accepted = accepts(j->c, "loses-records"), text = j->c->format == CLI_TABLE;
+    bool is_tier_unread = false;
     int rc = read_files(j);
     rc = rc ? rc : make_plan(j);
     rc = rc ? rc : check_needed(j);
+    rc = rc ? rc : search_tier(j, &is_tier_unread);
     if (!rc && (text || !accepted))
         rc = report_print(j->c, j->r, &j->plan, false);
     (void)fflush(stdout);
@@ -236,6 +271,11 @@ static int recover(struct job *j)
             stderr,
             "If you have a backup, add --await-restore: partitions that lose records then wait for "
             "writ restore --beside. Otherwise producers take the offsets of the saved records.\n");
+    if (is_tier_unread && !accepts(j->c, "ignores-tier"))
+        return cli_fail(CLI_REFUSED,
+                        "nothing was changed. To keep the uploaded records, name the store with "
+                        "--tier-store, as in the node's settings, and make sure that it can be "
+                        "read. To give them up, add --accept ignores-tier");
     if (!accepted)
         return cli_fail(CLI_REFUSED, "nothing was changed. To recover, and give up the lost nodes "
                                      "and what only they had, add --accept loses-records");
@@ -302,6 +342,7 @@ int recover_run(struct cli *c)
     rc = rc ? rc : run_locked(&j);
     for (size_t i = 0; i < j.files_n; i++)
         survivor_free(&j.file[i]);
+    tier_search_free(&j.tier);
     remains_close(j.r);
     if (lock_fd >= 0)
         close(lock_fd);

@@ -1,6 +1,7 @@
 #include "recover/report.h"
 
 #include "base/codec.h"
+#include "base/minmax.h"
 
 #include <stdlib.h>
 
@@ -24,6 +25,15 @@ static size_t unknown_replicas(const struct view *v, const struct recovery *plan
     return n;
 }
 
+/* The offsets that only the search of the store has saved: neither the log nor the catalogue's row
+ * reaches them. */
+static int64_t from_store(const struct view_topic *t, int32_t number,
+                          const struct recover_partition *x)
+{
+    int64_t known = max_i64(x->log ? x->log->end : 0, view_tier(t, number).end);
+    return x->end - max_i64(known, x->tier.start);
+}
+
 /* ---- JSON ---- */
 
 static void put_partition(struct json_writer *w, const struct view_topic *t, int32_t number,
@@ -34,8 +44,10 @@ static void put_partition(struct json_writer *w, const struct view_topic *t, int
     json_put_string(w, t->name);
     json_member_int(w, "partition", number);
     json_member_cstr(w, "state", states[x->state]);
-    if (view_tier(t, number).version > 0)
-        json_member_int(w, "tiered_end_offset", view_tier(t, number).end);
+    if (x->tier.version > 0) {
+        json_member_int(w, "tiered_end_offset", x->tier.end);
+        json_member_int(w, "records_from_tier", from_store(t, number, x));
+    }
     if (x->log) {
         json_member_int(w, "node", x->leader);
         json_member_int(w, "start_offset", x->log->start);
@@ -96,6 +108,7 @@ struct totals {
     size_t of[RECOVER_LOST + 1];
     size_t groups; /* partitions of the groups' topic that are not in sync */
     size_t weaker; /* topics left with fewer than min_insync_replicas */
+    int64_t from_store;
 };
 
 static int32_t surviving(const struct view_partition *p, const struct recovery *plan)
@@ -114,7 +127,8 @@ static void print_topic(const struct view_topic *t, const struct recovery *plan,
         y->of[x.state]++;
         y->groups += t->internal && x.state != RECOVER_IN_SYNC;
         weaker |= surviving(&t->partition[k], plan) < t->min_insync_replicas;
-        struct partition_tier row = view_tier(t, k);
+        y->from_store += from_store(t, k, &x);
+        struct partition_tier row = x.tier;
         if (x.state != RECOVER_IN_SYNC && row.version > 0 && (!x.log || x.log->end < row.end))
             printf("  %.*s/%d: it continues after its tiered records; those from offset %lld on "
                    "are lost\n",
@@ -185,6 +199,9 @@ static void print_losses(const struct remains *r, const struct recovery *plan)
            "  survivors last heard from them\n\n"
            "Partitions: %zu in sync, %zu behind, %zu without a replica\n",
            y.of[RECOVER_IN_SYNC], y.of[RECOVER_BEHIND], y.of[RECOVER_LOST]);
+    if (y.from_store)
+        printf("Kept from the tier store: %lld records that no survivor has.\n",
+               (long long)y.from_store);
     if (y.weaker)
         printf("Until nodes are added, %zu topics acknowledge records with fewer replicas than "
                "their min_insync_replicas.\n",

@@ -79,7 +79,7 @@ ROOMS = {
     "commands": ("node", False, ["base", "schema", "sign", "policy", "catalogue", "cli", "wire", "events", "kafkaclient", "os", "apiclient"]),
     "identity": ("node", False, ["base", "address", "formation", "link", "http", "os", "apiclient", "threads", "disk", "runtime"]),
     "recover": ("node", False, ["base", "schema", "sign", "policy", "audit", "catalogue", "decide", "member", "raft", "link",
-                                "os", "httpclient", "apiclient", "cli", "log", "threads", "disk", "runtime", "identity"]),
+                                "os", "httpclient", "apiclient", "cli", "log", "threads", "disk", "runtime", "identity", "tier", "tierstore"]),
     "auditstore": ("node", False, ["base", "wire", "events", "policy", "audit", "catalogue", "broker", "threads", "disk", "runtime"]),
     "logstore": ("node", False, ["base", "policy", "threads"]),
     "control": ("node", False, ["base", "flows", "logstore", "schema", "sign", "policy", "audit", "catalogue", "placement",

@@ -73,7 +73,11 @@ def test_a_recovery_keeps_tiered_records() -> None:
             c.call("kill", number)
         c.call("term", 1)
         store.server.mode = "up"
-        report = c.sh(1, "writ recover --data /var/lib/writ --accept loses-records")
+        command = "writ recover --data /var/lib/writ --accept loses-records"
+        for options, why in ("", "--tier-store was not given"), (f"--tier-store {store.base}", "is not this cluster's tier store"):
+            rejection = c.sh(1, f"! {command} {options} 2>&1")
+            assert why in rejection and "nothing was changed" in rejection and "--accept ignores-tier" in rejection, rejection
+        report = c.sh(1, command + "".join(f" --{key} {value}" for key, value in store.settings.items()))
         assert report.count("it continues after its tiered records; those from offset 2 on are lost") == 2, report
         c.call("start", 1)
         c.await_ready(1)

@@ -430,6 +430,35 @@ static void test_the_first_store_id_stays(void **state)
     world_close(&w);
 }
 
+static void test_a_recovery_takes_rows_from_the_store(void **state)
+{
+    (void)state;
+    struct world w;
+    open_tiered(&w);
+    send(&w, next_row(&w, 0, 10), true);
+    const struct recover_replica log = {.topic = topic_of(&w)->id, .end = 10};
+    const struct recover_node survivor = {topic_of(&w)->partition[0].leader, &log, 1};
+    const struct recover_tier found = {
+        log, {.version = 9, .end = 30, .root = {.size_bytes = 1, .leader_epoch = 5000000}}};
+    const struct recovery recovery = {.survivor = &survivor,
+                                      .survivors_n = 1,
+                                      .first_voter = survivor.id,
+                                      .awaits_restore = true,
+                                      .tier = &found,
+                                      .tiers_n = 1};
+    struct request *r = world_request(&w, REQUEST_RECOVER);
+    struct bytes line = {0};
+    assert_int_equal(recover_catalogue(w.a, &recovery, r, &line, NULL), 0);
+    reload(&w);
+    struct partition_history history = view_history(topic_of(&w), 0);
+    assert_true(view_tier(topic_of(&w), 0).version == 9 && view_tier(topic_of(&w), 0).end == 30);
+    assert_true(topic_of(&w)->partition[0].leader_epoch > found.row.root.leader_epoch);
+    assert_true(history.refilling && history.change[history.n - 1].offset == 30);
+    request_free(r);
+    bytes_free(&line);
+    world_close(&w);
+}
+
 static void test_commits_during_a_restore_with_access_control(void **state)
 {
     (void)state;
@@ -509,6 +538,7 @@ int main(void)
         cmocka_unit_test(test_a_removed_topic_is_purged),
         cmocka_unit_test(test_uploads_without_a_row_are_purged),
         cmocka_unit_test(test_the_first_store_id_stays),
+        cmocka_unit_test(test_a_recovery_takes_rows_from_the_store),
         cmocka_unit_test(test_commits_during_a_restore_with_access_control),
         cmocka_unit_test(test_guards_count_tiered_records),
     };

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "base/random.h"
+#include "tier/adopt.h"
 #include "tier/manifest.h"
 #include "tier/object.h"
 #include "wire/batch.h"
@@ -305,6 +306,40 @@ static void test_an_offset_without_an_entry_is_not_skipped(void **state)
     model_free(m);
 }
 
+static void test_a_row_is_made_from_its_root(void **state)
+{
+    (void)state;
+    struct model *m = model_new(1, 2);
+    struct partition_tier row;
+    struct slice bytes;
+    change(m, plain_change(m), 1);
+    struct partition_tier old = m->row;
+    struct tier_change later = plain_change(m);
+    later.leader_epoch = 3;
+    later.start = 2 * BATCHES;
+    change(m, later, 6);
+    struct tier_entry root = tier_entry_of_row(&m->row), former = tier_entry_of_row(&old);
+    assert_true(tier_root_is_newer(&root, &former) && !tier_root_is_newer(&former, &root));
+    assert_int_equal(get(m, &root, &bytes), TIER_FOUND);
+
+    assert_true(tier_adopt(&old, &root, bytes, &row));
+    assert_true(row.version > m->row.version && row.last_epoch == -1);
+    assert_true(row.start == m->row.start && row.end == m->row.end);
+    assert_true(row.size_bytes == m->row.size_bytes && row.objects == m->row.objects);
+    assert_true(row.newest_ms == m->row.newest_ms && row.oldest_ms == m->row.oldest_ms);
+    assert_true(row.oldest_end == m->row.oldest_end && row.oldest_bytes == m->row.oldest_bytes);
+    m->row = row;
+    for (int64_t offset = row.start; offset < row.end; offset++)
+        check_offset(m, offset);
+
+    assert_false(tier_adopt(&old, &root, slice_of(bytes.p, bytes.n - 1), &row));
+    old.start = old.end = m->row.end - 1;
+    assert_true(tier_adopt(&old, &root, bytes, &row) && row.start == old.start);
+    old.end = m->row.end + 1;
+    assert_false(tier_adopt(&old, &root, bytes, &row));
+    model_free(m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -312,6 +347,7 @@ int main(void)
         cmocka_unit_test(test_the_root_stays_small),
         cmocka_unit_test(test_an_unreadable_page_does_not_stop_uploads),
         cmocka_unit_test(test_an_outdated_row_adopts_a_newer_root),
+        cmocka_unit_test(test_a_row_is_made_from_its_root),
         cmocka_unit_test(test_an_offset_without_an_entry_is_not_skipped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
