@@ -1,4 +1,5 @@
 #include "tier/adopt.h"
+#include "tier/lineage.h"
 
 #include "base/minmax.h"
 
@@ -13,7 +14,7 @@ bool tier_adopt(const struct partition_tier *old, const struct tier_entry *root,
 {
     struct tier_block block;
     if (!tier_block_is_valid(bytes, TIER_LEVEL_ROOT) || !tier_block_open(bytes, &block) ||
-        block.entries_n == 0)
+        block.entries_n == 0 || !tier_lineage_includes(&block, old))
         return false;
     struct tier_entry first = tier_block_entry(&block, 0);
     int64_t end = tier_block_entry(&block, block.entries_n - 1).end;

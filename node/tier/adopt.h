@@ -9,8 +9,8 @@
 /* Was the root `a` written after the other? Both need only the fields of their names. */
 bool tier_root_is_newer(const struct tier_entry *a, const struct tier_entry *than);
 
-/* `root` is from tier_name_parse, and `bytes` has its digest. False: it is not a valid root, or it
- * lacks records that the old row has. */
+/* `root` is from tier_name_parse, and `bytes` has its digest. False: it is not a valid root, is of
+ * another history, or lacks records that the old row has. */
 bool tier_adopt(const struct partition_tier *old, const struct tier_entry *root, struct slice bytes,
                 struct partition_tier *out);
 

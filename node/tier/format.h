@@ -15,6 +15,7 @@ enum tier_section {
     TIER_SECTION_GAPS = 2,        /* in a root: struct tier_gap */
     TIER_SECTION_ATTACHMENTS = 3, /* in a footer: tier/attachments.h */
     TIER_SECTION_IDS = 4,         /* in a footer: tier/ids.h */
+    TIER_SECTION_LINEAGE = 5,     /* in a root: tier/lineage.h */
 };
 
 enum {

@@ -1,4 +1,5 @@
 #include "tier/manifest.h"
+#include "tier/lineage.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -13,7 +14,7 @@ struct draft {
     struct tier_manifest m;
     struct tier_entry *entry; /* owned */
     size_t n, cap;
-    struct bytes gaps;
+    struct bytes gaps, lineage;
     bool differs;
 };
 
@@ -67,6 +68,8 @@ static enum tier_result load(struct draft *d, const struct partition_tier *row)
         return result;
     if (c->adopted && d->n > 0)
         next->start = max_i64(next->start, d->entry->first);
+    tier_lineage_write(&d->lineage, tier_block_section(&block, TIER_SECTION_LINEAGE),
+                       c->leader_epoch, next->version);
     struct slice gaps = tier_block_section(&block, TIER_SECTION_GAPS);
     for (struct tier_gap gap; tier_gap_take(&gaps, &gap);)
         gap_add(d, gap);
@@ -140,8 +143,10 @@ static struct tier_entry file_add(struct draft *d, const struct tier_entry *entr
     struct tier_manifest *m = &d->m;
     struct bytes block = {0};
     tier_block_write(&block, entry, n);
-    if (level == TIER_LEVEL_ROOT)
+    if (level == TIER_LEVEL_ROOT) {
         tier_section_write(&block, TIER_SECTION_GAPS, bytes_slice(&d->gaps));
+        tier_section_write(&block, TIER_SECTION_LINEAGE, bytes_slice(&d->lineage));
+    }
     struct tier_entry over = tier_entry_over(entry, n, level, bytes_slice(&block));
     over.first = level == TIER_LEVEL_ROOT ? 0 : over.first;
     over.leader_epoch = d->change->leader_epoch;
@@ -238,6 +243,7 @@ enum tier_result tier_manifest_next(const struct tier_source *source,
     enum tier_result result = draw_up(&d, row);
     mem_free(d.entry);
     bytes_free(&d.gaps);
+    bytes_free(&d.lineage);
     if (result == TIER_FOUND)
         *out = d.m;
     else

@@ -40,9 +40,9 @@ struct tier_op {
     /* Relative to the store's prefix. Letters, digits, and "-_./"; no part is empty or begins with
      * a dot, but one may begin with a hyphen. */
     char name[TIER_NAME_MAX];
-    char after[TIER_NAME_MAX]; /* LIST: only names above this one; "" for all */
-    uint64_t position;         /* GET */
-    uint32_t size_bytes;       /* GET */
+    char after[TIER_NAME_MAX];            /* LIST: only names above this one; "" for all */
+    uint64_t position;                    /* GET */
+    uint32_t size_bytes;                  /* GET */
     uint8_t digest[TIER_OP_DIGEST_BYTES]; /* GET: the SHA-256 of the range */
     /* Owned. PUT: the object. GET: the shell stores the range here. LIST: the shell stores up to
      * TIER_LIST_NAMES whole names in byte order, each followed by a newline. */

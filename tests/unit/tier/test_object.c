@@ -1,5 +1,6 @@
 /* Objects, their pieces and their names. */
 #include "base/codec.h"
+#include "tier/lineage.h"
 #include "tier/object.h"
 #include "tier/piece.h"
 #include "txn/producer.h"
@@ -99,6 +100,29 @@ static void test_ranges_and_times_in_a_piece(void **state)
     tier_writer_free(&w);
 }
 
+static void test_a_root_of_an_abandoned_history_is_told_apart(void **state)
+{
+    struct bytes common = {0}, abandoned = {0}, bytes = {0};
+    struct tier_entry e = {.level = TIER_LEVEL_OBJECT, .end = 1, .block_bytes = 1};
+    struct tier_block root;
+    (void)state;
+    tier_lineage_write(&common, SLICE_NULL, 1, 2);
+    tier_lineage_write(&abandoned, bytes_slice(&common), 9, 5);
+    tier_block_write(&bytes, &e, 1);
+    tier_section_write(&bytes, TIER_SECTION_LINEAGE, bytes_slice(&abandoned));
+    assert_true(tier_block_open(bytes_slice(&bytes), &root));
+    for (uint64_t version = 2; version < 8; version++) {
+        for (int32_t epoch = 1; epoch < 10; epoch += 4) {
+            struct partition_tier row = {
+                .root = {.size_bytes = 1, .leader_epoch = epoch, .version = version}};
+            assert_int_equal(tier_lineage_includes(&root, &row), epoch == (version < 5 ? 1 : 9));
+        }
+    }
+    bytes_free(&common);
+    bytes_free(&abandoned);
+    bytes_free(&bytes);
+}
+
 /* Stores outlive releases, so these bytes and names must not change. */
 static void test_the_stored_form(void **state)
 {
@@ -172,6 +196,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_byte_is_under_a_digest),
         cmocka_unit_test(test_ranges_and_times_in_a_piece),
+        cmocka_unit_test(test_a_root_of_an_abandoned_history_is_told_apart),
         cmocka_unit_test(test_the_stored_form),
         cmocka_unit_test(test_a_new_replica_knows_the_producers_before_its_start),
     };

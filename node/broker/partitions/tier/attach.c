@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/minmax.h"
+#include "tier/lineage.h"
 
 #include <stdio.h>
 
@@ -30,10 +31,9 @@ void tier_attach_look(struct broker *b, struct tier_leader *l)
 void tier_attach_reset(struct broker *b, struct tier_leader *l)
 {
     tier_listing_end(b, &l->attach.listing);
-    l->attach.newest = (struct tier_entry){0};
     mem_free(l->attach.root);
     l->attach.root = NULL;
-    l->attach.roots_n = l->attach.roots_cap = 0;
+    l->attach.roots_n = l->attach.roots_cap = l->attach.unfit_n = 0;
 }
 
 static bool is_newer(const struct tier_entry *a, const struct tier_entry *than)
@@ -44,10 +44,7 @@ static bool is_newer(const struct tier_entry *a, const struct tier_entry *than)
 
 static void root_add(struct tier_attach *a, const struct tier_entry *root)
 {
-    if (is_newer(root, &a->newest))
-        a->newest = *root;
-    if (a->roots_n == TIER_GARBAGE_MAX ||
-        (a->roots_n > 0 && tier_name_eq(root, &a->root[a->roots_n - 1])))
+    if (a->roots_n > 0 && tier_name_eq(root, &a->root[a->roots_n - 1]))
         return;
     MEM_ROOM(a->root, a->roots_n, a->roots_cap, 2);
     a->root[a->roots_n++] = *root;
@@ -73,21 +70,27 @@ static enum tier_result list_roots(struct broker *b, struct tier_leader *l)
     return result;
 }
 
+const struct tier_entry *tier_attach_candidate(const struct tier_leader *l)
+{
+    const struct tier_attach *a = &l->attach;
+    return a->unfit_n < a->roots_n ? &a->root[a->roots_n - a->unfit_n - 1] : NULL;
+}
+
 /* A root that was never committed is as good as one that was: it lists only stable records, and its
  * files were stored before it. TIER_NONE: there is none that has all that the row has. */
-static enum tier_result check_newest(struct broker *b, struct tier_leader *l)
+static enum tier_result check_candidates(struct broker *b, struct tier_leader *l)
 {
     struct tier_asker asker;
     struct tier_block block;
-    if (l->attach.newest.block_bytes == 0)
-        return TIER_NONE;
     tier_asker_init(&asker, b, l->partition);
-    enum tier_result result = tier_source_open(&asker.source, &l->attach.newest, &block);
-    if (result != TIER_FOUND)
-        return result;
-    bool covers =
-        block.entries_n > 0 && tier_block_entry(&block, block.entries_n - 1).end >= l->row.end;
-    return covers ? TIER_FOUND : TIER_NONE;
+    for (const struct tier_entry *root; (root = tier_attach_candidate(l)); l->attach.unfit_n++) {
+        enum tier_result result = tier_source_open(&asker.source, root, &block);
+        if (result != TIER_FOUND ||
+            (block.entries_n > 0 && tier_lineage_includes(&block, &l->row) &&
+             tier_block_entry(&block, block.entries_n - 1).end >= l->row.end))
+            return result;
+    }
+    return TIER_NONE;
 }
 
 /* Only a later commit deletes both copies of a root. Any other failure says nothing about the row,
@@ -113,7 +116,7 @@ enum tier_result tier_attach_search(struct broker *b, struct tier_leader *l,
         return TIER_WAIT;
     enum tier_result result = list_roots(b, l);
     if (result == TIER_NONE)
-        result = check_newest(b, l);
+        result = check_candidates(b, l);
     if (result == TIER_WAIT) {
         tier_cache_await(b, l->partition);
         return result;
@@ -126,7 +129,7 @@ enum tier_result tier_attach_search(struct broker *b, struct tier_leader *l,
         return result;
     }
     change->attach_end = max_i64(l->row.end, p->start_wish);
-    change->adopted = result == TIER_FOUND ? &l->attach.newest : NULL;
+    change->adopted = tier_attach_candidate(l);
     change->last_epoch = -1;
     return TIER_FOUND;
 }

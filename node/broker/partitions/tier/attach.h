@@ -11,6 +11,8 @@ void tier_attach_look(struct broker *b, struct tier_leader *l);
  * brings the row up to date. TIER_NONE: there is nothing to change. */
 enum tier_result tier_attach_search(struct broker *b, struct tier_leader *l,
                                     struct tier_change *change);
+/* The newest root that was listed and has not been ruled out; NULL: none. */
+const struct tier_entry *tier_attach_candidate(const struct tier_leader *l);
 void tier_attach_reset(struct broker *b, struct tier_leader *l);
 
 #endif

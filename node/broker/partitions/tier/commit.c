@@ -44,7 +44,7 @@ static void committed(struct broker *b, struct tier_leader *l)
         log_event(LOG_WARN, "tier", "an outdated manifest was brought up to date",
                   LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
                   LOG_I("from", l->row.end), LOG_I("to", m->row.end),
-                  LOG_T("by", l->attach.newest.block_bytes ? "a newer manifest" : "a gap"));
+                  LOG_T("by", tier_attach_candidate(l) ? "a newer manifest" : "a gap"));
     if (proposal->skip.end > 0) {
         l->skipped = proposal->skip;
         tier_cache_cancel(b, p, proposal->skip);

@@ -173,6 +173,11 @@ static void add_failures(const struct tier_counters *c, struct metric_set *out)
                        slice_str(tier_status_name(status)));
 }
 
+static bool is_ready(const struct broker *b)
+{
+    return tier_is_usable(b) && !b->partitions.tiering->census.twin[0];
+}
+
 void tier_metrics(const struct broker *b, struct metric_set *out)
 {
     const struct tiering *all = b->partitions.tiering;

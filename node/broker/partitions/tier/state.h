@@ -135,10 +135,10 @@ struct tier_verify {
 /* The search for a newer manifest than the row's (attach.c). */
 struct tier_attach {
     struct tier_listing listing;
-    struct tier_entry newest; /* block_bytes 0: none */
-    struct tier_entry *root;  /* owned; those that were listed, to be deleted after the commit */
+    struct tier_entry *root; /* owned; the newer ones, oldest first; deleted after the commit */
     size_t roots_n, roots_cap;
-    bool is_done; /* it has found nothing */
+    size_t unfit_n; /* of the last ones */
+    bool is_done;   /* it has found nothing */
     int64_t again_ms;
 };
 
