@@ -147,19 +147,6 @@ int filter_add(struct filter *f, struct slice name, struct slice value, struct a
     return add_term(f, t, a, err);
 }
 
-/* Stored tickets and webhooks are not checked, because they must go on working. */
-int filter_check_new(struct slice name, struct slice value, struct err *err)
-{
-    struct slice rest, pointer = split(value, '=', &rest);
-    size_t n = pointer.n;
-    if (!slice_eq_str(name, "where") || rest.p == NULL || n < 3 ||
-        !slice_find(SLICE_LIT("<>!"), (char)pointer.p[n - 1]) || pointer.p[n - 2] == '/' ||
-        slice_find(slice_of(pointer.p, n - 1), '<')) /* a name such as List<String> */
-        return 0;
-    return err_set(err, ERR_INVALID, "where tests only equality, as in /status=paid; it has no %c=",
-                   pointer.p[n - 1]);
-}
-
 /* ---- matching ---- */
 
 static enum schema_format format_of(const struct values_part *part)

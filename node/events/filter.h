@@ -42,8 +42,6 @@ bool filter_is_parameter(struct slice name);
 /* 0, ERR_INVALID or ERR_LIMIT. */
 int filter_add(struct filter *f, struct slice name, struct slice value, struct arena *a,
                struct err *err);
-/* For a term of a request: ERR_INVALID if it was probably meant as a comparison, such as /n>=5. */
-int filter_check_new(struct slice name, struct slice value, struct err *err);
 bool filter_matches(const struct filter *f, struct item_ref r);
 /* For a record that was filtered out: has it an item_warning, and might it match but for that? */
 bool filter_is_in_doubt(const struct filter *f, struct item_ref r);

@@ -140,8 +140,7 @@ def test_groups(n: EventsNode) -> None:
 def test_bad_requests(n: EventsNode) -> None:
     cursor = page(n, "json")["next"]
     for query in ({"limit": 0}, {"limit": 10001}, {"limit": [1, 2]}, {"wait": "2m"}, {"from": "soon"}, {"from": 5}, {"order": "up"},
-                  {"where": "n=1"}, {"where": "/n"}, {"key": ["k"] * 33}, {"key": "k" * 3000}, {"raw": "true", "fields": "n"}, {"wher": ""},
-                  {"where": "/n>=5"}, {"where": "/n<=5"}, {"where": "/n!=5"}):
+                  {"where": "n=1"}, {"where": "/n"}, {"key": ["k"] * 33}, {"key": "k" * 3000}, {"raw": "true", "fields": "n"}, {"wher": ""}):
         assert n.events("GET", path_of("json", **query)).problem == (400, "query.invalid"), query
     for wrong in cursor[:-2], cursor + "AAAA", "%", "A" * 15500, page(n, "raw")["next"]:
         assert n.events("GET", path_of("json", cursor=wrong), headers=STREAM).problem == (400, "cursor.invalid")

@@ -168,7 +168,6 @@ static void test_other_spellings(void **state)
     json_free(&given);
     assert_true(matches(binary, "header", "ns:x=1") && matches(binary, "header", "ns:x"));
     assert_false(matches(binary, "header", "ns:x=2") || matches(binary, "header", "ns=x"));
-    assert_int_equal(filter_check_new(SLICE_LIT("where"), SLICE_LIT("/List<A>=a!=b"), NULL), 0);
 }
 
 static void test_search(void **state)
