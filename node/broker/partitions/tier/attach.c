@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/minmax.h"
+#include "tier/adopt.h"
 #include "tier/lineage.h"
 
 #include <stdio.h>
@@ -36,12 +37,6 @@ void tier_attach_reset(struct broker *b, struct tier_leader *l)
     l->attach.roots_n = l->attach.roots_cap = l->attach.unfit_n = 0;
 }
 
-static bool is_newer(const struct tier_entry *a, const struct tier_entry *than)
-{
-    return a->leader_epoch != than->leader_epoch ? a->leader_epoch > than->leader_epoch
-                                                 : a->version > than->version;
-}
-
 static void root_add(struct tier_attach *a, const struct tier_entry *root)
 {
     if (a->roots_n > 0 && tier_name_eq(root, &a->root[a->roots_n - 1]))
@@ -63,7 +58,7 @@ static enum tier_result list_roots(struct broker *b, struct tier_leader *l)
     }
     while ((result = tier_listing_peek(b, &a->listing, &name)) == TIER_FOUND) {
         (void)snprintf(path, sizeof path, TIER_ROOTS "%.*s", SLICE_FMT(name));
-        if (tier_name_parse(slice_str(path), &root) && is_newer(&root, &current))
+        if (tier_name_parse(slice_str(path), &root) && tier_root_is_newer(&root, &current))
             root_add(a, &root);
         tier_listing_pass(&a->listing);
     }
