@@ -281,6 +281,25 @@ struct slice api_topics_seen(struct api_ctx *x, struct arena *a)
     return list;
 }
 
+struct slice api_topic_creations(struct api_ctx *x, struct access_need need, struct arena *a)
+{
+    struct bytes out = {0};
+    /* No topic has this name, so only a permission on all names covers it. */
+    if (api_sees_all_topics(x) || is_allowed(x, need, SLICE_LIT("*")))
+        return SLICE_NULL;
+    bytes_add_u8(&out, '\n');
+    /* Soft-deleted topics come last, so the first line with a name is that of a live topic. */
+    for (size_t i = 0; i < x->view->topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(x->view, i);
+        if (is_allowed(x, need, view_topic_name(t)))
+            bytes_printf(&out, "%.*s %lld\n", SLICE_FMT(view_topic_name(t)),
+                         (long long)t->created_ms);
+    }
+    struct slice list = arena_copy(a, bytes_slice(&out));
+    bytes_free(&out);
+    return list;
+}
+
 bool api_may_back_up(struct api_ctx *x)
 {
     if (!x->token || !x->token->bounds.topics_n)

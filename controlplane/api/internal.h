@@ -204,6 +204,10 @@ bool api_sees_topic(const struct api_ctx *x, struct slice name);
 bool api_sees(const struct api_ctx *x, struct access_need need, struct slice name);
 /* Their names, each between line ends; SLICE_NULL: all, also of topics that are gone. */
 struct slice api_topics_seen(struct api_ctx *x, struct arena *a);
+/* A permission on a name says nothing about earlier topics of that name. Returns "NAME CREATED_MS"
+ * between newlines for each topic on which the caller has the permission, or SLICE_NULL if the
+ * caller has it throughout the cluster. */
+struct slice api_topic_creations(struct api_ctx *x, struct access_need need, struct arena *a);
 /* A backup has all records and what is kept of secrets: who runs the cluster may make one. Answers
  * 403 otherwise. */
 bool api_may_back_up(struct api_ctx *x);

@@ -45,6 +45,7 @@ bool api_groups_page_sees(const void *page, struct slice name); /* from any thre
 struct api_entries {
     struct slice topic, code, principal, key_id, correlation_id, action, target;
     struct slice topics;        /* that the caller may see, each between newlines */
+    struct slice creations;     /* see auditstore/ledger.h */
     int64_t since_ms, until_ms; /* 0: open */
     int64_t after;              /* the sequence number at which the previous page ended; -1: none */
     int32_t limit;
@@ -63,6 +64,7 @@ struct api_logs {
 
 struct api_trace {
     struct slice id, topics, cursor, places; /* see tracer/tracer.h */
+    struct slice creations;                  /* see auditstore/ledger.h */
     int64_t since_ms, until_ms;
     int32_t limit;
     bool sees_audit, audit_log; /* audit_log: and this node has the file */

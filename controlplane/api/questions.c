@@ -40,8 +40,11 @@ static void ask_list(struct api_ctx *x, const char *operation, struct slice topi
     q->ascending = slice_eq_str(order, "asc");
     q->by_people = slice_eq_str(api_query(x, "own"), "false");
     q->topic = arena_copy(&p->arena, topic);
-    if (strcmp(operation, "listRejections") == 0)
+    if (strcmp(operation, "listRejections") == 0) {
         q->topics = api_topics_seen(x, &p->arena);
+        q->creations =
+            api_topic_creations(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_TOPIC}, &p->arena);
+    }
     q->code = arena_copy(&p->arena, api_query(x, "code"));
     q->principal = arena_copy(&p->arena, api_query(x, "principal"));
     q->key_id = arena_copy(&p->arena, api_query(x, "key_id"));

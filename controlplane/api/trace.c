@@ -120,6 +120,8 @@ static void ask_own(struct api_ctx *x, struct api_pending *p)
         p->on_reply = on_own_commits;
     } else {
         q->topics = readable_topics(x, &p->arena);
+        q->creations =
+            api_topic_creations(x, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, &p->arena);
         q->sees_audit =
             api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_AUDIT}, SLICE_NULL);
         q->audit_log = q->sees_audit && own && slice_eq_str(own->role, "voter");

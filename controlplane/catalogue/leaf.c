@@ -381,6 +381,7 @@ static struct leaf_topic *topic_begin(struct catalogue *c, const struct row *row
     memcpy(t->id.bytes, row->cell[TOPIC_ID].b.p, sizeof t->id.bytes);
     t->origin = t->id;
     t->version = (uint64_t)row->cell[TOPIC_VERSION].i;
+    t->created_ms = row->cell[TOPIC_CREATED].i;
     t->updated_ms = row->cell[TOPIC_UPDATED].i;
     t->schema_id = (int32_t)row->cell[TOPIC_SCHEMA_ID].i;
     size_t kept = t->name.p[0] == TOPIC_KEPT_MARK;

@@ -91,6 +91,7 @@ struct view_topic {
      * view_topic_document and view_topic_schema. */
     const struct contract *contract;
     struct rule_set *rules; /* the contract's and those of Policies; NULL: none */
+    int64_t created_ms;     /* tells apart topics of one name; unlike `id`, a restore keeps it */
     int64_t updated_ms;     /* time of the change that made this version */
     int32_t schema_id;
     const struct view_partition *partition;

@@ -10,6 +10,7 @@ int answer_rejections(struct ask *a, struct ledger *l, struct err *err)
     const struct api_entries *q = &a->question->entries;
     struct ledger_query query = {.topic = q->topic,
                                  .topics = q->topics,
+                                 .creations = q->creations,
                                  .code = q->code,
                                  .principal = q->principal,
                                  .key_id = q->key_id,

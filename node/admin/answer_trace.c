@@ -30,6 +30,7 @@ static int find_page(struct ask *a, struct ledger *l, enum timeline_kind kind, i
     struct err err;
     if (kind == TIMELINE_REJECTION || kind == TIMELINE_UNSTORED) {
         struct ledger_query query = {.topics = q->topics,
+                                     .creations = q->creations,
                                      .correlation_id = id,
                                      .by_content = true,
                                      .since_ms = q->since_ms,

@@ -136,11 +136,14 @@ static int try_open(struct ledger *l, struct err *err)
                        "ALTER TABLE rejection ADD COLUMN trace_id TEXT NOT NULL DEFAULT '';"
                        "CREATE INDEX by_trace ON rejection(trace_id, id) WHERE trace_id <> ''",
                        NULL, NULL, NULL);
+    (void)sqlite3_exec(
+        l->db, "ALTER TABLE rejection ADD COLUMN topic_created_ms INTEGER NOT NULL DEFAULT 0", NULL,
+        NULL, NULL);
     if (sqlite3_prepare_v2(l->db,
                            "INSERT INTO rejection(time_ms,partition,batch_index,code,"
                            "contract_version,digest,count,topic,path,rule,detail,key_id,principal,"
-                           "client_id,correlation_id,trace_id,outcome,neighbours) "
-                           "VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)",
+                           "client_id,correlation_id,trace_id,outcome,neighbours,topic_created_ms) "
+                           "VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)",
                            -1, &l->insert, NULL) != SQLITE_OK ||
         sqlite3_prepare_v2(l->db, "INSERT OR IGNORE INTO rejection_key VALUES(?,?)", -1,
                            &l->insert_key, NULL) != SQLITE_OK)
@@ -242,6 +245,7 @@ static bool insert_row(struct ledger *l, struct rejection *r)
     }
     sqlite3_bind_text(s, 8 + TEXTS, outcomes[r->outcome], -1, SQLITE_STATIC);
     sqlite3_bind_int64(s, 9 + TEXTS, r->neighbours);
+    sqlite3_bind_int64(s, 10 + TEXTS, r->topic_created_ms);
     if (sqlite3_step(s) != SQLITE_DONE) {
         l->failed++;
         return false;
@@ -534,6 +538,14 @@ static sqlite3_stmt *prepare_find(struct ledger *l, const struct ledger_query *q
         bytes_add_str(&sql, " AND correlation_id = ''");
     if (q->topics.p)
         bytes_add_str(&sql, " AND instr(?, char(10) || topic || char(10)) > 0");
+    /* An entry of an earlier release has only its time. One for an unknown topic belongs to none,
+     * and tells the owner who tried the name too early. */
+    if (q->creations.p)
+        bytes_add_str(
+            &sql,
+            " AND (code = 'topic.unknown' OR CASE topic_created_ms"
+            " WHEN 0 THEN time_ms >= " LEDGER_CREATED_SQL(
+                ":creations") " ELSE topic_created_ms = " LEDGER_CREATED_SQL(":creations") " END)");
     bytes_printf(&sql, " ORDER BY id %s LIMIT ?", q->ascending ? "ASC" : "DESC");
     sqlite3_stmt *s = NULL;
     if (sqlite3_prepare_v2(l->db, bytes_cstr(&sql), -1, &s, NULL) == SQLITE_OK) {
@@ -546,6 +558,7 @@ static sqlite3_stmt *prepare_find(struct ledger *l, const struct ledger_query *q
         if (q->correlation_id.n)
             bind_correlation(s, &at, q->correlation_id, q->by_content);
         bind_filter(s, &at, q->topics);
+        bind_filter(s, &at, q->creations);
         sqlite3_bind_int(s, at, q->limit + 1); /* one more, to know whether there is a next page */
     }
     bytes_free(&sql);

@@ -30,7 +30,10 @@ void ledger_add_note(struct ledger *l, const struct trace_note *note);
 
 struct ledger_query {
     struct slice topic, code, principal, key_id, correlation_id; /* NULL p: any */
-    struct slice topics;        /* one of these, each between line ends; NULL p: any */
+    struct slice topics; /* one of these, each between line ends; NULL p: any */
+    /* "TOPIC CREATED_MS" between newlines for each of `topics`: the entries of earlier topics with
+     * these names are left out. NULL p: they are included. */
+    struct slice creations;
     int64_t since_ms, until_ms; /* 0: open */
     int64_t after;              /* -1: none */
     bool ascending;

@@ -40,7 +40,7 @@ enum note_statement {
 };
 
 static const char *const note_sql[NOTE_STATEMENTS] = {
-    [ADD_BATCH] = "INSERT INTO unstored_batch VALUES(NULL,?,?,?,?,?,?,?,?)",
+    [ADD_BATCH] = "INSERT INTO unstored_batch VALUES(NULL,?,?,?,?,?,?,?,?,?)",
     [ADD_KEY] = "INSERT OR IGNORE INTO unstored VALUES(NULL,?,?,?,?,?)",
     [ADD_ENTRY_KEY] = "INSERT OR IGNORE INTO rejection_key VALUES(?,?)",
     [ADD_ATTEMPT] = "INSERT INTO attempt VALUES(NULL,?,?,?,?,?,?,?,?,?)",
@@ -54,8 +54,11 @@ static const char *const note_sql[NOTE_STATEMENTS] = {
          " CROSS JOIN unstored_batch b ON b.id = batch"
          " WHERE key IN (?1,?6) AND u.time_ms >= ?3 AND u.time_ms < ?4"
          " AND (?5 = '' OR instr(?5, char(10) || topic || char(10)) > 0)"
-         " AND batch >= coalesce((SELECT batch FROM unstored WHERE id = ?2), 0)"
-         " GROUP BY batch, batch_index HAVING min(u.id) > ?2 ORDER BY batch, batch_index"),
+         " AND (?7 = '' OR topic_created_ms = " LEDGER_CREATED_SQL(
+             "?7") ")"
+                   " AND batch >= coalesce((SELECT batch FROM unstored WHERE id = ?2), 0)"
+                   " GROUP BY batch, batch_index HAVING min(u.id) > ?2 ORDER BY batch, "
+                   "batch_index"),
     [FIND_ATTEMPTS] = ("SELECT time_ms, is_final, group_id, reason, principal FROM attempt"
                        " WHERE partition = ?1 AND first_offset BETWEEN ?2 AND ?3"
                        " AND last_offset >= ?3 AND time_ms >= ?4 AND topic_id = ?6"
@@ -74,6 +77,9 @@ struct ledger_notes *ledger_notes_open(sqlite3 *db, int32_t node_id)
     struct ledger_notes *n = MEM_NEW(struct ledger_notes);
     *n = (struct ledger_notes){.db = db, .node_id = node_id, .ids = record_ids_new()};
     bool ok = sqlite3_exec(db, notes_schema, NULL, NULL, NULL) == SQLITE_OK;
+    /* This fails where the column exists. */
+    (void)sqlite3_exec(db, "ALTER TABLE unstored_batch ADD COLUMN topic_created_ms INTEGER", NULL,
+                       NULL, NULL);
     for (size_t i = 0; ok && i < NOTE_STATEMENTS; i++)
         ok = sqlite3_prepare_v2(db, note_sql[i], -1, &n->statement[i], NULL) == SQLITE_OK;
     if (ok)
@@ -158,7 +164,8 @@ static bool write_batch_row(struct batch_writer *w)
     bind_note(s, note);
     bind_slice(s, 5, note->topic->name);
     bind_slice(s, 6, note->client_id);
-    BIND_NUMBERS(s, 7, (int64_t)note->topic->version, note->kind == NOTE_DUPLICATES);
+    BIND_NUMBERS(s, 7, (int64_t)note->topic->version, note->kind == NOTE_DUPLICATES,
+                 note->topic->created_ms);
     w->row = execute(s) ? sqlite3_last_insert_rowid(w->notes->db) : 0;
     return w->row != 0;
 }
@@ -289,6 +296,7 @@ bool ledger_notes_find(struct ledger_notes *n, const struct ledger_query *q, str
     BIND_NUMBERS(s, 1, (int64_t)correlation_key(q->correlation_id, true), q->after, q->since_ms,
                  q->until_ms ? q->until_ms : INT64_MAX);
     bind_slice(s, 5, q->topics);
+    bind_slice(s, 7, q->creations);
     BIND_NUMBERS(s, 6, (int64_t)correlation_key(normal.n ? normal : q->correlation_id, true));
     for (int32_t i = 0; (step = sqlite3_step(s)) == SQLITE_ROW && i < q->limit; i++) {
         bytes_add_str(out, i ? "," : "");

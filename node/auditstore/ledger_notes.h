@@ -12,6 +12,11 @@ enum { LEDGER_RECORD_ATTEMPTS_MAX = 100 }; /* the newest so many of a record are
 struct ledger_notes;
 struct ledger_query;
 
+/* SQL for the time that ledger_query.creations, in this parameter, has for the column `topic`. */
+#define LEDGER_CREATED_SQL(list)                                                                   \
+    "CAST(substr(" list ", instr(" list                                                            \
+    ", char(10) || topic || ' ') + length(topic) + 2, 20) AS INTEGER)"
+
 struct ledger_notes *ledger_notes_open(struct sqlite3 *db, int32_t node_id); /* NULL: failed */
 void ledger_notes_close(struct ledger_notes *n);                             /* NULL is allowed */
 /* Returns false if some of the note was not written. */

@@ -194,6 +194,7 @@ enum rejection_outcome {
 struct rejection {
     int64_t time_ms;
     struct slice topic;
+    int64_t topic_created_ms; /* 0: not known */
     int32_t partition;
     int32_t batch_index;
     enum rejection_outcome outcome;

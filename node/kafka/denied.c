@@ -50,6 +50,7 @@ void denied_tell(struct broker *b, const struct request_row *row, enum access_op
     struct rejection j = {
         .time_ms = b->time_ms,
         .topic = topic,
+        .topic_created_ms = t ? t->created_ms : 0,
         .partition = -1,
         .batch_index = -1,
         .code = VERDICT_ACCESS_DENIED,

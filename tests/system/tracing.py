@@ -14,7 +14,7 @@ from typing import Any
 from cluster import Cluster
 from deleting import apply, token, writ
 from kafka import KafkaProducer
-from raw_client import Client, Transactions
+from raw_client import PRODUCE, Client, Transactions, batch, produce_request
 
 from node import BINARY, Node, main, wait
 
@@ -179,6 +179,30 @@ def test_rejections(n: Any) -> None:
         expect(n, f"q-{i}", ("rejection", "t.lenient"), ("quarantined", "t.lenient.quarantine"))
         assert "quarantined" in writ(n, "rejections", "--correlation-id", f"q-{i}")
     assert sum(e["count"] for e in n.http("GET", "/v1/rejections?topic=t.lenient&limit=1000")[1]["items"]) == 200
+
+
+def test_a_new_topic_does_not_inherit_rejections(n: Any) -> None:
+    narrow = next(w for w in writ(n, "token", "add", "heir", "--role", "consumer", "--prefix", "t.again").split()
+                  if w.startswith("writ_"))
+    wide = token(n, "support", "consumer")
+
+    def codes(order: str, by: str) -> set[str]:
+        return {i["rejection"]["code"] for i in trace(n, order, by=by)["items"]}
+
+    def reject(order: str) -> None:
+        apply(n, topic("t.again", index=["/order"]))
+        data = batch([(None, json.dumps({"order": order, "total": total}).encode()) for total in (-1, 1)])
+        with Client(n) as client:
+            request = produce_request(None, "t.again", 0, data)
+            wait(lambda: struct.unpack_from(">h", client.send(PRODUCE, 3, request), -22)[0] == 87)  # INVALID_RECORD
+        wait(lambda: codes(order, narrow) >= {"payload.invalid", "batch.rejected"}, seen=lambda: trace(n, order))
+
+    reject("old-1")
+    writ(n, "delete", "topic", "t.again", "--accept", "loses-records")
+    reject("new-1")
+    for by, topics in (narrow, 1), (wide, 2), ("", 2):
+        assert codes("old-1", by) == ({"payload.invalid", "batch.rejected"} if topics == 2 else set())
+        assert writ(n, "rejections", "--topic", "t.again", by=by).count("payload.invalid") == topics
 
 
 def test_transactions(n: Any) -> None:

@@ -82,6 +82,7 @@ static struct rejection part_rejection(struct broker *b, const struct produce_pa
     return (struct rejection){
         .time_ms = b->time_ms,
         .topic = arena_copy(a, t->name),
+        .topic_created_ms = t->created_ms,
         .partition = partition,
         .batch_index = -1,
         .principal = arena_copy(a, part->append->principal),

@@ -297,10 +297,49 @@ static void test_a_huge_batch_is_not_read(void **state)
     ledger_stop(l);
 }
 
+static void test_earlier_topics_of_a_name(void **state)
+{
+    static const struct {
+        int64_t time_ms, created_ms;
+        enum verdict_code code;
+        bool is_found;
+    } cases[] = {
+        {1500, 1000, VERDICT_PAYLOAD_INVALID, false},
+        {2500, 1000, VERDICT_PAYLOAD_INVALID, false}, /* this node's clock is fast */
+        {1500, 2000, VERDICT_PAYLOAD_INVALID, true},  /* or slow */
+        {1500, 0, VERDICT_PAYLOAD_INVALID, false},    /* as earlier releases wrote them */
+        {2500, 0, VERDICT_PAYLOAD_INVALID, true},
+        {1500, 0, VERDICT_TOPIC_UNKNOWN, true},
+    };
+    struct ledger *l = start(1000, INT64_C(1000000000000000));
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char name[] = {(char)('a' + i), '\0'};
+        ledger_add(l, &(struct rejection){.time_ms = cases[i].time_ms,
+                                          .topic = SLICE_LIT("t"),
+                                          .topic_created_ms = cases[i].created_ms,
+                                          .code = cases[i].code,
+                                          .principal = slice_str(name)});
+        struct ask a = {.query = {.principal = slice_str(name),
+                                  .topics = SLICE_LIT("\nat\nt\n"),
+                                  .creations = SLICE_LIT("\nat 1000\nt 2000\n"),
+                                  .after = -1,
+                                  .limit = 9}};
+        assert_true(ledger_run(l, task, &a));
+        for (int waited_ms = 0; !a.done && waited_ms < 60000; waited_ms++)
+            usleep(1000);
+        assert_true(a.done && a.rc == 0);
+        assert_int_equal(a.out.n > 0, cases[i].is_found);
+        bytes_free(&a.out);
+    }
+    ledger_stop(l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_find, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_earlier_topics_of_a_name, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_bounds, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_quarantined_records_leave_room_for_rejections, set_up,
                                         tear_down),
