@@ -37,11 +37,13 @@ static bool has_principal(const struct producer *p, struct slice principal)
 }
 
 /* The log does not store who sent an unsigned record. Returns the only Producer that may write
- * such records to the topic, if there is exactly one. The principal may be unknown. */
+ * such records to the topic, if there is exactly one. The principal may be unknown. Earlier
+ * versions of a Producer are not kept, so one that has changed since the record's time does not
+ * count. */
 static const struct producer *granted_producer(const struct view *v, struct slice topic,
-                                               struct slice principal)
+                                               struct slice principal, int64_t time_ms)
 {
-    const struct producer *only = NULL;
+    const struct view_document *only = NULL;
     size_t from, n = view_documents_of(v, DOCUMENT_PRODUCER, &from);
     for (size_t i = from; i < from + n; i++) {
         const struct producer *p = &view_document_at(v, i)->document->producer;
@@ -49,12 +51,13 @@ static const struct producer *granted_producer(const struct view *v, struct slic
             continue;
         if (only)
             return NULL;
-        only = p;
+        only = view_document_at(v, i);
     }
-    return only;
+    return only && only->updated_ms <= time_ms ? &only->document->producer : NULL;
 }
 
-static void put_writer(struct json_writer *w, struct record_hit hit, struct slice principal)
+static void put_writer(struct json_writer *w, struct record_hit hit, struct slice principal,
+                       int64_t time_ms)
 {
     const struct view_topic *origin = record_ids_origin(hit.view, hit.topic);
     struct values values;
@@ -71,7 +74,7 @@ static void put_writer(struct json_writer *w, struct record_hit hit, struct slic
         p = view_key_ever(hit.view, slice_str(signer.kid))->producer;
     else if (signer.state == SIGNER_NONE && origin->governed &&
              origin->contract->mode != MODE_SHADOW)
-        p = granted_producer(hit.view, origin->name, principal);
+        p = granted_producer(hit.view, origin->name, principal, time_ms);
     json_member_text(w, "producer", p ? p->name : SLICE_NULL);
     json_member_cstr(w, "producer_from",
                      !p                             ? NULL
@@ -142,6 +145,6 @@ struct timeline_item *record_item_add(struct timeline *t, const struct record_hi
     } else if (retried) {
         put_retry(&w, hit, &hit->topic->parent);
     }
-    put_writer(&w, *hit, principal);
+    put_writer(&w, *hit, principal, time_ms);
     return item;
 }

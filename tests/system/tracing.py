@@ -166,6 +166,16 @@ def test_spellings(n: Any) -> None:
     assert "producer app (inferred)" in writ(n, "trace", "e-9")
 
 
+def test_a_later_producer_is_not_inferred(n: Any) -> None:
+    apply(n, {**ANYBODY, "name": "old", "topics": ["handed"]}, topic("handed", index=["key"]))
+    send(n, "handed", (b"h-1", b"{}", {}))
+    expect(n, "h-1", ("record", "handed"))
+    assert trace(n, "h-1")["items"][0]["producer"] == "old"
+    apply(n, {**ANYBODY, "name": "old", "topics": ["other"]}, {**ANYBODY, "name": "new", "topics": ["handed"]})
+    send(n, "handed", (b"h-1", b"{}", {}))
+    wait(lambda: [i["producer"] for i in trace(n, "h-1")["items"]] == [None, "new"], seen=lambda: trace(n, "h-1"))
+
+
 def test_rejections(n: Any) -> None:
     apply(n, topic("t.strict", index=["/order"]), topic("t.lenient", mode="quarantine"))
     long = "f" * 64
