@@ -189,7 +189,8 @@ static int explain(struct reading *x, struct err *err)
 int proof_verify(struct slice file, const uint8_t public_key[32], struct proof_report *out,
                  struct err *err)
 {
-    struct reading x = {.report = out, .arena = &out->arena, .contract = JSON_NONE};
+    struct reading x = {
+        .report = out, .arena = &out->arena, .contract = JSON_NONE, .ruled_out = JSON_NONE};
     size_t rotations = 0;
     *out = (struct proof_report){.contract_version = -1, .arrived_ms = -1};
     arena_init(&out->arena, 0);

@@ -3,6 +3,8 @@
 #include "policy/judge.h"
 #include "proof/reading.h"
 
+#include <stdlib.h>
+
 /* The result of validating the record under one version. */
 struct trial {
     struct document *contract; /* owned; NULL: it cannot be read */
@@ -234,6 +236,21 @@ static bool overlaps(struct reading *x, uint32_t version, int64_t first_ms, int6
            (until_ms < 0 || until_ms > first_ms);
 }
 
+/* Might this version have admitted a record whose writer's clock was wrong? */
+static bool could_admit_near(struct reading *x, uint32_t version, int64_t time_ms)
+{
+    uint32_t text = json_get(&x->doc, version, "contract");
+    struct document_errors errors = {0};
+    struct document *d = strcmp(reading_text(x, text, "kind"), "Topic") == 0
+                             ? document_parse(&x->doc, text, &errors)
+                             : NULL;
+    int64_t window_ms = d != NULL ? d->topic.signing.window_ms : -1;
+    document_free(d);
+    document_errors_free(&errors);
+    return window_ms >= 0 && overlaps(x, version, time_ms - window_ms, time_ms + window_ms) &&
+           could_admit(x, version);
+}
+
 /* The log does not store the contract's version or the time of arrival. The broker has only checked
  * that the record arrived within the signing window. */
 static void explain_neighbours(struct reading *x, int64_t window_ms)
@@ -241,7 +258,8 @@ static void explain_neighbours(struct reading *x, int64_t window_ms)
     uint32_t list = json_get(&x->doc, x->evidence, "contracts");
     int64_t time_ms = x->subject.time_ms;
     for (uint32_t i = json_first(&x->doc, list); i != JSON_NONE; i = json_sibling(&x->doc, list, i))
-        if (i != x->contract && overlaps(x, i, time_ms - window_ms, time_ms + window_ms))
+        if (i != x->contract && i != x->ruled_out &&
+            overlaps(x, i, time_ms - window_ms, time_ms + window_ms))
             proof_say(
                 &x->report->unproven,
                 "That it was not validated under version %lld instead, which applied from %s, "
@@ -291,6 +309,35 @@ static int64_t select_after_restore(struct reading *x, int64_t time_ms)
     return proof_number(&x->doc, i, "from_ms");
 }
 
+/* The record is in the topic, so some version admitted it. If the one of the writer's time rejects
+ * it, this selects the nearest that accepts it. Returns a time at which that was in force. */
+static int64_t select_within_window(struct reading *x, int64_t time_ms)
+{
+    uint32_t nearest = JSON_NONE;
+    int64_t nearest_ms = time_ms;
+    if (could_admit(x, x->contract))
+        return time_ms;
+    for (uint32_t i = JSON_NONE; (i = next_version(x, i)) != JSON_NONE;) {
+        if (i == x->contract || !could_admit_near(x, i, time_ms))
+            continue;
+        int64_t from_ms = proof_number(&x->doc, i, "from_ms");
+        int64_t at_ms = from_ms > time_ms ? from_ms : proof_number(&x->doc, i, "until_ms") - 1;
+        if (nearest == JSON_NONE || llabs(at_ms - time_ms) < llabs(nearest_ms - time_ms)) {
+            nearest = i;
+            nearest_ms = at_ms;
+        }
+    }
+    if (nearest == JSON_NONE)
+        return time_ms;
+    proof_say(&x->report->unproven,
+              "When it arrived: version %lld, in force at the writer's time, rejects it, and "
+              "version %lld is the nearest within the signing window that accepts it.",
+              number_of(x, x->contract), number_of(x, nearest));
+    x->ruled_out = x->contract;
+    x->contract = nearest;
+    return nearest_ms;
+}
+
 /* Sets x->contract, and returns a time at which it was in force. */
 static int64_t select_version(struct reading *x)
 {
@@ -306,8 +353,10 @@ static int64_t select_version(struct reading *x)
         return time_ms;
     if (!overlaps(x, x->contract, time_ms, time_ms)) /* a redrive has rejected it again */
         return proof_number(&x->doc, x->contract, "from_ms");
-    return s->place == PROOF_IN_TOPIC && s->arrived_ms < 0 ? select_after_restore(x, time_ms)
-                                                           : time_ms;
+    if (s->place != PROOF_IN_TOPIC || s->arrived_ms >= 0)
+        return time_ms;
+    int64_t later_ms = select_after_restore(x, time_ms);
+    return later_ms != time_ms ? later_ms : select_within_window(x, time_ms);
 }
 
 void proof_explain_contract(struct reading *x)

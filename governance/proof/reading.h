@@ -10,7 +10,8 @@ struct reading {
     struct arena *arena;
     struct json_doc doc, entry;
     uint32_t record, evidence;
-    uint32_t contract; /* the version that applied; JSON_NONE: none is known */
+    uint32_t contract;  /* the version that applied; JSON_NONE: none is known */
+    uint32_t ruled_out; /* that of the writer's time, if it cannot have applied; or JSON_NONE */
     struct proof_record stored;
     struct proof_subject subject;
     bool has_digest;     /* the audit entry of that version confirms its text */

@@ -22,6 +22,7 @@ struct variant {
     const char *audited;     /* the text whose digest is audited; NULL: the contract */
     int64_t evidence_ms;     /* relative to the signature */
     bool rotated;            /* from the secrets {4} and {5} */
+    const char *next_time, *next_contract; /* of version 3; NULL: it came a month later */
 };
 
 static void seal(const char *kind, struct bytes *object, struct bytes *out)
@@ -93,14 +94,16 @@ static struct bytes make_proof(struct variant v)
     bytes_printf(&catalogue, "{\"key\":{%s\"producer\":\"p\",\"public_key\":\"",
                  v.key_members ? v.key_members : "");
     base64url_add(&catalogue, slice_of(public_key, 32));
-    bytes_add_str(
+    bytes_printf(
         &catalogue,
         "\"},\"history\":["
-        "{\"version\":3,\"catalogue_version\":9,\"time\":\"2026-02-01T00:00:00Z\",\"contract\":{}},"
+        "{\"version\":3,\"catalogue_version\":9,\"time\":\"%s\",\"contract\":%s},"
         "{\"version\":2,\"catalogue_version\":1,\"time\":\"2025-12-01T00:00:00Z\","
         "\"contract\":" CONTRACT "},"
         "{\"version\":1,\"catalogue_version\":0,\"time\":\"2025-11-01T00:00:00Z\",\"contract\":{}}]"
-        "}");
+        "}",
+        v.next_time ? v.next_time : "2026-02-01T00:00:00Z",
+        v.next_contract ? v.next_contract : "{}");
     struct proof_evidence *e = proof_evidence_new(&subject, bytes_slice(&catalogue));
     crypto_generichash(digest, sizeof digest, audited.p, audited.n, NULL, 0);
     bytes_add_str(&text, "{\"contracts\":{\"t\":\"");
@@ -197,6 +200,33 @@ static void test_inconsistent_statements(void **state)
     }
 }
 
+#define JSON_CONTRACT                                                                              \
+    "{\"kind\":\"Topic\",\"name\":\"t\",\"team\":\"a\",\"mode\":\"enforce\",\"value\":{"           \
+    "\"format\":\"json\",\"schema\":{\"type\":\"object\"}}}"
+
+static void test_a_version_that_rejects_the_record(void **state)
+{
+    static const struct {
+        struct variant variant;
+        int64_t version;
+    } cases[] = {
+        {{.next_time = "2025-12-31T23:59:55Z", .next_contract = JSON_CONTRACT}, 2},
+        {{.next_time = "2025-12-31T23:59:55Z", .next_contract = CONTRACT}, 3},
+        {{.next_time = "2025-12-31T23:30:00Z", .next_contract = JSON_CONTRACT},
+         3}, /* beyond the window */
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct bytes file = make_proof(cases[i].variant);
+        struct proof_report r;
+        assert_int_equal(verify(bytes_slice(&file), secret, &r), 0);
+        assert_int_equal(r.contract_version, cases[i].version);
+        assert_int_equal(strstr(bytes_cstr(&r.unproven), "does not match") != NULL, i == 2);
+        proof_report_free(&r);
+        bytes_free(&file);
+    }
+}
+
 static void test_earlier_keys_vouch(void **state)
 {
     struct bytes file = make_proof((struct variant){.rotated = true});
@@ -232,6 +262,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_valid),
+        cmocka_unit_test(test_a_version_that_rejects_the_record),
         cmocka_unit_test(test_earlier_keys_vouch),
         cmocka_unit_test(test_proof_of_release_0_3_0),
         cmocka_unit_test(test_every_byte_matters),
