@@ -236,8 +236,8 @@ static bool overlaps(struct reading *x, uint32_t version, int64_t first_ms, int6
            (until_ms < 0 || until_ms > first_ms);
 }
 
-/* Might this version have admitted a record whose writer's clock was wrong? */
-static bool could_admit_near(struct reading *x, uint32_t version, int64_t time_ms)
+/* The version's signing window, or -1 if it cannot be read or is not within that of time_ms. */
+static int64_t window_near(struct reading *x, uint32_t version, int64_t time_ms, bool *enforced)
 {
     uint32_t text = json_get(&x->doc, version, "contract");
     struct document_errors errors = {0};
@@ -245,10 +245,25 @@ static bool could_admit_near(struct reading *x, uint32_t version, int64_t time_m
                              ? document_parse(&x->doc, text, &errors)
                              : NULL;
     int64_t window_ms = d != NULL ? d->topic.signing.window_ms : -1;
+    *enforced = d != NULL && is_enforced(&d->topic);
     document_free(d);
     document_errors_free(&errors);
-    return window_ms >= 0 && overlaps(x, version, time_ms - window_ms, time_ms + window_ms) &&
-           could_admit(x, version);
+    return window_ms >= 0 && overlaps(x, version, time_ms - window_ms, time_ms + window_ms)
+               ? window_ms
+               : -1;
+}
+
+int64_t proof_enforced_window_ms(struct reading *x)
+{
+    int64_t widest_ms = 0;
+    for (uint32_t i = JSON_NONE; (i = next_version(x, i)) != JSON_NONE;) {
+        bool enforced;
+        int64_t window_ms = window_near(x, i, x->subject.time_ms, &enforced);
+        if (window_ms >= 0 && !enforced)
+            return 0;
+        widest_ms = window_ms > widest_ms ? window_ms : widest_ms;
+    }
+    return widest_ms;
 }
 
 /* The log does not store the contract's version or the time of arrival. The broker has only checked
@@ -318,7 +333,8 @@ static int64_t select_within_window(struct reading *x, int64_t time_ms)
     if (could_admit(x, x->contract))
         return time_ms;
     for (uint32_t i = JSON_NONE; (i = next_version(x, i)) != JSON_NONE;) {
-        if (i == x->contract || !could_admit_near(x, i, time_ms))
+        bool enforced;
+        if (i == x->contract || window_near(x, i, time_ms, &enforced) < 0 || !could_admit(x, i))
             continue;
         int64_t from_ms = proof_number(&x->doc, i, "from_ms");
         int64_t at_ms = from_ms > time_ms ? from_ms : proof_number(&x->doc, i, "until_ms") - 1;

@@ -22,6 +22,30 @@ static const char *arrival_fault(struct reading *x, int64_t revoked_ms, int64_t 
     return NULL;
 }
 
+/* Judges the signature's time, which may differ from the cluster's by skew_ms. */
+static const char *period_fault(struct reading *x, uint32_t key, int64_t skew_ms)
+{
+    int64_t signed_ms = x->stored.envelope.iat_ms;
+    int64_t revoked_ms = proof_time(&x->doc, key, "revoked_at");
+    int64_t last_ms = proof_time(&x->doc, key, "not_after");
+    if (revoked_ms >= 0 && signed_ms >= revoked_ms + skew_ms)
+        return "by the signer's clock, it was signed after the key had been revoked";
+    if (signed_ms < proof_time(&x->doc, key, "not_before") - skew_ms ||
+        (last_ms >= 0 && signed_ms > last_ms + skew_ms))
+        return "it was signed outside the key's period of validity";
+    return NULL;
+}
+
+/* The broker checks the key by its own clock. That counts if the time of arrival is known, or if it
+ * enforced the contract and accepted the record. */
+static int64_t allowed_skew_ms(struct reading *x, uint32_t key)
+{
+    if (x->stored.arrived_ms >= 0)
+        return x->stored.arrived_ms >= proof_time(&x->doc, key, "not_before") ? PROOF_WINDOW_MAX_MS
+                                                                              : 0;
+    return x->stored.verdict.n == 0 ? proof_enforced_window_ms(x) : 0;
+}
+
 /* Returns why the signature does not identify the writer, or NULL. */
 static const char *signature_fault(struct reading *x, uint32_t key)
 {
@@ -40,11 +64,8 @@ static const char *signature_fault(struct reading *x, uint32_t key)
         return "its signature was made for another topic, key or header value";
     if (sign_verify(e, x->stored.r.value, public_key) != SIGN_OK)
         return "its signature does not match the value and the key";
-    if (revoked_ms >= 0 && e->iat_ms >= revoked_ms)
-        return "by the signer's clock, it was signed after the key had been revoked";
-    if (e->iat_ms < proof_time(&x->doc, key, "not_before") || (last_ms >= 0 && e->iat_ms > last_ms))
-        return "it was signed outside the key's period of validity";
-    return arrival_fault(x, revoked_ms, last_ms);
+    const char *fault = period_fault(x, key, allowed_skew_ms(x, key));
+    return fault != NULL ? fault : arrival_fault(x, revoked_ms, last_ms);
 }
 
 static void explain_coverage(struct reading *x)
@@ -70,20 +91,19 @@ static void explain_revocation(struct reading *x, uint32_t key)
     struct proof_report *r = x->report;
     int64_t saved_ms = proof_time(&x->doc, key, "saved_at");
     bool revoked = proof_time(&x->doc, key, "revoked_at") >= 0;
+    const char *in_period = period_fault(x, key, 0) == NULL
+                                ? "That time is in the key's period of validity"
+                                : "The producer's clock differed from the cluster's, by which the "
+                                  "key was valid when the record arrived";
     if (revoked) {
-        proof_say(&r->proven,
-                  "That time is in the key's period of validity. The key was revoked later, at %s, "
-                  "with the "
-                  "reason \"%s\".",
-                  reading_text(x, key, "revoked_at"), reading_text(x, key, "reason"));
+        proof_say(&r->proven, "%s. The key was revoked later, at %s, with the reason \"%s\".",
+                  in_period, reading_text(x, key, "revoked_at"), reading_text(x, key, "reason"));
         proof_say(&r->unproven, "That only the producer had the key before it was revoked.");
     } else if (saved_ms >= 0 || !x->key_restored) {
-        proof_say(
-            &r->proven,
-            "That time is in the key's period of validity, and the key had not been revoked by %s.",
-            saved_ms >= 0 ? reading_time(x, saved_ms) : reading_text(x, x->evidence, "made"));
+        proof_say(&r->proven, "%s, and the key had not been revoked by %s.", in_period,
+                  saved_ms >= 0 ? reading_time(x, saved_ms) : reading_text(x, x->evidence, "made"));
     } else {
-        proof_say(&r->proven, "That time is in the key's period of validity.");
+        proof_say(&r->proven, "%s.", in_period);
     }
     if (saved_ms >= 0)
         proof_say(&r->unproven,

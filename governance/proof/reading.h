@@ -35,6 +35,9 @@ struct judge_record reading_record(const struct reading *x);
 
 void proof_explain_writer(struct reading *x);
 void proof_explain_contract(struct reading *x); /* sets `contract` and `key_checked` */
+/* How far the record's arrival may be from the writer's time. 0 unless every version that may have
+ * applied was enforced. */
+int64_t proof_enforced_window_ms(struct reading *x);
 
 /* ---- explain_rules.c ---- */
 

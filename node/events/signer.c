@@ -37,7 +37,7 @@ static struct slice arrival_verdict(const struct sign_record *r, struct signer_p
 }
 
 /* A thief chooses the signature's time, so the time of arrival counts where it is known. Elsewhere,
- * an enforcing broker has checked the period by its own clock, which may differ by the window. */
+ * an enforcing broker has checked the key by its own clock, which may differ by the window. */
 static enum signer_state key_standing(const struct producer_key *k, const struct signer *s,
                                       const struct contract *c, struct slice verdict)
 {
@@ -45,7 +45,7 @@ static enum signer_state key_standing(const struct producer_key *k, const struct
     int64_t used_ms = s->arrived_ms != 0 ? s->arrived_ms : s->signed_ms;
     int64_t skew_ms = enforced && s->arrived_ms == 0 && verdict.n == 0 ? c->signing.window_ms : 0;
     if (slice_starts(verdict, SLICE_LIT("signature.key-revoked")) ||
-        (k->state == KEY_REVOKED && used_ms >= k->revoked_at_ms))
+        (k->state == KEY_REVOKED && used_ms >= k->revoked_at_ms + skew_ms))
         return SIGNER_REVOKED;
     if (slice_starts(verdict, SLICE_LIT("signature.key-inactive")) ||
         used_ms < k->not_before_ms - skew_ms ||

@@ -255,6 +255,15 @@ def test_dead_letters(n: Any, signer: Any) -> None:
     check_shown(n, dead, "lost", "revoked-key")
 
 
+def test_a_fast_clock_and_a_revocation(n: Any, _signer: Any) -> None:
+    topic, signer = "shop.fast", new_key(n, "fast")
+    apply(n, contract(topic))
+    assert "offset" in post(n, signed(signer, topic, 2, iat=int(time.time() * 1000) + 300000)[0])
+    writ(n, "key", "revoke", "shop", "fast", "--reason", "rotation")
+    assert "clock differed" in prove(n, topic, 0)["proves"]
+    check_shown(n, topic, "fast", "valid")
+
+
 def test_an_export_without_its_beginning(n: Any, _signer: Any) -> None:
     path = pathlib.Path(n.base, "export")
     lines = pathlib.Path(n.data, "audit/audit.log").read_text().splitlines(keepends=True)

@@ -12,6 +12,9 @@
 #define CONTRACT                                                                                   \
     "{\"kind\":\"Topic\",\"name\":\"t\",\"team\":\"a\",\"mode\":\"enforce\",\"value\":{"           \
     "\"format\":\"bytes\"}}"
+#define SHADOW_CONTRACT                                                                            \
+    "{\"kind\":\"Topic\",\"name\":\"t\",\"team\":\"a\",\"mode\":\"shadow\",\"value\":{"            \
+    "\"format\":\"bytes\"}}"
 #define COMMON    "\"cluster_id\":\"c\",\"origin\":\"t\","
 #define SIGNED_MS INT64_C(1767225600000) /* 2026-01-01 */
 
@@ -183,10 +186,33 @@ static void test_inconsistent_statements(void **state)
     } cases[] = {
         {{.evidence_ms = 1}, ERR_CORRUPT, false},
         {{.audited = "{}"}, ERR_CORRUPT, false},
-        {{.key_members = "\"revoked_at\":\"2026-01-01T00:00:00Z\","}, 0, false},
-        {{.key_members = "\"revoked_at\":\"2026-01-01T00:00:01Z\","}, 0, true},
-        {{.key_members = "\"not_before\":\"2026-01-01T00:00:01Z\","}, 0, false},
-        {{.key_members = "\"not_after\":\"2025-12-31T23:59:59Z\","}, 0, false},
+        {{.key_members = "\"revoked_at\":\"2026-01-01T00:00:01Z\",",
+          .next_time = "2025-12-31T23:59:59Z",
+          .next_contract = SHADOW_CONTRACT},
+         0,
+         true},
+        {{.key_members = "\"revoked_at\":\"2026-01-01T00:00:00Z\",",
+          .next_time = "2025-12-31T23:59:59Z",
+          .next_contract = SHADOW_CONTRACT},
+         0,
+         false},
+        {{.key_members = "\"not_before\":\"2026-01-01T00:00:01Z\",",
+          .next_time = "2025-12-31T23:59:59Z",
+          .next_contract = SHADOW_CONTRACT},
+         0,
+         false},
+        {{.key_members = "\"not_after\":\"2025-12-31T23:59:59Z\",",
+          .next_time = "2025-12-31T23:59:59Z",
+          .next_contract = SHADOW_CONTRACT},
+         0,
+         false},
+        /* An enforcing broker has checked the key, and the signer's clock may be wrong. */
+        {{.key_members = "\"revoked_at\":\"2025-12-31T23:59:40Z\","}, 0, true},
+        {{.key_members = "\"not_before\":\"2026-01-01T00:00:20Z\","}, 0, true},
+        {{.key_members = "\"not_after\":\"2025-12-31T23:59:40Z\","}, 0, true},
+        {{.key_members = "\"revoked_at\":\"2025-12-31T23:30:00Z\","}, 0, false},
+        {{.key_members = "\"not_before\":\"2026-01-01T00:30:00Z\","}, 0, false},
+        {{.key_members = "\"not_after\":\"2025-12-31T23:30:00Z\","}, 0, false},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
