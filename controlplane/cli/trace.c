@@ -101,6 +101,8 @@ static void describe_record(struct bytes *out, const cJSON *item)
     const char *transaction = answer_text(item, "transaction");
     if (*transaction && strcmp(transaction, "committed") != 0)
         bytes_printf(out, "%s transaction", transaction);
+    if (cJSON_HasObjectItem(item, "redriven"))
+        bytes_add_str(out, out->n ? ", redriven" : "redriven");
     add_part(out, ", key ", item, "key");
     add_part(out, ", producer ", item, "producer");
     if (strcmp(answer_text(item, "producer_from"), "grant") == 0)
@@ -228,6 +230,22 @@ static void add_rows(cJSON *rows, const cJSON *item)
     cJSON_ArrayForEach(group, member(item, "unfinished")) add_unfinished_row(rows, group);
 }
 
+/* A redriven record keeps its timestamp, so the table shows it before its rejection. */
+static void tell_redriven(const cJSON *item)
+{
+    struct bytes where = {0};
+    if (!cJSON_HasObjectItem(item, "redriven"))
+        return;
+    add_part(&where, "", item, "topic");
+    add_part(&where, "/", item, "partition");
+    add_part(&where, "@", item, "offset");
+    (void)fprintf(stderr,
+                  "Redriven: %s reached the topic after its rejection. For the time, run: writ "
+                  "audit --action redrive --target Topic/%s\n",
+                  bytes_cstr(&where), answer_text(item, "topic"));
+    bytes_free(&where);
+}
+
 static void print_table(struct trace *t)
 {
     static const struct column columns[] = {
@@ -240,6 +258,7 @@ static void print_table(struct trace *t)
     if (t->n > 0)
         output_table(rows, columns, sizeof columns / sizeof *columns);
     (void)fflush(stdout);
+    cJSON_ArrayForEach(item, items) tell_redriven(item);
     if (t->n == 0)
         (void)fprintf(stderr, "Nothing was found. Keys and fields of values are searched only if "
                               "the topic's contract lists them in index.\n");

@@ -137,6 +137,9 @@ struct timeline_item *record_item_add(struct timeline *t, const struct record_hi
         values_put(&w, "key", values_kind(hit->record->key), hit->record->key);
     if (!hit->record->value.p)
         json_member_bool(&w, "tombstone", true);
+    /* A client may use such a producer ID only in a topic without a quarantine. */
+    if (b->producer_id >= QUARANTINE_PRODUCER_ID && view_quarantine(hit->view, hit->topic))
+        json_member_bool(&w, "redriven", true);
     struct slice principal = SLICE_NULL;
     if (quarantined) {
         principal = header_of(hit, quarantine_header_name[QUARANTINE_PRINCIPAL]);

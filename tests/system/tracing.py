@@ -215,6 +215,16 @@ def test_a_new_topic_does_not_inherit_rejections(n: Any) -> None:
         assert writ(n, "rejections", "--topic", "t.again", by=by).count("payload.invalid") == topics
 
 
+def test_a_redrive(n: Any) -> None:
+    apply(n, topic("t.mended", mode="quarantine", index=["key"]))
+    send(n, "t.mended", (b"m-1", b'{"total":-1}', {}), (b"m-1", b"{}", {}))
+    apply(n, topic("t.mended", {"format": "json", "schema": {"type": "object"}}, mode="quarantine", index=["key"]))
+    writ(n, "redrive", "t.mended")
+    wait(lambda: [i.get("redriven") for i in trace(n, "m-1")["items"] if i["kind"] == "record"] in ([True, None], [None, True]),
+         seen=lambda: trace(n, "m-1"))
+    assert writ(n, "trace", "m-1").count("Redriven: t.mended/0@") == 1
+
+
 def test_transactions(n: Any) -> None:
     apply(n, topic("t.txn", index=["key"]))
     with Client(n) as client:

@@ -177,6 +177,11 @@ function RecordStep({ item, span }: { item: TraceItem; span: Span }) {
           <Badge title="Inferred: only this producer may write unsigned records here.">{item.producer}</Badge>
         )
       )}
+      {item.redriven && (
+        <Badge tone="good" title="A redrive brought it into the topic after its rejection.">
+          redriven
+        </Badge>
+      )}
       {item.ambiguous && (
         <Badge tone="warning" title="It has this ID under one of several schema versions that may have written it.">
           ambiguous

@@ -36,6 +36,7 @@ export interface TraceItem {
   signed_by?: string | null;
   signature?: string;
   ambiguous?: boolean;
+  redriven?: boolean;
   transaction?: string;
   path?: string | null;
   detail?: string | null;
