@@ -2,6 +2,7 @@
 #include "api/flows.h"
 
 #include "base/mem.h"
+#include "catalogue/retired_keys.h"
 
 #define BIT(operation) (UINT32_C(1) << ACCESS_##operation)
 
@@ -46,10 +47,12 @@ static bool is_writing(const struct flow *f)
     return f->id.kind == FLOW_PRODUCER || f->id.kind == FLOW_WRITE_PERMISSION;
 }
 
-static bool writes_as(const struct flow *f, const struct producer *p)
+/* Key IDs are never used again, so a retired key tells a deleted Producer from its namesake. */
+static bool writes_as(const struct view *v, const struct flow *f, const struct producer *p)
 {
-    return is_writing(f) && (f->id.name.n ? slice_eq(api_flow_signer(f), p->name)
-                                          : lists(&p->principals, f->id.principal));
+    return is_writing(f) &&
+           (f->id.name.n ? slice_eq(api_flow_signer(f), p->name) && !view_retired_key(v, f->id.name)
+                         : lists(&p->principals, f->id.principal));
 }
 
 const struct producer *api_flow_producer(const struct view *v, const struct flow *f)
@@ -57,12 +60,12 @@ const struct producer *api_flow_producer(const struct view *v, const struct flow
     if (f->id.name.n) {
         const struct view_document *d =
             view_document_by_name(v, DOCUMENT_PRODUCER, api_flow_signer(f));
-        return d ? &d->document->producer : NULL;
+        return d && !view_retired_key(v, f->id.name) ? &d->document->producer : NULL;
     }
     size_t from = 0, n = view_documents_of(v, DOCUMENT_PRODUCER, &from);
     for (size_t i = from; i < from + n; i++) {
         const struct producer *p = &view_document_at(v, i)->document->producer;
-        if (writes_as(f, p) && view_producer_granted(p, f->id.topic))
+        if (writes_as(v, f, p) && view_producer_granted(p, f->id.topic))
             return p;
     }
     return NULL;
@@ -106,7 +109,7 @@ static void put_declared(struct comparison *c, const struct producer *p)
 {
     bool used = false;
     for (size_t i = 0; i < c->of->n + c->of->uses_n; i++)
-        if (writes_as(c->of->flow[i], p))
+        if (writes_as(c->x->view, c->of->flow[i], p))
             used = c->documented[i] = true;
     /* With access control, a principal needs its permission also to send what others have signed.
      */

@@ -115,6 +115,21 @@ def node_command(*words: str, stdin: str = "") -> str:
     return subprocess.run([BINARY, *words], input=stdin, text=True, stdout=subprocess.PIPE, check=True, timeout=60).stdout
 
 
+def test_a_new_producer_does_not_inherit_flows() -> None:
+    with Node("--governance", "on") as n:
+        key = json.loads(node_command("key", "new", "--out", f"{n.base}/k1", "--kid", "shop/k1", "-o", "json"))
+        producer = {"kind": "Producer", "name": "shop", "team": "t", "topics": ["t.a"]}
+        apply(n, TEAM, topic("t.a"), {**producer, "keys": [{"id": "k1", "public_key": key["public_key"]}]})
+        n.produce("t.a", ["{}"], "-H", node_command("sign", "--key", f"{n.base}/k1", "--topic", "t.a", stdin="{}").strip())
+        path = "/v1/flows?topic=t.a&services=true"
+        wait(lambda: [f["service"]["name"] for f in n.http("GET", path)[1]["items"][0]["producers"]] == ["shop"])
+        writ(n, "delete", "producer", "shop")
+        apply(n, {"kind": "Team", "name": "u"}, {**producer, "team": "u"})
+        item = n.http("GET", path)[1]["items"][0]
+        assert [(f["key_id"], f["team"], f["service"]) for f in item["producers"]] == [("shop/k1", None, None)], item
+        assert [d["used"] for d in item["declared"]] == [False], item
+
+
 @contextlib.contextmanager
 def shared() -> Iterator[Node]:
     with Node("--governance", "on") as n:
