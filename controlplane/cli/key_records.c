@@ -52,13 +52,24 @@ static void print_found(struct key_records *k, const char *json)
                                             {"OFFSET", "offset"}, {"TIME", "time"},
                                             {"KID", "signed_by"}, {"SIGNATURE", "signature"}};
     cJSON *all = cJSON_Parse(json);
-    const cJSON *gap;
+    const cJSON *gap, *item;
+    size_t doubtful = 0;
+    cJSON_ArrayForEach(item, output_member(all, "items"))
+    {
+        doubtful += output_member(item, "may_be_backdated") != NULL;
+    }
     if (k->found > 0)
         output_table(output_member(all, "items"), columns, sizeof columns / sizeof *columns);
     cJSON_Delete(all);
     (void)fflush(stdout);
     (void)fprintf(stderr, "Records found: %llu, of %llu examined.\n", (unsigned long long)k->found,
                   (unsigned long long)k->scanned);
+    if (doubtful > 0)
+        (void)fprintf(stderr,
+                      "Valid signatures that may be backdated: %zu. Their topics do not reject a "
+                      "revoked key. For arrivals after the revocation, run: writ rejections --code "
+                      "signature.key-revoked\n",
+                      doubtful);
     cJSON_ArrayForEach(gap, k->gaps)
     {
         const cJSON *partition = output_member(gap, "partition");

@@ -110,6 +110,8 @@ static void describe_record(struct bytes *out, const cJSON *item)
     add_part(out, ", signed by ", item, "signed_by");
     if (*signature && strcmp(signature, "valid") != 0)
         bytes_printf(out, " (signature %s)", signature);
+    if (cJSON_HasObjectItem(item, "may_be_backdated"))
+        bytes_add_str(out, " (the key is revoked, and the signature may be backdated)");
     add_part(out, ", principal ", item, "principal");
     add_part(out, "; attempt ", item, "attempts");
     add_part(out, ": ", item, "reason");

@@ -36,14 +36,19 @@ static struct slice arrival_verdict(const struct sign_record *r, struct signer_p
     return broker_note(r, quarantine_header_name[QUARANTINE_CODE]);
 }
 
+static bool is_enforced(const struct contract *c)
+{
+    return c != NULL && (c->mode == MODE_ENFORCE || c->mode == MODE_QUARANTINE);
+}
+
 /* A thief chooses the signature's time, so the time of arrival counts where it is known. Elsewhere,
  * an enforcing broker has checked the key by its own clock, which may differ by the window. */
 static enum signer_state key_standing(const struct producer_key *k, const struct signer *s,
                                       const struct contract *c, struct slice verdict)
 {
-    bool enforced = c != NULL && (c->mode == MODE_ENFORCE || c->mode == MODE_QUARANTINE);
     int64_t used_ms = s->arrived_ms != 0 ? s->arrived_ms : s->signed_ms;
-    int64_t skew_ms = enforced && s->arrived_ms == 0 && verdict.n == 0 ? c->signing.window_ms : 0;
+    int64_t skew_ms =
+        is_enforced(c) && s->arrived_ms == 0 && verdict.n == 0 ? c->signing.window_ms : 0;
     if (slice_starts(verdict, SLICE_LIT("signature.key-revoked")) ||
         (k->state == KEY_REVOKED && used_ms >= k->revoked_at_ms + skew_ms))
         return SIGNER_REVOKED;
@@ -61,6 +66,7 @@ void signer_check(const struct sign_record *r, struct signer_place at, signer_fi
     struct sign_envelope e;
     out->kid[0] = '\0';
     out->signed_ms = out->arrived_ms = 0;
+    out->may_be_backdated = false;
     out->state = found == NULL ? SIGNER_NONE : SIGNER_INVALID;
     if (found == NULL || sign_decode(found->value, &e, NULL) != SIGN_OK ||
         e.kid.n >= sizeof out->kid)
@@ -75,6 +81,8 @@ void signer_check(const struct sign_record *r, struct signer_place at, signer_fi
     else if (sign_check_context(&e, r) == SIGN_OK &&
              sign_verify(&e, r->value, k->public_key) == SIGN_OK)
         out->state = key_standing(k, out, at.contract, verdict);
+    out->may_be_backdated = k != NULL && k->state == KEY_REVOKED && out->state == SIGNER_VALID &&
+                            out->arrived_ms == 0 && !is_enforced(at.contract);
 }
 
 void signer_put(struct json_writer *w, enum signer_state state, const char *kid)

@@ -20,6 +20,9 @@ struct signer {
     char kid[SIGN_PROTECTED_MAX_BYTES]; /* "" if it is unreadable */
     int64_t signed_ms;                  /* as the signature claims */
     int64_t arrived_ms;                 /* by the broker's clock; 0: unknown */
+    /* SIGNER_VALID, but the key is revoked, and only the signer's word puts the record before that.
+     */
+    bool may_be_backdated;
 };
 
 /* The key, borrowed; NULL: there is no such key. */

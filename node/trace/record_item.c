@@ -70,7 +70,7 @@ static void put_writer(struct json_writer *w, struct record_hit hit, struct slic
     signer_check(&r, at, find_key, &hit, &signer);
     values_free(&values);
     const struct producer *p = NULL;
-    if (signer.state == SIGNER_VALID)
+    if (signer.state == SIGNER_VALID && !signer.may_be_backdated)
         p = view_key_ever(hit.view, slice_str(signer.kid))->producer;
     else if (signer.state == SIGNER_NONE && origin->governed &&
              origin->contract->mode != MODE_SHADOW)
@@ -82,6 +82,8 @@ static void put_writer(struct json_writer *w, struct record_hit hit, struct slic
                                                     : "grant");
     json_member_known(w, "producer_id", hit.batch->producer_id);
     signer_put(w, signer.state, signer.kid);
+    if (signer.may_be_backdated)
+        json_member_bool(w, "may_be_backdated", true);
 }
 
 static void put_quarantined(struct json_writer *w, const struct record_hit *hit)

@@ -264,6 +264,19 @@ def test_a_fast_clock_and_a_revocation(n: Any, _signer: Any) -> None:
     check_shown(n, topic, "fast", "valid")
 
 
+def test_a_backdated_signature_in_shadow_mode(n: Any, _signer: Any) -> None:
+    topic, thief = "shop.shadowed", new_key(n, "taken")
+    apply(n, OPEN, unsigned(topic, mode="shadow"))
+    signature = thief.sign(topic, None, b"{}")
+    next_millisecond()
+    writ(n, "key", "revoke", "shop", "taken", "--reason", "theft")
+    send(n, topic, b"{}", [("ce_id", b"b-1"), (writ_sign.SIGNATURE_HEADER, signature)])
+    node.wait(lambda: [(i["producer"], i.get("may_be_backdated")) for i in n.http("GET", "/v1/trace/b-1")[1]["items"]
+                       if i["kind"] == "record"] == [(None, True)])
+    assert "may be backdated" in writ(n, "trace", "b-1")
+    assert "may be backdated: 1." in writ(n, "key", "signed", "shop", "taken", "--topic", topic)
+
+
 def test_an_export_without_its_beginning(n: Any, _signer: Any) -> None:
     path = pathlib.Path(n.base, "export")
     lines = pathlib.Path(n.data, "audit/audit.log").read_text().splitlines(keepends=True)

@@ -74,6 +74,8 @@ static void examine_record(struct key_search *s, const struct view_topic *t,
     if (signer.arrived_ms != 0)
         json_member_time(&w, "arrived_at", signer.arrived_ms);
     signer_put(&w, signer.state, signer.kid);
+    if (signer.may_be_backdated)
+        json_member_bool(&w, "may_be_backdated", true);
     json_end_object(&w);
 }
 

@@ -177,6 +177,11 @@ function RecordStep({ item, span }: { item: TraceItem; span: Span }) {
           <Badge title="Inferred: only this producer may write unsigned records here.">{item.producer}</Badge>
         )
       )}
+      {item.may_be_backdated && (
+        <Badge tone="warning" title="The key is revoked, and this topic does not reject it.">
+          may be backdated
+        </Badge>
+      )}
       {item.redriven && (
         <Badge tone="good" title="A redrive brought it into the topic after its rejection.">
           redriven

@@ -37,6 +37,7 @@ export interface TraceItem {
   signature?: string;
   ambiguous?: boolean;
   redriven?: boolean;
+  may_be_backdated?: boolean;
   transaction?: string;
   path?: string | null;
   detail?: string | null;
