@@ -263,7 +263,8 @@ static void print_table(struct trace *t)
     cJSON_ArrayForEach(item, items) tell_redriven(item);
     if (t->n == 0)
         (void)fprintf(stderr, "Nothing was found. Keys and fields of values are searched only if "
-                              "the topic's contract lists them in index.\n");
+                              "the topic's contract lists them in index. Give a binary key as a "
+                              "decimal integer (4 or 8 bytes) or as a UUID (16 bytes).\n");
     if (t->cursor.n > 0)
         (void)fprintf(
             stderr, "%lu of %.0f items are shown. Raise --limit, or continue with --cursor %s\n",

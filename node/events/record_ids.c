@@ -11,7 +11,7 @@
 #include "schema/field_path.h"
 
 enum {
-    RULES_VERSION = 2, /* raise it when the same record yields other IDs: indexes are rebuilt */
+    RULES_VERSION = 3, /* raise it when the same record yields other IDs: indexes are rebuilt */
     SCHEMAS_KEPT = 8,
     UUID_BYTES = 16,
 };
@@ -384,6 +384,16 @@ static void add_decoded(struct record_ids *x, struct indexed_part *part,
             v->reading.outcome == READING_LIKELY || v->reading.outcome == READING_UNDECIDED;
 }
 
+/* As Kafka's IntegerSerializer and LongSerializer write it: signed and big-endian. */
+static void add_integer(struct record_ids *x, struct slice key, struct slice source)
+{
+    if ((key.n != sizeof(int32_t) && key.n != sizeof(int64_t)) || values_kind(key) != SHOWN_BINARY)
+        return;
+    long long number =
+        key.n == sizeof(int32_t) ? (int32_t)be32_get(key.p) : (int64_t)be64_get(key.p);
+    add(x, slice_str(arena_printf(&x->arena, "%lld", number)), source, true);
+}
+
 static void add_named(struct record_ids *x, const struct wire_record *r, bool is_key)
 {
     const struct contract *c = x->contract;
@@ -396,6 +406,8 @@ static void add_named(struct record_ids *x, const struct wire_record *r, bool is
             continue;
         if (!pointer.n && (part.format == SCHEMA_BYTES || x->expects_json))
             add(x, stored, c->index.item[i], true);
+        if (is_key && !pointer.n && part.format == SCHEMA_BYTES)
+            add_integer(x, stored, c->index.item[i]);
         has_fields |= pointer.n || part.format != SCHEMA_BYTES;
     }
     bool may_be_json = part.format <= SCHEMA_JSON || x->expects_json;

@@ -181,6 +181,14 @@ def test_spellings(n: Any) -> None:
     assert "producer app (inferred)" in writ(n, "trace", "e-9")
 
 
+def test_integer_keys(n: Any) -> None:
+    apply(n, topic("t.numbers", index=["key"]))
+    send(n, "t.numbers", *((struct.pack(form, number), b"{}", {}) for form in (">i", ">q") for number in (1042, -7, 123456789)))
+    for wanted in "1042", "-7", "123456789":
+        expect(n, wanted, *[("record", "t.numbers")] * 2)
+    assert "t.numbers/0@" in writ(n, "trace", "1042")
+
+
 def test_a_later_producer_is_not_inferred(n: Any) -> None:
     apply(n, {**ANYBODY, "name": "old", "topics": ["handed"]}, topic("handed", index=["key"]))
     send(n, "handed", (b"h-1", b"{}", {}))
