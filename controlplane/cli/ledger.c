@@ -260,18 +260,44 @@ static const char *const actions[] = {"apply",
                                       "webhook.hold",
                                       "webhook.read-secret",
                                       "webhook.resume",
-                                      "webhook.rotate"};
+                                      "webhook.rotate",
+                                      "login",
+                                      "catalogue.salvage",
+                                      "cluster.recover",
+                                      "damage.found",
+                                      "damage.leader-moved",
+                                      "damage.repaired",
+                                      "damage.lost",
+                                      "damage.skipped",
+                                      "group.configure",
+                                      "records.read",
+                                      "session.begin",
+                                      "session.end",
+                                      "subject.reserve",
+                                      "topic.cut",
+                                      "webhook.pause",
+                                      "webhook.set-headers"};
+
+/* A rejected change has the name of its API operation or Kafka request, such as CreateTopics. */
+static bool is_request_name(const char *action)
+{
+    for (const char *p = action; *p != '\0'; p++)
+        if (*p >= 'a' && *p <= 'z' && p[1] >= 'A' && p[1] <= 'Z')
+            return true;
+    return false;
+}
 
 /* Filters whose value may be misspelt: then an empty list is no good news. */
 int ledger_none(struct cli *c)
 {
     static const char *const kinds[] = {
-        "Topic", "Team",    "Producer",    "Policy", "Grant",           "Quota",  "Key",
-        "Node",  "Cluster", "ProducerIds", "Group",  "TransactionalId", "Webhook"};
+        "Topic",  "Team",     "Producer",    "Policy",  "Grant",           "Quota",   "Key",
+        "Node",   "Cluster",  "ProducerIds", "Group",   "TransactionalId", "Webhook", "Access",
+        "Change", "Proposal", "Session",     "Subject", "Token",           "User"};
     const char *action = cli_value(c, "action"), *target = cli_value(c, "target");
     const char *slash = target != NULL ? strchr(target, '/') : NULL;
     int rc = answer_known(c, "topics", cli_value(c, "topic"));
-    if (rc == 0 && action != NULL)
+    if (rc == 0 && action != NULL && !is_request_name(action))
         rc = cli_known(c, "action", slice_str(action), actions, sizeof actions / sizeof actions[0]);
     if (rc == 0 && slash != NULL) {
         struct slice kind = slice_of(target, (size_t)(slash - target));

@@ -1,6 +1,7 @@
 """writ trace and GET /v1/trace/{id}, with real clients."""
 import contextlib
 import json
+import re
 import shutil
 import struct
 import subprocess
@@ -246,6 +247,16 @@ def test_a_redrive(n: Any) -> None:
     wait(lambda: [i.get("redriven") for i in trace(n, "m-1")["items"] if i["kind"] == "record"] in ([True, None], [None, True]),
          seen=lambda: trace(n, "m-1"))
     assert writ(n, "trace", "m-1").count("Redriven: t.mended/0@") == 1
+
+
+def test_the_audit_filter_knows_every_action(n: Any) -> None:
+    source = "".join(p.read_text() for p in (Path(__file__).parents[2] / "controlplane/decide").glob("*.c"))
+    statements = re.findall(r"p->action = [^;]*;|actions\[\w*\] = [^;]*;|\[SUBJECT_\w+\] = {.*", source)
+    actions = {a for s in statements for a in re.findall(r'"([a-z.-]+)"', s)}
+    assert actions > {"damage.skipped", "tier.commit", "webhook.hold", "subject.reserve"}, actions
+    for action in *actions, "login", "CreateTopics":
+        assert "None." in writ(n, "audit", "--action", action, "--target", "Token/none")
+    assert "damage.skipped" in writ(n, "audit", "--action", "damage.skiped", code=2)
 
 
 def test_transactions(n: Any) -> None:
