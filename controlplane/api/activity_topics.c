@@ -89,7 +89,7 @@ static void scan_partitions(const void *arg, const struct report *report, struct
                 continue;
             if (p->high_watermark > p->log_start_offset)
                 number[1] = activity_sum(number[1], p->high_watermark - p->log_start_offset);
-            number[2] += p->size_bytes;
+            number[2] += p->total_bytes;
             number[3]++;
         }
         const struct view_topic *t =

@@ -23,9 +23,10 @@ struct report_partition {
     int64_t max_timestamp_ms;
     /* Tiered storage. log_start_offset is what clients see, and size_bytes is the local size. */
     int64_t local_start_offset, unuploaded_bytes;
-    int32_t leader_epoch;                   /* of the role */
-    bool leads, follows;                    /* neither: nobody leads it */
-    bool under_min_isr;                     /* led here, with fewer in sync than acks=all needs */
+    int64_t total_bytes;  /* local and tiered, each record once; only in this node's own report */
+    int32_t leader_epoch; /* of the role */
+    bool leads, follows;  /* neither: nobody leads it */
+    bool under_min_isr;   /* led here, with fewer in sync than acks=all needs */
     const struct report_follower *follower; /* of a partition that is led here */
     size_t followers_n;
 };

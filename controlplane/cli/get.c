@@ -288,7 +288,8 @@ static void describe_tier(const cJSON *offsets)
                                             {"TIERED_END", "tier.end"},
                                             {"TIERED_BYTES", "tier.size_bytes"},
                                             {"OBJECTS", "tier.objects"},
-                                            {"WAITING_BYTES", "tier.unuploaded_bytes"}};
+                                            {"WAITING_BYTES", "tier.unuploaded_bytes"},
+                                            {"TOTAL_BYTES", "tier.total_bytes"}};
     const cJSON *uploads = output_member(cJSON_GetArrayItem(offsets, 0), "tier.uploads");
     if (uploads == NULL)
         return;

@@ -39,6 +39,7 @@ static void put_tier(struct json_writer *w, const struct view *v, const struct r
     json_member_int(w, "size_bytes", row.size_bytes);
     json_member_int(w, "objects", row.objects);
     json_member_int(w, "unuploaded_bytes", p->unuploaded_bytes);
+    json_member_int(w, "total_bytes", p->total_bytes);
     json_end_object(w);
 }
 

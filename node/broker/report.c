@@ -13,6 +13,7 @@
 #include "broker/partitions/retry_delay.h"
 #include "broker/partitions/rule_counts.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/tier/read.h"
 #include "broker/quarantine_report.h"
 #include "broker/queues/queues.h"
 #include "broker/sessions/conn.h"
@@ -54,6 +55,7 @@ static void report_one(const struct broker *b, const struct partition *p, struct
         .high_watermark = p->high_watermark,
         .log_end_offset = plog_end_offset(log),
         .size_bytes = (int64_t)plog_size_bytes(log),
+        .total_bytes = (int64_t)partition_size_bytes(p),
         .local_start_offset = max_i64(plog_start_offset(log), start),
         .unuploaded_bytes = (int64_t)tier_waiting_bytes(p),
         .max_timestamp_ms =

@@ -117,6 +117,9 @@ def test_the_records_of_a_key() -> None:
         sign = "sign", "--key", f"{n.base}/key", "--topic", "t.a"
         wait(lambda: n.produce("t.a", ["{}"], "-H", node_command(*sign, stdin="{}").strip(), check=False).returncode == 0)
         wait_tiered(n, "t.a", 1)
+        sizes = partition(n, "t.a")
+        assert sizes["size_bytes"] == 0 < sizes["tier"]["total_bytes"] == sizes["tier"]["size_bytes"], sizes
+        assert n.http("GET", "/v1/activity/topics?search=t.a")[1]["items"][0]["size_bytes"] == sizes["tier"]["total_bytes"]
         found = json.loads(writ(n, "key", "signed", "web", "k1", "-o", "json"))
         assert [i["offset"] for i in found["items"]] == [0] and not found["not_covered"], found
         assert "wrote it" in prove(n, "t.a", 0)["proves"]

@@ -27,6 +27,7 @@ interface Tier {
   size_bytes: Num;
   objects: Num;
   unuploaded_bytes: Num;
+  total_bytes: Num;
 }
 
 interface Offsets {
@@ -102,12 +103,13 @@ export function Partitions({ topic: { name } }: { topic: Topic }) {
   const partitions = useApi<Page<Partition>>(path("/partitions"), { pollMs: POLL_MS, keep: true });
   const offsets = useApi<Page<Offsets>>(path("/offsets"), { pollMs: POLL_MS }).data;
   const stored = (row: Partition) => offsets?.items.find(({ partition }) => partition === row.partition);
+  const size = (item?: Offsets) => item?.tier?.total_bytes ?? item?.size_bytes;
   const newest = (row: Partition) => Number(stored(row)?.max_timestamp_ms);
   const columns: Column<Partition>[] = [
     ...PARTITION_COLUMNS,
     { id: "start", label: "First offset", numeric: true, cell: (row) => String(row.start ?? UNKNOWN) },
     { id: "end", label: "Next offset", numeric: true, cell: (row) => String(row.high_watermark ?? UNKNOWN) },
-    { id: "size", label: "Size", numeric: true, cell: (row) => bytes(stored(row)?.size_bytes) },
+    { id: "size", label: "Size", numeric: true, cell: (row) => bytes(size(stored(row))) },
     {
       id: "newest",
       label: "Newest record",
