@@ -15,7 +15,7 @@ enum {
     WITHOUT_MAIN_ONE_IN = 3,
     AMONG_OTHERS_ONE_IN = 2,
     BESIDE_MAIN_ONE_IN = 8,
-    TIER_ONE_IN = 4,
+    TIER_ONE_IN = 5,
 };
 
 const char *mode_option(int mode)
