@@ -28,6 +28,7 @@ enum {
 
     TIER_DOWNLOADS_MAX = 64,
     TIER_AHEAD_MAX = 48,              /* pieces that are downloaded ahead of one reader */
+    TIER_AHEAD_PER_FOOTER = 8,        /* of those, for each footer that is downloaded beyond them */
     TIER_INDEX_LEAST_BYTES = 4 << 20, /* of the cache, for blocks other than pieces */
     TIER_UNREAD_KEPT_MS = 5000,       /* a downloaded piece waits this long for its reader */
     TIER_IDLE_MS = 60000,             /* until an unused block leaves the cache */

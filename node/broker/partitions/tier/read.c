@@ -38,6 +38,22 @@ static enum tier_result place_of(struct tier_asker *a, int64_t offset, struct ti
     return TIER_FAILED;
 }
 
+/* An object's pieces are known only from its footer. Fetched one by one, footers would limit a
+ * reader to one object per round trip. */
+static void footers_ahead(struct tier_asker *a, int64_t offset, uint32_t n)
+{
+    struct partition_tier row = partition_tier_row(a->partition);
+    struct tier_query query = {.offset = offset, .least_ms = INT64_MIN, .level = TIER_LEVEL_OBJECT};
+    struct tier_place place;
+    struct tier_cached *c;
+    for (; n > 0 && query.offset < plog_start_offset(a->partition->log); n--) {
+        if (tier_find(&a->source, &row, query, &place) != TIER_FOUND || place.is_gap)
+            return;
+        (void)tier_cache_get(a, &place.entry, &place.entry, &c);
+        query.offset = place.entry.end;
+    }
+}
+
 /* The distance doubles as long as the reader has to wait, so a slow reader holds little memory. */
 static void read_ahead(struct broker *b, struct partition *p, const struct tier_cached *from,
                        int64_t offset)
@@ -51,13 +67,14 @@ static void read_ahead(struct broker *b, struct partition *p, const struct tier_
         struct tier_place place;
         struct tier_cached *c = NULL;
         if (place_of(&a, offset, &place) != TIER_FOUND || place.is_gap)
-            return;
+            break;
         (void)tier_cache_get(&a, &place.entry, &place.object, &c);
         if (!c)
-            return;
+            break;
         c->ahead = ahead;
         offset = place.entry.end;
     }
+    footers_ahead(&a, offset, ahead / TIER_AHEAD_PER_FOOTER);
 }
 
 static struct tier_cached *gap_piece(struct broker *b, const struct partition *p, int64_t offset,
