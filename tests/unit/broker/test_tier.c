@@ -237,6 +237,19 @@ static void test_a_store_that_is_gone_is_no_damage(void **state)
     assert_false(has_alarm(s));
 }
 
+/* The local records may be kept because of it. */
+static void test_known_damage_outlasts_a_missing_marker(void **state)
+{
+    struct scene *s = *state;
+    fill(s);
+    first_file(s, "/data/")->is_lost = true;
+    expect_storage_error(s);
+    world_run_ms(s->w, 60000);
+    lose_files(s, "/store-");
+    world_run_ms(s->w, 60000);
+    assert_true(has_alarm(s));
+}
+
 /* The twin is a node that keeps writing its beacon. The orphan is an object that it needs. */
 static void test_nothing_is_deleted_from_a_store_that_a_twin_uses(void **state)
 {
@@ -306,6 +319,7 @@ int main(void)
         SCENE(test_a_scrub_writes_the_root_again),
         SCENE(test_skipping_a_lost_root_leaves_the_log_start),
         SCENE(test_a_store_that_is_gone_is_no_damage),
+        SCENE(test_known_damage_outlasts_a_missing_marker),
         SCENE(test_nothing_is_deleted_from_a_store_that_a_twin_uses),
         SCENE(test_nothing_is_uploaded_without_a_row),
         cmocka_unit_test(test_the_state_of_producers_omits_a_batch_across_the_start),

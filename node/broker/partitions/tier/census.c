@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 #define BEACONS "%.*s/probe/run-"
-#define BEACON  "%d-%" PRIu64 "-" /* the node and its broker epoch */
+#define BEACON  "%d-%" PRIx64 /* the node and its run */
 
 enum { TWIN_RETURNS = 2, DELETED_MAX_BYTES = 1 << 16 };
 
@@ -42,8 +42,8 @@ static void beacon_step(struct broker *b, struct tier_census *c)
     char name[TIER_NAME_MAX];
     if (tier_call_is_pending(&c->beacon) || (c->has_beacon && b->now_ms < c->beacon_ms))
         return;
-    (void)snprintf(name, sizeof name, BEACONS BEACON "%" PRIx64, SLICE_FMT(b->view->cluster_id),
-                   b->config.node_id, b->broker_epoch, c->run);
+    (void)snprintf(name, sizeof name, BEACONS BEACON, SLICE_FMT(b->view->cluster_id),
+                   b->config.node_id, c->run);
     c->beacon.done = beacon_done;
     c->beacon.failed = beacon_failed;
     tier_call_begin(b, &c->beacon,
@@ -52,19 +52,17 @@ static void beacon_step(struct broker *b, struct tier_census *c)
 
 /* ---- the others ---- */
 
-static bool is_of_this_cluster(const struct broker *b, struct slice name)
+/* Another node's beacons are left to it. If this one deleted them, that node could miss them. */
+static bool is_to_be_tested(const struct broker *b, struct slice name)
 {
     struct slice rest = name;
-    char expected[TIER_NAME_MAX];
+    char own[TIER_NAME_MAX];
     int32_t id = (int32_t)slice_take_int(&rest, INT32_MAX);
     const struct view_node *node = view_node_by_id(b->view, id);
-    if (id == b->config.node_id) {
-        (void)snprintf(expected, sizeof expected, BEACON "%" PRIx64, id, b->broker_epoch,
-                       b->partitions.tiering->census.run);
-        return slice_eq_str(name, expected);
-    }
-    (void)snprintf(expected, sizeof expected, BEACON, id, node ? node->broker_epoch : 0);
-    return node && slice_take(&name, expected);
+    if (id != b->config.node_id)
+        return !node || view_node_is_gone(node);
+    (void)snprintf(own, sizeof own, BEACON, id, b->partitions.tiering->census.run);
+    return !slice_eq_str(name, own);
 }
 
 static bool was_deleted(const struct tier_census *c, const char *name)
@@ -78,9 +76,19 @@ static bool was_deleted(const struct tier_census *c, const char *name)
 
 static void removed(struct broker *b, struct tier_call *call, struct tier_op *op)
 {
-    (void)call;
-    (void)op;
+    struct tier_census *c = OWNER_OF(call, struct tier_census, removal);
+    if (was_deleted(c, op->name))
+        memcpy(c->returned, op->name, sizeof c->returned);
+    if (c->deleting.n < DELETED_MAX_BYTES)
+        bytes_add(&c->deleting, op->name, strlen(op->name) + 1);
     b->partitions.tiering->is_due = true;
+}
+
+/* A locked beacon tells nothing, and must not stop all other deletions. */
+static void removal_failed(struct broker *b, struct tier_call *call, const struct tier_op *op)
+{
+    if (op->status == TIER_DENIED && call->failures >= TIER_OPTIONAL_FAILURES)
+        tier_call_cancel(b, call);
 }
 
 static void beacon_remove(struct broker *b, struct tier_census *c, struct slice name)
@@ -88,11 +96,8 @@ static void beacon_remove(struct broker *b, struct tier_census *c, struct slice 
     char path[TIER_NAME_MAX];
     (void)snprintf(path, sizeof path, BEACONS "%.*s", SLICE_FMT(b->view->cluster_id),
                    SLICE_FMT(name));
-    if (was_deleted(c, path))
-        memcpy(c->returned, path, sizeof path);
-    if (c->deleting.n < DELETED_MAX_BYTES)
-        bytes_add(&c->deleting, path, strlen(path) + 1);
     c->removal.done = removed;
+    c->removal.failed = removal_failed;
     tier_call_begin(b, &c->removal, tier_op_new(TIER_OP_DELETE, path));
 }
 
@@ -141,7 +146,7 @@ void tier_census_step(struct broker *b)
     }
     while (c->listing.prefix[0] && !tier_call_is_pending(&c->removal) &&
            (result = tier_listing_peek(b, &c->listing, &name)) == TIER_FOUND) {
-        if (slice_take(&name, "run-") && !is_of_this_cluster(b, name))
+        if (slice_take(&name, "run-") && is_to_be_tested(b, name))
             beacon_remove(b, c, name);
         tier_listing_pass(&c->listing);
     }

@@ -1,6 +1,6 @@
 /* A cluster that was started from snapshots of another one's disks has its ID, and would take the
  * other's objects for orphans. Each running node therefore keeps a beacon in the store. A beacon
- * that is not of this cluster's nodes, and returns when it is deleted, shows such a twin. */
+ * with a node's ID that is not its own, and returns when it is deleted, shows such a twin. */
 #ifndef BROKER_PARTITIONS_TIER_CENSUS_H
 #define BROKER_PARTITIONS_TIER_CENSUS_H
 

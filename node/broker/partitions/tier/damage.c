@@ -34,12 +34,13 @@ void tier_damage_remove(struct tier_leader *l, struct tier_damage *d)
     summarize(l);
 }
 
-void tier_damage_forget_all(struct broker *b)
+void tier_damage_forget_since(struct broker *b, int64_t since_ms)
 {
     struct tier_leader *l = TAILQ_FIRST(&b->partitions.tiering->leaders);
     for (; l; l = TAILQ_NEXT(l, link))
         for (size_t i = l->damages_n; i-- > 0;)
-            if (l->damages[i].skip != TIER_SKIP_PROPOSED)
+            if (l->damages[i].skip != TIER_SKIP_PROPOSED && l->damages[i].status == TIER_MISSING &&
+                l->damages[i].found_ms >= since_ms)
                 tier_damage_remove(l, &l->damages[i]);
 }
 
@@ -94,7 +95,8 @@ void tier_damage_note(struct broker *b, struct partition *p, const struct tier_e
                                 .is_missing = is_missing,
                                 .entry = *entry,
                                 .object = *object,
-                                .status = op->status};
+                                .status = op->status,
+                                .found_ms = b->now_ms};
     (void)snprintf(found.message, sizeof found.message, "%s", op->message);
     if ((found.is_root && !is_current_root(p->tier, lost)) || !insert(p->tier, &found))
         return;

@@ -14,7 +14,8 @@ void tier_damage_heal(struct broker *b, struct partition *p, const struct tier_e
 /* Call when l->row has changed. Removes the ranges that were skipped, deleted or replaced. */
 void tier_damage_settle(struct broker *b, struct tier_leader *l);
 void tier_damage_remove(struct tier_leader *l, struct tier_damage *d);
-void tier_damage_forget_all(struct broker *b); /* but for those that are being given up */
+/* Forgets the files that were found missing since then, unless they are being given up. */
+void tier_damage_forget_since(struct broker *b, int64_t since_ms);
 /* The first range that ends above the offset; NULL: none. Valid until the list changes. */
 struct tier_damage *tier_damage_from(const struct tier_leader *l, int64_t offset);
 /* The range that this block has shown; likewise. */

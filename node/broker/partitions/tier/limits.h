@@ -6,11 +6,12 @@ enum {
     TIER_TICK_MS = 1000,
     TIER_RETRY_FIRST_MS = 100, /* between two attempts of an operation */
     TIER_RETRY_MOST_MS = 3000,
-    TIER_POLL_MS = 100,         /* until readers that wait look again */
-    TIER_READ_ERROR_MS = 10000, /* until a reader of a block that does not arrive gets an error */
-    TIER_ALARM_MS = 15000,      /* until an operation that keeps failing raises an alarm */
-    TIER_LAG_ALARM_MS = 300000, /* as in alarms.yaml */
-    TIER_MARKER_MS = 30000,     /* between two looks at the marker */
+    TIER_OPTIONAL_FAILURES = 10, /* until an operation that others wait behind is given up */
+    TIER_POLL_MS = 100,          /* until readers that wait look again */
+    TIER_READ_ERROR_MS = 10000,  /* until a reader of a block that does not arrive gets an error */
+    TIER_ALARM_MS = 15000,       /* until an operation that keeps failing raises an alarm */
+    TIER_LAG_ALARM_MS = 300000,  /* as in alarms.yaml */
+    TIER_MARKER_MS = 30000,      /* between two looks at the marker */
 
     TIER_BEACON_MS = 5000,          /* between two looks of a node at its own beacon */
     TIER_BEACON_RETURN_PERIODS = 3, /* of those, until a deleted beacon has to be back */

@@ -73,6 +73,7 @@ static void marker_done(struct broker *b, struct tier_call *call, struct tier_op
     if (!m->is_found)
         log_event(LOG_INFO, "tier", "the store is ready", LOG_T("marker", op->name));
     m->is_found = true;
+    m->found_ms = b->now_ms;
     m->is_missing = false;
     m->check_ms = b->now_ms + TIER_MARKER_MS;
 }
@@ -85,7 +86,7 @@ static void marker_failed(struct broker *b, struct tier_call *call, const struct
         return;
     m->is_found = false;
     m->is_missing = true;
-    tier_damage_forget_all(b); /* such as a mount that is gone */
+    tier_damage_forget_since(b, m->found_ms); /* such as a mount that is gone */
 }
 
 uint64_t tier_marker_offer(const struct broker *b)

@@ -44,6 +44,15 @@ static void stored(struct broker *b, struct tier_call *call, struct tier_op *op)
     finish(b, false);
 }
 
+static void put_failed(struct broker *b, struct tier_call *call, const struct tier_op *op)
+{
+    (void)op;
+    if (call->failures < TIER_OPTIONAL_FAILURES)
+        return;
+    tier_call_cancel(b, call);
+    finish(b, false);
+}
+
 static void built(struct broker *b, struct work *work)
 {
     struct tier_build *job = (struct tier_build *)work;
@@ -54,6 +63,7 @@ static void built(struct broker *b, struct work *work)
         memcmp(job->entry.digest, r->object.digest, sizeof r->object.digest) == 0) {
         tier_name(r->leader->prefix, &r->object, false, name);
         r->put.done = stored;
+        r->put.failed = put_failed;
         tier_call_begin(b, &r->put, tier_put_request(name, job->body));
     } else if (r->leader) {
         finish(b, job->body && job->end == r->object.end);

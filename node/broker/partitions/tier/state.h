@@ -103,6 +103,7 @@ struct tier_damage {
     enum tier_status status;
     char message[TIER_MESSAGE_MAX];
     enum tier_skip skip;
+    int64_t found_ms;
     int64_t look_ms;      /* of the next probe */
     int64_t reupload_ms;  /* of the next attempt (reupload.h) */
     bool differs_locally; /* the local records make another object than the lost one */
@@ -187,6 +188,7 @@ struct tier_marker {
     bool is_written;            /* this node's marker is in the store */
     bool is_found;              /* the catalogue's is */
     bool is_missing;            /* the store has said that it is not */
+    int64_t found_ms;           /* when it was last seen */
     int64_t probe_ms, check_ms; /* the earliest times of the next ones */
 };
 
