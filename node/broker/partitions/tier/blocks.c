@@ -3,15 +3,9 @@
 
 enum { FAILURES_MAX = 3 };
 
-static struct partition *partition_of(struct broker *b, const struct plog_id *id)
-{
-    const struct plog *log = store_find(b->store, id);
-    return log ? plog_user(log) : NULL;
-}
-
 bool broker_tier_row(struct broker *b, const struct plog_id *id, struct partition_tier *out)
 {
-    const struct partition *p = partition_of(b, id);
+    const struct partition *p = tier_partition_by_id(b, id);
     if (p)
         *out = partition_tier_row(p);
     return p != NULL;
@@ -21,7 +15,7 @@ enum tier_result broker_tier_block(struct broker *b, const struct plog_id *id,
                                    const struct tier_entry *entry, const struct tier_entry *object,
                                    struct buf **out)
 {
-    struct partition *p = partition_of(b, id);
+    struct partition *p = tier_partition_by_id(b, id);
     struct tier_asker a;
     struct tier_cached *c;
     if (!p)

@@ -34,8 +34,7 @@ static struct tier_cached_key key_of(const struct partition *p, const struct tie
 
 static struct partition *partition_of(struct broker *b, const struct tier_cached *c)
 {
-    const struct plog *log = store_find(b->store, &c->key.partition);
-    return log ? plog_user(log) : NULL;
+    return tier_partition_by_id(b, &c->key.partition);
 }
 
 static void block_free(struct broker *b, struct tier_cached *c)

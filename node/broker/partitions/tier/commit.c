@@ -134,7 +134,7 @@ void tier_commit_step(struct broker *b)
     struct tiering *all = b->partitions.tiering;
     if (tier_commit_deadline_ms(b) > b->now_ms)
         return;
-    size_t n = collect(b, NULL, TIER_COMMIT_ITEMS);
+    size_t n = collect(b, NULL, REQUEST_TIER_ITEMS_MAX);
     all->has_ready = false;
     if (n == 0 && !tier_marker_offer(b) && !all->purge.is_finished)
         return;

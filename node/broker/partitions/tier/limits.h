@@ -21,7 +21,6 @@ enum {
     TIER_UPLOAD_RANGES = 64,    /* segments in one object */
     TIER_STAGED_MAX = 256,      /* objects of a partition that wait for their commit */
     TIER_MANIFESTS_MAX = 16,    /* that are being written */
-    TIER_COMMIT_ITEMS = 1000,   /* rows in one request */
     TIER_COMMIT_PAUSE_MS = 250, /* after a request to the catalogue */
     /* A deletion waits this long for a manifest, and twice as long each time that was in vain. */
     TIER_PATIENCE_FIRST_MS = 2000,

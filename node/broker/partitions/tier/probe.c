@@ -6,8 +6,7 @@ enum { PROBE_DAMAGE_FAILURES = 2, PROBE_FAILURES = 6 }; /* the first tries both 
 
 struct tier_leader *tier_leader_by_id(struct broker *b, const struct plog_id *id)
 {
-    const struct plog *log = store_find(b->store, id);
-    const struct partition *p = log ? plog_user(log) : NULL;
+    const struct partition *p = tier_partition_by_id(b, id);
     return p ? p->tier : NULL;
 }
 

@@ -278,6 +278,13 @@ struct tiering {
     struct tier_counters counters;
 };
 
+/* NULL: this node has no replica of the partition. */
+static inline struct partition *tier_partition_by_id(struct broker *b, const struct plog_id *id)
+{
+    const struct plog *log = store_find(b->store, id);
+    return log ? plog_user(log) : NULL;
+}
+
 /* Has tiering_step look at the partition. */
 static inline void tier_wake(struct broker *b, struct tier_leader *l)
 {
