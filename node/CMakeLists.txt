@@ -1,1 +1,1 @@
-writ_add_rooms(timer quota formation objects wire log tier txn events admit replica group queue webhook broker kafka trace threads disk s3 tierstore net runtime tracer tlsproxy identity auditstore logstore control admin gateway oidc otlp recover main kafkaclient backup commands)
+writ_add_rooms(timer quota formation objects wire log tier txn events admit replica group queue webhook mirror broker kafka trace threads disk s3 tierstore net runtime tracer tlsproxy identity auditstore logstore control admin gateway oidc otlp recover main kafkaclient backup commands)

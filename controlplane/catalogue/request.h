@@ -86,6 +86,7 @@ struct request {
         struct request_admin_token admin_token;
         struct request_authority authority;
         struct request_webhook webhook;
+        struct request_link link;
     };
 
     struct arena arena; /* owns every slice and array above */

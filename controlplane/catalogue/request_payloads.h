@@ -258,6 +258,52 @@ struct request_webhook {
     uint64_t version;    /* DISABLE, HOLD: of the catalogue when the endpoint responded */
 };
 
+enum link_action {
+    /* From an administrator: */
+    LINK_SET_SECRET,
+    LINK_PROMOTE,
+    LINK_REVERT,
+    LINK_RESYNC,
+    /* From the nodes that run the link: */
+    LINK_PIN,    /* stores the source's cluster ID, unless one is stored */
+    LINK_FOLLOW, /* creates or links one topic, or updates its partitions and settings */
+    LINK_UPDATE, /* changes the statuses of topics and the rows of their partitions */
+    LINK_ACTIONS
+};
+
+struct request_link_row {
+    int32_t partition;
+    int32_t leader_epoch;      /* must be the partition's current one here; -1: any */
+    struct partition_link row; /* its version must be the stored one plus one */
+};
+
+/* If one of its conditions fails, the item is skipped as a whole and without an error. */
+struct request_link_item {
+    struct topic_id topic;
+    uint64_t version; /* must be topic_link.version */
+    bool has_status;
+    struct link_status status;
+    const struct request_link_row *row;
+    size_t rows_n;
+};
+
+/* request.name is the Link. */
+struct request_link {
+    enum link_action action;
+    uint64_t version;  /* PIN, FOLLOW: must be that of the Link's document */
+    struct slice text; /* SET_SECRET: the secret; PIN: the cluster ID; FOLLOW: the topic's name */
+    struct name_list patterns; /* PROMOTE, REVERT, RESYNC: the topics */
+    int64_t timeout_ms;        /* PROMOTE, REVERT */
+    /* FOLLOW. The settings are changes: a NULL value resets one. */
+    uint8_t source_id[16];
+    int32_t partitions;
+    const struct view_config *config;
+    size_t config_n;
+    /* UPDATE. Several items may name one topic if none of them has a status. */
+    const struct request_link_item *item;
+    size_t items_n;
+};
+
 struct request_admin_token {
     /* The secret of the next token, followed by the SHA-256 of the current one. If empty, the
      * previous token is revoked now. */

@@ -10,6 +10,7 @@
 #include "catalogue/partition_history.h"
 #include "catalogue/partition_tier.h"
 #include "catalogue/secrets.h"
+#include "catalogue/topic_link.h"
 #include "policy/access.h"
 #include "policy/attachments.h"
 #include "policy/contract.h"
@@ -121,6 +122,7 @@ struct view_topic {
         int64_t local_ms, local_bytes; /* -1: no local limit of that kind */
     } tiering;
     const struct partition_tier *tier; /* view_tier; NULL: no partition has a row */
+    const struct topic_link *link;     /* NULL: no Link has copied it */
     bool log_append_time;              /* message.timestamp.type; false: CreateTime */
     const struct view_config *config;  /* set explicitly through Kafka */
     size_t config_n;

@@ -267,6 +267,32 @@ struct webhook {
     int64_t timeout_ms;
 };
 
+enum link_kind { LINK_KIND_KAFKA };
+enum link_login { LINK_LOGIN_NONE, LINK_LOGIN_PLAIN, LINK_LOGIN_SCRAM_256, LINK_LOGIN_SCRAM_512 };
+
+/* The link's secret is the password, the certificate's key in PEM, or the key and then a line with
+ * the password. */
+struct link_source {
+    enum link_kind kind;
+    struct name_list servers; /* "host:port" */
+    struct link_tls {
+        bool is_off;
+        struct slice ca;          /* PEM; empty: the system's authorities */
+        struct slice certificate; /* PEM, of the client; may be empty */
+    } tls;
+    struct {
+        enum link_login mechanism;
+        struct slice user;
+    } login;
+};
+
+struct link_document {
+    struct slice name, description, registry;
+    struct link_source source;
+    struct name_list topics, groups; /* patterns */
+    int64_t rate_bytes;              /* a second, for all nodes together; 0: no limit */
+};
+
 struct document {
     enum document_kind kind;
     struct slice name;
@@ -279,6 +305,7 @@ struct document {
         struct grant grant;
         struct quota quota;
         struct webhook webhook;
+        struct link_document link;
     };
 };
 

@@ -11,6 +11,7 @@ enum wire_append_purpose {
     WIRE_PURPOSE_OBJECT = 4,
     WIRE_PURPOSE_UNCONVERTED = 5,
     WIRE_PURPOSE_REPAIR = 6,
+    WIRE_PURPOSE_LINK = 7,
 };
 
 #endif

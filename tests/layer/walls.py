@@ -60,6 +60,7 @@ ROOMS = {
     "events": ("node", True, ["base", "json", "schema", "sign", "policy", "catalogue", "wire", "timer", "queue",
                               "access", "flows", "objects", "quota", "routes"]),
     "webhook": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire", "events", "queue"]),
+    "mirror": ("node", True, ["base", "sasl", "policy", "catalogue", "wire", "events"]),
     "trace": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire", "log", "group", "queue", "events", "tier"]),
     "tracer": ("node", False, ["base", "policy", "log", "broker", "trace", "threads", "disk", "runtime"]),
     "threads": ("node", False, ["base"]),

@@ -7,12 +7,14 @@
 #include "base/buf.h"
 #include "events/http/exchange.h"
 
+struct catalogue_call;
 struct endpoint_response;
 struct exchange_state;
 struct flows;
 struct frames;
 struct http_conn;
 struct request;
+struct result;
 struct send_input;
 struct send_record;
 struct webhook_message;
@@ -51,6 +53,16 @@ struct frames_io {
 /* `error` says why there is no status. */
 typedef void webhook_post_done(void *arg, struct endpoint_response response, const char *error);
 
+/* A broker of another cluster. */
+struct foreign_broker {
+    struct slice host;
+    int32_t port;
+    const struct link_tls *tls;
+    struct slice key_pem; /* of tls->certificate */
+};
+
+typedef void catalogue_done(void *arg, const struct result *result);
+
 struct gateway_io {
     /* As the functions of loop.h with these names. */
     int64_t (*now_ms)(const struct gateway *g);
@@ -77,10 +89,20 @@ struct gateway_io {
     /* Sets the caller and calls exchange_logged_in, or finishes the exchange; now or later. */
     void (*log_in)(struct exchange_state *r, struct slice authorization, struct slice bearer);
 
+    /* `ask` takes the request. `done` runs once, in bounded time, unless the call is cancelled. */
+    struct {
+        struct catalogue_call *(*ask)(struct gateway *g, struct request *request,
+                                      catalogue_done *done, void *arg);
+        void (*cancel)(struct catalogue_call *call);
+    } catalogue;
+
     /* A connection to a broker, on behalf of a caller. `send` copies a frame with its length. */
     struct {
         struct upstream *(*open)(struct gateway *g, int32_t node, const struct caller *caller,
                                  const struct upstream_handler *handler, void *arg);
+        /* Copies `to`. If TLS fails, the reason begins with "TLS". */
+        struct upstream *(*open_foreign)(struct gateway *g, const struct foreign_broker *to,
+                                         const struct upstream_handler *handler, void *arg);
         void (*send)(struct upstream *u, struct slice bytes);
         void (*close)(struct upstream *u);
     } upstream;

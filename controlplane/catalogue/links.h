@@ -1,0 +1,26 @@
+/* What the catalogue knows about a Link besides its document and its topics (topic_link.h). */
+#ifndef CATALOGUE_LINKS_H
+#define CATALOGUE_LINKS_H
+
+#include "catalogue/view.h"
+#include "policy/link.h"
+
+enum { LINKS_MAX = 16, LINK_SECRET_MAX_BYTES = 32768 };
+
+struct view_link {
+    struct slice secret;     /* empty: none has been set */
+    struct slice cluster_id; /* of the source; empty: not pinned yet */
+};
+
+struct view_link view_link_of(const struct view *v, struct slice name); /* of any name */
+/* The node that supervises the link; -1 if all are fenced. */
+int32_t view_link_node(const struct view *v, struct slice name);
+/* Was this linked topic deleted here? The link does not create it again. */
+bool view_link_skips(const struct view *v, struct slice name, struct slice topic);
+
+const char *link_state_name(enum link_state state); /* "following" */
+const char *link_cause_code(enum link_cause cause); /* "link.truncated" */
+/* A sentence that says what has happened, and where. The status must have a cause. */
+const char *link_cause_text(const struct link_status *s, struct arena *a);
+
+#endif

@@ -1,0 +1,13 @@
+/* The document kind Link: this cluster follows topics of another cluster, its source. */
+#ifndef POLICY_LINK_H
+#define POLICY_LINK_H
+
+#include "policy/contract.h"
+
+/* Kafka's internal topics are never selected. */
+bool link_selects_topic(const struct link_document *l, struct slice topic);
+bool link_selects_group(const struct link_document *l, struct slice group);
+bool link_needs_secret(const struct link_source *s);
+bool link_sources_are_equal(const struct link_source *a, const struct link_source *b);
+
+#endif

@@ -1,0 +1,34 @@
+/* What one node knows about the progress of links. The catalogue has their states. */
+#ifndef MIRROR_REPORT_H
+#define MIRROR_REPORT_H
+
+#include "events/loop/loop.h"
+#include "mirror/problem.h"
+
+/* A selected topic. It does not exist here if the link has failed to create it. */
+struct mirror_topic_report {
+    struct slice name;
+    int32_t partitions_n; /* that this node copies; the next three are about them */
+    int32_t unknown_n;    /* of those: their lag is not known yet, and counts from the first try */
+    int64_t lag_records;  /* offsets, in all of them */
+    int64_t lag_ms;       /* the largest */
+    struct mirror_problem problem;
+    struct mirror_problem waiting; /* what a promotion or revert waits for; it is no fault */
+};
+
+struct mirror_report {
+    struct slice name;
+    bool supervises;
+    struct mirror_problem problem; /* of the whole link */
+    uint64_t copied_bytes, copied_records;
+    struct mirror_topic_report *topic;
+    size_t topics_n;
+    /* From the supervising node: */
+    int32_t groups_n;       /* whose offsets were copied in the last round */
+    int64_t offsets_age_ms; /* since the last complete round began; -1: there was none */
+};
+
+/* One for each Link in the view. Everything is in the arena. */
+size_t mirror_report(struct gateway *g, struct arena *a, struct mirror_report **out);
+
+#endif
