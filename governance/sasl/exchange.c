@@ -7,7 +7,7 @@
 #include <openssl/crypto.h>
 
 /* Returns the text before the next comma, and consumes both. */
-static struct slice take_part(struct slice *rest)
+struct slice scram_take_part(struct slice *rest)
 {
     const uint8_t *comma = rest->n ? memchr(rest->p, ',', rest->n) : NULL;
     struct slice part = slice_of(rest->p, comma ? (size_t)(comma - rest->p) : rest->n);
@@ -17,7 +17,7 @@ static struct slice take_part(struct slice *rest)
 }
 
 /* "x=VALUE" -> VALUE. */
-static bool attribute(struct slice part, char name, struct slice *value)
+bool scram_attribute(struct slice part, char name, struct slice *value)
 {
     if (part.n < 2 || part.p[0] != (uint8_t)name || part.p[1] != '=')
         return false;
@@ -29,15 +29,15 @@ bool sasl_gs2(struct slice message, struct slice *authzid, struct slice *rest)
 {
     struct slice left = message;
     /* "y": the client supports channel binding but sees that this server does not (RFC 5802, 6). */
-    struct slice flag = take_part(&left);
+    struct slice flag = scram_take_part(&left);
     if ((!slice_eq_str(flag, "n") && !slice_eq_str(flag, "y")) || left.n == 0)
         return false;
     const uint8_t *comma = memchr(left.p, ',', left.n);
     if (!comma)
         return false;
-    struct slice who = take_part(&left);
+    struct slice who = scram_take_part(&left);
     *authzid = slice_of(left.p, 0);
-    if (who.n && !attribute(who, 'a', authzid))
+    if (who.n && !scram_attribute(who, 'a', authzid))
         return false;
     *rest = left;
     return true;
@@ -82,8 +82,9 @@ enum sasl_next scram_first(struct sasl *s, struct slice message)
                          message.n && message.p[0] == 'p'
                              ? "channel binding is not supported: use the mechanism without -PLUS"
                              : "this is not a valid SCRAM client-first message");
-    struct slice rest = bare, part = take_part(&rest);
-    if (!attribute(part, 'n', &user) || !attribute(take_part(&rest), 'r', &nonce) ||
+    struct slice rest = bare, part = scram_take_part(&rest);
+    if (!scram_attribute(part, 'n', &user) ||
+        !scram_attribute(scram_take_part(&rest), 'r', &nonce) ||
         !nonce_ok(nonce)) /* also rejects "m=", a mandatory extension */
         return sasl_fail(s, "this is not a valid SCRAM client-first message");
     if (!set_user(s, user))
@@ -143,11 +144,12 @@ static const char *final_wrong(const struct sasl *s, struct slice message, struc
                                struct bytes *proof)
 {
     struct slice rest = message, binding, nonce, last = SLICE_NULL, value;
-    if (!attribute(take_part(&rest), 'c', &binding) || !attribute(take_part(&rest), 'r', &nonce))
+    if (!scram_attribute(scram_take_part(&rest), 'c', &binding) ||
+        !scram_attribute(scram_take_part(&rest), 'r', &nonce))
         return "this is not a valid SCRAM client-final message";
     while (rest.n)
-        last = take_part(&rest);
-    if (!attribute(last, 'p', &value) || !base64_get(value, proof))
+        last = scram_take_part(&rest);
+    if (!scram_attribute(last, 'p', &value) || !base64_get(value, proof))
         return "the client's final message has no proof";
     if (!binding_ok(s, binding))
         return "channel binding is not supported";

@@ -22,6 +22,8 @@ bool sasl_set_user(struct sasl *s, struct slice name);
  * is still escaped. */
 bool sasl_gs2(struct slice message, struct slice *authzid, struct slice *rest);
 
+struct slice scram_take_part(struct slice *rest);
+bool scram_attribute(struct slice part, char name, struct slice *value);
 enum sasl_next scram_first(struct sasl *s, struct slice message);
 enum sasl_next scram_final(struct sasl *s, struct slice message, struct bytes *out);
 

@@ -16,6 +16,7 @@
 
 struct gateway_threads;
 struct request;
+struct result;
 
 /* All pointers but `tls` are borrowed until gateway_free. */
 struct gateway_config {
@@ -36,8 +37,9 @@ struct gateway_config {
                        struct slice request_id);
     /* Takes a connection of the admin listener whose next request is not for the gateway. */
     void (*give_back)(void *arg, struct http_client *client);
-    /* Takes a request for the catalogue, and discards its result. */
-    void (*change_catalogue)(void *arg, struct request *request);
+    /* Takes a request for the catalogue, as control_ask does. */
+    void (*ask_catalogue)(void *arg, struct request *request,
+                          void (*done)(void *done_arg, struct result *result), void *done_arg);
 };
 
 int gateway_open(struct gateway_threads **out, const struct gateway_config *config,

@@ -90,7 +90,7 @@ static bool broker_runs(const struct gateway *g)
 
 static void change_catalogue(struct gateway *g, struct request *request)
 {
-    thread_of(g)->all->config.change_catalogue(thread_of(g)->all->config.arg, request);
+    (void)catalogue_call_start(g, request, NULL, NULL);
 }
 
 /* On the data thread. */
@@ -162,7 +162,11 @@ const struct gateway_io gateway_thread_io = {
     .note_rejected = note_rejected,
     .audit_read = audit_read,
     .log_in = exchange_log_in,
-    .upstream = {.open = open_upstream, .send = upstream_send, .close = upstream_close},
+    .catalogue = {.ask = catalogue_call_start, .cancel = catalogue_call_cancel},
+    .upstream = {.open = open_upstream,
+                 .open_foreign = upstream_open_foreign,
+                 .send = upstream_send,
+                 .close = upstream_close},
     .http = {.is_congested = is_congested,
              .length = http_stream_length,
              .will_wait = http_stream_will_wait,

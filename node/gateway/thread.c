@@ -171,6 +171,8 @@ static void receive(void *arg, const struct inbox_message *m)
     struct gateway_thread *g = arg;
     if (m->kind == MESSAGE_TASKS)
         on_tasks(g, m->p);
+    else if (m->kind == MESSAGE_RESULT)
+        catalogue_call_finish(m->p);
     else if (m->kind == MESSAGE_CLIENT)
         on_arrival(g, m->p);
     else if (m->kind == MESSAGE_VIEW && g->core.phase != GATEWAY_STOPPED)

@@ -14,6 +14,7 @@ enum gateway_message {
     MESSAGE_WEBHOOK,
     MESSAGE_RELAY,
     MESSAGE_TASKS,
+    MESSAGE_RESULT,
     MESSAGE_STOP, /* id: the grace period */
     /* During shutdown, from each further loop to the first. */
     MESSAGE_DRAINING,
@@ -79,6 +80,10 @@ extern const struct gateway_io gateway_thread_io;
 extern const struct frames_io gateway_frames;
 void gateway_thread_post(struct gateway *from, struct gateway *to, void (*task)(void *arg),
                          void *arg);
+struct catalogue_call *catalogue_call_start(struct gateway *g, struct request *request,
+                                            catalogue_done *done, void *arg);
+void catalogue_call_cancel(struct catalogue_call *call);
+void catalogue_call_finish(struct catalogue_call *call); /* for MESSAGE_RESULT */
 void exchange_log_in(struct exchange_state *r, struct slice authorization, struct slice bearer);
 struct webhook_post *webhook_post(struct gateway *g, const struct webhook *w,
                                   const struct webhook_message *m,

@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "gateway/foreign_tls.h"
 #include "gateway/thread.h"
 #include "net/forward.h"
 #include "net/tls.h"
@@ -16,6 +17,14 @@
 #include <unistd.h>
 
 enum { READ_BYTES = 32 << 10, READS_PER_TURN = 16, OUT_KEPT_BYTES = 64 << 10 };
+
+enum {
+    FOREIGN_NODE = -1,
+    FOREIGN_RESOLVE_TIMEOUT_MS = 30000,
+    FOREIGN_DIAL_TIMEOUT_MS = 8000,
+    FOREIGN_FRAME_MAX_BYTES = 256 << 20, /* less than text or a TLS record read as a length */
+    TLS_ALERT_PREFIX = 0x1503,
+};
 
 enum upstream_state { STARTING, CONNECTING, HANDSHAKING, OPEN, CLOSED };
 
@@ -45,6 +54,7 @@ struct upstream {
 
     struct socket *socket;
     int events;
+    struct foreign_tls *foreign_tls;
     struct tls_session *tls;
     struct bytes out;
     size_t out_at;
@@ -76,8 +86,10 @@ static void drop_socket(struct upstream *u)
 
 static void release(struct upstream *u)
 {
-    if (u->state == CLOSED && u->holds == 0)
-        mem_free(u);
+    if (u->state != CLOSED || u->holds > 0)
+        return;
+    foreign_tls_free(u->foreign_tls);
+    mem_free(u);
 }
 
 void upstream_close(struct upstream *u)
@@ -100,6 +112,12 @@ static void fail(struct upstream *u, const char *why)
     log_event(LOG_DEBUG, "gateway", "connection to a broker ended", LOG_I("peer", u->node),
               LOG_T("why", why));
     u->handler->failed(u->arg, why);
+}
+
+static const char *explain(struct upstream *u, const char *otherwise)
+{
+    const char *why = u->foreign_tls ? foreign_tls_explain(u->foreign_tls, u->tls) : NULL;
+    return why ? why : otherwise;
 }
 
 static void wait_for(struct upstream *u, int events)
@@ -199,8 +217,12 @@ static void consume(struct upstream *u, struct slice in)
             in = slice_of(in.p + 1, in.n - 1);
             if (u->length_n < sizeof u->length)
                 continue;
-            if (be32_get(u->length) > GATEWAY_FRAME_MAX_BYTES) {
-                fail(u, "the response is too large");
+            if (be32_get(u->length) > (u->node == FOREIGN_NODE
+                                           ? FOREIGN_FRAME_MAX_BYTES
+                                           : (uint32_t)GATEWAY_FRAME_MAX_BYTES)) {
+                fail(u, be16_get(u->length) == TLS_ALERT_PREFIX
+                            ? "TLS is required by this listener; remove `tls: off`"
+                            : "the response is too large");
                 return;
             }
             u->frame = buf_new(be32_get(u->length));
@@ -229,7 +251,7 @@ static void receive(struct upstream *u)
         if (got < 0 && (errno == EAGAIN || errno == EINTR))
             return;
         if (got <= 0) {
-            fail(u, "the connection was closed");
+            fail(u, explain(u, "the connection was closed"));
             return;
         }
         bool drained = u->tls ? u->tls->drained : (size_t)got < to.iov_len;
@@ -283,7 +305,7 @@ static void shake_hands(struct upstream *u)
     else if (errno == EAGAIN)
         wait_for(u, u->tls->write_wants_read ? UV_READABLE : UV_WRITABLE);
     else
-        connect_next(u, "the TLS handshake failed");
+        connect_next(u, explain(u, "TLS: the handshake failed"));
 }
 
 /* The node's current certificate. Returns false if it cannot be used. */
@@ -309,6 +331,12 @@ static void connected(struct upstream *u)
     socklen_t n = sizeof error;
     if (getsockopt(u->socket->fd, SOL_SOCKET, SO_ERROR, &error, &n) < 0 || error) {
         connect_next(u, "the connection was refused");
+    } else if (u->foreign_tls) {
+        u->state = HANDSHAKING;
+        u->tls = foreign_tls_connect(u->foreign_tls, u->socket->fd);
+        shake_hands(u);
+    } else if (u->node == FOREIGN_NODE) {
+        established(u);
     } else if (!load_tls(thread_of(u->gateway))) {
         fail(u, "this node's certificate is not valid");
     } else if (thread_of(u->gateway)->tls) {
@@ -326,10 +354,13 @@ static void on_ready(uv_poll_t *poll, int status, int events)
     u->holds++;
     if (u->state == CONNECTING) {
         connected(u);
-    } else if (u->state == HANDSHAKING && status == 0) {
+    } else if (u->state == HANDSHAKING && (status == 0 || u->foreign_tls)) {
         shake_hands(u);
     } else if (status < 0) {
-        fail(u, "the connection was closed");
+        if (u->node == FOREIGN_NODE)
+            receive(u); /* what arrived before the reset may give the reason */
+        if (u->state != CLOSED)
+            fail(u, "the connection was closed");
     } else {
         if (events & UV_READABLE)
             receive(u);
@@ -367,7 +398,10 @@ static void connect_next(struct upstream *u, const char *why)
             continue;
         u->state = CONNECTING;
         wait_for(u, UV_WRITABLE);
-        gateway_timer_start(u->gateway, &u->timer, GATEWAY_DIAL_TIMEOUT_MS, on_dial_timeout, u);
+        gateway_timer_start(u->gateway, &u->timer,
+                            u->node == FOREIGN_NODE ? FOREIGN_DIAL_TIMEOUT_MS
+                                                    : (int)GATEWAY_DIAL_TIMEOUT_MS,
+                            on_dial_timeout, u);
         return;
     }
     fail(u, why);
@@ -406,7 +440,11 @@ static void start_remote(void *arg)
         return;
     }
     u->search = address_search_start(u->host, u->port, on_search_ended, NULL);
-    u->search_until_ms = gateway_now_ms(u->gateway) + GATEWAY_DIAL_TIMEOUT_MS;
+    bool needs_resolver =
+        u->node == FOREIGN_NODE && !address_recall(u->host, u->port, u->addresses);
+    u->search_until_ms =
+        gateway_now_ms(u->gateway) +
+        (needs_resolver ? FOREIGN_RESOLVE_TIMEOUT_MS : (int)GATEWAY_DIAL_TIMEOUT_MS);
     if (u->search)
         poll_search(u);
     else
@@ -432,15 +470,22 @@ static void start_local(void *arg)
     established(u);
 }
 
+static struct upstream *new_upstream(struct gateway *g, int32_t node,
+                                     const struct upstream_handler *handler, void *arg)
+{
+    struct upstream *u = MEM_NEW(struct upstream);
+    *u = (struct upstream){.gateway = g, .handler = handler, .arg = arg, .node = node};
+    gateway_count(g, GATEWAY_BROKER_CONNECTIONS, 1);
+    sockets_count(SOCKETS_HTTP, 1);
+    return u;
+}
+
 struct upstream *upstream_open(struct gateway *g, int32_t node, const struct caller *caller,
                                unsigned flags, const struct upstream_handler *handler, void *arg)
 {
     ASSERT(flags == 0 || node != g->config.node_id);
-    struct upstream *u = MEM_NEW(struct upstream);
-    *u = (struct upstream){
-        .gateway = g, .handler = handler, .arg = arg, .caller = *caller, .node = node};
-    gateway_count(g, GATEWAY_BROKER_CONNECTIONS, 1);
-    sockets_count(SOCKETS_HTTP, 1);
+    struct upstream *u = new_upstream(g, node, handler, arg);
+    u->caller = *caller;
     if (node == g->config.node_id) {
         gateway_timer_start(g, &u->timer, 0, start_local, u);
         return u;
@@ -450,5 +495,40 @@ struct upstream *upstream_open(struct gateway *g, int32_t node, const struct cal
     u->port = n->replica_port;
     forward_write(caller, flags, &u->out);
     gateway_timer_start(g, &u->timer, 0, start_remote, u);
+    return u;
+}
+
+/* On another thread. */
+static void load_foreign_tls(void *arg)
+{
+    const struct upstream *u = arg;
+    foreign_tls_load(u->foreign_tls);
+}
+
+static void on_foreign_tls_loaded(void *arg)
+{
+    struct upstream *u = arg;
+    const char *error = foreign_tls_load_error(u->foreign_tls);
+    if (u->state != CLOSED && error)
+        fail(u, error);
+    else if (u->state != CLOSED)
+        start_remote(u);
+    u->holds--;
+    release(u);
+}
+
+struct upstream *upstream_open_foreign(struct gateway *g, const struct foreign_broker *to,
+                                       const struct upstream_handler *handler, void *arg)
+{
+    struct upstream *u = new_upstream(g, FOREIGN_NODE, handler, arg);
+    (void)snprintf(u->host, sizeof u->host, "%.*s", SLICE_FMT(to->host));
+    u->port = to->port;
+    if (to->tls->is_off) {
+        gateway_timer_start(g, &u->timer, 0, start_remote, u);
+        return u;
+    }
+    u->foreign_tls = foreign_tls_new(to);
+    u->holds++;
+    gateway_work(g, load_foreign_tls, on_foreign_tls_loaded, u);
     return u;
 }

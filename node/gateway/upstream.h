@@ -8,6 +8,8 @@
 /* `flags` are those of net/forward.h, and must be 0 for the node's own broker. */
 struct upstream *upstream_open(struct gateway *g, int32_t node, const struct caller *caller,
                                unsigned flags, const struct upstream_handler *handler, void *arg);
+struct upstream *upstream_open_foreign(struct gateway *g, const struct foreign_broker *to,
+                                       const struct upstream_handler *handler, void *arg);
 void upstream_send(struct upstream *u, struct slice bytes);
 /* Nothing is received from an open connection while it is paused. */
 void upstream_pause(struct upstream *u);

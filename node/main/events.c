@@ -90,16 +90,10 @@ static void set_url(struct node *n, size_t i)
                    e->listener[i].url);
 }
 
-static void on_changed(void *arg, struct result *result)
-{
-    (void)arg;
-    result_free(result);
-}
-
-static void on_change(void *arg, struct request *request)
+static void ask_catalogue(void *arg, struct request *request, control_answer done, void *done_arg)
 {
     struct node *n = arg;
-    control_ask(n->control, request, on_changed, NULL);
+    control_ask(n->control, request, done, done_arg);
 }
 
 int events_open(struct node *n, unsigned cores, struct err *err)
@@ -125,7 +119,7 @@ int events_open(struct node *n, unsigned cores, struct err *err)
         .arg = n,
         .bearer = on_bearer,
         .audit_read = on_read,
-        .change_catalogue = on_change,
+        .ask_catalogue = ask_catalogue,
         .give_back = on_give_back};
     for (size_t i = 0; i < e->n; i++) {
         const struct conf_events *set = &e->set[i];

@@ -18,7 +18,7 @@ enum { SOURCE_ANY_BROKER = -1 }; /* the first of the servers and known brokers t
 struct source_request {
     int32_t broker;
     int16_t api_key;
-    int16_t max_version; /* 0: the highest that source.c lists for the API */
+    int16_t max_version; /* 0: the highest that source_handshake.c lists */
     const void *body;    /* struct wire_..._request; borrowed until the call ends */
     int64_t timeout_ms;  /* including the connection; 0: 10 s */
 };
@@ -35,6 +35,8 @@ typedef void source_done(void *arg, const struct source_result *result);
 /* Copies its arguments. There is one connection to each broker, which responds in order. */
 struct source *source_open(struct gateway *g, const struct link_source *settings,
                            struct view_link state);
+/* Without a password, calls fail at once. After this, they fail only when the login needs it. */
+void source_try_without_password(struct source *s);
 /* All calls must have ended or been cancelled. It may be called from a callback. */
 void source_close(struct source *s);
 

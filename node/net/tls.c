@@ -239,6 +239,13 @@ struct tls_session *tls_connect(struct tls *t, int fd, int32_t node)
     return s;
 }
 
+struct tls_session *tls_connect_with(SSL_CTX *context, int fd)
+{
+    struct tls_session *s = session(context, fd, TLS_ANY_NODE);
+    SSL_set_connect_state(s->ssl);
+    return s;
+}
+
 void tls_session_free(struct tls_session *s)
 {
     if (!s)

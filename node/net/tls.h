@@ -46,6 +46,9 @@ struct tls_session {
 /* The descriptor stays the caller's. */
 struct tls_session *tls_accept(struct tls *t, int fd);
 struct tls_session *tls_connect(struct tls *t, int fd, int32_t node);
+/* To a server outside the cluster. The context decides whom to trust. */
+struct ssl_ctx_st;
+struct tls_session *tls_connect_with(struct ssl_ctx_st *context, int fd);
 void tls_session_free(struct tls_session *s); /* NULL is allowed */
 
 /* 0: done. -1 with errno: EAGAIN, or EPROTO with `why`. */
