@@ -10,5 +10,8 @@ int backup_run(struct cli *c);
 int restore_run(struct cli *c);
 int repair_run(struct cli *c);          /* writ topic repair */
 int registry_import_run(struct cli *c); /* registry.c */
+/* The same for a Link's registry, which goes on assigning IDs. It reads the options
+ * --credentials-file and --dry-run, and returns an exit code. */
+int link_import_schemas(struct cli *c, const char *registry_url);
 
 #endif

@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 
-enum { VERSIONS_MAX = 1000000, VERSIONS_PAGE_LEAST = 20 };
+enum { VERSIONS_MAX = 1000000, VERSIONS_PAGE_LEAST = 20, LINK_SPARE_IDS = 100000 };
 
 /* One version in the source registry. */
 struct found {
@@ -23,6 +23,9 @@ struct found {
 
 struct import {
     struct cli *c;
+    const char *url;
+    int spare_ids; /* reserved above the highest, for a source that stays in use */
+    bool is_dry_run;
     struct registry_source source;
     struct bytes fields;
     cJSON *subjects;
@@ -204,6 +207,8 @@ static int reserve_context(struct import *m, struct slice context, int id)
     struct answer a = {0};
     char *name = mem_strndup((const char *)context.p, context.n);
     cJSON *body = cJSON_CreateObject();
+    if (id < INT32_MAX - 2 * m->spare_ids)
+        id += m->spare_ids;
     cJSON_AddNumberToObject(body, "maxId", id);
     int status =
         tell(m, "PUT", context.n ? "/contexts" : "", name, "/schemas/reserved-ids", body, &a);
@@ -228,6 +233,8 @@ static int reserve_ids(struct import *m)
         if (m->item[i].id > 0 && map_put(&seen, context, m) == NULL)
             rc = reserve_context(m, context, highest_id(m, &m->item[i]));
     }
+    if (rc == 0 && m->spare_ids > 0 && map_get(&seen, SLICE_LIT("")) == NULL)
+        rc = reserve_context(m, SLICE_LIT(""), 0);
     map_free(&seen);
     return rc;
 }
@@ -513,7 +520,7 @@ static int add_credentials(struct import *m)
 /* Splits a URL such as "http://host:8080/apis/ccompat/v7" into the server and the base path. */
 static int open_source(struct import *m)
 {
-    const char *url = m->c->argument[0], *host = strstr(url, "://");
+    const char *url = m->url, *host = strstr(url, "://");
     struct err err = {0};
     char server[512];
     host = host ? host + 3 : url;
@@ -531,15 +538,14 @@ static int open_source(struct import *m)
     return rc;
 }
 
-int registry_import_run(struct cli *c)
+static int run_import(struct import m)
 {
-    struct import m = {.c = c};
     int rc = open_source(&m);
     if (rc == 0)
         rc = read_all(&m);
-    if (rc == 0)
+    if (rc == 0 && !m.is_dry_run)
         rc = reserve_ids(&m);
-    if (rc == 0) {
+    if (rc == 0 && !m.is_dry_run) {
         rc = open_subjects(&m);
         rc = rc ? rc : write_versions(&m);
         int deleted = delete_versions(&m);
@@ -547,7 +553,11 @@ int registry_import_run(struct cli *c)
         rc = rc ? rc : deleted ? deleted : settings;
         tell_rules(&m);
     }
-    if (rc == 0)
+    bool prints = rc == 0 && m.c->format == CLI_TABLE;
+    if (prints && m.is_dry_run)
+        (void)printf("%zu versions of %d subjects would be imported with their ids.\n", m.n,
+                     cJSON_GetArraySize(m.subjects));
+    else if (prints)
         (void)printf("%u versions of %d subjects are here with their ids%s.\n", m.made,
                      cJSON_GetArraySize(m.subjects) - (int)m.contracts,
                      m.contracts ? "; the others have contracts" : "");
@@ -560,4 +570,17 @@ int registry_import_run(struct cli *c)
     bytes_free(&m.fields);
     https_free(m.source.server);
     return rc;
+}
+
+int registry_import_run(struct cli *c)
+{
+    return run_import((struct import){.c = c, .url = c->argument[0]});
+}
+
+int link_import_schemas(struct cli *c, const char *registry_url)
+{
+    return run_import((struct import){.c = c,
+                                      .url = registry_url,
+                                      .spare_ids = LINK_SPARE_IDS,
+                                      .is_dry_run = cli_flag(c, "dry-run")});
 }
