@@ -10,7 +10,7 @@ endforeach()
 file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/components.inc CONTENT "${array}'{','}',']'")
 
 writ_room(NAME api PURE
-  SOURCES actions.c adoptions.c api.c attempt.c routes.c openapi.c
+  SOURCES actions.c adoptions.c api.c attempt.c routes.c link_commands.c openapi.c
           users.c topics.c topic_permissions.c visible.c waiting.c partitions.c compact.c cut.c damage.c elect.c flows.c flows_differences.c flows_json.c flows_services.c groups.c document.c producers.c plan.c explain.c schemas.c tokens.c
           nodes.c cluster.c restore.c rotate.c questions.c references.c asyncapi.c registry.c proposals.c older_controller.c
           proofs.c trace.c trace_coverage.c trace_merge.c webhooks.c

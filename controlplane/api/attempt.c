@@ -102,6 +102,7 @@ void attempt_describe(struct api_ctx *x, struct api_attempt *out)
     else
         set_target(out,
                    is_under(r, "/v1/changes/")       ? "Change"
+                   : is_under(r, "/v1/links/")       ? "Link"
                    : is_under(r, "/v1/nodes/")       ? "Node"
                    : is_under(r, "/v1/join-tokens/") ? "JoinToken"
                                                      : resource_name(r->need.resource),

@@ -2,6 +2,7 @@
 #include "api/visible.h"
 #include "api/webhooks.h"
 
+#include "api/link_commands.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
@@ -275,3 +276,4 @@ DOCUMENT_HANDLERS(policy, policies, DOCUMENT_POLICY)
 DOCUMENT_HANDLERS(grant, grants, DOCUMENT_GRANT)
 DOCUMENT_HANDLERS(quota, quotas, DOCUMENT_QUOTA)
 DOCUMENT_HANDLERS(webhook, webhooks, DOCUMENT_WEBHOOK)
+DOCUMENT_HANDLERS(link, links, DOCUMENT_LINK)

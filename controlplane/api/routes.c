@@ -4,6 +4,7 @@
 #include "api/cut.h"
 #include "api/health.h"
 #include "api/internal.h"
+#include "api/link_commands.h"
 #include "api/logs.h"
 #include "api/operations.h"
 #include "api/proofs.h"
@@ -319,6 +320,8 @@ static const struct api_route routes[] = {
     ROUTE("DELETE", "/v1/quotas/{name}", api_delete_quota, DELETE, QUOTA,
           .operation = "deleteQuota", .tag = "access", .status = 204, .where = API_CONTROLLER,
           .conditional = true, .query = PARAMS(PARAM_ACCEPT), .summary = "Delete a quota"),
+
+#include "api/link_routes.def"
 
     ROUTE("GET", "/v1/webhooks", api_list_webhooks, DESCRIBE, WEBHOOK,
           .operation = "listWebhooks", .tag = "webhooks", .status = 200,

@@ -5,6 +5,7 @@
 #include "catalogue/document_row.h"
 #include "catalogue/group_settings.h"
 #include "catalogue/leaf.h"
+#include "catalogue/link_rows.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/retired_keys.h"
 #include "catalogue/subject.h"
@@ -405,6 +406,7 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
     build_access(c, full, old, t);
     build_changes(c, full, old, t);
     tier_build(c, full, old, t);
+    p->links = part_links_build(c, old->parts.links, t->links);
     p->topics = SHARE(old->parts.topics);
     view_count_topics(v);
     share_load(full, &old->v);

@@ -80,7 +80,9 @@ static void check_rows(struct catalogue *c, const struct view_topic *t)
         ASSERT(leaf_of(t)->partition_rev[i] == fresh->partition_rev[i]);
         ASSERT(view_tier(t, i).version == view_tier(&fresh->v, i).version &&
                view_tier(t, i).end == view_tier(&fresh->v, i).end);
+        ASSERT(link_partition(t->link, i).version == link_partition(fresh->v.link, i).version);
     }
+    ASSERT(t->link ? fresh->v.link && t->link->version == fresh->v.link->version : !fresh->v.link);
     ASSERT(!t->tier == !fresh->v.tier && tier_was_used(t) == tier_was_used(&fresh->v));
     leaf_topic_unref(&fresh->v);
     arena_reset(&c->scratch);

@@ -8,6 +8,7 @@ struct row document_row(enum document_kind kind, struct slice name)
         [DOCUMENT_TEAM] = TABLE_TEAM,      [DOCUMENT_PRODUCER] = TABLE_PRODUCER,
         [DOCUMENT_POLICY] = TABLE_POLICY,  [DOCUMENT_GRANT] = TABLE_DOCUMENT,
         [DOCUMENT_QUOTA] = TABLE_DOCUMENT, [DOCUMENT_WEBHOOK] = TABLE_DOCUMENT,
+        [DOCUMENT_LINK] = TABLE_DOCUMENT,
     };
     ASSERT(kind != DOCUMENT_TOPIC && kind < DOCUMENT_KINDS);
     struct row r = row_new(tables[kind]);

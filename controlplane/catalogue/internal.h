@@ -27,6 +27,7 @@ struct leaf_topic {
     uint64_t
         *partition_rev; /* of each partition's row; in the block of v.partition, which is owned */
     struct partition_tier *tier; /* owned: v.tier */
+    struct leaf_link *link;      /* owned: v.link */
     uint64_t rev;
     uint8_t content[DIGEST_BYTES]; /* of the whole document */
 };
@@ -116,6 +117,7 @@ struct view_parts {
     struct part_webhooks *webhooks;
     struct part_retired *retired; /* retired_keys.c */
     struct part_purges *purges;   /* tier_rows.c */
+    struct part_links *links;     /* link_meta.c */
 };
 
 /* The first key cells of the rows that an entry wrote to one table; after touched_settle, sorted
@@ -280,6 +282,8 @@ struct touched_partition {
     int32_t number, leader, leader_epoch, partition_epoch, last_leader, adding;
     bool is_tier; /* it is the row of tiered storage instead: only topic, number and tier are set */
     struct slice tier; /* in touched.arena; empty: it was deleted */
+    /* With a name, it is a row of a link instead, and only topic, number and rev are also set. */
+    struct view_config link;
 };
 struct touched {
     struct touched_name *name;
@@ -289,7 +293,7 @@ struct touched {
     struct topic_id *tombstone; /* may repeat, and be gone */
     size_t tombstones_n, tombstones_cap;
     struct touched_keys users, tokens, retired;
-    bool nodes, meta, changes, groups, webhooks, tier_meta;
+    bool nodes, meta, changes, groups, webhooks, links, tier_meta;
     bool everything;
     bool settled; /* touched_settle was there */
     size_t built; /* so many of the names are in the view that is being made */

@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "catalogue/config.h"
+#include "catalogue/link_rows.h"
 #include "catalogue/retired_keys.h"
 #include "catalogue/schema_history.h"
 #include "catalogue/tier_rows.h"
@@ -190,7 +191,7 @@ struct leaf_topic *leaf_topic_move(const struct leaf_topic *old,
     for (size_t i = 0; i < total; i++) {
         const struct touched_partition *row = NULL;
         for (; k < n && (size_t)moved[k].number == i; k++)
-            row = moved[k].is_tier ? row : &moved[k];
+            row = moved[k].is_tier || moved[k].link.name.n ? row : &moved[k];
         if (row)
             lay_row(&l, row);
         else
@@ -199,6 +200,10 @@ struct leaf_topic *leaf_topic_move(const struct leaf_topic *old,
     ASSERT(k == n);
     lay_end(&l, leaf);
     move_tier(leaf, old, moved, n);
+    link_leaf_copy(leaf, old);
+    for (size_t i = 0; i < n; i++)
+        if (moved[i].link.name.n)
+            link_leaf_set(leaf, moved[i].link, moved[i].rev);
     cap_min_insync(&leaf->v);
     lay_free(&l);
     return leaf;
@@ -252,6 +257,10 @@ static bool take_state(const struct row *r, struct leaf_topic *leaf)
     int32_t tiered = tier_row_partition(r);
     if (tiered >= 0) {
         tier_set(leaf, tiered, text);
+        return true;
+    }
+    if (slice_starts(name, SLICE_LIT(TOPIC_LINK))) {
+        link_leaf_set(leaf, (struct view_config){name, text}, r->rev);
         return true;
     }
     if (slice_eq_str(name, TOPIC_WAS_TIERED)) {
@@ -339,6 +348,7 @@ void leaf_topic_free(struct leaf_topic *leaf)
     mem_free((void *)(uintptr_t)leaf->v.partition);
     mem_free((void *)(uintptr_t)leaf->v.conflict);
     mem_free(leaf->tier);
+    mem_free(leaf->link);
     mem_free(leaf);
 }
 

@@ -40,6 +40,9 @@ enum meta_treatment {
     X(ADMIN_TOKEN, "admin_token", META_LEFT_OUT, "a secret; writ backup --secrets encrypts it")    \
     X(SESSIONS_ENDED, "sessions_ended", META_LEFT_OUT, "no session is valid in another cluster")   \
     X(WEBHOOK, "webhook/", META_LEFT_OUT, "secrets; a restored webhook waits for one")             \
+    X(LINK_SECRET, "link_secret/", META_LEFT_OUT, "a secret; a restored link waits for it")        \
+    X(LINK_SOURCE, "link_source/", META_ADDED, "the cluster ID that a link has pinned")            \
+    X(LINK_SKIP, "link_skip/", META_ADDED, "a linked topic that was deleted here")                 \
     X(LISTENERS, "listeners/", META_LEFT_OUT, "each node registers its own")                       \
     X(RESTART_TURN, "restart_turn", META_LEFT_OUT, "names a node of the old cluster")              \
     X(LEVEL, "level", META_LEFT_OUT, "follows from the releases of the new nodes")                 \

@@ -72,6 +72,7 @@ int catalogue_export(struct catalogue *c, struct bytes *out, struct err *err)
     }
     arena_free(&whole);
     put_kind(&w, v, DOCUMENT_WEBHOOK);
+    put_kind(&w, v, DOCUMENT_LINK);
     json_end_array(&w);
     json_name(&w, "ungoverned_topics");
     json_begin_array(&w);

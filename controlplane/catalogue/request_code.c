@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "catalogue/limits.h"
+#include "catalogue/link_rows.h"
 #include "catalogue/outcome.h"
 #include "catalogue/pack.h"
 #include "catalogue/partition.h"
@@ -273,6 +274,8 @@ void request_encode(const struct request *r, struct bytes *out)
         put_partition(out, &w->partition[i]);
     if (r->kind == REQUEST_TIER)
         put_tier(out, &w->tier);
+    if (r->kind == REQUEST_LINK || r->kind == REQUEST_LINK_COMMAND)
+        link_request_pack(out, &w->link);
     if (r->kind != REQUEST_CREDENTIALS) /* which older programs do not read at all */
         return;
     pack_u64(out, w->credentials_n);
@@ -348,6 +351,8 @@ int request_decode(struct slice in, struct request **out, struct err *err)
         get_credentials(&u, r, w);
     if (r->kind == REQUEST_TIER)
         get_tier(&u, &r->arena, &w->tier);
+    if (r->kind == REQUEST_LINK || r->kind == REQUEST_LINK_COMMAND)
+        link_request_unpack(&u, &r->arena, &w->link);
     request_from_wire(r, wire);
     if (u.failed || u.p != u.end || !request_can_be_forwarded(r)) {
         request_free(r);

@@ -271,6 +271,8 @@ enum link_action {
     LINK_ACTIONS
 };
 
+enum { REQUEST_LINK_ITEMS_MAX = 1000 }; /* also of patterns */
+
 struct request_link_row {
     int32_t partition;
     int32_t leader_epoch;      /* must be the partition's current one here; -1: any */
@@ -297,6 +299,7 @@ struct request_link {
     /* FOLLOW. The settings are changes: a NULL value resets one. */
     uint8_t source_id[16];
     int32_t partitions;
+    int32_t replicas; /* of a new topic, if there are enough nodes; 0: three */
     const struct view_config *config;
     size_t config_n;
     /* UPDATE. Several items may name one topic if none of them has a status. */

@@ -111,6 +111,13 @@ LAYOUT(webhook,
        FIELD(webhook.secret, token),
        FIELD(webhook.keep_ms, lifetime_ms),
        FIELD(webhook.version, node.broker_epoch));
+LAYOUT(link,
+       FIELD(link, link), /* first: the next ones replace parts of it */
+       FIELD(link.text, token),
+       FIELD(link.partitions, partitions),
+       FIELD(link.replicas, replicas),
+       FIELD(link.config, config),
+       FIELD(link.config_n, config_n));
 /* clang-format on */
 
 static const struct field layout_none[] = {{0}};

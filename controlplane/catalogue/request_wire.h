@@ -24,6 +24,7 @@ struct request_wire {
     const struct request_credential *credential;
     size_t credentials_n;
     struct request_tier tier;
+    struct request_link link;
 };
 
 struct request_wire request_to_wire(const struct request *r);

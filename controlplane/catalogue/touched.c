@@ -4,6 +4,7 @@
 #include "catalogue/document_row.h"
 #include "catalogue/group_settings.h"
 #include "catalogue/leaf.h"
+#include "catalogue/link_rows.h"
 #include "catalogue/retired_keys.h"
 #include "catalogue/subject.h"
 #include "catalogue/tier_rows.h"
@@ -38,6 +39,21 @@ static void touched_tier(struct touched *t, const struct row *r, bool written)
         .number = number,
         .is_tier = true,
         .tier = written ? arena_copy(&t->arena, r->cell[CONFIG_VALUE].b) : SLICE_NULL,
+    };
+}
+
+/* The same holds for these, but they are deleted only with their topic. */
+static void touched_link(struct touched *t, const struct row *r, bool written)
+{
+    if (!written || !slice_starts(r->cell[CONFIG_NAME].b, SLICE_LIT(TOPIC_LINK)) ||
+        r->cell[CONFIG_TOPIC].b.n != sizeof(struct topic_id))
+        return;
+    MEM_ROOM(t->partition, t->partitions_n, t->partitions_cap, 16);
+    t->partition[t->partitions_n++] = (struct touched_partition){
+        .topic = arena_copy(&t->arena, r->cell[CONFIG_TOPIC].b),
+        .rev = r->rev,
+        .link = {arena_copy(&t->arena, r->cell[CONFIG_NAME].b),
+                 arena_copy(&t->arena, r->cell[CONFIG_VALUE].b)},
     };
 }
 
@@ -84,10 +100,12 @@ void touched_add(struct touched *t, const struct row *r, bool written)
         t->meta |= slice_eq_str(name, "governance_off");
         t->groups |= slice_starts(name, SLICE_LIT(META_GROUP));
         t->webhooks |= slice_starts(name, SLICE_LIT(META_WEBHOOK));
+        t->links |= slice_starts(name, SLICE_LIT("link_"));
         t->tier_meta |= slice_starts(name, slice_str(meta_name(META_KEY_TIER_PURGE)));
         break;
     case TABLE_CONFIG:
         touched_tier(t, r, written); /* settings move together with their topic */
+        touched_link(t, r, written);
         break;
     case TABLE_ACCESS_TOKEN:
         touched_keys_add(&t->tokens, arena_copy(&t->arena, name));

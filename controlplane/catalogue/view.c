@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "catalogue/group_settings.h"
 #include "catalogue/limits.h"
+#include "catalogue/link_rows.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/subject.h"
 #include "catalogue/tier_rows.h"
@@ -152,6 +153,7 @@ void view_unref(const struct view *v)
     part_webhooks_unref(full->parts.webhooks);
     retired_unref(full->parts.retired);
     tier_purges_unref(full->parts.purges);
+    part_links_unref(full->parts.links);
     part_tokens_unref(full->parts.tokens);
     bytes_free(&full->sessions_ended);
     mem_free(full->load);

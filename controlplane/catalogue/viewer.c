@@ -196,6 +196,8 @@ enum visibility viewer_sees_document(struct viewer *s, const struct document *d)
                        viewer_sees_topic(s, d->webhook.topic)
                    ? VISIBLE_WHOLLY
                    : VISIBLE_NOT;
+    case DOCUMENT_LINK:
+        return VISIBLE_NOT;
     case DOCUMENT_POLICY:
         return sees_policy(s, &d->policy) ? VISIBLE_WHOLLY : VISIBLE_NOT;
     default:

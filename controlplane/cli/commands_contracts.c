@@ -142,7 +142,7 @@ static const struct cli_command commands[] = {
      "  writ plan -f cdc.yaml --sample 1000\n"},
     {"get", "KIND [NAME]", 1, 2, get_options, true, true, cli_get,
      "list objects of one kind, or show one",
-     "KIND is topics, teams, producers, policies, grants, quotas, webhooks, nodes or groups "
+     "KIND is topics, teams, producers, policies, grants, quotas, webhooks, links, nodes or groups "
      "(consumer "
      "groups). The singular is accepted too.\n\n"
      "  writ get topics --team orders\n"
@@ -159,7 +159,8 @@ static const struct cli_command commands[] = {
      "  writ describe group billing\n"},
     {"delete", "KIND NAME", 2, 2, delete_options, true, false, cli_delete,
      "delete a topic or another object",
-     "KIND is topic, team, producer, policy, grant, quota, webhook or group. To delete a topic "
+     "KIND is topic, team, producer, policy, grant, quota, webhook, link or group. To delete a "
+     "topic "
      "that has "
      "records, or a team that owns something, pass --accept with the guard that the error "
      "names.\n\n"

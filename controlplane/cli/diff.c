@@ -128,6 +128,8 @@ int diff_lacking(const struct cli *c, const struct documents *d, struct bytes *o
         rc = compare(c, "/v1/grants", "Grant", &x, NULL, out);
     if (rc == 0 && folder && has(&x, "Quota", ""))
         rc = compare(c, "/v1/quotas", "Quota", &x, NULL, out);
+    if (rc == 0 && folder && has(&x, "Link", ""))
+        rc = compare(c, "/v1/links", "Link", &x, NULL, out);
     if (rc == 0 && has(&x, "Webhook", ""))
         rc = compare(c, "/v1/webhooks", "Webhook", &x, teams, out);
     index_close(&x);

@@ -63,6 +63,12 @@ static const struct column webhook_columns[] = {
     {"NAME", "name"},        {"TEAM", "document.team"}, {"TOPIC", "document.topic"},
     {"URL", "document.url"}, {"UPDATED", "updated_at"},
 };
+static const struct column link_columns[] = {
+    {"NAME", "name"},
+    {"SERVERS", "document.source.servers"},
+    {"TOPICS", "document.topics"},
+    {"UPDATED", "updated_at"},
+};
 static const struct column node_columns[] = {
     {"ID", "id"},
     {"STATE", "state"},
@@ -102,6 +108,7 @@ static const struct kind kinds[] = {
     {"grant", "grants", "Grant", true, COLUMNS(grant_columns)},
     {"quota", "quotas", "Quota", true, COLUMNS(quota_columns)},
     {"webhook", "webhooks", "Webhook", true, COLUMNS(webhook_columns)},
+    {"link", "links", "Link", true, COLUMNS(link_columns)},
     {"node", "nodes", "Node", false, COLUMNS(node_columns)},
     {"group", "groups", "Group", false, COLUMNS(group_columns)},
 };
@@ -127,7 +134,7 @@ const struct kind *kind_find(const struct cli *c, const char *word)
     }
     (void)cli_usage(c,
                     "unknown kind \"%s\"; did you mean %s? (topics, teams, producers, policies, "
-                    "grants, quotas, webhooks, nodes, groups)",
+                    "grants, quotas, webhooks, links, nodes, groups)",
                     word, nearest->many);
     return NULL;
 }

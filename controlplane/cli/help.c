@@ -169,7 +169,7 @@ static bool is_first_of_group(const struct cli_command *list, size_t i)
 static void put_list(const struct cli_command *list, size_t n)
 {
     static const char *const kinds[] = {"topic", "team",    "producer", "policy", "grant",
-                                        "quota", "webhook", "node",     "group"};
+                                        "quota", "webhook", "link",     "node",   "group"};
     for (const struct cli_section *const *s = cli_sections; *s != NULL; s++)
         for (const struct cli_command *k = (*s)->builtin; k != NULL && k->path != NULL; k++)
             put_line("", 0, "", k->path, strlen(k->path), k->about);

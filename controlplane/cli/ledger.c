@@ -207,6 +207,14 @@ static const char *const actions[] = {"apply",
                                       "authority.rotate",
                                       "change.ask",
                                       "change.refuse",
+                                      "link.commit",
+                                      "link.follow",
+                                      "link.pin",
+                                      "link.promote",
+                                      "link.resync",
+                                      "link.revert",
+                                      "link.set-secret",
+                                      "link.state",
                                       "node.register",
                                       "node.join",
                                       "node.token",
@@ -293,7 +301,7 @@ int ledger_none(struct cli *c)
     static const char *const kinds[] = {
         "Topic",  "Team",     "Producer",    "Policy",  "Grant",           "Quota",   "Key",
         "Node",   "Cluster",  "ProducerIds", "Group",   "TransactionalId", "Webhook", "Access",
-        "Change", "Proposal", "Session",     "Subject", "Token",           "User"};
+        "Change", "Proposal", "Session",     "Subject", "Token",           "User",    "Link"};
     const char *action = cli_value(c, "action"), *target = cli_value(c, "target");
     const char *slash = target != NULL ? strchr(target, '/') : NULL;
     int rc = answer_known(c, "topics", cli_value(c, "topic"));

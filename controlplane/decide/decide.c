@@ -8,6 +8,7 @@
 #include "decide/decide_damage.h"
 #include "decide/decide_groups.h"
 #include "decide/decide_level.h"
+#include "decide/decide_link.h"
 #include "decide/decide_recover.h"
 #include "decide/decide_restore.h"
 #include "decide/decide_sessions.h"
@@ -109,6 +110,8 @@ static void decide_kind(struct plan *p)
         [REQUEST_HISTORY_START] = decide_history_start,
         [REQUEST_YIELD] = decide_yield,
         [REQUEST_TIER] = decide_tier,
+        [REQUEST_LINK] = decide_link,
+        [REQUEST_LINK_COMMAND] = decide_link,
     };
     _Static_assert(sizeof decide / sizeof *decide == REQUEST_KINDS, "a new kind needs a function");
     if (decide[p->r->kind])

@@ -72,6 +72,12 @@ void decide_cut(struct plan *p)
                     SLICE_FMT(p->r->name));
         return;
     }
+    if (t->link && t->link->status.state == LINK_REVERTING) {
+        outcome_set(p->out, ERR_CONFLICT, "topic.linked",
+                    "%.*s is being reverted, and the source may not have its records yet",
+                    SLICE_FMT(t->name));
+        return;
+    }
     int64_t lost =
         topic_not_internal(p, t->name) && object_store_is_not(p, t) ? count_lost(p, t) : -1;
     if (lost <= 0)

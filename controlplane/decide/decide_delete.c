@@ -3,6 +3,7 @@
 #include "decide/decide_webhook.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_consent.h"
+#include "decide/plan_link.h"
 #include "decide/plan_objects.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
@@ -39,6 +40,7 @@ void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bo
         plan_owner(p, index, team);
     contract_versions_end(p, t);
     plan_tell_webhooks_of(p, t->name);
+    link_topic_deleted(p, t);
     if (!soft_delete_keeps(p, t))
         soft_delete_end(p, t);
     plan_change(p, "delete", DOCUMENT_TOPIC, t->name, view_topic_document(t, &p->arena), NULL);
@@ -127,6 +129,9 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         break;
     case DOCUMENT_WEBHOOK:
         plan_webhook_delete(p, index, &d->document->webhook);
+        break;
+    case DOCUMENT_LINK:
+        plan_link_delete(p, index, d->name);
         break;
     case DOCUMENT_QUOTA:
     case DOCUMENT_TOPIC:

@@ -4,6 +4,7 @@
 #include "decide/decide_level.h"
 #include "decide/decide_webhook.h"
 #include "decide/plan_caller.h"
+#include "decide/plan_link.h"
 #include "decide/plan_objects.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
@@ -133,6 +134,9 @@ static void plan_one(struct plan *p, size_t i)
         break;
     case DOCUMENT_WEBHOOK:
         plan_webhook(p, (int)i, d->document);
+        break;
+    case DOCUMENT_LINK:
+        plan_link(p, (int)i, d->document);
         break;
     case DOCUMENT_KINDS:
         break;

@@ -1,6 +1,7 @@
 /* What Kafka's admin requests ask of ungoverned topics. The reasons tell the broker which error to
  * answer: topic.exists 36, topic.unknown 3, topic.governed 44, name.invalid and name.collision 17,
  * partitions.invalid 37, replication.invalid and replicas.too-many 38, config.invalid 40. */
+#include "decide/decide_kafka.h"
 #include "base/check.h"
 #include "catalogue/config.h"
 #include "decide/assign.h"
@@ -8,6 +9,7 @@
 #include "decide/placing.h"
 #include "decide/plan_compaction.h"
 #include "decide/plan_consent.h"
+#include "decide/plan_link.h"
 #include "decide/plan_objects.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
@@ -127,7 +129,7 @@ static bool placeable(struct plan *p, int32_t from, int32_t replicas)
     return false;
 }
 
-static bool check_new_topic(struct plan *p)
+static bool check_new_topic(struct plan *p, bool is_linked)
 {
     const struct request *r = p->r;
     struct result *out = p->out;
@@ -156,7 +158,7 @@ static bool check_new_topic(struct plan *p)
                         : "");
         return false;
     }
-    if (!view_name_ungoverned(p->v, r->name) && !view_adopting(p->v, r->name) &&
+    if (!is_linked && !view_name_ungoverned(p->v, r->name) && !view_adopting(p->v, r->name) &&
         !quarantine_returns(p->v, r->name)) {
         outcome_set(out, ERR_DENIED, "topic.governed", "%.*s is in a governed namespace: %s",
                     SLICE_FMT(r->name), policy_advice(r->name));
@@ -217,7 +219,7 @@ void decide_topic_create(struct plan *p)
     p->action = "topic.create";
     if (decide_ladder(p))
         return;
-    struct view_config *config = check_new_topic(p) ? read_configs(p) : NULL;
+    struct view_config *config = check_new_topic(p, false) ? read_configs(p) : NULL;
     size_t config_n = p->r->topic.config_n;
     if (!config || !check_min_insync(p, config, 1, p->r->topic.replicas) ||
         !tiering_check_settings(p, NULL, config) || adoption_at_creation(p, config, &config_n))
@@ -246,7 +248,7 @@ void decide_partitions_add(struct plan *p)
     const struct request *r = p->r;
     p->action = "partitions.add";
     const struct view_topic *t = ungoverned(p, "writ apply -f FILE");
-    if (!t || !ladder_is_not(p, t))
+    if (!t || !ladder_is_not(p, t) || !link_allows_change(p, t, "partition count"))
         return;
     if (r->topic.partitions <= t->partitions_n ||
         r->topic.partitions > CATALOGUE_TOPIC_PARTITIONS_MAX) {
@@ -366,9 +368,9 @@ static bool shortens(int64_t old, int64_t now)
     return now >= 0 && (old < 0 || now < old);
 }
 
-/* Would the topic keep less, where a policy asks for a second person? Kafka's clients cannot wait
- * for one. */
-static bool cuts_alone(struct plan *p, const struct view_topic *t, const struct view_config *config)
+/* The topic with the retention that it would have. */
+static struct view_topic retention_after(const struct plan *p, const struct view_topic *t,
+                                         const struct view_config *config)
 {
     const struct request *r = p->r;
     struct view_topic now = *t;
@@ -389,6 +391,25 @@ static bool cuts_alone(struct plan *p, const struct view_topic *t, const struct 
         else if (slice_eq_str(config[i].name, "min.compaction.lag.ms"))
             now.compaction.min_lag_ms = fresh.compaction.min_lag_ms;
     }
+    return now;
+}
+
+/* A link would undo the change, after compaction may have deleted records. */
+static bool contradicts_link(struct plan *p, const struct view_topic *t,
+                             const struct view_config *config)
+{
+    struct view_topic now = retention_after(p, t, config);
+    return link_suspends_retention(t->link) && p->v->restore == RESTORE_NONE &&
+           (now.retention_ms != t->retention_ms || now.retention_bytes != t->retention_bytes ||
+            now.cleanup != t->cleanup || compaction_keeps_less(t, &now)) &&
+           !link_allows_change(p, t, "retention and cleanup policy");
+}
+
+/* Would the topic keep less, where a policy asks for a second person? Kafka's clients cannot wait
+ * for one. */
+static bool cuts_alone(struct plan *p, const struct view_topic *t, const struct view_config *config)
+{
+    struct view_topic now = retention_after(p, t, config);
     if ((!shortens(t->retention_ms, now.retention_ms) &&
          !shortens(t->retention_bytes, now.retention_bytes) && !compaction_keeps_less(t, &now)) ||
         !consent_for_loss(p, t->name))
@@ -409,8 +430,8 @@ void decide_config_set(struct plan *p)
     if (!config ||
         !check_min_insync(p, config, t->min_insync_replicas,
                           partition_replicas_wanted(&t->partition[0])) ||
-        cuts_alone(p, t, config) || !compaction_may_begin(p, t, config) ||
-        !tiering_check_settings(p, t, config))
+        contradicts_link(p, t, config) || cuts_alone(p, t, config) ||
+        !compaction_may_begin(p, t, config) || !tiering_check_settings(p, t, config))
         return;
     struct bytes fields = {0};
     struct view_config mark = compaction_mark(p, t, config);
@@ -433,6 +454,60 @@ void decide_config_set(struct plan *p)
         int32_t min_insync = min_insync_of(r, config, t->min_insync_replicas);
         if (min_insync != t->min_insync_replicas)
             placing_topic(p, t, min_insync, 0);
+        plan_change_fields(p, "update", DOCUMENT_TOPIC, t->name, bytes_slice(&fields));
+    }
+    bytes_free(&fields);
+}
+
+/* --- for links --- */
+
+/* The source compacts the topic, so compaction is never held. */
+static struct view_config linked_mark(struct plan *p, const struct view_topic *t,
+                                      const struct view_config *config)
+{
+    bool compacts = retention_after(p, t, config).cleanup != CLEANUP_DELETE;
+    return (struct view_config){SLICE_LIT(CONFIG_COMPACTION),
+                                compacts ? SLICE_LIT("on") : SLICE_NULL};
+}
+
+void topic_create_linked(struct plan *p)
+{
+    const struct request *r = p->r;
+    struct view_config *config = check_new_topic(p, true) ? read_configs(p) : NULL;
+    if (!config || !check_min_insync(p, config, 1, r->topic.replicas) ||
+        !tiering_check_settings(p, NULL, config))
+        return;
+    config[r->topic.config_n] = linked_mark(p, &(struct view_topic){0}, config);
+    put_new_topic(p, r->name, r->topic.replicas, config, r->topic.config_n + 1);
+}
+
+void topic_alter_linked(struct plan *p, const struct view_topic *t)
+{
+    const struct request_topic *asked = &p->r->topic;
+    int32_t replicas = partition_replicas_wanted(&t->partition[0]);
+    bool grows = asked->partitions > t->partitions_n;
+    if (grows && !placeable(p, t->partitions_n, replicas))
+        return;
+    struct bytes fields = {0};
+    struct row row = topic_row_of(p, t);
+    if (grows) {
+        topic_put_partitions(p, row.cell[TOPIC_ID].b, t, asked->partitions, replicas);
+        bytes_add_slice(&fields, number_field(p, "/partitions",
+                                              arena_printf(&p->arena, "%d", t->partitions_n),
+                                              asked->partitions));
+    }
+    struct view_config *config = read_configs(p);
+    if (config && tiering_check_settings(p, t, config)) {
+        config[asked->config_n] = linked_mark(p, t, config);
+        for (size_t i = 0; i <= asked->config_n; i++)
+            if (!slice_eq_str(config[i].name, "min.insync.replicas"))
+                change_config(p, t, &config[i], &fields);
+    } else if (grows) { /* the next request reports the setting */
+        p->out->code = ERR_OK;
+        p->out->reason[0] = p->out->message[0] = 0;
+    }
+    if (fields.n) {
+        facts_put(&p->facts, &row, leaf_of(t)->rev);
         plan_change_fields(p, "update", DOCUMENT_TOPIC, t->name, bytes_slice(&fields));
     }
     bytes_free(&fields);

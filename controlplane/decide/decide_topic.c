@@ -8,6 +8,7 @@
 #include "decide/placing.h"
 #include "decide/plan_compaction.h"
 #include "decide/plan_consent.h"
+#include "decide/plan_link.h"
 #include "decide/plan_queue.h"
 #include "decide/plan_rules.h"
 #include "decide/plan_tiering.h"
@@ -67,9 +68,11 @@ static void check_placement(struct plan *p, int index, const struct contract *k,
     if (!old)
         return;
     if (k->partitions < old->partitions_n)
-        plan_violation(p, index, "partitions.shrink", "/partitions",
-                       "the topic has %d partitions; the number cannot be decreased",
-                       old->partitions_n);
+        plan_violation(
+            p, index, "partitions.shrink", "/partitions",
+            "the topic has %d partitions; the number cannot be decreased%s", old->partitions_n,
+            old->link ? " (a link adds those of its source): put this number into the contract"
+                      : "");
     if (old->contract && k->value.format != old->contract->value.format)
         plan_violation(p, index, "value.format-changed", "/value/format",
                        "a topic's format cannot change (it is %s); create a new topic",
@@ -371,6 +374,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
         check_retention(p, index, &d->topic, old);
     compaction_check_contract(p, index, &d->topic, old);
     tiering_check_contract(p, index, &d->topic, old);
+    link_check_contract(p, index, &d->topic, old);
     if (old && old->contract)
         plan_owner(p, index, old->contract->team);
     if (!old || !old->contract || !slice_eq(old->contract->team, d->topic.team))

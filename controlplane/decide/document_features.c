@@ -75,6 +75,8 @@ static bool allows_values(struct plan *p, const struct request_document *d)
         return allows_policy(p, &document->policy);
     if (document->kind == DOCUMENT_WEBHOOK)
         return plan_needs(p, FEATURE_WEBHOOKS);
+    if (document->kind == DOCUMENT_LINK)
+        return plan_needs(p, FEATURE_LINK);
     return needs_if(p, has_long_principal(document), FEATURE_LONG_PRINCIPALS);
 }
 

@@ -6,6 +6,7 @@
 #include "catalogue/document_row.h"
 #include "catalogue/evidence.h"
 #include "catalogue/group_settings.h"
+#include "catalogue/links.h"
 #include "catalogue/retired_keys.h"
 #include "catalogue/tokens.h"
 #include "catalogue/webhooks.h"
@@ -234,6 +235,7 @@ static bool is_full(struct restoring *x, enum document_kind kind)
                   : kind == DOCUMENT_POLICY   ? CATALOGUE_POLICIES_MAX
                   : kind == DOCUMENT_PRODUCER ? CATALOGUE_PRODUCERS_MAX
                   : kind == DOCUMENT_WEBHOOK  ? WEBHOOKS_MAX
+                  : kind == DOCUMENT_LINK     ? LINKS_MAX
                                               : CATALOGUE_GRANTS_MAX;
     return plan_count(x->p, kind) >= most;
 }

@@ -12,6 +12,7 @@
 #include "decide/decide_history.h"
 #include "decide/decide_tier.h"
 #include "decide/plan_consent.h"
+#include "decide/plan_link.h"
 #include "decide/plan_objects.h"
 #include "decide/plan_retry.h"
 #include "decide/plan_rules.h"
@@ -105,6 +106,7 @@ void soft_delete_end(struct plan *p, const struct view_topic *t)
     }
     history_delete(p, t);
     tier_topic_removed(p, t);
+    link_topic_removed(p, t);
     for (int32_t i = 0; t->conflict && i < t->partitions_n; i++)
         conflict_end(p, t, i, 0);
     delete_versions(p, id);

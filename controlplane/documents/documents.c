@@ -217,12 +217,14 @@ static bool has_json(const struct json_doc *doc, uint32_t part)
            json_string_is(doc, format, SLICE_LIT("avro"));
 }
 
-/* The object with files in the place of paths, each node for one node; `inner`: it is the member
- * "value" or "key". */
-static int put_object(struct loading *l, const struct json_doc *doc, uint32_t object, bool inner,
-                      struct arena *a, struct json_writer *w, struct err *err)
+enum object_place { AT_TOP, AT_VALUE_OR_KEY, AT_SOURCE, AT_TLS };
+
+/* The object with files in the place of paths, each node for one node. */
+static int put_object(struct loading *l, const struct json_doc *doc, uint32_t object,
+                      enum object_place at, struct arena *a, struct json_writer *w, struct err *err)
 {
     int rc = 0;
+    bool inner = at == AT_VALUE_OR_KEY;
     l->avro = inner && json_string_is(doc, json_get(doc, object, "format"), SLICE_LIT("avro"));
     l->protobuf =
         inner && json_string_is(doc, json_get(doc, object, "format"), SLICE_LIT("protobuf"));
@@ -231,14 +233,21 @@ static int put_object(struct loading *l, const struct json_doc *doc, uint32_t ob
     for (uint32_t i = json_first(doc, object); i != JSON_NONE;) {
         uint32_t value = json_sibling(doc, object, i);
         struct slice name = json_string(doc, i, a);
+        bool is_map = json_type(doc, value) == JSON_OBJECT;
         json_name_slice(w, name);
         if (inner && slice_eq_str(name, "schema"))
             rc = put_source(l, doc, value, true, a, w, err);
         else if (inner && slice_eq_str(name, "examples"))
             rc = put_sources(l, doc, value, a, w, err);
-        else if (!inner && (slice_eq_str(name, "value") || slice_eq_str(name, "key")) &&
-                 json_type(doc, value) == JSON_OBJECT)
-            rc = put_object(l, doc, value, true, a, w, err);
+        else if (at == AT_TOP && is_map &&
+                 (slice_eq_str(name, "value") || slice_eq_str(name, "key")))
+            rc = put_object(l, doc, value, AT_VALUE_OR_KEY, a, w, err);
+        else if (at == AT_TOP && is_map && slice_eq_str(name, "source"))
+            rc = put_object(l, doc, value, AT_SOURCE, a, w, err);
+        else if (at == AT_SOURCE && is_map && slice_eq_str(name, "tls"))
+            rc = put_object(l, doc, value, AT_TLS, a, w, err);
+        else if (at == AT_TLS && (slice_eq_str(name, "ca") || slice_eq_str(name, "certificate")))
+            rc = put_source(l, doc, value, false, a, w, err);
         else
             put_raw(doc, value, w);
         if (rc != 0)
@@ -405,7 +414,7 @@ static int add_document(struct loading *l, const struct json_doc *doc, uint32_t 
     arena_init(&a, 0);
     l->grown_n = 0;
     size_t from = d->json.n;
-    rc = put_object(l, doc, node, false, &a, &w, err);
+    rc = put_object(l, doc, node, AT_TOP, &a, &w, err);
     if (rc == 0)
         keep_place(l, doc, node, from);
     bundles_free(&l->bundled);

@@ -243,7 +243,7 @@ static void put_bootstrap(struct member *m)
 static bool next_ask(struct member *m)
 {
     struct ask *a = m->queue.first;
-    while (a && m->slow && ask_is_governance(a->request))
+    while (a && m->slow && (ask_is_governance(a->request) || a->request->kind == REQUEST_LINK))
         a = a->next;
     if (a && a != m->queue.first) {
         ask_list_remove(&m->queue, a);

@@ -105,8 +105,9 @@ void ask_refuse_stopping(struct member *m, struct ask *a)
 
 void ask_settle(struct member *m, struct ask *a)
 {
-    /* A broker reads the outcome of REQUEST_TIER from its view, also that of a repeated one. */
-    bool shows = a->result.changed || a->request->kind == REQUEST_TIER;
+    /* A node reads the outcome of these kinds from its view, also that of a repeated one. */
+    bool shows =
+        a->result.changed || a->request->kind == REQUEST_TIER || a->request->kind == REQUEST_LINK;
     bool waits = shows && !a->request->dry_run && a->result.code == ERR_OK;
     a->until_ms = a->call ? m->now.boot_ms + APPLY_WAIT_MS : INT64_MAX;
     if (!waits || ask_in_force(m, a) || !ask_list_put(&m->unenforced, a))

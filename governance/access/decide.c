@@ -282,7 +282,7 @@ enum access_resource access_resource_of(enum document_kind kind)
         [DOCUMENT_TOPIC] = ACCESS_TOPIC,       [DOCUMENT_TEAM] = ACCESS_TEAM,
         [DOCUMENT_PRODUCER] = ACCESS_PRODUCER, [DOCUMENT_POLICY] = ACCESS_POLICY,
         [DOCUMENT_GRANT] = ACCESS_GRANT,       [DOCUMENT_QUOTA] = ACCESS_QUOTA,
-        [DOCUMENT_WEBHOOK] = ACCESS_WEBHOOK};
+        [DOCUMENT_WEBHOOK] = ACCESS_WEBHOOK,   [DOCUMENT_LINK] = ACCESS_POLICY};
     return resources[kind];
 }
 

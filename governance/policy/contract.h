@@ -20,6 +20,7 @@ enum document_kind {
     DOCUMENT_GRANT,
     DOCUMENT_QUOTA,
     DOCUMENT_WEBHOOK, /* since 0.3.0 */
+    DOCUMENT_LINK,    /* since 0.4.0 */
     DOCUMENT_KINDS,
 };
 enum contract_event { CONTRACT_EVENT, CONTRACT_COMMAND, CONTRACT_CHANGE };
@@ -267,13 +268,13 @@ struct webhook {
     int64_t timeout_ms;
 };
 
-enum link_kind { LINK_KIND_KAFKA };
+enum link_source_kind { LINK_KIND_KAFKA };
 enum link_login { LINK_LOGIN_NONE, LINK_LOGIN_PLAIN, LINK_LOGIN_SCRAM_256, LINK_LOGIN_SCRAM_512 };
 
 /* The link's secret is the password, the certificate's key in PEM, or the key and then a line with
  * the password. */
 struct link_source {
-    enum link_kind kind;
+    enum link_source_kind kind;
     struct name_list servers; /* "host:port" */
     struct link_tls {
         bool is_off;

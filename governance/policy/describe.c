@@ -150,6 +150,18 @@ static void put_objects(struct json_writer *w, const struct field *f)
     json_end_object(w);
 }
 
+static void put_map(struct json_writer *w, const struct field *f)
+{
+    json_name(w, "anyOf");
+    json_begin_array(w);
+    json_begin_object(w);
+    put_fields(w, f->members, false);
+    json_end_object(w);
+    json_put_raw(w, f->may_be_off ? SLICE_LIT("{\"enum\":[\"on\",\"off\",true,false,null]}")
+                                  : SLICE_LIT("{\"type\":\"null\"}"));
+    json_end_array(w);
+}
+
 static void put_field(struct json_writer *w, const struct field *f, bool in_path)
 {
     json_begin_object(w);
@@ -201,6 +213,9 @@ static void put_field(struct json_writer *w, const struct field *f, bool in_path
     case FIELD_RULES:
         put_objects(w, f);
         break;
+    case FIELD_MAP:
+        put_map(w, f);
+        break;
     case FIELD_SOURCE: /* a string, or any inline JSON value */
     case FIELD_NOT_BUILT:
         break;
@@ -225,7 +240,7 @@ static void put_required(struct json_writer *w, const struct field_table *t, str
     /* Tools that merge the alternatives of a oneOf would demand the members of a kind that was
      * added after 0.2.0 of every document. Making them depend on `kind` allows the same documents.
      */
-    bool depends = has_kind && t == field_table_of(DOCUMENT_WEBHOOK);
+    bool depends = has_kind && (t == &webhook_table || t == &link_table);
     json_name(w, "required");
     json_begin_array(w);
     if (has_kind)

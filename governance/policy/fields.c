@@ -584,6 +584,7 @@ const struct field_table *field_table_of(enum document_kind kind)
     return kind == DOCUMENT_GRANT     ? &grant_table
            : kind == DOCUMENT_QUOTA   ? &quota_table
            : kind == DOCUMENT_WEBHOOK ? &webhook_table
+           : kind == DOCUMENT_LINK    ? &link_table
                                       : &tables[kind];
 }
 

@@ -27,6 +27,7 @@ enum field_type {
     FIELD_PUBLIC_KEY,  /* 32 bytes, base64url */
     FIELD_KEYS,        /* struct producer_key *, count at offset2 */
     FIELD_RULES,       /* struct rule_list */
+    FIELD_MAP,         /* the fields of `members`, whose offsets are in the same struct */
     FIELD_NOT_BUILT,   /* has a name already, refused by it */
 };
 
@@ -54,6 +55,9 @@ struct field {
     bool later; /* came after the first release: written only when it is set (later_fields.c) */
     /* Of a later field: the name of the feature that all nodes must support before it is set. */
     const char *feature;
+    /* Of a map. If it may be `off` instead, that sets the bool at offset. */
+    const struct field_table *members;
+    bool may_be_off;
 };
 
 struct field_table {
@@ -66,14 +70,16 @@ struct field_table {
 enum { FIELDS_MAX = 64, DOCUMENT_ERRORS_MAX = 100 };
 
 const struct field_table *field_table_of(enum document_kind kind);
-extern const struct field_table grant_table, quota_table, webhook_table;
+extern const struct field_table grant_table, quota_table, webhook_table, link_table;
+extern const struct field_table link_tls_table, link_login_table;
 const struct field_table *field_table_keys(void); /* an element of a Producer's keys */
 const struct field_table *field_table_rules(void);
 
 /* Is it the table of a whole document, which has a `kind`? */
 static inline bool field_table_has_kind(const struct field_table *t)
 {
-    return t != field_table_keys() && t != field_table_rules();
+    return t != field_table_keys() && t != field_table_rules() && t != &link_tls_table &&
+           t != &link_login_table;
 }
 
 #endif

@@ -282,7 +282,7 @@ bool document_kind_parse(struct slice name, enum document_kind *out)
     return false;
 }
 
-#define KINDS "Topic, Team, Producer, Policy, Grant, Quota or Webhook"
+#define KINDS "Topic, Team, Producer, Policy, Grant, Quota, Webhook or Link"
 
 static bool parse_kind(struct parse *p, uint32_t node, enum document_kind *kind)
 {
@@ -348,6 +348,10 @@ static void check_document(struct parse *p, struct document *d)
     case DOCUMENT_WEBHOOK:
         d->name = d->webhook.name;
         check_webhook(p, &d->webhook);
+        break;
+    case DOCUMENT_LINK:
+        d->name = d->link.name;
+        check_link(p, &d->link);
         break;
     case DOCUMENT_KINDS:
         break;

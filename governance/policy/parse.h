@@ -19,6 +19,8 @@ void pointer_child(char out[POINTER_MAX], const char *parent, struct slice name)
 void pointer_item(char out[POINTER_MAX], const char *parent, uint32_t index);
 
 void parse_invalid(struct parse *p, const char *pointer, const char *what);
+void check_each(struct parse *p, const char *pointer, const struct name_list *list,
+                bool (*is_valid)(struct slice item), const char *why);
 bool field_name_valid(struct slice s);
 
 void parse_set_default(struct parse *p, const struct field *f, void *base);
@@ -36,6 +38,8 @@ void check_quota(struct parse *p, const struct quota *q);
 /* webhook_check.c */
 void check_webhook(struct parse *p, const struct webhook *w);
 void check_destinations(struct parse *p, const struct destination_rules *rules);
+/* link_check.c */
+void check_link(struct parse *p, struct link_document *l); /* sets the default of groups */
 
 /* The contract's fields that travel as a tag. */
 void later_read(struct parse *p, struct contract *c);

@@ -43,6 +43,8 @@ static const char *type_text(const struct field *f)
         return "list of keys";
     case FIELD_RULES:
         return "list of rules";
+    case FIELD_MAP:
+        return f->may_be_off ? "map, `on`, `off`" : "map";
     default:
         return "one of";
     }
@@ -174,6 +176,10 @@ static void put_contracts(struct bytes *out)
             put_table(out, field_table_rules());
         if (k == DOCUMENT_PRODUCER)
             put_table(out, field_table_keys());
+        if (k == DOCUMENT_LINK) {
+            put_table(out, &link_tls_table);
+            put_table(out, &link_login_table);
+        }
     }
 }
 

@@ -13,6 +13,17 @@ void parse_invalid(struct parse *p, const char *pointer, const char *what)
     document_errors_add(p->errors, "value.invalid", pointer, "%s", what);
 }
 
+void check_each(struct parse *p, const char *pointer, const struct name_list *list,
+                bool (*is_valid)(struct slice item), const char *why)
+{
+    for (size_t i = 0; i < list->n; i++) {
+        char at[POINTER_MAX];
+        (void)snprintf(at, sizeof at, "%s/%zu", pointer, i);
+        if (!is_valid(list->item[i]))
+            document_errors_add(p->errors, "value.invalid", at, "%s", why);
+    }
+}
+
 bool field_name_valid(struct slice s)
 {
     for (size_t i = 0; i < s.n; i++) {
@@ -222,6 +233,7 @@ void parse_set_default(struct parse *p, const struct field *f, void *base)
     case FIELD_TAGS:
     case FIELD_KEYS:
     case FIELD_RULES:
+    case FIELD_MAP:
         return; /* zero is empty */
     case FIELD_BOOL:
         PUT(bool, base, f->offset) = strcmp(f->standard, "true") == 0;
@@ -407,6 +419,20 @@ static void set_rules(struct parse *p, const struct field *f, void *base, const 
     PUT(struct rule_list, base, f->offset) = list;
 }
 
+static void set_map(struct parse *p, const struct field *f, void *base, const char *pointer,
+                    uint32_t node)
+{
+    enum json_type type = json_type(p->doc, node);
+    if (type == JSON_OBJECT)
+        parse_fields(p, f->members, base, node, pointer);
+    else if (!f->may_be_off)
+        parse_invalid(p, pointer, "must be a map");
+    else if (type == JSON_FALSE || json_string_is(p->doc, node, SLICE_LIT("off")))
+        PUT(bool, base, f->offset) = true;
+    else if (type != JSON_TRUE && !json_string_is(p->doc, node, SLICE_LIT("on")))
+        parse_invalid(p, pointer, "must be a map, on or off");
+}
+
 static void set_scalar(struct parse *p, const struct field *f, void *base, const char *pointer,
                        uint32_t node)
 {
@@ -471,6 +497,9 @@ void parse_set_field(struct parse *p, const struct field *f, void *base, const c
         return;
     case FIELD_RULES:
         set_rules(p, f, base, pointer, node);
+        return;
+    case FIELD_MAP:
+        set_map(p, f, base, pointer, node);
         return;
     default:
         set_scalar(p, f, base, pointer, node);

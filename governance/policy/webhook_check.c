@@ -3,19 +3,6 @@
 #include "policy/parse.h"
 #include "policy/retry.h"
 
-#include <stdio.h>
-
-static void check_each(struct parse *p, const char *pointer, const struct name_list *list,
-                       bool (*is_valid)(struct slice item), const char *why)
-{
-    for (size_t i = 0; i < list->n; i++) {
-        char at[POINTER_MAX];
-        (void)snprintf(at, sizeof at, "%s/%zu", pointer, i);
-        if (!is_valid(list->item[i]))
-            document_errors_add(p->errors, "value.invalid", at, "%s", why);
-    }
-}
-
 static bool is_header_condition(struct slice s)
 {
     return s.n > 0 && s.p[0] != '=' && s.p[0] != ':';

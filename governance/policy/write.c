@@ -97,6 +97,20 @@ static void write_rules(struct json_writer *w, struct rule_list rules)
     json_end_array(w);
 }
 
+/* A map that may be unset begins with a required choice. */
+static void write_map(struct json_writer *w, const struct field *f, const void *base)
+{
+    if (f->may_be_off && GET(bool, base, f->offset)) {
+        json_put_cstr(w, "off");
+    } else if (strcmp(f->standard, "null") == 0 && !GET(int, base, f->members->field[0].offset)) {
+        json_put_null(w);
+    } else {
+        json_begin_object(w);
+        write_fields(w, f->members, base);
+        json_end_object(w);
+    }
+}
+
 static void write_value(struct json_writer *w, const struct field *f, const void *base)
 {
     int32_t number;
@@ -157,6 +171,9 @@ static void write_value(struct json_writer *w, const struct field *f, const void
         return;
     case FIELD_RULES:
         write_rules(w, GET(struct rule_list, base, f->offset));
+        return;
+    case FIELD_MAP:
+        write_map(w, f, base);
         return;
     case FIELD_NOT_BUILT:
         break;

@@ -1,0 +1,109 @@
+/* A link's secret and commands. Its document is handled in document.c. */
+#include "api/link_commands.h"
+
+#include "base/codec.h"
+
+enum { DEFAULT_TIMEOUT_MS = 60000 };
+
+static bool invalid(struct api_ctx *x, const char *why)
+{
+    api_problem(x, 422, "value.invalid", "%s", why);
+    return false;
+}
+
+static bool take_secret(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+{
+    static const char *const members[] = {"secret"};
+    uint32_t secret = json_get(doc, 0, "secret");
+    if (!api_known_members(x, doc, 0, members, 1))
+        return false;
+    if (json_type(doc, secret) != JSON_STRING)
+        return invalid(x, "secret must be a string");
+    r->link.text = arena_copy(&r->arena, json_string(doc, secret, x->arena));
+    r->call = SLICE_NULL; /* it must never be stored as a pending change */
+    return true;
+}
+
+static bool take_patterns(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+{
+    uint32_t list = json_get(doc, 0, "topics");
+    struct name_list *out = &r->link.patterns;
+    if (json_type(doc, list) != JSON_ARRAY || doc->node[list].count > REQUEST_LINK_ITEMS_MAX)
+        return false;
+    out->item = arena_zalloc(&r->arena, doc->node[list].count + 1, sizeof *out->item);
+    for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
+        struct slice text =
+            json_type(doc, i) == JSON_STRING ? json_string(doc, i, x->arena) : SLICE_NULL;
+        if (text.n == 0 || slice_find(text, 0))
+            return false;
+        out->item[out->n++] = arena_copy(&r->arena, text);
+    }
+    return true;
+}
+
+static bool take_command(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+{
+    static const char *const members[] = {"topics", "timeout", "accept", "dry_run"};
+    uint32_t timeout = json_get(doc, 0, "timeout"), dry_run = json_get(doc, 0, "dry_run");
+    if (!api_known_members(x, doc, 0, members, sizeof members / sizeof *members))
+        return false;
+    if (!take_patterns(x, doc, r))
+        return invalid(x, arena_printf(x->arena,
+                                       "topics must be a list of at most %d names or "
+                                       "prefixes that end in *",
+                                       REQUEST_LINK_ITEMS_MAX));
+    r->link.timeout_ms = DEFAULT_TIMEOUT_MS;
+    if (timeout != JSON_NONE &&
+        (json_type(doc, timeout) != JSON_STRING ||
+         !duration_parse(json_string(doc, timeout, x->arena), &r->link.timeout_ms)))
+        return invalid(x, "timeout must be a duration, such as \"5m\"");
+    r->dry_run = json_type(doc, dry_run) == JSON_TRUE;
+    if (dry_run != JSON_NONE && !r->dry_run && json_type(doc, dry_run) != JSON_FALSE)
+        return invalid(x, "dry_run must be true or false");
+    return api_take_guards(x, doc, json_get(doc, 0, "accept"), r);
+}
+
+static void on_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    if (r->code == ERR_OK && p->route->status == 204)
+        x->resp->status = 204;
+    else
+        api_put_plan(x, r, p->dry_run);
+}
+
+static void submit(struct api_ctx *x, enum link_action action)
+{
+    struct json_doc doc = {0};
+    struct request *r = api_request_new(x, REQUEST_LINK_COMMAND);
+    r->name = arena_copy(&r->arena, x->param[0]);
+    r->link.action = action;
+    if (api_body(x, &doc) && (action == LINK_SET_SECRET ? take_secret : take_command)(x, &doc, r)) {
+        struct api_pending *p = api_pending_new(x);
+        p->dry_run = r->dry_run;
+        p->on_result = on_result;
+        api_ask_catalogue(x, r, p);
+    } else {
+        request_free(r);
+    }
+    json_free(&doc);
+}
+
+void api_put_link_secret(struct api_ctx *x)
+{
+    submit(x, LINK_SET_SECRET);
+}
+
+void api_promote_link(struct api_ctx *x)
+{
+    submit(x, LINK_PROMOTE);
+}
+
+void api_revert_link(struct api_ctx *x)
+{
+    submit(x, LINK_REVERT);
+}
+
+void api_resync_link(struct api_ctx *x)
+{
+    submit(x, LINK_RESYNC);
+}

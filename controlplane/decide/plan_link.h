@@ -1,0 +1,37 @@
+/* Link documents, and what a link means for other changes of its topics. Internal to the module. */
+#ifndef DECIDE_PLAN_LINK_H
+#define DECIDE_PLAN_LINK_H
+
+#include "catalogue/link_rows.h"
+#include "decide/plan.h"
+
+static inline bool link_has_topic(struct slice link, const struct view_topic *t)
+{
+    return t && t->link && slice_eq(t->link->link, link);
+}
+
+static inline struct link_status link_status_of(enum link_state state)
+{
+    return (struct link_status){.state = state, .partition = -1, .offset = -1, .producer_id = -1};
+}
+
+void plan_link(struct plan *p, int index, const struct document *d);
+void plan_link_delete(struct plan *p, int index, struct slice name);
+
+/* Writes a topic's link, on the condition that l->version is the stored one (0: there is none). */
+void link_put(struct plan *p, const struct topic_id *topic, const struct topic_link *l);
+/* Writes a new status and lists it among the changes. */
+void link_put_status(struct plan *p, const struct view_topic *t, struct link_status status);
+/* Lists a change of state. `old` is NULL for a topic that was not linked. */
+void link_tell_state(struct plan *p, struct slice topic, const struct topic_link *old,
+                     const struct link_status *now);
+
+/* These accept any topic. */
+void link_topic_deleted(struct plan *p, const struct view_topic *t); /* also softly */
+void link_topic_removed(struct plan *p, const struct view_topic *t); /* with its rows */
+void link_check_contract(struct plan *p, int index, const struct contract *k,
+                         const struct view_topic *old);
+/* May a Kafka request change `what`, which the source decides? If not, the plan is rejected. */
+bool link_allows_change(struct plan *p, const struct view_topic *t, const char *what);
+
+#endif

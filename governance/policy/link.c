@@ -1,0 +1,41 @@
+#include "policy/link.h"
+
+static bool any_fits(const struct name_list *patterns, struct slice name)
+{
+    for (size_t i = 0; i < patterns->n; i++)
+        if (access_pattern_fits(patterns->item[i], name))
+            return true;
+    return false;
+}
+
+bool link_selects_topic(const struct link_document *l, struct slice topic)
+{
+    static const char *const internal[] = {"__cluster_metadata", "__consumer_offsets",
+                                           "__remote_log_metadata", "__share_group_state",
+                                           "__transaction_state"};
+    for (size_t i = 0; i < sizeof internal / sizeof *internal; i++)
+        if (slice_eq_str(topic, internal[i]))
+            return false;
+    return any_fits(&l->topics, topic);
+}
+
+bool link_selects_group(const struct link_document *l, struct slice group)
+{
+    return any_fits(&l->groups, group);
+}
+
+bool link_needs_secret(const struct link_source *s)
+{
+    return s->login.mechanism != LINK_LOGIN_NONE || s->tls.certificate.n > 0;
+}
+
+bool link_sources_are_equal(const struct link_source *a, const struct link_source *b)
+{
+    bool equal = a->kind == b->kind && a->servers.n == b->servers.n &&
+                 a->tls.is_off == b->tls.is_off && slice_eq(a->tls.ca, b->tls.ca) &&
+                 slice_eq(a->tls.certificate, b->tls.certificate) &&
+                 a->login.mechanism == b->login.mechanism && slice_eq(a->login.user, b->login.user);
+    for (size_t i = 0; equal && i < a->servers.n; i++)
+        equal = slice_eq(a->servers.item[i], b->servers.item[i]);
+    return equal;
+}

@@ -1,0 +1,64 @@
+/* Checks of a Link that the field tables cannot express. */
+#include "policy/destination.h"
+#include "policy/host.h"
+#include "policy/parse.h"
+
+static bool is_server(struct slice s)
+{
+    size_t port_at = s.n;
+    while (port_at > 0 && s.p[port_at - 1] != ':')
+        port_at--;
+    if (port_at < 2 || slice_to_int(slice_from(s, port_at), UINT16_MAX) < 1)
+        return false;
+    struct slice name = slice_of(s.p, port_at - 1);
+    struct host address;
+    return name.p[0] == '[' ? name.p[name.n - 1] == ']' && host_parse(name, &address)
+                            : field_name_valid(name);
+}
+
+static bool is_topic_pattern(struct slice s)
+{
+    s.n -= s.p[s.n - 1] == '*';
+    return s.n == 0 || field_name_valid(s);
+}
+
+static bool is_group_pattern(struct slice s)
+{
+    return !slice_find(slice_of(s.p, s.n - 1), '*');
+}
+
+static void check_pem(struct parse *p, const char *pointer, struct slice pem)
+{
+    const char *text = pem.n ? arena_strdup(p->arena, pem) : "";
+    if (strstr(text, "PRIVATE KEY-----"))
+        parse_invalid(p, pointer,
+                      "contains a private key, which exports and backups would show; remove it, "
+                      "and set it with writ link secret");
+    else if (pem.n && (slice_find(pem, 0) || !strstr(text, "-----BEGIN CERTIFICATE-----")))
+        parse_invalid(p, pointer,
+                      "must be certificates in PEM or, in a file, a path that begins with ./ or /");
+}
+
+void check_link(struct parse *p, struct link_document *l)
+{
+    if (!l->groups.item) {
+        l->groups = (struct name_list){arena_alloc(p->arena, sizeof *l->groups.item), 1};
+        l->groups.item[0] = SLICE_LIT("*");
+    }
+    if (l->source.servers.n == 0)
+        parse_invalid(p, "/source/servers", "must not be empty");
+    check_each(p, "/source/servers", &l->source.servers, is_server,
+               "must be HOST:PORT, such as kafka-1:9093");
+    check_each(p, "/topics", &l->topics, is_topic_pattern,
+               "must be a topic name, or a prefix that ends in *");
+    check_each(p, "/groups", &l->groups, is_group_pattern,
+               "must be a group name, or a prefix that ends in *");
+    check_pem(p, "/source/tls/ca", l->source.tls.ca);
+    check_pem(p, "/source/tls/certificate", l->source.tls.certificate);
+    if (slice_find(l->source.login.user, 0))
+        parse_invalid(p, "/source/login/user", "must not contain a NUL character");
+    struct destination_url url;
+    const char *why = l->registry.n ? destination_parse(l->registry, &url) : NULL;
+    if (why)
+        parse_invalid(p, "/registry", why);
+}

@@ -1,0 +1,74 @@
+/* The field tables of Link. */
+#include "policy/fields.h"
+#include "policy/limits.h"
+
+#define AT(member) .offset = (uint16_t)offsetof(struct link_document, member)
+#define PATTERNS   .most = POLICY_LIST_MAX, .item_most = POLICY_TOPIC_NAME_MAX + 1
+#define PEM        .most = PEM_MAX_BYTES, .standard = "", .form = "^$|-----BEGIN CERTIFICATE-----"
+
+enum { PEM_MAX_BYTES = 65536, SERVERS_MAX = 32, SERVER_MAX_BYTES = 260 };
+
+static const struct field_choice kinds[] = {
+    {"kafka", LINK_KIND_KAFKA, true, "a cluster that speaks the Kafka protocol"},
+    {0},
+};
+static const struct field_choice mechanisms[] = {
+    {"plain", LINK_LOGIN_PLAIN, true, NULL},
+    {"scram-sha-256", LINK_LOGIN_SCRAM_256, true, NULL},
+    {"scram-sha-512", LINK_LOGIN_SCRAM_512, true, NULL},
+    {0},
+};
+
+static const struct field tls_fields[] = {
+    {"ca", FIELD_TEXT, AT(source.tls.ca), PEM,
+     .about = "The authorities that the brokers' certificates are verified with. If it is empty, "
+              "those of the system are used."},
+    {"certificate", FIELD_TEXT, AT(source.tls.certificate), PEM,
+     .about = "A client certificate. Its key is set with `writ link secret`."},
+};
+const struct field_table link_tls_table = {
+    "TLS of a Link", "Both fields are PEM. In a file, each can be a path such as `./ca.pem`.",
+    tls_fields, sizeof tls_fields / sizeof tls_fields[0]};
+
+static const struct field login_fields[] = {
+    {"mechanism", FIELD_CHOICE, AT(source.login.mechanism), .choices = mechanisms,
+     .about = "The SASL mechanism."},
+    {"user", FIELD_TEXT, AT(source.login.user), .least = 1, .most = POLICY_PRINCIPAL_MAX,
+     .about = "The user at the source."},
+};
+const struct field_table link_login_table = {
+    "Login of a Link", "The password is set with `writ link secret`.", login_fields,
+    sizeof login_fields / sizeof login_fields[0]};
+
+static const struct field fields[] = {
+    {"name", FIELD_NAME, AT(name), .least = 1, .most = POLICY_NAME_MAX,
+     .about = "The link's name. The audit log shows its actions under the principal `link:NAME`."},
+    {"description", FIELD_TEXT, AT(description), .most = POLICY_TEXT_MAX, .standard = "",
+     .about = "What the source is."},
+    {"source.kind", FIELD_CHOICE, AT(source.kind), .choices = kinds, .standard = "kafka",
+     .about = "The kind of the source."},
+    {"source.servers", FIELD_LIST, AT(source.servers), .most = SERVERS_MAX,
+     .item_most = SERVER_MAX_BYTES, .form = ".:[0-9]{1,5}$",
+     .about = "Bootstrap servers, each `HOST:PORT`."},
+    {"source.tls", FIELD_MAP, AT(source.tls.is_off), .members = &link_tls_table, .may_be_off = true,
+     .standard = "", .about = "Connections use verified TLS unless this is `off`."},
+    {"source.login", FIELD_MAP, .members = &link_login_table, .standard = "null",
+     .about = "The SASL login, if the source needs one."},
+    {"topics", FIELD_LIST, AT(topics), PATTERNS, .form = "^[A-Za-z0-9._-]*\\*?$",
+     .about = "The topics to copy: names, or prefixes that end in `*`. Kafka's internal topics are "
+              "never copied."},
+    {"groups", FIELD_LIST, AT(groups), PATTERNS, .standard = "[\"*\"]", .form = "^[^*]*\\*?$",
+     .about = "The consumer groups whose offsets are copied: names, or prefixes that end in `*`."},
+    {"registry", FIELD_TEXT, AT(registry), .most = POLICY_URL_MAX, .standard = "",
+     .form = "^$|^https?://.",
+     .about = "The URL of the source's schema registry, for `writ link import`."},
+    {"rate", FIELD_SIZE, AT(rate_bytes), .most = INT64_C(1) << 40, .standard = "0",
+     .about = "Maximum number of bytes per second, for all nodes together. 0 sets no limit."},
+};
+
+const struct field_table link_table = {
+    "Link",
+    "Copies topics and group offsets from another cluster, its source ([migrate from "
+    "Kafka](../how-to/migrate-from-kafka.md)). Only administrators can change it. Any change of "
+    "`source` clears the link's secret.",
+    fields, sizeof fields / sizeof fields[0]};
