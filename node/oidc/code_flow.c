@@ -123,8 +123,8 @@ static int request_tokens(const struct code_client *c, struct bytes form, struct
     else if (rc == 0)
         rc = add_secret(c, &fields, err);
     if (rc == 0)
-        rc = source_call(&s, endpoint, bytes_slice(&fields), bytes_slice(&form), &status, &body,
-                         err);
+        rc = source_exchange(&s, endpoint, bytes_slice(&fields), bytes_slice(&form), &status, &body,
+                             err);
     if (rc == 0)
         rc = read_tokens(status, bytes_slice(&body), out, err);
     bytes_free(&fields);
@@ -175,7 +175,7 @@ int code_flow_user_info(const struct code_client *c, struct slice access_token, 
         return rc == ERR_UNSUPPORTED ? 0 : rc;
     bytes_printf(&fields, "Accept: application/json\r\nAuthorization: Bearer %.*s\r\n",
                  SLICE_FMT(access_token));
-    rc = source_call(&s, endpoint, bytes_slice(&fields), SLICE_NULL, &status, out, err);
+    rc = source_exchange(&s, endpoint, bytes_slice(&fields), SLICE_NULL, &status, out, err);
     bytes_free(&fields);
     if (rc != 0 || status == 200)
         return rc;

@@ -94,8 +94,8 @@ static int check_status(const struct source *s, const char *url, int status, str
     return status == 200 ? 0 : err_set(err, ERR_UNAVAILABLE, "%s returned status %d", url, status);
 }
 
-int source_call(const struct source *s, const char *url, struct slice fields, struct slice form,
-                int *status, struct bytes *out, struct err *err)
+int source_exchange(const struct source *s, const char *url, struct slice fields, struct slice form,
+                    int *status, struct bytes *out, struct err *err)
 {
     char server[URL_MAX];
     struct https *h;
@@ -126,7 +126,7 @@ static int get(const struct source *s, const char *url, const char *accept, stru
     bytes_printf(&fields, "Accept: %s, */*;q=0.1\r\nConnection: close\r\n", accept);
     int rc = *s->token_file ? add_token(s->token_file, &fields, err) : 0;
     if (!rc)
-        rc = source_call(s, url, bytes_slice(&fields), SLICE_NULL, &status, out, err);
+        rc = source_exchange(s, url, bytes_slice(&fields), SLICE_NULL, &status, out, err);
     bytes_free(&fields);
     return rc ? rc : check_status(s, url, status, err);
 }

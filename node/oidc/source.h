@@ -23,7 +23,7 @@ enum { SOURCE_URL_MAX = 2048 };
 int source_discover(const struct source *s, const char *member, char found[SOURCE_URL_MAX],
                     struct err *err);
 /* Sends a GET request or, with a form, a POST request. `fields` are further header lines. */
-int source_call(const struct source *s, const char *url, struct slice fields, struct slice form,
-                int *status, struct bytes *out, struct err *err);
+int source_exchange(const struct source *s, const char *url, struct slice fields, struct slice form,
+                    int *status, struct bytes *out, struct err *err);
 
 #endif
