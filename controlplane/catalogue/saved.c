@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "catalogue/archive.h"
 #include "catalogue/internal.h"
+#include "catalogue/link_rows.h"
 #include "catalogue/partition.h"
 
 #include <stdio.h>
@@ -156,6 +157,23 @@ static void put_identity(struct json_writer *w, const struct view_topic *t)
     json_end_array(w);
 }
 
+static void put_link(struct json_writer *w, const struct view_topic *t)
+{
+    struct arena a;
+    if (!t->link)
+        return;
+    arena_init(&a, 0);
+    json_name(w, "link");
+    json_begin_array(w);
+    json_put_string(w, link_topic_row(&t->id, t->link, &a).cell[CONFIG_VALUE].b);
+    for (int32_t k = 0; k < t->link->partitions_n; k++) {
+        struct row r = link_partition_row(&t->id, k, &t->link->partition[k], &a);
+        json_put_string(w, r.cell[CONFIG_VALUE].b);
+    }
+    json_end_array(w);
+    arena_free(&a);
+}
+
 static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const *query,
                       struct json_writer *w)
 {
@@ -174,6 +192,7 @@ static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const
             json_member_int(w, "partitions", t->partitions_n);
             json_member_int(w, "replicas", partition_replicas_wanted(&t->partition[0]));
             put_identity(w, t);
+            put_link(w, t);
         }
         json_end_object(w);
     }

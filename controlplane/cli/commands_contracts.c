@@ -143,8 +143,7 @@ static const struct cli_command commands[] = {
     {"get", "KIND [NAME]", 1, 2, get_options, true, true, cli_get,
      "list objects of one kind, or show one",
      "KIND is topics, teams, producers, policies, grants, quotas, webhooks, links, nodes or groups "
-     "(consumer "
-     "groups). The singular is accepted too.\n\n"
+     "(consumer groups). The singular is accepted too.\n\n"
      "  writ get topics --team orders\n"
      "  writ get groups --state Empty\n"
      "  writ get topic shop.orders -o yaml\n"},

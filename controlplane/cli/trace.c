@@ -103,6 +103,8 @@ static void describe_record(struct bytes *out, const cJSON *item)
         bytes_printf(out, "%s transaction", transaction);
     if (cJSON_HasObjectItem(item, "redriven"))
         bytes_add_str(out, out->n ? ", redriven" : "redriven");
+    if (cJSON_HasObjectItem(item, "copied"))
+        bytes_add_str(out, out->n ? ", copied by a link" : "copied by a link");
     add_part(out, ", key ", item, "key");
     add_part(out, ", producer ", item, "producer");
     if (strcmp(answer_text(item, "producer_from"), "grant") == 0)

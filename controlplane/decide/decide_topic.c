@@ -433,6 +433,7 @@ void plan_topic(struct plan *p, int index, const struct request_document *rd)
     if (!same || p->r->dry_run) {
         tell_idle(p, &rd->document->topic);
         tell_unenforced(p, rd);
+        link_tell_unvalidated(p, old);
     }
     prepared_free(made); /* what was written has been copied into the entry */
 }

@@ -169,15 +169,20 @@ void link_check_contract(struct plan *p, int index, const struct contract *k,
                     "a revert needs the same number of partitions at the source");
     if (!link_suspends_retention(old->link))
         return;
-    if (!old->contract)
-        plan_impact(p, "link.contract", DOCUMENT_TOPIC, k->name, -1,
-                    "copied records are not validated: the contract applies to those written after "
-                    "the promotion; the topic's settings no longer follow the source");
     if (k->retention.time_ms != old->retention_ms ||
         k->retention.size_bytes != old->retention_bytes || k->retention.cleanup != old->cleanup)
         plan_impact(p, "link.retention", DOCUMENT_TOPIC, k->name, -1,
                     "until the promotion, records expire when they do at the source, and this "
                     "retention applies afterwards; a change of compaction applies at once");
+}
+
+void link_tell_unvalidated(struct plan *p, const struct view_topic *t)
+{
+    if (t && t->link && t->link->status.state < LINK_PROMOTED)
+        plan_impact(p, "link.contract", DOCUMENT_TOPIC, t->name, -1,
+                    "copied records are not validated: the contract applies to those written after "
+                    "the promotion%s",
+                    t->contract ? "" : "; the topic's settings no longer follow the source");
 }
 
 bool link_allows_change(struct plan *p, const struct view_topic *t, const char *what)

@@ -31,6 +31,7 @@ void link_topic_deleted(struct plan *p, const struct view_topic *t); /* also sof
 void link_topic_removed(struct plan *p, const struct view_topic *t); /* with its rows */
 void link_check_contract(struct plan *p, int index, const struct contract *k,
                          const struct view_topic *old);
+void link_tell_unvalidated(struct plan *p, const struct view_topic *t);
 /* May a Kafka request change `what`, which the source decides? If not, the plan is rejected. */
 bool link_allows_change(struct plan *p, const struct view_topic *t, const char *what);
 

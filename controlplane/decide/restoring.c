@@ -138,12 +138,16 @@ bool restore_meta(struct restoring *x, struct row *r)
     case META_ADDED:
         if (found || (key == META_KEY_POLICY_RULES && !x->fresh)) /* it has its own history */
             return true;
+        if (key == META_KEY_LINK_SOURCE && !x->fresh &&
+            view_document_by_name(x->p->v, DOCUMENT_LINK, slice_from(name, strlen(meta_name(key)))))
+            return true; /* the cluster's own Link may have another source */
         if (r->cell[META_NUMBER].i < 0)
             return false;
         restoring_put(x, r);
-        /* Not reported: part of a user, token, team, key or Policy. */
+        /* Not reported: part of a user, token, team, key, Policy or Link. */
         if (key == META_KEY_SPONSORS || key == META_KEY_RESTORED_KEY ||
-            key == META_KEY_DELETED_PRODUCER || key == META_KEY_POLICY_RULES)
+            key == META_KEY_DELETED_PRODUCER || key == META_KEY_POLICY_RULES ||
+            key == META_KEY_LINK_SOURCE || key == META_KEY_LINK_SKIP)
             return true;
         size_t skip = strlen(meta_name(key));
         restoring_tell(x, key == META_KEY_GROUP ? ARCHIVE_GROUP : ARCHIVE_SETTING,
@@ -280,7 +284,11 @@ bool restore_document(struct restoring *x, struct row *r)
         why = plan_rules_obstacle(x->p, &d->policy);
     if (d && !why)
         put_document(x, r, d);
-    restoring_tell(x, document_kind_name(kind), name, why ? ARCHIVE_FAILED : ARCHIVE_ADDED, why);
+    const char *note = d && kind == DOCUMENT_LINK && link_needs_secret(&d->link.source)
+                           ? "a backup does not contain its secret: set it with writ link secret"
+                           : NULL;
+    restoring_tell(x, document_kind_name(kind), name, why ? ARCHIVE_FAILED : ARCHIVE_ADDED,
+                   why ? why : note);
     document_free(d);
     return why || kind != DOCUMENT_PRODUCER || restore_keys(x, name);
 }

@@ -53,4 +53,9 @@ void restoring_release_all(struct plan *p);
 /* No producer gets an id below `first` from now on. */
 void restoring_raise_producer_ids(struct plan *p, int64_t first);
 
+/* Returns the offset at *i, or INT64_MAX if there is none, and advances *i in the list. */
+int64_t restoring_take_offset(const struct json_doc *d, uint32_t list, uint32_t *i);
+/* Of `t`, only the name, the new ID and the number of partitions are read. May set *note. */
+bool restore_link(struct restoring *x, const struct view_topic *t, const char **note);
+
 #endif

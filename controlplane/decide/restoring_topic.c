@@ -377,8 +377,7 @@ bool restoring_read_id(const struct restoring *x, const char *name, struct topic
            n == sizeof out->bytes;
 }
 
-/* Returns the offset at *i, or INT64_MAX if there is none, and advances *i in the list. */
-static int64_t take_offset(const struct json_doc *d, uint32_t list, uint32_t *i)
+int64_t restoring_take_offset(const struct json_doc *d, uint32_t list, uint32_t *i)
 {
     int64_t offset = -1;
     bool valid = *i != JSON_NONE && json_int64(d, *i, &offset) && offset >= 0;
@@ -402,8 +401,8 @@ static void put_identity(struct returning *t, struct slice saved_id)
     uint32_t end_at = json_type(d, ends) == JSON_ARRAY ? json_first(d, ends) : JSON_NONE;
     uint32_t reused_at = json_type(d, reused) == JSON_ARRAY ? json_first(d, reused) : JSON_NONE;
     for (int32_t k = 0; k < t->partitions; k++) {
-        int64_t end = take_offset(d, ends, &end_at);
-        history_restored(t->x->p, id, k, take_offset(d, reused, &reused_at),
+        int64_t end = restoring_take_offset(d, ends, &end_at);
+        history_restored(t->x->p, id, k, restoring_take_offset(d, reused, &reused_at),
                          end == INT64_MAX ? 0 : end);
     }
 }
@@ -423,7 +422,13 @@ static bool put_topic(struct returning *t)
                          (int32_t)t->replicas);
     if (t->replicas_wanted)
         placing_want(p, &(struct view_topic){.id = *id}, (int32_t)t->replicas_wanted);
-    return t->document ? put_contract(t) : put_plain(t);
+    const struct view_topic now = {
+        .name = t->name, .id = *id, .partitions_n = (int32_t)t->partitions};
+    const char *note = NULL;
+    bool sound = (t->document ? put_contract(t) : put_plain(t)) && restore_link(t->x, &now, &note);
+    if (note)
+        t->note = t->note ? arena_printf(&p->arena, "%s; %s", t->note, note) : note;
+    return sound;
 }
 
 static bool read_count(const struct restoring *x, const char *name, int64_t most, int64_t *out)

@@ -44,6 +44,8 @@ static void explain_arrival(struct reading *x)
         proof_say(&r->proven,
                   "That topic holds the retries or dead letters of a consumer group of %.*s.",
                   SLICE_FMT(x->subject.topic));
+    if (s->copied)
+        proof_say(&r->proven, "A link copied it from another cluster.");
     if (s->redriven)
         proof_say(&r->proven, "It is marked as redriven from the quarantine.");
     if (s->arrived_ms >= 0)
@@ -152,7 +154,7 @@ static int explain_audit(struct reading *x, struct err *err)
             "word. "
             "The audit log has no digest of a contract that was applied before release 0.3.0, was "
             "restored from a backup, or was part of a very large change.");
-    if (x->topic_redriven && !x->stored.redriven && x->stored.arrived_ms < 0)
+    if (x->topic_redriven && !x->stored.copied && !x->stored.redriven && x->stored.arrived_ms < 0)
         proof_say(&r->unproven,
                   "That it was accepted at once: the topic was redriven later, and a redrive "
                   "validates records under the contract of its own time.");
@@ -177,7 +179,11 @@ static int explain(struct reading *x, struct err *err)
     explain_record(x);
     explain_arrival(x);
     proof_explain_writer(x);
-    proof_explain_contract(x);
+    if (x->stored.copied)
+        proof_say(&x->report->unproven,
+                  "That it is valid: no contract applies to a copied record.");
+    else
+        proof_explain_contract(x);
     if (x->report->kid.n > 0 && x->stored.arrived_ms < 0 && !x->key_checked &&
         proof_time(&x->doc, json_get(&x->doc, x->evidence, "key"), "revoked_at") >= 0)
         proof_say(&x->report->unproven,

@@ -43,7 +43,7 @@ static int64_t allowed_skew_ms(struct reading *x, uint32_t key)
     if (x->stored.arrived_ms >= 0)
         return x->stored.arrived_ms >= proof_time(&x->doc, key, "not_before") ? PROOF_WINDOW_MAX_MS
                                                                               : 0;
-    return x->stored.verdict.n == 0 ? proof_enforced_window_ms(x) : 0;
+    return x->stored.verdict.n == 0 && !x->stored.copied ? proof_enforced_window_ms(x) : 0;
 }
 
 /* Returns why the signature does not identify the writer, or NULL. */
@@ -125,6 +125,12 @@ void proof_explain_writer(struct reading *x)
     r->is_signed = x->stored.signatures_n > 0;
     const char *fault = r->is_signed ? signature_fault(x, key) : "it is not signed";
     r->holds = !r->is_signed || fault == NULL;
+    if (x->stored.copied) {
+        proof_say(&r->unproven,
+                  "Who wrote the record, or when: it was written to another cluster%s%s.",
+                  fault ? ", and " : "", fault ? fault : "");
+        return;
+    }
     if (fault != NULL) {
         proof_say(&r->unproven, "Who wrote the record: %s.", fault);
         if (x->stored.place == PROOF_IN_RETRY)

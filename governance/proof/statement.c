@@ -257,6 +257,7 @@ static void read_arrival(const struct json_doc *doc, uint32_t statement, struct 
     if (slice_eq(topic, r->r.topic)) { /* an ordinary topic, whatever its name */
         r->place = PROOF_IN_TOPIC;
         r->redriven = json_type(doc, json_get(doc, statement, "redriven")) == JSON_TRUE;
+        r->copied = json_type(doc, json_get(doc, statement, "copied")) == JSON_TRUE;
         if (json_type(doc, json_get(doc, statement, "append_time")) == JSON_TRUE)
             r->arrived_ms = r->timestamp_ms;
     } else if (quarantine_name(topic, &of) && slice_eq(of, r->r.topic)) {

@@ -12,6 +12,7 @@ struct proof_record {
     int64_t timestamp_ms;
     enum { PROOF_IN_TOPIC, PROOF_IN_QUARANTINE, PROOF_IN_RETRY } place;
     bool redriven;        /* from the quarantine into the topic */
+    bool copied;          /* by a link, from another cluster */
     int64_t arrived_ms;   /* by the cluster's clock; -1: unknown */
     struct slice verdict; /* empty: none */
     int64_t rejected_by;  /* the contract version that quarantined it, or -1 */

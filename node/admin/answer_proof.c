@@ -50,7 +50,12 @@ static void put_record(const struct ask *a, const struct admit_cursor *c)
     int64_t time_ms =
         stamped ? c->batch.max_timestamp : wire_record_timestamp(&c->batch, &c->record);
     proof_put_record(&w, &r, time_ms);
-    json_member_bool(&w, "append_time", stamped);
+    const struct view_topic *t = view_topic_by_name(a->question->view, a->question->record.topic);
+    bool copied =
+        t && link_has_copied(t->link, a->question->record.partition, a->question->record.offset);
+    if (copied)
+        json_member_bool(&w, "copied", true);
+    json_member_bool(&w, "append_time", stamped && !copied);
     json_member_bool(&w, "redriven",
                      c->batch.producer_id >= QUARANTINE_PRODUCER_ID &&
                          slice_eq(a->question->record.topic, a->question->record.origin));

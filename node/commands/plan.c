@@ -260,6 +260,21 @@ static void look_at_all(struct planning *p, const cJSON *list, const struct json
     }
 }
 
+/* A link does not validate what it copies, so even an unchanged contract is sampled. */
+static void sample_linked(struct planning *p, const cJSON *impacts, const struct json_doc *request)
+{
+    const cJSON *impact;
+    cJSON_ArrayForEach(impact, impacts)
+    {
+        struct slice name = slice_str(answer_text(impact, "name"));
+        if (!p->sample || strcmp(answer_text(impact, "code"), "link.contract") != 0 ||
+            !settle(p, name))
+            continue;
+        int rc = tell_sample(p, document_named(request, "Topic", name));
+        p->missed = rc ? rc : p->missed;
+    }
+}
+
 /* Appends our items to the "impact" array of the node's response, leaving its other bytes
  * unchanged. */
 static void put_impact(struct planning *p, struct bytes *body)
@@ -294,6 +309,7 @@ static int answer(void *of, const char *method, const char *path, const struct b
     if (rc == 0 && out->status == 200 &&
         json_parse(&request, bytes_slice(body), &limits, NULL) == 0) {
         look_at_all(p, cJSON_GetObjectItemCaseSensitive(out->json, "changes"), &request);
+        sample_linked(p, cJSON_GetObjectItemCaseSensitive(out->json, "impact"), &request);
         put_impact(p, &out->body);
     }
     json_free(&request);

@@ -64,15 +64,18 @@ static void put_writer(struct json_writer *w, struct record_hit hit, struct slic
     struct signer signer;
     values_init(&values, no_schema, NULL);
     struct sign_record r = values_record(&values, origin->name, hit.record);
-    bool stamped = (hit.batch->attributes & WIRE_BATCH_LOG_APPEND_TIME) != 0;
-    struct signer_place at = {hit.topic->name, origin->contract,
+    bool copied = link_has_copied(hit.topic->link, hit.partition->partition,
+                                  wire_record_offset(hit.batch, hit.record));
+    bool may_be_copied = copied || (origin->link && view_is_ladder(hit.topic));
+    bool stamped = !copied && (hit.batch->attributes & WIRE_BATCH_LOG_APPEND_TIME) != 0;
+    struct signer_place at = {hit.topic->name, copied ? NULL : origin->contract,
                               stamped ? hit.batch->max_timestamp : 0};
     signer_check(&r, at, find_key, &hit, &signer);
     values_free(&values);
     const struct producer *p = NULL;
-    if (signer.state == SIGNER_VALID && !signer.may_be_backdated)
+    if (signer.state == SIGNER_VALID && !signer.may_be_backdated && !copied)
         p = view_key_ever(hit.view, slice_str(signer.kid))->producer;
-    else if (signer.state == SIGNER_NONE && origin->governed &&
+    else if (signer.state == SIGNER_NONE && !may_be_copied && origin->governed &&
              origin->contract->mode != MODE_SHADOW)
         p = granted_producer(hit.view, origin->name, principal, time_ms);
     json_member_text(w, "producer", p ? p->name : SLICE_NULL);
@@ -84,6 +87,8 @@ static void put_writer(struct json_writer *w, struct record_hit hit, struct slic
     signer_put(w, signer.state, signer.kid);
     if (signer.may_be_backdated)
         json_member_bool(w, "may_be_backdated", true);
+    if (copied)
+        json_member_bool(w, "copied", true);
 }
 
 static void put_quarantined(struct json_writer *w, const struct record_hit *hit)
