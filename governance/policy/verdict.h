@@ -97,7 +97,10 @@
       "A rule cannot be evaluated: a field is absent, or a conversion or calculation fails.",      \
       "Fix the record, or guard the field with has() in the rule.")                                \
     X(RULE_LIMIT, "rule.limit", "The rules need more steps or memory than a record may use.",      \
-      "Send fewer items in one record, or avoid nested iteration in the rule.")
+      "Send fewer items in one record, or avoid nested iteration in the rule.")                    \
+    X(TOPIC_LINKED, "topic.linked",                                                                \
+      "A link has closed the topic: its records are written in another cluster.",                  \
+      "Write to that cluster, or move the topic here with writ link promote.")
 
 enum verdict_code {
 #define X(sym, code, cause, remedy) VERDICT_##sym,

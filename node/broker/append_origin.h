@@ -11,6 +11,7 @@ enum append_origin {
     APPEND_RESTORE,         /* batches of a backup, at their original offsets (restore.c) */
     APPEND_QUARANTINE,      /* records that another topic has rejected (quarantine.c) */
     APPEND_OBJECT,          /* chunks, their tombstones and index entries (objects/store.h) */
+    APPEND_LINK,            /* batches of another cluster, at their offsets there (linked.c) */
 };
 
 static inline bool append_is_redrive(enum append_origin origin)
@@ -21,7 +22,7 @@ static inline bool append_is_redrive(enum append_origin origin)
 /* Batches of the other origins were validated before, and are stored as they are. */
 static inline bool append_is_validated(enum append_origin origin)
 {
-    return origin != APPEND_RESTORE && origin != APPEND_QUARANTINE && origin != APPEND_OBJECT;
+    return origin == APPEND_CLIENT || append_is_redrive(origin);
 }
 
 #endif

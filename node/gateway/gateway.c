@@ -64,7 +64,9 @@ void gateway_ask_webhook(struct gateway_threads *g, const struct webhook_questio
 static void announce_view(struct gateway_threads *g)
 {
     struct err err;
-    if (g->may_run && view_documents_of(g->newest_view, DOCUMENT_WEBHOOK, NULL) > 0 &&
+    if (g->may_run &&
+        (view_documents_of(g->newest_view, DOCUMENT_WEBHOOK, NULL) > 0 ||
+         view_documents_of(g->newest_view, DOCUMENT_LINK, NULL) > 0) &&
         gateway_thread_start(g->thread, &err))
         log_event(LOG_WARN, "gateway", "the gateway cannot start", LOG_T("why", err.msg));
     for (unsigned i = 0; i < g->n; i++)

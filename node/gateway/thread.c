@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "events/loop/placement.h"
 #include "gateway/relay.h"
+#include "mirror/mirror.h"
 #include "net/tls.h"
 #include "webhook/webhooks.h"
 
@@ -56,8 +57,10 @@ static void begin_stop(struct gateway_thread *g, unsigned grace_ms)
 {
     http_server_stop(g->http, grace_ms, on_http_stopped, g);
     gateway_begin_stop(&g->core);
-    if (g->index == 0)
+    if (g->index == 0) {
         webhooks_stop(&g->core);
+        mirror_stop(&g->core);
+    }
 }
 
 static void tell_first(struct gateway_thread *g, enum gateway_message kind)
@@ -131,6 +134,8 @@ static void follow_view(struct gateway_thread *g)
     refresh_view(g);
     if (g->index == 0 && view_documents_of(g->core.view, DOCUMENT_WEBHOOK, NULL) > 0)
         webhooks_start(&g->core);
+    if (g->index == 0 && view_documents_of(g->core.view, DOCUMENT_LINK, NULL) > 0)
+        mirror_start(&g->core);
 }
 
 /* A question is sent only before MESSAGE_STOP. */

@@ -207,6 +207,9 @@ struct group_commit {
     struct group_commit_item *item;
     size_t items_n;
     bool restores; /* by writ restore: accepted although the group has members */
+    /* By a link: likewise accepted. An item that changes nothing, or that the group has committed
+     * itself, gets OPERATION_NOT_ATTEMPTED; UNSTABLE_OFFSET_COMMIT if that is not known yet. */
+    bool is_copy;
     /* Within a transaction: they wait for group_transaction_end. */
     bool transactional;
     int64_t producer_id, number;
@@ -301,6 +304,7 @@ struct group_offset_fact {
     int32_t partition;
     int64_t offset; /* -1: none is committed (group_each_uncommitted, group_walk) */
     int32_t leader_epoch;
+    bool is_copied; /* by a link */
     int64_t committed_ms;
     struct slice metadata;
     struct slice member_id, client_id, client_host; /* who is to read it now; NULL: nobody */

@@ -30,4 +30,7 @@ enum group_record_kind { GROUP_RECORD_KINDS(GROUP_KIND_NUMBER, GROUP_KIND_NUMBER
  * may add offsets to a group that has members. */
 enum { GROUP_GENERATION_RESTORE = -2 };
 
+/* The leader epoch in the record of an offset that a link has copied. Clients see -1. */
+enum { GROUP_EPOCH_COPIED = -1000000 };
+
 #endif

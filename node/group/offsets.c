@@ -1,6 +1,7 @@
 /* Committed offsets: commit, fetch, delete, and whole groups deleted. */
 #include "group/at_limit.h"
 #include "group/internal.h"
+#include "group/kinds.h"
 
 /* ---- commit ---- */
 
@@ -21,7 +22,7 @@ static int16_t commit_refusal(struct group_shard *s, int16_t version, const stru
         return version < 9 ? WIRE_E_ILLEGAL_GENERATION : WIRE_E_GROUP_ID_NOT_FOUND;
     if (g == NULL) /* as Kafka does: without a generation a client keeps its offsets here */
         return 0;
-    if (c->generation < 0 && (g->state == GROUP_EMPTY || c->restores))
+    if (c->generation < 0 && (g->state == GROUP_EMPTY || c->restores || c->is_copy))
         return 0;
     if (c->generation < 0 && c->member_id.n == 0 && c->group_instance_id.p == NULL)
         return c->transactional ? 0 : WIRE_E_UNKNOWN_MEMBER_ID; /* a producer from before KIP-447 */
@@ -44,6 +45,22 @@ static int16_t item_refusal(const struct group_commit_item *item)
     return item->metadata.n > GROUP_METADATA_MAX_BYTES ? WIRE_E_OFFSET_METADATA_TOO_LARGE : 0;
 }
 
+static bool is_copied(const struct offset_row *row)
+{
+    return row->committed.leader_epoch == GROUP_EPOCH_COPIED;
+}
+
+static int16_t copy_refusal(const struct offset_row *row, const struct group_commit_item *item)
+{
+    if (row->has_committed && !is_copied(row))
+        return WIRE_E_OPERATION_NOT_ATTEMPTED;
+    if (row->pending_n > 0)
+        return WIRE_E_UNSTABLE_OFFSET_COMMIT;
+    bool is_same = row->has_committed && row->committed.offset == item->offset &&
+                   slice_eq(row->committed.metadata, item->metadata);
+    return is_same ? WIRE_E_OPERATION_NOT_ATTEMPTED : 0;
+}
+
 struct commit_need {
     size_t items_n; /* that are good */
     uint64_t record_bytes, memory_bytes;
@@ -58,9 +75,11 @@ static struct commit_need commit_weigh(const struct group *g, struct group_commi
         item->error = item_refusal(item);
         if (item->error != 0)
             continue;
+        const struct offset_row *row = g ? row_find(g, item->topic, item->partition) : NULL;
+        if (c->is_copy && row && (item->error = copy_refusal(row, item)) != 0)
+            continue;
         need.items_n++;
         need.record_bytes += record_offset_bytes(c->group_id, item->topic, item->metadata.n);
-        const struct offset_row *row = g ? row_find(g, item->topic, item->partition) : NULL;
         if (row == NULL)
             need.memory_bytes += row_cost_bytes(item->topic) + item->metadata.n;
         else if (item->metadata.n > row->committed.metadata.n)
@@ -84,12 +103,14 @@ static void commit_write(struct group *g, const struct group_commit *c)
             row = row_create(g, item->topic, item->partition);
         bool expires = c->retention_ms > 0 && c->retention_ms <= INT64_MAX - time_ms;
         struct committed value = {.offset = item->offset,
-                                  .leader_epoch = item->leader_epoch,
+                                  .leader_epoch =
+                                      c->is_copy ? GROUP_EPOCH_COPIED : item->leader_epoch,
                                   .time_ms = time_ms,
                                   .metadata = item->metadata,
                                   .expires_ms = expires ? time_ms + c->retention_ms : -1};
         write_offset(row, &value);
-        waiting_offsets_drop(s, g->id, item->topic, item->partition);
+        if (!c->is_copy)
+            waiting_offsets_drop(s, g->id, item->topic, item->partition);
         s->stats.commits++;
     }
     waiting_offsets_write(s);
@@ -139,7 +160,7 @@ static void fetch_partition(const struct offset_row *row, int32_t partition, str
         return;
     }
     p->committed_offset = row->committed.offset;
-    p->committed_leader_epoch = row->committed.leader_epoch;
+    p->committed_leader_epoch = is_copied(row) ? -1 : row->committed.leader_epoch;
     if (row->committed.metadata.n > 0)
         p->metadata = arena_copy(a, row->committed.metadata);
 }
@@ -322,7 +343,9 @@ static struct group_offset_fact fact_of(const struct offset_row *row)
                                      .topic = row->topic->name,
                                      .partition = row->partition,
                                      .offset = row->committed.offset,
-                                     .leader_epoch = row->committed.leader_epoch,
+                                     .leader_epoch =
+                                         is_copied(row) ? -1 : row->committed.leader_epoch,
+                                     .is_copied = is_copied(row),
                                      .committed_ms = row->committed.time_ms,
                                      .metadata = row->committed.metadata};
     if (config->adjust_offset)

@@ -9,6 +9,7 @@
 #include "kafka/reader_flows.h"
 #include "kafka/restoring.h"
 #include "wire/append.h"
+#include "wire/queue_take.h"
 
 /* The permissions that each request type declares, terminated by a zero entry. */
 enum { NEEDS_MAX = 4 };
@@ -297,6 +298,12 @@ bool access_only_hands_back(const struct broker *b, const struct request_row *ro
 bool access_is_administrator(const struct broker *b, const struct request_row *row)
 {
     return may(b, row, (struct access_need){ACCESS_ALTER, ACCESS_POLICY}, SLICE_NULL);
+}
+
+bool access_is_gateway(const struct request_row *row)
+{
+    return row->conn && row->conn->caller.via == CALLER_SOCKET &&
+           slice_eq_str(caller_principal(&row->conn->caller), TAKE_WEBHOOK_PRINCIPAL);
 }
 
 bool access_may_redrive(const struct broker *b, const struct request_row *row, struct slice topic)

@@ -43,6 +43,8 @@ bool access_may_list(const struct broker *b, const struct request_row *row, bool
 bool access_only_hands_back(const struct broker *b, const struct request_row *row);
 /* May the client change any permission, not only those on resources that its teams own? */
 bool access_is_administrator(const struct broker *b, const struct request_row *row);
+/* Is the client the gateway itself, acting for a webhook or a link? */
+bool access_is_gateway(const struct request_row *row);
 /* May the client redrive the topic's rejected records? Only via the admin listener (writ
  * redrive). */
 bool access_may_redrive(const struct broker *b, const struct request_row *row, struct slice topic);

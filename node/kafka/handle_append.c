@@ -1,5 +1,5 @@
-/* Append (10001): a redrive, a restore, or a write of the HTTP gateway's own. The request states
- * its purpose, and each purpose is open to one kind of connection. */
+/* Append (10001): a redrive, a restore, a link, or a write of the HTTP gateway's own. The request
+ * states its purpose, and each purpose is open to one kind of connection. */
 #include "broker/damage.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
@@ -35,6 +35,9 @@ static const char *choose_origin(const struct broker *b, const struct request_ro
     case WIRE_PURPOSE_UNCONVERTED:
         *origin = APPEND_CLIENT;
         return req->unconverted_n > 0 ? not_gateway : "the request has no verdicts";
+    case WIRE_PURPOSE_LINK:
+        *origin = APPEND_LINK;
+        return access_is_gateway(row) ? NULL : "only a link may do this";
     default:
         return "the purpose is unknown";
     }
@@ -85,6 +88,8 @@ static void append_request_begin(struct broker *b, struct request_row *row)
     work->row = row;
     *a = writes_new_append(row, row->conn);
     a->timeout_ms = req->timeout_ms;
+    a->catalogue_version = (uint64_t)req->catalogue_version;
+    a->link = (struct append_link){req->session, req->start_offset, req->opens_session};
     a->done = append_finish;
     const char *why_not = choose_origin(b, row, &a->origin);
     if (req->purpose == WIRE_PURPOSE_UNCONVERTED) {

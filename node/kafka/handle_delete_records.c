@@ -45,6 +45,7 @@ static bool is_protected(const struct broker *b, const struct request_row *row,
                          const struct topic_row *t)
 {
     return !restore_by(b, row) && (t->view->contract || view_is_object_store(t->view) ||
+                                   link_suspends_retention(t->view->link) ||
                                    (topic_needs_second(b, t->name) && !is_redrive(b, row, t)));
 }
 

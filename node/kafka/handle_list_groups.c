@@ -46,6 +46,14 @@ static void list_one(void *arg, const struct group_fact *g)
     o->group_type = slice_str(g->type);
 }
 
+static bool list_serves(const struct broker *b, int32_t shard)
+{
+    for (const struct coordinator *c = b->coordinators.first; c; c = c->next)
+        if (c->partition->index == shard)
+            return c->state == COORDINATOR_SERVES && !groups_may_be_old(b, c);
+    return false;
+}
+
 static void list_begin(struct broker *b, struct request_row *row)
 {
     struct list_work w = {
@@ -60,6 +68,9 @@ static void list_begin(struct broker *b, struct request_row *row)
     for (const struct coordinator *c = b->coordinators.first; c; c = c->next)
         if (c->state == COORDINATOR_LOADS)
             w.resp.error_code = WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;
+    for (int32_t i = 0; i < w.req->shards_n && access_is_gateway(row); i++)
+        if (!list_serves(b, w.req->shards[i]))
+            w.resp.error_code = WIRE_E_COORDINATOR_NOT_AVAILABLE;
     row_answer(b, row, &w.resp);
 }
 

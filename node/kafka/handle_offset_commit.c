@@ -73,6 +73,20 @@ static void commit_answer(struct broker *b, struct request_row *row, int16_t err
     row_answer(b, row, &resp);
 }
 
+static bool commit_is_copy(const struct request_row *row)
+{
+    const struct wire_offset_commit_request *req = row->request;
+    return req->link_version != 0 && access_is_gateway(row);
+}
+
+/* A link's request that was delayed must not replace the offsets that a promotion has copied. */
+static int16_t commit_check_copy(const struct broker *b, uint64_t version, struct slice topic)
+{
+    const struct view_topic *t = view_topic_by_name(b->view, topic);
+    bool is_current = version <= b->view->version && t && t->link && t->link->version <= version;
+    return is_current ? 0 : WIRE_E_UNSTABLE_OFFSET_COMMIT;
+}
+
 /* refused: the error of all, when the group is not the client's to write to. */
 static struct commit_work *commit_items(const struct broker *b, struct request_row *row,
                                         int16_t refused)
@@ -87,6 +101,8 @@ static struct commit_work *commit_items(const struct broker *b, struct request_r
         const struct wire_offset_commit_request_topic *t = &req->topics[i];
         int16_t error =
             refused ? refused : access_refused(b, row, ACCESS_READ, ACCESS_TOPIC, t->name);
+        if (!error && commit_is_copy(row))
+            error = commit_check_copy(b, (uint64_t)req->link_version, t->name);
         for (int32_t k = 0; k < t->partitions_n; k++, item++)
             *item = (struct group_commit_item){
                 .topic = t->name,
@@ -127,6 +143,7 @@ static void commit_begin(struct broker *b, struct request_row *row)
         .retention_ms = req->retention_time_ms,
         .item = work->item,
         .items_n = work->n,
+        .is_copy = commit_is_copy(row),
         .restores =
             req->generation_id_or_member_epoch == GROUP_GENERATION_RESTORE && restore_by(b, row),
     };
@@ -139,7 +156,7 @@ static void commit_reply(struct broker *b, struct request_row *row, const struct
 {
     const struct wire_offset_commit_request *req = row->request;
     const struct commit_work *work = row->work;
-    if (!r->error && !work->reset && !restore_by(b, row))
+    if (!r->error && !work->reset && !restore_by(b, row) && !commit_is_copy(row))
         reader_flows_committed(b, row, req->group_id, work->item, work->n);
     commit_answer(b, row, r->error);
 }

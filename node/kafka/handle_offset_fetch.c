@@ -80,7 +80,8 @@ static void offsets_follow_history(const struct broker *b, const struct request_
     for (int32_t i = 0; i < out->topics_n; i++) {
         const struct wire_offset_fetch_response_group_topic *t = &out->topics[i];
         const struct view_topic *topic = view_topic_by_name(b->view, t->name);
-        for (int32_t k = 0; topic && topic->history && k < t->partitions_n; k++) {
+        for (int32_t k = 0; topic && (topic->history || req->omits_copied) && k < t->partitions_n;
+             k++) {
             struct wire_offset_fetch_response_group_partition *p = &t->partitions[k];
             if (!group_offset_find(c->shard, out->group_id, t->name, p->partition_index, &now))
                 continue;
@@ -92,7 +93,7 @@ static void offsets_follow_history(const struct broker *b, const struct request_
                 ask_again(p); /* the refill may bring the records back */
                 continue;
             }
-            p->committed_offset = now.offset;
+            p->committed_offset = req->omits_copied && now.is_copied ? -1 : now.offset;
             p->committed_leader_epoch = now.leader_epoch;
         }
     }

@@ -73,8 +73,7 @@ static bool webhook_is_ahead(const struct broker *b, const struct request_row *r
                              struct slice topic)
 {
     const struct wire_queue_take_request *req = row->request;
-    if (req->start < 0 || !row->conn || row->conn->caller.via != CALLER_SOCKET ||
-        !slice_eq_str(caller_principal(&row->conn->caller), TAKE_WEBHOOK_PRINCIPAL))
+    if (req->start < 0 || !access_is_gateway(row))
         return false;
     const struct view_document *d = view_group_webhook(b->view, req->group_id, topic);
     return !d || d->updated_ms < req->start;

@@ -106,6 +106,7 @@ int events_open(struct node *n, unsigned cores, struct err *err)
         .core = {.node_id = n->folder.node_id,
                  .lease_checked = n->linked,
                  .login_lifetime_ms = c->login_lifetime_ms,
+                 .default_replicas = (int32_t)c->default_replicas,
                  .idempotency_window_ms = c->idempotency_window_ms,
                  .max_connections = e->max_connections,
                  .max_streams_per_principal = (uint32_t)c->events_max_streams},

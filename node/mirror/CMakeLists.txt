@@ -1,8 +1,2 @@
-writ_room(NAME mirror PURE
-  SOURCES
-    problem.c
-    source.c
-    source_handshake.c
-    source_server.c
-    task.c
-  USES events catalogue wire policy sasl base)
+file(GLOB sources CONFIGURE_DEPENDS *.c)
+writ_room(NAME mirror PURE SOURCES ${sources} USES events catalogue wire policy sasl base)

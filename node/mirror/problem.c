@@ -27,3 +27,11 @@ void mirror_problem_of_error(struct mirror_problem *p, int16_t error, const char
         mirror_problem_set(p, "link.source", "the source reports %s for the %s%s%.*s",
                            wire_error_name(error), type, space, SLICE_FMT(name));
 }
+
+void mirror_problem_of_local(struct mirror_problem *p, int16_t error, struct slice message,
+                             int32_t partition)
+{
+    struct slice why = message.n > 0 ? message : slice_str(wire_error_name(error));
+    mirror_problem_set(p, "link.local", "partition %d in this cluster: %.*s", partition,
+                       SLICE_FMT(why));
+}

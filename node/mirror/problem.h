@@ -15,5 +15,8 @@ void mirror_problem_set(struct mirror_problem *p, const char *code, const char *
  * this type ("topic") and name. A missing ACL is "link.denied"; all else is "link.source". */
 void mirror_problem_of_error(struct mirror_problem *p, int16_t error, const char *operation,
                              const char *type, struct slice name);
+/* For an error of a broker of this cluster. Without a message, the error's name is used. */
+void mirror_problem_of_local(struct mirror_problem *p, int16_t error, struct slice message,
+                             int32_t partition);
 
 #endif

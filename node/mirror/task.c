@@ -169,6 +169,14 @@ struct task_reply *task_call_broker(struct task *t, struct call_request request)
     return &c->reply;
 }
 
+struct task_reply *task_ask_node(struct task *t, int32_t node, int16_t api_key, int16_t version,
+                                 const void *body)
+{
+    return task_call_broker(
+        t,
+        (struct call_request){.node = node, .api_key = api_key, .version = version, .body = body});
+}
+
 struct task_reply *task_ask_catalogue(struct task *t, struct request *request)
 {
     struct task_call *c = add_call(t, TASK_CATALOGUE);

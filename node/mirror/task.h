@@ -49,6 +49,8 @@ struct task_reply *task_ask_source(struct task *t, int32_t broker, int16_t api_k
 struct task_reply *task_call_source(struct task *t, struct source_request request);
 /* A request to a broker of this cluster, as the gateway's own caller. */
 struct task_reply *task_call_broker(struct task *t, struct call_request request);
+struct task_reply *task_ask_node(struct task *t, int32_t node, int16_t api_key, int16_t version,
+                                 const void *body);
 struct task_reply *task_ask_catalogue(struct task *t, struct request *request); /* takes it */
 
 /* The step never runs before these functions have returned. */

@@ -90,7 +90,7 @@ ROOMS = {
                               "link", "http", "asyncapi", "api", "wire", "group", "broker", "threads", "disk", "runtime", "identity",
                               "auditstore", "control", "trace", "tracer", "console", "webhook"]),
     "gateway": ("node", False, ["base", "flows", "policy", "catalogue", "address", "http", "api", "broker", "threads", "net",
-                                "runtime", "auditstore", "admin", "webhook", "httpclient", "events"]),
+                                "runtime", "auditstore", "admin", "webhook", "mirror", "httpclient", "events"]),
     "main": ("node", False, ["base", "otlp", "logstore", "decide", "schema", "sign", "policy", "audit", "catalogue", "placement",
                              "raft", "address", "link", "http", "api", "os", "apiclient", "documents", "cli", "wire", "log", "broker",
                              "threads", "disk", "runtime", "tlsproxy", "oidc", "backup", "commands", "recover", "identity", "auditstore", "control", "admin",

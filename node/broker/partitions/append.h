@@ -24,6 +24,12 @@ struct append_source {
     bool is_queue;                   /* the records are a queue's dead letters */
 };
 
+/* For APPEND_LINK, as in the request Append. */
+struct append_link {
+    int64_t session, start_offset;
+    bool opens_session;
+};
+
 /* Everything here is borrowed, and must remain valid until `done`. */
 struct append {
     enum append_origin origin;
@@ -40,6 +46,7 @@ struct append {
     const struct wire_produce_outcome *unconverted; /* records that the sender has found invalid */
     int32_t unconverted_n;
     struct append_source source;
+    struct append_link link;
     void (*done)(struct broker *b, struct append *a);
 
     struct produce_part *part; /* with the results (produce.h) */

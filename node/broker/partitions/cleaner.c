@@ -80,6 +80,10 @@ static int64_t purge_below(const struct broker *b, const struct partition *p)
     struct replica_follower_facts fact[REPLICA_SET_MAX];
     size_t n = p->lead ? replica_leader_facts(p->lead, fact, REPLICA_SET_MAX) : 0;
     int64_t below = INT64_MAX, purged = plog_purged_offset(p->log);
+    const struct topic_link *link = p->topic->view->link;
+    if (link && link->link.n > 0 && !link->status.is_forced &&
+        (link->status.state == LINK_PROMOTED || link->status.state == LINK_REVERTING))
+        below = link_partition(link, p->index).end_offset; /* a revert needs the later ones */
     for (size_t i = 0; i < n; i++) {
         const struct view_node *node = view_node_by_id(b->view, fact[i].node);
         if (node && !node->fenced && fact[i].end < below)

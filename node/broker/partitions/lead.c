@@ -54,6 +54,7 @@ void lead_end(struct partition *p)
     start_resign(p);
     replica_leader_free(p->lead);
     p->lead = NULL;
+    p->link_session = 0;
 }
 
 bool lead_is_settled(const struct partition *p)

@@ -134,6 +134,7 @@ struct partition {
     int64_t start_held;          /* log start known on every possible leader; -1: unknown */
     struct replica_leader *lead; /* owned; only on the leader */
     bool replicated;             /* this is the leader, and it has followers */
+    int64_t link_session; /* the one that may append in this leader epoch (linked.c); 0: none */
     /* Follower state: */
     struct fetcher *fetcher; /* for the leader's node; has a list of partitions */
     struct partition *fetch_prev, *fetch_next;

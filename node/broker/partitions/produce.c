@@ -8,6 +8,7 @@
  * again, so sequence numbers and offsets follow arrival. */
 #include "broker/lease.h"
 #include "broker/partitions/idempotency.h"
+#include "broker/partitions/linked.h"
 #include "broker/partitions/objects/claim.h"
 #include "broker/partitions/objects/store.h"
 #include "broker/partitions/once.h"
@@ -415,6 +416,8 @@ static bool part_decide_unvalidated(struct broker *b, struct produce_part *part)
     once_memory_bypassed(p);
     if (part->append->origin == APPEND_RESTORE)
         decided = restore_decide(b, part);
+    else if (part->append->origin == APPEND_LINK)
+        decided = linked_decide(b, part);
     else if (p->objects)
         decided = object_store_decide(b, part);
     else /* an object's chunks are stored as they are, like quarantined records */
@@ -458,6 +461,8 @@ static bool part_decide(struct broker *b, struct produce_part *part)
         return part_finish_dry_run(b, part);
     if (sequence < 0) {
         part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
+    } else if (link_forbids_writes(p->topic->view->link)) {
+        linked_reject(b, part);
     } else if (gate) {
         part_refuse_gate(b, part, gate);
     } else if (keys == IDEMPOTENCY_PUT_OFF) {
@@ -546,7 +551,7 @@ static int16_t part_check_topic(struct broker *b, struct produce_part *part,
                                 enum verdict_code *code)
 {
     const struct topic_row *t = part->partition->topic;
-    if (t->closed) {
+    if (t->closed && !link_forbids_writes(t->view->link)) {
         *code = VERDICT_TOPIC_UNGOVERNED;
         return WIRE_E_POLICY_VIOLATION;
     }

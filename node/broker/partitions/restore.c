@@ -78,29 +78,35 @@ static struct slice skip_stored(struct slice records, int64_t next, int64_t *fir
     return records;
 }
 
-static void append_run(struct broker *b, struct produce_part *part)
+void restore_append_batch(struct broker *b, const struct produce_part *part,
+                          const struct wire_batch *batch)
 {
     struct partition *p = part->partition;
+    struct store_batch in = {
+        .buf = part->append->buf,
+        .bytes = batch->bytes,
+        .records_n = wire_batch_offsets(batch),
+        .max_timestamp_ms = batch->max_timestamp,
+        .producer_id = batch->producer_id,
+        .producer_epoch = batch->producer_epoch,
+        .base_sequence = -1,
+    };
+    int64_t at = store_append(b->store, p->log, &in, p->leader_epoch, b->now_ms);
+    ASSERT(at == batch->base_offset);
+    rebuild_replicated(b, p, batch);
+    p->topic->counters.batches_in++;
+    p->topic->counters.records_in += (uint64_t)batch->records_count;
+    p->topic->counters.bytes_in += batch->bytes.n;
+}
+
+static void append_run(struct broker *b, struct produce_part *part)
+{
     struct slice left = part->batch.bytes;
     while (left.n > 0) {
         struct wire_batch batch;
         int code = wire_batch_parse(left, &batch, NULL);
         ASSERT(code == 0); /* check_run has parsed it */
-        struct store_batch in = {
-            .buf = part->append->buf,
-            .bytes = batch.bytes,
-            .records_n = wire_batch_offsets(&batch),
-            .max_timestamp_ms = batch.max_timestamp,
-            .producer_id = batch.producer_id,
-            .producer_epoch = batch.producer_epoch,
-            .base_sequence = -1,
-        };
-        int64_t at = store_append(b->store, p->log, &in, p->leader_epoch, b->now_ms);
-        ASSERT(at == batch.base_offset);
-        rebuild_replicated(b, p, &batch);
-        p->topic->counters.batches_in++;
-        p->topic->counters.records_in += (uint64_t)batch.records_count;
-        p->topic->counters.bytes_in += batch.bytes.n;
+        restore_append_batch(b, part, &batch);
         left = slice_of(left.p + batch.bytes.n, left.n - batch.bytes.n);
     }
 }

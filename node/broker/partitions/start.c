@@ -113,7 +113,8 @@ void start_retain(struct broker *b)
             if (!p->tier) { /* else tier/retain.c decides */
                 int64_t offset = plog_retention_look(b->store, p->log, b->now_ms);
                 int64_t stable = partition_stable_offset(p); /* an open transaction stays whole */
-                start_wish(b, p, offset < stable ? offset : stable);
+                if (!link_suspends_retention(t->view->link))
+                    start_wish(b, p, offset < stable ? offset : stable);
                 start_wish(b, p, start_cut(p));
             }
             start_raise(b, p); /* the ISR may be another one */

@@ -12,7 +12,9 @@ void tier_retain(struct broker *b, struct tier_leader *l)
 {
     struct partition *p = l->partition;
     const struct view_topic *t = p->topic->view;
-    int64_t keep_ms = once_memory_retention_ms(t), keep_bytes = t->retention_bytes;
+    bool keeps_all = link_suspends_retention(t->link);
+    int64_t keep_ms = keeps_all ? -1 : once_memory_retention_ms(t);
+    int64_t keep_bytes = keeps_all ? -1 : t->retention_bytes;
     int64_t base = tier_upload_base(l), local = plog_start_wanted(p->log);
     bool by_age = keep_ms >= 0 && !b->group_time.doubted;
     int64_t aged = plog_retention_within(p->log, keep_ms, -1, b->now_ms);

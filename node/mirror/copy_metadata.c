@@ -1,0 +1,79 @@
+/* Finds the leaders of the copier's partitions at the source. */
+#include "mirror/copy.h"
+
+static void set_leader(struct copy_partition *p, const struct wire_metadata_response_partition *m)
+{
+    struct mirror_problem problem;
+    if (m->leader_id < 0) {
+        copy_fail_by_source(p, WIRE_E_LEADER_NOT_AVAILABLE, "Describe");
+    } else if (m->leader_epoch >= 0 && m->leader_epoch < copy_row(p).source_epoch) {
+        mirror_problem_set(&problem, "link.source",
+                           "partition %d has leader epoch %d at the source, but records of epoch "
+                           "%d were copied: its metadata is outdated, or it has lost data",
+                           p->index, m->leader_epoch, copy_row(p).source_epoch);
+        copy_fail(p, &problem);
+    } else if (p->source_leader < 0 || m->leader_epoch > p->source_epoch) {
+        p->source_leader = m->leader_id;
+        p->source_epoch = m->leader_epoch;
+        p->asked_by = NULL;
+        p->is_out_of_range = false;
+        p->phase = p->phase == COPY_FETCHING ? COPY_UNVALIDATED : p->phase;
+    }
+}
+
+static void fail_from(struct copy_topic *t, int32_t first, const struct mirror_problem *problem)
+{
+    for (int32_t i = first; i < t->partitions_n; i++)
+        if (t->partition[i])
+            copy_fail(t->partition[i], problem);
+}
+
+static void read_leaders(struct copy_topic *t, const struct wire_metadata_response_topic *m)
+{
+    struct mirror_problem problem;
+    if (m->error_code) {
+        run_topic_problem(&problem, m->error_code, m->name);
+        fail_from(t, 0, &problem);
+    } else if (run_is_recreated(t->view, m)) {
+        copy_stop(t, LINK_CAUSE_RECREATED, -1, -1);
+    } else if (run_has_id(t->source_id) || !run_has_id(m->topic_id)) { /* or it is being stored */
+        for (int32_t i = 0; i < m->partitions_n; i++) {
+            struct copy_partition *p = copy_find(t, m->partitions[i].partition_index);
+            if (p)
+                set_leader(p, &m->partitions[i]);
+        }
+        mirror_problem_set(&problem, "link.missing", "the source has only %d partitions",
+                           m->partitions_n);
+        fail_from(t, m->partitions_n, &problem);
+    }
+}
+
+static void on_leaders(void *arg)
+{
+    struct copier *c = arg;
+    const struct wire_metadata_response *r = c->metadata_reply->response;
+    for (int32_t i = 0; r && i < r->topics_n; i++) {
+        struct copy_topic *t = map_get(&c->by_name, r->topics[i].name);
+        if (t)
+            read_leaders(t, &r->topics[i]);
+    }
+    for (struct copy_partition *p = TAILQ_FIRST(&c->partitions); p && !r; p = TAILQ_NEXT(p, order))
+        if (p->source_leader < 0)
+            copy_set_problem(p, c->metadata_reply->problem);
+    task_reset(&c->metadata);
+    c->metadata_reply = NULL;
+    c->metadata_ms = copy_now_ms(c);
+    copy_wake(c);
+}
+
+void copy_ask_metadata(struct copier *c)
+{
+    int64_t interval_ms = c->wants_metadata ? MIRROR_RETRY_MS : MIRROR_METADATA_MS;
+    if (c->metadata_reply || c->by_name.n == 0 || copy_now_ms(c) < c->metadata_ms + interval_ms)
+        return;
+    struct wire_metadata_request *body = run_metadata(&c->metadata, c->by_name.n);
+    for (struct map_iter it = {0}; map_next(&c->by_name, &it);)
+        body->topics[body->topics_n++].name = arena_copy(&c->metadata.arena, it.key);
+    c->metadata_reply = task_ask_source(&c->metadata, SOURCE_ANY_BROKER, WIRE_METADATA, body);
+    task_then(&c->metadata, on_leaders);
+}

@@ -1,0 +1,290 @@
+/* Each round passes all offsets to the local coordinators, which store those that have changed and
+ * that the group has not committed here itself. An offset is limited to the local end, because a
+ * consumer beyond it would reset its position. */
+#include "base/minmax.h"
+#include "mirror/bounds.h"
+#include "mirror/groups.h"
+#include "mirror/jobs.h"
+
+struct followed_group {
+    struct slice id;
+    struct task_reply *coordinator; /* at the source, and later here */
+    struct task_reply *offsets, *commit;
+    struct followed_group *next;
+};
+
+struct follow_offsets {
+    struct job job;
+    struct offsets_progress *progress;
+    /* The IDs of groups with offsets to copy. No broker lists one while its coordinator moves. */
+    struct map known;
+
+    struct task_reply *brokers, **lists;
+    struct followed_group *groups;
+    struct map groups_by_id;
+    struct bounds ends;
+    struct map ends_by_topic; /* arrays of struct bound * */
+    bool needs_stable, is_complete;
+};
+
+static bool takes_offsets(const struct link_status *s)
+{
+    return s->state <= LINK_PROMOTED && s->cause == LINK_CAUSE_NONE && !s->is_forced;
+}
+
+static const struct view_topic *followed_topic(const struct follow_offsets *f, struct slice name)
+{
+    const struct view_topic *t = view_topic_by_name(f->job.view, name);
+    return run_owns(f->job.run, t) && takes_offsets(&t->link->status) ? t : NULL;
+}
+
+static struct mirror_problem *miss(struct follow_offsets *f)
+{
+    f->is_complete = false;
+    return &job_note(&f->job, JOB_LINK)->problem;
+}
+
+static const void *response_of(struct follow_offsets *f, const struct task_reply *reply)
+{
+    if (reply && reply->problem)
+        *miss(f) = *reply->problem;
+    return reply ? reply->response : NULL;
+}
+
+static void miss_here(struct follow_offsets *f, struct slice group, int16_t error)
+{
+    mirror_problem_set(miss(f), "link.local", "the offsets of the group %.*s cannot be stored: %s",
+                       SLICE_FMT(group), wire_error_name(error));
+}
+
+/* A transient failure matters only to a promotion, which waits for a complete round. */
+static void miss_partition(struct follow_offsets *f, struct slice topic)
+{
+    const struct view_topic *t = followed_topic(f, topic);
+    f->is_complete &= !t || t->link->status.state != LINK_SEALED;
+}
+
+static void end_offsets(struct follow_offsets *f)
+{
+    if (f->is_complete)
+        *f->progress = (struct offsets_progress){f->job.began_ms, (int32_t)f->known.n};
+    map_free(&f->groups_by_id);
+    map_free(&f->ends_by_topic);
+    job_end_round(&f->job, f->needs_stable ? MIRROR_MOVE_MS : MIRROR_OFFSETS_MS);
+}
+
+static void on_committed(void *arg)
+{
+    struct follow_offsets *f = arg;
+    for (const struct followed_group *g = f->groups; g; g = g->next) {
+        const struct wire_offset_commit_response *r = response_of(f, g->commit);
+        for (int32_t i = 0; r && i < r->topics_n; i++) {
+            for (int32_t k = 0; k < r->topics[i].partitions_n; k++) {
+                int16_t error = r->topics[i].partitions[k].error_code;
+                if (error == WIRE_E_UNSTABLE_OFFSET_COMMIT)
+                    miss_partition(f, r->topics[i].name);
+                else if (error && error != WIRE_E_OPERATION_NOT_ATTEMPTED)
+                    miss_here(f, g->id, error);
+            }
+        }
+    }
+    end_offsets(f);
+}
+
+static void add_offsets(struct follow_offsets *f, const struct wire_offset_fetch_response_topic *in,
+                        struct wire_offset_commit_request *body)
+{
+    const struct view_topic *t = followed_topic(f, in->name);
+    struct bound *const *ends = map_get(&f->ends_by_topic, in->name);
+    if (!t)
+        return;
+    struct wire_offset_commit_request_topic *out = &body->topics[body->topics_n++];
+    out->name = in->name;
+    out->partitions =
+        TASK_NEW(&f->job.task, struct wire_offset_commit_request_partition, in->partitions_n);
+    for (int32_t i = 0; i < in->partitions_n; i++) {
+        const struct wire_offset_fetch_response_partition *p = &in->partitions[i];
+        int32_t index = p->partition_index;
+        if (index < 0 || index >= t->partitions_n)
+            continue;
+        int64_t end = ends ? ends[index]->offset : link_partition(t->link, index).end_offset;
+        if (p->error_code || end < 0)
+            miss_partition(f, in->name);
+        else if (p->committed_offset >= 0)
+            out->partitions[out->partitions_n++] =
+                mirror_commit_item(p, min_i64(p->committed_offset, end));
+    }
+}
+
+static void commit_here(void *arg)
+{
+    struct follow_offsets *f = arg;
+    struct task *t = &f->job.task;
+    bounds_read(&f->ends);
+    for (struct followed_group *g = f->groups; g; g = g->next) {
+        const struct wire_find_coordinator_response *found = response_of(f, g->coordinator);
+        if (found && found->error_code)
+            miss_here(f, g->id, found->error_code);
+        if (!found || found->error_code)
+            continue;
+        const struct wire_offset_fetch_response *r = g->offsets->response;
+        struct wire_offset_commit_request *body = mirror_commit_request(t, g->id, r->topics_n);
+        body->link_version = (int64_t)f->job.view->version;
+        for (int32_t i = 0; i < r->topics_n; i++)
+            add_offsets(f, &r->topics[i], body);
+        g->commit =
+            task_ask_node(t, found->node_id, WIRE_OFFSET_COMMIT, GROUPS_COMMIT_VERSION, body);
+    }
+    task_then(t, on_committed);
+}
+
+/* Returns whether the topic's offsets are copied. */
+static bool need_ends(struct follow_offsets *f, struct slice name)
+{
+    const struct view_topic *t = followed_topic(f, name);
+    if (!t || t->link->status.state == LINK_PROMOTED || map_get(&f->ends_by_topic, name))
+        return t != NULL;
+    struct bound **ends = TASK_NEW(&f->job.task, struct bound *, t->partitions_n);
+    for (int32_t i = 0; i < t->partitions_n; i++)
+        ends[i] = bounds_add_local(&f->ends, t, i);
+    map_put(&f->ends_by_topic, name, ends);
+    return true;
+}
+
+static void on_offsets(void *arg)
+{
+    struct follow_offsets *f = arg;
+    struct task *t = &f->job.task;
+    f->ends = (struct bounds){.task = t, .kind = BOUNDS_LOCAL_END};
+    for (struct followed_group *g = f->groups; g; g = g->next) {
+        const struct wire_offset_fetch_response *r = response_of(f, g->offsets);
+        bool is_needed = false;
+        g->coordinator = NULL;
+        if (!r)
+            continue;
+        if (r->error_code && r->error_code != WIRE_E_GROUP_ID_NOT_FOUND) {
+            mirror_problem_of_error(miss(f), r->error_code, "Describe", "group", g->id);
+            continue;
+        }
+        for (int32_t i = 0; i < r->topics_n; i++)
+            is_needed |= need_ends(f, r->topics[i].name);
+        if (!is_needed) {
+            map_remove(&f->known, g->id);
+            continue;
+        }
+        map_put(&f->known, g->id, f);
+        g->coordinator = task_ask_node(t, gateway_node_id(t->gateway), WIRE_FIND_COORDINATOR,
+                                       GROUPS_FIND_VERSION, mirror_find_request(t, g->id));
+    }
+    bounds_request(&f->ends);
+    task_then(t, commit_here);
+}
+
+static void ask_offsets(struct follow_offsets *f, struct followed_group *g, int32_t broker)
+{
+    struct wire_offset_fetch_request *body = mirror_offsets_request(&f->job.task, g->id);
+    body->require_stable = f->needs_stable;
+    g->offsets = task_ask_source(&f->job.task, broker, WIRE_OFFSET_FETCH, body);
+}
+
+static void on_unlisted_found(void *arg)
+{
+    struct follow_offsets *f = arg;
+    for (struct followed_group *g = f->groups; g; g = g->next) {
+        const struct wire_find_coordinator_response *r = response_of(f, g->coordinator);
+        if (r && r->error_code)
+            mirror_problem_of_error(miss(f), r->error_code, "Describe", "group", g->id);
+        else if (r)
+            ask_offsets(f, g, r->node_id);
+    }
+    task_then(&f->job.task, on_offsets);
+}
+
+/* NULL: the round has it already. */
+static struct followed_group *add_group(struct follow_offsets *f, struct slice id)
+{
+    if (map_get(&f->groups_by_id, id))
+        return NULL;
+    struct followed_group *g = TASK_NEW(&f->job.task, struct followed_group, 1);
+    g->id = arena_copy(&f->job.task.arena, id);
+    g->next = f->groups;
+    map_put(&f->groups_by_id, id, g);
+    return f->groups = g;
+}
+
+static void on_groups(void *arg)
+{
+    struct follow_offsets *f = arg;
+    struct task *t = &f->job.task;
+    const struct wire_metadata_response *m = f->brokers->response;
+    struct followed_group *g;
+    for (int32_t i = 0; i < m->brokers_n; i++) {
+        const struct wire_list_groups_response *r = response_of(f, f->lists[i]);
+        if (r && r->error_code)
+            mirror_problem_of_error(miss(f), r->error_code, "Describe", "cluster", JOB_LINK);
+        for (int32_t k = 0; r && k < r->groups_n; k++)
+            if (mirror_selects_group(f->job.run, &r->groups[k]) &&
+                (g = add_group(f, r->groups[k].group_id)))
+                ask_offsets(f, g, m->brokers[i].node_id);
+    }
+    for (struct map_iter it = {0}; map_next(&f->known, &it);)
+        if ((g = add_group(f, it.key)))
+            g->coordinator = task_ask_source(t, SOURCE_ANY_BROKER, WIRE_FIND_COORDINATOR,
+                                             mirror_find_request(t, g->id));
+    task_then(t, on_unlisted_found);
+}
+
+static void on_brokers(void *arg)
+{
+    struct follow_offsets *f = arg;
+    struct task *t = &f->job.task;
+    const struct wire_metadata_response *m = response_of(f, f->brokers);
+    if (!m) {
+        end_offsets(f);
+        return;
+    }
+    f->lists = TASK_NEW(t, struct task_reply *, m->brokers_n);
+    for (int32_t i = 0; i < m->brokers_n; i++)
+        f->lists[i] = task_ask_source(t, m->brokers[i].node_id, WIRE_LIST_GROUPS,
+                                      &wire_list_groups_request_default);
+    task_then(t, on_groups);
+}
+
+static void begin_offsets(void *arg)
+{
+    struct follow_offsets *f = arg;
+    struct task *t = &f->job.task;
+    const struct view_topic **topic;
+    size_t n = job_topics(&f->job, takes_offsets, &topic);
+    f->groups = NULL;
+    f->is_complete = true;
+    f->needs_stable = false;
+    map_init(&f->groups_by_id, gateway_seed(t->gateway));
+    map_init(&f->ends_by_topic, gateway_seed(t->gateway));
+    for (size_t i = 0; i < n; i++)
+        f->needs_stable |= topic[i]->link->status.state == LINK_SEALED;
+    if (n == 0 || f->job.run->document->groups.n == 0) {
+        end_offsets(f);
+        return;
+    }
+    f->brokers = task_ask_source(t, SOURCE_ANY_BROKER, WIRE_METADATA, run_metadata(t, 0));
+    task_then(t, on_brokers);
+}
+
+static void close_offsets(struct job *j)
+{
+    struct follow_offsets *f = (struct follow_offsets *)j;
+    map_free(&f->known);
+    map_free(&f->groups_by_id);
+    map_free(&f->ends_by_topic);
+}
+
+struct job *follow_offsets_new(struct link_run *run, struct offsets_progress *progress)
+{
+    struct follow_offsets *f = job_new(run, sizeof *f, begin_offsets);
+    f->job.close = close_offsets;
+    f->progress = progress;
+    *progress = (struct offsets_progress){.began_ms = -1};
+    map_init(&f->known, gateway_seed(run->gateway));
+    return &f->job;
+}

@@ -1,0 +1,23 @@
+/* The jobs of a link's supervising node. Each is freed by job_free. */
+#ifndef MIRROR_JOBS_H
+#define MIRROR_JOBS_H
+
+#include "mirror/job.h"
+
+/* Pins the source's cluster ID, and follows its topics, partitions and settings. */
+struct job *follow_topics_new(struct link_run *run);
+
+/* The last round in which no offset of a sealed topic was missed. */
+struct offsets_progress {
+    int64_t began_ms; /* -1: there was none */
+    int32_t groups_n;
+};
+/* Copies the committed offsets of groups, and updates *progress, which must outlive the job. */
+struct job *follow_offsets_new(struct link_run *run, struct offsets_progress *progress);
+
+struct job *promote_new(struct link_run *run, const struct offsets_progress *offsets);
+/* Notices writes at the source after a promotion. */
+struct job *watch_new(struct link_run *run);
+struct job *revert_new(struct link_run *run);
+
+#endif

@@ -1,0 +1,39 @@
+/* The limits and intervals of links. */
+#ifndef MIRROR_LIMITS_H
+#define MIRROR_LIMITS_H
+
+enum {
+    /* Copying, on each node and for each link */
+    MIRROR_FETCH_BYTES = 8 << 20,
+    MIRROR_FETCH_WAIT_MS = 500,
+    MIRROR_FETCH_SHORT_WAIT_MS = 20, /* while a partition is about to join the Fetch */
+    MIRROR_FETCH_TIMEOUT_MS = 30000,
+    MIRROR_LINGER_BYTES = 64 << 10, /* a smaller response is followed by a pause */
+    MIRROR_LINGER_MS = 5,
+    MIRROR_PARTITIONS_PER_LINGER_MS = 20, /* it grows with the size of the request */
+    MIRROR_APPEND_BYTES = 1 << 20,
+    MIRROR_APPEND_TIMEOUT_MS = 5000,
+    MIRROR_UNACKNOWLEDGED_BYTES = 16 << 20,
+    MIRROR_RECORDS_MAX_BYTES = 256 << 20, /* of one batch, decompressed */
+    MIRROR_TICK_MS = 100,
+    MIRROR_RETRY_MS = 250,
+    MIRROR_METADATA_MS = 5000,
+    MIRROR_ROWS_MAX = 500,             /* in one request to the catalogue */
+    MIRROR_FIRST_COPY_MS = 10 * 60000, /* it may take this long, whatever delete.retention.ms is */
+    MIRROR_TOMBSTONES_SAVE_MS = 60000,
+    MIRROR_LAG_SAMPLES = 16,
+    MIRROR_TROUBLE_MS = 3000, /* a problem that ends sooner, such as an election, is not reported */
+
+    /* Supervising. A round is followed by a pause of its own duration, within these bounds. */
+    MIRROR_TOPICS_MS = 2000,
+    MIRROR_OFFSETS_MS = 1000,
+    MIRROR_WATCH_MS = 2000,
+    MIRROR_MOVE_MS = 250,
+    MIRROR_PAUSE_MAX_MS = 5000,
+    MIRROR_QUIET_MS = 2000, /* without a write at the source, before a promotion */
+    MIRROR_CONFIGS_PER_REQUEST = 500,
+    MIRROR_FOLLOWS_PER_ROUND = 256,
+    MIRROR_RETURNS_MAX = 8, /* partitions that a revert works on at once */
+};
+
+#endif

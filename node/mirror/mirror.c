@@ -1,0 +1,134 @@
+#include "mirror/mirror.h"
+
+#include "base/mem.h"
+#include "mirror/running.h"
+
+struct mirror {
+    struct gateway *gateway;
+    LIST_HEAD(, running_link) links;
+    bool is_stopped;
+};
+
+static void end_jobs(struct running_link *l)
+{
+    for (int i = 0; i < MIRROR_JOBS; i++) {
+        job_free(l->job[i]);
+        l->job[i] = NULL;
+    }
+}
+
+static void update_jobs(struct running_link *l)
+{
+    struct link_run *run = &l->run;
+    if (view_link_node(run->view, run->name) != gateway_node_id(run->gateway)) {
+        end_jobs(l);
+    } else if (!l->job[0]) {
+        struct job **job = l->job;
+        *job++ = follow_topics_new(run);
+        *job++ = follow_offsets_new(run, &l->offsets);
+        *job++ = promote_new(run, &l->offsets);
+        *job++ = watch_new(run);
+        *job = revert_new(run);
+    }
+}
+
+static void end_link(struct running_link *l)
+{
+    end_jobs(l);
+    copier_free(l->copier);
+    source_close(l->run.source);
+    view_unref(l->run.view);
+    LIST_REMOVE(l, list);
+    mem_free(l);
+}
+
+static void use_view(struct link_run *run, const struct view *v, const struct view_document *d)
+{
+    run->view = view_ref(v);
+    run->name = d->name;
+    run->document = &d->document->link;
+    run->version = d->version;
+    run->state = view_link_of(v, d->name);
+}
+
+static void begin_link(struct mirror *m, const struct view_document *d)
+{
+    struct running_link *l = MEM_NEW(struct running_link);
+    l->run.gateway = m->gateway;
+    use_view(&l->run, gateway_view(m->gateway), d);
+    l->run.source = source_open(m->gateway, &l->run.document->source, l->run.state);
+    if (l->run.state.cluster_id.n > 0)
+        l->copier = copier_new(&l->run);
+    update_jobs(l);
+    LIST_INSERT_HEAD(&m->links, l, list);
+}
+
+/* Returns false if the link has changed or is gone. */
+static bool continue_link(struct running_link *l, const struct view *v)
+{
+    const struct view *old = l->run.view;
+    const struct view_document *d = view_document_by_name(v, DOCUMENT_LINK, l->run.name);
+    struct view_link state = view_link_of(v, l->run.name);
+    if (!d || d->version != l->run.version || !slice_eq(state.secret, l->run.state.secret) ||
+        !slice_eq(state.cluster_id, l->run.state.cluster_id))
+        return false;
+    use_view(&l->run, v, d);
+    if (l->copier)
+        copier_view_changed(l->copier, old);
+    update_jobs(l);
+    view_unref(old);
+    return true;
+}
+
+static struct running_link *find_link(const struct mirror *m, struct slice name)
+{
+    struct running_link *l = LIST_FIRST(&m->links);
+    while (l && !slice_eq(l->run.name, name))
+        l = LIST_NEXT(l, list);
+    return l;
+}
+
+/* A restore may be writing to linked topics. */
+static void update_links(void *state)
+{
+    struct mirror *m = state;
+    const struct view *v = gateway_view(m->gateway);
+    bool runs = !m->is_stopped && v && v->restore == RESTORE_NONE;
+    size_t first = 0, n = runs ? view_documents_of(v, DOCUMENT_LINK, &first) : 0;
+    for (struct running_link *l = LIST_FIRST(&m->links), *next; l; l = next) {
+        next = LIST_NEXT(l, list);
+        if (!runs || !continue_link(l, v))
+            end_link(l);
+    }
+    for (size_t i = first; i < first + n; i++)
+        if (!find_link(m, view_document_at(v, i)->name))
+            begin_link(m, view_document_at(v, i));
+}
+
+static void *open_mirror(struct gateway *g)
+{
+    struct mirror *m = MEM_NEW(struct mirror);
+    m->gateway = g;
+    return m;
+}
+
+static const struct gateway_service mirror_service = {open_mirror, update_links, mem_free};
+
+void mirror_start(struct gateway *g)
+{
+    struct mirror *m = gateway_service(g, &mirror_service);
+    if (LIST_EMPTY(&m->links))
+        update_links(m);
+}
+
+void mirror_stop(struct gateway *g)
+{
+    struct mirror *m = gateway_service(g, &mirror_service);
+    m->is_stopped = true;
+    update_links(m);
+}
+
+struct running_link *mirror_find(struct gateway *g, struct slice name)
+{
+    return find_link(gateway_service(g, &mirror_service), name);
+}

@@ -1,0 +1,21 @@
+/* The links that this node runs. */
+#ifndef MIRROR_RUNNING_H
+#define MIRROR_RUNNING_H
+
+#include "mirror/copier.h"
+#include "mirror/jobs.h"
+
+enum { MIRROR_JOBS = 5 };
+
+struct running_link {
+    struct link_run run;
+    struct copier *copier;        /* NULL until the source's cluster ID is pinned */
+    struct job *job[MIRROR_JOBS]; /* NULL unless this node supervises */
+    struct offsets_progress offsets;
+    LIST_ENTRY(running_link) list;
+};
+
+/* NULL during a restore and a shutdown. */
+struct running_link *mirror_find(struct gateway *g, struct slice name);
+
+#endif

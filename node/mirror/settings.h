@@ -1,0 +1,25 @@
+/* Which settings of a source's topic its copy takes over. */
+#ifndef MIRROR_SETTINGS_H
+#define MIRROR_SETTINGS_H
+
+#include "catalogue/view.h"
+#include "wire/message.h"
+
+enum setting_treatment {
+    SETTING_FOLLOWED,
+    SETTING_LOCAL,       /* it concerns replication or storage, which each cluster decides itself */
+    SETTING_UNSUPPORTED, /* Writ does not know it, or does not accept the value */
+};
+
+/* For SETTING_FOLLOWED, *out is the setting as it is stored, in the arena. For SETTING_UNSUPPORTED,
+ * *why has the reason. */
+enum setting_treatment mirror_setting(struct view_config given, struct arena *a,
+                                      struct view_config *out, struct err *why);
+
+/* The changes that give `local` the values that are in force at the source, also those that come
+ * from its brokers' defaults. `local` is NULL for a new topic. */
+size_t mirror_setting_changes(const struct wire_describe_configs_response_result *source,
+                              const struct view_topic *local, struct arena *a,
+                              struct view_config **out);
+
+#endif

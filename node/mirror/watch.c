@@ -1,0 +1,43 @@
+#include "mirror/jobs.h"
+#include "mirror/survey.h"
+
+static bool is_watched(const struct link_status *s)
+{
+    return s->state == LINK_PROMOTED && s->cause == LINK_CAUSE_NONE && !s->is_forced;
+}
+
+static void end_watch(void *arg)
+{
+    job_end_round(arg, MIRROR_WATCH_MS);
+}
+
+/* Deleting the topic at the source is the last step of a move, and no problem. */
+static void on_watched(void *arg)
+{
+    struct survey *s = arg;
+    for (const struct surveyed *t = s->topic; t < s->topic + s->topics_n; t++) {
+        int32_t written = t->source ? survey_find_written(t) : -1;
+        if (written >= 0)
+            job_set_status(&s->job, t->view,
+                           run_status_with(t->view, LINK_PROMOTED, LINK_CAUSE_WRITTEN, written,
+                                           link_partition(t->view->link, written).end_offset));
+        else if (t->problem.code && strcmp(t->problem.code, "link.missing") != 0)
+            job_note(&s->job, t->view->name)->problem = t->problem;
+    }
+    task_then(&s->job.task, end_watch);
+}
+
+static void begin_watch(void *arg)
+{
+    const struct view_topic **topic;
+    size_t n = job_topics(arg, is_watched, &topic);
+    if (n > 0)
+        survey_begin(arg, topic, n, on_watched);
+    else
+        end_watch(arg);
+}
+
+struct job *watch_new(struct link_run *run)
+{
+    return job_new(run, sizeof(struct survey), begin_watch);
+}
