@@ -104,7 +104,10 @@ static void update(struct world *w, struct request_link_item item, const char *o
 
 static void move(struct world *w, enum link_state state, enum link_cause cause, const char *outcome)
 {
-    update(w, (struct request_link_item){.has_status = true, .status = {state, cause}}, outcome);
+    update(
+        w,
+        (struct request_link_item){.has_status = true, .status = {.state = state, .cause = cause}},
+        outcome);
 }
 
 static const struct request_link_row first_row = {1, 0, {1, 2, 3, 4, 5, {6, 7, 8}}};
