@@ -24,7 +24,7 @@ static const struct cli_section other = CLI_SECTION("Other", commands, builtin);
 
 const struct cli_section *const cli_sections[] = {&cli_contracts, &cli_records, &cli_consumers,
                                                   &cli_access,    &cli_cluster, &cli_backup,
-                                                  &other,         NULL};
+                                                  &cli_links,     &other,       NULL};
 
 const struct cli_command *cli_commands(size_t *n)
 {

@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "cli/display.h"
+#include "cli/link.h"
 #include "cli/table.h"
 #include "cli/webhook.h"
 #include "policy/attachments.h"
@@ -461,6 +462,10 @@ int cli_describe(struct cli *c)
     if (strcmp(k->one, "webhook") == 0)
         return cli_describe_webhook(c, name);
     int rc = describe_object(c, k, name);
+    if (rc == 0 && c->format == CLI_TABLE && strcmp(k->one, "link") == 0) {
+        (void)putchar('\n');
+        return cli_describe_link(c, name);
+    }
     if (rc != 0 || c->format != CLI_TABLE || strcmp(k->one, "topic") != 0)
         return rc;
     rc = describe_rules(c, name);

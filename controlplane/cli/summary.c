@@ -106,6 +106,17 @@ static void print_schema(const cJSON *part, const char *title, const char *type)
     cJSON_free(printed);
 }
 
+static void print_link(const cJSON *link)
+{
+    const char *name = answer_text(link, "name"), *reason = answer_text(link, "reason");
+    struct bytes text = {0};
+    if (link != NULL)
+        bytes_printf(&text, "%s, %s%s%s", *name ? name : "(deleted)", answer_text(link, "state"),
+                     *reason ? ": " : "", reason);
+    table_fact("Link", bytes_cstr(&text));
+    bytes_free(&text);
+}
+
 void summary_topic(const cJSON *topic, const char *mode_note)
 {
     const cJSON *document = output_member(topic, "document"), *v;
@@ -114,6 +125,7 @@ void summary_topic(const cJSON *topic, const char *mode_note)
     table_fact("Description", answer_text(document, "description"));
     table_fact("Team", answer_text(document, "team"));
     table_fact("Mode", answer_text(topic, "mode"));
+    print_link(output_member(topic, "link"));
     print_partitions(topic);
     print_part(document, "Value", "value");
     print_part(document, "Key", "key");

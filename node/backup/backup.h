@@ -8,6 +8,8 @@
 
 int backup_run(struct cli *c);
 int restore_run(struct cli *c);
+int link_promote_run(struct cli *c);
+int link_resync_run(struct cli *c);
 int repair_run(struct cli *c);          /* writ topic repair */
 int registry_import_run(struct cli *c); /* registry.c */
 /* The same for a Link's registry, which goes on assigning IDs. It reads the options

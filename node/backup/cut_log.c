@@ -91,11 +91,14 @@ static void read_offset(struct cut_log *c, int32_t partition, struct slice key, 
     const struct wire_offset_commit_key *k = decoded;
     const struct wire_offset_commit_value *v =
         decode(c, WIRE_DATA_offset_commit_value, OFFSET_VERSION_LAST, value);
-    if (v != NULL)
-        offsets_set(&c->offsets, k->group, k->topic, k->partition, v->offset, v->metadata)
-            ->time_ms = v->commit_timestamp;
-    else if (value.p == NULL)
+    if (v != NULL) {
+        struct offset *o =
+            offsets_set(&c->offsets, k->group, k->topic, k->partition, v->offset, v->metadata);
+        o->time_ms = v->commit_timestamp;
+        o->is_copied = v->leader_epoch == GROUP_EPOCH_COPIED;
+    } else if (value.p == NULL) {
         offsets_set(&c->offsets, k->group, k->topic, k->partition, -1, SLICE_NULL);
+    }
 }
 
 static void read_transaction(struct cut_log *c, int32_t partition, struct slice key,

@@ -25,6 +25,8 @@ int load_partition(struct load *l, const struct manifest_partition *p, const str
  * group and are sorted. *added is their number; with dry_run they are only counted. */
 int load_offsets(struct kafka *k, struct offset *const *item, size_t n, bool dry_run, size_t *added,
                  struct err *err);
+/* Commits such items, none of which is a queue, whatever the group has. */
+int load_commit(struct kafka *k, struct offset *const *item, size_t n, struct err *err);
 
 /* If a log that has had records ends before the saved ones begin, appends empty batches up to there
  * and updates the end in *now. */

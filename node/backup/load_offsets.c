@@ -44,7 +44,7 @@ static int commit(struct kafka *k, const struct wire_offset_commit_request *req,
     return rc;
 }
 
-static int commit_some(struct kafka *k, struct offset *const *item, size_t n, struct err *err)
+int load_commit(struct kafka *k, struct offset *const *item, size_t n, struct err *err)
 {
     struct wire_offset_commit_request_topic *topic = mem_zalloc(n, sizeof *topic);
     struct wire_offset_commit_request_partition *at = mem_zalloc(n, sizeof *at);
@@ -143,7 +143,7 @@ int load_offsets(struct kafka *k, struct offset *const *item, size_t n, bool dry
                  offsets_get(&now, item[i]->group, item[i]->topic, item[i]->partition) == NULL)
             lacking[lacking_n++] = item[i];
         if (rc == 0 && (lacking_n == COMMIT_ITEMS_MAX || (lacking_n > 0 && i + 1 == n))) {
-            rc = dry_run ? 0 : commit_some(k, lacking, lacking_n, err);
+            rc = dry_run ? 0 : load_commit(k, lacking, lacking_n, err);
             *added += rc == 0 ? lacking_n : 0;
             lacking_n = 0;
         }

@@ -55,6 +55,7 @@ struct offset *offsets_set(struct offsets *o, struct slice group, struct slice t
         o->item[o->n++] = item;
     }
     item->offset = offset;
+    item->is_copied = false;
     bytes_clear(&item->metadata);
     bytes_add_slice(&item->metadata, metadata);
     bytes_clear(&item->queue);

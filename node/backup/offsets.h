@@ -18,6 +18,7 @@ struct offset {
     /* Not saved: when the offset was committed, or the leader epoch of a queue's last save. */
     int64_t time_ms;
     int32_t leader_epoch;
+    bool is_copied; /* not saved: a link has committed it for the group */
 };
 
 struct offsets {

@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "cli/link.h"
 #include "documents/text.h"
 
 #include <stdlib.h>
@@ -583,4 +584,9 @@ int link_import_schemas(struct cli *c, const char *registry_url)
                                       .url = registry_url,
                                       .spare_ids = LINK_SPARE_IDS,
                                       .is_dry_run = cli_flag(c, "dry-run")});
+}
+
+int link_promote_run(struct cli *c)
+{
+    return cli_link_promote(c, link_import_schemas);
 }

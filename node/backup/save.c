@@ -2,6 +2,7 @@
  * the last run. Unreachable parts are reported, and the rest is still saved. */
 #include "backup/backup.h"
 
+#include "backup/resync.h"
 #include "backup/save.h"
 #include "policy/attachments.h"
 
@@ -122,7 +123,8 @@ static int save_all(struct save *s)
     int exit = take_cut(s, &err) != 0 ? parts_fail(&err) : read_catalogue(s);
     if (exit != 0)
         return exit;
-    warn_unmatched(s);
+    if (s->only == NULL)
+        warn_unmatched(s);
     save_read_changes(s);
     progress_start(&s->progress, "saving records");
     int rc = cli_flag(s->c, "repair") ? save_check_own_files(s, &err) : 0;
@@ -214,6 +216,9 @@ static int claim_backup(struct save *s, const char **where, const char **foreign
                                         s->k.node[0].id, (long long)s->c->audit_end - 1,
                                         s->c->unreadable ? ", without tiered records" : "");
     int rc = save_open(s, err);
+    if (rc == 0 && s->only != NULL && s->m.id != NULL)
+        return err_set(err, ERR_CONFLICT, "%s already has a backup: give --save a new location",
+                       given);
     const char *why = *foreign = rc == 0 ? why_foreign(s, cluster_id, source) : NULL;
     for (int number = 1; why != NULL; number++) {
         struct place *successor;
@@ -275,34 +280,68 @@ static int save_run(struct save *s, const char *where)
         exit = secrets_save(s->place, &s->m, s->c);
     if (exit == 0)
         exit = save_all(s);
-    return exit != 0 ? exit : finish(s, where, foreign);
+    return exit != 0 || s->only != NULL ? exit : finish(s, where, foreign);
+}
+
+static int save_begin(struct save *s, const char *where, bool writes)
+{
+    struct err err;
+    if (place_open(where, writes, &s->place, &err) != 0)
+        return cli_fail(err.code == ERR_INVALID ? CLI_USAGE : CLI_REFUSED, "%s", err.msg);
+    manifest_init(&s->m);
+    arena_init(&s->arena, 0);
+    arena_init(&s->notes, 0);
+    return 0;
+}
+
+static void save_end(struct save *s)
+{
+    s->place->close(s->place);
+    cut_free(&s->cut);
+    kafka_close(&s->k);
+    manifest_free(&s->m);
+    map_free(&s->present);
+    cJSON_Delete(s->changes);
+    map_free(&s->changes_by_topic);
+    arena_free(&s->arena);
+    arena_free(&s->notes);
+    json_free(&s->doc);
+    bytes_free(&s->catalogue);
 }
 
 int backup_run(struct cli *c)
 {
     struct save s = {.c = c};
-    struct err err;
     const char *where = c->argument[0];
     bool verify = cli_flag(c, "verify");
     if (verify && cli_flag(c, "repair"))
         return cli_usage(c,
                          "--verify cannot be combined with --repair, which reads every file too");
-    if (place_open(where, !verify, &s.place, &err) != 0)
-        return cli_fail(err.code == ERR_INVALID ? CLI_USAGE : CLI_REFUSED, "%s", err.msg);
-    manifest_init(&s.m);
-    arena_init(&s.arena, 0);
-    arena_init(&s.notes, 0);
-    int exit = verify ? verify_run(s.place, c) : save_run(&s, where);
-    s.place->close(s.place);
-    cut_free(&s.cut);
-    kafka_close(&s.k);
-    manifest_free(&s.m);
-    map_free(&s.present);
-    cJSON_Delete(s.changes);
-    map_free(&s.changes_by_topic);
-    arena_free(&s.arena);
-    arena_free(&s.notes);
-    json_free(&s.doc);
-    bytes_free(&s.catalogue);
+    int exit = save_begin(&s, where, !verify);
+    if (exit != 0)
+        return exit;
+    exit = verify ? verify_run(s.place, c) : save_run(&s, where);
+    save_end(&s);
+    return exit;
+}
+
+int resync_save(struct resync *r)
+{
+    struct save s = {.c = r->c, .only = &r->names};
+    int exit = save_begin(&s, r->where, true);
+    if (exit != 0)
+        return exit;
+    exit = save_run(&s, r->where);
+    if (exit == 0 && s.m.missing_n > 0)
+        exit = cli_fail(s.refused > 0 ? CLI_REFUSED : CLI_UNREACHABLE,
+                        "the parts named above could not be saved");
+    if (exit == 0 && r->c->format == CLI_TABLE)
+        exit = tell_done(&s, r->where);
+    for (size_t i = 0; i < s.cut.log.offsets.n; i++) {
+        const struct offset *o = s.cut.log.offsets.item[i];
+        if (o->offset >= 0 && !o->is_copied && map_get(s.only, o->topic) != NULL)
+            offsets_copy(&r->positions, o);
+    }
+    save_end(&s);
     return exit;
 }

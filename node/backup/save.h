@@ -7,6 +7,7 @@
 
 struct save {
     struct cli *c;
+    const struct map *only; /* the topics of a resync, instead of those of --topic; or NULL */
     struct place *place;
     struct kafka k;
     struct reach reach;

@@ -6,12 +6,17 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "group/group.h"
+#include "policy/attachments.h"
 
 /* A topic's records are of little use without its objects, so it selects them too. An ordinary
  * topic can also be named NAME.objects, and is left out if the cluster says that it is one. */
 static bool is_selected(struct save *s, const char *name)
 {
     struct answer a = {0};
+    struct slice owner;
+    if (s->only != NULL)
+        return map_get(s->only, slice_str(name)) != NULL ||
+               (attachment_store_name(slice_str(name), &owner) && map_get(s->only, owner) != NULL);
     if (parts_selected(s->c, name))
         return true;
     if (!parts_owner_selected(s->c, name))

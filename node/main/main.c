@@ -194,6 +194,8 @@ int main(int argc, char **argv)
                                             {"read", run_read},
                                             {"send", send_run},
                                             {"recover", recover_run},
+                                            {"link promote", link_promote_run},
+                                            {"link resync", link_resync_run},
                                             {"topic cut", cut_run},
                                             {"get", sizes_get_run},
                                             {"group records", group_records_run},

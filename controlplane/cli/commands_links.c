@@ -1,0 +1,63 @@
+/* Commands that move topics in from another cluster. */
+#include "cli/commands.h"
+#include "cli/link.h"
+
+static const struct cli_option promote_options[] = {
+    {"topic", 't', "PATTERN", "the topics to promote; may be repeated"},
+    {"timeout", 0, "DURATION", "give up after this time (default 5m)"},
+    {"dry-run", 0, NULL, "show the topics and their lag, and change nothing"},
+    {"accept", 0, "GUARD", "loses-records: take the topics as they are, without the source"},
+    {"credentials-file", 0, "FILE", "file with USER:PASSWORD for the source's registry"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option revert_options[] = {
+    {"topic", 't', "PATTERN", "the topics to revert; may be repeated"},
+    {"timeout", 0, "DURATION", "give up after this time if nothing was sent yet (default 5m)"},
+    {"dry-run", 0, NULL, "show the topics, and change nothing"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option resync_options[] = {
+    {"topic", 't', "PATTERN", "only matching topics; may be repeated"},
+    {"save", 0, "PLACE", "a new DIR or s3://BUCKET/PREFIX for the present records; required"},
+    {"timeout", 0, "DURATION", "stop waiting for the positions of groups (default: never)"},
+    END_OF_OPTIONS,
+};
+
+static const struct cli_command commands[] = {
+    {"link list", "", 0, 0, NULL, true, true, cli_link_list, "list the links to other clusters",
+     "A link copies topics and group offsets from a Kafka cluster, its source. Create\n"
+     "one by applying a document of the kind Link.\n\n"
+     "  writ link list\n"},
+    {"link status", "[NAME]", 0, 1, NULL, true, true, cli_link_status,
+     "show the state and the lag of linked topics",
+     "For each topic, it also shows what stops it, what it waits for, and why its lag\n"
+     "is unknown.\n\n"
+     "  writ link status old\n"},
+    {"link secret", "NAME", 1, 1, NULL, true, false, cli_link_secret,
+     "set the password or key with which a link logs in",
+     "Standard input has the password, the key of the client certificate in PEM, or the\n"
+     "key and then a line with the password. The secret cannot be read back.\n\n"
+     "  writ link secret old < password.txt\n"},
+    {"link promote", "NAME", 1, 1, promote_options, true, true, NULL,
+     "finish copying topics, and open them to producers",
+     "Stop the producers at the source first. The command waits until all records and\n"
+     "group offsets are here, and imports the schemas again if the Link has a registry.\n"
+     "The exit code is 0 only if all topics are promoted. The cluster continues if the\n"
+     "command is interrupted, and the command can be repeated.\n\n"
+     "  writ link promote old --topic 'orders.*'\n"},
+    {"link revert", "NAME", 1, 1, revert_options, true, true, cli_link_revert,
+     "move promoted topics back to the source",
+     "Stop the producers and consumers first. The topics are closed to writers, and their\n"
+     "new records and group offsets are written to the source. The exit code is 0 only\n"
+     "if all topics are reverted. The command can be repeated.\n\n"
+     "  writ link revert old --topic 'orders.*'\n"},
+    {"link resync", "NAME", 1, 1, resync_options, true, true, NULL,
+     "save stopped or reverted topics, and copy them afresh",
+     "The topics are saved as a backup, and then replaced by empty ones. A topic that is\n"
+     "following, or that was deleted here, must be named exactly. Stop its consumers\n"
+     "here first: the command waits for the new copy, and puts back their positions if\n"
+     "these are still valid.\n\n"
+     "  writ link resync old --topic orders.paid --save /backup/orders-before-resync\n"},
+};
+
+const struct cli_section cli_links = CLI_SECTION("Moving from Kafka", commands, NULL);

@@ -1,0 +1,317 @@
+/* writ link promote and revert. The nodes do the work; a command requests it and watches. */
+#include "cli/link.h"
+
+#include "base/codec.h"
+#include "base/map.h"
+#include "policy/access.h"
+
+enum {
+    MOVE_TIMEOUT_MS = 300000,
+    MOVE_GRACE_MS = 15000, /* after the timeout, for the nodes to give up */
+    MOVE_TELL_MS = 2000,
+};
+
+struct move {
+    struct cli *c;
+    const char *action, *goal; /* "/promote", "promoted" */
+    bool is_revert, is_forced;
+    int64_t timeout_ms;
+    cJSON *topics;      /* the selected ones, as they were before the request */
+    struct map by_name; /* into `topics` */
+    cJSON *latest;      /* the same topics from the last status */
+    struct bytes told;  /* the last line of progress */
+    int64_t told_ms;
+};
+
+/* ---- The request ---- */
+
+int cli_link_timeout(const struct cli *c, int64_t *ms)
+{
+    const char *timeout = cli_value(c, "timeout");
+    if (timeout != NULL && (!duration_parse(slice_str(timeout), ms) || *ms <= 0))
+        return cli_usage(c, "--timeout must be a duration such as 90s or 10m, not %s", timeout);
+    return 0;
+}
+
+cJSON *cli_link_new_request(bool accepts_loss, bool is_dry_run)
+{
+    cJSON *body = cJSON_CreateObject(), *accept = cJSON_AddArrayToObject(body, "accept");
+    if (accepts_loss)
+        cJSON_AddItemToArray(accept, cJSON_CreateString("loses-records"));
+    cJSON_AddBoolToObject(body, "dry_run", is_dry_run);
+    return body;
+}
+
+int cli_link_request(const struct cli *c, const char *action, cJSON *body, struct answer *plan)
+{
+    cJSON *patterns = cJSON_AddArrayToObject(body, "topics");
+    const char *pattern;
+    for (size_t i = 0; (pattern = cli_value_at(c, "topic", i)) != NULL; i++)
+        cJSON_AddItemToArray(patterns, cJSON_CreateString(pattern));
+    if (patterns->child == NULL)
+        cJSON_AddItemToArray(patterns, cJSON_CreateString("*"));
+    int rc = cli_link_call(c, "POST", c->argument[0], action, body, plan);
+    const cJSON *v, *violations = rc == 0 ? output_member(plan->json, "violations") : NULL;
+    cJSON_ArrayForEach(v, violations) rc = cli_fail(CLI_REFUSED, "%s", answer_text(v, "detail"));
+    cJSON_Delete(body);
+    return rc;
+}
+
+static int take_options(struct move *m)
+{
+    const char *accept = cli_value(m->c, "accept");
+    m->timeout_ms = MOVE_TIMEOUT_MS;
+    m->is_forced = accept != NULL;
+    if (cli_value(m->c, "topic") == NULL)
+        return cli_usage(m->c, "--topic is required; '*' selects all topics of the link");
+    if (accept != NULL && strcmp(accept, "loses-records") != 0)
+        return cli_usage(m->c, "--accept takes loses-records, not %s", accept);
+    return cli_link_timeout(m->c, &m->timeout_ms);
+}
+
+static bool is_under_way(const struct move *m, const cJSON *t)
+{
+    return m->is_revert ? cli_link_topic_is(t, "reverting")
+                        : cli_link_topic_is(t, "promoting") || cli_link_topic_is(t, "sealed");
+}
+
+/* The catalogue does not know the topics that the link has failed to create. */
+static int reject_absent(const struct move *m, const cJSON *topics)
+{
+    const cJSON *t;
+    const char *pattern;
+    cJSON_ArrayForEach(t, topics)
+    {
+        const char *name = answer_text(t, "name");
+        for (size_t i = 0; (pattern = cli_value_at(m->c, "topic", i)) != NULL; i++)
+            if (cli_link_topic_is(t, "absent") &&
+                access_pattern_fits(slice_str(pattern), slice_str(name)))
+                return cli_fail(CLI_REFUSED, "%s is not being copied: %s", name,
+                                cli_link_topic_note(t));
+    }
+    return 0;
+}
+
+/* A revert by prefix passes over the topics that have never left the source. */
+static void select_topics(struct move *m, const cJSON *changes, const cJSON *before)
+{
+    struct map known;
+    cJSON *item;
+    map_init(&known, 0);
+    cJSON_ArrayForEach(item, before) map_put(&known, slice_str(answer_text(item, "name")), item);
+    cJSON_ArrayForEach(item, changes)
+    {
+        struct slice name = slice_str(answer_text(item, "name"));
+        const cJSON *t = map_get(&known, name);
+        if (m->is_revert && strcmp(answer_text(item, "action"), "unchanged") == 0 &&
+            !cli_link_topic_is(t, m->goal) && !is_under_way(m, t))
+            continue;
+        cJSON *copy = cJSON_Duplicate(t != NULL ? t : item, true);
+        cJSON_AddItemToArray(m->topics, copy);
+        map_put(&m->by_name, name, copy);
+    }
+    map_free(&known);
+}
+
+static int request_move(struct move *m)
+{
+    struct answer status, plan = {0};
+    char timeout[32];
+    int rc = cli_link_call(m->c, "GET", m->c->argument[0], "/status", NULL, &status);
+    if (rc == 0 && !m->is_revert && !m->is_forced)
+        rc = reject_absent(m, output_member(status.json, "topics"));
+    if (rc == 0) {
+        cJSON *body = cli_link_new_request(m->is_forced, cli_flag(m->c, "dry-run"));
+        (void)snprintf(timeout, sizeof timeout, "%lldms", (long long)m->timeout_ms);
+        cJSON_AddStringToObject(body, "timeout", timeout);
+        rc = cli_link_request(m->c, m->action, body, &plan);
+    }
+    if (rc == 0)
+        select_topics(m, output_member(plan.json, "changes"), output_member(status.json, "topics"));
+    if (rc == 0 && m->topics->child == NULL)
+        rc = cli_fail(CLI_REFUSED, "none of these topics has been promoted");
+    answer_free(&status);
+    answer_free(&plan);
+    return rc;
+}
+
+/* ---- Watching ---- */
+
+static cJSON *as_requested(const struct move *m, const cJSON *topic)
+{
+    return map_get(&m->by_name, slice_str(answer_text(topic, "name")));
+}
+
+/* The node that responds may not have seen the request yet. */
+static bool is_pending(const struct move *m, const cJSON *t)
+{
+    return is_under_way(m, t) ||
+           (!cli_link_topic_is(t, m->goal) &&
+            cJSON_GetNumberValue(output_member(t, "version")) <=
+                cJSON_GetNumberValue(output_member(as_requested(m, t), "version")));
+}
+
+/* The nodes forget what a topic has waited for when they give up. */
+static void remember_wait(const struct move *m, const cJSON *status, const cJSON *topic)
+{
+    const char *note = cli_link_topic_note(topic);
+    note = *note ? note : answer_text(output_member(status, "problem"), "detail");
+    note = *note ? note : answer_text(output_member(status, "health"), "detail");
+    if (*note == '\0')
+        return;
+    cJSON_DeleteItemFromObject(as_requested(m, topic), "waited");
+    cJSON_AddStringToObject(as_requested(m, topic), "waited", note);
+}
+
+static void tell_progress(struct move *m, const cJSON *topic, int arrived)
+{
+    const char *note = answer_text(as_requested(m, topic), "waited");
+    struct bytes line = {0};
+    bytes_printf(&line, "%d of %d %s; %s is %s%s%s", arrived, cJSON_GetArraySize(m->topics),
+                 m->goal, answer_text(topic, "name"), answer_text(topic, "state"),
+                 *note ? ": " : "", note);
+    if (clock_monotonic_ms() - m->told_ms >= MOVE_TELL_MS &&
+        !slice_eq(bytes_slice(&line), bytes_slice(&m->told))) {
+        (void)fprintf(stderr, "%s\n", bytes_cstr(&line));
+        m->told_ms = clock_monotonic_ms();
+        bytes_clear(&m->told);
+        bytes_add_slice(&m->told, bytes_slice(&line));
+    }
+    bytes_free(&line);
+}
+
+/* Returns whether a topic is still pending. */
+static bool take_status(struct move *m, const cJSON *status)
+{
+    const cJSON *topic, *topics = output_member(status, "topics"), *pending = NULL;
+    int arrived = 0;
+    cJSON_Delete(m->latest);
+    m->latest = cJSON_CreateArray();
+    cJSON_ArrayForEach(topic, topics)
+    {
+        if (as_requested(m, topic) == NULL)
+            continue;
+        cJSON_AddItemToArray(m->latest, cJSON_Duplicate(topic, true));
+        arrived += cli_link_topic_is(topic, m->goal);
+        if (!is_pending(m, topic))
+            continue;
+        remember_wait(m, status, topic);
+        pending = pending != NULL ? pending : topic;
+    }
+    if (pending != NULL)
+        tell_progress(m, pending, arrived);
+    return pending != NULL;
+}
+
+static int watch_move(struct move *m)
+{
+    int64_t began_ms = clock_monotonic_ms(), heard_ms = began_ms;
+    struct bytes path = {0};
+    int rc = 0;
+    kind_path(&path, "links", m->c->argument[0]);
+    bytes_add_str(&path, "/status");
+    m->told_ms = began_ms - MOVE_TELL_MS / 2;
+    for (bool waits = true; waits && rc == 0;) {
+        struct answer a = {0};
+        struct err err;
+        clock_pause_ms(CLI_JOB_PAUSE_MS);
+        bool responds = answer_fetch(m->c->target, "GET", bytes_cstr(&path), NULL, &a, &err) == 0 &&
+                        a.status < 500;
+        heard_ms = responds ? clock_monotonic_ms() : heard_ms;
+        if (responds && a.status == 200)
+            waits = take_status(m, a.json) && heard_ms - began_ms - MOVE_GRACE_MS < m->timeout_ms;
+        else if (responds)
+            rc = answer_tell(&a);
+        else if (clock_monotonic_ms() - heard_ms > CLI_SILENCE_MAX_MS)
+            rc = cli_fail(CLI_UNREACHABLE, "no server responds. The request remains in force; "
+                                           "repeat the command to see its result");
+        answer_free(&a);
+    }
+    bytes_free(&path);
+    return rc;
+}
+
+/* ---- The result ---- */
+
+static int tell_failure(const struct move *m, const cJSON *t)
+{
+    bool has_cause = strcmp(answer_text(output_member(t, "health"), "state"), "critical") == 0;
+    const char *why =
+        has_cause ? cli_link_topic_note(t) : answer_text(as_requested(m, t), "waited");
+    const char *name = answer_text(t, "name"), *state = answer_text(t, "state");
+    if (is_pending(m, t))
+        return cli_fail(CLI_REFUSED, "%s is still %s, and the request remains in force%s%s", name,
+                        state, *why ? ": " : "", why);
+    return cli_fail(CLI_REFUSED, "the request was given up, and %s is %s: %s", name, state,
+                    *why ? why : "the timeout has passed");
+}
+
+static int tell_result(const struct move *m)
+{
+    int rc = m->c->format == CLI_TABLE ? 0 : cli_link_output(m->c, m->latest);
+    for (const cJSON *t = m->latest->child; t != NULL; t = t->next) {
+        if (!cli_link_topic_is(t, m->goal))
+            rc = tell_failure(m, t);
+        else if (m->c->format == CLI_TABLE)
+            (void)printf("%s is %s: producers can write to it %s.\n", answer_text(t, "name"),
+                         m->goal, m->is_revert ? "at the source" : "here");
+    }
+    if (cJSON_GetArraySize(m->latest) < cJSON_GetArraySize(m->topics))
+        rc = cli_fail(CLI_REFUSED, "a selected topic has been deleted");
+    (void)fflush(stdout);
+    return rc;
+}
+
+static int tell_dry_run(const struct move *m)
+{
+    if (m->c->format != CLI_TABLE)
+        return cli_link_output(m->c, m->topics);
+    (void)printf("These topics would be %s. Nothing was changed.\n", m->goal);
+    cli_link_print_topics(m->topics);
+    return 0;
+}
+
+static int await_result(struct move *m)
+{
+    int rc = watch_move(m);
+    return rc == 0 && m->latest != NULL ? tell_result(m) : rc;
+}
+
+static int run_move(struct move *m)
+{
+    m->topics = cJSON_CreateArray();
+    map_init(&m->by_name, 0);
+    int rc = take_options(m);
+    if (rc == 0)
+        rc = request_move(m);
+    if (rc == 0)
+        rc = cli_flag(m->c, "dry-run") ? tell_dry_run(m) : await_result(m);
+    cJSON_Delete(m->topics);
+    cJSON_Delete(m->latest);
+    map_free(&m->by_name);
+    bytes_free(&m->told);
+    return rc;
+}
+
+/* Schemas come last: only then is it certain that no copied record needs a newer one. */
+int cli_link_promote(struct cli *c, cli_schema_import *import)
+{
+    struct move m = {.c = c, .action = "/promote", .goal = "promoted"};
+    struct answer link;
+    int rc = run_move(&m);
+    if (rc != 0 || m.is_forced || cli_flag(c, "dry-run"))
+        return rc;
+    rc = cli_link_call(c, "GET", c->argument[0], "", NULL, &link);
+    const char *registry = answer_text(output_member(link.json, "document"), "registry");
+    if (rc == 0 && *registry != '\0' && import(c, registry) != 0)
+        rc = cli_fail(CLI_REFUSED, "the topics are promoted, but the latest schemas were not "
+                                   "imported; repeat the command before you start the producers");
+    answer_free(&link);
+    return rc;
+}
+
+int cli_link_revert(struct cli *c)
+{
+    return run_move(
+        &(struct move){.c = c, .action = "/revert", .goal = "reverted", .is_revert = true});
+}
