@@ -12,7 +12,7 @@ struct finding {
     bool is_notice; /* it does not count for the cluster's state */
     const char *summary, *advice;
     const char *command; /* the arguments of writ, none of which contains a space */
-    const char *affects; /* what to list: "partitions", "nodes", "topics" or "webhooks" */
+    const char *affects; /* what to list: "partitions", "nodes", "topics", "webhooks" or "links" */
     int32_t node;        /* 0: it is not about one node */
 };
 
@@ -191,6 +191,7 @@ static void assess_nodes(struct assessment *a)
 static const struct alarm_lead {
     const char *text, *covered_by, *command, *affects;
 } alarm_leads[] = {
+    {"writ link status", NULL, "link status", "links"},
     {"there is no controller", "controller.missing", "status", "nodes"},
     {"partitions with conflicting", NULL, "topic elect --help", "partitions"},
     {"partitions without a leader", "partitions.unavailable", "status --health", "partitions"},

@@ -2,6 +2,7 @@
 #include "api/visible.h"
 
 #include "base/codec.h"
+#include "catalogue/links.h"
 #include "catalogue/schema_history.h"
 #include "policy/dead_letters.h"
 
@@ -51,6 +52,19 @@ static void put_ladder(struct json_writer *w, const struct view_topic *t)
     json_end_object(w);
 }
 
+static void put_link(struct json_writer *w, const struct topic_link *l)
+{
+    struct arena a;
+    arena_init(&a, 0);
+    json_name(w, "link");
+    json_begin_object(w);
+    json_member_text(w, "name", l->link);
+    json_member_cstr(w, "state", link_state_name(l->status.state));
+    json_member_cstr(w, "reason", l->status.cause ? link_cause_text(&l->status, &a) : NULL);
+    json_end_object(w);
+    arena_free(&a);
+}
+
 static void put_topic_members(struct json_writer *w, const struct view_topic *t)
 {
     put_head(w, "Topic", t->name, t->version, t->updated_ms);
@@ -70,6 +84,8 @@ static void put_topic_members(struct json_writer *w, const struct view_topic *t)
     json_name(w, "partitions");
     json_put_int(w, t->partitions_n);
     put_ladder(w, t);
+    if (t->link)
+        put_link(w, t->link);
     json_name(w, "document");
     if (t->contract) {
         struct bytes text = {0};

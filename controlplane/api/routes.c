@@ -5,6 +5,7 @@
 #include "api/health.h"
 #include "api/internal.h"
 #include "api/link_commands.h"
+#include "api/link_status.h"
 #include "api/logs.h"
 #include "api/operations.h"
 #include "api/proofs.h"

@@ -5,6 +5,7 @@
 #ifndef ADMIN_ADMIN_H
 #define ADMIN_ADMIN_H
 
+#include "admin/link_question.h"
 #include "admin/relayed_client.h"
 #include "auditstore/ledger.h"
 #include "base/metrics.h"
@@ -37,6 +38,7 @@ struct admin_hooks {
     /* The gateway takes a connection whose next request is for one of its routes. */
     bool (*is_event_route)(struct slice path);
     void (*serve_events)(void *arg, struct http_client *client);
+    void (*ask_link_report)(void *arg, const struct link_report_question *q);
     void (*relay_kafka)(void *arg, const struct relayed_client *client);
     void (*ask_webhook)(void *arg, const struct webhook_question *q);
 };

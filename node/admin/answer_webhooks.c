@@ -1,4 +1,4 @@
-/* A webhook's status and its test, which the gateway provides. */
+/* The status of a webhook or a link, and a webhook's test, which the gateway provides. */
 #include "admin/ask.h"
 
 static void on_done(void *arg, const struct err *err)
@@ -21,4 +21,11 @@ void answer_webhook_status(struct ask *a)
 void answer_webhook_test(struct ask *a)
 {
     ask_gateway(a, true);
+}
+
+void answer_link_status(struct ask *a)
+{
+    const struct admin_hooks *hooks = &a->config->hooks;
+    struct link_report_question q = {a->question->name, &a->reply->body, on_done, a};
+    hooks->ask_link_report(hooks->arg, &q);
 }

@@ -46,17 +46,29 @@ void gateway_relay(struct gateway_threads *g, const struct relayed_client *clien
     pthread_mutex_unlock(&g->lock);
 }
 
+static int send_question(struct gateway_threads *g, enum gateway_message kind, const void *q,
+                         size_t size, struct err *err)
+{
+    pthread_mutex_lock(&g->lock);
+    int rc = g->may_run ? gateway_thread_start(g->thread, err)
+                        : err_set(err, ERR_UNAVAILABLE, "the node is starting or stopping");
+    if (!rc)
+        inbox_send(&g->thread->inbox, (int)kind, 0, memcpy(mem_alloc(size), q, size));
+    pthread_mutex_unlock(&g->lock);
+    return rc;
+}
+
 void gateway_ask_webhook(struct gateway_threads *g, const struct webhook_question *q)
 {
     struct err err;
-    pthread_mutex_lock(&g->lock);
-    int rc = g->may_run ? gateway_thread_start(g->thread, &err)
-                        : err_set(&err, ERR_UNAVAILABLE, "the node is starting or stopping");
-    if (!rc)
-        inbox_send(&g->thread->inbox, MESSAGE_WEBHOOK, 0,
-                   memcpy(mem_alloc(sizeof *q), q, sizeof *q));
-    pthread_mutex_unlock(&g->lock);
-    if (rc)
+    if (send_question(g, MESSAGE_WEBHOOK, q, sizeof *q, &err))
+        q->done(q->arg, &err);
+}
+
+void gateway_ask_link_report(struct gateway_threads *g, const struct link_report_question *q)
+{
+    struct err err;
+    if (send_question(g, MESSAGE_LINK_REPORT, q, sizeof *q, &err))
         q->done(q->arg, &err);
 }
 

@@ -5,6 +5,7 @@
 #ifndef GATEWAY_GATEWAY_H
 #define GATEWAY_GATEWAY_H
 
+#include "admin/link_question.h"
 #include "admin/relayed_client.h"
 #include "auditstore/ledger.h"
 #include "base/metrics.h"
@@ -15,6 +16,7 @@
 #include "webhook/question.h"
 
 struct gateway_threads;
+struct json_writer;
 struct request;
 struct result;
 
@@ -62,5 +64,8 @@ void gateway_set_view(struct gateway_threads *g, const struct view *v); /* takes
 void gateway_set_lease(struct gateway_threads *g, int64_t until_boot_ms);
 void gateway_renew(struct gateway_threads *g, const struct runtime_tls *tls); /* copies */
 void gateway_metrics(const struct gateway_threads *g, struct metric_set *out);
+void gateway_ask_link_report(struct gateway_threads *g, const struct link_report_question *q);
+void gateway_link_metrics(struct gateway_threads *g, struct metric_set *out);
+void gateway_link_alarms(struct gateway_threads *g, struct json_writer *w); /* writes array items */
 
 #endif

@@ -56,6 +56,8 @@ static void on_http_stopped(void *arg)
 static void begin_stop(struct gateway_thread *g, unsigned grace_ms)
 {
     http_server_stop(g->http, grace_ms, on_http_stopped, g);
+    if (g->index == 0)
+        link_monitor_stop(g);
     gateway_begin_stop(&g->core);
     if (g->index == 0) {
         webhooks_stop(&g->core);
@@ -132,6 +134,8 @@ static void refresh_view(struct gateway_thread *g)
 static void follow_view(struct gateway_thread *g)
 {
     refresh_view(g);
+    if (g->index == 0)
+        link_monitor_follow_view(g);
     if (g->index == 0 && view_documents_of(g->core.view, DOCUMENT_WEBHOOK, NULL) > 0)
         webhooks_start(&g->core);
     if (g->index == 0 && view_documents_of(g->core.view, DOCUMENT_LINK, NULL) > 0)
@@ -151,6 +155,14 @@ static void on_relayed(struct gateway_thread *g, struct relayed_client *client)
     follow_view(g);
     kafka_relay_start(&g->core, client);
     mem_free(client);
+}
+
+static void on_link_report(struct gateway_thread *g, struct link_report_question *q)
+{
+    struct err err;
+    follow_view(g);
+    q->done(q->arg, link_monitor_report(g, q->name, q->json, &err) ? &err : NULL);
+    mem_free(q);
 }
 
 static void on_tasks(struct gateway_thread *g, struct loop_tasks *t)
@@ -186,6 +198,8 @@ static void receive(void *arg, const struct inbox_message *m)
         on_question(g, m->p);
     else if (m->kind == MESSAGE_RELAY)
         on_relayed(g, m->p);
+    else if (m->kind == MESSAGE_LINK_REPORT)
+        on_link_report(g, m->p);
     else if (m->kind == MESSAGE_STOP)
         begin_stop(g, (unsigned)m->id);
     else if (m->kind == MESSAGE_DRAINING)

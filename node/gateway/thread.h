@@ -5,6 +5,7 @@
 #include "admin/proxies.h"
 #include "events/loop/state.h"
 #include "gateway/gateway.h"
+#include "gateway/link_monitor.h"
 #include "http/stream.h"
 #include "threads/inbox.h"
 
@@ -13,6 +14,7 @@ enum gateway_message {
     MESSAGE_VIEW,
     MESSAGE_WEBHOOK,
     MESSAGE_RELAY,
+    MESSAGE_LINK_REPORT,
     MESSAGE_TASKS,
     MESSAGE_RESULT,
     MESSAGE_STOP, /* id: the grace period */
@@ -29,6 +31,7 @@ struct gateway_threads {
     unsigned n;
     struct passwords *passwords; /* created with the first loop */
     struct http_totals totals;
+    struct link_monitor links;
     _Atomic int64_t lease_until_ms;
     pthread_mutex_t core_lock; /* gateway_lock */
 

@@ -259,6 +259,12 @@ static void on_metrics(void *arg, struct metric_set *out)
     status_metrics(arg, out);
 }
 
+static void on_link_report(void *arg, const struct link_report_question *q)
+{
+    struct node *n = arg;
+    gateway_ask_link_report(n->events_http.gateway, q);
+}
+
 static void on_bearer(void *arg, struct slice token, struct caller *c)
 {
     issuer_enter(arg, token, c);
@@ -611,6 +617,7 @@ static int start_admin(struct node *n, struct err *err)
                   .issuer = *n->config.oauth_console_client_id ? issuer_sign_in : NULL,
                   .ask_webhook = on_webhook_question,
                   .relay_kafka = events_relay,
+                  .ask_link_report = on_link_report,
                   .is_event_route = gateway_serves,
                   .serve_events = on_events_client}};
     return admin_open(&n->admin, &config, err);

@@ -416,6 +416,7 @@ static void put_alarms(struct json_writer *w, const struct node *n, const struct
     alarm_awaited(w, f, view);
     alarm_contracts(w, view);
     alarm_compaction(w, view);
+    gateway_link_alarms(n->events_http.gateway, w);
     status_backup_alarms(w, view, thread_wall_ms());
     if (f->audit_damaged)
         json_put_cstr(w, "the audit log's file does not continue the catalogue's chain: run writ "
@@ -554,6 +555,7 @@ void status_metrics(struct node *n, struct metric_set *out)
     view_unref(v);
     doors_metrics(n, out);
     gateway_metrics(n->events_http.gateway, out);
+    gateway_link_metrics(n->events_http.gateway, out);
     control_metrics(n->control, out);
     control_lag_metrics(n->control, out);
     ledger_metrics(n->ledger, out);

@@ -14,6 +14,7 @@ SECTIONS = {  # in the page's order, with their introductions
     "Damage and scrubs": "",
     "Compaction": "",
     "Tiered storage": "Only nodes that have `tier-store`, or replicas of a tiered topic, report these.",
+    "Links": "These metrics exist only while the cluster has a [Link](links.md). They are updated once a second.",
     "Attachments": "The leader of partition 0 of a topic's [object store](attachments.md) reports these.",
     "Admin API, audit log and ledger": "",
     "Connections and network": "",

@@ -1,0 +1,205 @@
+#include "mirror/monitor.h"
+
+/* The next topic of a link that this node supervises, or NULL. */
+static const struct view_topic *next_supervised(const struct view *v, const struct mirror_report *r,
+                                                size_t *at)
+{
+    while (r->supervises && *at < v->topics_n) {
+        const struct view_topic *t = view_topic_at(v, (*at)++);
+        if (t->link && slice_eq(t->link->link, r->name))
+            return t;
+    }
+    return NULL;
+}
+
+/* ---- Status ---- */
+
+static void put_problem(struct json_writer *w, const char *name, const struct mirror_problem *p)
+{
+    if (!p->code)
+        return;
+    json_name(w, name);
+    json_begin_object(w);
+    json_member_cstr(w, "code", p->code);
+    json_member_cstr(w, "detail", p->detail);
+    json_end_object(w);
+}
+
+void mirror_write_report(const struct mirror_report *r, struct json_writer *w)
+{
+    json_begin_object(w);
+    json_member_text(w, "name", r->name);
+    put_problem(w, "problem", &r->problem);
+    if (r->supervises && r->offsets_age_ms >= 0) {
+        json_member_int(w, "groups", r->groups_n);
+        json_member_int(w, "offsets_age_ms", r->offsets_age_ms);
+    }
+    json_name(w, "topics");
+    json_begin_array(w);
+    for (size_t i = 0; i < r->topics_n; i++) {
+        const struct mirror_topic_report *t = &r->topic[i];
+        json_begin_object(w);
+        json_member_text(w, "name", t->name);
+        json_member_int(w, "measured", t->partitions_n - t->unknown_n);
+        json_member_int(w, "lag_records", t->lag_records);
+        json_member_int(w, "lag_ms", t->lag_ms);
+        put_problem(w, "problem", &t->problem);
+        put_problem(w, "waiting", &t->waiting);
+        json_end_object(w);
+    }
+    json_end_array(w);
+    json_end_object(w);
+}
+
+/* ---- Metrics ---- */
+
+struct sampling {
+    const struct view *view;
+    struct metric_set *out;
+};
+
+static void each_link(const struct mirror_reports *all,
+                      void (*add)(const struct mirror_report *r, struct sampling s),
+                      struct metric_set *out)
+{
+    for (size_t i = 0; i < all->n; i++)
+        add(&all->link[i], (struct sampling){all->view, out});
+}
+
+static void add_lag_seconds(const struct mirror_report *r, struct sampling s)
+{
+    for (size_t i = 0; i < r->topics_n; i++)
+        if (r->topic[i].partitions_n > 0)
+            METRIC_ADD(s.out, (double)r->topic[i].lag_ms / 1000, r->name, r->topic[i].name);
+}
+
+static void add_lag_records(const struct mirror_report *r, struct sampling s)
+{
+    for (size_t i = 0; i < r->topics_n; i++) {
+        const struct mirror_topic_report *t = &r->topic[i];
+        if (t->partitions_n > 0 && t->unknown_n == 0 && !t->problem.code)
+            METRIC_ADD(s.out, t->lag_records, r->name, t->name);
+    }
+}
+
+static void add_bytes(const struct mirror_report *r, struct sampling s)
+{
+    METRIC_ADD(s.out, r->copied_bytes, r->name);
+}
+
+static void add_records(const struct mirror_report *r, struct sampling s)
+{
+    METRIC_ADD(s.out, r->copied_records, r->name);
+}
+
+static void add_problems(const struct mirror_report *r, struct sampling s)
+{
+    size_t n = r->problem.code != NULL;
+    for (size_t i = 0; i < r->topics_n; i++)
+        n += r->topic[i].problem.code != NULL;
+    METRIC_ADD(s.out, n, r->name);
+}
+
+static void add_states(const struct mirror_report *r, struct sampling s)
+{
+    size_t count[LINK_STATES] = {0}, at = 0;
+    for (const struct view_topic *t; (t = next_supervised(s.view, r, &at)) != NULL;)
+        count[t->link->status.state]++;
+    for (enum link_state state = 0; r->supervises && state < LINK_STATES; state++)
+        METRIC_ADD(s.out, count[state], r->name, slice_str(link_state_name(state)));
+}
+
+static void add_causes(const struct mirror_report *r, struct sampling s)
+{
+    size_t at = 0;
+    for (const struct view_topic *t; (t = next_supervised(s.view, r, &at)) != NULL;)
+        if (t->link->status.cause != LINK_CAUSE_NONE)
+            METRIC_ADD(s.out, 1, r->name, t->name,
+                       slice_str(link_cause_code(t->link->status.cause)));
+}
+
+static void add_offsets_age(const struct mirror_report *r, struct sampling s)
+{
+    if (r->supervises && r->offsets_age_ms >= 0)
+        METRIC_ADD(s.out, (double)r->offsets_age_ms / 1000, r->name);
+}
+
+void mirror_metrics(const struct mirror_reports *all, struct metric_set *out)
+{
+    if (all->n == 0)
+        return;
+#include "mirror/metrics.def"
+}
+
+/* ---- Alarms. They name no topic or address, because more callers see them than the Link. ---- */
+
+static void end_alarm(const struct mirror_report *r, struct bytes *out)
+{
+    bytes_printf(out, ": see writ link status %.*s", SLICE_FMT(r->name));
+    bytes_add_u8(out, 0);
+}
+
+static void alarm_causes(const struct view *v, const struct mirror_report *r, struct bytes *out)
+{
+    size_t stopped = 0, written = 0, at = 0;
+    for (const struct view_topic *t; (t = next_supervised(v, r, &at)) != NULL;) {
+        stopped += t->link->status.state == LINK_STOPPED;
+        written += t->link->status.cause == LINK_CAUSE_WRITTEN;
+    }
+    if (stopped > 0) {
+        bytes_printf(out, "a link has stopped copying %zu topic%s", stopped,
+                     stopped > 1 ? "s" : "");
+        end_alarm(r, out);
+    }
+    if (written > 0) {
+        bytes_printf(out, "the source of a link has received records for %zu promoted topic%s",
+                     written, written > 1 ? "s" : "");
+        end_alarm(r, out);
+    }
+}
+
+/* The first copy of a large topic is far behind for hours, but it gains on the source. */
+static void alarm_progress(struct monitored_link *l, const struct mirror_report *r, int64_t now_ms,
+                           struct bytes *out)
+{
+    const char *code = r->problem.code;
+    int64_t lag_records = 0;
+    bool is_behind = false;
+    for (size_t i = 0; i < r->topics_n; i++) {
+        code = code ? code : r->topic[i].problem.code;
+        is_behind |= r->topic[i].lag_ms > MONITOR_LAG_MS;
+        lag_records += r->topic[i].lag_ms > MONITOR_LAG_MS ? r->topic[i].lag_records : 0;
+    }
+    if (!is_behind || !l->is_behind || now_ms - l->sampled_ms >= MONITOR_LAG_MS) {
+        l->stays_behind = is_behind && l->is_behind && lag_records >= l->lag_records;
+        l->is_behind = is_behind;
+        l->lag_records = lag_records;
+        l->sampled_ms = now_ms;
+    }
+    if (!code)
+        l->sound_ms = now_ms;
+    if (code && now_ms - l->sound_ms >= MONITOR_PROBLEM_MS)
+        bytes_printf(out, "a link is failing (%s)", code);
+    else if (l->stays_behind)
+        bytes_add_str(out, "a link is more than a minute behind its source and is not catching up");
+    else
+        return;
+    end_alarm(r, out);
+}
+
+void mirror_alarms(struct mirror_monitor *m, const struct mirror_reports *all, int64_t now_ms,
+                   struct bytes *out)
+{
+    const struct mirror_monitor before = *m;
+    m->links_n = all->n < LINKS_MAX ? all->n : LINKS_MAX;
+    for (size_t i = 0; i < m->links_n; i++) {
+        const struct mirror_report *r = &all->link[i];
+        struct monitored_link *l = &m->link[i];
+        *l = (struct monitored_link){.name_hash = hash_bytes(r->name, 0), .sound_ms = now_ms};
+        for (size_t k = 0; k < before.links_n; k++)
+            if (before.link[k].name_hash == l->name_hash)
+                *l = before.link[k];
+        alarm_causes(all->view, r, out);
+        alarm_progress(l, r, now_ms, out);
+    }
+}
