@@ -24,6 +24,7 @@ VIEWS = {
     "trace?id=ord-10203": "sales.orders",
     "groups": "payments-cashier",
     "groups?name=payments-cashier": "sales.orders",
+    "links": "There are no links",
     "webhooks": "receipts",
     "webhooks?name=receipts": "Send a test",
     "changes": "payments.captured",

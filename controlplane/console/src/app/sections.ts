@@ -3,6 +3,7 @@ import type { ComponentType } from "react";
 import { Changes } from "../screens/changes/Changes";
 import { Cluster } from "../screens/cluster/Cluster";
 import { Groups } from "../screens/groups/Groups";
+import { Links } from "../screens/links/Links";
 import { FlowMap } from "../screens/map/FlowMap";
 import { Overview } from "../screens/overview/Overview";
 import { Records } from "../screens/records/Records";
@@ -30,6 +31,7 @@ export const SECTIONS: readonly Section[] = [
   { id: "trace", label: "Trace", icon: "trace", screen: Trace },
   { id: "groups", label: "Groups", icon: "group", screen: Groups, heading: "Operate" },
   { id: "webhooks", label: "Webhooks", icon: "webhook", screen: Webhooks },
+  { id: "links", label: "Links", icon: "inbound", screen: Links },
   { id: "changes", label: "Changes", icon: "changes", screen: Changes },
   { id: "cluster", label: "Cluster", icon: "cluster", screen: Cluster },
 ];

@@ -60,6 +60,7 @@ export function linkOf({ affects, node }: Pick<Problem, "affects" | "node">): { 
   if (affects === "partitions") return { label: "Affected partitions", to: urls.cluster({ node }, "partitions") };
   if (affects === "topics") return { label: "Show topics", to: urls.topics() };
   if (affects === "webhooks") return { label: "Show webhooks", to: urls.webhooks() };
+  if (affects === "links") return { label: "Show links", to: urls.links() };
   return { label: "Show nodes", to: urls.cluster() };
 }
 

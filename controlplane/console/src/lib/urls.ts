@@ -33,6 +33,7 @@ export const urls = {
   groups: view("groups"),
   group: (name: string) => view("groups")({ name }),
   webhooks: view("webhooks"),
+  links: view("links"),
   changes: view("changes"),
   cluster: view("cluster"),
 };

@@ -10,6 +10,7 @@ const PATHS = {
   trace: "M4 5h8M8 10h9M11 15h9M15 20h5",
   group: "M12 8a3 3 0 1 1-6 0 3 3 0 0 1 6 0zM3 20c0-7 12-7 12 0M16 5.2a3 3 0 0 1 0 5.6M18 15c2 .8 3 2.5 3 5",
   webhook: "M10 5H5v14h14v-5M14 4h6v6M20 4l-9 9",
+  inbound: "M14 4h6v16h-6M3 12h12M11 8l4 4-4 4",
   changes: "M6 3h8l5 5v13H6zM12.5 9v5M10 11.5h5M10 17.5h5",
   cluster: "M4 4h16v6.5H4zM4 13.5h16V20H4zM7.5 7.3h.01M7.5 16.8h.01",
   producer: "M21 3L3 10.5l7.5 3 3 7.5zM21 3L10.5 13.5",

@@ -1,0 +1,108 @@
+import { count, duration } from "../../lib/format";
+import { urls } from "../../lib/urls";
+import { Card, Empty, HealthBadge, Loaded, Notice, Stat, Table, Text, View, type Column } from "../../ui";
+import { TopicLink } from "../shared/Names";
+import { useLinkStatus, type LinkedTopic, type LinkStatus } from "./link";
+
+const URGENCY = ["ok", "unknown", "warning", "critical"];
+
+const COLUMNS: Column<LinkedTopic>[] = [
+  {
+    id: "name",
+    label: "Topic",
+    sort: ({ name }) => name,
+    cell: ({ name, state }) => (state === "absent" ? <Text>{name}</Text> : <TopicLink name={name} />),
+  },
+  {
+    id: "state",
+    label: "State",
+    sort: ({ health }) => URGENCY.indexOf(health.state),
+    cell: ({ health }) => <HealthBadge health={health} />,
+  },
+  {
+    id: "seconds",
+    label: "Lag",
+    numeric: true,
+    sort: (topic) => topic.lag_seconds,
+    cell: (topic) => (topic.unknown ? "unknown" : duration(topic.lag_seconds)),
+  },
+  {
+    id: "records",
+    label: "Records behind",
+    numeric: true,
+    optional: true,
+    sort: (topic) => topic.lag_records,
+    cell: (topic) => count(topic.lag_records),
+  },
+  {
+    id: "note",
+    label: "Note",
+    width: "45%",
+    cell: ({ problem, waiting, unknown }) => (
+      <Text>{problem ? `${problem.detail} (${problem.code})` : (waiting?.detail ?? unknown ?? "")}</Text>
+    ),
+  },
+];
+
+function Details({ status }: { status: LinkStatus }) {
+  const { problem, missing, topics, health, offsets_age_seconds: age } = status;
+  return (
+    <>
+      {problem && (
+        <Notice tone="bad" title="The link is failing.">
+          <Text>{`${problem.detail} (${problem.code})`}</Text>
+        </Notice>
+      )}
+      {missing.length > 0 && (
+        <Notice tone="warning" title={`No report from node ${missing.join(", ")}.`}>
+          {health.detail}
+        </Notice>
+      )}
+      <div className="stats">
+        <Stat label="Lag" value={duration(status.lag_seconds)} note="of the slowest topic" />
+        <Stat label="Records behind" value={count(status.lag_records)} note="in all topics" />
+        <Stat
+          label="Promoted"
+          value={`${count(topics.filter(({ state }) => state === "promoted").length)} of ${count(topics.length)}`}
+          note="topics are open to producers"
+        />
+        <Stat
+          label="Groups"
+          value={count(status.groups)}
+          note={age === null ? "unknown" : `offsets copied ${duration(age)} ago`}
+        />
+      </div>
+      <Card flush title="Topics">
+        <Table
+          label="Linked topics"
+          columns={COLUMNS}
+          rows={topics}
+          rowKey={({ name }) => name}
+          sort={{ by: "state", descending: true }}
+          pageSize={50}
+          empty={
+            <Empty icon="topic" title="No topic is linked">
+              The link copies the topics that match its patterns and that its user may describe.
+            </Empty>
+          }
+        />
+      </Card>
+    </>
+  );
+}
+
+export function LinkView({ name }: { name: string }) {
+  const status = useLinkStatus(name);
+  return (
+    <View
+      title={name}
+      parent={{ label: "Links", to: urls.links() }}
+      badges={status.data && <HealthBadge health={status.error ? undefined : status.data.health} />}
+      command={["link", "status", name]}
+    >
+      <Loaded resource={status} what="the link">
+        {(data) => <Details status={data} />}
+      </Loaded>
+    </View>
+  );
+}
