@@ -240,6 +240,27 @@ groups:
 
   # A verdict's series begins with its first records, which increase() misses. A series with fewer samples than its node
   # is therefore counted in full.
+  - name: writ-links
+    rules:
+      - alert: WritLinkFails
+        expr: max by (job, link) (writ_link_problems) > 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations: {summary: "the link {{ $labels.link }} is failing: see writ link status"}
+      - alert: WritLinkBehind
+        expr: max by (job, link, topic) (writ_link_lag_seconds > 60 unless delta(writ_link_lag_records[5m]) < 0)
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "the copy of {{ $labels.topic }} is more than a minute behind and is not catching up"}
+      - alert: WritLinkTopicStopped
+        expr: max by (job, link, topic, code) (writ_link_topic_fault{code!="link.written"}) > 0
+        labels: {severity: page}
+        annotations: {summary: "the link {{ $labels.link }} has stopped copying {{ $labels.topic }}: {{ $labels.code }}"}
+      - alert: WritLinkSourceWritten
+        expr: max by (job, link, topic) (writ_link_topic_fault{code="link.written"}) > 0
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.topic }} is promoted, but a producer has written to it at the source"}
+
   - name: writ-contracts
     rules:
       - alert: RecordsRejected

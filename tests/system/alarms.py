@@ -15,6 +15,7 @@ import time
 from pathlib import Path
 from typing import Any
 
+import link_status
 from cluster import Cluster
 from damage import LINES, change
 from deleting import apply, writ
@@ -493,6 +494,21 @@ def test_cluster_loses_records() -> set[str]:
             c.call("cont", str(first))
 
         p.fire("WritAcknowledgedRecordsTakenBack", by=elect_a_replica_that_is_behind)
+        return p.fired
+
+
+@fires("WritLinkFails", "WritLinkBehind", "WritLinkTopicStopped", "WritLinkSourceWritten")
+def test_links() -> set[str]:
+    with node.Node(*link_status.FLAGS) as source, node.Node(*link_status.FLAGS) as n, watch(n) as p:
+        link_status.follow(source, n, "old", "old.a", "old.b", "old.c")
+        link_status.writ(n, "link", "promote", "old", "--topic", "old.a")
+        p.scrape()
+        p.fire("WritLinkSourceWritten", by=lambda: source.produce("old.a", ["late"]))
+        p.fire("WritLinkTopicStopped", by=lambda: link_status.recreate(source, "old.b", ["new"]))
+        p.fire("WritLinkFails", "WritLinkBehind", by=source.kill)
+        node.wait(lambda: "link.unreachable" in link_status.alarms(n, "old"))
+        source.start()
+        p.end("WritLinkFails", "WritLinkBehind")
         return p.fired
 
 

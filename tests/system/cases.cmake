@@ -48,6 +48,8 @@ set(soak_cases # too long for the gate
 list(APPEND soak_cases "^events_queue[.]the_first" "^queue_nodes[.]") # no leader may change meanwhile
 list(APPEND soak_cases "^webhooks[.]records_behind" "^tracing_failures[.]gaps_expire") # take minutes
 list(APPEND soak_cases "^completeness[.]random")
+list(APPEND slow_cases "^link_status[.]")
+list(APPEND soak_cases "^console_links[.]" "^alarms[.]links" "^link_status[.]cluster")
 list(APPEND soak_cases "^console_provider[.]")
 list(APPEND soak_cases "^console_outage[.]") # takes minutes
 list(APPEND soak_cases "^logs[.]fatal") # a dying node waits only briefly for its peer

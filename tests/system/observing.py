@@ -59,6 +59,9 @@ def test_alarms_are_made_of_metrics():
         expressions = re.findall(r"^ +expr: (.*)$", f.read(), re.M)
     issuer = {"oauth_issuer": f"http://127.0.0.1:{node.port_stem()}1", "oauth_audience": "writ"}
     with node.Node("--governance", "off", "--tier", *tls.settings(tls.files(), "outside=127.0.0.1:0 tls=on", **issuer)) as n:
+        source = {"kind": "kafka", "servers": [n.kafka], "tls": "off"}
+        n.http("PUT", "/v1/links/old", {"source": source, "topics": ["none"]})
+        node.wait(lambda: "writ_link_problems" in metrics(n))
         there = set(re.findall(r"^# TYPE (\S+)", metrics(n), re.M))
     for expression in expressions:
         for name in re.findall(r"\b(?:writ|process)_\w+", expression):
@@ -67,6 +70,7 @@ def test_alarms_are_made_of_metrics():
     if shutil.which("promtool"):
         subprocess.run(["promtool", "check", "rules", rules], check=True)
         subprocess.run(["promtool", "test", "rules", os.path.join(node.ROOT, "tests", "system", "queue_alarms.yaml")], check=True)
+        subprocess.run(["promtool", "test", "rules", os.path.join(node.ROOT, "tests", "system", "link_alarms.yaml")], check=True)
 
 
 def test_health_and_status():

@@ -106,6 +106,7 @@ def test_runbook():
     """Every alarm has one entry, and every entry an alarm."""
     entries = re.findall(r"^### (\w+)$", text_of("docs/how-to/runbook.md"), re.MULTILINE)
     entries += re.findall(r"^### (WritTier\w+)$", text_of("docs/how-to/tiered-storage.md"), re.MULTILINE)
+    entries += re.findall(r"^### (WritLink\w+)$", text_of("docs/reference/links.md"), re.MULTILINE)
     alarms = re.findall(r"- alert: (\w+)", text_of("deploy/alarms.yaml"))
     assert sorted(entries) == sorted(alarms), set(entries) ^ set(alarms)
 

@@ -1,0 +1,198 @@
+"""The status, metrics and alarms of links, and the commands that move their topics."""
+import contextlib
+import json
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from cluster import Cluster
+from kafka import KafkaConsumer, TopicPartition
+from kafka.structs import OffsetAndMetadata
+from pages_operations import blocks, environment, typed
+
+from node import BINARY, Node, main, wait
+
+FLAGS = ("--governance", "off", "--set", "groups-partitions=1")
+
+
+def writ(n: Node, *words: str, code: int = 0, stdin: str = "") -> str:
+    """Returns the standard output, followed by the standard error if the command is to fail."""
+    done = subprocess.run([BINARY, *words], env=os.environ | environment(n), input=stdin, text=True, capture_output=True,
+                          timeout=200, check=False)
+    assert done.returncode == code, (words, done.returncode, done.stdout, done.stderr)
+    return done.stdout + (done.stderr if code else "")
+
+
+def status(n: Node, link: str) -> Any:
+    return n.http("GET", f"/v1/links/{link}/status")[1]
+
+
+def topic(n: Node, name: str) -> Any:
+    """Each link has the topics that begin with its name."""
+    return {t["name"]: t for t in status(n, name.split(".", 1)[0])["topics"]}[name]
+
+
+def follow(source: Node, n: Node, link: str, *names: str) -> None:
+    for name in names:
+        source.produce(name, ["a", "b"], "-p", "0", "-X", "batch.num.messages=1")
+    document = {"source": {"kind": "kafka", "servers": [source.kafka], "tls": "off"}, "topics": [f"{link}.*"]}
+    n.change("PUT", f"/v1/links/{link}", document, (201,))
+    wait(lambda: all(topic(n, name)["lag_records"] == 0 for name in names), seen=lambda: status(n, link))
+
+
+def recreate(source: Node, name: str, values: list[str]) -> None:
+    writ(source, "delete", "topic", name, "--now", "--accept", "loses-records")
+    source.produce(name, values)
+
+
+def alarms(n: Node, link: str) -> str:
+    return "\n".join(text for text in n.http("GET", "/v1/status")[1]["alarms"] if text.endswith(f"link status {link}"))
+
+
+def metrics(n: Node) -> str:
+    return str(n.http("GET", "/metrics")[1])
+
+
+def position(n: Node, group: str, name: str, commit: int | None = None) -> Any:
+    with contextlib.closing(KafkaConsumer(bootstrap_servers=n.kafka, group_id=group, enable_auto_commit=False)) as consumer:
+        if commit is not None:
+            consumer.commit({TopicPartition(name, 0): OffsetAndMetadata(commit, "")})
+        return consumer.committed(TopicPartition(name, 0))
+
+
+@contextlib.contextmanager
+def shared() -> Iterator[tuple[Node, Node]]:
+    with Node(*FLAGS) as source, Node(*FLAGS) as n:
+        assert "writ_link_lag" not in metrics(n)
+        assert writ(n, "link", "status") == "There are no links.\n"
+        yield source, n
+
+
+def test_a_healthy_link(source: Node, n: Node) -> None:
+    follow(source, n, "well", "well.t")
+    assert json.loads(writ(n, "link", "status", "well", "-o", "json"))["health"]["state"] == "ok"
+    assert "well" in [link["name"] for link in json.loads(writ(n, "link", "status", "-o", "json"))]
+    assert source.kafka in writ(n, "link", "list")
+    assert "well.t  following" in writ(n, "describe", "link", "well")
+    assert "state: following" in writ(n, "describe", "topic", "well.t")
+    wait(lambda: 'writ_link_lag_records{link="well",topic="well.t"} 0\n' in metrics(n))
+    assert 'writ_link_copied_records_total{link="well"} 2\n' in metrics(n)
+    assert not alarms(n, "well")
+
+    writ(n, "link", "status", "none", code=1)
+    writ(n, "link", "secret", "well", code=2)
+    writ(n, "link", "promote", "well", code=2)
+    writ(n, "link", "resync", "well", code=2)
+    assert "matches other" in writ(n, "link", "promote", "well", "--topic", "other", code=1)
+    assert "only a promoted" in writ(n, "link", "revert", "well", "--topic", "well.t", "--dry-run", code=1)
+    assert "has been promoted" in writ(n, "link", "revert", "well", "--topic", "*", code=1)
+    assert "well.t" in writ(n, "link", "promote", "well", "--topic", "*", "--dry-run")
+    assert topic(n, "well.t")["state"] == "following"
+
+
+def test_promotion_and_late_writes(source: Node, n: Node) -> None:
+    follow(source, n, "late", "late.t")
+    assert "given up" in writ(n, "link", "promote", "late", "--topic", "*", "--timeout", "1s", code=1)  # it takes 2 s
+    for _ in range(2):
+        assert json.loads(writ(n, "link", "promote", "late", "--topic", "*", "-o", "json"))[0]["state"] == "promoted"
+    source.produce("late.t", ["c"])
+    wait(lambda: "1 promoted topic" in alarms(n, "late"))
+    assert 'writ_link_topic_fault{link="late",topic="late.t",code="link.written"} 1' in metrics(n)
+    writ(n, "status", "--check", code=1)
+    assert "after the promotion" in writ(n, "link", "revert", "late", "--topic", "*", code=1)
+    writ(n, "delete", "link", "late")
+    wait(lambda: not alarms(n, "late") and 'link="late"' not in metrics(n))
+
+
+def test_a_topic_that_cannot_be_linked(source: Node, n: Node) -> None:
+    for cluster in (source, n):
+        cluster.produce("own.t", ["x"])
+    follow(source, n, "own", "own.u")
+    wait(lambda: topic(n, "own.t")["state"] == "absent")
+    assert status(n, "own")["lag_records"] is None
+    assert "own.t is not being copied" in writ(n, "link", "promote", "own", "--topic", "*", code=1)
+
+
+def test_resync(source: Node, n: Node) -> None:
+    follow(source, n, "re", "re.new", "re.same", "re.other")
+    position(source, "there", "re.same", commit=1)
+    wait(lambda: position(n, "there", "re.same") == 1)
+    for name in ("re.new", "re.same"):
+        position(n, "here", name, commit=2)
+    writ(n, "group", "reset", "jobs", "--share", "--topic", "re.same", "--to", "1", "--execute")
+    recreate(source, "re.new", ["x", "y", "z"])
+    wait(lambda: "stopped copying 1 topic" in alarms(n, "re"))
+    assert "link.recreated" in writ(n, "link", "status", "re")
+
+    backup, saved = Path(n.base, "backup"), Path(n.base, "saved")
+    writ(n, "backup", str(backup), "--topic", "re.other")
+    before = {path: path.read_bytes() for path in backup.rglob("*.json")}
+    assert "already has a backup" in writ(n, "link", "resync", "re", "--save", str(backup), code=1)
+    assert before == {path: path.read_bytes() for path in backup.rglob("*.json")}
+    assert n.consume("re.new") == ["a", "b"]
+
+    done = json.loads(writ(n, "link", "resync", "re", "--topic", "re.*", "--topic", "re.same", "--save", str(saved), "-o", "json"))
+    assert sorted(done["topics"]) == ["re.new", "re.same"]
+    assert [(p["group"], p["topic"], p["outcome"]) for p in done["positions"]] == [
+        ("here", "re.new", "invalid"), ("here", "re.same", "kept"), ("jobs", "re.same", "kept")], done
+    assert (position(n, "here", "re.new"), position(n, "here", "re.same")) == (None, 2)
+    position(source, "there", "re.same", commit=2)
+    wait(lambda: position(n, "there", "re.same") == 2 and n.consume("re.new") == ["x", "y", "z"] and not alarms(n, "re"))
+    with Node(*FLAGS) as other:
+        writ(other, "restore", str(saved), "--topic", "re.new")
+        assert other.consume("re.new") == ["a", "b"]
+
+
+def test_the_manual() -> None:
+    page = "docs/how-to/migrate-from-kafka.md"
+    with Node(*FLAGS, "--set", "listener=outside=127.0.0.1:0 login=scram-sha-512") as source, Node(*FLAGS) as n:
+        def step(heading: str) -> str:
+            print(output := typed("".join(blocks(page, "sh", heading)), n.base, **environment(n)))
+            return str(output)
+
+        source.produce("orders.paid", ["a"])
+        Path(n.base, "password.txt").write_text("a long password\n", "utf-8")
+        writ(source, "user", "add", "mover", "--password-file", f"{n.base}/password.txt")
+        address = next(one["address"] for one in source.http("GET", "/v1/status")[1]["listeners"] if one["name"] == "outside")
+        text = blocks(page, "yaml")[0].replace("kafka-1:9093", address).replace("{ ca: ./kafka-ca.pem }", "off")
+        Path(n.base, "link.yaml").write_text(text.replace("https://registry:8081", source.me["admin"]), "utf-8")
+        step("2. Create the link")
+        step("3. Import schemas and permissions")
+        wait(lambda: status(n, "old")["lag_records"] == 0, seen=lambda: status(n, "old"))
+        assert "healthy" in step("4. Wait for the copy")
+        step("Learn what the data is like")
+        schema = source.change("POST", "/subjects/late/versions", {"schema": '"string"'})["id"]
+        step("6. Move the producers")
+        assert n.http("GET", f"/schemas/ids/{schema}")[0] == 200
+        n.produce("orders.paid", ["b"])
+        step("Go back")
+        assert "backup.complete" not in [entry["action"] for entry in n.http("GET", "/v1/audit")[1]["items"]]
+        step("6. Move the producers")
+        assert source.consume("orders.paid") == n.consume("orders.paid") == ["a", "b"]
+        step("7. Remove the link")
+        wait(lambda: "writ_link_lag" not in metrics(n))
+
+
+def test_cluster_with_unknown_lag() -> None:
+    with Node(*FLAGS) as source, Cluster(*FLAGS, "--set", "default-replicas=1") as c:
+        follow(source, c, "old", "old.t")
+        leader = c.partition("old.t")["leader"]
+        c.call("kill", str(leader))
+        for reason in ("", "has no leader"):
+            wait(lambda reason=reason: reason in topic(c, "old.t")["unknown"])
+            now = status(c, "old")
+            assert (now["lag_seconds"], now["lag_records"], now["missing"]) == (None, None, [leader]), now
+            assert now["health"]["state"] != "ok"
+        assert "following  unknown" in writ(c, "link", "status", "old")
+        c.call("start", str(leader), "--wait")
+        source.kill()
+        wait(lambda: "link.unreachable" in writ(c, "link", "status", "old"))
+        writ(c, "link", "promote", "old", "--topic", "*", "--accept", "loses-records")
+        c.produce("old.t", ["c"])
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
