@@ -108,6 +108,10 @@ struct api_scan {
     void (*write_partitions)(const void *arg, const struct report *report, struct bytes *out);
 };
 
+struct api_source {
+    struct slice document, secret; /* as in mirror/inspect.h */
+};
+
 struct api_question {
     const char *operation; /* static: of a route */
     const struct caller *caller;
@@ -121,6 +125,7 @@ struct api_question {
         struct api_record record;       /* getRecordStatement */
         struct proof_subject evidence;  /* getEvidenceStatement */
         struct api_scrub scrub;         /* startScrub */
+        struct api_source source;       /* checkLink, listLinkAcls */
         struct api_skip skip;           /* skipDamage */
         struct api_kafka kafka;         /* takeKafka */
         struct api_promotion promotion; /* promoteNode */

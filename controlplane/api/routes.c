@@ -4,6 +4,7 @@
 #include "api/cut.h"
 #include "api/health.h"
 #include "api/internal.h"
+#include "api/link_check.h"
 #include "api/link_commands.h"
 #include "api/link_status.h"
 #include "api/logs.h"

@@ -88,7 +88,10 @@ static void print_changes(const cJSON *plan)
     cJSON_ArrayForEach(change, cJSON_GetObjectItemCaseSensitive(plan, "impact"))
     {
         bool warning = cli_is_warning(slice_str(answer_text(change, "code")));
-        (void)printf("%s: %s %s: %s\n", warning ? "warning" : "impact", answer_text(change, "kind"),
+        const char *severity = answer_text(change, "severity"); /* link_check.c */
+        if (severity[0] == '\0')
+            severity = warning ? "warning" : "impact";
+        (void)printf("%s: %s %s: %s\n", severity, answer_text(change, "kind"),
                      answer_text(change, "name"), answer_text(change, "detail"));
     }
 }

@@ -25,6 +25,9 @@ static const struct cli_option plan_options[] = {
     {"sample", 0, "N",
      "validate the last N records of each topic against its new contract, and count the rejections "
      "by producer and by rule"},
+    {"link-secret", 0, "NAME=FILE",
+     "check the source of this Link with the secret in FILE (-: standard input), without storing "
+     "it; can be repeated"},
     END_OF_OPTIONS,
 };
 static const struct cli_option check_options[] = {

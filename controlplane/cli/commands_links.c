@@ -2,6 +2,11 @@
 #include "cli/commands.h"
 #include "cli/link.h"
 
+static const struct cli_option import_options[] = {
+    {"dry-run", 0, NULL, "show what would be imported, and change nothing"},
+    {"credentials-file", 0, "FILE", "file with USER:PASSWORD for the source's registry"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option promote_options[] = {
     {"topic", 't', "PATTERN", "the topics to promote; may be repeated"},
     {"timeout", 0, "DURATION", "give up after this time (default 5m)"},
@@ -38,6 +43,12 @@ static const struct cli_command commands[] = {
      "Standard input has the password, the key of the client certificate in PEM, or the\n"
      "key and then a line with the password. The secret cannot be read back.\n\n"
      "  writ link secret old < password.txt\n"},
+    {"link import", "NAME", 1, 1, import_options, true, false, NULL,
+     "copy the source's ACLs and schemas, and list the users to create",
+     "ACLs become Grants named acl.*. An ACL that would permit more here than at the\n"
+     "source is left out, with a warning. Schemas keep their IDs. The command deletes\n"
+     "no Grant, and can be repeated.\n\n"
+     "  writ link import old --dry-run\n"},
     {"link promote", "NAME", 1, 1, promote_options, true, true, NULL,
      "finish copying topics, and open them to producers",
      "Stop the producers at the source first. The command waits until all records and\n"

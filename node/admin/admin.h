@@ -18,6 +18,7 @@
 #include "webhook/question.h"
 
 struct admin;
+struct inspect_request;
 struct api_issuer_step;
 struct http_client;
 
@@ -40,6 +41,7 @@ struct admin_hooks {
     void (*serve_events)(void *arg, struct http_client *client);
     void (*ask_link_report)(void *arg, const struct link_report_question *q);
     void (*relay_kafka)(void *arg, const struct relayed_client *client);
+    void (*inspect_source)(void *arg, const struct inspect_request *request);
     void (*ask_webhook)(void *arg, const struct webhook_question *q);
 };
 

@@ -1,5 +1,5 @@
 writ_room(NAME backup
-  SOURCES bounds.c cut.c cut_log.c load.c load_offsets.c manifest.c offsets.c parts.c location_directory.c
+  SOURCES bounds.c cut.c cut_log.c link_import.c load.c load_offsets.c manifest.c offsets.c parts.c location_directory.c
           location_s3.c registry.c registry_source.c restore.c restore_catalogue.c restore_check.c
           restore_records.c saved.c s3.c salvage.c compare.c save.c save_audit.c save_damage.c
           kept.c manifest_json.c overlap.c save_changes.c save_cut.c save_history.c save_read.c

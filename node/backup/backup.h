@@ -15,5 +15,6 @@ int registry_import_run(struct cli *c); /* registry.c */
 /* The same for a Link's registry, which goes on assigning IDs. It reads the options
  * --credentials-file and --dry-run, and returns an exit code. */
 int link_import_schemas(struct cli *c, const char *registry_url);
+int link_import_run(struct cli *c);
 
 #endif

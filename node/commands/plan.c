@@ -1,6 +1,7 @@
 #include "commands/plan.h"
 
 #include "base/map.h"
+#include "cli/link_check.h"
 #include "commands/sample.h"
 
 #include <stdlib.h>
@@ -15,6 +16,7 @@ struct planning {
     struct map settled;               /* the topics that need no further sample */
     struct arena names;
     struct bytes impact;
+    bool link_fails;
     bool loses; /* rejected because the topic holds records */
     int missed; /* exit code of a failed lookup, already reported */
 };
@@ -310,6 +312,8 @@ static int answer(void *of, const char *method, const char *path, const struct b
         json_parse(&request, bytes_slice(body), &limits, NULL) == 0) {
         look_at_all(p, cJSON_GetObjectItemCaseSensitive(out->json, "changes"), &request);
         sample_linked(p, cJSON_GetObjectItemCaseSensitive(out->json, "impact"), &request);
+        int links = cli_check_links(p->c, &request, out->json, &p->impact, &p->link_fails);
+        p->missed = links ? links : p->missed;
         put_impact(p, &out->body);
     }
     json_free(&request);
@@ -330,6 +334,10 @@ int plan_run(struct cli *c)
     c->instead = answer;
     c->of = &p;
     int rc = cli_plan(c);
+    if (rc == 0 && p.link_fails) {
+        (void)fflush(stdout);
+        rc = cli_fail(CLI_REFUSED, "a Link would not work; correct the errors in the plan");
+    }
     c->instead = NULL;
     cJSON_Delete(p.groups);
     policy_list_free(&p.after);

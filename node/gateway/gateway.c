@@ -99,6 +99,13 @@ void gateway_set_view(struct gateway_threads *g, const struct view *v)
         view_unref(old);
 }
 
+void gateway_inspect_source(struct gateway_threads *g, const struct inspect_request *request)
+{
+    struct err err;
+    if (send_question(g, MESSAGE_INSPECT, request, sizeof *request, &err))
+        request->done(request->arg, &err);
+}
+
 void gateway_set_lease(struct gateway_threads *g, int64_t until_boot_ms)
 {
     atomic_store(&g->lease_until_ms, until_boot_ms);

@@ -12,6 +12,7 @@
 #include "events/loop/config.h"
 #include "events/loop/limits.h"
 #include "http/http.h"
+#include "mirror/inspect.h"
 #include "runtime/runtime.h"
 #include "webhook/question.h"
 
@@ -59,6 +60,7 @@ bool gateway_serves(struct slice path);
 void gateway_take(struct gateway_threads *g, struct http_client *client);
 void gateway_relay(struct gateway_threads *g,
                    const struct relayed_client *client); /* see relay.h */
+void gateway_inspect_source(struct gateway_threads *g, const struct inspect_request *request);
 void gateway_ask_webhook(struct gateway_threads *g, const struct webhook_question *q);
 void gateway_set_view(struct gateway_threads *g, const struct view *v); /* takes the reference */
 void gateway_set_lease(struct gateway_threads *g, int64_t until_boot_ms);

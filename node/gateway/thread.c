@@ -55,6 +55,7 @@ static void on_http_stopped(void *arg)
 
 static void begin_stop(struct gateway_thread *g, unsigned grace_ms)
 {
+    inspect_stop_all(&g->core);
     http_server_stop(g->http, grace_ms, on_http_stopped, g);
     if (g->index == 0)
         link_monitor_stop(g);
@@ -165,6 +166,12 @@ static void on_link_report(struct gateway_thread *g, struct link_report_question
     mem_free(q);
 }
 
+static void on_inspect(struct gateway_thread *g, struct inspect_request *request)
+{
+    follow_view(g);
+    inspect_start(&g->core, request);
+}
+
 static void on_tasks(struct gateway_thread *g, struct loop_tasks *t)
 {
     refresh_view(g);
@@ -200,6 +207,8 @@ static void receive(void *arg, const struct inbox_message *m)
         on_relayed(g, m->p);
     else if (m->kind == MESSAGE_LINK_REPORT)
         on_link_report(g, m->p);
+    else if (m->kind == MESSAGE_INSPECT)
+        on_inspect(g, m->p);
     else if (m->kind == MESSAGE_STOP)
         begin_stop(g, (unsigned)m->id);
     else if (m->kind == MESSAGE_DRAINING)

@@ -17,6 +17,7 @@ enum gateway_message {
     MESSAGE_LINK_REPORT,
     MESSAGE_TASKS,
     MESSAGE_RESULT,
+    MESSAGE_INSPECT,
     MESSAGE_STOP, /* id: the grace period */
     /* During shutdown, from each further loop to the first. */
     MESSAGE_DRAINING,

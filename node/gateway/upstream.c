@@ -335,11 +335,9 @@ static void connected(struct upstream *u)
         u->state = HANDSHAKING;
         u->tls = foreign_tls_connect(u->foreign_tls, u->socket->fd);
         shake_hands(u);
-    } else if (u->node == FOREIGN_NODE) {
-        established(u);
-    } else if (!load_tls(thread_of(u->gateway))) {
+    } else if (u->node != FOREIGN_NODE && !load_tls(thread_of(u->gateway))) {
         fail(u, "this node's certificate is not valid");
-    } else if (thread_of(u->gateway)->tls) {
+    } else if (u->node != FOREIGN_NODE && thread_of(u->gateway)->tls) {
         u->state = HANDSHAKING;
         u->tls = tls_connect(thread_of(u->gateway)->tls, u->socket->fd, u->node);
         shake_hands(u);

@@ -190,6 +190,7 @@ int main(int argc, char **argv)
                                             {"restore", restore_run},
                                             {"topic repair", repair_run},
                                             {"registry import", registry_import_run},
+                                            {"link import", link_import_run},
                                             {"redrive", redrive_run},
                                             {"read", run_read},
                                             {"send", send_run},

@@ -270,6 +270,12 @@ static void on_bearer(void *arg, struct slice token, struct caller *c)
     issuer_enter(arg, token, c);
 }
 
+static void on_inspect_source(void *arg, const struct inspect_request *request)
+{
+    struct node *n = arg;
+    gateway_inspect_source(n->events_http.gateway, request);
+}
+
 static void on_webhook_question(void *arg, const struct webhook_question *q)
 {
     struct node *n = arg;
@@ -615,6 +621,7 @@ static int start_admin(struct node *n, struct err *err)
                   .metrics = on_metrics,
                   .bearer = on_bearer,
                   .issuer = *n->config.oauth_console_client_id ? issuer_sign_in : NULL,
+                  .inspect_source = on_inspect_source,
                   .ask_webhook = on_webhook_question,
                   .relay_kafka = events_relay,
                   .ask_link_report = on_link_report,

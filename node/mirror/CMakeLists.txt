@@ -1,2 +1,2 @@
 file(GLOB sources CONFIGURE_DEPENDS *.c)
-writ_room(NAME mirror PURE SOURCES ${sources} USES events catalogue wire policy sasl base)
+writ_room(NAME mirror PURE SOURCES ${sources} USES events catalogue wire access policy sasl base)

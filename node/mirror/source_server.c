@@ -70,7 +70,7 @@ void source_server_add(struct source *s, int32_t broker, struct slice host, int3
         v = arena_alloc(&s->arena, sizeof *v);
         *v = (struct source_server){.source = s, .broker = broker};
         TAILQ_INIT(&v->sent);
-        MEM_ROOM(s->server, s->servers_n, s->servers_cap, 8);
+        s->server = mem_realloc(s->server, (s->servers_n + 1) * sizeof(struct source_server *));
         s->server[s->servers_n++] = v;
     }
     (void)snprintf(v->host, sizeof v->host, "%.*s", SLICE_FMT(host));

@@ -55,7 +55,7 @@ struct source {
     bool tries_without_password;
 
     struct source_server **server; /* the document's come first */
-    size_t servers_n, servers_cap;
+    size_t servers_n;
 
     struct source_calls waiting, ended;
     struct gateway_timer timer;

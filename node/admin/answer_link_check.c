@@ -1,0 +1,27 @@
+/* Inspections of a link's source, which the gateway carries out. */
+#include "admin/ask.h"
+#include "mirror/inspect.h"
+
+static void on_done(void *arg, const struct err *err)
+{
+    ask_done(arg, err);
+}
+
+static void inspect(struct ask *a, bool lists_acls)
+{
+    const struct admin_hooks *hooks = &a->config->hooks;
+    const struct api_source *s = &a->question->source;
+    struct inspect_request request = {s->document,     s->secret, lists_acls,
+                                      &a->reply->body, on_done,   a};
+    hooks->inspect_source(hooks->arg, &request);
+}
+
+void answer_link_check(struct ask *a)
+{
+    inspect(a, false);
+}
+
+void answer_link_acls(struct ask *a)
+{
+    inspect(a, true);
+}
