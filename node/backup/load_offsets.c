@@ -61,6 +61,8 @@ int load_commit(struct kafka *k, struct offset *const *item, size_t n, struct er
             topic[req.topics_n++].partitions = &at[i];
         }
         at[i] = wire_offset_commit_request_partition_default;
+        if (item[i]->is_copied)
+            at[i].committed_leader_epoch = GROUP_EPOCH_COPIED;
         at[i].partition_index = item[i]->partition;
         at[i].committed_offset = item[i]->offset;
         at[i].committed_metadata =

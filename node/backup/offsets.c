@@ -67,6 +67,7 @@ void offsets_copy(struct offsets *o, const struct offset *from)
     struct offset *to = offsets_set(o, from->group, from->topic, from->partition, from->offset,
                                     bytes_slice(&from->metadata));
     bytes_add_slice(&to->queue, bytes_slice(&from->queue));
+    to->is_copied = from->is_copied;
 }
 
 const struct offset *offsets_get(struct offsets *o, struct slice group, struct slice topic,
@@ -133,6 +134,8 @@ void offsets_write(struct offsets *o, struct bytes *json)
         json_put_string(&w, bytes_slice(&item->metadata));
         if (item->queue.n > 0)
             write_queue(&w, item);
+        if (item->is_copied)
+            json_member_bool(&w, "copied", true);
         json_end_object(&w);
         last = item;
     }
@@ -169,6 +172,7 @@ static bool read_group(struct offsets *o, const struct json_doc *d, uint32_t obj
             partition > INT32_MAX)
             return false;
         struct offset *item = offsets_set(o, group, topic, (int32_t)partition, offset, metadata);
+        item->is_copied = json_type(d, json_get(d, i, "copied")) == JSON_TRUE;
         if (read_text(d, i, "queue", &o->arena, &queue) &&
             !(base64_get(queue, &item->queue) &&
               queue_state_get(bytes_slice(&item->queue), &state)))

@@ -14,11 +14,11 @@ struct offset {
     int64_t offset; /* below 0: none */
     struct bytes metadata;
     struct bytes
-        queue; /* not empty: the state of a queue (queue/format.h), whose front is `offset` */
+        queue;      /* not empty: the state of a queue (queue/format.h), whose front is `offset` */
+    bool is_copied; /* a link has committed it for the group, and may do so again */
     /* Not saved: when the offset was committed, or the leader epoch of a queue's last save. */
     int64_t time_ms;
     int32_t leader_epoch;
-    bool is_copied; /* not saved: a link has committed it for the group */
 };
 
 struct offsets {

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from deleting import writ
+from kafka import KafkaConsumer, OffsetAndMetadata, TopicPartition
 from proofs import prove
 from signed_groups import apply
 
@@ -32,6 +33,13 @@ def wait_for_copy(source: Any, n: Any, topic: str) -> None:
     expected = source.consume(topic)
     node.wait(lambda: n.http("GET", f"/v1/topics/{topic}")[0] == 200 and n.consume(topic) == expected, 30,
               lambda: n.http("GET", f"/v1/links/{topic}/status")[1])
+
+
+def commit_and_follow(source: Any, n: Any, topic: str, offset: int) -> None:
+    with contextlib.closing(KafkaConsumer(bootstrap_servers=source.kafka, group_id="g", enable_auto_commit=False)) as consumer:
+        consumer.commit({TopicPartition(topic, 0): OffsetAndMetadata(offset, "")})
+    with contextlib.closing(KafkaConsumer(bootstrap_servers=n.kafka, group_id="g", enable_auto_commit=False)) as consumer:
+        node.wait(lambda: consumer.committed(TopicPartition(topic, 0)) == offset, 30)
 
 
 def token(n: Any, name: str, role: str, **more: Any) -> str:
@@ -106,14 +114,16 @@ def test_restore_cut_and_resync(source: Any, n: Any) -> None:
     source.produce(topic, ["a", "b"])
     apply(n, link(source, topic))
     wait_for_copy(source, n, topic)
+    commit_and_follow(source, n, topic, 1)
     writ(n, "backup", n.base + "/backup")
     source.produce(topic, ["c"])
     with node.Node() as restored:
         writ(restored, "restore", n.base + "/backup")
         wait_for_copy(source, restored, topic)
+        commit_and_follow(source, restored, topic, 3)
 
     writ(n, "delete", "topic", topic, "--accept", "loses-records")
-    writ(n, "restore", n.base + "/backup", "--topic", topic)
+    writ(n, "restore", n.base + "/backup", "--beside", "--topic", topic)
     wait_for_copy(source, n, topic)
 
     n.change("POST", f"/v1/topics/{topic}/cut?starts=2&accept=loses-records", None, (204,))
@@ -124,7 +134,7 @@ def test_restore_cut_and_resync(source: Any, n: Any) -> None:
     asker, approver = token(n, "ada", "administrator"), token(n, "bob", "administrator")
     status, body, _ = n.http("POST", f"/v1/links/{topic}/resync", {"topics": [topic], "accept": ["loses-records"]}, False,
                              {"Authorization": "Bearer " + asker})
-    assert status == 202 and n.consume(topic) == ["c", "d"], body
+    assert (status, body["code"]) == (409, "change.waits") and n.consume(topic) == ["c", "d"], body
     writ(n, "change", "accept", "1", by=approver)
     wait_for_copy(source, n, topic)
 
