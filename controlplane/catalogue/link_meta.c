@@ -86,12 +86,9 @@ struct view_link view_link_of(const struct view *v, struct slice name)
                               source ? source->value : SLICE_LIT("")};
 }
 
-bool view_link_skips(const struct view *v, struct slice name, struct slice topic)
+bool link_has_skip_row(const struct view *v, struct slice link, struct slice topic)
 {
-    if (!find(v, META_KEY_LINK_SKIP, name, topic))
-        return false;
-    const struct view_topic *t = view_topic_live(v, topic); /* it was undeleted or restored */
-    return !t || !t->link || !slice_eq(t->link->link, name);
+    return find(v, META_KEY_LINK_SKIP, link, topic) != NULL;
 }
 
 struct name_list link_skipped(const struct view *v, struct slice link, struct arena *a)

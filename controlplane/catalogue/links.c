@@ -1,5 +1,6 @@
 #include "catalogue/links.h"
 
+#include "catalogue/link_rows.h"
 #include "catalogue/webhooks.h"
 
 #include <inttypes.h>
@@ -25,6 +26,14 @@ static const struct {
 int32_t view_link_node(const struct view *v, struct slice name)
 {
     return view_webhook_node(v, name);
+}
+
+bool view_link_skips(const struct view *v, struct slice name, struct slice topic)
+{
+    if (!link_has_skip_row(v, name, topic))
+        return false;
+    const struct view_topic *t = view_topic_live(v, topic); /* it was undeleted or restored */
+    return !t || !t->link || !slice_eq(t->link->link, name);
 }
 
 const char *link_state_name(enum link_state state)

@@ -136,7 +136,8 @@ static void plan_one(struct plan *p, size_t i)
         plan_webhook(p, (int)i, d->document);
         break;
     case DOCUMENT_LINK:
-        plan_link(p, (int)i, d->document);
+        if (plan_put_document(p, d->document))
+            plan_link(p, (int)i, d->document);
         break;
     case DOCUMENT_KINDS:
         break;

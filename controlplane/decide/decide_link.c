@@ -92,7 +92,7 @@ static void set_secret(struct plan *p, const struct link_document *l)
     struct row r = link_meta_row(META_KEY_LINK_SECRET, l->name, secret, &p->arena);
     p->action = "link.set-secret";
     if (!link_needs_secret(&l->source))
-        outcome_set(p->out, ERR_INVALID, "value.invalid",
+        outcome_set(p->out, ERR_CONFLICT, "link.no-login",
                     "the link needs no secret: it has neither source.login nor "
                     "source.tls.certificate");
     else if (secret.n == 0 || secret.n > LINK_SECRET_MAX_BYTES || slice_find(secret, 0))

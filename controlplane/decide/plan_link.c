@@ -97,7 +97,7 @@ void plan_link(struct plan *p, int index, const struct document *d)
 {
     const struct view_document *old = view_document_by_name(p->v, DOCUMENT_LINK, d->name);
     const struct link_source *source = &d->link.source;
-    if (!plan_put_document(p, d) || !plan_owner(p, index, SLICE_NULL))
+    if (!plan_owner(p, index, SLICE_NULL))
         return;
     if (viewer_sees_document(plan_viewer(p), d) == VISIBLE_NOT) {
         plan_violation(p, index, "access.denied", "", "only an administrator may do this");

@@ -15,7 +15,7 @@ static inline struct link_status link_status_of(enum link_state state)
     return (struct link_status){.state = state, .partition = -1, .offset = -1, .producer_id = -1};
 }
 
-void plan_link(struct plan *p, int index, const struct document *d);
+void plan_link(struct plan *p, int index, const struct document *d); /* a new or changed one */
 void plan_link_delete(struct plan *p, int index, struct slice name);
 
 /* Writes a topic's link, on the condition that l->version is the stored one (0: there is none). */

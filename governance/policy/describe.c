@@ -107,6 +107,8 @@ static void put_quantity(struct json_writer *w, const struct field *f)
 static void put_items(struct json_writer *w, const struct field *f)
 {
     put_type(w, f, "array");
+    if (f->least > 0)
+        json_member_int(w, "minItems", f->least);
     json_member_int(w, "maxItems", f->most);
     json_name(w, "items");
     json_begin_object(w);

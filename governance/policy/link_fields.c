@@ -47,7 +47,7 @@ static const struct field fields[] = {
      .about = "What the source is."},
     {"source.kind", FIELD_CHOICE, AT(source.kind), .choices = kinds, .standard = "kafka",
      .about = "The kind of the source."},
-    {"source.servers", FIELD_LIST, AT(source.servers), .most = SERVERS_MAX,
+    {"source.servers", FIELD_LIST, AT(source.servers), .least = 1, .most = SERVERS_MAX,
      .item_most = SERVER_MAX_BYTES, .form = ".:[0-9]{1,5}$",
      .about = "Bootstrap servers, each `HOST:PORT`."},
     {"source.tls", FIELD_MAP, AT(source.tls.is_off), .members = &link_tls_table, .may_be_off = true,

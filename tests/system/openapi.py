@@ -25,7 +25,7 @@ WORLD: list[dict[str, Any]] = [
 NAMES = {"topics": "shop.orders", "teams": "orders", "producers": "shop", "policies": "root", "grants": "readers", "quotas": "all",
          "groups": "readers", "nodes": "1", "partitions": "0", "keys": "k1", "jobs": "drain-1",
          "proposals": "1", "ids": "1", "guids": "0", "subjects": "s", "versions": "latest", "config": "s", "mode": "s", "resources": "-", "changes": "1",
-         "webhooks": "mail", "queues": "workers", "users": "alice", "tokens": "ci", "trace": "r-1", "operations": "1-0"}
+         "webhooks": "mail", "links": "old", "queues": "workers", "users": "alice", "tokens": "ci", "trace": "r-1", "operations": "1-0"}
 # Bodies that do something, to start from.
 BODIES: dict[str, dict[str, Any]] = {
     "TopicDocument": {"team": "orders", "value": {"format": "json", "schema": {"type": "object"}}},
@@ -33,6 +33,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "GrantDocument": {"principals": ["a"], "role": "viewer"}, "QuotaDocument": {"client_id": "a", "requests": 50},
     "WebhookHeaders": {"headers": ["Authorization: Bearer x"]},
     "WebhookDocument": {"team": "orders", "topic": "shop.orders", "url": "https://hooks.example.com/"},
+    "LinkSecret": {"secret": "x"}, "LinkCommand": {"topics": ["none"]},
     "AccessRequest": {"access": "off"}, "TokenRequest": {"name": "ci", "role": "viewer"},
     "UserRequest": {"password": "correct horse"}, "UserExport": {"users": []},
     "KeyRequest": {"id": "k2", "public_key": KEY}, "RevokeRequest": {"reason": "lost"},
@@ -185,6 +186,7 @@ def test_requests_from_the_document() -> None:
         status, told, _ = n.http("POST", "/v1/apply", json.dumps({"documents": WORLD}))
         assert status == 200, told
         api = Api(n)
+        BODIES["LinkDocument"] = {"topics": [], "source": {"servers": [n.kafka], "tls": "off", "login": {"mechanism": "plain", "user": "a"}}}
         judge = Judge(api)
         for pattern, methods in api.doc["paths"].items():
             if pattern.startswith(("/topics/", "/v3/", "/kafka/v3/")):
@@ -203,8 +205,9 @@ def test_requests_from_the_document() -> None:
                     try_body(judge, method.upper(), path, schema, start or {})
         every = api.doc["components"]["schemas"]["AnyDocument"]["oneOf"]
         webhook = {"kind": "Webhook", "name": "mail", **BODIES["WebhookDocument"]}  # no Policy allows it, so it is never stored
-        kinds = ["Topic", "Team", "Producer", "Policy", "Grant", "Quota", "Webhook"]
-        for document, schema in zip(sorted([*WORLD, webhook], key=lambda d: kinds.index(d["kind"])), every):
+        link = {"kind": "Link", "name": "old", **BODIES["LinkDocument"]}
+        kinds = ["Topic", "Team", "Producer", "Policy", "Grant", "Quota", "Webhook", "Link"]
+        for document, schema in zip(sorted([*WORLD, webhook, link], key=lambda d: kinds.index(d["kind"])), every):
             for place in [("kind",), ("name",), *api.places(schema, document)]:
                 for value in VALUES:
                     body = {"documents": [put(document, place, value)]}
