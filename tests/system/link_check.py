@@ -9,6 +9,7 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import kafka
@@ -161,6 +162,18 @@ def test_large_frames_over_tls() -> None:
         m.new.change("PUT", "/v1/links/old/secret", {"secret": m.password}, (204,))
         node.wait(lambda: m.new.http("GET", "/v1/topics/shop.a")[0] == 200)
         assert m.new.kcat("-C", "-t", "shop.a", "-p", "0", "-c", str(len(lines)), timeout=60).stdout.split() == lines
+
+
+def test_stop_during_a_check() -> None:
+    with node.Node() as n, socket.create_server(("127.0.0.1", 0)) as silent, ThreadPoolExecutor() as pool:
+        source = {"kind": "kafka", "servers": [f"127.0.0.1:{silent.getsockname()[1]}"], "tls": "off"}
+        link = {"kind": "Link", "name": "old", "topics": ["*"], "source": source}
+        check = pool.submit(n.http, "POST", "/v1/links/old/check", {"document": link})
+        silent.settimeout(60)
+        with silent.accept()[0]:
+            n.call("term", "1")
+        status, body, _ = check.result()
+        assert status == 503 or body["findings"][0]["code"] == "link.unreachable", body  # if the stop is slow
 
 
 def register(n: node.Node, kind: str) -> Any:
