@@ -45,7 +45,7 @@ static void change(struct catalogue *c, uint64_t index, struct request *r)
     bytes_free(&audit);
 }
 
-/* The routes of a webhook ask the node only if the webhook exists. */
+/* The routes of a webhook or a link ask the node only if it exists. */
 static struct request *webhook_request(void)
 {
     static const char *const text[] = {
@@ -53,6 +53,8 @@ static struct request *webhook_request(void)
         "{\"kind\":\"Topic\",\"name\":\"u.a\",\"team\":\"u\",\"value\":{\"format\":\"bytes\"},"
         "\"replicas\":1}",
         "{\"kind\":\"Policy\",\"name\":\"p\",\"webhooks\":{\"networks\":[\"127.0.0.0/8\"]}}",
+        "{\"kind\":\"Link\",\"name\":\"t\",\"topics\":[\"old.*\"],"
+        "\"source\":{\"kind\":\"kafka\",\"servers\":[\"127.0.0.1:1\"]}}",
         "{\"kind\":\"Webhook\",\"name\":\"t\",\"team\":\"u\",\"topic\":\"u.a\","
         "\"url\":\"http://127.0.0.1/\"}"};
     struct request *r = request_new(REQUEST_APPLY);
