@@ -25,6 +25,7 @@ from issuer import Issuer
 from kafka import KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.admin import ConfigResource, KafkaAdminClient
 from kafka.structs import OffsetAndMetadata
+from link_node import LinkNode
 from object_stores import SmallStore
 from prometheus import TESTED, Altered, Prometheus, fires, rule_groups
 from raw_client import Client, Transactions, text
@@ -499,7 +500,7 @@ def test_cluster_loses_records() -> set[str]:
 
 @fires("WritLinkFails", "WritLinkBehind", "WritLinkTopicStopped", "WritLinkSourceWritten")
 def test_links() -> set[str]:
-    with node.Node(*link_status.FLAGS) as source, node.Node(*link_status.FLAGS) as n, watch(n) as p:
+    with LinkNode() as source, LinkNode() as n, watch(n) as p:
         link_status.follow(source, n, "old", "old.a", "old.b", "old.c")
         link_status.writ(n, "link", "promote", "old", "--topic", "old.a")
         p.scrape()

@@ -2,13 +2,14 @@
 import sys
 
 from console_browser import browser, expect
-from link_status import FLAGS, follow, recreate, writ
+from link_node import LinkNode
+from link_status import follow, recreate, writ
 
-from node import Node, main
+from node import main
 
 
 def test_a_link() -> None:
-    with Node(*FLAGS) as source, Node(*FLAGS) as n, browser(n) as page:
+    with LinkNode() as source, LinkNode() as n, browser(n) as page:
         follow(source, n, "shop", "shop.carts", "shop.orders", "shop.refunds")
         page.open("links")
         expect(page.row(source.kafka)).to_contain_text("healthy")

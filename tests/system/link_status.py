@@ -1,41 +1,33 @@
 """The status, metrics and alarms of links, and the commands that move their topics."""
 import contextlib
 import json
-import os
-import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from cluster import Cluster
-from kafka import KafkaConsumer, TopicPartition
-from kafka.structs import OffsetAndMetadata
+from link_node import LinkCluster, LinkNode
 from pages_operations import blocks, environment, typed
 
-from node import BINARY, Node, main, wait
-
-FLAGS = ("--governance", "off", "--set", "groups-partitions=1")
+from node import main, wait
 
 
-def writ(n: Node, *words: str, code: int = 0, stdin: str = "") -> str:
+def writ(n: LinkNode, *words: str, code: int = 0) -> str:
     """Returns the standard output, followed by the standard error if the command is to fail."""
-    done = subprocess.run([BINARY, *words], env=os.environ | environment(n), input=stdin, text=True, capture_output=True,
-                          timeout=200, check=False)
-    assert done.returncode == code, (words, done.returncode, done.stdout, done.stderr)
+    done = n.command(*words, code=code)
     return done.stdout + (done.stderr if code else "")
 
 
-def status(n: Node, link: str) -> Any:
+def status(n: LinkNode, link: str) -> Any:
     return n.http("GET", f"/v1/links/{link}/status")[1]
 
 
-def topic(n: Node, name: str) -> Any:
+def topic(n: LinkNode, name: str) -> Any:
     """Each link has the topics that begin with its name."""
     return {t["name"]: t for t in status(n, name.split(".", 1)[0])["topics"]}[name]
 
 
-def follow(source: Node, n: Node, link: str, *names: str) -> None:
+def follow(source: LinkNode, n: LinkNode, link: str, *names: str) -> None:
     for name in names:
         source.produce(name, ["a", "b"], "-p", "0", "-X", "batch.num.messages=1")
     document = {"source": {"kind": "kafka", "servers": [source.kafka], "tls": "off"}, "topics": [f"{link}.*"]}
@@ -43,35 +35,32 @@ def follow(source: Node, n: Node, link: str, *names: str) -> None:
     wait(lambda: all(topic(n, name)["lag_records"] == 0 for name in names), seen=lambda: status(n, link))
 
 
-def recreate(source: Node, name: str, values: list[str]) -> None:
+def recreate(source: LinkNode, name: str, values: list[str]) -> None:
     writ(source, "delete", "topic", name, "--now", "--accept", "loses-records")
     source.produce(name, values)
 
 
-def alarms(n: Node, link: str) -> str:
+def alarms(n: LinkNode, link: str) -> str:
     return "\n".join(text for text in n.http("GET", "/v1/status")[1]["alarms"] if text.endswith(f"link status {link}"))
 
 
-def metrics(n: Node) -> str:
+def metrics(n: LinkNode) -> str:
     return str(n.http("GET", "/metrics")[1])
 
 
-def position(n: Node, group: str, name: str, commit: int | None = None) -> Any:
-    with contextlib.closing(KafkaConsumer(bootstrap_servers=n.kafka, group_id=group, enable_auto_commit=False)) as consumer:
-        if commit is not None:
-            consumer.commit({TopicPartition(name, 0): OffsetAndMetadata(commit, "")})
-        return consumer.committed(TopicPartition(name, 0))
+def commit(n: LinkNode, group: str, name: str, offset: int, *flags: str) -> None:
+    writ(n, "group", "reset", group, "--topic", name, "--to", str(offset), "--execute", *flags)
 
 
 @contextlib.contextmanager
-def shared() -> Iterator[tuple[Node, Node]]:
-    with Node(*FLAGS) as source, Node(*FLAGS) as n:
+def shared() -> Iterator[tuple[LinkNode, LinkNode]]:
+    with LinkNode() as source, LinkNode() as n:
         assert "writ_link_lag" not in metrics(n)
         assert writ(n, "link", "status") == "There are no links.\n"
         yield source, n
 
 
-def test_a_healthy_link(source: Node, n: Node) -> None:
+def test_a_healthy_link(source: LinkNode, n: LinkNode) -> None:
     follow(source, n, "well", "well.t")
     assert json.loads(writ(n, "link", "status", "well", "-o", "json"))["health"]["state"] == "ok"
     assert "well" in [link["name"] for link in json.loads(writ(n, "link", "status", "-o", "json"))]
@@ -93,7 +82,7 @@ def test_a_healthy_link(source: Node, n: Node) -> None:
     assert topic(n, "well.t")["state"] == "following"
 
 
-def test_promotion_and_late_writes(source: Node, n: Node) -> None:
+def test_promotion_and_late_writes(source: LinkNode, n: LinkNode) -> None:
     follow(source, n, "late", "late.t")
     assert "given up" in writ(n, "link", "promote", "late", "--topic", "*", "--timeout", "1s", code=1)  # it takes 2 s
     for _ in range(2):
@@ -107,7 +96,7 @@ def test_promotion_and_late_writes(source: Node, n: Node) -> None:
     wait(lambda: not alarms(n, "late") and 'link="late"' not in metrics(n))
 
 
-def test_a_topic_that_cannot_be_linked(source: Node, n: Node) -> None:
+def test_a_topic_that_cannot_be_linked(source: LinkNode, n: LinkNode) -> None:
     for cluster in (source, n):
         cluster.produce("own.t", ["x"])
     follow(source, n, "own", "own.u")
@@ -116,13 +105,13 @@ def test_a_topic_that_cannot_be_linked(source: Node, n: Node) -> None:
     assert "own.t is not being copied" in writ(n, "link", "promote", "own", "--topic", "*", code=1)
 
 
-def test_resync(source: Node, n: Node) -> None:
+def test_resync(source: LinkNode, n: LinkNode) -> None:
     follow(source, n, "re", "re.new", "re.same", "re.other")
-    position(source, "there", "re.same", commit=1)
-    wait(lambda: position(n, "there", "re.same") == 1)
+    commit(source, "there", "re.same", 1)
+    wait(lambda: n.position("there", "re.same") == 1)
     for name in ("re.new", "re.same"):
-        position(n, "here", name, commit=2)
-    writ(n, "group", "reset", "jobs", "--share", "--topic", "re.same", "--to", "1", "--execute")
+        commit(n, "here", name, 2)
+    commit(n, "jobs", "re.same", 1, "--share")
     recreate(source, "re.new", ["x", "y", "z"])
     wait(lambda: "stopped copying 1 topic" in alarms(n, "re"))
     assert "link.recreated" in writ(n, "link", "status", "re")
@@ -138,17 +127,17 @@ def test_resync(source: Node, n: Node) -> None:
     assert sorted(done["topics"]) == ["re.new", "re.same"]
     assert [(p["group"], p["topic"], p["outcome"]) for p in done["positions"]] == [
         ("here", "re.new", "invalid"), ("here", "re.same", "kept"), ("jobs", "re.same", "kept")], done
-    assert (position(n, "here", "re.new"), position(n, "here", "re.same")) == (None, 2)
-    position(source, "there", "re.same", commit=2)
-    wait(lambda: position(n, "there", "re.same") == 2 and n.consume("re.new") == ["x", "y", "z"] and not alarms(n, "re"))
-    with Node(*FLAGS) as other:
+    assert (n.position("here", "re.new"), n.position("here", "re.same")) == (-1, 2)
+    commit(source, "there", "re.same", 2)
+    wait(lambda: n.position("there", "re.same") == 2 and n.consume("re.new") == ["x", "y", "z"] and not alarms(n, "re"))
+    with LinkNode() as other:
         writ(other, "restore", str(saved), "--topic", "re.new")
         assert other.consume("re.new") == ["a", "b"]
 
 
 def test_the_manual() -> None:
     page = "docs/how-to/migrate-from-kafka.md"
-    with Node(*FLAGS, "--set", "listener=outside=127.0.0.1:0 login=scram-sha-512") as source, Node(*FLAGS) as n:
+    with LinkNode("--set", "listener=outside=127.0.0.1:0 login=scram-sha-512") as source, LinkNode() as n:
         def step(heading: str) -> str:
             print(output := typed("".join(blocks(page, "sh", heading)), n.base, **environment(n)))
             return str(output)
@@ -177,7 +166,7 @@ def test_the_manual() -> None:
 
 
 def test_cluster_with_unknown_lag() -> None:
-    with Node(*FLAGS) as source, Cluster(*FLAGS, "--set", "default-replicas=1") as c:
+    with LinkNode() as source, LinkCluster("--set", "default-replicas=1") as c:
         follow(source, c, "old", "old.t")
         leader = c.partition("old.t")["leader"]
         c.call("kill", str(leader))
