@@ -71,6 +71,9 @@ def test_a_healthy_link(source: LinkNode, n: LinkNode) -> None:
     assert 'writ_link_copied_records_total{link="well"} 2\n' in metrics(n)
     assert not alarms(n, "well")
 
+    token = writ(n, "token", "add", "team", "--role", "owner", "--prefix", "other.").strip()
+    for query in ("", "?scope=node"):
+        assert n.http("GET", f"/v1/links/well/status{query}", token=False, headers={"Authorization": f"Bearer {token}"})[0] in (403, 404)
     writ(n, "link", "status", "none", code=1)
     writ(n, "link", "secret", "well", code=2)
     writ(n, "link", "promote", "well", code=2)

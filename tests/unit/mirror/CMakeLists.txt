@@ -1,0 +1,1 @@
+writ_test(NAME mirror_monitor SOURCES test_monitor.c USES mirror)
