@@ -3,6 +3,7 @@
 #include "backup/backup.h"
 #include "catalogue/request.h"
 #include "cli/link.h"
+#include "policy/access.h"
 
 /* The request names exactly the saved topics, because more may have stopped meanwhile. */
 static int replace_topics(struct resync *r, cJSON *names)
@@ -21,11 +22,11 @@ static int replace_topics(struct resync *r, cJSON *names)
 
 static int select_changed(struct resync *r, const cJSON *changes, cJSON *names)
 {
-    const cJSON *t;
+    cJSON *t;
     cJSON_ArrayForEach(t, changes)
     {
         if (strcmp(answer_text(t, "action"), "unchanged") != 0 &&
-            map_put(&r->names, slice_str(answer_text(t, "name")), r) == NULL)
+            map_put(&r->names, slice_str(answer_text(t, "name")), t) == NULL)
             cJSON_AddItemToArray(names, cJSON_CreateString(answer_text(t, "name")));
     }
     if (names->child == NULL)
@@ -37,6 +38,35 @@ static int select_changed(struct resync *r, const cJSON *changes, cJSON *names)
     return 0;
 }
 
+/* A revert has taken this position to the source. Committing it here would keep the link from
+ * copying the group's progress there. */
+static bool has_moved_back(const struct resync *r, const struct offset *o)
+{
+    const cJSON *pattern, *fields = output_member(map_get(&r->names, o->topic), "fields");
+    if (o->queue.n > 0 ||
+        strcmp(answer_text(cJSON_GetArrayItem(fields, 0), "old"), "reverted") != 0)
+        return false;
+    cJSON_ArrayForEach(pattern, r->groups)
+    {
+        if (cJSON_IsString(pattern) &&
+            access_pattern_fits(slice_str(pattern->valuestring), o->group))
+            return true;
+    }
+    return r->groups == NULL;
+}
+
+static int save_with_positions(struct resync *r)
+{
+    struct offsets committed;
+    offsets_init(&committed);
+    int exit = resync_save(r, &committed);
+    for (size_t i = 0; i < committed.n; i++)
+        if (!has_moved_back(r, committed.item[i]))
+            offsets_copy(&r->positions, committed.item[i]);
+    offsets_free(&committed);
+    return exit;
+}
+
 static int resync_topics(struct resync *r, const cJSON *changes)
 {
     cJSON *result = cJSON_CreateObject(), *names = cJSON_AddArrayToObject(result, "topics");
@@ -44,7 +74,7 @@ static int resync_topics(struct resync *r, const cJSON *changes)
     r->outcomes = cJSON_AddArrayToObject(result, "positions");
     int exit = select_changed(r, changes, names);
     if (exit == 0)
-        exit = resync_save(r);
+        exit = save_with_positions(r);
     if (exit != 0)
         (void)fprintf(stderr, "No topic was replaced.\n");
     else
@@ -61,7 +91,7 @@ static int resync_topics(struct resync *r, const cJSON *changes)
 int link_resync_run(struct cli *c)
 {
     struct resync r = {.c = c, .where = cli_value(c, "save"), .timeout_ms = INT64_MAX};
-    struct answer plan = {0};
+    struct answer link = {0}, plan = {0};
     if (r.where == NULL || *r.where == '\0')
         return cli_usage(c, "--save is required, because the topics may have the only copy of "
                             "some records");
@@ -69,11 +99,15 @@ int link_resync_run(struct cli *c)
     offsets_init(&r.positions);
     int exit = cli_link_timeout(c, &r.timeout_ms);
     if (exit == 0)
+        exit = cli_link_call(c, "GET", c->argument[0], "", NULL, &link);
+    r.groups = output_member(link.json, "document.groups");
+    if (exit == 0)
         exit = cli_link_request(c, "/resync", cli_link_new_request(true, true), &plan);
     if (exit == 0)
         exit = resync_topics(&r, output_member(plan.json, "changes"));
     offsets_free(&r.positions);
     map_free(&r.names);
     answer_free(&plan);
+    answer_free(&link);
     return exit;
 }

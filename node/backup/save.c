@@ -325,7 +325,7 @@ int backup_run(struct cli *c)
     return exit;
 }
 
-int resync_save(struct resync *r)
+int resync_save(const struct resync *r, struct offsets *committed)
 {
     struct save s = {.c = r->c, .only = &r->names};
     int exit = save_begin(&s, r->where, true);
@@ -340,7 +340,7 @@ int resync_save(struct resync *r)
     for (size_t i = 0; i < s.cut.log.offsets.n; i++) {
         const struct offset *o = s.cut.log.offsets.item[i];
         if (o->offset >= 0 && !o->is_copied && map_get(s.only, o->topic) != NULL)
-            offsets_copy(&r->positions, o);
+            offsets_copy(committed, o);
     }
     save_end(&s);
     return exit;

@@ -160,7 +160,10 @@ def test_the_manual() -> None:
         step("6. Move the producers")
         assert n.http("GET", f"/schemas/ids/{schema}")[0] == 200
         n.produce("orders.paid", ["b"])
+        commit(n, "billing", "orders.paid", 1)
         step("Go back")
+        commit(source, "billing", "orders.paid", 2)
+        wait(lambda: n.position("billing", "orders.paid") == 2)  # it has moved back, so it follows the source again
         assert "backup.complete" not in [entry["action"] for entry in n.http("GET", "/v1/audit")[1]["items"]]
         step("6. Move the producers")
         assert source.consume("orders.paid") == n.consume("orders.paid") == ["a", "b"]
