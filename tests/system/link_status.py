@@ -71,6 +71,11 @@ def test_a_healthy_link(source: LinkNode, n: LinkNode) -> None:
     assert 'writ_link_copied_records_total{link="well"} 2\n' in metrics(n)
     assert not alarms(n, "well")
 
+    commit(n, "returned", "well.t", 1)
+    commit(source, "returned", "well.t", 2)
+    writ(n, "delete", "group", "returned")
+    wait(lambda: n.position("returned", "well.t") == 2)
+
     token = writ(n, "token", "add", "team", "--role", "owner", "--prefix", "other.").strip()
     for query in ("", "?scope=node"):
         assert n.http("GET", f"/v1/links/well/status{query}", token=False, headers={"Authorization": f"Bearer {token}"})[0] in (403, 404)
