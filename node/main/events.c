@@ -105,6 +105,7 @@ int events_open(struct node *n, unsigned cores, struct err *err)
     struct gateway_config config = {
         .core = {.node_id = n->folder.node_id,
                  .lease_checked = n->linked,
+                 .is_borrowed = c->borrowed,
                  .login_lifetime_ms = c->login_lifetime_ms,
                  .default_replicas = (int32_t)c->default_replicas,
                  .idempotency_window_ms = c->idempotency_window_ms,

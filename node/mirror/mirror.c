@@ -1,6 +1,7 @@
 #include "mirror/mirror.h"
 
 #include "base/mem.h"
+#include "events/loop/state.h"
 #include "mirror/running.h"
 
 struct mirror {
@@ -109,6 +110,7 @@ static void *open_mirror(struct gateway *g)
 {
     struct mirror *m = MEM_NEW(struct mirror);
     m->gateway = g;
+    m->is_stopped = g->config.is_borrowed;
     return m;
 }
 

@@ -15,7 +15,7 @@ struct running_link {
     LIST_ENTRY(running_link) list;
 };
 
-/* NULL during a restore and a shutdown. */
+/* NULL during a restore, a shutdown and an offline command. */
 struct running_link *mirror_find(struct gateway *g, struct slice name);
 
 #endif

@@ -16,6 +16,7 @@ struct gateway_listener {
 struct gateway_settings {
     int32_t node_id, default_replicas;
     bool lease_checked;
+    bool is_borrowed; /* the temporary node of an offline command, which contacts nobody */
     int64_t login_lifetime_ms, idempotency_window_ms;
     uint32_t max_connections, max_streams_per_principal;
 };
