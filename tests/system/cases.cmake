@@ -25,6 +25,7 @@ list(APPEND slow_cases
      "^durability[.].*_much" "^events_descriptors[.]tls" "^events_send[.]idempotency_in" "^faults[.](a_clock|clocks)"
      "^history[.]shared" "^large[.]everybody" "^modes[.]quarantine_while" "^snapshots[.](an_operator|records)"
      "^tokens[.](audit|marked|revoked|roles)")
+list(APPEND slow_cases "^link_copy[.]")
 list(APPEND slow_cases "^rules[.]proofs" "^link_catalogue[.]")
 list(APPEND slow_cases "^tier_features[.]")
 list(APPEND slow_cases "^tier_offline[.]" "^tier_store[.](keys_are|a_web)")

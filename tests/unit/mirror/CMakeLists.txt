@@ -1,1 +1,2 @@
 writ_test(NAME mirror_monitor SOURCES test_monitor.c USES mirror)
+writ_test(NAME mirror_batches SOURCES test_batches.c USES mirror)

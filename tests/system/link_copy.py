@@ -1,0 +1,153 @@
+"""A link copies, stops, promotes and reverts."""
+import contextlib
+import sys
+import time
+
+from kafka.admin import ConfigResource, NewPartitions
+from link_node import LinkCluster, LinkNode
+from raw_client import TOPIC_RESOURCE, Client, Transactions
+
+import node
+
+
+@contextlib.contextmanager
+def shared():
+    with LinkNode() as source, LinkNode() as n:
+        n.link(source, ["shop.*"])
+        yield source, n
+
+
+def numbered(first, end):
+    return [(b"k%d" % i, b"v%d" % i) for i in range(first, end)]
+
+
+def setting(n, topic, name):
+    entries = n.admin("describe_configs", [ConfigResource("TOPIC", topic)])[0].resources[0][4]
+    return next(entry[1] for entry in entries if entry[0] == name)
+
+
+def test_records_settings_and_partitions_follow(source, n):
+    source.new_topic("shop.all", 2, {"retention.ms": "123456789"})
+    source.new_topic("other")
+    with Client(source) as client:
+        client.produce("shop.all", 0, numbered(0, 10))
+        client.delete_before("shop.all", 0, 4)
+        writer = Transactions(client, "t")
+        for value, commits in ((b"aborted", False), (b"committed", True)):
+            writer.produce("shop.all", value)
+            writer.end(commits)
+        for codec in ("gzip", "snappy", "lz4", "zstd"):
+            source.produce("shop.all", [f"{i}:{codec * 50}" for i in range(20)], "-K:", "-z", codec, "-H", "a=b")
+        n.await_copy(source, "shop.all")
+        assert setting(n, "shop.all", "retention.ms") == "123456789"
+        assert "aborted" not in n.kcat("-C", "-t", "shop.all", "-e", "-X", "isolation.level=read_uncommitted").stdout
+        assert "Policy violation" in n.produce("shop.all", ["x"], check=False).stderr
+
+        source.admin("create_partitions", {"shop.all": NewPartitions(3)})
+        client.configure(TOPIC_RESOURCE, "shop.all", "retention.ms", "987654321")
+        client.produce("shop.all", 2, numbered(0, 3))
+        client.delete_before("shop.all", 0, 7)
+    n.await_copy(source, "shop.all")
+    node.wait(lambda: setting(n, "shop.all", "retention.ms") == "987654321")
+    assert not n.topic_status("other")
+
+
+def test_offsets_follow_until_the_group_commits_here(source, n):
+    source.new_topic("shop.read")
+    with Client(source) as there, Client(n) as here:
+        there.produce("shop.read", 0, numbered(0, 10))
+        for group in ("moved", "stays"):
+            there.commit(group, "shop.read", 0, 3)
+        node.wait(lambda: n.position("moved", "shop.read") == 3)
+        here.commit("moved", "shop.read", 0, 5)
+        there.commit("moved", "shop.read", 0, 4)
+        for offset, copied in ((1, 1), (99, 10)):
+            there.commit("stays", "shop.read", 0, offset)
+            node.wait(lambda copied=copied: n.position("stays", "shop.read") == copied)
+    assert n.position("moved", "shop.read") == 5
+
+
+def test_there_and_back(source, n):
+    source.new_topic("shop.move", 2, {"max.message.bytes": "600"})
+    with Client(source) as there, Client(n) as here:
+        there.produce("shop.move", 0, numbered(0, 10))
+        unfinished = Transactions(there, "open")
+        unfinished.produce("shop.move", b"last")
+        n.await_state("shop.move", "following")
+        n.command("link", "promote", "old", "--topic", "shop.move", "--timeout", "1s", code=1)
+        unfinished.offset("app", "shop.move", 7)
+        unfinished.end()
+        n.command("link", "promote", "old", "--topic", "shop.move")
+        assert n.position("app", "shop.move") == 7 and n.records("shop.move") == source.records("shop.move")
+
+        writer = Transactions(here, "new")
+        for value, commits in ((b"aborted", False), (b"committed", True)):  # offsets 12 to 15
+            writer.produce("shop.move", value)
+            writer.end(commits)
+        for first in range(16, 116, 20):
+            here.produce("shop.move", 0, numbered(first, first + 20))
+        for group, offset in (("app", 50), ("early", 2), ("gap", 13), ("done", 116)):
+            here.commit(group, "shop.move", 0, offset)
+    n.command("link", "revert", "old", "--topic", "shop.move")
+    assert source.records("shop.move", "%p %T %k %s") == n.records("shop.move", "%p %T %k %s")
+    assert [source.position(group, "shop.move") for group in ("app", "early", "gap", "done")] == [47, 2, 12, 113]
+    assert n.produce("shop.move", ["x"], check=False).returncode
+
+
+def test_a_write_after_the_promotion_is_reported(source, n):
+    source.produce("shop.late", ["a"])
+    n.await_copy(source, "shop.late")
+    n.command("link", "promote", "old", "--topic", "shop.late")
+    source.produce("shop.late", ["forgotten"])
+    n.await_state("shop.late", "promoted", "link.written")
+    assert n.command("link", "revert", "old", "--topic", "shop.late", code=None).returncode
+    n.produce("shop.late", ["b"])
+    assert n.consume("shop.late") == ["a", "b"]
+
+
+def test_a_topic_in_use_is_left_alone(source, n):
+    n.produce("shop.own", ["mine"])
+    source.produce("shop.own", ["theirs"])
+    node.wait(lambda: "link.not-empty" in str(n.topic_status("shop.own")))
+    n.produce("shop.own", ["too"])
+    assert n.consume("shop.own") == ["mine", "too"]
+
+
+def test_losses_at_the_source_delete_nothing_here():
+    with LinkNode() as source, LinkNode() as n, Client(source) as client:
+        topics = ("expired", "recreated", "well")
+        for topic in topics:
+            source.produce(topic, ["a", "b"])
+        n.link(source, ["*"])
+        for topic in topics:
+            n.await_copy(source, topic)
+        n.kill()
+        source.admin("delete_topics", ["recreated"])
+        for topic in topics:
+            source.produce(topic, ["c", "d", "e"])
+        client.delete_before("expired", 0, 3)
+        n.start()
+        n.await_copy(source, "well")
+        for topic in topics[:2]:
+            n.await_state(topic, "stopped", "link." + topic)
+            assert n.consume(topic) == ["a", "b"]
+
+
+def test_nodes_fail_under_a_rate_limit():
+    with LinkNode() as source, LinkCluster() as c:
+        source.new_topic("t", 6)
+        source.produce("t", [f"{i}:{'x' * 1000}" for i in range(3000)], "-K:", "-X", "batch.size=10000")
+        began = time.monotonic()
+        c.link(source, ["t"], rate="400KiB")
+        node.wait(lambda: 0 < (c.topic_status("t").get("lag_records") or 0) < 2900, 120, c.link_status)
+        c.call("kill", c.link_status()["node"])
+        c.await_copy(source, "t")
+        assert time.monotonic() - began > 6
+        source.kill()
+        c.command("link", "promote", "old", "--topic", "t", "--accept", "loses-records")
+        c.produce("t", ["new"])
+        assert len(c.records("t")) == 3001
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
