@@ -1,6 +1,7 @@
 #include "cli/prove.h"
 
 #include "cli/record.h"
+#include "documents/text.h"
 #include "proof/proof.h"
 
 #include <errno.h>
@@ -214,7 +215,7 @@ static int read_cluster_key(const char *given, struct key_file *key, struct err 
     struct bytes text = {0};
     if (public_key_read(given, key, err) == 0)
         return 0;
-    int rc = file_read(given, CLI_KEY_FILE_MAX_BYTES, &text, err);
+    int rc = text_read_secret(given, CLI_KEY_FILE_MAX_BYTES, &text, err);
     while (text.n > 0 && (text.p[text.n - 1] == '\n' || text.p[text.n - 1] == '\r'))
         text.n--;
     if (rc == 0)
@@ -238,7 +239,8 @@ int cli_verify_proof(struct cli *c)
             c, "--public must be the output of writ audit key, or a file that contains it");
     if (file_read(c->argument[0], PROOF_FILE_MAX_BYTES, &file, &err) != 0)
         rc = cli_fail(CLI_USAGE, "%s", err.msg);
-    else if (proof_verify(bytes_slice(&file), key.public_key, &report, &err) != 0)
+    else if (text_decode_secret(c->argument[0], &file, &err) != 0 ||
+             proof_verify(bytes_slice(&file), key.public_key, &report, &err) != 0)
         rc = cli_fail(CLI_REFUSED, "%s proves nothing: %s", c->argument[0], err.msg);
     else
         rc = print_report(c, &report);

@@ -75,6 +75,17 @@ def test_as_the_page_says(n: Any, _signer: Any) -> None:
     assert "cannot prove" not in told, told
 
 
+def test_files_saved_on_windows(n: Any, _signer: Any) -> None:
+    proof, key = pathlib.Path(prove(n, ORDERS, 0)["path"]), pathlib.Path(n.base, "windows.pub")
+    text = proof.read_text()
+    for encoding in "utf-8-sig", "utf-16":
+        key.write_text(writ(n, "audit", "key"), encoding, newline="\r\n")
+        proof.write_text(text, encoding, newline="\r\n")
+        assert verify(str(proof), str(key))["valid"]
+        proof.write_text(text.replace('"offset":0', '"offset":1'), encoding)
+        assert "proves nothing" in verify(str(proof), str(key), 1)
+
+
 def test_what_is_refused(n: Any, _signer: Any) -> None:
     assert "ends before offset 1" in writ(n, "prove", ORDERS, "0", "1", code=1)
     assert "partitions 0 to 1" in writ(n, "prove", ORDERS, "2", "0", code=1)
