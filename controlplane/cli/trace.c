@@ -160,7 +160,7 @@ static void add_row(cJSON *rows, const char *time, const char *kind, struct byte
     bytes_free(what);
 }
 
-static void add_group_row(cJSON *rows, const cJSON *group)
+static void add_group_row(cJSON *rows, const cJSON *item, const cJSON *group)
 {
     struct bytes where = {0}, what = {0};
     bytes_printf(&where, "  group %s", answer_text(group, "group"));
@@ -179,6 +179,9 @@ static void add_group_row(cJSON *rows, const cJSON *group)
         add_part(&what, cJSON_IsTrue(member(group, "exact")) ? " at " : ", no later than ", group,
                  "time");
     }
+    if (is_past && cJSON_GetNumberValue(member(group, "offset")) <=
+                       cJSON_GetNumberValue(member(item, "offset")))
+        add_part(&what, ", but has moved back to offset ", group, "offset");
     add_row(rows, "", "", &where, &what);
 }
 
@@ -227,7 +230,7 @@ static void add_rows(cJSON *rows, const cJSON *item)
         describe_log(&what, entry);
     }
     add_row(rows, answer_text(item, "time"), kind, &where, &what);
-    cJSON_ArrayForEach(group, member(item, "groups")) add_group_row(rows, group);
+    cJSON_ArrayForEach(group, member(item, "groups")) add_group_row(rows, item, group);
     cJSON_ArrayForEach(group, member(item, "failed_attempts")) add_attempt_row(rows, group);
     cJSON_ArrayForEach(group, member(item, "unfinished")) add_unfinished_row(rows, group);
 }

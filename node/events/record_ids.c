@@ -11,7 +11,7 @@
 #include "schema/field_path.h"
 
 enum {
-    RULES_VERSION = 3, /* raise it when the same record yields other IDs: indexes are rebuilt */
+    RULES_VERSION = 4, /* raise it when the same record yields other IDs: indexes are rebuilt */
     SCHEMAS_KEPT = 8,
     UUID_BYTES = 16,
 };
@@ -163,6 +163,18 @@ static void add(struct record_ids *x, struct slice text, struct slice source, bo
         push_id(x, (struct record_id){.text = text, .source = source, .is_content = is_content});
 }
 
+/* As Kafka's IntegerSerializer and LongSerializer write it: signed and big-endian. */
+static void add_integer(struct record_ids *x, struct slice data, struct slice source,
+                        bool is_content)
+{
+    if ((data.n != sizeof(int32_t) && data.n != sizeof(int64_t)) ||
+        values_kind(data) != SHOWN_BINARY)
+        return;
+    long long number =
+        data.n == sizeof(int32_t) ? (int32_t)be32_get(data.p) : (int64_t)be64_get(data.p);
+    add(x, slice_str(arena_printf(&x->arena, "%lld", number)), source, is_content);
+}
+
 /* ---- IDs in headers ---- */
 
 enum header_kind { HEADER_OTHER, HEADER_ID, HEADER_TRACE, HEADER_DATADOG, HEADER_DATADOG_TAGS };
@@ -209,6 +221,7 @@ static void add_header_id(struct record_ids *x, struct slice value, struct slice
         return;
     }
     add(x, value, source, is_content);
+    add_integer(x, value, source, is_content);
     if (text.n != value.n)
         add(x, text, source, is_content);
 }
@@ -347,10 +360,17 @@ static void add_at(struct record_ids *x, const struct indexed_part *part, uint32
     }
 }
 
+/* A byte order mark makes JSON invalid, but the rejection must still be found. */
+static bool parse_json(struct record_ids *x, struct slice text)
+{
+    (void)slice_take(&text, "\xEF\xBB\xBF");
+    return text.n && json_parse(&x->doc, text, &values_limits, NULL) == 0;
+}
+
 /* Returns false if the text is not JSON. */
 static bool add_fields(struct record_ids *x, struct indexed_part *part, struct slice text)
 {
-    if (!text.n || json_parse(&x->doc, text, &values_limits, NULL) != 0)
+    if (!parse_json(x, text))
         return false;
     for (size_t i = 0; i < x->contract->index.n; i++) {
         struct slice pointer;
@@ -384,16 +404,6 @@ static void add_decoded(struct record_ids *x, struct indexed_part *part,
             v->reading.outcome == READING_LIKELY || v->reading.outcome == READING_UNDECIDED;
 }
 
-/* As Kafka's IntegerSerializer and LongSerializer write it: signed and big-endian. */
-static void add_integer(struct record_ids *x, struct slice key, struct slice source)
-{
-    if ((key.n != sizeof(int32_t) && key.n != sizeof(int64_t)) || values_kind(key) != SHOWN_BINARY)
-        return;
-    long long number =
-        key.n == sizeof(int32_t) ? (int32_t)be32_get(key.p) : (int64_t)be64_get(key.p);
-    add(x, slice_str(arena_printf(&x->arena, "%lld", number)), source, true);
-}
-
 static void add_named(struct record_ids *x, const struct wire_record *r, bool is_key)
 {
     const struct contract *c = x->contract;
@@ -407,7 +417,7 @@ static void add_named(struct record_ids *x, const struct wire_record *r, bool is
         if (!pointer.n && (part.format == SCHEMA_BYTES || x->expects_json))
             add(x, stored, c->index.item[i], true);
         if (is_key && !pointer.n && part.format == SCHEMA_BYTES)
-            add_integer(x, stored, c->index.item[i]);
+            add_integer(x, stored, c->index.item[i], true);
         has_fields |= pointer.n || part.format != SCHEMA_BYTES;
     }
     bool may_be_json = part.format <= SCHEMA_JSON || x->expects_json;
@@ -419,7 +429,7 @@ static void add_named(struct record_ids *x, const struct wire_record *r, bool is
 static void add_attributes(struct record_ids *x, struct slice value)
 {
     static const char pointers[][16] = {"/id", "/correlationid", "/traceparent"};
-    if (!value.n || json_parse(&x->doc, value, &values_limits, NULL))
+    if (!parse_json(x, value))
         return;
     for (size_t i = 0; i < sizeof pointers / sizeof *pointers; i++)
         add_scalar(x, json_at(&x->doc, 0, slice_str(pointers[i])), slice_str(pointers[i]));

@@ -190,6 +190,30 @@ def test_integer_keys(n: Any) -> None:
     assert "t.numbers/0@" in writ(n, "trace", "1042")
 
 
+def test_integer_headers(n: Any) -> None:
+    apply(n, topic("t.counted", index=["header:order"]))
+    headers = {"order": struct.pack(">q", 2042), "correlation-id": struct.pack(">i", 2043)}
+    send(n, "t.counted", (None, b"{}", headers))
+    for wanted in "2042", "2043":
+        expect(n, wanted, ("record", "t.counted"))
+
+
+def test_byte_order_mark(n: Any) -> None:
+    apply(n, topic("t.marked", index=["/order"], mode="quarantine"))
+    send(n, "t.marked", (None, '{"order":"m-1"}'.encode("utf-8-sig"), {}))
+    expect(n, "m-1", ("rejection", "t.marked"), ("quarantined", "t.marked.quarantine"))
+
+
+def test_a_group_that_moved_back(n: Any) -> None:
+    apply(n, topic("t.again"))
+    send(n, "t.again", (None, b"{}", {"ce_id": b"a-1"}))
+    with Client(n) as client:
+        client.commit("t.replay", "t.again", 0, 1)
+        wait(lambda: re.search(r"committed past it at \S+\n", writ(n, "trace", "a-1")))
+        client.commit("t.replay", "t.again", 0, 0)
+        wait(lambda: "but has moved back to offset 0" in writ(n, "trace", "a-1"))
+
+
 def test_a_later_producer_is_not_inferred(n: Any) -> None:
     apply(n, {**ANYBODY, "name": "old", "topics": ["handed"]}, topic("handed", index=["key"]))
     send(n, "handed", (b"h-1", b"{}", {}))
