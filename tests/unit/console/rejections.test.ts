@@ -87,4 +87,7 @@ test("rejections are grouped by rule and producer", () => {
     causes.map(({ records }) => records),
     [200, 100, 100],
   );
+  const late = [5, 6].map((ms) => entry({ detail: `the record's time is ${ms} ms ahead of this node's` }));
+  assert.equal(groupByCause(late).length, 1);
+  assert.equal(groupByCause(["lacks '1'", "lacks '2'"].map((detail) => entry({ detail }))).length, 2);
 });

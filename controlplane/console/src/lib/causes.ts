@@ -33,13 +33,21 @@ export interface Cause {
   entries: Rejection[];
 }
 
+/** The tone and the label of what became of the record. */
+export function outcomeBadge(outcome: string): ["bad" | "warning" | "neutral", string] {
+  if (outcome === "refused") return ["bad", "rejected"];
+  if (outcome === "shadow") return ["neutral", "stored (shadow)"];
+  return [outcome === "quarantined" ? "warning" : "neutral", outcome];
+}
+
 export function recordsOf(entry: Rejection): number {
   return (entry.count || 1) + (entry.neighbours ?? 0);
 }
 
 /** A rule such as `required` names its field only in the detail. Sizes, positions and times there are incidental. */
 function withoutNumbers(detail = ""): string {
-  return detail.replace(/("[^"]*"|'[^']*')|\b\d[\w.:-]*/g, "$1");
+  // An apostrophe within a word, as in "the record's time", begins no quotation.
+  return detail.replace(/("[^"]*"|\B'[^']*')|\b\d[\w.:-]*/g, "$1");
 }
 
 /** The entries are newest first. The same fault in different elements of an array is one cause. */

@@ -64,6 +64,11 @@ export function shellWord(word: string): string {
 /** The words of a command. Those that are false, null or undefined are left out. */
 export type Words = readonly (string | false | null | undefined)[];
 
+/** A command of writ with a name that clients choose. One that looks like an option must follow "--". */
+export function withOperand(command: Words, name: string, options: Words = []): Words {
+  return name.startsWith("-") ? [...command, ...options, "--", name] : [...command, name, ...options];
+}
+
 export function shellCommand(words: Words): string {
   return words.flatMap((word) => (typeof word === "string" ? [shellWord(word)] : [])).join(" ");
 }

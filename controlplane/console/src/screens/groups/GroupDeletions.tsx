@@ -4,7 +4,7 @@ import { request } from "../../app/api";
 import { useAction } from "../../app/hooks";
 import { navigate } from "../../app/router";
 import { plural } from "../../lib/format";
-import type { Words } from "../../lib/text";
+import { withOperand, type Words } from "../../lib/text";
 import { urls } from "../../lib/urls";
 import { Button, Command, Dialog, ErrorNotice, Notice, Select, Table, Text, type Column } from "../../ui";
 import { ActionButton, type Need } from "../shared/ActionButton";
@@ -86,7 +86,7 @@ export function GroupDeletions({ group, onChange }: { group: Group; onChange: ()
           members={group.members.length}
           offsets={offsets}
           need={["group.delete", name]}
-          command={["delete", "group", name]}
+          command={withOperand(["delete", "group"], name)}
           perform={() => request("DELETE", groupPath(name)).then(leave)}
           onClose={() => setWhole(false)}
         />
@@ -97,7 +97,7 @@ export function GroupDeletions({ group, onChange }: { group: Group; onChange: ()
           members={group.members.length}
           offsets={offsets.filter((o) => o.topic === topic)}
           need={["group.delete", name, topic]}
-          command={["group", "reset", name, "--delete", "--topic", topic, "--execute"]}
+          command={withOperand(["group", "reset"], name, ["--delete", "--topic", topic, "--execute"])}
           perform={() =>
             operate(groupPath(name, "/resets"), { delete: true, topics: [topic], execute: true }).then(
               topics.length > 1 ? onChange : leave,

@@ -3,6 +3,7 @@ import { POLL_MS, useApi } from "../../app/hooks";
 import { Link } from "../../app/router";
 import { count, duration, rate } from "../../lib/format";
 import { toneOf } from "../../lib/health";
+import { withOperand } from "../../lib/text";
 import { urls } from "../../lib/urls";
 import { Card, Chart, Empty, Loaded, Notice, Stat, Table, Text, Time, View, type Column } from "../../ui";
 import { ActionButton } from "../shared/ActionButton";
@@ -193,7 +194,7 @@ export function GroupView({ name }: { name: string }) {
       title={name}
       parent={{ label: "Groups", to: urls.groups() }}
       badges={group.data && <GroupState group={group.data} stale={Boolean(group.error)} />}
-      command={["describe", "group", name]}
+      command={withOperand(["describe", "group"], name)}
       actions={
         <>
           {reset}

@@ -2,6 +2,7 @@ import { useState } from "react";
 import { useAction, useDebounced, useLoad } from "../../app/hooks";
 import { count, parseLocalTime, plural, zoneName } from "../../lib/format";
 import type { Num } from "../../lib/json";
+import { withOperand } from "../../lib/text";
 import {
   Badge,
   Button,
@@ -178,14 +179,11 @@ export function ResetDialog({ group, onReset, onClose }: { group: Group; onReset
       <ErrorNotice error={reset.error} />
       {where && (
         <Command
-          words={[
-            "group",
-            "reset",
-            group.name,
+          words={withOperand(["group", "reset"], group.name, [
             ...(scope ? ["--topic", scope] : []),
             `--${where[0]}=${where[1]}`,
             "--execute",
-          ]}
+          ])}
         />
       )}
     </Dialog>

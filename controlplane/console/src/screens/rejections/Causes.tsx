@@ -2,7 +2,7 @@ import { useMemo, useState } from "react";
 import { get, type Page } from "../../app/api";
 import { useLoad } from "../../app/hooks";
 import { useParam } from "../../app/router";
-import { groupByCause, histogram, recordsOf, type Cause, type Rejection } from "../../lib/causes";
+import { groupByCause, histogram, outcomeBadge, recordsOf, type Cause, type Rejection } from "../../lib/causes";
 import { count, localTime, plural } from "../../lib/format";
 import { withQuery } from "../../lib/urls";
 import {
@@ -19,7 +19,6 @@ import {
   Text,
   Time,
   type Column,
-  type Tone,
 } from "../../ui";
 import { Expander, TopicLink } from "../shared/Names";
 import { TopicPicker } from "../shared/TopicPicker";
@@ -33,11 +32,6 @@ const PERIODS = [
   ["24h", "24 hours"],
   ["7d", "7 days"],
 ] as const;
-const OUTCOMES: Record<string, [Tone, string]> = {
-  refused: ["bad", "rejected"],
-  quarantined: ["warning", "quarantined"],
-  shadow: ["neutral", "stored (shadow)"],
-};
 
 async function readLedger(topic: string, period: string, pages: number, signal: AbortSignal): Promise<Page<Rejection>> {
   const since = new Date(Date.now() - (HOURS[period] ?? 24) * 3_600_000).toISOString();
@@ -84,9 +78,7 @@ function CauseTable({ entries, partial }: { entries: readonly Rejection[]; parti
       id: "outcome",
       label: "Outcome",
       optional: true,
-      cell: ({ newest: { outcome } }) => (
-        <Badge tone={OUTCOMES[outcome]?.[0]}>{OUTCOMES[outcome]?.[1] ?? outcome}</Badge>
-      ),
+      cell: ({ newest: { outcome } }) => <Badge tone={outcomeBadge(outcome)[0]}>{outcomeBadge(outcome)[1]}</Badge>,
     },
     {
       id: "records",

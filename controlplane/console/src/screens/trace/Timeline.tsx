@@ -1,5 +1,6 @@
 import { useState, type ReactNode } from "react";
 import { Link } from "../../app/router";
+import { outcomeBadge } from "../../lib/causes";
 import { duration, localTime } from "../../lib/format";
 import { urls } from "../../lib/urls";
 import { Badge, Icon, JsonView, Loaded, Text, type Tone } from "../../ui";
@@ -8,7 +9,7 @@ import { ValuePreview } from "../records/RecordTable";
 import { MarkedRule } from "../rejections/MarkedRule";
 import { Expander, GroupLink, Signer } from "../shared/Names";
 import { textAt } from "../shared/types";
-import type { Commit, FailedAttempt, Span, TraceItem, Unfinished } from "./items";
+import { hasMovedBack, type Commit, type FailedAttempt, type Span, type TraceItem, type Unfinished } from "./items";
 
 const COMMITS_MAX = 12;
 const ATTEMPTS_MAX = 5;
@@ -32,7 +33,9 @@ function levelTone(level: string): Tone {
 }
 
 /** The bar runs from the record to the group's commit. */
-function CommitRow({ commit, from, span }: { commit: Commit; from: string; span: Span }) {
+function CommitRow({ commit, item, span }: { commit: Commit; item: TraceItem; span: Span }) {
+  const from = item.time;
+  const movedBack = hasMovedBack(commit, item);
   const left = percent(span, from);
   const right = commit.time ? percent(span, commit.time) : 100;
   const delay = commit.time && duration(Math.max(Date.parse(commit.time) - Date.parse(from), 0) / 1000);
@@ -43,10 +46,11 @@ function CommitRow({ commit, from, span }: { commit: Commit; from: string; span:
         {commit.committed
           ? `committed${delay ? ` ${commit.exact ? "after" : "within"} ${delay}` : ""}`
           : "has not committed past it"}
+        {movedBack && `, but has moved back to offset ${String(commit.offset)}`}
       </span>
       <span className="step-lane">
         <i
-          className={`step-bar ${commit.committed ? "good" : "warning open"}`}
+          className={`step-bar ${commit.committed && !movedBack ? "good" : "warning open"}`}
           style={{ left: `${left}%`, width: `${Math.max(right - left, 0)}%` }}
         />
       </span>
@@ -112,7 +116,7 @@ function Step({ item, span, kind = KINDS[item.kind], title, note, detail }: Step
         </span>
       </div>
       {commits.slice(0, open ? undefined : COMMITS_MAX).map((commit) => (
-        <CommitRow key={commit.group} commit={commit} from={item.time} span={span} />
+        <CommitRow key={commit.group} commit={commit} item={item} span={span} />
       ))}
       {!open && commits.length > COMMITS_MAX && (
         <div className="step-row commit">
@@ -207,6 +211,7 @@ function RecordStep({ item, span }: { item: TraceItem; span: Span }) {
 function OtherStep({ item, span }: { item: TraceItem; span: Span }) {
   const { rejection, audit, log } = item;
   if (rejection) {
+    const kind = outcomeBadge(rejection.outcome);
     const title = (
       <>
         <Link to={urls.rejections({ topic: rejection.topic })}>
@@ -223,7 +228,7 @@ function OtherStep({ item, span }: { item: TraceItem; span: Span }) {
         <Step
           item={item}
           span={span}
-          kind={rejection.outcome === "duplicate" ? ["neutral", "duplicate"] : KINDS.rejection}
+          kind={kind}
           title={title}
           note={<Text clip>{rejection.detail + (first && `, at offset ${first}`)}</Text>}
           detail={<Text>{`Partition ${rejection.partition}, client ${rejection.client_id}: ${rejection.detail}`}</Text>}
@@ -231,7 +236,16 @@ function OtherStep({ item, span }: { item: TraceItem; span: Span }) {
       );
     }
     const note = <Text clip>{`${rejection.path} ${rejection.detail} (${rejection.code})`}</Text>;
-    return <Step item={item} span={span} title={title} note={note} detail={<MarkedRule rejection={rejection} />} />;
+    return (
+      <Step
+        item={item}
+        span={span}
+        kind={kind}
+        title={title}
+        note={note}
+        detail={<MarkedRule rejection={rejection} />}
+      />
+    );
   }
   const entry = audit ?? log;
   const words = (audit ? ["principal", "action", "target", "code"] : ["event", "method", "path", "status"]).map(

@@ -2,9 +2,10 @@ import { useState } from "react";
 import { useApi, useCursor } from "../../app/hooks";
 import { navigate, useParam } from "../../app/router";
 import { count, duration, localTime } from "../../lib/format";
+import { withOperand } from "../../lib/text";
 import { urls, withQuery } from "../../lib/urls";
 import { Button, Card, Empty, LinkButton, Loaded, Notice, Pager, SearchInput, Stat, Text, View } from "../../ui";
-import { isProblem, spanOf, type TracePage } from "./items";
+import { hasMovedBack, isProblem, spanOf, type TracePage } from "./items";
 import { Timeline } from "./Timeline";
 import "./trace.css";
 
@@ -40,7 +41,11 @@ function Figures({ page: { items, total } }: { page: TracePage }) {
   const topics = new Set(items.flatMap((item) => item.topic ?? item.rejection?.topic ?? []));
   const problems = items.filter(isProblem).length;
   const waiting = new Set(
-    items.flatMap((item) => (item.groups ?? []).filter((commit) => !commit.committed).map((commit) => commit.group)),
+    items.flatMap((item) =>
+      (item.groups ?? [])
+        .filter((commit) => !commit.committed || hasMovedBack(commit, item))
+        .map((commit) => commit.group),
+    ),
   );
   const scope = total > items.length ? "on this page" : undefined;
   return (
@@ -110,7 +115,11 @@ export function Trace() {
     id ? withQuery("/v1/trace/-", { id, limit: PAGE_SIZE, cursor: cursor.cursor }) : null,
   );
   return (
-    <View title="Trace" subtitle="Everything that carries one ID, on one time line." command={["trace", id || "ID"]}>
+    <View
+      title="Trace"
+      subtitle="Everything that carries one ID, on one time line."
+      command={withOperand(["trace"], id || "ID")}
+    >
       <IdForm key={id} id={id} again={trace.reload} />
       {id ? (
         <Loaded resource={trace} what="the trace">

@@ -7,6 +7,8 @@ export interface Commit {
   committed: boolean;
   time: string | null;
   exact: boolean;
+  /** Where the group is now. */
+  offset?: Num | null;
 }
 
 export interface FailedAttempt {
@@ -72,6 +74,11 @@ export function spanOf(items: readonly TraceItem[]): Span {
     .map(Date.parse);
   const start = Date.parse(items[0]?.time ?? "");
   return { start, length: times.reduce((latest, time) => Math.max(latest, time), start) - start };
+}
+
+/** The group was past the record, and is before it again, as after a reset. */
+export function hasMovedBack({ committed, offset }: Commit, record: TraceItem): boolean {
+  return committed && offset != null && BigInt(String(offset)) <= BigInt(String(record.offset));
 }
 
 export function isProblem({ kind, rejection, failed_attempts }: TraceItem): boolean {
