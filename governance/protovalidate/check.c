@@ -209,6 +209,17 @@ static bool check_field(struct checker *c, const struct pv_field *f,
                         : !f->held || check_message(c, f->held, &v, &at);
 }
 
+bool pv_accepts_unset(const struct pv_field *f, struct cel_run *run)
+{
+    struct protovalidate_violation ignored;
+    struct checker c = {.run = run, .out = &ignored};
+    for (const struct pv_rule *rule = f->rules->whole.first; rule; rule = rule->next)
+        if (rule->reads_now)
+            return false;
+    struct cel_value empty = proto_cursor_open(f->owner->type, SLICE_LIT(""), run);
+    return empty.kind == CEL_MESSAGE && check_field(&c, f, &empty, NULL) && run->steps >= 0;
+}
+
 static bool check_oneof(struct checker *c, const struct pv_oneof *o,
                         const struct cel_value *message, const struct place *parent)
 {

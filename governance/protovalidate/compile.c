@@ -171,6 +171,17 @@ static void prune_fields(struct pv_message *m)
     m->fields_n = kept;
 }
 
+/* An unset field adds no byte to a record, and so nothing to its budget. In a message that may
+ * occur many times, its rules are therefore evaluated here, once. */
+static void skip_valid_unset_fields(struct protovalidate *v, struct arena *scratch)
+{
+    struct cel_run run = {PV_UNSET_STEPS_MAX, PV_UNSET_BYTES_MAX, scratch, NULL};
+    for (struct pv_message *m = v->first; m; m = m->next)
+        for (uint32_t i = 0; m->holders && i < m->fields_n; i++)
+            m->field[i].skips_unset =
+                m->field[i].skips_unset || pv_accepts_unset(&m->field[i], &run);
+}
+
 struct protovalidate *protovalidate_compile(const struct schema *schema,
                                             const struct protovalidate_reporter *reporter)
 {
@@ -198,6 +209,8 @@ struct protovalidate *protovalidate_compile(const struct schema *schema,
     mark_messages_with_rules(v);
     for (struct pv_message *m = v->first; m; m = m->next)
         prune_fields(m);
+    if (c.problems == 0)
+        skip_valid_unset_fields(v, &scratch);
     map_free(&c.constants.classes);
     map_free(&c.read);
     map_free(&c.shared);

@@ -75,6 +75,9 @@ struct protovalidate {
     bool reads_now;
 };
 
+/* Whether the field meets its rules whenever it is unset. False if the budget is exhausted. */
+bool pv_accepts_unset(const struct pv_field *f, struct cel_run *run);
+
 static inline bool pv_value_has_rules(const struct pv_value *v)
 {
     return v->first || v->defined;

@@ -197,6 +197,22 @@ static void stays_within_the_budget(void **state)
     bytes_free(&value);
 }
 
+static void accepts_many_items_with_unset_fields(void **state)
+{
+    struct bytes body = {0}, value = {0};
+    (void)state;
+    bytes_add_str(&body, "repeated M items = 1;");
+    for (int i = 2; i <= 30; i++)
+        bytes_printf(&body, "int32 a%d = %d" IS("int32 {in: [1, 0]}"), i, i);
+    for (int i = 0; i < 2000; i++)
+        bytes_add_str(&value, "\x0a\x02\x10\x01");
+    expect_bytes(bytes_cstr(&body), bytes_slice(&value), "valid");
+    bytes_add_str(&value, "\x0a\x02\x18\x02");
+    expect_bytes(bytes_cstr(&body), bytes_slice(&value), "failed in /items/2000/a3");
+    bytes_free(&body);
+    bytes_free(&value);
+}
+
 static void limits_the_patterns_of_a_schema(void **state)
 {
     struct bytes body = {0};
@@ -228,6 +244,9 @@ static void reads_the_time(void **state)
     expect(s, (struct protovalidate_input){.now_ms = 7000}, "valid");
     expect(s, (struct protovalidate_input){.now_ms = 8000}, "failed x");
     expect(s, (struct protovalidate_input){.now_ms = 8000, .skip_now = true}, "valid");
+    schema_unref(s);
+    s = schema_of("M m = 1; int32 a = 2" IS("cel {id: 'x' expression: 'this >= int(now)'}"), "M");
+    expect(s, (struct protovalidate_input){.now_ms = 8000}, "failed x");
     schema_unref(s);
 }
 
@@ -309,6 +328,7 @@ int main(void)
         cmocka_unit_test(applies_options),
         cmocka_unit_test(sees_what_a_consumer_sees),
         cmocka_unit_test(stays_within_the_budget),
+        cmocka_unit_test(accepts_many_items_with_unset_fields),
         cmocka_unit_test(finds_the_message_of_an_older_schema),
         cmocka_unit_test(limits_the_patterns_of_a_schema),
         cmocka_unit_test(reads_the_time),
