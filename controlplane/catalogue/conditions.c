@@ -77,12 +77,19 @@ static struct slice rule_message_for(struct slice doc)
     return slice_of(doc.p, n);
 }
 
+/* The member has one action, or two in the form "WRITING,READING". */
+static bool writes_with(struct collection *c, uint32_t rule, const char *member, const char *action)
+{
+    struct slice given = member_text(c, rule, member, "");
+    size_t n = strlen(action);
+    return slice_starts(given, slice_str(action)) && (given.n == n || given.p[n] == ',');
+}
+
 static void add_condition(struct collection *c, uint32_t rule, const char *obstacle)
 {
     struct slice type = member_text(c, rule, "type", "missing");
     struct slice expression = member_text(c, rule, "expr", "");
-    struct slice action = member_text(c, rule, "onFailure", "ERROR"); /* or "WRITING,READING" */
-    bool passes = slice_eq_str(action, "NONE") || slice_starts(action, SLICE_LIT("NONE,"));
+    bool passes = writes_with(c, rule, "onFailure", "NONE");
     struct slice name = rule_name_for(c, member_text(c, rule, "name", ""));
     if (!slice_eq_nocase(type, SLICE_LIT("CEL")))
         obstacle = arena_printf(c->arena, "its type is %.*s, and only CEL is supported",
@@ -90,6 +97,8 @@ static void add_condition(struct collection *c, uint32_t rule, const char *obsta
     else if (!expression.n || expression.n > POLICY_RULE_EXPRESSION_MAX)
         obstacle = arena_printf(c->arena, "its expression must have 1 to %d bytes",
                                 POLICY_RULE_EXPRESSION_MAX);
+    else if (writes_with(c, rule, "onSuccess", "ERROR") || writes_with(c, rule, "onSuccess", "DLQ"))
+        obstacle = "its onSuccess rejects the records that meet it; write the opposite rule";
     MEM_ROOM(c->item, c->n, c->cap, 8);
     c->item[c->n++] =
         (struct condition){.rule = {.name = name,

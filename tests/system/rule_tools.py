@@ -152,6 +152,11 @@ def test_conditions_that_cannot_be_copied_are_named(n: Any) -> None:
     register(n, "shop.secret-key", condition("keyed", "message.total > 1"))
     done = writ(n, "adopt", "shop.secret", "--team", "shop", "--rules")
     assert "rules:" not in done.stdout and "transforms values" in done.stderr and "applies to keys" in done.stderr, done
+    register(n, "shop.inverse-value", condition("banned", "message.total == 7", onSuccess="ERROR", onFailure="NONE"),
+             condition("diverted", "message.total == 8", mode="WRITEREAD", onSuccess="DLQ,NONE", onFailure="NONE"),
+             condition("plain", "message.total > 0", mode="WRITEREAD", onSuccess="NONE,ERROR"))
+    done = writ(n, "adopt", "shop.inverse", "--team", "shop", "--rules")
+    assert done.stdout.count("expression:") == 1 and done.stderr.count("onSuccess") == 2, done
     register(n, "shop.many-value", *(condition("é" * 40 + str(i), f"message.total != {i}", doc="€" * 99) for i in range(65)))
     done = writ(n, "adopt", "shop.many", "--team", "shop", "--rules")
     assert done.stderr.count("at most 64 rules") == 1, done.stderr
