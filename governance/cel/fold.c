@@ -63,7 +63,7 @@ static bool fold_value(struct cel_compiler *c, struct cel_node *n)
         char *text = arena_alloc(c->source.temporary, CEL_MESSAGE_SIZE);
         return CEL_TYPE_ERROR(c, n, "%s", cel_error_text(&v.error, text));
     }
-    if (v.kind == CEL_DOUBLE && n->kind == NODE_CALL)
+    if (v.kind == CEL_DOUBLE && !v.exact && n->kind == NODE_CALL)
         v.exact = exact_result(c, n);
     cel_node_set(n, v, n->type);
     return true;

@@ -135,6 +135,18 @@ static struct cel_value call_unique(const struct cel_call *c)
 
 /* ---- sum() ---- */
 
+/* A double that, like a literal, is exact beside a decimal. */
+static struct cel_value literal_of(struct cel_run *run, const struct cel_value *decimal)
+{
+    struct cel_value v = cel_double(cel_number_to_double(decimal));
+    struct cel_decimal *exact = cel_alloc(run, sizeof *exact);
+    (void)cel_charge(run, CEL_DECIMAL_STEPS);
+    if (exact)
+        *exact = decimal->decimal;
+    v.exact = exact;
+    return v;
+}
+
 static struct cel_value add_numbers(struct cel_run *run, struct cel_value a, struct cel_value b)
 {
     if (a.kind == b.kind && (a.kind == CEL_INT || a.kind == CEL_UINT)) {
@@ -142,14 +154,22 @@ static struct cel_value add_numbers(struct cel_run *run, struct cel_value a, str
                                            : __builtin_add_overflow(a.u, b.u, &a.u);
         return overflows ? cel_error("integer overflow") : a;
     }
-    if (a.kind == CEL_DOUBLE && b.kind == CEL_DOUBLE)
+    bool doubles = a.kind == CEL_DOUBLE && b.kind == CEL_DOUBLE;
+    bool inexact = (a.kind == CEL_DOUBLE && !a.exact) || (b.kind == CEL_DOUBLE && !b.exact);
+    if (doubles && inexact)
         return cel_double(a.d + b.d);
-    if (a.kind == CEL_DOUBLE || b.kind == CEL_DOUBLE)
-        return cel_error("sum() cannot add a double and another number");
     (void)cel_charge(run, CEL_DECIMAL_STEPS);
-    a = cel_decimal_of_number(&a);
-    b = cel_decimal_of_number(&b);
-    return cel_decimal_add(&a.decimal, &b.decimal);
+    if (inexact && (a.kind == CEL_DECIMAL || b.kind == CEL_DECIMAL))
+        return cel_error("sum() cannot add a double and a decimal");
+    if (inexact)
+        return cel_double(cel_number_to_double(&a) + cel_number_to_double(&b));
+    struct cel_value x = cel_decimal_of_number(&a), y = cel_decimal_of_number(&b);
+    struct cel_value sum = cel_decimal_add(&x.decimal, &y.decimal);
+    if (sum.kind == CEL_ERROR)
+        return doubles ? cel_double(a.d + b.d) : sum;
+    bool is_literal = (a.kind == CEL_DOUBLE || b.kind == CEL_DOUBLE) && a.kind != CEL_DECIMAL &&
+                      b.kind != CEL_DECIMAL;
+    return is_literal ? literal_of(run, &sum) : sum;
 }
 
 static struct cel_value call_sum(const struct cel_call *c)

@@ -155,6 +155,12 @@ static void whole_lists(void **state)
     holds("[value.count, value.huge].sum() - 4 == 18446744073709551615u");
     holds("value.parts.map(p, p.weight).sum() + value.weight == 1.5");
     holds("value.parts.map(p, p.total).sum() == 0 && [any.weight, any.weight].sum() == 3");
+    holds("value.tags.map(t, t == 'a' ? value.total : 0.0).sum() == 0.3");
+    holds("value.tags.map(t, t == 'a' ? 0.1 : 0.2).sum() == value.total");
+    holds("value.tags.map(t, t == 'a' ? 0 : value.weight).sum() == 1.5");
+    holds("[0.1, 0.2, value.total, 1].sum() == 1.6 && [0.1, 0.2].sum() + value.total == 0.6");
+    holds("[0.25, 0.25].sum() + value.weight == 2 && [1e300, 1.0].sum() == 1e300");
+    evaluates_to("[value.total, 1e300].sum()", "38 digits");
     evaluates_to("[value.count, 9223372036854775807].sum()", "overflow");
     evaluates_to("[any.count, any.tags].sum()", "needs numbers");
     evaluates_to("value.tags.sum()", "there is no list(string).sum()");
