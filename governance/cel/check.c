@@ -8,12 +8,12 @@ static bool check_condition(struct cel_compiler *c, struct cel_node *n)
             CEL_TYPE_ERROR(c, n, "expected bool, found %s", cel_node_type_text(c, n)));
 }
 
-static bool contains_has(const struct cel_node *n)
+static bool contains_guard(const struct cel_node *n)
 {
     for (uint32_t i = 0; i < n->n; i++)
-        if (contains_has(n->operands[i]))
+        if (contains_guard(n->operands[i]))
             return true;
-    return n->kind == NODE_HAS;
+    return n->kind == NODE_HAS || n->lenient;
 }
 
 /* && and || are commutative, so a guard may also follow what it guards. */
@@ -23,7 +23,7 @@ static bool check_logic(struct cel_compiler *c, struct cel_node *n)
     bool decisive = n->kind == NODE_OR;
     for (uint32_t i = 0; i < n->n; i++) {
         uint32_t lacking = c->n_lacking;
-        if (first && !(c->env->policy && contains_has(n->operands[i])))
+        if (first && !(c->env->policy && contains_guard(n->operands[i])))
             continue;
         bool ok = check_condition(c, n->operands[i]);
         if (ok && c->n_lacking > lacking && cel_node_is(n->operands[i], decisive)) {
@@ -109,19 +109,46 @@ static const struct cel_type *common_type(const struct cel_compiler *c, const st
     return t ? t : CEL_T(DYN);
 }
 
-/* An absent field equals null, because the formats differ in which of the two they can express. */
-static void allow_absence(const struct cel_compiler *c, struct cel_node *n,
-                          const struct cel_node *other)
+static bool is_constant_of(const struct cel_node *n, enum cel_kind kind)
 {
-    if (other->kind != NODE_CONSTANT || other->value.kind != CEL_NULL)
+    return n->kind == NODE_CONSTANT && n->value.kind == kind;
+}
+
+/* Marks each step of a path such as a.b["c"]. */
+static void make_lenient(struct cel_node *n)
+{
+    while (n->kind == NODE_SELECT || n->kind == NODE_HAS ||
+           (n->kind == NODE_INDEX && is_constant_of(n->operands[1], CEL_STRING))) {
+        n->lenient = true;
+        n = n->operands[0];
+    }
+}
+
+void cel_mark_guards(struct cel_node *n)
+{
+    if (n->kind == NODE_HAS)
+        make_lenient(n);
+    for (uint32_t i = 0; i < n->n; i++) {
+        if (n->kind == NODE_EQUAL && is_constant_of(n->operands[1 - i], CEL_NULL))
+            make_lenient(n->operands[i]);
+        cel_mark_guards(n->operands[i]);
+    }
+}
+
+/* An absent field equals null, because the formats differ in which of the two they can express. */
+static void allow_absence(struct cel_compiler *c, struct cel_node *n, const struct cel_node *other)
+{
+    if (!is_constant_of(other, CEL_NULL))
         return;
     if (n->kind == NODE_VARIABLE)
         c->program->info.null_tested |= 1U << n->index;
-    for (; n->kind == NODE_SELECT; n = n->operands[0])
-        n->lenient = true;
+    make_lenient(n);
+    for (; n->lenient && n->n > 0; n = n->operands[0])
+        if (n->kind == NODE_INDEX)
+            (void)cel_check_index(c, n); /* passes again, and now makes it a selection */
 }
 
-static bool check_equality(const struct cel_compiler *c, struct cel_node *n)
+static bool check_equality(struct cel_compiler *c, struct cel_node *n)
 {
     struct cel_node *a = n->operands[0], *b = n->operands[1];
     if (!c->env->standard) {
@@ -139,9 +166,6 @@ static bool check_equality(const struct cel_compiler *c, struct cel_node *n)
 /* A node that always needs all its operands. */
 static bool check_strict(struct cel_compiler *c, struct cel_node *n)
 {
-    n->lenient |= n->kind == NODE_HAS && !c->env->standard;
-    if (n->lenient && n->n > 0 && n->operands[0]->kind == NODE_SELECT)
-        n->operands[0]->lenient = true;
     for (uint32_t i = 0; i < n->n; i++)
         if (!cel_check(c, n->operands[i]))
             return false;

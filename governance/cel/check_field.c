@@ -57,7 +57,7 @@ static bool tests_name(const struct cel_node *n, struct slice name)
     for (uint32_t i = 0; i < n->n; i++)
         if (tests_name(n->operands[i], name))
             return true;
-    return n->kind == NODE_HAS && slice_eq(n->name, name);
+    return (n->kind == NODE_HAS || n->lenient) && slice_eq(n->name, name);
 }
 
 /* A Policy's guarded rule reads an undeclared member at run time. Otherwise a team could escape it
@@ -97,7 +97,8 @@ bool cel_check_selection(struct cel_compiler *c, struct cel_node *n)
 }
 
 /* Checks a key of a map or of a message. A constant that names a field makes `n` a selection of
- * the given kind. Otherwise, n's type is that of the entries. */
+ * the given kind, as does any string if `n` is lenient. Otherwise, n's type is that of the entries.
+ */
 static bool check_key(struct cel_compiler *c, struct cel_node *n, struct cel_node *container,
                       const struct cel_node *key, enum cel_node_kind selection)
 {
@@ -113,17 +114,18 @@ static bool check_key(struct cel_compiler *c, struct cel_node *n, struct cel_nod
     n->type = t->kind == CEL_MAP ? t->element : CEL_T(DYN);
     if (key->kind != NODE_CONSTANT || key->value.kind != CEL_STRING)
         return true;
-    if (!message || (t->open && !cel_type_field(t, key->value.s))) {
+    bool is_entry = !message || (t->open && !cel_type_field(t, key->value.s));
+    if (is_entry)
         extend_path(c, n, container, key->value.s);
+    if (is_entry && !n->lenient)
         return true;
-    }
     n->kind = selection;
     n->lenient |= selection == NODE_HAS;
     n->name = key->value.s;
     n->offset = key->offset;
     n->operands[0] = container;
     n->n = 1;
-    return cel_check_selection(c, n);
+    return is_entry || cel_check_selection(c, n);
 }
 
 bool cel_check_index(struct cel_compiler *c, struct cel_node *n)

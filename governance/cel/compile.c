@@ -15,6 +15,8 @@ static bool run_passes(struct cel_compiler *c, struct slice text)
         return cel_report(s, CEL_PROBLEM_SYNTAX, 0, "the expression is not valid UTF-8");
     s->text = arena_copy(s->kept, text);
     struct cel_node *root = cel_parse(s);
+    if (root && !c->env->standard)
+        cel_mark_guards(root);
     c->root = root;
     if (root == NULL || !cel_check(c, root))
         return false;

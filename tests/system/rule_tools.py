@@ -98,6 +98,19 @@ def test_a_sample_tries_the_rules_of_a_policy(n: Any) -> None:
     assert sampled(exempt | {"rules": []}) == [("shop.eu.exempt", 1)]
 
 
+def test_a_policy_that_tests_for_null_sees_defaults(n: Any) -> None:
+    n.change("POST", "/v1/apply", {"documents": [{"kind": "Policy", "name": "own", "prefix": "shop.own.", "rules": [
+        rule("first", "value.tenant == null || value.tenant == 'a'"),
+        rule("last", "value.tenant == 'a' || null == value.tenant"),
+        rule("indexed", "value['tenant'] == null ? true : value['tenant'] == 'a'")]}]})
+    proto = "syntax = 'proto2'; message M { optional int32 total = 1; optional string tenant = 2 [default = 'b']; }"
+    n.make_topic("shop.own.lacking", value=VALUE)
+    n.make_topic("shop.own.default", value={"format": "protobuf", "schema": proto})
+    n.make_topic("shop.own.open", value={"format": "json", "schema": {"type": "object", "properties": {"total": {}}}})
+    assert [send(n, "shop.own." + name, 1) for name in ("lacking", "default", "open")] == [200, 422, 200]
+    assert n.events("POST", "/v1/topics/shop.own.open/records", {"tenant": "b"}).status == 422
+
+
 def test_conditions_are_copied_on_request(n: Any) -> None:
     register(n, "shop.copied-value", condition("is positive", "message.total != -7 ; message.total > 0", doc="Positive.\nMore."),
              condition("is/positive", "message.total < 100", mode="WRITEREAD", onFailure="NONE,ERROR"),
