@@ -200,6 +200,18 @@ void outbox_return(struct outbox *o, struct receipt receipt)
     add_ack(o, receipt, QUEUE_RETURN, -1, SLICE_NULL);
 }
 
+void outbox_return_partition(struct outbox *o, int32_t partition)
+{
+    for (struct outbox_record *r = TAILQ_FIRST(&o->waiting), *next; r != NULL; r = next) {
+        next = TAILQ_NEXT(r, link);
+        if (r->receipt.partition != partition)
+            continue;
+        TAILQ_REMOVE(&o->waiting, r, link);
+        o->waiting_n--;
+        settle(o, r, QUEUE_RETURN, 0, SLICE_NULL);
+    }
+}
+
 /* ---- Sending ---- */
 
 /* A record that has failed is sent alone, so that a bad one does not take others with it into the

@@ -74,6 +74,8 @@ int32_t outbox_wants(const struct outbox *o, int64_t now_ms); /* how many record
 void outbox_add(struct outbox *o, struct outbox_record record, int64_t now_ms); /* takes it */
 void outbox_skip(struct outbox *o, struct receipt receipt);   /* the filter does not select it */
 void outbox_return(struct outbox *o, struct receipt receipt); /* without using an attempt */
+/* Returns the partition's waiting records. Requests that have been formed go on. */
+void outbox_return_partition(struct outbox *o, int32_t partition);
 
 /* The next request to send, or NULL. It is valid until outbox_finish or outbox_abandon. */
 struct outbox_request *outbox_next(struct outbox *o, const struct webhook *w, int64_t now_ms);

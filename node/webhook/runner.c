@@ -142,13 +142,34 @@ static void store_long_wait(struct webhook_runner *r)
 
 /* ---- Acknowledgements ---- */
 
-/* If an acknowledgement is lost, the lock expires and the record is delivered again. */
+static void advance(struct webhook_runner *r);
+
+/* Acknowledgements that await their response, which may outlast the runner. */
+struct sent_acks {
+    struct webhook_runners *all;
+    char name[POLICY_NAME_MAX + 1];
+    int32_t partition[]; /* of each; -1 for a return, whose failure must not cause further ones */
+};
+
+/* If an acknowledgement is lost, the lock expires and the record is delivered again. If it is
+ * rejected, the group may have been reset, so the queue decides again about the waiting records. */
 static void on_acknowledged(void *arg, const struct acknowledge_result *result)
 {
-    struct webhook_runners *all = arg;
-    ASSERT(all->acknowledging > 0);
-    (void)result;
-    all->acknowledging--;
+    struct sent_acks *sent = arg;
+    struct webhook_runner *r = map_get(&sent->all->current, slice_str(sent->name));
+    int32_t lost = -1;
+    ASSERT(sent->all->acknowledging > 0);
+    sent->all->acknowledging--;
+    for (size_t i = 0; r != NULL && i < result->n; i++) {
+        if (result->error[i] != WIRE_E_INVALID_RECORD_STATE || sent->partition[i] < 0 ||
+            sent->partition[i] == lost)
+            continue;
+        lost = sent->partition[i];
+        outbox_return_partition(&r->outbox, lost);
+    }
+    mem_free(sent);
+    if (lost >= 0)
+        advance(r);
 }
 
 static void send_acks(void *arg)
@@ -156,18 +177,21 @@ static void send_acks(void *arg)
     struct webhook_runner *r = arg;
     struct outbox *o = &r->outbox;
     for (size_t from = 0; from < o->acks_n; from += ACKNOWLEDGEMENTS_MAX) {
-        size_t n = o->acks_n - from;
+        size_t n = (size_t)min_i64((int64_t)(o->acks_n - from), ACKNOWLEDGEMENTS_MAX);
+        const struct acknowledgement *ack = o->ack + from;
+        struct sent_acks *sent = mem_alloc(sizeof *sent + n * sizeof *sent->partition);
+        sent->all = r->all;
+        (void)snprintf(sent->name, sizeof sent->name, "%.*s", SLICE_FMT(name_of(r)));
+        for (size_t i = 0; i < n; i++)
+            sent->partition[i] = ack[i].verdict == QUEUE_RETURN ? -1 : ack[i].receipt.partition;
         r->all->acknowledging++;
-        gateway_acknowledge(r->gateway, &r->caller, &r->topic, slice_str(r->group), o->ack + from,
-                            n < ACKNOWLEDGEMENTS_MAX ? n : ACKNOWLEDGEMENTS_MAX, on_acknowledged,
-                            r->all);
+        gateway_acknowledge(r->gateway, &r->caller, &r->topic, slice_str(r->group), ack, n,
+                            on_acknowledged, sent);
     }
     outbox_clear_acks(o);
 }
 
 /* ---- Delivering ---- */
-
-static void advance(struct webhook_runner *r);
 
 static void on_posted(void *arg, struct endpoint_response response, const char *error)
 {

@@ -134,6 +134,26 @@ def test_retries_into_dead_letters(n: EventsNode, r: Receiver) -> None:
     wait(lambda: r.numbers("retry") == set(range(5)))
 
 
+def test_a_reset_skips_records_that_were_read_ahead(n: EventsNode, r: Receiver) -> None:
+    was_reset, held = threading.Event(), threading.Event()
+
+    def respond(_: Delivery) -> int:
+        held.set()
+        was_reset.wait(120)
+        return 200
+
+    n.make_topic("shop.skip", partitions=1)
+    produce(n, "shop.skip", range(16))
+    r.respond["/skip"] = respond
+    apply(n, POLICY, r.hook("skip", "shop.skip", start="earliest", concurrency=2, rate=1))
+    wait(held.is_set)
+    writ(n, "group", "reset", "webhook.skip", "--to", "latest", "--execute")
+    was_reset.set()
+    produce(n, "shop.skip", [16])
+    wait(lambda: 16 in r.numbers("skip"))
+    assert 15 not in r.numbers("skip"), r.numbers("skip")
+
+
 def test_pauses_and_sends_secret_headers(n: EventsNode, r: Receiver) -> None:
     n.make_topic("shop.p")
     apply(n, POLICY, r.hook("held", "shop.p", rate=100))
