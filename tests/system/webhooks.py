@@ -154,6 +154,20 @@ def test_a_reset_skips_records_that_were_read_ahead(n: EventsNode, r: Receiver) 
     assert 15 not in r.numbers("skip"), r.numbers("skip")
 
 
+def test_lag_and_reset_include_added_partitions(n: EventsNode, r: Receiver) -> None:
+    n.make_topic("shop.grown", partitions=1)
+    apply(n, POLICY, r.hook("grown", "shop.grown"))
+    produce(n, "shop.grown", [0])
+    wait(lambda: r.numbers("grown") and status_of(n, "grown")["lag"] == 0)
+    writ(n, "webhook", "pause", "grown")
+    has_state(n, "grown", "paused")
+    n.make_topic("shop.grown", partitions=3)
+    produce(n, "shop.grown", range(1, 21))
+    wait(lambda: status_of(n, "grown")["lag"] == 20, seen=lambda: status_of(n, "grown"))
+    assert "Reset 3 offsets" in writ(n, "group", "reset", "webhook.grown", "--to", "latest", "--execute")
+    wait(lambda: status_of(n, "grown")["lag"] == 0, seen=lambda: status_of(n, "grown"))
+
+
 def test_pauses_and_sends_secret_headers(n: EventsNode, r: Receiver) -> None:
     n.make_topic("shop.p")
     apply(n, POLICY, r.hook("held", "shop.p", rate=100))

@@ -44,13 +44,53 @@ static bool progress_at(const struct coordinator *c, size_t at, struct slice gro
            (!group.p || slice_eq(out->group, group)) && (!topic.p || slice_eq(out->topic, topic));
 }
 
+/* The partitions that a topic has gained since the group began to read it. */
+struct added_partitions {
+    int32_t first, end;
+    bool ordered;
+};
+
+static struct added_partitions added_to(const struct coordinator *c, struct slice group,
+                                        struct slice topic)
+{
+    struct queue_progress sibling;
+    if (!progress_at(c, first_of(c, group, topic), group, topic, &sibling))
+        return (struct added_partitions){0};
+    const struct queue_head *head =
+        queue_store_head(c->queues, &(struct queue_name){group, sibling.topic, sibling.partition});
+    const struct topic_row *t = topic_by_id_live(c->broker, head->topic_id);
+    return (struct added_partitions){head->partitions_n, t ? t->view->partitions_n : 0,
+                                     head->ordered};
+}
+
+/* Visits those of them in [from, end), which have no queue yet. Each will begin at offset 0. */
+static void visit_added(const struct queue_progress *sibling, struct added_partitions added,
+                        int32_t from, int32_t end, queue_progress_visit *visit, void *arg)
+{
+    struct queue_progress progress = {.group = sibling->group,
+                                      .topic = sibling->topic,
+                                      .leader_epoch = -1,
+                                      .ordered = added.ordered};
+    for (progress.partition = from > added.first ? from : added.first;
+         progress.partition < end && progress.partition < added.end; progress.partition++)
+        visit(arg, &progress);
+}
+
 void queue_offsets_each(const struct coordinator *c, struct slice group,
                         queue_progress_visit *visit, void *arg)
 {
-    struct queue_progress progress;
-    for (size_t at = first_of(c, group, SLICE_NULL);
-         progress_at(c, at, group, SLICE_NULL, &progress); at++)
-        visit(arg, &progress);
+    struct queue_progress first, progress;
+    size_t at = first_of(c, group, SLICE_NULL);
+    while (progress_at(c, at, group, SLICE_NULL, &first)) {
+        struct added_partitions added = added_to(c, first.group, first.topic);
+        int32_t next = 0;
+        for (; progress_at(c, at, first.group, first.topic, &progress); at++) {
+            visit_added(&first, added, next, progress.partition, visit, arg);
+            visit(arg, &progress);
+            next = progress.partition + 1;
+        }
+        visit_added(&first, added, next, added.end, visit, arg);
+    }
 }
 
 void queue_offsets_forget(struct broker *b, struct coordinator *c, struct slice group)
@@ -153,8 +193,12 @@ static void describe(const struct coordinator *c, struct queue_offsets_work *wor
     struct queue_progress progress;
     item->start = item->lag = item->leader_epoch = -1;
     if (!queue_store_head(c->queues, &name) ||
-        !queue_store_progress(c->queues, queue_store_place(c->queues, &name), &progress))
-        return;
+        !queue_store_progress(c->queues, queue_store_place(c->queues, &name), &progress)) {
+        struct added_partitions added = added_to(c, name.group, name.topic);
+        if (name.partition < added.first || name.partition >= added.end)
+            return;
+        progress = (struct queue_progress){.leader_epoch = -1};
+    }
     item->start = progress.start;
     item->leader_epoch = progress.leader_epoch;
     struct leader_ask *ask = ask_add(work, item->topic, item->partition);

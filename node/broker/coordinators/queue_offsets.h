@@ -8,6 +8,7 @@
 typedef void queue_progress_visit(void *arg, const struct queue_progress *progress);
 
 /* Visits the queues of one group, or of all (SLICE_NULL), ordered by group, topic and partition.
+ * A partition that was added to a topic is included before its queue is first opened.
  * The coordinator must be serving. The names are valid until the queues next change. */
 void queue_offsets_each(const struct coordinator *c, struct slice group,
                         queue_progress_visit *visit, void *arg);
