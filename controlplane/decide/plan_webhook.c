@@ -41,7 +41,11 @@ static void check_topic(struct plan *p, int index, const struct webhook *w)
         plan_impact(p, "webhook.blocked", DOCUMENT_WEBHOOK, w->name, -1,
                     "delivers nothing until a Grant lets team:%.*s read %.*s", SLICE_FMT(w->team),
                     SLICE_FMT(w->topic));
-    if (w->retry.n > 0 && !webhook_has_retry(w, k))
+    if (w->retry.n > 0 && !webhook_has_retry(w, k) && (k || (t && view_is_derived(t))))
+        plan_violation(p, index, "value.invalid", "/retry",
+                       "%.*s cannot have dead letters of its own: remove retry",
+                       SLICE_FMT(w->topic));
+    else if (w->retry.n > 0 && !webhook_has_retry(w, k))
         plan_violation(p, index, "value.invalid", "/retry",
                        "retry needs a topic that can have dead letters: give %.*s a contract",
                        SLICE_FMT(w->topic));

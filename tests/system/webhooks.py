@@ -129,6 +129,8 @@ def test_retries_into_dead_letters(n: EventsNode, r: Receiver) -> None:
     assert len(r.of("retry", 500)) == 3 and len({d.headers["webhook-id"] for d in r.of("retry", 500)}) == 1
     shown = writ(n, "describe", "webhook", "retry")
     assert "responded 500" in shown and "redirects are not followed" in shown and RESPONSE_BODY.decode() not in shown, shown
+    status, body, _ = n.http("POST", "/v1/apply", {"documents": [r.hook("alert", "shop.b.dead.webhook.retry", retry=["1s"])]})
+    assert status == 422 and "remove retry" in json.dumps(body), body
     del r.respond["/retry"]
     writ(n, "redrive", "shop.b", "--group", "webhook.retry")
     wait(lambda: r.numbers("retry") == set(range(5)))
