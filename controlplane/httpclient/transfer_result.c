@@ -120,18 +120,34 @@ static bool proxy_failed(const struct transfer *t)
     return !t->url.tls && (!t->head_ended || status == 403 || status == 407 || status >= 500);
 }
 
+/* Some servers send a fraction of a second, which libcurl rounds down. */
+static int retry_after_s(const struct transfer *t)
+{
+    struct slice text = outgoing_field(bytes_slice(&t->fields), "retry-after");
+    const uint8_t *point = text.n > 0 ? slice_find(text, '.') : NULL;
+    curl_off_t seconds = 0;
+    (void)t->curl->easy_getinfo(t->easy, CURLINFO_RETRY_AFTER, &seconds);
+    if (seconds < 0 || seconds > INT32_MAX)
+        return 0;
+    bool has_fraction = false;
+    for (size_t i = 0; point != NULL && i < text.n; i++) {
+        if (text.p + i != point && (text.p[i] < '0' || text.p[i] > '9'))
+            return (int)seconds;
+        has_fraction |= text.p + i > point && text.p[i] != '0';
+    }
+    return (int)seconds + (has_fraction && seconds < INT32_MAX);
+}
+
 void transfer_finish(struct transfer *t, CURLcode code)
 {
     struct err err = {0};
-    curl_off_t retry_s = 0;
-    (void)t->curl->easy_getinfo(t->easy, CURLINFO_RETRY_AFTER, &retry_s);
     struct outgoing_response response = {
         .error = classify(t, code, &err),
         .message = err.msg,
         .status = t->head_ended ? (int)number(t, CURLINFO_RESPONSE_CODE) : 0,
         .fields = bytes_slice(&t->fields),
         .body = t->body,
-        .retry_after_s = retry_s > 0 && retry_s <= INT32_MAX ? (int)retry_s : 0,
+        .retry_after_s = retry_after_s(t),
         .proxy_failed = proxy_failed(t),
         .connected = t->connected,
         .timed_out = code == CURLE_OPERATION_TIMEDOUT,

@@ -19,6 +19,7 @@ static const struct {
     bool closes;
 } canned[] = {
     {" /plain ", OK "etag:  \"e\" \r\nRetry-After: 7\r\nContent-Length: 5\r\n\r\nhello", false},
+    {" /fraction ", OK "Retry-After: 0.25\r\nContent-Length: 5\r\n\r\nhello", false},
     {" /chunks ", CHUNKED "2;x=y\r\nhe\r\n3\r\nllo\r\n0\r\nTrailer: t\r\n\r\n", false},
     {" /until-closed ", OK "\r\nhello", true},
     {" /hint ", "HTTP/1.1 103 Early Hints\r\nETag: no\r\n\r\n" OK "Content-Length: 5\r\n\r\nhello",

@@ -27,7 +27,9 @@ static void expect(const char *path, int call_ms, int step_ms, int code, const c
     if (rc == 0) {
         assert_int_equal(status, 200);
         assert_string_equal(https_etag(h), strcmp(path, "/plain") == 0 ? "\"e\"" : "");
-        assert_int_equal(https_retry_after_s(h), strcmp(path, "/plain") == 0 ? 7 : 0);
+        assert_int_equal(https_retry_after_s(h), strcmp(path, "/plain") == 0      ? 7
+                                                 : strcmp(path, "/fraction") == 0 ? 1
+                                                                                  : 0);
     }
     bytes_free(&body);
     https_free(h);
@@ -37,6 +39,7 @@ static void test_framings(void **state)
 {
     (void)state;
     expect("/plain", 0, PATIENT_MS, 0, "hello");
+    expect("/fraction", 0, PATIENT_MS, 0, "hello");
     expect("/chunks", 0, PATIENT_MS, 0, "hello");
     expect("/until-closed", 0, PATIENT_MS, 0, "hello");
     expect("/hint", 0, PATIENT_MS, 0, "hello");
