@@ -89,9 +89,5 @@ bool split_lacks_credit(struct conn *c, unsigned share)
 
 bool split_is_delayed(const struct conn *c)
 {
-    bool has_arrivals = split_in_transit(c) > 0;
-    int hold = c->split->hold;
-    bool holds_little = !c->frame || c->frame->cap <= NET_FRAME_DIRECT_BYTES;
-    return has_arrivals || hold == HOLD_RESTING ||
-           (hold == HOLD_FULL && c->split->was_throttled && holds_little);
+    return split_in_transit(c) > 0 || c->split->hold == HOLD_RESTING;
 }

@@ -72,6 +72,20 @@ static bool is_idle(struct conn *c, uint64_t now_ms)
     return false;
 }
 
+/* A client cannot complete its request while a quota pauses it. It may keep a large buffer for that
+ * time only if the largest request of another client still fits. */
+static bool waits_for_quota(struct conn *c)
+{
+    const struct net *n = c->net;
+    if (c->kind != CONN_CLIENT || (!c->frame && !c->head_n))
+        return false;
+    bool is_paused = c->half == HALF_SOCKET
+                         ? c->split->hold == HOLD_FULL && c->split->was_throttled
+                         : n->handler.pending(n->handler.arg, c->id) == UINT32_MAX;
+    return is_paused && (!c->frame || c->frame->cap <= NET_FRAME_DIRECT_BYTES ||
+                         budget_has_large(conn_budget(c), 0, n->config.max_frame_bytes));
+}
+
 static const char *overdue(struct conn *c, uint64_t now_ms)
 {
     const struct net_config *k = &c->net->config;
@@ -87,7 +101,7 @@ static const char *overdue(struct conn *c, uint64_t now_ms)
         return now_ms - c->progress_ms > write_patience_ms(c) ? "peer does not read" : NULL;
     if (c->lane)
         return NULL;
-    if (c->half == HALF_SOCKET && split_is_delayed(c)) {
+    if ((c->half == HALF_SOCKET && split_is_delayed(c)) || waits_for_quota(c)) {
         c->frame_began_ms = now_ms;
         return NULL;
     }

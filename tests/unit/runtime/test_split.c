@@ -133,7 +133,7 @@ static void rig_step(struct rig *r, uint64_t began_ns)
     rig_step(r, began_ns)
 
 static void rig_start_with(struct rig *r, uint32_t idle_timeout_ms, uint32_t frame_timeout_ms,
-                           uint32_t max_pending)
+                           uint32_t max_pending, unsigned threads)
 {
     *r = (struct rig){.dir = "/tmp/writ-split-XXXXXX", .segment = buf_new(SEGMENT_BYTES)};
     assert_non_null(mkdtemp(r->dir));
@@ -153,7 +153,7 @@ static void rig_start_with(struct rig *r, uint32_t idle_timeout_ms, uint32_t fra
                                 .write_timeout_ms = LONG_MS,
                                 .budget = &r->budget,
                                 .dir_fd = r->dir_fd,
-                                .threads = CORES_LOOPS_MAX};
+                                .threads = threads};
     struct net_handler handler = {.arg = r,
                                   .opened = rig_opened,
                                   .request = rig_request,
@@ -176,7 +176,7 @@ static void rig_start_with(struct rig *r, uint32_t idle_timeout_ms, uint32_t fra
 
 static void rig_start(struct rig *r, uint32_t idle_timeout_ms)
 {
-    rig_start_with(r, idle_timeout_ms, LONG_MS, 8);
+    rig_start_with(r, idle_timeout_ms, LONG_MS, 8, CORES_LOOPS_MAX);
 }
 
 static void rig_stop(struct rig *r)
@@ -324,7 +324,7 @@ static void test_held_client_is_not_too_slow(void **state)
 {
     struct rig r;
     (void)state;
-    rig_start_with(&r, LONG_MS, 1, 8);
+    rig_start_with(&r, LONG_MS, 1, 8, CORES_LOOPS_MAX);
     r.pending = UINT32_MAX;
     queue_request(&r, 0, 0, 20);
     queue_request(&r, 0, 0, 20);
@@ -337,11 +337,38 @@ static void test_held_client_is_not_too_slow(void **state)
     rig_stop(&r);
 }
 
+/* The pause begins while a request is arriving. The slow client shows that timeouts were checked.
+ */
+static void test_pause_does_not_count_as_slow_sending(void **state)
+{
+    (void)state;
+    for (unsigned threads = 0; threads <= 1; threads++) {
+        struct rig r;
+        struct split_client *c = &r.client[0];
+        rig_start_with(&r, LONG_MS, 1500, 8, threads);
+        queue_request(&r, 0, 0, 100000); /* so the next gets its whole buffer at once */
+        STEP_UNTIL(&r, r.served);
+        queue_request(&r, 0, 0, 100000);
+        c->out.n -= 99990;
+        STEP_UNTIL(&r, net_stats(r.net)->in_bytes == c->out.n);
+        r.pending = UINT32_MAX;
+        net_resume(r.net, c->conn);
+        queue_request(&r, 1, 0, 2000);
+        r.client[1].out.n--;
+        STEP_UNTIL(&r, r.client[1].at_eof);
+        c->out.n += 99990;
+        release_first(&r);
+        STEP_UNTIL(&r, c->served == 2 || c->at_eof);
+        assert_int_equal(c->served, 2);
+        rig_stop(&r);
+    }
+}
+
 static void test_one_pending_request(void **state)
 {
     struct rig r;
     (void)state;
-    rig_start_with(&r, LONG_MS, LONG_MS, 1);
+    rig_start_with(&r, LONG_MS, LONG_MS, 1, CORES_LOOPS_MAX);
     r.pending_after = 1;
     for (int k = 0; k < 3; k++)
         queue_request(&r, 0, 0, NET_CHUNK_LEAST_BYTES);
@@ -453,6 +480,7 @@ int main(void)
         cmocka_unit_test(test_throttled_client_is_not_read_ahead),
         cmocka_unit_test(test_held_clients_leave_memory_to_others),
         cmocka_unit_test(test_held_client_is_not_too_slow),
+        cmocka_unit_test(test_pause_does_not_count_as_slow_sending),
         cmocka_unit_test(test_one_pending_request),
         cmocka_unit_test(test_exhausted_budget),
         cmocka_unit_test(test_punch_under_slow_readers),
