@@ -184,7 +184,6 @@ static void broker_tick(struct broker *b)
 {
     conn_expire_rows(b);
     broker_timers_fire(b);
-    quotas_tick(b);
     login_tick(b);
     rights_tick(b);
     broker_flows_tick(b);

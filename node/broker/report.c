@@ -239,7 +239,8 @@ static void check_conn(const struct broker *b, const struct conn *c)
         ASSERT(row->conn == c && row->conn_id == c->id);
         ASSERT(idmap_get(&b->sessions.rows, row->id) == row);
         /* An answer that is ready has gone out unless an earlier one is missing. */
-        ASSERT(row != c->first || row->state == ROW_ACTIVE || c->closing);
+        ASSERT(row != c->first || row->state == ROW_ACTIVE || c->closing ||
+               (row->state == ROW_QUEUED && c->rest.place));
         last = row;
         n++;
     }

@@ -134,6 +134,8 @@ static void conn_pump(struct broker *b, struct conn *c)
     while (c->first && !c->closing) {
         struct request_row *row = c->first;
         if (row->state == ROW_QUEUED) {
+            if (quotas_hold_request(b, c, row->header.api_key))
+                break;
             row_begin(b, row);
             if (c->first != row)
                 continue;
@@ -489,7 +491,8 @@ static void conn_enter(struct broker *b, struct conn *c, struct request_row *row
         if (head->state == ROW_ACTIVE && head->handler->hurry)
             head->handler->hurry(b, head);
     } else if (known) {
-        row_begin(b, row);
+        if (!row->handler->when_head || !quotas_hold_request(b, c, row->header.api_key))
+            row_begin(b, row);
     } else {
         row->state = ROW_ACTIVE;
         row->handler->unknown_version(b, row);
@@ -529,6 +532,15 @@ int16_t conn_check_replica(const struct request_row *row, int32_t replica_id)
     return node || replica_id < 0 ? 0 : WIRE_E_CLUSTER_AUTHORIZATION_FAILED;
 }
 
+static void conn_end_pause(struct broker *b, struct conn *c)
+{
+    broker_effect(b, EFFECT_RESUME)->conn = c->id;
+    if (c->first && c->first->state == ROW_QUEUED) {
+        c->first->received_ms = b->now_ms; /* its time limits begin now */
+        conn_pump(b, c);
+    }
+}
+
 void conn_expire_rows(struct broker *b)
 {
     struct deadline *due;
@@ -536,6 +548,8 @@ void conn_expire_rows(struct broker *b)
         struct request_row *row = OWNER_OF(due, struct request_row, deadline);
         row->handler->expire(b, row);
     }
+    for (struct conn *c; (c = quotas_next_rested(b));)
+        conn_end_pause(b, c);
 }
 
 uint32_t broker_conn_pending(const struct broker *b, uint64_t conn)

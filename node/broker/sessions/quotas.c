@@ -4,6 +4,8 @@
 
 /* Clients abandon a request after 30 s, so any longer delay is carried over to later pauses. */
 enum { PAUSE_MAX_MS = 25000 };
+/* In conn.rest_kinds: a Fetch waits for the end of this pause. */
+enum { HOLDS_FETCH = 1 << QUOTA_KINDS };
 
 static struct quota_rule rule_of(const struct quota *q, char address[HOST_TEXT_BYTES])
 {
@@ -98,6 +100,14 @@ void quotas_rest(struct broker *b, struct conn *c, int16_t api_key)
     rest(b, c, kinds_of(api_key));
 }
 
+bool quotas_hold_request(struct broker *b, struct conn *c, int16_t api_key)
+{
+    bool has_paused = c->rest.at_ms != 0;
+    if (api_key == WIRE_FETCH && !has_paused && !c->by_gateway)
+        rest(b, c, 1u << QUOTA_FETCH | HOLDS_FETCH);
+    return c->rest.place && (c->rest_kinds & HOLDS_FETCH);
+}
+
 void quotas_conn_opened(struct broker *b, struct conn *c)
 {
     quotas_charge(b, c, QUOTA_CONNECTIONS, 1);
@@ -143,13 +153,10 @@ void quotas_view_moved(struct broker *b)
     shorten_rests(b);
 }
 
-void quotas_tick(struct broker *b)
+struct conn *quotas_next_rested(struct broker *b)
 {
-    struct deadline *d;
-    while ((d = deadlines_pop(&b->sessions.rests, b->now_ms))) {
-        const struct conn *c = (const struct conn *)((char *)d - offsetof(struct conn, rest));
-        broker_effect(b, EFFECT_RESUME)->conn = c->id;
-    }
+    struct deadline *d = deadlines_pop(&b->sessions.rests, b->now_ms);
+    return d ? OWNER_OF(d, struct conn, rest) : NULL;
 }
 
 void quotas_conn_gone(struct broker *b, struct conn *c)

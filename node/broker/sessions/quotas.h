@@ -18,7 +18,11 @@ uint64_t quotas_fetch_most(struct broker *b, struct conn *c);
 void quotas_rest(struct broker *b, struct conn *c, int16_t api_key);
 /* Charges a new connection, which may begin with a pause. */
 void quotas_conn_opened(struct broker *b, struct conn *c);
-void quotas_tick(struct broker *b);
+/* Returns true if the connection's first queued request must wait for the end of a pause. Pauses
+ * follow responses, so a consumer could otherwise avoid them all by reconnecting. */
+bool quotas_hold_request(struct broker *b, struct conn *c, int16_t api_key);
+/* Ends one pause that is due, and returns its connection; NULL: there is none. */
+struct conn *quotas_next_rested(struct broker *b);
 void quotas_conn_gone(struct broker *b, struct conn *c);
 
 #endif

@@ -158,6 +158,28 @@ static void test_raised_quota_counts_at_once(void **state)
     }
 }
 
+static void test_reconnecting_consumer_keeps_to_its_rate(void **state)
+{
+    (void)state;
+    struct world *w = open_world(QUOTA("q", "principal", "*", "fetch", "1024"));
+    produce(w, world_connect(w), 5);
+    int64_t began_ms = world_now_ms(w);
+    for (int i = 0; i < 7; i++) { /* the last waits for 30 KiB, less the burst */
+        uint64_t c = world_connect(w);
+        struct client_fetched got[5];
+        assert_int_equal(client_read_all(w, c, "t", 0, 0, got, 5), 5);
+        world_disconnect(w, c);
+    }
+    assert_in_range(world_now_ms(w) - began_ms, 20000, 30000);
+    uint64_t c = world_connect(w); /* it leaves while its Fetch waits */
+    world_send(w, c, WIRE_FETCH, 4, &wire_fetch_request_default);
+    world_run_ms(w, 10);
+    assert_true(pauses(w, c));
+    world_disconnect(w, c);
+    world_run_ms(w, 30000);
+    world_free(w);
+}
+
 /* One entry for a user (NULL: the default): limits to set or, below 0, to take away. */
 static struct wire_alter_client_quotas_response_entry
 alter(struct world *w, uint64_t c, const char *user, const char *key, double value)
@@ -233,6 +255,7 @@ int main(void)
         cmocka_unit_test(test_connections_are_paced),
         cmocka_unit_test(test_each_quota_throttles_its_own_kind),
         cmocka_unit_test(test_raised_quota_counts_at_once),
+        cmocka_unit_test(test_reconnecting_consumer_keeps_to_its_rate),
         cmocka_unit_test(test_kafka_changes_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
