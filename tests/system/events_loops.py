@@ -86,6 +86,26 @@ def test_quotas(n: EventsNode) -> None:
         assert {request(c, "POST", path(TOPICS[0]), "1").status for c in clients} == {200}
 
 
+def test_streams_take_turns_under_a_quota(n: EventsNode) -> None:
+    """The first stream's backlog would use the quota for five minutes."""
+    n.make_topic("shop.backlog")
+    lines = f'"{"x" * 1000}"\n' * 3000
+    assert n.events("POST", path("shop.backlog"), lines, {"Content-Type": "application/x-ndjson"}).status == 200
+    writ(n, "apply", "-f", "-", stdin="{kind: Quota, name: slow, client_id: writ-http, fetch: 10KiB}")
+    with spread(n) as clients:
+        streams = []
+        for i, c in enumerate(clients[:STREAMS]):
+            c.request("GET", path("shop.backlog") + "?from=earliest&heartbeat=1s", headers=SSE)
+            streams.append(c.getresponse())
+            while i == 0 and b'"offset":100,' not in next(streams[0]):  # the burst
+                pass
+        before = n.metric("writ_events_read_records_total")
+        for s in streams[1:]:
+            while b'"offset":2,' not in (line := next(s)):
+                assert line[:1] != b":" or n.metric("writ_events_read_records_total") < before + 200
+    writ(n, "delete", "quota", "slow")
+
+
 def test_a_reused_key_is_noticed_in_another_partition(n: EventsNode) -> None:
     n.make_topic("shop.keys", partitions=2)
     key = {"Idempotency-Key": "k"}

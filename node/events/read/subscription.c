@@ -40,6 +40,7 @@ struct subscription {
     struct read_topic *topic[READ_TOPICS_MAX];
     struct read_start *start; /* the lookup that is under way, or NULL */
     struct quota_payer payer;
+    int64_t quota_turn_ms; /* from then on it may deliver one record beyond the quota; 0: unset */
     struct flow_counts uncounted[READ_TOPICS_MAX];
     bool counted;
     struct gateway_timer timer;
@@ -264,6 +265,7 @@ static size_t offer_record(struct subscription *s, const struct scan_result *fou
     if (json.n == 0)
         return RECORD_WORK + wire->bytes.n;
     s->delivered++;
+    s->quota_turn_ms = 0;
     s->delivered_bytes += (int64_t)json.n;
     s->uncounted[found->topic].records++;
     s->uncounted[found->topic].bytes += wire->bytes.n;
@@ -279,6 +281,19 @@ static size_t offer_record(struct subscription *s, const struct scan_result *fou
 static int64_t quota_pause(struct subscription *s)
 {
     return gateway_charge_fetch(s->exchange->gateway, &s->payer, &s->exchange->caller, 0);
+}
+
+/* A stream waits only for the debt that it found. If it also waited for what the caller's other
+ * streams add meanwhile, the one whose timer fires first would take the whole quota. */
+static int64_t stream_pause(struct subscription *s)
+{
+    int64_t pause_ms = quota_pause(s);
+    if (pause_ms == 0)
+        return 0;
+    if (s->quota_turn_ms == 0)
+        s->quota_turn_ms = now_of(s) + pause_ms;
+    int64_t left_ms = s->quota_turn_ms - now_of(s);
+    return left_ms < pause_ms ? left_ms : pause_ms;
 }
 
 static bool seeks_in_tier(const struct subscription *s)
@@ -383,7 +398,7 @@ static size_t deliver(struct subscription *s)
         }
         if (!s->sink->is_writable(s->arg))
             break;
-        int64_t pause_ms = s->sink->paged ? 0 : quota_pause(s);
+        int64_t pause_ms = s->sink->paged ? 0 : stream_pause(s);
         if (pause_ms > 0) {
             run_after(s, pause_ms);
             break;
