@@ -280,6 +280,12 @@ static bool enter(struct passage *s)
         (void)snprintf(s->why, sizeof s->why, "%s", strerror(errno));
         return false;
     }
+    /* A socket with megabytes of unsent data becomes writable so rarely that the HTTP server would
+     * take a slow client for one that reads nothing. */
+    int unsent_bytes = TLSPROXY_ADMIN_UNSENT_BYTES;
+    if (door->use == SOCKETS_ADMIN)
+        setsockopt(s->client.fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_bytes,
+                   sizeof unsent_bytes);
     s->inner.fd = pair[0];
     s->state = PASSAGE_OPEN;
     s->deadline_ms = 0;

@@ -18,8 +18,9 @@ enum {
     TLSPROXY_LOG_MS = 1000, /* minimum between logs of failed handshakes */
 
     /* Per connection */
-    TLSPROXY_CHUNK_LEAST_BYTES = 16 << 10, /* initial read size; grows while all is sent */
-    TLSPROXY_CHUNK_MOST_BYTES = 64 << 10,  /* maximum read size; unsent data is buffered */
+    TLSPROXY_CHUNK_LEAST_BYTES = 16 << 10,   /* initial read size; grows while all is sent */
+    TLSPROXY_CHUNK_MOST_BYTES = 64 << 10,    /* maximum read size; unsent data is buffered */
+    TLSPROXY_ADMIN_UNSENT_BYTES = 128 << 10, /* in the kernel, beyond those in flight */
     TLSPROXY_READS_PER_TURN = 4,
     TLSPROXY_JUDGED_PER_TURN = 8,      /* certificates revalidated */
     TLSPROXY_DISMISSAL_MS = 1000,      /* close a dismissed client after this long without output */

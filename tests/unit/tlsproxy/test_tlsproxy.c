@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -79,6 +80,7 @@ static void set_up_for(struct world *w, const char *server, enum tlsproxy_certif
     pthread_mutex_init(&w->lock, NULL);
     struct tlsproxy_listener door = {.host = "127.0.0.1",
                                      .whom = "tests",
+                                     .use = SOCKETS_ADMIN,
                                      .certificates = wanted,
                                      .lifetime_ms = lifetime_ms,
                                      .enter = enter,
@@ -201,6 +203,20 @@ static void test_names(void **state)
     tear_down(&w);
 }
 
+static uint64_t sent_bytes(const struct world *w)
+{
+    struct bytes text = {0};
+    struct metric_set set = {0};
+    tlsproxy_metrics(w->front, &set);
+    metric_set_write_text(&set, &text);
+    bytes_add(&text, "", 1);
+    const char *line = strstr((char *)text.p, "\nwrit_tls_sent_bytes_total ");
+    uint64_t n = line ? strtoull(strchr(line, ' '), NULL, 10) : UINT64_MAX;
+    metric_set_free(&set);
+    bytes_free(&text);
+    return n;
+}
+
 /* Much more than all buffers together, while nobody reads the answers at first. */
 enum { MUCH = 32 << 20 };
 
@@ -228,6 +244,10 @@ static void test_much(void **state)
         }
     }
     assert_in_range(sent, 1, MUCH - 1); /* it was held up */
+    /* Little waits in the kernel, so the server notices when a slow client reads. */
+    int unread = 0;
+    assert_int_equal(ioctl(c.fd, FIONREAD, &unread), 0);
+    assert_in_range(sent_bytes(&w), 0, (uint64_t)unread + (512 << 10));
     while (got < MUCH) {
         if (sent < MUCH && SSL_write_ex(c.ssl, out + sent, MUCH - sent, &n) == 1)
             sent += n;
