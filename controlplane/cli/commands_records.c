@@ -79,6 +79,7 @@ static const struct cli_option read_options[] = {
     {"follow", 'f', NULL, "keep printing new records as they arrive"},
     {"readable", 0, NULL,
      "show decimals, dates, times and UUIDs as such (default on a terminal, except with -o)"},
+    {"raw", 0, NULL, "print the stored bytes of keys and values, for an exact copy"},
     TIER_OPTIONS,
     END_OF_OPTIONS,
 };
@@ -153,7 +154,10 @@ static const struct cli_command records[] = {
      "  writ send shop.orders '{\"id\": \"o-1\", \"total\": 12}' --key o-1\n"
      "  writ send shop.orders --file orders.ndjson\n"
      "  writ send shop.orders --sign shop.key < order.json\n"
-     "  writ read shop.orders --from start -o json | writ send shop.copy --envelope\n\n"
+     "  writ read shop.orders --from start --raw -o json |\n"
+     "    writ send shop.copy --envelope\n\n"
+     "Without --raw in writ read, keys and values are converted again, which can change their "
+     "bytes. "
      "--envelope keeps partition numbers. If the topics have different numbers of partitions, add "
      "--partition-by-key, so that later records of a key follow the copied ones.\n\n"
      "If a connection breaks, the command reports how many records may be stored. With "

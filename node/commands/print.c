@@ -1,10 +1,21 @@
 #include "commands/print.h"
 
 #include "base/codec.h"
+#include "commands/key_copy.h"
 #include "events/signer.h"
 #include "policy/quarantine.h"
 
 enum { SHOWN_MAX_BYTES = 16 << 10 }; /* per value, in human-readable output */
+
+static enum shown show(struct printer *p, const struct values_part *part,
+                       const struct sign_record *s, struct slice *out)
+{
+    if (!p->raw)
+        return values_show(&p->values, part, s, out);
+    p->values.reading.outcome = READING_CERTAIN;
+    *out = part->is_key ? s->key : s->value;
+    return out->p == NULL ? SHOWN_NULL : SHOWN_BINARY;
+}
 
 /* ---- human-readable output ---- */
 
@@ -143,7 +154,7 @@ static void add_for_people(struct printer *p, const struct reader_record *r,
                  (long long)r->offset);
     if (s->key.p != NULL) {
         bytes_add_str(out, "  key ");
-        enum shown kind = values_show(&p->values, &p->values.key, s, &text);
+        enum shown kind = show(p, &p->values.key, s, &text);
         add_short(out, kind, text);
         add_warning(p);
     }
@@ -159,7 +170,7 @@ static void add_for_people(struct printer *p, const struct reader_record *r,
         add_short(out, values_kind(value), value);
         bytes_add_u8(out, '\n');
     }
-    enum shown kind = values_show(&p->values, &p->values.value, s, &text);
+    enum shown kind = show(p, &p->values.value, s, &text);
     bytes_add_str(out, "  ");
     add_shown(out, kind, text);
     add_warning(p);
@@ -167,6 +178,27 @@ static void add_for_people(struct printer *p, const struct reader_record *r,
 }
 
 /* ---- machine-readable output ---- */
+
+/* Only the reader can notice this: the output does not tell writ send what was stored. */
+static void warn_if_copy_differs(struct printer *p, const struct reader_record *r, enum shown kind,
+                                 struct slice key)
+{
+    if (p->warned_of_copy || p->c->format != CLI_JSON)
+        return;
+    struct bytes printed = {0};
+    if (kind == SHOWN_JSON)
+        add_escaped(&printed, key);
+    p->warned_of_copy =
+        !key_copy_is_exact(&p->sources, &p->values, r->wire.key, kind, bytes_slice(&printed));
+    bytes_free(&printed);
+    if (p->warned_of_copy)
+        (void)fprintf(
+            stderr,
+            "writ: warning: the key at partition %d, offset %lld is not printed exactly "
+            "as it is stored, so compaction and partitioning can treat a copy as another "
+            "key. To copy records, use writ read --raw. Further cases are not reported.\n",
+            r->partition, (long long)r->offset);
+}
 
 static void add_json(struct printer *p, const struct reader_record *r, const struct sign_record *s)
 {
@@ -179,13 +211,14 @@ static void add_json(struct printer *p, const struct reader_record *r, const str
     json_member_int(&w, "partition", r->partition);
     json_member_int(&w, "offset", r->offset);
     json_member_time(&w, "time", r->time_ms);
-    enum shown kind = values_show(&p->values, &p->values.key, s, &text);
+    enum shown kind = show(p, &p->values.key, s, &text);
     const char *key_warning = values_warning(&p->values, &p->warnings);
     values_put(&w, "key", kind, text);
+    warn_if_copy_differs(p, r, kind, text);
     values_put_headers(&w, s);
     check_signer(p, r, s, &signer);
     signer_put(&w, signer.state, signer.kid);
-    kind = values_show(&p->values, &p->values.value, s, &text);
+    kind = show(p, &p->values.value, s, &text);
     values_put(&w, "value", kind, text);
     if (kind == SHOWN_NULL)
         json_member_bool(&w, "tombstone", true);

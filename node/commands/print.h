@@ -14,6 +14,8 @@ struct printer {
     struct bytes line;
     struct arena warnings; /* of one record */
     bool skipped_doubtful; /* printer_has_key has rejected a key that has a warning */
+    bool raw;              /* print the stored bytes of keys and values */
+    bool warned_of_copy;   /* that sending the output would change a key */
 };
 
 void printer_record(struct printer *p, const struct reader_record *r);

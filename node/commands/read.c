@@ -64,6 +64,9 @@ static int take_options(struct look *l)
     l->follow = cli_flag(l->c, "follow") || (from != NULL && strcmp(from, "end") == 0);
     if (l->follow && cli_value(l->c, "to") != NULL)
         return cli_usage(l->c, "--to cannot be combined with --follow");
+    l->p.raw = cli_flag(l->c, "raw");
+    if (l->p.raw && cli_flag(l->c, "readable"))
+        return cli_usage(l->c, "give only one of --raw and --readable");
     if (key != NULL)
         l->key = slice_str(key);
     return 0;

@@ -112,6 +112,7 @@ static void drop_contract(struct sources *s, struct values *v)
     schema_unref(v->value.schema);
     schema_unref(v->key.schema);
     v->value.schema = v->key.schema = NULL;
+    s->key_identity = 0;
     if (s->document)
         document_free(s->document);
 }

@@ -17,6 +17,7 @@ struct sources {
     struct named named;
     struct bytes path, response; /* of the request for the topic */
     struct document *document;   /* the contract, owned; NULL: none */
+    uint64_t key_identity;       /* named_identity of its key schema; 0: not yet computed */
     struct signer_key *key;      /* owned */
     size_t keys_n, keys_cap;
 };

@@ -245,5 +245,53 @@ def test_a_partition_is_down():
         assert sorted(values(c, "shop.t", cursor=recent["next"])) == ["during", "late", "old"]
 
 
+def put_key(n, topic, key):
+    record = {"key_base64": base64.b64encode(key).decode(), "value": '{"a": 1}', "headers": {"h": None}}
+    assert command(n, "send", topic, "--envelope", json.dumps(record), json.dumps(record | {"value": None}))[0] == 0
+
+
+def check_copies(n, topic, exact):
+    """Copies the last two records. There is one warning if and only if their key changes, and --raw changes nothing."""
+    def last():
+        return [item | {"offset": 0} for item in page(n, topic, raw="true")["items"][-2:]]
+    original = last()
+    for options in ["--raw"], []:
+        code, printed, said = command(n, "read", topic, "-n", "2", "-o", "json", *options)
+        assert (code, said.count("writ read --raw")) == (0, not options and not exact), (original, said)
+        assert command(n, "send", topic, "--envelope", *printed.splitlines())[0] == 0
+        if options:
+            assert last() == original
+        else:
+            assert (last()[0].get("key_base64") == original[0]["key_base64"]) == exact, original
+
+
+def test_copied_keys(n):
+    any_json = {"format": "json", "schema": {}}
+    proto = {"format": "protobuf", "schema": 'syntax = "proto3"; message K { int32 a = 1; int32 b = 2; }'}
+    for i, (contract, kept, changed) in enumerate([
+            ({}, [b'{"id": 1}', b"", b"\xff"], []),
+            (any_json, [b'{"id":1.0}'], [b'{"id": 1}', b"null", b'"\x7f"']),
+            (any_json | {"canonical": True}, [b"1000.0"], [b"1E3"]),
+            ({"format": "msgpack", "schema": {}}, [b"\x01"], [b"\xcd\x00\x01", b"\xc4\x01a"]),
+            (proto, [b"", b"\x08\x01\x10\x02"], [b"\x10\x02\x08\x01"])]):
+        topic = f"shop.copied{i}"
+        n.make_topic(topic, key=contract, value={"format": "bytes", "tombstones": "allow"})
+        for key in kept + changed:
+            put_key(n, topic, key)
+            check_copies(n, topic, key in kept)
+    assert 'key b"{\\"id\\": 1}"' in command(n, "read", "shop.copied1", "--raw", "--from", "start", "-k", '{"id":1}')[1]
+    assert command(n, "read", "shop.copied1", "--raw", "--readable")[0] == 2
+
+
+def test_copied_keys_with_a_schema_id(n):
+    key, value = AVRO | {"framing": "confluent"}, OBJECT | {"accept": "compatible"}
+    n.make_topic("shop.framed", key=key, value=value)
+    assert command(n, "send", "shop.framed", "{}", "{}", "-k", '{"id": "a"}')[0] == 0
+    check_copies(n, "shop.framed", True)
+    fields = [*AVRO["schema"]["fields"], {"name": "none", "type": "null", "default": None}]
+    n.make_topic("shop.framed", key=key | {"schema": AVRO["schema"] | {"fields": fields}}, value=value)
+    assert "writ read --raw" in command(n, "read", "shop.framed", "-o", "json")[2]
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])
