@@ -118,7 +118,7 @@ int cli_main_with(int argc, char **argv, const struct cli_tool *tool, size_t too
     int rc = cli_parse(&c, argc - 1 - words, argv + 1 + words);
     if (rc == 0)
         rc = run(&c, tool, tools_n);
-    if (fflush(stdout) != 0 && rc == CLI_DONE)
+    if ((fflush(stdout) != 0 || terminal_output_is_lost()) && rc == CLI_DONE)
         rc = cli_fail(CLI_REFUSED, "the output could not be written");
     return rc;
 }

@@ -149,18 +149,22 @@ int output_value(const struct cli *c, struct slice json)
 {
     struct json_doc doc = {0};
     struct json_limits limits = {.max_depth = 128, .allow_duplicates = true};
+    struct json_limits deep = {.max_depth = 2048, .allow_duplicates = true};
     struct bytes out = {0};
     if (c->format == CLI_JSON) {
         (void)printf("%.*s\n", SLICE_FMT(json));
         return CLI_DONE;
     }
-    if (json_parse(&doc, json, &limits, NULL) != 0) {
+    if (json_parse(&doc, json, &limits, NULL) == 0) {
+        yaml_write(&doc, 0, &out);
+    } else if (json_parse(&doc, json, &deep, NULL) == 0) { /* JSON is YAML's flow style */
+        bytes_printf(&out, "%.*s\n", SLICE_FMT(json));
+    } else {
         json_free(&doc);
         return cli_fail(
             CLI_UNREACHABLE,
             "the response is not JSON; check that this is the admin address of a Writ node");
     }
-    yaml_write(&doc, 0, &out);
     (void)fwrite(out.p, 1, out.n, stdout);
     bytes_free(&out);
     json_free(&doc);

@@ -3,9 +3,10 @@
 #include "base/codec.h"
 #include "cli/terminal.h"
 
+#include <errno.h>
 #include <unistd.h>
 
-static bool silent;
+static bool silent, output_lost;
 static int report_fd = -1;
 
 void progress_report_to(int fd)
@@ -122,6 +123,9 @@ static ssize_t on_write(void *arg, const char *text, size_t n)
         i += k > 0 ? k : 1;
     }
     bool ok = file_write_all(g->fd, bytes_slice(&out));
+    if (!ok && g->fd == STDOUT_FILENO &&
+        (errno == ENOSPC || errno == EDQUOT || errno == EFBIG || errno == EIO))
+        output_lost = true;
     bytes_free(&in);
     bytes_free(&out);
     return ok ? (ssize_t)n : 0;
@@ -136,6 +140,11 @@ static FILE *guard(FILE *stream, struct guarded *g)
     (void)fflush(stream);
     (void)setvbuf(f, NULL, isatty(g->fd) || g->fd == STDERR_FILENO ? _IOLBF : _IOFBF, 65536);
     return f;
+}
+
+bool terminal_output_is_lost(void)
+{
+    return output_lost;
 }
 
 void terminal_guard(void)

@@ -293,5 +293,27 @@ def test_copied_keys_with_a_schema_id(n):
     assert "writ read --raw" in command(n, "read", "shop.framed", "-o", "json")[2]
 
 
+def test_export_to_a_full_disk(n):
+    n.make_topic("shop.export")
+    assert command(n, "send", "shop.export", "a")[0] == 0
+
+    def read(output):  # with SIGPIPE ignored, as under systemd
+        return subprocess.run([node.BINARY, "read", "shop.export", "--server", n.url(admin=True)], stdout=output,
+                              env={**os.environ, "WRIT_TOKEN": n.status["token"]}, restore_signals=False,
+                              timeout=120, check=False).returncode
+    unread, pipe = os.pipe()
+    os.close(unread)
+    with open("/dev/full", "wb") as full, open(pipe, "wb") as abandoned:
+        assert (read(full), read(abandoned)) == (1, 0)
+
+
+def test_export_of_a_deep_value(n):
+    n.make_topic("shop.deep")
+    for depth in 200, 1024:
+        value = "[" * depth + "]" * depth
+        assert command(n, "send", "shop.deep", value)[0] == 0
+        assert value in command(n, "read", "shop.deep", "-o", "yaml")[1]
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])
