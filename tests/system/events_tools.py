@@ -315,5 +315,13 @@ def test_export_of_a_deep_value(n):
         assert value in command(n, "read", "shop.deep", "-o", "yaml")[1]
 
 
+def test_copy_of_a_record_without_a_timestamp(n):
+    n.make_topic("shop.timeless")
+    record = {"time": "1969-12-31T23:59:59.999Z", "value": "a"}
+    assert command(n, "send", "shop.timeless", "--envelope", json.dumps(record))[0] == 1
+    assert command(n, "send", "shop.timeless", "--envelope", json.dumps(record | {"offset": 0}))[0] == 0
+    assert page(n, "shop.timeless")["items"][0]["time"] > "2000"
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])

@@ -95,6 +95,14 @@ static bool take_data(struct send_parser *p, struct send_record *r, uint32_t obj
     return true;
 }
 
+/* Kafka's timestamp -1, for a record without one, is read as the last millisecond of 1969. */
+static bool lacks_timestamp(const struct json_doc *doc, uint32_t object)
+{
+    uint32_t node = json_get(doc, object, "time");
+    return json_type(doc, node) == JSON_STRING &&
+           json_string_is(doc, node, SLICE_LIT("1969-12-31T23:59:59.999Z"));
+}
+
 void send_envelope_record(struct send_parser *p, struct send_record *r, uint32_t object)
 {
     const struct json_doc *doc = &p->doc;
@@ -115,7 +123,8 @@ void send_envelope_record(struct send_parser *p, struct send_record *r, uint32_t
     take_headers(p, r, json_get(doc, object, "headers"));
     if (!p->partitions_by_key)
         send_member_partition(p, r, object, "partition");
-    send_member_time(p, r, object, "time");
+    if (!was_read || !lacks_timestamp(doc, object))
+        send_member_time(p, r, object, "time");
 }
 
 bool send_parse_envelope(struct send_parser *p)
