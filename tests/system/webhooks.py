@@ -129,9 +129,45 @@ def test_retries_into_dead_letters(n: EventsNode, r: Receiver) -> None:
     assert len(r.of("retry", 500)) == 3 and len({d.headers["webhook-id"] for d in r.of("retry", 500)}) == 1
     shown = writ(n, "describe", "webhook", "retry")
     assert "responded 500" in shown and "redirects are not followed" in shown and RESPONSE_BODY.decode() not in shown, shown
+    status, body, _ = n.http("POST", "/v1/apply", {"documents": [r.hook("alert", "shop.b.dead.webhook.retry", retry=["1s"])]})
+    assert status == 422 and "remove retry" in json.dumps(body), body
     del r.respond["/retry"]
     writ(n, "redrive", "shop.b", "--group", "webhook.retry")
     wait(lambda: r.numbers("retry") == set(range(5)))
+
+
+def test_a_reset_skips_records_that_were_read_ahead(n: EventsNode, r: Receiver) -> None:
+    was_reset, held = threading.Event(), threading.Event()
+
+    def respond(_: Delivery) -> int:
+        held.set()
+        was_reset.wait(120)
+        return 200
+
+    n.make_topic("shop.skip", partitions=1)
+    produce(n, "shop.skip", range(16))
+    r.respond["/skip"] = respond
+    apply(n, POLICY, r.hook("skip", "shop.skip", start="earliest", concurrency=2, rate=1))
+    wait(held.is_set)
+    writ(n, "group", "reset", "webhook.skip", "--to", "latest", "--execute")
+    was_reset.set()
+    produce(n, "shop.skip", [16])
+    wait(lambda: 16 in r.numbers("skip"))
+    assert 15 not in r.numbers("skip"), r.numbers("skip")
+
+
+def test_lag_and_reset_include_added_partitions(n: EventsNode, r: Receiver) -> None:
+    n.make_topic("shop.grown", partitions=1)
+    apply(n, POLICY, r.hook("grown", "shop.grown"))
+    produce(n, "shop.grown", [0])
+    wait(lambda: r.numbers("grown") and status_of(n, "grown")["lag"] == 0)
+    writ(n, "webhook", "pause", "grown")
+    has_state(n, "grown", "paused")
+    n.make_topic("shop.grown", partitions=3)
+    produce(n, "shop.grown", range(1, 21))
+    wait(lambda: status_of(n, "grown")["lag"] == 20, seen=lambda: status_of(n, "grown"))
+    assert "Reset 3 offsets" in writ(n, "group", "reset", "webhook.grown", "--to", "latest", "--execute")
+    wait(lambda: status_of(n, "grown")["lag"] == 0, seen=lambda: status_of(n, "grown"))
 
 
 def test_pauses_and_sends_secret_headers(n: EventsNode, r: Receiver) -> None:

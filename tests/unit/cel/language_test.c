@@ -120,6 +120,9 @@ static void absence(void **state)
         {"!has(value.note) && !has(value.parent.count) && !has(any.other.x)", "true"},
         {"value.note == null && null == any.parent.note && key == null", "true"},
         {"value['count'] == 3 && 'count' in any && !('note' in value) && headers.a == 'b'", "true"},
+        {"headers['x-y'] == null && headers['a'] != null && any['x-y'].z == null", "true"},
+        {"headers['x-y'] != null || any['x-y']['z'] != null", "false"},
+        {"!has(any['x-y'].z) && !has(value['parent'].count)", "true"},
         {"value.note == ''", "no such field \"note\""},
         {"headers['x'] == ''", "no such key \"x\""},
         {"key.size() > 0", "null cannot be used with \"size\""},
@@ -236,6 +239,9 @@ static void warnings(void **state)
         {"value.tags.all(a, value.tags.exists(b, a < b))", 30, CEL_WARNING_COSTLY},
         {"value.parts.all(p, p.tags.all(t, ['a'].exists(s, s < t)))", 0, 0},
         {"value.tags.filter(t, t > 'a').all(t, t < 'c')", 0, 0},
+        {"value.parts.unique()", 13, CEL_WARNING_COSTLY},
+        {"value.tags.map(t, [t, t]).unique()", 27, CEL_WARNING_COSTLY},
+        {"value.tags.unique() && [value, fixed].unique()", 0, 0},
     };
     (void)state;
     struct order o;
