@@ -10,6 +10,7 @@
 #include "catalogue/partition_history.h"
 #include "catalogue/partition_tier.h"
 #include "catalogue/secrets.h"
+#include "catalogue/site.h"
 #include "catalogue/topic_link.h"
 #include "policy/access.h"
 #include "policy/attachments.h"
@@ -259,6 +260,7 @@ struct view {
     int64_t producer_ids_from; /* lower ids may belong to producers of a restored cluster */
     int64_t backup_ms;         /* when the last complete backup finished; 0: there was none */
     enum view_level level;
+    struct view_site site;
     const struct access_rules *access; /* who may do what; NULL: access is off */
     uint64_t access_version;           /* the change that switched it last; 0: none */
     int32_t controller;                /* node id, -1 unknown */

@@ -268,7 +268,7 @@ struct webhook {
     int64_t timeout_ms;
 };
 
-enum link_source_kind { LINK_KIND_KAFKA };
+enum link_source_kind { LINK_KIND_KAFKA, LINK_KIND_WRIT };
 enum link_login { LINK_LOGIN_NONE, LINK_LOGIN_PLAIN, LINK_LOGIN_SCRAM_256, LINK_LOGIN_SCRAM_512 };
 
 /* The link's secret is the password, the certificate's key in PEM, or the key and then a line with

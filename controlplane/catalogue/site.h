@@ -1,0 +1,56 @@
+/* The role of this cluster in a pair of sites. A cluster without a standby is a primary in term 0.
+ * The numbers of the enumerations are stored, and sent between the sites. */
+#ifndef CATALOGUE_SITE_H
+#define CATALOGUE_SITE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum site_role {
+    SITE_PRIMARY,
+    /* The steps of a switchover at the primary: */
+    SITE_PREPARING, /* it works as usual until the standby is close behind */
+    SITE_DRAINING,  /* it accepts nothing new, and ends the open transactions */
+    SITE_FROZEN,    /* no log grows, and the standby copies the rest */
+
+    SITE_STANDBY,
+    SITE_TAKING_OVER, /* a failover: nothing is copied, and the ends of the logs are collected */
+    SITE_DEPOSED,     /* a former primary that has seen a higher term; it waits for a resync */
+    SITE_ROLES
+};
+
+/* The part that changes as a whole. */
+struct site_status {
+    enum site_role role;
+    int64_t term;        /* rises with each change of the primary; a standby has its primary's */
+    int64_t until_ms;    /* a switchover is given up at this Unix time */
+    bool has_yielded;    /* a standby that was the primary of `term` and offers the next one */
+    bool wants_to_lead;  /* a standby that asks its primary for a switchover, until until_ms */
+    int64_t resynced_ms; /* records that a change of history up to this time replaced are saved */
+};
+
+struct view_site {
+    struct site_status status;
+    uint64_t version; /* the catalogue version that last changed `status` */
+    int64_t changed_ms;
+    uint64_t copied_version; /* of the primary's catalogue, in this term; 0: none yet */
+};
+
+/* May clients write, join groups, commit offsets and change what a standby copies? */
+static inline bool site_accepts_writes(const struct view_site *s)
+{
+    return s->status.role <= SITE_PREPARING;
+}
+
+/* May the cluster itself add to its logs, or delete from them? */
+static inline bool site_originates(const struct view_site *s)
+{
+    return s->status.role <= SITE_DRAINING;
+}
+
+static inline bool site_copies(const struct view_site *s)
+{
+    return s->status.role == SITE_STANDBY;
+}
+
+#endif
