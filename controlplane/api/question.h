@@ -45,6 +45,7 @@ bool api_groups_page_sees(const void *page, struct slice name); /* from any thre
 struct api_entries {
     struct slice topic, code, principal, key_id, correlation_id, action, target;
     struct slice topics;        /* that the caller may see, each between newlines */
+    struct slice site;          /* names a copied audit log; empty: this cluster's own */
     struct slice creations;     /* see auditstore/ledger.h */
     int64_t since_ms, until_ms; /* 0: open */
     int64_t after;              /* the sequence number at which the previous page ended; -1: none */

@@ -86,6 +86,12 @@ struct view_link view_link_of(const struct view *v, struct slice name)
                               source ? source->value : SLICE_LIT("")};
 }
 
+struct slice link_meta_content(const struct view *v, enum meta_key key, struct slice name)
+{
+    const struct view_config *row = find(v, key, name, SLICE_LIT(""));
+    return row ? row->value : SLICE_LIT("");
+}
+
 bool link_has_skip_row(const struct view *v, struct slice link, struct slice topic)
 {
     return find(v, META_KEY_LINK_SKIP, link, topic) != NULL;

@@ -43,6 +43,8 @@ enum meta_treatment {
     X(LINK_SECRET, "link_secret/", META_LEFT_OUT, "a secret; a restored link waits for it")        \
     X(LINK_SOURCE, "link_source/", META_ADDED, "the cluster ID that a link has pinned")            \
     X(LINK_SKIP, "link_skip/", META_ADDED, "a linked topic that was deleted here")                 \
+    X(LINK_AUDIT, "link_audit/", META_LEFT_OUT, "the heads of files: audit_copies.h")              \
+    X(AUDIT_PAGE, "audit_page", META_LEFT_OUT, "carries lines to those files")                     \
     X(LISTENERS, "listeners/", META_LEFT_OUT, "each node registers its own")                       \
     X(RESTART_TURN, "restart_turn", META_LEFT_OUT, "names a node of the old cluster")              \
     X(LEVEL, "level", META_LEFT_OUT, "follows from the releases of the new nodes")                 \

@@ -1,5 +1,5 @@
 writ_room(NAME decide PURE
-  SOURCES archive_trial.c assign.c decide.c decide_access.c decide_adoption.c decide_cluster.c decide_conflict.c decide_cut.c
+  SOURCES archive_trial.c assign.c decide.c decide_access.c decide_adoption.c decide_audit_copy.c decide_cluster.c decide_conflict.c decide_cut.c
           decide_damage.c decide_delete.c decide_documents.c decide_files.c decide_group_settings.c decide_groups.c
           decide_history.c decide_import.c decide_inherit.c decide_join.c decide_kafka.c decide_key.c key_retirement.c decide_level.c decide_node.c decide_once.c
           decide_partition.c decide_policy.c decide_producer.c decide_proposal.c decide_recover.c decide_register.c

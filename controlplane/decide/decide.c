@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "decide/decide_audit_copy.h"
 #include "decide/decide_cut.h"
 #include "decide/decide_damage.h"
 #include "decide/decide_groups.h"
@@ -109,6 +110,8 @@ static void decide_kind(struct plan *p)
         [REQUEST_RECORDS_READ] = decide_records_read,
         [REQUEST_HISTORY_START] = decide_history_start,
         [REQUEST_YIELD] = decide_yield,
+        [REQUEST_AUDIT_READ] = decide_audit_read,
+        [REQUEST_AUDIT_COPY] = decide_audit_copy,
         [REQUEST_TIER] = decide_tier,
         [REQUEST_LINK] = decide_link,
         [REQUEST_LINK_COMMAND] = decide_link,

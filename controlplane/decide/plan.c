@@ -555,6 +555,7 @@ static size_t state_limit(const struct plan *p, size_t most)
     case REQUEST_SESSION_END:
     case REQUEST_LINK_USE:
     case REQUEST_RECORDS_READ:
+    case REQUEST_AUDIT_COPY:
     case REQUEST_WEBHOOK:
     case REQUEST_NODE_REGISTER:
     case REQUEST_PRODUCER_IDS:

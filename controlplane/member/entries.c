@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/audit_copies.h"
 
 enum { IMAGE_HEAD_BYTES = 16 };
 /* An image consists of "WRITCAT1", the applied index and the catalogue's snapshot. */
@@ -93,6 +94,7 @@ bool entries_piece(struct member *m)
         struct member_effect *e = do_put(m, MEMBER_DO_RECORD);
         e->index = catalogue_audit_head(m->catalogue).seq;
         e->body = line;
+        catalogue_audit_page(m->catalogue, &e->text);
     } else {
         bytes_free(&line);
     }

@@ -135,7 +135,7 @@ enum member_effect_kind {
     MEMBER_DO_RETURN,      /* to, code, body */
     MEMBER_DO_ANSWER,      /* to, request, result */
     MEMBER_DO_TOLD,        /* to, code, text: result of PROMOTE or FORGET */
-    MEMBER_DO_RECORD,      /* index: sequence number, body: audit log line */
+    MEMBER_DO_RECORD,      /* index: sequence number, body: audit line, text: copied audit page */
     MEMBER_DO_VIEW,        /* view, yes: the catalogue has changed, not only the controller */
     MEMBER_DO_LEASE,       /* until_ms: this node's view counts as confirmed */
     MEMBER_DO_TIME,        /* node, until_ms: the controller's time of day */
