@@ -49,6 +49,13 @@ struct txn_posts {
     struct bytes payload; /* scratch: those for one node, encoded */
 };
 
+/* The broker in a pair of sites (site.h). */
+struct broker_site {
+    bool holds_writes; /* it may no longer be at the primary */
+    struct broker_timer hold_timer;
+    struct broker_timer cut_timer; /* for the transactions that a failover has left open */
+};
+
 struct broker {
     struct broker_config config;
     char host[256];
@@ -92,6 +99,7 @@ struct broker {
     uint64_t broker_epoch;  /* 0: nobody else could tell */
     int64_t lease_until_ms; /* on the clock of boot_ms */
 
+    struct broker_site site;
     struct broker_flows flows;
 
     /* The four parts. */

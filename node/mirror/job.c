@@ -39,6 +39,12 @@ void *job_new(struct link_run *run, size_t size_bytes, task_step *first_step)
     return j;
 }
 
+void job_use_own_source(struct job *j)
+{
+    j->task.source = source_open(j->run->gateway, &j->run->document->source, j->run->state);
+    j->owns_source = true;
+}
+
 void job_free(struct job *j)
 {
     if (!j)
@@ -46,6 +52,8 @@ void job_free(struct job *j)
     if (j->close)
         j->close(j);
     task_reset(&j->task);
+    if (j->owns_source)
+        source_close(j->task.source);
     view_unref(j->view);
     notes_free(&j->notes);
     notes_free(&j->last_notes);

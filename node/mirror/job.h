@@ -25,12 +25,15 @@ struct job {
     const struct view *view; /* of this round; NULL between rounds */
     task_step *first_step;
     void (*close)(struct job *j); /* may be NULL */
+    bool owns_source;
     int64_t began_ms;
     struct job_notes notes, last_notes; /* of this round and of the previous one */
 };
 
 /* The state has size_bytes and is zeroed. The first round begins after this has returned. */
 void *job_new(struct link_run *run, size_t size_bytes, task_step *first_step);
+/* For a job whose requests wait at the source, and would delay those of other jobs. */
+void job_use_own_source(struct job *j);
 void job_free(struct job *j); /* NULL is allowed */
 void job_end_round(struct job *j, int64_t pause_ms);
 

@@ -16,6 +16,18 @@ struct mirror_topic_report {
     struct mirror_problem waiting; /* what a promotion or revert waits for; it is no fault */
 };
 
+/* The other site of a link between Writ clusters, as it last responded to this node. */
+struct mirror_partner {
+    bool is_known;  /* it has responded; otherwise the rest is zero */
+    int64_t age_ms; /* since then */
+    enum site_role role;
+    int64_t term;
+    bool has_yielded;
+    bool links_back; /* its Link has pinned this cluster, which a switchover needs */
+    int32_t level;
+    uint64_t catalogue_version, copied_version;
+};
+
 struct mirror_report {
     struct slice name;
     bool supervises;
@@ -23,9 +35,11 @@ struct mirror_report {
     uint64_t copied_bytes, copied_records;
     struct mirror_topic_report *topic;
     size_t topics_n;
+    struct mirror_partner partner;
     /* From the supervising node: */
-    int32_t groups_n;       /* whose offsets were copied in the last round */
-    int64_t offsets_age_ms; /* since the last complete round began; -1: there was none */
+    struct mirror_problem waiting; /* what a switchover or failover waits for; it is no fault */
+    int32_t groups_n;              /* whose offsets were copied in the last round */
+    int64_t offsets_age_ms;        /* since the last complete round began; -1: there was none */
 };
 
 /* One for each Link in the view. Everything is in the arena. */

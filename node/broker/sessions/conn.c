@@ -256,11 +256,22 @@ static bool conn_turn_away(struct broker *b, struct conn *c)
     return true;
 }
 
+static void conn_resume_polls(struct broker *b)
+{
+    struct idmap polls = b->sessions.view_polls;
+    size_t at = 0;
+    b->sessions.view_polls = (struct idmap){0};
+    for (struct request_row *row; (row = idmap_next(&polls, &at));)
+        row->handler->resume(b, row);
+    idmap_free(&polls);
+}
+
 void conn_view_moved(struct broker *b)
 {
     size_t at = 0, n = 0;
     struct conn *c;
     login_view_moved(b);
+    conn_resume_polls(b);
     if (b->view->restore != RESTORE_ALONE)
         return;
     while ((c = idmap_next(&b->sessions.conns, &at)))
@@ -366,6 +377,7 @@ void conn_free_all(struct broker *b)
         row_free(b, row);
         it = 0;
     }
+    idmap_free(&b->sessions.view_polls);
     while (b->sessions.free_rows) {
         row = b->sessions.free_rows;
         b->sessions.free_rows = row->next;

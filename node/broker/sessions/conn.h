@@ -23,6 +23,7 @@ struct conn {
     bool by_gateway;      /* on behalf of an HTTP client, or of the gateway itself */
     bool by_api;          /* handed over by the admin listener */
     bool backs_up;        /* as in broker_visitor */
+    bool is_link;         /* of the other site: backs_up, with a token of the role standby */
     bool administers;     /* by_api, and an administrator in the current view */
     struct login *login;  /* owned; NULL: no login has begun */
     struct deadline login_by;

@@ -56,6 +56,7 @@ struct sessions {
     size_t left_at;                           /* the next entry to use */
 
     /* For the handlers in node/kafka. */
+    struct idmap view_polls; /* request rows that are resumed with the next view, by ID */
     struct txn_ids ids;
     struct request_row *ids_first, *ids_last; /* InitProducerId requests that wait for a block */
     struct unknown_topic unknown[BROKER_UNKNOWN_TOPICS];

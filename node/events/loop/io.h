@@ -29,7 +29,8 @@ struct upstream_handler {
     void (*failed)(void *arg, const char *why);  /* must close the connection */
     /* Optional. `data` replaces `frame`, and receives the bytes as they arrive; borrowed. */
     void (*data)(void *arg, struct slice data);
-    void (*sent)(void *arg); /* nothing is left to send */
+    void (*sent)(void *arg);                   /* nothing is left to send */
+    void (*upgraded)(void *arg, int32_t node); /* this node has accepted; `opened` follows */
 };
 
 /* WebSocket framing (RFC 6455). The first two functions finish the exchange if they fail. */
@@ -59,6 +60,10 @@ struct foreign_broker {
     int32_t port;
     const struct link_tls *tls;
     struct slice key_pem; /* of tls->certificate */
+    /* With a token, the address is that of an admin listener of a Writ cluster. The connection is
+     * upgraded to the Kafka protocol, and leads to `node`; -1: to the node that responds. */
+    struct slice token;
+    int32_t node;
 };
 
 typedef void catalogue_done(void *arg, const struct result *result);
@@ -100,7 +105,8 @@ struct gateway_io {
     struct {
         struct upstream *(*open)(struct gateway *g, int32_t node, const struct caller *caller,
                                  const struct upstream_handler *handler, void *arg);
-        /* Copies `to`. If TLS fails, the reason begins with "TLS". */
+        /* Copies `to`. If TLS fails, the reason begins with "TLS", and if the token is rejected,
+         * with "the token". */
         struct upstream *(*open_foreign)(struct gateway *g, const struct foreign_broker *to,
                                          const struct upstream_handler *handler, void *arg);
         void (*send)(struct upstream *u, struct slice bytes);

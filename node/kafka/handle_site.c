@@ -1,0 +1,98 @@
+/* Site (10004): what the sites of a pair ask each other, and their own brokers. See
+ * docs/internals/standby.md. */
+#include "base/minmax.h"
+#include "kafka/handlers.h"
+#include "kafka/site.h"
+#include "wire/site.h"
+
+enum { SITE_WAIT_MAX_MS = 30000 };
+
+static struct wire_site_response describe_site(const struct broker *b, struct arena *a)
+{
+    const struct view *v = b->view;
+    const struct site_status *s = &v->site.status;
+    struct wire_site_response r = wire_site_response_default;
+    r.role = (int8_t)s->role;
+    r.term = s->term;
+    r.has_yielded = s->has_yielded;
+    if (s->wants_to_lead && s->until_ms > b->time_ms)
+        r.wants_to_lead_ms = (int32_t)min_i64(s->until_ms - b->time_ms, INT32_MAX);
+    r.level = (int32_t)v->level;
+    r.catalogue_version = (int64_t)v->version;
+    r.copied_version = (int64_t)v->site.copied_version;
+    r.nodes = arena_zalloc(a, v->nodes_n, sizeof *r.nodes);
+    for (size_t i = 0; i < v->nodes_n; i++)
+        if (!v->node[i].fenced)
+            r.nodes[r.nodes_n++] = v->node[i].id;
+    return r;
+}
+
+void site_answer(struct broker *b, struct request_row *row, int16_t error, const char *message,
+                 struct slice page)
+{
+    struct wire_site_response r = error == WIRE_E_CLUSTER_AUTHORIZATION_FAILED
+                                      ? wire_site_response_default
+                                      : describe_site(b, &row->arena);
+    r.error_code = error;
+    r.error_message = text_or_null(message);
+    r.page = page;
+    row_answer(b, row, &r);
+}
+
+static void respond(struct broker *b, struct request_row *row)
+{
+    const struct wire_site_request *req = row->request;
+    switch (req->subject) {
+    case WIRE_SITE_ROLE:
+        site_answer(b, row, 0, NULL, SLICE_NULL);
+        break;
+    default:
+        site_answer(b, row, WIRE_E_INVALID_REQUEST, "the subject is unknown", SLICE_NULL);
+    }
+}
+
+/* ---- waiting for a view ---- */
+
+static bool site_abandon(struct broker *b, struct request_row *row)
+{
+    (void)idmap_remove(&b->sessions.view_polls, row->id);
+    return true;
+}
+
+static void end_wait(struct broker *b, struct request_row *row)
+{
+    (void)site_abandon(b, row);
+    deadlines_remove(&b->sessions.deadlines, &row->deadline);
+    respond(b, row);
+}
+
+static void site_resume(struct broker *b, struct request_row *row)
+{
+    const struct wire_site_request *req = row->request;
+    if (req->max_wait_ms > 0 && (int64_t)b->view->version <= req->after_version)
+        idmap_put(&b->sessions.view_polls, row->id, row);
+    else
+        end_wait(b, row);
+}
+
+/* The catalogue's pages contain secrets that not even an administrator can read. */
+static bool is_permitted(const struct request_row *row)
+{
+    const struct wire_site_request *req = row->request;
+    return row->conn->is_link || access_is_gateway(row) ||
+           (row->conn->administers && req->subject != WIRE_SITE_CATALOGUE);
+}
+
+static void site_begin(struct broker *b, struct request_row *row)
+{
+    const struct wire_site_request *req = row->request;
+    if (!is_permitted(row)) {
+        site_answer(b, row, WIRE_E_CLUSTER_AUTHORIZATION_FAILED, ACCESS_REFUSED, SLICE_NULL);
+        return;
+    }
+    row_set_deadline(b, row, min_i64(req->max_wait_ms, SITE_WAIT_MAX_MS));
+    site_resume(b, row);
+}
+
+const struct handler handler_site = {
+    .begin = site_begin, .resume = site_resume, .expire = end_wait, .abandon = site_abandon};

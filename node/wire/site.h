@@ -1,0 +1,13 @@
+/* The subjects of the request Site (def/site.def). */
+#ifndef WIRE_SITE_H
+#define WIRE_SITE_H
+
+enum wire_site_subject {
+    WIRE_SITE_ROLE,
+    WIRE_SITE_CATALOGUE,
+    WIRE_SITE_AUDIT,
+    WIRE_SITE_ENDS,
+    WIRE_SITE_CUTS,
+};
+
+#endif
