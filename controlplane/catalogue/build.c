@@ -8,6 +8,7 @@
 #include "catalogue/link_rows.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/retired_keys.h"
+#include "catalogue/site_rows.h"
 #include "catalogue/subject.h"
 #include "catalogue/ticket_key.h"
 #include "catalogue/tier_rows.h"
@@ -323,6 +324,7 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     int64_t number = meta_number(c, "governance_off", 0);
     full->v.governance = number >= 0 && number <= 2 ? governances[number] : GOVERNANCE_OFF;
     build_restore(c, &full->v);
+    full->v.site = site_read(c);
     full->v.tier_store_id = (uint64_t)meta_number(c, meta_name(META_KEY_TIER_STORE), 0);
     full->lost_history = lost_history_read(c);
     full->joins_reserved = meta_number(c, meta_name(META_KEY_JOINS_RESERVED), 0) != 0;

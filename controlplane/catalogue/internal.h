@@ -180,6 +180,7 @@ enum { TOPIC_KEPT_MARK = '~', TOPIC_NAME_MAX_BYTES = 249 };
 #define TOPIC_CUT             "~cut"
 #define TOPIC_KEPT_UNTIL      "~until"
 #define TOPIC_KEPT_BY         "~by"
+#define TOPIC_RETAINED        "~site/retained"
 /* Followed by the number of a partition: its row for view_topic.history. */
 #define TOPIC_HISTORY "~history/"
 
@@ -253,7 +254,9 @@ struct catalogue {
     struct json_doc json;      /* the same, to parse what is stored */
     struct schema_scratch *schema_scratch; /* for examples; made when needed */
     bool without_history;                  /* catalogue_set_without_history */
-    bool lacks_tier_store;                 /* catalogue_set_tier_store */
+    struct site_journal *journal;          /* owned, or NULL */
+    struct site_copy *copy; /* likewise: the pages that a standby's controller has so far */
+    bool lacks_tier_store;  /* catalogue_set_tier_store */
 };
 
 static inline const struct view *cat_view(const struct catalogue *c)

@@ -18,6 +18,12 @@ int32_t view_link_node(const struct view *v, struct slice name);
 /* Was this linked topic deleted here? The link does not create it again. */
 bool view_link_skips(const struct view *v, struct slice name, struct slice topic);
 
+/* The Link to the other site, or NULL. */
+const struct view_document *view_site_link(const struct view *v);
+const char *site_role_name(enum site_role role); /* "taking-over" */
+/* Why this site accepts no writes, and where the primary is. */
+const char *view_site_rejection(const struct view *v, struct arena *a);
+
 const char *link_state_name(enum link_state state); /* "following" */
 const char *link_cause_code(enum link_cause cause); /* "link.truncated" */
 /* A sentence that says what has happened, and where. The status must have a cause. */

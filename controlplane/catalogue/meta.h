@@ -61,6 +61,9 @@ enum meta_treatment {
     X(PRODUCER_IDS_FROM, "producer_ids_from", META_LEFT_OUT, "every restore sets it")              \
     X(TIER_STORE, "tier_store", META_LEFT_OUT, "the marker is below this cluster's ID")            \
     X(TIER_PURGE, "tier_purge/", META_LEFT_OUT, "the objects are below this cluster's ID")         \
+    X(SITE, "site", META_LEFT_OUT, "a restored cluster is a primary without a standby")            \
+    X(LINEAGE, "lineage", META_LEFT_OUT, "names versions of this catalogue: site_rows.h")          \
+    X(REWOUND, "rewound", META_LEFT_OUT, "written only to have the whole view rebuilt")            \
     X(BACKUP_COMPLETED, "backup_completed", META_LEFT_OUT, "a new cluster has no backup yet")
 
 #define META_KEY_NUMBER(key, name, treatment, reason) META_KEY_##key,

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "catalogue/link_rows.h"
 #include "catalogue/pack.h"
+#include "catalogue/site_rows.h"
 #include "catalogue/subject.h"
 
 #include <stdio.h>
@@ -184,6 +185,8 @@ void outcome_request_digest(const struct request *r, uint8_t out[DIGEST_BYTES])
         add_subject(&b, r->subject);
     if (r->kind == REQUEST_LINK_COMMAND) /* without the secret */
         link_request_pack(&b, &r->link);
+    if (r->kind == REQUEST_SITE_COMMAND)
+        site_request_pack(&b, &r->site);
     for (size_t i = 0; i < w.credentials_n; i++) { /* a salt differs each time */
         add(&b, w.credential[i].user);
         bytes_add_u8(&b, (uint8_t)(w.credential[i].keys.hash << 1 | w.credential[i].remove));

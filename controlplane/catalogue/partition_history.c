@@ -62,7 +62,8 @@ const char *history_cause_name(enum history_cause cause)
     static const char *const names[HISTORY_CAUSES] = {[HISTORY_BY_ELECTION] = "unclean-election",
                                                       [HISTORY_BY_RECOVERY] = "recovery",
                                                       [HISTORY_BY_RESTORE] = "restore",
-                                                      [HISTORY_BY_SNAPSHOT] = "snapshot"};
+                                                      [HISTORY_BY_SNAPSHOT] = "snapshot",
+                                                      [HISTORY_BY_FAILOVER] = "failover"};
     ASSERT((unsigned)cause < HISTORY_CAUSES);
     return names[cause];
 }

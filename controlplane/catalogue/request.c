@@ -34,6 +34,11 @@ const struct request_topic *request_as_topic(const struct request *r)
     return strcmp(kinds[r->kind].payload, "topic") == 0 ? &r->topic : &empty;
 }
 
+bool request_is_about_site(const struct request *r)
+{
+    return strcmp(kinds[r->kind].payload, "site") == 0;
+}
+
 struct request *request_new(enum request_kind kind)
 {
     struct request *r = MEM_NEW(struct request);

@@ -8,6 +8,7 @@
 #include "catalogue/pack.h"
 #include "catalogue/partition.h"
 #include "catalogue/request_wire.h"
+#include "catalogue/site_rows.h"
 #include "catalogue/tier_rows.h"
 
 enum { REQUEST_FORMAT = 1, RESULT_FORMAT = 1, NAMES_MAX = 1000, CONFIGS_MAX = 1000 };
@@ -276,6 +277,8 @@ void request_encode(const struct request *r, struct bytes *out)
         put_tier(out, &w->tier);
     if (r->kind == REQUEST_LINK || r->kind == REQUEST_LINK_COMMAND)
         link_request_pack(out, &w->link);
+    if (request_is_about_site(r))
+        site_request_pack(out, &w->site);
     if (r->kind != REQUEST_CREDENTIALS) /* which older programs do not read at all */
         return;
     pack_u64(out, w->credentials_n);
@@ -353,6 +356,8 @@ int request_decode(struct slice in, struct request **out, struct err *err)
         get_tier(&u, &r->arena, &w->tier);
     if (r->kind == REQUEST_LINK || r->kind == REQUEST_LINK_COMMAND)
         link_request_unpack(&u, &r->arena, &w->link);
+    if (request_is_about_site(r))
+        site_request_unpack(&u, &r->arena, &w->site);
     request_from_wire(r, wire);
     if (u.failed || u.p != u.end || !request_can_be_forwarded(r)) {
         request_free(r);

@@ -167,6 +167,7 @@ struct request_bootstrap {
     bool governance_off;
     bool governance_optional; /* with governance_off: contracts still apply. Not forwarded. */
     bool await_restore;       /* clients are locked out until a backup has been restored */
+    bool is_standby;
     struct slice ca_cert_pem, ca_key_pem;
     /* The first voters (id, raft_id, peer_address and link_key). Each gets a row at once, so that
      * one that has not started yet is counted, and can be removed or replaced. */
@@ -305,6 +306,38 @@ struct request_link {
     /* UPDATE. Several items may name one topic if none of them has a status. */
     const struct request_link_item *item;
     size_t items_n;
+};
+
+enum site_action {
+    /* REQUEST_SITE_COMMAND: */
+    SITE_SWITCHOVER,
+    SITE_FAILOVER,
+    SITE_RESYNC,
+    /* REQUEST_SITE: */
+    SITE_SET,       /* any transition that does not end in a new primary */
+    SITE_TAKE_OVER, /* from SITE_STANDBY in a switchover, or from SITE_TAKING_OVER */
+    SITE_ACTIONS
+};
+
+struct request_site_end {
+    struct topic_id topic;
+    int32_t partition;
+    int32_t last_epoch; /* of the last batch below the offset; -1: none */
+    int64_t offset;
+};
+
+struct request_site {
+    enum site_action action;
+    uint64_t version;          /* must be view.site.version; a command may have 0 for any */
+    struct site_status status; /* SET */
+    int64_t timeout_ms;        /* SWITCHOVER */
+    int64_t saved_ms;          /* RESYNC: becomes resynced_ms; 0: the current time */
+    /* TAKE_OVER in a failover. The change of history of any other partition is pending until its
+     * leader reports the end, as after an unclean election. */
+    const struct request_site_end *end;
+    size_t ends_n;
+    /* READ: a cursor; COPY: a page (site_page.h); else empty, or JSON for the audit record. */
+    struct slice data;
 };
 
 struct request_admin_token {

@@ -62,6 +62,7 @@ LAYOUT(bootstrap,
        FIELD(bootstrap.cluster_id, name),
        FIELD(bootstrap.governance_off, governance_off),
        FIELD(bootstrap.await_restore, enable),
+       FIELD(bootstrap.is_standby, clean),
        FIELD(bootstrap.ca_cert_pem, ca_cert_pem),
        FIELD(bootstrap.ca_key_pem, ca_key_pem),
        FIELD(bootstrap.voter, voter),
@@ -118,6 +119,7 @@ LAYOUT(link,
        FIELD(link.replicas, replicas),
        FIELD(link.config, config),
        FIELD(link.config_n, config_n));
+LAYOUT(site, FIELD(site, site));
 /* clang-format on */
 
 static const struct field layout_none[] = {{0}};

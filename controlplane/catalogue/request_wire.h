@@ -25,6 +25,7 @@ struct request_wire {
     size_t credentials_n;
     struct request_tier tier;
     struct request_link link;
+    struct request_site site;
 };
 
 struct request_wire request_to_wire(const struct request *r);

@@ -34,6 +34,8 @@ struct view_site {
     uint64_t version; /* the catalogue version that last changed `status` */
     int64_t changed_ms;
     uint64_t copied_version; /* of the primary's catalogue, in this term; 0: none yet */
+    /* Hashes of that primary's cluster ID, and of its lineage at that version (site_rows.h). */
+    uint64_t copied_from, copied_lineage;
 };
 
 /* May clients write, join groups, commit offsets and change what a standby copies? */

@@ -136,6 +136,8 @@ struct view_topic {
      * stand behind view.topics_n; of the look-ups only view_topic_by_id and view_topic_kept give
      * them. */
     int64_t kept_until_ms;
+    /* Such a topic that only this site has: it was a standby when its primary removed the topic. */
+    bool is_retained;
 };
 
 /* All zero if the partition has no row. */

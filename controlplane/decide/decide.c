@@ -115,6 +115,7 @@ static void decide_kind(struct plan *p)
         [REQUEST_TIER] = decide_tier,
         [REQUEST_LINK] = decide_link,
         [REQUEST_LINK_COMMAND] = decide_link,
+        [REQUEST_SITE_COPY] = NULL,
     };
     _Static_assert(sizeof decide / sizeof *decide == REQUEST_KINDS, "a new kind needs a function");
     if (decide[p->r->kind])

@@ -74,6 +74,8 @@ struct plan {
     bool paused;     /* nodes and partitions may have changed meanwhile */
     uint64_t staged; /* the id under which it travels in parts; 0: it does not */
 
+    struct importing *importing; /* site_import.h */
+
     struct report report; /* the catalogue's, on loan */
     struct arena report_arena;
     bool report_known;

@@ -45,6 +45,7 @@ struct link_bundle {
     uint8_t secret[32]; /* shared by the first voters: of the cluster's bootstrap and admin token */
     /* The cluster keeps clients out from its first moment until a backup has been restored. */
     bool await_restore;
+    bool is_standby;
 };
 
 /* Bundles for `voters` (node_id and address filled in), out[i] for voters[i]. Makes the cluster id,

@@ -65,6 +65,7 @@ static const char *const names[ACCESS_ROLE_END] = {
     [ACCESS_ROLE_CONSUMER] = "consumer",
     [ACCESS_ROLE_AUDITOR] = "auditor",
     [ACCESS_ROLE_VIEWER] = "viewer",
+    [ACCESS_ROLE_STANDBY] = "standby",
 };
 
 const char *access_role_name(enum access_role role)
@@ -154,6 +155,7 @@ uint32_t access_role_operations(enum access_role role, enum access_resource reso
         return LOOK; /* for secrets, this shows only who has one */
     case ACCESS_ROLE_VIEWER:
         return resource == ACCESS_SECRET || resource == ACCESS_AUDIT ? 0 : LOOK;
+    case ACCESS_ROLE_STANDBY:
     case ACCESS_ROLE_NONE:
     case ACCESS_ROLE_END:
         break;

@@ -71,6 +71,7 @@ enum access_role {
     ACCESS_ROLE_CONSUMER,
     ACCESS_ROLE_AUDITOR,
     ACCESS_ROLE_VIEWER,
+    ACCESS_ROLE_STANDBY, /* only for tokens; it permits nothing but the connections between sites */
     ACCESS_ROLE_END,
 };
 const char *access_role_name(enum access_role role); /* "administrator" */

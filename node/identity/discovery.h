@@ -21,7 +21,7 @@ struct discovery_config {
     int32_t node;
     const char *data, *secret_file, *peer_address;
     const char *cluster_id; /* "": any */
-    bool may_form, await_restore;
+    bool may_form, await_restore, is_standby;
 };
 
 /* Reads the secret and starts to listen. The node does not report until discovery_find or
