@@ -121,6 +121,16 @@ int entry_load(struct group_shard *s, struct slice key, struct slice value, stru
                    (unsigned long long)most);
 }
 
+void group_entry_forget_transactions(struct group_shard *s)
+{
+    struct entries *all = &s->store->entries;
+    for (struct entry *e = TAILQ_FIRST(&all->list), *next; e; e = next) {
+        next = TAILQ_NEXT(e, link);
+        if (be16_get(e->key.p) != GROUP_ENTRY_QUEUE)
+            entry_free(all, e);
+    }
+}
+
 void entry_rewrite_next(struct group_shard *s)
 {
     struct store *st = s->store;

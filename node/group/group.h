@@ -256,6 +256,8 @@ enum group_entry_kind {
     GROUP_ENTRY_OFFSETS = RECORD_TRANSACTION_OFFSETS,
     GROUP_ENTRY_QUEUE = RECORD_QUEUE
 };
+/* While the shard loads: forgets the transactional IDs and their pending offsets so far. */
+void group_entry_forget_transactions(struct group_shard *s);
 /* value NULL: it goes. Returns the number of its record. */
 uint64_t group_entry_put(struct group_shard *s, enum group_entry_kind kind, struct slice name,
                          struct slice value);

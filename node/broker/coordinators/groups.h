@@ -30,7 +30,8 @@ struct coordinator {
     bool dirty; /* looked at before the step ends */
     /* While it loads: */
     int64_t began_ms, again_ms;
-    int64_t at, end; /* next offset to be read; the log end when this node was elected */
+    int64_t at, end;      /* next offset to be read; the log end when this node was elected */
+    int32_t loaded_epoch; /* of the last batch that was read */
     struct broker_read read;
     struct plog_range range;
     /* A batch that was taken from the shard and waits for room in the store. */
