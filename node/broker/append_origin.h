@@ -12,6 +12,7 @@ enum append_origin {
     APPEND_QUARANTINE,      /* records that another topic has rejected (quarantine.c) */
     APPEND_OBJECT,          /* chunks, their tombstones and index entries (objects/store.h) */
     APPEND_LINK,            /* batches of another cluster, at their offsets there (linked.c) */
+    APPEND_STANDBY,         /* batches of the primary, exactly as it stores them (standby.h) */
 };
 
 static inline bool append_is_redrive(enum append_origin origin)

@@ -226,7 +226,7 @@ static enum tier_result draw_up(struct draft *d, const struct partition_tier *ro
         return TIER_NONE;
     if (row->root.size_bytes)
         drop(&d->m, tier_entry_of_row(row));
-    d->m.leaves_orphans |= c->adopted != NULL || c->ignores_root;
+    d->m.leaves_orphans |= c->adopted != NULL || c->ignores_root || next->end < row->end;
     finish(d);
     return TIER_FOUND;
 }
@@ -236,7 +236,7 @@ enum tier_result tier_manifest_next(const struct tier_source *source,
                                     const struct tier_change *change, struct tier_manifest *out)
 {
     ASSERT(change->page_entries >= 2 && (change->attach_end || !change->adopted));
-    ASSERT(!change->attach_end || (change->attach_end >= row->end && change->objects_n == 0));
+    ASSERT(!change->attach_end || (change->attach_end >= row->start && change->objects_n == 0));
     struct draft d = {.source = source, .change = change, .m.row = *row};
     d.m.row.version++;
     d.m.row.start = max_i64(row->start, change->start);

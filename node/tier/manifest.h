@@ -19,8 +19,8 @@ struct tier_change {
     int32_t last_epoch;              /* of the batch before the new end, if the end moves */
     struct tier_retention retention; /* keep_bytes is what the tier has to hold */
     struct tier_gap skip;            /* becomes a gap, unless it is empty */
-    /* For an outdated row, without objects: the new end, which is at least the row's. What the
-     * manifest lacks below it becomes a gap. 0: unused. */
+    /* Without objects: the new end, for an outdated row or a standby's cut. It is not below the
+     * row's start. What the manifest lacks below it becomes a gap. 0: unused. */
     int64_t attach_end;
     const struct tier_entry *adopted; /* with attach_end: a root in place of the row's, or NULL */
     bool ignores_root;                /* it is lost, and all of the row's offsets become a gap */

@@ -12,6 +12,7 @@ enum wire_append_purpose {
     WIRE_PURPOSE_UNCONVERTED = 5,
     WIRE_PURPOSE_REPAIR = 6,
     WIRE_PURPOSE_LINK = 7,
+    WIRE_PURPOSE_STANDBY = 8,
 };
 
 #endif

@@ -16,6 +16,7 @@
     }                                                                                              \
     ;
 /* C has no constant that copies another, so structs that stand in place repeat their defaults. */
+#define DEFAULT_OF_append_request_alignment {.fetch_offset = -1, .diverging_epoch = -1, .diverging_end = -1}
 #define DEFAULT_OF_produce_response_leader      {.leader_id = -1, .leader_epoch = -1}
 #define DEFAULT_OF_fetch_response_leader        {.leader_id = -1, .leader_epoch = -1}
 #define DEFAULT_OF_fetch_response_epoch_end     {.epoch = -1, .end_offset = -1}

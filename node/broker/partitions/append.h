@@ -24,10 +24,11 @@ struct append_source {
     bool is_queue;                   /* the records are a queue's dead letters */
 };
 
-/* For APPEND_LINK, as in the request Append. */
+/* For APPEND_LINK and APPEND_STANDBY, as in the request Append. */
 struct append_link {
     int64_t session, start_offset;
     bool opens_session;
+    int64_t term;
 };
 
 /* Everything here is borrowed, and must remain valid until `done`. */

@@ -135,6 +135,7 @@ struct partition {
     struct replica_leader *lead; /* owned; only on the leader */
     bool replicated;             /* this is the leader, and it has followers */
     int64_t link_session; /* the one that may append in this leader epoch (linked.c); 0: none */
+    int64_t standby_offset, standby_until_ms; /* the standby has fetched here (cleaner.c) */
     /* Follower state: */
     struct fetcher *fetcher; /* for the leader's node; has a list of partitions */
     struct partition *fetch_prev, *fetch_next;

@@ -18,7 +18,7 @@
 #include "base/log.h"
 
 /* What was begun under the old role cannot be finished under it. */
-static void role_resign(struct broker *b, struct partition *p)
+void role_resign(struct broker *b, struct partition *p)
 {
     if (p->role == ROLE_LEADER) {
         waiters_end(b, p, WIRE_E_NOT_LEADER_OR_FOLLOWER);

@@ -7,6 +7,8 @@
 /* Call when the partition's entry in the view has changed. */
 void role_apply(struct broker *b, struct partition *p);
 void role_forget(struct broker *b, struct partition *p); /* the partition is being removed */
+/* Ends the role until the next role_apply, so that the log can be changed in between. */
+void role_resign(struct broker *b, struct partition *p);
 /* Call when the view or this node's broker epoch has changed. Decides whether the node may lead
  * at all. */
 void role_registration(struct broker *b);

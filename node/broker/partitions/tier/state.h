@@ -172,6 +172,9 @@ struct tier_leader {
     size_t damages_n, damages_cap;
     struct tier_damage damage; /* a copy of the first */
     int64_t drop_end; /* an operator lets the local records below it go, because some are damaged */
+    /* A standby gives up the tiered records from cut_end on (tiering_cut). */
+    bool is_cutting;
+    int64_t cut_end;
     bool awaits_verify;
     bool renews_root; /* a scrub wants both copies written again */
     int64_t sweep_ms; /* of the next sweep */
