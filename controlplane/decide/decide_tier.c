@@ -25,7 +25,9 @@ static bool item_fits(const struct plan *p, const struct view_topic *t,
         return old.version && !t->tiering.on;
     if (!old.version && (!t->tiering.on || item->topic_version != t->version))
         return false;
-    return now->start <= now->end && now->start >= old.start && now->end >= old.end;
+    /* A standby gives up tiered records that the primary has replaced. */
+    return now->start <= now->end &&
+           ((now->start >= old.start && now->end >= old.end) || site_copies(&p->v->site));
 }
 
 /* Writes the item on the condition that everything item_fits has read is unchanged. */

@@ -11,6 +11,11 @@ static inline struct request_row *fetch_row(const struct fetch_part *part)
     return part->work->owner;
 }
 
+static inline bool fetch_is_by_standby(const struct request_row *row)
+{
+    return row->conn && row->conn->is_link;
+}
+
 /* ---- fetch_response.c ---- */
 
 /* Looks up the requested topic by name or ID. */
@@ -32,8 +37,8 @@ void fetch_refuse(struct broker *b, struct request_row *row, int16_t error);
 int16_t fetch_who(const struct request_row *row, int32_t proven, int32_t *follower);
 /* Has the follower's log, or a consumer's position, diverged from this log? (KIP-320, KIP-595) */
 bool fetch_has_parted(struct fetch_part *part);
-/* For a follower that will begin at the leader's local start. In the work's arena. */
-struct slice fetch_producers_at_start(const struct fetch_part *part);
+/* For a follower or a standby that will begin at `start`. In the work's arena. */
+struct slice fetch_producers_at_start(const struct fetch_part *part, int64_t start);
 /* Records the progress that the follower reports, before anything is read for it. */
 int16_t fetch_progress(struct broker *b, struct fetch_part *part,
                        const struct wire_fetch_request_partition *in);

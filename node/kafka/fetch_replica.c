@@ -2,6 +2,7 @@
  * far it is. */
 #include "broker/partitions/isr.h"
 #include "broker/partitions/offsets.h"
+#include "broker/partitions/standby.h"
 #include "broker/partitions/start.h"
 #include "kafka/fetch.h"
 
@@ -51,12 +52,12 @@ bool fetch_has_parted(struct fetch_part *part)
 
 /* The local limits may be so small that a producer still repeats a batch that is only in the tier.
  */
-struct slice fetch_producers_at_start(const struct fetch_part *part)
+struct slice fetch_producers_at_start(const struct fetch_part *part, int64_t start)
 {
     enum { ALL_BYTES = 4 << 20, ONE_BYTES = 256 << 10, LEAST_BYTES = 1024 };
     int64_t most = min_i64(max_i64(ALL_BYTES / part->work->parts_n, LEAST_BYTES), ONE_BYTES);
     struct bytes note = {0};
-    txn_encode_before(part->partition->producers, part->partition->start_wish, (size_t)most, &note);
+    txn_encode_before(part->partition->producers, start, (size_t)most, &note);
     struct slice copy = arena_copy(part->work->arena, bytes_slice(&note));
     bytes_free(&note);
     return copy;
@@ -93,8 +94,9 @@ int16_t fetch_progress(struct broker *b, struct fetch_part *part,
     offsets_watermark(b, p);
     if (p->view->isr_n < p->view->replicas_n || req->full)
         isr_look(b, p); /* it may join, or has to leave; who lags is found by isr_sweep */
-    /* A wish of a former leader that this one has not carried out: it is not taken back. */
-    if (in->log_start_offset <= p->high_watermark)
+    /* A wish of a former leader that this one has not carried out: it is not taken back. A standby
+     * hears it from the primary again. */
+    if (in->log_start_offset <= p->high_watermark && !standby_holds_copies(b))
         start_wish(b, p, in->log_start_offset);
     start_moved(b, p);
     return 0;

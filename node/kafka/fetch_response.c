@@ -1,5 +1,6 @@
 /* Builds the Fetch response. Records are sent as segment file ranges between the encoded fields. */
 #include "broker/partitions/stable.h"
+#include "broker/partitions/standby.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/visible.h"
 #include "broker/sessions/fetch_session.h"
@@ -102,9 +103,11 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
     if (work->follower >= 0 && p->lead) {
         o->held_start_offset = start_told(p);
         o->log_start_offset = p->start_wish;
-        if (p->tier && part->error == WIRE_E_OFFSET_OUT_OF_RANGE)
-            o->producers = fetch_producers_at_start(part);
     }
+    bool needs_producers = work->follower >= 0 ? p->tier || standby_holds_copies(b)
+                                               : fetch_is_by_standby(fetch_row(part));
+    if (needs_producers && p->lead && part->error == WIRE_E_OFFSET_OUT_OF_RANGE)
+        o->producers = fetch_producers_at_start(part, o->log_start_offset);
     const struct conn *c = fetch_row(part)->conn;
     if (work->follower >= 0 || (c && (c->backs_up || c->administers)))
         o->purged_offset = plog_purged_offset(p->log);
@@ -218,7 +221,8 @@ struct topic_row *fetch_topic(const struct broker *b, const struct request_row *
     const struct fetch_work *work = row->work;
     if (row->header.api_version < FETCH_BY_ID)
         return topic_by_name(b, in->topic);
-    return work->follower >= 0 ? topic_by_id(b, in->topic_id) : topic_by_id_live(b, in->topic_id);
+    return work->follower >= 0 || fetch_is_by_standby(row) ? topic_by_id(b, in->topic_id)
+                                                           : topic_by_id_live(b, in->topic_id);
 }
 
 void fetch_answer(struct broker *b, struct request_row *row)
@@ -230,6 +234,10 @@ void fetch_answer(struct broker *b, struct request_row *row)
     fetch_count(b, work, row->conn);
     reader_flows_fetched(b, row);
     resp.throttle_time_ms = row->conn ? quotas_pause_ms(b, row->conn, WIRE_FETCH) : 0;
+    if (fetch_is_by_standby(row) && b->view->site.status.role <= SITE_FROZEN) {
+        resp.catalogue_version = (int64_t)b->view->version;
+        resp.primary_term = b->view->site.status.term;
+    }
     resp.session_id = fetch_session_id(work->session);
     resp.responses = arena_alloc(&row->arena, (size_t)req->topics_n * sizeof *resp.responses);
     struct fetch_part *part = work->part;

@@ -1,9 +1,12 @@
 /* Append (10001): a redrive, a restore, a link, or a write of the HTTP gateway's own. The request
  * states its purpose, and each purpose is open to one kind of connection. */
 #include "broker/damage.h"
+#include "broker/partitions/standby.h"
+#include "broker/partitions/standby_align.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 #include "kafka/writes.h"
+#include "log/clean.h"
 #include "wire/append.h"
 
 struct append_work {
@@ -36,11 +39,33 @@ static const char *choose_origin(const struct broker *b, const struct request_ro
         *origin = APPEND_CLIENT;
         return req->unconverted_n > 0 ? not_gateway : "the request has no verdicts";
     case WIRE_PURPOSE_LINK:
-        *origin = APPEND_LINK;
+    case WIRE_PURPOSE_STANDBY:
+        *origin = req->purpose == WIRE_PURPOSE_LINK ? APPEND_LINK : APPEND_STANDBY;
         return access_is_gateway(row) ? NULL : "only a link may do this";
     default:
         return "the purpose is unknown";
     }
+}
+
+/* A standby also copies the topics that are deleted but kept. */
+static struct partition *find_copy(const struct broker *b, const struct wire_append_request *req,
+                                   int16_t *error)
+{
+    return partition_find(b, topic_by_id(b, req->topic_id), req->partition, error);
+}
+
+static void add_copies(struct broker *b, struct produce_part *part,
+                       const struct wire_append_request *req)
+{
+    const char *why = NULL;
+    int16_t error;
+    struct partition *p = find_copy(b, req, &error);
+    if (p)
+        error = standby_align(b, p, req, &why);
+    if (!error && (p = find_copy(b, req, &error))) /* it may have ceased to lead */
+        append_add(b, part, p, req->records);
+    else
+        append_fail(b, part, error, why);
 }
 
 static void append_finish(struct broker *b, struct append *a)
@@ -56,6 +81,13 @@ static void append_finish(struct broker *b, struct append *a)
     resp.record_errors = writes_record_errors(&row->arena, a->part);
     resp.record_errors_n = a->part->record_errors_n;
     resp.repeats = a->part->repeats;
+    const struct partition *copy = a->origin == APPEND_STANDBY && !resp.error_code
+                                       ? find_copy(b, req, &resp.error_code)
+                                       : NULL;
+    if (copy) {
+        resp.last_epoch = standby_last_epoch(copy);
+        resp.purged_offset = plog_purged_offset(copy->log);
+    }
     row_answer(b, row, &resp);
 }
 
@@ -101,11 +133,14 @@ static void append_request_begin(struct broker *b, struct request_row *row)
     append_begin(a, 1);
     writes_charge(b, row, row->conn);
     struct slice topic = req->topic.n ? req->topic : writes_topic_name(b, row, req->topic_id);
-    int16_t refused = why_not   ? WIRE_E_INVALID_REQUEST
-                      : topic.n ? writes_refused(b, row, a->origin, topic)
-                                : 0;
+    bool is_copy = a->origin == APPEND_STANDBY;
+    int16_t refused = why_not               ? WIRE_E_INVALID_REQUEST
+                      : topic.n && !is_copy ? writes_refused(b, row, a->origin, topic)
+                                            : 0;
     if (refused)
         append_fail(b, a->part, refused, why_not);
+    else if (is_copy)
+        add_copies(b, a->part, req);
     else
         writes_add(b, row, a->part, topic, req->partition, req->records);
     append_release(b, a);

@@ -85,6 +85,8 @@ static void delete_records_begin(struct broker *b, struct request_row *row)
             if (error != told)
                 audit_refused(&audit, "Topic", in->name, error, NULL);
             told = error;
+            if (!error && !site_accepts_writes(&b->view->site))
+                error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
             if (error)
                 deletes_settle(b, part, error, -1);
             else

@@ -8,6 +8,7 @@
  * Consumers see the records below visible_offset. Followers (on the replica listener only) get
  * everything written, even if not yet synced, and report their own progress in the request. */
 #include "broker/lease.h"
+#include "broker/partitions/cleaner.h"
 #include "broker/partitions/retry_delay.h"
 #include "broker/sessions/fetch_session.h"
 #include "broker/sessions/login.h"
@@ -214,6 +215,9 @@ static void fetch_begin_part(struct broker *b, struct fetch_part *part, struct t
         fetch_begin_following(b, part, t, in->partition);
     if (part->partition && !part->error && work->follower >= 0)
         part->error = fetch_progress(b, part, in);
+    else if (part->partition && !part->error && fetch_is_by_standby(fetch_row(part)) &&
+             !fetch_has_parted(part))
+        cleaner_standby_fetched(b, part->partition, part->offset);
 }
 
 static bool fetch_unanswered(const struct conn *c, const struct request_row *row)

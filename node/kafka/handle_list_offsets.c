@@ -1,6 +1,7 @@
 /* ListOffsets (2): the start, the end, the largest timestamp, or the first record at or after a
  * time. For read_committed the log ends at its last stable offset. */
 #include "broker/partitions/objects/store.h"
+#include "broker/partitions/standby.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/read.h"
 #include "broker/partitions/visible.h"
@@ -113,8 +114,9 @@ static int16_t list_one(struct broker *b, struct request_row *row, struct partit
     if (error)
         out->offset = out->timestamp = -1;
     if (out->offset >= 0 && !tier_serves(p, out->offset))
-        out->leader_epoch =
-            wanted == LIST_LATEST ? p->leader_epoch : plog_epoch_at(p->log, out->offset);
+        out->leader_epoch = wanted == LIST_LATEST && !standby_holds_copies(b)
+                                ? p->leader_epoch
+                                : plog_epoch_at(p->log, out->offset);
     return error;
 }
 

@@ -90,8 +90,9 @@ static bool metadata_one(struct broker *b, struct request_row *row, int32_t i,
     const struct wire_metadata_request *req = row->request;
     const struct wire_metadata_request_topic *in = &req->topics[i];
     const struct metadata_work *work = row->work;
-    struct topic_row *t =
-        in->name.p ? topic_by_name(b, in->name) : topic_by_id_live(b, in->topic_id);
+    struct topic_row *t = in->name.p                        ? topic_by_name(b, in->name)
+                          : row->conn && row->conn->is_link ? topic_by_id(b, in->topic_id)
+                                                            : topic_by_id_live(b, in->topic_id);
     int16_t refused = metadata_refused(b, row, t ? t->name : in->name);
     *o = wire_metadata_response_topic_default;
     if (t && !refused) {

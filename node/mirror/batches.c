@@ -5,18 +5,21 @@
 #include "mirror/limits.h"
 
 enum { AT_LENGTH = 8, AT_MAGIC = 16, EMPTY_BATCH_OFFSETS = 1 << 30 };
-/* No CRC covers a base offset, and a wrong one must not fill the disk with empty batches. */
-#define OFFSET_MAX (INT64_C(1) << 46)
+
+void batches_put_empty(int64_t from, int64_t end, int32_t leader_epoch, struct bytes *out)
+{
+    for (; from < end; from += EMPTY_BATCH_OFFSETS) {
+        uint8_t empty[WIRE_BATCH_HEADER_BYTES];
+        wire_batch_put_empty(empty, from, min_i64(end, from + EMPTY_BATCH_OFFSETS) - 1,
+                             leader_epoch);
+        bytes_add(out, empty, sizeof empty);
+    }
+}
 
 static void fill_to(struct batches *b, int64_t end, struct bytes *out)
 {
-    while (b->next < end) {
-        uint8_t empty[WIRE_BATCH_HEADER_BYTES];
-        int64_t to = min_i64(end, b->next + EMPTY_BATCH_OFFSETS);
-        wire_batch_put_empty(empty, b->next, to - 1, -1);
-        bytes_add(out, empty, sizeof empty);
-        b->next = to;
-    }
+    batches_put_empty(b->next, end, -1, out);
+    b->next = max_i64(b->next, end);
 }
 
 /* For a batch that begins below `next`, as after DeleteRecords at the source. */
@@ -78,7 +81,7 @@ static bool has_batch(struct slice in)
 
 static int check_offset(int64_t offset, struct err *err)
 {
-    return offset >= 0 && offset <= OFFSET_MAX
+    return offset >= 0 && offset <= BATCHES_OFFSET_MAX
                ? 0
                : err_set(err, ERR_INVALID, "offset %lld is out of range", (long long)offset);
 }

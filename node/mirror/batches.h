@@ -6,6 +6,9 @@
 
 #include "wire/aborted.h"
 
+/* No CRC covers a base offset, and a wrong one must not fill the disk with empty batches. */
+#define BATCHES_OFFSET_MAX (INT64_C(1) << 46)
+
 enum batches_result {
     BATCHES_END,
     BATCHES_MORE,      /* the output is large enough; call again */
@@ -28,6 +31,8 @@ struct batches {
 
 /* Appends to *out, whatever the result, and advances `next` and `input`. */
 enum batches_result batches_convert(struct batches *b, struct bytes *out);
+/* Appends empty batches for the offsets [from, end). */
+void batches_put_empty(int64_t from, int64_t end, int32_t leader_epoch, struct bytes *out);
 /* The highest leader epoch among complete batches; -1 if there is none. */
 int32_t batches_last_epoch(struct slice input);
 

@@ -41,11 +41,6 @@ static void free_topic(struct copy_topic *t)
     mem_free(t);
 }
 
-static bool is_copied(const struct copier *c, const struct view_topic *v)
-{
-    return run_owns(c->run, v) && link_copies(v->link);
-}
-
 static void update_topic(struct copier *c, const struct view_topic *v)
 {
     struct copy_topic *t = map_get(&c->by_name, v->name);
@@ -55,7 +50,7 @@ static void update_topic(struct copier *c, const struct view_topic *v)
         map_put(&c->by_name, v->name, t);
     }
     t->view = v;
-    memcpy(t->source_id, v->link->source_id, sizeof t->source_id); /* it is set only once */
+    c->kind->describe(t);
     if (run_has_id(t->source_id))
         map_put(&c->by_source_id, source_key(t), t);
     t->partition =
@@ -95,10 +90,12 @@ void copier_view_changed(struct copier *c, const struct view *old)
     struct view_diff gone = {.old = old, .now = c->run->view}, changed = gone;
     const struct view_topic *was, *is;
     while (view_diff_next(&gone, &was, &is))
-        if (is_copied(c, was) && !is_copied(c, is))
+        if (c->kind->copies(c->run, was) &&
+            (!c->kind->copies(c->run, is) || !slice_eq(was->name, is->name) ||
+             is->partitions_n < was->partitions_n))
             free_topic(map_remove(&c->by_name, was->name));
     while (view_diff_next(&changed, &was, &is))
-        if (is_copied(c, is))
+        if (c->kind->copies(c->run, is))
             update_topic(c, is);
     c->rate_bytes = share_of_rate(c);
     copy_wake(c);
@@ -106,17 +103,22 @@ void copier_view_changed(struct copier *c, const struct view *old)
 
 /* ---- Starting requests ---- */
 
-static void need_lane(struct copier *c, int32_t broker)
+static void need_lane(struct copier *c, const struct copy_partition *p)
 {
     struct copy_lane *l = SLIST_FIRST(&c->lanes);
-    while (l && l->broker != broker)
+    while (l && !copy_lane_serves(l, p))
         l = SLIST_NEXT(l, list);
     if (l)
         return;
     l = MEM_NEW(struct copy_lane);
     l->copier = c;
-    l->broker = broker;
-    task_init(&l->task, c->run->gateway, c->source, l);
+    l->broker = p->source_leader;
+    l->is_dependent = p->topic->is_dependent;
+    l->fetch_bytes = c->kind->fetch_min_bytes;
+    struct source **source = &c->source[l->is_dependent];
+    if (!*source)
+        *source = source_open(c->run->gateway, &c->run->document->source, c->run->state);
+    task_init(&l->task, c->run->gateway, *source, l);
     SLIST_INSERT_HEAD(&c->lanes, l, list);
 }
 
@@ -129,18 +131,20 @@ static void turn(void *arg)
         if (p->phase == COPY_CLOSED && now_ms >= p->again_ms)
             copy_open(p);
         if (p->phase == COPY_UNVALIDATED && p->source_leader >= 0)
-            need_lane(c, p->source_leader);
+            need_lane(c, p);
         c->wants_metadata |= p->phase != COPY_CLOSED && p->source_leader < 0;
     }
     copy_ask_metadata(c);
     copy_store_rows(c);
     for (struct copy_lane *l = SLIST_FIRST(&c->lanes); l; l = SLIST_NEXT(l, list)) {
+        if (l->is_held)
+            copy_admit(l);
         int64_t due_ms = max_i64(l->again_ms, c->rate_free_us / 1000);
         if (!l->is_busy)
-            copy_validate(l);
+            c->kind->validate(l);
         if (due_ms > now_ms)
             next_ms = min_i64(next_ms, due_ms);
-        else if (!l->is_busy && c->unacknowledged_bytes < MIRROR_UNACKNOWLEDGED_BYTES)
+        else if (!l->is_busy && c->unacknowledged_bytes < c->kind->unacknowledged_bytes)
             copy_fetch(l);
     }
     if (c->by_name.n > 0)
@@ -152,7 +156,8 @@ struct copier *copier_new(struct link_run *run)
     struct gateway *g = run->gateway;
     struct copier *c = MEM_NEW(struct copier);
     c->run = run;
-    c->source = source_open(g, &run->document->source, run->state);
+    c->kind = run->document->source.kind == LINK_KIND_WRIT ? &copy_from_primary : &copy_from_kafka;
+    c->source[0] = source_open(g, &run->document->source, run->state);
     c->turn = turn;
     map_init(&c->by_name, gateway_seed(g));
     map_init(&c->by_source_id, gateway_seed(g));
@@ -176,7 +181,9 @@ void copier_free(struct copier *c)
     }
     task_reset(&c->metadata);
     task_reset(&c->rows);
-    source_close(c->source);
+    source_close(c->source[0]);
+    if (c->source[1])
+        source_close(c->source[1]);
     gateway_timer_stop(c->run->gateway, &c->timer);
     map_free(&c->by_name);
     map_free(&c->by_source_id);

@@ -16,6 +16,15 @@ enum copy_phase {
     COPY_FETCHING,
 };
 
+/* Of a standby's partition, in one session. */
+struct copy_exact {
+    int32_t last_epoch;    /* of the batch before `next`; -1: unknown */
+    int64_t purged_offset; /* of the local log, when the session began */
+    int64_t gap_end;       /* if above `next`, the primary's log starts here */
+    int64_t rewrite_start,
+        rewrite_end; /* the log may start at the first once it has reached the second */
+};
+
 struct copy_partition {
     struct copy_topic *topic;
     int32_t index, leader_epoch;       /* in this cluster */
@@ -34,6 +43,7 @@ struct copy_partition {
     bool is_out_of_range;                /* so said the last Fetch */
     bool is_fresh; /* this node has chosen its first offset, and has not fetched yet */
     struct lag lag;
+    struct copy_exact exact;
 
     enum { ROW_STORED, ROW_WANTED, ROW_SENT } row_state; /* it is fetched only in the first */
     struct partition_link row;                           /* otherwise, the new row */
@@ -48,25 +58,54 @@ struct copy_topic {
     struct copy_partition **partition; /* owned; NULL where another node leads */
     int32_t partitions_n;
     uint8_t source_id[16];
-    struct link_status stop; /* with a cause: the topic is about to be stopped */
+    const struct topic_link *link; /* with its rows; NULL at a standby */
+    bool is_dependent;             /* its records may have to wait for those of other topics */
+    struct link_status stop;       /* with a cause: the topic is about to be stopped */
 };
 
 /* The requests to one broker of the source. */
 struct copy_lane {
     struct copier *copier;
     int32_t broker;
+    bool is_dependent; /* it serves those topics, on a connection of their own */
     SLIST_ENTRY(copy_lane) list;
     struct task task;
     bool is_busy;
     int64_t again_ms;
     size_t asked_n;
+    int32_t fetch_bytes;
+    int64_t sent_ms, received_ms; /* of the last Fetch */
+    bool is_held;                 /* its response has not been admitted yet */
     struct task_reply *reply;
     struct bounds starts, ends;
 };
 
+enum copy_admission { COPY_TAKE, COPY_HOLD, COPY_DISCARD };
+
+/* What differs between a link from Kafka and a standby's. */
+struct copy_kind {
+    int8_t purpose, isolation_level; /* of Append and of Fetch */
+    bool has_same_ids;               /* topics are found by ID, whatever their names are */
+    int32_t fetch_min_bytes, fetch_max_bytes;
+    size_t unacknowledged_bytes;
+    bool (*copies)(const struct link_run *run, const struct view_topic *t); /* t may be NULL */
+    void (*describe)(struct copy_topic *t); /* sets source_id, link and is_dependent */
+    void (*validate)(struct copy_lane *l);  /* leads from COPY_UNVALIDATED to COPY_FETCHING */
+    void (*position)(const struct copy_partition *p, struct wire_fetch_request_partition *asked);
+    /* Optional. May the lane's response be used? It is asked in each turn while that is held. */
+    enum copy_admission (*admit)(struct copy_lane *l, struct mirror_problem *why);
+    /* Does the response continue the log? If not, this acts on it. Its only possible error is
+     * OFFSET_OUT_OF_RANGE. */
+    bool (*check)(struct copy_partition *p, const struct wire_fetch_response_partition *got);
+    void (*take)(struct copy_partition *p, const struct wire_fetch_response_partition *got);
+};
+
+extern const struct copy_kind copy_from_kafka, copy_from_primary;
+
 struct copier {
+    const struct copy_kind *kind;
     struct link_run *run;
-    struct source *source; /* its connections are mostly held by a Fetch */
+    struct source *source[2]; /* by is_dependent; their connections are mostly held by a Fetch */
     struct map by_name, by_source_id;
     TAILQ_HEAD(, copy_partition) partitions;
     SLIST_HEAD(, copy_lane) lanes;
@@ -95,6 +134,8 @@ int64_t copy_position(const struct copy_partition *p); /* the next offset to fet
 /* May the source be asked about it now? */
 bool copy_is_ready(const struct copy_partition *p);
 void copy_open(struct copy_partition *p);
+/* Opens it again, after the broker has aligned the log. No append may be in flight. */
+void copy_align(struct copy_partition *p, const struct wire_append_request_alignment *alignment);
 /* Appends batches that end at `end`, or none, and raises the log start. */
 void copy_append(struct copy_partition *p, struct slice batches, int64_t end, uint64_t records_n);
 void copy_close(struct copy_partition *p);
@@ -104,6 +145,7 @@ void copy_fail(struct copy_partition *p, const struct mirror_problem *problem);
 void copy_fail_by_source(struct copy_partition *p, int16_t error, const char *operation);
 void copy_want_row(struct copy_partition *p, struct partition_link row);
 void copy_stop(struct copy_topic *t, enum link_cause cause, int32_t partition, int64_t offset);
+bool copy_lane_serves(const struct copy_lane *l, const struct copy_partition *p);
 /* Fails the partitions that the response has left out, and frees the lane. */
 void copy_lane_end(struct copy_lane *l);
 
@@ -112,5 +154,6 @@ void copy_ask_metadata(struct copier *c);
 void copy_store_rows(struct copier *c);
 void copy_validate(struct copy_lane *l);
 void copy_fetch(struct copy_lane *l);
+void copy_admit(struct copy_lane *l); /* reads a held response, if its time has come */
 
 #endif

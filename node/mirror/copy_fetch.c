@@ -3,111 +3,46 @@
 #include "mirror/copy.h"
 
 #include "base/minmax.h"
-#include "mirror/batches.h"
 
-#include <stdlib.h>
-
-enum { FETCH_BY_NAME_VERSION = 12, READ_COMMITTED = 1, FETCHES_PER_S = 4 /* under a rate limit */ };
-
-/* Until this time, the source keeps every tombstone that follows the copied records. */
-static int64_t tombstones_kept_ms(const struct copy_partition *p)
-{
-    const struct gateway *g = p->topic->copier->run->gateway;
-    if (!p->lag.has_reached)
-        return copy_row(p).tombstones_ms;
-    return gateway_time_ms(g) - lag_age_ms(&p->lag, gateway_now_ms(g)) +
-           min_i64(p->topic->view->compaction.delete_retention_ms, INT64_MAX / 2);
-}
-
-/* The next leader needs that time, but not exactly. */
-static void save_tombstones_time(struct copy_partition *p)
-{
-    const struct view_topic *t = p->topic->view;
-    struct partition_link row = copy_row(p);
-    int64_t stored_ms = row.tombstones_ms;
-    row.tombstones_ms = tombstones_kept_ms(p);
-    if (t->cleanup != CLEANUP_DELETE &&
-        labs(row.tombstones_ms - stored_ms) >
-            max_i64(t->compaction.delete_retention_ms / 4, MIRROR_TOMBSTONES_SAVE_MS))
-        copy_want_row(p, row);
-}
-
-static void act_on(struct copy_partition *p, const struct batches *b, enum batches_result result)
-{
-    struct partition_link row = copy_row(p);
-    struct mirror_problem problem;
-    if (result == BATCHES_NEW_EPOCH) { /* the batches are fetched again when the row has it */
-        row.source_epoch = batches_last_epoch(b->input);
-        copy_want_row(p, row);
-    } else if (result == BATCHES_COMPACTED) {
-        copy_stop(p->topic, LINK_CAUSE_TOMBSTONES, p->index, b->next);
-    } else if (result == BATCHES_OLD_FORMAT) {
-        copy_stop(p->topic, LINK_CAUSE_FORMAT, p->index, b->next);
-    } else if (result == BATCHES_INVALID) {
-        mirror_problem_set(&problem, "link.corrupt",
-                           "the source sent an invalid batch for partition %d at offset %lld: %s",
-                           p->index, (long long)b->next, b->err.msg);
-        copy_fail(p, &problem);
-    } else {
-        save_tombstones_time(p);
-    }
-}
-
-static void take_records(struct copy_partition *p, const struct wire_fetch_response_partition *got)
-{
-    struct copier *c = p->topic->copier;
-    struct partition_link row = copy_row(p);
-    struct batches b = {.next = p->next,
-                        .first = row.first_offset,
-                        .max_epoch = row.source_epoch,
-                        .forbids_gaps = p->topic->view->cleanup != CLEANUP_DELETE &&
-                                        p->next > row.first_offset &&
-                                        gateway_time_ms(c->run->gateway) > tombstones_kept_ms(p),
-                        .input = got->records};
-    int64_t start = min_i64(got->log_start_offset, p->acknowledged);
-    bool raises_start = start > p->start_sent;
-    enum batches_result result;
-    p->start_sent = max_i64(start, p->start_sent);
-    records_aborted_take(&b.aborted, got);
-    do {
-        bytes_clear(&c->scratch);
-        result = batches_convert(&b, &c->scratch);
-        if (c->scratch.n > 0 || raises_start)
-            copy_append(p, bytes_slice(&c->scratch), b.next, b.records_n);
-    } while (result == BATCHES_MORE);
-    records_aborted_free(&b.aborted);
-    act_on(p, &b, result);
-}
+enum { FETCH_BY_NAME_VERSION = 12, FETCHES_PER_S = 4 /* under a rate limit */ };
 
 static void read_partition(struct copy_partition *p,
                            const struct wire_fetch_response_partition *got)
 {
     struct copier *c = p->topic->copier;
+    int64_t received_ms = p->asked_by->received_ms;
     p->asked_by = NULL;
-    if (got->error_code == WIRE_E_OFFSET_OUT_OF_RANGE) {
-        p->is_out_of_range = true;
-        p->phase = COPY_UNVALIDATED;
-        return;
-    }
-    if (got->error_code) {
+    if (got->error_code && got->error_code != WIRE_E_OFFSET_OUT_OF_RANGE) {
         copy_fail_by_source(p, got->error_code, "Read");
         return;
     }
+    if (!c->kind->check(p, got))
+        return;
     if (got->records.n > 0) {
         TAILQ_REMOVE(&c->partitions, p, order);
         TAILQ_INSERT_TAIL(&c->partitions, p, order);
     } else if (LIST_EMPTY(&p->appends)) {
         copy_set_problem(p, NULL);
     }
-    take_records(p, got);
-    p->is_fresh &= p->next <= copy_row(p).first_offset && got->high_watermark > copy_position(p);
-    lag_observe(&p->lag, got->high_watermark, copy_now_ms(c));
+    c->kind->take(p, got);
+    lag_observe(&p->lag, got->high_watermark, received_ms);
     lag_advance(&p->lag, p->acknowledged);
 }
 
-static void on_fetched(void *arg)
+/* One response is in flight in each round trip. A distant source thus needs large ones, which a
+ * slow connection could not deliver in time. */
+static void adapt_size(struct copy_lane *l, int64_t size_bytes)
 {
-    struct copy_lane *l = arg;
+    const struct copy_kind *kind = l->copier->kind;
+    int64_t took_ms = l->received_ms - l->sent_ms;
+    if (took_ms > MIRROR_FETCH_SLOW_MS)
+        l->fetch_bytes = (int32_t)max_i64(l->fetch_bytes / 2, kind->fetch_min_bytes);
+    else if (took_ms < MIRROR_FETCH_SLOW_MS / 2 && size_bytes >= l->fetch_bytes / 4)
+        l->fetch_bytes = (int32_t)min_i64(2 * (int64_t)l->fetch_bytes, kind->fetch_max_bytes);
+}
+
+static void read_response(struct copy_lane *l)
+{
     struct copier *c = l->copier;
     const struct wire_fetch_response *r = l->reply->response;
     int64_t now_ms = copy_now_ms(c), size_bytes = 0;
@@ -124,6 +59,7 @@ static void on_fetched(void *arg)
                 read_partition(p, &got->partitions[k]);
         }
     }
+    adapt_size(l, size_bytes);
     if (c->rate_bytes > 0)
         c->rate_free_us = max_i64(c->rate_free_us, (now_ms - MIRROR_TICK_MS) * 1000) +
                           size_bytes * 1000000 / c->rate_bytes;
@@ -138,6 +74,29 @@ static void on_fetched(void *arg)
     copy_lane_end(l);
 }
 
+void copy_admit(struct copy_lane *l)
+{
+    const struct copier *c = l->copier;
+    struct mirror_problem why;
+    enum copy_admission admission =
+        l->reply->response && c->kind->admit ? c->kind->admit(l, &why) : COPY_TAKE;
+    l->is_held = admission == COPY_HOLD && copy_now_ms(c) - l->received_ms < MIRROR_HOLD_MS;
+    if (l->is_held)
+        return;
+    for (struct copy_partition *p = TAILQ_FIRST(&c->partitions); p && admission != COPY_TAKE;
+         p = TAILQ_NEXT(p, order))
+        if (p->asked_by == l)
+            copy_fail(p, &why);
+    read_response(l);
+}
+
+static void on_fetched(void *arg)
+{
+    struct copy_lane *l = arg;
+    l->received_ms = copy_now_ms(l->copier);
+    copy_admit(l);
+}
+
 /* Marks the partitions to fetch, and returns how long the source may wait for records. */
 static int32_t choose_partitions(struct copy_lane *l)
 {
@@ -145,7 +104,7 @@ static int32_t choose_partitions(struct copy_lane *l)
     l->asked_n = 0;
     for (struct copy_partition *p = TAILQ_FIRST(&l->copier->partitions); p;
          p = TAILQ_NEXT(p, order)) {
-        if (p->source_leader != l->broker)
+        if (!copy_lane_serves(l, p))
             continue;
         if (p->phase == COPY_FETCHING && copy_is_ready(p)) {
             p->asked_by = l;
@@ -181,7 +140,7 @@ static bool list_partitions(struct copy_lane *l, struct wire_fetch_request *body
         *asked = wire_fetch_request_partition_default;
         asked->partition = p->index;
         asked->current_leader_epoch = p->source_epoch;
-        asked->fetch_offset = copy_position(p);
+        l->copier->kind->position(p, asked);
         asked->partition_max_bytes = body->max_bytes / (l->asked_n > 1 ? 2 : 1);
         asked++;
         topic->partitions_n++;
@@ -200,9 +159,9 @@ void copy_fetch(struct copy_lane *l)
     body->max_wait_ms = wait_ms;
     body->min_bytes = 1;
     body->max_bytes = c->rate_bytes > 0
-                          ? (int32_t)min_i64(c->rate_bytes / FETCHES_PER_S + 1, MIRROR_FETCH_BYTES)
-                          : MIRROR_FETCH_BYTES;
-    body->isolation_level = READ_COMMITTED;
+                          ? (int32_t)min_i64(c->rate_bytes / FETCHES_PER_S + 1, l->fetch_bytes)
+                          : l->fetch_bytes;
+    body->isolation_level = c->kind->isolation_level;
     bool have_ids = list_partitions(l, body);
     l->reply = task_call_source(
         &l->task, (struct source_request){.broker = l->broker,
@@ -210,6 +169,7 @@ void copy_fetch(struct copy_lane *l)
                                           .max_version = have_ids ? 0 : FETCH_BY_NAME_VERSION,
                                           .body = body,
                                           .timeout_ms = MIRROR_FETCH_TIMEOUT_MS});
+    l->sent_ms = copy_now_ms(c);
     l->is_busy = true;
     task_then(&l->task, on_fetched);
 }

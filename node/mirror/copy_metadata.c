@@ -32,9 +32,9 @@ static void read_leaders(struct copy_topic *t, const struct wire_metadata_respon
 {
     struct mirror_problem problem;
     if (m->error_code) {
-        run_topic_problem(&problem, m->error_code, m->name);
+        run_topic_problem(&problem, m->error_code, t->view->name);
         fail_from(t, 0, &problem);
-    } else if (run_is_recreated(t->view, m)) {
+    } else if (t->link && run_is_recreated(t->view, m)) {
         copy_stop(t, LINK_CAUSE_RECREATED, -1, -1);
     } else if (run_has_id(t->source_id) || !run_has_id(m->topic_id)) { /* or it is being stored */
         for (int32_t i = 0; i < m->partitions_n; i++) {
@@ -53,9 +53,13 @@ static void on_leaders(void *arg)
     struct copier *c = arg;
     const struct wire_metadata_response *r = c->metadata_reply->response;
     for (int32_t i = 0; r && i < r->topics_n; i++) {
-        struct copy_topic *t = map_get(&c->by_name, r->topics[i].name);
+        const struct wire_metadata_response_topic *m = &r->topics[i];
+        struct copy_topic *t =
+            c->kind->has_same_ids
+                ? map_get(&c->by_source_id, slice_of(m->topic_id, sizeof m->topic_id))
+                : map_get(&c->by_name, m->name);
         if (t)
-            read_leaders(t, &r->topics[i]);
+            read_leaders(t, m);
     }
     for (struct copy_partition *p = TAILQ_FIRST(&c->partitions); p && !r; p = TAILQ_NEXT(p, order))
         if (p->source_leader < 0)
@@ -72,8 +76,14 @@ void copy_ask_metadata(struct copier *c)
     if (c->metadata_reply || c->by_name.n == 0 || copy_now_ms(c) < c->metadata_ms + interval_ms)
         return;
     struct wire_metadata_request *body = run_metadata(&c->metadata, c->by_name.n);
-    for (struct map_iter it = {0}; map_next(&c->by_name, &it);)
-        body->topics[body->topics_n++].name = arena_copy(&c->metadata.arena, it.key);
+    for (struct map_iter it = {0}; map_next(&c->by_name, &it);) {
+        const struct copy_topic *t = it.value;
+        struct wire_metadata_request_topic *asked = &body->topics[body->topics_n++];
+        if (c->kind->has_same_ids)
+            memcpy(asked->topic_id, t->source_id, sizeof asked->topic_id);
+        else
+            asked->name = arena_copy(&c->metadata.arena, it.key);
+    }
     c->metadata_reply = task_ask_source(&c->metadata, SOURCE_ANY_BROKER, WIRE_METADATA, body);
     task_then(&c->metadata, on_leaders);
 }

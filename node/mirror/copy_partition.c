@@ -11,6 +11,7 @@ struct copy_append {
     struct gateway_call *call;
     size_t size_bytes;
     uint64_t records_n;
+    int64_t diverging_end; /* of its alignment */
 };
 
 int64_t copy_now_ms(const struct copier *c)
@@ -30,7 +31,7 @@ struct copy_partition *copy_find(const struct copy_topic *t, int32_t index)
 
 struct partition_link copy_row(const struct copy_partition *p)
 {
-    return link_partition(p->topic->view->link, p->index);
+    return link_partition(p->topic->link, p->index);
 }
 
 int64_t copy_position(const struct copy_partition *p)
@@ -47,7 +48,7 @@ bool copy_is_ready(const struct copy_partition *p)
 static void free_append(struct copy_append *a)
 {
     struct copier *c = a->partition->topic->copier;
-    if (c->unacknowledged_bytes >= MIRROR_UNACKNOWLEDGED_BYTES)
+    if (c->unacknowledged_bytes >= c->kind->unacknowledged_bytes)
         copy_wake(c);
     c->unacknowledged_bytes -= a->size_bytes;
     LIST_REMOVE(a, list);
@@ -106,7 +107,14 @@ static void on_appended(void *arg, const struct call_result *result)
     free_append(arg);
     if (result->status != CALL_OK || r->error_code) {
         struct mirror_problem problem;
-        if (result->status == CALL_OK)
+        if (result->status == CALL_OK && r->error_code == WIRE_E_POLICY_VIOLATION &&
+            done.diverging_end >= 0)
+            mirror_problem_set(&problem, "link.diverged",
+                               "partition %d has records that the primary lacks, at least from "
+                               "offset %lld to %lld; save them with writ link resync",
+                               p->index, (long long)min_i64(done.diverging_end, p->next - 1),
+                               (long long)p->next - 1);
+        else if (result->status == CALL_OK)
             mirror_problem_of_local(&problem, r->error_code, r->error_message, p->index);
         else
             mirror_problem_of_local(&problem, 0, slice_str(result->why), p->index);
@@ -116,6 +124,8 @@ static void on_appended(void *arg, const struct call_result *result)
     if (p->phase == COPY_OPENING) {
         p->phase = COPY_UNVALIDATED;
         p->next = r->base_offset;
+        p->exact =
+            (struct copy_exact){.last_epoch = r->last_epoch, .purged_offset = r->purged_offset};
         copy_wake(c);
     } else if (done.size_bytes > 0) {
         copy_set_problem(p, NULL);
@@ -126,26 +136,49 @@ static void on_appended(void *arg, const struct call_result *result)
     c->run->copied_records += done.records_n;
 }
 
-void copy_append(struct copy_partition *p, struct slice batches, int64_t end, uint64_t records_n)
+static void send_append(struct copy_partition *p, struct wire_append_request body,
+                        uint64_t records_n)
 {
     struct copier *c = p->topic->copier;
     struct gateway *g = c->run->gateway;
     struct copy_append *a = MEM_NEW(struct copy_append);
-    struct wire_append_request body = run_append(p->topic->view, p->index);
     struct call_request request = {.caller = gateway_own_caller(g),
                                    .node = gateway_node_id(g),
                                    .api_key = WIRE_APPEND,
                                    .version = WIRE_APPEND_VERSION,
                                    .body = &body};
-    body.records = batches;
+    body.purpose = c->kind->purpose;
+    body.term = c->run->view->site.status.term;
+    if (c->kind->admit) /* the broker needs the view by which the records were admitted */
+        body.catalogue_version = (int64_t)c->run->view->version;
     body.session = p->session;
     body.opens_session = p->phase == COPY_OPENING;
     body.start_offset = p->start_sent;
-    *a = (struct copy_append){.partition = p, .size_bytes = batches.n, .records_n = records_n};
+    *a = (struct copy_append){.partition = p,
+                              .size_bytes = body.records.n,
+                              .records_n = records_n,
+                              .diverging_end = body.alignment.diverging_end};
     a->call = gateway_call(g, &request, on_appended, a);
     LIST_INSERT_HEAD(&p->appends, a, list);
-    c->unacknowledged_bytes += batches.n;
+    c->unacknowledged_bytes += body.records.n;
+}
+
+void copy_append(struct copy_partition *p, struct slice batches, int64_t end, uint64_t records_n)
+{
+    struct wire_append_request body = run_append(p->topic->view, p->index);
+    body.records = batches;
+    send_append(p, body, records_n);
     p->next = end;
+}
+
+void copy_align(struct copy_partition *p, const struct wire_append_request_alignment *alignment)
+{
+    struct wire_append_request body = run_append(p->topic->view, p->index);
+    body.alignment = *alignment;
+    p->phase = COPY_OPENING;
+    p->start_sent = 0;
+    lag_forget_ends(&p->lag);
+    send_append(p, body, 0);
 }
 
 void copy_open(struct copy_partition *p)
@@ -168,6 +201,11 @@ void copy_stop(struct copy_topic *t, enum link_cause cause, int32_t partition, i
 {
     if (t->stop.cause == LINK_CAUSE_NONE)
         t->stop = run_status_with(t->view, LINK_STOPPED, cause, partition, offset);
+}
+
+bool copy_lane_serves(const struct copy_lane *l, const struct copy_partition *p)
+{
+    return p->source_leader == l->broker && p->topic->is_dependent == l->is_dependent;
 }
 
 void copy_lane_end(struct copy_lane *l)

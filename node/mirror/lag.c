@@ -7,6 +7,11 @@ void lag_init(struct lag *l, int64_t now_ms)
     *l = (struct lag){.reached_ms = now_ms, .source_end = -1};
 }
 
+void lag_forget_ends(struct lag *l)
+{
+    lag_init(l, l->reached_ms);
+}
+
 /* Drops the sample whose neighbours are closest, so that the rest stay evenly spread. */
 static void drop_sample(struct lag *l)
 {

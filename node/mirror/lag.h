@@ -18,6 +18,7 @@ struct lag {
 };
 
 void lag_init(struct lag *l, int64_t now_ms);
+void lag_forget_ends(struct lag *l); /* the source's log may have become shorter */
 void lag_observe(struct lag *l, int64_t source_end, int64_t now_ms);
 void lag_advance(struct lag *l, int64_t local_end);
 int64_t lag_age_ms(const struct lag *l, int64_t now_ms);

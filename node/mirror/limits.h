@@ -24,6 +24,14 @@ enum {
     MIRROR_LAG_SAMPLES = 16,
     MIRROR_TROUBLE_MS = 3000, /* a problem that ends sooner, such as an election, is not reported */
 
+    /* At a standby. The size of a Fetch adapts, so that one takes at most about
+       MIRROR_FETCH_SLOW_MS. */
+    MIRROR_STANDBY_FETCH_MIN_BYTES = 1 << 20,
+    MIRROR_STANDBY_FETCH_MAX_BYTES = 32 << 20,
+    MIRROR_STANDBY_UNACKNOWLEDGED_BYTES = 64 << 20,
+    MIRROR_FETCH_SLOW_MS = 2000,
+    MIRROR_HOLD_MS = 10000, /* a response that has waited this long is discarded */
+
     /* Supervising. A round is followed by a pause of its own duration, within these bounds. */
     MIRROR_TOPICS_MS = 2000,
     MIRROR_OFFSETS_MS = 1000,

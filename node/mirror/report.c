@@ -49,13 +49,13 @@ static void describe_link(const struct running_link *l, struct arena *a, struct 
     const struct link_run *run = &l->run;
     struct reporting r = {.report = out, .arena = a};
     size_t n = 0;
-    for (size_t i = 0; i < run->view->topics_n; i++)
+    for (size_t i = 0; i < run->view->topics_all_n; i++)
         n += run_owns(run, view_topic_at(run->view, i));
     for (int i = 0; i < MIRROR_JOBS && l->job[i]; i++)
         n += l->job[i]->last_notes.by_topic.n;
     out->topic = arena_zalloc(a, n, sizeof *out->topic);
     map_init(&r.by_name, gateway_seed(run->gateway));
-    for (size_t i = 0; l->copier && i < run->view->topics_n; i++)
+    for (size_t i = 0; l->copier && i < run->view->topics_all_n; i++)
         if (run_owns(run, view_topic_at(run->view, i)))
             copier_describe(l->copier, report_of_topic(&r, view_topic_at(run->view, i)->name));
     for (int i = 0; i < MIRROR_JOBS && l->job[i]; i++)

@@ -6,6 +6,8 @@ enum { CONFIGS_OF_TOPIC = 2 };
 
 bool run_owns(const struct link_run *run, const struct view_topic *t)
 {
+    if (run->document->source.kind == LINK_KIND_WRIT)
+        return t && !t->deleted && !t->is_retained;
     return t && t->link && !t->deleted && !t->kept_until_ms && slice_eq(t->link->link, run->name);
 }
 

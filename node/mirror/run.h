@@ -17,7 +17,8 @@ struct link_run {
     uint64_t copied_bytes, copied_records;
 };
 
-/* Is the topic, which may be NULL, alive and linked by this link? */
+/* Is the topic, which may be NULL, alive and linked by this link? A standby's link has all
+ * topics, also the deleted ones that the primary keeps. */
 bool run_owns(const struct link_run *run, const struct view_topic *t);
 
 struct request *run_request(const struct link_run *run, enum link_action action);

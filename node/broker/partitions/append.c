@@ -17,6 +17,8 @@ void append_begin(struct append *a, uint32_t parts_n)
  * other topics. */
 static bool origin_may_write(enum append_origin origin, const struct view_topic *t)
 {
+    if (origin == APPEND_STANDBY)
+        return true;
     if (view_is_object_store(t) || origin == APPEND_OBJECT)
         return view_is_object_store(t) && (origin == APPEND_OBJECT || origin == APPEND_RESTORE);
     if (t->kind == TOPIC_DEAD_LETTERS) /* a redrive writes here too */

@@ -3,6 +3,7 @@
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/stable.h"
+#include "broker/partitions/standby.h"
 
 #include "base/log.h"
 #include "log/clean.h"
@@ -74,7 +75,7 @@ int64_t cleaner_segment_ms(const struct broker *b, const struct view_topic *t)
 }
 
 /* A follower that misses a tombstone must copy the whole log again, so the leader keeps
- * tombstones for live followers. Otherwise a slow copy might never finish. */
+ * tombstones for live followers and the standby. Otherwise a slow copy might never finish. */
 static int64_t purge_below(const struct broker *b, const struct partition *p)
 {
     struct replica_follower_facts fact[REPLICA_SET_MAX];
@@ -84,6 +85,8 @@ static int64_t purge_below(const struct broker *b, const struct partition *p)
     if (link && link->link.n > 0 && !link->status.is_forced &&
         (link->status.state == LINK_PROMOTED || link->status.state == LINK_REVERTING))
         below = link_partition(link, p->index).end_offset; /* a revert needs the later ones */
+    if (p->lead && b->now_ms < p->standby_until_ms && p->standby_offset < below)
+        below = p->standby_offset;
     for (size_t i = 0; i < n; i++) {
         const struct view_node *node = view_node_by_id(b->view, fact[i].node);
         if (node && !node->fenced && fact[i].end < below)
@@ -295,11 +298,19 @@ bool cleaner_has_missed(struct broker *b, struct partition *p, int64_t leader_pu
     return true;
 }
 
-/* Lowers the purged offset after an unclean election of a replica that was still being copied. */
+/* Lowers the purged offset after an unclean election of a replica that was still being copied. A
+ * standby's leader continues the copy instead. */
 void cleaner_lead(struct broker *b, struct partition *p)
 {
-    if (plog_purged_offset(p->log) > plog_end_offset(p->log))
+    if (!standby_holds_copies(b) && plog_purged_offset(p->log) > plog_end_offset(p->log))
         plog_set_purged_offset(b->store, p->log, plog_end_offset(p->log));
+}
+
+void cleaner_standby_fetched(const struct broker *b, struct partition *p, int64_t offset)
+{
+    enum { HOLD_MS = 5 * 60000 };
+    p->standby_offset = offset;
+    p->standby_until_ms = b->now_ms + HOLD_MS;
 }
 
 /* ---- metrics ---- */

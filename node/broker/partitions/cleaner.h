@@ -18,6 +18,8 @@ void cleaner_worked(struct broker *b, struct work *work);
  * must copy the log again. */
 bool cleaner_has_missed(struct broker *b, struct partition *p, int64_t leader_purged);
 void cleaner_lead(struct broker *b, struct partition *p);
+/* On a leader: keeps the tombstones and markers from this offset on for some minutes. */
+void cleaner_standby_fetched(const struct broker *b, struct partition *p, int64_t offset);
 
 struct cleaner_gauges {
     uint64_t dirty_bytes, due, failing, late_ms;

@@ -2,6 +2,7 @@
 #include "broker/catalogue_wait.h"
 #include "broker/partitions/compare_ask.h"
 #include "broker/partitions/role.h"
+#include "broker/partitions/standby.h"
 #include "broker/partitions/standing.h"
 
 #include "base/codec.h"
@@ -21,11 +22,14 @@ struct question {
 
 /* Has an operator accepted a change of history since the follower's last record? That covers no
  * more than the change removed, so the leader must still reach the offset at which it began. */
-static bool loss_is_accepted(const struct partition *p, const struct replica_summary *follower)
+static bool loss_is_accepted(const struct broker *b, const struct partition *p,
+                             const struct replica_summary *follower)
 {
     struct partition_history h = view_history(p->topic->view, p->index);
     int32_t epoch = replica_summary_epoch_at(follower, follower->end - 1);
     int64_t kept;
+    if (standby_holds_copies(b))
+        return standby_accepts_loss(b, p, follower->end, epoch);
     while (h.n > 0 && h.change[h.n - 1].cause == HISTORY_BY_SNAPSHOT)
         h.n--; /* nobody has accepted it */
     history_locate(h, follower->end, epoch, &kept);
@@ -60,7 +64,7 @@ static bool compare(struct broker *b, struct partition *p, const struct question
     compare_summarize(p->log, max_i64(p->high_watermark, begun), &own);
     enum replica_verdict verdict =
         replica_compare(&own, &q->log, p->standing.unproven && assigned && q->could_lead);
-    if (verdict == REPLICA_FOLLOWS || loss_is_accepted(p, &q->log))
+    if (verdict == REPLICA_FOLLOWS || loss_is_accepted(b, p, &q->log))
         return true;
     /* Without proof of a loss, the partition does not wait for a node that may never serve. */
     if (verdict == REPLICA_LONGER && view_node_by_id(b->view, q->node)->fenced)

@@ -5,6 +5,7 @@
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/offsets.h"
 #include "broker/partitions/rebuild.h"
+#include "broker/partitions/standby.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/tiering.h"
 
@@ -49,9 +50,8 @@ static bool fetched_rest(const struct partition *p, const struct wire_batch *bat
            wire_batch_rest(batch, end, LOG_DECOMPRESS_MAX_BYTES, out);
 }
 
-/* One batch at the front of `rest`. ERR_UNAVAILABLE: no room now. */
-static int fetched_append_one(struct broker *b, struct partition *p, struct buf *frame,
-                              struct slice *rest, struct err *err)
+int fetched_append_one(struct broker *b, struct partition *p, struct buf *frame, struct slice *rest,
+                       struct err *err)
 {
     struct wire_batch batch;
     int code = wire_batch_parse(*rest, &batch, err);
@@ -73,7 +73,6 @@ static int fetched_append_one(struct broker *b, struct partition *p, struct buf 
         return code;
     if (!own)
         rebuild_replicated(b, p, &batch);
-    b->metrics.replica_bytes_in += batch.bytes.n;
     rest->p += batch.bytes.n;
     rest->n -= batch.bytes.n;
     return 0;
@@ -85,10 +84,12 @@ static void fetched_append(struct broker *b, struct partition *p, struct slice r
     struct err err = {0};
     int code = 0;
     bool any = false;
+    size_t size_bytes = records.n;
     while (records.n > 0 && code == 0) {
         code = fetched_append_one(b, p, frame, &records, &err);
         any |= code == 0;
     }
+    b->metrics.replica_bytes_in += size_bytes - records.n;
     if (code == ERR_UNAVAILABLE) { /* the disk is behind: the rest is asked for again */
         if (!any)
             fetcher_pause(b, p);
@@ -243,7 +244,10 @@ static void fetched_one(struct broker *b, struct partition *p,
         fetcher_pause(b, p);
         return;
     }
-    if (fetched_is_spoilt(b, p, &d, in)) {
+    if (standby_start_is_outdated(b, p, &d, a.leader_start)) {
+        d = (struct replica_decision){.step = REPLICA_RESET, .offset = a.leader_start};
+        p->start_held = -1;
+    } else if (fetched_is_spoilt(b, p, &d, in)) {
         int64_t start = plog_start_wanted(p->log);
         bool may_keep = start > a.leader_start && d.step == REPLICA_APPEND;
         d = (struct replica_decision){.step = REPLICA_RESET,

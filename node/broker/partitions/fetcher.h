@@ -85,6 +85,9 @@ void copy_took(struct broker *b, struct partition *p, size_t n);
 
 /* ---- fetched.c: answers of leaders ---- */
 
+/* Checks and appends the batch at the front of `rest`. ERR_UNAVAILABLE: no room now. */
+int fetched_append_one(struct broker *b, struct partition *p, struct buf *frame, struct slice *rest,
+                       struct err *err);
 /* correlation_id: of the request. False: the answer makes no sense. */
 bool fetched_take(struct broker *b, struct fetcher *f, int32_t correlation_id,
                   const struct wire_fetch_response *resp, struct buf *frame);

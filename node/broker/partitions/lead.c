@@ -2,6 +2,7 @@
 #include "broker/partitions/lead.h"
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/sequence.h"
+#include "broker/partitions/standby.h"
 #include "broker/partitions/start.h"
 
 #include "base/log.h"
@@ -27,7 +28,8 @@ void lead_begin(struct broker *b, struct partition *p)
     int64_t end = plog_end_offset(p->log);
     /* Record the start of the epoch even if it gets no records. A follower from an intermediate
      * epoch learns from it where its own epoch ended (KIP-101). */
-    plog_set_epoch(b->store, p->log, a.leader_epoch);
+    if (!standby_holds_copies(b))
+        plog_set_epoch(b->store, p->log, a.leader_epoch);
     txn_lead(p->producers);
     sequence_lead(b, p);
     p->lead =

@@ -1,7 +1,8 @@
-/* The link's copier has checked the batches and filled their gaps. It appends within a session,
+/* A link's copier appends within a session,
  * which it opens to learn the end of the log. Opening one ends the previous session, so a request
  * that is delayed cannot add records that the copier does not know of. */
 #include "broker/partitions/linked.h"
+#include "broker/partitions/fetcher.h"
 #include "broker/partitions/restore.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/stable.h"
@@ -9,6 +10,14 @@
 #include "broker/partitions/tier/tiering.h"
 
 #include "base/minmax.h"
+
+static bool is_copied(const struct broker *b, const struct produce_part *part)
+{
+    const struct view_site *site = &b->view->site;
+    if (part->append->origin == APPEND_STANDBY)
+        return site_copies(site) && part->append->link.term == site->status.term;
+    return link_copies(part->partition->topic->view->link);
+}
 
 static int16_t linked_check(const struct broker *b, const struct produce_part *part,
                             const char **why)
@@ -20,7 +29,7 @@ static int16_t linked_check(const struct broker *b, const struct produce_part *p
         *why = "the leader's catalogue is behind";
         return WIRE_E_NOT_LEADER_OR_FOLLOWER;
     }
-    if (writes && (!link_copies(p->topic->view->link) || link->session == 0 ||
+    if (writes && (!is_copied(b, part) || link->session == 0 ||
                    (!link->opens_session && link->session != p->link_session))) {
         *why = "the topic or its leader has changed";
         return WIRE_E_NOT_LEADER_OR_FOLLOWER;
@@ -39,10 +48,8 @@ static int16_t linked_check(const struct broker *b, const struct produce_part *p
 static int16_t linked_check_batch(const struct broker *b, const struct produce_part *part,
                                   struct wire_batch *batch, const char **why)
 {
-    if (wire_batch_parse(part->batch.bytes, batch, NULL) || batch->producer_id >= 0 ||
-        batch->last_offset_delta < 0 || batch->last_offset_delta == INT32_MAX ||
-        batch->base_offset != plog_end_offset(part->partition->log)) {
-        *why = "a batch does not continue the log";
+    if (wire_batch_parse(part->batch.bytes, batch, NULL)) {
+        *why = "a batch is malformed";
         return WIRE_E_OFFSET_OUT_OF_RANGE;
     }
     if (batch->bytes.n > store_room_max(b->store)) {
@@ -51,6 +58,34 @@ static int16_t linked_check_batch(const struct broker *b, const struct produce_p
     }
     *why = "the disk is full";
     return store_is_full(b->store) ? WIRE_E_NOT_ENOUGH_REPLICAS : 0;
+}
+
+/* The copier has checked the batches from Kafka, and filled their gaps. */
+static int append_converted(struct broker *b, struct produce_part *part,
+                            const struct wire_batch *batch, struct err *err)
+{
+    if (batch->producer_id >= 0 || batch->last_offset_delta < 0 ||
+        batch->last_offset_delta == INT32_MAX ||
+        batch->base_offset != plog_end_offset(part->partition->log))
+        return err_set(err, ERR_INVALID, "a batch does not continue the log");
+    restore_append_batch(b, part, batch);
+    return 0;
+}
+
+static int append_exact(struct broker *b, struct produce_part *part, const struct wire_batch *batch,
+                        struct err *err)
+{
+    struct partition *p = part->partition;
+    struct slice bytes = batch->bytes;
+    if (batch->partition_leader_epoch < plog_last_epoch(p->log)) /* drops this site's empty epoch */
+        (void)plog_truncate(b->store, p->log, plog_end_offset(p->log), NULL);
+    int code = fetched_append_one(b, p, part->append->buf, &bytes, err);
+    if (code)
+        return code;
+    p->topic->counters.batches_in++;
+    p->topic->counters.records_in += (uint64_t)batch->records_count;
+    p->topic->counters.bytes_in += batch->bytes.n;
+    return 0;
 }
 
 static void linked_raise_start(struct broker *b, struct partition *p, int64_t offset)
@@ -66,6 +101,7 @@ bool linked_decide(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;
     struct wire_batch batch;
+    struct err err;
     const char *why = NULL;
     int16_t error = linked_check(b, part, &why);
     if (!error && part->append->link.opens_session)
@@ -77,7 +113,11 @@ bool linked_decide(struct broker *b, struct produce_part *part)
             break;
         if (store_room(b->store) < batch.bytes.n)
             return false;
-        restore_append_batch(b, part, &batch);
+        if (part->append->origin == APPEND_STANDBY ? append_exact(b, part, &batch, &err)
+                                                   : append_converted(b, part, &batch, &err)) {
+            error = WIRE_E_OFFSET_OUT_OF_RANGE;
+            why = err.msg;
+        }
         part->batch.bytes = slice_from(part->batch.bytes, batch.bytes.n);
     }
     if (error) {

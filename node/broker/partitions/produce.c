@@ -416,7 +416,7 @@ static bool part_decide_unvalidated(struct broker *b, struct produce_part *part)
     once_memory_bypassed(p);
     if (part->append->origin == APPEND_RESTORE)
         decided = restore_decide(b, part);
-    else if (part->append->origin == APPEND_LINK)
+    else if (part->append->origin == APPEND_LINK || part->append->origin == APPEND_STANDBY)
         decided = linked_decide(b, part);
     else if (p->objects)
         decided = object_store_decide(b, part);

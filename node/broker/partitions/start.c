@@ -110,7 +110,9 @@ void start_retain(struct broker *b)
             struct partition *p = t->partition[i];
             if (!p || !p->lead)
                 continue;
-            if (!p->tier) { /* else tier/retain.c decides */
+            if (!site_originates(&b->view->site)) {
+                start_wish(b, p, plog_start_wanted(p->log)); /* a coordinator may have raised it */
+            } else if (!p->tier) {                           /* else tier/retain.c decides */
                 int64_t offset = plog_retention_look(b->store, p->log, b->now_ms);
                 int64_t stable = partition_stable_offset(p); /* an open transaction stays whole */
                 if (!link_suspends_retention(t->view->link))

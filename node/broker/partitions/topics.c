@@ -111,8 +111,19 @@ static void topic_check_record_limit(const struct broker *b, struct topic_row *t
     t->record_limit_bytes = limit;
 }
 
+/* A resync removes the partitions that a deposed primary has added. */
+static void topic_shrink(struct broker *b, struct topic_row *t, int32_t partitions_n)
+{
+    while (t->partitions_n > partitions_n) {
+        struct partition *p = t->partition[--t->partitions_n];
+        if (p)
+            partition_remove(b, p, WIRE_E_UNKNOWN_TOPIC_OR_PARTITION, false);
+    }
+}
+
 static void topic_apply(struct broker *b, struct topic_row *t, const struct view_topic *v)
 {
+    topic_shrink(b, t, v->partitions_n);
     t->view = v;
     topic_check_record_limit(b, t);
     if (v->partitions_n > t->partitions_n) {

@@ -22,7 +22,7 @@ static struct quota_rule rule_of(const struct quota *q, char address[HOST_TEXT_B
 /* Returns NULL if the connection has no quota. */
 static struct quota_payer *payer_of(struct broker *b, struct conn *c)
 {
-    if (!c || c->node != PEER_CLIENT || c->administers ||
+    if (!c || c->node != PEER_CLIENT || c->administers || c->is_link ||
         (c->by_gateway && caller_is_root(&c->caller)))
         return NULL;
     if (quota_is_empty(b->sessions.quotas) && !c->payer.edition)

@@ -264,7 +264,8 @@ int64_t object_removal_step(struct broker *b, struct object_keeper *k)
     const struct view_topic *owner = view_parent(b->view, k->partition->topic->view);
     /* A soft-deleted topic keeps everything. A restore may not have loaded the records yet, and
      * needs the store's offsets for itself. */
-    if (!owner || b->view->restore != RESTORE_NONE || b->config.borrowed) {
+    if (!owner || b->view->restore != RESTORE_NONE || b->config.borrowed ||
+        !site_accepts_writes(&b->view->site)) {
         peer_call_cancel(b, &k->scan);
         k->sweeping = false;
         k->swept_ms = b->now_ms;

@@ -1,4 +1,5 @@
 #include "broker/partitions/tier/propose.h"
+#include "broker/partitions/standby.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/attach.h"
 #include "broker/partitions/tier/cache.h"
@@ -111,7 +112,7 @@ static enum tier_result propose_manifest(struct broker *b, struct tier_leader *l
     if (result != TIER_FOUND)
         return result;
     proposal->skip = change->skip;
-    proposal->attaches = change->attach_end > 0;
+    proposal->attaches = change->attach_end > 0 && !l->is_cutting;
     if (proposal->manifest.files_n == 0) {
         make_ready(b, l);
         return TIER_FOUND;
@@ -137,8 +138,27 @@ static void propose_start(struct broker *b, struct tier_leader *l, int64_t start
 static enum tier_result propose_attach(struct broker *b, struct tier_leader *l)
 {
     struct tier_change change = {.retention = {.expired_ms = INT64_MIN, .keep_bytes = -1}};
+    if (site_copies(&b->view->site) && b->view->site.status.resynced_ms > 0 &&
+        standby_replaced_from(l->partition) < plog_end_offset(l->partition->log))
+        return TIER_WAIT; /* the row has been cut, and the log not yet */
     enum tier_result result = tier_attach_search(b, l, &change);
     return result == TIER_FOUND ? propose_manifest(b, l, &l->row, &change) : result;
+}
+
+static void propose_cut(struct broker *b, struct tier_leader *l)
+{
+    struct tier_change change = {.retention = {.expired_ms = INT64_MIN, .keep_bytes = -1},
+                                 .attach_end = l->cut_end,
+                                 .last_epoch = plog_epoch_at(l->partition->log, l->cut_end - 1)};
+    struct partition_tier empty = {.version = l->row.version, .last_epoch = -1};
+    if (l->proposal.state != PROPOSAL_NONE || l->row.end <= l->cut_end)
+        return;
+    if (l->cut_end <= l->row.start) {
+        tier_manifest_raise_start(&empty, l->cut_end, -1, &l->proposal.manifest);
+        make_ready(b, l);
+    } else if (tier_is_usable(b)) {
+        (void)propose_manifest(b, l, &l->row, &change);
+    }
 }
 
 /* The log start stays, so that local records remain readable, and a backup keeps its copy. */
@@ -214,6 +234,10 @@ void tier_propose(struct broker *b, struct tier_leader *l)
     int64_t start = max_i64(l->start_wish, 0), base = tier_upload_base(l);
     bool deletes = start > partition_start(l->partition) &&
                    (!l->is_detached || start >= l->partition->start_wish);
+    if (l->is_cutting) {
+        propose_cut(b, l);
+        return;
+    }
     if (deletes && gives_way(b, l))
         propose_start(b, l, start);
     if (l->proposal.state != PROPOSAL_NONE)

@@ -12,7 +12,8 @@ void tier_retain(struct broker *b, struct tier_leader *l)
 {
     struct partition *p = l->partition;
     const struct view_topic *t = p->topic->view;
-    bool keeps_all = link_suspends_retention(t->link);
+    bool originates = site_originates(&b->view->site);
+    bool keeps_all = !originates || link_suspends_retention(t->link);
     int64_t keep_ms = keeps_all ? -1 : once_memory_retention_ms(t);
     int64_t keep_bytes = keeps_all ? -1 : t->retention_bytes;
     int64_t base = tier_upload_base(l), local = plog_start_wanted(p->log);
@@ -30,7 +31,7 @@ void tier_retain(struct broker *b, struct tier_leader *l)
     int64_t offset = has_aged && (aged > local || aged == base) ? aged : 0;
     offset = max_i64(offset, excess > local && excess >= base ? excess : 0);
     offset = max_i64(min_i64(offset, partition_stable_offset(p)), start_cut(p));
-    if (!l->is_detached && offset > partition_start(p))
+    if (originates && !l->is_detached && offset > partition_start(p))
         l->start_wish = max_i64(l->start_wish, offset);
 }
 

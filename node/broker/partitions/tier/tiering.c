@@ -133,6 +133,15 @@ void tiering_delete_before(struct broker *b, struct partition *p, int64_t offset
     tier_wake(b, p->tier);
 }
 
+bool tiering_cut(struct broker *b, struct partition *p, int64_t end)
+{
+    struct tier_leader *l = p->tier;
+    l->is_cutting = true;
+    l->cut_end = end;
+    tier_wake(b, l);
+    return l->row.end <= end && l->proposal.state < PROPOSAL_READY;
+}
+
 /* A replica that has not found the store could not serve what it gives up. */
 int64_t tiering_local_start_consent(const struct broker *b, const struct partition *p, int64_t wish,
                                     int64_t held)

@@ -1,0 +1,45 @@
+#include "broker/partitions/standby.h"
+
+#include "log/clean.h"
+
+bool standby_surplus_is_saved(const struct broker *b, const struct partition *p, int64_t end,
+                              int32_t last_epoch)
+{
+    struct partition_history all = view_history(p->topic->view, p->index), saved = all;
+    int64_t replaced_from, saved_from;
+    while (saved.n > 0 && saved.change[saved.n - 1].time_ms > b->view->site.status.resynced_ms)
+        saved.n--;
+    (void)history_locate(saved, end, last_epoch, &saved_from);
+    return history_changed_since(saved, last_epoch) &&
+           history_locate(all, end, last_epoch, &replaced_from) != HISTORY_PENDING &&
+           replaced_from >= saved_from;
+}
+
+int64_t standby_replaced_from(const struct partition *p)
+{
+    int64_t offset;
+    (void)history_locate(view_history(p->topic->view, p->index), plog_end_offset(p->log),
+                         standby_last_epoch(p), &offset);
+    return offset;
+}
+
+/* In both cases the leader may be copying the log again, and so have less than any follower. */
+bool standby_accepts_loss(const struct broker *b, const struct partition *p, int64_t end,
+                          int32_t last_epoch)
+{
+    return end < plog_purged_offset(p->log) || standby_surplus_is_saved(b, p, end, last_epoch);
+}
+
+/* A replica that was down may learn of a resync only when its site is the primary again. Records
+ * below the start matter most where a rewrite or the tier was to replace them. */
+bool standby_start_is_outdated(const struct broker *b, const struct partition *p,
+                               const struct replica_decision *d, int64_t leader_start)
+{
+    if (leader_start < 0 || plog_start_wanted(p->log) <= leader_start)
+        return false;
+    if (d->step == REPLICA_TRUNCATE)
+        return d->loses_acknowledged && (standby_holds_copies(b) || b->view->site.status.term > 0);
+    return d->step == REPLICA_APPEND && standby_holds_copies(b) &&
+           (p->topic->view->internal || p->topic->view->tier) &&
+           !view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id);
+}

@@ -1,0 +1,32 @@
+/* The logs of a standby site, which are copies of the primary's with its leader epochs
+ * (docs/internals/standby-records.md). These rules replace or relax those of ordinary replicas. */
+#ifndef BROKER_PARTITIONS_STANDBY_H
+#define BROKER_PARTITIONS_STANDBY_H
+
+#include "broker/partitions/partition.h"
+#include "replica/follower.h"
+
+static inline bool standby_holds_copies(const struct broker *b)
+{
+    return site_copies(&b->view->site) || b->view->site.status.role == SITE_TAKING_OVER;
+}
+
+/* The epoch of the last record; -1: unknown. A former primary may have later, empty epochs. */
+static inline int32_t standby_last_epoch(const struct partition *p)
+{
+    return plog_epoch_at(p->log, plog_end_offset(p->log) - 1);
+}
+
+/* Has a resync saved all that the primary has replaced of a log with this end? */
+bool standby_surplus_is_saved(const struct broker *b, const struct partition *p, int64_t end,
+                              int32_t last_epoch);
+/* The offset from which the primary's changes of history have replaced this log, or its end. */
+int64_t standby_replaced_from(const struct partition *p);
+/* On the leader: may a follower with this log delete acknowledged records that the leader lacks? */
+bool standby_accepts_loss(const struct broker *b, const struct partition *p, int64_t end,
+                          int32_t last_epoch);
+/* On a follower: was its log start raised in a history that the leader has abandoned? */
+bool standby_start_is_outdated(const struct broker *b, const struct partition *p,
+                               const struct replica_decision *d, int64_t leader_start);
+
+#endif

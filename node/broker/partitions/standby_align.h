@@ -1,0 +1,13 @@
+/* Truncates or empties the log of a standby's leader, so that the primary's can continue it. Its
+ * followers then do the same by their usual rules. */
+#ifndef BROKER_PARTITIONS_STANDBY_ALIGN_H
+#define BROKER_PARTITIONS_STANDBY_ALIGN_H
+
+#include "broker/partitions/partition.h"
+
+/* Acts on req->alignment, unless it is absent or outdated. Returns 0 or a Kafka error with a static
+ * text: POLICY_VIOLATION if records that no resync has saved would be deleted. */
+int16_t standby_align(struct broker *b, struct partition *p, const struct wire_append_request *req,
+                      const char **why);
+
+#endif
