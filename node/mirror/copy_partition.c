@@ -149,8 +149,6 @@ static void send_append(struct copy_partition *p, struct wire_append_request bod
                                    .body = &body};
     body.purpose = c->kind->purpose;
     body.term = c->run->view->site.status.term;
-    if (c->kind->admit) /* the broker needs the view by which the records were admitted */
-        body.catalogue_version = (int64_t)c->run->view->version;
     body.session = p->session;
     body.opens_session = p->phase == COPY_OPENING;
     body.start_offset = p->start_sent;
@@ -175,6 +173,7 @@ void copy_align(struct copy_partition *p, const struct wire_append_request_align
 {
     struct wire_append_request body = run_append(p->topic->view, p->index);
     body.alignment = *alignment;
+    body.catalogue_version = (int64_t)p->topic->copier->run->view->version; /* with the history */
     p->phase = COPY_OPENING;
     p->start_sent = 0;
     lag_forget_ends(&p->lag);
