@@ -35,13 +35,18 @@ static int32_t take_broker(struct api_ctx *x)
 void api_take_kafka(struct api_ctx *x)
 {
     bool backup = api_query(x, "purpose").n > 0;
+    bool is_link = slice_eq_str(api_query(x, "purpose"), "link");
     int64_t expires_ms = view_caller_expires_ms(x->view, &x->caller);
     if (expires_ms && x->call->now_ms >= expires_ms) { /* a request tolerates some clock skew */
         api_field(x, "WWW-Authenticate", "Bearer");
         api_problem(x, 401, "token.ended", "the token has expired: obtain a new one");
         return;
     }
-    if (backup && !api_may_back_up(x))
+    if (is_link && (!x->token || x->token->bounds.role != ACCESS_ROLE_STANDBY)) {
+        api_problem(x, 403, "access.denied", "a link needs a token with the role standby");
+        return;
+    }
+    if (backup && !is_link && !api_may_back_up(x))
         return;
     if (!slice_eq_nocase(api_header(x->call, "upgrade"), SLICE_LIT("kafka"))) {
         api_field(x, "Upgrade", "kafka");
@@ -56,7 +61,7 @@ void api_take_kafka(struct api_ctx *x)
     struct api_pending *p = api_pending_new(x);
     p->on_reply = on_taken;
     p->question.kafka = (struct api_kafka){
-        .node = node, .backs_up = backup, .beyond_limit = api_is_administrator(x)};
+        .node = node, .backs_up = backup, .beyond_limit = is_link || api_is_administrator(x)};
     api_ask(x, p);
 }
 

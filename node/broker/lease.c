@@ -19,5 +19,5 @@ bool lease_lets_read(const struct broker *b, const struct conn *c)
 {
     /* A backup must be possible when the cluster has lost its majority. */
     return !b->view->access || c->node != PEER_CLIENT || lease_confirmed(b) ||
-           caller_is_root(&c->caller) || (c->administers && c->backs_up);
+           caller_is_root(&c->caller) || c->is_link || (c->administers && c->backs_up);
 }

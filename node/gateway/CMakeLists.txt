@@ -1,6 +1,6 @@
 writ_room(NAME gateway
   SOURCES
-    catalogue_call.c foreign_tls.c link_monitor.c
+    catalogue_call.c foreign_tls.c foreign_upgrade.c link_monitor.c
     frames.c gateway.c io.c login.c relay.c thread.c upstream.c webhook_listeners.c webhook_post.c wslay.c
   USES mirror webhook httpclient events admin auditstore runtime net threads timer api http address catalogue base
   LIBS libssl libcrypto libsodium libuv)

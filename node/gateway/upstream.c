@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "gateway/foreign_tls.h"
+#include "gateway/foreign_upgrade.h"
 #include "gateway/thread.h"
 #include "net/forward.h"
 #include "net/tls.h"
@@ -55,6 +56,7 @@ struct upstream {
     struct socket *socket;
     int events;
     struct foreign_tls *foreign_tls;
+    struct foreign_upgrade *upgrade; /* until its response has arrived */
     struct tls_session *tls;
     struct bytes out;
     size_t out_at;
@@ -89,6 +91,7 @@ static void release(struct upstream *u)
     if (u->state != CLOSED || u->holds > 0)
         return;
     foreign_tls_free(u->foreign_tls);
+    mem_free(u->upgrade);
     mem_free(u);
 }
 
@@ -235,6 +238,28 @@ static void consume(struct upstream *u, struct slice in)
     }
 }
 
+static void report_opened(struct upstream *u)
+{
+    gateway_timer_start(u->gateway, &u->timer, 0, on_flush, u);
+    u->handler->opened(u->arg);
+}
+
+/* Nothing follows the response's head, because a broker never speaks first. */
+static void continue_upgrade(struct upstream *u, struct slice in)
+{
+    enum upgrade_result result = foreign_upgrade_read(u->upgrade, in);
+    if (result == UPGRADE_FAILED)
+        fail(u, u->upgrade->why);
+    if (result != UPGRADE_ACCEPTED)
+        return;
+    if (u->handler->upgraded)
+        u->handler->upgraded(u->arg, u->upgrade->node);
+    mem_free(u->upgrade);
+    u->upgrade = NULL;
+    if (u->state == OPEN)
+        report_opened(u);
+}
+
 static void receive(struct upstream *u)
 {
     uint8_t buffer[READ_BYTES];
@@ -258,6 +283,8 @@ static void receive(struct upstream *u)
         if (direct) {
             u->frame->n += (size_t)got;
             deliver_if_complete(u);
+        } else if (u->upgrade) {
+            continue_upgrade(u, slice_of(buffer, (size_t)got));
         } else if (u->handler->data) {
             u->handler->data(u->arg, slice_of(buffer, (size_t)got));
         } else {
@@ -291,11 +318,20 @@ void upstream_resume(struct upstream *u)
 
 /* ---- Connecting ---- */
 
+static void on_upgrade_timeout(void *arg)
+{
+    fail(arg, "it does not respond to HTTP");
+}
+
 static void established(struct upstream *u)
 {
     u->state = OPEN;
-    gateway_timer_start(u->gateway, &u->timer, 0, on_flush, u);
-    u->handler->opened(u->arg);
+    if (!u->upgrade) {
+        report_opened(u);
+        return;
+    }
+    gateway_timer_start(u->gateway, &u->timer, FOREIGN_DIAL_TIMEOUT_MS, on_upgrade_timeout, u);
+    wait_for_transfer(u);
 }
 
 static void shake_hands(struct upstream *u)
@@ -521,6 +557,10 @@ struct upstream *upstream_open_foreign(struct gateway *g, const struct foreign_b
     struct upstream *u = new_upstream(g, FOREIGN_NODE, handler, arg);
     (void)snprintf(u->host, sizeof u->host, "%.*s", SLICE_FMT(to->host));
     u->port = to->port;
+    if (to->token.n > 0) {
+        u->upgrade = MEM_NEW(struct foreign_upgrade);
+        foreign_upgrade_write(to, &u->out);
+    }
     if (to->tls->is_off) {
         gateway_timer_start(g, &u->timer, 0, start_remote, u);
         return u;

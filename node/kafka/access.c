@@ -63,6 +63,8 @@ static inline bool may_by_name(const struct broker *b, const struct request_row 
     struct conn *c = conn_of(b, row);
     if (is_of_node(c))
         return true;
+    if (c && c->is_link)
+        return is_step_of_backup(c, row, need);
     if (is_step_of_backup(c, row, need)) {
         need = (struct access_need){ACCESS_ALTER, ACCESS_CLUSTER};
         name = SLICE_NULL;

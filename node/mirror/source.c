@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "policy/destination.h"
 
 enum {
     DEFAULT_TIMEOUT_MS = 10000,
@@ -42,6 +43,8 @@ static const char *missing_secret(const struct source *s)
 {
     if (s->tls.certificate.n > 0 && s->key_pem.n == 0)
         return "the private key of its certificate";
+    if (s->is_site && s->token.n == 0)
+        return "a token with the role standby";
     if (s->credential && s->credential->password.n == 0 && !s->tries_without_password)
         return "the password of its user";
     return NULL;
@@ -57,6 +60,8 @@ static void route(struct source *s, struct source_call *c)
         source_call_end(c, &problem);
         return;
     }
+    if (s->is_site && c->request.broker >= 0)
+        source_server_add_node(s, c->request.broker);
     /* The handshake with any server reveals the brokers. */
     struct source_server *named = source_server_find(s, c->request.broker);
     struct source_server *v = c->server = named ? named : choose_any(s, c);
@@ -169,6 +174,26 @@ static void add_server(struct source *s, struct slice address)
                       (int32_t)slice_to_int(slice_from(address, port_at), UINT16_MAX));
 }
 
+static void add_url(struct source *s, struct slice text)
+{
+    struct destination_url url;
+    if (!destination_parse(text, &url))
+        source_server_add(s, SOURCE_ANY_BROKER, url.host, url.port);
+    if (s->servers_n > s->urls_n)
+        s->server[s->urls_n++]->is_http = slice_starts(text, SLICE_LIT("http://"));
+}
+
+/* It becomes a field of an HTTP request. */
+static struct slice take_token(struct slice secret)
+{
+    while (secret.n > 0 && secret.p[0] <= ' ')
+        secret = slice_from(secret, 1);
+    size_t n = 0;
+    while (n < secret.n && secret.p[n] > ' ' && secret.p[n] <= '~')
+        n++;
+    return slice_of(secret.p, n);
+}
+
 struct source *source_open(struct gateway *g, const struct link_source *settings,
                            struct view_link state)
 {
@@ -193,8 +218,11 @@ struct source *source_open(struct gateway *g, const struct link_source *settings
                                                   .user = arena_copy(a, settings->login.user),
                                                   .password = take_line(&secret)};
     }
+    s->is_site = settings->kind == LINK_KIND_WRIT;
+    if (s->is_site)
+        s->token = take_token(secret);
     for (size_t i = 0; i < settings->servers.n; i++)
-        add_server(s, settings->servers.item[i]);
+        (s->is_site ? add_url : add_server)(s, settings->servers.item[i]);
     return s;
 }
 

@@ -7,7 +7,7 @@
 
 enum { API_VERSIONS_VERSION = 2, QUOTED_MAX_BYTES = 160 };
 
-static const struct version_range spoken[WIRE_PRIVATE_SLOT] = {
+static const struct version_range spoken[WIRE_API_SLOTS] = {
     [WIRE_PRODUCE] = {7, 9},
     [WIRE_FETCH] = {11, 13},
     [WIRE_LIST_OFFSETS] = {4, 7},
@@ -25,16 +25,22 @@ static const struct version_range spoken[WIRE_PRIVATE_SLOT] = {
     [WIRE_DESCRIBE_CONFIGS] = {1, 4},
     [WIRE_SASL_AUTHENTICATE] = {0, 2},
     [WIRE_DESCRIBE_USER_SCRAM_CREDENTIALS] = {0, 0},
+    [WIRE_SLOT((int)WIRE_SITE)] = {0, 0},
 };
 
 #define FAIL(h, ...) (mirror_problem_set(&(h)->problem, __VA_ARGS__), HANDSHAKE_FAILED)
 
+static bool has_slot(int16_t api_key)
+{
+    return (api_key >= 0 && api_key < WIRE_PRIVATE_SLOT) || api_key == WIRE_SITE;
+}
+
 bool handshake_encode(struct handshake *h, int16_t api_key, int16_t max_version, const void *body,
                       struct bytes *out)
 {
-    ASSERT(api_key >= 0 && api_key < WIRE_PRIVATE_SLOT);
+    ASSERT(has_slot(api_key));
     const char *name = wire_api_find(api_key)->name;
-    struct version_range own = spoken[api_key], offered = h->offered[api_key];
+    struct version_range own = spoken[WIRE_SLOT(api_key)], offered = h->offered[WIRE_SLOT(api_key)];
     if (max_version > 0 && max_version < own.last)
         own.last = max_version;
     int16_t version = (int16_t)min_i64(own.last, offered.last);
@@ -95,7 +101,7 @@ static enum handshake_next authenticate(struct handshake *h, struct bytes *messa
 
 void handshake_begin(struct handshake *h, struct bytes *out)
 {
-    for (size_t i = 0; i < WIRE_PRIVATE_SLOT; i++)
+    for (size_t i = 0; i < WIRE_API_SLOTS; i++)
         h->offered[i].last = -1;
     h->offered[WIRE_API_VERSIONS] = spoken[WIRE_API_VERSIONS];
     (void)ask(h, WIRE_API_VERSIONS, &wire_api_versions_request_default, out);
@@ -109,8 +115,9 @@ take_versions(struct handshake *h, const struct wire_api_versions_response *r, s
                     wire_error_name(r->error_code));
     for (int32_t i = 0; i < r->api_keys_n; i++) {
         const struct wire_api_versions_response_api *api = &r->api_keys[i];
-        if (api->api_key >= 0 && api->api_key < WIRE_PRIVATE_SLOT)
-            h->offered[api->api_key] = (struct version_range){api->min_version, api->max_version};
+        if (has_slot(api->api_key))
+            h->offered[WIRE_SLOT(api->api_key)] =
+                (struct version_range){api->min_version, api->max_version};
     }
     if (!h->credential)
         return ask_for_brokers(h, out);
@@ -195,6 +202,10 @@ void handshake_explain_failure(struct handshake *h, const char *why)
     int16_t step = h->request.api_key;
     if (slice_starts(slice_str(why), SLICE_LIT("TLS")))
         mirror_problem_set(p, "link.tls", "%s", why);
+    else if (slice_starts(slice_str(why), SLICE_LIT("the token")))
+        mirror_problem_set(p, "link.login", "%s", why);
+    else if (h->is_site && h->request.correlation_id != 0)
+        mirror_problem_set(p, "link.unreachable", "%s; the node may be down", why);
     else if (h->request.correlation_id == 0)
         mirror_problem_set(p, "link.unreachable",
                            "%s; check the address, and that every node can reach it", why);

@@ -15,12 +15,13 @@ struct handshake {
     /* Set by the caller, who zeroes the rest. */
     struct sasl_credential *credential; /* NULL: no login */
     bool uses_tls;
+    bool is_site; /* the connection was upgraded from HTTP */
     uint8_t nonce[HANDSHAKE_NONCE_BYTES];
 
     struct wire_request_header request; /* the latest one; all zero before handshake_begin */
     struct version_range {
         int16_t first, last;
-    } offered[WIRE_PRIVATE_SLOT];
+    } offered[WIRE_API_SLOTS];
     struct sasl_client sasl;
     int64_t session_ms; /* KIP-368; 0: unlimited */
     struct mirror_problem problem;

@@ -58,21 +58,36 @@ struct source_server *source_server_find(const struct source *s, int32_t broker)
     return NULL;
 }
 
+static struct source_server *new_server(struct source *s, int32_t broker)
+{
+    struct source_server *v = arena_alloc(&s->arena, sizeof *v);
+    *v =
+        (struct source_server){.source = s, .broker = broker, .via = s->servers_n, .responder = -1};
+    TAILQ_INIT(&v->sent);
+    s->server = mem_realloc(s->server, (s->servers_n + 1) * sizeof(struct source_server *));
+    return s->server[s->servers_n++] = v;
+}
+
+void source_server_add_node(struct source *s, int32_t broker)
+{
+    if (s->urls_n > 0 && s->servers_n < SERVERS_MAX && !source_server_find(s, broker))
+        new_server(s, broker)->via = s->working_url;
+}
+
 void source_server_add(struct source *s, int32_t broker, struct slice host, int32_t port)
 {
     struct source_server *v = source_server_find(s, broker);
+    if (s->is_site && broker >= 0) { /* the token goes only to the document's servers */
+        source_server_add_node(s, broker);
+        return;
+    }
     if (host.n == 0 || host.n >= SOURCE_HOST_BYTES || slice_find(host, 0) || port <= 0 ||
         port > UINT16_MAX)
         return;
     if (v ? v->port == port && slice_eq_str(host, v->host) : s->servers_n == SERVERS_MAX)
         return;
-    if (!v) {
-        v = arena_alloc(&s->arena, sizeof *v);
-        *v = (struct source_server){.source = s, .broker = broker};
-        TAILQ_INIT(&v->sent);
-        s->server = mem_realloc(s->server, (s->servers_n + 1) * sizeof(struct source_server *));
-        s->server[s->servers_n++] = v;
-    }
+    if (!v)
+        v = new_server(s, broker);
     (void)snprintf(v->host, sizeof v->host, "%.*s", SLICE_FMT(host));
     v->port = port;
     v->problem.code = NULL;
@@ -100,9 +115,11 @@ static struct mirror_problem locate(const struct source_server *v, const char *c
 {
     struct mirror_problem p;
     char origin[48] = "";
-    bool is_ipv6 = slice_find(slice_str(v->host), ':') != NULL;
     if (v->broker >= 0)
-        (void)snprintf(origin, sizeof origin, " (advertised by broker %d)", v->broker);
+        (void)snprintf(origin, sizeof origin, " (%s %d)",
+                       v->source->is_site ? "for node" : "advertised by broker", v->broker);
+    v = v->source->server[v->via];
+    bool is_ipv6 = slice_find(slice_str(v->host), ':') != NULL;
     mirror_problem_set(&p, code, "%s%s%s:%d%s: %s", is_ipv6 ? "[" : "", v->host, is_ipv6 ? "]" : "",
                        v->port, origin, detail);
     for (char *c = p.detail; *c; c++)
@@ -188,6 +205,36 @@ static void on_opened(void *arg)
     start_timer(v, HANDSHAKE_STEP_TIMEOUT_MS);
 }
 
+/* A relayed connection costs the other site bandwidth, so the other servers are asked who they
+ * are. A broker moves to its own server as soon as that is known. */
+static void on_upgraded(void *arg, int32_t node)
+{
+    struct source_server *v = arg;
+    struct source *s = v->source;
+    struct source_server *own = source_server_find(s, node);
+    v->responder = s->server[v->via]->responder = node;
+    s->working_url = v->via;
+    if (own && own->responder != node && own->via != v->via)
+        own->renew_ms = 0;
+    for (size_t i = 0; v->broker >= 0 && node != v->broker && i < s->urls_n; i++)
+        if (i != v->via && s->server[i]->state == SERVER_CLOSED)
+            (void)source_server_prepare(s->server[i]);
+}
+
+static void choose_url(struct source_server *v)
+{
+    const struct source *s = v->source;
+    size_t failed = v->problem.code ? v->via : s->urls_n;
+    if (v->problem.code)
+        v->via = (v->via + 1) % s->urls_n;
+    for (size_t i = 0; i < s->urls_n; i++)
+        if (i != failed && s->server[i]->responder == v->broker)
+            v->via = i;
+    if (failed < s->urls_n)
+        s->server[failed]->responder = -1;
+    v->responder = -1;
+}
+
 static void become_ready(struct source_server *v, struct arena *a)
 {
     struct source *s = v->source;
@@ -244,6 +291,12 @@ static void take_response(struct source_server *v, struct buf *frame, struct are
         learn_brokers(v->source, source_decode(&c->header, buf_bytes(frame), a));
     if (c->header.api_key == WIRE_FIND_COORDINATOR)
         learn_coordinator(v->source, source_decode(&c->header, buf_bytes(frame), a));
+    const struct wire_site_response *site =
+        c->header.api_key == WIRE_SITE ? source_decode(&c->header, buf_bytes(frame), a) : NULL;
+    if (site && site->error_code == WIRE_E_BROKER_NOT_AVAILABLE) { /* another one is tried next */
+        fail(v, "link.unreachable", "the node has lost contact with its controller");
+        return;
+    }
     v->backoff_ms = 0;
     c->frame = buf_ref(frame);
     source_call_end(c, NULL);
@@ -265,7 +318,7 @@ static void on_frame(void *arg, struct buf *frame)
 bool source_server_prepare(struct source_server *v)
 {
     static const struct upstream_handler handler = {
-        .opened = on_opened, .frame = on_frame, .failed = on_failed};
+        .opened = on_opened, .frame = on_frame, .failed = on_failed, .upgraded = on_upgraded};
     struct source *s = v->source;
     struct gateway *g = s->gateway;
     bool is_due = gateway_now_ms(g) >= v->renew_ms;
@@ -276,9 +329,17 @@ bool source_server_prepare(struct source_server *v)
     v->state = SERVER_CONNECTING;
     v->dialled_ms = gateway_now_ms(g);
     v->renew_ms = INT64_MAX;
-    v->handshake = (struct handshake){.credential = s->credential, .uses_tls = !s->tls.is_off};
+    v->handshake = (struct handshake){
+        .credential = s->credential, .uses_tls = !s->tls.is_off, .is_site = s->is_site};
     gateway_random(g, v->handshake.nonce, sizeof v->handshake.nonce);
-    struct foreign_broker to = {slice_str(v->host), v->port, &s->tls, s->key_pem};
+    if (s->is_site && v->broker >= 0)
+        choose_url(v);
+    const struct source_server *at = s->server[v->via];
+    struct link_tls tls = s->tls;
+    if (s->is_site)
+        tls.is_off = at->is_http;
+    struct foreign_broker to = {slice_str(at->host), at->port, &tls,
+                                s->key_pem,          s->token, v->broker};
     v->upstream = g->io->upstream.open_foreign(g, &to, &handler, v);
     start_timer(v, CONNECT_TIMEOUT_MS);
     return false;

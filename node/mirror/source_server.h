@@ -33,6 +33,10 @@ struct source_server {
     int32_t broker; /* SOURCE_ANY_BROKER: one of the document's servers */
     char host[SOURCE_HOST_BYTES];
     int32_t port;
+    /* A broker of a site has no address. It is reached through one of the document's servers. */
+    size_t via;
+    int32_t responder; /* the node that has accepted the latest connection; -1: unknown */
+    bool is_http;      /* a server whose URL asks for no TLS */
 
     enum server_state state;
     struct upstream *upstream;
@@ -53,9 +57,12 @@ struct source {
     struct slice key_pem, cluster_id;
     struct sasl_credential *credential; /* NULL: no login */
     bool tries_without_password;
+    bool is_site; /* a Writ cluster, whose admin listeners take `token` */
+    struct slice token;
 
     struct source_server **server; /* the document's come first */
     size_t servers_n;
+    size_t urls_n, working_url; /* of a site: its servers, and the one that responded last */
 
     struct source_calls waiting, ended;
     struct gateway_timer timer;
@@ -69,6 +76,7 @@ void source_call_end(struct source_call *c, const struct mirror_problem *problem
 void source_call_free(struct source_call *c);
 
 void source_server_add(struct source *s, int32_t broker, struct slice host, int32_t port);
+void source_server_add_node(struct source *s, int32_t broker);                    /* of a site */
 struct source_server *source_server_find(const struct source *s, int32_t broker); /* or NULL */
 /* Connects, or replaces a connection that is due. Returns whether requests can be sent now. */
 bool source_server_prepare(struct source_server *v);

@@ -518,6 +518,9 @@ static bool review(struct broker *b, struct conn *c)
         why = "while access control is off, the admin listener accepts only tokens";
     c->expires_ms = view_caller_expires_ms(b->view, who);
     c->administers = !why && c->by_api && rights_administers(b, c);
+    const struct view_token *token =
+        !why && c->backs_up ? view_token_by_name(b->view, slice_str(who->token)) : NULL;
+    c->is_link = token && token->bounds.role == ACCESS_ROLE_STANDBY;
     if (why)
         conn_end(b, c, why);
     return !why;
