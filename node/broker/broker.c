@@ -34,6 +34,7 @@
 #include "broker/sessions/quotas.h"
 #include "broker/sessions/sessions.h"
 #include "broker/sessions/share_session.h"
+#include "broker/site.h"
 #include "broker/transactions.h"
 
 #include <stdio.h>
@@ -183,6 +184,7 @@ static void broker_check_store(struct broker *b)
 static void broker_tick(struct broker *b)
 {
     conn_expire_rows(b);
+    broker_site_step(b);
     broker_timers_fire(b);
     login_tick(b);
     rights_tick(b);
@@ -260,8 +262,11 @@ static void broker_peer_response(struct broker *b, int32_t node, struct buf *fra
 
 static void broker_switch_view(struct broker *b, const struct view *view)
 {
+    bool is_first = !b->view;
+    struct view_site before = is_first ? view->site : b->view->site;
     nodes_note_left(b, view);
     topics_switch_view(b, view);
+    broker_site_view_moved(b, is_first ? NULL : &before);
     quotas_view_moved(b);
     waiters_tell(b);
     groups_view_moved(b);

@@ -2,6 +2,7 @@
  * An idempotent producer that asks again gets a new ID, which is always safe. A transactional
  * producer gets the next epoch from its coordinator (KIP-360). */
 #include "broker/catalogue_wait.h"
+#include "broker/site.h"
 #include "kafka/denied.h"
 #include "kafka/handlers.h"
 #include "kafka/transaction.h"
@@ -124,6 +125,8 @@ static void init_try(struct broker *b, struct request_row *row)
     int64_t id;
     if (row->work)
         init_transactional(b, row);
+    else if (!broker_accepts_writes(b))
+        ids_answer(b, row, WIRE_E_COORDINATOR_LOAD_IN_PROGRESS, -1, -1);
     else if (ids_take(b, row, &id))
         ids_answer(b, row, 0, id, 0);
 }

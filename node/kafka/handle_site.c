@@ -1,17 +1,30 @@
 /* Site (10004): what the sites of a pair ask each other, and their own brokers. See
  * docs/internals/standby.md. */
 #include "base/minmax.h"
+#include "broker/lease.h"
+#include "broker/site.h"
+#include "catalogue/audit_copies.h"
+#include "catalogue/links.h"
 #include "kafka/handlers.h"
 #include "kafka/site.h"
+#include "kafka/site_ends.h"
 #include "wire/site.h"
 
 enum { SITE_WAIT_MAX_MS = 30000 };
+
+static struct slice partner_id(const struct view *v)
+{
+    const struct view_document *link = view_site_link(v);
+    struct slice id = link ? view_link_of(v, link->name).cluster_id : SLICE_NULL;
+    return id.p ? id : SLICE_LIT("");
+}
 
 static struct wire_site_response describe_site(const struct broker *b, struct arena *a)
 {
     const struct view *v = b->view;
     const struct site_status *s = &v->site.status;
     struct wire_site_response r = wire_site_response_default;
+    r.partner_id = partner_id(v);
     r.role = (int8_t)s->role;
     r.term = s->term;
     r.has_yielded = s->has_yielded;
@@ -19,7 +32,7 @@ static struct wire_site_response describe_site(const struct broker *b, struct ar
         r.wants_to_lead_ms = (int32_t)min_i64(s->until_ms - b->time_ms, INT32_MAX);
     r.level = (int32_t)v->level;
     r.catalogue_version = (int64_t)v->version;
-    r.copied_version = (int64_t)v->site.copied_version;
+    r.copied_version = (int64_t)audit_copies_limit(v, r.partner_id, v->site.copied_version);
     r.nodes = arena_zalloc(a, v->nodes_n, sizeof *r.nodes);
     for (size_t i = 0; i < v->nodes_n; i++)
         if (!v->node[i].fenced)
@@ -39,12 +52,23 @@ void site_answer(struct broker *b, struct request_row *row, int16_t error, const
     row_answer(b, row, &r);
 }
 
+static void respond_with_ends(struct broker *b, struct request_row *row)
+{
+    struct wire_site_response r = describe_site(b, &row->arena);
+    site_describe_ends(b, row, &r);
+    row_answer(b, row, &r);
+}
+
 static void respond(struct broker *b, struct request_row *row)
 {
     const struct wire_site_request *req = row->request;
     switch (req->subject) {
     case WIRE_SITE_ROLE:
         site_answer(b, row, 0, NULL, SLICE_NULL);
+        break;
+    case WIRE_SITE_ENDS:
+    case WIRE_SITE_CUTS:
+        respond_with_ends(b, row);
         break;
     default:
         site_answer(b, row, WIRE_E_INVALID_REQUEST, "the subject is unknown", SLICE_NULL);
@@ -63,7 +87,11 @@ static void end_wait(struct broker *b, struct request_row *row)
 {
     (void)site_abandon(b, row);
     deadlines_remove(&b->sessions.deadlines, &row->deadline);
-    respond(b, row);
+    if (lease_confirmed(b))
+        respond(b, row);
+    else
+        site_answer(b, row, WIRE_E_BROKER_NOT_AVAILABLE,
+                    "the node has lost contact with its controller", SLICE_NULL);
 }
 
 static void site_resume(struct broker *b, struct request_row *row)
@@ -83,6 +111,18 @@ static bool is_permitted(const struct request_row *row)
            (row->conn->administers && req->subject != WIRE_SITE_CATALOGUE);
 }
 
+/* Once a Link names the partner, the failover of any other copy leaves this site alone. */
+static void hear_sender(struct broker *b, const struct request_row *row)
+{
+    const struct wire_site_request *req = row->request;
+    struct slice partner = partner_id(b->view);
+    bool is_own = access_is_gateway(row);
+    if (is_own && req->hold_writes_ms >= 0)
+        broker_site_hold(b, req->hold_writes_ms);
+    if (is_own || (row->conn->is_link && (partner.n == 0 || slice_eq(partner, req->cluster_id))))
+        broker_site_hear_term(b, req->primary_term);
+}
+
 static void site_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_site_request *req = row->request;
@@ -90,6 +130,7 @@ static void site_begin(struct broker *b, struct request_row *row)
         site_answer(b, row, WIRE_E_CLUSTER_AUTHORIZATION_FAILED, ACCESS_REFUSED, SLICE_NULL);
         return;
     }
+    hear_sender(b, row);
     row_set_deadline(b, row, min_i64(req->max_wait_ms, SITE_WAIT_MAX_MS));
     site_resume(b, row);
 }

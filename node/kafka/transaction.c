@@ -1,6 +1,7 @@
 #include "kafka/transaction.h"
 #include "kafka/access.h"
 #include "kafka/denied.h"
+#include "txn/drain.h"
 
 int16_t transaction_refused(struct broker *b, const struct request_row *row, struct slice id)
 {
@@ -10,6 +11,18 @@ int16_t transaction_refused(struct broker *b, const struct request_row *row, str
     if (refused)
         denied_tell(b, row, ACCESS_WRITE, ACCESS_TRANSACTIONAL_ID, id);
     return refused ? refused : groups_id_valid(id, false) ? 0 : WIRE_E_INVALID_REQUEST;
+}
+
+/* While the site drains, a producer can only finish its transaction. */
+static int16_t find_unless_draining(struct broker *b, const struct request_row *row,
+                                    struct slice id, struct coordinator **c)
+{
+    int16_t error = transactions_find(b, id, c);
+    if (error || site_accepts_writes(&b->view->site) || row->header.api_key == WIRE_END_TXN ||
+        txn_is_open((*c)->transactions, id))
+        return error;
+    *c = NULL;
+    return WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;
 }
 
 int16_t transaction_call(struct broker *b, struct request_row *row, struct slice id,
@@ -25,7 +38,7 @@ int16_t transaction_call(struct broker *b, struct request_row *row, struct slice
                               .epoch = epoch,
                               .now = txn_now(b)};
     if (view_allows(b->view, FEATURE_TRANSACTIONS))
-        return error ? error : transactions_find(b, id, c);
+        return error ? error : find_unless_draining(b, row, id, c);
     /* Another node, whose view already has the level, may have directed the client here. */
     struct coordinator *found;
     int16_t elsewhere = transactions_find(b, id, &found);

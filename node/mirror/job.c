@@ -60,6 +60,12 @@ void job_free(struct job *j)
     mem_free(j);
 }
 
+void job_wake(struct job *j)
+{
+    if (j && !j->view)
+        task_pause(&j->task, 0, begin_round);
+}
+
 void job_end_round(struct job *j, int64_t pause_ms)
 {
     int64_t took_ms = gateway_now_ms(j->run->gateway) - j->began_ms;

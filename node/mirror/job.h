@@ -35,6 +35,7 @@ void *job_new(struct link_run *run, size_t size_bytes, task_step *first_step);
 /* For a job whose requests wait at the source, and would delay those of other jobs. */
 void job_use_own_source(struct job *j);
 void job_free(struct job *j); /* NULL is allowed */
+void job_wake(struct job *j); /* ends the pause between two rounds; NULL is allowed */
 void job_end_round(struct job *j, int64_t pause_ms);
 
 struct job_note *job_note(struct job *j, struct slice topic);

@@ -42,6 +42,16 @@ enum {
     MIRROR_CONFIGS_PER_REQUEST = 500,
     MIRROR_FOLLOWS_PER_ROUND = 256,
     MIRROR_RETURNS_MAX = 8, /* partitions that a revert works on at once */
+
+    /* A pair of sites */
+    SITE_NODES_MAX = 256,
+    SITE_POLL_MS = 1000,
+    SITE_CALL_TIMEOUT_MS = 5000,
+    SITE_AGAIN_MS = 40,
+    SITE_CLOSE_BEHIND_MS = 1500, /* a switchover stops writes only below this lag */
+    SITE_DRAIN_MS = 1000,        /* then open transactions are aborted */
+    SITE_DRAIN_MAX_MS = 2000,
+    SITE_ENDS_MAX = 10000, /* in the request that completes a failover */
 };
 
 #endif

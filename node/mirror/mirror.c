@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "events/loop/state.h"
 #include "mirror/running.h"
+#include "mirror/site_jobs.h"
 
 struct mirror {
     struct gateway *gateway;
@@ -18,24 +19,68 @@ static void end_jobs(struct running_link *l)
     }
 }
 
+static bool is_between_sites(const struct link_document *d)
+{
+    return d->source.kind == LINK_KIND_WRIT;
+}
+
+static bool copies(const struct link_run *run)
+{
+    return run->state.cluster_id.n > 0 &&
+           (!is_between_sites(run->document) || site_copies(&run->view->site));
+}
+
+static void start_kafka_jobs(struct running_link *l)
+{
+    struct link_run *run = &l->run;
+    struct job **job = l->job;
+    *job++ = follow_topics_new(run);
+    *job++ = follow_offsets_new(run, &l->offsets);
+    *job++ = promote_new(run, &l->offsets);
+    *job++ = watch_new(run);
+    *job = revert_new(run);
+}
+
+static void start_standby_jobs(struct running_link *l)
+{
+    l->offsets.began_ms = -1; /* they are copied as records */
+}
+
 static void update_jobs(struct running_link *l)
 {
     struct link_run *run = &l->run;
-    if (view_link_node(run->view, run->name) != gateway_node_id(run->gateway)) {
+    bool supervises = view_link_node(run->view, run->name) == gateway_node_id(run->gateway);
+    bool is_site = is_between_sites(run->document);
+    if (!supervises || (is_site && !copies(run)))
         end_jobs(l);
-    } else if (!l->job[0]) {
-        struct job **job = l->job;
-        *job++ = follow_topics_new(run);
-        *job++ = follow_offsets_new(run, &l->offsets);
-        *job++ = promote_new(run, &l->offsets);
-        *job++ = watch_new(run);
-        *job = revert_new(run);
+    else if (!l->job[0])
+        (is_site ? start_standby_jobs : start_kafka_jobs)(l);
+    if (!supervises) {
+        job_free(l->steps);
+        l->steps = NULL;
+    } else if (is_site && !l->steps) {
+        l->steps = site_steps_new(run);
+    }
+    job_wake(l->steps);
+}
+
+static void update_copier(struct running_link *l, const struct view *old)
+{
+    if (!copies(&l->run)) {
+        copier_free(l->copier);
+        l->copier = NULL;
+    } else if (l->copier) {
+        copier_view_changed(l->copier, old);
+    } else {
+        l->copier = copier_new(&l->run);
     }
 }
 
 static void end_link(struct running_link *l)
 {
     end_jobs(l);
+    job_free(l->poll);
+    job_free(l->steps);
     copier_free(l->copier);
     source_close(l->run.source);
     view_unref(l->run.view);
@@ -58,10 +103,16 @@ static void begin_link(struct mirror *m, const struct view_document *d)
     l->run.gateway = m->gateway;
     use_view(&l->run, gateway_view(m->gateway), d);
     l->run.source = source_open(m->gateway, &l->run.document->source, l->run.state);
-    if (l->run.state.cluster_id.n > 0)
-        l->copier = copier_new(&l->run);
+    if (is_between_sites(l->run.document))
+        l->poll = site_poll_new(&l->run, &l->steps);
+    update_copier(l, NULL);
     update_jobs(l);
     LIST_INSERT_HEAD(&m->links, l, list);
+}
+
+static bool suits_site(const struct view *v, const struct view_document *d)
+{
+    return is_between_sites(&d->document->link) || site_accepts_writes(&v->site);
 }
 
 /* Returns false if the link has changed or is gone. */
@@ -70,12 +121,12 @@ static bool continue_link(struct running_link *l, const struct view *v)
     const struct view *old = l->run.view;
     const struct view_document *d = view_document_by_name(v, DOCUMENT_LINK, l->run.name);
     struct view_link state = view_link_of(v, l->run.name);
-    if (!d || d->version != l->run.version || !slice_eq(state.secret, l->run.state.secret) ||
+    if (!d || !suits_site(v, d) || d->version != l->run.version ||
+        !slice_eq(state.secret, l->run.state.secret) ||
         !slice_eq(state.cluster_id, l->run.state.cluster_id))
         return false;
     use_view(&l->run, v, d);
-    if (l->copier)
-        copier_view_changed(l->copier, old);
+    update_copier(l, old);
     update_jobs(l);
     view_unref(old);
     return true;
@@ -102,7 +153,7 @@ static void update_links(void *state)
             end_link(l);
     }
     for (size_t i = first; i < first + n; i++)
-        if (!find_link(m, view_document_at(v, i)->name))
+        if (suits_site(v, view_document_at(v, i)) && !find_link(m, view_document_at(v, i)->name))
             begin_link(m, view_document_at(v, i));
 }
 

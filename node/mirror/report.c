@@ -39,8 +39,8 @@ static void add_notes(struct reporting *r, const struct job *j)
         bool lasts = gateway_now_ms(j->run->gateway) - note->since_ms >= MIRROR_TROUBLE_MS;
         if (note->problem.code && !problem->code && (lasts || !is_transient(&note->problem)))
             *problem = note->problem;
-        if (t && note->waiting.code)
-            t->waiting = note->waiting;
+        if (note->waiting.code)
+            *(t ? &t->waiting : &r->report->waiting) = note->waiting;
     }
 }
 
@@ -58,9 +58,16 @@ static void describe_link(const struct running_link *l, struct arena *a, struct 
     for (size_t i = 0; l->copier && i < run->view->topics_all_n; i++)
         if (run_owns(run, view_topic_at(run->view, i)))
             copier_describe(l->copier, report_of_topic(&r, view_topic_at(run->view, i)->name));
+    if (l->poll)
+        add_notes(&r, l->poll);
+    if (l->steps)
+        add_notes(&r, l->steps);
     for (int i = 0; i < MIRROR_JOBS && l->job[i]; i++)
         add_notes(&r, l->job[i]);
     map_free(&r.by_name);
+    out->partner = run->partner.state;
+    if (out->partner.is_known)
+        out->partner.age_ms = gateway_now_ms(run->gateway) - run->partner.heard_ms;
     out->copied_bytes = run->copied_bytes;
     out->copied_records = run->copied_records;
     if (l->job[0] && l->offsets.began_ms >= 0) {

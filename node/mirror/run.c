@@ -11,13 +11,19 @@ bool run_owns(const struct link_run *run, const struct view_topic *t)
     return t && t->link && !t->deleted && !t->kept_until_ms && slice_eq(t->link->link, run->name);
 }
 
-struct request *run_request(const struct link_run *run, enum link_action action)
+struct request *run_request_of_kind(const struct link_run *run, enum request_kind kind)
 {
-    struct request *r = request_new(REQUEST_LINK);
+    struct request *r = request_new(kind);
     r->name = arena_copy(&r->arena, run->name);
     r->principal = slice_str(arena_printf(&r->arena, "link:%.*s", SLICE_FMT(run->name)));
     r->now_ms = gateway_time_ms(run->gateway);
     gateway_random(run->gateway, r->random, sizeof r->random);
+    return r;
+}
+
+struct request *run_request(const struct link_run *run, enum link_action action)
+{
+    struct request *r = run_request_of_kind(run, REQUEST_LINK);
     r->link = (struct request_link){.action = action, .version = run->version};
     return r;
 }

@@ -4,7 +4,16 @@
 #define MIRROR_RUN_H
 
 #include "mirror/limits.h"
+#include "mirror/report.h"
 #include "mirror/task.h"
+
+/* The other site, for a link between Writ clusters (site_poll.c). */
+struct site_partner {
+    struct mirror_partner state; /* without its age */
+    int64_t heard_ms, wants_to_lead_until_ms;
+    int32_t node[SITE_NODES_MAX];
+    size_t nodes_n;
+};
 
 struct link_run {
     struct gateway *gateway;
@@ -15,12 +24,14 @@ struct link_run {
     uint64_t version;      /* of the document */
     struct source *source; /* for everything but the copier's Fetch requests */
     uint64_t copied_bytes, copied_records;
+    struct site_partner partner;
 };
 
 /* Is the topic, which may be NULL, alive and linked by this link? A standby's link has all
  * topics, also the deleted ones that the primary keeps. */
 bool run_owns(const struct link_run *run, const struct view_topic *t);
 
+struct request *run_request_of_kind(const struct link_run *run, enum request_kind kind);
 struct request *run_request(const struct link_run *run, enum link_action action);
 /* A request that changes one topic, unless its status has changed since `t`. `status` may be NULL.
  * *rows receives rows_n rows for the caller to fill in. */

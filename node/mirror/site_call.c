@@ -10,6 +10,24 @@ struct wire_site_request *site_request(struct task *t, const struct link_run *ru
     return body;
 }
 
+struct task_reply *site_ask_partner(struct task *t, int32_t node,
+                                    const struct wire_site_request *body)
+{
+    return task_call_source(
+        t, (struct source_request){.broker = node,
+                                   .api_key = WIRE_SITE,
+                                   .body = body,
+                                   .timeout_ms = SITE_CALL_TIMEOUT_MS + body->max_wait_ms});
+}
+
+struct task_reply *site_ask_node(struct task *t, int32_t node, const struct wire_site_request *body)
+{
+    return task_call_broker(t, (struct call_request){.node = node,
+                                                     .api_key = WIRE_SITE,
+                                                     .body = body,
+                                                     .timeout_ms = SITE_CALL_TIMEOUT_MS});
+}
+
 bool site_reply_problem(const struct task_reply *reply, struct mirror_problem *out)
 {
     const struct wire_site_response *r = reply->response;

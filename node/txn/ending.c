@@ -54,6 +54,7 @@ void ending_begin(struct txn_coordinator *c, struct txn_id *t, enum ending endin
     t->number++;
     t->open = t->unsure = t->doomed = t->cut = t->had = false;
     t->ending = ending;
+    t->decided_ms = c->now.now_ms;
     t->result = result;
     t->mark_at_ms = INT64_MAX; /* set once the record is stored */
     t->mark_pause_ms = TXN_MARK_AGAIN_MS;

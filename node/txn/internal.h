@@ -47,6 +47,7 @@ struct txn_id {
     struct place *place; /* owned, sorted */
     size_t places_n, places_cap, unmarked_n;
     int64_t started_ms; /* wall clock */
+    int64_t decided_ms; /* when `ending` began; INT64_MIN: under another coordinator */
     /* Deadlines on the now_ms clock; INT64_MAX: never. */
     int64_t timeout_at_ms, tidy_at_ms, mark_at_ms, expire_at_ms;
     int32_t mark_pause_ms;

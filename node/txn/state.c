@@ -14,6 +14,7 @@ struct txn_id *id_new(struct txn_coordinator *c, struct slice name)
     t->name = slice_of(mem_strndup((const char *)name.p, name.n), name.n);
     t->former_id = t->inherited = t->started_ms = -1;
     t->former_epoch = -1;
+    t->decided_ms = INT64_MIN;
     t->timeout_at_ms = t->tidy_at_ms = t->mark_at_ms = INT64_MAX;
     map_put(&c->ids, t->name, t);
     return t;

@@ -450,7 +450,8 @@ void webhook_runners_update(struct webhook_runners *all, bool stopping)
 {
     const struct view *v = gateway_view(all->gateway);
     struct map before = all->current;
-    size_t from = 0, n = stopping ? 0 : view_documents_of(v, DOCUMENT_WEBHOOK, &from);
+    bool is_idle = stopping || !site_accepts_writes(&v->site);
+    size_t from = 0, n = is_idle ? 0 : view_documents_of(v, DOCUMENT_WEBHOOK, &from);
     map_init(&all->current, gateway_seed(all->gateway));
     for (struct webhook_runner *r = LIST_FIRST(&all->list); r != NULL; r = LIST_NEXT(r, link))
         r->document = NULL;

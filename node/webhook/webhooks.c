@@ -152,7 +152,9 @@ static void begin_test(struct operation *op, struct webhook w)
     bytes_add_str(&m->fields, "writ-test: true\r\n");
     json_member_cstr(&op->w, "id", m->id);
     op->webhooks->tests_n++;
-    if (view_webhook_check(gateway_view(g), &w, &err) != 0) {
+    if (!site_accepts_writes(&gateway_view(g)->site)) {
+        on_tested(op, (struct endpoint_response){0}, "only the primary site sends requests");
+    } else if (view_webhook_check(gateway_view(g), &w, &err) != 0) {
         on_tested(op, (struct endpoint_response){0}, err.msg);
     } else {
         w.timeout_ms = w.timeout_ms < TEST_TIMEOUT_MS ? w.timeout_ms : TEST_TIMEOUT_MS;

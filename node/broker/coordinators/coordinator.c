@@ -3,6 +3,7 @@
 #include "broker/coordinators/groups.h"
 #include "broker/coordinators/queue_shard.h"
 #include "broker/coordinators/txn_shard.h"
+#include "broker/failover.h"
 
 #include "base/log.h"
 #include "log/repair.h"
@@ -139,6 +140,16 @@ struct load {
     struct err err;
 };
 
+/* After a failover, the partitions may be ahead of a transactional ID's record, or may lack a part
+ * of what it has decided. Every ID therefore begins anew, with another producer ID. */
+static void load_reach_epoch(struct coordinator *c, int32_t epoch)
+{
+    const struct history_change *failover = partition_failover(c->partition);
+    if (failover && c->loaded_epoch < failover->leader_epoch && epoch >= failover->leader_epoch)
+        group_entry_forget_transactions(c->shard);
+    c->loaded_epoch = epoch;
+}
+
 static bool load_batch(void *arg, int64_t base_offset, struct slice bytes)
 {
     struct load *l = arg;
@@ -148,6 +159,7 @@ static bool load_batch(void *arg, int64_t base_offset, struct slice bytes)
     l->code = wire_batch_parse(bytes, &batch, &l->err);
     if (l->code)
         return false;
+    load_reach_epoch(l->c, batch.partition_leader_epoch);
     l->code = group_shard_load(l->c->shard, bytes, &l->err);
     if (l->code == ERR_INVALID) {
         log_event(LOG_ERROR, "groups", "a batch that is not of groups is skipped",
@@ -234,6 +246,7 @@ static void coordinator_forget_gone(struct broker *b, struct coordinator *c)
 static void coordinator_loaded(struct broker *b, struct coordinator *c)
 {
     struct group_stats stats;
+    load_reach_epoch(c, c->partition->leader_epoch);
     group_shard_loaded(c->shard, b->now_ms);
     c->state = COORDINATOR_SERVES;
     txn_shard_loaded(b, c);
@@ -299,6 +312,7 @@ void coordinator_begin(struct broker *b, struct coordinator *c)
     c->shard = group_shard_new(&config, p->index, b->now_ms);
     c->state = COORDINATOR_LOADS;
     c->began_ms = b->now_ms;
+    c->loaded_epoch = -1;
     c->at = plog_start_offset(p->log);
     c->end = plog_end_offset(p->log);
     c->since_rewrite_bytes = 0;

@@ -6,6 +6,18 @@ void coordinators_init(struct broker *b, group_reply_function *deliver)
     b->coordinators = (struct coordinators){.deliver = deliver, .require_ms = INT64_MAX};
 }
 
+void coordinators_follow_site(struct broker *b)
+{
+    const struct topic_row *t = topic_by_name(b, SLICE_LIT(VIEW_GROUPS_TOPIC));
+    for (int32_t i = 0; t && i < t->partitions_n; i++) {
+        struct partition *p = t->partition[i];
+        if (p && !site_originates(&b->view->site))
+            groups_resign(b, p);
+        else if (p && p->lead && !p->coordinator)
+            groups_lead(b, p);
+    }
+}
+
 int64_t coordinators_deadline_ms(const struct broker *b)
 {
     return earlier_ms(groups_deadline_ms(b), txn_shards_deadline_ms(b));

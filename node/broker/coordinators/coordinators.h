@@ -7,6 +7,8 @@
 extern const struct coordinator_hooks coordinator_hooks;
 
 void coordinators_init(struct broker *b, group_reply_function *deliver);
+/* Starts or ends all coordinators, which run only while the site originates records. */
+void coordinators_follow_site(struct broker *b);
 int64_t coordinators_deadline_ms(const struct broker *b);
 
 #endif

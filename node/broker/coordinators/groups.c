@@ -3,6 +3,7 @@
 #include "broker/coordinators/queue_offsets.h"
 #include "broker/coordinators/queue_shard.h"
 #include "broker/lease.h"
+#include "broker/site.h"
 #include "group/share.h"
 #include "policy/webhook_group.h"
 
@@ -26,7 +27,7 @@ int16_t groups_find(struct broker *b, struct slice group_id, bool may_be_empty,
     *out = NULL;
     if (!groups_id_valid(group_id, may_be_empty))
         return WIRE_E_INVALID_GROUP_ID;
-    if (!t)
+    if (!t || !broker_originates(b))
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;
     int32_t index = group_shard_of(group_id, t->view->partitions_n);
     const struct partition *p = t->partition[index];
@@ -59,6 +60,8 @@ bool groups_may_be_old(const struct broker *b, const struct coordinator *c)
 
 bool groups_ask_topic(struct broker *b, struct request_row *row, catalogue_done done)
 {
+    if (!site_accepts_writes(&b->view->site))
+        return false;
     struct request *r = request_new(REQUEST_GROUPS_TOPIC);
     r->topic.partitions = b->config.groups_partitions;
     return catalogue_ask(b, r, row, 0, done);
@@ -77,6 +80,8 @@ int16_t groups_check_partition(const struct broker *b, struct slice topic, int32
 void groups_lead(struct broker *b, struct partition *p)
 {
     ASSERT(!p->coordinator);
+    if (!site_originates(&b->view->site))
+        return;
     struct coordinator *c = MEM_NEW(struct coordinator);
     TAILQ_INIT(&c->queue_waits);
     c->partition = p;

@@ -17,6 +17,7 @@
 #include "broker/partitions/outcomes.h"
 #include "broker/partitions/produce_flows.h"
 #include "broker/partitions/produce_queue.h"
+#include "broker/partitions/produce_site.h"
 #include "broker/partitions/quarantine.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/replays.h"
@@ -443,6 +444,8 @@ static bool part_decide(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;
     enum append_origin origin = part->append->origin;
+    if (produce_site_rejects(b, part))
+        return true;
     if (!append_is_validated(origin))
         return part_decide_unvalidated(b, part);
     const struct admit_job *job = part->job;
@@ -597,6 +600,8 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
         part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
         return;
     }
+    if (!malformed && produce_site_rejects(b, part))
+        return;
     int16_t error = part_check_topic(b, part, &code);
     if (error && code != VERDICT_ACCEPTED) {
         if (error == WIRE_E_NOT_ENOUGH_REPLICAS)

@@ -13,6 +13,7 @@
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/align.h"
 #include "broker/partitions/tier/tiering.h"
+#include "broker/partitions/txn_cuts.h"
 #include "broker/partitions/waiters.h"
 
 #include "base/log.h"
@@ -37,6 +38,7 @@ static void role_lead(struct broker *b, struct partition *p)
 {
     p->role = ROLE_LEADER;
     lead_begin(b, p);
+    cuts_lead(b, p);
     object_store_lead(b, p);
     if (p->topic->view->internal)
         b->partitions.hooks->lead(b, p);

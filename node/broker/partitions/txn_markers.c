@@ -2,6 +2,7 @@
 #include "broker/partitions/coordinator_hooks.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/stable.h"
+#include "broker/site.h"
 
 /* A pending notification to the coordinator, sent when the marker is replicated. */
 struct marker_wait {
@@ -18,8 +19,9 @@ bool markers_append(struct broker *b, struct partition *p, struct txn_marker *m)
     txn_aborted_due(txn_outcomes_aborted(o), &index);
     m->index = bytes_slice(&index);
     txn_marker_build(m, b->time_ms, &batch);
-    bool fits = !view_history(p->topic->view, p->index).refilling && txn_outcomes_takes_marker(o) &&
-                !store_is_full(b->store) && store_room(b->store) >= batch.n;
+    bool fits = broker_originates(b) && !view_history(p->topic->view, p->index).refilling &&
+                txn_outcomes_takes_marker(o) && !store_is_full(b->store) &&
+                store_room(b->store) >= batch.n;
     if (fits) {
         struct buf *buf = buf_from(batch.p, batch.n);
         struct store_batch in = {.buf = buf,
@@ -70,8 +72,8 @@ void markers_hear(struct broker *b, const struct wire_txn_post *post)
 {
     struct partition *p = txn_led(b, post);
     struct coordinator *c = p ? p->coordinator : NULL;
-    if (!p || (c && !b->partitions.hooks->serves(c)) || post->number < 0 || post->producer_id < 0 ||
-        post->producer_epoch < 0)
+    if (!p || !broker_originates(b) || (c && !b->partitions.hooks->serves(c)) || post->number < 0 ||
+        post->producer_id < 0 || post->producer_epoch < 0)
         return;
     struct txn_writer w = txn_outcomes_writer(p->outcomes, post->producer_id);
     struct txn_marker m = {.producer_id = post->producer_id,

@@ -5,6 +5,7 @@
 #include "broker/partitions/stable.h"
 #include "broker/partitions/visible.h"
 #include "broker/queues/led_queue.h"
+#include "broker/site.h"
 
 #include "base/codec.h"
 #include "base/minmax.h"
@@ -256,6 +257,10 @@ void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct qu
     q->is_downloading = false;
     if (take->ends_inherited)
         led_queue_end_inherited(q, a.request.holder);
+    if (!broker_accepts_writes(b)) {
+        led_queue_wake_in(b, q, QUEUE_AGAIN_MS);
+        return;
+    }
     if (!queue_claim_admits(b, q, take, budget))
         return;
     queue_reader_init(&a.reader, q,

@@ -5,6 +5,7 @@
 #include "broker/partitions/visible.h"
 #include "broker/queue_calls.h"
 #include "broker/queues/led_queue.h"
+#include "broker/site.h"
 
 #include "base/codec.h"
 #include "base/log.h"
@@ -19,6 +20,10 @@ struct partition *led_queue_partition(const struct broker *b, const struct topic
     struct topic_row *t = topic_by_id_live(b, topic->bytes);
     *error = WIRE_E_UNKNOWN_TOPIC_ID;
     struct partition *p = t ? partition_find(b, t, index, error) : NULL;
+    if (p && !broker_originates(b)) {
+        *error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+        return NULL;
+    }
     if (!p || b->view->restore == RESTORE_NONE ||
         (b->view->restore == RESTORE_BESIDE && !view_topic_is_restoring(b->view, t->view) &&
          !view_history(t->view, index).refilling))

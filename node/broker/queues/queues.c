@@ -63,6 +63,23 @@ void queues_free(struct broker *b)
         wire_codec_scratch_free(b->queues.codec);
 }
 
+void queues_close_all(struct broker *b)
+{
+    for (struct led_queue *q = LIST_FIRST(&b->queues.led); q; q = LIST_NEXT(q, link)) {
+        q->error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+        led_queue_mark(b, q);
+    }
+}
+
+int32_t queues_count_busy(const struct broker *b)
+{
+    int32_t n = 0;
+    for (const struct led_queue *q = LIST_FIRST(&b->queues.led); q; q = LIST_NEXT(q, link))
+        n += q->core &&
+             (queue_stats(q->core).held > 0 || queue_changes(q->core) > queue_saved(q->core));
+    return n;
+}
+
 /* ---- events ---- */
 
 static void hook_moved(struct broker *b, struct partition *p)

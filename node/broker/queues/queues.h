@@ -9,7 +9,10 @@ extern const struct queue_hooks queue_hooks;
 
 bool queues_step(struct broker *b); /* before a step ends; false if there was nothing to do */
 void queues_init(struct queues *all);
-void queues_free(struct broker *b); /* completes nothing */
+void queues_free(struct broker *b);      /* completes nothing */
+void queues_close_all(struct broker *b); /* before the step ends */
+/* Those with locked records, or with changes that are not saved yet. */
+int32_t queues_count_busy(const struct broker *b);
 void queues_check_invariants(const struct broker *b);
 /* The handlers of peer calls (queue_calls.h). */
 void queues_serve_acks(struct broker *b, struct peer_incoming *in);

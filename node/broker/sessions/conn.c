@@ -3,6 +3,7 @@
 #include "broker/catalogue_wait.h"
 #include "broker/sessions/fetch_session.h"
 #include "broker/sessions/login.h"
+#include "broker/sessions/misdirected.h"
 #include "broker/sessions/permissions.h"
 #include "broker/sessions/quotas.h"
 #include "broker/sessions/share_session.h"
@@ -483,6 +484,10 @@ static bool conn_read(struct broker *b, struct conn *c, struct request_row *row,
         err_set(&err, ERR_UNSUPPORTED, "API key %d version %d is not supported", h->api_key,
                 h->api_version);
         conn_close(b, c, err.msg);
+        return false;
+    }
+    if (b->view && !site_originates(&b->view->site) && misdirected_must_leave(b, c, h->api_key)) {
+        conn_end(b, c, MISDIRECTED_REASON);
         return false;
     }
     if (c->pending >= BROKER_PIPELINE_MAX) {

@@ -2,6 +2,7 @@
  * their credential or the node's lease is gone. */
 #include "base/check.h"
 #include "base/codec.h"
+#include "catalogue/links.h"
 #include "catalogue/tokens.h"
 #include "events/http/origins.h"
 #include "events/http/websocket.h"
@@ -92,6 +93,20 @@ void gateway_review_credentials(struct gateway *g)
 
 /* ---- From the login to the handler ---- */
 
+/* Work that has begun may be finished while the site drains. */
+static bool suits_site(const struct exchange *x)
+{
+    const struct view_site *site = &x->gateway->view->site;
+    const struct route *spec = x->route->spec;
+    if (site_accepts_writes(site) || spec == &event_routes[ROUTE_TICKET] ||
+        strcmp(spec->method, "GET") == 0)
+        return true;
+    return site_originates(site) &&
+           (spec == &event_routes[ROUTE_COMMIT] || spec == &event_routes[ROUTE_ACKNOWLEDGE] ||
+            spec == &event_routes[ROUTE_RELEASE] || spec == &event_routes[ROUTE_REJECT] ||
+            spec == &event_routes[ROUTE_RENEW]);
+}
+
 static void handle(struct exchange_state *r)
 {
     ASSERT(!r->handled);
@@ -99,6 +114,14 @@ static void handle(struct exchange_state *r)
     int64_t left_ms = validity_ms(&r->x);
     if (left_ms == 0) {
         exchange_problem(&r->x, 401, "token.revoked", "the credential has expired or was revoked");
+        return;
+    }
+    if (!suits_site(&r->x)) {
+        exchange_add_field(&r->x, "Connection", "close"); /* the client resolves the name again */
+        exchange_problem(&r->x, 503,
+                         g->view->site.status.role < SITE_STANDBY ? "site.switching"
+                                                                  : "site.standby",
+                         "%s", view_site_rejection(g->view, &r->x.arena));
         return;
     }
     if (left_ms != INT64_MAX)

@@ -115,6 +115,9 @@ static bool check_scope(const struct read_request *r, struct exchange *x,
     if (r->ticket != NULL && ((q->raw && r->ticket->filter.has_fields) ||
                               !filter_is_within(&q->filter, &r->ticket->filter)))
         return fail(problem, 403, "ticket.scope", "the ticket does not cover these fields");
+    if (q->group.n > 0 && !site_originates(&gateway_view(x->gateway)->site))
+        return fail(problem, 503, "site.standby",
+                    "groups are served only by the primary site; read there, or without a group");
     if (q->group.n == 0 ||
         gateway_allows(x->gateway, &x->caller, (struct access_need){ACCESS_READ, ACCESS_GROUP},
                        q->group))

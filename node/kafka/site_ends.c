@@ -1,0 +1,83 @@
+#include "kafka/site_ends.h"
+
+#include "base/minmax.h"
+#include "broker/coordinators/txn_shard.h"
+#include "broker/partitions/txn_cuts.h"
+#include "broker/queues/queues.h"
+#include "kafka/access.h"
+#include "txn/drain.h"
+#include "wire/site.h"
+
+enum { SITE_CUTS_MAX = 100000 };
+
+static void add_cut(void *arg, const struct partition *p, int64_t producer_id, int64_t first_offset)
+{
+    struct bytes *cuts = arg;
+    struct wire_site_response_cut cut = {.topic = view_topic_name(p->topic->view),
+                                         .partition = p->index,
+                                         .producer_id = producer_id,
+                                         .first_offset = first_offset};
+    if (cuts->n < SITE_CUTS_MAX * sizeof cut)
+        bytes_add(cuts, &cut, sizeof cut);
+}
+
+static void describe_end(const struct partition *p, struct wire_site_response_end *e)
+{
+    memcpy(e->topic_id, p->topic->id.bytes, sizeof e->topic_id);
+    e->partition = p->index;
+    e->leader_epoch = p->leader_epoch;
+    e->start_offset = partition_start(p);
+    e->end_offset = plog_end_offset(p->log);
+    e->high_watermark = p->high_watermark;
+    e->last_epoch =
+        e->end_offset > plog_start_offset(p->log) ? plog_epoch_at(p->log, e->end_offset - 1) : -1;
+}
+
+static void describe_transactions(struct broker *b, bool aborts, struct wire_site_response *r)
+{
+    struct txn_unfinished sum = {.ending_since_ms = INT64_MAX};
+    for (struct coordinator *c = b->coordinators.first; c; c = c->next) {
+        if (!c->transactions) { /* it has not loaded them yet */
+            sum = (struct txn_unfinished){sum.n + 1, INT64_MIN};
+            continue;
+        }
+        if (aborts)
+            txn_time_out_all(c->transactions, txn_now(b));
+        txn_add_unfinished(c->transactions, &sum);
+    }
+    r->transaction_count = sum.n;
+    if (sum.ending_since_ms != INT64_MAX)
+        r->ending_age_ms =
+            (int32_t)(b->now_ms - max_i64(sum.ending_since_ms, b->now_ms - INT32_MAX));
+}
+
+void site_describe_ends(struct broker *b, struct request_row *row, struct wire_site_response *r)
+{
+    const struct wire_site_request *req = row->request;
+    struct bytes cuts = {0};
+    for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_id, &it);) {
+        const struct topic_row *t = it.value;
+        r->partition_count += t->view->is_retained ? 0 : t->view->partitions_n;
+    }
+    r->ends = arena_zalloc(&row->arena, (size_t)r->partition_count, sizeof *r->ends);
+    for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_id, &it);) {
+        const struct topic_row *t = it.value;
+        for (int32_t i = 0; i < t->view->partitions_n && !t->view->is_retained; i++) {
+            const struct partition *p = t->partition[i];
+            if (!p || !p->lead)
+                continue;
+            describe_end(p, &r->ends[r->ends_n++]);
+            if (req->subject == WIRE_SITE_CUTS)
+                cuts_each(b, p, add_cut, &cuts);
+        }
+    }
+    if (cuts.n > 0)
+        r->cuts = memcpy(arena_alloc(&row->arena, cuts.n), cuts.p, cuts.n);
+    r->cuts_n = (int32_t)(cuts.n / sizeof *r->cuts);
+    bytes_free(&cuts);
+    describe_transactions(b,
+                          req->aborts_transactions && access_is_gateway(row) &&
+                              b->view->site.status.role == SITE_DRAINING,
+                          r);
+    r->lock_count = queues_count_busy(b);
+}

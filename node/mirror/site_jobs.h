@@ -1,0 +1,17 @@
+/* The jobs that keep the roles of two sites (docs/internals/standby.md). */
+#ifndef MIRROR_SITE_JOBS_H
+#define MIRROR_SITE_JOBS_H
+
+#include "mirror/job.h"
+
+/* On every node: keeps run->partner current, pins its cluster ID, and tells the local broker its
+ * term. After each response it wakes *steps, unless that is NULL. */
+struct job *site_poll_new(struct link_run *run, struct job *const *steps);
+/* On the supervising node: carries out switchovers and failovers. */
+struct job *site_steps_new(struct link_run *run);
+
+/* Returns true, with the reason, if this site must not form a pair with the one that responded. */
+bool site_pairing_problem(const struct view *v, struct slice cluster_id,
+                          const struct wire_site_response *other, struct mirror_problem *out);
+
+#endif

@@ -1,0 +1,17 @@
+/* A coordinator's unfinished transactions, for a site that hands over to another one. */
+#ifndef TXN_DRAIN_H
+#define TXN_DRAIN_H
+
+#include "txn/coordinator.h"
+
+struct txn_unfinished {
+    int32_t n;               /* open, or lacking markers */
+    int64_t ending_since_ms; /* the oldest decision that lacks markers; INT64_MIN: unknown */
+};
+
+bool txn_is_open(const struct txn_coordinator *c, struct slice id);
+void txn_add_unfinished(const struct txn_coordinator *c, struct txn_unfinished *sum);
+/* The open transactions end with the next tick, as if their time had run out. */
+void txn_time_out_all(struct txn_coordinator *c, struct txn_time now);
+
+#endif
