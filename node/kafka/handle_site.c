@@ -68,6 +68,7 @@ static void respond(struct broker *b, struct request_row *row)
         break;
     case WIRE_SITE_ENDS:
     case WIRE_SITE_CUTS:
+    case WIRE_SITE_COORDINATORS:
         respond_with_ends(b, row);
         break;
     default:

@@ -51,18 +51,24 @@ static void describe_transactions(struct broker *b, bool aborts, struct wire_sit
             (int32_t)(b->now_ms - max_i64(sum.ending_since_ms, b->now_ms - INT32_MAX));
 }
 
+static int32_t partitions_to_list(const struct wire_site_request *req, const struct view_topic *t)
+{
+    bool is_asked = t->internal || req->subject != WIRE_SITE_COORDINATORS;
+    return is_asked && !t->is_retained ? t->partitions_n : 0;
+}
+
 void site_describe_ends(struct broker *b, struct request_row *row, struct wire_site_response *r)
 {
     const struct wire_site_request *req = row->request;
     struct bytes cuts = {0};
     for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_id, &it);) {
         const struct topic_row *t = it.value;
-        r->partition_count += t->view->is_retained ? 0 : t->view->partitions_n;
+        r->partition_count += partitions_to_list(req, t->view);
     }
     r->ends = arena_zalloc(&row->arena, (size_t)r->partition_count, sizeof *r->ends);
     for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_id, &it);) {
         const struct topic_row *t = it.value;
-        for (int32_t i = 0; i < t->view->partitions_n && !t->view->is_retained; i++) {
+        for (int32_t i = 0; i < partitions_to_list(req, t->view); i++) {
             const struct partition *p = t->partition[i];
             if (!p || !p->lead)
                 continue;

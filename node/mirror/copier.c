@@ -179,6 +179,8 @@ void copier_free(struct copier *c)
         task_reset(&l->task);
         mem_free(l);
     }
+    for (int i = 0; i < BARRIER_SCOPES; i++)
+        barrier_free(c->barrier[i]);
     task_reset(&c->metadata);
     task_reset(&c->rows);
     source_close(c->source[0]);

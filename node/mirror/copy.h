@@ -4,6 +4,7 @@
 #define MIRROR_COPY_H
 
 #include "base/map.h"
+#include "mirror/barrier.h"
 #include "mirror/bounds.h"
 #include "mirror/lag.h"
 #include "mirror/run.h"
@@ -23,6 +24,7 @@ struct copy_exact {
     int64_t gap_end;       /* if above `next`, the primary's log starts here */
     int64_t rewrite_start,
         rewrite_end; /* the log may start at the first once it has reached the second */
+    int64_t redriven_start, redriven_ms; /* a start that waits for the barrier of that moment */
 };
 
 struct copy_partition {
@@ -80,7 +82,8 @@ struct copy_lane {
     struct bounds starts, ends;
 };
 
-enum copy_admission { COPY_TAKE, COPY_HOLD, COPY_DISCARD };
+/* COPY_HOLD ends after MIRROR_HOLD_MS, and COPY_WAIT does not. */
+enum copy_admission { COPY_TAKE, COPY_HOLD, COPY_WAIT, COPY_DISCARD };
 
 /* What differs between a link from Kafka and a standby's. */
 struct copy_kind {
@@ -106,6 +109,7 @@ struct copier {
     const struct copy_kind *kind;
     struct link_run *run;
     struct source *source[2]; /* by is_dependent; their connections are mostly held by a Fetch */
+    struct barrier *barrier[BARRIER_SCOPES]; /* of a standby; owned, and created on demand */
     struct map by_name, by_source_id;
     TAILQ_HEAD(, copy_partition) partitions;
     SLIST_HEAD(, copy_lane) lanes;

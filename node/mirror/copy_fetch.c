@@ -80,7 +80,8 @@ void copy_admit(struct copy_lane *l)
     struct mirror_problem why;
     enum copy_admission admission =
         l->reply->response && c->kind->admit ? c->kind->admit(l, &why) : COPY_TAKE;
-    l->is_held = admission == COPY_HOLD && copy_now_ms(c) - l->received_ms < MIRROR_HOLD_MS;
+    l->is_held = admission == COPY_WAIT ||
+                 (admission == COPY_HOLD && copy_now_ms(c) - l->received_ms < MIRROR_HOLD_MS);
     if (l->is_held)
         return;
     for (struct copy_partition *p = TAILQ_FIRST(&c->partitions); p && admission != COPY_TAKE;

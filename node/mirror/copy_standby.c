@@ -6,16 +6,10 @@
 #include "mirror/batches.h"
 #include "wire/append.h"
 
-/* Their records and deletions refer to records of other topics. */
-static bool is_dependent(const struct view_topic *t)
-{
-    return t->internal || t->kind == TOPIC_DEAD_LETTERS || t->kind == TOPIC_QUARANTINE;
-}
-
 static void describe_topic(struct copy_topic *t)
 {
     memcpy(t->source_id, t->view->id.bytes, sizeof t->source_id);
-    t->is_dependent = is_dependent(t->view);
+    t->is_dependent = t->view->internal;
 }
 
 static void skip_validation(struct copy_lane *l)
@@ -30,6 +24,40 @@ static void set_position(const struct copy_partition *p, struct wire_fetch_reque
 {
     asked->fetch_offset = max_i64(p->next, p->exact.gap_end);
     asked->last_fetched_epoch = p->exact.gap_end > p->next ? -1 : p->exact.last_epoch;
+}
+
+static void wake(void *copier)
+{
+    copy_wake(copier);
+}
+
+static struct barrier *barrier_of(struct copier *c, enum barrier_scope scope)
+{
+    if (!c->barrier[scope])
+        c->barrier[scope] = barrier_new(c->run, scope, wake, c);
+    return c->barrier[scope];
+}
+
+static bool has_records(const struct wire_fetch_response *r)
+{
+    for (int32_t i = 0; i < r->responses_n; i++)
+        for (int32_t k = 0; k < r->responses[i].partitions_n; k++)
+            if (r->responses[i].partitions[k].records.n > 0)
+                return true;
+    return false;
+}
+
+/* A commit or an acknowledgement follows whatever was written before it. */
+static enum copy_admission admit_groups(struct copy_lane *l)
+{
+    struct copier *c = l->copier;
+    struct barrier *b = barrier_of(c, BARRIER_WITHOUT_GROUPS);
+    if (!has_records(l->reply->response) || barrier_has_passed(b, l->received_ms))
+        return COPY_TAKE;
+    for (struct copy_partition *p = TAILQ_FIRST(&c->partitions); p; p = TAILQ_NEXT(p, order))
+        if (p->asked_by == l)
+            copy_set_problem(p, barrier_problem(b));
+    return COPY_WAIT;
 }
 
 static enum copy_admission admit(struct copy_lane *l, struct mirror_problem *why)
@@ -47,6 +75,8 @@ static enum copy_admission admit(struct copy_lane *l, struct mirror_problem *why
                            (long long)r->catalogue_version);
         return COPY_HOLD;
     }
+    if (l->is_dependent)
+        return admit_groups(l);
     if (l->copier->unacknowledged_bytes >= l->copier->kind->unacknowledged_bytes) {
         mirror_problem_set(why, "link.local", "earlier records are still being replicated");
         return COPY_HOLD;
@@ -56,12 +86,28 @@ static enum copy_admission admit(struct copy_lane *l, struct mirror_problem *why
 
 /* ---- Records ---- */
 
+/* A redrive deletes records after it has put them back elsewhere, which must be copied first. */
+static int64_t start_after_redrive(struct copy_partition *p, int64_t start)
+{
+    struct copier *c = p->topic->copier;
+    struct copy_exact *x = &p->exact;
+    if (x->redriven_start <= p->start_sent) {
+        x->redriven_start = start;
+        x->redriven_ms = copy_now_ms(c);
+    }
+    bool has_passed = x->redriven_start > p->start_sent &&
+                      barrier_has_passed(barrier_of(c, BARRIER_ALL_TOPICS), x->redriven_ms);
+    return has_passed ? x->redriven_start : 0;
+}
+
 /* The log of groups is complete only with the rewrite that has raised its start, and that rewrite
  * lies below the high watermark. */
 static int64_t start_to_follow(struct copy_partition *p,
                                const struct wire_fetch_response_partition *got)
 {
     struct copy_exact *x = &p->exact;
+    if (p->topic->view->kind == TOPIC_DEAD_LETTERS || p->topic->view->kind == TOPIC_QUARANTINE)
+        return start_after_redrive(p, min_i64(got->log_start_offset, p->acknowledged));
     if (!p->topic->view->internal || p->acknowledged >= got->high_watermark)
         return min_i64(got->log_start_offset, p->acknowledged);
     if (x->rewrite_start <= p->start_sent) {

@@ -138,16 +138,30 @@ static void read_details(void *owner)
     task_then(&x->task, read_coordinators);
 }
 
+static void read_site(void *owner)
+{
+    inspect_read_site(owner);
+    respond(owner);
+}
+
+static const char *unchecked_without_secret(struct inspection *x)
+{
+    if (x->link->source.kind == LINK_KIND_WRIT)
+        return "the servers, TLS, the token and the other site's role";
+    return arena_printf(&x->task.arena,
+                        "%sthe login, the advertised addresses, topics, settings and ACLs",
+                        x->link->source.tls.certificate.n > 0 ? "the servers, TLS, " : "");
+}
+
 static bool read_cluster(struct inspection *x)
 {
     const struct mirror_problem *problem = x->metadata->problem;
     if (problem && strcmp(problem->code, "link.no-secret") == 0 && !x->request.lists_acls &&
         x->request.secret.n == 0) {
-        FINDINGS_WARN(&x->findings, problem->code,
-                      "without the secret, %sthe login, the advertised addresses, topics, settings "
-                      "and ACLs were not checked; use writ plan --link-secret %.*s=FILE",
-                      x->link->source.tls.certificate.n > 0 ? "the servers, TLS, " : "",
-                      SLICE_FMT(x->link->name));
+        FINDINGS_WARN(
+            &x->findings, problem->code,
+            "without the secret, %s were not checked; use writ plan --link-secret %.*s=FILE",
+            unchecked_without_secret(x), SLICE_FMT(x->link->name));
         return false;
     }
     const struct wire_metadata_response *metadata = inspection_response(x, x->metadata);
@@ -166,6 +180,11 @@ static void read_metadata(void *owner)
     struct inspection *x = owner;
     if (!read_cluster(x)) {
         respond(x);
+        return;
+    }
+    if (x->link->source.kind == LINK_KIND_WRIT) {
+        inspect_ask_site(x, x->metadata->response);
+        task_then(&x->task, read_site);
         return;
     }
     if (!x->request.lists_acls) {

@@ -74,7 +74,7 @@ ROOMS = {
     "tlsproxy": ("node", False, ["base", "os", "policy", "address", "httpclient", "threads"]),
     "oidc": ("node", False, ["base", "jwt", "httpclient", "threads"]),
     "otlp": ("node", False, ["base", "policy", "httpclient", "wire", "broker", "threads"]),
-    "kafkaclient": ("node", False, ["base", "os", "httpclient", "apiclient", "wire"]),
+    "kafkaclient": ("node", False, ["base", "os", "httpclient", "apiclient", "wire", "group"]),
     "backup": ("node", False, ["base", "schema", "sign", "policy", "audit", "httpclient", "cli", "wire", "kafkaclient",
                                "txn", "group", "queue", "catalogue", "decide", "os", "apiclient", "documents", "s3"]),
     "commands": ("node", False, ["base", "schema", "sign", "policy", "catalogue", "cli", "wire", "events", "kafkaclient", "os", "apiclient"]),
