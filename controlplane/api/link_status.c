@@ -1,6 +1,7 @@
 #include "api/link_status.h"
 
 #include "api/health.h"
+#include "api/site_status.h"
 #include "api/visible.h"
 #include "base/mem.h"
 #include "catalogue/links.h"
@@ -18,11 +19,18 @@ struct lag {
 struct topic_status {
     struct slice name;
     const struct view_topic *topic; /* NULL: the link has selected it but could not create it */
-    int64_t measured;               /* partitions */
+    int64_t measured, reached;      /* partitions */
     struct lag lag;
     struct reason problem, waiting;
     const char *unknown; /* why the lag is not known */
     struct health health;
+};
+
+/* The other site, from the node that has heard from it last. */
+struct partner_status {
+    struct slice json; /* empty: none has */
+    int64_t age_ms, catalogue_version;
+    bool responds, accepts_writes, is_deposed;
 };
 
 struct merged_status {
@@ -30,7 +38,10 @@ struct merged_status {
     struct slice name;
     struct health_reach reach;
     int32_t supervisor;
-    struct reason problem;
+    const struct view_site *site; /* NULL: the source is Kafka */
+    struct partner_status partner;
+    int64_t reported_records;
+    struct reason problem, waiting;
     int64_t groups, offsets_age_ms;
     struct map by_name;
     struct topic_status **topic;
@@ -78,13 +89,34 @@ static void take_topic_report(struct merged_status *s, const struct json_doc *d,
     uint32_t name = typed_member(d, item, "name", JSON_STRING);
     if (name == JSON_NONE)
         return;
-    struct topic_status *t = topic_status_of(s, json_string(d, name, s->x->arena));
+    struct slice text = json_string(d, name, s->x->arena);
+    struct topic_status *t = s->site ? map_get(&s->by_name, text) : topic_status_of(s, text);
+    if (!t)
+        return;
     int64_t lag_ms = number_or(d, item, "lag_ms", 0);
     t->measured += number_or(d, item, "measured", 0);
+    t->reached += number_or(d, item, "reached", 0);
+    s->reported_records += number_or(d, item, "lag_records", 0);
     t->lag.records += number_or(d, item, "lag_records", 0);
     t->lag.ms = lag_ms > t->lag.ms ? lag_ms : t->lag.ms;
     take_reason(s, d, json_get(d, item, "problem"), &t->problem);
     take_reason(s, d, json_get(d, item, "waiting"), &t->waiting);
+}
+
+static void take_partner(struct merged_status *s, const struct json_doc *d)
+{
+    uint32_t at = typed_member(d, 0, "partner", JSON_OBJECT);
+    uint32_t role = typed_member(d, at, "role", JSON_STRING);
+    int64_t age_ms = number_or(d, 0, "partner_age_ms", 0);
+    if (role == JSON_NONE || (s->partner.json.n > 0 && s->partner.age_ms <= age_ms))
+        return;
+    s->partner = (struct partner_status){
+        .json = arena_copy(s->x->arena, json_raw(d, at)),
+        .age_ms = age_ms,
+        .catalogue_version = number_or(d, at, "catalogue_version", 0),
+        .responds = typed_member(d, at, "responds", JSON_TRUE) != JSON_NONE,
+        .accepts_writes = typed_member(d, at, "accepts_writes", JSON_TRUE) != JSON_NONE,
+        .is_deposed = json_string_is(d, role, slice_str(site_role_name(SITE_DEPOSED)))};
 }
 
 static void take_node_report(struct merged_status *s, const struct api_part *part)
@@ -93,6 +125,8 @@ static void take_node_report(struct merged_status *s, const struct api_part *par
     if (api_part_parse(part, &d)) {
         uint32_t list = typed_member(&d, 0, "topics", JSON_ARRAY);
         take_reason(s, &d, json_get(&d, 0, "problem"), &s->problem);
+        take_reason(s, &d, json_get(&d, 0, "waiting"), &s->waiting);
+        take_partner(s, &d);
         if (part->node == s->supervisor) {
             s->groups = number_or(&d, 0, "groups", -1);
             s->offsets_age_ms = number_or(&d, 0, "offsets_age_ms", -1);
@@ -131,7 +165,8 @@ static const char *why_link_is_unknown(const struct merged_status *s)
 
 static void assess_linked_topic(const struct merged_status *s, struct topic_status *t)
 {
-    const struct topic_link *l = t->topic ? t->topic->link : NULL;
+    static const struct topic_link following = {.status.state = LINK_FOLLOWING};
+    const struct topic_link *l = !t->topic ? NULL : s->site ? &following : t->topic->link;
     bool has_cause = l && l->status.cause != LINK_CAUSE_NONE, copies = l && link_copies(l);
     if (has_cause)
         t->problem = (struct reason){link_cause_code(l->status.cause),
@@ -142,7 +177,10 @@ static void assess_linked_topic(const struct merged_status *s, struct topic_stat
     if (t->problem.code) /* the source may have grown since its last response */
         t->lag.records = -1;
     t->health.label = l ? link_state_name(l->status.state) : "absent";
-    if (has_cause)
+    bool has_diverged = t->problem.code && strcmp(t->problem.code, "link.diverged") == 0;
+    if (has_diverged)
+        t->health.label = link_state_name(LINK_STOPPED);
+    if (has_cause || has_diverged)
         t->health.state = HEALTH_CRITICAL;
     else if (t->problem.code || health_is_behind(t->lag.ms))
         t->health.state = HEALTH_WARNING;
@@ -169,13 +207,38 @@ static struct health health_of_link(const struct merged_status *s)
                            : (struct health){HEALTH_IDLE, "no topics", NULL};
 }
 
+static struct health health_of_pair(const struct merged_status *s)
+{
+    enum site_role role = s->site->status.role;
+    struct health link = health_of_link(s);
+    if (role == SITE_DEPOSED)
+        return (struct health){HEALTH_CRITICAL, "deposed",
+                               "The other site has become the primary. Run writ link resync here."};
+    if (s->partner.responds && s->partner.accepts_writes && site_accepts_writes(s->site))
+        return (struct health){HEALTH_CRITICAL, "two primaries", "Both sites accept writes."};
+    if (s->partner.responds && s->partner.is_deposed)
+        return (struct health){HEALTH_WARNING, "no standby",
+                               "The other site is deposed. Run writ link resync there."};
+    if ((role != SITE_PRIMARY && role != SITE_STANDBY) || s->site->status.has_yielded)
+        return (struct health){HEALTH_WARNING, "switching", NULL};
+    if (health_is_problem(link.state))
+        return link;
+    if (!s->partner.responds)
+        return (struct health){HEALTH_UNKNOWN, "unknown", "The other site has not responded."};
+    if (role == SITE_STANDBY && s->site->copied_version == 0)
+        return (struct health){HEALTH_UNKNOWN, "unknown", "The catalogue has not been copied yet."};
+    return (struct health){HEALTH_OK, "healthy", NULL};
+}
+
 static struct lag lag_of_link(const struct merged_status *s)
 {
     const struct lag unknown = {-1, -1};
     struct lag sum = {-1, 0};
+    if (s->site && site_copies(s->site) && s->site->copied_version > 0 && s->partner.responds)
+        sum.ms = 0; /* also without topics */
     for (size_t i = 0; i < s->topics_n; i++) {
         const struct topic_status *t = s->topic[i];
-        if (t->topic && t->topic->link->status.state >= LINK_SEALED)
+        if (!s->site && t->topic && t->topic->link->status.state >= LINK_SEALED)
             continue;
         if (t->lag.ms < 0)
             return unknown;
@@ -227,7 +290,7 @@ static void put_stored_state(struct json_writer *w, const struct view_topic *t)
     json_member_bool(w, "forced", s->is_forced);
 }
 
-static void put_topic_status(struct json_writer *w, const struct topic_status *t)
+static void put_topic_status(struct json_writer *w, const struct topic_status *t, bool is_site)
 {
     json_begin_object(w);
     json_member_text(w, "name", t->name);
@@ -237,8 +300,48 @@ static void put_topic_status(struct json_writer *w, const struct topic_status *t
     json_member_cstr(w, "unknown", t->unknown);
     put_reason(w, "problem", t->problem);
     put_reason(w, "waiting", t->waiting);
-    if (t->topic)
+    if (t->topic && is_site)
+        json_member_int(w, "partitions", t->topic->partitions_n);
+    else if (t->topic)
         put_stored_state(w, t->topic);
+    json_end_object(w);
+}
+
+/* The lag of a partition that has never been complete counts from the start of its copy, and so
+ * says nothing about the age of the missing records. */
+static void put_uncopied(struct json_writer *w, const struct merged_status *s)
+{
+    int64_t unknown_n = 0, ms = lag_of_link(s).ms;
+    int64_t versions = s->partner.catalogue_version - (int64_t)s->site->copied_version;
+    for (size_t i = 0; i < s->topics_n; i++)
+        if (s->topic[i]->reached < s->topic[i]->topic->partitions_n)
+            unknown_n += s->topic[i]->topic->partitions_n - s->topic[i]->reached;
+    if (ms >= 0 && s->partner.age_ms > ms)
+        ms = s->partner.age_ms;
+    json_begin_object(w);
+    put_known_seconds(w, "seconds", unknown_n > 0 ? -1 : ms);
+    json_member_int(w, "records", s->reported_records);
+    json_member_known(w, "catalogue_versions",
+                      s->partner.json.n == 0 ? -1
+                      : versions > 0         ? versions
+                                             : 0);
+    json_member_int(w, "unknown_partitions", unknown_n);
+    json_end_object(w);
+}
+
+static void put_pair(struct json_writer *w, const struct merged_status *s)
+{
+    json_name(w, "site");
+    json_begin_object(w);
+    site_put_members(w, s->x->view);
+    put_reason(w, "waiting", s->waiting);
+    json_name(w, "partner");
+    json_put_raw(w, s->partner.json.n > 0 ? s->partner.json : slice_str("null"));
+    json_name(w, "uncopied");
+    if (site_copies(s->site))
+        put_uncopied(w, s);
+    else
+        json_put_null(w);
     json_end_object(w);
 }
 
@@ -250,7 +353,9 @@ static void put_link_status(const struct merged_status *s)
     json_member_text(&w, "name", s->name);
     json_member_text(&w, "source_cluster_id", view_link_of(s->x->view, s->name).cluster_id);
     json_member_known(&w, "node", s->supervisor);
-    health_put(&w, "health", health_of_link(s));
+    health_put(&w, "health", s->site ? health_of_pair(s) : health_of_link(s));
+    if (s->site)
+        put_pair(&w, s);
     put_reason(&w, "problem", s->problem);
     put_link_lag(&w, lag_of_link(s));
     json_member_known(&w, "groups", s->groups);
@@ -259,7 +364,7 @@ static void put_link_status(const struct merged_status *s)
     json_name(&w, "topics");
     json_begin_array(&w);
     for (size_t i = 0; i < s->topics_n; i++)
-        put_topic_status(&w, s->topic[i]);
+        put_topic_status(&w, s->topic[i], s->site != NULL);
     json_end_array(&w);
     json_end_object(&w);
 }
@@ -280,9 +385,12 @@ static void on_link_reports(struct api_ctx *x, struct api_pending *p, const stru
                               .groups = -1,
                               .offsets_age_ms = -1};
     map_init(&s.by_name, x->view->version);
-    for (size_t i = 0; i < x->view->topics_n; i++) {
+    const struct view_document *pair = view_site_link(x->view);
+    s.site = pair && slice_eq(pair->name, s.name) ? &x->view->site : NULL;
+    for (size_t i = 0; i < (s.site ? x->view->topics_all_n : x->view->topics_n); i++) {
         const struct view_topic *t = view_topic_at(x->view, i);
-        if (t->link && slice_eq(t->link->link, s.name))
+        if (s.site ? site_copies(s.site) && !t->is_retained
+                   : t->link && slice_eq(t->link->link, s.name))
             topic_status_of(&s, t->name)->topic = t;
     }
     for (size_t i = 0; i < n; i++)

@@ -1,6 +1,6 @@
-/* Commands that move topics in from another cluster. */
+/* Commands that move topics in from another cluster, or move the primary between two sites. */
 #include "cli/commands.h"
-#include "cli/link.h"
+#include "cli/link_site.h"
 
 static const struct cli_option import_options[] = {
     {"dry-run", 0, NULL, "show what would be imported, and change nothing"},
@@ -13,6 +13,18 @@ static const struct cli_option promote_options[] = {
     {"dry-run", 0, NULL, "show the topics and their lag, and change nothing"},
     {"accept", 0, "GUARD", "loses-records: take the topics as they are, without the source"},
     {"credentials-file", 0, "FILE", "file with USER:PASSWORD for the source's registry"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option switchover_options[] = {
+    {"to", 0, "SITE", "the new primary: here or other (default: the present standby)"},
+    {"timeout", 0, "DURATION", "give up after this time, and keep the roles (default 1m)"},
+    {"dry-run", 0, NULL, "check the request, and change nothing"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option failover_options[] = {
+    {"accept", 0, "GUARD", "loses-records: go on without what has not been copied"},
+    {"timeout", 0, "DURATION", "stop waiting after this time; the site continues (default 1m)"},
+    {"dry-run", 0, NULL, "show what would be lost, and change nothing"},
     END_OF_OPTIONS,
 };
 static const struct cli_option revert_options[] = {
@@ -30,19 +42,33 @@ static const struct cli_option resync_options[] = {
 
 static const struct cli_command commands[] = {
     {"link list", "", 0, 0, NULL, true, true, cli_link_list, "list the links to other clusters",
-     "A link copies topics and group offsets from a Kafka cluster, its source. Create\n"
-     "one by applying a document of the kind Link.\n\n"
+     "A link copies topics and group offsets from a Kafka cluster, its source, or joins\n"
+     "a standby to its primary. Create one by applying a document of the kind Link.\n\n"
      "  writ link list\n"},
     {"link status", "[NAME]", 0, 1, NULL, true, true, cli_link_status,
      "show the state and the lag of linked topics",
      "For each topic, it also shows what stops it, what it waits for, and why its lag\n"
-     "is unknown.\n\n"
+     "is unknown. For a pair of sites, it shows their roles and terms.\n\n"
      "  writ link status old\n"},
     {"link secret", "NAME", 1, 1, NULL, true, false, cli_link_secret,
-     "set the password or key with which a link logs in",
+     "set the password, key or token with which a link logs in",
      "Standard input has the password, the key of the client certificate in PEM, or the\n"
-     "key and then a line with the password. The secret cannot be read back.\n\n"
+     "key and then a line with the password. A link to another site takes a token with\n"
+     "the role standby. The secret cannot be read back.\n\n"
      "  writ link secret old < password.txt\n"},
+    {"link switchover", "NAME", 1, 1, switchover_options, true, true, cli_link_switchover,
+     "exchange the roles of a primary and its standby, without loss",
+     "Run it at either site. Writes pause until the standby has everything; then point\n"
+     "the clients at the new primary. The sites continue if the command is interrupted.\n"
+     "With --to, repeating it never switches back.\n\n"
+     "  writ link switchover site --to here\n"},
+    {"link failover", "NAME", 1, 1, failover_options, true, true, NULL,
+     "make a standby the primary when the other site is lost",
+     "Run it at the standby. What has not been copied is missing, and open transactions\n"
+     "are aborted and listed. The old primary accepts writes until it learns of the\n"
+     "failover, and then needs writ link resync. The command can be repeated.\n\n"
+     "  writ link failover site --dry-run\n"
+     "  writ link failover site --accept loses-records\n"},
     {"link import", "NAME", 1, 1, import_options, true, false, NULL,
      "copy the source's ACLs and schemas, and list the users to create",
      "ACLs become Grants named acl.*. An ACL that would permit more here than at the\n"
@@ -71,4 +97,4 @@ static const struct cli_command commands[] = {
      "  writ link resync old --topic orders.paid --save /backup/orders-before-resync\n"},
 };
 
-const struct cli_section cli_links = CLI_SECTION("Moving from Kafka", commands, NULL);
+const struct cli_section cli_links = CLI_SECTION("Links and standby sites", commands, NULL);

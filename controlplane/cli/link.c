@@ -2,6 +2,7 @@
 #include "cli/link.h"
 
 #include "base/codec.h"
+#include "cli/link_site.h"
 #include "cli/table.h"
 #include "documents/text.h"
 
@@ -98,7 +99,10 @@ static void print_status(const cJSON *status)
         table_cell(status, "offsets_age_seconds", &text);
         bytes_add_str(&text, " ago");
     }
-    table_fact("Groups", text.n > 0 ? bytes_cstr(&text) : "unknown");
+    if (cJSON_HasObjectItem(status, "site"))
+        cli_site_print_pair(status);
+    else
+        table_fact("Groups", text.n > 0 ? bytes_cstr(&text) : "unknown");
     bytes_clear(&text);
     if (cJSON_GetArraySize(output_member(status, "missing")) > 0) {
         bytes_add_str(&text, "node ");
@@ -175,7 +179,8 @@ static void add_topic_counts(cJSON *link)
             name_unknown_lag(cJSON_GetObjectItem(link, "status"));
     }
     cJSON_AddNumberToObject(link, "topics", cJSON_GetArraySize(topics));
-    cJSON_AddNumberToObject(link, "promoted", promoted);
+    if (output_member(link, "status.site") == NULL)
+        cJSON_AddNumberToObject(link, "promoted", promoted);
 }
 
 int cli_link_list(struct cli *c)
@@ -211,7 +216,8 @@ static int read_secret(const struct cli *c, struct bytes *secret)
     while (secret->n > 0 && (secret->p[secret->n - 1] == '\n' || secret->p[secret->n - 1] == '\r'))
         secret->n--;
     if (secret->n == 0 || memchr(secret->p, 0, secret->n) || !utf8_valid(bytes_slice(secret)))
-        return cli_usage(c, "standard input must have a password, or a key in PEM, as UTF-8 text");
+        return cli_usage(
+            c, "standard input must have a password, a token or a key in PEM, as UTF-8 text");
     return 0;
 }
 

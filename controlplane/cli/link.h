@@ -29,5 +29,10 @@ cJSON *cli_link_new_request(bool accepts_loss, bool is_dry_run);
 /* Requests an action, such as "/resync", for the patterns of --topic or else for all topics. Takes
  * the body. */
 int cli_link_request(const struct cli *c, const char *action, cJSON *body, struct answer *plan);
+/* Likewise, without topics. */
+int cli_link_post(const struct cli *c, const char *action, cJSON *body, struct answer *plan);
+/* Reads the link's status, unless status->status is not 200 afterwards. Silence is an error only
+ * if *heard_ms, which a response updates, is long ago. */
+int cli_link_poll(const struct cli *c, int64_t *heard_ms, struct answer *status);
 
 #endif

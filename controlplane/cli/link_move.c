@@ -50,6 +50,11 @@ int cli_link_request(const struct cli *c, const char *action, cJSON *body, struc
         cJSON_AddItemToArray(patterns, cJSON_CreateString(pattern));
     if (patterns->child == NULL)
         cJSON_AddItemToArray(patterns, cJSON_CreateString("*"));
+    return cli_link_post(c, action, body, plan);
+}
+
+int cli_link_post(const struct cli *c, const char *action, cJSON *body, struct answer *plan)
+{
     int rc = cli_link_call(c, "POST", c->argument[0], action, body, plan);
     const cJSON *v, *violations = rc == 0 ? output_member(plan->json, "violations") : NULL;
     cJSON_ArrayForEach(v, violations) rc = cli_fail(CLI_REFUSED, "%s", answer_text(v, "detail"));
@@ -203,31 +208,39 @@ static bool take_status(struct move *m, const cJSON *status)
     return pending != NULL;
 }
 
+int cli_link_poll(const struct cli *c, int64_t *heard_ms, struct answer *status)
+{
+    struct bytes path = {0};
+    struct err err;
+    *status = (struct answer){0};
+    kind_path(&path, "links", c->argument[0]);
+    bytes_add_str(&path, "/status");
+    int rc = answer_fetch(c->target, "GET", bytes_cstr(&path), NULL, status, &err);
+    bytes_free(&path);
+    if (rc == 0 && status->status < 500) {
+        *heard_ms = clock_monotonic_ms();
+        return status->status == 200 ? 0 : answer_tell(status);
+    }
+    status->status = 0;
+    if (clock_monotonic_ms() - *heard_ms <= CLI_SILENCE_MAX_MS)
+        return 0;
+    return cli_fail(CLI_UNREACHABLE, "no server responds. The request remains in force; see writ "
+                                     "link status for its result");
+}
+
 static int watch_move(struct move *m)
 {
     int64_t began_ms = clock_monotonic_ms(), heard_ms = began_ms;
-    struct bytes path = {0};
     int rc = 0;
-    kind_path(&path, "links", m->c->argument[0]);
-    bytes_add_str(&path, "/status");
     m->told_ms = began_ms - MOVE_TELL_MS / 2;
     for (bool waits = true; waits && rc == 0;) {
-        struct answer a = {0};
-        struct err err;
+        struct answer a;
         clock_pause_ms(CLI_JOB_PAUSE_MS);
-        bool responds = answer_fetch(m->c->target, "GET", bytes_cstr(&path), NULL, &a, &err) == 0 &&
-                        a.status < 500;
-        heard_ms = responds ? clock_monotonic_ms() : heard_ms;
-        if (responds && a.status == 200)
+        rc = cli_link_poll(m->c, &heard_ms, &a);
+        if (a.status == 200)
             waits = take_status(m, a.json) && heard_ms - began_ms - MOVE_GRACE_MS < m->timeout_ms;
-        else if (responds)
-            rc = answer_tell(&a);
-        else if (clock_monotonic_ms() - heard_ms > CLI_SILENCE_MAX_MS)
-            rc = cli_fail(CLI_UNREACHABLE, "no server responds. The request remains in force; "
-                                           "repeat the command to see its result");
         answer_free(&a);
     }
-    bytes_free(&path);
     return rc;
 }
 

@@ -1,5 +1,6 @@
 /* status: every node at a glance. */
 #include "cli/display.h"
+#include "cli/link_site.h"
 #include "cli/status_health.h"
 #include "cli/status_quarantines.h"
 #include "cli/table.h"
@@ -139,6 +140,7 @@ static void tell_cluster(const cJSON *status)
     struct bytes cell = {0};
     output_cell(status, "controller", &cell);
     table_note("Cluster %s, controller: node %s", text_of(status, "cluster_id"), bytes_cstr(&cell));
+    cli_site_print_role(output_member(status, "site"));
     if (cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(status, "digests_agree")))
         table_note("ALARM: nodes have different contents at the same catalogue version");
     bytes_clear(&cell);
@@ -210,6 +212,7 @@ static void tell_node(const cJSON *nodes, const cJSON *node)
                                           {"LAST_HEARD", "heard_ago_ms"},
                                           {"ENFORCED", "enforced_version"}};
     table_fact("Cluster", answer_text(node, "cluster_id"));
+    cli_site_print_role(output_member(node, "site"));
     table_fact("Data", answer_text(node, "data"));
     table_fact("Kafka", answer_text(node, "kafka"));
     table_fact("Admin", answer_text(node, "admin"));

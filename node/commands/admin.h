@@ -8,5 +8,6 @@
 int group_reset_run(struct cli *c);
 int transaction_list_run(struct cli *c);
 int transaction_abort_run(struct cli *c);
+int link_failover_run(struct cli *c);
 
 #endif

@@ -195,6 +195,7 @@ int main(int argc, char **argv)
                                             {"read", run_read},
                                             {"send", send_run},
                                             {"recover", recover_run},
+                                            {"link failover", link_failover_run},
                                             {"link promote", link_promote_run},
                                             {"link resync", link_resync_run},
                                             {"topic cut", cut_run},

@@ -7,6 +7,7 @@
 #include "main/observe.h"
 #include "main/status_backup.h"
 #include "main/status_health.h"
+#include "main/status_site.h"
 
 #include "base/codec.h"
 #include "base/json.h"
@@ -67,11 +68,12 @@ static void write_note(const struct node *n, const struct view *v, const struct 
     *out = 0;
     if (!v || v->nodes_n <= 1) /* who has taken others in is meant to be a cluster */
         identity_note(n->bundle, thread_wall_ms(), out);
-    if (counts->short_of_replicas)
+    if (counts->short_of_replicas && v && !site_copies(&v->site))
         snprintf(out, IDENTITY_NOTE_BYTES,
-                 "%" PRIu64 " partitions have fewer replicas than before the recovery; they are "
+                 "%" PRIu64 " partitions have fewer replicas than %s; they are "
                  "restored when nodes are added (writ node add)",
-                 counts->short_of_replicas);
+                 counts->short_of_replicas,
+                 v->site.status.term > 0 ? "they ask for" : "before the recovery");
 }
 
 void status_note(struct node *n, char out[IDENTITY_NOTE_BYTES])
@@ -415,7 +417,9 @@ static void put_alarms(struct json_writer *w, const struct node *n, const struct
     doors_alarm(n, w);
     alarm_awaited(w, f, view);
     alarm_contracts(w, view);
-    alarm_compaction(w, view);
+    if (view && !site_copies(&view->site))
+        alarm_compaction(w, view);
+    status_site_alarms(w, view, thread_time_ms());
     gateway_link_alarms(n->events_http.gateway, w);
     status_backup_alarms(w, view, thread_wall_ms());
     if (f->audit_damaged)
@@ -465,6 +469,7 @@ void status_write(struct node *n, struct bytes *out)
     json_end_array(&w);
     if (lacks_space(n))
         json_member_bool(&w, "disk_full", true);
+    status_site_write(&w, view);
     put_clock(&w, &f);
     put_alarms(&w, n, &f, &partitions, view);
     status_waiting_write(&n->waiting, view, thread_wall_ms(), &w);
@@ -540,7 +545,7 @@ static double open_descriptors(void)
 
 static int64_t backup_age_s(const struct view *v)
 {
-    int64_t at_ms = v ? v->backup_ms : 0, now_ms = thread_wall_ms();
+    int64_t at_ms = status_backup_ms(v), now_ms = thread_wall_ms();
     return !at_ms ? -1 : (now_ms > at_ms ? now_ms - at_ms : 0) / 1000;
 }
 

@@ -203,6 +203,7 @@ void copier_describe(const struct copier *c, struct mirror_topic_report *out)
             continue;
         int64_t end = max_i64(p->acknowledged, copy_row(p).first_offset);
         out->partitions_n++;
+        out->reached_n += p->lag.has_reached;
         out->unknown_n += p->lag.source_end < 0;
         out->lag_records += max_i64(p->lag.source_end - end, 0);
         out->lag_ms = max_i64(out->lag_ms, lag_age_ms(&p->lag, now_ms));

@@ -12,6 +12,16 @@ static const struct view_topic *next_supervised(const struct view *v, const stru
     return NULL;
 }
 
+static bool partner_responds(const struct mirror_report *r)
+{
+    return r->partner.is_known && r->partner.age_ms < MONITOR_SILENCE_MS;
+}
+
+static bool partner_accepts_writes(const struct mirror_report *r)
+{
+    return site_accepts_writes(&(struct view_site){.status.role = r->partner.role});
+}
+
 /* ---- Status ---- */
 
 static void put_problem(struct json_writer *w, const char *name, const struct mirror_problem *p)
@@ -25,11 +35,32 @@ static void put_problem(struct json_writer *w, const char *name, const struct mi
     json_end_object(w);
 }
 
+static void put_partner(struct json_writer *w, const struct mirror_report *r)
+{
+    const struct mirror_partner *p = &r->partner;
+    json_member_int(w, "partner_age_ms", p->age_ms);
+    json_name(w, "partner");
+    json_begin_object(w);
+    json_member_cstr(w, "role", site_role_name(p->role));
+    json_member_int(w, "term", p->term);
+    json_member_bool(w, "accepts_writes", partner_accepts_writes(r));
+    json_member_bool(w, "responds", partner_responds(r));
+    json_name(w, "age_seconds");
+    json_put_double(w, (double)p->age_ms / 1000);
+    json_member_bool(w, "links_back", p->links_back);
+    json_member_int(w, "level", p->level);
+    json_member_int(w, "catalogue_version", (int64_t)p->catalogue_version);
+    json_end_object(w);
+}
+
 void mirror_write_report(const struct mirror_report *r, struct json_writer *w)
 {
     json_begin_object(w);
     json_member_text(w, "name", r->name);
     put_problem(w, "problem", &r->problem);
+    put_problem(w, "waiting", &r->waiting);
+    if (r->partner.is_known)
+        put_partner(w, r);
     if (r->supervises && r->offsets_age_ms >= 0) {
         json_member_int(w, "groups", r->groups_n);
         json_member_int(w, "offsets_age_ms", r->offsets_age_ms);
@@ -41,6 +72,7 @@ void mirror_write_report(const struct mirror_report *r, struct json_writer *w)
         json_begin_object(w);
         json_member_text(w, "name", t->name);
         json_member_int(w, "measured", t->partitions_n - t->unknown_n);
+        json_member_int(w, "reached", t->reached_n);
         json_member_int(w, "lag_records", t->lag_records);
         json_member_int(w, "lag_ms", t->lag_ms);
         put_problem(w, "problem", &t->problem);
@@ -124,6 +156,12 @@ static void add_offsets_age(const struct mirror_report *r, struct sampling s)
         METRIC_ADD(s.out, (double)r->offsets_age_ms / 1000, r->name);
 }
 
+static void add_partner_role(const struct mirror_report *r, struct sampling s)
+{
+    if (partner_responds(r))
+        METRIC_ADD(s.out, 1, r->name, slice_str(site_role_name(r->partner.role)));
+}
+
 void mirror_metrics(const struct mirror_reports *all, struct metric_set *out)
 {
     if (all->n == 0)
@@ -187,6 +225,22 @@ static void alarm_progress(struct monitored_link *l, const struct mirror_report 
     end_alarm(r, out);
 }
 
+/* Just after a switchover, the last response of the other site may still have its old role. */
+static void alarm_partner(struct monitored_link *l, const struct view *v,
+                          const struct mirror_report *r, int64_t now_ms, struct bytes *out)
+{
+    bool leads = partner_responds(r) && site_accepts_writes(&v->site);
+    if (!leads || !partner_accepts_writes(r))
+        l->single_ms = now_ms;
+    if (now_ms - l->single_ms > MONITOR_SILENCE_MS)
+        bytes_add_str(out, "there are two primaries, and both accept writes");
+    else if (leads && r->partner.role == SITE_DEPOSED)
+        bytes_add_str(out, "the other site is deposed, and copies nothing until its resync");
+    else
+        return;
+    end_alarm(r, out);
+}
+
 void mirror_alarms(struct mirror_monitor *m, const struct mirror_reports *all, int64_t now_ms,
                    struct bytes *out)
 {
@@ -195,11 +249,13 @@ void mirror_alarms(struct mirror_monitor *m, const struct mirror_reports *all, i
     for (size_t i = 0; i < m->links_n; i++) {
         const struct mirror_report *r = &all->link[i];
         struct monitored_link *l = &m->link[i];
-        *l = (struct monitored_link){.name_hash = hash_bytes(r->name, 0), .sound_ms = now_ms};
+        *l = (struct monitored_link){
+            .name_hash = hash_bytes(r->name, 0), .sound_ms = now_ms, .single_ms = now_ms};
         for (size_t k = 0; k < before.links_n; k++)
             if (before.link[k].name_hash == l->name_hash)
                 *l = before.link[k];
         alarm_causes(all->view, r, out);
+        alarm_partner(l, all->view, r, now_ms, out);
         alarm_progress(l, r, now_ms, out);
     }
 }

@@ -9,6 +9,7 @@
 
 enum {
     MONITOR_PROBLEM_MS = 15000, /* a shorter problem, such as an election, raises no alarm */
+    MONITOR_SILENCE_MS = 5000,  /* after this, the role of the other site is out of date */
     MONITOR_LAG_MS = 60000,
 };
 
@@ -16,7 +17,8 @@ enum {
 struct mirror_monitor {
     struct monitored_link {
         uint64_t name_hash;
-        int64_t sound_ms; /* when it last had no problem */
+        int64_t sound_ms;  /* when it last had no problem */
+        int64_t single_ms; /* when at most one site was last known to accept writes */
         int64_t sampled_ms, lag_records;
         bool is_behind,
             stays_behind; /* at the last sample, and without gain since the one before */

@@ -8,8 +8,9 @@
 /* A selected topic. It does not exist here if the link has failed to create it. */
 struct mirror_topic_report {
     struct slice name;
-    int32_t partitions_n; /* that this node copies; the next three are about them */
+    int32_t partitions_n; /* that this node copies; the next four are about them */
     int32_t unknown_n;    /* of those: their lag is not known yet, and counts from the first try */
+    int32_t reached_n;    /* of those: they have had all that the source had at some time */
     int64_t lag_records;  /* offsets, in all of them */
     int64_t lag_ms;       /* the largest */
     struct mirror_problem problem;

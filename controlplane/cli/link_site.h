@@ -1,0 +1,19 @@
+/* The commands and the output for a pair of sites. An int is an exit code. */
+#ifndef CLI_LINK_SITE_H
+#define CLI_LINK_SITE_H
+
+#include "cli/link.h"
+
+/* link_switch.c */
+int cli_link_switchover(struct cli *c);
+/* Adds an object to `list` for each transaction and partition that a failover aborts. */
+typedef int cli_cut_lister(const struct cli *c, cJSON *list);
+int cli_link_failover(struct cli *c, cli_cut_lister *list_cut);
+
+/* link_site.c. `site` is the member of that name in a link's or node's status, and may be NULL. */
+bool cli_site_is(const cJSON *site, const char *role);
+void cli_site_print_role(const cJSON *site);
+void cli_site_print_pair(const cJSON *link_status);
+void cli_site_print_loss(const cJSON *site);
+
+#endif

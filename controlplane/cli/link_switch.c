@@ -1,0 +1,303 @@
+/* writ link switchover and failover. The nodes do the work; a command requests it and watches. */
+#include "cli/link_site.h"
+
+#include "cli/table.h"
+
+enum {
+    SWITCH_TIMEOUT_MS = 60000,
+    SWITCH_NOTICE_MS = 2000, /* after the timeout, for the other site's last step to arrive */
+    SWITCH_GRACE_MS = 15000, /* likewise, for the nodes to give up */
+    SWITCH_POLL_MS = 100,
+    SWITCH_TELL_MS = 2000,
+};
+
+struct role_change {
+    struct cli *c;
+    bool is_failover, comes_here;
+    int64_t timeout_ms, began_ms, told_ms;
+    struct answer before, latest; /* the link's status */
+    const cJSON *site;            /* of the newer one */
+    const char *told_step;
+    struct bytes waited; /* the last reason; the nodes forget it when they give up */
+};
+
+static bool site_has(const struct role_change *s, const char *path)
+{
+    return cJSON_IsTrue(output_member(s->site, path));
+}
+
+static bool is_handing_over(const cJSON *site)
+{
+    return cli_site_is(site, "preparing") || cli_site_is(site, "draining") ||
+           cli_site_is(site, "frozen");
+}
+
+static bool has_arrived(const struct role_change *s)
+{
+    return s->comes_here ? cli_site_is(s->site, "primary")
+                         : cli_site_is(s->site, "standby") && !site_has(s, "has_yielded");
+}
+
+/* ---- The request ---- */
+
+static int begin_change(struct role_change *s)
+{
+    s->timeout_ms = SWITCH_TIMEOUT_MS;
+    int rc = cli_link_timeout(s->c, &s->timeout_ms);
+    if (rc == 0)
+        rc = cli_link_call(s->c, "GET", s->c->argument[0], "/status", NULL, &s->before);
+    s->site = output_member(s->before.json, "site");
+    if (rc == 0 && !cJSON_IsObject(s->site))
+        rc = cli_fail(CLI_REFUSED, "the source of Link %s is not a site: see writ link promote",
+                      s->c->argument[0]);
+    return rc;
+}
+
+static void end_change(struct role_change *s)
+{
+    answer_free(&s->before);
+    answer_free(&s->latest);
+    bytes_free(&s->waited);
+}
+
+static int request_change(const struct role_change *s)
+{
+    cJSON *body = cli_link_new_request(s->is_failover, cli_flag(s->c, "dry-run"));
+    struct answer plan;
+    char timeout[32];
+    (void)snprintf(timeout, sizeof timeout, "%lldms", (long long)s->timeout_ms);
+    if (!s->is_failover)
+        cJSON_AddStringToObject(body, "timeout", timeout);
+    int rc = cli_link_post(s->c, s->is_failover ? "/failover" : "/switchover", body, &plan);
+    answer_free(&plan);
+    return rc;
+}
+
+/* ---- Watching ---- */
+
+static const char *step_of_change(const struct role_change *s)
+{
+    const cJSON *primary = s->comes_here ? output_member(s->site, "partner") : s->site;
+    if (s->is_failover)
+        return "Taking over";
+    if (cli_site_is(primary, "preparing"))
+        return "Waiting for the standby to catch up";
+    if (cli_site_is(primary, "draining"))
+        return "Writes are paused; ending open transactions";
+    if (cli_site_is(primary, "frozen"))
+        return "Writes are paused; copying the last records";
+    return cli_site_is(primary, "standby") ? "Waiting for the new primary to take over"
+                                           : "Waiting for the primary to begin";
+}
+
+static void tell_step(struct role_change *s)
+{
+    const char *step = step_of_change(s);
+    const char *why = answer_text(output_member(s->site, "waiting"), "detail");
+    why = *why ? why : answer_text(output_member(s->latest.json, "problem"), "detail");
+    bool is_news = *why && strcmp(why, bytes_cstr(&s->waited)) != 0 &&
+                   (s->waited.n == 0 || clock_monotonic_ms() - s->told_ms >= SWITCH_TELL_MS);
+    if (step == s->told_step && !is_news)
+        return;
+    (void)fprintf(stderr, "%s%s%s\n", step, *why ? ": " : "", why);
+    s->told_step = step;
+    s->told_ms = clock_monotonic_ms();
+    if (*why)
+        bytes_clear(&s->waited);
+    bytes_add_str(&s->waited, why);
+}
+
+/* The node that responds may not have seen the request yet. */
+static bool was_given_up(const struct role_change *s, int64_t overdue_ms)
+{
+    if (s->comes_here)
+        return !s->is_failover && overdue_ms > SWITCH_NOTICE_MS &&
+               site_has(s, "partner.responds") &&
+               cli_site_is(output_member(s->site, "partner"), "primary");
+    return cli_site_is(s->site, "primary") &&
+           cJSON_GetNumberValue(output_member(s->site, "version")) >
+               cJSON_GetNumberValue(output_member(s->before.json, "site.version"));
+}
+
+static int judge_progress(struct role_change *s)
+{
+    int64_t overdue_ms = clock_monotonic_ms() - s->began_ms - s->timeout_ms;
+    const char *why = s->waited.n > 0 ? bytes_cstr(&s->waited) : "the timeout has passed";
+    if (!s->is_failover && cli_site_is(s->site, "deposed"))
+        return cli_fail(CLI_REFUSED, "the other site has made a failover: run writ link resync");
+    if (was_given_up(s, overdue_ms))
+        return cli_fail(CLI_REFUSED, "the switchover was given up, and the roles are unchanged: %s",
+                        why);
+    if (overdue_ms > (s->is_failover ? 0 : SWITCH_GRACE_MS))
+        return cli_fail(CLI_REFUSED,
+                        "the change has not finished, and this site's role is %s: %s. See writ "
+                        "link status at both sites",
+                        answer_text(s->site, "role"), why);
+    tell_step(s);
+    return 0;
+}
+
+static int watch_change(struct role_change *s)
+{
+    int64_t heard_ms = s->began_ms = clock_monotonic_ms();
+    int rc = 0;
+    while (rc == 0 && !has_arrived(s)) {
+        struct answer a;
+        clock_pause_ms(SWITCH_POLL_MS);
+        rc = cli_link_poll(s->c, &heard_ms, &a);
+        if (rc != 0 || a.status != 200) {
+            answer_free(&a);
+            continue;
+        }
+        answer_free(&s->latest);
+        s->latest = a;
+        s->site = output_member(a.json, "site");
+        rc = has_arrived(s) ? 0 : judge_progress(s);
+    }
+    return rc;
+}
+
+static void print_primary(const struct role_change *s)
+{
+    table_note("%s site is %sthe primary, in term %.0f. Point the clients at it.",
+               s->comes_here ? "This" : "The other", s->latest.json != NULL ? "now " : "already ",
+               cJSON_GetNumberValue(output_member(s->site, "term")));
+}
+
+/* ---- switchover ---- */
+
+static int check_partner(const struct role_change *s)
+{
+    const cJSON *partner = output_member(s->site, "partner");
+    const char *problem = answer_text(output_member(s->before.json, "problem"), "detail");
+    if (cli_site_is(s->site, "deposed"))
+        return cli_fail(CLI_REFUSED, "this site is deposed: run writ link resync first");
+    if (!site_has(s, "partner.responds") && *problem)
+        return cli_fail(CLI_REFUSED,
+                        "a switchover needs both sites: %s. If the primary is lost, see writ link "
+                        "failover --help",
+                        problem);
+    if (cli_site_is(partner, "deposed"))
+        return cli_fail(CLI_REFUSED, "the other site is deposed: run writ link resync there first");
+    if (cJSON_IsFalse(output_member(partner, "links_back")))
+        return cli_fail(CLI_REFUSED, "the other site has no working Link to this one: apply one "
+                                     "there, and set its secret");
+    return 0;
+}
+
+static int switch_over(struct role_change *s, const char *to)
+{
+    bool has_yielded = site_has(s, "has_yielded");
+    bool is_leaving = has_yielded || is_handing_over(s->site);
+    s->comes_here = to ? strcmp(to, "here") == 0 : !is_leaving && !cli_site_is(s->site, "primary");
+    if (s->comes_here ? is_leaving
+                      : has_arrived(s) && is_handing_over(output_member(s->site, "partner")))
+        return cli_fail(CLI_REFUSED, "a switchover in the other direction is under way");
+    if (has_arrived(s))
+        return 0;
+    int rc = is_leaving ? 0 : check_partner(s);
+    if (rc == 0 && !is_leaving)
+        rc = request_change(s);
+    return rc != 0 || cli_flag(s->c, "dry-run") ? rc : watch_change(s);
+}
+
+int cli_link_switchover(struct cli *c)
+{
+    struct role_change s = {.c = c};
+    const char *to = cli_value(c, "to");
+    if (to != NULL && strcmp(to, "here") != 0 && strcmp(to, "other") != 0)
+        return cli_usage(c, "--to takes here or other, not %s", to);
+    int rc = begin_change(&s);
+    if (rc == 0)
+        rc = switch_over(&s, to);
+    if (rc == 0 && c->format != CLI_TABLE) {
+        rc = cli_link_output(c, s.site);
+    } else if (rc == 0 && has_arrived(&s)) {
+        print_primary(&s);
+    } else if (rc == 0) {
+        table_note("%s site would become the primary. Nothing was changed.",
+                   s.comes_here ? "This" : "The other");
+        cli_site_print_pair(s.before.json);
+    }
+    end_change(&s);
+    return rc;
+}
+
+/* ---- failover ---- */
+
+static void print_cut(const cJSON *cut, const char *tense)
+{
+    static const struct column columns[] = {{"PRODUCER_ID", "producer_id"},
+                                            {"TRANSACTIONAL_ID", "transactional_id"},
+                                            {"TOPIC", "topic"},
+                                            {"PARTITION", "partition"},
+                                            {"FIRST_OFFSET", "first_offset"}};
+    if (cJSON_GetArraySize(cut) == 0) {
+        table_note("No transactions %s cut.", tense);
+        return;
+    }
+    table_note("These transactions %s aborted in these partitions. The old primary may have "
+               "committed them, and other partitions may have that commit.",
+               tense);
+    output_table(cut, columns, sizeof columns / sizeof *columns);
+}
+
+static int tell_failover(const struct role_change *s, cli_cut_lister *list_cut)
+{
+    const cJSON *before = output_member(s->before.json, "site");
+    bool is_table = s->c->format == CLI_TABLE, is_done = has_arrived(s);
+    if (is_table && is_done)
+        print_primary(s);
+    if (is_table && !cli_site_is(before, "primary")) {
+        table_note("%s", is_done ? "It lacks:" : "Nothing was changed. A failover would lose:");
+        cli_site_print_loss(before);
+    }
+    (void)fflush(stdout);
+    cJSON *result = cJSON_Duplicate(s->site, true), *cut = cJSON_CreateArray();
+    int rc = list_cut(s->c, cut);
+    if (rc == 0 && is_table)
+        print_cut(cut, is_done ? "were" : "would be");
+    cJSON_ReplaceItemInObject(result, "uncopied",
+                              cJSON_Duplicate(output_member(before, "uncopied"), true));
+    cJSON_AddItemToObject(result, "cut_transactions",
+                          rc == 0 ? cJSON_Duplicate(cut, true) : cJSON_CreateNull());
+    /* A script must go on to move the clients, so an unknown list is no failure. */
+    if (rc != 0)
+        (void)fprintf(stderr, "warning: the cut transactions are unknown; repeat the command\n");
+    rc = is_table ? 0 : cli_link_output(s->c, result);
+    cJSON_Delete(cut);
+    cJSON_Delete(result);
+    return rc;
+}
+
+static int fail_over(struct role_change *s)
+{
+    bool is_dry_run = cli_flag(s->c, "dry-run");
+    if (has_arrived(s))
+        return 0;
+    if (site_has(s, "partner.responds") && site_has(s, "partner.accepts_writes"))
+        (void)fprintf(stderr,
+                      "warning: the primary responded %.1f s ago. If it is still running, writ "
+                      "link switchover loses nothing.\n",
+                      cJSON_GetNumberValue(output_member(s->site, "partner.age_seconds")));
+    if (!is_dry_run && cli_value(s->c, "accept") == NULL)
+        return cli_fail(CLI_REFUSED, "a failover loses what has not been copied: see --dry-run, "
+                                     "and then add --accept loses-records");
+    int rc = request_change(s);
+    return rc != 0 || is_dry_run ? rc : watch_change(s);
+}
+
+int cli_link_failover(struct cli *c, cli_cut_lister *list_cut)
+{
+    struct role_change s = {.c = c, .is_failover = true, .comes_here = true};
+    const char *accept = cli_value(c, "accept");
+    if (accept != NULL && strcmp(accept, "loses-records") != 0)
+        return cli_usage(c, "--accept takes loses-records, not %s", accept);
+    int rc = begin_change(&s);
+    if (rc == 0)
+        rc = fail_over(&s);
+    if (rc == 0)
+        rc = tell_failover(&s, list_cut);
+    end_change(&s);
+    return rc;
+}
