@@ -28,11 +28,13 @@ BUCKET = {
     "tier": {"bucket": "s3://b/p", "endpoint": "https://s3.test", "region": "r", "credentialsSecret": "1", "environmentSecret": "2"},
     "webIdentity": {"roleArn": "arn:aws:iam::1:role/writ", "endpoint": "https://sts.test"}, "backup": EVERYTHING["backup"]}
 VOLUME = {"tier": {"existingClaim": "shared"}}
+STANDBY = {"formCluster": "standby", "otherSite": {"servers": ["https://east.test:9192"], "ca": "a\nb\n", "tokenSecret": "1"}}
 NAMES = "1st", "a.b", "x" * 52 + "a", "x" * 52 + "b"
 REJECTED = (
     {"external": {"enabled": True}}, {"backup": {"enabled": True}}, {"settings": {"data": "/d"}}, {"replicas": 0},
     {"tier": {"bucket": "b"}}, {"tier": {"bucket": "s3://b", "existingClaim": "c"}}, {"tier": {"credentialsSecret": "s"}},
     {"tier": {"bucket": "s3://b", "endpoint": "s3.test"}},
+    {"otherSite": {"servers": ["https://east.test"]}}, {"otherSite": {"servers": ["east.test:9192"], "tokenSecret": "s"}},
     {"formCluster": "never"}, {"replicaCount": 5}, {"tls": {"enabled": True}}, {"persistence": {"storageClassName": "fast"}},
     {"image": {"tag": 1.10}}, {"image": {"tag": "sha256:abc"}}, {"podAnnotations": {"prometheus.io/port": 9192}},
     {"podLabels": {"app.kubernetes.io/instance": "other"}}, {"backup": {"arguments": ["--keep", 7]}},
@@ -148,6 +150,16 @@ def check_tier(chart):
     assert "tier" not in str(plain) and "AWS" not in str(plain)
 
 
+def check_standby(chart):
+    objects = render(chart, STANDBY)
+    assert yaml.safe_load(objects["ConfigMap", "a-writ"]["data"]["formation.conf"])["form-cluster"] == "standby"
+    pod = objects["Job", "a-writ-site"]["spec"]["template"]["spec"]
+    link = json.loads(pod["containers"][0]["command"][-1])
+    assert link["source"] == {"kind": "writ", "servers": ["https://east.test:9192"], "tls": {"ca": "a\nb\n"}}
+    assert volume_at(pod, "/site")["secret"]["secretName"] == "1"
+    assert ("Job", "a-writ-site") not in render(chart, {})
+
+
 def check_empty_sections(chart):
     """A section whose entries are all commented out is null, which removes its defaults."""
     for name, default in yaml.safe_load((chart / "values.yaml").read_text()).items():
@@ -167,6 +179,7 @@ def check(chart, scratch):
     check_anti_affinity(chart)
     check_customization(chart)
     check_tier(chart)
+    check_standby(chart)
     check_empty_sections(chart)
     assert render(chart, EVERYTHING) == render(chart, EVERYTHING)  # as GitOps tools require
     assert not set(render(chart, {}, NAMES[-1])) & set(render(chart, {}, NAMES[-2]))
@@ -177,7 +190,8 @@ def check(chart, scratch):
 
 def validate(chart, k8s):
     """The API server must accept the variants that are not run."""
-    for values, name in [(EVERYTHING, "a"), (CUSTOM, "a"), (BUCKET, "a"), (VOLUME, "a"), *((UNUSUAL, name) for name in NAMES)]:
+    for values, name in [(EVERYTHING, "a"), (CUSTOM, "a"), (BUCKET, "a"), (VOLUME, "a"), (STANDBY, "a"),
+                         *((UNUSUAL, name) for name in NAMES)]:
         for (kind, _), o in render(chart, values, name).items():
             if "coreos" not in o["apiVersion"]:
                 prefix = "/api" if o["apiVersion"] == "v1" else "/apis"

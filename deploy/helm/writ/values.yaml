@@ -16,8 +16,8 @@ commonLabels: {}
 # Change it with helm upgrade, which moves the replicas off the nodes that are removed.
 replicas: 3
 initialVoters: 3
-# on, off or restore. Set it to off after the installation, so that the loss of all volumes does not
-# produce a new, empty cluster. A change restarts no pod.
+# on, off, restore or standby. Set it to off after the installation, so that the loss of all volumes
+# does not produce a new, empty cluster. A change restarts no pod.
 formCluster: "on"
 clusterDomain: cluster.local
 
@@ -110,7 +110,13 @@ backup:
   environmentSecret: "" # a Secret with AWS_ACCESS_KEY_ID and so on
   arguments: []
 
-# Documents that a job applies after each installation and upgrade.
+# In a pair of a primary and a standby, set this at both. A job applies it as the Link "site".
+otherSite:
+  servers: [] # URLs of the other site's admin API
+  ca: "" # its authority, in PEM; default: the system's authorities
+  tokenSecret: "" # a Secret whose key "token" has a token with the role standby
+
+# Documents that a job applies after each installation and upgrade, unless the site is a standby.
 contracts:
   files: {} # file name: contents
   existingConfigMap: ""

@@ -10,6 +10,10 @@ done
 while :; do
     writ apply -f /contracts --reason "Helm release" "$@"
     status=$?
+    if [ "$status" != 0 ] && writ status -o json | grep -Eq '"role":[[:space:]]*"(standby|deposed)"'; then
+        echo "This site is not the primary, from which it gets its contracts."
+        exit 0
+    fi
     [ "$status" = 3 ] || exit "$status"
     sleep 2
 done
