@@ -35,6 +35,14 @@ class Site:
     def await_role(self, role):
         node.wait(lambda: self.role() == role, 60, lambda: json.dumps(self.link_status()))
 
+    def await_health(self, label):
+        node.wait(lambda: self.link_status()["health"]["label"] == label, 60, self.link_status)
+
+    def follow_again(self):
+        self.await_role("deposed")
+        self.command("link", "resync", "site", "--save", f"{self.base}/surplus")
+        self.await_health("healthy")
+
     def await_records(self, other, topic):
         wanted = other.records(topic)
         assert wanted is not None
