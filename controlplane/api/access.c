@@ -115,10 +115,23 @@ static bool asks_about_itself(struct api_ctx *x)
     return !who.n || slice_eq(who, x->principal);
 }
 
+/* The token needs no Grant, so that a change of permissions cannot stop the copy. */
+static bool may_call_as_standby(struct api_ctx *x)
+{
+    if (strcmp(x->route->operation, "takeKafka") == 0 &&
+        slice_eq_str(api_query(x, "purpose"), "link"))
+        return true;
+    api_problem(x, 403, "access.denied",
+                "a token with the role standby is only for a Link between two sites");
+    return false;
+}
+
 bool api_may_call(struct api_ctx *x, struct slice subject)
 {
     if (!has_rights(x))
         return false;
+    if (x->token && x->token->bounds.role == ACCESS_ROLE_STANDBY && !api_route_is_open(x))
+        return may_call_as_standby(x);
     if (asks_about_itself(x) || (x->route->access == API_OPEN && !api_route_is_open(x)))
         return true; /* the handler checks what the response contains */
     if (api_manages_own_queue(x))

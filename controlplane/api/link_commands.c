@@ -2,6 +2,7 @@
 #include "api/link_commands.h"
 
 #include "base/codec.h"
+#include "catalogue/links.h"
 
 enum { DEFAULT_TIMEOUT_MS = 60000 };
 
@@ -41,10 +42,23 @@ static bool take_patterns(struct api_ctx *x, const struct json_doc *doc, struct 
     return true;
 }
 
+static bool take_options(struct api_ctx *x, const struct json_doc *doc, struct request *r,
+                         int64_t *timeout_ms)
+{
+    uint32_t timeout = json_get(doc, 0, "timeout"), dry_run = json_get(doc, 0, "dry_run");
+    *timeout_ms = DEFAULT_TIMEOUT_MS;
+    if (timeout != JSON_NONE && (json_type(doc, timeout) != JSON_STRING ||
+                                 !duration_parse(json_string(doc, timeout, x->arena), timeout_ms)))
+        return invalid(x, "timeout must be a duration, such as \"5m\"");
+    r->dry_run = json_type(doc, dry_run) == JSON_TRUE;
+    if (dry_run != JSON_NONE && !r->dry_run && json_type(doc, dry_run) != JSON_FALSE)
+        return invalid(x, "dry_run must be true or false");
+    return api_take_guards(x, doc, json_get(doc, 0, "accept"), r);
+}
+
 static bool take_command(struct api_ctx *x, const struct json_doc *doc, struct request *r)
 {
     static const char *const members[] = {"topics", "timeout", "accept", "dry_run"};
-    uint32_t timeout = json_get(doc, 0, "timeout"), dry_run = json_get(doc, 0, "dry_run");
     if (!api_known_members(x, doc, 0, members, sizeof members / sizeof *members))
         return false;
     if (!take_patterns(x, doc, r))
@@ -52,15 +66,28 @@ static bool take_command(struct api_ctx *x, const struct json_doc *doc, struct r
                                        "topics must be a list of at most %d names or "
                                        "prefixes that end in *",
                                        REQUEST_LINK_ITEMS_MAX));
-    r->link.timeout_ms = DEFAULT_TIMEOUT_MS;
-    if (timeout != JSON_NONE &&
-        (json_type(doc, timeout) != JSON_STRING ||
-         !duration_parse(json_string(doc, timeout, x->arena), &r->link.timeout_ms)))
-        return invalid(x, "timeout must be a duration, such as \"5m\"");
-    r->dry_run = json_type(doc, dry_run) == JSON_TRUE;
-    if (dry_run != JSON_NONE && !r->dry_run && json_type(doc, dry_run) != JSON_FALSE)
-        return invalid(x, "dry_run must be true or false");
-    return api_take_guards(x, doc, json_get(doc, 0, "accept"), r);
+    return take_options(x, doc, r, &r->link.timeout_ms);
+}
+
+static bool take_number(struct api_ctx *x, const struct json_doc *doc, const char *name,
+                        int64_t *out)
+{
+    uint32_t at = json_get(doc, 0, name);
+    return at == JSON_NONE || (json_int64(doc, at, out) && *out >= 0) ||
+           invalid(x, arena_printf(x->arena, "%s must be a non-negative integer", name));
+}
+
+static bool take_site_command(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+{
+    static const char *const members[] = {"timeout", "accept", "dry_run", "site_version",
+                                          "saved_ms"};
+    int64_t version = 0;
+    if (!api_known_members(x, doc, 0, members, sizeof members / sizeof *members) ||
+        !take_number(x, doc, "site_version", &version) ||
+        !take_number(x, doc, "saved_ms", &r->site.saved_ms))
+        return false;
+    r->site.version = (uint64_t)version;
+    return take_options(x, doc, r, &r->site.timeout_ms);
 }
 
 static void on_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
@@ -71,13 +98,13 @@ static void on_result(struct api_ctx *x, struct api_pending *p, const struct res
         api_put_plan(x, r, p->dry_run);
 }
 
-static void submit(struct api_ctx *x, enum link_action action)
+static void submit_request(struct api_ctx *x, struct request *r,
+                           bool (*take)(struct api_ctx *x, const struct json_doc *doc,
+                                        struct request *r))
 {
     struct json_doc doc = {0};
-    struct request *r = api_request_new(x, REQUEST_LINK_COMMAND);
     r->name = arena_copy(&r->arena, x->param[0]);
-    r->link.action = action;
-    if (api_body(x, &doc) && (action == LINK_SET_SECRET ? take_secret : take_command)(x, &doc, r)) {
+    if (api_body(x, &doc) && take(x, &doc, r)) {
         struct api_pending *p = api_pending_new(x);
         p->dry_run = r->dry_run;
         p->on_result = on_result;
@@ -86,6 +113,30 @@ static void submit(struct api_ctx *x, enum link_action action)
         request_free(r);
     }
     json_free(&doc);
+}
+
+static void submit(struct api_ctx *x, enum link_action action)
+{
+    struct request *r = api_request_new(x, REQUEST_LINK_COMMAND);
+    r->link.action = action;
+    submit_request(x, r, action == LINK_SET_SECRET ? take_secret : take_command);
+}
+
+static void submit_for_site(struct api_ctx *x, enum site_action action)
+{
+    struct request *r = api_request_new(x, REQUEST_SITE_COMMAND);
+    r->site.action = action;
+    submit_request(x, r, take_site_command);
+}
+
+void api_switch_over(struct api_ctx *x)
+{
+    submit_for_site(x, SITE_SWITCHOVER);
+}
+
+void api_fail_over(struct api_ctx *x)
+{
+    submit_for_site(x, SITE_FAILOVER);
 }
 
 void api_put_link_secret(struct api_ctx *x)
@@ -105,5 +156,9 @@ void api_revert_link(struct api_ctx *x)
 
 void api_resync_link(struct api_ctx *x)
 {
-    submit(x, LINK_RESYNC);
+    const struct view_document *site = view_site_link(x->view);
+    if (site && slice_eq(site->name, x->param[0]))
+        submit_for_site(x, SITE_RESYNC);
+    else
+        submit(x, LINK_RESYNC);
 }

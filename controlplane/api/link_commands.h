@@ -11,6 +11,8 @@ void api_delete_link(struct api_ctx *x);
 void api_put_link_secret(struct api_ctx *x);
 void api_promote_link(struct api_ctx *x);
 void api_revert_link(struct api_ctx *x);
+void api_switch_over(struct api_ctx *x);
+void api_fail_over(struct api_ctx *x);
 void api_resync_link(struct api_ctx *x);
 
 #endif

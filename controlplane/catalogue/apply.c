@@ -5,6 +5,9 @@
 #include "base/mem.h"
 #include "catalogue/internal.h"
 #include "catalogue/outcome.h"
+#include "catalogue/site_copy.h"
+#include "catalogue/site_journal.h"
+#include "catalogue/site_rows.h"
 
 #include <stdio.h>
 
@@ -26,8 +29,10 @@ static void loose_collect(struct catalogue *c, const struct loose *l, size_t i)
 {
     struct row r = row_new(TABLE_TEXT);
     r.cell[TEXT_DIGEST].b = slice_of(l->digest[i], DIGEST_BYTES);
-    if (!text_used(c, r.cell[TEXT_DIGEST].b))
-        rows_delete(&c->rows, &r);
+    if (text_used(c, r.cell[TEXT_DIGEST].b))
+        return;
+    rows_delete(&c->rows, &r);
+    journal_note(c, &r);
 }
 
 /* --- a change in the making ----------------------------------------------------------------------
@@ -134,7 +139,8 @@ static void write_one(struct catalogue *c, struct applying *a, struct fact *f)
     f->row.rev = a->version;
     if (f->op == FACT_CHECK || f->op == FACT_EXISTS)
         return;
-    loosen(c, a, &f->row, put);
+    loosen(c, a, &f->row, put && a->head.kind != REQUEST_SITE_COPY); /* it replaces any row */
+    journal_note(c, &f->row);
     if (put)
         rows_put(&c->rows, &f->row);
     else
@@ -203,6 +209,12 @@ static void finish(struct catalogue *c, struct applying *a, struct result *out, 
     if (h->idempotency_key.n)
         write_idempotency(c, h, out);
     build_view(c, &a->touched, a->prepared);
+    if (!c->journal && view_has_partner(cat_view(c)))
+        journal_open(c);
+    if (h->kind == REQUEST_SITE_COPY || !site_copies(&cat_view(c)->site)) {
+        site_copy_free(c->copy); /* of a former controller */
+        c->copy = NULL;
+    }
 }
 
 static void warn_size(struct catalogue *c)
@@ -331,7 +343,8 @@ static void work_on(struct catalogue *c, struct applying *a, size_t work)
             loose_collect(c, &a->loose, a->done++);
         if (a->done < a->loose.n)
             return;
-        a->phase = PHASE_LEAVES;
+        a->written = a->touched.everything;
+        a->phase = a->written ? PHASE_END : PHASE_LEAVES;
         a->done = 0;
         touched_settle(&a->touched, cat_view(c));
         return;

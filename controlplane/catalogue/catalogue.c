@@ -6,6 +6,9 @@
 #include "catalogue/internal.h"
 #include "catalogue/schema.sql.h"
 #include "catalogue/schema_history.h"
+#include "catalogue/site_copy.h"
+#include "catalogue/site_journal.h"
+#include "catalogue/site_rows.h"
 
 /* The state without any change applied. */
 static void reset(struct catalogue *c)
@@ -36,6 +39,8 @@ void catalogue_close(struct catalogue *c)
     if (!c)
         return;
     applying_free(c);
+    journal_close(c);
+    site_copy_free(c->copy);
     staged_free(&c->staged);
     if (c->prepared.n)
         map_free(&c->prepared);
@@ -398,6 +403,9 @@ int catalogue_restore(struct catalogue *c, struct slice image, struct err *err)
         head_load(c, c->rows.digest);
         struct touched all = {.everything = true};
         build_view(c, &all, NULL);
+        journal_close(c);
+        if (view_has_partner(cat_view(c)))
+            journal_open(c);
     }
     sqlite3_close(from);
     staged_free(&staged);

@@ -267,6 +267,10 @@ static bool take_state(const struct row *r, struct leaf_topic *leaf)
         leaf->body->was_tiered = true;
         return true;
     }
+    if (slice_eq_str(name, TOPIC_RETAINED)) {
+        t->is_retained = true;
+        return true;
+    }
     if (slice_starts(name, conflict)) {
         take_conflict(slice_of(name.p + conflict.n, name.n - conflict.n), text, leaf);
         return true;

@@ -98,6 +98,7 @@ void touched_add(struct touched *t, const struct row *r, bool written)
         break;
     case TABLE_META:
         t->meta |= slice_eq_str(name, "governance_off");
+        t->everything |= slice_eq_str(name, meta_name(META_KEY_REWOUND));
         t->groups |= slice_starts(name, SLICE_LIT(META_GROUP));
         t->webhooks |= slice_starts(name, SLICE_LIT(META_WEBHOOK));
         t->links |= slice_starts(name, SLICE_LIT("link_"));

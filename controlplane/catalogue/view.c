@@ -49,7 +49,10 @@ static int compare_tombstone(const void *a, const void *b)
 {
     const struct leaf_topic *x = a, *y = b;
     int cmp = compare_name(a, b);
-    return cmp ? cmp : (x->rev < y->rev) - (x->rev > y->rev);
+    cmp = cmp ? cmp : (x->rev < y->rev) - (x->rev > y->rev);
+    /* A standby can get several in one entry. */
+    cmp = cmp ? cmp : (x->v.version < y->v.version) - (x->v.version > y->v.version);
+    return cmp ? cmp : memcmp(&x->v.id, &y->v.id, sizeof x->v.id);
 }
 
 static int compare_id(const void *a, const void *b)
@@ -280,9 +283,10 @@ const struct view_key *view_key_by_id(const struct view *v, struct slice kid)
 bool view_expires(const struct view *v, int64_t now_ms)
 {
     for (size_t i = v->topics_n; i < v->topics_all_n; i++)
-        if (view_topic_at(v, i)->kept_until_ms <= now_ms)
+        if (view_topic_at(v, i)->kept_until_ms <= now_ms &&
+            (site_accepts_writes(&v->site) || view_topic_at(v, i)->is_retained))
             return true;
-    for (size_t i = 0; i < view_changes_n(v); i++)
+    for (size_t i = 0; site_accepts_writes(&v->site) && i < view_changes_n(v); i++)
         if (view_change_at(v, i)->expires_ms <= now_ms)
             return true;
     return false;

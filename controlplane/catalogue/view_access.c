@@ -1,6 +1,7 @@
 /* Builds the access rules from the documents of a view. */
 #include "access/rules.h"
 #include "catalogue/config.h"
+#include "catalogue/copied.h"
 #include "catalogue/internal.h"
 #include "catalogue/joins.h"
 #include "catalogue/view_permits.h"
@@ -133,6 +134,8 @@ void build_access(struct catalogue *c, struct view_full *full, const struct view
 {
     struct row row;
     full->v.access_version = meta_get(c, "access", &row) ? row.rev : 0;
+    if (full->v.access_version && slice_eq_str(row.cell[META_CONTENT].b, ACCESS_COPIED))
+        full->v.access_version--;
     if (meta_number(c, "access", 0))
         full->parts.access = next_rules(full, old, t);
     full->v.access = full->parts.access;

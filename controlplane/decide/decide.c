@@ -13,11 +13,13 @@
 #include "decide/decide_recover.h"
 #include "decide/decide_restore.h"
 #include "decide/decide_sessions.h"
+#include "decide/decide_site.h"
 #include "decide/decide_tier.h"
 #include "decide/decide_webhook.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_waiting.h"
+#include "decide/site_import.h"
 #include "decide/soft_delete.h"
 
 /* Nodes, partitions and tokens move the catalogue's version too, all the time: who names a version
@@ -42,6 +44,11 @@ static bool version_holds(struct catalogue *c, const struct request *r, struct r
 /* Answers at once what needs no look at the request's content: true. */
 static bool decide_answered(struct catalogue *c, const struct request *r, struct result *out)
 {
+    if (r->kind == REQUEST_SITE_READ) {
+        if (!catalogue_export_page(c, r->site.data, SITE_PAGE_BYTES, &out->body))
+            outcome_set(out, ERR_INVALID, "value.invalid", "the cursor is malformed");
+        return true;
+    }
     if (r->idempotency_key.n > CATALOGUE_IDEMPOTENCY_KEY_MAX_BYTES) {
         outcome_set(out, ERR_INVALID, "idempotency.too-long",
                     "an Idempotency-Key has at most %d bytes", CATALOGUE_IDEMPOTENCY_KEY_MAX_BYTES);
@@ -115,7 +122,9 @@ static void decide_kind(struct plan *p)
         [REQUEST_TIER] = decide_tier,
         [REQUEST_LINK] = decide_link,
         [REQUEST_LINK_COMMAND] = decide_link,
-        [REQUEST_SITE_COPY] = NULL,
+        [REQUEST_SITE_COMMAND] = decide_site,
+        [REQUEST_SITE] = decide_site,
+        [REQUEST_SITE_COPY] = NULL, /* in steps, like REQUEST_APPLY */
     };
     _Static_assert(sizeof decide / sizeof *decide == REQUEST_KINDS, "a new kind needs a function");
     if (decide[p->r->kind])
@@ -150,18 +159,21 @@ bool decision_more(struct decision *d, size_t work)
     struct plan *p = &d->p;
     if (d->decided)
         return false;
-    if (p->r->kind == REQUEST_APPLY && decide_documents(p, work)) {
+    if ((p->r->kind == REQUEST_APPLY && decide_documents(p, work)) ||
+        (p->r->kind == REQUEST_SITE_COPY && decide_site_copy(p, work))) {
         arena_reset(&p->c->scratch);
         return p->paused = true;
     }
-    if (p->r->kind != REQUEST_APPLY)
-        decide_kind(p);
-    else
+    if (p->r->kind == REQUEST_APPLY)
         proposal_accepted(p);
+    else if (p->r->kind != REQUEST_SITE_COPY)
+        decide_kind(p);
     grants_settle(p);
     consent_ask_policies(p);
     plan_tell_blocked_webhooks(p);
     plan_tell_denied_webhooks(p);
+    site_guard(p);
+    site_note_restart(p);
     plan_finish(p, &d->last);
     d->decided = true;
     arena_reset(&p->c->scratch);
@@ -193,6 +205,7 @@ void decision_end(struct decision *d)
     if (!d)
         return;
     bytes_free(&d->last);
+    site_import_end(&d->p);
     plan_close(&d->p);
     mem_free(d);
 }

@@ -1,5 +1,6 @@
 /* The cluster itself: its id and authority, and the ids that it gives to producers. */
 #include "base/codec.h"
+#include "catalogue/site_rows.h"
 #include "decide/plan.h"
 
 static struct slice number(struct plan *p, int64_t v)
@@ -44,6 +45,11 @@ void decide_bootstrap(struct plan *p)
             return;
     for (size_t i = 0; i < n; i++)
         facts_put(&p->facts, &rows[i], 0);
+    if (r->bootstrap.is_standby) {
+        struct row site = site_row(
+            &(struct view_site){.status.role = SITE_STANDBY, .changed_ms = r->now_ms}, &p->arena);
+        facts_put(&p->facts, &site, 0);
+    }
     if (r->bootstrap.await_restore) { /* whichever backup comes first */
         struct row restoring = meta_row(META_KEY_RESTORING, RESTORE_ALONE, SLICE_LIT(""));
         facts_put(&p->facts, &restoring, 0);

@@ -35,6 +35,11 @@ static void put(struct plan *p, struct slice topic_id, int32_t partition,
 static void put_for_view(struct plan *p, const struct view_topic *t, int32_t partition,
                          const struct history_list *list)
 {
+    enum site_role role = p->v->site.status.role;
+    /* A standby's replicas hold prefixes of the primary's log, whichever of them leads. */
+    if (t->is_retained || role == SITE_STANDBY ||
+        (role == SITE_TAKING_OVER && p->r->kind != REQUEST_SITE))
+        return;
     put(p, id_of(t), partition, list);
     if (view_allows(p->v, FEATURE_HISTORY) && p->history_topic != t)
         placing_touch(p, t);
@@ -94,6 +99,17 @@ void history_recovered(struct plan *p, const struct view_topic *t, int32_t parti
     list.refilling |= holds;
     history_append(&list, leader_epoch, HISTORY_BY_RECOVERY, p->r->now_ms);
     history_settle(&list, end, last_epoch);
+    put_for_view(p, t, partition, &list);
+}
+
+void history_failed_over(struct plan *p, const struct view_topic *t, int32_t partition,
+                         int32_t leader_epoch, const struct request_site_end *end)
+{
+    struct history_list list;
+    history_copy(&list, view_history(t, partition));
+    history_append(&list, leader_epoch, HISTORY_BY_FAILOVER, p->r->now_ms);
+    if (end)
+        history_settle(&list, end->offset, end->last_epoch);
     put_for_view(p, t, partition, &list);
 }
 

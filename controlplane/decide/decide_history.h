@@ -22,6 +22,9 @@ void history_release(struct plan *p, const struct view_topic *t, int32_t partiti
  */
 void history_recovered(struct plan *p, const struct view_topic *t, int32_t partition,
                        int32_t leader_epoch, int64_t end, int32_t last_epoch, bool holds);
+/* A failover continues with the log that this site has. Without `end`, the offset is pending. */
+void history_failed_over(struct plan *p, const struct view_topic *t, int32_t partition,
+                         int32_t leader_epoch, const struct request_site_end *end);
 /* For a topic that this decision restores. `reused_from` is history_reused_from of the saved
  * partition. The change has epoch 0, so it moves no restored position. */
 void history_restored(struct plan *p, struct slice topic_id, int32_t partition, int64_t reused_from,

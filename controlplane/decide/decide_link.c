@@ -126,6 +126,11 @@ static bool may_proceed(struct plan *p, const struct view_document *d)
     bool follows = asked->action == LINK_PIN || asked->action == LINK_FOLLOW;
     if (follows && asked->version != d->version)
         outcome_set(p->out, ERR_CONFLICT, "link.changed", "the Link has changed: try again");
+    else if (d == view_site_link(p->v) && asked->action != LINK_PIN &&
+             asked->action != LINK_SET_SECRET)
+        outcome_set(
+            p->out, ERR_CONFLICT, "link.kind",
+            "this Link joins two sites, which change roles as a whole: see writ link switchover");
     else if (asked->items_n > REQUEST_LINK_ITEMS_MAX || asked->patterns.n > REQUEST_LINK_ITEMS_MAX)
         outcome_set(p->out, ERR_LIMIT, "limit.topics", "at most %d topics can be in one request",
                     REQUEST_LINK_ITEMS_MAX);

@@ -1,6 +1,7 @@
 /* Adds and revokes named tokens of the admin API. */
 #include "base/codec.h"
 #include "catalogue/part_tokens.h"
+#include "decide/decide_level.h"
 #include "decide/sponsors.h"
 #include "policy/caller.h"
 
@@ -60,7 +61,9 @@ static bool token_ok(struct plan *p)
         return refuse(p, "a token can list at most 100 topic names or prefixes");
     if (r->token.digest.n != VIEW_TOKEN_DIGEST_BYTES || r->token.lifetime_ms < 0)
         return refuse(p, "a token needs a digest and an expiry time in the future");
-    return true;
+    if (role == ACCESS_ROLE_STANDBY && setting(r, TOKEN_SET_TOPICS).n)
+        return refuse(p, "a standby copies everything, so its token cannot be limited to topics");
+    return role != ACCESS_ROLE_STANDBY || plan_needs(p, FEATURE_LINK);
 }
 
 static void about_token(struct plan *p, const char *action)

@@ -3,6 +3,7 @@
  * versions from their history, a batch at a time, in entries that the controller proposes. */
 #include "base/check.h"
 #include "base/log.h"
+#include "catalogue/copied.h"
 #include "decide/decide.h"
 #include "decide/schema_starts.h"
 #include "decide/subject_plan.h"
@@ -25,6 +26,7 @@ static bool has_contracts(const struct view *v)
 bool decide_subjects_due(struct catalogue *c)
 {
     return catalogue_supports(c, FEATURE_REGISTRY) && !c->applying &&
+           site_accepts_writes(&cat_view(c)->site) &&
            meta_number(c, meta_name(row_key), 0) != REGISTRY_COMPLETE && has_contracts(cat_view(c));
 }
 
@@ -515,14 +517,33 @@ void contract_versions_end(struct plan *p, const struct view_topic *t)
     }
 }
 
-/* Undeletes the versions that entry deleted_by deleted (0: any entry). The others were deleted
+/* The entry that deleted a version. A copied version has a time instead of 1 (site_export.c). */
+struct deletion {
+    uint64_t rev;
+    int64_t time_ms;
+};
+
+static struct deletion deletion_of(struct plan *p, struct row version)
+{
+    (void)rows_get(&p->c->rows, &version, &p->arena);
+    int64_t deleted = version.cell[VERSION_DELETED].i;
+    return deleted > 1 ? (struct deletion){0, deleted} : (struct deletion){version.rev, 0};
+}
+
+static bool was_deleted_by(struct plan *p, struct row version, const struct deletion *by)
+{
+    struct deletion its = deletion_of(p, version);
+    return its.rev ? its.rev == by->rev : its.time_ms == by->time_ms;
+}
+
+/* Undeletes the versions that one entry deleted (NULL: any entry). The others were deleted
  * manually, earlier or later. */
-static void return_versions(struct plan *p, struct subject_edit *s, uint64_t deleted_by)
+static void return_versions(struct plan *p, struct subject_edit *s, const struct deletion *by)
 {
     bool any = false;
     for (size_t i = 0; s->is && i < s->is->versions_n; i++) {
         struct row row = version_row(s, &s->is->version[i]);
-        if (!s->is->version[i].deleted || (deleted_by && rows_rev(&p->c->rows, &row) != deleted_by))
+        if (!s->is->version[i].deleted || (by && !was_deleted_by(p, row, by)))
             continue;
         row.cell[VERSION_DELETED].i = 0;
         facts_put_any(&p->facts, &row);
@@ -534,14 +555,15 @@ static void return_versions(struct plan *p, struct subject_edit *s, uint64_t del
 
 void contract_versions_return(struct plan *p, const struct view_topic *kept)
 {
+    struct deletion by = {kept_revision(p->c, kept), kept->updated_ms};
     for (int is_key = 0; kept->contract && is_key < 2; is_key++) {
         struct subject_edit s = open_subject(p, view_topic_name(kept), is_key);
         const struct view_subject *file;
         for (size_t k = 0; s.is && (file = view_subject_file(p->v, s.is->name, k)) != NULL; k++) {
             struct subject_edit f = subject_open(p, SLICE_NULL, file->name);
-            return_versions(p, &f, leaf_of(kept)->rev);
+            return_versions(p, &f, &by);
         }
-        return_versions(p, &s, leaf_of(kept)->rev);
+        return_versions(p, &s, &by);
     }
 }
 
@@ -553,13 +575,12 @@ static bool revive(struct plan *p, struct subject_edit *s, int32_t id)
         is && is->versions_n ? &is->version[is->versions_n - 1] : NULL;
     if (!last || !last->deleted || !last->since || last->schema->id != id)
         return false;
-    struct row row = version_row(s, last);
-    uint64_t deleted_by = rows_rev(&p->c->rows, &row);
+    struct deletion by = deletion_of(p, version_row(s, last));
     for (size_t k = 0; (file = view_subject_file(p->v, is->name, k)) != NULL; k++) {
         struct subject_edit f = subject_open(p, SLICE_NULL, file->name);
-        return_versions(p, &f, 0);
+        return_versions(p, &f, NULL);
     }
-    return_versions(p, s, deleted_by);
+    return_versions(p, s, &by);
     return true;
 }
 

@@ -542,6 +542,10 @@ static size_t state_limit(const struct plan *p, size_t most)
         if (r->subject->change != SUBJECT_DELETE && r->subject->change != SUBJECT_REFUSE)
             return most;
         return with_reserve;
+    case REQUEST_SITE_COMMAND:
+    case REQUEST_SITE:
+    case REQUEST_SITE_COPY: /* the primary has applied the limit */
+        return SIZE_MAX;
     case REQUEST_LINK:
         return r->link.action == LINK_FOLLOW ? most : with_reserve;
     case REQUEST_LINK_COMMAND:
@@ -598,7 +602,8 @@ static void encode(struct plan *p, struct bytes *entry)
     uint8_t digest[DIGEST_BYTES];
     write_detail(p, &detail);
     if (p->r->kind == REQUEST_APPLY || p->r->kind == REQUEST_DELETE ||
-        p->r->kind == REQUEST_LINK_COMMAND || (p->r->kind == REQUEST_UNDELETE && p->impact.n))
+        p->r->kind == REQUEST_LINK_COMMAND || p->r->kind == REQUEST_SITE_COMMAND ||
+        (p->r->kind == REQUEST_UNDELETE && p->impact.n))
         write_body(p, true, &body);
     bytes_add_slice(&body, bytes_slice(&p->body));
     outcome_pack_partitions(p->out, &outcomes);

@@ -93,6 +93,25 @@ static bool release_topics(struct plan *p, int index, struct slice link,
     return has_topics;
 }
 
+static bool is_site_link(const struct document *d)
+{
+    return d->kind == DOCUMENT_LINK && d->link.source.kind == LINK_KIND_WRIT;
+}
+
+static void check_site_link(struct plan *p, int index, const struct document *d,
+                            const struct view_document *old)
+{
+    const struct view_document *other = view_site_link(p->v);
+    if (old && is_site_link(old->document) != is_site_link(d))
+        plan_violation(p, index, "link.kind", "/source/kind",
+                       "the kind of a source cannot change; delete the Link first");
+    else if (is_site_link(d) &&
+             (map_put(&p->marks, SLICE_LIT("~site"), p) ||
+              (other && other != old && !plan_goes(p, DOCUMENT_LINK, other->name))))
+        plan_violation(p, index, "limit.links", "/source/kind",
+                       "a cluster can have only one Link of the kind writ");
+}
+
 void plan_link(struct plan *p, int index, const struct document *d)
 {
     const struct view_document *old = view_document_by_name(p->v, DOCUMENT_LINK, d->name);
@@ -105,7 +124,10 @@ void plan_link(struct plan *p, int index, const struct document *d)
     }
     if (!old && plan_count(p, DOCUMENT_LINK) > LINKS_MAX)
         plan_violation(p, index, "limit.links", "", "more than %d links", LINKS_MAX);
-    bool has_topics = release_topics(p, index, d->name, old ? &d->link : NULL);
+    check_site_link(p, index, d, old);
+    bool has_topics = is_site_link(d)
+                          ? old && (p->v->site.copied_version > 0 || p->v->site.status.has_yielded)
+                          : release_topics(p, index, d->name, old ? &d->link : NULL);
     if (old && link_sources_are_equal(&old->document->link.source, source))
         return;
     /* Otherwise a change of the document would send the secret to another server. */
@@ -125,7 +147,15 @@ void plan_link_delete(struct plan *p, int index, struct slice name)
 {
     if (!plan_owner(p, index, SLICE_NULL))
         return;
-    (void)release_topics(p, index, name, NULL);
+    const struct view_document *site = view_site_link(p->v);
+    enum site_role role = p->v->site.status.role;
+    if (!site || !slice_eq(site->name, name))
+        (void)release_topics(p, index, name, NULL);
+    else if (role == SITE_STANDBY)
+        plan_impact(p, "link.released", DOCUMENT_LINK, name, -1,
+                    "this site stays a standby, and copies nothing until it has a Link again");
+    else if (role != SITE_PRIMARY && role != SITE_DEPOSED)
+        plan_violation(p, index, "link.in-use", "", "a switchover or a failover is in progress");
     forget(p, META_KEY_LINK_SECRET, name);
     forget(p, META_KEY_LINK_SOURCE, name);
 }

@@ -63,7 +63,7 @@ static void put_tombstone(struct plan *p, const struct view_topic *t, struct sli
     sqlite3_finalize(st);
 }
 
-static struct row claim_row(struct plan *p, struct slice name)
+struct row claim_row(struct plan *p, struct slice name)
 {
     struct row r = row_new(TABLE_CLAIM);
     uint8_t *s = arena_alloc(&p->arena, name.n + 1);
@@ -94,7 +94,7 @@ void soft_delete_end(struct plan *p, const struct view_topic *t)
         facts_delete_any(&p->facts, &config);
     }
     const char *state[] = {t->replicas_wanted ? TOPIC_REPLICAS_WANTED : NULL,
-                           t->cut ? TOPIC_CUT : NULL,
+                           t->cut ? TOPIC_CUT : NULL, t->is_retained ? TOPIC_RETAINED : NULL,
                            view_schema_starts(t).n ? TOPIC_SCHEMA_STARTS : NULL,
                            memcmp(&t->origin, &t->id, sizeof t->id) ? TOPIC_ORIGIN : NULL};
     for (size_t i = 0; i < sizeof state / sizeof *state; i++) {
@@ -110,7 +110,8 @@ void soft_delete_end(struct plan *p, const struct view_topic *t)
     for (int32_t i = 0; t->conflict && i < t->partitions_n; i++)
         conflict_end(p, t, i, 0);
     delete_versions(p, id);
-    put_tombstone(p, t, id);
+    if (!t->is_retained)
+        put_tombstone(p, t, id);
 }
 
 /* --- soft deletion --- */
@@ -180,8 +181,8 @@ bool soft_delete_emptied(struct plan *p)
         outcome_set(p->out, ERR_NOT_FOUND, "topic.kept", "%s", soft_delete_says(p, t->name));
         return true;
     }
-    if (t->contract)
-        plan_owner(p, -1, t->contract->team);
+    if (t->contract || t->is_retained)
+        plan_owner(p, -1, t->contract ? t->contract->team : SLICE_NULL);
     q = view_quarantine(p->v, t);
     /* Approval for a topic also covers its quarantine, which may have its own policy. */
     consent_ask_second(p, q && !consent_for_loss(p, p->r->name) ? q : t,
@@ -208,6 +209,12 @@ void soft_delete_undo(struct plan *p, const struct view_topic *t)
     tombstone.cell[DELETED_ID].b = until.cell[CONFIG_TOPIC].b;
     facts_delete_any(&p->facts, &tombstone);
     contract_versions_return(p, t);
+    if (t->is_retained) { /* it has lost its settings */
+        struct row mark = setting(t, TOPIC_RETAINED), retention = setting(t, "retention.ms");
+        retention.cell[CONFIG_VALUE].b = SLICE_LIT("-1");
+        facts_delete_any(&p->facts, &mark);
+        facts_put_any(&p->facts, &retention);
+    }
     plan_change_fields(p, "create", DOCUMENT_TOPIC, name, SLICE_NULL);
 }
 
@@ -223,8 +230,8 @@ void decide_undelete(struct plan *p)
     }
     if (!object_store_is_not(p, t))
         return;
-    if (t->contract)
-        plan_owner(p, -1, t->contract->team);
+    if (t->contract || t->is_retained)
+        plan_owner(p, -1, t->contract ? t->contract->team : SLICE_NULL);
     const char *misfit =
         t->contract ? plan_rules_returning(p, view_topic_document(t, &p->arena)) : NULL;
     if (misfit)
@@ -249,10 +256,12 @@ void decide_expired(struct plan *p)
     p->action = "topic.expire";
     for (size_t i = p->v->topics_n; i < p->v->topics_all_n && ended < EXPIRED_MAX; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
-        if (t->kept_until_ms > p->r->now_ms)
+        if (t->kept_until_ms > p->r->now_ms ||
+            !(site_accepts_writes(&p->v->site) || t->is_retained))
             continue;
         end_kept(p, t);
         ended++;
     }
-    changes_expire(p);
+    if (site_accepts_writes(&p->v->site))
+        changes_expire(p);
 }

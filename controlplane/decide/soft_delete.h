@@ -22,5 +22,7 @@ bool soft_delete_emptied(struct plan *p);
 
 void decide_undelete(struct plan *p);
 void decide_expired(struct plan *p);
+/* The key of the claim on a topic's name. */
+struct row claim_row(struct plan *p, struct slice name);
 
 #endif

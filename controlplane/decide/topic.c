@@ -2,7 +2,9 @@
  * partitions, and what is known about their records. */
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/minmax.h"
 #include "decide/assign.h"
+#include "decide/decide_site.h"
 #include "decide/placing.h"
 #include "decide/soft_delete.h"
 #include "policy/quarantine.h"
@@ -248,7 +250,10 @@ void topic_put_partitions(struct plan *p, struct slice id, const struct view_top
 {
     const struct request_topic *asked = request_as_topic(p->r);
     struct assign *a = plan_assign(p);
-    struct partition_state s = {.leader_epoch = p->first_epoch, .partition_epoch = p->first_epoch};
+    /* The primary of an earlier term may have created a partition with the same number. */
+    int32_t epoch = (int32_t)max_i64(
+        p->first_epoch, min_i64(p->v->site.status.term * SITE_EPOCH_JUMP, INT32_MAX / 2));
+    struct partition_state s = {.leader_epoch = epoch, .partition_epoch = epoch};
     int32_t from = old ? old->partitions_n : 0;
     assign_topic(a, old);
     for (int32_t n = from; n < to; n++) {

@@ -60,6 +60,8 @@ void link_bundle_write(const struct link_bundle *b, struct bytes *out)
     json_end_array(&w);
     if (b->await_restore) /* not else: older programs know no such member */
         json_member_bool(&w, "await_restore", true);
+    if (b->is_standby)
+        json_member_bool(&w, "standby", true);
     json_end_object(&w);
     bytes_add_u8(out, '\n');
 }
@@ -141,8 +143,10 @@ static int read_bundle(struct reader *r, struct link_bundle *b)
     int64_t version = 0, node = 0, raft = 0;
     b->await_restore = json_type(r->doc, 0) == JSON_OBJECT &&
                        json_type(r->doc, json_get(r->doc, 0, "await_restore")) == JSON_TRUE;
+    b->is_standby = json_type(r->doc, 0) == JSON_OBJECT &&
+                    json_type(r->doc, json_get(r->doc, 0, "standby")) == JSON_TRUE;
     if (json_type(r->doc, 0) != JSON_OBJECT ||
-        r->doc->node[0].count != BUNDLE_MEMBERS + (b->await_restore ? 1u : 0u))
+        r->doc->node[0].count != BUNDLE_MEMBERS + (b->await_restore || b->is_standby ? 1u : 0u))
         return err_set(r->err, ERR_INVALID, "bundle: not an object of %d members", BUNDLE_MEMBERS);
     int e = get_int(r, 0, "writ_bundle", 1, 1, &version);
     e = e ? e : get_text(r, 0, "cluster_id", id->cluster_id, sizeof id->cluster_id);

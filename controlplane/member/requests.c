@@ -210,7 +210,9 @@ static void decide(struct member *m, const struct report *report)
         return;
     }
     set_facts(m, report);
-    struct decision *d = decision_begin(m->catalogue, a->request, part_bytes(m), &a->result);
+    /* Only one change can be staged at a time. */
+    size_t part = m->slow && part_bytes(m) ? SIZE_MAX : part_bytes(m);
+    struct decision *d = decision_begin(m->catalogue, a->request, part, &a->result);
     bool slow = large_decision_begin(m, a, d, &m->facts);
     catalogue_set_report(m->catalogue, NULL);
     if (slow)
@@ -238,12 +240,18 @@ static void put_bootstrap(struct member *m)
         put_first(m, ask_new(m->config.bootstrap, ASK_BOOTSTRAP));
 }
 
+static bool awaits_large_decision(const struct request *r)
+{
+    return ask_is_governance(r) || r->kind == REQUEST_LINK || r->kind == REQUEST_SITE ||
+           r->kind == REQUEST_SITE_COPY;
+}
+
 /* Moves the first request that can be decided now to the head. During a large decision, no other
  * request may change documents. */
 static bool next_ask(struct member *m)
 {
     struct ask *a = m->queue.first;
-    while (a && m->slow && (ask_is_governance(a->request) || a->request->kind == REQUEST_LINK))
+    while (a && m->slow && awaits_large_decision(a->request))
         a = a->next;
     if (a && a != m->queue.first) {
         ask_list_remove(&m->queue, a);

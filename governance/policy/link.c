@@ -26,7 +26,8 @@ bool link_selects_group(const struct link_document *l, struct slice group)
 
 bool link_needs_secret(const struct link_source *s)
 {
-    return s->login.mechanism != LINK_LOGIN_NONE || s->tls.certificate.n > 0;
+    return s->kind == LINK_KIND_WRIT || s->login.mechanism != LINK_LOGIN_NONE ||
+           s->tls.certificate.n > 0;
 }
 
 bool link_sources_are_equal(const struct link_source *a, const struct link_source *b)

@@ -39,6 +39,37 @@ static void check_pem(struct parse *p, const char *pointer, struct slice pem)
                       "must be certificates in PEM or, in a file, a path that begins with ./ or /");
 }
 
+static bool is_admin_url(struct slice s)
+{
+    struct destination_url url;
+    if (destination_parse(s, &url) || !(slice_take(&s, "https://") || slice_take(&s, "http://")))
+        return false;
+    return !slice_find(slice_of(s.p, s.n - 1), '/') && !slice_find(s, '?');
+}
+
+static bool is_not_https(struct slice s)
+{
+    return !slice_starts(s, SLICE_LIT("https://"));
+}
+
+static void check_site(struct parse *p, const struct link_document *l)
+{
+    static const char *const why = "must be omitted, because a standby copies everything";
+    check_each(p, "/source/servers", &l->source.servers, is_admin_url,
+               "must be the URL of an admin listener, such as https://writ-1:9192");
+    if (l->source.tls.is_off)
+        check_each(p, "/source/servers", &l->source.servers, is_not_https,
+                   "must be an http:// URL, because source.tls is off");
+    if (l->source.login.mechanism != LINK_LOGIN_NONE)
+        parse_invalid(p, "/source/login", "must be omitted; the link's secret is a token");
+    if (l->topics.n > 0)
+        parse_invalid(p, "/topics", why);
+    if (l->groups.n != 1 || !slice_eq_str(l->groups.item[0], "*"))
+        parse_invalid(p, "/groups", why);
+    if (l->registry.n > 0)
+        parse_invalid(p, "/registry", why);
+}
+
 void check_link(struct parse *p, struct link_document *l)
 {
     if (!l->groups.item) {
@@ -47,8 +78,13 @@ void check_link(struct parse *p, struct link_document *l)
     }
     if (l->source.servers.n == 0)
         parse_invalid(p, "/source/servers", "must not be empty");
-    check_each(p, "/source/servers", &l->source.servers, is_server,
-               "must be HOST:PORT, such as kafka-1:9093");
+    if (l->source.kind == LINK_KIND_KAFKA && !l->topics.item)
+        parse_invalid(p, "/topics", "is required");
+    if (l->source.kind == LINK_KIND_WRIT)
+        check_site(p, l);
+    else
+        check_each(p, "/source/servers", &l->source.servers, is_server,
+                   "must be HOST:PORT, such as kafka-1:9093");
     check_each(p, "/topics", &l->topics, is_topic_pattern,
                "must be a topic name, or a prefix that ends in *");
     check_each(p, "/groups", &l->groups, is_group_pattern,

@@ -10,6 +10,7 @@ enum { PEM_MAX_BYTES = 65536, SERVERS_MAX = 32, SERVER_MAX_BYTES = 260 };
 
 static const struct field_choice kinds[] = {
     {"kafka", LINK_KIND_KAFKA, true, "a cluster that speaks the Kafka protocol"},
+    {"writ", LINK_KIND_WRIT, true, "the other site of a primary and its standby"},
     {0},
 };
 static const struct field_choice mechanisms[] = {
@@ -48,15 +49,15 @@ static const struct field fields[] = {
     {"source.kind", FIELD_CHOICE, AT(source.kind), .choices = kinds, .standard = "kafka",
      .about = "The kind of the source."},
     {"source.servers", FIELD_LIST, AT(source.servers), .least = 1, .most = SERVERS_MAX,
-     .item_most = SERVER_MAX_BYTES, .form = ".:[0-9]{1,5}$",
-     .about = "Bootstrap servers, each `HOST:PORT`."},
+     .item_most = SERVER_MAX_BYTES, .form = ".:[0-9]{1,5}$|^https?://.",
+     .about = "Bootstrap servers, each `HOST:PORT`. For `writ`, the URLs of admin listeners."},
     {"source.tls", FIELD_MAP, AT(source.tls.is_off), .members = &link_tls_table, .may_be_off = true,
      .standard = "", .about = "Connections use verified TLS unless this is `off`."},
     {"source.login", FIELD_MAP, .members = &link_login_table, .standard = "null",
      .about = "The SASL login, if the source needs one."},
-    {"topics", FIELD_LIST, AT(topics), PATTERNS, .form = "^[A-Za-z0-9._-]*\\*?$",
+    {"topics", FIELD_LIST, AT(topics), PATTERNS, .standard = "[]", .form = "^[A-Za-z0-9._-]*\\*?$",
      .about = "The topics to copy: names, or prefixes that end in `*`. Kafka's internal topics are "
-              "never copied."},
+              "never copied. Required for `kafka`; a standby copies all topics."},
     {"groups", FIELD_LIST, AT(groups), PATTERNS, .standard = "[\"*\"]", .form = "^[^*]*\\*?$",
      .about = "The consumer groups whose offsets are copied: names, or prefixes that end in `*`."},
     {"registry", FIELD_TEXT, AT(registry), .most = POLICY_URL_MAX, .standard = "",

@@ -146,6 +146,8 @@ static const struct {
     {"replication.invalid", WIRE_E_INVALID_REPLICATION_FACTOR},
     {"replicas.too-many", WIRE_E_INVALID_REPLICATION_FACTOR},
     {"assignment.invalid", WIRE_E_INVALID_REPLICA_ASSIGNMENT},
+    {"site.standby", WIRE_E_POLICY_VIOLATION},
+    {"site.switching", WIRE_E_NOT_CONTROLLER},
     {"config.invalid", WIRE_E_INVALID_CONFIG},
 };
 

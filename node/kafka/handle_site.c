@@ -1,6 +1,7 @@
 /* Site (10004): what the sites of a pair ask each other, and their own brokers. See
  * docs/internals/standby.md. */
 #include "base/minmax.h"
+#include "broker/catalogue_wait.h"
 #include "broker/lease.h"
 #include "broker/site.h"
 #include "catalogue/audit_copies.h"
@@ -59,10 +60,30 @@ static void respond_with_ends(struct broker *b, struct request_row *row)
     row_answer(b, row, &r);
 }
 
+static void on_page(struct broker *b, struct request_row *row, uint32_t part,
+                    const struct result *r)
+{
+    (void)part;
+    site_answer(b, row, catalogue_error(r), r->code ? catalogue_message(r, &row->arena) : NULL,
+                arena_copy(&row->arena, bytes_slice(&r->body)));
+}
+
+static void respond_with_catalogue(struct broker *b, struct request_row *row)
+{
+    const struct wire_site_request *req = row->request;
+    struct request *r = request_new(REQUEST_SITE_READ);
+    r->site.data = arena_copy(&r->arena, req->cursor);
+    if (!catalogue_ask(b, r, row, 0, on_page))
+        site_answer(b, row, WIRE_E_REQUEST_TIMED_OUT, "the node is busy", SLICE_NULL);
+}
+
 static void respond(struct broker *b, struct request_row *row)
 {
     const struct wire_site_request *req = row->request;
     switch (req->subject) {
+    case WIRE_SITE_CATALOGUE:
+        respond_with_catalogue(b, row);
+        break;
     case WIRE_SITE_ROLE:
         site_answer(b, row, 0, NULL, SLICE_NULL);
         break;

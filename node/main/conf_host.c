@@ -238,8 +238,8 @@ int conf_check_formation(const struct config *c, struct err *err)
     char host[ADDRESS_BYTES];
     int port = 0;
     if (strcmp(c->form_cluster, "on") != 0 && strcmp(c->form_cluster, "off") != 0 &&
-        strcmp(c->form_cluster, "restore") != 0)
-        return err_set(err, ERR_INVALID, "form-cluster: \"%s\" is not on, off or restore",
+        strcmp(c->form_cluster, "restore") != 0 && strcmp(c->form_cluster, "standby") != 0)
+        return err_set(err, ERR_INVALID, "form-cluster: \"%s\" is not on, off, restore or standby",
                        c->form_cluster);
     if ((*c->cluster_nodes == '\0') != (*c->cluster_secret_file == '\0'))
         return err_set(err, ERR_INVALID,
@@ -277,6 +277,7 @@ void conf_discovery(const struct config *c, struct discovery_config *out)
     out->cluster_id = c->cluster_id;
     out->may_form = *c->cluster_id == '\0' && strcmp(c->form_cluster, "off") != 0;
     out->await_restore = strcmp(c->form_cluster, "restore") == 0;
+    out->is_standby = strcmp(c->form_cluster, "standby") == 0;
 }
 
 void conf_secret_warnings(const struct config *c, struct bytes *out)

@@ -66,7 +66,7 @@ JOINS("cluster-secret-file", cluster_secret_file, TEXT, "", 0, 1000, "/run/secre
 JOINS("form-cluster", form_cluster, TEXT, "on", 1, 15, NULL,                                       \
     "off: the named nodes never form a new cluster, even if all are empty; cluster-id has "        \
     "this effect too. restore: a new cluster keeps clients out until writ restore has "            \
-    "finished.")                                                                                   \
+    "finished. standby: a new cluster is the standby of another.")                                 \
 JOINS("initial-voters", initial_voters, NUMBER, "3", 1, 7, NULL,                                   \
     "How many of the first named nodes are voters of a new cluster: 1, 3, 5 or 7. With fewer "     \
     "names, the largest odd number of them.")                                                      \

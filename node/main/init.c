@@ -42,6 +42,8 @@ static const char help[] =
     "  --data        the data directory on each node (/var/lib/writ)\n"
     "  --governance  on: every topic needs a contract; optional; off (on)\n"
     "  --restore     locks clients out of the new cluster until writ restore has finished\n"
+    "  --standby     the new cluster is the standby of another: it accepts no writes, and copies\n"
+    "                that cluster once it has a Link to it\n"
     "  --voters      the node ids and the addresses of their peer listeners (not the Kafka\n"
     "                listeners): 1@10.0.0.1:9292,2@10.0.0.2:9292,3@10.0.0.3:9292\n"
     "  --token-file  the admin token to use, taken from an earlier cluster (writ\n"
@@ -62,7 +64,7 @@ struct wish {
     size_t hosts_n;                       /* 0: --voters says it, and little is written */
     char data[TEXT_MAX], governance[16], out[TEXT_MAX];
     const char *token_file; /* or NULL */
-    bool restore;
+    bool restore, standby;
 };
 
 int init_voters(const char *text, struct link_voter voter[LINK_VOTERS_MAX], size_t *n,
@@ -238,8 +240,10 @@ static int make(const struct link_voter *voter, size_t n, const struct wish *w, 
     int rc = link_bundles_make(voter, n, b, err);
     if (!rc && w->token_file)
         rc = take_token(w->token_file, b, n, err);
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
         b[i].await_restore = w->restore;
+        b[i].is_standby = w->standby;
+    }
     for (size_t i = 0; i < n && !rc; i++)
         rc = write_bundle(dir_fd, &b[i], err);
     for (size_t i = 0; i < n && !rc; i++)
@@ -289,7 +293,7 @@ static bool known(int argc, char **argv)
             whole |= !strcmp(argv[i], names[k]);
             begun |= !strncmp(argv[i], names[k], n) && argv[i][n] == '=';
         }
-        if (!strcmp(argv[i], "--restore"))
+        if (!strcmp(argv[i], "--restore") || !strcmp(argv[i], "--standby"))
             continue;
         if (!whole && !begun) {
             fprintf(stderr, "writ init: unknown argument %s\n", argv[i]);
@@ -470,11 +474,14 @@ static int take_flags(int argc, char **argv, struct wish *w, const char **voters
     *hosts = flag(argc, argv, "--hosts");
     w->token_file = flag(argc, argv, "--token-file");
     w->restore = is_given(argc, argv, "--restore");
+    w->standby = is_given(argc, argv, "--standby");
     snprintf(w->out, sizeof w->out, "%s", out ? out : "");
     snprintf(w->data, sizeof w->data, "%s", data ? data : "/var/lib/writ");
     snprintf(w->governance, sizeof w->governance, "%s", governance ? governance : "on");
     if (*voters && *hosts)
         wrong = "use either --hosts or --voters, not both";
+    else if (w->restore && w->standby)
+        wrong = "use either --restore or --standby, not both";
     else if (!is_governance(w->governance))
         wrong = "--governance must be on, optional or off";
     else if (!is_folder(w->data))
