@@ -183,15 +183,15 @@ static void add_for_people(struct printer *p, const struct reader_record *r,
 static void warn_if_copy_differs(struct printer *p, const struct reader_record *r, enum shown kind,
                                  struct slice key)
 {
-    if (p->warned_of_copy || p->c->format != CLI_JSON)
+    if (!p->checks_copies)
         return;
     struct bytes printed = {0};
     if (kind == SHOWN_JSON)
         add_escaped(&printed, key);
-    p->warned_of_copy =
-        !key_copy_is_exact(&p->sources, &p->values, r->wire.key, kind, bytes_slice(&printed));
+    p->checks_copies =
+        key_copy_is_exact(&p->sources, &p->values, r->wire.key, kind, bytes_slice(&printed));
     bytes_free(&printed);
-    if (p->warned_of_copy)
+    if (!p->checks_copies)
         (void)fprintf(
             stderr,
             "writ: warning: the key at partition %d, offset %lld is not printed exactly "

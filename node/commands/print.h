@@ -15,7 +15,7 @@ struct printer {
     struct arena warnings; /* of one record */
     bool skipped_doubtful; /* printer_has_key has rejected a key that has a warning */
     bool raw;              /* print the stored bytes of keys and values */
-    bool warned_of_copy;   /* that sending the output would change a key */
+    bool checks_copies;    /* warn once if sending the output would change a key */
 };
 
 void printer_record(struct printer *p, const struct reader_record *r);

@@ -6,6 +6,7 @@ import itertools
 import json
 import os
 import pathlib
+import pty
 import subprocess
 import sys
 import threading
@@ -250,14 +251,26 @@ def put_key(n, topic, key):
     assert command(n, "send", topic, "--envelope", json.dumps(record), json.dumps(record | {"value": None}))[0] == 0
 
 
+def warnings_on_a_terminal(n, *words):
+    screen, terminal = pty.openpty()
+    subprocess.run([node.BINARY, *words, "--data", n.data], stdout=subprocess.DEVNULL, stderr=terminal, timeout=120, check=True)
+    os.close(terminal)
+    said = b""
+    with open(screen, "rb", buffering=0) as f, contextlib.suppress(OSError):  # the end is EIO
+        while piece := f.read(4096):
+            said += piece
+    return said.count(b"writ read --raw")
+
+
 def check_copies(n, topic, exact):
     """Copies the last two records. There is one warning if and only if their key changes, and --raw changes nothing."""
     def last():
         return [item | {"offset": 0} for item in page(n, topic, raw="true")["items"][-2:]]
     original = last()
     for options in ["--raw"], []:
-        code, printed, said = command(n, "read", topic, "-n", "2", "-o", "json", *options)
-        assert (code, said.count("writ read --raw")) == (0, not options and not exact), (original, said)
+        words = "read", topic, "-n", "2", "-o", "json", *options
+        code, printed, said = command(n, *words)
+        assert (code, said, warnings_on_a_terminal(n, *words)) == (0, "", not options and not exact), (original, said)
         assert command(n, "send", topic, "--envelope", *printed.splitlines())[0] == 0
         if options:
             assert last() == original
@@ -290,7 +303,7 @@ def test_copied_keys_with_a_schema_id(n):
     check_copies(n, "shop.framed", True)
     fields = [*AVRO["schema"]["fields"], {"name": "none", "type": "null", "default": None}]
     n.make_topic("shop.framed", key=key | {"schema": AVRO["schema"] | {"fields": fields}}, value=value)
-    assert "writ read --raw" in command(n, "read", "shop.framed", "-o", "json")[2]
+    assert warnings_on_a_terminal(n, "read", "shop.framed", "-o", "json") == 1
 
 
 def test_export_to_a_full_disk(n):
