@@ -49,7 +49,7 @@ endforeach()
 # The gateway's core on each node, and its clients.
 target_sources(cluster_sim PRIVATE sim_gateway.c sim_http.c tagged.c http_plant.c http_senders.c http_streams.c http_uploads.c
                http_rules.c)
-writ_link(cluster_sim USES webhook events)
+writ_link(cluster_sim USES mirror webhook events)
 foreach(name IN ITEMS idempotency_stamp wire_batch_set_producer once_memory_find_key scan_next cursor_read ticket_open
         object_sweep_scanned object_index_claim object_sweep_decide rule_set_new)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
@@ -90,6 +90,13 @@ foreach(name IN ITEMS tier_trim decide_tier tier_name_parse tier_needs tier_op_v
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 
+# A link from a model of Kafka.
+target_sources(cluster_sim PRIVATE kafka_model.c kafka_model_wire.c moving.c moving_check.c moving_plant.c)
+foreach(name IN ITEMS batches_convert copy_fail_by_source copy_append task_ask_source task_call_source survey_find_written
+        mirror_commit_item revert_batch_add)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+
 # Each seed chooses its own features. The first ones are played twice, which checks determinism, and
 # once more with sanitizers. The others are divided so that they run side by side.
 if(NOT WRIT_SANITIZE)
@@ -101,6 +108,10 @@ foreach(first 9 37 65 93)
   add_test(NAME cluster_sim_from_${first} COMMAND cluster_sim --mix --seed ${first} --count 28 --all-calls --quiet)
   set_tests_properties(cluster_sim_from_${first} PROPERTIES TIMEOUT 1200 LABELS "unit;slow" COST 50)
 endforeach()
+
+# No seed chooses --link by itself.
+add_test(NAME cluster_sim_link COMMAND cluster_sim --link --mix --count 6 --quiet)
+set_tests_properties(cluster_sim_link PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS found_seeds.txt)
 file(STRINGS found_seeds.txt found REGEX "^-")

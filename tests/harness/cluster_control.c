@@ -360,6 +360,11 @@ void control_register(struct cluster *c, struct sim_node *n, struct request *r, 
     ask(c, n, r, ASK_SCHEMA, registrar);
 }
 
+void control_call(struct cluster *c, struct sim_node *n, struct request *r, int gateway_call)
+{
+    ask(c, n, r, ASK_GATEWAY, gateway_call);
+}
+
 /* ---- a data folder that was lost: the operator makes a token for its number, which it uses ----
  */
 
@@ -427,6 +432,8 @@ void control_result(struct cluster *c, struct sim_node *n, struct ask *a)
 {
     if (a->kind == ASK_JOIN) {
         on_joined(c, n, a);
+    } else if (a->kind == ASK_GATEWAY) {
+        sim_gateway_result(c, n, a->node, a->result);
     } else if (n->serving) {
         struct result *r = a->result;
         a->result = NULL;

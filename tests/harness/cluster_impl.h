@@ -73,8 +73,8 @@ enum item_kind {
 /* A request to the catalogue, with whoever waits for its answer. */
 struct ask {
     struct ask *next; /* of the same node */
-    enum ask_kind { ASK_BROKER, ASK_OPERATOR, ASK_JOIN, ASK_SCHEMA, ASK_UNHEARD } kind;
-    int node;                /* JOIN: who wants to join; SCHEMA: the registrar */
+    enum ask_kind { ASK_BROKER, ASK_OPERATOR, ASK_JOIN, ASK_SCHEMA, ASK_GATEWAY, ASK_UNHEARD } kind;
+    int node;                /* JOIN: who wants to join; SCHEMA: the registrar; GATEWAY: the call */
     struct request *request; /* owned, as soon as it is answered */
     struct result *result;
 };
@@ -535,6 +535,7 @@ void control_event(struct cluster *c, struct sim_node *n, const struct member_ev
 void control_restore(struct cluster *c, struct sim_node *n); /* its image */
 void control_ask(struct cluster *c, struct sim_node *n, struct request *r, enum ask_kind kind);
 void control_register(struct cluster *c, struct sim_node *n, struct request *r, int registrar);
+void control_call(struct cluster *c, struct sim_node *n, struct request *r, int gateway_call);
 void control_result(struct cluster *c, struct sim_node *n, struct ask *a);
 void control_tick(struct cluster *c, struct sim_node *n);
 void control_turn(struct cluster *c, struct sim_node *n);

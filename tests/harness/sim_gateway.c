@@ -2,9 +2,11 @@
 #include "harness/sim_gateway_impl.h"
 
 #include "flows/flows.h"
+#include "mirror/mirror.h"
 #include "webhook/webhooks.h"
 
 enum { TURN_MAX_MS = 1000, REDIAL_MS = 200, RESET_ONE_IN = 150, STOP_MAX_MS = 60000 };
+enum { CATALOGUE_TIMEOUT_MS = 10000, FOREIGN_POLL_MS = 40 };
 
 /* ---- Time ---- */
 
@@ -108,6 +110,75 @@ static void discard_flows(struct gateway *g, struct flows *flows)
     flows_free(flows);
 }
 
+/* ---- Requests to the catalogue ---- */
+
+struct catalogue_call {
+    struct sim_gateway *sim;
+    LIST_ENTRY(catalogue_call) list;
+    int id;
+    struct gateway_timer timer;
+    struct request *unsent;
+    struct result result;
+    void (*done)(void *arg, const struct result *result);
+    void *arg;
+};
+
+static void free_call(struct catalogue_call *call)
+{
+    if (call->unsent)
+        request_free(call->unsent);
+    gateway_timer_stop(&call->sim->core, &call->timer);
+    LIST_REMOVE(call, list);
+    mem_free(call);
+}
+
+static void finish_call(void *arg)
+{
+    struct catalogue_call *call = arg;
+    call->done(call->arg, &call->result);
+    free_call(call);
+}
+
+static void send_call(void *arg)
+{
+    struct catalogue_call *call = arg;
+    gateway_timer_start(&call->sim->core, &call->timer, CATALOGUE_TIMEOUT_MS, finish_call, call);
+    control_call(call->sim->cluster, call->sim->node, call->unsent, call->id);
+    call->unsent = NULL;
+}
+
+static struct catalogue_call *start_call(struct gateway *g, struct request *request,
+                                         void (*done)(void *arg, const struct result *result),
+                                         void *arg)
+{
+    struct sim_gateway *s = sim_of(g);
+    struct catalogue_call *call = MEM_NEW(struct catalogue_call);
+    *call = (struct catalogue_call){.sim = s,
+                                    .id = ++s->last_call,
+                                    .unsent = request,
+                                    .result.code = ERR_UNAVAILABLE,
+                                    .done = done,
+                                    .arg = arg};
+    LIST_INSERT_HEAD(&s->calls, call, list);
+    gateway_timer_start(g, &call->timer, 0, send_call, call);
+    return call;
+}
+
+void sim_gateway_result(struct cluster *c, struct sim_node *n, int call, const struct result *r)
+{
+    struct sim_gateway *s = c->gateways->of[n->at];
+    struct catalogue_call *found = LIST_FIRST(&s->calls);
+    while (found && found->id != call)
+        found = LIST_NEXT(found, list);
+    if (!found)
+        return;
+    found->result.code = r->code;
+    found->result.version = r->version;
+    memcpy(found->result.message, r->message, sizeof r->message);
+    gateway_timer_start(&s->core, &found->timer, 0, finish_call, found);
+    sim_gateway_schedule(s);
+}
+
 /* ---- Connections to brokers ---- */
 
 struct upstream {
@@ -120,11 +191,70 @@ struct upstream {
     struct bytes unsent;
     struct gateway_timer timer;
     int64_t dial_until_ms;
+    /* To another cluster. A request stays in `unsent` until its response has arrived. */
+    struct foreign_request foreign;
+    struct buf *response;
 };
+
+static void serve_foreign(void *arg);
+
+static void travel(struct upstream *u, void (*arrive)(void *arg))
+{
+    struct cluster *c = u->sim->cluster;
+    int64_t most_ms = c->ending || cluster_random(c, 100) ? 8 : 600;
+    gateway_timer_start(&u->sim->core, &u->timer, cluster_between(c, 0, most_ms), arrive, u);
+}
+
+static void receive_foreign(void *arg)
+{
+    struct upstream *u = arg;
+    struct buf *frame = u->response;
+    struct slice rest = slice_from(bytes_slice(&u->unsent), 4 + be32_get(u->unsent.p));
+    memmove(u->unsent.p, rest.p, rest.n);
+    u->unsent.n = rest.n;
+    u->response = NULL;
+    u->foreign.waited_ms = 0;
+    if (rest.n > 0)
+        travel(u, serve_foreign);
+    sim_gateway_receive(u, frame);
+}
+
+static void serve_foreign(void *arg)
+{
+    struct upstream *u = arg;
+    struct cluster *c = u->sim->cluster;
+    u->foreign.frame = slice_of(u->unsent.p + 4, be32_get(u->unsent.p));
+    if (c->gateways->foreign(c, &u->foreign, &u->response) != FOREIGN_WAITS) {
+        travel(u, receive_foreign);
+        return;
+    }
+    u->foreign.waited_ms += FOREIGN_POLL_MS;
+    gateway_timer_start(&u->sim->core, &u->timer, FOREIGN_POLL_MS, serve_foreign, u);
+}
+
+static void connect_foreign(void *arg)
+{
+    struct upstream *u = arg;
+    u->handler->opened(u->arg);
+}
+
+static struct upstream *open_foreign(struct gateway *g, const struct foreign_broker *to,
+                                     const struct upstream_handler *handler, void *arg)
+{
+    struct upstream *u = MEM_NEW(struct upstream);
+    *u = (struct upstream){.sim = sim_of(g),
+                           .handler = handler,
+                           .arg = arg,
+                           .foreign = {.node = sim_of(g)->node->at, .port = to->port}};
+    travel(u, connect_foreign);
+    return u;
+}
 
 static void send_frames(struct upstream *u, struct slice bytes)
 {
     struct sim_conn *k = net_find(u->sim->cluster, u->conn);
+    if (u->foreign.port && u->unsent.n == 0)
+        travel(u, serve_foreign);
     if (u->conn == 0)
         bytes_add_slice(&u->unsent, bytes);
     for (; k != NULL && k->client_open && bytes.n > 0;
@@ -174,6 +304,7 @@ static void close_upstream(struct upstream *u)
     if (k != NULL)
         net_close_by_client(u->sim->cluster, k);
     gateway_timer_stop(&u->sim->core, &u->timer);
+    buf_unref(u->response);
     bytes_free(&u->unsent);
     mem_free(u);
 }
@@ -242,23 +373,35 @@ void sim_gateway_set_endpoint(struct cluster *c, sim_endpoint *endpoint)
     c->gateways->endpoint = endpoint;
 }
 
+void sim_gateway_set_foreign(struct cluster *c, sim_foreign *serve)
+{
+    c->gateways->foreign = serve;
+}
+
+struct gateway *sim_gateway_core(const struct cluster *c, int node)
+{
+    return c->gateways->of[node] ? &c->gateways->of[node]->core : NULL;
+}
+
 static struct sim_gateway *start_gateway(struct cluster *c, struct sim_node *n)
 {
     struct sim_gateway *s = MEM_NEW(struct sim_gateway);
     s->cluster = c;
     s->node = n;
-    s->io = (struct gateway_io){.now_ms = steady_ms,
-                                .time_ms = unix_ms,
-                                .random = fill_random,
-                                .work = start_job,
-                                .has_lease = has_lease,
-                                .broker_runs = broker_serves,
-                                .change_catalogue = change_catalogue,
-                                .report_flows = discard_flows,
-                                .note_rejected = discard_rejected,
-                                .upstream = {open_upstream, send_frames, close_upstream},
-                                .post = start_post,
-                                .cancel_post = cancel_post};
+    s->io =
+        (struct gateway_io){.now_ms = steady_ms,
+                            .time_ms = unix_ms,
+                            .random = fill_random,
+                            .work = start_job,
+                            .has_lease = has_lease,
+                            .broker_runs = broker_serves,
+                            .change_catalogue = change_catalogue,
+                            .report_flows = discard_flows,
+                            .note_rejected = discard_rejected,
+                            .catalogue = {start_call, free_call},
+                            .upstream = {open_upstream, open_foreign, send_frames, close_upstream},
+                            .post = start_post,
+                            .cancel_post = cancel_post};
     sim_http_fill_io(&s->io);
     gateway_init(&s->core, &s->io,
                  (struct gateway_settings){.node_id = n->at + 1,
@@ -280,6 +423,8 @@ void sim_gateway_refresh_view(void *arg)
     gateway_use_view(&s->core, v);
     if (view_documents_of(v, DOCUMENT_WEBHOOK, NULL) > 0)
         webhooks_start(&s->core);
+    if (view_documents_of(v, DOCUMENT_LINK, NULL) > 0)
+        mirror_start(&s->core);
 }
 
 void sim_gateway_view(struct cluster *c, struct sim_node *n, const struct view *v)
@@ -317,6 +462,7 @@ void sim_gateway_killed(struct cluster *c, struct sim_node *n)
     sim_gateway_refresh_view(s);
     gateway_begin_stop(&s->core);
     webhooks_stop(&s->core);
+    mirror_stop(&s->core);
     sim_http_close_all(s);
     while (!webhooks_are_stopped(&s->core))
         skip_to_next_timer(s);

@@ -70,9 +70,27 @@ struct sim_reply {
 typedef struct sim_reply sim_endpoint(struct cluster *c, const struct sim_post *post);
 void sim_gateway_set_endpoint(struct cluster *c, sim_endpoint *endpoint);
 
+/* ---- Brokers of another cluster ---- */
+
+struct foreign_request {
+    int node;
+    int32_t port;
+    struct slice frame; /* without its length, like the response */
+    int64_t waited_ms;
+};
+
+enum foreign_action { FOREIGN_RESPONDS, FOREIGN_WAITS, FOREIGN_CLOSES };
+
+/* Called for the oldest request of a connection, and again as long as it waits. */
+typedef enum foreign_action sim_foreign(struct cluster *c, const struct foreign_request *request,
+                                        struct buf **response);
+void sim_gateway_set_foreign(struct cluster *c, sim_foreign *serve);
+struct gateway *sim_gateway_core(const struct cluster *c, int node); /* NULL: it does not serve */
+
 /* ---- For the cluster ---- */
 
 void sim_gateway_view(struct cluster *c, struct sim_node *n, const struct view *v);
+void sim_gateway_result(struct cluster *c, struct sim_node *n, int call, const struct result *r);
 void sim_gateway_killed(struct cluster *c, struct sim_node *n);
 void sim_gateway_receive(struct upstream *u, struct buf *frame); /* takes it; NULL: closed */
 

@@ -18,11 +18,14 @@ struct sim_gateway {
     int64_t skipped_ms; /* after a kill, while the core frees its state */
     unsigned jobs_n;
     LIST_HEAD(, http_conn) conns;
+    LIST_HEAD(, catalogue_call) calls;
+    int last_call;
 };
 
 struct sim_gateways {
     struct sim_gateway *of[CLUSTER_NODES_MAX]; /* NULL: the node does not serve */
     sim_endpoint *endpoint;
+    sim_foreign *foreign;
 };
 
 static inline struct sim_gateway *sim_of(const struct gateway *g)

@@ -193,7 +193,9 @@ static void begin_following(struct cluster *c, const struct view *v, const struc
     struct tiered *all = c->tiered;
     struct plog_id id = {0};
     memcpy(id.topic, topic->id.bytes, sizeof id.topic);
-    for (; id.partition < topic->partitions_n && !tiered_find(c, &id); id.partition++) {
+    for (; id.partition < topic->partitions_n; id.partition++) {
+        if (tiered_find(c, &id))
+            continue;
         ASSERT(all->partitions_n < TIERED_PARTITIONS_MAX);
         struct tiered_partition *t = &all->partition[all->partitions_n++];
         t->id = id;

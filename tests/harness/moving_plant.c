@@ -1,0 +1,109 @@
+/* The planted bugs of --link. */
+#include "harness/cluster.h"
+#include "harness/cluster_plant.h"
+
+#include "mirror/batches.h"
+#include "mirror/copy.h"
+#include "mirror/revert_partition.h"
+#include "mirror/survey.h"
+
+enum moving_plant {
+    PLANT_ABORTED_COPIED = 900,
+    PLANT_SOURCE_EPOCH_NOT_STORED,
+    PLANT_ELECTION_STOPS,
+    PLANT_OPEN_TRANSACTION_MISSED,
+    PLANT_LATE_WRITE_MISSED,
+    PLANT_OFFSET_NOT_LIMITED,
+    PLANT_UNSTABLE_OFFSETS_COPIED,
+    PLANT_ABORTED_RETURNED,
+    PLANT_RETURNED_WITHOUT_SEQUENCE,
+    PLANT_POSITION_NOT_TRANSLATED,
+    PLANT_START_FOLLOWS_END,
+};
+
+const struct cluster_plant moving_plants[] = {
+    {PLANT_ABORTED_COPIED, "95", "a link copies aborted records"},
+    {PLANT_SOURCE_EPOCH_NOT_STORED, "95", "a link does not store the source's leader epochs"},
+    {PLANT_ELECTION_STOPS, "96", "a clean election at the source stops the topic"},
+    {PLANT_OPEN_TRANSACTION_MISSED, "98", "a promotion takes the stable offset for the end"},
+    {PLANT_LATE_WRITE_MISSED, "98", "writes at the source after a promotion are not reported"},
+    {PLANT_OFFSET_NOT_LIMITED, "99", "a copied offset is not limited to the local end"},
+    {PLANT_UNSTABLE_OFFSETS_COPIED, "99", "a promotion does not wait for offsets in transactions"},
+    {PLANT_ABORTED_RETURNED, "100", "a revert produces aborted records"},
+    {PLANT_RETURNED_WITHOUT_SEQUENCE, "100", "a revert is not idempotent"},
+    {PLANT_POSITION_NOT_TRANSLATED, "100", "a revert commits positions as they are here"},
+    {PLANT_START_FOLLOWS_END, "96", "a link deletes records that the source still has"},
+    {0},
+};
+
+static bool planted(enum moving_plant which)
+{
+    return cluster_planted((enum plant)which);
+}
+
+WRAPPED(enum batches_result, batches_convert, struct batches *b, struct bytes *out)
+{
+    if (planted(PLANT_ABORTED_COPIED))
+        b->aborted.n = 0;
+    if (planted(PLANT_SOURCE_EPOCH_NOT_STORED))
+        b->max_epoch = INT32_MAX;
+    return __real_batches_convert(b, out);
+}
+
+WRAPPED(void, copy_fail_by_source, struct copy_partition *p, int16_t error, const char *operation)
+{
+    if (planted(PLANT_ELECTION_STOPS) && error == WIRE_E_FENCED_LEADER_EPOCH)
+        copy_stop(p->topic, LINK_CAUSE_TRUNCATED, p->index, p->next);
+    __real_copy_fail_by_source(p, error, operation);
+}
+
+WRAPPED(void, copy_append, struct copy_partition *p, struct slice batches, int64_t end,
+        uint64_t records_n)
+{
+    if (planted(PLANT_START_FOLLOWS_END))
+        p->start_sent = p->acknowledged;
+    __real_copy_append(p, batches, end, records_n);
+}
+
+WRAPPED(struct task_reply *, task_ask_source, struct task *t, int32_t broker, int16_t api_key,
+        void *body)
+{
+    if (planted(PLANT_OPEN_TRANSACTION_MISSED) && api_key == WIRE_LIST_OFFSETS)
+        ((struct wire_list_offsets_request *)body)->isolation_level = 1;
+    if (planted(PLANT_UNSTABLE_OFFSETS_COPIED) && api_key == WIRE_OFFSET_FETCH)
+        ((struct wire_offset_fetch_request *)body)->require_stable = false;
+    return __real_task_ask_source(t, broker, api_key, body);
+}
+
+WRAPPED(struct task_reply *, task_call_source, struct task *t, struct source_request request)
+{
+    if (planted(PLANT_RETURNED_WITHOUT_SEQUENCE) && request.api_key == WIRE_PRODUCE) {
+        struct revert_partition *p = t->owner;
+        wire_batch_forget_producer(p->built.p, p->built.n);
+    }
+    return __real_task_call_source(t, request);
+}
+
+WRAPPED(int32_t, survey_find_written, const struct surveyed *t)
+{
+    return planted(PLANT_LATE_WRITE_MISSED) ? -1 : __real_survey_find_written(t);
+}
+
+/* Only the model's offsets have a leader epoch. */
+WRAPPED(struct wire_offset_commit_request_partition, mirror_commit_item,
+        const struct wire_offset_fetch_response_partition *position, int64_t offset)
+{
+    if (planted(position->committed_leader_epoch >= 0 ? PLANT_OFFSET_NOT_LIMITED
+                                                      : PLANT_POSITION_NOT_TRANSLATED))
+        offset = position->committed_offset;
+    return __real_mirror_commit_item(position, offset);
+}
+
+WRAPPED(int, revert_batch_add, struct revert_batch *b,
+        const struct wire_fetch_response_partition *got, struct err *err)
+{
+    struct wire_fetch_response_partition seen = *got;
+    if (planted(PLANT_ABORTED_RETURNED))
+        seen.aborted_transactions_n = 0;
+    return __real_revert_batch_add(b, &seen, err);
+}
