@@ -31,6 +31,10 @@ static int16_t topic_refused(struct broker *b, const struct request_row *row, st
         denied_tell(b, row, ACCESS_WRITE, ACCESS_TOPIC, name);
     if (refused || !t)
         return refused ? refused : WIRE_E_UNKNOWN_TOPIC_OR_PARTITION;
+    /* The marker would take an offset of the link's source. While it is sealed, clients retry. */
+    if (link_forbids_writes(t->view->link))
+        return t->view->link->status.state == LINK_SEALED ? WIRE_E_UNKNOWN_TOPIC_OR_PARTITION
+                                                          : WIRE_E_POLICY_VIOLATION;
     return t->view->internal ? WIRE_E_TOPIC_AUTHORIZATION_FAILED : 0;
 }
 

@@ -83,7 +83,8 @@ void markers_hear(struct broker *b, const struct wire_txn_post *post)
         m.had = m.number < w.last.number || w.last.had;
     } else {
         m.had = w.open_offset >= 0 || (c && b->partitions.hooks->has_offsets(c, &m));
-        if (!markers_append(b, p, &m))
+        /* An empty topic may have been linked after it was added to the transaction. */
+        if ((m.had || !link_copies(p->topic->view->link)) && !markers_append(b, p, &m))
             return;
     }
     if (c)
