@@ -24,6 +24,8 @@ static void add_partition(struct copy_topic *t, int32_t index)
 
 static void remove_partition(struct copy_partition *p)
 {
+    if (p->topic->stop.partition == p->index) /* the next leader decides for itself */
+        p->topic->stop.cause = LINK_CAUSE_NONE;
     copy_close(p);
     copy_set_problem(p, NULL);
     TAILQ_REMOVE(&p->topic->copier->partitions, p, order);

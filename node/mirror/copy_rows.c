@@ -47,12 +47,25 @@ static bool has_room(const struct request *r)
     return !r || r->link.items_n < MIRROR_ROWS_MAX;
 }
 
+/* The item is skipped unless this node still leads the partition. */
+static void add_row(struct request *r, struct request_link_item *item,
+                    const struct copy_partition *p, struct partition_link next)
+{
+    struct request_link_row *row = arena_alloc(&r->arena, sizeof *row);
+    *row = (struct request_link_row){p->index, p->leader_epoch, next};
+    item->row = row;
+    item->rows_n = 1;
+}
+
 static void add_findings(struct copy_topic *t, struct request **r)
 {
     if (t->stop.cause != LINK_CAUSE_NONE) {
         struct request_link_item *item = add_item(t, r);
         item->has_status = true;
         item->status = t->stop;
+        const struct copy_partition *p = copy_find(t, t->stop.partition);
+        if (p) /* a replaced leader has compared the source with an outdated log */
+            add_row(*r, item, p, run_next_row(t->view, p->index).row);
         return;
     }
     for (int32_t i = 0; i < t->partitions_n && has_room(*r); i++) {
@@ -60,10 +73,7 @@ static void add_findings(struct copy_topic *t, struct request **r)
         if (!p || p->row_state != ROW_WANTED)
             continue;
         struct request_link_item *item = add_item(t, r);
-        struct request_link_row *row = arena_alloc(&(*r)->arena, sizeof *row);
-        *row = (struct request_link_row){i, p->leader_epoch, p->row};
-        item->row = row;
-        item->rows_n = 1;
+        add_row(*r, item, p, p->row);
         p->row_state = ROW_SENT;
     }
 }
