@@ -48,6 +48,7 @@ struct copy_topic {
     struct copy_partition **partition; /* owned; NULL where another node leads */
     int32_t partitions_n;
     uint8_t source_id[16];
+    int64_t recreated_ms;    /* since when Metadata has shown another ID; 0: it does not */
     struct link_status stop; /* with a cause: the topic is about to be stopped */
 };
 
@@ -60,7 +61,7 @@ struct copy_lane {
     bool is_busy;
     int64_t again_ms;
     size_t asked_n;
-    struct task_reply *reply;
+    struct task_reply *reply, *ids;
     struct bounds starts, ends;
 };
 
@@ -106,6 +107,12 @@ void copy_want_row(struct copy_partition *p, struct partition_link row);
 void copy_stop(struct copy_topic *t, enum link_cause cause, int32_t partition, int64_t offset);
 /* Fails the partitions that the response has left out, and frees the lane. */
 void copy_lane_end(struct copy_lane *l);
+
+/* Requests that name a topic may reach another one of that name. These ask the lane's broker for
+ * the IDs of its topics, and in the next step fail the partitions of those that it does not
+ * confirm. */
+void copy_ask_ids(struct copy_lane *l);
+void copy_check_ids(struct copy_lane *l);
 
 /* Each of these starts its requests if any are due. */
 void copy_ask_metadata(struct copier *c);

@@ -105,12 +105,13 @@ static void read_partition(struct copy_partition *p,
     lag_advance(&p->lag, p->acknowledged);
 }
 
-static void on_fetched(void *arg)
+static void read_fetched(void *arg)
 {
     struct copy_lane *l = arg;
     struct copier *c = l->copier;
     const struct wire_fetch_response *r = l->reply->response;
     int64_t now_ms = copy_now_ms(c), size_bytes = 0;
+    copy_check_ids(l);
     for (int32_t i = 0; r && i < r->responses_n; i++) {
         const struct wire_fetch_response_topic *got = &r->responses[i];
         struct copy_topic *t =
@@ -136,6 +137,17 @@ static void on_fetched(void *arg)
             p->asked_by = p->asked_by == l ? NULL : p->asked_by;
     }
     copy_lane_end(l);
+}
+
+static void on_fetched(void *arg)
+{
+    struct copy_lane *l = arg;
+    if (!l->reply->response || l->reply->version > FETCH_BY_NAME_VERSION) {
+        read_fetched(l);
+        return;
+    }
+    copy_ask_ids(l);
+    task_then(&l->task, read_fetched);
 }
 
 /* Marks the partitions to fetch, and returns how long the source may wait for records. */

@@ -1,4 +1,4 @@
-/* Finds the leaders of the copier's partitions at the source. */
+/* Finds the leaders of the copier's partitions at the source, and verifies its topics' IDs. */
 #include "mirror/copy.h"
 
 static void set_leader(struct copy_partition *p, const struct wire_metadata_response_partition *m)
@@ -28,6 +28,24 @@ static void fail_from(struct copy_topic *t, int32_t first, const struct mirror_p
             copy_fail(t->partition[i], problem);
 }
 
+static void set_recreated(struct mirror_problem *problem)
+{
+    mirror_problem_set(problem, "link.source",
+                       "a broker of the source has another ID for the topic");
+}
+
+/* For a moment, a broker may still show the topic that the linked one has replaced. */
+static void note_recreated(struct copy_topic *t)
+{
+    struct mirror_problem problem;
+    int64_t now_ms = copy_now_ms(t->copier);
+    t->recreated_ms = t->recreated_ms ? t->recreated_ms : now_ms;
+    if (now_ms - t->recreated_ms >= MIRROR_TROUBLE_MS)
+        copy_stop(t, LINK_CAUSE_RECREATED, -1, -1);
+    set_recreated(&problem);
+    fail_from(t, 0, &problem);
+}
+
 static void read_leaders(struct copy_topic *t, const struct wire_metadata_response_topic *m)
 {
     struct mirror_problem problem;
@@ -35,8 +53,9 @@ static void read_leaders(struct copy_topic *t, const struct wire_metadata_respon
         run_topic_problem(&problem, m->error_code, m->name);
         fail_from(t, 0, &problem);
     } else if (run_is_recreated(t->view, m)) {
-        copy_stop(t, LINK_CAUSE_RECREATED, -1, -1);
+        note_recreated(t);
     } else if (run_has_id(t->source_id) || !run_has_id(m->topic_id)) { /* or it is being stored */
+        t->recreated_ms = 0;
         for (int32_t i = 0; i < m->partitions_n; i++) {
             struct copy_partition *p = copy_find(t, m->partitions[i].partition_index);
             if (p)
@@ -76,4 +95,48 @@ void copy_ask_metadata(struct copier *c)
         body->topics[body->topics_n++].name = arena_copy(&c->metadata.arena, it.key);
     c->metadata_reply = task_ask_source(&c->metadata, SOURCE_ANY_BROKER, WIRE_METADATA, body);
     task_then(&c->metadata, on_leaders);
+}
+
+static bool is_asked(const struct copy_topic *t, int32_t index, const struct copy_lane *l)
+{
+    return t->partition[index] && t->partition[index]->asked_by == l;
+}
+
+void copy_ask_ids(struct copy_lane *l)
+{
+    struct wire_metadata_request *body = run_metadata(&l->task, l->copier->by_source_id.n);
+    for (struct map_iter it = {0}; map_next(&l->copier->by_source_id, &it);) {
+        const struct copy_topic *t = it.value;
+        int32_t i = 0;
+        while (i < t->partitions_n && !is_asked(t, i, l))
+            i++;
+        if (i < t->partitions_n)
+            body->topics[body->topics_n++].name = arena_copy(&l->task.arena, t->view->name);
+    }
+    if (body->topics_n > 0)
+        l->ids = task_ask_source(&l->task, l->broker, WIRE_METADATA, body);
+}
+
+void copy_check_ids(struct copy_lane *l)
+{
+    const struct wire_metadata_response *r = l->ids ? l->ids->response : NULL;
+    struct mirror_problem problem;
+    for (struct copy_partition *p = TAILQ_FIRST(&l->copier->partitions); p && l->ids && !r;
+         p = TAILQ_NEXT(p, order))
+        if (p->asked_by == l)
+            copy_fail(p, l->ids->problem);
+    for (int32_t i = 0; r && i < r->topics_n; i++) {
+        const struct wire_metadata_response_topic *m = &r->topics[i];
+        const struct copy_topic *t = map_get(&l->copier->by_name, m->name);
+        if (!t || (!m->error_code && !run_is_recreated(t->view, m)))
+            continue;
+        if (m->error_code)
+            run_topic_problem(&problem, m->error_code, m->name);
+        else
+            set_recreated(&problem);
+        for (int32_t k = 0; k < t->partitions_n; k++)
+            if (is_asked(t, k, l))
+                copy_fail(t->partition[k], &problem);
+    }
+    l->ids = NULL;
 }

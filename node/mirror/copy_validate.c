@@ -75,6 +75,7 @@ static void on_validated(void *arg)
 {
     struct copy_lane *l = arg;
     struct mirror_problem problem;
+    copy_check_ids(l);
     if (l->reply->response)
         read_epochs(l, l->reply->response);
     bounds_read(&l->starts);
@@ -138,6 +139,7 @@ void copy_validate(struct copy_lane *l)
     l->ends = (struct bounds){.task = t, .kind = BOUNDS_SOURCE_END};
     for (struct map_iter it = {0}; map_next(&c->by_name, &it);)
         ask_about(l, it.value, body);
+    copy_ask_ids(l);
     l->reply = task_ask_source(t, l->broker, WIRE_OFFSET_FOR_LEADER_EPOCH, body);
     bounds_request(&l->starts);
     bounds_request(&l->ends);
