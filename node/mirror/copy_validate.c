@@ -17,16 +17,15 @@ static void begin_at(struct copy_partition *p, int64_t start)
     p->is_fresh = true;
 }
 
-/* A replica of a compacted topic may never have seen an epoch whose records are all gone. */
+/* A leader that does not know the epoch has other records at its offsets. It may also have missed
+ * the epoch because compaction has removed all of its records, but that looks the same. */
 static bool has_diverged(const struct copy_partition *p,
                          const struct wire_offset_for_leader_epoch_response_partition *found)
 {
     int32_t epoch = copy_row(p).source_epoch;
     if (copy_row(p).version == 0 || epoch < 0 || found->end_offset < 0)
         return false;
-    return found->end_offset < p->next ||
-           (found->leader_epoch >= 0 && found->leader_epoch < epoch &&
-            p->topic->view->cleanup == CLEANUP_DELETE);
+    return found->end_offset < p->next || (found->leader_epoch >= 0 && found->leader_epoch < epoch);
 }
 
 static void read_epochs(struct copy_lane *l, const struct wire_offset_for_leader_epoch_response *r)
