@@ -64,6 +64,10 @@ static void read_leaders(struct copy_topic *t, const struct wire_metadata_respon
         mirror_problem_set(&problem, "link.missing", "the source has only %d partitions",
                            m->partitions_n);
         fail_from(t, m->partitions_n, &problem);
+    } else { /* if that fails, the supervisor says why */
+        for (int32_t i = 0; i < t->partitions_n; i++)
+            if (t->partition[i] && t->partition[i]->phase >= COPY_UNVALIDATED)
+                copy_set_problem(t->partition[i], NULL);
     }
 }
 
