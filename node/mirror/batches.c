@@ -71,6 +71,23 @@ static int add_batch(struct batches *b, const struct wire_batch *batch, struct b
     return 0;
 }
 
+static struct batch_summary summarize(const struct wire_batch *batch)
+{
+    return (struct batch_summary){batch->base_offset, wire_batch_last_offset(batch) + 1,
+                                  batch->max_timestamp,
+                                  batch->records_count == wire_batch_offsets(batch)};
+}
+
+/* A copy ends where a batch of the source does. Only compaction may change a batch. */
+static bool contradicts_copy(const struct batches *b, struct batch_summary got)
+{
+    if (got.base >= b->next || !got.is_whole || b->next <= b->first)
+        return false;
+    if (got.end != b->last.end || !b->last.is_whole)
+        return got.end > b->next;
+    return got.base != b->last.base || got.max_timestamp != b->last.max_timestamp;
+}
+
 static bool has_batch(struct slice in)
 {
     return in.n > AT_MAGIC && be32_get(in.p + AT_LENGTH) <= in.n - WIRE_BATCH_PREFIX_BYTES;
@@ -99,13 +116,16 @@ enum batches_result batches_convert(struct batches *b, struct bytes *out)
             return BATCHES_MORE;
         if (wire_batch_check(&batch, &b->err) || check_offset(batch.base_offset, &b->err))
             return BATCHES_INVALID;
+        struct batch_summary got = summarize(&batch);
+        if (contradicts_copy(b, got))
+            return BATCHES_DIVERGED;
         if (batch.partition_leader_epoch > b->max_epoch)
             return BATCHES_NEW_EPOCH;
-        if (b->forbids_gaps &&
-            (batch.base_offset > b->next || batch.records_count < wire_batch_offsets(&batch)))
+        if (b->forbids_gaps && got.end > b->next && (got.base > b->next || !got.is_whole))
             return BATCHES_COMPACTED;
         if (add_batch(b, &batch, out))
             return BATCHES_INVALID;
+        b->last = got;
     }
     return BATCHES_END;
 }

@@ -11,8 +11,15 @@ enum batches_result {
     BATCHES_MORE,      /* the output is large enough; call again */
     BATCHES_NEW_EPOCH, /* the next batch has a higher leader epoch than max_epoch */
     BATCHES_COMPACTED, /* records are missing at the next batch, and forbids_gaps is set */
+    BATCHES_DIVERGED,  /* the next batch has offsets that were copied from another one */
     BATCHES_OLD_FORMAT,
     BATCHES_INVALID,
+};
+
+/* Enough of a source's batch to recognize it. */
+struct batch_summary {
+    int64_t base, end, max_timestamp;
+    bool is_whole; /* it has a record at every offset */
 };
 
 struct batches {
@@ -20,13 +27,14 @@ struct batches {
     int64_t first;     /* records below this offset are left out */
     int32_t max_epoch; /* at the source */
     bool forbids_gaps;
-    struct slice input; /* what is left; it may end with a part of a batch */
+    struct batch_summary last; /* the last batch that was converted; all 0: unknown */
+    struct slice input;        /* what is left; it may end with a part of a batch */
     struct records_aborted aborted;
     uint64_t records_n; /* in the output of the last call */
     struct err err;     /* BATCHES_INVALID */
 };
 
-/* Appends to *out, whatever the result, and advances `next` and `input`. */
+/* Appends to *out, whatever the result, and advances `next`, `last` and `input`. */
 enum batches_result batches_convert(struct batches *b, struct bytes *out);
 /* The highest leader epoch among complete batches; -1 if there is none. */
 int32_t batches_last_epoch(struct slice input);

@@ -4,6 +4,7 @@
 #define MIRROR_COPY_H
 
 #include "base/map.h"
+#include "mirror/batches.h"
 #include "mirror/bounds.h"
 #include "mirror/lag.h"
 #include "mirror/run.h"
@@ -33,6 +34,8 @@ struct copy_partition {
     struct copy_lane *asked_by;          /* a response from any other lane is outdated */
     bool is_out_of_range;                /* so said the last Fetch */
     bool is_fresh; /* this node has chosen its first offset, and has not fetched yet */
+    struct batch_summary last;
+    bool refetches_last; /* Kafka can lose records without beginning a new epoch */
     struct lag lag;
 
     enum { ROW_STORED, ROW_WANTED, ROW_SENT } row_state; /* it is fetched only in the first */

@@ -3,7 +3,6 @@
 #include "mirror/copy.h"
 
 #include "base/minmax.h"
-#include "mirror/batches.h"
 
 #include <stdlib.h>
 
@@ -41,6 +40,8 @@ static void act_on(struct copy_partition *p, const struct batches *b, enum batch
         copy_want_row(p, row);
     } else if (result == BATCHES_COMPACTED) {
         copy_stop(p->topic, LINK_CAUSE_TOMBSTONES, p->index, b->next);
+    } else if (result == BATCHES_DIVERGED) {
+        copy_stop(p->topic, LINK_CAUSE_TRUNCATED, p->index, b->next - 1);
     } else if (result == BATCHES_OLD_FORMAT) {
         copy_stop(p->topic, LINK_CAUSE_FORMAT, p->index, b->next);
     } else if (result == BATCHES_INVALID) {
@@ -63,6 +64,7 @@ static void take_records(struct copy_partition *p, const struct wire_fetch_respo
                         .forbids_gaps = p->topic->view->cleanup != CLEANUP_DELETE &&
                                         p->next > row.first_offset &&
                                         gateway_time_ms(c->run->gateway) > tombstones_kept_ms(p),
+                        .last = p->last,
                         .input = got->records};
     int64_t start = min_i64(got->log_start_offset, p->acknowledged);
     bool raises_start = start > p->start_sent;
@@ -76,6 +78,8 @@ static void take_records(struct copy_partition *p, const struct wire_fetch_respo
             copy_append(p, bytes_slice(&c->scratch), b.next, b.records_n);
     } while (result == BATCHES_MORE);
     records_aborted_free(&b.aborted);
+    p->last = b.last;
+    p->refetches_last &= b.input.n == got->records.n;
     act_on(p, &b, result);
 }
 
@@ -193,7 +197,7 @@ static bool list_partitions(struct copy_lane *l, struct wire_fetch_request *body
         *asked = wire_fetch_request_partition_default;
         asked->partition = p->index;
         asked->current_leader_epoch = p->source_epoch;
-        asked->fetch_offset = copy_position(p);
+        asked->fetch_offset = copy_position(p) - (p->refetches_last ? 1 : 0);
         asked->partition_max_bytes = body->max_bytes / (l->asked_n > 1 ? 2 : 1);
         asked++;
         topic->partitions_n++;

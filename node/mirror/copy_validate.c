@@ -66,6 +66,7 @@ static void check_bounds(struct copy_partition *p, int64_t start, int64_t end)
         copy_fail_by_source(p, WIRE_E_OFFSET_OUT_OF_RANGE, "Read");
     }
     p->is_out_of_range = false;
+    p->refetches_last = p->last.end == position && start < position;
     p->asked_by = NULL;
     lag_observe(&p->lag, end, copy_now_ms(p->topic->copier));
 }

@@ -91,6 +91,21 @@ static void test_what_ends_a_conversion(void **state)
     bytes_free(&input);
 }
 
+static void test_other_records_at_copied_offsets(void **state)
+{
+    (void)state;
+    add(10, "abb", 0, 0);
+    add(13, "c", 0, 0);
+    expect((struct batches){.next = 13, .last = {10, 13, 12, true}, .forbids_gaps = true},
+           BATCHES_END, "c13 14");
+    expect((struct batches){.next = 13, .last = {10, 13, 99, false}}, BATCHES_END, "c13 14");
+    expect((struct batches){.next = 13, .last = {5, 13, -1, false}}, BATCHES_END, "c13 14");
+    expect((struct batches){.next = 13, .last = {10, 13, 99, true}}, BATCHES_DIVERGED, "13");
+    expect((struct batches){.next = 13, .last = {11, 13, 12, true}}, BATCHES_DIVERGED, "13");
+    expect((struct batches){.next = 12}, BATCHES_DIVERGED, "12");
+    bytes_free(&input);
+}
+
 static void test_lag_is_never_understated(void **state)
 {
     struct lag l;
@@ -111,6 +126,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_start_within_a_batch),
                                        cmocka_unit_test(test_what_ends_a_conversion),
+                                       cmocka_unit_test(test_other_records_at_copied_offsets),
                                        cmocka_unit_test(test_lag_is_never_understated)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
