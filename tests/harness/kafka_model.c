@@ -236,6 +236,16 @@ void model_open(struct kafka_model *m, struct cluster *c)
 
 /* ---- Faults ---- */
 
+void model_move_group(struct kafka_model *m)
+{
+    struct cluster *c = m->cluster;
+    int id = (int)cluster_random(c, MODEL_BROKERS), group = (int)cluster_random(c, MODEL_GROUPS);
+    cluster_trace(c, "source: broker %d is to coordinate %s", id, model_group_names[group]);
+    m->broker[id].stale = m->now;
+    m->broker[id].stale_until_us = c->now_us + cluster_between(c, 0, 1500000);
+    m->now.coordinator[group] = id;
+}
+
 void model_faults_tick(struct kafka_model *m)
 {
     struct cluster *c = m->cluster;

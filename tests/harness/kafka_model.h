@@ -55,6 +55,7 @@ struct model_log {
 struct model_topic {
     int generation; /* determines the ID */
     int32_t partitions_n, max_message_bytes;
+    bool has_retention; /* a short one, which the model does not apply */
     struct model_log *log[MODEL_PARTITIONS_MAX];
 };
 
@@ -112,6 +113,7 @@ void model_delete_before(struct model_log *l, int64_t offset);
 void model_elect(struct kafka_model *m, int topic, int32_t partition, bool is_clean);
 void model_add_partition(struct kafka_model *m, int topic);
 void model_recreate(struct kafka_model *m, int topic);
+void model_move_group(struct kafka_model *m);  /* to a broker that learns of it late */
 void model_faults_tick(struct kafka_model *m); /* those that lose nothing */
 
 /* ---- kafka_model_wire.c: requests ---- */

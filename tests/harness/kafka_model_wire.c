@@ -103,7 +103,7 @@ static void *serve_configs(struct model_call *x, const void *request)
             {"max.compaction.lag.ms", "1000"},
             {"max.message.bytes",
              arena_printf(&x->arena, "%d", x->known->topic[topic].max_message_bytes)},
-            {"retention.ms", "-1"},
+            {"retention.ms", x->known->topic[topic].has_retention ? "1000" : "-1"},
             {"remote.storage.enable", "false"},
             {"vendor.setting", "1"}};
         out->resource_name = q->resources[i].resource_name;

@@ -74,7 +74,7 @@ static void play_source(struct cluster *c, struct moving_topic *t)
     int32_t partition = (int32_t)cluster_random(c, (uint64_t)source->partitions_n);
     struct model_log *l = source->log[partition];
     bool is_busy = c->now_us < t->quiet_us, is_copied = t->copy.status.state < LINK_SEALED;
-    if (l->open >= 0 && one_in(c, is_busy ? 20 : 200)) {
+    if (l->open >= 0 && one_in(c, is_busy ? 30 : 450)) {
         model_end_transaction(&moving->source, l);
         note_change(c, t);
     }
@@ -210,14 +210,34 @@ static void play_operator(struct cluster *c, struct moving_topic *t)
     control_ask(c, controller(c), r, ASK_UNHEARD);
 }
 
-/* Each change of the document restarts the link on all nodes. */
+/* The link does not copy this setting, without which a lost disk can lose records. */
+static void require_replicas(struct cluster *c, const struct moving_topic *t)
+{
+    struct view_config wanted = {SLICE_LIT("min.insync.replicas"), SLICE_LIT("2")};
+    for (size_t i = 0; i < t->view->config_n; i++)
+        if (slice_eq(t->view->config[i].name, wanted.name))
+            return;
+    if (!controller(c) || !one_in(c, 3))
+        return;
+    struct request *r = request_new(REQUEST_CONFIG_SET);
+    struct view_config *config = arena_alloc(&r->arena, sizeof *config);
+    *config = wanted;
+    r->name = slice_str(t->name);
+    r->topic = (struct request_topic){.config = config, .config_n = 1};
+    control_ask(c, controller(c), r, ASK_UNHEARD);
+}
+
+/* Each change of the document restarts the link on all nodes, which forget what they knew. */
 static void apply_link(struct cluster *c)
 {
     bool exists = view_documents_of(moving->view, DOCUMENT_LINK, NULL) > 0;
+    bool has_sealed = moving->seals_n < moving->entered[LINK_SEALED];
+    moving->seals_n = moving->entered[LINK_SEALED];
     if (c->now_us < moving->apply_us || !controller(c) ||
-        (exists && (c->ending || !one_in(c, 2000))))
+        (exists && (c->ending || !one_in(c, has_sealed ? 4 : 2000))))
         return;
     moving->apply_us = c->now_us + COMMAND_US;
+    model_move_group(&moving->source);
     cluster_trace(c, "link: its document is applied");
     const char *document = quoted(
         c,
@@ -265,7 +285,8 @@ static void moving_open(struct cluster *c)
             t->quiet_us = t->promote_us = INT64_MAX;
         t->stay_us = one_in(c, 5) ? 0 : cluster_between(c, 1, 5000000);
         t->forces = one_in(c, 8);
-        t->is_written_late = one_in(c, 6);
+        t->is_written_late = one_in(c, 4);
+        moving->source.now.topic[i].has_retention = t->promote_us == INT64_MAX && !t->forces;
     }
 }
 
@@ -281,6 +302,7 @@ static void moving_tick(struct cluster *c)
         if (!t->view)
             continue;
         moving_check_offsets(moving, t);
+        require_replicas(c, t);
         play_operator(c, t);
         if (!c->ending)
             play_clients(c, t);

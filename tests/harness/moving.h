@@ -58,6 +58,7 @@ struct moving {
     struct moving_topic topic[MODEL_TOPICS];
     bool has_losses; /* at the source */
     int64_t apply_us;
+    unsigned seals_n; /* that the operator has seen */
     int32_t tags_n;
     unsigned entered[LINK_STATES], copied, returned;
 };
