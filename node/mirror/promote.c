@@ -14,8 +14,9 @@ struct standstill {
 struct promote {
     struct survey survey;
     const struct offsets_progress *offsets;
-    int64_t offsets_ms;     /* its began_ms before this round's survey */
-    struct map standstills; /* by topic; owned */
+    int64_t offsets_ms;       /* its began_ms before this round's survey */
+    int64_t first_offsets_ms; /* the first such time; -1: there has been none */
+    struct map standstills;   /* by topic; owned */
 };
 
 static bool is_promoting(const struct link_status *s)
@@ -44,6 +45,14 @@ static int64_t still_since_ms(struct promote *p, const struct surveyed *t)
         *s = (struct standstill){t->view->link->version, sum,
                                  gateway_now_ms(p->survey.job.run->gateway)};
     return s->since_ms;
+}
+
+/* A group whose coordinator moves is listed nowhere, and is found only if an earlier round had it.
+ */
+static bool has_offsets(struct promote *p, const struct surveyed *t)
+{
+    return p->offsets_ms > still_since_ms(p, t) &&
+           p->offsets_ms >= p->first_offsets_ms + MIRROR_QUIET_MS;
 }
 
 static bool is_complete(const struct surveyed *t, struct mirror_problem *waiting)
@@ -89,7 +98,7 @@ static void advance(struct promote *p, const struct surveyed *t)
     } else if (!s->is_forced && !is_complete(t, waiting)) {
         if (is_sealed)
             job_set_status(j, t->view, run_status(t->view, LINK_PROMOTING));
-    } else if (s->is_forced || (is_sealed && p->offsets_ms > still_since_ms(p, t))) {
+    } else if (s->is_forced || (is_sealed && has_offsets(p, t))) {
         finish_promotion(j, t);
     } else if (is_sealed) {
         mirror_problem_set(waiting, "link.offsets", "the offsets of the groups are being copied");
@@ -121,6 +130,8 @@ static void begin_promoting(void *arg)
     const struct view_topic **topic;
     size_t n = job_topics(arg, is_promoting, &topic);
     p->offsets_ms = p->offsets->began_ms;
+    if (p->first_offsets_ms < 0)
+        p->first_offsets_ms = p->offsets_ms;
     if (n > 0) {
         survey_begin(&p->survey, topic, n, on_compared);
         return;
@@ -134,6 +145,7 @@ struct job *promote_new(struct link_run *run, const struct offsets_progress *off
     struct promote *p = job_new(run, sizeof *p, begin_promoting);
     p->survey.job.close = forget_standstills;
     p->offsets = offsets;
+    p->first_offsets_ms = -1;
     map_init(&p->standstills, gateway_seed(run->gateway));
     return &p->survey.job;
 }
