@@ -207,6 +207,16 @@ void model_add_partition(struct kafka_model *m, int topic)
     t->log[t->partitions_n++] = l;
 }
 
+/* A Fetch by name that was meant for the deleted topic then succeeds. */
+static void resemble_older(struct kafka_model *m, struct model_log *l)
+{
+    if (!l->older || l->older->epoch != l->epoch)
+        return;
+    l->leader = l->older->leader;
+    while (l->end <= l->older->end)
+        model_write(m, l, false);
+}
+
 void model_recreate(struct kafka_model *m, int topic)
 {
     struct model_topic *t = &m->now.topic[topic];
@@ -220,6 +230,8 @@ void model_recreate(struct kafka_model *m, int topic)
         model_add_partition(m, topic);
         for (uint64_t k = cluster_random(m->cluster, 4) * 15; k > 0; k--)
             model_write(m, t->log[t->partitions_n - 1], false);
+        if (m->is_old)
+            resemble_older(m, t->log[t->partitions_n - 1]);
     }
 }
 

@@ -19,6 +19,8 @@ enum moving_plant {
     PLANT_RETURNED_WITHOUT_SEQUENCE,
     PLANT_POSITION_NOT_TRANSLATED,
     PLANT_START_FOLLOWS_END,
+    PLANT_NAME_TRUSTED,
+    PLANT_OLD_LEADER_STOPS,
 };
 
 const struct cluster_plant moving_plants[] = {
@@ -33,6 +35,8 @@ const struct cluster_plant moving_plants[] = {
     {PLANT_RETURNED_WITHOUT_SEQUENCE, "100", "a revert is not idempotent"},
     {PLANT_POSITION_NOT_TRANSLATED, "100", "a revert commits positions as they are here"},
     {PLANT_START_FOLLOWS_END, "96", "a link deletes records that the source still has"},
+    {PLANT_NAME_TRUSTED, "95", "a Fetch by name continues in a recreated topic"},
+    {PLANT_OLD_LEADER_STOPS, "96", "a replaced leader can stop the topic"},
     {0},
 };
 
@@ -82,6 +86,20 @@ WRAPPED(struct task_reply *, task_call_source, struct task *t, struct source_req
         wire_batch_forget_producer(p->built.p, p->built.n);
     }
     return __real_task_call_source(t, request);
+}
+
+WRAPPED(void, copy_ask_ids, struct copy_lane *l)
+{
+    if (!planted(PLANT_NAME_TRUSTED))
+        __real_copy_ask_ids(l);
+}
+
+WRAPPED(struct task_reply *, task_ask_catalogue, struct task *t, struct request *r)
+{
+    for (size_t i = 0; planted(PLANT_OLD_LEADER_STOPS) && i < r->link.items_n; i++)
+        if (r->link.item[i].status.state == LINK_STOPPED)
+            ((struct request_link_item *)r->link.item)[i].rows_n = 0;
+    return __real_task_ask_catalogue(t, r);
 }
 
 WRAPPED(int32_t, survey_find_written, const struct surveyed *t)
