@@ -180,6 +180,29 @@ static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const
     sqlite3_finalize(st);
 }
 
+/* Has an open restore yet to release the topic, or one of its partitions? */
+static bool is_being_restored(const struct view *v, const struct view_topic *t)
+{
+    bool is_held = v->restore == RESTORE_ALONE || view_topic_is_restoring(v, t);
+    for (int32_t k = 0; k < t->partitions_n && !is_held; k++)
+        is_held = view_history(t, k).refilling;
+    return is_held;
+}
+
+static void put_restoring(const struct view *v, struct bytes *out)
+{
+    struct json_writer w;
+    if (v->restore == RESTORE_NONE)
+        return;
+    bytes_add_str(out, ",\"restoring\":");
+    json_writer_init(&w, out);
+    json_begin_array(&w);
+    for (size_t i = 0; i < v->topics_n; i++)
+        if (is_being_restored(v, view_topic_at(v, i)))
+            json_put_string(&w, view_topic_at(v, i)->name);
+    json_end_array(&w);
+}
+
 int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
 {
     sqlite3_stmt *query[PARTS_N];
@@ -190,6 +213,7 @@ int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
     if (rc != 0)
         return rc;
     out->n--; /* remove the closing brace */
+    put_restoring(cat_view(c), out);
     bytes_add_str(out, ",\"state\":");
     json_writer_init(&w, out);
     json_begin_array(&w);

@@ -1,10 +1,11 @@
 /* The steps of a refill, in which a restore adds records to partitions that clients know. Each is a
  * unit of its own kind:
  *
- *   {"refill": "list"}                                   reports each topic with a held partition
+ *   {"refill": "list"}
  *   {"refill": "hold", "topic": NAME, "partitions": [NUMBER, ...]}
  *   {"refill": "release", "topic": NAME, "partitions": [[END, LAST EPOCH], ...], "origin": ID}
  *
+ * The list has the topics with a held partition, and as "added" those that the restore has created.
  * A release has one pair for each partition, as history_release takes them. It has an origin if the
  * topic has never had other records than the saved ones; END is then where offsets are reused. */
 #include "catalogue/archive.h"
@@ -73,6 +74,18 @@ static bool release(struct restoring *x, const struct view_topic *t, uint32_t li
     return true;
 }
 
+static void list_topics(struct restoring *x)
+{
+    const struct view *v = x->p->v;
+    for (size_t i = 0; i < v->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(v, i);
+        if (is_held(t))
+            restoring_tell(x, "Refill", t->name, ARCHIVE_RELATED, NULL);
+        if (view_topic_is_restoring(v, t))
+            restoring_tell(x, "Refill", t->name, ARCHIVE_ADDED, NULL);
+    }
+}
+
 bool restore_refill_step(struct restoring *x)
 {
     const struct json_doc *d = x->doc;
@@ -82,9 +95,7 @@ bool restore_refill_step(struct restoring *x)
     if (json_type(d, step) != JSON_STRING || d->node[0].count != 1)
         return false;
     if (slice_eq_str(json_raw(d, step), "list")) {
-        for (size_t i = 0; i < v->topics_n; i++)
-            if (is_held(view_topic_at(v, i)))
-                restoring_tell(x, "Refill", view_topic_at(v, i)->name, ARCHIVE_RELATED, NULL);
+        list_topics(x);
         return true;
     }
     bool holds = slice_eq_str(json_raw(d, step), "hold");

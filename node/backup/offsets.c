@@ -96,11 +96,11 @@ static void end_group(struct json_writer *w)
     json_end_object(w);
 }
 
-static void write_queue(struct json_writer *w, const struct offset *item)
+static void write_base64(struct json_writer *w, const char *name, struct slice value)
 {
     struct bytes text = {0};
-    base64_add(&text, bytes_slice(&item->queue));
-    json_member_text(w, "queue", bytes_slice(&text));
+    base64_add(&text, value);
+    json_member_text(w, name, bytes_slice(&text));
     bytes_free(&text);
 }
 
@@ -121,6 +121,8 @@ void offsets_write(struct offsets *o, struct bytes *json)
             json_begin_object(&w);
             json_name(&w, "group");
             json_put_string(&w, item->group);
+            if (!utf8_valid(item->group))
+                write_base64(&w, "group_bytes", item->group);
             json_name(&w, "offsets");
             json_begin_array(&w);
         }
@@ -130,8 +132,10 @@ void offsets_write(struct offsets *o, struct bytes *json)
         json_member_int(&w, "offset", item->offset);
         json_name(&w, "metadata");
         json_put_string(&w, bytes_slice(&item->metadata));
+        if (!utf8_valid(bytes_slice(&item->metadata)))
+            write_base64(&w, "metadata_bytes", bytes_slice(&item->metadata));
         if (item->queue.n > 0)
-            write_queue(&w, item);
+            write_base64(&w, "queue", bytes_slice(&item->queue));
         json_end_object(&w);
         last = item;
     }
@@ -150,12 +154,28 @@ static bool read_text(const struct json_doc *d, uint32_t object, const char *nam
     return true;
 }
 
+/* Clients may send strings that are not UTF-8, which JSON cannot hold. They are also saved in
+ * Base64. Leaves *out alone if there is no such member. */
+static bool read_exact(const struct json_doc *d, uint32_t object, const char *name, struct arena *a,
+                       struct slice *out)
+{
+    struct slice text;
+    struct bytes value = {0};
+    if (!read_text(d, object, name, a, &text))
+        return true;
+    bool is_valid = base64_get(text, &value);
+    *out = arena_copy(a, bytes_slice(&value));
+    bytes_free(&value);
+    return is_valid;
+}
+
 static bool read_group(struct offsets *o, const struct json_doc *d, uint32_t object)
 {
     struct slice group, topic, metadata, queue;
     struct queue_state state;
     int64_t partition, offset;
-    if (!read_text(d, object, "group", &o->arena, &group))
+    if (!read_text(d, object, "group", &o->arena, &group) ||
+        !read_exact(d, object, "group_bytes", &o->arena, &group))
         return false;
     uint32_t list = json_get(d, object, "offsets");
     if (json_type(d, list) != JSON_ARRAY)
@@ -163,6 +183,7 @@ static bool read_group(struct offsets *o, const struct json_doc *d, uint32_t obj
     for (uint32_t i = json_first(d, list); i != JSON_NONE; i = json_sibling(d, list, i)) {
         if (!read_text(d, i, "topic", &o->arena, &topic) ||
             !read_text(d, i, "metadata", &o->arena, &metadata) ||
+            !read_exact(d, i, "metadata_bytes", &o->arena, &metadata) ||
             !json_int64(d, json_get(d, i, "partition"), &partition) ||
             !json_int64(d, json_get(d, i, "offset"), &offset) || partition < 0 ||
             partition > INT32_MAX)

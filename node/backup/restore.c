@@ -43,12 +43,40 @@ static void tell_done(const struct restore *r)
     (void)fflush(stdout);
 }
 
+static bool may_lack_records(struct restore *r, const struct manifest_topic *t)
+{
+    struct err ignored;
+    int64_t start, end;
+    for (size_t k = 0; k < t->partitions_n; k++)
+        if (kafka_offsets(&r->l.k, slice_str(t->name), (int32_t)k, &start, &end, &ignored) != 0 ||
+            end < t->partition[k].end)
+            return true;
+    return false;
+}
+
+/* Names the topics that an interrupted run has left partly loaded, and that this one has not tried.
+ * Returns whether there are any. */
+static bool tell_unfinished(struct restore *r)
+{
+    bool any = false;
+    for (size_t i = 0; i < r->m.topics_n; i++) {
+        if (!r->added[i] || r->state[i] == TOPIC_LOADED || r->state[i] == TOPIC_FAILED ||
+            !may_lack_records(r, &r->m.topic[i]))
+            continue;
+        (void)fprintf(stderr, "An earlier run was interrupted: continue it with --topic %s.\n",
+                      r->m.topic[i].name);
+        any = true;
+    }
+    return any;
+}
+
 /* In a cluster that is in use, the restore stays open only to keep clients from writing to a
  * partly loaded topic. A cluster that was empty keeps clients out until everything is restored. */
 static int finish(struct restore *r, int exit)
 {
-    bool stays_open = !r->dry_run && (r->beside ? refill_tell_held(r) || r->half_loaded
-                                                : exit != 0 || r->failures > r->tolerable);
+    bool stays_open =
+        !r->dry_run && (r->beside ? refill_tell_held(r) || tell_unfinished(r) || r->half_loaded
+                                  : exit != 0 || r->failures > r->tolerable);
     int ended = r->dry_run || stays_open ? 0 : end(r->c);
     if (exit == 0 && ended == 0)
         tell_done(r);
@@ -98,6 +126,7 @@ static int restore_all(struct restore *r)
     struct err err = {0};
     r->state = mem_zalloc(r->m.topics_n + 1, sizeof *r->state);
     r->held = mem_zalloc(r->m.topics_n + 1, sizeof *r->held);
+    r->added = mem_zalloc(r->m.topics_n + 1, sizeof *r->added);
     r->reach.k = &r->l.k;
     r->selection =
         (struct archive_selection){.topic = cli_value(r->c, "topic") != NULL ? is_selected : NULL,
@@ -156,6 +185,7 @@ int restore_run(struct cli *c)
     manifest_free(&r.m);
     mem_free(r.state);
     mem_free(r.held);
+    mem_free(r.added);
     bytes_free(&r.held_others);
     bytes_free(&r.l.data);
     return exit;

@@ -19,7 +19,7 @@ struct restore {
     struct cli *c;
     bool beside, dry_run;
     bool older_cluster; /* it cannot hold partitions for a refill */
-    bool half_loaded;   /* a topic created by this run lacks records that a rerun can add */
+    bool half_loaded;   /* a topic created by this restore lacks records that a rerun can add */
     struct load l;
     struct reach reach;
     struct manifest m;
@@ -28,6 +28,8 @@ struct restore {
     enum restore_topic *state; /* of each topic of m */
     bool *held;                /* of each topic of m: the cluster holds partitions for a refill */
     struct bytes held_others;  /* names of such topics that m lacks, separated by commas */
+    bool holds_unsaved;        /* one of those is in the saved catalogue */
+    bool *added;               /* of each topic of m: an earlier run of this restore created it */
     size_t documents, topics, groups;
     size_t failures;    /* things that could not be restored; each has been reported */
     size_t unreachable; /* failures because a node or the backup was unreachable */
@@ -48,7 +50,7 @@ int restore_catalogue(struct restore *r);
 
 /* restore_refill.c: while a restore adds records to a partition of a cluster in use, the cluster
  * holds that partition back from clients. The hold outlives the command. */
-int refill_find_held(struct restore *r); /* sets `held` and `held_others` */
+int refill_find_held(struct restore *r); /* sets `held` and the three members after it */
 /* Names the topics that are still held, and returns whether there are any. */
 bool refill_tell_held(const struct restore *r);
 /* Holds the partitions of topic i that are shorter than the saved ones or have no leader, elects

@@ -7,7 +7,7 @@ enum { UNAVAILABLE_MAX_MS = 120000, UNAVAILABLE_PAUSE_MS = 200 };
 
 /* Names, separated by commas, for the closing notes. */
 struct report_lists {
-    struct bytes grants, users, tokens, revoked, others, deleted;
+    struct bytes grants, users, tokens, revoked, others, deleted, unsaved;
     size_t subjects_left;
     bool has_keys, added_producer;
 };
@@ -76,6 +76,8 @@ static void take_item(struct restore *r, struct report_lists *lists, const cJSON
                                                                            : TOPIC_FOREIGN;
     if (added)
         note_added(r, lists, kind, name);
+    if (added && is_topic && t == NULL)
+        list_add(&lists->unsaved, "", name);
     if (added && t != NULL && t->deleted && !r->beside)
         list_add(&lists->deleted, "", name);
     if (failed) {
@@ -149,6 +151,11 @@ static void tell_lists(const struct restore *r, struct report_lists *l)
         (void)fprintf(stderr,
                       "Topics that had been deleted, and that the backup kept, are back: %s.\n",
                       bytes_cstr(&l->deleted));
+    if (l->unsaved.n > 0)
+        (void)fprintf(stderr,
+                      "Warning: no run of this backup has saved the records of these topics, so "
+                      "they start empty: %s.\n",
+                      bytes_cstr(&l->unsaved));
     if (l->grants.n > 0)
         (void)fprintf(stderr,
                       "Grants are back as they were on %s: %s. If one was deleted on purpose, "
@@ -199,8 +206,8 @@ int restore_catalogue(struct restore *r)
     }
     progress_end(&progress);
     tell_lists(r, &lists);
-    struct bytes *all[] = {&body,          &lists.grants, &lists.users,  &lists.tokens,
-                           &lists.revoked, &lists.others, &lists.deleted};
+    struct bytes *all[] = {&body,          &lists.grants, &lists.users,   &lists.tokens,
+                           &lists.revoked, &lists.others, &lists.deleted, &lists.unsaved};
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
         bytes_free(all[i]);
     return exit;

@@ -5,6 +5,8 @@
 
 #include "base/codec.h"
 
+#include <fnmatch.h>
+
 enum {
     LEVEL_WAIT_MS = 10000, /* new nodes report their release in a heartbeat */
     LEVEL_PAUSE_MS = 200,
@@ -88,6 +90,18 @@ static int check_patterns(const struct restore *r)
         return 0;
     return cli_fail(CLI_REFUSED, "no topic of the backup matches --topic %s",
                     cli_value(r->c, "topic"));
+}
+
+static void warn_unmatched(const struct restore *r)
+{
+    const char *pattern;
+    for (size_t i = 0; (pattern = cli_value_at(r->c, "topic", i)) != NULL; i++) {
+        size_t k = 0;
+        while (k < r->m.topics_n && fnmatch(pattern, r->m.topic[k].name, 0) != 0)
+            k++;
+        if (k == r->m.topics_n)
+            (void)fprintf(stderr, "Warning: no saved topic matches --topic %s.\n", pattern);
+    }
 }
 
 /* Lowers *oldest_ms to the time of the partition's oldest batch. Release 0.2.0 did not record
@@ -191,6 +205,7 @@ int restore_check(struct restore *r)
         exit = check_nodes(r);
     if (exit != 0)
         return exit;
+    warn_unmatched(r);
     saved_tell_missing(&r->m);
     settle_governance(r, governance ? governance : GOVERNANCE_ON);
     check_retention(r);

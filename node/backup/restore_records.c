@@ -161,9 +161,11 @@ static int prepare_topic(struct restore *r, size_t i, const struct target *to, s
     rc = rc != 0 ? rc : compare_topic(r, i, to, c, err);
     if (rc == 0 && to->n < t->partitions_n)
         return err_set(err, ERR_CONFLICT,
-                       "it has %zu partitions in the cluster and %zu in the backup; to get the "
-                       "saved topic back, delete the other one first",
-                       to->n, t->partitions_n);
+                       "it has %zu partitions in the cluster and %zu in the backup; %s", to->n,
+                       t->partitions_n,
+                       r->state[i] == TOPIC_RELATED
+                           ? "add the missing partitions, and run the command again"
+                           : "to get the saved topic back, delete the other one first");
     if (rc == 0 && !c->accepts && !r->beside)
         return err_set(err, ERR_CONFLICT, "it already has other records than the backup");
     if (rc != 0 || !c->accepts || !r->beside || r->dry_run || r->state[i] == TOPIC_CREATED)
@@ -253,7 +255,7 @@ static int restore_topic(struct restore *r, size_t i, const struct target *to, s
         rc = refill_end(r, i, c.fits, r->state[i] == TOPIC_FOREIGN, err);
     else if (r->held[i] && !r->dry_run && (rc == 0 || !c.lost))
         (void)refill_end(r, i, NULL, false, &ignored);
-    r->half_loaded |= rc == ERR_UNAVAILABLE && r->state[i] == TOPIC_CREATED;
+    r->half_loaded |= rc == ERR_UNAVAILABLE && (r->state[i] == TOPIC_CREATED || r->added[i]);
     r->state[i] = rc != 0 ? TOPIC_FAILED : c.accepts ? TOPIC_LOADED : TOPIC_SKIPPED;
     r->topics += r->state[i] == TOPIC_LOADED;
     mem_free(c.fits);

@@ -37,10 +37,14 @@ int refill_find_held(struct restore *r)
     {
         const char *name = answer_text(item, "name");
         const struct manifest_topic *t = manifest_topic(&r->m, name);
-        if (t != NULL)
-            r->held[t - r->m.topic] = true;
-        else
+        bool is_added = strcmp(answer_text(item, "outcome"), ARCHIVE_ADDED) == 0;
+        if (t != NULL) {
+            (is_added ? r->added : r->held)[t - r->m.topic] = true;
+        } else if (!is_added) {
             bytes_printf(&r->held_others, ", %s", name);
+            const struct view_topic *known = view_topic_by_name(r->saved.view, slice_str(name));
+            r->holds_unsaved |= known != NULL && !known->deleted;
+        }
     }
     answer_free(&a);
     return exit;
@@ -52,7 +56,13 @@ bool refill_tell_held(const struct restore *r)
     for (size_t i = 0; i < r->m.topics_n; i++)
         if (r->held[i])
             bytes_printf(&names, ", %s", r->m.topic[i].name);
-    bytes_add_slice(&names, bytes_slice(&r->held_others));
+    /* After a whole backup has been restored, the topics that it does not know have nothing to wait
+     * for. */
+    if (names.n > 0 || r->topics == 0 || r->selection.topic != NULL || r->holds_unsaved)
+        bytes_add_slice(&names, bytes_slice(&r->held_others));
+    if (r->held_others.n > 0)
+        (void)fprintf(stderr, "This backup has no records to refill %.*s.\n",
+                      SLICE_FMT(slice_from(bytes_slice(&r->held_others), 2)));
     bool any = names.n > 0;
     if (any)
         (void)fprintf(stderr, "Partitions that wait for a refill are held back from clients: %s.\n",

@@ -32,6 +32,14 @@ static int add_resource(struct save *s, const char *path, const char *name)
     return exit;
 }
 
+static void note_restoring(struct save *s)
+{
+    const struct json_doc *d = &s->doc;
+    uint32_t list = json_get(d, 0, "restoring");
+    for (uint32_t i = json_first(d, list); i != JSON_NONE; i = json_sibling(d, list, i))
+        map_put(&s->restoring, json_string(d, i, &s->notes), s);
+}
+
 /* Returns an exit code. */
 static int read_catalogue(struct save *s)
 {
@@ -55,6 +63,8 @@ static int read_catalogue(struct save *s)
         exit = add_resource(s, "/v1/access", "rights");
     if (exit == 0 && json_parse(&s->doc, bytes_slice(&s->catalogue), NULL, &err) != 0)
         exit = parts_fail(&err);
+    if (exit == 0)
+        note_restoring(s);
     return exit;
 }
 
@@ -292,12 +302,14 @@ int backup_run(struct cli *c)
     manifest_init(&s.m);
     arena_init(&s.arena, 0);
     arena_init(&s.notes, 0);
+    map_init(&s.restoring, 0);
     int exit = verify ? verify_run(s.place, c) : save_run(&s, where);
     s.place->close(s.place);
     cut_free(&s.cut);
     kafka_close(&s.k);
     manifest_free(&s.m);
     map_free(&s.present);
+    map_free(&s.restoring);
     cJSON_Delete(s.changes);
     map_free(&s.changes_by_topic);
     arena_free(&s.arena);

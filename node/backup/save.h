@@ -18,9 +18,10 @@ struct save {
     size_t bounds_n;
     struct save_topic *topic; /* the selected topics, as the cluster has them */
     size_t topics_n;
-    struct map present; /* the set of all topic names in the cluster */
-    struct arena arena; /* owns bound and topic */
-    struct arena notes; /* lasts for the whole run */
+    struct map present;   /* the set of all topic names in the cluster */
+    struct map restoring; /* those that a restore was filling before or after the cut */
+    struct arena arena;   /* owns bound and topic */
+    struct arena notes;   /* lasts for the whole run */
     struct progress progress;
     uint64_t done, total; /* in offsets, some of which have no record */
     uint64_t saved;       /* records */

@@ -155,6 +155,8 @@ int save_check_partitions(struct save *s, struct err *err)
     }
     for (size_t i = 0; i < s->m.topics_n && cli_flag(s->c, "forget-lost"); i++) {
         const struct manifest_topic *t = &s->m.topic[i];
+        if (map_get(&s->restoring, slice_str(t->name)) != NULL)
+            continue; /* the restore needs the lost records */
         for (size_t k = 0; k < t->partitions_n && (t->seen || parts_selected(s->c, t->name)); k++)
             kept_forget_histories(&s->m, &t->partition[k]);
     }

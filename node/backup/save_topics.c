@@ -132,6 +132,12 @@ static int take_topic(struct save *s, const struct save_topic *now, struct err *
 {
     struct manifest_topic *t = manifest_topic(&s->m, now->name);
     bool same = true;
+    if (map_get(&s->restoring, slice_str(now->name)) != NULL) {
+        s->refused++;
+        save_missing(s, "the records that an open restore has yet to add to %s", now->name);
+        if (t != NULL && has_records(t) && strcmp(t->id, now->id) != 0)
+            return 0; /* this backup may be the source of that restore */
+    }
     if (t == NULL) {
         t = manifest_add_topic(&s->m);
         t->name = arena_strdup(&s->m.arena, slice_str(now->name));
@@ -180,15 +186,15 @@ static void take_settings(struct save *s)
 
 static void mark_deleted(struct save *s)
 {
-    bool forget = cli_flag(s->c, "forget-deleted");
     size_t kept = 0;
     for (size_t i = 0; i < s->m.topics_n; i++) {
         struct manifest_topic *t = &s->m.topic[i];
         if (map_get(&s->present, slice_str(t->name)) != NULL)
             continue;
         t->deleted = true;
-        t->forgotten = forget;
-        if (!forget)
+        t->forgotten = cli_flag(s->c, "forget-deleted") &&
+                       (parts_selected(s->c, t->name) || parts_owner_selected(s->c, t->name));
+        if (!t->forgotten)
             (void)fprintf(stderr, "%s %s", kept++ == 0 ? "Deleted in the cluster, kept here:" : ",",
                           t->name);
     }

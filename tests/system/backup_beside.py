@@ -1,12 +1,21 @@
 """writ restore --beside adds what a cluster in use lacks, and touches nothing else."""
 import json
+import struct
 import subprocess
 import sys
 from typing import Any
 
 from backup import Place, backup, json_of, restore, writ
 from backup_transactions import position
-from raw_client import PRODUCE, Client, batch, produce_request
+from raw_client import (
+    OFFSET_COMMIT,
+    PRODUCE,
+    Client,
+    batch,
+    one_partition,
+    produce_request,
+    text,
+)
 
 import node
 
@@ -161,6 +170,63 @@ def test_an_interrupted_restore_is_seen_and_hides_its_topics() -> None:
         restore(n, place / "b", "--beside")
         client.produce("t", 0, [(None, b"two")])
         assert n.consume("t") == ["one", "two"] and "restore is open" not in json.dumps(n.http("GET", "/v1/status")[1])
+
+
+def interrupt_restore(n: node.Node, place: Place) -> None:
+    """Of the topic t, before its record. The deleted topic u is saved too."""
+    n.produce("t", ["one"])
+    unit = next(u for u in n.http("GET", "/v1/restore/catalogue")[1]["state"] if u["table"] == "topic")
+    n.produce("u", ["two"])
+    backup(n, place / "b")
+    delete(n, "t", "u")
+    n.http("POST", "/v1/restore", {"backup": json_of(place / "b")["id"], "clients_stay": True})
+    n.http("POST", "/v1/restore/catalogue", {"units": [unit]})
+
+
+def test_a_run_keeps_the_source_of_an_interrupted_restore() -> None:
+    with Place() as place, node.Node("--governance", "off") as n:
+        interrupt_restore(n, place)
+        for where in "b", "new":
+            done = backup(n, place / where, "--forget-deleted", check=False)
+            assert done.returncode == 1 and "an open restore has yet to add to t" in done.stderr, done
+        restore(n, place / "b", "--beside")
+        assert n.consume("t") == ["one"]
+        backup(n, place / "b")
+
+
+def test_another_topic_does_not_end_an_interrupted_restore() -> None:
+    with Place() as place, node.Node("--governance", "off") as n:
+        interrupt_restore(n, place)
+        done = restore(n, place / "b", "--beside", "--topic", "u")
+        assert metric(n, "writ_restore_open") == 1 and "--topic t." in done.stderr, done
+        restore(n, place / "b", "--beside", "--topic", "t")
+        assert metric(n, "writ_restore_open") == 0 and n.consume("t") + n.consume("u") == ["one", "two"]
+
+
+def test_patterns_limit_what_is_forgotten_and_restored() -> None:
+    with Place() as place, node.Node("--governance", "off") as n:
+        for topic in "kept", "erased":
+            n.produce(topic, ["old"])
+        backup(n, place / "b")
+        n.produce("unsaved", ["new"])
+        delete(n, "kept", "erased")
+        backup(n, place / "b", "--topic", "erased", "--forget-deleted")
+        delete(n, "unsaved")
+        done = restore(n, place / "b", "--beside", "-t", "kept", "-t", "erased", "-t", "unsaved")
+        assert "matches --topic erased" in done.stderr and "start empty: unsaved." in done.stderr, done
+        assert n.consume("kept") == ["old"]
+
+
+def test_a_commit_that_is_not_utf8() -> None:
+    group, commit, offset_fetch = b"\0\4caf\xe9", struct.pack(">q", 1) + b"\0\2\xff\xfe", 9
+    with Place() as place, node.Node("--governance", "off") as n, Client(n) as client:
+        n.produce("t", ["one"])
+        client.find_coordinator()
+        client.call(OFFSET_COMMIT, 2, group + struct.pack(">i", -1) + text("") + struct.pack(">q", -1) + one_partition("t", 0, commit), -2)
+        backup(n, place / "b")
+        delete(n, "t")
+        restore(n, place / "b", "--beside")
+        assert commit in client.call(offset_fetch, 1, group + one_partition("t", 0), -2)
 
 
 if __name__ == "__main__":
