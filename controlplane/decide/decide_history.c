@@ -46,6 +46,8 @@ void history_begin(struct plan *p, const struct view_topic *t, int32_t partition
 {
     struct history_list list;
     history_copy(&list, view_history(t, partition));
+    if (history_is_pending(history_of(&list))) /* nobody has led since then */
+        leader_epoch = list.change[list.n - 1].leader_epoch;
     history_append(&list, leader_epoch, cause, p->r->now_ms);
     put_for_view(p, t, partition, &list);
 }
@@ -57,6 +59,7 @@ void history_refilled(struct plan *p, const struct view_topic *t, int32_t partit
     history_copy(&list, view_history(t, partition));
     if (list.n == 0)
         return;
+    list.change[list.n - 1].leader_epoch = t->partition[partition].leader_epoch;
     history_settle(&list, end, last_epoch);
     put_for_view(p, t, partition, &list);
 }

@@ -6,11 +6,13 @@
 
 #include "decide/plan.h"
 
-/* A replica that may lack acknowledged records leads from this epoch on. The offset is pending
- * until that replica has sent REQUEST_HISTORY_START. */
+/* A replica that may lack acknowledged records is to lead. `leader_epoch` is the one after the
+ * view's, even if the election skips some. The change is pending until that replica has sent
+ * REQUEST_HISTORY_START. */
 void history_begin(struct plan *p, const struct view_topic *t, int32_t partition,
                    int32_t leader_epoch, enum history_cause cause);
-/* Sets the offset of the newest change from the log with which it begins (history_settle). */
+/* Gives the pending change the current epoch, and its offset from the elected log (history_settle).
+ */
 void history_refilled(struct plan *p, const struct view_topic *t, int32_t partition, int64_t end,
                       int32_t last_epoch);
 /* Begins and ends a refill (partition_history.refilling). The partition then has the saved records

@@ -195,7 +195,7 @@ static void elect(struct placing *g, struct judged *j)
     g->p->action = "partition.elect-unclean";
     j->now.leader_epoch++;
     placing_skip_epochs(g, &j->old, &j->now);
-    history_begin(g->p, j->t, j->asked->partition, j->now.leader_epoch, HISTORY_BY_ELECTION);
+    history_begin(g->p, j->t, j->asked->partition, j->old.leader_epoch + 1, HISTORY_BY_ELECTION);
 }
 
 /* The elected node reports the end of its log or, with `unclean`, a loss that it has found. */

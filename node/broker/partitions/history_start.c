@@ -17,6 +17,12 @@ bool history_start_is_due(const struct broker *b, const struct partition *p)
            (history_is_pending(view_history(p->topic->view, p->index)) || has_unrecorded_loss(p));
 }
 
+bool history_starts_in_this_epoch(const struct partition *p)
+{
+    struct partition_history h = view_history(p->topic->view, p->index);
+    return history_is_pending(h) || history_changed_since(h, p->view->leader_epoch - 1);
+}
+
 void history_start_look(struct broker *b, const struct partition *p)
 {
     b->partitions.history.due |= b->partitions.registered && history_start_is_due(b, p);
@@ -39,6 +45,25 @@ static void answered(struct broker *b, struct request_row *row, uint32_t part,
     b->partitions.history.again_ms = b->now_ms + HISTORY_START_AGAIN_MS;
 }
 
+/* The epoch of a pending election follows one without a leader, which follows the last leader's. */
+static bool has_missed_a_leader(const struct partition *p)
+{
+    struct partition_history h = view_history(p->topic->view, p->index);
+    return history_is_pending(h) && h.change[h.n - 1].cause == HISTORY_BY_ELECTION &&
+           plog_last_epoch(p->log) < h.change[h.n - 1].leader_epoch - 2;
+}
+
+/* The offset below which this log and the lost one have the same records for good. A crash could
+ * still take what is not stable, and a later leader may have replaced what is above the high
+ * watermark. Neither happens to what is tiered. */
+static int64_t common_end(const struct partition *p)
+{
+    int64_t end = plog_stable_offset(p->log);
+    if (has_missed_a_leader(p))
+        end = min_i64(end, max_i64(p->high_watermark, plog_start_offset(p->log)));
+    return max_i64(end, partition_tier_row(p).end);
+}
+
 static size_t collect(const struct broker *b, struct request_partition *out)
 {
     struct map_iter it = {0};
@@ -49,15 +74,12 @@ static size_t collect(const struct broker *b, struct request_partition *out)
             const struct partition *p = t->partition[i];
             if (!p || !history_start_is_due(b, p))
                 continue;
-            /* A crash could still take what is not stable, and free those offsets too. It
-             * cannot take what is tiered. */
-            out[n++] = (struct request_partition){
-                .topic = t->id,
-                .partition = i,
-                .leader_epoch = p->view->leader_epoch,
-                .unclean = has_unrecorded_loss(p),
-                .end_offset = max_i64(plog_stable_offset(p->log), partition_tier_row(p).end),
-                .last_epoch = plog_last_epoch(p->log)};
+            out[n++] = (struct request_partition){.topic = t->id,
+                                                  .partition = i,
+                                                  .leader_epoch = p->view->leader_epoch,
+                                                  .unclean = has_unrecorded_loss(p),
+                                                  .end_offset = common_end(p),
+                                                  .last_epoch = plog_last_epoch(p->log)};
         }
     }
     return n;

@@ -9,6 +9,8 @@
 
 /* Is this node the elected one, and has the offset still to be recorded? */
 bool history_start_is_due(const struct broker *b, const struct partition *p);
+/* Was the leader of this epoch accepted with whatever it lacks? */
+bool history_starts_in_this_epoch(const struct partition *p);
 /* Call when the view of the partition has changed. */
 void history_start_look(struct broker *b, const struct partition *p);
 /* Sends what is due. One request is in flight at a time. */

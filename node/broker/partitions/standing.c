@@ -1,4 +1,5 @@
 #include "broker/partitions/standing.h"
+#include "broker/partitions/history_start.h"
 
 #include "base/minmax.h"
 
@@ -16,12 +17,6 @@ static void wait_until(struct broker *b, struct partition *p, int64_t until_ms)
     all->expire_ms = all->expire_ms ? min_i64(all->expire_ms, look_ms) : look_ms;
 }
 
-/* An operator has accepted whatever this leader lacks. */
-static bool was_forced(const struct partition *p)
-{
-    return history_changed_since(view_history(p->topic->view, p->index), p->view->leader_epoch - 1);
-}
-
 void standing_look(struct broker *b, struct partition *p)
 {
     struct partition_standing *s = &p->standing;
@@ -36,7 +31,8 @@ void standing_look(struct broker *b, struct partition *p)
     if (s->term.leader_epoch == v->leader_epoch)
         return;
     s->term = (struct standing_term){.leader_epoch = v->leader_epoch};
-    if (compares && s->unproven && v->leader == self && v->isr_n == 1 && !was_forced(p))
+    if (compares && s->unproven && v->leader == self && v->isr_n == 1 &&
+        !history_starts_in_this_epoch(p))
         wait_until(b, p, b->now_ms + WAIT_FOR_ANY_MS);
 }
 

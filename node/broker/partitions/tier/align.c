@@ -1,17 +1,24 @@
 #include "broker/partitions/tier/align.h"
+#include "broker/partitions/history_start.h"
 #include "broker/partitions/rebuild.h"
 
 #include "base/log.h"
+
+/* The leader that a recovery has chosen begins in a later epoch than the change of history. */
+static bool predates_tier(const struct partition *p, int32_t tiered_epoch)
+{
+    int32_t epoch = plog_epoch_at(p->log, plog_end_offset(p->log) - 1);
+    return epoch >= 0 && epoch < tiered_epoch &&
+           history_changed_since(view_history(p->topic->view, p->index), plog_last_epoch(p->log));
+}
 
 bool tier_log_is_misaligned(const struct partition *p)
 {
     struct partition_tier row = partition_tier_row(p);
     if (plog_end_offset(p->log) < row.end)
         return true;
-    bool was_forced =
-        history_changed_since(view_history(p->topic->view, p->index), p->view->leader_epoch - 1);
-    return row.version > 0 && was_forced && row.last_epoch >= 0 &&
-           plog_start_wanted(p->log) < row.end &&
+    return row.version > 0 && row.last_epoch >= 0 && plog_start_wanted(p->log) < row.end &&
+           (history_starts_in_this_epoch(p) || predates_tier(p, row.last_epoch)) &&
            plog_epoch_at(p->log, row.end - 1) != row.last_epoch;
 }
 
