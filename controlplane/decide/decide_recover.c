@@ -45,7 +45,15 @@ bool recover_uses_tier(const struct view_topic *t)
     return tier_was_used(t);
 }
 
-/* A log that ends below the tier was out of sync, whatever the catalogue says. */
+/* Tiered records were acknowledged, so a log with a record of their epoch or a later one has them.
+ */
+bool recover_continues_tier(const struct recover_replica *log, const struct partition_tier *row)
+{
+    return log && log->end >= row->end &&
+           (log->start >= row->end || log->epoch < 0 || log->epoch >= row->last_epoch);
+}
+
+/* A log that does not continue the tier was out of sync, whatever the catalogue says. */
 static void add_tier(const struct recovery *r, const struct view_topic *t,
                      const struct recover_replica *key, struct recover_partition *x)
 {
@@ -53,10 +61,11 @@ static void add_tier(const struct recovery *r, const struct view_topic *t,
         r->tiers_n ? bsearch(key, r->tier, r->tiers_n, sizeof *found, recover_replica_compare)
                    : NULL;
     x->tier = found ? found->row : view_tier(t, key->partition);
-    x->end = max_i64(x->log ? x->log->end : 0, x->tier.end);
+    bool continues = recover_continues_tier(x->log, &x->tier);
+    x->end = continues ? x->log->end : x->tier.end;
     if (found && x->tier.root.leader_epoch > x->last_epoch)
         x->last_epoch = x->tier.root.leader_epoch;
-    if (x->log && x->log->end < x->end)
+    if (x->log && !continues)
         x->state = RECOVER_BEHIND;
 }
 
@@ -168,11 +177,30 @@ static struct partition_state recovered(const struct recovery *r, const struct v
 /* An epoch whose changes of history the surviving records have seen; -1: none. */
 static int32_t surviving_epoch(const struct recover_partition *x)
 {
-    if (x->log && x->log->end == x->end)
+    if (recover_continues_tier(x->log, &x->tier))
         return x->log->last_epoch;
     if (x->tier.root.size_bytes)
         return x->tier.root.leader_epoch;
     return x->tier.version ? x->tier.last_epoch : -1;
+}
+
+/* A leader that the log has missed may have replaced its records above the high watermark. */
+static int64_t common_end(const struct view_partition *old, const struct recover_partition *x)
+{
+    int32_t last_led = old->leader_epoch - (old->leader < 0);
+    if (x->state != RECOVER_BEHIND || x->log->last_epoch >= last_led)
+        return x->end;
+    return max_i64(min_i64(x->end, x->log->end - x->log->unconfirmed), x->tier.end);
+}
+
+/* A survivor that failed first is in sync by its own catalogue, although the others went on. */
+static bool may_lose_records(const struct recovery *r, const struct view_partition *old,
+                             const struct recover_partition *x)
+{
+    for (int32_t i = 0; i < old->replicas_n; i++)
+        if (!recover_survives(r, old->replicas[i]))
+            return true;
+    return x->state != RECOVER_IN_SYNC;
 }
 
 static void put_topic(struct plan *p, const struct view_topic *t, struct tally *y)
@@ -192,9 +220,10 @@ static void put_topic(struct plan *p, const struct view_topic *t, struct tally *
         }
         /* Also where a survivor was in sync: its catalogue may be older than the failure. */
         if (!r->read_only)
-            history_recovered(p, t, k, s.leader_epoch, conflict_end(p, t, k, x.end),
-                              surviving_epoch(&x),
-                              r->awaits_restore && !t->internal && x.state != RECOVER_IN_SYNC);
+            history_recovered(
+                p, t, k, s.leader_epoch, conflict_end(p, t, k, common_end(&t->partition[k], &x)),
+                surviving_epoch(&x),
+                r->awaits_restore && !t->internal && may_lose_records(r, &t->partition[k], &x));
         wanted = s.replicas.n < had && had > wanted ? had : wanted;
         count(y, t, k, &x);
     }

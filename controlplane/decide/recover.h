@@ -12,6 +12,7 @@ struct recover_replica {
     int32_t epoch;      /* leader epoch of its last record; -1: none */
     int32_t last_epoch; /* highest known epoch, with or without records */
     int64_t start, end;
+    int64_t unconfirmed; /* the number of offsets above its high watermark */
 };
 
 struct recover_node {
@@ -48,7 +49,7 @@ struct recovery {
     /* For a temporary copy that is only read: the replica lists stay as they are, and a partition
      * without a surviving replica gets no leader. */
     bool read_only;
-    bool awaits_restore;             /* partitions that lose records are held for a refill */
+    bool awaits_restore;             /* partitions that may lose records are held for a refill */
     const struct recover_tier *tier; /* sorted by recover_replica_compare */
     size_t tiers_n;
 };
@@ -65,12 +66,14 @@ struct recover_partition {
     const struct recover_replica *log; /* that node's log; NULL: none */
     int32_t last_epoch;                /* the highest in the catalogue and in all surviving logs */
     struct partition_tier tier;        /* its row after the recovery */
-    int64_t end;                       /* of the log or the tier, whichever is higher */
+    int64_t end; /* of the log if it continues the tier, or else of the tier */
 };
 
 int recover_replica_compare(const void *a, const void *b);
 bool recover_survives(const struct recovery *r, int32_t node);
 bool recover_uses_tier(const struct view_topic *t); /* now or earlier */
+/* Does the log reach the row's end, with the same records? `log` may be NULL. */
+bool recover_continues_tier(const struct recover_replica *log, const struct partition_tier *row);
 struct recover_partition recover_partition(const struct recovery *r, const struct view_topic *t,
                                            int32_t number);
 

@@ -269,8 +269,9 @@ static int recover(struct job *j)
     if (!accepted && !j->plan.awaits_restore)
         (void)fprintf(
             stderr,
-            "If you have a backup, add --await-restore: partitions that lose records then wait for "
-            "writ restore --beside. Otherwise producers take the offsets of the saved records.\n");
+            "If you have a backup, add --await-restore: partitions that may lose records then wait "
+            "for writ restore --beside. Otherwise producers take the offsets of the saved "
+            "records.\n");
     if (is_tier_unread && !accepts(j->c, "ignores-tier"))
         return cli_fail(CLI_REFUSED,
                         "nothing was changed. To keep the uploaded records, name the store with "

@@ -30,8 +30,10 @@ static size_t unknown_replicas(const struct view *v, const struct recovery *plan
 static int64_t from_store(const struct view_topic *t, int32_t number,
                           const struct recover_partition *x)
 {
-    int64_t known = max_i64(x->log ? x->log->end : 0, view_tier(t, number).end);
-    return x->end - max_i64(known, x->tier.start);
+    int64_t local = x->log ? x->log->end : 0;
+    if (x->log && local >= x->tier.end && !recover_continues_tier(x->log, &x->tier))
+        local = min_i64(local - x->log->unconfirmed, x->end);
+    return x->end - max_i64(max_i64(local, view_tier(t, number).end), x->tier.start);
 }
 
 /* ---- JSON ---- */
@@ -129,7 +131,7 @@ static void print_topic(const struct view_topic *t, const struct recovery *plan,
         weaker |= surviving(&t->partition[k], plan) < t->min_insync_replicas;
         y->from_store += from_store(t, k, &x);
         struct partition_tier row = x.tier;
-        if (x.state != RECOVER_IN_SYNC && row.version > 0 && (!x.log || x.log->end < row.end))
+        if (x.state != RECOVER_IN_SYNC && row.version > 0 && !recover_continues_tier(x.log, &row))
             printf("  %.*s/%d: it continues after its tiered records; those from offset %lld on "
                    "are lost\n",
                    SLICE_FMT(t->name), k, (long long)row.end);

@@ -121,13 +121,16 @@ static int read_store(struct survivor *s, int dir_fd, bool rejects_torn_group, s
     int rc = store_open(&store, &files.disk, &config, thread_wall_ms(), err);
     for (struct plog *p = rc ? NULL : store_next(store, NULL); p; p = store_next(store, p)) {
         int64_t start = plog_start_offset(p), end = plog_end_offset(p);
+        int64_t watermark = plog_high_watermark(p);
         MEM_ROOM(s->replica, s->replicas_n, cap, 64);
         struct recover_replica *x = &s->replica[s->replicas_n++];
-        *x = (struct recover_replica){.partition = plog_id(p)->partition,
-                                      .epoch = end > start ? plog_epoch_at(p, end - 1) : -1,
-                                      .last_epoch = plog_last_epoch(p),
-                                      .start = start,
-                                      .end = end};
+        *x =
+            (struct recover_replica){.partition = plog_id(p)->partition,
+                                     .epoch = end > start ? plog_epoch_at(p, end - 1) : -1,
+                                     .last_epoch = plog_last_epoch(p),
+                                     .start = start,
+                                     .end = end,
+                                     .unconfirmed = watermark >= 0 ? end - watermark : end - start};
         memcpy(x->topic.bytes, plog_id(p)->topic, sizeof x->topic.bytes);
     }
     if (s->replicas_n)

@@ -27,8 +27,8 @@ int survivor_save(const struct survivor *s, const char *path, struct err *err)
         const struct recover_replica *x = &s->replica[i];
         bytes_add_str(&text, i ? ",\n[\"" : "\n[\"");
         hex_add(&text, slice_of(x->topic.bytes, sizeof x->topic.bytes));
-        bytes_printf(&text, "\",%d,%d,%d,%" PRId64 ",%" PRId64 "]", x->partition, x->epoch,
-                     x->last_epoch, x->start, x->end);
+        bytes_printf(&text, "\",%d,%d,%d,%" PRId64 ",%" PRId64 ",%" PRId64 "]", x->partition,
+                     x->epoch, x->last_epoch, x->start, x->end, x->unconfirmed);
     }
     bytes_add_str(&text, "]}\n");
     int rc = small_file_store(AT_FDCWD, path, 0644, bytes_slice(&text), err);
@@ -57,6 +57,8 @@ static bool read_replica(const cJSON *item, struct recover_replica *x)
     x->last_epoch = (int32_t)v[2];
     x->start = v[3];
     x->end = v[4];
+    /* Earlier releases did not write this one. */
+    (void)get_number(cJSON_GetArrayItem(item, REPLICA_NUMBERS + 1), 0, 0x1p62, &x->unconfirmed);
     return ok;
 }
 

@@ -1,13 +1,20 @@
 #include "recover/tier_search.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "os/clock.h"
 #include "tier/adopt.h"
+#include "tier/find.h"
+#include "tier/piece.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 enum { TRIES_MAX = 3, TRY_PAUSE_MS = 300, ROOTS_MAX = 100000 };
+
+struct block {
+    struct tier_op *op; /* owned; the GET that has read it */
+};
 
 /* The roots of one partition. */
 struct roots {
@@ -18,6 +25,9 @@ struct roots {
     bool has_own;             /* the row's root is among them */
     struct tier_entry *newer; /* owned; than the row's */
     size_t n, cap;
+    struct block *read; /* owned; the blocks of the root that is being examined */
+    size_t read_n, read_cap;
+    struct err failure; /* of the last block that could not be read */
 };
 
 /* Fails unless the store has responded, if only that the object is missing or damaged. */
@@ -91,34 +101,125 @@ static int list_roots(struct roots *r, struct err *err)
     return err_set(err, ERR_LIMIT, "the tier has more than %d names in %s", ROOTS_MAX, directory);
 }
 
-/* Leaves *out alone if the root is of no use. ERR_CORRUPT: neither copy is intact. */
-static int adopt(const struct roots *r, const struct tier_entry *root, struct partition_tier *out,
-                 struct err *err)
+/* Reads a block of this file. ERR_CORRUPT: it is missing or damaged. */
+static int read_block(struct roots *r, const struct tier_entry *file,
+                      const struct tier_entry *block, struct slice *out, struct err *err)
 {
     char name[TIER_NAME_MAX];
-    for (int copy = 0; copy < 2; copy++) {
-        tier_name(r->prefix, root, copy == 1, name);
+    for (size_t i = r->read_n; i-- > 0;)
+        if (memcmp(r->read[i].op->digest, block->digest, sizeof block->digest) == 0) {
+            *out = buf_bytes(r->read[i].op->body);
+            return 0;
+        }
+    for (int copy = 0; copy < (file->level == TIER_LEVEL_OBJECT ? 1 : 2); copy++) {
+        tier_name(r->prefix, file, copy == 1, name);
         struct tier_op *op = tier_op_new(TIER_OP_GET, name);
-        op->size_bytes = root->block_bytes;
-        memcpy(op->digest, root->digest, sizeof op->digest);
+        op->position = block->position;
+        op->size_bytes = block->block_bytes;
+        memcpy(op->digest, block->digest, sizeof op->digest);
         int rc = execute(r->store, op, err);
-        bool is_intact = op->status == TIER_OK;
-        if (is_intact)
-            (void)tier_adopt(&r->row, root, buf_bytes(op->body), out);
+        if (op->status == TIER_OK && op->body != NULL) {
+            MEM_ROOM(r->read, r->read_n, r->read_cap, 4);
+            r->read[r->read_n++].op = op;
+            *out = buf_bytes(op->body);
+            return 0;
+        }
         tier_op_free(op);
-        if (rc != 0 || is_intact)
+        if (rc != 0)
             return rc;
     }
-    tier_name(r->prefix, root, false, name);
-    return err_set(err, ERR_CORRUPT, "both copies of %s in the tier are damaged", name);
+    tier_name(r->prefix, file, false, name);
+    return err_set(err, ERR_CORRUPT, "all copies of %s in the tier are damaged", name);
 }
 
-/* While the row's root exists, a newer one may be an orphan whose objects a sweep has begun to
- * delete. It must not take the place of records that the log has. */
+static enum tier_result get_block(void *arg, const struct tier_entry *entry, struct slice *out)
+{
+    struct roots *r = arg;
+    return read_block(r, entry, entry, out, &r->failure) == 0 &&
+                   tier_block_is_valid(*out, entry->level)
+               ? TIER_FOUND
+               : TIER_FAILED;
+}
+
+/* Like the next two functions, it sets r->failure if the store does not respond. */
+static bool find(struct roots *r, const struct partition_tier *row, int64_t offset, uint8_t level,
+                 struct tier_place *out)
+{
+    return tier_find(&(struct tier_source){get_block, r}, row,
+                     (struct tier_query){offset, INT64_MIN, level}, out) == TIER_FOUND;
+}
+
+/* Does the store have the objects that this row adds to the catalogue's? */
+static bool has_new_objects(struct roots *r, const struct partition_tier *row)
+{
+    char name[TIER_NAME_MAX];
+    struct tier_place at;
+    bool exists = true;
+    for (int64_t offset = max_i64(r->row.end, row->start); exists && offset < row->end;
+         offset = at.entry.end) {
+        if (!find(r, row, offset, TIER_LEVEL_OBJECT, &at))
+            return false;
+        if (at.is_gap)
+            continue;
+        tier_name(r->prefix, &at.entry, false, name);
+        struct tier_op *op = tier_op_new(TIER_OP_GET, name);
+        exists = execute(r->store, op, &r->failure) == 0 && op->status == TIER_OK;
+        tier_op_free(op);
+    }
+    return exists;
+}
+
+/* A root does not have the epoch of its last batch. -1: that batch is lost. */
+static int32_t read_last_epoch(struct roots *r, const struct partition_tier *row)
+{
+    struct tier_place at;
+    struct tier_batches last;
+    struct log_batch batch;
+    struct slice piece, bytes;
+    return find(r, row, row->end - 1, TIER_LEVEL_PIECE, &at) && !at.is_gap &&
+                   read_block(r, &at.object, &at.entry, &piece, &r->failure) == 0 &&
+                   tier_piece_range(piece, row->end - 1, INT64_MAX, 1, &last) &&
+                   tier_batch_take(&last.bytes, &bytes, &batch)
+               ? batch.epoch
+               : -1;
+}
+
+/* A commit deletes the previous root, so the oldest one is committed unless it is the first. */
+static bool may_be_orphan(const struct roots *r, size_t i)
+{
+    uint64_t first_version = r->row.version > 0 ? r->row.version + 1 : 2; /* row 1 has no root */
+    return i > 0 || r->has_own ||
+           (r->row.root.size_bytes == 0 && r->newer[i].version <= first_version);
+}
+
+/* Leaves *out alone if r->newer[i] is of no use, like an orphan whose objects a sweep has begun to
+ * delete. ERR_CORRUPT: neither copy is intact. */
+static int adopt(struct roots *r, size_t i, struct partition_tier *out, struct err *err)
+{
+    const struct tier_entry *root = &r->newer[i];
+    struct partition_tier row;
+    struct slice bytes = SLICE_NULL;
+    int rc = read_block(r, root, root, &bytes, err);
+    bool fits = rc == 0 && tier_adopt(&r->row, root, bytes, &row) &&
+                (!may_be_orphan(r, i) || has_new_objects(r, &row));
+    if (fits && row.last_epoch < 0)
+        row.last_epoch = read_last_epoch(r, &row);
+    while (r->read_n > 0)
+        tier_op_free(r->read[--r->read_n].op);
+    if (r->failure.code == ERR_UNAVAILABLE)
+        return err_set(err, ERR_UNAVAILABLE, "%s", r->failure.msg);
+    if (fits)
+        *out = row;
+    return rc;
+}
+
+/* While the row's root exists, a newer one may be an orphan, and a deletion of its objects may yet
+ * take effect. It must not take the place of records that the log has. */
 static bool is_needed(const struct roots *r, const struct recover_replica *log,
                       const struct partition_tier *row)
 {
-    return !r->has_own || log == NULL || log->start > r->row.end || log->end < row->end;
+    return !r->has_own || log == NULL || log->start > r->row.end ||
+           !recover_continues_tier(log, row);
 }
 
 static int search_partition(struct tier_search *s, struct roots *r, const struct recovery *plan,
@@ -129,7 +230,7 @@ static int search_partition(struct tier_search *s, struct roots *r, const struct
     r->least_epoch = history.n > 0 ? history.change[history.n - 1].leader_epoch : 0;
     int rc = list_roots(r, err);
     for (size_t i = r->n; i-- > 0 && row.version == 0 && (rc == 0 || rc == ERR_CORRUPT);) {
-        int failure = adopt(r, &r->newer[i], &row, err);
+        int failure = adopt(r, i, &row, err);
         rc = failure != 0 ? failure : rc;
     }
     if (row.version > 0 && is_needed(r, recover_partition(plan, t, number).log, &row)) {
@@ -171,6 +272,7 @@ static int search_all(struct tier_search *s, struct tierstore *store, const stru
             tier_prefix(view->cluster_id, &t->id, k, r.prefix);
             int failure = search_partition(s, &r, plan, t, k, err);
             mem_free(r.newer);
+            mem_free(r.read);
             rc = failure != 0 ? failure : rc;
             if (rc != 0 && rc != ERR_CORRUPT)
                 return rc;

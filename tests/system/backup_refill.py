@@ -53,7 +53,7 @@ def test_a_lost_partition_is_refilled_before_producers_write() -> None:
                 assert done.returncode == 1 and f"held back from clients: {TOPIC}" in done.stderr, done
                 pathlib.Path(c.base, "aside").rename(file)
                 c.produce(TOPIC, lines(range(300, 305)), "-p", str(alive))
-                backup(c, where, check=False)
+                backup(c, where, "--forget-lost", check=False)
                 assert producer.poll() is None
                 restore(c, *words)
                 assert producer.wait(120) == 0
@@ -87,6 +87,28 @@ def test_a_recovery_holds_lost_partitions_for_the_restore() -> None:
         writ("restore", where, "--beside", "--data", c.node(1)["data"])
         c.produce(TOPIC, lines(range(50, 60)), "-p", str(lost))
         assert c.consume(TOPIC, lost) == lines(range(60))
+
+
+def test_a_survivor_that_failed_first_is_held_too() -> None:
+    """It is in sync by its own catalogue, and has missed a deletion."""
+    with EventsCluster() as c:
+        where, data = f"{c.base}/b", c.node(1)["data"]
+        for topic in TOPIC, "shop.gone":
+            c.make_topic(topic, partitions=1, replicas=3, min_insync_replicas=1)
+        c.produce(TOPIC, lines(range(5)))
+        c.call("kill", "1")
+        c.produce(TOPIC, lines(range(5, 10)), "-b", c.node(2)["kafka"], "-X", "enable.idempotence=true")
+        writ("delete", "topic", "shop.gone", "--accept", "loses-records", "--data", c.node(2)["data"])
+        writ("backup", where, "--data", c.node(2)["data"])
+        c.call("kill", "2", "3")
+        writ("recover", "--data", data, "--await-restore", "--accept", "loses-records")
+        c.call("start", "1")
+        wait(lambda: c.call("status") and c.node(1)["state"] == "up" and c.leaders(TOPIC) == [1], 120)
+        assert c.produce(TOPIC, lines(range(1)), "-b", c.node(1)["kafka"], "-X", "message.timeout.ms=1000", check=False).returncode != 0
+        done = writ("restore", where, "--beside", "--data", data)
+        assert "no records to refill shop.gone" in done.stderr and "still open" not in done.stderr, done
+        c.produce(TOPIC, lines(range(10, 15)))
+        assert c.consume(TOPIC) == lines(range(15))
 
 
 def test_after_a_recovery_from_an_outdated_survivor() -> None:

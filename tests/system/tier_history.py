@@ -2,8 +2,10 @@
 import json
 import shutil
 import sys
+from pathlib import Path
 
 from backup_kept import elect, lose_volume
+from kafka.admin import KafkaAdminClient, NewTopic
 from tier_node import MOVES, STAYS, TierCluster, chosen_store, lines
 
 import node
@@ -52,7 +54,7 @@ def test_recovery_of_a_node_that_was_away() -> None:
         c.drain(TOPIC, "shop.later")
         node.wait(lambda: not c.files() & known, 180, c.files)
         c.call("kill", "2", "3")
-        tier = [word for key, value in store.settings.items() for word in ("--" + key, value)]
+        tier = tier_options(c)
         read = c.writ("read", TOPIC, "--from", "start", "-o", "json", *tier, at=1).stdout
         assert len(read.splitlines()) == 20, read
         recover(c, *tier)
@@ -90,6 +92,51 @@ def test_recovery_with_a_catalogue_behind_the_log() -> None:
             c.drain(topic)
             assert c.numbers(topic) == list(range(30))
         node.wait(lambda: not c.alarms(), seen=c.alarms)
+
+
+def tier_options(c: TierCluster) -> list[str]:
+    return [word for key, value in c.store.settings.items() for word in ("--" + key, value)]
+
+
+def test_recovery_of_a_diverged_log() -> None:
+    """The survivor was the leader. The next one has replaced its last records, and uploaded its own."""
+    with chosen_store() as store, TierCluster(store, "--governance", "off", "--set", "tier-upload-after=200ms") as c:
+        admin = KafkaAdminClient(bootstrap_servers=c.kafka)
+        admin.create_topics([NewTopic(TOPIC, -1, -1, {0: [1, 2, 3]}, {"remote.storage.enable": "true"})])
+        admin.close()
+        c.produce(TOPIC, lines(range(10)))
+        node.wait(lambda: c.leaders(TOPIC) == [1] and len(c.partition(TOPIC)["isr"]) == 3, 120)
+        c.call("kill", "2", "3")
+        c.produce(TOPIC, lines(range(100, 120)), "-b", c.node(1)["kafka"], "-X", "acks=1")
+        node.wait(lambda: any(b'"n": 119' in file.read_bytes() for file in Path(c.node(1)["data"], "journal").iterdir()))
+        c.call("kill", "1")
+        c.call("start", "2", "3")
+        node.wait(lambda: c.call("status") and c.node(2)["state"] == c.node(3)["state"] == "up", 120)
+        c.produce(TOPIC, lines(range(10, 20)), "-X", "enable.idempotence=true")
+        node.wait(lambda: c.offsets(TOPIC)["tier"]["end"] == 20, 120)
+        c.call("kill", "2", "3")
+        recover(c, *tier_options(c))
+        c.produce(TOPIC, lines(range(20, 30)))
+        assert c.numbers(TOPIC) == list(range(30))
+        assert [change["offset"] for change in c.partition(TOPIC)["history"]] == [20]
+
+
+def test_recovery_ignores_a_swept_root() -> None:
+    """A first root without its objects must not replace a shorter log."""
+    with chosen_store() as store, TierCluster(store) as c:
+        c.make_tiered(TOPIC, retention={"time": "7y"})
+        c.produce(TOPIC, lines(range(10)))
+        objects = c.prefix(TOPIC) + "0/data/"
+        c.call("term", "1")
+        c.produce(TOPIC, lines(range(10, 20)), "-X", "enable.idempotence=true")
+        c.writ("apply", "-f", "-", at=2, stdin=json.dumps({**c.contracts[TOPIC], "retention": MOVES}))
+        c.drain(TOPIC)
+        c.call("kill", "2", "3")
+        for name in c.files(objects):
+            store.delete(name)
+        recover(c, *tier_options(c))
+        c.produce(TOPIC, lines(range(20, 30)))
+        assert c.offsets(TOPIC)["end"] == 20 and c.numbers(TOPIC) == [*range(10), *range(20, 30)]
 
 
 if __name__ == "__main__":

@@ -180,6 +180,8 @@ static void test_unclean_elections(void **state)
     assert_int_equal(history(&w, "t").change[0].offset, HISTORY_OFFSET_PENDING);
     elect_unclean(&w, 1);
     elect_unclean(&w, 2);
+    assert_int_equal(history(&w, "t").change[0].leader_epoch,
+                     first + 2); /* shows the last leader */
     cluster_outcome(&w, late, ERR_CONFLICT, "leader-epoch");
     cluster_outcome(&w, report(&w, -5, first), ERR_INVALID, "offset.invalid");
     cluster_outcome(&w, report(&w, 60, first), ERR_OK, "");
@@ -247,6 +249,37 @@ static void test_recovery(void **state)
     }
 }
 
+/* Node 1 is out of sync. Only if it has missed the last leader are its last ten offsets in doubt.
+ */
+static void test_recovery_of_a_former_leader(void **state)
+{
+    (void)state;
+    for (int missed = 0; missed < 2; missed++) {
+        struct world w;
+        struct bytes line = {0}, image = {0};
+        open_two(&w, true);
+        cluster_do(&w, cluster_alter(&w, "t", "1,2"), true);
+        cluster_fence(&w, 1);
+        const struct recover_replica log = {
+            .topic = cluster_topic_id(&w, "t"),
+            .last_epoch = cluster_partition(&w, "t", 0)->leader_epoch - missed,
+            .end = 60,
+            .unconfirmed = 10};
+        const struct recover_node node = {1, &log, 1};
+        const struct recovery plan = {.survivor = &node, .survivors_n = 1, .first_voter = 1};
+        struct request *r = world_request(&w, REQUEST_RECOVER);
+        assert_int_equal(recover_catalogue(w.a, &plan, r, &line, NULL), 0);
+        catalogue_snapshot(w.a, &image);
+        assert_int_equal(catalogue_restore(w.a, bytes_slice(&image), NULL), 0);
+        assert_int_equal(catalogue_restore(w.b, bytes_slice(&image), NULL), 0);
+        assert_int_equal(history(&w, "t").change[0].offset, missed ? 50 : 60);
+        request_free(r);
+        bytes_free(&line);
+        bytes_free(&image);
+        world_close(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -256,6 +289,7 @@ int main(void)
         cmocka_unit_test(test_unclean_elections),
         cmocka_unit_test(test_nothing_is_recorded_beside_an_older_node),
         cmocka_unit_test(test_recovery),
+        cmocka_unit_test(test_recovery_of_a_former_leader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
