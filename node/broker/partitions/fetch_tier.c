@@ -24,7 +24,8 @@ static void find_aborted(struct fetch_part *part, struct slice section)
 
 void fetch_find_tiered(struct broker *b, struct fetch_part *part, int64_t limit, uint64_t max_bytes)
 {
-    struct tier_reading reading = {part->from, limit, max_bytes, .continues = true};
+    struct tier_reading reading = {part->from, limit, max_bytes, .continues = true,
+                                   .is_strict = !part->is_first};
     struct tier_range found;
     enum tier_result result = tier_read(b, part->partition, reading, &found);
     part->range = (struct plog_range){0};

@@ -68,7 +68,7 @@ static enum queue_read range_find_tiered(struct broker *b, struct queue_reader *
 {
     struct led_queue *q = r->queue;
     struct tier_reading reading = {offset, r->limit, is_retry ? RETRY_BYTES : LOOK_BYTES,
-                                   !is_retry};
+                                   .continues = !is_retry};
     struct tier_range found;
     enum tier_result result = tier_read(b, q->partition, reading, &found);
     q->is_downloading = result == TIER_WAIT;

@@ -36,14 +36,15 @@ static void set_local_bytes(struct scene *s, const char *bytes)
     mem_free(result);
 }
 
-static int scene_open(void **state)
+static int scene_open_with(void **state, uint64_t cache_bytes)
 {
     struct scene *s = *state = MEM_NEW(struct scene);
     s->w = world_new(&(struct world_options){.seed = 1,
                                              .governance_off = true,
                                              .segment_bytes = 1024,
                                              .tier_store = &s->store,
-                                             .tier = {.piece_bytes = 500,
+                                             .tier = {.cache_bytes = cache_bytes,
+                                                      .piece_bytes = 500,
                                                       .page_entries = 3,
                                                       .upload_after_ms = 1000,
                                                       .commit_ms = 1000,
@@ -53,6 +54,16 @@ static int scene_open(void **state)
     set_local_bytes(s, "1");
     world_run_ms(s->w, SETTLE_MS);
     return 0;
+}
+
+static int scene_open(void **state)
+{
+    return scene_open_with(state, 0);
+}
+
+static int scene_open_small_cache(void **state)
+{
+    return scene_open_with(state, 4000);
 }
 
 static int scene_close(void **state)
@@ -289,6 +300,19 @@ static void test_nothing_is_uploaded_without_a_row(void **state)
     assert_non_null(first_file(s, "/data/"));
 }
 
+static void test_pieces_that_readers_have_left_make_room(void **state)
+{
+    struct scene *s = *state;
+    fill(s);
+    restart(s);
+    for (int64_t offset = 0; offset < RECORDS; offset += 17) {
+        struct client_fetch one = {
+            .offset = offset, .max_wait_ms = 2000, .partition_max_bytes = 1, .leader_epoch = -1};
+        const struct wire_fetch_response *r = client_fetch(s->w, s->conn, "t", 0, &one);
+        assert_true(r->responses[0].partitions[0].records.n > 0);
+    }
+}
+
 /* The replica that begins inside that batch fetches it. */
 static void test_the_state_of_producers_omits_a_batch_across_the_start(void **state)
 {
@@ -322,6 +346,8 @@ int main(void)
         SCENE(test_known_damage_outlasts_a_missing_marker),
         SCENE(test_nothing_is_deleted_from_a_store_that_a_twin_uses),
         SCENE(test_nothing_is_uploaded_without_a_row),
+        cmocka_unit_test_setup_teardown(test_pieces_that_readers_have_left_make_room,
+                                        scene_open_small_cache, scene_close),
         cmocka_unit_test(test_the_state_of_producers_omits_a_batch_across_the_start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

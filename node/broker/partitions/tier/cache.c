@@ -158,7 +158,8 @@ static void download_done(struct broker *b, struct tier_call *call, struct tier_
 
 static bool is_evictable(const struct broker *b, const struct tier_cached *c)
 {
-    return c->bytes && c->used_ms < b->now_ms && c->kept_until_ms <= b->now_ms;
+    bool is_left = c->is_begun && b->now_ms - c->used_ms >= TIER_BEGUN_KEPT_MS;
+    return c->bytes && c->used_ms < b->now_ms && (is_left || c->kept_until_ms <= b->now_ms);
 }
 
 /* Pieces that were read to their end go first. Returns false if the rest are all in use. */

@@ -31,6 +31,7 @@ enum {
     TIER_AHEAD_PER_FOOTER = 8,        /* of those, for each footer that is downloaded beyond them */
     TIER_INDEX_LEAST_BYTES = 4 << 20, /* of the cache, for blocks other than pieces */
     TIER_UNREAD_KEPT_MS = 5000,       /* a downloaded piece waits this long for its reader */
+    TIER_BEGUN_KEPT_MS = 500,         /* and this long for one that has taken a part of it */
     TIER_IDLE_MS = 60000,             /* until an unused block leaves the cache */
     TIER_DONE_MS = 10000,     /* likewise one that was read to its end, or has not arrived */
     TIER_DAMAGE_FAILURES = 4, /* downloads of a block, after which it counts as damaged */

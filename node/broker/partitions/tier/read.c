@@ -118,6 +118,7 @@ enum tier_result tier_read(struct broker *b, struct partition *p, struct tier_re
     if (reading.continues && !place.is_gap && !c->has_read_ahead)
         read_ahead(b, p, c, place.entry.end);
     c->has_read_ahead |= reading.continues;
+    c->is_begun |= !reading.is_strict || out->batches.first_batch_bytes <= reading.max_bytes;
     if (out->batches.next_offset >= place.entry.end)
         tier_cache_release(c);
     return TIER_FOUND;
@@ -160,7 +161,7 @@ enum tier_result partition_scan(struct broker *b, struct partition *p, int64_t *
     *from = max_i64(*from, partition_start(p));
     for (int i = 0; tier_serves(p, *from); i++) {
         struct tier_range range;
-        struct tier_reading reading = {*from, INT64_MAX, UINT64_MAX, i > 0};
+        struct tier_reading reading = {*from, INT64_MAX, UINT64_MAX, .continues = i > 0};
         struct log_batch batch;
         enum tier_result result =
             i < SCAN_RANGES_MAX ? tier_read(b, p, reading, &range) : TIER_WAIT;

@@ -24,6 +24,7 @@ struct tier_reading {
     int64_t offset, limit; /* as for tier_piece_range */
     uint64_t max_bytes;
     bool continues; /* the reader is likely to ask for what follows */
+    bool is_strict; /* it will not take a first batch that exceeds max_bytes */
 };
 
 /* For an offset that tier_serves. A gap is returned as an empty batch. Never TIER_NONE. */

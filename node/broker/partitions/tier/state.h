@@ -44,8 +44,9 @@ struct tier_cached {
     uint32_t damaged_n; /* downloads that found it missing or damaged */
     uint32_t missing_n; /* the latest ones in a row that found it missing */
     int64_t used_ms;
-    int64_t kept_until_ms; /* it is not evicted before */
+    int64_t kept_until_ms; /* it waits for its reader until then */
     bool was_awaited, has_read_ahead;
+    bool is_begun;    /* a reader has taken records from it */
     bool is_done;     /* it was read to its end */
     bool is_misnamed; /* its download fails, and a reader knows a newer file that has it */
     uint32_t ahead;   /* pieces that its reader has in flight after it */
