@@ -1,8 +1,11 @@
 #include "commands/read.h"
 
 #include "base/codec.h"
+#include "base/mem.h"
+#include "base/minmax.h"
 #include "commands/last.h"
 #include "commands/print.h"
+#include "commands/time_bound.h"
 #include "policy/dead_letters.h"
 #include "policy/quarantine.h"
 #include "policy/retry.h"
@@ -28,6 +31,7 @@ struct look {
     struct slice key;  /* filter by this key; p == NULL: no filter */
     int32_t partition; /* -1: all */
     uint64_t limit;    /* 0: none */
+    int64_t now_ms;    /* from which durations are counted */
     bool last, follow;
 };
 
@@ -77,12 +81,13 @@ static bool is_offset(const char *text)
     return text[0] != '\0' && strspn(text, "0123456789") == strlen(text) && strlen(text) < 19;
 }
 
-/* Converts an offset, a time, "start" or "end" to an offset in one partition. */
+/* Converts an offset, a time, "start" or "end" to an offset in one partition. Only a time sets
+ * *time_ms. */
 static int find_place(struct look *l, const char *option, const char *text,
-                      const struct reader_partition *p, int64_t *out)
+                      const struct reader_partition *p, int64_t *out, int64_t *time_ms)
 {
     struct err err = {0};
-    int64_t time_ms, since_ms = 0;
+    int64_t since_ms = 0;
     int rc;
     if (strcmp(text, "start") == 0 || strcmp(text, "end") == 0) {
         *out = text[0] == 's' ? p->next : p->end;
@@ -97,34 +102,45 @@ static int find_place(struct look *l, const char *option, const char *text,
                          text, l->r.partitions_n)
                    : 0;
     }
-    if (!time_read(text, clock_now_ms(), strcmp(option, "to") == 0, &time_ms))
+    if (!time_read(text, l->now_ms, strcmp(option, "to") == 0, time_ms))
         return cli_usage(
             l->c,
             "--%s must be a duration before now (10m, 2h), a time (2026-12-21T10:00:00Z), a date "
             "(today, yesterday, 2026-12-21; UTC), an offset, start or end, not \"%s\"",
             option, text);
     do
-        rc = records_offset_at(&l->k, l->p.topic, p->index, time_ms, out, &err);
+        rc = records_offset_at(&l->k, l->p.topic, p->index, *time_ms, out, &err);
     while (kafka_again(&l->k, rc, &since_ms));
     return rc == 0 ? 0 : cli_fail(CLI_UNREACHABLE, "%s", err.msg);
 }
 
-static int seek_partition(struct look *l, struct reader_partition *p)
+/* Narrows the range of each partition by the option "from" or "to". */
+static int apply_bound(struct look *l, const char *option)
 {
-    const char *from = cli_value(l->c, "from"), *to = cli_value(l->c, "to");
-    int64_t next = p->next, end = p->end;
-    int rc = 0;
-    if (p->unreachable || (l->partition >= 0 && l->partition != p->index)) {
-        reader_seek(p, p->end, p->end);
+    const char *text = cli_value(l->c, option);
+    if (text == NULL)
         return 0;
+    int64_t *offset = mem_zalloc((size_t)l->r.partitions_n + 1, sizeof *offset), time_ms = -1;
+    struct err err = {0};
+    int rc = 0;
+    for (int32_t i = 0; i < l->r.partitions_n && rc == 0; i++) {
+        const struct reader_partition *p = &l->r.partition[i];
+        if (!p->unreachable && (l->partition < 0 || l->partition == i))
+            rc = find_place(l, option, text, p, &offset[i], &time_ms);
+        offset[i] = max_i64(offset[i], p->next);
     }
-    if (from != NULL)
-        rc = find_place(l, "from", from, p, &next);
-    if (rc == 0 && to != NULL)
-        rc = find_place(l, "to", to, p, &end);
-    next = next < p->next ? p->next : next;
-    end = end > p->end ? p->end : end;
-    reader_seek(p, next, end > next ? end : next);
+    /* A record at the bound may be unreadable although the range is intact. */
+    if (rc == 0 && time_ms >= 0 && time_bound_raise(&l->r, time_ms, offset, &err) != 0 &&
+        stopped == 0)
+        (void)fprintf(stderr, "writ: --%s may apply too early: %s\n", option, err.msg);
+    for (int32_t i = 0; i < l->r.partitions_n && rc == 0; i++) {
+        struct reader_partition *p = &l->r.partition[i];
+        if (strcmp(option, "from") == 0)
+            reader_seek(p, offset[i], max_i64(offset[i], p->end));
+        else
+            reader_seek(p, p->next, min_i64(offset[i], p->end));
+    }
+    mem_free(offset);
     return rc;
 }
 
@@ -143,8 +159,10 @@ static int find_start(struct look *l)
     if (l->partition >= l->r.partitions_n)
         return cli_usage(l->c, "%s has only partitions 0 to %d", l->c->argument[0],
                          l->r.partitions_n - 1);
-    for (int32_t i = 0; i < l->r.partitions_n && rc == 0; i++)
-        rc = seek_partition(l, &l->r.partition[i]);
+    l->now_ms = clock_now_ms();
+    rc = apply_bound(l, "from");
+    if (rc == 0)
+        rc = apply_bound(l, "to");
     if (rc == 0 && l->last) {
         rc = last_find(&l->r, l->limit, l->key.p != NULL ? is_wanted : NULL, l, &err);
         if (rc != 0 && stopped == 0)

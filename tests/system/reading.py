@@ -8,6 +8,7 @@ import tempfile
 import time
 
 from cluster import Cluster
+from raw_client import Client, Transactions
 
 from node import BINARY, Node, main, wait
 
@@ -161,6 +162,31 @@ def test_following() -> None:
         with r.follow("shop.orders", "--from", "end") as f:
             f.stdout.close()  # who reads goes away, and nothing comes
             f.wait(timeout=60)
+
+
+def test_times_of_transactions_with_earlier_records() -> None:
+    """Each marker has the time of its commit, which is later than every record."""
+    began_s = int(time.time()) - 600
+
+    def moment(second: int) -> str:
+        return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(began_s + second))
+
+    with Node() as n, Client(n) as client:
+        r = Reader(n)
+
+        def numbers(*words: str) -> list[int]:
+            return [item["value"]["n"] for item in r.read("shop.orders", *words)]
+
+        producer = Transactions(client, "late")
+        for i in (0, 1, 99, 2, 3, 4, 5, 6, 7):
+            producer.produce("shop.orders", b'{"n": %d}' % i, i % 2, 1000 * (began_s + i))
+            producer.end(commit=i != 99)
+        wait(lambda: numbers("--from", "start") == list(range(8)))
+        assert numbers("--from", moment(3), "--to", moment(6)) == [3, 4, 5]
+        assert numbers("--from", moment(3), "--partition", "0") == [4, 6]
+        assert numbers("--to", moment(6), "--limit", "2") == [4, 5]
+        assert numbers("--from", "start", "--to", moment(50)) == list(range(8))
+        assert numbers("--from", moment(50)) == numbers("--from", moment(6), "--to", moment(3)) == []
 
 
 def test_a_node_dies_meanwhile() -> None:
