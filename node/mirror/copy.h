@@ -5,6 +5,7 @@
 
 #include "base/map.h"
 #include "mirror/barrier.h"
+#include "mirror/batches.h"
 #include "mirror/bounds.h"
 #include "mirror/lag.h"
 #include "mirror/run.h"
@@ -44,6 +45,8 @@ struct copy_partition {
     struct copy_lane *asked_by;          /* a response from any other lane is outdated */
     bool is_out_of_range;                /* so said the last Fetch */
     bool is_fresh; /* this node has chosen its first offset, and has not fetched yet */
+    struct batch_summary last;
+    bool refetches_last; /* Kafka can lose records without beginning a new epoch */
     struct lag lag;
     struct copy_exact exact;
 
@@ -62,6 +65,7 @@ struct copy_topic {
     uint8_t source_id[16];
     const struct topic_link *link; /* with its rows; NULL at a standby */
     bool is_dependent;             /* its records may have to wait for those of other topics */
+    int64_t recreated_ms;          /* since when Metadata has shown another ID; 0: it does not */
     struct link_status stop;       /* with a cause: the topic is about to be stopped */
 };
 
@@ -78,7 +82,7 @@ struct copy_lane {
     int32_t fetch_bytes;
     int64_t sent_ms, received_ms; /* of the last Fetch */
     bool is_held;                 /* its response has not been admitted yet */
-    struct task_reply *reply;
+    struct task_reply *reply, *ids;
     struct bounds starts, ends;
 };
 
@@ -152,6 +156,12 @@ void copy_stop(struct copy_topic *t, enum link_cause cause, int32_t partition, i
 bool copy_lane_serves(const struct copy_lane *l, const struct copy_partition *p);
 /* Fails the partitions that the response has left out, and frees the lane. */
 void copy_lane_end(struct copy_lane *l);
+
+/* Requests that name a topic may reach another one of that name. These ask the lane's broker for
+ * the IDs of its topics, and in the next step fail the partitions of those that it does not
+ * confirm. */
+void copy_ask_ids(struct copy_lane *l);
+void copy_check_ids(struct copy_lane *l);
 
 /* Each of these starts its requests if any are due. */
 void copy_ask_metadata(struct copier *c);

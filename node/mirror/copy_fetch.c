@@ -46,6 +46,7 @@ static void read_response(struct copy_lane *l)
     struct copier *c = l->copier;
     const struct wire_fetch_response *r = l->reply->response;
     int64_t now_ms = copy_now_ms(c), size_bytes = 0;
+    copy_check_ids(l);
     for (int32_t i = 0; r && i < r->responses_n; i++) {
         const struct wire_fetch_response_topic *got = &r->responses[i];
         struct copy_topic *t =
@@ -91,11 +92,21 @@ void copy_admit(struct copy_lane *l)
     read_response(l);
 }
 
+static void on_ids(void *arg)
+{
+    copy_admit(arg);
+}
+
 static void on_fetched(void *arg)
 {
     struct copy_lane *l = arg;
     l->received_ms = copy_now_ms(l->copier);
-    copy_admit(l);
+    if (!l->reply->response || l->reply->version > FETCH_BY_NAME_VERSION) {
+        copy_admit(l);
+        return;
+    }
+    copy_ask_ids(l);
+    task_then(&l->task, on_ids);
 }
 
 /* Marks the partitions to fetch, and returns how long the source may wait for records. */

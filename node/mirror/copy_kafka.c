@@ -42,6 +42,8 @@ static void act_on(struct copy_partition *p, const struct batches *b, enum batch
         copy_want_row(p, row);
     } else if (result == BATCHES_COMPACTED) {
         copy_stop(p->topic, LINK_CAUSE_TOMBSTONES, p->index, b->next);
+    } else if (result == BATCHES_DIVERGED) {
+        copy_stop(p->topic, LINK_CAUSE_TRUNCATED, p->index, b->next - 1);
     } else if (result == BATCHES_OLD_FORMAT) {
         copy_stop(p->topic, LINK_CAUSE_FORMAT, p->index, b->next);
     } else if (result == BATCHES_INVALID) {
@@ -64,6 +66,7 @@ static void take_records(struct copy_partition *p, const struct wire_fetch_respo
                         .forbids_gaps = p->topic->view->cleanup != CLEANUP_DELETE &&
                                         p->next > row.first_offset &&
                                         gateway_time_ms(c->run->gateway) > tombstones_kept_ms(p),
+                        .last = p->last,
                         .input = got->records};
     int64_t start = min_i64(got->log_start_offset, p->acknowledged);
     bool raises_start = start > p->start_sent;
@@ -77,6 +80,8 @@ static void take_records(struct copy_partition *p, const struct wire_fetch_respo
             copy_append(p, bytes_slice(&c->scratch), b.next, b.records_n);
     } while (result == BATCHES_MORE);
     records_aborted_free(&b.aborted);
+    p->last = b.last;
+    p->refetches_last &= b.input.n == got->records.n;
     act_on(p, &b, result);
     p->is_fresh &= p->next <= copy_row(p).first_offset && got->high_watermark > copy_position(p);
 }
@@ -94,7 +99,7 @@ static void describe_linked(struct copy_topic *t)
 
 static void set_offset(const struct copy_partition *p, struct wire_fetch_request_partition *asked)
 {
-    asked->fetch_offset = copy_position(p);
+    asked->fetch_offset = copy_position(p) - (p->refetches_last ? 1 : 0);
 }
 
 static bool check_range(struct copy_partition *p, const struct wire_fetch_response_partition *got)

@@ -17,16 +17,15 @@ static void begin_at(struct copy_partition *p, int64_t start)
     p->is_fresh = true;
 }
 
-/* A replica of a compacted topic may never have seen an epoch whose records are all gone. */
+/* A leader that does not know the epoch has other records at its offsets. It may also have missed
+ * the epoch because compaction has removed all of its records, but that looks the same. */
 static bool has_diverged(const struct copy_partition *p,
                          const struct wire_offset_for_leader_epoch_response_partition *found)
 {
     int32_t epoch = copy_row(p).source_epoch;
     if (copy_row(p).version == 0 || epoch < 0 || found->end_offset < 0)
         return false;
-    return found->end_offset < p->next ||
-           (found->leader_epoch >= 0 && found->leader_epoch < epoch &&
-            p->topic->view->cleanup == CLEANUP_DELETE);
+    return found->end_offset < p->next || (found->leader_epoch >= 0 && found->leader_epoch < epoch);
 }
 
 static void read_epochs(struct copy_lane *l, const struct wire_offset_for_leader_epoch_response *r)
@@ -67,6 +66,7 @@ static void check_bounds(struct copy_partition *p, int64_t start, int64_t end)
         copy_fail_by_source(p, WIRE_E_OFFSET_OUT_OF_RANGE, "Read");
     }
     p->is_out_of_range = false;
+    p->refetches_last = p->last.end == position && start < position;
     p->asked_by = NULL;
     lag_observe(&p->lag, end, copy_now_ms(p->topic->copier));
 }
@@ -75,6 +75,7 @@ static void on_validated(void *arg)
 {
     struct copy_lane *l = arg;
     struct mirror_problem problem;
+    copy_check_ids(l);
     if (l->reply->response)
         read_epochs(l, l->reply->response);
     bounds_read(&l->starts);
@@ -138,6 +139,7 @@ void copy_validate(struct copy_lane *l)
     l->ends = (struct bounds){.task = t, .kind = BOUNDS_SOURCE_END};
     for (struct map_iter it = {0}; map_next(&c->by_name, &it);)
         ask_about(l, it.value, body);
+    copy_ask_ids(l);
     l->reply = task_ask_source(t, l->broker, WIRE_OFFSET_FOR_LEADER_EPOCH, body);
     bounds_request(&l->starts);
     bounds_request(&l->ends);
