@@ -122,6 +122,9 @@ static struct flows_coverage coverage_of(struct api_ctx *x, const struct api_flo
     int64_t oldest_ms = all->now_ms - FLOWS_KEEP_MS, lost_ms = view_lost_history(x->view).time_ms;
     struct flows_coverage c = {part, n, max_i64(summary.since_ms, max_i64(oldest_ms, lost_ms)),
                                summary.evicted, NULL};
+    c.since_ms = max_i64(c.since_ms, view_other_site_until_ms(x->view, all->now_ms));
+    if (x->view->site.status.role >= SITE_STANDBY)
+        c.doubt = "this site is not the primary";
     if (!view_allows(x->view, FEATURE_LOST_HISTORY))
         c.doubt = "not all nodes are upgraded";
     if (c.evicted > 0)

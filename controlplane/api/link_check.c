@@ -80,3 +80,14 @@ void api_list_link_acls(struct api_ctx *x)
     if (may_connect(x))
         inspect_stored(x, SLICE_NULL);
 }
+
+void api_get_link_histories(struct api_ctx *x)
+{
+    const struct view_document *d = view_document_by_name(x->view, DOCUMENT_LINK, x->param[0]);
+    if (!may_connect(x))
+        return;
+    if (d && d->document->link.source.kind != LINK_KIND_WRIT)
+        api_problem(x, 422, "invalid", "the source of this Link is not a Writ site");
+    else
+        inspect_stored(x, SLICE_NULL);
+}

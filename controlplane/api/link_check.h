@@ -5,6 +5,7 @@
 #include "api/internal.h"
 
 void api_check_link(struct api_ctx *x);
+void api_get_link_histories(struct api_ctx *x);
 void api_list_link_acls(struct api_ctx *x);
 
 #endif

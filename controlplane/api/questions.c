@@ -2,11 +2,24 @@
 #include "api/visible.h"
 
 #include "base/version.h"
+#include "catalogue/audit_copies.h"
 #include "catalogue/team_names.h"
+
+static void put_sites(const struct view *v, struct json_writer *w)
+{
+    struct audit_copies all;
+    view_audit_copies(v, &all);
+    if (all.n == 0)
+        return;
+    json_name(w, "sites");
+    json_begin_array(w);
+    for (size_t i = 0; i < all.n; i++)
+        json_put_cstr(w, all.copy[i].name);
+    json_end_array(w);
+}
 
 static void on_page_reply(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {
-    (void)p;
     struct json_writer w;
     api_begin_list(x, &w);
     if (r->body.n)
@@ -17,6 +30,8 @@ static void on_page_reply(struct api_ctx *x, struct api_pending *p, const struct
         json_put_cstr(&w, arena_printf(x->arena, "%lld", (long long)r->next));
     else
         json_put_null(&w);
+    if (p->question.view)
+        put_sites(p->question.view, &w);
     json_end_object(&w);
 }
 
@@ -44,6 +59,10 @@ static void ask_list(struct api_ctx *x, const char *operation, struct slice topi
         q->topics = api_topics_seen(x, &p->arena);
         q->creations =
             api_topic_creations(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_TOPIC}, &p->arena);
+    }
+    if (strcmp(operation, "listAudit") == 0) {
+        q->site = arena_copy(&p->arena, api_query(x, "site"));
+        p->question.view = view_ref(x->view);
     }
     q->code = arena_copy(&p->arena, api_query(x, "code"));
     q->principal = arena_copy(&p->arena, api_query(x, "principal"));

@@ -558,7 +558,7 @@ static const struct api_route routes[] = {
           .operation = "listAudit", .tag = "audit", .status = 200,
           .query = PARAMS(PARAM_LIMIT, PARAM_PLACE, PARAM_ORDER, PARAM_SINCE, PARAM_UNTIL,
                           PARAM_PRINCIPAL, PARAM_ACTION, PARAM_TARGET, PARAM_CORRELATION_ID,
-                          PARAM_OWN),
+                          PARAM_OWN, PARAM_SITE),
           .response = "AuditList", .summary = "List catalogue changes, newest first"),
     ROUTE("GET", "/v1/audit/refused", api_list_refusals, DESCRIBE, AUDIT,
           .operation = "listRefusals", .tag = "audit", .status = 200,

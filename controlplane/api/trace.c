@@ -124,6 +124,7 @@ static void ask_own(struct api_ctx *x, struct api_pending *p)
             api_topic_creations(x, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, &p->arena);
         q->sees_audit =
             api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_AUDIT}, SLICE_NULL);
+        p->question.view = view_ref(x->view);
         q->audit_log = q->sees_audit && own && slice_eq_str(own->role, "voter");
         p->on_reply = x->call->passed_on ? api_on_json_reply : on_own_page_for_client;
     }

@@ -119,6 +119,18 @@ static void put_lost_history(struct survey *s, int64_t since_ms)
     put_earlier_gap(s, "history", lost.node, detail, lost.time_ms);
 }
 
+static void put_other_site(struct survey *s, int64_t since_ms)
+{
+    int64_t until_ms = view_other_site_until_ms(s->x->view, s->now_ms);
+    if (until_ms > since_ms)
+        put_earlier_gap(s, "site", 0,
+                        arena_printf(s->x->arena,
+                                     "rejections, duplicates, failed attempts and log lines from "
+                                     "before %s may be at the other site: trace the ID there too",
+                                     TIME_TEXT(until_ms)),
+                        until_ms);
+}
+
 static struct slice key_of(struct arena *a, int32_t node, struct slice topic, int64_t partition)
 {
     return slice_str(arena_printf(a, "%d/%.*s/%lld", node, SLICE_FMT(topic), (long long)partition));
@@ -279,8 +291,9 @@ static void put_lost_records(struct survey *s, int64_t since_ms)
     if (n > 0)
         put_earlier_gap(s, "records-lost", 0,
                         arena_printf(x->arena,
-                                     "a restore, a recovery or an unclean election may have lost "
+                                     "%sa restore, a recovery or an unclean election may have lost "
                                      "records of %.*s%s from before %s",
+                                     x->view->site.status.term > 0 ? "a failover, " : "",
                                      SLICE_FMT(name), n > 1 ? " and other topics" : "",
                                      TIME_TEXT(last_ms)),
                         last_ms);
@@ -322,6 +335,7 @@ void trace_put_not_covered(struct api_ctx *x, struct json_writer *w, const struc
             hidden = true;
     }
     put_lost_history(&s, since_ms ? since_ms : s.kept_from_ms);
+    put_other_site(&s, since_ms ? since_ms : s.kept_from_ms);
     if (!view_allows(x->view, FEATURE_LOST_HISTORY))
         put_earlier_gap(&s, "release", 0,
                         "until all nodes are upgraded, records of rejected batches, duplicates, "

@@ -1,5 +1,5 @@
 writ_room(NAME catalogue PURE
-  SOURCES adoption.c apply.c archive.c archive_pieces.c archive_units.c audit_copies.c build.c catalogue.c check.c check_subject.c conditions.c
+  SOURCES adoption.c apply.c archive.c archive_pieces.c archive_units.c audit_copies.c site_histories.c build.c catalogue.c check.c check_subject.c conditions.c
           config.c contract.c document_row.c facts.c features.c group_settings.c joins.c leaf.c legacy.c meta.c node_row.c outcome.c
           pack.c partition.c query.c request.c request_code.c request_wire.c retired_keys.c rows.c saved.c secrets.c sessions.c sorted.c
           evidence.c lost_history.c partition_history.c rule_history.c touched.c share_settings.c state.c link_code.c link_meta.c link_rows.c links.c

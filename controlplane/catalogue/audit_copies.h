@@ -3,15 +3,12 @@
 #ifndef CATALOGUE_AUDIT_COPIES_H
 #define CATALOGUE_AUDIT_COPIES_H
 
-#include "audit/audit.h"
+#include "audit/lines.h"
 
 struct catalogue;
 struct view;
 
 enum {
-    AUDIT_COPIES_MAX = 64,
-    AUDIT_COPY_ID_SIZE = 65,
-    AUDIT_COPY_NAME_SIZE = AUDIT_COPY_ID_SIZE + 12,
     AUDIT_PAGE_BYTES = 256 << 10, /* a page ends with the line that reaches this size */
 };
 

@@ -47,6 +47,8 @@ void catalogue_evidence(struct catalogue *c, struct slice topic, struct slice ki
         put_key(c, &w, &key);
     else
         json_put_null(&w);
+    if (cat_view(c)->site.status.role >= SITE_STANDBY)
+        json_member_bool(&w, "standby", true);
     rule_history_write(c, topic, &w);
     arena_reset(&c->scratch);
     json_name(&w, "history");

@@ -10,6 +10,13 @@ struct lost_history view_lost_history(const struct view *v)
     return full_of(v)->lost_history;
 }
 
+int64_t view_other_site_until_ms(const struct view *v, int64_t now_ms)
+{
+    if (v->site.status.role >= SITE_STANDBY)
+        return now_ms;
+    return v->site.status.term > 0 ? v->site.changed_ms : 0;
+}
+
 const char *lost_history_text(struct lost_history lost, struct arena *a)
 {
     if (lost.cause == LOST_BY_REPLACEMENT)

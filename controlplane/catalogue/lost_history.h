@@ -19,6 +19,8 @@ struct lost_history {
 };
 
 struct lost_history view_lost_history(const struct view *v);
+/* Until when clients may have used another site, whose observations are not copied; or 0. */
+int64_t view_other_site_until_ms(const struct view *v, int64_t now_ms);
 /* The cause as a clause, such as "node 2 was removed". */
 const char *lost_history_text(struct lost_history lost, struct arena *a);
 

@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "catalogue/archive.h"
+#include "catalogue/document_row.h"
 #include "catalogue/internal.h"
 #include "catalogue/link_rows.h"
 #include "catalogue/partition.h"
@@ -101,6 +102,19 @@ void saved_unit_begin(struct json_writer *w, const struct row *r)
 
 /* --- saving --- */
 
+/* A restored cluster is no site of the pair, so it must not know the way to either. */
+static bool is_of_site_link(struct catalogue *c, const struct row *r)
+{
+    const struct view_document *link = view_site_link(cat_view(c));
+    struct slice name = r->cell[META_NAME].b;
+    enum document_kind kind;
+    return link &&
+           (r->table->id == TABLE_META
+                ? slice_take(&name, meta_name(META_KEY_LINK_SOURCE))
+                : document_row_of(r, &kind, &name) && kind == DOCUMENT_LINK) &&
+           slice_eq(name, link->name);
+}
+
 static bool is_unit(const struct row *r)
 {
     switch (r->table->id) {
@@ -183,7 +197,7 @@ static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const
     while (rows_step(st)) {
         struct row r;
         rows_column_row(st, id, &r);
-        if (!is_unit(&r))
+        if (!is_unit(&r) || is_of_site_link(c, &r))
             continue;
         saved_unit_begin(w, &r);
         put_parts(w, &r, query);

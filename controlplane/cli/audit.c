@@ -1,6 +1,6 @@
 /* writ audit: lists changes and rejected requests with their principals, and verifies the hash
  * chain, which is also possible without a node. */
-#include "audit/audit.h"
+#include "audit/lines.h"
 #include "base/codec.h"
 #include "cli/internal.h"
 
@@ -9,20 +9,28 @@
 #include <limits.h>
 #include <stdlib.h>
 
-/* ---- Merging the two lists ---- */
+/* ---- Merging the lists ---- */
 
-/* One of two lists: the chained records, which are the same on all nodes, or each node's
- * rejected requests. */
+/* The chained records, which are the same on all nodes; each node's rejected requests; or the
+ * chained records of another site. */
 struct source {
     const char *path;
-    bool may_fail;       /* a node of an earlier release has no such list */
-    unsigned long limit; /* entries per page */
+    char site[AUDIT_COPY_NAME_SIZE]; /* that other site, or empty */
+    struct bytes taken;              /* its last entry, with the site */
+    int64_t last;                    /* the sequence number of the last entry that was taken */
+    bool may_fail;                   /* a node of an earlier release has no such list */
+    unsigned long limit;             /* entries per page */
     struct answer page;
     struct json_doc doc;
     uint32_t list, item; /* item is JSON_NONE at the end of the page */
     struct bytes cursor; /* of the next page */
     struct bytes follow; /* cursor for later entries, if the list gives one */
     bool ended;
+};
+
+struct sources {
+    struct source item[2 + AUDIT_COPIES_MAX]; /* in that order */
+    size_t n;
 };
 
 static void source_clear(struct source *s)
@@ -32,11 +40,14 @@ static void source_clear(struct source *s)
     s->item = JSON_NONE;
 }
 
-static void source_free(struct source *s)
+static void sources_free(struct sources *all)
 {
-    source_clear(s);
-    bytes_free(&s->cursor);
-    bytes_free(&s->follow);
+    for (struct source *s = all->item; s < all->item + all->n; s++) {
+        source_clear(s);
+        bytes_free(&s->taken);
+        bytes_free(&s->cursor);
+        bytes_free(&s->follow);
+    }
 }
 
 static void copy_text(const cJSON *page, const char *name, struct bytes *out)
@@ -59,6 +70,7 @@ static int load(struct cli *c, struct source *s, bool ascending)
     source_clear(s);
     int rc = ledger_path(c, s->path, &path);
     (void)snprintf(limit, sizeof limit, "%lu", s->limit);
+    query_add(&path, "site", *s->site ? s->site : cli_value(c, "site"));
     query_add(&path, "limit", limit);
     query_add(&path, "own", !s->may_fail && people_only(c) ? "false" : NULL);
     query_add(&path, "order", ascending ? "asc" : NULL);
@@ -83,11 +95,36 @@ static int load(struct cli *c, struct source *s, bool ascending)
     return 0;
 }
 
-static int fill(struct cli *c, struct source *s, bool ascending)
+/* The first list names the others. They keep their order. */
+static void add_sites(const struct cli *c, struct sources *all)
+{
+    const cJSON *names = cJSON_GetObjectItemCaseSensitive(all->item->page.json, "sites");
+    while (!cli_value(c, "site") && all->n < sizeof all->item / sizeof *all->item) {
+        const char *name = cJSON_GetStringValue(cJSON_GetArrayItem(names, (int)all->n - 2));
+        if (name == NULL)
+            return;
+        struct source *s = &all->item[all->n++];
+        *s = (struct source){.path = "/v1/audit", .limit = all->item->limit, .item = JSON_NONE};
+        (void)snprintf(s->site, sizeof s->site, "%s", name);
+    }
+}
+
+static int load_all(struct cli *c, struct sources *all, bool ascending)
 {
     int rc = 0;
-    while (rc == 0 && s->item == JSON_NONE && !s->ended)
-        rc = load(c, s, ascending);
+    for (size_t i = 0; i < all->n && rc == 0; i++) {
+        rc = load(c, &all->item[i], ascending);
+        add_sites(c, all);
+    }
+    return rc;
+}
+
+static int fill(struct cli *c, struct sources *all)
+{
+    int rc = 0;
+    for (struct source *s = all->item; s < all->item + all->n; s++)
+        while (rc == 0 && s->item == JSON_NONE && !s->ended)
+            rc = load(c, s, false);
     return rc;
 }
 
@@ -97,14 +134,19 @@ static struct slice time_of(const struct source *s)
     return json_type(&s->doc, at) == JSON_STRING ? json_raw(&s->doc, at) : SLICE_NULL;
 }
 
-/* Returns the source whose entry comes next, or NULL if both have ended. Times have a fixed
+/* Returns the source whose entry comes next, or NULL if all have ended. Times have a fixed
  * length, so they compare bytewise. */
-static struct source *next_of(struct source *s, bool ascending)
+static struct source *next_of(struct sources *all, bool ascending)
 {
-    if (s[0].item == JSON_NONE || s[1].item == JSON_NONE)
-        return s[0].item != JSON_NONE ? &s[0] : s[1].item != JSON_NONE ? &s[1] : NULL;
-    int order = slice_cmp(time_of(&s[0]), time_of(&s[1]));
-    return (ascending ? order <= 0 : order >= 0) ? &s[0] : &s[1];
+    struct source *next = NULL;
+    for (struct source *s = all->item; s < all->item + all->n; s++) {
+        if (s->item == JSON_NONE)
+            continue;
+        int order = next != NULL ? slice_cmp(time_of(s), time_of(next)) : 0;
+        if (next == NULL || (ascending ? order < 0 : order > 0))
+            next = s;
+    }
+    return next;
 }
 
 /* ---- Printing ---- */
@@ -118,8 +160,14 @@ static const struct column columns[] = {{"SEQ", "seq"},
                                         {"RESULT", "result"},
                                         {"VERSION", "catalogue_version"},
                                         {"FROM", "from"},
-                                        {"WHY", "why"}};
+                                        {"WHY", "why"},
+                                        {"SITE", "site"}};
 enum { COLUMNS = sizeof columns / sizeof columns[0] };
+
+static size_t columns_of(const struct sources *all)
+{
+    return all->n > 2 ? COLUMNS : COLUMNS - 1;
+}
 
 static bool moves_keys(const cJSON *detail)
 {
@@ -156,19 +204,19 @@ static void decorate(cJSON *item)
     cJSON_AddStringToObject(item, "why", why);
 }
 
-static void print_table(const struct bytes *items)
+static void print_table(const struct bytes *items, size_t columns_n)
 {
     struct bytes text = {0};
     cJSON *item;
     bytes_printf(&text, "[%.*s]", SLICE_FMT(bytes_slice(items)));
     cJSON *list = cJSON_ParseWithLength((const char *)text.p, text.n);
     cJSON_ArrayForEach(item, list) decorate(item);
-    output_table(list, columns, COLUMNS);
+    output_table(list, columns, columns_n);
     cJSON_Delete(list);
     bytes_free(&text);
 }
 
-static void print_line(const struct cli *c, struct slice raw)
+static void print_line(const struct cli *c, struct slice raw, size_t columns_n)
 {
     struct bytes cell = {0};
     cJSON *item = c->format == CLI_TABLE ? cJSON_ParseWithLength((const char *)raw.p, raw.n) : NULL;
@@ -178,7 +226,7 @@ static void print_line(const struct cli *c, struct slice raw)
         return;
     }
     decorate(item);
-    for (size_t k = 0; k < COLUMNS; k++) {
+    for (size_t k = 0; k < columns_n; k++) {
         bytes_add_str(&cell, k > 0 ? "  " : "");
         output_cell(item, columns[k].path, &cell);
     }
@@ -189,34 +237,40 @@ static void print_line(const struct cli *c, struct slice raw)
 
 /* ---- Listing ---- */
 
-static void open_sources(struct source s[2], unsigned long limit)
+/* Also loads the newest page of each. */
+static int open_sources(struct cli *c, struct sources *all, unsigned long limit)
 {
     if (limit > CLI_PAGE_ITEMS)
         limit = CLI_PAGE_ITEMS;
-    s[0] = (struct source){.path = "/v1/audit", .limit = limit, .item = JSON_NONE};
-    s[1] = (struct source){
+    all->item[0] = (struct source){.path = "/v1/audit", .limit = limit, .item = JSON_NONE};
+    all->item[1] = (struct source){
         .path = "/v1/audit/refused", .limit = limit, .may_fail = true, .item = JSON_NONE};
+    all->n = cli_value(c, "site") ? 1 : 2;
+    return load_all(c, all, false);
 }
 
 static struct slice take(struct source *s)
 {
     struct slice raw = json_raw(&s->doc, s->item);
+    json_int64(&s->doc, json_get(&s->doc, s->item, "seq"), &s->last);
     s->item = json_sibling(&s->doc, s->list, s->item);
-    return raw;
+    if (*s->site == '\0')
+        return raw;
+    bytes_clear(&s->taken);
+    audit_add_with_site(&s->taken, s->site, raw);
+    return bytes_slice(&s->taken);
 }
 
 /* Collects up to `left` entries into *items. JSON output is printed as it arrives, so there is
- * no limit on its size. *last receives the sequence number of the last chained entry. */
-static int collect(struct cli *c, struct source s[2], unsigned long left, struct bytes *items,
-                   unsigned long *taken, int64_t *last)
+ * no limit on its size. */
+static int collect(struct cli *c, struct sources *all, unsigned long left, struct bytes *items,
+                   unsigned long *taken)
 {
     int rc = 0;
     for (struct source *from; left > 0; left--, ++*taken) {
-        rc = fill(c, &s[0], false);
-        rc = rc != 0 ? rc : fill(c, &s[1], false);
-        if (rc != 0 || (from = next_of(s, false)) == NULL)
+        rc = fill(c, all);
+        if (rc != 0 || (from = next_of(all, false)) == NULL)
             break;
-        json_int64(&from->doc, json_get(&from->doc, from->item, "seq"), last);
         if (*taken > 0)
             bytes_add_u8(items, ',');
         bytes_add_slice(items, take(from));
@@ -233,13 +287,15 @@ static int list(struct cli *c)
     const char *limit = cli_value(c, "limit");
     unsigned long left = c->format == CLI_TABLE ? CLI_TABLE_ITEMS : ULONG_MAX, taken = 0;
     struct bytes items = {0}, end = {0};
-    struct source s[2];
-    int64_t last = 0;
+    struct sources all;
     if (limit != NULL && (!cli_is_number(limit) || (left = strtoul(limit, NULL, 10)) == 0))
         return cli_usage(c, "--limit must be a positive number, not %s", limit);
-    open_sources(s, left);
-    int rc = collect(c, s, left, &items, &taken, &last);
-    bool more = next_of(s, false) != NULL || !s[0].ended || !s[1].ended;
+    int rc = open_sources(c, &all, left);
+    rc = rc != 0 ? rc : collect(c, &all, left, &items, &taken);
+    int64_t last = all.item->last;
+    bool more = next_of(&all, false) != NULL;
+    for (size_t i = 0; i < all.n; i++)
+        more |= !all.item[i].ended;
     if (rc == 0 && c->format != CLI_TABLE) {
         bytes_printf(&end,
                      "%s%.*s],\"next\":", c->format == CLI_YAML || taken == 0 ? "{\"items\":[" : "",
@@ -250,15 +306,14 @@ static int list(struct cli *c)
             bytes_add_str(&end, "null}");
         rc = output_value(c, bytes_slice(&end));
     } else if (rc == 0 && taken > 0) {
-        print_table(&items);
+        print_table(&items, columns_of(&all));
         if (more)
             (void)fprintf(stderr, "There are more entries. Use --limit to show more, or --since "
                                   "and --until to narrow the range.\n");
     } else if (rc == 0) {
         rc = ledger_none(c);
     }
-    source_free(&s[0]);
-    source_free(&s[1]);
+    sources_free(&all);
     bytes_free(&items);
     bytes_free(&end);
     return rc;
@@ -266,13 +321,13 @@ static int list(struct cli *c)
 
 /* Sets the cursor for the next poll: the one that the list gave, or else the highest sequence
  * number. */
-static void go_on(struct source *s, int64_t last)
+static void go_on(struct source *s)
 {
     bytes_clear(&s->cursor);
     if (s->follow.n > 0)
         bytes_add_slice(&s->cursor, bytes_slice(&s->follow));
-    else if (last > 0)
-        bytes_printf(&s->cursor, "%" PRId64, last);
+    else if (s->last > 0)
+        bytes_printf(&s->cursor, "%" PRId64, s->last);
     s->ended = false;
     s->item = JSON_NONE;
 }
@@ -282,34 +337,29 @@ static int follow(struct cli *c)
 {
     enum { FIRST = 10 };
     struct bytes first[FIRST] = {{0}};
-    struct source s[2], *from;
-    int64_t last = 0;
+    struct sources all;
+    struct source *from;
     size_t n = 0;
-    open_sources(s, FIRST);
-    int rc = load(c, &s[0], false);
-    rc = rc != 0 ? rc : load(c, &s[1], false);
-    for (uint32_t i = s[0].item; i != JSON_NONE && last == 0; i = JSON_NONE)
-        json_int64(&s[0].doc, json_get(&s[0].doc, i, "seq"), &last);
-    for (; rc == 0 && n < FIRST && (from = next_of(s, false)) != NULL; n++)
+    int rc = open_sources(c, &all, FIRST);
+    for (; rc == 0 && n < FIRST && (from = next_of(&all, false)) != NULL; n++)
         bytes_add_slice(&first[n], take(from));
+    for (struct source *s = all.item; s < all.item + all.n; s++)
+        if (s->last > 0 || s->item != JSON_NONE) /* the newest one */
+            json_int64(&s->doc, json_get(&s->doc, json_first(&s->doc, s->list), "seq"), &s->last);
     for (size_t i = n; i-- > 0;) {
-        print_line(c, bytes_slice(&first[i]));
+        print_line(c, bytes_slice(&first[i]), columns_of(&all));
         bytes_free(&first[i]);
     }
     while (rc == 0 && !ferror(stdout)) { /* an error means the reader has exited */
         (void)fflush(stdout);
-        go_on(&s[0], last);
-        go_on(&s[1], 0);
+        for (size_t i = 0; i < all.n; i++)
+            go_on(&all.item[i]);
         clock_pause_ms(CLI_FOLLOW_PAUSE_MS);
-        rc = load(c, &s[0], true);
-        rc = rc != 0 ? rc : load(c, &s[1], true);
-        while (rc == 0 && (from = next_of(s, true)) != NULL) {
-            json_int64(&from->doc, json_get(&from->doc, from->item, "seq"), &last);
-            print_line(c, take(from));
-        }
+        rc = load_all(c, &all, true);
+        while (rc == 0 && (from = next_of(&all, true)) != NULL)
+            print_line(c, take(from), columns_of(&all));
     }
-    source_free(&s[0]);
-    source_free(&s[1]);
+    sources_free(&all);
     return rc;
 }
 
@@ -320,7 +370,9 @@ int cli_audit(struct cli *c)
 
 /* ---- The chain ---- */
 
+/* In an array that begins with the cluster's own chain. */
 struct chain {
+    char site[AUDIT_COPY_NAME_SIZE];
     struct audit_head head;
     uint64_t first; /* 0: no record yet */
 };
@@ -355,6 +407,24 @@ static int check_line(struct chain *k, struct slice line, struct err *err)
     return rc ? rc : audit_check(&k->head, line, err);
 }
 
+/* An entry of another site has its chain's name before the original members. */
+static int check_item(struct chain *own, struct slice item, struct err *err)
+{
+    if (!slice_take(&item, "{\"site\":\""))
+        return check_line(own, item, err);
+    struct slice site = slice_of(item.p, (size_t)(slice_find(item, '"') - item.p));
+    struct chain *k = own + 1;
+    struct bytes line = {0};
+    while (k < own + AUDIT_COPIES_MAX && k->first != 0 && !slice_eq_str(site, k->site))
+        k++;
+    (void)snprintf(k->site, sizeof k->site, "%.*s", SLICE_FMT(site));
+    bytes_add_u8(&line, '{');
+    bytes_add_slice(&line, slice_from(item, site.n + 2));
+    int rc = check_line(k, bytes_slice(&line), err);
+    bytes_free(&line);
+    return rc != 0 ? err_wrap(err, "site %s", k->site) : 0;
+}
+
 /* Verifies the output of `writ audit -o json`. It is newest first, and is interleaved with
  * rejected requests, which are not chained. */
 static int check_list(struct chain *k, const struct json_doc *doc, struct err *err)
@@ -368,7 +438,7 @@ static int check_list(struct chain *k, const struct json_doc *doc, struct err *e
         if (json_type(doc, i) == JSON_OBJECT && json_get(doc, i, "seq") != JSON_NONE)
             item[n++] = i;
     for (size_t i = n; rc == 0 && i-- > 0;)
-        rc = check_line(k, json_raw(doc, item[i]), err);
+        rc = check_item(k, json_raw(doc, item[i]), err);
     free(item);
     return rc;
 }
@@ -392,15 +462,33 @@ static int check_file(struct chain *k, FILE *in, struct err *err)
     return rc;
 }
 
+static void print_chain(const struct chain *k)
+{
+    struct bytes hex = {0};
+    hex_add(&hex, slice_of(k->head.hash, sizeof k->head.hash));
+    if (*k->site)
+        (void)printf("Site %s: ", k->site);
+    (void)printf("Records %" PRIu64 " to %" PRIu64 " are intact: the hash chain is unbroken.\n"
+                 "head: %s\n",
+                 k->first, k->head.seq, bytes_cstr(&hex));
+    (void)fflush(stdout);
+    if (k->first > 1)
+        (void)fprintf(stderr,
+                      "writ: warning: the export lacks its beginning: the records before %" PRIu64
+                      " are missing and were not verified\n",
+                      k->first);
+    bytes_free(&hex);
+}
+
 static int verify_file(const char *path)
 {
-    struct chain k = {0};
+    struct chain k[1 + AUDIT_COPIES_MAX] = {0};
     struct err err = {0};
     bool is_input = strcmp(path, "-") == 0;
     FILE *in = is_input ? stdin : fopen(path, "r");
     if (in == NULL)
         return cli_fail(CLI_USAGE, "%s: %s", path, strerror(errno));
-    int rc = check_file(&k, in, &err);
+    int rc = check_file(k, in, &err);
     if (!is_input)
         (void)fclose(in);
     if (rc != 0)
@@ -410,20 +498,11 @@ static int verify_file(const char *path)
             "Only a complete log can be verified: audit/audit.log from a data directory, or the "
             "output of \"writ audit --all -o json\" without other filters.",
             path, err.msg);
-    if (k.first == 0)
+    if (k[0].first == 0 && k[1].first == 0)
         return cli_fail(CLI_REFUSED, "%s has no audit records", path);
-    struct bytes hex = {0};
-    hex_add(&hex, slice_of(k.head.hash, sizeof k.head.hash));
-    (void)printf("Records %" PRIu64 " to %" PRIu64 " are intact: the hash chain is unbroken.\n"
-                 "head: %s\n",
-                 k.first, k.head.seq, bytes_cstr(&hex));
-    (void)fflush(stdout);
-    if (k.first > 1)
-        (void)fprintf(stderr,
-                      "writ: warning: the export lacks its beginning: the records before %" PRIu64
-                      " are missing and were not verified\n",
-                      k.first);
-    bytes_free(&hex);
+    for (size_t i = 0; i <= AUDIT_COPIES_MAX; i++)
+        if (k[i].first != 0)
+            print_chain(&k[i]);
     return 0;
 }
 

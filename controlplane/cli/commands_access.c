@@ -39,6 +39,7 @@ static const struct cli_option audit_options[] = {
     {"action", 0, "ACTION", "only this action, such as apply or key.revoke"},
     {"target", 0, "TARGET", "only this target, such as Topic/shop.orders"},
     {"all", 0, NULL, "include the cluster's automatic actions"},
+    {"site", 0, "ID", "with a standby: only the chained entries of this site"},
     {"correlation-id", 0, "ID", "only this request"},
     {"since", 0, "TIME",
      "earliest time: 2026-11-25T09:00:00Z, a date, yesterday, or a duration before now (1h)"},

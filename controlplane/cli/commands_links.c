@@ -36,6 +36,7 @@ static const struct cli_option revert_options[] = {
 static const struct cli_option resync_options[] = {
     {"topic", 't', "PATTERN", "only matching topics; may be repeated"},
     {"save", 0, "PLACE", "a new DIR or s3://BUCKET/PREFIX for the present records; required"},
+    {"accept", 0, "GUARD", "loses-records: let a site follow although some parts cannot be read"},
     {"timeout", 0, "DURATION", "stop waiting for the positions of groups (default: never)"},
     END_OF_OPTIONS,
 };
@@ -89,7 +90,12 @@ static const struct cli_command commands[] = {
      "if all topics are reverted. The command can be repeated.\n\n"
      "  writ link revert old --topic 'orders.*'\n"},
     {"link resync", "NAME", 1, 1, resync_options, true, true, NULL,
-     "save stopped or reverted topics, and copy them afresh",
+     "save the records that the source lacks, and follow it again",
+     "At a deposed primary, or a standby that has diverged, the catalogue and the records\n"
+     "that the primary lacks are saved as a backup. The site then discards them and\n"
+     "follows the primary. After an interruption, repeat it with the same PLACE.\n\n"
+     "  writ link resync site --save /backup/surplus\n\n"
+     "With a link from Kafka, the command applies to stopped and reverted topics.\n"
      "The topics are saved as a backup, and then replaced by empty ones. A topic that is\n"
      "following, or that was deleted here, must be named exactly. Stop its consumers\n"
      "here first: the command waits for the new copy, and puts back their positions if\n"

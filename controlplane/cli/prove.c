@@ -209,18 +209,42 @@ static int print_report(const struct cli *c, const struct proof_report *r)
     return rc;
 }
 
-/* Also accepts a file with the output of writ audit key. */
-static int read_cluster_key(const char *given, struct key_file *key, struct err *err)
+enum { KEY_TEXT_BYTES = 43, CLUSTER_KEYS_MAX = 64 };
+
+struct cluster_keys {
+    struct key_file key[CLUSTER_KEYS_MAX];
+    size_t n;
+};
+
+/* Also accepts a file with the output of writ audit key, of one site or of several. */
+static int read_cluster_keys(const char *given, struct cluster_keys *keys, struct err *err)
 {
     struct bytes text = {0};
-    if (public_key_read(given, key, err) == 0)
+    keys->n = public_key_read(given, keys->key, err) == 0;
+    if (keys->n > 0)
         return 0;
     int rc = text_read_secret(given, CLI_KEY_FILE_MAX_BYTES, &text, err);
-    while (text.n > 0 && (text.p[text.n - 1] == '\n' || text.p[text.n - 1] == '\r'))
-        text.n--;
-    if (rc == 0)
-        rc = text.n == 43 ? public_key_read(bytes_cstr(&text), key, err) : ERR_INVALID;
+    for (const char *at = bytes_cstr(&text); rc == 0 && *at != '\0'; at += strspn(at, "\r\n")) {
+        char line[KEY_TEXT_BYTES + 1];
+        size_t n = strcspn(at, "\r\n");
+        (void)snprintf(line, sizeof line, "%.*s", KEY_TEXT_BYTES, at);
+        rc = n == KEY_TEXT_BYTES && keys->n < CLUSTER_KEYS_MAX
+                 ? public_key_read(line, &keys->key[keys->n++], err)
+                 : ERR_INVALID;
+        at += n;
+    }
     bytes_free(&text);
+    return keys->n > 0 ? rc : ERR_INVALID;
+}
+
+static int verify_with_any(struct slice file, const struct cluster_keys *keys,
+                           struct proof_report *report, struct err *err)
+{
+    int rc = proof_verify(file, keys->key[0].public_key, report, err);
+    for (size_t i = 1; i < keys->n && rc != 0; i++) {
+        proof_report_free(report);
+        rc = proof_verify(file, keys->key[i].public_key, report, err);
+    }
     return rc;
 }
 
@@ -229,18 +253,18 @@ int cli_verify_proof(struct cli *c)
     const char *public_text = cli_value(c, "public");
     struct proof_report report = {0};
     struct bytes file = {0};
-    struct key_file key;
+    struct cluster_keys keys;
     struct err err = {0};
     int rc;
     if (public_text == NULL)
         return cli_usage(c, "--public KEY is required; writ audit key prints the cluster's key");
-    if (read_cluster_key(public_text, &key, &err) != 0)
+    if (read_cluster_keys(public_text, &keys, &err) != 0)
         return cli_usage(
             c, "--public must be the output of writ audit key, or a file that contains it");
     if (file_read(c->argument[0], PROOF_FILE_MAX_BYTES, &file, &err) != 0)
         rc = cli_fail(CLI_USAGE, "%s", err.msg);
     else if (text_decode_secret(c->argument[0], &file, &err) != 0 ||
-             proof_verify(bytes_slice(&file), key.public_key, &report, &err) != 0)
+             verify_with_any(bytes_slice(&file), &keys, &report, &err) != 0)
         rc = cli_fail(CLI_REFUSED, "%s proves nothing: %s", c->argument[0], err.msg);
     else
         rc = print_report(c, &report);

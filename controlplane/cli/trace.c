@@ -137,6 +137,7 @@ static void describe_audit(struct bytes *out, const cJSON *entry)
 {
     add_part(out, " ", entry, "action");
     add_part(out, " by ", entry, "principal");
+    add_part(out, " at site ", entry, "site");
     add_part(out, ", rejected: ", entry, "code");
 }
 

@@ -40,3 +40,9 @@ void audit_put_hash(struct json_writer *w, const char *name, const struct audit_
     json_member_text(w, name, bytes_slice(&hex));
     bytes_free(&hex);
 }
+
+void audit_add_with_site(struct bytes *out, const char *site, struct slice object)
+{
+    bytes_printf(out, "{\"site\":\"%s\",", site);
+    bytes_add_slice(out, slice_from(object, 1));
+}

@@ -29,8 +29,8 @@ static struct slice next_producer(struct slice *text)
     return end != NULL ? slice_of(text->p, (size_t)(end - text->p)) : SLICE_NULL;
 }
 
-void audit_list_terms(struct slice line, void (*found)(void *arg, int64_t term, int64_t time_ms),
-                      void *arg)
+void audit_list_terms(struct slice line, bool is_copied,
+                      void (*found)(void *arg, int64_t term, int64_t time_ms), void *arg)
 {
     struct json_doc doc = {0};
     struct arena a;
@@ -40,13 +40,16 @@ void audit_list_terms(struct slice line, void (*found)(void *arg, int64_t term, 
     struct slice id = member_text(&doc, entry, "correlation_id", &a);
     struct slice action = member_text(&doc, entry, "action", &a);
     struct slice version = member_text(&doc, entry, "catalogue_version", &a);
-    (void)time_parse(member_text(&doc, entry, "time", &a), &time_ms);
-    found(arg, audit_term(AUDIT_BY_VERSION, version), time_ms);
+    struct slice time = member_text(&doc, entry, "time", &a);
+    (void)time_parse(time, &time_ms);
+    found(arg, is_copied ? audit_term(AUDIT_BY_TIME, time) : audit_term(AUDIT_BY_VERSION, version),
+          time_ms);
     if (id.n > 0)
         found(arg, audit_term(AUDIT_BY_CORRELATION_ID, id), time_ms);
     if (slice_eq_str(action, "redrive"))
         found(arg, audit_term(AUDIT_BY_REDRIVE, member_text(&doc, entry, "target", &a)), time_ms);
-    if (slice_eq_str(action, AUDIT_ACTION_ROTATE) || slice_eq_str(action, AUDIT_ACTION_RECOVER))
+    if (slice_eq_str(action, AUDIT_ACTION_ROTATE) || slice_eq_str(action, AUDIT_ACTION_RECOVER) ||
+        slice_eq_str(action, AUDIT_ACTION_FAILOVER))
         found(arg, audit_term(AUDIT_BY_ACTION, action), time_ms);
     for (struct slice name; (name = next_producer(&line)).p != NULL;)
         found(arg, audit_term(AUDIT_BY_PRODUCER, name), time_ms);

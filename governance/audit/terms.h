@@ -10,13 +10,15 @@
 #define AUDIT_PRODUCER_PREFIX "\"kind\":\"Producer\",\"name\":\""
 #define AUDIT_ACTION_ROTATE   "authority.rotate"
 #define AUDIT_ACTION_RECOVER  "cluster.recover"
+#define AUDIT_ACTION_FAILOVER "site.failover"
 
 enum audit_term_kind {
     AUDIT_BY_CORRELATION_ID,
     AUDIT_BY_VERSION, /* of the catalogue, in decimal */
     AUDIT_BY_PRODUCER,
     AUDIT_BY_REDRIVE, /* its target */
-    AUDIT_BY_ACTION,  /* only the two above */
+    AUDIT_BY_ACTION,  /* only the three above */
+    AUDIT_BY_TIME,    /* in a copied log, whose catalogue versions mean nothing here */
 };
 
 int64_t audit_term(enum audit_term_kind kind, struct slice text);
@@ -26,7 +28,7 @@ struct audit_lookup {
 };
 
 /* Reports each term of a line, possibly more than once, with the entry's time. */
-void audit_list_terms(struct slice line, void (*found)(void *arg, int64_t term, int64_t time_ms),
-                      void *arg);
+void audit_list_terms(struct slice line, bool is_copied,
+                      void (*found)(void *arg, int64_t term, int64_t time_ms), void *arg);
 
 #endif

@@ -1,3 +1,4 @@
+#include "audit/lines.h"
 #include "base/codec.h"
 #include "base/mem.h"
 #include "proof/statement.h"
@@ -6,11 +7,19 @@ struct version {
     uint32_t node;
     int64_t catalogue_version;
     uint32_t successor; /* JSON_NONE: it is the current one */
-    bool selected, restored;
+    int64_t time_ms;
+    bool selected, restored, is_near;
     int64_t redriven_ms; /* of the first redrive under it since the record's time, or -1 */
 };
 
+struct copied_log {
+    struct copied_log *next;
+    const char *name;
+    struct audit_head head;
+};
+
 struct kept_entry {
+    const struct copied_log *site; /* NULL: the cluster's own log */
     struct kept_entry *next;
     struct slice line;
     int64_t only_for; /* the catalogue version of a contract that may not be selected, or -1 */
@@ -24,6 +33,7 @@ struct proof_evidence {
     size_t versions_n;
     struct slice of_producer, of_topic; /* how entries name them */
     struct audit_head at;
+    struct copied_log *sites, *site; /* all of them, and the one that is being read or NULL */
     struct slice producer;
     int64_t key_version, since_ms;
     struct kept_entry *entries, **entries_end;
@@ -52,12 +62,14 @@ static void select_versions(struct proof_evidence *e)
         *v = (struct version){.node = i,
                               .catalogue_version = proof_number(doc, i, "catalogue_version"),
                               .successor = newer,
+                              .time_ms = from_ms,
                               .redriven_ms = -1};
         /* Only a restore writes two versions at once. The entries of earlier redrives are gone. */
         v->restored = v->catalogue_version ==
                       proof_number(doc, json_sibling(doc, list, i), "catalogue_version");
-        v->selected = v->restored || is_near(from_ms, until_ms, s->time_ms) ||
-                      (s->arrived_ms > 0 && is_near(from_ms, until_ms, s->arrived_ms));
+        v->is_near = is_near(from_ms, until_ms, s->time_ms) ||
+                     (s->arrived_ms > 0 && is_near(from_ms, until_ms, s->arrived_ms));
+        v->selected = v->restored || v->is_near;
         if (from_ms + PROOF_WINDOW_MAX_MS < e->since_ms)
             break;
     }
@@ -110,19 +122,24 @@ static struct audit_lookup lookup_version(struct proof_evidence *e, int64_t vers
     return (struct audit_lookup){audit_term(AUDIT_BY_VERSION, slice_str(text)), 0};
 }
 
+static struct audit_lookup lookup_text(enum audit_term_kind kind, const char *text)
+{
+    return (struct audit_lookup){audit_term(kind, slice_str(text)), 0};
+}
+
 size_t proof_evidence_lookups(struct proof_evidence *e, struct audit_lookup out[PROOF_LOOKUPS_MAX])
 {
     const char *target = arena_printf(&e->arena, "Topic/%.*s", SLICE_FMT(e->subject->topic));
     size_t n = 0;
     for (; n < e->versions_n; n++)
-        out[n] = lookup_version(e, e->version[n].catalogue_version);
+        out[n] = e->site != NULL ? lookup_text(AUDIT_BY_TIME, TIME_TEXT(e->version[n].time_ms))
+                                 : lookup_version(e, e->version[n].catalogue_version);
     out[n++] = (struct audit_lookup){audit_term(AUDIT_BY_REDRIVE, slice_str(target)), e->since_ms};
-    out[n++] =
-        (struct audit_lookup){audit_term(AUDIT_BY_ACTION, SLICE_LIT(AUDIT_ACTION_ROTATE)), 0};
+    out[n++] = lookup_text(AUDIT_BY_ACTION, AUDIT_ACTION_ROTATE);
     if (e->producer.n == 0)
         return n;
-    out[n++] =
-        (struct audit_lookup){audit_term(AUDIT_BY_ACTION, SLICE_LIT(AUDIT_ACTION_RECOVER)), 0};
+    out[n++] = lookup_text(AUDIT_BY_ACTION, AUDIT_ACTION_RECOVER);
+    out[n++] = lookup_text(AUDIT_BY_ACTION, AUDIT_ACTION_FAILOVER);
     out[n++] = (struct audit_lookup){audit_term(AUDIT_BY_PRODUCER, e->producer), 0};
     out[n++] = lookup_version(e, e->key_version);
     return n;
@@ -160,21 +177,37 @@ static bool is_later_redrive(const struct proof_evidence *e, struct slice line)
 
 static void select_redriven(struct proof_evidence *e, int64_t catalogue_version)
 {
+    int64_t time_ms = proof_time(&e->line, 0, "time");
     for (struct version *v = e->version; v < e->version + e->versions_n; v++) {
-        if (v->catalogue_version > catalogue_version)
+        if (e->site != NULL ? v->time_ms > time_ms : v->catalogue_version > catalogue_version)
             continue;
         v->selected = true;
-        if (v->redriven_ms < 0)
-            v->redriven_ms = proof_time(&e->line, 0, "time");
+        if (v->redriven_ms < 0 || (e->sites != NULL && time_ms < v->redriven_ms))
+            v->redriven_ms = time_ms;
         return;
     }
+}
+
+/* Each site numbers its changes itself, but a contract keeps the time of the entry that applied
+ * it. Returns its local catalogue version, or 0. */
+static int64_t find_copied_version(struct proof_evidence *e, struct slice line)
+{
+    int64_t time_ms = proof_time(&e->line, 0, "time"), found = 0;
+    for (struct version *v = e->version; v < e->version + e->versions_n; v++) {
+        if (v->time_ms != time_ms || !contains(line, e->subject->topic))
+            continue;
+        v->restored = false; /* it was only copied together with its predecessor */
+        v->selected = v->is_near || v->redriven_ms >= 0;
+        found = v->catalogue_version;
+    }
+    return found;
 }
 
 static bool is_wanted(struct proof_evidence *e, struct slice line, int64_t catalogue_version)
 {
     if (has_version(e, catalogue_version, true) || catalogue_version == e->key_version ||
-        (e->producer.n > 0 && catalogue_version > e->key_version &&
-         has_action(e, AUDIT_ACTION_RECOVER)))
+        (e->producer.n > 0 && (catalogue_version > e->key_version || e->site != NULL) &&
+         (has_action(e, AUDIT_ACTION_RECOVER) || has_action(e, AUDIT_ACTION_FAILOVER))))
         return true;
     if (!contains(line, e->of_producer) && !is_later_redrive(e, line))
         return false;
@@ -194,9 +227,11 @@ int proof_evidence_add(struct proof_evidence *e, struct slice line, struct err *
         rc = json_parse(&e->line, line, AUDIT_JSON_LIMITS, err);
     if (rc != 0)
         return rc;
-    int64_t catalogue_version = proof_number(&e->line, 0, "catalogue_version");
+    int64_t catalogue_version = e->site != NULL ? find_copied_version(e, line)
+                                                : proof_number(&e->line, 0, "catalogue_version");
     uint32_t successor = detail_member(e, "proof_key");
-    if (has_action(e, AUDIT_ACTION_ROTATE) && json_type(&e->line, successor) == JSON_OBJECT) {
+    if (e->site == NULL && has_action(e, AUDIT_ACTION_ROTATE) &&
+        json_type(&e->line, successor) == JSON_OBJECT) {
         bytes_add_str(&e->successors, e->successors.n > 0 ? "," : "");
         bytes_add_slice(&e->successors, json_raw(&e->line, successor));
     }
@@ -205,8 +240,8 @@ int proof_evidence_add(struct proof_evidence *e, struct slice line, struct err *
     bool wanted = is_wanted(e, line, catalogue_version);
     if (wanted || has_version(e, catalogue_version, false)) {
         struct kept_entry *k = *e->entries_end = arena_alloc(&e->arena, sizeof *k);
-        *k =
-            (struct kept_entry){NULL, arena_copy(&e->arena, line), wanted ? -1 : catalogue_version};
+        *k = (struct kept_entry){e->site, NULL, arena_copy(&e->arena, line),
+                                 wanted ? -1 : catalogue_version};
         e->entries_end = &k->next;
     }
     return 0;
@@ -262,17 +297,71 @@ static void put_policies(struct proof_evidence *e, struct json_writer *w)
     json_end_array(w);
 }
 
-int proof_evidence_write(struct proof_evidence *e, const struct audit_head *head, struct bytes *out,
-                         struct err *err)
+static int check_head(const struct proof_evidence *e, const struct audit_head *head,
+                      struct err *err)
 {
-    struct json_writer w;
-    struct bytes hex = {0};
     if (e->at.seq != head->seq)
         return err_set(err, ERR_UNAVAILABLE,
                        "this node's audit log is not complete yet: try again");
     if (memcmp(e->at.hash, head->hash, sizeof head->hash) != 0)
         return err_set(err, ERR_CORRUPT, "the audit log was rewritten: run writ audit verify");
-    hex_add(&hex, slice_of(head->hash, sizeof head->hash));
+    return 0;
+}
+
+void proof_evidence_begin_site(struct proof_evidence *e, const char *name)
+{
+    e->site = arena_alloc(&e->arena, sizeof *e->site);
+    *e->site = (struct copied_log){.next = e->sites, .name = name};
+    e->sites = e->site;
+}
+
+int proof_evidence_end_site(struct proof_evidence *e, const struct audit_head *head,
+                            struct err *err)
+{
+    int rc = check_head(e, head, err);
+    e->site->head = *head;
+    e->site = NULL;
+    e->at = (struct audit_head){0};
+    return rc;
+}
+
+static void put_entries(const struct proof_evidence *e, const struct copied_log *site,
+                        struct json_writer *w)
+{
+    json_name(w, "audit");
+    json_begin_array(w);
+    for (const struct kept_entry *k = e->entries; k != NULL; k = k->next)
+        if (k->site == site && (k->only_for < 0 || has_version(e, k->only_for, true)))
+            json_put_string(w, k->line);
+    json_end_array(w);
+}
+
+static void put_sites(const struct proof_evidence *e, struct json_writer *w)
+{
+    if (json_get(&e->catalogue, 0, "standby") != JSON_NONE)
+        json_member_bool(w, "standby", true);
+    if (e->sites == NULL)
+        return;
+    json_name(w, "sites");
+    json_begin_array(w);
+    for (const struct copied_log *site = e->sites; site != NULL; site = site->next) {
+        json_begin_object(w);
+        json_member_cstr(w, "site", site->name);
+        put_entries(e, site, w);
+        json_member_int(w, "head_seq", (int64_t)site->head.seq);
+        audit_put_hash(w, "head_hash", &site->head);
+        json_end_object(w);
+    }
+    json_end_array(w);
+}
+
+int proof_evidence_write(struct proof_evidence *e, const struct audit_head *head, struct bytes *out,
+                         struct err *err)
+{
+    struct json_writer w;
+    int rc = check_head(e, head, err);
+    if (rc != 0)
+        return rc;
     json_writer_init(&w, out);
     json_begin_object(&w);
     json_member_int(&w, "time_ms", e->subject->time_ms);
@@ -281,12 +370,8 @@ int proof_evidence_write(struct proof_evidence *e, const struct audit_head *head
     json_put_raw(&w, json_raw(&e->catalogue, json_get(&e->catalogue, 0, "key")));
     put_versions(e, &w);
     put_policies(e, &w);
-    json_name(&w, "audit");
-    json_begin_array(&w);
-    for (const struct kept_entry *k = e->entries; k != NULL; k = k->next)
-        if (k->only_for < 0 || has_version(e, k->only_for, true))
-            json_put_string(&w, k->line);
-    json_end_array(&w);
+    put_entries(e, NULL, &w);
+    put_sites(e, &w);
     json_name(&w, "successors");
     json_begin_array(&w);
     if (e->successors.n > 0)
@@ -294,8 +379,7 @@ int proof_evidence_write(struct proof_evidence *e, const struct audit_head *head
     json_end_array(&w);
     json_member_int(&w, "audit_omitted", (int64_t)e->omitted);
     json_member_int(&w, "head_seq", (int64_t)head->seq);
-    json_member_text(&w, "head_hash", bytes_slice(&hex));
+    audit_put_hash(&w, "head_hash", head);
     json_end_object(&w);
-    bytes_free(&hex);
     return 0;
 }

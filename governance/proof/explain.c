@@ -92,7 +92,22 @@ static int check_digest(struct reading *x, uint32_t version, struct err *err)
     return 0;
 }
 
-static int explain_entry(struct reading *x, struct slice line, struct err *err)
+/* In the log of another site, only the time identifies the entry, unless versions share it. */
+static bool has_applied(struct reading *x, uint32_t log, uint32_t version)
+{
+    uint32_t list = json_get(&x->doc, x->evidence, "contracts");
+    if (log == x->evidence)
+        return proof_number(&x->doc, version, "catalogue_version") ==
+               proof_number(&x->entry, 0, "catalogue_version");
+    for (uint32_t i = json_first(&x->doc, list); i != JSON_NONE; i = json_sibling(&x->doc, list, i))
+        if ((proof_number(&x->doc, i, "from_ms") == proof_time(&x->entry, 0, "time")) !=
+            (i == version))
+            return false;
+    return true;
+}
+
+/* `log` is the evidence, or one of its sites. */
+static int explain_entry(struct reading *x, uint32_t log, struct slice line, struct err *err)
 {
     uint32_t list = json_get(&x->doc, x->evidence, "contracts");
     const char *what = NULL;
@@ -102,14 +117,13 @@ static int explain_entry(struct reading *x, struct slice line, struct err *err)
         !hex_get(slice_str(reading_entry_text(x, 0, "prev")), before.hash, sizeof before.hash, &n))
         return err_set(err, ERR_CORRUPT, "an audit entry cannot be read");
     int64_t seq = proof_number(&x->entry, 0, "seq");
-    if (seq < 1 || seq > proof_number(&x->doc, x->evidence, "head_seq"))
+    if (seq < 1 || seq > proof_number(&x->doc, log, "head_seq"))
         return err_set(err, ERR_CORRUPT, "an audit entry is not below the signed head");
     before.seq = (uint64_t)seq - 1;
     int rc = audit_check(&before, line, err);
     for (uint32_t i = json_first(&x->doc, list); i != JSON_NONE && rc == 0;
          i = json_sibling(&x->doc, list, i)) {
-        if (proof_number(&x->doc, i, "catalogue_version") !=
-            proof_number(&x->entry, 0, "catalogue_version"))
+        if (!has_applied(x, log, i))
             continue;
         rc = check_digest(x, i, err);
         what = arena_printf(x->arena, "contract version %lld",
@@ -122,24 +136,54 @@ static int explain_entry(struct reading *x, struct slice line, struct err *err)
         proof_say(&x->report->unproven,
                   "That no revocation was lost when the catalogue was recovered at %s.",
                   reading_entry_text(x, 0, "time"));
+    if (strcmp(action, AUDIT_ACTION_FAILOVER) == 0)
+        proof_say(&x->report->unproven, "That no revocation was lost in the failover at %s.",
+                  reading_entry_text(x, 0, "time"));
     if (what == NULL)
         what = target[0] != '\0' ? target : "several documents";
-    proof_say(&x->report->proven, "Audit entry %lld: %s (%s) by %s at %s.", (long long)seq, action,
-              what, reading_entry_text(x, 0, "principal"), reading_entry_text(x, 0, "time"));
+    proof_say(&x->report->proven, "Audit entry %lld%s%s: %s (%s) by %s at %s.", (long long)seq,
+              log == x->evidence ? "" : " of site ", reading_text(x, log, "site"), action, what,
+              reading_entry_text(x, 0, "principal"), reading_entry_text(x, 0, "time"));
+    return rc;
+}
+
+static int explain_entries(struct reading *x, uint32_t log, struct err *err)
+{
+    uint32_t list = json_get(&x->doc, log, "audit");
+    int rc = json_type(&x->doc, list) == JSON_ARRAY
+                 ? 0
+                 : err_set(err, ERR_INVALID, "a statement is incomplete");
+    for (uint32_t i = rc == 0 ? json_first(&x->doc, list) : JSON_NONE; i != JSON_NONE && rc == 0;
+         i = json_sibling(&x->doc, list, i))
+        rc = explain_entry(x, log, json_string(&x->doc, i, x->arena), err);
+    return rc;
+}
+
+static int explain_sites(struct reading *x, struct err *err)
+{
+    uint32_t list = json_get(&x->doc, x->evidence, "sites");
+    int rc = 0;
+    if (json_type(&x->doc, list) != JSON_ARRAY)
+        return 0;
+    for (uint32_t i = json_first(&x->doc, list); i != JSON_NONE && rc == 0;
+         i = json_sibling(&x->doc, list, i)) {
+        rc = explain_entries(x, i, err);
+        proof_say(&x->report->proven,
+                  "The cluster has verified its copy of the audit log of site %s up to entry %lld, "
+                  "and signed that head: %s.",
+                  reading_text(x, i, "site"), (long long)proof_number(&x->doc, i, "head_seq"),
+                  reading_text(x, i, "head_hash"));
+    }
     return rc;
 }
 
 static int explain_audit(struct reading *x, struct err *err)
 {
     struct proof_report *r = x->report;
-    uint32_t list = json_get(&x->doc, x->evidence, "audit");
     int64_t omitted = proof_number(&x->doc, x->evidence, "audit_omitted");
-    for (uint32_t i = json_first(&x->doc, list); i != JSON_NONE;
-         i = json_sibling(&x->doc, list, i)) {
-        int rc = explain_entry(x, json_string(&x->doc, i, x->arena), err);
-        if (rc != 0)
-            return rc;
-    }
+    int rc = explain_sites(x, err);
+    if (rc != 0 || (rc = explain_entries(x, x->evidence, err)) != 0)
+        return rc;
     proof_say(&r->proven,
               "The cluster has verified its audit log up to entry %lld, and signed that head: %s.",
               (long long)proof_number(&x->doc, x->evidence, "head_seq"),

@@ -91,6 +91,7 @@ static void explain_revocation(struct reading *x, uint32_t key)
     struct proof_report *r = x->report;
     int64_t saved_ms = proof_time(&x->doc, key, "saved_at");
     bool revoked = proof_time(&x->doc, key, "revoked_at") >= 0;
+    bool is_standby = json_get(&x->doc, x->evidence, "standby") != JSON_NONE;
     const char *in_period = period_fault(x, key, 0) == NULL
                                 ? "That time is in the key's period of validity"
                                 : "The producer's clock differed from the cluster's, by which the "
@@ -99,12 +100,15 @@ static void explain_revocation(struct reading *x, uint32_t key)
         proof_say(&r->proven, "%s. The key was revoked later, at %s, with the reason \"%s\".",
                   in_period, reading_text(x, key, "revoked_at"), reading_text(x, key, "reason"));
         proof_say(&r->unproven, "That only the producer had the key before it was revoked.");
-    } else if (saved_ms >= 0 || !x->key_restored) {
+    } else if (saved_ms >= 0 || (!x->key_restored && !is_standby)) {
         proof_say(&r->proven, "%s, and the key had not been revoked by %s.", in_period,
                   saved_ms >= 0 ? reading_time(x, saved_ms) : reading_text(x, x->evidence, "made"));
     } else {
         proof_say(&r->proven, "%s.", in_period);
     }
+    if (is_standby && !revoked)
+        proof_say(&r->unproven, "That the key is still not revoked: this site is not the primary, "
+                                "and knows only the revocations that it has copied.");
     if (saved_ms >= 0)
         proof_say(&r->unproven,
                   "That the key was not revoked after %s: it was restored from a backup of that "

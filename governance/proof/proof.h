@@ -13,7 +13,7 @@ enum {
     PROOF_ENTRIES_MAX_BYTES = 4 << 20,    /* likewise */
     PROOF_CONTRACTS_MAX = 64,             /* as many as the catalogue keeps of a topic */
     PROOF_WINDOW_MAX_MS = 60 * 60 * 1000, /* the largest signing.window */
-    PROOF_LOOKUPS_MAX = PROOF_CONTRACTS_MAX + 5,
+    PROOF_LOOKUPS_MAX = PROOF_CONTRACTS_MAX + 6,
     PROOF_FILE_MAX_BYTES = 512 << 20,
 };
 
@@ -64,6 +64,10 @@ size_t proof_evidence_lookups(struct proof_evidence *e, struct audit_lookup out[
 /* Continues at a head up to which the caller has verified the chain. `omitted` counts entries that
  * the lookups found and the caller has left out. */
 void proof_evidence_skip(struct proof_evidence *e, const struct audit_head *to, size_t omitted);
+/* The logs of other sites come first, each between these two calls. The name is borrowed. */
+void proof_evidence_begin_site(struct proof_evidence *e, const char *name);
+int proof_evidence_end_site(struct proof_evidence *e, const struct audit_head *head,
+                            struct err *err);
 /* Appends a JSON object. Fails unless the lines have led to `head`. */
 int proof_evidence_write(struct proof_evidence *e, const struct audit_head *head, struct bytes *out,
                          struct err *err);

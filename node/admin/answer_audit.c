@@ -1,6 +1,7 @@
 /* Queries on rejected records and on the audit log. */
 #include "admin/ask.h"
 
+#include "audit/lines.h"
 #include "auditstore/audit_index.h"
 #include "auditstore/refusals.h"
 #include "base/check.h"
@@ -36,8 +37,16 @@ int answer_audit(struct ask *a, struct ledger *l, struct err *err)
                                    .ascending = q->ascending,
                                    .by_people = q->by_people,
                                    .limit = q->limit};
-    return audit_index_find(l, a->config->folder->dir_fd, &query, &a->reply->body, &a->reply->next,
-                            err);
+    struct audit_copies all;
+    view_audit_copies(a->question->view, &all);
+    const struct audit_copy *copy = audit_copies_find(&all, q->site);
+    if (copy)
+        query.copy = (size_t)(copy - all.copy) + 1;
+    else if (q->site.n > 0 && !slice_eq(q->site, a->question->view->cluster_id))
+        return err_set(err, ERR_NOT_FOUND,
+                       "this cluster has no audit log of that site; writ audit verify lists them");
+    return audit_index_find_copied(l, a->config->folder->dir_fd, &all, &query, &a->reply->body,
+                                   &a->reply->next, err);
 }
 
 int answer_refusals(struct ask *a, struct ledger *l, struct err *err)
@@ -55,18 +64,47 @@ int answer_refusals(struct ask *a, struct ledger *l, struct err *err)
     return refusals_find(ledger_refusals(l), &query, &a->reply->body, &a->reply->next, err);
 }
 
+struct heads {
+    struct audit_head own;
+    struct audit_copies copies;
+};
+
+/* Extends the verdict on the cluster's own log, which begins with the member "ok". */
+static void check_copies(struct ask *a, struct ledger *l, const struct audit_copies *all, bool ok)
+{
+    struct bytes own = a->reply->body, sites = {0}, verdict = {0};
+    for (size_t i = 0; i < all->n; i++) {
+        bytes_clear(&verdict);
+        if (!audit_site_verify(a->config->folder->dir_fd, &all->copy[i], &verdict)) {
+            audit_index_reset(l, i + 1);
+            ok = false;
+        }
+        bytes_add_str(&sites, i > 0 ? "," : "");
+        audit_add_with_site(&sites, all->copy[i].name, bytes_slice(&verdict));
+    }
+    own.n--;
+    a->reply->body = (struct bytes){0};
+    bytes_printf(&a->reply->body, "{\"ok\":%s%s,\"sites\":[%s]}", ok ? "true" : "false",
+                 strchr(bytes_cstr(&own), ','), bytes_cstr(&sites));
+    bytes_free(&own);
+    bytes_free(&sites);
+    bytes_free(&verdict);
+}
+
 static int check(struct ask *a, struct ledger *l, struct err *err)
 {
-    struct audit_head head;
-    ASSERT(a->reply->body.n == sizeof head); /* put there by with_head */
-    memcpy(&head, a->reply->body.p, sizeof head);
+    struct heads heads;
+    ASSERT(a->reply->body.n == sizeof heads); /* put there by with_head */
+    memcpy(&heads, a->reply->body.p, sizeof heads);
     bytes_clear(&a->reply->body);
     bool ok = true;
-    int rc = auditlog_verify(a->config->folder->dir_fd, &head, &ok, &a->reply->body, err);
+    int rc = auditlog_verify(a->config->folder->dir_fd, &heads.own, &ok, &a->reply->body, err);
     if (!rc && !ok) {
-        audit_index_reset(l);
+        audit_index_reset(l, 0);
         control_audit_damaged(a->control);
     }
+    if (!rc && heads.copies.n > 0)
+        check_copies(a, l, &heads.copies, ok);
     return rc;
 }
 
@@ -75,8 +113,9 @@ static int check(struct ask *a, struct ledger *l, struct err *err)
 static void with_head(void *arg, struct catalogue *c)
 {
     struct ask *a = arg;
-    struct audit_head head = catalogue_audit_head(c);
-    bytes_add(&a->reply->body, &head, sizeof head);
+    struct heads heads = {.own = catalogue_audit_head(c)};
+    catalogue_audit_copies(c, &heads.copies);
+    bytes_add(&a->reply->body, &heads, sizeof heads);
     ask_ledger(a, check);
 }
 

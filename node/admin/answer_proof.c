@@ -10,6 +10,8 @@
 #include "policy/quarantine.h"
 #include "proof/proof.h"
 
+#include <unistd.h>
+
 enum { AUDIT_PIECE_BYTES = 1 << 20 };
 
 static struct bytes take_body(struct ask *a)
@@ -122,14 +124,14 @@ void answer_record_statement(struct ask *a)
     runtime_ask_broker(a->config->runtime, with_broker, a);
 }
 
-static int read_audit(const struct ask *a, struct proof_evidence *e, uint64_t last, struct err *err)
+static int read_audit(int dir_fd, struct proof_evidence *e, uint64_t last, struct err *err)
 {
     struct bytes piece = {0};
     uint64_t seq = 0;
     int rc;
     do {
         bytes_clear(&piece);
-        rc = auditlog_range(a->config->folder->dir_fd, seq + 1, AUDIT_PIECE_BYTES, &piece, err);
+        rc = auditlog_range(dir_fd, seq + 1, AUDIT_PIECE_BYTES, &piece, err);
         for (size_t at = 0; rc == 0 && at < piece.n && seq < last; seq++) {
             struct slice line = slice_of(piece.p + at, piece.n - at);
             line.n = (size_t)(slice_find(line, '\n') - line.p);
@@ -148,37 +150,61 @@ static int take_indexed(void *e, const struct audit_head *before, struct slice l
     return proof_evidence_add(e, line, err);
 }
 
-static bool read_indexed(const struct ask *a, struct ledger *l, struct proof_evidence *e,
-                         uint64_t last)
+/* Without a ledger, it reads the whole log. */
+static int read_log(struct ledger *l, int dir_fd, size_t copy, struct proof_evidence *e,
+                    uint64_t last, struct err *err)
 {
+    if (l == NULL)
+        return read_audit(dir_fd, e, last, err);
     struct audit_lookup lookup[PROOF_LOOKUPS_MAX];
-    struct audit_selection s = {.lookup = lookup,
+    struct audit_selection s = {.copy = copy,
+                                .lookup = lookup,
                                 .lookups_n = proof_evidence_lookups(e, lookup),
                                 .limit = PROOF_ENTRIES_MAX,
                                 .last_seq = last,
                                 .take = take_indexed,
                                 .arg = e};
-    bool ok = audit_index_select(l, a->config->folder->dir_fd, &s);
+    bool ok = audit_index_select(l, dir_fd, &s);
     proof_evidence_skip(e, &s.head, s.omitted);
-    return ok;
+    return ok ? 0 : ERR_IO;
+}
+
+struct evidence_heads {
+    struct audit_head own;
+    struct audit_copies copies;
+};
+
+static int write_evidence(struct ask *a, struct ledger *l, const struct evidence_heads *heads,
+                          struct slice catalogue, struct err *err)
+{
+    struct proof_evidence *e = proof_evidence_new(&a->question->evidence, catalogue);
+    int rc = e != NULL ? 0 : err_set(err, ERR_CORRUPT, "the topic's history cannot be read");
+    for (size_t i = heads->copies.n; i > 0 && rc == 0; i--) {
+        const struct audit_copy *copy = &heads->copies.copy[i - 1];
+        int fd = audit_site_open(a->config->folder->dir_fd, copy->name, err);
+        proof_evidence_begin_site(e, copy->name);
+        rc = fd < 0 ? ERR_UNAVAILABLE : read_log(l, fd, i, e, copy->head.seq, err);
+        rc = rc != 0 ? rc : proof_evidence_end_site(e, &copy->head, err);
+        if (fd >= 0)
+            close(fd);
+    }
+    if (rc == 0)
+        rc = read_log(l, a->config->folder->dir_fd, 0, e, heads->own.seq, err);
+    if (rc == 0)
+        rc = proof_evidence_write(e, &heads->own, &a->reply->body, err);
+    proof_evidence_free(e);
+    return rc;
 }
 
 static int select_evidence(struct ask *a, struct ledger *l, struct err *err)
 {
     struct bytes input = take_body(a);
-    struct audit_head head;
-    memcpy(&head, input.p, sizeof head);
-    struct slice catalogue = slice_of(input.p + sizeof head, input.n - sizeof head);
-    struct proof_evidence *e = proof_evidence_new(&a->question->evidence, catalogue);
-    int rc = e != NULL ? 0 : err_set(err, ERR_CORRUPT, "the topic's history cannot be read");
-    if (rc == 0 && !read_indexed(a, l, e, head.seq)) {
-        proof_evidence_free(e);
-        e = proof_evidence_new(&a->question->evidence, catalogue);
-        rc = read_audit(a, e, head.seq, err);
-    }
-    if (rc == 0)
-        rc = proof_evidence_write(e, &head, &a->reply->body, err);
-    proof_evidence_free(e);
+    struct evidence_heads heads;
+    memcpy(&heads, input.p, sizeof heads);
+    struct slice catalogue = slice_from(bytes_slice(&input), sizeof heads);
+    int rc = write_evidence(a, l, &heads, catalogue, err);
+    if (rc == ERR_IO) /* the index cannot be used */
+        rc = write_evidence(a, NULL, &heads, catalogue, err);
     bytes_free(&input);
     return rc;
 }
@@ -186,8 +212,9 @@ static int select_evidence(struct ask *a, struct ledger *l, struct err *err)
 static void with_catalogue(void *arg, struct catalogue *c)
 {
     struct ask *a = arg;
-    struct audit_head head = catalogue_audit_head(c);
-    bytes_add(&a->reply->body, &head, sizeof head);
+    struct evidence_heads heads = {.own = catalogue_audit_head(c)};
+    catalogue_audit_copies(c, &heads.copies);
+    bytes_add(&a->reply->body, &heads, sizeof heads);
     catalogue_evidence(c, a->question->evidence.topic, a->question->evidence.kid, &a->reply->body);
     ask_ledger(a, select_evidence);
 }

@@ -2,6 +2,7 @@
  * log lines on the ledger thread. */
 #include "admin/ask.h"
 
+#include "audit/lines.h"
 #include "auditstore/audit_index.h"
 #include "auditstore/ledger_notes.h"
 #include "auditstore/refusals.h"
@@ -21,10 +22,17 @@ struct trace_ask {
     struct json_writer groups; /* the response of the second round */
 };
 
+struct entry_source {
+    enum timeline_kind kind;
+    const struct audit_copies *copies;
+    size_t copy; /* as in struct auditlog_query */
+};
+
 /* Appends a page of entries to *out, separated by commas. *next is the cursor, before and after. */
-static int find_page(struct ask *a, struct ledger *l, enum timeline_kind kind, int64_t *next,
+static int find_page(struct ask *a, struct ledger *l, struct entry_source from, int64_t *next,
                      struct bytes *out)
 {
+    enum timeline_kind kind = from.kind;
     const struct api_trace *q = &a->question->trace;
     struct slice id = correlation_canonical(q->id);
     struct err err;
@@ -48,8 +56,10 @@ static int find_page(struct ask *a, struct ledger *l, enum timeline_kind kind, i
             .correlation_id = id, .after = *next, .ascending = true, .limit = PAGE_ENTRIES};
         return refusals_find(ledger_refusals(l), &query, out, next, &err);
     }
-    struct auditlog_query query = {.correlation_id = id, .after = *next, .limit = PAGE_ENTRIES};
-    return audit_index_find(l, a->config->folder->dir_fd, &query, out, next, &err);
+    struct auditlog_query query = {
+        .correlation_id = id, .after = *next, .limit = PAGE_ENTRIES, .copy = from.copy};
+    return audit_index_find_copied(l, a->config->folder->dir_fd, from.copies, &query, out, next,
+                                   &err);
 }
 
 static bool read_time(const struct json_doc *doc, uint32_t entry, int64_t *ms)
@@ -58,34 +68,42 @@ static bool read_time(const struct json_doc *doc, uint32_t entry, int64_t *ms)
     return json_type(doc, time) == JSON_STRING && time_parse(json_raw(doc, time), ms);
 }
 
-static bool add_page(struct timeline *t, enum timeline_kind kind, int32_t node, struct slice array)
+static bool add_page(struct timeline *t, struct entry_source from, int32_t node, struct slice array)
 {
+    enum timeline_kind kind = from.kind;
+    struct bytes copied = {0};
     struct json_doc doc = {0};
     bool parsed = json_parse(&doc, array, AUDIT_JSON_LIMITS, NULL) == 0;
     for (uint32_t i = parsed ? json_first(&doc, 0) : JSON_NONE; i != JSON_NONE;
          i = json_sibling(&doc, 0, i)) {
         int64_t time_ms, number;
+        bytes_clear(&copied);
+        if (from.copy > 0)
+            audit_add_with_site(&copied, from.copies->copy[from.copy - 1].name, json_raw(&doc, i));
         if (read_time(&doc, i, &time_ms) &&
             json_int64(&doc, json_get(&doc, i, kind == TIMELINE_AUDIT ? "seq" : "id"), &number))
-            timeline_add_entry(t, kind, time_ms, node, number, json_raw(&doc, i));
+            timeline_add_entry(t, kind, time_ms, node, number,
+                               from.copy > 0 ? bytes_slice(&copied) : json_raw(&doc, i));
     }
+    bytes_free(&copied);
     json_free(&doc);
     return parsed;
 }
 
 static void add_entries(struct ask *a, struct ledger *l, struct timeline *t,
-                        enum timeline_kind kind)
+                        struct entry_source from)
 {
-    int32_t node = kind == TIMELINE_AUDIT ? 0 : a->config->folder->node_id;
+    enum timeline_kind kind = from.kind;
+    int32_t node = kind == TIMELINE_AUDIT ? (int32_t)from.copy : a->config->folder->node_id;
     struct bytes page = {0};
     int64_t next = -1;
     bool ok = true;
     for (int i = 0; ok && i < PAGES_MAX && (i == 0 || next >= 0); i++) {
         bytes_clear(&page);
         bytes_add_u8(&page, '[');
-        ok = find_page(a, l, kind, &next, &page) == 0;
+        ok = find_page(a, l, from, &next, &page) == 0;
         bytes_add_u8(&page, ']');
-        ok = ok && add_page(t, kind, node, bytes_slice(&page));
+        ok = ok && add_page(t, from, node, bytes_slice(&page));
     }
     if (!ok || next >= 0)
         timeline_add_gap(t, kind == TIMELINE_AUDIT || kind == TIMELINE_DENIAL ? "audit" : "ledger",
@@ -186,13 +204,15 @@ static void on_ledger(void *arg, struct ledger *l)
 {
     struct trace_ask *x = arg;
     struct ask *a = x->ask;
-    add_entries(a, l, &x->timeline, TIMELINE_REJECTION);
-    add_entries(a, l, &x->timeline, TIMELINE_UNSTORED);
+    add_entries(a, l, &x->timeline, (struct entry_source){.kind = TIMELINE_REJECTION});
+    add_entries(a, l, &x->timeline, (struct entry_source){.kind = TIMELINE_UNSTORED});
     add_ledger_gaps(&x->timeline, l);
-    if (a->question->trace.audit_log)
-        add_entries(a, l, &x->timeline, TIMELINE_AUDIT);
+    struct audit_copies copies;
+    view_audit_copies(a->question->view, &copies);
+    for (size_t i = 0; a->question->trace.audit_log && i <= copies.n; i++)
+        add_entries(a, l, &x->timeline, (struct entry_source){TIMELINE_AUDIT, &copies, i});
     if (a->question->trace.sees_audit) {
-        add_entries(a, l, &x->timeline, TIMELINE_DENIAL);
+        add_entries(a, l, &x->timeline, (struct entry_source){.kind = TIMELINE_DENIAL});
         add_log_lines(a, &x->timeline, correlation_canonical(a->question->trace.id));
     }
     timeline_write(&x->timeline, &a->reply->body);

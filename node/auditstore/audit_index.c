@@ -11,18 +11,19 @@
 
 enum { INDEX_STEP_BYTES = 1 << 20 }; /* of the log, in one transaction */
 
+/* Each copied log has its own tables. Its number replaces the @ in their names. */
 static const char index_tables[] =
-    "CREATE TABLE IF NOT EXISTS audit_entry(seq INTEGER PRIMARY KEY, end_at INTEGER, hash BLOB);"
-    "CREATE TABLE IF NOT EXISTS audit_term(term INTEGER, seq INTEGER, time_ms INTEGER,"
+    "CREATE TABLE IF NOT EXISTS audit_entry@(seq INTEGER PRIMARY KEY, end_at INTEGER, hash BLOB);"
+    "CREATE TABLE IF NOT EXISTS audit_term@(term INTEGER, seq INTEGER, time_ms INTEGER,"
     " PRIMARY KEY(term, seq)) WITHOUT ROWID;";
 
 enum index_query { PUT_ENTRY, PUT_TERM, GET_ENTRY, LIST_UP, LIST_DOWN, INDEX_QUERIES };
 static const char *const index_sql[INDEX_QUERIES] = {
-    [PUT_ENTRY] = "INSERT INTO audit_entry VALUES(?,?,?)",
-    [PUT_TERM] = "INSERT OR IGNORE INTO audit_term VALUES(?,?,?)",
-    [GET_ENTRY] = "SELECT * FROM audit_entry WHERE seq <= ? ORDER BY seq DESC LIMIT 1",
-    [LIST_UP] = "SELECT seq, time_ms FROM audit_term WHERE term = ? AND seq > ? ORDER BY seq",
-    [LIST_DOWN] = "SELECT seq FROM audit_term WHERE term = ? AND seq < ? ORDER BY seq DESC",
+    [PUT_ENTRY] = "INSERT INTO audit_entry@ VALUES(?,?,?)",
+    [PUT_TERM] = "INSERT OR IGNORE INTO audit_term@ VALUES(?,?,?)",
+    [GET_ENTRY] = "SELECT * FROM audit_entry@ WHERE seq <= ? ORDER BY seq DESC LIMIT 1",
+    [LIST_UP] = "SELECT seq, time_ms FROM audit_term@ WHERE term = ? AND seq > ? ORDER BY seq",
+    [LIST_DOWN] = "SELECT seq FROM audit_term@ WHERE term = ? AND seq < ? ORDER BY seq DESC",
 };
 
 /* The end of an entry, in the chain and in the file. */
@@ -33,6 +34,8 @@ struct chain_position {
 
 struct audit_index {
     struct ledger *ledger;
+    size_t copy;
+    char sql[2 * sizeof index_tables];
     sqlite3 *db;
     sqlite3_stmt *query[INDEX_QUERIES];
     FILE *log;
@@ -63,9 +66,22 @@ static bool index_step(struct audit_index *x, sqlite3_stmt *s)
     return rc == SQLITE_ROW;
 }
 
+static const char *index_name_tables(struct audit_index *x, const char *sql)
+{
+    size_t n = 0;
+    for (; *sql != '\0'; sql++)
+        if (*sql != '@')
+            x->sql[n++] = *sql;
+        else if (x->copy > 0)
+            n += (size_t)snprintf(x->sql + n, sizeof x->sql - n, "_%zu", x->copy);
+    x->sql[n] = '\0';
+    return x->sql;
+}
+
 static void index_exec(struct audit_index *x, const char *sql)
 {
-    x->failed = x->failed || sqlite3_exec(x->db, sql, NULL, NULL, NULL) != SQLITE_OK;
+    x->failed =
+        x->failed || sqlite3_exec(x->db, index_name_tables(x, sql), NULL, NULL, NULL) != SQLITE_OK;
 }
 
 /* Of the last indexed entry up to seq. */
@@ -104,29 +120,30 @@ static bool index_read(struct audit_index *x, uint64_t seq, struct audit_head *b
     return !x->stale && !x->failed;
 }
 
-void audit_index_reset(struct ledger *l)
+void audit_index_reset(struct ledger *l, size_t copy)
 {
-    struct audit_index x = {0};
+    struct audit_index x = {.copy = copy};
     struct err err;
     if (ledger_db(l, &x.db, &err) != 0)
         return;
-    index_exec(&x, "BEGIN; DELETE FROM audit_entry; DELETE FROM audit_term; COMMIT");
+    index_exec(&x, "BEGIN; DELETE FROM audit_entry@; DELETE FROM audit_term@; COMMIT");
     if (x.failed)
         sqlite3_exec(x.db, "ROLLBACK", NULL, NULL, NULL);
 }
 
-static void index_open(struct audit_index *x, struct ledger *l, int dir_fd)
+static void index_open(struct audit_index *x, struct ledger *l, int dir_fd, size_t copy)
 {
     struct audit_head before;
     struct err err;
     int fd = openat(dir_fd, AUDITLOG_PATH, O_RDONLY | O_CLOEXEC);
-    *x = (struct audit_index){.ledger = l, .log = fd >= 0 ? fdopen(fd, "r") : NULL};
+    *x = (struct audit_index){.ledger = l, .copy = copy, .log = fd >= 0 ? fdopen(fd, "r") : NULL};
     if (fd >= 0 && x->log == NULL)
         close(fd);
     x->failed = x->log == NULL || ledger_db(l, &x->db, &err) != 0;
     index_exec(x, index_tables);
     for (size_t i = 0; i < INDEX_QUERIES && !x->failed; i++)
-        x->failed = sqlite3_prepare_v2(x->db, index_sql[i], -1, &x->query[i], NULL) != SQLITE_OK;
+        x->failed = sqlite3_prepare_v2(x->db, index_name_tables(x, index_sql[i]), -1, &x->query[i],
+                                       NULL) != SQLITE_OK;
     if (!x->failed)
         x->end = index_position(x, INT64_MAX);
     if (x->end.head.seq > 0) /* this also positions the file for index_extend */
@@ -142,7 +159,7 @@ static bool index_close(struct audit_index *x)
         (void)fclose(x->log);
     free(x->buffer);
     if (x->stale)
-        audit_index_reset(x->ledger);
+        audit_index_reset(x->ledger, x->copy);
     return !x->failed && !x->stale;
 }
 
@@ -169,7 +186,7 @@ static bool index_extend(struct audit_index *x)
         sqlite3_stmt *s = index_bind(x, PUT_ENTRY, (int64_t)x->end.head.seq, x->end.offset);
         sqlite3_bind_blob(s, 3, x->end.head.hash, AUDIT_HASH_BYTES, SQLITE_STATIC);
         (void)index_step(x, s);
-        audit_list_terms(x->line, index_put_term, x);
+        audit_list_terms(x->line, x->copy > 0, index_put_term, x);
     }
     index_exec(x, "COMMIT");
     if (x->failed)
@@ -177,31 +194,44 @@ static bool index_extend(struct audit_index *x)
     return !x->failed && x->end.offset >= limit;
 }
 
-static bool index_open_current(struct audit_index *x, struct ledger *l, int dir_fd)
+static bool index_open_current(struct audit_index *x, struct ledger *l, int dir_fd, size_t copy)
 {
-    index_open(x, l, dir_fd);
+    index_open(x, l, dir_fd, copy);
     while (index_extend(x))
         continue;
     return !x->failed;
 }
 
+struct refresh {
+    int data_fd;
+    struct audit_copies copies; /* that are left; the cluster's own log comes last */
+};
+
 static void task_refresh(void *arg, struct ledger *l)
 {
-    int *dir_fd = arg;
+    struct refresh *r = arg;
+    size_t copy = r->copies.n;
     struct audit_index x;
-    index_open(&x, l, *dir_fd);
+    struct err err;
+    int fd = copy > 0 ? audit_site_open(r->data_fd, r->copies.copy[copy - 1].name, &err) : -1;
+    index_open(&x, l, copy > 0 ? fd : r->data_fd, copy);
     bool more = index_extend(&x);
     (void)index_close(&x);
-    if (!more || !ledger_run(l, task_refresh, dir_fd))
-        mem_free(dir_fd);
+    if (fd >= 0)
+        close(fd);
+    if (!more && copy > 0)
+        r->copies.n--;
+    if ((!more && copy == 0) || !ledger_run(l, task_refresh, r))
+        mem_free(r);
 }
 
-void audit_index_refresh(struct ledger *l, int dir_fd)
+void audit_index_refresh(struct ledger *l, int dir_fd, const struct view *v)
 {
-    int *arg = MEM_NEW(int);
-    *arg = dir_fd;
-    if (!ledger_run(l, task_refresh, arg))
-        mem_free(arg);
+    struct refresh *r = MEM_NEW(struct refresh);
+    r->data_fd = dir_fd;
+    view_audit_copies(v, &r->copies);
+    if (!ledger_run(l, task_refresh, r))
+        mem_free(r);
 }
 
 /* ---- Queries ---- */
@@ -232,13 +262,27 @@ int audit_index_find(struct ledger *l, int dir_fd, const struct auditlog_query *
     if (q->correlation_id.n > 0) {
         struct audit_index x;
         size_t before = out->n;
-        if (index_open_current(&x, l, dir_fd))
+        if (index_open_current(&x, l, dir_fd, q->copy))
             *next = index_page(&x, q, out);
         if (index_close(&x))
             return 0;
         out->n = before;
     }
     return auditlog_find(dir_fd, q, out, next, err);
+}
+
+int audit_index_find_copied(struct ledger *l, int data_fd, const struct audit_copies *all,
+                            const struct auditlog_query *q, struct bytes *out, int64_t *next,
+                            struct err *err)
+{
+    if (q->copy == 0)
+        return audit_index_find(l, data_fd, q, out, next, err);
+    int fd = audit_site_open(data_fd, all->copy[q->copy - 1].name, err);
+    if (fd < 0)
+        return ERR_UNAVAILABLE;
+    int rc = audit_index_find(l, fd, q, out, next, err);
+    close(fd);
+    return rc;
 }
 
 static int compare_seqs(const void *a, const void *b)
@@ -272,7 +316,7 @@ bool audit_index_select(struct ledger *l, int dir_fd, struct audit_selection *s)
     struct audit_head before;
     struct err err;
     size_t n = 0;
-    if (index_open_current(&x, l, dir_fd))
+    if (index_open_current(&x, l, dir_fd, s->copy))
         s->head = index_position(&x, s->last_seq).head;
     for (size_t i = 0; i < s->lookups_n && !x.failed; i++)
         n += index_look_up(&x, s, &s->lookup[i], seq + n);

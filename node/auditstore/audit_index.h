@@ -5,22 +5,27 @@
 #define AUDITSTORE_AUDIT_INDEX_H
 
 #include "audit/terms.h"
-#include "auditstore/auditlog.h"
+#include "auditstore/audit_sites.h"
 
 enum { AUDIT_INDEX_EVERY = 256 }; /* catalogue versions between calls of audit_index_refresh */
 
 struct ledger;
 
 /* From any thread: indexes the new entries in short steps between other tasks. */
-void audit_index_refresh(struct ledger *l, int dir_fd);
+void audit_index_refresh(struct ledger *l, int dir_fd, const struct view *v);
 /* Discards the index, so that the next query verifies the whole chain. */
-void audit_index_reset(struct ledger *l);
+void audit_index_reset(struct ledger *l, size_t copy);
 
 /* Like auditlog_find, which it calls if the query has no correlation ID or the index fails. */
 int audit_index_find(struct ledger *l, int dir_fd, const struct auditlog_query *q,
                      struct bytes *out, int64_t *next, struct err *err);
+/* The same in the log that q->copy selects. */
+int audit_index_find_copied(struct ledger *l, int data_fd, const struct audit_copies *all,
+                            const struct auditlog_query *q, struct bytes *out, int64_t *next,
+                            struct err *err);
 
 struct audit_selection {
+    size_t copy; /* as in struct auditlog_query */
     const struct audit_lookup *lookup;
     size_t lookups_n;
     size_t limit; /* of each lookup */

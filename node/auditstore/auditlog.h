@@ -54,6 +54,7 @@ struct auditlog_query {
     bool ascending;
     bool by_people; /* not what the cluster does by itself */
     int32_t limit;
+    size_t copy; /* for the index: 0 is the cluster's own log, and 1 the first copied one */
 };
 enum { AUDITLOG_PAGE_MAX_BYTES = 64 << 20 }; /* read for one page; the cursor continues after it */
 bool auditlog_matches(struct slice line, const struct auditlog_query *q);

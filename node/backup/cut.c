@@ -31,7 +31,8 @@ static int read_shard(struct cut *c, struct bound *s, struct err *err)
     int64_t since_ms = 0;
     while (s->unreachable == NULL && !c->overtaken) {
         bool behind = s->offset[BOUND_START] < s->offset[BOUND_END];
-        if (!behind && (c->log.phase != CUT_REST || !cut_log_waits(&c->log, s->partition)))
+        if (!behind &&
+            (c->log.phase != CUT_REST || c->is_final || !cut_log_waits(&c->log, s->partition)))
             break;
         int rc = read_some(c, s, behind ? s->offset[BOUND_END] : INT64_MAX, err);
         if (rc == ERR_DENIED)

@@ -6,6 +6,7 @@
 #include "group/kinds.h"
 #include "queue/store.h"
 #include "txn/marker.h"
+#include "txn/state_value.h"
 #include "wire/message.h"
 
 enum { OFFSET_KEY_VERSION = 1, OFFSET_VERSION_LAST = 4, WAITING_KEY_BYTES = 12 };
@@ -17,6 +18,11 @@ struct cut_waiting {
     int64_t producer_id, number;
     struct bytes value; /* of its record */
     struct cut_waiting *next;
+};
+
+struct cut_producer {
+    int64_t outside;         /* its first transaction outside the cut */
+    struct bytes committing; /* its last record, if that commits the one before */
 };
 
 void cut_log_init(struct cut_log *c)
@@ -54,6 +60,8 @@ void cut_log_free(struct cut_log *c)
         waiting_free(late_take(c));
     offsets_free(&c->offsets);
     queue_store_free(c->queues);
+    for (struct map_iter it = {0}; map_next(&c->producers, &it);)
+        bytes_free(&((struct cut_producer *)it.value)->committing);
     map_free(&c->producers);
     map_free(&c->waiting);
     arena_free(&c->arena);
@@ -110,13 +118,16 @@ static void read_transaction(struct cut_log *c, int32_t partition, struct slice 
     if (v == NULL)
         return;
     struct slice id = slice_of(&v->producer_id, sizeof v->producer_id);
-    int64_t *outside = map_get(&c->producers, id);
-    if (outside == NULL) {
-        outside = arena_zalloc(&c->arena, 1, sizeof *outside);
-        map_put(&c->producers, id, outside);
+    struct cut_producer *p = map_get(&c->producers, id);
+    if (p == NULL) {
+        p = arena_zalloc(&c->arena, 1, sizeof *p);
+        map_put(&c->producers, id, p);
     }
     if (c->phase != CUT_REST)
-        *outside = v->number;
+        p->outside = v->number;
+    bytes_clear(&p->committing);
+    if (txn_state_is_committing(v))
+        bytes_add_slice(&p->committing, value);
 }
 
 static void read_transaction_offsets(struct cut_log *c, int32_t partition, struct slice key,
@@ -242,6 +253,15 @@ bool cut_log_knows(const struct cut_log *c, int64_t producer_id)
 
 bool cut_log_has(const struct cut_log *c, int64_t producer_id, int64_t number)
 {
-    const int64_t *outside = map_get(&c->producers, slice_of(&producer_id, sizeof producer_id));
-    return outside == NULL || number < *outside; /* unknown to all coordinators: ended long ago */
+    const struct cut_producer *p =
+        map_get(&c->producers, slice_of(&producer_id, sizeof producer_id));
+    return p == NULL || number < p->outside; /* unknown to all coordinators: ended long ago */
+}
+
+const struct wire_txn_state_value *cut_log_committing(struct cut_log *c, int64_t producer_id)
+{
+    const struct cut_producer *p =
+        map_get(&c->producers, slice_of(&producer_id, sizeof producer_id));
+    arena_reset(&c->scratch);
+    return p != NULL ? decode(c, WIRE_DATA_txn_state_value, 0, bytes_slice(&p->committing)) : NULL;
 }

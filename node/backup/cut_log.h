@@ -23,7 +23,7 @@ struct cut_log {
     enum cut_phase phase;
     struct offsets offsets;
     struct queue_store *queues; /* owned; as of the first phase */
-    struct map producers;       /* producer id -> int64_t: its first transaction outside the cut */
+    struct map producers;       /* producer id -> struct cut_producer */
     struct map waiting;         /* partition and producer id -> struct cut_waiting, owned */
     struct cut_waiting *late;   /* committed after the first phase, in order; owned */
     struct cut_waiting **late_end;
@@ -44,5 +44,8 @@ void cut_log_finish(struct cut_log *c);
 bool cut_log_knows(const struct cut_log *c, int64_t producer_id);
 /* Whether the producer's transaction with this number is in the cut. */
 bool cut_log_has(const struct cut_log *c, int64_t producer_id, int64_t number);
+/* The coordinator's record if the markers of a commit may not all be stored, or NULL. It is valid
+ * until the next call. */
+const struct wire_txn_state_value *cut_log_committing(struct cut_log *c, int64_t producer_id);
 
 #endif

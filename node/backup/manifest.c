@@ -63,6 +63,9 @@ void manifest_free(struct manifest *m)
     for (size_t i = 0; i < m->topics_n; i++)
         free_topic(&m->topic[i]);
     free_partition(&m->audit);
+    for (size_t i = 0; i < m->sites_n; i++)
+        free_partition(&m->site[i].audit);
+    mem_free(m->site);
     mem_free(m->topic);
     mem_free(m->garbage);
     mem_free(m->missing);
@@ -86,6 +89,16 @@ struct manifest_topic *manifest_add_topic(struct manifest *m)
     struct manifest_topic *t = &m->topic[m->topics_n++];
     *t = (struct manifest_topic){0};
     return t;
+}
+
+struct manifest_site *manifest_site(struct manifest *m, const char *name)
+{
+    for (size_t i = 0; i < m->sites_n; i++)
+        if (strcmp(m->site[i].name, name) == 0)
+            return &m->site[i];
+    MEM_ROOM(m->site, m->sites_n, m->sites_cap, 2);
+    m->site[m->sites_n] = (struct manifest_site){.name = arena_strdup(&m->arena, slice_str(name))};
+    return &m->site[m->sites_n++];
 }
 
 struct manifest_chunk *manifest_add_chunk(struct manifest_partition *p)
@@ -160,6 +173,9 @@ static void visit_all(const struct manifest *m, manifest_visit *visit, void *arg
     visit_own(&m->secrets, visit, arg);
     for (size_t i = 0; i < m->audit.chunks_n; i++)
         visit_own(&m->audit.chunk[i].file, visit, arg);
+    for (size_t k = 0; k < m->sites_n; k++)
+        for (size_t i = 0; i < m->site[k].audit.chunks_n; i++)
+            visit_own(&m->site[k].audit.chunk[i].file, visit, arg);
     for (const struct manifest_topic *t = m->topic; t != NULL && t < m->topic + m->topics_n; t++) {
         visit_own(&t->definition, visit, arg);
         for (size_t k = 0; k < t->partitions_n; k++)

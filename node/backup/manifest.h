@@ -86,6 +86,12 @@ struct manifest_topic {
     bool forgotten; /* manifest_sweep removes it */
 };
 
+/* The audit log of another site. */
+struct manifest_site {
+    const char *name;
+    struct manifest_partition audit;
+};
+
 struct manifest {
     const char *id; /* the same for all runs of this backup */
     const char *cluster_id;
@@ -97,6 +103,8 @@ struct manifest {
     int64_t began_ms, finished_ms; /* of the last run; 0: it has not ended */
     struct manifest_file catalogue, groups, secrets;
     struct manifest_partition audit;
+    struct manifest_site *site;
+    size_t sites_n, sites_cap;
     struct manifest_topic *topic;
     size_t topics_n, topics_cap;
     const char **garbage; /* files that the next finished manifest does not need any more */
@@ -116,6 +124,7 @@ int manifest_write(struct place *p, const char *name, const struct manifest *m, 
 
 struct manifest_topic *manifest_topic(struct manifest *m, const char *name); /* or NULL */
 struct manifest_topic *manifest_add_topic(struct manifest *m);
+struct manifest_site *manifest_site(struct manifest *m, const char *name); /* adds a missing one */
 struct manifest_chunk *manifest_add_chunk(struct manifest_partition *p);
 void manifest_throw(struct manifest *m, const char *file);
 /* Empties the partition, with its cut and later histories, and marks their files as garbage. */

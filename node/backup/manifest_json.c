@@ -114,6 +114,20 @@ static void put_partition(struct json_writer *w, const struct manifest_partition
     json_end_object(w);
 }
 
+static void put_sites(struct json_writer *w, const struct manifest *m)
+{
+    json_name(w, "sites");
+    json_begin_array(w);
+    for (size_t i = 0; i < m->sites_n; i++) {
+        json_begin_object(w);
+        json_member_cstr(w, "name", m->site[i].name);
+        json_name(w, "audit");
+        put_partition(w, &m->site[i].audit);
+        json_end_object(w);
+    }
+    json_end_array(w);
+}
+
 static void put_topic(struct json_writer *w, const struct manifest_topic *t)
 {
     json_begin_object(w);
@@ -180,6 +194,8 @@ int manifest_write(struct place *p, const char *name, const struct manifest *m, 
     put_own_file(&w, "secrets", &m->secrets);
     json_name(&w, "audit");
     put_partition(&w, &m->audit);
+    if (m->sites_n > 0)
+        put_sites(&w, m);
     json_name(&w, "topics");
     json_begin_array(&w);
     for (size_t i = 0; i < m->topics_n; i++)
@@ -388,6 +404,10 @@ static int read_all(struct reader *r, const char *name, struct err *err)
     get_file(r, member(r, 0, "groups"), &m->groups);
     get_file(r, member(r, 0, "secrets"), &m->secrets);
     get_partition(r, member(r, 0, "audit"), &m->audit);
+    uint32_t sites = member(r, 0, "sites");
+    for (uint32_t i = optional_first(r, sites); i != JSON_NONE; i = json_sibling(d, sites, i))
+        get_chunks(r, member(r, i, "audit"), true,
+                   &manifest_site(m, get_text(r, i, "name"))->audit);
     uint32_t topics = member(r, 0, "topics"), garbage = member(r, 0, "garbage");
     r->bad |= json_type(d, topics) != JSON_ARRAY || json_type(d, garbage) != JSON_ARRAY;
     for (uint32_t i = r->bad ? JSON_NONE : json_first(d, topics); i != JSON_NONE && !r->bad;

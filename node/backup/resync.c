@@ -1,6 +1,7 @@
 #include "backup/resync.h"
 
 #include "backup/backup.h"
+#include "backup/surplus.h"
 #include "catalogue/request.h"
 #include "cli/link.h"
 #include "policy/access.h"
@@ -101,9 +102,13 @@ int link_resync_run(struct cli *c)
     if (exit == 0)
         exit = cli_link_call(c, "GET", c->argument[0], "", NULL, &link);
     r.groups = output_member(link.json, "document.groups");
-    if (exit == 0)
+    bool is_site =
+        strcmp(answer_text(output_member(link.json, "document.source"), "kind"), "writ") == 0;
+    if (exit == 0 && is_site)
+        exit = resync_site(c, r.where);
+    else if (exit == 0)
         exit = cli_link_request(c, "/resync", cli_link_new_request(true, true), &plan);
-    if (exit == 0)
+    if (exit == 0 && !is_site)
         exit = resync_topics(&r, output_member(plan.json, "changes"));
     offsets_free(&r.positions);
     map_free(&r.names);

@@ -3,7 +3,7 @@
 #include "backup/backup.h"
 
 #include "backup/resync.h"
-#include "backup/save.h"
+#include "backup/surplus.h"
 #include "policy/attachments.h"
 
 #include <fnmatch.h>
@@ -93,7 +93,7 @@ static int take_object_ends(struct save *s, struct err *err)
 static int take_cut(struct save *s, struct err *err)
 {
     int rc = save_list_topics(s, err);
-    if (rc == 0)
+    if (rc == 0 && s->surplus == NULL)
         rc = save_await_transactions(s, err);
     for (int i = 0; rc == 0 && (i == 0 || s->cut.overtaken); i++) {
         if (i == CUTS_MAX)
@@ -101,6 +101,7 @@ static int take_cut(struct save *s, struct err *err)
                            "the offsets of the groups change faster than they can be read");
         cut_free(&s->cut);
         rc = cut_begin(&s->cut, &s->reach, err);
+        s->cut.is_final = s->surplus != NULL;
         if (rc == 0)
             rc = save_list_topics(s, err);
         if (rc == 0)
@@ -138,12 +139,16 @@ static int save_all(struct save *s)
     save_read_changes(s);
     progress_start(&s->progress, "saving records");
     int rc = cli_flag(s->c, "repair") ? save_check_own_files(s, &err) : 0;
+    if (rc == 0 && s->surplus != NULL)
+        rc = surplus_find(s, &err);
     if (rc == 0)
         rc = save_definitions(s, &err);
     if (rc == 0) /* before any record, because save_was_rolled_back and cuts rely on it */
         rc = save_audit(s, &err);
     if (rc == 0)
         rc = save_records(s, &err);
+    if (rc == 0 && s->surplus != NULL)
+        surplus_withhold(s);
     progress_end(&s->progress);
     if (rc == 0)
         rc = save_commit(s, &err);
@@ -193,11 +198,16 @@ static const char *why_foreign(struct save *s, const char *cluster_id, const cha
     struct manifest *m = &s->m;
     if (m->id == NULL)
         return NULL;
-    if (strcmp(m->cluster_id, cluster_id) != 0)
-        return arena_printf(&s->notes, "this is the backup of another cluster (%s)", m->cluster_id);
+    const char *saved_id = m->cluster_id;
+    if (slice_starts(slice_str(m->source), SLICE_LIT(SURPLUS_SOURCE)) && s->surplus == NULL)
+        return "this backup is the surplus of a site";
+    if (strcmp(saved_id, cluster_id) != 0 && !save_take_from_partner(s, cluster_id))
+        return arena_printf(&s->notes, "this is the backup of another cluster (%s)", saved_id);
     if (strcmp(m->source, source) != 0)
         return "a backup of a stopped node, or of one without a majority, needs a location of its "
                "own";
+    if (save_was_resynced(s))
+        return "the site has discarded its surplus since this backup was made";
     return save_was_rolled_back(s) ? "the cluster was recovered after this backup was made, or "
                                      "started from older data directories"
                                    : NULL;
@@ -221,12 +231,14 @@ static int claim_backup(struct save *s, const char **where, const char **foreign
      * cluster later replaces. A backup is therefore continued only from the same source. Without
      * the tier, a run would take the tiered records for expired. */
     const char *source =
-        !s->c->audit_end ? ""
-                         : arena_printf(&s->arena, "data directory of node %d at version %lld%s",
-                                        s->k.node[0].id, (long long)s->c->audit_end - 1,
-                                        s->c->unreadable ? ", without tiered records" : "");
+        s->surplus != NULL ? s->surplus->source
+        : !s->c->audit_end ? ""
+                           : arena_printf(&s->arena, "data directory of node %d at version %lld%s",
+                                          s->k.node[0].id, (long long)s->c->audit_end - 1,
+                                          s->c->unreadable ? ", without tiered records" : "");
     int rc = save_open(s, err);
-    if (rc == 0 && s->only != NULL && s->m.id != NULL)
+    if (rc == 0 && s->m.id != NULL &&
+        (s->only != NULL || (s->surplus != NULL && why_foreign(s, cluster_id, source) != NULL)))
         return err_set(err, ERR_CONFLICT, "%s already has a backup: give --save a new location",
                        given);
     const char *why = *foreign = rc == 0 ? why_foreign(s, cluster_id, source) : NULL;
@@ -290,7 +302,7 @@ static int save_run(struct save *s, const char *where)
         exit = secrets_save(s->place, &s->m, s->c);
     if (exit == 0)
         exit = save_all(s);
-    return exit != 0 || s->only != NULL ? exit : finish(s, where, foreign);
+    return exit != 0 || s->only != NULL || s->surplus != NULL ? exit : finish(s, where, foreign);
 }
 
 static int save_begin(struct save *s, const char *where, bool writes)
@@ -354,6 +366,24 @@ int resync_save(const struct resync *r, struct offsets *committed)
         if (o->offset >= 0 && !o->is_copied && map_get(s.only, o->topic) != NULL)
             offsets_copy(committed, o);
     }
+    save_end(&s);
+    return exit;
+}
+
+int surplus_save(struct cli *c, const char *where, struct surplus *u)
+{
+    struct save s = {.c = c, .surplus = u};
+    const char *accepted = cli_value(c, "accept");
+    if (accepted != NULL && strcmp(accepted, "loses-records") != 0)
+        return cli_usage(c, "the only guard of this command is loses-records");
+    int exit = save_begin(&s, where, true);
+    if (exit != 0)
+        return exit;
+    exit = save_run(&s, where);
+    if (exit == 0 && s.m.missing_n > 0 && accepted == NULL)
+        exit = cli_fail(s.refused > 0 ? CLI_REFUSED : CLI_UNREACHABLE,
+                        "the parts named above could not be saved: repeat the command when they "
+                        "can be read, or give them up with --accept loses-records");
     save_end(&s);
     return exit;
 }

@@ -7,7 +7,8 @@
 
 struct save {
     struct cli *c;
-    const struct map *only; /* the topics of a resync, instead of those of --topic; or NULL */
+    const struct map *only;  /* the topics of a resync, instead of those of --topic; or NULL */
+    struct surplus *surplus; /* if only that is saved; or NULL */
     struct place *place;
     struct kafka k;
     struct reach reach;
@@ -78,6 +79,7 @@ int save_definitions(struct save *s, struct err *err);
 int save_check_partitions(struct save *s, struct err *err);
 
 /* save_changes.c */
+bool save_site_is(struct save *s, const char *role); /* false for a cluster without a standby */
 void save_read_changes(struct save *s);
 /* Whether offsets of this history were used again. This is the only evidence once the log no
  * longer has them. */
@@ -126,6 +128,10 @@ int save_check_own_files(struct save *s, struct err *err);
 /* save_audit.c */
 /* Whether the cluster was recovered or otherwise rolled back since the last run. */
 bool save_was_rolled_back(struct save *s);
+bool save_was_resynced(struct save *s);
+/* If the backup was last continued at the other site of this primary, and no failover has come
+ * since, makes it this cluster's. Otherwise the manifest must not be written. */
+bool save_take_from_partner(struct save *s, const char *cluster_id);
 /* Whether the cluster has recorded a complete backup. */
 bool save_was_ever_complete(struct save *s);
 int save_audit(struct save *s, struct err *err);

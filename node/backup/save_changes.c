@@ -4,6 +4,16 @@
 #include "base/codec.h"
 #include "catalogue/partition_history.h"
 
+bool save_site_is(struct save *s, const char *role)
+{
+    struct answer a = {0};
+    bool is =
+        answer_any(s->c, "GET", "/v1/status?scope=node", NULL, &a) == 0 &&
+        strcmp(answer_text(cJSON_GetObjectItemCaseSensitive(a.json, "site"), "role"), role) == 0;
+    answer_free(&a);
+    return is;
+}
+
 void save_read_changes(struct save *s)
 {
     struct answer a = {0};

@@ -62,10 +62,13 @@ int save_check_own_files(struct save *s, struct err *err)
                  p = p->next)
                 rc = discard_damaged(s, &p->groups, lost, err);
     }
-    for (size_t i = 0; i < m->audit.chunks_n && rc == 0; i++) {
-        rc = save_check_file(s, &m->audit.chunk[i].file, &damaged, err);
-        if (damaged)
-            save_drop_from(s, &m->audit, i);
+    for (size_t k = 0; k <= m->sites_n; k++) {
+        struct manifest_partition *audit = k < m->sites_n ? &m->site[k].audit : &m->audit;
+        for (size_t i = 0; i < audit->chunks_n && rc == 0; i++) {
+            rc = save_check_file(s, &audit->chunk[i].file, &damaged, err);
+            if (damaged)
+                save_drop_from(s, audit, i);
+        }
     }
     return rc;
 }

@@ -2,6 +2,7 @@
  * without records; transactions outside the cut are copied and noted as withheld. */
 #include "backup/save.h"
 
+#include "backup/surplus.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "txn/marker.h"
@@ -19,6 +20,7 @@ struct copy {
     const struct manifest_topic *t;
     struct manifest_partition *p;
     struct bound *bound;
+    const struct bound *listed;  /* the same partition in s->bound */
     struct bytes records;        /* of the file being filled */
     struct manifest_chunk chunk; /* that file; chunk.end is the next offset to read */
     /* Tombstones below this offset were already purged when reading began; -1: not known yet. */
@@ -61,7 +63,9 @@ int save_await_transactions(struct save *s, struct err *err)
                 b[open++] = b[i];
         /* If nodes are down, the transaction's coordinator may be one of them. */
         bool degraded = s->reach.down_n > 0 || s->reach.waited_for_leaders;
-        s->transaction_hung = open > 0 && waited_ms >= OPEN_WAIT_MS;
+        s->transaction_hung =
+            open > 0 && (waited_ms >= OPEN_WAIT_MS ||
+                         (!told && waited_ms >= OPEN_TOLD_MS && save_site_is(s, "deposed")));
         n = !s->transaction_hung && !degraded ? open : 0;
         for (size_t i = 0; i < n && !told && waited_ms >= OPEN_TOLD_MS; i++)
             tell_waiting(&b[i], b[i].offset[BOUND_STABLE]);
@@ -101,7 +105,7 @@ static struct manifest_withheld *find_producer(struct manifest_withheld *list, s
 
 static void note_committed(struct copy *c, const struct wire_batch *b)
 {
-    if ((b->attributes & WIRE_BATCH_TRANSACTIONAL) == 0 ||
+    if ((b->attributes & WIRE_BATCH_TRANSACTIONAL) == 0 || c->s->surplus != NULL ||
         !cut_log_knows(&c->s->cut.log, b->producer_id) ||
         find_producer(c->open, c->open_n, b->producer_id) != NULL)
         return;
@@ -209,7 +213,8 @@ static int take_batches(struct copy *c, const struct wire_fetch_response_partiti
             return err_wrap(err, "offset %lld", (long long)next);
         records = slice_of(records.p + b.bytes.n, records.n - b.bytes.n);
         bool follows = c->records.n > 0 || c->p->chunks_n > 0;
-        bool is_void = records_are_void(&c->aborted, &b);
+        bool is_void = records_are_void(&c->aborted, &b) ||
+                       (c->s->surplus != NULL && surplus_omits(c->s, c->listed, &b));
         struct manifest_tip tip = {wire_batch_last_offset(&b) + 1, b.partition_leader_epoch, b.crc};
         if (is_void) {
             note_marker(c, &b);
@@ -270,7 +275,8 @@ static int read_on(struct copy *c, struct err *err)
     struct save_read read;
     struct wire_batch first;
     int64_t next = c->chunk.end;
-    int rc = save_read(c->s, c->bound, FETCH_COMMITTED, next, &read, err);
+    int rc = save_read(c->s, c->bound, c->s->surplus != NULL ? FETCH_ANY : FETCH_COMMITTED, next,
+                       &read, err);
     if (rc != 0)
         return rc == ERR_LIMIT ? find_start(c, err) : rc;
     if (read.got == NULL && !c->skips_damage)
@@ -279,7 +285,7 @@ static int read_on(struct copy *c, struct err *err)
     c->damaged_end = read.damaged_end;
     if (read.got == NULL)
         return 0;
-    if (records_are_undecided(read.got, next))
+    if (c->s->surplus == NULL && records_are_undecided(read.got, next))
         return await_transaction(c, err);
     c->open_since_ms = 0;
     if (c->tip.end > 0 && wire_batch_parse(read.got->records, &first, NULL) == 0 &&
@@ -389,7 +395,7 @@ static int repair_chunk(struct save *s, const struct manifest_topic *t, const st
     int64_t first = i > 0 ? p->chunk[i].first : p->start, end = p->chunk[i].end;
     struct manifest_partition part = {.start = first, .end = first};
     struct bound range = *b;
-    struct copy c = {.s = s, .t = t, .p = &part, .bound = &range, .refetches = true};
+    struct copy c = {.s = s, .t = t, .p = &part, .bound = &range, .listed = b, .refetches = true};
     c.skips_damage = lost; /* a damaged file may have the only copy of such a range */
     struct err failure = {0};
     range.offset[BOUND_END] = end;
@@ -516,7 +522,7 @@ static int save_partition(struct save *s, const struct manifest_topic *t, struct
 {
     ASSERT(s->current == NULL && b->unreachable == NULL);
     struct manifest_partition *p = kept_latest(&t->partition[b->partition]);
-    struct copy c = {.s = s, .t = t, .p = p, .bound = b, .skips_damage = true};
+    struct copy c = {.s = s, .t = t, .p = p, .bound = b, .listed = b, .skips_damage = true};
     struct err failure = {0};
     bool reachable = !reach_is_lost(&s->reach, b->topic, b->partition);
     int rc = 0;

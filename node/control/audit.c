@@ -6,9 +6,12 @@
  *   answer    the lines from there, each with its newline, at most AUDIT_ANSWER_BYTES */
 #include "control/internal.h"
 
+#include "auditstore/audit_sites.h"
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+
+#include <unistd.h>
 
 enum {
     AUDIT_ANSWER_BYTES = 1 << 20,
@@ -62,6 +65,7 @@ struct range {
     struct control *control;
     struct link_answer *to;
     int dir_fd;
+    char site[AUDIT_COPY_NAME_SIZE]; /* of a copy, or empty */
     uint64_t from;
     struct bytes lines;
 };
@@ -79,8 +83,11 @@ static void task_read(void *arg)
 {
     struct range *r = arg;
     struct err err;
-    if (auditlog_range(r->dir_fd, r->from, AUDIT_ANSWER_BYTES, &r->lines, &err))
+    int fd = *r->site ? audit_site_open(r->dir_fd, r->site, &err) : r->dir_fd;
+    if (fd < 0 || auditlog_range(fd, r->from, AUDIT_ANSWER_BYTES, &r->lines, &err))
         log_event(LOG_WARN, "main", "audit records cannot be read", LOG_T("why", err.msg));
+    if (*r->site && fd >= 0)
+        close(fd);
     control_task(r->control, give_range, r);
 }
 
@@ -88,7 +95,13 @@ void audit_asked(struct control *c, struct slice body, struct link_answer *to)
 {
     struct range *r = MEM_NEW(struct range);
     *r = (struct range){.control = c, .to = to, .dir_fd = c->config.dir_fd};
-    if (body.n == 8) {
+    struct audit_copies all;
+    view_audit_copies(member_view(c->member), &all);
+    const struct audit_copy *copy =
+        body.n > 8 ? audit_copies_find(&all, slice_from(body, 8)) : NULL;
+    if (copy)
+        memcpy(r->site, copy->name, sizeof r->site);
+    if (body.n == 8 || copy) {
         r->from = be64_get(body.p);
         if (c->config.hooks.background(c->config.hooks.arg, task_read, r))
             return;
@@ -134,12 +147,12 @@ static void on_lines(void *arg, enum err_code code, struct slice body)
 }
 
 /* Another node than the one before, when that had nothing. */
-static int32_t next_node(struct control *c)
+int32_t audit_next_node(struct control *c, size_t *turn)
 {
     const struct view *view = member_view(c->member);
     for (size_t i = 0; i < view->nodes_n; i++) {
-        c->auditing->turn = (c->auditing->turn + 1) % view->nodes_n;
-        const struct view_node *n = &view->node[c->auditing->turn];
+        *turn = (*turn + 1) % view->nodes_n;
+        const struct view_node *n = &view->node[*turn];
         if (n->id != control_self(c) && !view_node_is_gone(n) && link_connected(c->link, n->id))
             return n->id;
     }
@@ -186,7 +199,7 @@ void audit_tick(struct control *c, int64_t now_ms)
     if (c->audit.last_seq >= head.seq || c->audit.damaged || c->auditing->asking || c->stopping ||
         !c->link || now_ms < c->auditing->again_ms || auditlog_waiting_bytes(&c->audit))
         return; /* what is fetched goes behind what waits */
-    int32_t node = next_node(c);
+    int32_t node = audit_next_node(c, &c->auditing->turn);
     if (node < 0)
         return;
     struct bytes body = {0};

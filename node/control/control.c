@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "control/audit_copies.h"
 #include "threads/log_output.h"
 
 /* ---- Status for other threads ---- */
@@ -155,6 +156,10 @@ static void receive(void *arg, const struct inbox_message *m)
     struct call *call = m->p;
     switch ((enum message)m->kind) {
     case MESSAGE_ASK:
+        if (call->request->kind == REQUEST_AUDIT_READ) {
+            copies_read_page(c, call);
+            break;
+        }
         control_step(
             c, &(struct member_event){.kind = MEMBER_ON_ASK, .request = call->request, .to = call});
         break;
@@ -206,6 +211,7 @@ static void on_tick(uv_timer_t *t)
     state_tick(c, now_ms);
     report_tick(c, now_ms);
     audit_tick(c, now_ms);
+    copies_tick(c, now_ms);
     renew_tick(c, now_ms);
     keep_tick(c, now_ms);
     lag_tick(c, now_ms);
@@ -295,6 +301,7 @@ void control_free(struct control *c)
     mem_free(c->log_copies);
     state_free(c);
     audit_free(c);
+    copies_free(c);
     clock_free(c);
     renew_free(c);
     peers_free(c);
@@ -309,6 +316,7 @@ int control_open(struct control **out, const struct control_config *config, stru
     struct control *c = MEM_NEW(struct control);
     c->config = *config;
     c->audit.fd = -1;
+    copies_open(c);
     pthread_mutex_init(&c->lock, NULL);
     open_loop(c);
     clock_open(c);

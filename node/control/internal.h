@@ -79,6 +79,7 @@ struct control {
     struct clock clock;
     struct auditlog audit;
     struct auditing *auditing;
+    struct copy_files *copies;
     struct gathering *gathering;
     struct lagging *lagging;
     struct log_copies *log_copies;
@@ -219,6 +220,7 @@ void audit_record(struct control *c, uint64_t seq, struct slice line);
 void audit_asked(struct control *c, struct slice body, struct link_answer *to);
 void audit_tick(struct control *c, int64_t now_ms);
 void audit_damaged(struct control *c); /* a comparison with the catalogue failed */
+int32_t audit_next_node(struct control *c, size_t *turn); /* -1: none is connected */
 void audit_check_end(struct control *c);
 
 /* log_copies.c */

@@ -11,6 +11,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "control/audit_copies.h"
 #include "raft/wire.h"
 
 #include <raft.h>
@@ -84,6 +85,7 @@ static int on_sync(void *arg, struct err *err)
 {
     struct control *c = arg;
     int rc = auditlog_sync(&c->audit);
+    rc = rc ? rc : copies_sync(c);
     return rc ? err_set(err, ERR_IO, "sync of the audit log failed: %s", strerror(-rc)) : 0;
 }
 

@@ -1,4 +1,5 @@
 /* The control thread's data for status, metrics and the API. */
+#include "control/audit_copies.h"
 #include "control/internal.h"
 
 #include <stdio.h>
@@ -125,7 +126,7 @@ void control_show(struct control *c)
     f->waiting = m.waiting;
     f->state_bytes = catalogue_size_bytes(catalogue);
     f->audit_seq = head.seq;
-    f->audit_damaged = c->audit.damaged;
+    f->audit_damaged = c->audit.damaged || copies_are_damaged(c);
     show_clock(c, f);
     show_raft(c, f);
     show_controller(c, f);

@@ -2,6 +2,7 @@
 #include "control/internal.h"
 
 #include "base/mem.h"
+#include "control/audit_copies.h"
 
 static int64_t silent_ms(const struct raft_node_member *m)
 {
@@ -71,6 +72,8 @@ static void write_records(struct control *c, size_t from)
         const struct member_effect *e = &c->effects.effect[i];
         if (e->kind == MEMBER_DO_RECORD)
             audit_record(c, e->index, bytes_slice(&e->body));
+        if (e->kind == MEMBER_DO_RECORD && e->text.n)
+            copies_record(c, bytes_slice(&e->text));
     }
 }
 

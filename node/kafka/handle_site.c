@@ -8,6 +8,7 @@
 #include "catalogue/links.h"
 #include "kafka/handlers.h"
 #include "kafka/site.h"
+#include "kafka/site_audit.h"
 #include "kafka/site_ends.h"
 #include "wire/site.h"
 
@@ -91,6 +92,12 @@ static void respond(struct broker *b, struct request_row *row)
     case WIRE_SITE_CUTS:
     case WIRE_SITE_COORDINATORS:
         respond_with_ends(b, row);
+        break;
+    case WIRE_SITE_AUDIT:
+        site_serve_audit(b, row);
+        break;
+    case WIRE_SITE_HISTORIES:
+        site_serve_histories(b, row);
         break;
     default:
         site_answer(b, row, WIRE_E_INVALID_REQUEST, "the subject is unknown", SLICE_NULL);

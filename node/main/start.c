@@ -109,7 +109,7 @@ static void on_view(void *arg, const struct view *v)
     gateway_set_view(n->events_http.gateway, view_ref(v));
     if (v->version >= n->audit_indexed_version + AUDIT_INDEX_EVERY) {
         n->audit_indexed_version = v->version;
-        audit_index_refresh(n->ledger, n->folder.dir_fd);
+        audit_index_refresh(n->ledger, n->folder.dir_fd, v);
     }
     if (n->data_views)
         runtime_set_view(n->runtime, v);
@@ -510,7 +510,7 @@ static void task_check_audit(void *arg, struct ledger *l)
     bool ok = true;
     if (!atomic_load(&check->node->stopping) &&
         !auditlog_verify(check->node->folder.dir_fd, &check->head, &ok, &verdict, &err) && !ok) {
-        audit_index_reset(l);
+        audit_index_reset(l, 0);
         control_audit_damaged(check->node->control);
     }
     bytes_free(&verdict);

@@ -43,6 +43,8 @@ static void respond(struct inspection *x)
     json_member_text(&w, "cluster_id", x->cluster_id);
     if (x->request.lists_acls)
         inspect_write_acls(x, &w);
+    else if (x->request.lists_histories)
+        inspect_write_histories(x, &w);
     else
         json_member_known(&w, "topics", x->topics_n);
     json_name(&w, "findings");
@@ -153,11 +155,16 @@ static const char *unchecked_without_secret(struct inspection *x)
                         x->link->source.tls.certificate.n > 0 ? "the servers, TLS, " : "");
 }
 
+static void read_histories(void *owner)
+{
+    respond(owner);
+}
+
 static bool read_cluster(struct inspection *x)
 {
     const struct mirror_problem *problem = x->metadata->problem;
     if (problem && strcmp(problem->code, "link.no-secret") == 0 && !x->request.lists_acls &&
-        x->request.secret.n == 0) {
+        !x->request.lists_histories && x->request.secret.n == 0) {
         FINDINGS_WARN(
             &x->findings, problem->code,
             "without the secret, %s were not checked; use writ plan --link-secret %.*s=FILE",
@@ -180,6 +187,11 @@ static void read_metadata(void *owner)
     struct inspection *x = owner;
     if (!read_cluster(x)) {
         respond(x);
+        return;
+    }
+    if (x->request.lists_histories) {
+        inspect_ask_histories(x, x->metadata->response);
+        task_then(&x->task, read_histories);
         return;
     }
     if (x->link->source.kind == LINK_KIND_WRIT) {

@@ -15,6 +15,7 @@ struct inspect_request {
     struct bytes *json;
     void (*done)(void *arg, const struct err *err); /* NULL: success */
     void *arg;
+    bool lists_histories; /* the response is LinkHistories instead */
 };
 
 void inspect_start(struct gateway *g, struct inspect_request *request); /* takes it */

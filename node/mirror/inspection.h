@@ -29,7 +29,7 @@ struct inspection {
 
     struct slice cluster_id;
     struct task_reply *metadata, *named_topics, *acls, *users;
-    struct inspection_replies settings, local_ends, groups, coordinators, nodes;
+    struct inspection_replies settings, local_ends, groups, histories, coordinators, nodes;
     int32_t topics_n; /* that are selected; -1: unknown */
     struct converted_acl *grant;
     size_t grants_n;
@@ -62,6 +62,10 @@ void inspect_read_topics(struct inspection *x);
 /* inspect_site.c */
 void inspect_ask_site(struct inspection *x, const struct wire_metadata_response *metadata);
 void inspect_read_site(struct inspection *x);
+
+/* inspect_histories.c */
+void inspect_ask_histories(struct inspection *x, const struct wire_metadata_response *metadata);
+void inspect_write_histories(struct inspection *x, struct json_writer *w);
 
 /* inspect_acls.c */
 void inspect_ask_acls(struct inspection *x);

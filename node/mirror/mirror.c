@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "events/loop/state.h"
+#include "mirror/follow_audit.h"
 #include "mirror/follow_catalogue.h"
 #include "mirror/running.h"
 #include "mirror/site_jobs.h"
@@ -45,6 +46,7 @@ static void start_kafka_jobs(struct running_link *l)
 static void start_standby_jobs(struct running_link *l)
 {
     l->job[0] = follow_catalogue_new(&l->run);
+    l->job[1] = follow_audit_new(&l->run);
     l->offsets.began_ms = -1; /* they are copied as records */
 }
 

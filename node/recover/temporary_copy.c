@@ -114,6 +114,16 @@ static int copy_checkpoint(struct filling *f, const char *name)
     return strstr(name, "/checkpoint.") ? copy_file(f, name) : 0;
 }
 
+static int copy_directory(struct filling *f, const char *name)
+{
+    return each_entry(f, name, copy_file);
+}
+
+static int copy_site(struct filling *f, const char *name)
+{
+    return each_entry(f, name, copy_directory);
+}
+
 /* Copies in the order in which the files refer to each other, in case the node is running. */
 static int fill(struct filling *f)
 {
@@ -123,6 +133,7 @@ static int fill(struct filling *f)
     for (size_t i = 0; i < sizeof files / sizeof *files && !rc; i++)
         rc = copy_file(f, files[i]);
     rc = rc ? rc : each_entry(f, "raft", copy_file);
+    rc = rc ? rc : each_entry(f, "sites", copy_site);
     rc = rc ? rc : each_entry(f, "journal", copy_checkpoint);
     rc = rc ? rc : each_entry(f, "journal", copy_file);
     return rc ? rc : each_entry(f, "topics", link_replica);

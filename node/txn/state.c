@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "base/minmax.h"
+#include "txn/state_value.h"
 
 #include <string.h>
 
@@ -215,4 +216,9 @@ bool txn_coordinator_load(struct txn_coordinator *c, struct slice id, struct sli
     t->mark_pause_ms = TXN_MARK_AGAIN_MS;
     id_schedule(c, t);
     return true;
+}
+
+bool txn_state_is_committing(const struct wire_txn_state_value *v)
+{
+    return v->ending == ENDING_DECIDED && v->result == RESULT_COMMIT;
 }

@@ -9,6 +9,7 @@ enum wire_site_subject {
     WIRE_SITE_ENDS,
     WIRE_SITE_CUTS,
     WIRE_SITE_COORDINATORS, /* as WIRE_SITE_ENDS, but only for __consumer_offsets */
+    WIRE_SITE_HISTORIES,
 };
 
 #endif

@@ -1,0 +1,24 @@
+/* Compares the changes of history that two sites have recorded, to find the records that only one
+ * of them has. */
+#ifndef CATALOGUE_SITE_HISTORIES_H
+#define CATALOGUE_SITE_HISTORIES_H
+
+#include "base/json.h"
+#include "catalogue/partition_history.h"
+
+struct view;
+
+/* Writes an object. For the ID of each topic, in Base64url, it has an array with the stored history
+ * of each partition. Deleted topics are left out. */
+void view_put_site_histories(const struct view *v, struct json_writer *w);
+
+struct local_log {
+    struct partition_history history;
+    int64_t end;
+    int32_t last_epoch; /* of its last batch; -1: unknown */
+    bool is_deposed;
+};
+/* The offset below which the primary certainly has had the same records. */
+int64_t history_shared_end(const struct local_log *log, struct partition_history primary);
+
+#endif

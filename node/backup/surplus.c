@@ -1,0 +1,319 @@
+/* The transactions of a deposed site never end, and would hold back a reader of committed records.
+ * A first pass therefore finds the outcome of each transaction from the markers. */
+#include "backup/surplus.h"
+
+#include "base/mem.h"
+#include "base/minmax.h"
+#include "cli/internal.h"
+#include "txn/marker.h"
+
+#include <stdlib.h>
+
+enum { NODE_CLOCKS_DIFFER_MS = 60000 };
+
+struct surplus_producer {
+    int64_t id;
+    int64_t cut_from;     /* of the transaction that the failover aborted; INT64_MAX: none */
+    int64_t open_from;    /* of its transaction that has no marker yet; -1: none */
+    int64_t open_records; /* in that transaction */
+    int64_t last_number;  /* of its last marker; -1: none */
+    struct aborted_range {
+        int64_t first, end;
+    } * aborted;
+    size_t aborted_n, aborted_cap;
+};
+
+struct surplus_log {
+    int64_t shared_end, records;
+    struct map producers; /* ID -> struct surplus_producer, owned */
+};
+
+static struct surplus_producer *find_writer(const struct surplus_log *log, int64_t id)
+{
+    return map_get(&log->producers, slice_of(&id, sizeof id));
+}
+
+static struct surplus_producer *writer_of(struct surplus_log *log, int64_t id)
+{
+    struct surplus_producer *p = find_writer(log, id);
+    if (p != NULL)
+        return p;
+    p = MEM_NEW(struct surplus_producer);
+    *p = (struct surplus_producer){
+        .id = id, .cut_from = INT64_MAX, .open_from = -1, .last_number = -1};
+    map_put(&log->producers, slice_of(&p->id, sizeof p->id), p);
+    return p;
+}
+
+static bool is_shared(const struct surplus_log *log, const struct wire_batch *b)
+{
+    const struct surplus_producer *p = find_writer(log, b->producer_id);
+    return wire_batch_last_offset(b) < log->shared_end &&
+           (p == NULL || b->base_offset < p->cut_from);
+}
+
+/* ---- the first pass ---- */
+
+static void end_transaction(struct surplus_log *log, struct surplus_producer *p, bool commits,
+                            int64_t end)
+{
+    if (!commits && p->open_from >= 0) {
+        MEM_ROOM(p->aborted, p->aborted_n, p->aborted_cap, 4);
+        p->aborted[p->aborted_n++] = (struct aborted_range){p->open_from, end};
+    }
+    log->records += commits ? p->open_records : 0;
+    p->open_from = -1;
+    p->open_records = 0;
+}
+
+static void count_batch(struct surplus_log *log, const struct wire_batch *b)
+{
+    struct txn_marker m;
+    if (txn_marker_read(b, &m)) {
+        struct surplus_producer *p = writer_of(log, m.producer_id);
+        p->last_number = max_i64(p->last_number, m.number);
+        end_transaction(log, p, m.commit, b->base_offset);
+    }
+    if ((b->attributes & WIRE_BATCH_CONTROL) != 0 || is_shared(log, b))
+        return;
+    if ((b->attributes & WIRE_BATCH_TRANSACTIONAL) == 0) {
+        log->records += b->records_count;
+        return;
+    }
+    struct surplus_producer *p = writer_of(log, b->producer_id);
+    p->open_from = p->open_from < 0 ? b->base_offset : p->open_from;
+    p->open_records += b->records_count;
+}
+
+static void note_last_marker(struct surplus_log *log, const struct wire_batch *b)
+{
+    struct txn_marker m;
+    struct surplus_producer *p = txn_marker_read(b, &m) ? find_writer(log, m.producer_id) : NULL;
+    if (p != NULL)
+        p->last_number = max_i64(p->last_number, m.number);
+}
+
+static int scan_log(struct save *s, const struct bound *b, int64_t next, int64_t end,
+                    void (*take)(struct surplus_log *log, const struct wire_batch *b),
+                    struct err *err)
+{
+    int rc = 0;
+    while (rc == 0 && next < end) {
+        struct save_read read;
+        struct wire_batch batch;
+        rc = save_read(s, b, FETCH_ANY, next, &read, err);
+        next = read.damaged_end > 0 ? read.damaged_end : next;
+        for (struct slice left = rc == 0 && read.got != NULL ? read.got->records : SLICE_NULL;
+             left.n > 0 && next < end && (rc = wire_batch_parse(left, &batch, err)) == 0;
+             left = slice_from(left, batch.bytes.n)) {
+            take(&s->surplus->log[b - s->bound], &batch);
+            next = wire_batch_last_offset(&batch) + 1;
+        }
+    }
+    return rc;
+}
+
+/* The coordinator may have committed an open transaction just before the site stopped. If the log
+ * has that commit's marker, the open one is the next. */
+static int settle_open(struct save *s, const struct bound *b, struct surplus_log *log,
+                       struct surplus_producer *p, struct err *err)
+{
+    const struct wire_txn_state_value *v = cut_log_committing(&s->cut.log, p->id);
+    const struct wire_metadata_response_topic *t = kafka_topic(&s->k, b->topic);
+    bool is_unmarked = false;
+    int64_t first = 0;
+    for (int32_t i = 0; v != NULL && t != NULL && i < v->places_n; i++)
+        is_unmarked |= v->places[i].unmarked && v->places[i].partition == b->partition &&
+                       memcmp(v->places[i].topic_id, t->topic_id, sizeof t->topic_id) == 0;
+    if (!is_unmarked)
+        return 0;
+    int rc = records_offset_at(&s->k, b->topic, b->partition, v->written_ms - NODE_CLOCKS_DIFFER_MS,
+                               &first, err);
+    if (rc == 0 && p->last_number < 0)
+        rc = scan_log(s, b, first, b->offset[BOUND_START], note_last_marker, err);
+    if (rc == 0 && p->last_number < v->number - 1)
+        end_transaction(log, p, true, b->offset[BOUND_END]);
+    return rc;
+}
+
+static int count_log(struct save *s, const struct bound *b, struct surplus_log *log,
+                     struct err *err)
+{
+    int rc = scan_log(s, b, b->offset[BOUND_START], b->offset[BOUND_END], count_batch, err);
+    for (struct map_iter it = {0}; rc == 0 && map_next(&log->producers, &it);) {
+        struct surplus_producer *p = it.value;
+        if (p->open_from >= 0)
+            rc = settle_open(s, b, log, p, err);
+        s->surplus->uncommitted += p->open_records;
+    }
+    return rc;
+}
+
+/* ---- where the surplus begins ---- */
+
+static bool read_history(const cJSON *topic, int32_t partition, struct history_list *out)
+{
+    const char *text = cJSON_GetStringValue(cJSON_GetArrayItem(topic, partition));
+    history_read(slice_str(text != NULL ? text : ""), out);
+    return text != NULL;
+}
+
+static int find_shared_end(struct save *s, const cJSON *local, const cJSON *partner,
+                           const struct bound *b, int64_t *out, struct err *err)
+{
+    struct history_list here, there;
+    struct manifest_tip tip = {0};
+    int64_t end = b->offset[BOUND_END];
+    int rc = end > b->offset[BOUND_START] ? save_read_tip(s, b, end, &tip, err) : 0;
+    (void)read_history(local, b->partition, &here);
+    struct local_log log = {history_of(&here), end, tip.end > 0 ? tip.epoch : -1,
+                            s->surplus->is_deposed};
+    *out = read_history(partner, b->partition, &there)
+               ? history_shared_end(&log, history_of(&there))
+               : 0;
+    return rc;
+}
+
+/* The primary has aborted these records, which this site may have committed. Returns the first. */
+static int64_t add_cuts(const struct surplus *u, const struct bound *b, struct surplus_log *log)
+{
+    int64_t first = log->shared_end;
+    const cJSON *cut;
+    cJSON_ArrayForEach(cut, output_member(u->sites, "cuts"))
+    {
+        if (!slice_eq_str(b->topic, answer_text(cut, "topic")) ||
+            parts_number(cut, "partition") != b->partition)
+            continue;
+        writer_of(log, parts_number(cut, "producer_id"))->cut_from =
+            parts_number(cut, "first_offset");
+        first = min_i64(first, parts_number(cut, "first_offset"));
+    }
+    return first;
+}
+
+/* An interrupted run may have known other transactions. What it has saved stays. */
+static int64_t agree_with_saved(struct save *s, const struct save_topic *t, size_t k, int64_t start)
+{
+    struct manifest_topic *saved = manifest_topic(&s->m, t->name);
+    struct manifest_partition *p =
+        saved != NULL && k < saved->partitions_n ? &saved->partition[k] : NULL;
+    if (p == NULL || p->chunks_n == 0)
+        return start;
+    if (start >= p->start)
+        return p->start;
+    manifest_clear_partition(&s->m, p);
+    return start;
+}
+
+static void list_partition(struct surplus *u, const char *topic, const struct bound *b,
+                           int64_t records)
+{
+    cJSON *item = cJSON_CreateObject();
+    cJSON_AddStringToObject(item, "topic", topic);
+    cJSON_AddNumberToObject(item, "partition", b->partition);
+    cJSON_AddNumberToObject(item, "first_offset", (double)b->offset[BOUND_START]);
+    cJSON_AddNumberToObject(item, "last_offset", (double)(b->offset[BOUND_END] - 1));
+    cJSON_AddNumberToObject(item, "records", (double)records);
+    cJSON_AddItemToArray(u->partitions, item);
+    u->records += records;
+}
+
+static int find_in_topic(struct save *s, const struct save_topic *t, const cJSON *local,
+                         const cJSON *partner, struct err *err)
+{
+    for (size_t k = 0; k < t->partitions_n; k++) {
+        struct bound *b = &t->bound[k];
+        struct surplus_log *log = &s->surplus->log[b - s->bound];
+        if (b->unreachable != NULL) /* save_records reports it */
+            continue;
+        int rc = find_shared_end(s, local, partner, b, &log->shared_end, err);
+        if (rc != 0)
+            return rc;
+        int64_t start = max_i64(b->offset[BOUND_START], add_cuts(s->surplus, b, log));
+        b->offset[BOUND_START] = agree_with_saved(s, t, k, start);
+        if ((rc = count_log(s, b, log, err)) != 0)
+            return rc;
+        if (log->records > 0)
+            list_partition(s->surplus, t->name, b, log->records);
+    }
+    return 0;
+}
+
+static void index_topics(const cJSON *histories, struct map *out)
+{
+    cJSON *topic;
+    map_init(out, 0);
+    cJSON_ArrayForEach(topic, histories)
+    {
+        if (topic->string != NULL)
+            map_put(out, slice_str(topic->string), topic);
+    }
+}
+
+int surplus_find(struct save *s, struct err *err)
+{
+    struct surplus *u = s->surplus;
+    struct map local, partner;
+    int rc = 0;
+    index_topics(output_member(u->sites, "local.histories"), &local);
+    index_topics(output_member(u->sites, "partner.histories"), &partner);
+    u->log = mem_zalloc(s->bounds_n + 1, sizeof *u->log);
+    u->logs_n = s->bounds_n;
+    for (const struct save_topic *t = s->topic; t < s->topic + s->topics_n && rc == 0; t++)
+        rc = find_in_topic(s, t, map_get(&local, slice_str(t->id)),
+                           map_get(&partner, slice_str(t->id)), err);
+    map_free(&local);
+    map_free(&partner);
+    return rc;
+}
+
+/* ---- the second pass ---- */
+
+static int compare_range(const void *offset, const void *range)
+{
+    const struct aborted_range *r = range;
+    return *(const int64_t *)offset < r->first ? -1 : *(const int64_t *)offset >= r->end;
+}
+
+bool surplus_omits(const struct save *s, const struct bound *b, const struct wire_batch *batch)
+{
+    const struct surplus_log *log = &s->surplus->log[b - s->bound];
+    const struct surplus_producer *p = find_writer(log, batch->producer_id);
+    return is_shared(log, batch) ||
+           (p != NULL && p->aborted_n > 0 && (batch->attributes & WIRE_BATCH_TRANSACTIONAL) != 0 &&
+            bsearch(&batch->base_offset, p->aborted, p->aborted_n, sizeof *p->aborted,
+                    compare_range) != NULL);
+}
+
+static void withhold_open(const struct surplus_log *log, struct manifest_partition *saved)
+{
+    for (struct map_iter it = {0}; map_next(&log->producers, &it);) {
+        const struct surplus_producer *p = it.value;
+        if (p->open_from < 0)
+            continue;
+        MEM_ROOM(saved->withheld, saved->withheld_n, saved->withheld_cap, 4);
+        saved->withheld[saved->withheld_n++] = (struct manifest_withheld){p->id, p->open_from};
+    }
+}
+
+void surplus_withhold(struct save *s)
+{
+    for (const struct save_topic *t = s->topic; t < s->topic + s->topics_n; t++) {
+        const struct manifest_topic *saved = manifest_topic(&s->m, t->name);
+        for (size_t k = 0; saved != NULL && saved->seen && k < t->partitions_n; k++)
+            withhold_open(&s->surplus->log[t->bound + k - s->bound],
+                          kept_latest(&saved->partition[k]));
+    }
+}
+
+void surplus_free(struct surplus *u)
+{
+    for (size_t i = 0; i < u->logs_n; i++) {
+        for (struct map_iter it = {0}; map_next(&u->log[i].producers, &it);) {
+            mem_free(((struct surplus_producer *)it.value)->aborted);
+            mem_free(it.value);
+        }
+        map_free(&u->log[i].producers);
+    }
+    mem_free(u->log);
+}
