@@ -3,6 +3,7 @@
 #include "events/send/send.h"
 
 #include "base/codec.h"
+#include "catalogue/links.h"
 #include "base/mem.h"
 #include "events/client/client.h"
 #include "events/loop/state.h"
@@ -429,6 +430,9 @@ static bool admit(struct operation *op, struct slice name)
     struct sender *s = op->sender;
     const struct view_topic *t = op->in.topic;
     int64_t throttled_ms = gateway_throttled_ms(s->gateway, &op->caller);
+    if (!site_accepts_writes(&op->in.view->site)) /* on a WebSocket, or since the request began */
+        return send_reject(&op->request, 503, "site.standby", "%s",
+                           view_site_rejection(op->in.view, &op->request.arena));
     bool is_wanted = view_ladder_is_wanted(op->in.view, name);
     if (!is_wanted && t && t->deleted)
         s->gateway->io->note_rejected(s->gateway, &op->in, NULL);

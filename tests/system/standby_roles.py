@@ -1,0 +1,239 @@
+"""The roles of two sites: the transport, what a standby refuses, switchovers, failovers and fencing."""
+import base64
+import contextlib
+import json
+import pathlib
+import struct
+import subprocess
+import sys
+import time
+
+import raw_client
+from events_queue import numbers_of, post, report, send, take_exactly
+from raw_client import Client, Transactions, one_partition, text
+from site_proxy import Balancer
+from standby_node import SiteCluster, SiteNode, pair
+from tls_door import Authority, Door
+from webhook_receiver import POLICY, Receiver, apply
+
+from node import main, wait
+
+LOADING, NO_COORDINATOR, NOT_ENOUGH_REPLICAS, FENCED, UNKNOWN_PRODUCER = 14, 15, 19, 47, 49
+OPTIONAL = ("--governance", "optional")
+JSON = {"format": "json", "schema": {"type": "object"}}
+
+
+@contextlib.contextmanager
+def balanced(primary=SiteNode, standby=SiteNode, *flags, **options):
+    """A pair whose sites reach each other only through site.balancer."""
+    with contextlib.ExitStack() as stack:
+        def route(site):
+            site.balancer = stack.enter_context(Balancer(site.admin_urls()))
+            return ["http://" + site.balancer.address]
+        yield stack.enter_context(pair(primary, standby, *flags, route=route, **options))
+
+
+def error_of(site, key, version, body, at):
+    with Client(site) as client:
+        return struct.unpack_from(">h", client.send(key, version, body), at)[0]
+
+
+def write_error(site, topic):
+    return error_of(site, raw_client.PRODUCE, 3, raw_client.produce_request(None, topic, 0, raw_client.batch([(None, b"{}")])), -22)
+
+
+def commit_error(site, transactions):
+    return error_of(site, raw_client.END_TRANSACTION, 0, transactions.who + b"\1", 4)
+
+
+def values(site, topic):
+    return [line.split()[1] for line in site.records(topic, "%p %s")]
+
+
+def end_of(site, topic):
+    return site.kcat("-Q", "-t", f"{topic}:0:-1", "-X", "isolation.level=read_uncommitted", check=False).stdout
+
+
+def await_ends(copy, original, *topics):
+    wait(lambda: all(end_of(copy, t) == end_of(original, t) for t in (*topics, "__consumer_offsets")), seen=copy.link_status)
+
+
+def topic_id(site, topic):
+    return base64.urlsafe_b64decode(site.http("GET", f"/v1/topics/{topic}")[1]["status"]["id"] + "==")
+
+
+def plan(site, url, token, tls="off"):
+    path = pathlib.Path(site.base, "link.json")
+    path.write_text(json.dumps({"kind": "Link", "name": "site", "source": {"kind": "writ", "servers": [url], "tls": tls}}))
+    done = site.command("plan", "-f", str(path), "--link-secret", "site=-", "-o", "json", stdin=token, code=None)
+    return {item.get("code") for item in json.loads(done.stdout)["impact"] if item.get("severity") == "error"}
+
+
+def test_https_plan_and_revocation():
+    with SiteNode() as a, SiteNode("--as-standby") as b, SiteNode() as stranger:
+        authority, token, url = Authority(a.base), a.standby_token(), a.me["admin"]
+        trusted, other = ({"ca": pathlib.Path(one.path).read_text()} for one in (authority, Authority(a.base, "other")))
+        with Door(url.removeprefix("http://"), authority.issue("a", "127.0.0.1")) as door:
+            assert plan(b, door.url, token, trusted) == set()
+            assert plan(b, door.url, token, other) == {"link.tls"}
+            assert plan(b, url.replace("http:", "https:"), token, trusted) == {"link.tls"}
+            assert plan(b, url, "unknown") == plan(b, url, a.status["token"]) == {"link.login"}
+            assert plan(b, a.url(), token) == {"link.unreachable"}
+            assert plan(a, url, token) == {"link.self"}
+            assert plan(stranger, url, token) == {"link.not-standby"}
+            b.link_site([door.url], token, trusted)
+            a.produce("t", ["before"])
+            b.await_records(a, "t")
+            a.change("DELETE", "/v1/tokens/site", None, statuses=(200, 204))
+            a.produce("t", ["after"])
+            wait(lambda: "link.login" in json.dumps(b.link_status()), seen=b.link_status)
+            assert values(b, "t") == ["before"]
+
+
+def test_work_continues_after_a_switchover():
+    with Receiver() as receiver, pair(SiteNode, SiteNode, *OPTIONAL) as (a, b), Client(a) as client:
+        a.make_topic("shop.jobs", value=JSON)
+        a.new_topic("t")
+        apply(a, POLICY, receiver.hook("hook", "shop.jobs", start="earliest"))
+        send(a, range(3))
+        assert report(a, "q", "acknowledge", take_exactly(a, "q", 2)).status == 200
+        finished, idle = Transactions(client, "finished"), Transactions(client, "idle")
+        finished.produce("t", b"first")
+        finished.offset("g", "shop.jobs", 2)
+        finished.end()
+        idle.produce("t", b"aborted")
+        wait(lambda: a.http("GET", "/v1/webhooks/hook/status")[1]["lag"] == 0)
+        await_ends(b, a, "t", "shop.jobs")
+
+        assert write_error(b, "t") == NOT_ENOUGH_REPLICAS
+        assert error_of(b, raw_client.INIT_PRODUCER_ID, 0, text(None) + struct.pack(">i", 0), 4) == LOADING
+        commit = text("g") + struct.pack(">ihq", -1, 0, -1) + one_partition("t", 0, struct.pack(">qh", 1, 0))
+        assert error_of(b, raw_client.OFFSET_COMMIT, 2, commit, -2) == commit_error(b, idle) == NO_COORDINATOR
+        records = "/v1/topics/shop.jobs/records"
+        for reply in b.events("POST", records, {"n": 9}), post(b, "q", "take"), b.events("GET", records + "?group=g"):
+            assert reply.problem == (503, "site.standby"), reply
+        assert numbers_of(b.events("GET", records + "?from=start").json["items"]) == [0, 1, 2]
+        assert values(b, "t") == ["first"]
+
+        a.switch_over(b)
+        assert client.responses.read(1) == b"" and write_error(a, "t") == NOT_ENOUGH_REPLICAS
+        assert b.position("g", "shop.jobs") == 2 and commit_error(b, idle) == FENCED
+        with Client(b) as finished.client:
+            finished.produce("t", b"second")
+            finished.end()
+        wait(lambda: values(b, "t") == ["first", "second"])
+        send(b, [3])
+        assert numbers_of(take_exactly(b, "q", 2)) == [2, 3]
+        wait(lambda: 3 in receiver.numbers("hook"))
+        assert sorted(d.json["n"] for d in receiver.of("hook")) == [0, 1, 2, 3]
+        a.await_records(b, "t")
+
+
+def test_a_running_producer_follows_the_name():
+    with Balancer() as name, pair(SiteNode, SiteNode, "--set", "kafka-advertise=" + name.address) as (a, b):
+        name.targets, sent = [a.kafka], []
+        command = ["kcat", "-b", name.address, "-P", "-E", "-t", "t", "-X", "enable.idempotence=true", "-X", "message.timeout.ms=120000",
+                   "-X", "reconnect.backoff.max.ms=200"]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as producer:
+            def feed_until(condition):
+                def feed():
+                    sent.extend(f"{i:0100}" for i in range(len(sent), len(sent) + 50))
+                    print(*sent[-50:], sep="\n", file=producer.stdin, flush=True)
+                    return condition()
+                wait(feed)
+
+            for old, new in (a, b), (b, a):
+                feed_until(lambda site=old, before=len(sent): len(site.records("t") or []) > before)
+                new.change("POST", "/v1/links/site/switchover", {"timeout": "60s"})
+                feed_until(lambda site=new: site.role() == "primary")
+                name.targets = [new.kafka]
+        assert values(a, "t") == sent
+
+
+def cut_by(site, *words):
+    return json.loads(site.command("link", "failover", "site", *words, "-o", "json").stdout)["cut_transactions"]
+
+
+def test_a_failover_skips_nothing():
+    with balanced(SiteNode, SiteNode, *OPTIONAL) as (a, b), Client(a) as client:
+        a.make_topic("shop.jobs", value=JSON, retry=["1h"])
+        a.new_topic("out")
+        send(a, range(2))
+        jobs = take_exactly(a, "q", 2)
+        client.commit("plain", "shop.jobs", 0, 0)
+        worker = Transactions(client, "worker")
+        worker.produce("out", b"half")
+        worker.offset("exact", "shop.jobs", 2)
+        await_ends(b, a, "out", "shop.jobs")
+
+        a.balancer.stalled_topic = topic_id(a, "shop.jobs")  # the log of groups has a connection of its own
+        worker.produce("out", b"missing")
+        worker.end()
+        client.commit("plain", "shop.jobs", 0, 2)
+        assert report(a, "q", "reject", jobs).status == 200
+        time.sleep(1)  # for these to arrive, if they did not wait
+        a.kill()
+        cut = cut_by(b, "--dry-run")
+        assert [one["transactional_id"] for one in cut] == ["worker"], cut
+        assert cut_by(b, "--accept", "loses-records") == cut
+        with Client(b) as other:
+            successor = Transactions(other, "worker")
+            successor.produce("out", b"again")
+            b.kill()
+        b.start()
+        assert cut_by(b, "--accept", "loses-records") == cut
+        with Client(b) as successor.client:
+            successor.end()
+        assert commit_error(b, worker) == UNKNOWN_PRODUCER
+        wait(lambda: values(b, "out") == ["again"], seen=lambda: values(b, "out"))
+        assert (b.position("plain", "shop.jobs"), b.position("exact", "shop.jobs")) == (0, -1)
+        assert numbers_of(take_exactly(b, "q", 2)) == [0, 1]
+
+        a.balancer.targets = []  # it must ask by itself
+        a.start()
+        assert write_error(a, "out") != 0
+        a.await_role("deposed")
+
+
+def test_a_primary_without_a_link_is_deposed():
+    with pair(both_ways=False) as (a, b):
+        a.produce("t", ["x"])
+        b.await_records(a, "t")
+        b.fail_over()
+        a.await_role("deposed")
+        assert write_error(a, "t") == NOT_ENOUGH_REPLICAS and values(a, "t") == ["x"]
+
+
+def test_a_primary_outlasts_its_standby():
+    with pair() as (a, b):
+        a.produce("t", ["x"])
+        b.kill()
+        a.change("POST", "/v1/links/site/switchover", {"timeout": "1s"})
+        a.kill()
+        a.start()
+        wait(lambda: write_error(a, "t") == 0)
+        assert "the other site has not responded" in a.log()
+        a.await_role("primary")
+
+
+def test_clusters_finish_an_interrupted_switchover():
+    with balanced(SiteCluster, SiteCluster) as (a, b):
+        a.new_topic("t", 6)
+        sent = []
+        for victim, (old, new) in enumerate(((a, b), (b, a), (a, b)), 1):
+            sent += [f"{victim}-{i}" for i in range(60)]
+            old.produce("t", sent[-60:], "-X", "enable.idempotence=true", "-X", "sticky.partitioning.linger.ms=0")
+            old.change("POST", "/v1/links/site/switchover", {"timeout": "5m"})
+            wait(lambda site=old: site.role() not in ("primary", "preparing"), seen=old.link_status)
+            new.balancer.is_stalled = old.balancer.is_stalled = True
+            for site in old, new:
+                site.call("kill", victim)
+            new.balancer.is_stalled = old.balancer.is_stalled = False
+            new.await_role("primary")
+            for site in old, new:
+                site.call("start", victim, "--wait")
+            assert sorted(values(new, "t")) == sorted(sent) and old.role() == "standby"
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
