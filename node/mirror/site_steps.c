@@ -107,7 +107,7 @@ static void on_standby_ends(void *arg)
     const struct site_status *status = &j->view->site.status;
     bool is_final = status->role == SITE_FROZEN;
     site_ends_read(&s->other, &j->task);
-    if (standby_has_all(s, is_final)) {
+    if (standby_has_all(s, is_final) && gateway_time_ms(j->run->gateway) < status->until_ms) {
         job_note(j, JOB_LINK)->waiting.code = NULL;
         set_role(s, is_final ? SITE_STANDBY : SITE_DRAINING, is_final ? 0 : status->until_ms);
     } else if (now_ms(s) - j->began_ms < SITE_CLOSE_BEHIND_MS) {

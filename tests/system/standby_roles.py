@@ -1,5 +1,4 @@
 """The roles of two sites: the transport, what a standby refuses, switchovers, failovers and fencing."""
-import base64
 import contextlib
 import json
 import pathlib
@@ -19,6 +18,7 @@ from webhook_receiver import POLICY, Receiver, apply
 from node import main, wait
 
 LOADING, NO_COORDINATOR, NOT_ENOUGH_REPLICAS, FENCED, UNKNOWN_PRODUCER = 14, 15, 19, 47, 49
+METADATA = 3
 OPTIONAL = ("--governance", "optional")
 JSON = {"format": "json", "schema": {"type": "object"}}
 
@@ -59,7 +59,9 @@ def await_ends(copy, original, *topics):
 
 
 def topic_id(site, topic):
-    return base64.urlsafe_b64decode(site.http("GET", f"/v1/topics/{topic}")[1]["status"]["id"] + "==")
+    """In version 10 of Metadata, it follows the name."""
+    with Client(site) as client:
+        return client.send(METADATA, 10, bytes(6)).partition(bytes([len(topic) + 1]) + topic.encode())[2][:16]
 
 
 def plan(site, url, token, tls="off"):
@@ -112,7 +114,7 @@ def test_work_continues_after_a_switchover():
         records = "/v1/topics/shop.jobs/records"
         for reply in b.events("POST", records, {"n": 9}), post(b, "q", "take"), b.events("GET", records + "?group=g"):
             assert reply.problem == (503, "site.standby"), reply
-        assert numbers_of(b.events("GET", records + "?from=start").json["items"]) == [0, 1, 2]
+        assert numbers_of(b.events("GET", records + "?from=earliest").json["items"]) == [0, 1, 2]
         assert values(b, "t") == ["first"]
 
         a.switch_over(b)

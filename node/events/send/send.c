@@ -3,8 +3,8 @@
 #include "events/send/send.h"
 
 #include "base/codec.h"
-#include "catalogue/links.h"
 #include "base/mem.h"
+#include "catalogue/links.h"
 #include "events/client/client.h"
 #include "events/loop/state.h"
 #include "events/send/lanes.h"
