@@ -53,7 +53,8 @@ static const struct cli_option rotate_token_options[] = {
     END_OF_OPTIONS,
 };
 static const struct cli_option token_add_options[] = {
-    {"role", 0, "ROLE", "administrator, operator, owner, producer, consumer, auditor or viewer"},
+    {"role", 0, "ROLE",
+     "administrator, operator, owner, producer, consumer, auditor, viewer or standby"},
     {"prefix", 0, "PREFIX",
      "limit the token to topics and subjects with this prefix; can be repeated"},
     {"expires", 0, "TIME", "lifetime of the token, such as 30d, or never (default: 90d)"},

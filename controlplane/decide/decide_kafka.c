@@ -428,8 +428,7 @@ void decide_config_set(struct plan *p)
     const struct view_topic *t = ungoverned(p, "writ apply -f FILE");
     const struct view_config *config = t && ladder_is_not(p, t) ? read_configs(p) : NULL;
     if (!config ||
-        !check_min_insync(p, config, t->min_insync_replicas,
-                          partition_replicas_wanted(&t->partition[0])) ||
+        !check_min_insync(p, config, t->min_insync_replicas, placing_replicas_of(p, t)) ||
         contradicts_link(p, t, config) || cuts_alone(p, t, config) ||
         !compaction_may_begin(p, t, config) || !tiering_check_settings(p, t, config))
         return;

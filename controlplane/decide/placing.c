@@ -211,6 +211,23 @@ void placing_state(struct plan *p, const struct view_topic *t, const char *name,
     facts_put_any(&p->facts, &r);
 }
 
+int32_t placing_replicas_here(struct plan *p, int32_t replicas)
+{
+    if (p->v->site.status.term == 0)
+        return replicas;
+    int32_t serving, nodes = assign_eligible(plan_assign(p), &serving);
+    for (size_t i = 0; nodes > 0 && replicas > nodes && i < p->v->topics_all_n; i++)
+        if (view_topic_at(p->v, i)->replicas_wanted >= replicas)
+            return nodes;
+    return replicas;
+}
+
+int32_t placing_replicas_of(const struct plan *p, const struct view_topic *t)
+{
+    int32_t placed = partition_replicas_wanted(&t->partition[0]);
+    return p->v->site.status.term > 0 && t->replicas_wanted > placed ? t->replicas_wanted : placed;
+}
+
 void placing_want(struct plan *p, const struct view_topic *t, int32_t replicas)
 {
     placing_state(p, t, TOPIC_REPLICAS_WANTED, arena_printf(&p->arena, "%d", replicas));
@@ -247,8 +264,10 @@ void placing_topic(struct plan *p, const struct view_topic *t, int32_t min_insyn
     struct placing g;
     struct partition_state old, now;
     placing_open(&g, p);
-    if (replicas && t->replicas_wanted)
-        placing_want(p, t, replicas);
+    int32_t wanted = replicas;
+    replicas = placing_replicas_here(p, wanted);
+    if (wanted && (t->replicas_wanted || replicas < wanted))
+        placing_want(p, t, wanted);
     if (replicas)
         assign_topic(plan_assign(p), t);
     for (int32_t n = 0; n < t->partitions_n; n++) {

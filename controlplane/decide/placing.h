@@ -40,6 +40,10 @@ void placing_node(struct placing *g, enum placing_event event, int32_t node);
  * at once where enough of the rest is in the ISR. */
 void placing_topic(struct plan *p, const struct view_topic *t, int32_t min_insync,
                    int32_t replicas);
+/* A site that has taken over from a larger one accepts that site's numbers of replicas. These
+ * return how many of them it places, and how many a topic counts as having. */
+int32_t placing_replicas_here(struct plan *p, int32_t replicas);
+int32_t placing_replicas_of(const struct plan *p, const struct view_topic *t);
 /* Sets view_topic.replicas_wanted. The view has it only if the topic's row is written too. */
 void placing_want(struct plan *p, const struct view_topic *t, int32_t replicas);
 /* Writes a row of config that is state, not a setting. */

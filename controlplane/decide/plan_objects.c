@@ -103,7 +103,7 @@ static void add_field(struct bytes *fields, const char *pointer, int64_t old, in
 static void adjust_store(struct plan *p, const struct contract *k, const struct view_topic *store)
 {
     struct slice id = slice_of(store->id.bytes, sizeof store->id.bytes);
-    int32_t replicas = partition_replicas_wanted(&store->partition[0]);
+    int32_t replicas = placing_replicas_of(p, store);
     bool grows = partitions_for(k) > store->partitions_n, resized = k->replicas != replicas;
     struct bytes fields = {0};
     if (grows)

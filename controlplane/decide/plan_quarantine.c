@@ -72,9 +72,9 @@ static void make(struct plan *p, const struct contract *k, struct slice name)
 static void fit(struct plan *p, const struct contract *k, const struct view_topic *q)
 {
     struct slice id = slice_of(q->id.bytes, sizeof q->id.bytes);
-    int32_t replicas = partition_replicas_wanted(&q->partition[0]);
+    int32_t replicas = placing_replicas_of(p, q);
     bool grows = k->partitions > q->partitions_n, resized = k->replicas != replicas;
-    bool safer = k->min_insync_replicas != q->min_insync_replicas;
+    bool safer = k->min_insync_replicas != q->min_insync_wanted;
     if (!grows && !resized && !safer)
         return;
     struct row row = topic_row_of(p, q);

@@ -133,7 +133,7 @@ static void fit(struct plan *p, int index, const struct contract *k, const struc
     const struct view_topic *of = view_topic_live(p->v, k->name);
     bool named = rung != LADDER_DEAD && (size_t)rung <= k->retry.n;
     int64_t delay_ms = named ? ladder_delay_ms(k, rung) : view_ladder_delay_ms(t);
-    int32_t replicas = partition_replicas_wanted(&t->partition[0]);
+    int32_t replicas = placing_replicas_of(p, t);
     struct bytes fields = {0};
     if (of && of->contract && k->retention.time_ms != of->contract->retention.time_ms)
         guard_retention(p, index, t, retention_of(k, delay_ms));

@@ -167,7 +167,7 @@ int64_t topic_first_version(struct plan *p, struct slice name)
 bool topic_replicas_ok(struct plan *p, int32_t replicas, char why[160])
 {
     int32_t serving, nodes = assign_eligible(plan_assign(p), &serving);
-    if (replicas > nodes || replicas > CATALOGUE_REPLICAS_MAX)
+    if (placing_replicas_here(p, replicas) > nodes || replicas > CATALOGUE_REPLICAS_MAX)
         snprintf(why, 160, "%d replicas need as many nodes; this cluster has %d", replicas, nodes);
     else if (serving == 0)
         snprintf(why, 160, "none of the %d nodes is available", nodes);
@@ -255,6 +255,13 @@ void topic_put_partitions(struct plan *p, struct slice id, const struct view_top
         p->first_epoch, min_i64(p->v->site.status.term * SITE_EPOCH_JUMP, INT32_MAX / 2));
     struct partition_state s = {.leader_epoch = epoch, .partition_epoch = epoch};
     int32_t from = old ? old->partitions_n : 0;
+    int32_t wanted = replicas;
+    replicas = placing_replicas_here(p, wanted);
+    if (from < to && replicas < wanted) {
+        struct view_topic t = {0};
+        memcpy(t.id.bytes, id.p, sizeof t.id.bytes);
+        placing_want(p, &t, wanted);
+    }
     assign_topic(a, old);
     for (int32_t n = from; n < to; n++) {
         s.leader = -1;

@@ -8,6 +8,7 @@
 #include "broker/partitions/produce.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/role.h"
+#include "broker/partitions/tier/report.h"
 #include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/waiters.h"
 
@@ -30,8 +31,8 @@ static void partition_apply(struct broker *b, struct partition *p)
 {
     const struct view_topic *t = p->topic->view;
     bool forever = t->cleanup == CLEANUP_COMPACT; /* the newest value of a key stays */
-    int64_t local_ms = t->tiering.on ? t->tiering.local_ms : -1;
-    int64_t local_bytes = t->tiering.on ? t->tiering.local_bytes : -1;
+    int64_t local_ms = tiering_is_on(b, t) ? t->tiering.local_ms : -1;
+    int64_t local_bytes = tiering_is_on(b, t) ? t->tiering.local_bytes : -1;
     p->view = &t->partition[p->index];
     plog_set_settings(
         p->log,

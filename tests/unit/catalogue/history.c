@@ -1,5 +1,7 @@
 #include "history.h"
 
+#include "catalogue/tokens.h"
+
 #include <stdio.h>
 
 unsigned pick(struct world *w, unsigned n)
@@ -180,4 +182,101 @@ struct request *random_request(struct world *w)
     if (pick(w, 10) == 0)
         r->idempotency_key = request_text(r, pick(w, 2) ? "one" : "two");
     return r;
+}
+
+/* ---- permissions, derived topics and soft deletion ---- */
+
+struct request *accepting(struct request *r)
+{
+    static const char *const guards[] = {"loses-records", "no-administrator", "unchecked-changes"};
+    r->accept.item = arena_zalloc(&r->arena, 3, sizeof *r->accept.item);
+    for (size_t i = 0; i < 3; i++)
+        r->accept.item[r->accept.n++] = slice_str(guards[i]);
+    return r;
+}
+
+struct request *named(struct world *w, enum request_kind kind, const char *name,
+                      const char *setting, const char *value)
+{
+    struct request *r = accepting(world_request(w, kind));
+    struct view_config *config = arena_zalloc(&r->arena, 1, sizeof *config);
+    r->name = request_text(r, name);
+    if (setting)
+        *config = (struct view_config){request_text(r, setting), request_text(r, value)};
+    if (kind == REQUEST_GROUP_SETTINGS)
+        r->group = (struct request_group){.config = config, .config_n = 1};
+    else if (kind == REQUEST_TOPIC_CREATE || kind == REQUEST_CONFIG_SET)
+        r->topic = (struct request_topic){1, 1, .config = config, .config_n = setting != NULL};
+    else if (kind == REQUEST_DELETE)
+        r->deletion.kind = DOCUMENT_TOPIC;
+    return r;
+}
+
+static struct request *random_document(struct world *w)
+{
+    static const char *const documents[] = {
+        "[" TEAM("t") "," BYTES_TOPIC("m", ",\"mode\":\"quarantine\"") "]",
+        "[" TEAM("t") "," BYTES_TOPIC("m", ",\"retry\":[\"1s\",\"1m\"]") "]",
+        "[" TEAM("t") "," JSON_TOPIC("m", "{\"type\":\"array\"}", ",\"retry\":[\"5s\"]") "]",
+        "[" TEAM("t") "," BYTES_TOPIC("m", ",\"retention\":{\"cleanup\":\"compact\"}") "]",
+        "[{\"kind\":\"Policy\",\"name\":\"m\",\"prefix\":\"m\",\"deletion\":{\"grace\":\"1h\"}}]",
+        "[{\"kind\":\"Policy\",\"name\":\"m\",\"prefix\":\"m\",\"formats\":[\"avro\"]}]",
+        "[{\"kind\":\"Policy\",\"name\":\"m\",\"prefix\":\"m\"}]",
+        "[{\"kind\":\"Grant\",\"name\":\"g\",\"principals\":[\"a\"],\"role\":\"viewer\"}]",
+        "[{\"kind\":\"Quota\",\"name\":\"q\",\"principal\":\"*\",\"fetch\":\"1MB\"}]",
+    };
+    return accepting(world_documents(w, documents[pick(w, sizeof documents / sizeof *documents)]));
+}
+
+static struct request *random_secret(struct world *w)
+{
+    const char *name = pick(w, 2) ? "ada" : "bob";
+    if (pick(w, 2)) {
+        struct request *r = world_request(w, REQUEST_CREDENTIALS);
+        struct request_credential *k = arena_zalloc(&r->arena, 1, sizeof *k);
+        *k = (struct request_credential){.user = slice_str(name), .remove = pick(w, 4) == 0};
+        k->keys = (struct scram_keys){.hash = pick(w, 2) ? SCRAM_SHA_256 : SCRAM_SHA_512,
+                                      .iterations = 4096,
+                                      .salt_n = 16,
+                                      .stored_key = {(uint8_t)pick(w, 256)}};
+        r->credentials.item = k;
+        r->credentials.n = 1;
+        return r;
+    }
+    struct request *r =
+        named(w, pick(w, 3) ? REQUEST_TOKEN_ADD : REQUEST_TOKEN_REVOKE, name, NULL, NULL);
+    struct view_config *config = arena_zalloc(&r->arena, 2, sizeof *config);
+    config[0] = (struct view_config){SLICE_LIT(TOKEN_SET_PRINCIPAL), slice_str(name)};
+    config[1] = (struct view_config){SLICE_LIT(TOKEN_SET_ROLE), SLICE_LIT("viewer")};
+    r->token.config = config;
+    r->token.config_n = 2;
+    r->token.digest = slice_of(r->random, VIEW_TOKEN_DIGEST_BYTES);
+    return r;
+}
+
+struct request *any_request(struct world *w)
+{
+    struct request *r;
+    switch (pick(w, 20)) {
+    case 0:
+    case 1:
+    case 2:
+        return random_document(w);
+    case 3:
+        return random_secret(w);
+    case 4:
+        return named(w, REQUEST_TOPIC_CREATE, pick(w, 2) ? "m.dead.g" : "plain", NULL, NULL);
+    case 5:
+        return named(w, REQUEST_CONFIG_SET, "m.quarantine", "retention.ms", "12345");
+    case 6:
+        return named(w, REQUEST_GROUP_SETTINGS, "g", "consumer.session.timeout.ms", "7000");
+    case 7:
+        return named(w, pick(w, 2) ? REQUEST_DELETE : REQUEST_UNDELETE, "m", NULL, NULL);
+    case 8:
+        r = accepting(world_request(w, REQUEST_ACCESS));
+        r->access.enforce = pick(w, 2);
+        return r;
+    default:
+        return random_request(w);
+    }
 }

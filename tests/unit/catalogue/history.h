@@ -6,5 +6,12 @@
 
 unsigned pick(struct world *w, unsigned n); /* from 0 to n - 1 */
 struct request *random_request(struct world *w);
+/* Also of the kinds that need a higher cluster level. */
+struct request *any_request(struct world *w);
+
+struct request *accepting(struct request *r); /* overrides the usual guards */
+/* Such a request about one name. `setting` may be NULL. */
+struct request *named(struct world *w, enum request_kind kind, const char *name,
+                      const char *setting, const char *value);
 
 #endif

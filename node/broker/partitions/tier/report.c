@@ -4,6 +4,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+bool tiering_is_on(const struct broker *b, const struct view_topic *t)
+{
+    return t->tiering.on &&
+           (b->config.tier.has_store || b->view->tier_store_id || b->view->site.version == 0);
+}
+
 uint64_t tier_waiting_bytes(const struct partition *p)
 {
     return p->tier && p->topic->view->tiering.on ? plog_bytes_from(p->log, &p->tier->end_place) : 0;
@@ -35,7 +41,8 @@ static const struct topic_row *first_tiered(const struct broker *b)
 {
     for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_id, &it);) {
         const struct topic_row *t = it.value;
-        for (int32_t i = 0; (t->view->tiering.on || t->view->tier) && i < t->partitions_n; i++)
+        for (int32_t i = 0; (tiering_is_on(b, t->view) || t->view->tier) && i < t->partitions_n;
+             i++)
             if (t->partition[i])
                 return t;
     }
@@ -140,7 +147,8 @@ static void add_sizes(const struct broker *b, enum size size, struct metric_set 
     for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_id, &it);) {
         const struct topic_row *t = it.value;
         uint64_t sum = 0, led = 0;
-        for (int32_t i = 0; (t->view->tiering.on || t->view->tier) && i < t->partitions_n; i++) {
+        for (int32_t i = 0; (tiering_is_on(b, t->view) || t->view->tier) && i < t->partitions_n;
+             i++) {
             bool leads = t->partition[i] && t->partition[i]->tier;
             sum += leads ? size_of(t->partition[i], size) : 0;
             led += leads;

@@ -11,4 +11,7 @@ bool tier_store_alarm(const struct broker *b, char *out, size_t cap);
 bool tier_damage_alarm(const struct broker *b, char *out, size_t cap);
 uint64_t tier_waiting_bytes(const struct partition *p); /* for upload; 0 unless it leads */
 
+/* A site of a pair that has never had an object store keeps all records on its disks. */
+bool tiering_is_on(const struct broker *b, const struct view_topic *t);
+
 #endif

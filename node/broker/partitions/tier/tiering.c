@@ -7,6 +7,7 @@
 #include "broker/partitions/tier/commit.h"
 #include "broker/partitions/tier/marker.h"
 #include "broker/partitions/tier/propose.h"
+#include "broker/partitions/tier/report.h"
 #include "broker/partitions/tier/retain.h"
 #include "broker/partitions/tier/reupload.h"
 #include "broker/partitions/tier/skip.h"
@@ -111,15 +112,15 @@ void tiering_forget(struct partition *p)
     tier_cache_forget_partition(p);
 }
 
-static bool is_tiered(const struct partition *p)
+static bool is_tiered(const struct broker *b, const struct partition *p)
 {
     const struct view_topic *t = p->topic->view;
-    return t->tiering.on || (t->tier && partition_tier_row(p).version > 0);
+    return tiering_is_on(b, t) || (t->tier && partition_tier_row(p).version > 0);
 }
 
 void tiering_apply(struct broker *b, struct partition *p)
 {
-    if (!p->lead || !is_tiered(p) || b->config.borrowed)
+    if (!p->lead || !is_tiered(b, p) || b->config.borrowed)
         tiering_resign(b, p);
     else if (p->tier)
         tier_commit_observe(b, p->tier);
@@ -146,7 +147,7 @@ bool tiering_cut(struct broker *b, struct partition *p, int64_t end)
 int64_t tiering_local_start_consent(const struct broker *b, const struct partition *p, int64_t wish,
                                     int64_t held)
 {
-    if (tier_is_usable(b) || !is_tiered(p))
+    if (tier_is_usable(b) || !is_tiered(b, p))
         return wish;
     return min_i64(wish, max_i64(held, partition_tier_row(p).start));
 }
