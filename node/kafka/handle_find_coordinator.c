@@ -80,6 +80,11 @@ static struct found find_one(struct broker *b, const struct request_row *row,
                               key_type == KEY_GROUP ? ACCESS_GROUP : ACCESS_TRANSACTIONAL_ID, key);
     if (refused)
         return (struct found){.error = refused, .message = ACCESS_REFUSED, .node = nowhere};
+    /* Applications retry until they reach the primary, but a command stays at its site. */
+    if (row->conn && row->conn->by_api && b->view->site.status.role >= SITE_STANDBY)
+        return (struct found){WIRE_E_POLICY_VIOLATION,
+                              "groups and transactions are served only by the primary site",
+                              nowhere};
     if (key_type == KEY_GROUP)
         return find_group(b, alive, key);
     if (key_type == KEY_TRANSACTION)

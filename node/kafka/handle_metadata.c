@@ -156,7 +156,9 @@ static void metadata_created(struct broker *b, struct request_row *row, uint32_t
     struct metadata_work *work = row->work;
     /* Made by another request in the meantime: it is there, which is what was wanted. */
     if (r->code != ERR_OK && !slice_eq_str(slice_str(r->reason), "topic.exists"))
-        work->error[part] = catalogue_error(r);
+        work->error[part] = slice_starts(slice_str(r->reason), SLICE_LIT("site."))
+                                ? WIRE_E_LEADER_NOT_AVAILABLE
+                                : catalogue_error(r);
     const struct wire_metadata_request *req = row->request;
     /* The response has no place for the message. */
     if (r->code == ERR_LIMIT || slice_eq_str(slice_str(r->reason), "replicas.too-many"))
@@ -227,7 +229,8 @@ static void metadata_begin(struct broker *b, struct request_row *row)
             work->error[i] = refused;
         if (refused)
             continue;
-        if (catalogue_ask(b, metadata_create_request(b, req->topics[i].name), row, (uint32_t)i,
+        if (site_accepts_writes(&b->view->site) &&
+            catalogue_ask(b, metadata_create_request(b, req->topics[i].name), row, (uint32_t)i,
                           metadata_created)) {
             row->left++;
             asked++;

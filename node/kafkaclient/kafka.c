@@ -266,6 +266,8 @@ int kafka_coordinator(struct kafka *k, struct slice group, int32_t *node, struct
         return rc;
     const struct wire_find_coordinator_response *found = response;
     *node = found->node_id;
+    if (found->error_code == WIRE_E_POLICY_VIOLATION)
+        return err_set(err, ERR_CONFLICT, "%.*s", SLICE_FMT(found->error_message));
     return kafka_error(found->error_code, "group", group, -1, err);
 }
 

@@ -116,6 +116,8 @@ def test_work_continues_after_a_switchover():
             assert reply.problem == (503, "site.standby"), reply
         assert numbers_of(b.events("GET", records + "?from=earliest").json["items"]) == [0, 1, 2]
         assert values(b, "t") == ["first"]
+        assert "try again" in b.kcat("-L", "-t", "new").stdout
+        assert "only by the primary" in b.command("group", "reset", "g", "--topic", "t", "--to", "0", "--execute", code=1).stderr
 
         a.switch_over(b)
         assert client.responses.read(1) == b"" and write_error(a, "t") == NOT_ENOUGH_REPLICAS
@@ -197,6 +199,24 @@ def test_a_failover_skips_nothing():
         a.await_role("deposed")
 
 
+def test_dead_letters_stay_until_their_redrive_is_copied():
+    with balanced(SiteNode, SiteNode, *OPTIONAL) as (a, b):
+        a.make_topic("shop.jobs", value=JSON, retry=["1h"])
+        send(a, [0])
+        assert report(a, "q", "reject", take_exactly(a, "q", 1)).status == 200
+        wait(lambda: b.records("shop.jobs.dead.q"))
+        await_ends(b, a)
+        a.balancer.stalled_topic = topic_id(a, "__consumer_offsets")
+        a.command("redrive", "shop.jobs", "--group", "q")
+        for number in 1, 2:  # Fetch responses with the new start arrive
+            send(a, [number])
+            b.await_records(a, "shop.jobs")
+        assert b.records("shop.jobs.dead.q") and not a.records("shop.jobs.dead.q")
+        a.balancer.stalled_topic = None
+        a.switch_over(b)
+        assert not b.records("shop.jobs.dead.q") and numbers_of(take_exactly(b, "q", 3)) == [0, 1, 2]
+
+
 def test_a_primary_without_a_link_is_deposed():
     with pair(both_ways=False) as (a, b):
         a.produce("t", ["x"])
@@ -216,6 +236,28 @@ def test_a_primary_outlasts_its_standby():
         wait(lambda: write_error(a, "t") == 0)
         assert "the other site has not responded" in a.log()
         a.await_role("primary")
+
+
+def test_a_frozen_primary_resumes():
+    with balanced() as (a, b), Client(a) as client:
+        a.new_topic("t")
+        worker, idle = Transactions(client, "worker"), Transactions(client, "idle")
+        worker.produce("t", b"begun")
+        idle.produce("t", b"aborted")
+        await_ends(b, a, "t")
+        a.change("POST", "/v1/links/site/switchover", {"timeout": "6s"})
+        a.await_role("draining")
+        a.balancer.is_stalled = True
+        assert write_error(a, "t") == NOT_ENOUGH_REPLICAS
+        worker.produce("t", b"finished")
+        worker.end()
+        a.await_role("frozen")
+        assert commit_error(a, worker) == NO_COORDINATOR
+        a.await_role("primary")
+        worker.produce("t", b"resumed")
+        worker.end()
+        a.balancer.is_stalled = False
+        wait(lambda: values(b, "t") == ["begun", "finished", "resumed"])
 
 
 def test_clusters_finish_an_interrupted_switchover():

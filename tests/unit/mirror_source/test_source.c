@@ -14,7 +14,7 @@ enum { BROKER = 7, BROKER_PORT = 3, UPSTREAMS_MAX = 16, SESSION_MS = 10000 };
 struct upstream {
     const struct upstream_handler *handler;
     void *arg;
-    int32_t port;
+    int32_t port, node;
     struct bytes in; /* requests without a response */
     bool is_closed;
 };
@@ -48,7 +48,8 @@ static struct upstream *open_foreign(struct gateway *g, const struct foreign_bro
 {
     (void)g;
     assert_true(w.upstreams_n < UPSTREAMS_MAX && slice_eq_str(to->host, "::1"));
-    w.upstream[w.upstreams_n] = (struct upstream){.handler = handler, .arg = arg, .port = to->port};
+    w.upstream[w.upstreams_n] =
+        (struct upstream){.handler = handler, .arg = arg, .port = to->port, .node = to->node};
     return &w.upstream[w.upstreams_n++];
 }
 
@@ -279,6 +280,41 @@ static void test_verifies_a_moved_broker(void **state)
     expect(1, "link.other-cluster");
 }
 
+static struct upstream *accept_upgrade(struct upstream *u, int32_t asked, int32_t responder)
+{
+    struct wire_api_versions_response_api api = {WIRE_METADATA, 0, 11};
+    assert_int_equal(u->node, asked);
+    u->handler->upgraded(u->arg, responder);
+    u->handler->opened(u->arg);
+    respond(u, WIRE_API_VERSIONS,
+            &(struct wire_api_versions_response){.api_keys = &api, .api_keys_n = 1});
+    respond_metadata(u);
+    return u;
+}
+
+static void test_prefers_the_url_of_a_sites_node(void **state)
+{
+    struct slice urls[] = {SLICE_LIT("https://[::1]:1"), SLICE_LIT("https://[::1]:2")};
+    (void)state;
+    source_close(w.source);
+    w.source =
+        source_open(&w.gateway, &(struct link_source){.kind = LINK_KIND_WRIT, .servers = {urls, 2}},
+                    (struct view_link){SLICE_LIT("token\n"), SLICE_LIT("old")});
+    ask(BROKER);
+    struct upstream *relayed = accept_upgrade(newest(1), BROKER, BROKER + 1);
+    accept_upgrade(newest(2), SOURCE_ANY_BROKER, BROKER);
+    respond_metadata(relayed);
+    expect(1, "");
+    ask(BROKER);
+    assert_true(relayed->is_closed);
+    drop(accept_upgrade(newest(2), BROKER, BROKER));
+    expect(1, "link.unreachable");
+    pass(100);
+    ask(BROKER);
+    respond_metadata(accept_upgrade(newest(1), BROKER, BROKER + 1));
+    expect(1, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -288,6 +324,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_never_sends_twice, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_renews_before_the_session_ends, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_verifies_a_moved_broker, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_prefers_the_url_of_a_sites_node, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
