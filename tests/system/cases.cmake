@@ -28,6 +28,8 @@ list(APPEND slow_cases
 list(APPEND slow_cases "^link_copy[.]")
 list(APPEND slow_cases "^rules[.]proofs" "^link_catalogue[.]")
 list(APPEND slow_cases "^tier_features[.]")
+list(APPEND slow_cases "^standby_records[.]")
+list(APPEND soak_cases "^standby_records[.]three_nodes")
 list(APPEND slow_cases "^tier_offline[.]" "^tier_store[.](keys_are|a_web)")
 set(quick_cases # exceptions to the above
     "^cluster[.](leader_is_killed|every_node_answers|a_node_joins)" "^compaction[.]the_newest_stays"
