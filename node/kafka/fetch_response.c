@@ -4,6 +4,7 @@
 #include "broker/partitions/start.h"
 #include "broker/partitions/visible.h"
 #include "broker/sessions/fetch_session.h"
+#include "broker/sessions/misdirected.h"
 #include "broker/sessions/nodes.h"
 #include "broker/sessions/quotas.h"
 #include "kafka/fetch.h"
@@ -61,7 +62,8 @@ static void fetch_tell_leaders(const struct broker *b, struct request_row *row,
             const struct view_partition *v = &t->view->partition[o->partition_index];
             const struct node_address *leader = nodes_find(node, n, v->leader);
             /* A leader without a lease must not name itself, or the client would retry at once. */
-            if (!leader || (leader->id == b->config.node_id && !fenced))
+            if (!leader || conn_is_off_primary(b, row->conn) ||
+                (leader->id == b->config.node_id && !fenced))
                 continue;
             o->current_leader.leader_id = v->leader;
             o->current_leader.leader_epoch = v->leader_epoch;

@@ -12,6 +12,7 @@
 #include "broker/partitions/retry_delay.h"
 #include "broker/sessions/fetch_session.h"
 #include "broker/sessions/login.h"
+#include "broker/sessions/misdirected.h"
 #include "broker/sessions/quotas.h"
 #include "kafka/fetch.h"
 #include "kafka/handlers.h"
@@ -203,7 +204,7 @@ static void fetch_begin_part(struct broker *b, struct fetch_part *part, struct t
     const struct fetch_work *work = part->work;
     part->offset = part->from = in->fetch_offset;
     part->max_bytes = in->partition_max_bytes;
-    part->epoch = in->current_leader_epoch;
+    part->epoch = conn_leader_epoch(b, fetch_row(part)->conn, in->current_leader_epoch);
     part->last_epoch = in->last_fetched_epoch;
     part->has_readers = in->has_readers && work->follower >= 0;
     part->partition = restore_find_partition(b, fetch_row(part), t, in->partition, &part->error);

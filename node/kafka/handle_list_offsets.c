@@ -5,6 +5,7 @@
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/read.h"
 #include "broker/partitions/visible.h"
+#include "broker/sessions/misdirected.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 
@@ -130,7 +131,8 @@ static int16_t list_partition(struct broker *b, struct request_row *row, struct 
         return out->error_code;
     if (in->object.p && row->conn && row->conn->by_gateway)
         return object_store_find(p, in->object, &row->arena, &out->object_entry);
-    int16_t error = partition_check_epoch(p, in->current_leader_epoch);
+    int16_t error =
+        partition_check_epoch(p, conn_leader_epoch(b, row->conn, in->current_leader_epoch));
     return error ? error : list_one(b, row, p, in->timestamp, out);
 }
 

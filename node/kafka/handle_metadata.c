@@ -1,6 +1,7 @@
 /* Metadata (3): brokers, topics, leaders; and automatic creation of topics where governance is off.
  */
 #include "broker/catalogue_wait.h"
+#include "broker/sessions/misdirected.h"
 #include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
 #include "kafka/permits.h"
@@ -58,7 +59,8 @@ static void metadata_topic(const struct broker *b, const struct view_topic *t,
         bool hidden = restore_hides(b, row, t, i);
         p->leader_id = hidden ? -1 : v->leader;
         /* librdkafka validates its position only if the leader appears with a new epoch. */
-        p->leader_epoch = v->leader_epoch - (hidden && v->leader_epoch > 0);
+        p->leader_epoch =
+            conn_leader_epoch(b, row->conn, v->leader_epoch - (hidden && v->leader_epoch > 0));
         p->error_code = p->leader_id < 0 ? WIRE_E_LEADER_NOT_AVAILABLE : 0;
         p->replica_nodes = (int32_t *)v->replicas;
         p->replica_nodes_n = v->replicas_n;

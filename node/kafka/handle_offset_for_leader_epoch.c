@@ -4,6 +4,7 @@
 #include "kafka/handlers.h"
 
 #include "base/minmax.h"
+#include "broker/sessions/misdirected.h"
 
 /* A restore writes old records in a new epoch, and an elected log may have missed a change of
  * history. The catalogue then knows where an epoch ends for a consumer, and the log does not. */
@@ -24,7 +25,8 @@ static void follow_history(const struct partition *p, int32_t epoch,
         o->end_offset = max_i64(o->end_offset, history_reused_from(h)); /* of the deleted topic */
 }
 
-static void epoch_end(const struct broker *b, const struct topic_row *t, int16_t refused,
+static void epoch_end(const struct broker *b, const struct conn *c, const struct topic_row *t,
+                      int16_t refused,
                       const struct wire_offset_for_leader_epoch_request_partition *in,
                       struct wire_offset_for_leader_epoch_response_partition *o)
 {
@@ -36,7 +38,7 @@ static void epoch_end(const struct broker *b, const struct topic_row *t, int16_t
     const struct partition *p =
         partition_find(b, (struct topic_row *)(uintptr_t)t, in->partition, &o->error_code);
     if (p)
-        o->error_code = partition_check_epoch(p, in->current_leader_epoch);
+        o->error_code = partition_check_epoch(p, conn_leader_epoch(b, c, in->current_leader_epoch));
     if (!o->error_code && (view_history(t->view, in->partition).refilling ||
                            view_topic_is_restoring(b->view, t->view)))
         o->error_code = WIRE_E_NOT_LEADER_OR_FOLLOWER; /* the end is not known yet */
@@ -71,7 +73,7 @@ static void offset_for_leader_epoch_begin(struct broker *b, struct request_row *
         int16_t error =
             refused ? refused : access_refused(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC, in->topic);
         for (int32_t k = 0; k < in->partitions_n; k++)
-            epoch_end(b, t, error, &in->partitions[k], &o->partitions[k]);
+            epoch_end(b, row->conn, t, error, &in->partitions[k], &o->partitions[k]);
     }
     row_answer(b, row, &resp);
 }

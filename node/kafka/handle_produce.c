@@ -1,6 +1,7 @@
 /* Produce (0): a client's write. Checks its permissions, hands its batches to an append
  * (broker/partitions/append.h), and gathers the results into one response. */
 #include "broker/old_forms.h"
+#include "broker/sessions/misdirected.h"
 #include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
@@ -46,7 +47,7 @@ static void produce_tell_leaders(const struct broker *b, struct request_row *row
         for (int32_t j = 0; j < t->partition_responses_n; j++) {
             struct wire_produce_response_partition *o = &t->partition_responses[j];
             if (o->error_code == WIRE_E_NOT_LEADER_OR_FOLLOWER && topic &&
-                o->index < topic->view->partitions_n)
+                !conn_is_off_primary(b, row->conn) && o->index < topic->view->partitions_n)
                 tell_leader(&topic->view->partition[o->index], node, n, o, resp);
         }
     }

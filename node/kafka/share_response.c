@@ -1,5 +1,6 @@
 /* Builds the responses that carry records of queues. The records are not copied: they are sent as
  * file ranges and buffers between the encoded fields. */
+#include "broker/sessions/misdirected.h"
 #include "broker/sessions/nodes.h"
 #include "kafka/share.h"
 
@@ -20,7 +21,7 @@ struct wire_share_leader share_leader_of(const struct broker *b, struct request_
     const struct view_partition *v = &t->view->partition[index];
     const struct node_address *at = nodes_find(leaders->known, leaders->known_n, v->leader);
     /* A leader without a lease must not name itself, or the client would retry at once. */
-    if (!at || at->id == b->config.node_id)
+    if (!at || at->id == b->config.node_id || conn_is_off_primary(b, row->conn))
         return wire_share_leader_default;
     int32_t i = 0;
     while (i < leaders->nodes_n && leaders->node[i].node_id != at->id)

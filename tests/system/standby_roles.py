@@ -58,10 +58,14 @@ def await_ends(copy, original, *topics):
     wait(lambda: all(end_of(copy, t) == end_of(original, t) for t in (*topics, "__consumer_offsets")), seen=copy.link_status)
 
 
+def metadata_of(client, topic):
+    """What follows the topic's name in version 10."""
+    return client.send(METADATA, 10, bytes(6)).partition(bytes([len(topic) + 1]) + topic.encode())[2]
+
+
 def topic_id(site, topic):
-    """In version 10 of Metadata, it follows the name."""
     with Client(site) as client:
-        return client.send(METADATA, 10, bytes(6)).partition(bytes([len(topic) + 1]) + topic.encode())[2][:16]
+        return metadata_of(client, topic)[:16]
 
 
 def plan(site, url, token, tls="off"):
@@ -107,7 +111,9 @@ def test_work_continues_after_a_switchover():
         wait(lambda: a.http("GET", "/v1/webhooks/hook/status")[1]["lag"] == 0)
         await_ends(b, a, "t", "shop.jobs")
 
-        assert write_error(b, "t") == NOT_ENOUGH_REPLICAS
+        with Client(b) as sibling:
+            assert struct.unpack_from(">hiii", metadata_of(sibling, "t"), 18) == (0, 0, 1, -1)  # the leader has no epoch
+            assert write_error(b, "t") == NOT_ENOUGH_REPLICAS and sibling.responses.read(1) == b""
         assert error_of(b, raw_client.INIT_PRODUCER_ID, 0, text(None) + struct.pack(">i", 0), 4) == LOADING
         commit = text("g") + struct.pack(">ihq", -1, 0, -1) + one_partition("t", 0, struct.pack(">qh", 1, 0))
         assert error_of(b, raw_client.OFFSET_COMMIT, 2, commit, -2) == commit_error(b, idle) == NO_COORDINATOR

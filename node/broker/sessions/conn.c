@@ -486,16 +486,14 @@ static bool conn_read(struct broker *b, struct conn *c, struct request_row *row,
         conn_close(b, c, err.msg);
         return false;
     }
-    if (b->view && !site_originates(&b->view->site) && misdirected_must_leave(b, c, h->api_key)) {
-        conn_end(b, c, MISDIRECTED_REASON);
-        return false;
-    }
     if (c->pending >= BROKER_PIPELINE_MAX) {
         conn_close(b, c, "too many requests without a response");
         return false;
     }
     b->metrics.api[WIRE_SLOT(h->api_key)].requests++;
     conn_remember_client(c, h->client_id);
+    if (b->view && conn_is_off_primary(b, c))
+        misdirected_note(b, c, h->api_key);
     return !*known || conn_decode(b, c, row);
 }
 

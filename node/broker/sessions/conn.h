@@ -43,7 +43,6 @@ struct conn {
     struct rights *rights;             /* owned; NULL until first needed (permissions.c) */
     bool closing;                      /* EFFECT_CLOSE was emitted; nothing more is sent */
     bool pumping;
-    int64_t stays_until_ms; /* it wants to write at a site that is not the primary; 0: no */
 };
 
 /* c is NULL if the connection is gone. */

@@ -5,10 +5,22 @@
 
 #include "broker/sessions/conn.h"
 
-#define MISDIRECTED_REASON "this site is not the primary"
+/* c may be NULL. */
+static inline bool conn_is_off_primary(const struct broker *b, const struct conn *c)
+{
+    return b->view->site.status.role >= SITE_STANDBY && c && conn_is_application(c) &&
+           !c->by_gateway;
+}
 
-/* Call it for each request while the site originates nothing. */
-bool misdirected_must_leave(const struct broker *b, struct conn *c, int16_t api_key);
+/* A current leader epoch, as it is told to the client or taken from it. This site's epochs may be
+ * above the primary's, and a client ignores a leader with a lower epoch than it has seen. */
+static inline int32_t conn_leader_epoch(const struct broker *b, const struct conn *c, int32_t epoch)
+{
+    return conn_is_off_primary(b, c) ? -1 : epoch;
+}
+
+/* For each request of a connection for which conn_is_off_primary holds. */
+void misdirected_note(struct broker *b, const struct conn *c, int16_t api_key);
 void misdirected_close_all(struct broker *b);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/map.h"
 #include "broker/idmap.h"
 #include "broker/limits.h"
+#include "broker/pending.h"
 #include "timer/deadline.h"
 #include "txn/ids.h"
 
@@ -54,6 +55,9 @@ struct sessions {
 
     struct node_left left[BROKER_LEFT_NODES]; /* the last nodes that stopped serving */
     size_t left_at;                           /* the next entry to use */
+
+    struct idmap misdirected; /* a set of clients, by hash, that the timer disconnects */
+    struct broker_timer misdirected_timer;
 
     /* For the handlers in node/kafka. */
     struct idmap view_polls; /* request rows that are resumed with the next view, by ID */
