@@ -29,4 +29,6 @@ const char *link_cause_code(enum link_cause cause); /* "link.truncated" */
 /* A sentence that says what has happened, and where. The status must have a cause. */
 const char *link_cause_text(const struct link_status *s, struct arena *a);
 
+enum { SITE_EPOCH_JUMP = 65536 }; /* a new primary raises all leader epochs by this much */
+
 #endif

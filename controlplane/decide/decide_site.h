@@ -2,9 +2,8 @@
 #ifndef DECIDE_DECIDE_SITE_H
 #define DECIDE_DECIDE_SITE_H
 
+#include "catalogue/links.h"
 #include "decide/plan.h"
-
-enum { SITE_EPOCH_JUMP = 65536 }; /* a new primary raises all leader epochs by this much */
 
 void decide_site(struct plan *p); /* REQUEST_SITE and REQUEST_SITE_COMMAND */
 

@@ -5,6 +5,7 @@ import struct
 import sys
 
 import objects
+from kafka.admin import NewPartitions
 from kafka.record.default_records import DefaultRecordBatchBuilder
 from link_node import OFFSET_FETCH
 from raw_client import (
@@ -60,6 +61,11 @@ class Logs:
         end = max(end for _, _, end in self.bounds(GROUPS))
         self.commit_much(["busy"] * 300, topic, 0)
         node.wait(lambda: all(start > end for _, start, _ in self.bounds(GROUPS)), seen=lambda: self.bounds(GROUPS))
+
+    def widen(self, topic, partitions, value):
+        self.admin("create_partitions", {topic: NewPartitions(partitions)})
+        for partition in range(1, partitions):
+            self.produce(topic, [value], "-p", str(partition))
 
     def await_logs(self, primary, *topics):
         for topic in topics:
@@ -198,6 +204,7 @@ def resync(kind):
         for topic in topics:
             a.new_topic(topic, 1, COMPACTED if topic == "keys" else None)
             a.produce(topic, ["k:old"], "-K:")
+        a.new_topic("wide")
         a.commit("app", "t", 1)
         b.await_logs(a, *topics, GROUPS)
         b.kill()
@@ -207,20 +214,22 @@ def resync(kind):
             client.delete_before("cut", 0, 3)
         a.rewrite_groups("t")
         a.await_values("keys", ["surplus"])
+        a.widen("wide", 3, "surplus")
         a.call("kill", "all")
         b.start()
         b.fail_over()
         for topic in topics:
             b.produce(topic, ["other:new"], "-K:")
+        b.widen("wide", 2, "new")
         a.call("start", "all", "--wait")
         if kind is Three:
             a.call("kill", 3)
         a.resync()
-        a.await_logs(b, *topics, GROUPS)
+        a.await_logs(b, *topics, "wide", GROUPS)
         b.switch_over(a)
         if kind is Three:
             a.call("start", 3, "--wait")
-            a.await_logs(b, *topics, GROUPS)
+            a.await_logs(b, *topics, "wide", GROUPS)
         for topic in topics:
             a.await_values(topic, ["old", "new"])
         assert [a.position(group, "t") for group in ("app", "busy")] == [1, -1]

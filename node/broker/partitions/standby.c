@@ -1,12 +1,32 @@
 #include "broker/partitions/standby.h"
 
+#include "catalogue/links.h"
 #include "log/clean.h"
+
+/* A failover changes the history of all partitions, and later ones begin in an epoch of its term.
+ */
+bool standby_is_saved_namesake(const struct broker *b, const struct partition *p,
+                               int32_t last_epoch)
+{
+    struct partition_history first = view_history(p->topic->view, 0);
+    struct partition_history own = view_history(p->topic->view, p->index);
+    for (int32_t i = 0; i < first.n && last_epoch >= 0 && own.n < HISTORY_CHANGES_MAX; i++) {
+        const struct history_change *c = &first.change[i];
+        if (c->cause == HISTORY_BY_FAILOVER && c->time_ms <= b->view->site.status.resynced_ms &&
+            (own.n == 0 || own.change[0].time_ms > c->time_ms) &&
+            last_epoch / SITE_EPOCH_JUMP < c->leader_epoch / SITE_EPOCH_JUMP)
+            return true;
+    }
+    return false;
+}
 
 bool standby_surplus_is_saved(const struct broker *b, const struct partition *p, int64_t end,
                               int32_t last_epoch)
 {
     struct partition_history all = view_history(p->topic->view, p->index), saved = all;
     int64_t replaced_from, saved_from;
+    if (standby_is_saved_namesake(b, p, last_epoch))
+        return true;
     while (saved.n > 0 && saved.change[saved.n - 1].time_ms > b->view->site.status.resynced_ms)
         saved.n--;
     (void)history_locate(saved, end, last_epoch, &saved_from);
