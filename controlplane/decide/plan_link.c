@@ -110,6 +110,10 @@ static void check_site_link(struct plan *p, int index, const struct document *d,
               (other && other != old && !plan_goes(p, DOCUMENT_LINK, other->name))))
         plan_violation(p, index, "limit.links", "/source/kind",
                        "a cluster can have only one Link of the kind writ");
+    else if (is_site_link(d) && !old && p->v->site.status.role == SITE_PRIMARY)
+        plan_impact(p, "link.idle", DOCUMENT_LINK, d->name, -1,
+                    "this cluster is a primary, so it copies nothing before a switchover; only a "
+                    "new cluster can start as a standby (writ init --standby)");
 }
 
 void plan_link(struct plan *p, int index, const struct document *d)

@@ -3,6 +3,7 @@
 #include "catalogue/links.h"
 #include "catalogue/site_rows.h"
 #include "decide/decide_site.h"
+#include "decide/recover.h"
 
 /* Elections continue in every role. They record changes of history, and write the topic's row
  * unchanged so that the view takes those up. */
@@ -26,8 +27,10 @@ static bool changes_copied_state(struct plan *p)
     struct slice ops = bytes_slice(&p->facts.ops);
     struct facts_reader reader = {.p = ops.p, .end = slice_end(ops), .left = p->facts.ops_n};
     struct fact f;
-    if (request_is_about_site(r) || r->kind == REQUEST_RECOVER || r->kind == REQUEST_LEVEL)
+    if (request_is_about_site(r) || r->kind == REQUEST_LEVEL)
         return false;
+    if (r->kind == REQUEST_RECOVER)
+        return r->recovery->awaits_restore;
     if (r->kind == REQUEST_RESTORE)
         return r->restore.step == RESTORE_STEP_BEGIN || r->restore.step == RESTORE_STEP_UNITS;
     while (facts_next(&reader, &f) == 1)
@@ -47,6 +50,15 @@ void site_guard(struct plan *p)
                 "%s", view_site_rejection(p->v, &p->arena));
 }
 
+/* A salvage invents rows for the logs that it finds, so the next copy must be a full one. */
+static void forget_copy(struct plan *p)
+{
+    struct view_site site = p->v->site;
+    site.copied_version = site.copied_lineage = 0;
+    struct row row = site_row(&site, &p->arena);
+    facts_put_any(&p->facts, &row);
+}
+
 void site_note_restart(struct plan *p)
 {
     const struct request *r = p->r;
@@ -57,4 +69,6 @@ void site_note_restart(struct plan *p)
     struct row row =
         lineage_next_row(p->c, be64_get(r->random + 32) ^ (uint64_t)r->now_ms, &p->arena);
     facts_put_any(&p->facts, &row);
+    if (r->kind == REQUEST_RECOVER && r->recovery->salvage && site_copies(&p->v->site))
+        forget_copy(p);
 }

@@ -1,0 +1,1 @@
+writ_fuzzer(NAME catalogue_site SOURCES fuzz_site.c USES decide catalogue base)

@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+"""What a standby copies of the catalogue, what it rejects, and what its token permits."""
+import json
+import os
+import sys
+import time
+
+from events_node import bearer
+from object_stores import DirectoryStore
+from standby_node import SiteCluster, SiteNode, pair
+
+import node
+
+
+def register(site, subject, schema):
+    return site.http("POST", f"/subjects/{subject}/versions", {"schemaType": "JSON", "schema": json.dumps(schema)})[:2]
+
+
+def await_team(a, b, name):
+    a.change("PUT", f"/v1/teams/{name}", {"kind": "Team", "name": name}, statuses=(201,))
+    node.wait(lambda: b.http("GET", f"/v1/teams/{name}")[0] == 200, 60, b.link_status)
+
+
+def test_a_standby_rejects_changes_but_not_lookups():
+    with pair() as (a, b):
+        known = register(a, "s", {"type": "object"})
+        await_team(a, b, "t")
+        primary = a.admin_urls()[0]
+        assert known[0] == 200 and register(b, "s", {"type": "object"}) == known
+        assert primary in register(b, "other", {"type": "array"})[1]["message"]
+        b.command("apply", "-f", "-", stdin=json.dumps({"kind": "Team", "name": "t"}))
+        for words in (("apply", "-f", "-"), ("delete", "team", "t"), ("token", "add", "x", "--role", "viewer"), ("token", "revoke", "site")):
+            assert primary in b.command(*words, stdin=json.dumps({"kind": "Team", "name": "u"}), code=1).stderr, words
+        plan = b.http("POST", "/v1/links/site/failover", {"dry_run": True, "accept": ["loses-records"]})[1]
+        assert plan["changes"][0]["fields"][0]["new"] == "taking-over" and b.role() == "standby", plan
+        assert "loses-records" in json.dumps(b.http("POST", "/v1/links/site/failover", {})[1]) and b.role() == "standby"
+        assert a.http("POST", "/v1/links/site/resync", {})[1]["code"] == "site.role"
+        assert a.http("POST", "/v1/links/site/promote", {"topics": ["*"]})[1]["code"] == "link.kind"
+        for wrong in ({"topics": ["x"]}, {"source": {"kind": "writ", "servers": [a.kafka]}},
+                      {"source": {"kind": "writ", "servers": [primary + "/v1"]}}, {"source": {"servers": [a.kafka]}, "topics": ["x"]}):
+            link = {"kind": "Link", "name": "site", "source": {"kind": "writ", "servers": [primary]}, **wrong}
+            assert b.http("PUT", "/v1/links/site", link)[0] in (409, 422), wrong
+        assert b.http("POST", "/v1/rotate/token", {})[0] == 200
+
+
+def test_the_token_is_only_for_the_link():
+    with pair() as (a, b):
+        a.make_topic("shop.t")
+        others = [a.command("token", "add", name, "--role", *more).stdout.strip()
+                  for name, *more in (("op", "operator"), ("some", "administrator", "--prefix", "shop."))]
+        for access in ("off", "on"):
+            for method, path in (("GET", "/v1/topics"), ("GET", "/v1/tokens"), ("POST", "/v1/kafka"), ("POST", "/v1/kafka?purpose=backup"),
+                                 ("POST", "/v1/links/site/switchover")):
+                assert a.http(method, path, token=False, headers=bearer(a.site_token))[0] == 403, (access, path)
+            assert a.events("GET", "/v1/topics/shop.t/records", token=a.site_token).status == 403
+            for token in others:
+                assert a.http("POST", "/v1/tokens", {"name": "x", "role": "standby"}, token=False, headers=bearer(token))[0] == 403
+            await_team(a, b, access)
+            a.command("access", "on", "--accept", "no-administrator")
+
+
+def test_many_pages_pass_through_both_controllers():
+    with pair(SiteCluster, SiteCluster, both_ways=False) as (a, b):
+        topics = [{"kind": "Topic", "name": f"t{i}", "team": "t",
+                   "value": {"format": "json", "schema": {"description": os.urandom(40000).hex()}}} for i in range(30)]
+        await_team(a, b, "t")
+        a.change("POST", "/v1/apply", {"documents": topics})
+        await_team(a, b, "u")
+        copied = [d for d in b.http("GET", "/v1/catalogue")[1]["documents"] if d["kind"] != "Link"]
+        assert copied == a.http("GET", "/v1/catalogue")[1]["documents"]
+
+
+def test_records_outlive_the_primarys_disk_and_topic():
+    with DirectoryStore() as store, pair(lambda: SiteNode(*store.flags)) as (a, b):
+        for name in ("shop.tiered", "shop.gone"):
+            a.make_topic(name, retention={"time": "7y", "local": "1s"})
+            a.produce(name, ["{}"])
+            b.await_records(a, name)
+        a.command("delete", "topic", "shop.gone", "--accept", "loses-records")
+        a.switch_over(b)
+        retained = next(word for word in b.command("topic", "list", "--deleted").stdout.split() if word.startswith("deleted."))
+        b.command("topic", "undelete", retained)
+        a.await_records(b, retained)
+        time.sleep(1.5)  # retention.local has passed
+        assert b.records("shop.tiered", "%s") == a.records(retained, "%s") == ["{}"]
+        assert "store" not in json.dumps(b.http("GET", "/v1/status")[1]["alarms"])
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
