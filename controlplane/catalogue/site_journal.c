@@ -53,11 +53,11 @@ static void drop_older_half(struct site_journal *j)
     memmove(j->keys.p, j->keys.p + at, j->keys.n);
 }
 
-void journal_note(struct catalogue *c, const struct row *r)
+static void add_note(struct catalogue *c, const struct row *r)
 {
     struct site_journal *j = c->journal;
     bool is_partition = r->table->id == TABLE_PARTITION;
-    if (!j || !(is_partition || row_is_copied(r)))
+    if (!is_partition && !row_is_copied(r))
         return;
     if (j->keys.n + j->n * sizeof *j->note > JOURNAL_MAX_BYTES)
         drop_older_half(j);
@@ -69,4 +69,30 @@ void journal_note(struct catalogue *c, const struct row *r)
     if (last > 0 && j->note[last - 1].version == j->note[last].version &&
         slice_eq(journal_key(j, last - 1), journal_key(j, last)))
         j->keys.n = j->note[--j->n].at;
+}
+
+static void note_unchecked(struct catalogue *c, enum table_id table)
+{
+    sqlite3_stmt *st = rows_query(
+        &c->rows, arena_printf(&c->scratch, "SELECT * FROM %s WHERE unchecked<>'' ORDER BY 1, 2",
+                               table_of(table)->name));
+    while (rows_step(st)) {
+        struct row r;
+        rows_column_row(st, table, &r);
+        add_note(c, &r);
+    }
+    (void)sqlite3_finalize(st);
+}
+
+void journal_note(struct catalogue *c, const struct row *r)
+{
+    if (!c->journal)
+        return;
+    add_note(c, r);
+    /* Switching access accepts the unchecked rows, which changes their exported form. */
+    if (r->table->id == TABLE_META && meta_key_of(r->cell[META_NAME].b) == META_KEY_ACCESS &&
+        c->rows.newer) {
+        note_unchecked(c, TABLE_DOCUMENT);
+        note_unchecked(c, TABLE_CREDENTIAL);
+    }
 }

@@ -33,14 +33,15 @@ def test_a_standby_rejects_changes_but_not_lookups():
             assert primary in b.command(*words, stdin=json.dumps({"kind": "Team", "name": "u"}), code=1).stderr, words
         plan = b.http("POST", "/v1/links/site/failover", {"dry_run": True, "accept": ["loses-records"]})[1]
         assert plan["changes"][0]["fields"][0]["new"] == "taking-over" and b.role() == "standby", plan
-        assert "loses-records" in json.dumps(b.http("POST", "/v1/links/site/failover", {})[1]) and b.role() == "standby"
-        assert a.http("POST", "/v1/links/site/resync", {})[1]["code"] == "site.role"
+        unaccepted = b.http("POST", "/v1/links/site/failover", {"accept": []})
+        assert unaccepted[0] == 422 and b.role() == "standby", unaccepted
+        assert a.http("POST", "/v1/links/site/resync", "{}")[1]["code"] == "site.role"
         assert a.http("POST", "/v1/links/site/promote", {"topics": ["*"]})[1]["code"] == "link.kind"
         for wrong in ({"topics": ["x"]}, {"source": {"kind": "writ", "servers": [a.kafka]}},
                       {"source": {"kind": "writ", "servers": [primary + "/v1"]}}, {"source": {"servers": [a.kafka]}, "topics": ["x"]}):
             link = {"kind": "Link", "name": "site", "source": {"kind": "writ", "servers": [primary]}, **wrong}
             assert b.http("PUT", "/v1/links/site", link)[0] in (409, 422), wrong
-        assert b.http("POST", "/v1/rotate/token", {})[0] == 200
+        assert b.http("POST", "/v1/rotate/token", "{}")[0] == 200
 
 
 def test_the_token_is_only_for_the_link():

@@ -140,6 +140,25 @@ static void pages_count_only_in_order(void **state)
     cluster_refused(b, late, ERR_CONFLICT, "site.changed");
 }
 
+static void access_is_switched_between_two_pages(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    struct view_unchecked unchecked;
+    struct bytes cursor = {0};
+    for (int i = 0; !view_next_unchecked(cat_view(a->a), &(size_t){0}, &unchecked); i++) {
+        assert_true(i < 1000);
+        (void)sites_copy(a, b);
+        change(a, 1);
+    }
+    cluster_topic(a, "later", 1, 1, 0);
+    cluster_do(b, sites_page(a, b, &cursor, 60), false);
+    struct request *r = accepting(world_request(a, REQUEST_ACCESS));
+    r->access.enforce = true;
+    cluster_do(a, r, true);
+    cluster_do(b, sites_page(a, b, &cursor, SITE_PAGE_BYTES), true);
+    sites_compare(a, b);
+}
+
 static void a_change_costs_its_own_size(void **state)
 {
     struct world *a = *state, *b = a + 1;
@@ -272,6 +291,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         PAIR(pages_count_only_in_order),
+        PAIR(access_is_switched_between_two_pages),
         PAIR(a_change_costs_its_own_size),
         PAIR(a_primary_that_went_back_is_not_followed),
         PAIR(only_its_own_primary_is_followed),
