@@ -55,6 +55,8 @@ list(APPEND slow_cases "^link_status[.]")
 list(APPEND soak_cases "^console_links[.]" "^alarms[.]links" "^link_status[.]cluster")
 list(APPEND slow_cases "^standby_roles[.]")
 list(APPEND soak_cases "^standby_roles[.](clusters|a_frozen)") # the second must act within a second
+list(APPEND slow_cases "^standby_audit[.]")
+list(APPEND soak_cases "^standby_audit_losses[.]")
 list(APPEND soak_cases "^console_provider[.]")
 list(APPEND soak_cases "^console_outage[.]") # takes minutes
 list(APPEND soak_cases "^logs[.]fatal") # a dying node waits only briefly for its peer

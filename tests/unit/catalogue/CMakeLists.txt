@@ -10,7 +10,7 @@ if(TARGET writ_schema)
     writ_test(NAME catalogue_${name} SOURCES test_${name}.c history.c help.c USES decide catalogue sign base
               LIBS libsodium)
   endforeach()
-  foreach(name nodes partitions code cluster recover partition_history yield tier tiering links)
+  foreach(name audit_copies nodes partitions code cluster recover partition_history yield tier tiering links)
     writ_test(NAME catalogue_${name} SOURCES test_${name}.c cluster.c help.c USES decide catalogue sign base
               LIBS libsodium)
   endforeach()

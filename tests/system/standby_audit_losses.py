@@ -1,0 +1,101 @@
+"""The copied audit logs of a pair survive the loss of nodes and sites, and recoveries."""
+import shutil
+import sys
+
+from governing import TEAM
+from proofs import next_millisecond
+from signed_groups import ORDERS, PRODUCER, apply, contract, new_key, post, signed
+from standby_audit import (
+    GOVERNED,
+    assert_proved,
+    await_log,
+    id_of,
+    output,
+    own_log,
+    resync,
+)
+from standby_node import SiteCluster, SiteNode, pair
+
+import node
+
+
+def test_nodes_and_sites_are_replaced():
+    with pair(SiteNode, SiteCluster, *GOVERNED, both_ways=False) as (a, b):
+        apply(a, TEAM, PRODUCER, contract(partitions=1))
+        post(a, signed(new_key(a), ORDERS, 1)[0])
+        next_millisecond()
+        apply(a, contract(partitions=1, description="second"))
+        for version in range(3):  # entries that are longer than a page
+            apply(a, *({**TEAM, "name": f"t{i}", "description": str(version) * 400} for i in range(1900)))
+        a_id, log = id_of(a), own_log(a)
+        b.await_records(a, ORDERS)
+        for n in b.status["nodes"]:
+            await_log(n["data"], a_id, log)
+        a.kill()
+        b.fail_over()
+        spare = next(n for n in (3, 2) if n not in b.partition(ORDERS)["replicas"])
+        b.call("term", spare)
+        b.call("wipe", spare)
+        b.call("start", spare, "--wait")
+        await_log(b.node(spare)["data"], a_id, log)
+        assert_proved(b, 0, 1, a_id)
+        with SiteNode("--as-standby", *GOVERNED) as c:
+            c.link_site(b.admin_urls(), b.site_token)
+            await_log(c.data, id_of(b), own_log(b))
+            assert [s["site"] for s in output(c, "audit", "verify")["sites"]] == [a_id, id_of(b)]
+            assert_proved(c, 0, 1, a_id)
+
+
+def recover(c):
+    c.writ("recover", "--accept", "loses-records", at=1)
+    c.call("start", "1")
+    node.wait(lambda: c.call("status") and c.node(1)["state"] == "up", 120)
+
+
+def test_primary_is_recovered():
+    with pair(SiteCluster, SiteNode) as (a, b):
+        a_id = id_of(a)
+        a.new_topic("t")
+        a.produce("t", ["kept"])
+        a.call("term", "1")
+        a.produce("t", ["lost"])
+        for i in range(10):
+            a.standby_token(f"lost-{i}")
+        log = own_log(a)
+        await_log(b.data, a_id, log)
+        b.await_records(a, "t")
+        a.call("kill", "2", "3")
+        recover(a)
+        a.produce("t", ["new"])
+        await_log(b.data, f"{a_id}.2", own_log(a))
+        await_log(b.data, a_id, log)
+        assert b.consume("t") == ["kept", "lost"]
+        assert resync(b)["records"] == 1
+        b.await_records(a, "t")
+        a.switch_over(b)
+        assert output(b, "audit", "verify")["ok"]
+
+
+def test_standby_is_recovered():
+    with pair(SiteNode, SiteCluster) as (a, b):
+        a.new_topic("t", 3)
+        for k in "012":
+            a.produce("t", ["before"], "-p", k)
+        b.await_records(a, "t")
+        b.call("term", "1")
+        shutil.rmtree(f"{b.node(1)['data']}/sites")
+        b.call("start", "1", "--wait")
+        await_log(b.node(1)["data"], id_of(a), own_log(a))
+        b.call("kill", "1", "2", "3")
+        recover(b)
+        a.produce("t", ["after"])
+        a.standby_token("after")
+        assert b.role() == "standby"
+        b.await_records(a, "t")
+        await_log(b.data, id_of(a), own_log(a))
+        a.switch_over(b)
+        assert output(b, "audit", "verify")["ok"]
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
