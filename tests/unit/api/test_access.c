@@ -103,6 +103,7 @@ static void test_every_route(void **state)
                           !strcmp(route[i].path, "/v1/restore/catalogue") ||
                           !strcmp(route[i].path, "/v1/webhooks/{name}/secret") ||
                           !strcmp(route[i].path, "/v1/links/{name}/acls") ||
+                          !strcmp(route[i].path, "/v1/links/{name}/histories") ||
                           !strcmp(route[i].path, "/v1/damage");
         if (reads && privileged)
             assert_int_equal(route[i].need.operation, ACCESS_ALTER);
