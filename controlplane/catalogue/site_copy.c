@@ -60,6 +60,7 @@ static struct slice *find_or_add(struct site_copy *copy, const struct row *key)
         return row;
     row = arena_zalloc(&copy->arena, 1, sizeof *row);
     map_put(&copy->by_key, bytes_slice(&copy->key), row);
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     MEM_ROOM(copy->row, copy->n, copy->cap, 64);
     copy->row[copy->n++] = row;
     return row;

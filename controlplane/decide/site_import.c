@@ -66,6 +66,7 @@ static struct imported_topic *topic_of(struct importing *x, struct slice id)
     t->id = arena_copy(&x->p->arena, id);
     t->old = copied_topic(x->p->v, id);
     map_put(&x->topic_by_id, id, t);
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     MEM_ROOM(x->topic, x->topics_n, x->topics_cap, 16);
     x->topic[x->topics_n++] = t;
     return t;

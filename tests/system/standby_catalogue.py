@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What a standby copies of the catalogue, what it rejects, and what its token permits."""
 import json
 import os

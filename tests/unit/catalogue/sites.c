@@ -89,10 +89,11 @@ size_t sites_copy(struct world *from, struct world *to)
 static void dump_table(struct catalogue *c, enum table_id id, struct bytes *out)
 {
     static const char *const where[TABLE_ID_END] = {
-        [TABLE_META] = "name GLOB 'next_*' OR name GLOB '[dgprsw]*/*' OR name IN ('access', "
-                       "'governance_off', 'registry', 'producer_ids_from')",
-        [TABLE_TOPIC] = "id " NOT_RETAINED,
-        [TABLE_CONFIG] = "name<>'~replicas' AND name NOT GLOB '~history/*' AND topic " NOT_RETAINED,
+        [TABLE_META] = ("name GLOB 'next_*' OR name GLOB '[dgprsw]*/*' OR name IN ('access', "
+                        "'governance_off', 'registry', 'producer_ids_from')"),
+        [TABLE_TOPIC] = ("id " NOT_RETAINED),
+        [TABLE_CONFIG] =
+            ("name<>'~replicas' AND name NOT GLOB '~history/*' AND topic " NOT_RETAINED),
         [TABLE_CLAIM] = "name NOT GLOB '~deleted.*'",
         [TABLE_DOCUMENT] = "kind<>'Link'",
         [TABLE_PARTITION] = "0",

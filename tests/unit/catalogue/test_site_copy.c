@@ -1,6 +1,8 @@
 /* One catalogue copied into another. SITE_SEEDS sets the number of random histories. */
 #include "sites.h"
 
+#include "catalogue/site_journal.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -159,6 +161,25 @@ static void access_is_switched_between_two_pages(void **state)
     sites_compare(a, b);
 }
 
+static void an_overflowing_journal_leads_to_a_full_copy(void **state)
+{
+    static const uint8_t name[4096];
+    struct world *a = *state, *b = a + 1;
+    struct row r = row_new(TABLE_TEAM);
+    (void)sites_copy(a, b);
+    change(a, 40);
+    for (size_t i = 0; i < 3000; i++) {
+        r.cell[TEAM_NAME].b = slice_of(name, sizeof name - i % 2);
+        journal_note(a->a, &r);
+        journal_note(a->b, &r);
+    }
+    for (int i = 0; i < 2; i++) {
+        change(a, 40);
+        assert_in_range(sites_copy(a, b), 1, 100000);
+        sites_compare(a, b);
+    }
+}
+
 static void a_change_costs_its_own_size(void **state)
 {
     struct world *a = *state, *b = a + 1;
@@ -292,6 +313,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         PAIR(pages_count_only_in_order),
         PAIR(access_is_switched_between_two_pages),
+        PAIR(an_overflowing_journal_leads_to_a_full_copy),
         PAIR(a_change_costs_its_own_size),
         PAIR(a_primary_that_went_back_is_not_followed),
         PAIR(only_its_own_primary_is_followed),
