@@ -1,4 +1,5 @@
 #include "txn/producer.h"
+#include "txn/last_offset.h"
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -376,6 +377,12 @@ void txn_record(struct txn_producers *t, const struct txn_batch *b, int64_t base
         p = make(t, b->producer_id, now_ms);
     }
     store(t, p, b, base_offset, append_time_ms, now_ms);
+}
+
+int64_t txn_last_offset(const struct txn_producers *t, int64_t producer_id)
+{
+    const struct producer *p = find(t, producer_id);
+    return p && p->n ? stored_at(p, (uint8_t)(p->n - 1))->base_offset : -1;
 }
 
 /* The first batch of a producer is of epoch 0 and sequence 0, and while it is remembered nothing

@@ -10,10 +10,12 @@
  * that another one leads. While that may be, the ones behind it are told to come again too. They
  * come in order then. */
 #include "broker/partitions/sequence.h"
+#include "broker/failover.h"
 #include "broker/lease.h"
 #include "broker/partitions/stable.h"
 
 #include "base/log.h"
+#include "txn/last_offset.h"
 
 struct txn_batch sequence_batch(const struct wire_batch *batch)
 {
@@ -106,6 +108,14 @@ static bool may_begin_here(const struct broker *b, struct partition *p, const st
     return lease_confirmed(b) && insisted_ms(b, p, t) >= BROKER_GAP_UNKNOWN_MS;
 }
 
+/* The former primary may have acknowledged the missing batches, which then never come again. */
+static bool gap_spans_failover(const struct partition *p, const struct txn_batch *t)
+{
+    const struct history_change *failover = partition_failover(p);
+    return failover && txn_is_ahead(p->producers, t) &&
+           failover_follows(failover, p, txn_last_offset(p->producers, t->producer_id));
+}
+
 bool sequence_is_stored(const struct broker *b, struct partition *p, const struct wire_batch *batch,
                         struct txn_stored *stored)
 {
@@ -127,6 +137,8 @@ int16_t sequence_check(struct broker *b, struct partition *p, const struct wire_
     if ((answer == TXN_OUT_OF_ORDER || answer == TXN_UNKNOWN_PRODUCER) &&
         txn_follows_rejected(p->producers, &t, transaction_of(p, batch)))
         return 0;
+    if (answer == TXN_OUT_OF_ORDER && gap_spans_failover(p, &t))
+        answer = TXN_UNKNOWN_PRODUCER;
     switch (answer) {
     case TXN_NEXT:
         return 0;

@@ -14,13 +14,9 @@ struct search {
     void *arg;
 };
 
-/* The epoch is exact, whereas the change's offset may be lower than the end of the copy. */
 static bool is_before_failover(const struct search *s, int64_t offset)
 {
-    if (!s->failover)
-        return true;
-    int32_t epoch = plog_epoch_at(s->partition->log, offset);
-    return epoch >= 0 ? epoch < s->failover->leader_epoch : offset < s->failover->offset;
+    return !s->failover || failover_follows(s->failover, s->partition, offset);
 }
 
 static void visit_open(void *arg, int64_t producer_id)
