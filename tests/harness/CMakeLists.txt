@@ -97,6 +97,14 @@ foreach(name IN ITEMS batches_convert copy_fail_by_source copy_append task_ask_s
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 
+# Two clusters, of which one is the other's standby.
+target_sources(cluster_sim PRIVATE sites.c sites_catalogue.c sites_consumers.c sites_end.c sites_logs.c
+               sites_operator.c sites_plant.c sites_producers.c sites_roles.c)
+foreach(name IN ITEMS produce_site_rejects site_ends_find barrier_has_passed broker_site_hear_term cuts_lead cuts_abort_soon
+        history_shared_end restoring_raise_producer_ids site_guard source_decode wire_encode_request)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+
 # Each seed chooses its own features. The first ones are played twice, which checks determinism, and
 # once more with sanitizers. The others are divided so that they run side by side.
 if(NOT WRIT_SANITIZE)
@@ -109,9 +117,10 @@ foreach(first 9 37 65 93)
   set_tests_properties(cluster_sim_from_${first} PROPERTIES TIMEOUT 1200 LABELS "unit;slow" COST 50)
 endforeach()
 
-# No seed chooses --link by itself.
+# No seed chooses --link or --standby by itself.
 add_test(NAME cluster_sim_link COMMAND cluster_sim --link --mix --count 6 --quiet)
-set_tests_properties(cluster_sim_link PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+add_test(NAME cluster_sim_standby COMMAND cluster_sim --standby --mix --count 8 --quiet)
+set_tests_properties(cluster_sim_link cluster_sim_standby PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS found_seeds.txt)
 file(STRINGS found_seeds.txt found REGEX "^-")

@@ -53,12 +53,19 @@ void cluster_violation(struct cluster *c, const char *format, ...)
              (double)(c->now_us - c->began_us) / 1e6, text);
 }
 
+static void trace_begin(const struct cluster *c)
+{
+    fprintf(stderr, "%9.3f ", (double)(c->now_us - c->began_us) / 1e6);
+    if (c->other)
+        fprintf(stderr, "%c: ", 'A' + c->site);
+}
+
 void cluster_trace(const struct cluster *c, const char *format, ...)
 {
     if (!c->options.trace)
         return;
     va_list args;
-    fprintf(stderr, "%9.3f ", (double)(c->now_us - c->began_us) / 1e6);
+    trace_begin(c);
     va_start(args, format);
     vfprintf(stderr, format, args);
     va_end(args);
@@ -70,8 +77,8 @@ static void trace_log(void *arg, enum log_level level, const char *room, const c
                       const struct log_field *field, size_t n)
 {
     const struct cluster *c = arg;
-    fprintf(stderr, "%9.3f     [node %d] %s: %s", (double)(c->now_us - c->began_us) / 1e6,
-            c->stepping + 1, room, event);
+    trace_begin(c);
+    fprintf(stderr, "    [node %d] %s: %s", c->stepping + 1, room, event);
     (void)level;
     for (size_t i = 0; i < n; i++) {
         if (field[i].type == LOG_FIELD_INT)
@@ -651,16 +658,30 @@ static void play(struct cluster *c, struct item *item)
     }
 }
 
+static void set_time(struct cluster *c, int64_t now_us)
+{
+    c->now_us = now_us;
+    if (c->other)
+        c->other->now_us = now_us;
+}
+
+/* No queue is ever empty. */
 static void cluster_until(struct cluster *c, int64_t until_us)
 {
-    while (!c->result->violated && c->heap_n && c->heap[0].at_us <= until_us) {
+    while (!c->result->violated) {
+        if (c->other && c->other->heap[0].at_us < c->heap[0].at_us)
+            c = c->other;
+        if (c->heap[0].at_us > until_us)
+            break;
+        if (c->other && c->options.trace)
+            log_set_sink(trace_log, c, LOG_INFO);
         struct item item = item_pop(c);
-        c->now_us = item.at_us;
+        set_time(c, item.at_us);
         play(c, &item);
         item_release(&item);
     }
     if (c->now_us < until_us)
-        c->now_us = until_us;
+        set_time(c, until_us);
 }
 
 /* ---- a whole history ---- */
@@ -668,7 +689,6 @@ static void cluster_until(struct cluster *c, int64_t until_us)
 static void cluster_open(struct cluster *c, const struct cluster_options *o)
 {
     c->options = *o;
-    calls_open(c);
     c->rng = o->seed;
     c->result->hash = 0xCBF29CE484222325u;
     c->now_us = c->began_us = 1700000000000000; /* a day in November 2023 */
@@ -698,11 +718,26 @@ static void cluster_open(struct cluster *c, const struct cluster_options *o)
     cluster_push(c, (struct item){.kind = ITEM_FAULT}, 1000);
 }
 
-static void cluster_close(struct cluster *c)
+void cluster_add_standby(struct cluster *c, const struct cluster_options *o,
+                         const struct workload *workload)
+{
+    struct cluster *standby = c->other = MEM_NEW(struct cluster);
+    standby->other = c;
+    standby->site = 1;
+    standby->result = c->result;
+    standby->played[0] = (struct workload_run){.workload = workload, .is_ready = true};
+    cluster_open(standby, o);
+}
+
+static void cluster_stop(struct cluster *c)
 {
     c->options.trace = false;
     for (int i = 0; i < c->nodes; i++)
         node_kill(c, &c->node[i], false);
+}
+
+static void cluster_close(struct cluster *c)
+{
     for (size_t i = 0; i < c->heap_n; i++)
         item_release(&c->heap[i]);
     mem_free(c->heap);
@@ -739,9 +774,12 @@ void cluster_run(const struct cluster_options *options, struct cluster_result *r
     c->result = result;
     cluster_plant_set(options->plant);
     log_set_sink(options->trace ? trace_log : NULL, c, LOG_INFO);
+    calls_open(c);
     cluster_open(c, options);
     cluster_until(c, c->faults_end_us);
     cluster_heal(c);
+    if (c->other)
+        cluster_heal(c->other);
     int64_t healed_us = c->now_us;
     while (!result->violated) {
         cluster_until(c, c->now_us + STEP_MS * 1000);
@@ -752,8 +790,15 @@ void cluster_run(const struct cluster_options *options, struct cluster_result *r
     }
     result->end_ms = (c->now_us - healed_us) / 1000;
     workloads_check_end(c);
+    cluster_stop(c);
+    if (c->other) {
+        cluster_stop(c->other);
+        cluster_close(c->other);
+    }
     cluster_close(c);
+    calls_close(c);
     log_set_sink(NULL, NULL, LOG_ERROR);
+    mem_free(c->other);
     mem_free(c);
 }
 

@@ -274,6 +274,7 @@ static struct request *bootstrap(const struct cluster *c)
     struct view_node *voter = arena_zalloc(&r->arena, (size_t)c->nodes, sizeof *voter);
     for (int i = 0; i < c->nodes; i++)
         voter[i] = row_of(&c->node[i]);
+    r->bootstrap.is_standby = c->site > 0;
     r->bootstrap.voter = voter;
     r->bootstrap.voters_n = (size_t)c->nodes;
     r->principal = SLICE_LIT("node");

@@ -130,6 +130,7 @@ struct sim_conn {
     struct broker_visitor visitor; /* may be set before the first request */
     struct upstream *upstream;     /* of the node's gateway; NULL: the client is no gateway */
     struct caller forwarded;       /* for whom the gateway acts */
+    struct sim_node *remote;       /* the gateway's node, if that is at the other site */
     bool greeted, server_open, client_open;
     bool client_told;                           /* of the end */
     int64_t server_closes_us, client_closes_us; /* 0: not; when the other end hears of it */
@@ -379,7 +380,16 @@ struct workload_run { /* workload.h */
     int64_t apply_us;
 };
 
+struct sim_wan {                 /* a site's side of the network between two sites */
+    int64_t latency_us, byte_us; /* of connections to this site */
+    bool is_cut[CLUSTER_NODES_MAX];
+    bool refuses; /* the other site cannot connect to this one */
+};
+
 struct cluster {
+    struct cluster *other; /* the other site, which shares the clock and the result; or NULL */
+    int site;              /* 1: it was created as a standby */
+    struct sim_wan wan;
     struct workload_run played[WORKLOADS + 1]; /* ends with a zeroed one */
     struct cluster_options options;
     struct cluster_result *result;
@@ -480,6 +490,9 @@ void node_kill(struct cluster *c, struct sim_node *n, bool power);
 void node_start(struct cluster *c, struct sim_node *n);
 void node_wipe(struct cluster *c, struct sim_node *n);
 bool everything_in_sync(struct cluster *c);
+/* Starts c->other. Its workload is not opened, and is not asked about the end. */
+void cluster_add_standby(struct cluster *c, const struct cluster_options *o,
+                         const struct workload *workload);
 
 /* cluster_clock.c */
 int64_t node_boot_ms(const struct cluster *c, const struct sim_node *n);
@@ -495,6 +508,7 @@ void clock_heal(struct cluster *c);
 
 /* cluster_net.c: connections */
 struct sim_conn *net_open(struct cluster *c, int server, int client_node);
+bool net_wan_passes(const struct cluster *c, int server, const struct sim_node *remote);
 enum { TO_SERVER, TO_CLIENT };
 void net_put(struct cluster *c, struct sim_conn *k, int direction, struct buf *frame);
 void net_to_server(struct cluster *c, struct sim_conn *k, struct buf *frame);

@@ -59,6 +59,9 @@ void net_put(struct cluster *c, struct sim_conn *k, int direction, struct buf *f
 {
     struct piece *p = MEM_NEW(struct piece);
     int64_t at = c->now_us + cluster_between(c, 30, 600);
+    if (k->remote)
+        at += cluster_between(c, c->wan.latency_us / 2, c->wan.latency_us) +
+              c->wan.byte_us * (int64_t)frame->n;
     p->frame = frame;
     p->at_us = at > k->last_us[direction] ? at : k->last_us[direction];
     k->last_us[direction] = p->at_us;
@@ -182,11 +185,16 @@ void net_node_gone(struct cluster *c, struct sim_node *n)
 
 /* ---- delivery ---- */
 
+bool net_wan_passes(const struct cluster *c, int server, const struct sim_node *remote)
+{
+    return !c->wan.refuses && !c->wan.is_cut[server] && !c->other->wan.is_cut[remote->at];
+}
+
 /* Is there a way from one end to the other now? Clients outside the cluster always have one. */
 static bool net_passes(const struct cluster *c, const struct sim_conn *k, int direction)
 {
     if (k->client < 0)
-        return true;
+        return !k->remote || net_wan_passes(c, k->server, k->remote);
     /* TCP needs both directions: what is not acknowledged is not followed by more. */
     return direction == TO_SERVER
                ? nodes_linked(c, k->client, k->server) && nodes_linked(c, k->server, k->client)
@@ -254,10 +262,10 @@ static void net_pump_server(struct cluster *c, struct sim_conn *k)
 
 static void net_to_client(struct cluster *c, struct sim_conn *k, struct buf *frame)
 {
-    if (k->client < 0)
-        client_receive(c, k, frame);
-    else if (k->upstream)
+    if (k->upstream)
         sim_gateway_receive(k->upstream, frame);
+    else if (k->client < 0)
+        client_receive(c, k, frame);
     else
         cluster_event(
             c, &c->node[k->client],
@@ -268,10 +276,10 @@ static void net_tell_client(struct cluster *c, struct sim_conn *k)
 {
     k->client_open = false;
     k->client_told = true;
-    if (k->client < 0)
-        client_closed(c, k);
-    else if (k->upstream)
+    if (k->upstream)
         sim_gateway_receive(k->upstream, NULL);
+    else if (k->client < 0)
+        client_closed(c, k);
     else
         cluster_event(c, &c->node[k->client],
                       &(struct event){.kind = EVENT_PEER_CLOSED, .node = k->server + 1});
@@ -283,9 +291,10 @@ static void net_pump_client(struct cluster *c, struct sim_conn *k)
         net_drop(k, TO_CLIENT);
         return;
     }
-    if (k->client >= 0 && !node_runs(c, &c->node[k->client])) {
-        if (c->node[k->client].up)
-            pump_at(c, k, c->node[k->client].stalled_until_us - c->now_us + 1);
+    const struct sim_node *n = k->client >= 0 ? &c->node[k->client] : k->remote;
+    if (n && !node_runs(c, n)) {
+        if (n->up)
+            pump_at(c, k, n->stalled_until_us - c->now_us + 1);
         return;
     }
     while (k->client_open && k->first[TO_CLIENT] && k->first[TO_CLIENT]->at_us <= c->now_us)
@@ -348,7 +357,6 @@ void net_pump(struct cluster *c, uint64_t conn)
 
 void net_free(struct cluster *c)
 {
-    calls_close(c);
     for (size_t i = 0; i < c->conns_n; i++) {
         net_drop(c->conn[i], TO_SERVER);
         net_drop(c->conn[i], TO_CLIENT);

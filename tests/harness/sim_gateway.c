@@ -1,12 +1,13 @@
 /* The shell of a simulated gateway: its life, timers, broker connections and webhook requests. */
 #include "harness/sim_gateway_impl.h"
 
+#include "catalogue/tokens.h"
 #include "flows/flows.h"
 #include "mirror/mirror.h"
 #include "webhook/webhooks.h"
 
 enum { TURN_MAX_MS = 1000, REDIAL_MS = 200, RESET_ONE_IN = 150, STOP_MAX_MS = 60000 };
-enum { CATALOGUE_TIMEOUT_MS = 10000, FOREIGN_POLL_MS = 40 };
+enum { CATALOGUE_TIMEOUT_MS = 10000, FOREIGN_POLL_MS = 40, SITE_RESET_ONE_IN = 600 };
 
 /* ---- Time ---- */
 
@@ -186,7 +187,9 @@ struct upstream {
     const struct upstream_handler *handler;
     void *arg;
     struct caller caller;
+    struct cluster *site; /* of the server */
     int server;
+    int relay;     /* at the other site: the node whose admin listener is used */
     uint64_t conn; /* 0: not open yet */
     struct bytes unsent;
     struct gateway_timer timer;
@@ -238,28 +241,65 @@ static void connect_foreign(void *arg)
     u->handler->opened(u->arg);
 }
 
+/* What an admin listener does with POST /v1/kafka?purpose=link. A token's secret is its name. */
+static void dial_site(void *arg)
+{
+    struct upstream *u = arg;
+    struct cluster *c = u->site;
+    const struct sim_node *relay = &c->node[u->relay];
+    if (!net_wan_passes(c, u->relay, u->sim->node) || (relay->up && !node_runs(c, relay))) {
+        gateway_timer_start(&u->sim->core, &u->timer, REDIAL_MS, dial_site, u);
+        return;
+    }
+    const struct view_token *token =
+        relay->serving ? view_token_by_name(member_view(relay->core), slice_str(u->caller.token))
+                       : NULL;
+    if (!token || !c->node[u->server].serving || !nodes_linked(c, u->relay, u->server)) {
+        u->handler->failed(u->arg, "the connection was refused");
+        return;
+    }
+    struct sim_conn *k = net_open(c, u->server, -1);
+    k->upstream = u;
+    k->remote = u->sim->node;
+    (void)caller_enter(&k->forwarded, CALLER_NAMED_TOKEN, token->principal);
+    memcpy(k->forwarded.token, u->caller.token, sizeof u->caller.token);
+    memcpy(k->forwarded.credential.sha256, token->sha256, sizeof token->sha256);
+    k->visitor = (struct broker_visitor){.caller = &k->forwarded, .backs_up = true};
+    u->conn = k->id;
+    u->handler->upgraded(u->arg, u->relay + 1);
+    u->handler->opened(u->arg);
+}
+
 static struct upstream *open_foreign(struct gateway *g, const struct foreign_broker *to,
                                      const struct upstream_handler *handler, void *arg)
 {
     struct upstream *u = MEM_NEW(struct upstream);
-    *u = (struct upstream){.sim = sim_of(g),
-                           .handler = handler,
-                           .arg = arg,
-                           .foreign = {.node = sim_of(g)->node->at, .port = to->port}};
-    travel(u, connect_foreign);
+    *u = (struct upstream){
+        .sim = sim_of(g), .handler = handler, .arg = arg, .site = sim_of(g)->cluster};
+    if (to->token.n == 0) {
+        u->foreign = (struct foreign_request){.node = sim_of(g)->node->at, .port = to->port};
+        travel(u, connect_foreign);
+        return u;
+    }
+    ASSERT(to->token.n <= CALLER_TOKEN_MAX);
+    memcpy(u->caller.token, to->token.p, to->token.n);
+    u->site = u->site->other;
+    u->relay = to->port - SIM_ADMIN_PORT;
+    u->server = to->node < 0 ? u->relay : to->node - 1;
+    gateway_timer_start(g, &u->timer, 3 * u->site->wan.latency_us / 1000, dial_site, u);
     return u;
 }
 
 static void send_frames(struct upstream *u, struct slice bytes)
 {
-    struct sim_conn *k = net_find(u->sim->cluster, u->conn);
+    struct sim_conn *k = net_find(u->site, u->conn);
     if (u->foreign.port && u->unsent.n == 0)
         travel(u, serve_foreign);
     if (u->conn == 0)
         bytes_add_slice(&u->unsent, bytes);
     for (; k != NULL && k->client_open && bytes.n > 0;
          bytes = slice_from(bytes, 4 + be32_get(bytes.p)))
-        net_to_server(u->sim->cluster, k, buf_from(bytes.p + 4, be32_get(bytes.p)));
+        net_to_server(u->site, k, buf_from(bytes.p + 4, be32_get(bytes.p)));
 }
 
 static void dial(void *arg)
@@ -292,6 +332,7 @@ static struct upstream *open_upstream(struct gateway *g, int32_t node, const str
                            .handler = handler,
                            .arg = arg,
                            .caller = *caller,
+                           .site = sim_of(g)->cluster,
                            .server = node - 1,
                            .dial_until_ms = steady_ms(g) + GATEWAY_DIAL_TIMEOUT_MS};
     gateway_timer_start(g, &u->timer, cluster_between(u->sim->cluster, 0, 2), dial, u);
@@ -300,9 +341,9 @@ static struct upstream *open_upstream(struct gateway *g, int32_t node, const str
 
 static void close_upstream(struct upstream *u)
 {
-    struct sim_conn *k = net_find(u->sim->cluster, u->conn);
+    struct sim_conn *k = net_find(u->site, u->conn);
     if (k != NULL)
-        net_close_by_client(u->sim->cluster, k);
+        net_close_by_client(u->site, k);
     gateway_timer_stop(&u->sim->core, &u->timer);
     buf_unref(u->response);
     bytes_free(&u->unsent);
@@ -312,8 +353,9 @@ static void close_upstream(struct upstream *u)
 void sim_gateway_receive(struct upstream *u, struct buf *frame)
 {
     struct sim_gateway *s = u->sim;
+    uint64_t one_in = s->cluster->other ? SITE_RESET_ONE_IN : RESET_ONE_IN;
     s->cluster->stepping = s->node->at;
-    if (frame == NULL || (!s->cluster->ending && cluster_random(s->cluster, RESET_ONE_IN) == 0))
+    if (frame == NULL || (!s->cluster->ending && cluster_random(s->cluster, one_in) == 0))
         u->handler->failed(u->arg, "the connection was closed");
     else
         u->handler->frame(u->arg, frame);
@@ -380,7 +422,8 @@ void sim_gateway_set_foreign(struct cluster *c, sim_foreign *serve)
 
 struct gateway *sim_gateway_core(const struct cluster *c, int node)
 {
-    return c->gateways->of[node] ? &c->gateways->of[node]->core : NULL;
+    struct sim_gateway *s = c->gateways->of[node];
+    return s && gateway_view(&s->core) ? &s->core : NULL;
 }
 
 static struct sim_gateway *start_gateway(struct cluster *c, struct sim_node *n)

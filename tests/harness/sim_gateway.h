@@ -72,6 +72,8 @@ void sim_gateway_set_endpoint(struct cluster *c, sim_endpoint *endpoint);
 
 /* ---- Brokers of another cluster ---- */
 
+enum { SIM_ADMIN_PORT = 9192 }; /* of the first node of cluster.other; the others follow */
+
 struct foreign_request {
     int node;
     int32_t port;

@@ -1,0 +1,38 @@
+#include "harness/sites_catalogue.h"
+
+#include "catalogue/copied.h"
+
+struct row_search {
+    struct catalogue *other;
+    struct arena *arena;
+    const char *missing;
+};
+
+static bool find_row(void *arg, struct row *r)
+{
+    struct row_search *s = arg;
+    struct row found = *r;
+    if (rows_get(&s->other->rows, &found, s->arena) && rows_are_equal(r, &found))
+        return true;
+    const char *text = strchr(r->table->types, 't');
+    struct slice name = text ? r->cell[text - r->table->types].b : SLICE_LIT("");
+    s->missing = arena_printf(s->arena, "the catalogues differ in the row %.*s of %s",
+                              SLICE_FMT(name), r->table->name);
+    return false;
+}
+
+static const char *missing_row(struct catalogue *from, struct catalogue *in, struct arena *arena)
+{
+    struct row_search s = {in, arena, NULL};
+    struct bytes position = {0};
+    (void)copied_scan(from, &position, find_row, &s);
+    bytes_free(&position);
+    return s.missing;
+}
+
+const char *sites_catalogue_difference(struct catalogue *a, struct catalogue *b,
+                                       struct arena *arena)
+{
+    const char *missing = missing_row(a, b, arena);
+    return missing ? missing : missing_row(b, a, arena);
+}

@@ -1,0 +1,126 @@
+/* The planted bugs of --standby. */
+#include "harness/cluster.h"
+#include "harness/cluster_plant.h"
+
+#include "broker/partitions/produce_site.h"
+#include "catalogue/site_histories.h"
+#include "mirror/barrier.h"
+#include "mirror/site_ends.h"
+
+struct plan;
+
+enum sites_plant {
+    PLANT_DIVERGENCE_IGNORED = 1000,
+    PLANT_RECORDS_BEFORE_CATALOGUE,
+    PLANT_STANDBY_ACCEPTS,
+    PLANT_DEPOSED_ACCEPTS,
+    PLANT_STANDBY_CHANGES_CATALOGUE,
+    PLANT_ENDS_NOT_COMPARED,
+    PLANT_YIELD_NOT_AWAITED,
+    PLANT_SURPLUS_BEGINS_LATE,
+    PLANT_CUT_TRANSACTIONS_STAY,
+    PLANT_NO_BARRIER,
+    PLANT_HIGHER_TERM_IGNORED,
+    PLANT_PRODUCER_IDS_NOT_SKIPPED,
+};
+
+const struct cluster_plant sites_plants[] = {
+    {PLANT_DIVERGENCE_IGNORED, "102", "a standby's Fetch does not validate its log"},
+    {PLANT_RECORDS_BEFORE_CATALOGUE, "103", "records do not wait for the catalogue"},
+    {PLANT_STANDBY_ACCEPTS, "104", "a standby accepts records from clients"},
+    {PLANT_DEPOSED_ACCEPTS, "104", "a deposed site accepts records"},
+    {PLANT_STANDBY_CHANGES_CATALOGUE, "104", "a standby accepts changes of topics"},
+    {PLANT_ENDS_NOT_COMPARED, "105", "a switchover does not wait for the last records"},
+    {PLANT_YIELD_NOT_AWAITED, "106", "a standby takes over while the primary is draining"},
+    {PLANT_SURPLUS_BEGINS_LATE, "107", "a resync does not save the first replaced record"},
+    {PLANT_CUT_TRANSACTIONS_STAY, "108", "a failover leaves transactions open"},
+    {PLANT_NO_BARRIER, "109", "acknowledgements are copied before their dead letters"},
+    {PLANT_HIGHER_TERM_IGNORED, "110", "a primary ignores a higher term"},
+    {PLANT_PRODUCER_IDS_NOT_SKIPPED, "22", "a failover skips no producer IDs"},
+    {0},
+};
+
+static bool planted(enum sites_plant which)
+{
+    return cluster_planted((enum plant)which);
+}
+
+WRAPPED(int, wire_encode_request, int16_t api, int16_t version, const void *request,
+        struct bytes *out)
+{
+    const struct wire_fetch_request *r = request;
+    if (planted(PLANT_DIVERGENCE_IGNORED) && api == WIRE_FETCH && version == 13)
+        for (int32_t i = 0; i < r->topics_n; i++)
+            for (int32_t k = 0; k < r->topics[i].partitions_n; k++)
+                r->topics[i].partitions[k].last_fetched_epoch = -1;
+    return __real_wire_encode_request(api, version, request, out);
+}
+
+WRAPPED(void *, source_decode, const struct wire_request_header *header, struct slice frame,
+        struct arena *a)
+{
+    void *response = __real_source_decode(header, frame, a);
+    struct wire_fetch_response *fetch = header->api_key == WIRE_FETCH ? response : NULL;
+    struct wire_site_response *site = header->api_key == WIRE_SITE ? response : NULL;
+    if (planted(PLANT_RECORDS_BEFORE_CATALOGUE) && fetch)
+        fetch->catalogue_version = 1;
+    if (planted(PLANT_YIELD_NOT_AWAITED) && site && site->role == SITE_DRAINING) {
+        site->role = SITE_STANDBY;
+        site->has_yielded = true;
+    }
+    return response;
+}
+
+WRAPPED(bool, produce_site_rejects, struct broker *b, struct produce_part *part)
+{
+    enum site_role role = b->view->site.status.role;
+    if ((planted(PLANT_STANDBY_ACCEPTS) && role == SITE_STANDBY) ||
+        (planted(PLANT_DEPOSED_ACCEPTS) && role == SITE_DEPOSED))
+        return false;
+    return __real_produce_site_rejects(b, part);
+}
+
+WRAPPED(void, site_guard, struct plan *p)
+{
+    if (!planted(PLANT_STANDBY_CHANGES_CATALOGUE))
+        __real_site_guard(p);
+}
+
+WRAPPED(const site_end *, site_ends_find, const struct site_ends *ends, const site_end *wanted)
+{
+    return planted(PLANT_ENDS_NOT_COMPARED) ? wanted : __real_site_ends_find(ends, wanted);
+}
+
+WRAPPED(int64_t, history_shared_end, const struct local_log *log, struct partition_history primary)
+{
+    return __real_history_shared_end(log, primary) + planted(PLANT_SURPLUS_BEGINS_LATE);
+}
+
+WRAPPED(void, cuts_abort_soon, struct broker *b)
+{
+    if (!planted(PLANT_CUT_TRANSACTIONS_STAY))
+        __real_cuts_abort_soon(b);
+}
+
+WRAPPED(void, cuts_lead, struct broker *b, const struct partition *p)
+{
+    if (!planted(PLANT_CUT_TRANSACTIONS_STAY))
+        __real_cuts_lead(b, p);
+}
+
+WRAPPED(bool, barrier_has_passed, struct barrier *b, int64_t moment_ms)
+{
+    return planted(PLANT_NO_BARRIER) || __real_barrier_has_passed(b, moment_ms);
+}
+
+WRAPPED(void, broker_site_hear_term, struct broker *b, int64_t term)
+{
+    if (!planted(PLANT_HIGHER_TERM_IGNORED))
+        __real_broker_site_hear_term(b, term);
+}
+
+WRAPPED(void, restoring_raise_producer_ids, struct plan *p, int64_t next)
+{
+    if (!planted(PLANT_PRODUCER_IDS_NOT_SKIPPED))
+        __real_restoring_raise_producer_ids(p, next);
+}
