@@ -95,7 +95,7 @@ def test_there_and_back():
         assert [item["audit"]["site"] for item in trace["items"]] == [a_id], trace
         assert "site" in [gap["reason"] for gap in trace["earlier_gaps"]], trace
         assert a_id in b.command("audit", "--correlation-id", "cut-off").stdout
-        assert not output(b, "audit", "--correlation-id", "cut-off", "--site", b_id)["items"]
+        assert not output(b, "audit", "--correlation-id", "cut-off", f"--site={b_id}")["items"]
         assert "no audit log of that site" in b.command("audit", "--site", "none", code=1).stderr
         export.write_text(b.command("audit", "--all", "-o", "json").stdout)
         assert f"Site {a_id}: Records 1 to" in b.command("audit", "verify", str(export)).stdout

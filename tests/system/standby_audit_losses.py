@@ -1,6 +1,8 @@
 """The copied audit logs of a pair survive the loss of nodes and sites, and recoveries."""
+import json
 import shutil
 import sys
+from pathlib import Path
 
 from governing import TEAM
 from proofs import next_millisecond
@@ -44,6 +46,23 @@ def test_nodes_and_sites_are_replaced():
             await_log(c.data, id_of(b), own_log(b))
             assert [s["site"] for s in output(c, "audit", "verify")["sites"]] == [a_id, id_of(b)]
             assert_proved(c, 0, 1, a_id)
+
+
+def test_a_switchover_waits_for_an_intact_log():
+    with pair() as (a, b):
+        path = Path(a.data, "audit/audit.log")
+        b.kill()
+        a.standby_token("genuine")
+        path.write_bytes(path.read_bytes().replace(b"genuine", b"altered"))
+        b.start()
+        a.produce("t", ["x"])
+        b.await_records(a, "t")
+        node.wait(lambda: "link.audit" in json.dumps(b.link_status()), 60, b.link_status)
+        assert a.command("link", "switchover", "site", "--timeout", "3s", code=None).returncode != 0
+        a.await_role("primary")
+        path.write_bytes(path.read_bytes().replace(b"altered", b"genuine"))
+        a.switch_over(b)
+        assert "genuine" in b.command("audit").stdout
 
 
 def recover(c):
