@@ -153,7 +153,8 @@ def test_a_running_producer_follows_the_name():
                 wait(feed)
 
             for old, new in (a, b), (b, a):
-                feed_until(lambda site=old, before=len(sent): len(site.records("t") or []) > before)
+                before = len(sent)
+                feed_until(lambda site=old, before=before: len(site.records("t") or []) > before)
                 new.change("POST", "/v1/links/site/switchover", {"timeout": "60s"})
                 feed_until(lambda site=new: site.role() == "primary")
                 name.targets = [new.kafka]
