@@ -66,7 +66,7 @@ void broker_site_hear_term(struct broker *b, int64_t term)
 
 static bool can_ask_partner(const struct broker *b)
 {
-    const struct view_document *link = view_site_link(b->view);
+    const struct view_document *link = b->view->documents_n ? view_site_link(b->view) : NULL;
     struct view_link state = link ? view_link_of(b->view, link->name) : (struct view_link){0};
     return state.cluster_id.n > 0 && state.secret.n > 0 && !b->config.borrowed;
 }
