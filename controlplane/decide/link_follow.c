@@ -63,6 +63,20 @@ static void follow_with_contract(struct plan *p, const struct view_topic *t)
                     p->out->violations.item[0].detail);
 }
 
+/* The topic may have fewer replicas here than at the source, and must outlast the loss of one. */
+static const struct view_config *limit_min_insync(struct plan *p, const struct request_topic *asked)
+{
+    struct view_config *config = arena_zalloc(&p->arena, asked->config_n + 1, sizeof *config);
+    for (size_t i = 0; i < asked->config_n; i++) {
+        config[i] = asked->config[i];
+        if (slice_eq_str(config[i].name, "min.insync.replicas") &&
+            slice_to_int(config[i].value, INT32_MAX) >= asked->replicas)
+            config[i].value =
+                slice_str(arena_printf(&p->arena, "%d", (int)max_i64(asked->replicas - 1, 1)));
+    }
+    return config;
+}
+
 static void follow_without_contract(struct plan *p, const struct view_topic *t)
 {
     const struct request *r = p->r;
@@ -75,6 +89,7 @@ static void follow_without_contract(struct plan *p, const struct view_topic *t)
                                             .replicas = (int32_t)min_i64(replicas, nodes),
                                             .config = r->link.config,
                                             .config_n = r->link.config_n};
+    as_kafka.topic.config = limit_min_insync(p, &as_kafka.topic);
     p->r = &as_kafka;
     if (t)
         topic_alter_linked(p, t);

@@ -98,6 +98,8 @@ static const char *difference_of(struct view_config given, struct arena *a)
     struct err why;
     switch (mirror_setting(given, a, &stored, &why)) {
     case SETTING_LOCAL:
+        if (slice_eq_str(given.name, "min.insync.replicas"))
+            return "is copied only to a new topic, and stays below its number of replicas here";
         return "is not copied: each cluster decides its own replication and storage";
     case SETTING_UNSUPPORTED:
         return arena_printf(a, "is not copied: %s", why.msg);

@@ -52,6 +52,9 @@ size_t mirror_setting_changes(const struct wire_describe_configs_response_result
     for (int32_t i = 0; i < source->configs_n; i++) {
         const struct wire_describe_configs_response_config *c = &source->configs[i];
         struct view_config wanted;
+        if (!local && slice_eq_str(c->name, "min.insync.replicas") &&
+            slice_to_int(c->value, INT32_MAX) > 1) /* the catalogue limits it to the replicas */
+            (*out)[n++] = (struct view_config){arena_copy(a, c->name), arena_copy(a, c->value)};
         if (!c->value.p || mirror_setting((struct view_config){c->name, c->value}, a, &wanted,
                                           NULL) != SETTING_FOLLOWED)
             continue;

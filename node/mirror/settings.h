@@ -17,7 +17,8 @@ enum setting_treatment mirror_setting(struct view_config given, struct arena *a,
                                       struct view_config *out, struct err *why);
 
 /* The changes that give `local` the values that are in force at the source, also those that come
- * from its brokers' defaults. `local` is NULL for a new topic. */
+ * from its brokers' defaults. `local` is NULL for a new topic, which also gets min.insync.replicas.
+ */
 size_t mirror_setting_changes(const struct wire_describe_configs_response_result *source,
                               const struct view_topic *local, struct arena *a,
                               struct view_config **out);

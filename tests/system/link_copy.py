@@ -134,16 +134,18 @@ def test_losses_at_the_source_delete_nothing_here():
 
 
 def test_nodes_fail_under_a_rate_limit():
-    with LinkNode() as source, LinkCluster() as c:
-        source.new_topic("t", 6)
+    with LinkCluster() as source, LinkCluster() as c:
+        source.new_topic("t", 6, {"min.insync.replicas": "3"})
         source.produce("t", [f"{i}:{'x' * 1000}" for i in range(3000)], "-K:", "-X", "batch.size=10000")
         began = time.monotonic()
         c.link(source, ["t"], rate="400KiB")
         node.wait(lambda: 0 < (c.topic_status("t").get("lag_records") or 0) < 2900, 120, c.link_status)
+        assert setting(c, "t", "min.insync.replicas") == "2"
         c.call("kill", c.link_status()["node"])
         c.await_copy(source, "t")
         assert time.monotonic() - began > 6
-        source.kill()
+        for number in (1, 2, 3):
+            source.call("kill", number)
         c.command("link", "promote", "old", "--topic", "t", "--accept", "loses-records")
         c.produce("t", ["new"])
         assert len(c.records("t")) == 3001
