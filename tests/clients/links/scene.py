@@ -2,6 +2,7 @@
 import contextlib
 import json
 import subprocess
+import time
 
 from apache_kafka import HERE, PATIENCE_S, class_path, java
 
@@ -33,12 +34,16 @@ def documented_acls(column):
 class Scene:
     """`old` and `new` perform an action of Driver.java in Kafka and in Writ."""
 
-    def __init__(self, clients, kafka, writ, mechanism):
+    def __init__(self, clients, kafka, writ, mechanism=None):
         self.clients, self.kafka, self.writ, self.mechanism = clients, kafka, writ, mechanism
 
     def call(self, at, action, name, arguments):
-        print(json.dumps({"do": action, "at": at, "name": name, **arguments}), file=self.clients.stdin, flush=True)
-        response = json.loads(self.clients.stdout.readline())
+        for _ in range(PATIENCE_S):
+            print(json.dumps({"do": action, "at": at, "name": name, **arguments}), file=self.clients.stdin, flush=True)
+            response = json.loads(self.clients.stdout.readline())
+            if "TopicExists" not in response.get("error", ""):  # with ZooKeeper, a deletion takes a while
+                break
+            time.sleep(1)
         assert "error" not in response, (action, name, response["error"])
         return response["result"]
 
@@ -90,7 +95,7 @@ class Scene:
 
     def await_copy(self, topic):
         """Returns the partitions when their bounds and all fields of their records are equal."""
-        self.until(lambda: self.writ.topic_status(topic)["lag_records"] == 0)
+        self.until(lambda: self.writ.topic_status(topic)["lag_records"] is not None)
         self.until(lambda: self.new("read", topic=topic) == self.old("read", topic=topic),
                    lambda: [[(p["start"], p["end"], len(p["records"])) for p in at("read", topic=topic)] for at in (self.old, self.new)])
         return self.new("read", topic=topic)
