@@ -1,5 +1,6 @@
 """The cases of `run`. They share a link, and each has topics of its own."""
 import json
+import os
 import shutil
 import time
 
@@ -119,7 +120,6 @@ def recreation(s):
     s.old("send", topic=topic, records=varied(10))
     kept = s.await_copy(topic)
     s.old("delete", topic)
-    s.until(lambda: not list(s.kafka.directory.glob(f"data-*/{topic}-0")))
     s.old("create", topic)
     s.old("send", topic=topic, records=varied(30))
     check_stop(s, topic, "link.recreated", kept)
@@ -183,16 +183,17 @@ def acl_import(s):
     assert "Nothing to change" in s.link("import")
 
 
-def move(s):
+def move(s, prefix="shop.move", has_outage=False):
     """The manual's procedure. `billing` reads the producer's topic, and `reports` the output of Streams."""
-    orders, totals, state = "shop.move.orders", "shop.move.totals", s.kafka.directory / "shop.state"
+    orders, totals, state = f"{prefix}.orders", f"{prefix}.totals", s.kafka.directory / prefix
+    repartition = f"{prefix}.sums-sums-repartition"
     protocol = "consumer" if s.kafka.version >= "4" else "classic"
     applications = {
         "producer": {"topic": orders},
-        "billing": {"topic": orders, "settings": {"group.id": "shop.billing", "group.protocol": protocol}},
-        "reports": {"topic": totals, "settings": {"group.id": "shop.reports"}},
+        "billing": {"topic": orders, "settings": {"group.id": f"{prefix}.billing", "group.protocol": protocol}},
+        "reports": {"topic": totals, "settings": {"group.id": f"{prefix}.reports"}},
         "streams": {"topic": orders, "output": totals, "settings": {
-            "application.id": "shop.move.sums", "processing.guarantee": "exactly_once_v2", "state.dir": str(state),
+            "application.id": f"{prefix}.sums", "processing.guarantee": "exactly_once_v2", "state.dir": str(state),
             "statestore.cache.max.bytes": 0, "commit.interval.ms": 500, "repartition.purge.interval.ms": 1000,
             "session.timeout.ms": 10_000, "transaction.timeout.ms": 60_000}}}
 
@@ -213,15 +214,22 @@ def move(s):
     s.await_progress("billing", "reports")
 
     stop("billing")
-    s.until(lambda: s.new("positions", "shop.billing") == s.old("positions", "shop.billing"))
+    s.until(lambda: s.new("positions", f"{prefix}.billing") == s.old("positions", f"{prefix}.billing"))
     start(s.new, "billing")
     s.await_progress("billing", "reports")
+    if has_outage:
+        with s.unreadable(orders):
+            copied = sum(partition["end"] for partition in s.old("read", topic=repartition))
+            s.until(lambda: sum(partition["start"] for partition in s.old("read", topic=repartition)) > copied)
+        s.writ.await_state(repartition, "stopped", "link.expired")
 
     stop("reports", "streams", "producer")
-    said = s.link("promote", "--topic", "shop.move.*", "--timeout", "2m")
+    if s.writ.topic_status(repartition)["state"] == "stopped":
+        s.link("resync", "--topic", repartition, "--save", s.kafka.directory / repartition)
+    said = s.link("promote", "--topic", f"{prefix}.*", "--timeout", "2m")
     assert "-repartition" in said and "-changelog" in said, said
-    assert s.new("positions", "shop.move.sums") == s.old("positions", "shop.move.sums")
-    shutil.rmtree(state / "shop.move.sums/1_0")  # this task restores its state; the others continue from their checkpoints
+    assert s.new("positions", f"{prefix}.sums") == s.old("positions", f"{prefix}.sums")
+    shutil.rmtree(state / f"{prefix}.sums/1_0")  # this task restores its state; the others continue from their checkpoints
     start(s.new, "producer", "streams", "reports")
     s.await_progress("billing", "reports", "reports", "reports")
 
@@ -244,6 +252,29 @@ def move(s):
         numbers = range(remainder, aggregated, 7)
         rows = [[int(word) for word in row.split()] for row in reported if row.startswith(str(remainder))]
         assert [row[1] for row in rows] == list(range(1, len(numbers) + 1)) and rows[-1][2] == sum(numbers), rows
+
+
+def move_after_outage(s):
+    """Streams deletes records of its repartition topic that the link has not read."""
+    move(s, "shop.outage", has_outage=True)
+
+
+def truncation(s):
+    """The only broker loses the end of a log, as in a power failure, and uses those offsets again in the same leader epoch."""
+    topic, one_batch = "shop.truncated", {"linger.ms": 10_000}
+    s.old("create", topic)
+    s.old("send", topic=topic, records=varied(10))
+    segment = next(s.kafka.directory.glob(f"data-1/{topic}-0/*.log"))
+    size_bytes = segment.stat().st_size
+    s.old("send", topic=topic, records=varied(10), settings=one_batch)
+    kept = s.await_copy(topic)
+    s.old("user", "mover", mechanism=s.mechanism.upper(), password="keeps the link away")
+    s.kafka.kill(1)
+    os.truncate(segment, size_bytes)
+    s.kafka.start(1)
+    s.old("send", topic=topic, records=varied(10), settings=one_batch)
+    s.old("user", "mover", mechanism=s.mechanism.upper(), password=PASSWORD)
+    check_stop(s, topic, "link.truncated", kept)
 
 
 def kills(s):
@@ -283,4 +314,6 @@ def kills(s):
     s.writ.await_state(topic, "promoted", "link.written")
 
 
-ALL = (codecs, transactions, compaction, changes, recreation, expiry, old_format, plan, acl_import, move, kills)
+ALL = (codecs, transactions, compaction, changes, recreation, expiry, old_format, plan, acl_import, move, move_after_outage, truncation,
+       kills)
+ONLY_WITH = {old_format: "2.8.2", move_after_outage: "3.9.1", truncation: "3.9.1"}

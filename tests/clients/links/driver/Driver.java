@@ -1,5 +1,6 @@
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.*;
 import java.time.Duration;
 import java.util.*;
 import org.apache.kafka.clients.admin.*;
@@ -21,10 +22,11 @@ public class Driver {
 
   public static void main(String[] arguments) throws Exception {
     var json = new ObjectMapper();
-    for (var input = new Scanner(System.in); input.hasNextLine(); ) {
+    var input = new BufferedReader(new InputStreamReader(System.in));
+    for (String line; (line = input.readLine()) != null; ) {
       var response = new HashMap<String, Object>();
       try {
-        response.put("result", handle(json.readTree(input.nextLine())));
+        response.put("result", handle(json.readTree(line)));
       } catch (Exception e) {
         e.printStackTrace();
         response.put("error", e.toString());
