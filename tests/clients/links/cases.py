@@ -156,8 +156,8 @@ def plan(s):
     def expect(words, **arguments):
         s.until(lambda: words in said(**arguments), lambda: (words, said(**arguments)))
 
-    s.old("create", "shop.planned", settings={"min.insync.replicas": 1})
-    expect("min.insync.replicas")
+    s.old("create", "shop.planned", settings={"compression.type": "gzip"})
+    expect("compression.type=gzip")
     assert "error" not in said(code=0)
     expect("the login of mover failed", secret="wrong")
     expect("source.tls.ca", tls={"ca": str(s.kafka.directory / "stranger-ca.crt")})
