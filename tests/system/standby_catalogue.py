@@ -5,6 +5,7 @@ import sys
 import time
 
 from events_node import bearer
+from formation import Named
 from object_stores import DirectoryStore
 from standby_node import SiteCluster, SiteNode, pair
 
@@ -84,6 +85,14 @@ def test_records_outlive_the_primarys_disk_and_topic():
         time.sleep(1.5)  # retention.local has passed
         assert b.records("shop.tiered", "%s") == a.records(retained, "%s") == ["{}"]
         assert "store" not in json.dumps(b.http("GET", "/v1/status")[1]["alarms"])
+
+
+def test_a_standby_forms_itself():
+    with Named() as c:
+        for n in (1, 2, 3):
+            c.start(n, form_cluster="standby")
+        c.cluster_of(1, 2, 3)
+        assert c.get(2, "/v1/status")[1]["site"]["role"] == "standby"
 
 
 if __name__ == "__main__":
