@@ -51,7 +51,7 @@ set(soak_cases # too long for the gate
 list(APPEND soak_cases "^events_queue[.]the_first" "^queue_nodes[.]") # no leader may change meanwhile
 list(APPEND soak_cases "^webhooks[.]records_behind" "^tracing_failures[.]gaps_expire") # take minutes
 list(APPEND soak_cases "^completeness[.]random")
-list(APPEND slow_cases "^link_status[.]")
+list(APPEND slow_cases "^link_status[.]" "^standby_(commands|shop)[.]")
 list(APPEND soak_cases "^console_links[.]" "^alarms[.]links" "^link_status[.]cluster")
 list(APPEND slow_cases "^standby_roles[.]")
 list(APPEND soak_cases "^standby_roles[.](clusters|a_frozen)") # the second must act within a second

@@ -1,0 +1,80 @@
+"""What the commands and the status tell the operator of a pair of sites."""
+import contextlib
+import json
+import sys
+
+from raw_client import Client, Transactions
+from standby_node import SiteNode, pair
+
+from node import main, wait
+
+SWITCHOVER, FAILOVER = ("link", "switchover", "site"), ("link", "failover", "site")
+
+
+def alarms(site: SiteNode) -> str:
+    return " ".join(site.http("GET", "/v1/status")[1]["alarms"])
+
+
+def test_switchover() -> None:
+    with SiteNode("--standby", "1") as east, contextlib.ExitStack() as cleanup:
+        west = cleanup.push(SiteNode())
+        west.status, west.dir = east.status["standby"], east.status["standby"]["dir"]
+        east.produce("t", ["a"])
+        west.await_records(east, "t")
+        assert "standby in term 0; it accepts no writes" in west.command("status", "--check").stdout
+        assert "standby in term 0" in east.command("link", "status", "site").stdout
+        assert west.metric('writ_site_role{role="standby"}') == 1
+        west.command(*SWITCHOVER, "--to", "west", code=2)
+        assert "This site would become" in west.command(*SWITCHOVER, "--dry-run").stdout
+        assert "switchover loses nothing" in west.command(*FAILOVER, code=1).stderr
+        assert "now the primary, in term 1" in west.command(*SWITCHOVER, "--to", "here").stdout
+        assert "already the primary, in term 1" in west.command(*SWITCHOVER, "--to", "here").stdout
+        assert "in term 1" in east.command(*SWITCHOVER, "--to", "other").stdout
+        assert json.loads(west.command(*SWITCHOVER, "-o", "json").stdout).items() >= {("role", "standby"), ("term", 2)}
+
+        west.call("stop", "all")
+        east.command(*SWITCHOVER, "--timeout", "1s", code=1)
+        west.call("cont", "all")
+        east.produce("t", ["b"])
+        east.call("down", "--keep")
+        east.call("up")
+        west.await_records(east, "t")
+
+
+def test_failover() -> None:
+    with pair() as (east, west), Client(east) as client:
+        east.produce("t", ["a"])
+        open_one = Transactions(client, "till")
+        open_one.produce("t", b"open")
+        wait(lambda: json.loads(west.command(*FAILOVER, "--dry-run", "-o", "json").stdout)["cut_transactions"])
+        wait(lambda: west.link_status()["site"]["uncopied"]["seconds"] is not None, seen=west.link_status)
+        east.kill()
+        wait(lambda: (s := west.link_status())["problem"] and not s["site"]["partner"]["responds"], seen=west.link_status)
+        assert "needs both sites" in west.command(*SWITCHOVER, code=1).stderr
+        trial = west.command(*FAILOVER, "--dry-run")
+        assert "s of writes if it stopped" in trial.stdout and "would be aborted" in trial.stdout and not trial.stderr, trial
+        west.kill()
+        west.start()
+        assert west.link_status()["site"]["uncopied"]["seconds"] is None
+
+        for _ in range(2):
+            result = json.loads(west.command(*FAILOVER, "--accept", "loses-records", "-o", "json").stdout)
+            assert (result["role"], result["term"]) == ("primary", 1)
+            assert [(t["producer_id"], t["topic"], t["first_offset"]) for t in result["cut_transactions"]] == [
+                (open_one.producer[0], "t", 1)], result
+        east.start()
+        wait(lambda: "two primaries" in alarms(east) and "deposed" in alarms(west))
+        for site in east, west:
+            assert "resync" in site.command(*SWITCHOVER, code=1).stderr
+        east.follow_again()
+        wait(lambda: not alarms(east) + alarms(west))
+
+
+def test_a_cluster_without_a_partner() -> None:
+    with SiteNode() as alone, SiteNode("--as-standby") as unlinked:
+        assert "site" not in alone.http("GET", "/v1/status")[1] and "\nwrit_site" not in alone.http("GET", "/metrics")[1]
+        assert "copies nothing" in unlinked.command("status", "--check", code=1).stdout
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
