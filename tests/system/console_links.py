@@ -1,10 +1,12 @@
 """Links in the console."""
+import subprocess
 import sys
 
 from console_browser import browser, expect
 from events_node import EventsNode
+from webhook_receiver import writ
 
-from node import main
+from node import BINARY, main
 
 
 def test_a_link() -> None:
@@ -27,6 +29,26 @@ def test_a_link() -> None:
         page.open("")
         page.link("Show links").click()
         expect(page.row(source.kafka)).to_contain_text("needs attention")
+
+
+def test_a_standby() -> None:
+    with EventsNode("--governance", "off", "--standby", "1") as n, browser(n) as page:
+        n.produce("shop.orders", ["a"])
+        writ(n, "link", "switchover", "site")
+        page.open("")
+        page.shows("This site is a standby")
+        page.shows("The cluster is healthy")
+        page.check("standby")
+        page.link("See the link").click()
+        expect(page.row("shop.orders")).to_contain_text("following")
+        page.shows("This site is a standby")
+        page.check("standby-link")
+        writ(n, "link", "switchover", "site")
+        subprocess.run([BINARY, "link", "failover", "site", "--accept", "loses-records", "--data",
+                        n.status["standby"]["nodes"][0]["data"]], check=True)
+        page.shows("This site is no longer the primary")
+        page.open("")
+        page.shows("there were two primaries")
 
 
 if __name__ == "__main__":

@@ -43,7 +43,16 @@ export interface NodeStatus {
   partitions?: { total: number };
 }
 
+/** The cluster's part in a pair of sites. */
+export interface Site {
+  role: string;
+  term: number;
+  accepts_writes: boolean;
+  link: string | null;
+}
+
 export interface Status extends NodeStatus {
+  site?: Site;
   nodes?: NodeStatus[];
   missing?: number[];
   health?: { state: string; summary: string; problems: Problem[]; notices: Problem[]; nodes: NodeHealth[] };

@@ -2,7 +2,7 @@ import { count, duration } from "../../lib/format";
 import { urls } from "../../lib/urls";
 import { Card, Empty, HealthBadge, Loaded, Notice, Stat, Table, Text, View, type Column } from "../../ui";
 import { TopicLink } from "../shared/Names";
-import { useLinkStatus, type LinkedTopic, type LinkStatus } from "./link";
+import { useLinkStatus, type LinkedTopic, type LinkStatus, type Pair } from "./link";
 
 const URGENCY = ["ok", "unknown", "warning", "critical"];
 
@@ -11,7 +11,8 @@ const COLUMNS: Column<LinkedTopic>[] = [
     id: "name",
     label: "Topic",
     sort: ({ name }) => name,
-    cell: ({ name, state }) => (state === "absent" ? <Text>{name}</Text> : <TopicLink name={name} />),
+    cell: ({ name, state }) =>
+      state === "absent" || /^(~|__)/.test(name) ? <Text>{name}</Text> : <TopicLink name={name} />,
   },
   {
     id: "state",
@@ -44,8 +45,41 @@ const COLUMNS: Column<LinkedTopic>[] = [
   },
 ];
 
+function Migration({ status }: { status: LinkStatus }) {
+  const { topics, offsets_age_seconds: age } = status;
+  return (
+    <>
+      <Stat
+        label="Promoted"
+        value={`${count(topics.filter(({ state }) => state === "promoted").length)} of ${count(topics.length)}`}
+        note="topics are open to producers"
+      />
+      <Stat
+        label="Groups"
+        value={count(status.groups)}
+        note={age === null ? "unknown" : `offsets copied ${duration(age)} ago`}
+      />
+    </>
+  );
+}
+
+function Roles({ site: { role, term, partner } }: { site: Pair }) {
+  const silence = partner ? `last responded ${duration(partner.age_seconds)} ago` : "it has not responded";
+  return (
+    <>
+      <Stat label="This site" value={role} note={`in term ${count(term)}`} />
+      <Stat
+        label="Other site"
+        value={partner?.responds ? partner.role : "unknown"}
+        note={partner?.responds ? `in term ${count(partner.term)}` : silence}
+      />
+    </>
+  );
+}
+
 function Details({ status }: { status: LinkStatus }) {
-  const { problem, missing, topics, health, offsets_age_seconds: age } = status;
+  const { problem, missing, topics, health, site } = status;
+  const copies = !site || site.role === "standby";
   return (
     <>
       {problem && (
@@ -58,35 +92,41 @@ function Details({ status }: { status: LinkStatus }) {
           {health.detail}
         </Notice>
       )}
+      {site && missing.length === 0 && health.detail && <Notice tone="warning" title={health.detail} />}
+      {site?.waiting && (
+        <Notice title="The change of roles is waiting.">
+          <Text>{site.waiting.detail}</Text>
+        </Notice>
+      )}
       <div className="stats">
-        <Stat label="Lag" value={duration(status.lag_seconds)} note="of the slowest topic" />
-        <Stat label="Records behind" value={count(status.lag_records)} note="in all topics" />
-        <Stat
-          label="Promoted"
-          value={`${count(topics.filter(({ state }) => state === "promoted").length)} of ${count(topics.length)}`}
-          note="topics are open to producers"
-        />
-        <Stat
-          label="Groups"
-          value={count(status.groups)}
-          note={age === null ? "unknown" : `offsets copied ${duration(age)} ago`}
-        />
+        {site && <Roles site={site} />}
+        {copies && (
+          <>
+            <Stat label="Lag" value={duration(status.lag_seconds)} note="of the slowest topic" />
+            <Stat label="Records behind" value={count(status.lag_records)} note="in all topics" />
+          </>
+        )}
+        {!site && <Migration status={status} />}
       </div>
-      <Card flush title="Topics">
-        <Table
-          label="Linked topics"
-          columns={COLUMNS}
-          rows={topics}
-          rowKey={({ name }) => name}
-          sort={{ by: "state", descending: true }}
-          pageSize={50}
-          empty={
-            <Empty icon="topic" title="No topic is linked">
-              The link copies the topics that match its patterns and that its user may describe.
-            </Empty>
-          }
-        />
-      </Card>
+      {copies && (
+        <Card flush title="Topics">
+          <Table
+            label="Linked topics"
+            columns={COLUMNS}
+            rows={topics}
+            rowKey={({ name }) => name}
+            sort={{ by: "state", descending: true }}
+            pageSize={50}
+            empty={
+              <Empty icon="topic" title="No topic is linked">
+                {site
+                  ? "A standby copies all topics of its primary."
+                  : "The link copies the topics that match its patterns and that its user may describe."}
+              </Empty>
+            }
+          />
+        </Card>
+      )}
     </>
   );
 }

@@ -29,7 +29,12 @@ const COLUMNS: Column<ClusterLink>[] = [
     ),
   },
   { id: "source", label: "Source", cell: ({ document }) => <Text mono>{document.source.servers.join(", ")}</Text> },
-  { id: "topics", label: "Topics", optional: true, cell: ({ document }) => <Text>{document.topics.join(", ")}</Text> },
+  {
+    id: "topics",
+    label: "Topics",
+    optional: true,
+    cell: ({ document }) => <Text>{document.source.kind === "writ" ? "all" : document.topics?.join(", ")}</Text>,
+  },
   { id: "health", label: "Health", width: "220px", cell: ({ name }) => <Summary name={name} /> },
 ];
 
@@ -43,7 +48,11 @@ export function Links() {
     </Empty>
   );
   return (
-    <View title="Links" subtitle="Kafka clusters from which topics are moving here." command={["link", "list"]}>
+    <View
+      title="Links"
+      subtitle="The other site, and Kafka clusters from which topics are moving here."
+      command={["link", "list"]}
+    >
       <Card flush>
         <PagedTable label="Links" path="/v1/links" columns={COLUMNS} rowKey={(link) => link.name} empty={empty} />
       </Card>

@@ -1,11 +1,11 @@
 // Links to other clusters, as the API describes them.
 import { POLL_MS, useApi } from "../../app/hooks";
-import type { Health } from "../../lib/health";
+import type { Health, Site } from "../../lib/health";
 import type { Num } from "../../lib/json";
 
 export interface ClusterLink {
   name: string;
-  document: { source: { servers: string[] }; topics: string[] };
+  document: { source: { kind: string; servers: string[] }; topics?: string[] };
 }
 
 interface Reason {
@@ -27,7 +27,13 @@ export interface LinkedTopic extends Progress {
   unknown: string | null;
 }
 
+export interface Pair extends Site {
+  waiting: Reason | null;
+  partner: { role: string; term: number; responds: boolean; age_seconds: number } | null;
+}
+
 export interface LinkStatus extends Progress {
+  site?: Pair;
   groups: number | null;
   offsets_age_seconds: number | null;
   missing: number[];

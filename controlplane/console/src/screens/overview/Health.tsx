@@ -3,6 +3,7 @@ import { localTime, plural } from "../../lib/format";
 import { linkOf, quarantinesOf, toneOf, type Problem, type Status } from "../../lib/health";
 import { urls } from "../../lib/urls";
 import { Command, Icon, LinkButton, Loaded, Notice, Text } from "../../ui";
+import { SiteNotice } from "../links/SiteNotice";
 
 const QUARANTINES_SHOWN = 5;
 
@@ -92,6 +93,7 @@ export function Health() {
     <Loaded resource={status.error ? { ...status, data: undefined } : status} what="the cluster’s health">
       {(data) => (
         <>
+          <SiteNotice site={data.site} />
           <Verdict status={data} />
           <Quarantines status={data} />
         </>

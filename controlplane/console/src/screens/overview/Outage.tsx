@@ -4,8 +4,9 @@ import { useLocation } from "../../app/router";
 import type { Status } from "../../lib/health";
 import { urls } from "../../lib/urls";
 import { LinkButton, Notice, Text } from "../../ui";
+import { SiteNotice } from "../links/SiteNotice";
 
-/** Stands above every view but the Overview, because an outage can make any of them incomplete. */
+/** Stands above every view but the Overview, because an outage or the role of the site affects all of them. */
 export function Outage() {
   const [denied, setDenied] = useState(false);
   const isOverview = !useLocation().path[0];
@@ -13,7 +14,8 @@ export function Outage() {
   useEffect(() => {
     if (error?.status === 403) setDenied(true);
   }, [error]);
-  if (error || data?.health?.state !== "critical") return null;
+  if (error || isOverview) return null;
+  if (data?.health?.state !== "critical") return <SiteNotice site={data?.site} />;
   return (
     <div className="outage">
       <Notice
