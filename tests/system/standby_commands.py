@@ -1,9 +1,10 @@
 """What the commands and the status tell the operator of a pair of sites."""
 import contextlib
 import json
+import struct
 import sys
 
-from raw_client import Client, Transactions
+from raw_client import OFFSET_COMMIT, Client, Transactions, one_partition, text
 from standby_node import SiteNode, pair
 
 from node import main, wait
@@ -68,6 +69,14 @@ def test_failover() -> None:
             assert "resync" in site.command(*SWITCHOVER, code=1).stderr
         east.follow_again()
         wait(lambda: not alarms(east) + alarms(west))
+
+
+def test_a_member_that_only_commits_is_disconnected() -> None:
+    with SiteNode("--as-standby") as west, Client(west) as client:
+        member = text("g") + struct.pack(">i", 1) + text("member") + struct.pack(">q", -1)
+        client.send(OFFSET_COMMIT, 2, member + one_partition("t", 0, struct.pack(">qh", 1, 0)))
+        client.socket.settimeout(20)
+        assert client.responses.read(1) == b""
 
 
 def test_a_cluster_without_a_partner() -> None:
