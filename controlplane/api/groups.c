@@ -218,7 +218,9 @@ static void answer_nobody(struct api_ctx *x, const struct api_pending *p,
     for (size_t i = 0; i < n; i++)
         if (part[i].status != 404)
             bytes_printf(&silent, "%s%d", silent.n ? ", " : "", part[i].node);
-    if (silent.n)
+    if (x->view->site.status.role >= SITE_STANDBY)
+        api_problem(x, 409, "site.standby", "groups are served only by the primary site");
+    else if (silent.n)
         api_problem(x, 503, "group.unavailable",
                     "the group %.*s was not found, but node %s could not be checked: its "
                     "coordinator may be starting; try again",

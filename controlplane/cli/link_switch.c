@@ -122,7 +122,10 @@ static bool was_given_up(const struct role_change *s, int64_t overdue_ms)
 static int judge_progress(struct role_change *s)
 {
     int64_t overdue_ms = clock_monotonic_ms() - s->began_ms - s->timeout_ms;
-    const char *why = s->waited.n > 0 ? bytes_cstr(&s->waited) : "the timeout has passed";
+    const char *why = s->waited.n > 0 ? bytes_cstr(&s->waited)
+                      : !s->is_failover && !site_has(s, "partner.responds")
+                          ? "the other site does not respond"
+                          : "the timeout has passed";
     if (!s->is_failover && cli_site_is(s->site, "deposed"))
         return cli_fail(CLI_REFUSED, "the other site has made a failover: run writ link resync");
     if (was_given_up(s, overdue_ms))

@@ -278,7 +278,8 @@ int cli_status(struct cli *c)
         rc = status_print_health(c, a.json);
     } else if (rc == 0) {
         tell_cluster(a.json);
-        cli_tell_all_webhook_states(c);
+        if (!cJSON_IsFalse(output_member(a.json, "site.accepts_writes")))
+            cli_tell_all_webhook_states(c);
         status_hint_health(a.json);
     }
     const char *failure = rc == 0 && cli_flag(c, "check") ? check_failure(a.json) : NULL;

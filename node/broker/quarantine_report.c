@@ -34,8 +34,9 @@ static struct quarantine_report report_quarantine(const struct broker *b, const 
             continue;
         int64_t came_ms = oldest_arrival_ms(b, p);
         r.records += p->high_watermark - plog_start_offset(p->log);
-        r.at_risk += (came_ms > 0 && is_mostly_used(b->time_ms - came_ms, retention_ms)) ||
-                     is_mostly_used((int64_t)plog_size_bytes(p->log), t->view->retention_bytes);
+        if (site_originates(&b->view->site)) /* only the primary can redrive */
+            r.at_risk += (came_ms > 0 && is_mostly_used(b->time_ms - came_ms, retention_ms)) ||
+                         is_mostly_used((int64_t)plog_size_bytes(p->log), t->view->retention_bytes);
         if (came_ms > 0 && retention_ms >= 0 && retention_ms < r.expires_ms - came_ms)
             r.expires_ms = came_ms + retention_ms;
     }

@@ -94,7 +94,9 @@ void webhook_runners_describe(const struct webhook_runners *all, struct slice na
                               struct json_writer *w)
 {
     const struct webhook_runner *r = map_get(&all->current, name);
-    const char *reason = "this node does not deliver the webhook";
+    const char *reason = site_accepts_writes(&gateway_view(all->gateway)->site)
+                             ? "this node does not deliver the webhook"
+                             : "only the primary site delivers webhooks";
     const char *state = r != NULL ? state_of_runner(r, &reason) : "unknown";
     json_member_cstr(w, "state", state);
     json_member_cstr(w, "reason", reason);

@@ -130,6 +130,8 @@ def test_there_and_back() -> None:
             verify(proof)
 
         await_silence(east, west)
+        assert "Webhook" not in west.command("status", "--check").stdout
+        assert "only by the primary" in west.command("describe", "group", "payments-ledger", code=1).stderr
         for site in west, east:
             site.command("link", "switchover", "site", "--to", "here")
             continue_at(site)

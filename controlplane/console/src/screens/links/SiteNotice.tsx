@@ -7,7 +7,7 @@ function wording(role: string) {
     return [
       "accent",
       "This site is a standby",
-      "You can read records here. Write and make changes at the primary.",
+      "You can read records here. Writes, changes, groups and webhooks are at the primary.",
     ] as const;
   if (role === "deposed")
     return [
