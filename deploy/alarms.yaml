@@ -238,8 +238,6 @@ groups:
         labels: {severity: page}
         annotations: {summary: "{{ $value }} partitions of {{ $labels.instance }} have damaged or missing objects in the tier store"}
 
-  # A verdict's series begins with its first records, which increase() misses. A series with fewer samples than its node
-  # is therefore counted in full.
   - name: writ-links
     rules:
       - alert: WritLinkFails
@@ -261,6 +259,26 @@ groups:
         labels: {severity: page}
         annotations: {summary: "{{ $labels.topic }} is promoted, but a producer has written to it at the source"}
 
+  - name: writ-sites
+    rules:
+      - alert: WritSiteTwoPrimaries
+        expr: max by (job) (writ_site_role{role="deposed"} or (writ_site_role{role="primary"} and on (job, instance) writ_site_partner_role{role="primary"}))
+        for: 30s
+        labels: {severity: page}
+        annotations: {summary: "both sites have been primaries at once: move all clients to the newer one, and resync the other"}
+      - alert: WritSiteNotCopying
+        expr: max by (job) (writ_site_partner_role{role="deposed"} or (writ_site_role{role="standby"} unless on (job, instance) writ_site_term))
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "nothing is copied between the sites: one waits for a resync or has no Link"}
+      - alert: WritSiteSwitchStuck
+        expr: max by (job) (writ_site_role{role=~"draining|frozen|taking-over"})
+        for: 1m
+        labels: {severity: page}
+        annotations: {summary: "a switchover or failover is holding up writes: see writ link status"}
+
+  # A verdict's series begins with its first records, which increase() misses. A series with fewer samples than its node
+  # is therefore counted in full.
   - name: writ-contracts
     rules:
       - alert: RecordsRejected

@@ -31,6 +31,7 @@ from prometheus import TESTED, Altered, Prometheus, fires, rule_groups
 from raw_client import Client, Transactions, text
 from share_worker import Worker
 from snapshots import Snapshots, outdated_node_is_elected
+from standby_node import SiteNode, pair
 from tier_node import TierNode
 from tls_door import Authority
 from webhook_receiver import Receiver
@@ -511,6 +512,40 @@ def test_links() -> set[str]:
         source.start()
         p.end("WritLinkFails", "WritLinkBehind")
         return p.fired
+
+
+@fires("WritSiteSwitchStuck", "WritSiteTwoPrimaries", "WritSiteNotCopying")
+def test_links_between_sites() -> set[str]:
+    with pair(SiteNode, SiteNode, "--set", "group-lag-interval=200ms") as (east, west), watch(west) as p:
+        east.produce("t", ["a", "b"])
+        commit(east, "behind", {"t": 1})
+        west.await_records(east, "t")
+        p.scrape(4)
+        wait_until_silent(p)
+        west.command("link", "switchover", "site")
+        with Client(west) as client:
+            Transactions(client, "open").produce("t", b"c")
+            p.fire("WritSiteSwitchStuck", by=lambda: stall_switchover(west, east))
+        east.call("cont", "all")
+        east.await_role("primary")
+        west.await_health("healthy")
+        wait_until_silent(p)
+        with watch(east) as old:
+            p.fire("WritSiteNotCopying", by=lambda: old.fire("WritSiteTwoPrimaries", by=west.fail_over))
+            east.follow_again()
+            wait_until_silent(old)
+            return p.fired | old.fired
+
+
+def stall_switchover(primary: SiteNode, standby: SiteNode) -> None:
+    """An open transaction keeps the primary draining for a second."""
+    primary.change("POST", "/v1/links/site/switchover", {"timeout": "2m"})
+    primary.await_role("draining")
+    standby.call("stop", "all")
+
+
+def wait_until_silent(p: Prometheus) -> None:
+    node.wait(lambda: not p.alarms(), seen=p.alarms)
 
 
 @fires("WritLeaderOutdated")

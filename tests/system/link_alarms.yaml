@@ -23,3 +23,21 @@ tests:
           - {labels: '{alertname="WritLinkFails",link="b"}', value: 1}
           - {labels: '{alertname="WritLinkTopicStopped",link="a",topic="cut"}', value: 1}
           - {labels: '{alertname="WritLinkSourceWritten",link="a",topic="late"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'writ_site_role{job="healthy",instance="east",role="primary"}', values: 1x10}
+      - {series: 'writ_site_partner_role{job="healthy",instance="east",role="standby"}', values: 1x10}
+      - {series: 'writ_site_role{job="healthy",instance="west",role="standby"}', values: 1x10}
+      - {series: 'writ_site_term{job="healthy",instance="west",link="site"}', values: 0x10}
+      - {series: 'writ_site_partner_role{job="healthy",instance="west",role="primary"}', values: 1x10}
+      - {series: 'writ_site_role{job="both",role="primary"}', values: 1x10}
+      - {series: 'writ_site_partner_role{job="both",role="primary"}', values: 1x10}
+      - {series: 'writ_site_role{job="unlinked",role="standby"}', values: 1x10}
+      - {series: 'writ_site_role{job="stuck",role="frozen"}', values: 1x10}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="WritSiteTwoPrimaries",job="both"}', value: 1}
+          - {labels: '{alertname="WritSiteNotCopying",job="unlinked"}', value: 1}
+          - {labels: '{alertname="WritSiteSwitchStuck",job="stuck"}', value: 1}

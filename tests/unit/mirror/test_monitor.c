@@ -43,11 +43,29 @@ static void test_a_first_copy_is_silent_until_it_stalls(void **state)
     assert_false(rings(&m, (struct mirror_topic_report){0}, t.lag_ms + 1000));
 }
 
+static void test_two_primaries_ring_unless_the_report_is_old(void **state)
+{
+    const struct view primary = {0};
+    struct mirror_report link = {.name = SLICE_LIT("site"), .partner.is_known = true};
+    const struct mirror_reports all = {&primary, &link, 1};
+    struct mirror_monitor m = {0};
+    struct bytes alarms = {0};
+    (void)state;
+    for (; link.partner.age_ms < 20000; link.partner.age_ms += 1000)
+        mirror_alarms(&m, &all, link.partner.age_ms, &alarms);
+    assert_int_equal(alarms.n, 0);
+    link.partner.age_ms = 0;
+    mirror_alarms(&m, &all, 40000, &alarms);
+    assert_non_null(strstr(bytes_cstr(&alarms), "two primaries"));
+    bytes_free(&alarms);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_only_a_lasting_problem_rings),
         cmocka_unit_test(test_a_first_copy_is_silent_until_it_stalls),
+        cmocka_unit_test(test_two_primaries_ring_unless_the_report_is_old),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
