@@ -195,8 +195,9 @@ static void take_over(struct plan *p)
     const struct view_site *site = &p->v->site;
     const struct request_site *asked = &p->r->site;
     bool is_failover = site->status.role == SITE_TAKING_OVER;
-    /* Without a copy of this term, the other site may have made one step from the same numbers. */
-    int64_t steps = site->copied_version > 0 ? 1 : 3;
+    /* Without a copy of this term, the other site may have started from the same numbers. It has
+     * made fewer steps, because its term was lower. */
+    int64_t steps = site->copied_version > 0 ? 1 : site->status.term + 1;
     struct placing g;
     if (!is_failover && (!site_copies(site) || site->copied_version == 0)) {
         reject(p, "site.role", "only a standby with a copy can take over");

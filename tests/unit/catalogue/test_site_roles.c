@@ -78,6 +78,26 @@ static void a_failover_after_yielding_outranks_the_other_site(void **state)
     assert_true(meta_number(a->a, "next_schema_id", 0) > meta_number(b->a, "next_schema_id", 0));
 }
 
+static void failovers_without_a_copy_outrank_each_other(void **state)
+{
+    struct world *site = *state;
+    cluster_topic(site, "t", 1, 3, 0);
+    sites_switch(site, site + 1);
+    (void)sites_copy(site + 1, site);
+    sites_yield(site + 1, site);
+    sites_fail_over(site + 1);
+    cluster_do(site, sites_request(site, SITE_TAKE_OVER), true);
+    for (int i = 0; i < 4; i++) {
+        struct world *next = &site[i % 2], *last = &site[1 - i % 2];
+        sites_resync(next, last);
+        sites_fail_over(next);
+        assert_true(cluster_partition(next, "t", 0)->leader_epoch >
+                    cluster_partition(last, "t", 0)->leader_epoch + 32768);
+        assert_true(meta_number(next->a, "next_producer_id", 0) >
+                    meta_number(last->a, "next_producer_id", 0));
+    }
+}
+
 static void a_standby_manages_its_own_nodes(void **state)
 {
     struct world *a = *state, *b = a + 1;
@@ -122,6 +142,7 @@ int main(void)
         PAIR(a_switchover_takes_its_steps_in_order),
         PAIR(a_failover_changes_histories_and_skips_ids),
         PAIR(a_failover_after_yielding_outranks_the_other_site),
+        PAIR(failovers_without_a_copy_outrank_each_other),
         PAIR(a_standby_manages_its_own_nodes),
         PAIR(a_large_takeover_is_staged),
     };
