@@ -32,7 +32,9 @@ static int check_partner(const cJSON *sites)
         return cli_fail(
             CLI_UNREACHABLE, "the surplus cannot be determined without the other site: %s",
             answer_text(cJSON_GetArrayItem(output_member(sites, "findings"), 0), "detail"));
-    if (strcmp(answer_text(partner, "role"), "primary") != 0)
+    /* A switchover that was begun too early waits for this resync. */
+    if (strcmp(answer_text(partner, "role"), "primary") != 0 &&
+        strcmp(answer_text(partner, "role"), "preparing") != 0)
         return cli_fail(CLI_REFUSED, "the other site is not the primary; its role is %s",
                         answer_text(partner, "role"));
     return 0;

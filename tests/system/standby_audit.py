@@ -126,6 +126,17 @@ def write_surplus(a, b):
     a.produce("only-here", ["whole"])
 
 
+def test_a_resync_lets_an_early_switchover_continue():
+    with pair() as (a, b):
+        a.produce("t", ["x"])
+        b.await_records(a, "t")
+        b.fail_over()
+        a.await_role("deposed")
+        b.change("POST", "/v1/links/site/switchover", {"timeout": "60s"})
+        resync(a)
+        a.await_role("primary")
+
+
 def test_surplus():
     with pair() as (a, b):
         place = f"{a.base}/surplus"
