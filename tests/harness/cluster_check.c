@@ -172,8 +172,10 @@ static void check_log(struct cluster *c, struct sim_node *n, int partition, stru
 
 void check_replicas(struct cluster *c, struct sim_node *n)
 {
-    broker_check_invariants(n->broker);
-    for (int i = 0; i < PARTITIONS && !c->result->violated; i++) {
+    /* A pair of sites takes many more steps, and does not have these partitions. */
+    if (!c->other || c->order % 8 == 0)
+        broker_check_invariants(n->broker);
+    for (int i = 0; i < PARTITIONS && !c->other && !c->result->violated; i++) {
         struct partition *p = node_partition(c, n, i);
         if (p)
             check_log(c, n, i, p);

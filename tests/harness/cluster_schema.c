@@ -83,10 +83,11 @@ void schemas_hear(struct cluster *c, int at, const struct result *result)
     const struct view *v = catalogue_view(c->truth);
     const struct view_schema *s = view_schema_by_id(v, SLICE_LIT(""), id);
     const char *text = arena_printf(&c->arena, "{\"minProperties\":%d}", r->text);
+    bool may_be_replaced = v->site.status.resynced_ms > 0; /* before the response arrived */
     if (version != r->seen + 1)
         cluster_violation(c, "version %d of s%d was compared with those up to %d only", version,
                           r->subject, r->seen);
-    else if (!s || !slice_eq_str(view_schema_text(s, &c->arena), text))
+    else if (s ? !slice_eq_str(view_schema_text(s, &c->arena), text) : !may_be_replaced)
         cluster_violation(c, "the schema %d is another one than was registered as it", id);
     c->result->schemas++;
     view_unref(v);

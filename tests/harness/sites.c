@@ -7,7 +7,12 @@
 
 #include <stdio.h>
 
-enum { DURATION_MS = 30000, SEGMENT_BYTES = 4096, SECOND_SITE_SCHEMAS = 100000 };
+enum {
+    DURATION_MS = 30000,
+    CHANGE_US = 150000,
+    SEGMENT_BYTES = 4096,
+    SECOND_SITE_SCHEMAS = 100000
+};
 
 /* ---- Faults ---- */
 
@@ -55,12 +60,25 @@ static bool survives_lost_disk(const struct cluster *c)
            exact_is_in_sync(c);
 }
 
+static bool roles_are_changing(const struct cluster *c)
+{
+    return c->now_us - max_i64(sites->site[0].changed_us, sites->site[1].changed_us) < CHANGE_US;
+}
+
 static void play_node_faults(struct cluster *c, const struct site *s, struct sim_node *n)
 {
     struct item start = {.kind = ITEM_START, .node = n->at};
     if (n->up && c->now_us < s->dead_until_us) {
         node_kill(c, n, true);
         cluster_push(c, start, s->dead_until_us - c->now_us + cluster_between(c, 0, 500000));
+    } else if (n->up && roles_are_changing(c) && sites_one_in(c, 1500)) {
+        c->result->crashes++;
+        node_kill(c, n, sites_one_in(c, 2));
+        cluster_push(c, start, cluster_between(c, 10000, 2500000));
+    } else if (n->up && roles_are_changing(c) && sites_one_in(c, 1500)) {
+        c->result->stalls++;
+        n->stalled_until_us = c->now_us + cluster_between(c, 20000, 3000000);
+        cluster_trace(c, "node %d stands still", n->at + 1);
     } else if (sites_one_in(c, 20000) && survives_lost_disk(c)) {
         c->result->wipes++;
         node_wipe(c, n);

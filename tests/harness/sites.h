@@ -109,7 +109,15 @@ struct site_client {
 
 struct site_producer {
     struct site_client client; /* the first member; transactional if it has a name */
-    enum { PRODUCER_INITS, PRODUCER_ADDS, PRODUCER_SENDS, PRODUCER_ENDS } step;
+    enum {
+        PRODUCER_INITS,
+        PRODUCER_RESUMES,
+        PRODUCER_ADDS,
+        PRODUCER_SENDS,
+        PRODUCER_ADDS_OFFSET,
+        PRODUCER_SENDS_OFFSET,
+        PRODUCER_ENDS,
+    } step;
     int coordinator; /* -1: unknown */
     int64_t id;
     int16_t epoch;
@@ -117,6 +125,7 @@ struct site_producer {
     enum site_place place;
     int32_t first_tag, tags_n; /* of the batch in progress */
     struct site_transaction *transaction;
+    int32_t committed_tag;          /* of the last acknowledged commit; 0: none */
     bool has_finished_one, is_done; /* after the faults */
 };
 
@@ -145,6 +154,7 @@ struct site {
     struct site_status status; /* as committed */
     int64_t led_term;          /* the last in which it was the primary; -1: none */
     int64_t dead_until_us, wan_until_us;
+    int64_t changed_us;          /* of the status */
     int64_t link_us, command_us; /* the operator waits until then */
     uint64_t saved_version;      /* of the status whose surplus is saved; 0: none */
     int64_t saved_ms;
@@ -202,6 +212,7 @@ void site_client_resolve(struct cluster *c, struct site_client *k);
 /* As line_ask, but a failure is heard as a lost connection. */
 void site_client_ask(struct site_client *k, int node, int16_t api, int16_t version,
                      const void *request);
+void site_client_ask_offset(struct site_client *k, enum site_place place); /* of its group */
 int site_leader(struct cluster *c, enum site_place place); /* by some node's view; -1: none */
 
 /* ---- sites_logs.c ---- */

@@ -8,7 +8,6 @@
 enum {
     FETCH_VERSION = 12,
     COMMIT_VERSION = 8,
-    OFFSETS_VERSION = 7,
     SHARE_VERSION = 2,
     DELETE_VERSION = 2,
     SHARE_ACCEPT = 1,
@@ -91,20 +90,11 @@ static void consumer_heard(struct cluster *c, struct line *l, void *response)
     site_client_resolve(c, &k->client);
 }
 
-static void ask_offset(struct cluster *c, struct site_consumer *k)
+static void ask_offset(const struct cluster *c, struct site_consumer *k)
 {
-    struct wire_offset_fetch_request request = wire_offset_fetch_request_default;
-    int32_t index = site_places[k->place].partition;
-    request.group_id = slice_str(k->client.name);
-    request.topics_n = 1;
-    request.topics =
-        &(struct wire_offset_fetch_request_topic){.name = slice_str(site_places[k->place].topic),
-                                                  .partition_indexes = &index,
-                                                  .partition_indexes_n = 1};
     k->step = CONSUMER_STARTS;
     k->client.term = sites->site[c->site].led_term;
-    site_client_ask(&k->client, true_coordinator(c, k->client.name), WIRE_OFFSET_FETCH,
-                    OFFSETS_VERSION, &request);
+    site_client_ask_offset(&k->client, k->place);
 }
 
 static void ask_records(struct cluster *c, struct site_consumer *k)

@@ -230,7 +230,7 @@ static void check_replica(struct cluster *c, struct sim_node *n, const struct pa
     struct site_replica *r = &log->replica[c->site][n->at];
     struct site_scan s = {c, p, log, r};
     int64_t start = plog_start_offset(p->log);
-    if (p->lead && r->life == n->life + 1)
+    if (p->lead && (r->life == 0 || r->life == n->life + 1))
         check_leader(&s, v);
     r->life = n->life + 1;
     r->end = plog_end_offset(p->log);

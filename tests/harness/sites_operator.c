@@ -238,7 +238,7 @@ static void save_surplus(struct cluster *c, struct site *s)
 {
     const struct view *v = site_view(c), *primary = site_view(c->other);
     s->saved_ms = newest_change_ms(primary);
-    if (primary->site.status.role != SITE_PRIMARY || s->saved_ms == 0)
+    if (!site_accepts_writes(&primary->site) || s->saved_ms == 0)
         return;
     for (size_t i = 0; i < v->topics_n; i++)
         for (int32_t k = 0; k < view_topic_at(v, i)->partitions_n; k++)

@@ -3,6 +3,8 @@
  * one then leaves a transaction open. */
 #include "harness/sites.h"
 
+#include "broker/partitions/stable.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -84,6 +86,26 @@ static void add_partition(struct site_producer *p)
     site_client_ask(&p->client, p->coordinator, WIRE_ADD_PARTITIONS_TO_TXN, STEP_VERSION, &request);
 }
 
+/* Each transaction commits an offset for a group with the producer's name. Its metadata is the tag
+ * of one of the transaction's records. */
+static void send_offset(struct cluster *c, struct site_producer *p)
+{
+    struct wire_txn_offset_commit_request request = wire_txn_offset_commit_request_default;
+    struct wire_txn_offset_commit_request_partition offset =
+        wire_txn_offset_commit_request_partition_default;
+    offset.committed_metadata = slice_str(arena_printf(&c->arena, "%d", p->first_tag));
+    request.group_id = request.transactional_id = transactional_id(p);
+    request.producer_id = p->id;
+    request.producer_epoch = p->epoch;
+    request.topics_n = 1;
+    request.topics = &(struct wire_txn_offset_commit_request_topic){
+        .name = slice_str(site_places[PLACE_FIRST].topic),
+        .partitions = &offset,
+        .partitions_n = 1};
+    site_client_ask(&p->client, true_coordinator(c, p->client.name), WIRE_TXN_OFFSET_COMMIT,
+                    STEP_VERSION, &request);
+}
+
 static void play_producer(struct cluster *c, struct site_producer *p)
 {
     struct slice name = transactional_id(p);
@@ -101,6 +123,16 @@ static void play_producer(struct cluster *c, struct site_producer *p)
                         INIT_VERSION, &init);
     } else if (p->step == PRODUCER_ADDS) {
         add_partition(p);
+    } else if (p->step == PRODUCER_RESUMES) {
+        site_client_ask_offset(&p->client, PLACE_FIRST);
+    } else if (p->step == PRODUCER_ADDS_OFFSET) {
+        site_client_ask(&p->client, p->coordinator, WIRE_ADD_OFFSETS_TO_TXN, STEP_VERSION,
+                        &(struct wire_add_offsets_to_txn_request){.transactional_id = name,
+                                                                  .producer_id = p->id,
+                                                                  .producer_epoch = p->epoch,
+                                                                  .group_id = name});
+    } else if (p->step == PRODUCER_SENDS_OFFSET) {
+        send_offset(c, p);
     } else {
         site_client_ask(&p->client, p->coordinator, WIRE_END_TXN, STEP_VERSION,
                         &(struct wire_end_txn_request){.transactional_id = name,
@@ -119,6 +151,9 @@ static int16_t error_in(int16_t api, const void *response)
     const struct wire_add_partitions_to_txn_response *add = response;
     const struct wire_produce_response *produce = response;
     const struct wire_end_txn_response *end = response;
+    const struct wire_offset_fetch_response *fetched = response;
+    const struct wire_add_offsets_to_txn_response *add_offset = response;
+    const struct wire_txn_offset_commit_response *offset = response;
     if (!response)
         return WIRE_E_NETWORK_EXCEPTION;
     switch (api) {
@@ -130,6 +165,14 @@ static int16_t error_in(int16_t api, const void *response)
         return add->results[0].results[0].error_code;
     case WIRE_PRODUCE:
         return produce->responses[0].partition_responses[0].error_code;
+    case WIRE_OFFSET_FETCH:
+        if (fetched->error_code)
+            return fetched->error_code;
+        return fetched->topics[0].partitions[0].error_code;
+    case WIRE_ADD_OFFSETS_TO_TXN:
+        return add_offset->error_code;
+    case WIRE_TXN_OFFSET_COMMIT:
+        return offset->topics[0].partitions[0].error_code;
     default:
         return end->error_code;
     }
@@ -159,10 +202,38 @@ static void on_initialized(struct cluster *c, struct site_producer *p,
     p->epoch = r->producer_epoch;
     p->client.term = sites->site[c->site].led_term;
     p->tags_n = 0;
-    p->step = PRODUCER_SENDS;
+    p->step = p->client.name[0] ? PRODUCER_RESUMES : PRODUCER_SENDS;
     memset(p->sequence, 0, sizeof p->sequence);
-    if (p->client.name[0])
-        begin_transaction(c, p);
+}
+
+static bool is_missing(const struct cluster *c, const struct site_record *r)
+{
+    const struct view_topic *t = site_topic(c, r->place);
+    int32_t index = site_places[r->place].partition;
+    const struct partition *p = site_replica(c, t->partition[index].leader, t, index);
+    const struct site_entry *e = r->entries;
+    return p && p->lead && r->place < PLACE_COMPACTED &&
+           (e->offset >= plog_end_offset(p->log) ||
+            plog_epoch_at(p->log, e->offset) != e->append->epoch ||
+            partition_is_aborted(p, e->producer_id, e->offset));
+}
+
+static void on_resumed(struct cluster *c, struct site_producer *p,
+                       const struct wire_offset_fetch_response *r)
+{
+    int64_t tag = max_i64(0, slice_to_int(r->topics[0].partitions[0].metadata, sites->tags_n));
+    const struct site_transaction *last = sites->record[p->committed_tag].transaction;
+    const struct site_transaction *shown = sites->record[tag].transaction;
+    if (tag < p->committed_tag && last->acknowledged_era == sites_era(p->client.term) &&
+        last->acknowledged_era == sites_era(sites->site[c->site].led_term)) /* 105 */
+        cluster_violation(c, "%s has lost the offset of a committed transaction", p->client.name);
+    for (const struct site_record *k = sites->record; shown && k <= sites->record + tag; k++)
+        if (k->transaction == shown && (!shown->may_commit || is_missing(c, k))) /* 109 */
+            cluster_violation(
+                c, "%s has the offset of a transaction without its record at %s/%d/%" PRId64,
+                p->client.name, site_places[k->place].topic, site_places[k->place].partition,
+                k->entries->offset);
+    begin_transaction(c, p);
 }
 
 static void on_acknowledged(struct cluster *c, struct site_producer *p)
@@ -184,19 +255,26 @@ static void on_acknowledged(struct cluster *c, struct site_producer *p)
     } else if (!c->ending && sites_one_in(c, 2)) {
         choose_place(c, p);
     } else {
-        p->transaction->may_commit = !p->is_done && !sites_one_in(c, 4);
-        p->step = PRODUCER_ENDS;
+        p->step = PRODUCER_ADDS_OFFSET;
     }
+}
+
+static void on_offset_sent(struct cluster *c, struct site_producer *p)
+{
+    p->transaction->may_commit = !sites_one_in(c, 4);
+    p->client.line.at.wait_until_us = c->now_us + cluster_between(c, 0, 200000);
+    p->step = PRODUCER_ENDS;
 }
 
 static void on_ended(struct cluster *c, struct site_producer *p)
 {
     p->transaction->is_acknowledged = p->transaction->may_commit;
     p->transaction->acknowledged_era = sites_era(sites->site[c->site].led_term);
+    p->committed_tag = p->transaction->may_commit ? p->first_tag : p->committed_tag;
     p->has_finished_one = c->ending;
     begin_transaction(c, p);
-    if (c->ending)
-        p->step = PRODUCER_INITS; /* for a shorter timeout */
+    if (c->ending || sites_one_in(c, 6))
+        p->step = PRODUCER_INITS;
 }
 
 /* 105: a switchover may only abort a transaction, as its timeout does. A failover also ends
@@ -244,8 +322,12 @@ static void producer_heard(struct cluster *c, struct line *l, void *response)
         p->coordinator = ((struct wire_find_coordinator_response *)response)->node_id - 1;
     else if (p->step == PRODUCER_INITS)
         on_initialized(c, p, response);
-    else if (p->step == PRODUCER_ADDS)
-        p->step = PRODUCER_SENDS;
+    else if (p->step == PRODUCER_RESUMES)
+        on_resumed(c, p, response);
+    else if (p->step == PRODUCER_ADDS || p->step == PRODUCER_ADDS_OFFSET)
+        p->step++;
+    else if (p->step == PRODUCER_SENDS_OFFSET)
+        on_offset_sent(c, p);
     else if (p->step == PRODUCER_SENDS)
         on_acknowledged(c, p);
     else

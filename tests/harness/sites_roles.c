@@ -90,6 +90,7 @@ void sites_check_roles(void)
             continue;
         cluster_trace(s->cluster, "site: %s in term %" PRId64, site_role_name(s->status.role),
                       s->status.term);
+        s->changed_us = s->cluster->now_us;
         sites->resyncs += old.role == SITE_DEPOSED && s->status.role == SITE_STANDBY;
         if (s->status.role == SITE_DEPOSED && sites->failovers == 0) /* 106 */
             cluster_violation(s->cluster, "a site is deposed without a failover");
@@ -120,6 +121,22 @@ void site_client_ask(struct site_client *k, int node, int16_t api, int16_t versi
     struct cluster *c = sites->site[k->site].cluster;
     if (!line_ask(c, &k->line, node, api, version, request))
         k->line.heard(c, &k->line, NULL);
+}
+
+void site_client_ask_offset(struct site_client *k, enum site_place place)
+{
+    enum { OFFSETS_VERSION = 7 };
+    struct wire_offset_fetch_request request = wire_offset_fetch_request_default;
+    int32_t index = site_places[place].partition;
+    request.group_id = slice_str(k->name);
+    request.require_stable = true;
+    request.topics_n = 1;
+    request.topics =
+        &(struct wire_offset_fetch_request_topic){.name = slice_str(site_places[place].topic),
+                                                  .partition_indexes = &index,
+                                                  .partition_indexes_n = 1};
+    site_client_ask(k, true_coordinator(sites->site[k->site].cluster, k->name), WIRE_OFFSET_FETCH,
+                    OFFSETS_VERSION, &request);
 }
 
 int site_leader(struct cluster *c, enum site_place place)
