@@ -3,6 +3,7 @@
  * by itself in the same time, so for a while two nodes may think that they lead. What a deposed
  * leader had proposed is committed or lost by chance. Raft itself is played by raft_sim. */
 #include "harness/tiered.h"
+#include "harness/workload.h"
 
 #include <stdlib.h>
 
@@ -21,6 +22,7 @@ static void log_append(struct cluster *c, struct slice entry)
     catalogue_check_invariants(c->truth);
     catalogue_digest(c->truth, c->digest[c->entries_n - 1]);
     tiered_committed(c);
+    workloads_committed(c);
     result_free(&out);
     bytes_free(&audit);
 }

@@ -103,7 +103,6 @@ static void site_tick(struct cluster *c)
     struct site *s = &sites->site[c->site];
     if (!sites->has_started)
         return;
-    sites_check_roles();
     play_wan(c, s);
     for (int i = 0; i < c->nodes && !c->ending; i++)
         play_node_faults(c, s, &c->node[i]);
@@ -150,8 +149,10 @@ static void open_site(struct cluster *c, enum site_role role)
 
 static void pair_open(struct cluster *c)
 {
-    static const struct workload second_site = {
-        .configure = site_configure, .tick = site_tick, .stepped = sites_check_logs};
+    static const struct workload second_site = {.configure = site_configure,
+                                                .tick = site_tick,
+                                                .stepped = sites_check_logs,
+                                                .committed = sites_check_role};
     static const unsigned sizes[] = {1, 2, 3, 3, 3};
     struct cluster_options *o = &c->options;
     o->duration_ms = DURATION_MS;
@@ -211,6 +212,7 @@ const struct workload workload_standby = {
     .configure = site_configure,
     .tick = pair_tick,
     .stepped = sites_check_logs,
+    .committed = sites_check_role,
     .is_done = pair_is_done,
     .check_end = sites_check_end,
     .close = pair_close,

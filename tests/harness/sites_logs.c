@@ -249,7 +249,6 @@ static void check_replica(struct cluster *c, struct sim_node *n, const struct pa
 
 void sites_check_logs(struct cluster *c, struct sim_node *n)
 {
-    sites_check_roles();
     for (struct map_iter it = {0}; map_next(&n->broker->partitions.topics_by_id, &it);) {
         const struct topic_row *t = it.value;
         for (int32_t i = 0; i < t->partitions_n; i++)

@@ -300,6 +300,8 @@ void sites_play_operator(struct cluster *c)
                                          .version = s->saved_version,
                                          .saved_ms = s->saved_ms});
         s->saved_version = 0;
+        if (sites_one_in(c, 4)) /* while some logs are truncated, and others not yet */
+            sites->failover_us = c->now_us + cluster_between(c, 400000, 1500000);
     } else if (s->status.role == SITE_DEPOSED) {
         save_surplus(c, s);
     } else if (site_problem(c, "link.diverged")) {

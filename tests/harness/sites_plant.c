@@ -56,19 +56,19 @@ WRAPPED(int, wire_encode_request, int16_t api, int16_t version, const void *requ
     return __real_wire_encode_request(api, version, request, out);
 }
 
-WRAPPED(void *, source_decode, const struct wire_request_header *header, struct slice frame,
-        struct arena *a)
+WRAPPED(int, wire_decode_response, int16_t api, int16_t version, struct slice body, struct arena *a,
+        void **out, struct err *err)
 {
-    void *response = __real_source_decode(header, frame, a);
-    struct wire_fetch_response *fetch = header->api_key == WIRE_FETCH ? response : NULL;
-    struct wire_site_response *site = header->api_key == WIRE_SITE ? response : NULL;
+    int rc = __real_wire_decode_response(api, version, body, a, out, err);
+    struct wire_fetch_response *fetch = rc == 0 && api == WIRE_FETCH ? *out : NULL;
+    struct wire_site_response *site = rc == 0 && api == WIRE_SITE ? *out : NULL;
     if (planted(PLANT_RECORDS_BEFORE_CATALOGUE) && fetch)
         fetch->catalogue_version = 1;
     if (planted(PLANT_YIELD_NOT_AWAITED) && site && site->role == SITE_DRAINING) {
         site->role = SITE_STANDBY;
         site->has_yielded = true;
     }
-    return response;
+    return rc;
 }
 
 WRAPPED(bool, produce_site_rejects, struct broker *b, struct produce_part *part)

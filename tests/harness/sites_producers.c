@@ -212,7 +212,7 @@ static bool is_missing(const struct cluster *c, const struct site_record *r)
     int32_t index = site_places[r->place].partition;
     const struct partition *p = site_replica(c, t->partition[index].leader, t, index);
     const struct site_entry *e = r->entries;
-    return p && p->lead && r->place < PLACE_COMPACTED &&
+    return p && p->lead && r->place < PLACE_COMPACTED && !sites_has_failed_back(e->append->term) &&
            (e->offset >= plog_end_offset(p->log) ||
             plog_epoch_at(p->log, e->offset) != e->append->epoch ||
             partition_is_aborted(p, e->producer_id, e->offset));

@@ -47,6 +47,14 @@ struct cluster *sites_primary(void)
     return sites->term[sites->newest_term].primary->cluster;
 }
 
+bool sites_has_failed_back(int64_t term)
+{
+    for (int64_t later = term + 1; later <= sites->newest_term; later++)
+        if (sites->term[later].primary == sites->term[term].primary && sites_era(later) == later)
+            return true;
+    return false;
+}
+
 /* ---- Changes of roles ---- */
 
 static void check_switchover(struct cluster *c, int64_t term)
@@ -78,26 +86,24 @@ static void begin_term(struct site *s)
     s->led_term = term;
 }
 
-void sites_check_roles(void)
+void sites_check_role(struct cluster *c)
 {
-    for (struct site *s = sites->site; s < sites->site + SITES; s++) {
-        const struct view *v = site_view(s->cluster);
-        struct site_status old = s->status;
-        if (v->cluster_id.n == 0)
-            continue;
-        s->status = v->site.status;
-        if (old.role == s->status.role && old.term == s->status.term)
-            continue;
-        cluster_trace(s->cluster, "site: %s in term %" PRId64, site_role_name(s->status.role),
-                      s->status.term);
-        s->changed_us = s->cluster->now_us;
-        sites->resyncs += old.role == SITE_DEPOSED && s->status.role == SITE_STANDBY;
-        if (s->status.role == SITE_DEPOSED && sites->failovers == 0) /* 106 */
-            cluster_violation(s->cluster, "a site is deposed without a failover");
-        if ((old.role == SITE_STANDBY || old.role == SITE_DEPOSED) &&
-            s->status.role != SITE_STANDBY && s->status.role != SITE_DEPOSED)
-            begin_term(s);
-    }
+    struct site *s = &sites->site[c->site];
+    const struct view *v = site_view(c);
+    struct site_status old = s->status;
+    if (v->cluster_id.n == 0)
+        return;
+    s->status = v->site.status;
+    if (old.role == s->status.role && old.term == s->status.term)
+        return;
+    cluster_trace(c, "site: %s in term %" PRId64, site_role_name(s->status.role), s->status.term);
+    s->changed_us = c->now_us;
+    sites->resyncs += old.role == SITE_DEPOSED && s->status.role == SITE_STANDBY;
+    if (s->status.role == SITE_DEPOSED && sites->failovers == 0) /* 106 */
+        cluster_violation(c, "a site is deposed without a failover");
+    if ((old.role == SITE_STANDBY || old.role == SITE_DEPOSED) && s->status.role != SITE_STANDBY &&
+        s->status.role != SITE_DEPOSED)
+        begin_term(s);
 }
 
 /* ---- Clients ---- */

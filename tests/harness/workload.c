@@ -78,6 +78,13 @@ void workloads_stepped(struct cluster *c, struct sim_node *n)
             p->workload->stepped(c, n);
 }
 
+void workloads_committed(struct cluster *c)
+{
+    for (const struct workload_run *p = c->played; p->workload; p++)
+        if (p->workload->committed)
+            p->workload->committed(c);
+}
+
 void workloads_killed(struct cluster *c, struct sim_node *n)
 {
     for (const struct workload_run *p = c->played; p->workload; p++)

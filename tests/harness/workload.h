@@ -23,6 +23,7 @@ struct workload {
 
     void (*tick)(struct cluster *c);                        /* every 2 to 12 ms */
     void (*stepped)(struct cluster *c, struct sim_node *n); /* after each step of a broker */
+    void (*committed)(struct cluster *c);                   /* after each entry of the catalogue */
     void (*killed)(struct cluster *c, struct sim_node *n);
     /* Asked from c->ending on. It must become true within a minute, and stay so. */
     bool (*is_done)(struct cluster *c, char *why, size_t size);
@@ -45,6 +46,7 @@ void workloads_configure(struct cluster *c, struct broker_config *config,
                          struct store_config *store);
 void workloads_tick(struct cluster *c);
 void workloads_stepped(struct cluster *c, struct sim_node *n);
+void workloads_committed(struct cluster *c);
 void workloads_killed(struct cluster *c, struct sim_node *n);
 bool workloads_are_done(struct cluster *c, char *why, size_t size);
 void workloads_check_end(struct cluster *c);
