@@ -3,6 +3,7 @@
 #include "broker/partitions/compare_ask.h"
 #include "broker/partitions/role.h"
 #include "broker/partitions/standing.h"
+#include "broker/partitions/tier/read.h"
 
 #include "base/codec.h"
 #include "base/log.h"
@@ -47,8 +48,38 @@ static void tell_yield(struct broker *b, const struct partition *p, const struct
               LOG_I("end", plog_end_offset(p->log)), LOG_I("other_end", q->log.end));
 }
 
+enum tiered_match { TIERED_AGREES, TIERED_DIFFERS, TIERED_UNKNOWN };
+
+/* replica_compare takes records below the local start for deleted, but those in the tier are not.
+ * If the other replica's last acknowledged record is among them, it must have the same epoch. */
+static enum tiered_match match_tiered(struct broker *b, struct partition *p,
+                                      const struct replica_summary *other)
+{
+    struct partition_tier row = partition_tier_row(p);
+    int64_t last = other->acknowledged - 1;
+    if (row.version == 0 || last < max_i64(other->start, row.start) ||
+        last >= plog_start_wanted(p->log) || loss_is_accepted(p, other))
+        return TIERED_AGREES;
+    int32_t epoch = replica_summary_epoch_at(other, last), own = plog_epoch_at(p->log, last);
+    if (own >= 0)
+        return own == epoch ? TIERED_AGREES : TIERED_DIFFERS;
+    if (epoch == plog_epoch_at(p->log, plog_start_offset(p->log)) || epoch == row.last_epoch ||
+        !tier_serves(p, last))
+        return TIERED_AGREES;
+    struct tier_reading reading = {.offset = last, .limit = INT64_MAX, .max_bytes = 1};
+    struct tier_range range;
+    struct wire_batch batch;
+    if (!p->tier || tier_read(b, p, reading, &range) != TIER_FOUND ||
+        wire_batch_parse(range.batches.bytes, &batch, NULL))
+        return TIERED_UNKNOWN;
+    /* A range that was given up has no epoch. */
+    return batch.records_count == 0 || batch.partition_leader_epoch == epoch ? TIERED_AGREES
+                                                                             : TIERED_DIFFERS;
+}
+
 /* Returns true if the other replica may follow this one. */
-static bool compare(struct broker *b, struct partition *p, const struct question *q)
+static bool compare(struct broker *b, struct partition *p, const struct question *q,
+                    enum tiered_match tiered)
 {
     static const enum yield_cause causes[] = {[REPLICA_LONGER] = YIELD_TO_LONGER,
                                               [REPLICA_COMPLETE] = YIELD_TO_COMPLETE,
@@ -60,6 +91,8 @@ static bool compare(struct broker *b, struct partition *p, const struct question
     compare_summarize(p->log, max_i64(p->high_watermark, begun), &own);
     enum replica_verdict verdict =
         replica_compare(&own, &q->log, p->standing.unproven && assigned && q->could_lead);
+    if (tiered == TIERED_DIFFERS)
+        verdict = REPLICA_CONFLICT;
     if (verdict == REPLICA_FOLLOWS || loss_is_accepted(p, &q->log))
         return true;
     /* Without proof of a loss, the partition does not wait for a node that may never serve. */
@@ -106,7 +139,10 @@ static int16_t answer(struct broker *b, struct slice in)
         return WIRE_E_NOT_LEADER_OR_FOLLOWER;
     if (!n || n->broker_epoch != q.broker_epoch || q.node == b->config.node_id)
         return WIRE_E_STALE_BROKER_EPOCH;
-    bool might = standing_may_lead(p), agrees = compare(b, p, &q);
+    enum tiered_match tiered = match_tiered(b, p, &q.log);
+    if (tiered == TIERED_UNKNOWN)
+        return WIRE_E_OFFSET_NOT_AVAILABLE;
+    bool might = standing_may_lead(p), agrees = compare(b, p, &q, tiered);
     standing_heard(b, p, q.node, agrees);
     if (standing_may_lead(p) != might)
         role_apply(b, p);

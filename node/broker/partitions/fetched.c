@@ -239,7 +239,11 @@ static void fetched_one(struct broker *b, struct partition *p,
     };
     plog_epoch_end(p->log, a.diverging_epoch, &log.own_epoch, &log.own_end);
     struct replica_decision d = replica_follower_decide(&a, &log);
-    if (d.step == REPLICA_TRUNCATE && d.offset < log.end && fetched_needs_consent(b, p)) {
+    /* Records below a tiered leader's local start have not expired, and the tier may have others.
+     */
+    bool deletes = d.step == REPLICA_RESET ? p->topic->view->tier && log.high_watermark > log.start
+                                           : d.step == REPLICA_TRUNCATE && d.offset < log.end;
+    if (deletes && fetched_needs_consent(b, p)) {
         fetcher_pause(b, p);
         return;
     }
