@@ -7,5 +7,7 @@
     "the queue did not write this dead letter; to deliver it, send it to the topic"
 #define DEAD_LETTER_ALTERED                                                                        \
     "the dead letter differs from the record at its offset; to deliver it, send it to the topic"
+#define DEAD_LETTER_FILTERED                                                                       \
+    "the webhook's filter does not select the record; to deliver it, widen the filter"
 
 #endif

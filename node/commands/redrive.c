@@ -164,13 +164,15 @@ static int select_letters(struct redrive *r, const struct wire_batch *b, int32_t
 
 static void count_staying(struct redrive *r, const struct wire_queue_redrive_response *got)
 {
-    int32_t missing = got->missing - got->superseded - got->foreign - got->altered;
+    int32_t missing = got->missing - got->superseded - got->foreign - got->altered - got->filtered;
     if (missing > 0)
         count_reason(r, SLICE_LIT(DEAD_LETTER_MISSING), (uint64_t)missing);
     if (got->foreign > 0)
         count_reason(r, SLICE_LIT(DEAD_LETTER_FOREIGN), (uint64_t)got->foreign);
     if (got->altered > 0)
         count_reason(r, SLICE_LIT(DEAD_LETTER_ALTERED), (uint64_t)got->altered);
+    if (got->filtered > 0)
+        count_reason(r, SLICE_LIT(DEAD_LETTER_FILTERED), (uint64_t)got->filtered);
 }
 
 static int hand_to_queue(struct redrive *r, int32_t partition, const struct wire_batch *b,

@@ -3,7 +3,7 @@
 #define WEBHOOK_MESSAGE_H
 
 #include "catalogue/view.h"
-#include "events/filter.h"
+#include "events/webhook_filter.h"
 
 enum { WEBHOOK_ID_SIZE = 40 };
 
@@ -12,8 +12,6 @@ struct webhook_message {
     struct bytes body;
     struct bytes fields; /* header lines, which are sent only if batch_size is 1 */
 };
-
-int webhook_filter(const struct webhook *w, struct arena *a, struct filter *out, struct err *err);
 
 /* These take a zeroed message. */
 void webhook_message_of(const struct webhook *w, const struct view_topic *t, struct item_ref r,

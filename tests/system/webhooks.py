@@ -215,6 +215,24 @@ def test_has_its_own_retry(n: EventsNode, r: Receiver) -> None:
     wait(lambda: r.numbers("none") == {0})
 
 
+def test_dead_letters_outside_the_filter_stay(n: EventsNode, r: Receiver) -> None:
+    n.make_topic("shop.narrow", retry=["100ms"])
+    r.respond["/narrow"] = lambda _: 400
+    apply(n, POLICY, r.hook("narrow", "shop.narrow"))
+    produce(n, "shop.narrow", range(3))
+    dead, redrive = "shop.narrow.dead.webhook.narrow", ("redrive", "shop.narrow", "--group", "webhook.narrow")
+    wait(lambda: n.http("GET", "/v1/topics/" + dead)[0] == 200 and len(n.consume(dead)) == 3)
+    del r.respond["/narrow"]
+    apply(n, POLICY, r.hook("narrow", "shop.narrow", filter={"where": ["/n=1"]}))
+    told = writ(n, *redrive)
+    assert "widen the filter" in told, told
+    assert sorted(json.loads(v)["n"] for v in n.consume(dead)) == [0, 2]
+    wait(lambda: r.numbers("narrow") == {1})
+    apply(n, POLICY, r.hook("narrow", "shop.narrow"))
+    writ(n, *redrive)
+    wait(lambda: r.numbers("narrow") == {0, 1, 2})
+
+
 def test_waits_for_its_endpoint(n: EventsNode, r: Receiver) -> None:
     """The contract's delay is so long that a record which lost an attempt would not arrive."""
     n.make_topic("shop.c", retry=["1h"])

@@ -3,12 +3,20 @@
 #include "broker/queue_calls.h"
 #include "broker/queues/led_queue.h"
 
+#include "admit/selection.h"
 #include "catalogue/view_groups.h"
 #include "policy/dead_letter_reasons.h"
 #include "policy/webhook_group.h"
 
 enum { RECORD_MIN_BYTES = 7 };
-enum fate { FATE_MISSING, FATE_SUPERSEDED, FATE_FOREIGN, FATE_ALTERED, FATE_RETURNS };
+enum fate {
+    FATE_MISSING,
+    FATE_SUPERSEDED,
+    FATE_FOREIGN,
+    FATE_ALTERED,
+    FATE_FILTERED,
+    FATE_RETURNS
+};
 
 struct returning {
     struct wire_record letter;
@@ -81,6 +89,7 @@ struct search {
     struct returning *next, *end;
     int64_t start; /* of the log, which may lie within a batch */
     int64_t reused_from;
+    struct admit_selection *selection;
 };
 
 /* Passes over the headers that describe a failure. */
@@ -136,31 +145,41 @@ static bool search_batch(void *arg, int64_t base_offset, struct slice bytes)
     struct admit_cursor c;
     bool open = admit_cursor_open(&c, s->scratch, 0, bytes);
     for (; search_continues(s) && s->next->offset <= base_offset + c.batch.last_offset_delta;
-         s->next++)
+         s->next++) {
         if (open && s->next->offset >= base_offset && s->next->offset >= s->start &&
             admit_cursor_at(&c, (int32_t)(s->next->offset - base_offset)))
             s->next->fate = fate_of(s, &c.record);
+        if (s->next->fate == FATE_RETURNS &&
+            !admit_selection_has(s->selection, &c.batch, &c.record, s->next->offset))
+            s->next->fate = FATE_FILTERED;
+    }
     return s->next < s->end;
 }
 
 /* Continues where the last call has stopped. */
 static enum tier_result records_find(struct broker *b, struct queue_redrive *r, struct partition *p)
 {
-    struct search s = {admit_scratch_new(), r->record + r->searched_n,
-                       r->record + r->header.records_count, partition_start(p),
-                       history_reused_from(view_history(p->topic->view, p->index))};
+    struct search s = {
+        admit_scratch_new(),
+        r->record + r->searched_n,
+        r->record + r->header.records_count,
+        partition_start(p),
+        history_reused_from(view_history(p->topic->view, p->index)),
+        admit_selection_new(b->view, r->request->group_id, p->topic->view, p->index)};
     enum tier_result result = TIER_FOUND;
     if (search_continues(&s)) {
         int64_t from = s.next->offset;
         result = partition_scan(b, p, &from, search_batch, &s);
     }
     admit_scratch_free(s.scratch);
+    admit_selection_free(s.selection);
     r->searched_n = (int32_t)(s.next - r->record);
     for (const struct returning *one = r->record; one < s.end && result == TIER_FOUND; one++) {
         r->response.missing += one->fate != FATE_RETURNS;
         r->response.superseded += one->fate == FATE_SUPERSEDED;
         r->response.foreign += one->fate == FATE_FOREIGN;
         r->response.altered += one->fate == FATE_ALTERED;
+        r->response.filtered += one->fate == FATE_FILTERED;
     }
     return result;
 }
@@ -180,7 +199,8 @@ static void missing_add(struct wire_batch_builder *builder, const struct wire_ba
     static const char *const reasons[FATE_RETURNS] = {[FATE_MISSING] = DEAD_LETTER_MISSING,
                                                       [FATE_SUPERSEDED] = DEAD_LETTER_SUPERSEDED,
                                                       [FATE_FOREIGN] = DEAD_LETTER_FOREIGN,
-                                                      [FATE_ALTERED] = DEAD_LETTER_ALTERED};
+                                                      [FATE_ALTERED] = DEAD_LETTER_ALTERED,
+                                                      [FATE_FILTERED] = DEAD_LETTER_FILTERED};
     const struct wire_record_header why = {slice_str(ladder_header_name[LADDER_REFUSED]),
                                            slice_str(reasons[one->fate])};
     struct bytes kept = {0};
