@@ -7,6 +7,7 @@
 #include "catalogue/features.h"
 #include "catalogue/lost_history.h"
 #include "catalogue/partition_history.h"
+#include "catalogue/skips.h"
 
 /* From the best to the worst. */
 enum coverage {
@@ -286,6 +287,27 @@ static void put_lost_records(struct survey *s, int64_t since_ms)
                         last_ms);
 }
 
+static void put_skips(struct survey *s, int64_t since_ms)
+{
+    struct api_ctx *x = s->x;
+    struct topic_skip skip;
+    for (size_t i = 0; i < x->view->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(x->view, i);
+        if (t->internal || t->deleted || view_is_object_store(t))
+            continue;
+        for (struct slice rest = view_skips(t); skips_take(&rest, &skip);) {
+            if (skip.time_ms <= since_ms || loss_has_expired(s, t, skip.time_ms) ||
+                !trace_may_read(x, t->name))
+                continue;
+            const char *detail = arena_printf(
+                x->arena, "%.*s, partition %d: the damaged offsets %.*s were skipped at %s",
+                SLICE_FMT(t->name), skip.partition, SLICE_FMT(skip.offsets),
+                TIME_TEXT(skip.time_ms));
+            put_earlier_gap(s, "skipped", 0, detail, skip.time_ms);
+        }
+    }
+}
+
 static const char *node_detail(struct api_ctx *x, const struct api_part *part)
 {
     const char *why = part->status == 404 ? "runs a release that cannot trace"
@@ -328,6 +350,7 @@ void trace_put_not_covered(struct api_ctx *x, struct json_writer *w, const struc
                         "failed attempts and the rejections of replaced nodes may be missing",
                         now_ms);
     put_lost_records(&s, since_ms);
+    put_skips(&s, since_ms);
     if (hidden)
         trace_put_gap(w, "permission", 0, "topics that you may not read were not searched");
     if (!api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_AUDIT}, SLICE_NULL))

@@ -52,6 +52,7 @@ struct leaf_body {
     int32_t history_n;
     bool was_tiered;            /* tier_rows.h */
     struct slice schema_starts; /* owned (schema_history.h) */
+    struct slice skips;         /* owned (skips.h) */
     struct view_cut *cut;       /* owned */
     struct view_config *config; /* owned, its slices too */
     size_t config_n;

@@ -1,5 +1,6 @@
 #include "catalogue/leaf.h"
 #include "catalogue/document_row.h"
+#include "catalogue/skips.h"
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -279,6 +280,10 @@ static bool take_state(const struct row *r, struct leaf_topic *leaf)
         leaf->body->schema_starts = copy(text);
         return true;
     }
+    if (slice_eq_str(name, TOPIC_SKIPS)) {
+        leaf->body->skips = copy(text);
+        return true;
+    }
     if (slice_eq_str(name, TOPIC_ORIGIN)) {
         size_t n;
         (void)hex_get(text, t->origin.bytes, sizeof t->origin.bytes, &n);
@@ -335,6 +340,7 @@ static void body_unref(struct leaf_body *b)
     mem_free(b->config);
     mem_free(b->cut);
     mem_free((void *)(uintptr_t)b->schema_starts.p);
+    mem_free((void *)(uintptr_t)b->skips.p);
     for (int32_t i = 0; i < b->history_n; i++)
         mem_free((void *)(uintptr_t)b->history[i].change);
     mem_free(b->history);

@@ -1,6 +1,8 @@
 #include "decide/decide_damage.h"
 #include "decide/placing.h"
 
+#include "catalogue/skips.h"
+
 /* Only a member of the ISR may take over, so that no acknowledged record is lost. */
 static void hand_over(struct plan *p, const struct request_partition *asked)
 {
@@ -43,6 +45,19 @@ static void put_detail(struct plan *p, const struct request_partition *asked)
     }
 }
 
+static void note_skip(struct plan *p, const struct request_damage *d)
+{
+    const struct view_topic *t = view_topic_by_id(p->v, &d->partition->topic);
+    if (!t || t->deleted || d->values_n == 0 || !view_allows(p->v, FEATURE_LOST_HISTORY))
+        return;
+    struct topic_skip skip = {d->partition->partition, p->r->now_ms, d->value[0].value};
+    const char *text = skips_with(view_skips(t), skip, &p->arena);
+    if (!text)
+        return;
+    placing_state(p, t, TOPIC_SKIPS, text);
+    placing_touch(p, t);
+}
+
 void decide_damage(struct plan *p)
 {
     static const char *const actions[DAMAGE_EVENTS] = {[DAMAGE_EVENT_FOUND] = "damage.found",
@@ -66,6 +81,8 @@ void decide_damage(struct plan *p)
         struct row row = meta_row(META_KEY_AUDITED, r->now_ms, SLICE_LIT(""));
         facts_put(&p->facts, &row, found ? now.rev : 0);
     }
+    if (r->damage.event == DAMAGE_EVENT_SKIPPED)
+        note_skip(p, &r->damage);
     p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s/%d", SLICE_FMT(r->name),
                                        r->damage.partition->partition));
 }

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/schema_history.h"
+#include "catalogue/skips.h"
 #include "decide/decide_conflict.h"
 #include "decide/decide_history.h"
 #include "decide/decide_tier.h"
@@ -93,10 +94,10 @@ void soft_delete_end(struct plan *p, const struct view_topic *t)
         config.cell[CONFIG_NAME].b = t->config[i].name;
         facts_delete_any(&p->facts, &config);
     }
-    const char *state[] = {t->replicas_wanted ? TOPIC_REPLICAS_WANTED : NULL,
-                           t->cut ? TOPIC_CUT : NULL,
-                           view_schema_starts(t).n ? TOPIC_SCHEMA_STARTS : NULL,
-                           memcmp(&t->origin, &t->id, sizeof t->id) ? TOPIC_ORIGIN : NULL};
+    const char *state[] = {
+        t->replicas_wanted ? TOPIC_REPLICAS_WANTED : NULL, t->cut ? TOPIC_CUT : NULL,
+        view_schema_starts(t).n ? TOPIC_SCHEMA_STARTS : NULL, view_skips(t).n ? TOPIC_SKIPS : NULL,
+        memcmp(&t->origin, &t->id, sizeof t->id) ? TOPIC_ORIGIN : NULL};
     for (size_t i = 0; i < sizeof state / sizeof *state; i++) {
         struct row config = row_new(TABLE_CONFIG);
         config.cell[CONFIG_TOPIC].b = id;

@@ -49,6 +49,16 @@ def fill(c: Any) -> None:
         node.wait(lambda at=number: metric(c, at, "writ_journal_used_bytes") == 0)
 
 
+def check_searches_name(c: Any, gap: str) -> None:
+    made = subprocess.check_output([node.BINARY, "key", "new", "--kid", "web/k1", "--out", f"{c.base}/key"], text=True)
+    public = made.split("public_key:")[1].split()[0]
+    producer = {"kind": "Producer", "name": "web", "team": "shop", "topics": ["t"], "keys": [{"id": "k1", "public_key": public}]}
+    c.writ("apply", "-f", "-", stdin="{kind: Team, name: shop}\n---\n" + json.dumps(producer))
+    for words in ("trace", "order-1"), ("key", "signed", "web", "k1", "--topic", "t"):
+        told = c.writ(*words, "-o", "table", check=False).stderr
+        assert told.count("Not covered: " + gap) == 1, told
+
+
 def test_damage_heals_and_what_has_no_copy_is_skipped() -> None:
     with Cluster("--governance", "off", "--set", "segment-size=1MiB", "--set", "scrub-rate=0") as c:
         fill(c)
@@ -91,6 +101,7 @@ def test_damage_heals_and_what_has_no_copy_is_skipped() -> None:
         node.wait(lambda: not alarms(c) and audited(c, "skipped"))
         skipped = audited(c, "skipped")[0]
         assert skipped["principal"] != "node" and "all disks & more" in json.dumps(skipped), skipped
+        check_searches_name(c, f"t, partition 0: the damaged offsets {first}-{last} were skipped")
         c.writ("scrub")
         c.writ("audit", "verify")
 

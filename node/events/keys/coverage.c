@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "catalogue/partition_history.h"
+#include "catalogue/skips.h"
 
 #include <stdio.h>
 
@@ -93,6 +94,12 @@ void key_search_note_losses(struct key_search *s, const struct view_topic *t)
                        "records that were written before %s may have been lost (%s)",
                        TIME_TEXT(h.change[h.n - 1].time_ms),
                        history_cause_name(h.change[h.n - 1].cause));
+    struct topic_skip skip;
+    for (struct slice rest = view_skips(t); skips_take(&rest, &skip);)
+        if (skip.partition == s->at.partition && skip.time_ms >= s->since_ms)
+            key_search_gap(s, t->name, skip.partition, "skipped",
+                           "the damaged offsets %.*s were skipped at %s", SLICE_FMT(skip.offsets),
+                           TIME_TEXT(skip.time_ms));
     if (s->at.partition > 0)
         return;
     if (h.n == 0 && memcmp(&t->origin, &t->id, sizeof t->id) != 0)
