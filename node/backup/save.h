@@ -32,6 +32,7 @@ struct save {
     struct manifest_partition *current, before;
     bool transaction_hung;  /* a wait timed out; do not wait for other transactions */
     bool waited_for_repair; /* in vain; do not wait at other damaged ranges */
+    bool storage_failed;    /* in the last save_read, the leader could not read the records */
     bool audit_incomplete;  /* cuts may be unknown */
     cJSON *changes;         /* the items of /v1/histories */
     struct map changes_by_topic;
@@ -107,6 +108,10 @@ int save_read(struct save *s, const struct bound *b, enum save_fetch how, int64_
 /* Describes the batch before `end`. out->end is 0 if it is deleted or damaged. */
 int save_read_tip(struct save *s, const struct bound *b, int64_t end, struct manifest_tip *out,
                   struct err *err);
+/* The same at the end of what is saved. If the tier store does not provide that batch, a next one
+ * of the same epoch proves that it is unchanged (invariant 4). */
+int save_read_saved_tip(struct save *s, const struct bound *b, const struct manifest_partition *p,
+                        struct manifest_tip *out, struct err *err);
 
 /* save_records.c */
 const char *save_why_unreachable(const struct save *s, const struct bound *b);

@@ -64,7 +64,7 @@ static int compare(struct save *s, const struct bound *b, struct manifest_partit
     *out = LIKE_OTHER;
     if (b->offset[BOUND_END] < p->end)
         return 0;
-    int rc = save_read_tip(s, b, p->end, &now, err);
+    int rc = save_read_saved_tip(s, b, p, &now, err);
     bool epochs_known = now.end > 0 && p->tip.end == now.end;
     bool suspect = epochs_known ? now.epoch != p->tip.epoch : save_change_is_recorded(s, b, p);
     bool unchanged = epochs_known && !suspect && now.crc == p->tip.crc;
@@ -139,7 +139,10 @@ static int check_reachable(struct save *s, const struct manifest_topic *t, struc
     int rc = b->unreachable == NULL ? check_partition(s, t, b, err) : 0;
     if (rc != ERR_UNAVAILABLE && rc != ERR_NOT_FOUND && rc != ERR_CONFLICT)
         return rc;
-    b->unreachable = "it cannot be compared with the backup";
+    b->unreachable = s->storage_failed
+                         ? "it cannot be compared with the backup, because its leader cannot read "
+                           "the tier store or its disk; see writ status"
+                         : "it cannot be compared with the backup";
     b->gone = rc == ERR_NOT_FOUND;
     reach_suspect(&s->reach, b->topic, b->partition);
     return 0;

@@ -45,6 +45,13 @@ static int fetch(struct save *s, const struct bound *b, enum save_fetch how, int
     return err_set(err, ERR_UNAVAILABLE, "no records arrive after offset %lld", (long long)offset);
 }
 
+/* While a repair or a download may still succeed, a node sends no records instead of an error. */
+static bool is_unreadable(int rc, const struct save_read *read)
+{
+    return rc == ERR_UNAVAILABLE && read->got != NULL &&
+           (read->got->error_code == 0 || read->got->error_code == WIRE_E_KAFKA_STORAGE_ERROR);
+}
+
 int save_read(struct save *s, const struct bound *b, enum save_fetch how, int64_t offset,
               struct save_read *out, struct err *err)
 {
@@ -53,12 +60,9 @@ int save_read(struct save *s, const struct bound *b, enum save_fetch how, int64_
     int rc;
     do {
         rc = fetch(s, b, how, offset, out, err);
-        /* While a repair may still succeed, a node sends no records instead of an error. */
-        bool suspect =
-            rc == ERR_UNAVAILABLE && out->got != NULL &&
-            (out->got->error_code == 0 || out->got->error_code == WIRE_E_KAFKA_STORAGE_ERROR);
-        end = suspect ? find_damage(s, b, offset, &lost) : 0;
+        end = is_unreadable(rc, out) ? find_damage(s, b, offset, &lost) : 0;
     } while (!(end > 0 && (lost || s->waited_for_repair)) && kafka_again(&s->k, rc, &since_ms));
+    s->storage_failed = is_unreadable(rc, out);
     if (end == 0)
         return rc;
     s->waited_for_repair |= !lost;
@@ -76,4 +80,27 @@ int save_read_tip(struct save *s, const struct bound *b, int64_t end, struct man
     if (rc == 0 && read.got != NULL && (rc = wire_batch_parse(read.got->records, &batch, err)) == 0)
         *out = (struct manifest_tip){end, batch.partition_leader_epoch, batch.crc};
     return rc == ERR_LIMIT ? 0 : rc;
+}
+
+int save_read_saved_tip(struct save *s, const struct bound *b, const struct manifest_partition *p,
+                        struct manifest_tip *out, struct err *err)
+{
+    struct save_read read;
+    struct wire_batch batch;
+    bool lost;
+    if (p->end == 0 || p->tip.end != p->end || p->end >= b->offset[BOUND_END])
+        return save_read_tip(s, b, p->end, out, err);
+    int rc = fetch(s, b, FETCH_ONE_BATCH, p->end - 1, &read, err);
+    if (rc == 0 && wire_batch_parse(read.got->records, &batch, NULL) == 0) {
+        *out = (struct manifest_tip){p->end, batch.partition_leader_epoch, batch.crc};
+        return 0;
+    }
+    if (is_unreadable(rc, &read) && find_damage(s, b, p->end - 1, &lost) == 0 &&
+        fetch(s, b, FETCH_ONE_BATCH, p->end, &read, err) == 0 &&
+        wire_batch_parse(read.got->records, &batch, NULL) == 0 &&
+        batch.partition_leader_epoch == p->tip.epoch) {
+        *out = p->tip;
+        return 0;
+    }
+    return save_read_tip(s, b, p->end, out, err);
 }

@@ -1,7 +1,8 @@
 """Backups of tiered topics, and clusters that share a store."""
 import sys
 
-from tier_node import MOVES, TierNode, chosen_store, lines
+from object_stores import SmallStore
+from tier_node import MOVES, STAYS, TierNode, chosen_store, lines
 
 import node
 
@@ -36,6 +37,25 @@ def test_three_clusters_in_one_store() -> None:
         first.command("restore", place, "--beside", "--topic", TOPIC)
         first.drain(TOPIC)
         assert first.numbers(TOPIC) == list(range(800))
+
+
+def test_local_records_are_saved_while_the_store_fails() -> None:
+    with SmallStore() as store, TierNode(store) as n, TierNode(None) as plain:
+        place = f"{n.base}/backup"
+        for topic in TOPIC, "shop.idle":
+            n.make_tiered(topic, retention=STAYS)
+            n.produce(topic, lines(range(10)))
+        n.command("backup", place)
+        for topic in TOPIC, "shop.idle":
+            n.retain(topic, MOVES)
+        n.drain(TOPIC, "shop.idle")
+        store.server.mode = "hang"
+        n.produce(TOPIC, lines(range(10, 20)))
+        told = n.command("backup", place, code=3).stderr
+        assert "shop.idle/0" in told and "tier store" in told and TOPIC + "/0" not in told, told
+        store.server.mode = "up"
+        plain.command("restore", place, "--topic", TOPIC, code=None)
+        assert plain.numbers(TOPIC) == list(range(20))
 
 
 def test_restore_without_a_store() -> None:
