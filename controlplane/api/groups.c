@@ -1,6 +1,7 @@
 /* Consumer groups. Each node knows those that it coordinates: all nodes are asked. */
 #include "api/visible.h"
 
+#include "api/group_unknown.h"
 #include "base/codec.h"
 #include "policy/webhook_group.h"
 
@@ -209,6 +210,15 @@ static void on_own_group(struct api_ctx *x, struct api_pending *p, const struct 
     api_put_without_topics(x, &w, bytes_slice(&r->body));
 }
 
+static bool coordinator_denies(const struct api_part *part, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (part[i].status == 404 && part[i].body.n > 0 &&
+            memmem(part[i].body.p, part[i].body.n, API_GROUP_UNKNOWN, strlen(API_GROUP_UNKNOWN)))
+            return true;
+    return false;
+}
+
 /* Nobody has it: is that certain? */
 static void answer_nobody(struct api_ctx *x, const struct api_pending *p,
                           const struct api_part *part, size_t n)
@@ -218,7 +228,7 @@ static void answer_nobody(struct api_ctx *x, const struct api_pending *p,
     for (size_t i = 0; i < n; i++)
         if (part[i].status != 404)
             bytes_printf(&silent, "%s%d", silent.n ? ", " : "", part[i].node);
-    if (silent.n)
+    if (silent.n && !coordinator_denies(part, n))
         api_problem(x, 503, "group.unavailable",
                     "the group %.*s was not found, but node %s could not be checked: its "
                     "coordinator may be starting; try again",

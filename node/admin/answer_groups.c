@@ -1,6 +1,7 @@
 /* The consumer groups that this node coordinates. */
 #include "admin/ask.h"
 
+#include "api/group_unknown.h"
 #include "base/log.h"
 #include "wire/error.h"
 
@@ -11,7 +12,7 @@ static void with_groups(void *arg, enum control_group_error error, struct slice 
         enum err_code code;
         const char *why;
     } errors[] = {
-        [CONTROL_GROUP_UNKNOWN] = {ERR_NOT_FOUND, "there is no such group"},
+        [CONTROL_GROUP_UNKNOWN] = {ERR_NOT_FOUND, API_GROUP_UNKNOWN},
         [CONTROL_GROUP_ELSEWHERE] = {ERR_NOT_FOUND, "this node does not coordinate the group"},
         [CONTROL_GROUP_LOADS] = {ERR_UNAVAILABLE, "the group's coordinator is loading: try again"},
         [CONTROL_GROUP_BUSY] = {ERR_UNAVAILABLE, "too many requests are pending: try again"},

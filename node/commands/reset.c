@@ -109,6 +109,18 @@ static int fail(int rc, const struct err *err)
                : cli_fail(rc == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err->msg);
 }
 
+/* While a node is down, only the coordinator can say that a group does not exist. A cluster has no
+ * coordinators until a client asks for one. */
+static void ask_for_coordinator(struct reset *r)
+{
+    struct kafka k = {0};
+    struct err ignored;
+    int32_t node;
+    if (kafka_open(&k, cli_nodes(r->c)) == 0 && kafka_metadata(&k, false, &ignored) == 0)
+        (void)kafka_coordinator(&k, r->group, &node, &ignored);
+    kafka_close(&k);
+}
+
 /* The admin API describes groups of both protocols alike. */
 static int find_group(struct reset *r)
 {
@@ -119,6 +131,7 @@ static int find_group(struct reset *r)
     int rc = answer_any(r->c, "GET", bytes_cstr(&path), NULL, &a);
     while (rc == 0 && a.status == 503 && clock_monotonic_ms() < until_ms) { /* coordinator change */
         answer_free(&a);
+        ask_for_coordinator(r);
         clock_pause_ms(CLI_JOB_PAUSE_MS);
         rc = answer_any(r->c, "GET", bytes_cstr(&path), NULL, &a);
     }

@@ -127,9 +127,9 @@ def test_three_nodes():
         other = next(n for n in (1, 2, 3) if n not in (lost, coordinator))
         assert c.at(other, "DELETE", "/v1/groups/idle")[0] == 204
         wait(lambda: 'group="idle"' not in metrics(c, coordinator))
-        # The node that is down may coordinate it, for all that is known: no 404.
+        # The coordinator's response is final, although a node is down.
         status, problem, _ = c.at(other, "GET", "/v1/groups/idle")
-        assert status == 503 and problem["code"] == "group.unavailable", (status, problem)
+        assert status == 404 and problem["code"] == "group.unknown", (status, problem)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,8 @@
+/* The detail of a node's 404 for a group that it would coordinate. Nodes of all releases send it.
+ */
+#ifndef API_GROUP_UNKNOWN_H
+#define API_GROUP_UNKNOWN_H
+
+#define API_GROUP_UNKNOWN "there is no such group"
+
+#endif
