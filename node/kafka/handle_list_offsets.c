@@ -1,6 +1,7 @@
 /* ListOffsets (2): the start, the end, the largest timestamp, or the first record at or after a
  * time. For read_committed the log ends at its last stable offset. */
 #include "broker/partitions/objects/store.h"
+#include "broker/partitions/record_time.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/read.h"
 #include "broker/partitions/visible.h"
@@ -18,7 +19,8 @@ enum {
     LIST_LATEST_TIERED = -5,
 };
 
-/* In place of an error, while a partition waits for the tier. It is never sent. */
+/* In place of an error, while a partition waits for the tier or a search continues. It is never
+ * sent. */
 enum { LIST_DOWNLOADING = WIRE_E_OFFSET_MOVED_TO_TIERED_STORAGE };
 
 /* LEADER_NOT_AVAILABLE is unambiguous here, because partition_find never returns it. */
@@ -118,8 +120,27 @@ static int16_t list_one(struct broker *b, struct request_row *row, struct partit
     return error;
 }
 
+/* Continues from out->offset, which also keeps the progress between steps. */
+static int16_t list_record(struct broker *b, struct request_row *row, struct partition *p,
+                           int64_t ms, int64_t *budget_bytes,
+                           struct wire_list_offsets_response_partition *out)
+{
+    struct partition_time at = {out->offset, -1};
+    int64_t most_ms = p->topic->view->tier ? RECORD_TIME_TIERED_MS : RECORD_TIME_LOCAL_MS;
+    enum tier_result result = record_time_find(b, p, ms, budget_bytes, &at);
+    if (result == TIER_WAIT && b->now_ms - row->received_ms >= most_ms)
+        result = TIER_FOUND;
+    int16_t error = list_found(b, row, p, result, at, out);
+    if (error)
+        out->offset = error == LIST_DOWNLOADING ? at.offset : -1;
+    bool is_local = out->offset >= 0 && !tier_serves(p, out->offset);
+    out->leader_epoch = is_local ? plog_epoch_at(p->log, out->offset) : -1;
+    return error;
+}
+
 static int16_t list_partition(struct broker *b, struct request_row *row, struct slice topic,
                               const struct wire_list_offsets_request_partition *in,
+                              int64_t *budget_bytes,
                               struct wire_list_offsets_response_partition *out)
 {
     struct partition *p = restore_find_partition(b, row, topic_by_name(b, topic),
@@ -129,7 +150,11 @@ static int16_t list_partition(struct broker *b, struct request_row *row, struct 
     if (in->object.p && row->conn && row->conn->by_gateway)
         return object_store_find(p, in->object, &row->arena, &out->object_entry);
     int16_t error = partition_check_epoch(p, in->current_leader_epoch);
-    return error ? error : list_one(b, row, p, in->timestamp, out);
+    if (!error && out->offset < 0)
+        error = list_one(b, row, p, in->timestamp, out);
+    if (error || !in->records_only || in->timestamp < 0 || out->offset < 0)
+        return error;
+    return list_record(b, row, p, in->timestamp, budget_bytes, out);
 }
 
 /* Processes the partitions that have no result yet. A new leader briefly does not know the end
@@ -142,6 +167,7 @@ static void list_look(struct broker *b, struct request_row *row)
     struct wire_list_offsets_response *resp = row->work;
     int16_t not_known = list_not_known(row->header.api_version);
     int64_t waited_ms = b->now_ms - row->received_ms;
+    int64_t budget_bytes = RECORD_TIME_STEP_BYTES;
     bool waits = false;
     row->left = 0;
     for (int32_t i = 0; i < req->topics_n; i++) {
@@ -150,7 +176,7 @@ static void list_look(struct broker *b, struct request_row *row)
             struct wire_list_offsets_response_partition *o = &resp->topics[i].partitions[j];
             if (o->error_code != not_known && o->error_code != LIST_DOWNLOADING)
                 continue;
-            o->error_code = list_partition(b, row, in->name, &in->partitions[j], o);
+            o->error_code = list_partition(b, row, in->name, &in->partitions[j], &budget_bytes, o);
             if (o->error_code == LIST_DOWNLOADING && waited_ms >= DOWNLOAD_MS)
                 o->error_code = WIRE_E_KAFKA_STORAGE_ERROR;
             waits |= o->error_code == LIST_DOWNLOADING ||

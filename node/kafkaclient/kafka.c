@@ -349,6 +349,7 @@ int kafka_offset(struct kafka *k, struct slice topic, int32_t partition, int64_t
         return rc;
     p.partition_index = partition;
     p.timestamp = time;
+    p.records_only = time >= 0;
     t.name = topic;
     t.partitions = &p;
     t.partitions_n = 1;

@@ -8,6 +8,7 @@ import tempfile
 import time
 
 from cluster import Cluster
+from events_node import EventsNode
 from raw_client import Client, Transactions
 
 from node import BINARY, Node, main, wait
@@ -171,7 +172,7 @@ def test_times_of_transactions_with_earlier_records() -> None:
     def moment(second: int) -> str:
         return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(began_s + second))
 
-    with Node() as n, Client(n) as client:
+    with EventsNode() as n, Client(n) as client:
         r = Reader(n)
 
         def numbers(*words: str) -> list[int]:
@@ -188,6 +189,19 @@ def test_times_of_transactions_with_earlier_records() -> None:
         assert numbers("--from", "start", "--to", moment(50)) == list(range(8))
         assert numbers("--from", moment(50)) == numbers("--from", moment(6), "--to", moment(3)) == []
 
+        def over_http(query: str) -> list[int]:
+            page = n.events("GET", "/v1/topics/shop.orders/records?" + query, token=n.status["token"]).json
+            return sorted(item["value"]["n"] for item in page["items"])
+
+        assert over_http("from=" + moment(4)) == [4, 5, 6, 7]
+        assert over_http("order=newest&from=" + moment(6)) == list(range(6))
+        assert over_http("from=" + moment(50)) == []
+        assert "offset 1\n" in n.kcat("-Q", "-t", f"shop.orders:0:{1000 * (began_s + 4)}").stdout  # a marker, as in Kafka
+        moves = json.loads(r.run("group", "reset", "g", "--topic", "shop.orders", "--to", moment(4), "-o", "json"))
+        assert [p["new"] for p in moves["partitions"]] == [4, 6, 0], moves
+        r.run("topic", "cut", "shop.orders", "--before", moment(4), "--accept", "loses-records")
+        wait(lambda: numbers("--from", "start") == [4, 5, 6, 7])
+
 
 def test_a_node_dies_meanwhile() -> None:
     with Cluster() as n:
@@ -202,6 +216,8 @@ def test_a_node_dies_meanwhile() -> None:
             f.kill()
         assert seen == set(range(301))
         assert len(r.read("shop.orders", "--from", "start")) >= 301
+        for group in "first", "second":  # before and after the topic of groups exists
+            r.run("group", "reset", group, "--topic", "shop.orders", "--to", "earliest", "--execute")
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ from alarms import declare, send, topic
 from events_queue import numbers_of, report, take
 from events_reader import Stream, all_pages, page, path_of
 from events_websocket import receive
-from raw_client import Client
+from raw_client import Client, Transactions
 from tier_node import MOVES, STAYS, TierNode, chosen_store, lines
 from webhook_receiver import POLICY, Receiver, apply
 
@@ -106,6 +106,19 @@ def test_commands(n: TierNode) -> None:
     assert "of the last 40 records the new contract would refuse 5" in planned.stdout + planned.stderr, planned
     n.command("group", "reset", "late", "--topic", "shop.reset", "--to", moment(2), "--execute")
     assert n.numbers("shop.reset", "-X", "group.id=late", start="stored") == list(range(20, 40))
+
+
+def test_times_pass_over_markers_and_aborted_records() -> None:
+    with chosen_store() as store, TierNode(store) as n:
+        n.make_tiered("shop.late")
+        with n.raw("shop.late") as client:
+            producer = Transactions(client, "late")
+            for minutes in 50, 1, 40, 10:
+                producer.produce("shop.late", b"x", 0, 1000 * (int(time.time()) - 60 * minutes))
+                producer.end(commit=minutes != 1)
+        n.drain("shop.late")
+        moves = json.loads(n.command("group", "reset", "g", "--topic", "shop.late", "--to", "30m", "-o", "json").stdout)
+        assert moves["partitions"][0]["new"] == 6, moves
 
 
 def test_redrive_and_the_records_of_a_key() -> None:

@@ -171,10 +171,11 @@ static void list_offsets(struct read_start *s, const struct view_topic *t, int32
             continue;
         for (int i = 0; i < 2; i++)
             entry[i].partitions[entry[i].partitions_n++] =
-                (struct wire_list_offsets_request_partition){
-                    .partition_index = k,
-                    .current_leader_epoch = -1,
-                    .timestamp = i == 0 ? LIST_LATEST : own->deferred_ms};
+                (struct wire_list_offsets_request_partition){.partition_index = k,
+                                                             .current_leader_epoch = -1,
+                                                             .timestamp = i == 0 ? LIST_LATEST
+                                                                                 : own->deferred_ms,
+                                                             .records_only = i > 0};
     }
     struct call_request call = {.caller = gateway_own_caller(g),
                                 .node = t->partition[first].leader,
