@@ -95,6 +95,7 @@ static void add_entry(const struct site_scan *s, struct site_entry *e)
     struct site_log *log = s->log;
     int64_t term = e->append->term;
     while (log->n <= (size_t)e->offset) {
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         MEM_ROOM(log->at, log->n, log->cap, 256);
         log->at[log->n++] = NULL;
     }
