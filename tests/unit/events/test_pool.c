@@ -43,9 +43,10 @@ static void mock_close(struct upstream *u)
 /* Each loop in turn starts as many long polls as it can. */
 static void expect_polls(int32_t node, size_t of_first, size_t of_further)
 {
-    static const struct gateway_io io = {.now_ms = mock_now_ms,
-                                         .random = mock_random,
-                                         .upstream = {mock_open, mock_send, mock_close}};
+    static const struct gateway_io io = {
+        .now_ms = mock_now_ms,
+        .random = mock_random,
+        .upstream = {.open = mock_open, .send = mock_send, .close = mock_close}};
     struct gateway g[LOOPS];
     struct pool *pool[LOOPS];
     struct attempt *sent[ATTEMPTS_MAX];
