@@ -197,8 +197,7 @@ static void mark_deleted(struct save *s)
         if (map_get(&s->present, slice_str(t->name)) != NULL)
             continue;
         t->deleted = true;
-        t->forgotten = cli_flag(s->c, "forget-deleted") &&
-                       (parts_selected(s->c, t->name) || parts_owner_selected(s->c, t->name));
+        t->forgotten = cli_flag(s->c, "forget-deleted");
         if (!t->forgotten)
             (void)fprintf(stderr, "%s %s", kept++ == 0 ? "Deleted in the cluster, kept here:" : ",",
                           t->name);

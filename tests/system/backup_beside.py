@@ -203,15 +203,15 @@ def test_another_topic_does_not_end_an_interrupted_restore() -> None:
         assert metric(n, "writ_restore_open") == 0 and n.consume("t") + n.consume("u") == ["one", "two"]
 
 
-def test_patterns_limit_what_is_forgotten_and_restored() -> None:
+def test_patterns_limit_a_restore_but_not_forget_deleted() -> None:
     with Place() as place, node.Node("--governance", "off") as n:
         for topic in "kept", "erased":
             n.produce(topic, ["old"])
         backup(n, place / "b")
         n.produce("unsaved", ["new"])
-        delete(n, "kept", "erased")
-        backup(n, place / "b", "--topic", "erased", "--forget-deleted")
-        delete(n, "unsaved")
+        delete(n, "erased")
+        backup(n, place / "b", "--topic", "kept", "--forget-deleted")
+        delete(n, "kept", "unsaved")
         done = restore(n, place / "b", "--beside", "-t", "kept", "-t", "erased", "-t", "unsaved")
         assert "matches --topic erased" in done.stderr and "start empty: unsaved." in done.stderr, done
         assert n.consume("kept") == ["old"]
