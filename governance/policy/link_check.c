@@ -47,9 +47,14 @@ static bool is_admin_url(struct slice s)
     return !slice_find(slice_of(s.p, s.n - 1), '/') && !slice_find(s, '?');
 }
 
+static bool is_https(struct slice s)
+{
+    return slice_starts(s, SLICE_LIT("https://"));
+}
+
 static bool is_not_https(struct slice s)
 {
-    return !slice_starts(s, SLICE_LIT("https://"));
+    return !is_https(s);
 }
 
 static void check_site(struct parse *p, const struct link_document *l)
@@ -60,6 +65,10 @@ static void check_site(struct parse *p, const struct link_document *l)
     if (l->source.tls.is_off)
         check_each(p, "/source/servers", &l->source.servers, is_not_https,
                    "must be an http:// URL, because source.tls is off");
+    else
+        check_each(p, "/source/servers", &l->source.servers, is_https,
+                   "must be an https:// URL; to send the token and all data unencrypted, set "
+                   "source.tls to off");
     if (l->source.login.mechanism != LINK_LOGIN_NONE)
         parse_invalid(p, "/source/login", "must be omitted; the link's secret is a token");
     if (l->topics.n > 0)

@@ -37,9 +37,10 @@ def test_a_standby_rejects_changes_but_not_lookups():
         assert unaccepted[0] == 422 and b.role() == "standby", unaccepted
         assert a.http("POST", "/v1/links/site/resync", "{}")[1]["code"] == "site.role"
         assert a.http("POST", "/v1/links/site/promote", {"topics": ["*"]})[1]["code"] == "link.kind"
-        for wrong in ({"topics": ["x"]}, {"source": {"kind": "writ", "servers": [a.kafka]}},
-                      {"source": {"kind": "writ", "servers": [primary + "/v1"]}}, {"source": {"servers": [a.kafka]}, "topics": ["x"]}):
-            link = {"kind": "Link", "name": "site", "source": {"kind": "writ", "servers": [primary]}, **wrong}
+        source = {"kind": "writ", "servers": [primary], "tls": "off"}
+        for wrong in ({"topics": ["x"]}, {"source": {**source, "servers": [a.kafka]}}, {"source": {"kind": "writ", "servers": [primary]}},
+                      {"source": {**source, "servers": [primary + "/v1"]}}, {"source": {"servers": [a.kafka]}, "topics": ["x"]}):
+            link = {"kind": "Link", "name": "site", "source": source, **wrong}
             assert b.http("PUT", "/v1/links/site", link)[0] in (409, 422), wrong
         assert b.http("POST", "/v1/rotate/token", "{}")[0] == 200
 
