@@ -106,6 +106,9 @@ static void resync(struct plan *p)
         max_i64(s.resynced_ms, p->r->site.saved_ms ? p->r->site.saved_ms : p->r->now_ms);
     plan_impact(p, "records-lost", DOCUMENT_LINK, p->r->name, -1,
                 "records and changes that the primary does not have are removed from this site");
+    if (p->r->site.saved_ms == 0)
+        (void)plan_guard(p, -1, "loses-records", "", "%s",
+                         "the surplus is discarded; writ link resync --save keeps it");
     put_status(p, s, false);
 }
 

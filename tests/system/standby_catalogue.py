@@ -36,6 +36,7 @@ def test_a_standby_rejects_changes_but_not_lookups():
         unaccepted = b.http("POST", "/v1/links/site/failover", {"accept": []})
         assert unaccepted[0] == 422 and b.role() == "standby", unaccepted
         assert a.http("POST", "/v1/links/site/resync", "{}")[1]["code"] == "site.role"
+        assert b.http("POST", "/v1/links/site/resync", "{}")[0] == 422
         assert a.http("POST", "/v1/links/site/promote", {"topics": ["*"]})[1]["code"] == "link.kind"
         source = {"kind": "writ", "servers": [primary], "tls": "off"}
         for wrong in ({"topics": ["x"]}, {"source": {**source, "servers": [a.kafka]}}, {"source": {"kind": "writ", "servers": [primary]}},

@@ -77,7 +77,7 @@ class Logs:
 
     def resync(self):
         node.wait(lambda: self.role() != "primary", seen=self.link_status)
-        self.change("POST", "/v1/links/site/resync", {"dry_run": False})
+        self.change("POST", "/v1/links/site/resync", {"accept": ["loses-records"]})
 
 
 class One(Logs, SiteNode):

@@ -38,6 +38,7 @@ struct request *sites_request(struct world *w, enum site_action action)
         named(w, action < SITE_SET ? REQUEST_SITE_COMMAND : REQUEST_SITE, "site", NULL, NULL);
     r->site = (struct request_site){
         .action = action, .version = cat_view(w->a)->site.version, .timeout_ms = 60000};
+    r->site.saved_ms = action == SITE_RESYNC ? r->now_ms : 0;
     return r;
 }
 
