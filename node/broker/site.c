@@ -7,9 +7,13 @@
 #include "broker/sessions/misdirected.h"
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "catalogue/links.h"
 
-enum { SITE_HOLD_MS = 5000 };
+enum {
+    SITE_HOLD_MS = 5000,
+    TERM_STEP_MAX = 1000, /* so that one wrong request cannot use up the terms */
+};
 
 static void hold_expired(struct broker *b, struct broker_timer *timer)
 {
@@ -53,6 +57,7 @@ static void deposed(struct broker *b, struct request_row *row, uint32_t part,
 void broker_site_hear_term(struct broker *b, int64_t term)
 {
     const struct view_site *s = &b->view->site;
+    term = min_i64(term, s->status.term + TERM_STEP_MAX);
     if (term <= s->status.term || term > INT32_MAX || has_other_primary(s))
         return;
     struct request *r = request_new(REQUEST_SITE);

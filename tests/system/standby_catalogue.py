@@ -1,15 +1,21 @@
 """What a standby copies of the catalogue, what it rejects, and what its token permits."""
+import http.client
 import json
 import os
+import struct
 import sys
 import time
+import types
 
 from events_node import bearer
 from formation import Named
 from object_stores import DirectoryStore
+from raw_client import Client
 from standby_node import SiteCluster, SiteNode, pair
 
 import node
+
+SITE = 10004
 
 
 def register(site, subject, schema):
@@ -44,6 +50,19 @@ def test_a_standby_rejects_changes_but_not_lookups():
             link = {"kind": "Link", "name": "site", "source": source, **wrong}
             assert b.http("PUT", "/v1/links/site", link)[0] in (409, 422), wrong
         assert b.http("POST", "/v1/rotate/token", "{}")[0] == 200
+
+
+def test_a_wrong_term_leaves_room_for_later_ones():
+    with SiteNode() as a:
+        token = a.standby_token()
+        with Client(types.SimpleNamespace(kafka=a.me["admin"].removeprefix("http://"))) as client:
+            client.socket.sendall(b"POST /v1/kafka?purpose=link HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: kafka\r\n"
+                                  b"Content-Length: 0\r\nAuthorization: Bearer " + token.encode() + b"\r\n\r\n")
+            assert b" 101 " in client.responses.readline()
+            http.client.parse_headers(client.responses)
+            client.send(SITE, 0, b"\0" + struct.pack(">bbqibqib", 0, 1, 0, 0, 0, 2**31 - 1, -1, 0))
+        a.await_role("deposed")
+        assert a.http("GET", "/v1/status")[1]["site"]["term"] == 1000
 
 
 def test_the_token_is_only_for_the_link():
