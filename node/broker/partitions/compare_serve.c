@@ -64,7 +64,7 @@ static enum tiered_match match_tiered(struct broker *b, struct partition *p,
     struct partition_tier row = partition_tier_row(p);
     int64_t last = other->acknowledged - 1;
     if (row.version == 0 || last < max_i64(other->start, row.start) ||
-        last >= plog_start_wanted(p->log) || loss_is_accepted(p, other))
+        last >= plog_start_wanted(p->log) || loss_is_accepted(b, p, other))
         return TIERED_AGREES;
     int32_t epoch = replica_summary_epoch_at(other, last), own = plog_epoch_at(p->log, last);
     if (own >= 0)
