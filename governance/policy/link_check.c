@@ -88,7 +88,7 @@ void check_link(struct parse *p, struct link_document *l)
     if (l->source.servers.n == 0)
         parse_invalid(p, "/source/servers", "must not be empty");
     if (l->source.kind == LINK_KIND_KAFKA && !l->topics.item)
-        parse_invalid(p, "/topics", "is required");
+        parse_invalid(p, "/topics", "is required; list the topics to copy");
     if (l->source.kind == LINK_KIND_WRIT)
         check_site(p, l);
     else
