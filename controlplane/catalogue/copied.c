@@ -1,6 +1,7 @@
 #include "catalogue/copied.h"
 
 #include "base/minmax.h"
+#include "catalogue/abandoned.h"
 #include "catalogue/partition.h"
 #include "catalogue/tier_rows.h"
 
@@ -103,7 +104,7 @@ static bool meta_is_copied(enum meta_key key)
 static bool config_is_copied(struct slice name)
 {
     static const char *const local[] = {TOPIC_REPLICAS_WANTED, TOPIC_CONFLICT, TOPIC_TIER,
-                                        TOPIC_WAS_TIERED, TOPIC_RETAINED};
+                                        TOPIC_WAS_TIERED,      TOPIC_RETAINED, TOPIC_ABANDONED};
     for (size_t i = 0; i < sizeof local / sizeof *local; i++)
         if (slice_starts(name, slice_str(local[i])))
             return false;

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/abandoned.h"
 #include "catalogue/config.h"
 #include "catalogue/link_rows.h"
 #include "catalogue/retired_keys.h"
@@ -264,6 +265,8 @@ static bool take_state(const struct row *r, struct leaf_topic *leaf)
         link_leaf_set(leaf, (struct view_config){name, text}, r->rev);
         return true;
     }
+    if (slice_starts(name, SLICE_LIT(TOPIC_ABANDONED)))
+        return true;
     if (slice_eq_str(name, TOPIC_WAS_TIERED)) {
         leaf->body->was_tiered = true;
         return true;

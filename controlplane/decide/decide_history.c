@@ -1,6 +1,7 @@
 #include "decide/decide_history.h"
 
 #include "decide/placing.h"
+#include "decide/site_abandoned.h"
 
 static struct row row_of(struct plan *p, struct slice topic_id, int32_t partition)
 {
@@ -65,7 +66,7 @@ void history_refilled(struct plan *p, const struct view_topic *t, int32_t partit
     if (list.n == 0)
         return;
     list.change[list.n - 1].leader_epoch = t->partition[partition].leader_epoch;
-    history_settle(&list, end, last_epoch);
+    history_settle(&list, abandoned_limit(p, t, partition, end, last_epoch), last_epoch);
     put_for_view(p, t, partition, &list);
 }
 
@@ -112,7 +113,8 @@ void history_failed_over(struct plan *p, const struct view_topic *t, int32_t par
     history_copy(&list, view_history(t, partition));
     history_append(&list, leader_epoch, HISTORY_BY_FAILOVER, p->r->now_ms);
     if (end)
-        history_settle(&list, end->offset, end->last_epoch);
+        history_settle(&list, abandoned_limit(p, t, partition, end->offset, end->last_epoch),
+                       end->last_epoch);
     put_for_view(p, t, partition, &list);
 }
 
@@ -127,6 +129,8 @@ void history_restored(struct plan *p, struct slice topic_id, int32_t partition, 
 
 void history_delete(struct plan *p, const struct view_topic *t)
 {
+    for (int32_t i = 0; p->v->site.status.resynced_ms && i < t->partitions_n; i++)
+        abandoned_delete(p, t, i);
     for (int32_t i = 0; t->history && i < t->partitions_n; i++) {
         if (t->history[i].n == 0 && !t->history[i].refilling)
             continue;

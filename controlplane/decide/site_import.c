@@ -6,6 +6,7 @@
 #include "catalogue/retired_keys.h"
 #include "catalogue/site_rows.h"
 #include "catalogue/subject.h"
+#include "decide/site_abandoned.h"
 
 #include <inttypes.h>
 
@@ -112,6 +113,8 @@ static void note_replaced(struct importing *x, const struct row *old, const stru
         x->rewinds |= !now || (c[KEY_STATE].i & KEY_ROW_RETIRED);
     } else if (id == TABLE_HISTORY || id == TABLE_CONFIG) {
         topic_of(x, c[0].b)->loses_parts = true;
+        if (id == TABLE_CONFIG && now)
+            abandoned_note(x->p, now);
     } else if (id == TABLE_VERSION) {
         touch_owner(x, TABLE_SUBJECT, c[VERSION_SUBJECT].b);
     } else if (id == TABLE_SUBJECT && !now) {

@@ -4,6 +4,7 @@
 #include "catalogue/tier_rows.h"
 #include "decide/assign.h"
 #include "decide/placing.h"
+#include "decide/site_abandoned.h"
 #include "decide/site_import.h"
 #include "decide/soft_delete.h"
 
@@ -72,6 +73,7 @@ static void delete_partitions(struct importing *x, const struct imported_topic *
         facts_delete_any(&x->p->facts, &r);
         delete_config(x, t, arena_printf(&x->p->c->scratch, TOPIC_TIER "%d", i));
         delete_config(x, t, arena_printf(&x->p->c->scratch, TOPIC_CONFLICT "%d", i));
+        abandoned_delete(x->p, t->old, i);
     }
 }
 

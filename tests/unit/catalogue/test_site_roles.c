@@ -98,6 +98,33 @@ static void failovers_without_a_copy_outrank_each_other(void **state)
     }
 }
 
+static void fail_over_at(struct world *w, int64_t offset, int32_t last_epoch)
+{
+    cluster_do(w, sites_request(w, SITE_FAILOVER), true);
+    struct request *r = sites_request(w, SITE_TAKE_OVER);
+    r->site.end =
+        &(struct request_site_end){view_topic_at(cat_view(w->a), 0)->id, 0, last_epoch, offset};
+    r->site.ends_n = 1;
+    cluster_do(w, r, true);
+}
+
+static void a_failover_knows_where_an_untruncated_log_branched(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    cluster_topic(a, "t", 1, 3, 0);
+    (void)sites_copy(a, b);
+    fail_over_at(b, 36, 0);
+    int32_t epoch = cluster_partition(b, "t", 0)->leader_epoch;
+    sites_resync(a, b);
+    fail_over_at(a, 96, 0);
+    sites_resync(b, a);
+    (void)sites_copy(a, b);
+    fail_over_at(b, 46, epoch);
+    assert_int_equal(changes_of(b, 0).n, 2);
+    assert_int_equal(changes_of(b, 0).change[1].offset, 36);
+    cluster_do(b, named(b, REQUEST_TOPIC_DELETE, "t", NULL, NULL), true);
+}
+
 static void a_standby_manages_its_own_nodes(void **state)
 {
     struct world *a = *state, *b = a + 1;
@@ -143,6 +170,7 @@ int main(void)
         PAIR(a_failover_changes_histories_and_skips_ids),
         PAIR(a_failover_after_yielding_outranks_the_other_site),
         PAIR(failovers_without_a_copy_outrank_each_other),
+        PAIR(a_failover_knows_where_an_untruncated_log_branched),
         PAIR(a_standby_manages_its_own_nodes),
         PAIR(a_large_takeover_is_staged),
     };
