@@ -247,7 +247,7 @@ static void elect_somebody(struct cluster *c)
     int first = (int)cluster_random(c, (uint64_t)c->nodes);
     for (int i = 0; i < c->nodes; i++) {
         struct sim_node *n = &c->node[(first + i) % c->nodes];
-        if (n->at != c->leader && reaches_majority(c, n)) {
+        if ((n->at != c->leader || c->nodes == 1) && reaches_majority(c, n)) {
             elect(c, n);
             return;
         }

@@ -63,6 +63,7 @@ struct site_entry {
     bool is_marker, commits;
     bool is_superseded; /* by a later record of its key, in any history */
     bool is_consumed, is_aborted;
+    uint64_t rejected_terms; /* a bit for each in which the worker has rejected it */
 };
 
 struct site_replica {
