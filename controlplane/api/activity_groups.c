@@ -1,6 +1,7 @@
 /* GET /v1/activity/groups. Each node sends those of its groups that can be on the page or before
  * it, with the number that match, and the node that responds merges them. */
 #include "api/activity.h"
+#include "api/site_status.h"
 
 #include "base/map.h"
 #include "base/mem.h"
@@ -198,7 +199,8 @@ void api_list_group_activity(struct api_ctx *x)
 {
     struct api_pending *p = api_pending_new(x);
     struct selection *s = p->state = arena_zalloc(&p->arena, 1, sizeof *s);
-    if (!api_group_state_ok(x) || !listing_read(x, PARAM_GROUP_SORT, 1, &p->arena, &s->listing)) {
+    if (!site_knows_groups(x) || !api_group_state_ok(x) ||
+        !listing_read(x, PARAM_GROUP_SORT, 1, &p->arena, &s->listing)) {
         api_pending_free(p);
         return;
     }

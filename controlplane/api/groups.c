@@ -1,4 +1,5 @@
 /* Consumer groups. Each node knows those that it coordinates: all nodes are asked. */
+#include "api/site_status.h"
 #include "api/visible.h"
 
 #include "api/group_unknown.h"
@@ -184,7 +185,7 @@ static void ask_for_page(struct api_ctx *x, struct api_pending *p)
 
 void api_list_groups(struct api_ctx *x)
 {
-    if (!api_group_state_ok(x))
+    if (!site_knows_groups(x) || !api_group_state_ok(x))
         return;
     struct api_pending *p = api_pending_new(x);
     struct slice cursor;
@@ -228,9 +229,7 @@ static void answer_nobody(struct api_ctx *x, const struct api_pending *p,
     for (size_t i = 0; i < n; i++)
         if (part[i].status != 404)
             bytes_printf(&silent, "%s%d", silent.n ? ", " : "", part[i].node);
-    if (x->view->site.status.role >= SITE_STANDBY)
-        api_problem(x, 409, "site.standby", "groups are served only by the primary site");
-    else if (silent.n && !coordinator_denies(part, n))
+    if (silent.n && !coordinator_denies(part, n))
         api_problem(x, 503, "group.unavailable",
                     "the group %.*s was not found, but node %s could not be checked: its "
                     "coordinator may be starting; try again",
@@ -265,6 +264,8 @@ static struct api_pending *group_pending(struct api_ctx *x)
 
 void api_get_group(struct api_ctx *x)
 {
+    if (!site_knows_groups(x))
+        return;
     struct api_pending *p = group_pending(x);
     p->on_reply = on_own_group;
     p->on_gathered = on_group;
@@ -311,6 +312,8 @@ static void on_deleted(struct api_ctx *x, struct api_pending *p, const struct ap
 
 void api_delete_group(struct api_ctx *x)
 {
+    if (!site_knows_groups(x))
+        return;
     struct api_pending *p = group_pending(x);
     p->on_reply = on_own_deleted;
     p->on_gathered = on_deleted;

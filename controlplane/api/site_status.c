@@ -1,4 +1,5 @@
 #include "api/site_status.h"
+#include "api/internal.h"
 
 bool site_is_reported(const struct view *v)
 {
@@ -16,4 +17,19 @@ void site_put_members(struct json_writer *w, const struct view *v)
     json_member_int(w, "version", (int64_t)v->site.version);
     json_member_time_if(w, "since", v->site.changed_ms > 0, v->site.changed_ms);
     json_member_text(w, "link", link ? link->name : SLICE_NULL);
+}
+
+bool site_knows_groups(struct api_ctx *x)
+{
+    if (!x->view || site_originates(&x->view->site))
+        return true;
+    enum site_role role = x->view->site.status.role;
+    if (role == SITE_STANDBY || role == SITE_DEPOSED)
+        api_problem(x, 409, "site.standby",
+                    "groups and queues are unknown here, because they are served only by the "
+                    "primary site");
+    else
+        api_problem(x, 503, "site.switching",
+                    "groups and queues are unknown while the site changes its role: try again");
+    return false;
 }

@@ -10,4 +10,8 @@ bool site_is_reported(const struct view *v);
 /* Writes the members of the schema Site. */
 void site_put_members(struct json_writer *w, const struct view *v);
 
+struct api_ctx;
+/* Returns false after it has responded, if the site runs no coordinators. */
+bool site_knows_groups(struct api_ctx *x);
+
 #endif

@@ -235,14 +235,22 @@ static void print_cut(const cJSON *cut, const char *tense)
                                             {"TOPIC", "topic"},
                                             {"PARTITION", "partition"},
                                             {"FIRST_OFFSET", "first_offset"}};
+    const cJSON *item;
+    bool has_split = false;
+    cJSON_ArrayForEach(item, cut) has_split |= !cJSON_IsNumber(output_member(item, "first_offset"));
     if (cJSON_GetArraySize(cut) == 0) {
-        table_note("No transactions %s cut.", tense);
-        return;
+        table_note("No cut transactions were found.");
+    } else {
+        table_note("These transactions %s aborted in these partitions. The old primary may have "
+                   "committed them, and other partitions may have that commit.",
+                   tense);
+        output_table(cut, columns, sizeof columns / sizeof *columns);
     }
-    table_note("These transactions %s aborted in these partitions. The old primary may have "
-               "committed them, and other partitions may have that commit.",
-               tense);
-    output_table(cut, columns, sizeof columns / sizeof *columns);
+    if (has_split)
+        table_note(
+            "Without an offset, the transaction has ended in another partition, and whatever "
+            "it wrote to this one has not arrived.");
+    table_note("Parts of a transaction that have not arrived cannot always be detected.");
 }
 
 static int tell_failover(const struct role_change *s, cli_cut_lister *list_cut)

@@ -119,8 +119,11 @@ static bool may_set(const struct site_status *old, const struct site_status *now
     static const bool allowed[SITE_ROLES][SITE_ROLES] = {
         [SITE_PRIMARY] = {[SITE_PREPARING] = true},
         [SITE_PREPARING] = {[SITE_PRIMARY] = true, [SITE_DRAINING] = true},
-        [SITE_DRAINING] = {[SITE_PRIMARY] = true, [SITE_FROZEN] = true},
-        [SITE_FROZEN] = {[SITE_PRIMARY] = true, [SITE_DRAINING] = true, [SITE_STANDBY] = true},
+        [SITE_DRAINING] = {[SITE_PRIMARY] = true, [SITE_PREPARING] = true, [SITE_FROZEN] = true},
+        [SITE_FROZEN] = {[SITE_PRIMARY] = true,
+                         [SITE_PREPARING] = true,
+                         [SITE_DRAINING] = true,
+                         [SITE_STANDBY] = true},
     };
     if (now->role >= SITE_ROLES || now->term < old->term || now->term > INT32_MAX)
         return false;

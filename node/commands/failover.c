@@ -15,7 +15,10 @@ static void add_cut(cJSON *list, const struct cut_transaction *t, struct arena *
         cJSON_AddNullToObject(item, "transactional_id");
     cJSON_AddStringToObject(item, "topic", arena_strdup(a, t->topic));
     cJSON_AddNumberToObject(item, "partition", t->partition);
-    cJSON_AddNumberToObject(item, "first_offset", (double)t->first_offset);
+    if (t->first_offset >= 0)
+        cJSON_AddNumberToObject(item, "first_offset", (double)t->first_offset);
+    else
+        cJSON_AddNullToObject(item, "first_offset");
 }
 
 static int list_cut(const struct cli *c, cJSON *list)

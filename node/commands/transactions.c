@@ -51,8 +51,17 @@ static struct transaction *append(struct transactions *t)
 
 /* ---- Coordinators ---- */
 
+static int not_primary(struct err *err)
+{
+    return err_set(err, ERR_CONFLICT,
+                   "transactions are unknown here, because they are served only by the primary "
+                   "site; writ transaction list --topic shows those in the copy of a topic");
+}
+
 static int id_error(int16_t code, struct slice id, struct err *err)
 {
+    if (code == WIRE_E_POLICY_VIOLATION)
+        return not_primary(err);
     if (code == WIRE_E_TRANSACTIONAL_ID_NOT_FOUND)
         return err_set(err, ERR_NOT_FOUND,
                        "transactional id %.*s does not exist; writ transaction list shows the open "
@@ -163,6 +172,8 @@ static int list_at(struct transactions *t, int32_t node, bool all, struct err *e
     if (rc != 0)
         return rc;
     const struct wire_list_transactions_response *got = response;
+    if (got->error_code == WIRE_E_POLICY_VIOLATION)
+        return not_primary(err);
     int32_t n = got->transaction_states_n;
     struct slice *ids = arena_zalloc(&t->arena, (size_t)n, sizeof *ids);
     for (int32_t i = 0; i < n; i++)

@@ -71,6 +71,8 @@ static void list_begin(struct broker *b, struct request_row *row)
     for (int32_t i = 0; i < w.req->shards_n && access_is_gateway(row); i++)
         if (!list_serves(b, w.req->shards[i]))
             w.resp.error_code = WIRE_E_COORDINATOR_NOT_AVAILABLE;
+    if (!site_originates(&b->view->site))
+        w.resp.error_code = WIRE_E_COORDINATOR_NOT_AVAILABLE;
     row_answer(b, row, &w.resp);
 }
 

@@ -152,6 +152,10 @@ static void list_transactions_begin(struct broker *b, struct request_row *row)
 {
     struct listing l = {.b = b, .row = row, .resp = wire_list_transactions_response_default};
     list_filters(&l);
+    if (row->conn && row->conn->by_api && b->view->site.status.role >= SITE_STANDBY)
+        l.resp.error_code = WIRE_E_POLICY_VIOLATION; /* as in FindCoordinator */
+    else if (!site_originates(&b->view->site))
+        l.resp.error_code = WIRE_E_COORDINATOR_NOT_AVAILABLE;
     for (const struct coordinator *c = b->coordinators.first; c; c = c->next)
         if (!c->transactions)
             l.resp.error_code = WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;

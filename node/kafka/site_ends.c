@@ -4,7 +4,6 @@
 #include "broker/coordinators/txn_shard.h"
 #include "broker/partitions/txn_cuts.h"
 #include "broker/queues/queues.h"
-#include "kafka/access.h"
 #include "txn/drain.h"
 #include "wire/site.h"
 
@@ -21,6 +20,31 @@ static void add_cut(void *arg, const struct partition *p, int64_t producer_id, i
         bytes_add(cuts, &cut, sizeof cut);
 }
 
+struct last_markers {
+    const struct partition *partition;
+    struct bytes items;
+};
+
+static void add_last_marker(void *arg, int64_t producer_id)
+{
+    struct last_markers *all = arg;
+    const struct partition *p = all->partition;
+    struct wire_site_response_marker m = {
+        .partition = p->index,
+        .producer_id = producer_id,
+        .number = txn_outcomes_writer(p->outcomes, producer_id).last.number};
+    memcpy(m.topic_id, p->topic->id.bytes, sizeof m.topic_id);
+    if (m.number >= 0 && all->items.n < SITE_CUTS_MAX * sizeof m)
+        bytes_add(&all->items, &m, sizeof m);
+}
+
+static void *move_to_arena(struct arena *a, struct bytes *items)
+{
+    void *copy = items->n > 0 ? memcpy(arena_alloc(a, items->n), items->p, items->n) : NULL;
+    bytes_free(items);
+    return copy;
+}
+
 static void describe_end(const struct partition *p, struct wire_site_response_end *e)
 {
     memcpy(e->topic_id, p->topic->id.bytes, sizeof e->topic_id);
@@ -33,7 +57,7 @@ static void describe_end(const struct partition *p, struct wire_site_response_en
         e->end_offset > plog_start_offset(p->log) ? plog_epoch_at(p->log, e->end_offset - 1) : -1;
 }
 
-static void describe_transactions(struct broker *b, bool aborts, struct wire_site_response *r)
+static void describe_transactions(struct broker *b, struct wire_site_response *r)
 {
     struct txn_unfinished sum = {.ending_since_ms = INT64_MAX};
     for (struct coordinator *c = b->coordinators.first; c; c = c->next) {
@@ -41,8 +65,6 @@ static void describe_transactions(struct broker *b, bool aborts, struct wire_sit
             sum = (struct txn_unfinished){sum.n + 1, INT64_MIN};
             continue;
         }
-        if (aborts)
-            txn_time_out_all(c->transactions, txn_now(b));
         txn_add_unfinished(c->transactions, &sum);
     }
     r->transaction_count = sum.n;
@@ -61,6 +83,7 @@ void site_describe_ends(struct broker *b, struct request_row *row, struct wire_s
 {
     const struct wire_site_request *req = row->request;
     struct bytes cuts = {0};
+    struct last_markers markers = {0};
     for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_id, &it);) {
         const struct topic_row *t = it.value;
         r->partition_count += partitions_to_list(req, t->view);
@@ -73,17 +96,17 @@ void site_describe_ends(struct broker *b, struct request_row *row, struct wire_s
             if (!p || !p->lead)
                 continue;
             describe_end(p, &r->ends[r->ends_n++]);
-            if (req->subject == WIRE_SITE_CUTS)
-                cuts_each(b, p, add_cut, &cuts);
+            if (req->subject != WIRE_SITE_CUTS || !p->outcomes)
+                continue;
+            cuts_each(b, p, add_cut, &cuts);
+            markers.partition = p;
+            txn_outcomes_each_writer(p->outcomes, add_last_marker, &markers);
         }
     }
-    if (cuts.n > 0)
-        r->cuts = memcpy(arena_alloc(&row->arena, cuts.n), cuts.p, cuts.n);
     r->cuts_n = (int32_t)(cuts.n / sizeof *r->cuts);
-    bytes_free(&cuts);
-    describe_transactions(b,
-                          req->aborts_transactions && access_is_gateway(row) &&
-                              b->view->site.status.role == SITE_DRAINING,
-                          r);
+    r->cuts = move_to_arena(&row->arena, &cuts);
+    r->markers_n = (int32_t)(markers.items.n / sizeof *r->markers);
+    r->markers = move_to_arena(&row->arena, &markers.items);
+    describe_transactions(b, r);
     r->lock_count = queues_count_busy(b);
 }

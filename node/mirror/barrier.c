@@ -49,6 +49,8 @@ static bool is_reached(const struct barrier *b, const site_end *target)
     const site_end *copy = site_ends_find(&b->ends, target);
     if (target->end_offset == 0 || (t && t->internal && b->scope == BARRIER_WITHOUT_GROUPS))
         return true;
+    if (t && barrier_guards_start(t) && target->start_offset >= target->end_offset)
+        return true; /* nothing is left to copy, and emptying the copy waits for a barrier */
     return copy && copy->high_watermark >= target->end_offset &&
            (copy->last_epoch < 0 || copy->last_epoch >= target->last_epoch);
 }
@@ -89,6 +91,7 @@ static void lower_targets(struct barrier *b)
     for (site_end *target = b->target; target < b->target + b->targets_n; target++) {
         const site_end *end = site_ends_find(&b->ends, target);
         target->end_offset = end ? min_i64(target->end_offset, end->end_offset) : 0;
+        target->start_offset = end ? end->start_offset : 0;
         if (end && end->last_epoch < target->last_epoch)
             target->last_epoch = end->last_epoch;
     }

@@ -9,6 +9,12 @@
 
 enum barrier_scope { BARRIER_WITHOUT_GROUPS, BARRIER_ALL_TOPICS, BARRIER_SCOPES };
 
+/* A redrive deletes the records of such a topic after it has put them back elsewhere. */
+static inline bool barrier_guards_start(const struct view_topic *t)
+{
+    return t->kind == TOPIC_DEAD_LETTERS || t->kind == TOPIC_QUARANTINE;
+}
+
 /* `moved` is called whenever a later moment has been passed. */
 struct barrier *barrier_new(struct link_run *run, enum barrier_scope scope,
                             void (*moved)(void *arg), void *arg);

@@ -97,7 +97,7 @@ static int64_t start_after_redrive(struct copy_partition *p, int64_t start)
     }
     bool has_passed = x->redriven_start > p->start_sent &&
                       barrier_has_passed(barrier_of(c, BARRIER_ALL_TOPICS), x->redriven_ms);
-    return has_passed ? x->redriven_start : 0;
+    return has_passed ? min_i64(x->redriven_start, p->acknowledged) : 0;
 }
 
 /* The log of groups is complete only with the rewrite that has raised its start, and that rewrite
@@ -106,7 +106,7 @@ static int64_t start_to_follow(struct copy_partition *p,
                                const struct wire_fetch_response_partition *got)
 {
     struct copy_exact *x = &p->exact;
-    if (p->topic->view->kind == TOPIC_DEAD_LETTERS || p->topic->view->kind == TOPIC_QUARANTINE)
+    if (barrier_guards_start(p->topic->view))
         return start_after_redrive(p, min_i64(got->log_start_offset, p->acknowledged));
     if (!p->topic->view->internal || p->acknowledged >= got->high_watermark)
         return min_i64(got->log_start_offset, p->acknowledged);
@@ -187,6 +187,23 @@ static bool continues_after_gap(const struct copy_partition *p,
            got->log_start_offset < got->high_watermark;
 }
 
+/* Beginning anew would delete the copied records before their redrive has arrived. If the primary
+ * has later records, the barrier needs those, so the log cannot wait for it. */
+static bool awaits_redrive(struct copy_partition *p,
+                           const struct wire_fetch_response_partition *got)
+{
+    struct copier *c = p->topic->copier;
+    struct copy_exact *x = &p->exact;
+    if (!barrier_guards_start(p->topic->view) || p->next == 0 || got->log_start_offset <= p->next ||
+        got->log_start_offset < got->high_watermark)
+        return false;
+    if (x->redriven_start != got->log_start_offset) {
+        x->redriven_start = got->log_start_offset;
+        x->redriven_ms = copy_now_ms(c);
+    }
+    return !barrier_has_passed(barrier_of(c, BARRIER_ALL_TOPICS), x->redriven_ms);
+}
+
 static bool check_position(struct copy_partition *p,
                            const struct wire_fetch_response_partition *got)
 {
@@ -194,6 +211,8 @@ static bool check_position(struct copy_partition *p,
     if (!is_out_of_range && got->diverging_epoch.end_offset < 0 &&
         !may_have_missed(p, got->purged_offset) && (!was_after_gap || got->records.n > 0))
         return true;
+    if (is_out_of_range && awaits_redrive(p, got))
+        return false;
     if (was_after_gap)
         p->exact.gap_end = 0;
     else if (is_out_of_range && continues_after_gap(p, got))

@@ -59,6 +59,17 @@ static void put_cuts(const struct inspection *x, struct json_writer *w)
     json_end_array(w);
 }
 
+/* A retained topic is left out, because a resync does not change it. */
+static void put_deleted_topics(const struct view *v, struct json_writer *w)
+{
+    json_name(w, "deleted_topics");
+    json_begin_array(w);
+    for (size_t i = v->topics_n; i < v->topics_all_n; i++)
+        if (!view_topic_at(v, i)->is_retained)
+            json_put_string(w, view_topic_name(view_topic_at(v, i)));
+    json_end_array(w);
+}
+
 static void begin_site(struct json_writer *w, const char *name, enum site_role role, int64_t term)
 {
     json_name(w, name);
@@ -73,6 +84,7 @@ void inspect_write_histories(struct inspection *x, struct json_writer *w)
     const struct view_site *site = &x->view->site;
     begin_site(w, "local", site->status.role, site->status.term);
     view_put_site_histories(x->view, w);
+    put_deleted_topics(x->view, w);
     json_member_int(w, "site_version", (int64_t)site->version);
     json_member_int(w, "resynced_ms", site->status.resynced_ms);
     json_end_object(w);

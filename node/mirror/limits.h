@@ -49,10 +49,10 @@ enum {
     SITE_CALL_TIMEOUT_MS = 5000,
     SITE_AGAIN_MS = 40,
     SITE_CLOSE_BEHIND_MS = 1500, /* a switchover stops writes only below this lag */
-    SITE_DRAIN_MS = 1000,        /* then open transactions are aborted */
+    SITE_DRAIN_MS = 1000,        /* then unfinished work is left to the other site */
     SITE_TARGETS_MS = 1000,      /* a barrier that waits longer asks the primary again */
-    SITE_DRAIN_MAX_MS = 2000,
-    SITE_ENDS_MAX = 10000, /* in the request that completes a failover */
+    SITE_PAUSE_MAX_MS = 10000,   /* without progress; then writes are accepted for as long */
+    SITE_ENDS_MAX = 10000,       /* in the request that completes a failover */
 };
 
 #endif

@@ -9,6 +9,9 @@ struct site_steps {
     struct task_reply *change;
     uint64_t site_version;
     int64_t role_since_ms; /* when this node first saw that version */
+    int64_t progress_ms;   /* that time, or when `copied_sum` last rose */
+    uint64_t copied_sum;   /* the highest sum of the standby's high watermarks in this role */
+    int64_t next_drain_ms; /* writes are not paused again before it */
 };
 
 #define WAIT_FOR(s, ...) mirror_problem_set(&job_note(&(s)->job, JOB_LINK)->waiting, __VA_ARGS__)
@@ -98,6 +101,17 @@ static bool standby_has_all(struct site_steps *s, bool is_final)
     return true;
 }
 
+static void note_progress(struct site_steps *s)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < s->other.n; i++)
+        sum += (uint64_t)s->other.end[i].high_watermark;
+    if (sum <= s->copied_sum)
+        return;
+    s->copied_sum = sum;
+    s->progress_ms = now_ms(s);
+}
+
 static void ask_standby(void *arg);
 
 static void on_standby_ends(void *arg)
@@ -107,6 +121,7 @@ static void on_standby_ends(void *arg)
     const struct site_status *status = &j->view->site.status;
     bool is_final = status->role == SITE_FROZEN;
     site_ends_read(&s->other, &j->task);
+    note_progress(s);
     if (standby_has_all(s, is_final) && gateway_time_ms(j->run->gateway) < status->until_ms) {
         job_note(j, JOB_LINK)->waiting.code = NULL;
         set_role(s, is_final ? SITE_STANDBY : SITE_DRAINING, is_final ? 0 : status->until_ms);
@@ -141,16 +156,14 @@ static bool own_ends_are_known(struct site_steps *s, bool is_final)
     return true;
 }
 
-/* What is still unfinished after SITE_DRAIN_MAX_MS is in the logs, and the other site finishes it.
- */
+/* What is still unfinished after SITE_DRAIN_MS is in the logs, and continues at the other site. */
 static bool is_drained(struct site_steps *s)
 {
-    int64_t passed_ms = now_ms(s) - s->role_since_ms;
-    if (passed_ms >= SITE_DRAIN_MAX_MS && s->own.request->aborts_transactions)
+    if (now_ms(s) - s->role_since_ms >= SITE_DRAIN_MS)
         return true;
     if (!own_ends_are_known(s, false))
         return false;
-    if (s->own.transactions_n == 0 && (s->own.locks_n == 0 || passed_ms >= SITE_DRAIN_MS))
+    if (s->own.transactions_n == 0 && s->own.locks_n == 0)
         return true;
     WAIT_FOR(s, "site.draining",
              "unfinished transactions: %lld; queues with work in progress: %lld",
@@ -188,15 +201,20 @@ static void step_switchover(struct site_steps *s)
 {
     struct job *j = &s->job;
     const char *obstacle = partner_obstacle(s);
+    bool is_paused = !site_accepts_writes(&j->view->site);
     if (gateway_time_ms(j->run->gateway) >= j->view->site.status.until_ms) {
         set_role(s, SITE_PRIMARY, 0);
+    } else if (is_paused && now_ms(s) - s->progress_ms >= SITE_PAUSE_MAX_MS) {
+        s->next_drain_ms = now_ms(s) + SITE_PAUSE_MAX_MS;
+        set_role(s, SITE_PREPARING, j->view->site.status.until_ms);
+    } else if (!is_paused && now_ms(s) < s->next_drain_ms) {
+        WAIT_FOR(s, "site.standby", "the copy made no progress, so writes are accepted again");
+        job_end_round(j, MIRROR_RETRY_MS);
     } else if (obstacle) {
         WAIT_FOR(s, "site.standby", "the other site %s", obstacle);
         job_end_round(j, MIRROR_RETRY_MS);
     } else {
         site_ends_ask_local(&s->own, &j->task, j->run);
-        s->own.request->aborts_transactions = j->view->site.status.role == SITE_DRAINING &&
-                                              now_ms(s) - s->role_since_ms >= SITE_DRAIN_MS;
         task_then(&j->task, on_own_ends);
     }
 }
@@ -205,6 +223,7 @@ static void step_primary(struct site_steps *s)
 {
     const struct link_run *run = s->job.run;
     int64_t wanted_ms = run->partner.wants_to_lead_until_ms - now_ms(s);
+    s->next_drain_ms = 0;
     if (!partner_obstacle(s) && wanted_ms > MIRROR_RETRY_MS)
         set_role(s, SITE_PREPARING, gateway_time_ms(run->gateway) + wanted_ms);
     else
@@ -270,8 +289,10 @@ static void step(void *arg)
 {
     struct site_steps *s = arg;
     const struct view_site *site = &s->job.view->site;
-    if (site->version != s->site_version)
-        s->role_since_ms = now_ms(s);
+    if (site->version != s->site_version) {
+        s->role_since_ms = s->progress_ms = now_ms(s);
+        s->copied_sum = 0;
+    }
     s->site_version = site->version;
     if (site->status.role == SITE_PRIMARY)
         step_primary(s);

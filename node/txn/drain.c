@@ -18,15 +18,3 @@ void txn_add_unfinished(const struct txn_coordinator *c, struct txn_unfinished *
             sum->ending_since_ms = min_i64(sum->ending_since_ms, t->decided_ms);
     }
 }
-
-void txn_time_out_all(struct txn_coordinator *c, struct txn_time now)
-{
-    c->now = now;
-    for (struct map_iter it = {0}; map_next(&c->ids, &it);) {
-        struct txn_id *t = it.value;
-        if (!t->open)
-            continue;
-        t->timeout_at_ms = min_i64(t->timeout_at_ms, now.now_ms);
-        id_schedule(c, t);
-    }
-}

@@ -11,7 +11,5 @@ struct txn_unfinished {
 
 bool txn_is_open(const struct txn_coordinator *c, struct slice id);
 void txn_add_unfinished(const struct txn_coordinator *c, struct txn_unfinished *sum);
-/* The open transactions end with the next tick, as if their time had run out. */
-void txn_time_out_all(struct txn_coordinator *c, struct txn_time now);
 
 #endif

@@ -253,6 +253,13 @@ void txn_outcomes_each_open(const struct txn_outcomes *o,
             visit(arg, s->writer->id);
 }
 
+void txn_outcomes_each_writer(const struct txn_outcomes *o,
+                              void (*visit)(void *arg, int64_t producer_id), void *arg)
+{
+    for (const struct writer *w = TAILQ_FIRST(&o->by_age); w; w = TAILQ_NEXT(w, link))
+        visit(arg, w->id);
+}
+
 struct txn_aborted *txn_outcomes_aborted(struct txn_outcomes *o)
 {
     return &o->aborted;

@@ -62,6 +62,8 @@ struct txn_writer {
 struct txn_writer txn_outcomes_writer(const struct txn_outcomes *o, int64_t producer_id);
 void txn_outcomes_each_open(const struct txn_outcomes *o,
                             void (*visit)(void *arg, int64_t producer_id), void *arg);
+void txn_outcomes_each_writer(const struct txn_outcomes *o,
+                              void (*visit)(void *arg, int64_t producer_id), void *arg);
 
 void txn_outcomes_permit(struct txn_outcomes *o, int64_t producer_id,
                          const struct txn_permit *permit, int64_t now_ms);

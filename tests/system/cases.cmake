@@ -55,6 +55,8 @@ list(APPEND slow_cases "^link_status[.]" "^standby_(commands|shop)[.]")
 list(APPEND soak_cases "^console_links[.]" "^alarms[.]links" "^link_status[.]cluster")
 list(APPEND slow_cases "^standby_roles[.]")
 list(APPEND soak_cases "^standby_roles[.](clusters|a_frozen)") # the second must act within a second
+list(APPEND slow_cases "^standby_unfinished[.]")
+list(APPEND soak_cases "^standby_unfinished[.](open|writes)") # they wait for timeouts
 list(APPEND slow_cases "^standby_audit[.]")
 list(APPEND soak_cases "^standby_audit_losses[.]")
 list(APPEND soak_cases "^console_provider[.]")

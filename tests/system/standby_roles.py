@@ -17,7 +17,7 @@ from webhook_receiver import POLICY, Receiver, apply
 
 from node import main, wait
 
-LOADING, NO_COORDINATOR, NOT_ENOUGH_REPLICAS, FENCED, UNKNOWN_PRODUCER = 14, 15, 19, 47, 49
+LOADING, NO_COORDINATOR, NOT_ENOUGH_REPLICAS, UNKNOWN_PRODUCER = 14, 15, 19, 49
 METADATA = 3
 OPTIONAL = ("--governance", "optional")
 JSON = {"format": "json", "schema": {"type": "object"}}
@@ -107,7 +107,7 @@ def test_work_continues_after_a_switchover():
         finished.produce("t", b"first")
         finished.offset("g", "shop.jobs", 2)
         finished.end()
-        idle.produce("t", b"aborted")
+        idle.produce("t", b"carried")
         wait(lambda: a.http("GET", "/v1/webhooks/hook/status")[1]["lag"] == 0)
         await_ends(b, a, "t", "shop.jobs")
 
@@ -127,11 +127,13 @@ def test_work_continues_after_a_switchover():
 
         a.switch_over(b)
         assert client.responses.read(1) == b"" and write_error(a, "t") == NOT_ENOUGH_REPLICAS
-        assert b.position("g", "shop.jobs") == 2 and commit_error(b, idle) == FENCED
+        assert b.position("g", "shop.jobs") == 2
+        with Client(b) as idle.client:
+            idle.end()
         with Client(b) as finished.client:
             finished.produce("t", b"second")
             finished.end()
-        wait(lambda: values(b, "t") == ["first", "second"])
+        wait(lambda: values(b, "t") == ["first", "carried", "second"])
         send(b, [3])
         assert numbers_of(take_exactly(b, "q", 2)) == [2, 3]
         wait(lambda: 3 in receiver.numbers("hook"))
@@ -250,7 +252,7 @@ def test_a_frozen_primary_resumes():
         a.new_topic("t")
         worker, idle = Transactions(client, "worker"), Transactions(client, "idle")
         worker.produce("t", b"begun")
-        idle.produce("t", b"aborted")
+        idle.produce("t", b"kept")
         await_ends(b, a, "t")
         a.change("POST", "/v1/links/site/switchover", {"timeout": "6s"})
         a.await_role("draining")
@@ -261,10 +263,11 @@ def test_a_frozen_primary_resumes():
         a.await_role("frozen")
         assert commit_error(a, worker) == NO_COORDINATOR
         a.await_role("primary")
+        idle.end()
         worker.produce("t", b"resumed")
         worker.end()
         a.balancer.is_stalled = False
-        wait(lambda: values(b, "t") == ["begun", "finished", "resumed"])
+        wait(lambda: values(b, "t") == ["begun", "kept", "finished", "resumed"])
 
 
 def test_clusters_finish_an_interrupted_switchover():

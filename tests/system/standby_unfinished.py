@@ -1,0 +1,166 @@
+"""Work that is unfinished or not yet copied when the sites change roles, and what a standby cannot know."""
+import struct
+import sys
+
+import raw_client
+from events_queue import numbers_of, report, send, take_exactly
+from raw_client import Client, Transactions, text
+from standby_node import SiteNode, pair
+from standby_roles import (
+    JSON,
+    NO_COORDINATOR,
+    OPTIONAL,
+    await_ends,
+    balanced,
+    cut_by,
+    error_of,
+    topic_id,
+    values,
+    write_error,
+)
+from webhook_receiver import POLICY, Receiver, apply
+
+from node import main, wait
+
+LIST_GROUPS = 16
+
+
+def test_open_transactions_survive_switchovers():
+    with pair() as (a, b), Client(a) as client:
+        a.new_topic("t")
+        prepared, continued, aborted, abandoned = (Transactions(client, name) for name in "pcab")
+        reply = client.send(raw_client.INIT_PRODUCER_ID, 0, text("b") + struct.pack(">i", 8000))
+        abandoned.producer, abandoned.who = struct.unpack_from(">qh", reply, 6), text("b") + reply[6:16]
+        prepared.produce("t", b"earlier")
+        prepared.end()  # the coordinator stores nothing when its next transaction begins
+        for one in prepared, continued, aborted, abandoned:
+            one.produce("t", one.name.encode())
+        continued.offset("g", "t", 1)
+        a.switch_over(b)
+        with Client(b) as other:
+            prepared.client = continued.client = aborted.client = other
+            prepared.end()
+            aborted.end(commit=False)
+            aborted.produce("t", b"next")
+            aborted.end()
+            continued.produce("t", b"more")
+        b.switch_over(a)
+        with Client(a) as continued.client:
+            continued.end()
+        wait(lambda: values(a, "t") == ["earlier", "p", "c", "next", "more"], 60, lambda: values(a, "t"))
+        assert a.position("g", "t") == 1
+
+
+def test_writes_resume_while_the_standby_is_silent():
+    with balanced() as (a, b), Client(a) as client:
+        a.new_topic("t")
+        worker = Transactions(client, "worker")
+        worker.produce("t", b"kept")
+        a.change("POST", "/v1/links/site/switchover", {"timeout": "1h"})
+        a.await_role("draining")
+        b.balancer.is_stalled = True
+        a.await_role("preparing")
+        wait(lambda: write_error(a, "t") == 0)
+        worker.end()
+        b.balancer.is_stalled = False
+        b.await_role("primary")
+        wait(lambda: values(b, "t") == ["kept", "{}"])
+
+
+def test_a_webhook_without_copied_state_skips_nothing():
+    with Receiver() as receiver, balanced(SiteNode, SiteNode, *OPTIONAL) as (a, b), Client(a) as client:
+        a.make_topic("shop.jobs", value=JSON)
+        send(a, [0])
+        client.find_coordinator()
+        a.balancer.stalled_topic = topic_id(a, "__consumer_offsets")
+        apply(a, POLICY, receiver.hook("hook", "shop.jobs", start="latest"))
+        send(a, [1])
+        b.await_records(a, "shop.jobs")
+        wait(lambda: receiver.of("hook"))
+        assert "only the primary" in b.http("GET", "/v1/webhooks/hook/status")[1]["reason"]
+        a.kill()
+        b.fail_over()
+        wait(lambda: [d.json["n"] for d in receiver.of("hook")] == [1, 1])
+
+
+def test_a_redrive_overtakes_the_copy():
+    with balanced(SiteNode, SiteNode, *OPTIONAL) as (a, b):
+        a.make_topic("shop.jobs", value=JSON, retry=["1h"])
+        send(a, [0, 1])
+        jobs = take_exactly(a, "q", 2)
+        assert report(a, "q", "reject", jobs[:1]).status == 200
+        wait(lambda: b.records("shop.jobs.dead.q"))
+        await_ends(b, a)
+        b.kill()
+        assert report(a, "q", "reject", jobs[1:]).status == 200
+        wait(lambda: len(a.records("shop.jobs.dead.q")) == 2)
+        a.command("redrive", "shop.jobs", "--group", "q")
+        a.balancer.stalled_topic = topic_id(a, "__consumer_offsets")
+        b.start()
+        for number in 2, 3:
+            send(a, [number])
+            b.await_records(a, "shop.jobs")
+        assert len(b.records("shop.jobs.dead.q")) == 1
+        a.balancer.stalled_topic = None
+        a.switch_over(b)
+        assert not b.records("shop.jobs.dead.q") and numbers_of(take_exactly(b, "q", 4)) == [0, 1, 2, 3]
+
+
+def test_a_standby_says_what_it_does_not_know():
+    with pair() as (a, b), Client(a) as client:
+        a.new_topic("t")
+        worker = Transactions(client, "worker")
+        worker.produce("t", b"open")
+        client.commit("g", "t", 0, 0)
+        await_ends(b, a, "t")
+        for words in "transaction list", "transaction abort worker", "get groups", "describe group g":
+            assert "only by the primary" in b.command(*words.split(), code=1).stderr, words
+        assert b.http("GET", "/v1/activity/groups")[0] == 409
+        assert error_of(b, LIST_GROUPS, 0, b"", 0) == NO_COORDINATOR
+        assert "START_OFFSET" in b.command("transaction", "list", "--topic", "t").stdout
+        b.command("describe", "topic", "t")
+
+
+def test_a_split_transaction_is_listed():
+    """Its offsets are the part that does not arrive."""
+    with balanced() as (a, b), Client(a) as client:
+        a.new_topic("t")
+        worker = Transactions(client, "worker")
+
+        def work(offset):
+            worker.produce("t", b"x")
+            worker.offset("g", "t", offset)
+            worker.end()
+            wait(lambda: values(b, "t") == ["x"] * offset)
+
+        work(1)
+        await_ends(b, a, "t")
+        assert cut_by(b, "--dry-run") == []
+        assert "cannot always be detected" in b.command("link", "failover", "site", "--dry-run").stdout
+        a.balancer.stalled_topic = topic_id(a, "__consumer_offsets")
+        work(2)
+        a.kill()
+        cut = cut_by(b, "--dry-run")
+        assert [(t["transactional_id"], t["topic"], t["first_offset"]) for t in cut] == [("worker", "__consumer_offsets", None)], cut
+        assert cut_by(b, "--accept", "loses-records") == cut
+
+
+def test_a_resync_names_deleted_topics():
+    with balanced() as (a, b):
+        apply(a, {"kind": "Policy", "name": "t", "prefix": "t", "governance": "optional", "deletion": {"grace": "1h"}})
+        a.produce("t", ["copied"])
+        b.await_records(a, "t")
+        a.balancer.is_stalled = True
+        a.produce("t", ["surplus"])
+        a.command("delete", "topic", "t", "--accept", "loses-records")
+        b.fail_over()
+        a.balancer.is_stalled = False
+        a.await_role("deposed")
+        resync = ("link", "resync", "site", "--save", f"{a.base}/surplus")
+        assert "the deleted topic t is not saved" in a.command(*resync, code=1).stderr and a.role() == "deposed"
+        a.command(*resync, "--accept", "loses-records")
+        a.await_records(b, "t")
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
