@@ -1,7 +1,7 @@
 /* What writ link resync must know of the other site, for which only the nodes have a token. */
 #include "catalogue/site_histories.h"
 #include "mirror/inspection.h"
-#include "mirror/site_call.h"
+#include "mirror/site_ends.h"
 
 static struct task_reply *ask_site(struct inspection *x, int32_t broker,
                                    enum wire_site_subject subject)
@@ -39,6 +39,22 @@ static bool has_all_replies(struct inspection *x)
     if (!is_valid)
         FINDINGS_ERROR(&x->findings, "link.source", "the other site's response is malformed");
     return is_valid;
+}
+
+/* Only a partition's leader reports its cut transactions. */
+static bool has_all_cuts(struct inspection *x)
+{
+    if (x->view->site.status.role != SITE_DEPOSED)
+        return true;
+    struct site_ends e = {.reply = TASK_NEW(&x->task, const struct task_reply *, x->histories.n)};
+    for (size_t i = 1; i < x->histories.n; i++)
+        e.reply[e.replies_n++] = x->histories.item[i].reply;
+    site_ends_read(&e, &x->task);
+    if (e.problem.code)
+        FINDINGS_ERROR(&x->findings, e.problem.code,
+                       "the other site cannot list the transactions that the failover cut: %s",
+                       e.problem.detail);
+    return !e.problem.code;
 }
 
 static void put_cuts(const struct inspection *x, struct json_writer *w)
@@ -88,7 +104,7 @@ void inspect_write_histories(struct inspection *x, struct json_writer *w)
     json_member_int(w, "site_version", (int64_t)site->version);
     json_member_int(w, "resynced_ms", site->status.resynced_ms);
     json_end_object(w);
-    if (x->histories.n == 0 || !has_all_replies(x))
+    if (x->histories.n == 0 || !has_all_replies(x) || !has_all_cuts(x))
         return;
     const struct wire_site_response *r = x->histories.item->reply->response;
     begin_site(w, "partner", (enum site_role)r->role, r->term);

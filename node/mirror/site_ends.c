@@ -7,7 +7,7 @@
 static void begin(struct site_ends *e, struct task *t, const struct link_run *run, size_t nodes_n)
 {
     *e = (struct site_ends){.request = site_request(t, run, WIRE_SITE_ENDS),
-                            .reply = TASK_NEW(t, struct task_reply *, nodes_n),
+                            .reply = TASK_NEW(t, const struct task_reply *, nodes_n),
                             .catalogue_version = INT64_MAX,
                             .copied_version = INT64_MAX,
                             .ending_age_ms = -1};

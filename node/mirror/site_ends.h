@@ -9,7 +9,7 @@ typedef struct wire_site_response_end site_end;
 
 struct site_ends {
     struct wire_site_request *request; /* may be changed until the step ends */
-    struct task_reply **reply;
+    const struct task_reply **reply;
     size_t replies_n;
 
     /* After site_ends_read: */

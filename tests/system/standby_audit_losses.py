@@ -65,6 +65,24 @@ def test_a_switchover_waits_for_an_intact_log():
         assert "genuine" in b.command("audit").stdout
 
 
+def test_a_resync_needs_every_leader_of_the_primary():
+    with pair(SiteNode, SiteCluster) as (a, b):
+        a.new_topic("t")
+        a.produce("t", ["x"])
+        b.await_records(a, "t")
+        a.kill()
+        b.fail_over()
+        leader = b.partition("t")["leader"]
+        b.call("term", leader)
+        node.wait(lambda: len(json.loads(b.kcat("-L", "-J").stdout)["brokers"]) == 2, 60)
+        a.start()
+        a.await_role("deposed")
+        node.wait(lambda: "have no leader" in a.command("link", "resync", "site", "--save", f"{a.base}/surplus", code=3).stderr, 60)
+        b.call("start", leader, "--wait")
+        b.produce("t", ["y"])
+        a.follow_again()
+
+
 def recover(c):
     c.writ("recover", "--accept", "loses-records", at=1)
     c.call("start", "1")
