@@ -19,11 +19,12 @@ struct follow_offsets {
     /* The IDs of groups with offsets to copy. No broker lists one while its coordinator moves. */
     struct map known;
 
-    struct task_reply *brokers, **lists;
+    struct task_reply *brokers, **lists, *topics;
     struct followed_group *groups;
     struct map groups_by_id;
     struct bounds ends;
     struct map ends_by_topic; /* arrays of struct bound * */
+    struct map source_topics; /* by name, from `topics` */
     bool needs_stable, is_complete;
 };
 
@@ -70,6 +71,7 @@ static void end_offsets(struct follow_offsets *f)
         *f->progress = (struct offsets_progress){f->job.began_ms, (int32_t)f->known.n};
     map_free(&f->groups_by_id);
     map_free(&f->ends_by_topic);
+    map_free(&f->source_topics);
     job_end_round(&f->job, f->needs_stable ? MIRROR_MOVE_MS : MIRROR_OFFSETS_MS);
 }
 
@@ -96,8 +98,11 @@ static void add_offsets(struct follow_offsets *f, const struct wire_offset_fetch
 {
     const struct view_topic *t = followed_topic(f, in->name);
     struct bound *const *ends = map_get(&f->ends_by_topic, in->name);
-    if (!t)
+    const struct wire_metadata_response_topic *source = map_get(&f->source_topics, in->name);
+    if (!t || !source || source->error_code || run_is_recreated(t, source)) {
+        miss_partition(f, in->name);
         return;
+    }
     struct wire_offset_commit_request_topic *out = &body->topics[body->topics_n++];
     out->name = in->name;
     out->partitions =
@@ -120,6 +125,9 @@ static void commit_here(void *arg)
 {
     struct follow_offsets *f = arg;
     struct task *t = &f->job.task;
+    const struct wire_metadata_response *m = response_of(f, f->topics);
+    for (int32_t i = 0; m && i < m->topics_n; i++)
+        map_put(&f->source_topics, m->topics[i].name, &m->topics[i]);
     bounds_read(&f->ends);
     for (struct followed_group *g = f->groups; g; g = g->next) {
         const struct wire_find_coordinator_response *found = response_of(f, g->coordinator);
@@ -151,6 +159,20 @@ static bool need_ends(struct follow_offsets *f, struct slice name)
     return true;
 }
 
+/* Offsets name their topic. If it still has its ID after they were read, they are not those of a
+ * new topic with the same name. */
+static void ask_topic_ids(struct follow_offsets *f)
+{
+    const struct view_topic **topic;
+    size_t n = job_topics(&f->job, takes_offsets, &topic);
+    struct wire_metadata_request *body = run_metadata(&f->job.task, n);
+    for (size_t i = 0; i < n; i++)
+        body->topics[body->topics_n++].name = topic[i]->name;
+    f->topics = f->known.n > 0
+                    ? task_ask_source(&f->job.task, SOURCE_ANY_BROKER, WIRE_METADATA, body)
+                    : NULL;
+}
+
 static void on_offsets(void *arg)
 {
     struct follow_offsets *f = arg;
@@ -176,6 +198,7 @@ static void on_offsets(void *arg)
         g->coordinator = task_ask_node(t, gateway_node_id(t->gateway), WIRE_FIND_COORDINATOR,
                                        GROUPS_FIND_VERSION, mirror_find_request(t, g->id));
     }
+    ask_topic_ids(f);
     bounds_request(&f->ends);
     task_then(t, commit_here);
 }
@@ -260,6 +283,7 @@ static void begin_offsets(void *arg)
     f->is_complete = true;
     f->needs_stable = false;
     map_init(&f->groups_by_id, gateway_seed(t->gateway));
+    map_init(&f->source_topics, gateway_seed(t->gateway));
     map_init(&f->ends_by_topic, gateway_seed(t->gateway));
     for (size_t i = 0; i < n; i++)
         f->needs_stable |= topic[i]->link->status.state == LINK_SEALED;
@@ -275,6 +299,7 @@ static void close_offsets(struct job *j)
 {
     struct follow_offsets *f = (struct follow_offsets *)j;
     map_free(&f->known);
+    map_free(&f->source_topics);
     map_free(&f->groups_by_id);
     map_free(&f->ends_by_topic);
 }

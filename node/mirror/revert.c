@@ -10,7 +10,7 @@ enum { OPERATION_WRITE_BIT = 1 << 4 };
 
 struct revert {
     struct survey survey;
-    size_t turn;
+    size_t next, topics_n;     /* of the reverting topics; only the last is followed by a pause */
     struct task_reply **lists; /* by node */
     struct task_reply *reply;
     struct revert_group *groups;
@@ -41,7 +41,31 @@ static const void *response_or_wait(struct revert *r, const struct task_reply *r
 
 static void end_reverting(void *arg)
 {
-    job_end_round(arg, MIRROR_MOVE_MS);
+    struct revert *r = arg;
+    job_end_round(arg, r->next < r->topics_n ? 0 : MIRROR_MOVE_MS);
+}
+
+/* The next round follows at once, so it must see the new status. */
+static void on_advanced(void *arg)
+{
+    struct revert *r = arg;
+    struct job *j = &r->survey.job;
+    const struct view_topic *now = view_topic_by_id(j->run->view, &topic_of(r)->id);
+    if (!r->reply->problem && j->run->view->version < r->reply->catalogue_version) {
+        task_pause(&j->task, MIRROR_LINGER_MS, on_advanced);
+    } else if (now && now->link && now->link->version != topic_of(r)->link->version) {
+        r->next--; /* the same topic again, or the one that takes its place */
+        job_end_round(j, 0);
+    } else {
+        end_reverting(r);
+    }
+}
+
+static void advance(struct revert *r, struct link_status status)
+{
+    struct job *j = &r->survey.job;
+    r->reply = task_ask_catalogue(&j->task, run_update(j->run, topic_of(r), &status, 0, NULL));
+    task_then(&j->task, on_advanced);
 }
 
 static bool has_produced(const struct view_topic *t)
@@ -128,8 +152,7 @@ static void on_returned(struct revert_partition *p)
     return_next(r, p);
     if (r->working_n > 0 || must_wait(r))
         return;
-    job_set_status(&r->survey.job, topic_of(r), run_status(topic_of(r), LINK_REVERTED));
-    task_then(&r->survey.job.task, end_reverting);
+    advance(r, run_status(topic_of(r), LINK_REVERTED));
 }
 
 static void return_partitions(void *arg)
@@ -298,8 +321,7 @@ static void on_producer_id(void *arg)
     status.producer_id = found ? found->producer_id : -1;
     if (must_wait(r))
         return;
-    job_set_status(&r->survey.job, topic_of(r), status);
-    task_then(&r->survey.job.task, end_reverting);
+    advance(r, status);
 }
 
 static void check_source(struct revert *r, const struct surveyed *t)
@@ -356,17 +378,19 @@ static void begin_reverting(void *arg)
     struct job *j = &r->survey.job;
     const struct view_topic **topic;
     size_t n = job_topics(j, is_reverting, &topic);
+    r->topics_n = n;
     if (n == 0) {
         end_reverting(r);
         return;
     }
-    r->turn = (r->turn + 1) % n;
+    size_t turn = r->next < n ? r->next : 0;
+    r->next = turn + 1;
     for (size_t i = 0; i < n; i++) {
         const struct job_note *last = map_get(&j->last_notes.by_topic, topic[i]->name);
-        if (last && i != r->turn)
+        if (last && i != turn)
             *job_note(j, topic[i]->name) = *last;
     }
-    survey_begin(&r->survey, &topic[r->turn], 1, on_surveyed);
+    survey_begin(&r->survey, &topic[turn], 1, on_surveyed);
 }
 
 static void close_revert(struct job *j)

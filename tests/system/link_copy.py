@@ -1,7 +1,9 @@
 """A link copies, stops, promotes and reverts."""
 import contextlib
+import itertools
 import sys
 import time
+from pathlib import Path
 
 from kafka.admin import ConfigResource, NewPartitions
 from link_node import LinkCluster, LinkNode
@@ -103,6 +105,34 @@ def test_a_write_after_the_promotion_is_reported(source, n):
     assert n.command("link", "revert", "old", "--topic", "shop.late", code=None).returncode
     n.produce("shop.late", ["b"])
     assert n.consume("shop.late") == ["a", "b"]
+
+
+def test_offsets_of_a_recreated_topic_are_ignored(source, n):
+    with Client(source) as there:
+        for topic in ("shop.again", "shop.witness"):
+            source.produce(topic, ["a", "b", "c"])
+        there.commit("idle", "shop.again", 0, 3)
+        n.await_copy(source, "shop.again")
+        n.command("link", "promote", "old", "--topic", "shop.again")
+        source.admin("delete_topics", ["shop.again"])
+        source.new_topic("shop.again")
+        there.commit("idle", "shop.again", 0, 0)
+        there.commit("idle", "shop.witness", 0, 1)
+    node.wait(lambda: n.position("idle", "shop.witness") == 1)
+    assert n.position("idle", "shop.again") == 3
+
+
+def test_a_revert_finishes_each_topic_before_the_next(source, n):
+    topics = [f"shop.many.{i}" for i in range(8)]
+    for topic in topics:
+        source.new_topic(topic)
+    for topic in topics:
+        n.await_state(topic, "following")
+    for move in ("promote", "revert"):
+        n.command("link", move, "old", "--topic", "shop.many.*")
+    entries = Path(n.data, "audit/audit.log").read_text().split('"link.revert"')[-1].splitlines()[1:]
+    steps = [topic for entry in entries for topic in topics if topic in entry]
+    assert sorted(topic for topic, _ in itertools.groupby(steps)) == topics, steps
 
 
 def test_a_topic_in_use_is_left_alone(source, n):
