@@ -8,6 +8,7 @@ enum {
     CONFIG_SOURCE_DEFAULT = 5,
     LIST_OFFSETS_VERSION = 7,
     LATEST_TIMESTAMP = -1,
+    DEFAULT_BATCH_MAX_BYTES = (32 << 20) / 3, /* follows from the default of journal-file */
 };
 
 /* ---- Local topics ---- */
@@ -96,6 +97,10 @@ static const char *difference_of(struct view_config given, struct arena *a)
 {
     struct view_config stored;
     struct err why;
+    if (slice_eq_str(given.name, "max.message.bytes") &&
+        slice_to_int(given.value, INT32_MAX) > DEFAULT_BATCH_MAX_BYTES)
+        return "allows batches above 10.6 MiB, which stop the copy unless journal-file and "
+               "journal-group are raised here";
     switch (mirror_setting(given, a, &stored, &why)) {
     case SETTING_LOCAL:
         if (slice_eq_str(given.name, "min.insync.replicas"))

@@ -123,7 +123,7 @@ def test_plan() -> None:
         for topic in ("shop.a", "shop.b"):
             m.old.produce(topic, ["1"])
         admin = kafka.KafkaAdminClient(bootstrap_servers=m.old.kafka)
-        admin.alter_configs([kafka.admin.ConfigResource("topic", "shop.a", {"compression.type": "zstd"})])
+        admin.alter_configs([kafka.admin.ConfigResource("topic", "shop.a", {"compression.type": "zstd", "max.message.bytes": "20000000"})])
         admin.close()
         m.new.produce("shop.b", ["own"])
         m.old.kcat("-G", "billing", "-X", "auto.offset.reset=earliest", "-e", "shop.a")
@@ -136,7 +136,8 @@ def test_plan() -> None:
         for words in ("2 topics are selected", "error: Link old: the link's user needs the ACL Read on the topic shop.b",
                       "DescribeConfigs on the topic shop.b", "Describe on the topic hidden", "Describe on the group billing",
                       "shop.none does not exist", "bank.* matches no topic", "x* matches no group", "writ access on",
-                      "shop.b exists here and has received records", "compression.type=zstd (shop.a) has no effect"):
+                      "shop.b exists here and has received records", "compression.type=zstd (shop.a) has no effect",
+                      "max.message.bytes=20000000 (shop.a) allows batches above"):
             assert words in said, (words, said)
         assert "topic shop.a" not in said, said
         m.plan(link, "--link-secret", "other=-", code=2)
