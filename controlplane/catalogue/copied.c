@@ -60,6 +60,7 @@ static bool meta_is_copied(enum meta_key key)
     case META_KEY_NEXT_CHANGE_ID:
     case META_KEY_LEGACY:
     case META_KEY_WEBHOOK:
+    case META_KEY_LINK_SOURCE:
     case META_KEY_LINK_SKIP:
     case META_KEY_REGISTRY:
     case META_KEY_PRODUCER_IDS_FROM:
@@ -74,7 +75,7 @@ static bool meta_is_copied(enum meta_key key)
     case META_KEY_ADMIN_TOKEN:
     case META_KEY_SESSIONS_ENDED:
     case META_KEY_LINK_SECRET:
-    case META_KEY_LINK_SOURCE:
+    case META_KEY_LINK_PARTNER:
     case META_KEY_LINK_AUDIT:
     case META_KEY_AUDIT_PAGE:
     case META_KEY_LISTENERS:

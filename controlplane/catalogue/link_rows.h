@@ -33,6 +33,7 @@ void link_leaf_set(struct leaf_topic *leaf, struct view_config row, uint64_t rev
 /* link_meta.c */
 struct row link_meta_row(enum meta_key key, struct slice link, struct slice content,
                          struct arena *a);
+enum meta_key link_pin_key(const struct view *v, struct slice link); /* of its cluster ID */
 struct row link_skip_row(struct slice link, struct slice topic, struct arena *a);
 struct slice link_meta_content(const struct view *v, enum meta_key key, struct slice name);
 bool link_has_skip_row(const struct view *v, struct slice link, struct slice topic);

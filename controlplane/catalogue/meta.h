@@ -42,6 +42,7 @@ enum meta_treatment {
     X(WEBHOOK, "webhook/", META_LEFT_OUT, "secrets; a restored webhook waits for one")             \
     X(LINK_SECRET, "link_secret/", META_LEFT_OUT, "a secret; a restored link waits for it")        \
     X(LINK_SOURCE, "link_source/", META_ADDED, "the cluster ID that a link has pinned")            \
+    X(LINK_PARTNER, "link_partner/", META_LEFT_OUT, "the same for the Link between two sites")     \
     X(LINK_SKIP, "link_skip/", META_ADDED, "a linked topic that was deleted here")                 \
     X(LINK_AUDIT, "link_audit/", META_LEFT_OUT, "the heads of files: audit_copies.h")              \
     X(AUDIT_PAGE, "audit_page", META_LEFT_OUT, "carries lines to those files")                     \

@@ -106,12 +106,9 @@ void saved_unit_begin(struct json_writer *w, const struct row *r)
 static bool is_of_site_link(struct catalogue *c, const struct row *r)
 {
     const struct view_document *link = view_site_link(cat_view(c));
-    struct slice name = r->cell[META_NAME].b;
+    struct slice name;
     enum document_kind kind;
-    return link &&
-           (r->table->id == TABLE_META
-                ? slice_take(&name, meta_name(META_KEY_LINK_SOURCE))
-                : document_row_of(r, &kind, &name) && kind == DOCUMENT_LINK) &&
+    return link && document_row_of(r, &kind, &name) && kind == DOCUMENT_LINK &&
            slice_eq(name, link->name);
 }
 

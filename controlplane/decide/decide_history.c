@@ -1,6 +1,7 @@
 #include "decide/decide_history.h"
 
 #include "decide/placing.h"
+#include "decide/plan_link.h"
 #include "decide/site_abandoned.h"
 
 static struct row row_of(struct plan *p, struct slice topic_id, int32_t partition)
@@ -32,6 +33,18 @@ static void put(struct plan *p, struct slice topic_id, int32_t partition,
     bytes_free(&text);
 }
 
+/* Waits until the offset is final. A refill can also end under a change from before the promotion.
+ */
+static void update_link(struct plan *p, const struct view_topic *t, int32_t partition,
+                        struct partition_history h)
+{
+    if (!t->link || h.n == 0 || h.refilling || history_is_pending(h))
+        return;
+    const struct history_change *last = &h.change[h.n - 1];
+    if (!view_history(t, partition).refilling || last->time_ms >= t->link->changed_ms)
+        link_history_changed(p, t, partition, last->offset);
+}
+
 /* The view takes up the row only if the topic's row is written too. */
 static void put_for_view(struct plan *p, const struct view_topic *t, int32_t partition,
                          const struct history_list *list)
@@ -42,6 +55,7 @@ static void put_for_view(struct plan *p, const struct view_topic *t, int32_t par
         (role == SITE_TAKING_OVER && p->r->kind != REQUEST_SITE))
         return;
     put(p, id_of(t), partition, list);
+    update_link(p, t, partition, history_of(list));
     if (view_allows(p->v, FEATURE_HISTORY) && p->history_topic != t)
         placing_touch(p, t);
     p->history_topic = t;

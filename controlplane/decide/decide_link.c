@@ -106,7 +106,7 @@ static void set_secret(struct plan *p, const struct link_document *l)
 static void pin(struct plan *p)
 {
     struct slice id = p->r->link.text;
-    struct row r = link_meta_row(META_KEY_LINK_SOURCE, p->r->name, id, &p->arena);
+    struct row r = link_meta_row(link_pin_key(p->v, p->r->name), p->r->name, id, &p->arena);
     struct json_writer w;
     p->action = "link.pin";
     if (id.n == 0 || id.n > CLUSTER_ID_MAX_BYTES) {

@@ -83,7 +83,9 @@ static void revert(struct plan *p, const struct view_topic *t, bool is_named)
     else if (s->state < LINK_PROMOTED)
         reject(p, t, "only a promoted topic can be reverted");
     else if (s->is_forced)
-        reject(p, t, "the promotion was forced, so the source may have other records");
+        reject(p, t,
+               "the promotion was forced or copied records were lost here, so the source may have "
+               "other records");
     else if (s->state == LINK_PROMOTED && s->cause == LINK_CAUSE_WRITTEN)
         reject(p, t, link_cause_text(s, &p->arena));
     else

@@ -129,15 +129,16 @@ void plan_link(struct plan *p, int index, const struct document *d)
     if (!old && plan_count(p, DOCUMENT_LINK) > LINKS_MAX)
         plan_violation(p, index, "limit.links", "", "more than %d links", LINKS_MAX);
     check_site_link(p, index, d, old);
+    /* A new Link adopts the topics and the cluster ID that a standby has copied under its name. */
     bool has_topics = is_site_link(d)
                           ? old && (p->v->site.copied_version > 0 || p->v->site.status.has_yielded)
-                          : release_topics(p, index, d->name, old ? &d->link : NULL);
+                          : release_topics(p, index, d->name, &d->link);
     if (old && link_sources_are_equal(&old->document->link.source, source))
         return;
     /* Otherwise a change of the document would send the secret to another server. */
     forget(p, META_KEY_LINK_SECRET, d->name);
     if (!has_topics)
-        forget(p, META_KEY_LINK_SOURCE, d->name);
+        forget(p, is_site_link(d) ? META_KEY_LINK_PARTNER : META_KEY_LINK_SOURCE, d->name);
     if (link_needs_secret(source))
         plan_impact(p, "link.no-secret", DOCUMENT_LINK, d->name, -1,
                     "%sit copies nothing until its secret is set: writ link secret %.*s",
@@ -153,15 +154,18 @@ void plan_link_delete(struct plan *p, int index, struct slice name)
         return;
     const struct view_document *site = view_site_link(p->v);
     enum site_role role = p->v->site.status.role;
-    if (!site || !slice_eq(site->name, name))
+    bool is_from_kafka = !site || !slice_eq(site->name, name);
+    forget(p, META_KEY_LINK_SECRET, name);
+    if (is_from_kafka && (role == SITE_STANDBY || role == SITE_DEPOSED))
+        return; /* its topics are the primary's */
+    if (is_from_kafka)
         (void)release_topics(p, index, name, NULL);
     else if (role == SITE_STANDBY)
         plan_impact(p, "link.released", DOCUMENT_LINK, name, -1,
                     "this site stays a standby, and copies nothing until it has a Link again");
     else if (role != SITE_PRIMARY && role != SITE_DEPOSED)
         plan_violation(p, index, "link.in-use", "", "a switchover or a failover is in progress");
-    forget(p, META_KEY_LINK_SECRET, name);
-    forget(p, META_KEY_LINK_SOURCE, name);
+    forget(p, link_pin_key(p->v, name), name);
 }
 
 /* --- other changes of linked topics --- */
@@ -188,6 +192,27 @@ void link_topic_removed(struct plan *p, const struct view_topic *t)
         r = link_partition_row(&t->id, i, &t->link->partition[i], &p->arena);
         facts_delete_any(&p->facts, &r);
     }
+}
+
+void link_history_changed(struct plan *p, const struct view_topic *t, int32_t partition,
+                          int64_t offset)
+{
+    struct partition_link row = link_partition(t->link, partition);
+    struct topic_link now = *t->link;
+    bool loses_copies = now.status.state >= LINK_PROMOTED && offset < row.end_offset;
+    if (!loses_copies && now.status.state != LINK_SEALED)
+        return;
+    row.version++; /* a promotion that has read the previous end must read it again */
+    row.end_offset = loses_copies ? offset : row.end_offset;
+    struct row r = link_partition_row(&t->id, partition, &row, &p->arena);
+    facts_put_any(&p->facts, &r);
+    const char *mark = arena_printf(&p->arena, "~forced/%.*s", SLICE_FMT(t->name));
+    if (!loses_copies || map_put(&p->marks, slice_str(mark), p))
+        return;
+    if (now.status.state == LINK_REVERTING)
+        now.status.state = LINK_PROMOTED;
+    now.status.is_forced = true; /* the source has other records from there on */
+    link_put(p, &t->id, &now);
 }
 
 void link_check_contract(struct plan *p, int index, const struct contract *k,

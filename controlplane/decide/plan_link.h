@@ -26,6 +26,10 @@ void link_put_status(struct plan *p, const struct view_topic *t, struct link_sta
 void link_tell_state(struct plan *p, struct slice topic, const struct topic_link *old,
                      const struct link_status *now);
 
+/* A partition of a linked topic assigns its offsets again from `offset` on. */
+void link_history_changed(struct plan *p, const struct view_topic *t, int32_t partition,
+                          int64_t offset);
+
 /* These accept any topic. */
 void link_topic_deleted(struct plan *p, const struct view_topic *t); /* also softly */
 void link_topic_removed(struct plan *p, const struct view_topic *t); /* with its rows */

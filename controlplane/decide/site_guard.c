@@ -1,12 +1,12 @@
 #include "base/codec.h"
 #include "catalogue/copied.h"
-#include "catalogue/links.h"
+#include "catalogue/link_rows.h"
 #include "catalogue/site_rows.h"
 #include "decide/decide_site.h"
 #include "decide/recover.h"
 
-/* Elections continue in every role. They record changes of history, and write the topic's row
- * unchanged so that the view takes those up. */
+/* Elections continue in every role. They record changes of history with their effects on links,
+ * and write the topic's row unchanged so that the view takes those up. */
 static bool changes_copied_row(struct plan *p, const struct fact *f)
 {
     struct row old = f->row;
@@ -14,7 +14,8 @@ static bool changes_copied_row(struct plan *p, const struct fact *f)
         row_is_retained(p->v, &old))
         return false;
     if (old.table->id == TABLE_CONFIG)
-        return !slice_starts(old.cell[CONFIG_NAME].b, SLICE_LIT(TOPIC_HISTORY));
+        return !slice_starts(old.cell[CONFIG_NAME].b, SLICE_LIT(TOPIC_HISTORY)) &&
+               !(p->history_topic && slice_starts(old.cell[CONFIG_NAME].b, SLICE_LIT(TOPIC_LINK)));
     bool exists = rows_get(&p->c->rows, &old, &p->c->scratch);
     if (f->op == FACT_DELETE || f->op == FACT_DELETE_ANY)
         return exists;

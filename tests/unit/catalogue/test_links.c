@@ -211,6 +211,22 @@ static void test_secret_and_cluster_id(void **state)
     world_close(&w);
 }
 
+/* Recovers from node 1, whose partition 1 has `end` records. */
+static void recover(struct world *w, int64_t end)
+{
+    const struct recover_replica log = {.topic = topic_of(w)->id, .partition = 1, .end = end};
+    const struct recover_node survivor = {1, &log, 1};
+    const struct recovery recovery = {.survivor = &survivor, .survivors_n = 1, .first_voter = 1};
+    struct request *r = world_request(w, REQUEST_RECOVER);
+    struct bytes line = {0}, image = {0};
+    assert_int_equal(recover_catalogue(w->a, &recovery, r, &line, NULL), 0);
+    catalogue_snapshot(w->a, &image);
+    assert_int_equal(catalogue_restore(w->a, bytes_slice(&image), NULL), 0);
+    request_free(r);
+    bytes_free(&line);
+    bytes_free(&image);
+}
+
 static void test_rows(void **state)
 {
     (void)state;
@@ -224,18 +240,9 @@ static void test_rows(void **state)
         update(&w, (struct request_link_item){.row = rows, .rows_n = 2}, "same");
         update(&w, (struct request_link_item){.row = rows, .rows_n = 1, .version = 1}, "same");
     }
-    const struct recover_node survivor = {.id = 1};
-    const struct recovery recovery = {.survivor = &survivor, .survivors_n = 1, .first_voter = 1};
-    struct request *r = world_request(&w, REQUEST_RECOVER);
-    struct bytes line = {0}, image = {0};
-    assert_int_equal(recover_catalogue(w.a, &recovery, r, &line, NULL), 0);
-    catalogue_snapshot(w.a, &image);
-    assert_int_equal(catalogue_restore(w.a, bytes_slice(&image), NULL), 0);
+    recover(&w, 0);
     assert_first_row(&w);
     assert_true(slice_eq_str(view_link_of(view_of(&w), OLD).secret, "hunter2"));
-    request_free(r);
-    bytes_free(&line);
-    bytes_free(&image);
     world_close(&w);
 }
 
@@ -297,6 +304,46 @@ static void test_promote_and_revert(void **state)
     assert_true(!topic_of(&w)->link->link.n && !view_link_of(view_of(&w), OLD).secret.n);
     world_must(&w, "[" LINK(LOGIN("a"), "*") "]", true);
     send(&w, follow(&w, 2, 1, "delete"), "link.taken");
+    world_close(&w);
+}
+
+static void test_a_recovery_loses_copies(void **state)
+{
+    (void)state;
+    for (int64_t end = 4; end <= 5; end++) {
+        struct world w;
+        open_linked(&w);
+        promote(&w);
+        recover(&w, end);
+        assert_int_equal(topic_of(&w)->link->status.is_forced, end < 5);
+        assert_int_equal(link_partition(topic_of(&w)->link, 1).end_offset, end);
+        world_close(&w);
+    }
+}
+
+static void test_an_election_loses_copies(void **state)
+{
+    (void)state;
+    struct world w;
+    const struct request_link_row row = {0, -1, {.version = 1, .end_offset = 1000}};
+    open_linked(&w);
+    update(&w, (struct request_link_item){.row = &row, .rows_n = 1}, "changed");
+    promote(&w);
+    command(&w, LINK_REVERT, "t", false, "changed");
+    cluster_place(&w, "t", "1,2");
+    cluster_outcome(&w, cluster_alter(&w, "t", "1"), ERR_OK, "");
+    cluster_fence(&w, 1);
+    struct request *r = cluster_ask(&w, REQUEST_ELECT, "t", 0, NULL);
+    ((struct request_partition *)r->partitions.item)->unclean = true;
+    cluster_outcome(&w, r, ERR_OK, "");
+    r = cluster_alter(&w, "t", "2");
+    r->kind = REQUEST_HISTORY_START;
+    ((struct request_partition *)r->partitions.item)->end_offset = 900;
+    cluster_outcome(&w, r, ERR_OK, "");
+    const struct topic_link *l = topic_of(&w)->link;
+    assert_true(!link_forbids_writes(l) && link_has_copied(l, 0, 899) &&
+                !link_has_copied(l, 0, 900));
+    command(&w, LINK_REVERT, "t", false, "link.state");
     world_close(&w);
 }
 
@@ -422,6 +469,8 @@ int main(void)
         cmocka_unit_test(test_rows),
         cmocka_unit_test(test_following),
         cmocka_unit_test(test_promote_and_revert),
+        cmocka_unit_test(test_a_recovery_loses_copies),
+        cmocka_unit_test(test_an_election_loses_copies),
         cmocka_unit_test(test_resync),
         cmocka_unit_test(test_deletion),
         cmocka_unit_test(test_backup),
