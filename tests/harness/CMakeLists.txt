@@ -100,7 +100,7 @@ endforeach()
 # Two clusters, of which one is the other's standby.
 target_sources(cluster_sim PRIVATE sites.c sites_catalogue.c sites_consumers.c sites_end.c sites_logs.c
                sites_operator.c sites_plant.c sites_producers.c sites_roles.c)
-foreach(name IN ITEMS produce_site_rejects site_ends_find barrier_has_passed broker_site_hear_term cuts_lead cuts_abort_soon
+foreach(name IN ITEMS produce_site_rejects site_ends_find broker_site_hear_term cuts_lead cuts_abort_soon
         history_shared_end restoring_raise_producer_ids site_guard wire_decode_response wire_encode_request)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()

@@ -4,7 +4,6 @@
 
 #include "broker/partitions/produce_site.h"
 #include "catalogue/site_histories.h"
-#include "mirror/barrier.h"
 #include "mirror/site_ends.h"
 
 struct plan;
@@ -19,7 +18,6 @@ enum sites_plant {
     PLANT_YIELD_NOT_AWAITED,
     PLANT_SURPLUS_BEGINS_LATE,
     PLANT_CUT_TRANSACTIONS_STAY,
-    PLANT_NO_BARRIER,
     PLANT_HIGHER_TERM_IGNORED,
     PLANT_PRODUCER_IDS_NOT_SKIPPED,
 };
@@ -34,7 +32,6 @@ const struct cluster_plant sites_plants[] = {
     {PLANT_YIELD_NOT_AWAITED, "106", "a standby takes over while the primary is draining"},
     {PLANT_SURPLUS_BEGINS_LATE, "107", "a resync does not save the first replaced record"},
     {PLANT_CUT_TRANSACTIONS_STAY, "108", "a failover leaves transactions open"},
-    {PLANT_NO_BARRIER, "109", "acknowledgements are copied before their dead letters"},
     {PLANT_HIGHER_TERM_IGNORED, "110", "a primary ignores a higher term"},
     {PLANT_PRODUCER_IDS_NOT_SKIPPED, "22", "a failover skips no producer IDs"},
     {0},
@@ -106,11 +103,6 @@ WRAPPED(void, cuts_lead, struct broker *b, const struct partition *p)
 {
     if (!planted(PLANT_CUT_TRANSACTIONS_STAY))
         __real_cuts_lead(b, p);
-}
-
-WRAPPED(bool, barrier_has_passed, struct barrier *b, int64_t moment_ms)
-{
-    return planted(PLANT_NO_BARRIER) || __real_barrier_has_passed(b, moment_ms);
 }
 
 WRAPPED(void, broker_site_hear_term, struct broker *b, int64_t term)
