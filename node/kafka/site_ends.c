@@ -2,6 +2,7 @@
 
 #include "base/minmax.h"
 #include "broker/coordinators/txn_shard.h"
+#include "broker/partitions/standby.h"
 #include "broker/partitions/txn_cuts.h"
 #include "broker/queues/queues.h"
 #include "txn/drain.h"
@@ -53,8 +54,7 @@ static void describe_end(const struct partition *p, struct wire_site_response_en
     e->start_offset = partition_start(p);
     e->end_offset = plog_end_offset(p->log);
     e->high_watermark = p->high_watermark;
-    e->last_epoch =
-        e->end_offset > plog_start_offset(p->log) ? plog_epoch_at(p->log, e->end_offset - 1) : -1;
+    e->last_epoch = standby_last_epoch(p);
 }
 
 static void describe_transactions(struct broker *b, struct wire_site_response *r)

@@ -5,7 +5,7 @@ import struct
 import sys
 
 import objects
-from kafka.admin import NewPartitions
+from kafka.admin import ConfigResource, NewPartitions
 from kafka.record.default_records import DefaultRecordBatchBuilder
 from link_node import OFFSET_FETCH
 from raw_client import (
@@ -22,6 +22,7 @@ from tier_node import FETCH, Tiering
 import node
 
 GROUPS = "__consumer_offsets"
+TIERED = {"remote.storage.enable": "true", "local.retention.ms": "1000"}
 COMPACTED = {"cleanup.policy": "compact", "max.compaction.lag.ms": "1000", "delete.retention.ms": "0"}
 
 
@@ -247,7 +248,7 @@ def test_tiers_are_separate_and_lose_their_surplus():
     topics = ("plain", "transactional", "expired")
     with One("--tier") as a:
         for topic in topics:
-            a.new_topic(topic, 1, {"remote.storage.enable": "true", "local.retention.ms": "1000"})
+            a.new_topic(topic, 1, TIERED)
             a.produce(topic, ["old"])
         with a.raw("transactional") as client:
             writer = Transactions(client, "w")
@@ -278,6 +279,35 @@ def test_tiers_are_separate_and_lose_their_surplus():
             a.drain(*topics)
             for topic in topics:
                 a.await_values(topic, ["old", "new"])
+
+
+def test_logs_that_are_only_in_the_tier_survive_two_failovers():
+    with One("--tier") as a, standby_of(a, "--tier") as b:
+        a.new_topic("t", 1, {"remote.storage.enable": "true"})
+        a.produce("t", ["old"])
+        b.await_logs(a, "t")
+        b.kill()
+        a.produce("t", ["surplus"])
+        a.kill()
+        a.start()  # in a new epoch, the only one that the drained log keeps
+        a.admin("alter_configs", [ConfigResource("TOPIC", "t", TIERED)])
+        a.drain("t")
+        a.kill()
+        b.start()
+        b.fail_over()
+        b.produce("t", ["new"])
+        b.produce("t", ["newer"])
+        a.start()
+        a.resync()
+        a.await_values("t", ["old", "new", "newer"])
+        b.admin("alter_configs", [ConfigResource("TOPIC", "t", TIERED)])
+        a.drain("t")
+        a.fail_over()
+        a.produce("t", ["last"])
+        history = a.http("GET", "/v1/topics/t/partitions")[1]["items"][0]["history"]
+        assert [change["offset"] for change in history] == [1, 3], history
+        b.resync()
+        b.await_values("t", ["old", "new", "newer", "last"])
 
 
 def test_three_nodes_lose_records_that_the_standby_keeps():

@@ -1,5 +1,6 @@
 #include "broker/partitions/history_start.h"
 #include "broker/catalogue_wait.h"
+#include "broker/partitions/standby.h"
 
 #include "base/minmax.h"
 
@@ -64,6 +65,11 @@ static int64_t common_end(const struct partition *p)
     return max_i64(end, partition_tier_row(p).end);
 }
 
+static int32_t reported_epoch(const struct partition *p)
+{
+    return (int32_t)max_i64(plog_last_epoch(p->log), standby_last_epoch(p));
+}
+
 static size_t collect(const struct broker *b, struct request_partition *out)
 {
     struct map_iter it = {0};
@@ -79,7 +85,7 @@ static size_t collect(const struct broker *b, struct request_partition *out)
                                                   .leader_epoch = p->view->leader_epoch,
                                                   .unclean = has_unrecorded_loss(p),
                                                   .end_offset = common_end(p),
-                                                  .last_epoch = plog_last_epoch(p->log)};
+                                                  .last_epoch = reported_epoch(p)};
         }
     }
     return n;

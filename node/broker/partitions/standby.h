@@ -11,10 +11,14 @@ static inline bool standby_holds_copies(const struct broker *b)
     return site_copies(&b->view->site) || b->view->site.status.role == SITE_TAKING_OVER;
 }
 
-/* The epoch of the last record; -1: unknown. A former primary may have later, empty epochs. */
+/* The epoch of the last record; -1: unknown. A former primary may have later, empty epochs.
+ * A log can forget the epochs of records that are only in the tier. */
 static inline int32_t standby_last_epoch(const struct partition *p)
 {
-    return plog_epoch_at(p->log, plog_end_offset(p->log) - 1);
+    struct partition_tier row = partition_tier_row(p);
+    int64_t end = plog_end_offset(p->log);
+    int32_t epoch = plog_epoch_at(p->log, end - 1);
+    return epoch < 0 && end > 0 && row.end == end ? row.last_epoch : epoch;
 }
 
 /* Is this the log of a partition that a deposed site had added, and a resync has saved? The primary
