@@ -320,6 +320,7 @@ def test_three_nodes_lose_records_that_the_standby_keeps():
         b.await_logs(a, "shop.t")
         a.call("kill", first)
         a.call("start", second)
+        node.wait(lambda: a.call("status") and any(n["state"] == "up" for n in a.status["nodes"]))
         node.wait(lambda: a.leaders("shop.t")[0] in (None, -1))
         node.wait(lambda: a.command("topic", "elect", "shop.t", "0", "--unclean", "--accept", "loses-records", code=None).returncode == 0)
         a.produce("shop.t", ["new", "newer"])
