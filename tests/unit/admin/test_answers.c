@@ -55,6 +55,8 @@ static struct request *webhook_request(void)
         "{\"kind\":\"Policy\",\"name\":\"p\",\"webhooks\":{\"networks\":[\"127.0.0.0/8\"]}}",
         "{\"kind\":\"Link\",\"name\":\"t\",\"topics\":[\"old.*\"],"
         "\"source\":{\"kind\":\"kafka\",\"servers\":[\"127.0.0.1:1\"]}}",
+        "{\"kind\":\"Link\",\"name\":\"site\","
+        "\"source\":{\"kind\":\"writ\",\"servers\":[\"https://127.0.0.1:1\"]}}",
         "{\"kind\":\"Webhook\",\"name\":\"t\",\"team\":\"u\",\"topic\":\"u.a\","
         "\"url\":\"http://127.0.0.1/\"}"};
     struct request *r = request_new(REQUEST_APPLY);
@@ -136,6 +138,8 @@ static const char *asked_by(struct api *api, const struct view *view, const stru
                             .controller = 1};
     if (!strcmp(r->method, "DELETE") && !strcmp(r->path, "/v1/damage"))
         call.query = SLICE_LIT("scope=node&topic=t&partition=0&accept=loses-records");
+    if (!strcmp(r->operation, "getLinkHistories"))
+        call.path = SLICE_LIT("/v1/links/site/histories");
     if (!strcmp(r->path, "/v1/audit/statement"))
         call.query = SLICE_LIT("topic=t");
     /* These ask the node only as a step of gathering. */

@@ -204,7 +204,7 @@ static void test_named_nodes(void **state)
     rejected("d", LIST(NAMED, "WRIT_NODE=4"), "set advertise-host");
     rejected("a", LIST(NAMED, "WRIT_BUNDLE=/b"), "cannot be combined");
     rejected("a", LIST(NAMED, "WRIT_INITIAL_VOTERS=2"), "1, 3, 5 or 7");
-    rejected("a", LIST(NAMED, "WRIT_FORM_CLUSTER=never"), "is not on, off or restore");
+    rejected("a", LIST(NAMED, "WRIT_FORM_CLUSTER=never"), "is not on, off, restore or standby");
     rejected("a", LIST(NAMED, "WRIT_CLUSTER_NODES=a,A:9592"), "appears twice");
     rejected("a", LIST(NAMED, "WRIT_CLUSTER_NODES=http://a"), "is not HOST");
     rejected("a", LIST("WRIT_CLUSTER_NODES=a"), "must be set together");
