@@ -23,12 +23,6 @@ struct row link_meta_row(enum meta_key key, struct slice link, struct slice cont
     return meta_row_named(arena_printf(a, "%s%.*s", meta_name(key), SLICE_FMT(link)), 0, content);
 }
 
-enum meta_key link_pin_key(const struct view *v, struct slice link)
-{
-    const struct view_document *site = view_site_link(v);
-    return site && slice_eq(site->name, link) ? META_KEY_LINK_PARTNER : META_KEY_LINK_SOURCE;
-}
-
 struct row link_skip_row(struct slice link, struct slice topic, struct arena *a)
 {
     const char *both = arena_printf(a, "%.*s/%.*s", SLICE_FMT(link), SLICE_FMT(topic));
@@ -82,14 +76,6 @@ static const struct view_config *find(const struct view *v, enum meta_key key, s
     (void)snprintf(name, sizeof name, "%s%.*s%s%.*s", meta_name(key), SLICE_FMT(link),
                    topic.n ? "/" : "", SLICE_FMT(topic));
     return bsearch(name, p->row, p->n, sizeof *p->row, compare_name);
-}
-
-struct view_link view_link_of(const struct view *v, struct slice name)
-{
-    const struct view_config *secret = find(v, META_KEY_LINK_SECRET, name, SLICE_LIT(""));
-    const struct view_config *source = find(v, link_pin_key(v, name), name, SLICE_LIT(""));
-    return (struct view_link){secret ? secret->value : SLICE_LIT(""),
-                              source ? source->value : SLICE_LIT("")};
 }
 
 struct slice link_meta_content(const struct view *v, enum meta_key key, struct slice name)

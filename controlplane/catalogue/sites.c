@@ -1,4 +1,5 @@
 /* What a view says about the pair of sites. */
+#include "catalogue/link_rows.h"
 #include "catalogue/links.h"
 #include "catalogue/site_rows.h"
 #include "catalogue/tokens.h"
@@ -10,6 +11,18 @@ const struct view_document *view_site_link(const struct view *v)
         if (view_document_at(v, i)->document->link.source.kind == LINK_KIND_WRIT)
             return view_document_at(v, i);
     return NULL;
+}
+
+enum meta_key link_pin_key(const struct view *v, struct slice link)
+{
+    const struct view_document *site = view_site_link(v);
+    return site && slice_eq(site->name, link) ? META_KEY_LINK_PARTNER : META_KEY_LINK_SOURCE;
+}
+
+struct view_link view_link_of(const struct view *v, struct slice name)
+{
+    return (struct view_link){link_meta_content(v, META_KEY_LINK_SECRET, name),
+                              link_meta_content(v, link_pin_key(v, name), name)};
 }
 
 bool view_has_partner(const struct view *v)
