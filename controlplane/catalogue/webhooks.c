@@ -11,16 +11,27 @@
 
 #include <stdio.h>
 
+/* A time is far above any version. */
+uint64_t webhook_document_stamp(const struct view *v, const struct view_document *d)
+{
+    return view_allows(v, FEATURE_LINK) ? (uint64_t)d->updated_ms : d->version;
+}
+
+static bool has_stamp(const struct view_document *d, uint64_t stamp)
+{
+    return stamp != 0 && (stamp == d->version || stamp == (uint64_t)d->updated_ms);
+}
+
 bool view_webhook_is_disabled(const struct view *v, const struct view_document *d)
 {
     const struct view_webhook *w = view_webhook_by_name(v, d->name);
-    return w && w->disabled_version == d->version;
+    return w && has_stamp(d, w->disabled_version);
 }
 
 int64_t view_webhook_held_until_ms(const struct view *v, const struct view_document *d)
 {
     const struct view_webhook *w = view_webhook_by_name(v, d->name);
-    return w && w->held_version == d->version ? w->held_until_ms : 0;
+    return w && has_stamp(d, w->held_version) ? w->held_until_ms : 0;
 }
 
 int64_t webhook_start_offset(const struct webhook_start *s, const struct view_topic *t,

@@ -46,7 +46,7 @@ struct view_webhook {
     uint64_t rev;
     struct webhook_keys keys, old_keys;
     int64_t old_until_ms;      /* the old keys sign too until then */
-    uint64_t disabled_version; /* the version of the document that got 410; 0: none */
+    uint64_t disabled_version; /* the stamp of the document that got 410; 0: none */
     /* The rest needs FEATURE_WEBHOOK_STATE. */
     struct webhook_older_keys older[WEBHOOK_OLDER_KEYS_MAX]; /* of earlier rotations */
     size_t older_n;
@@ -55,7 +55,7 @@ struct view_webhook {
     struct slice headers; /* secret lines for each request, which end with CRLF */
     struct webhook_start start;
     int64_t held_until_ms; /* the end of a long Retry-After; 0: there was none */
-    uint64_t held_version; /* the version of the document that got it */
+    uint64_t held_version; /* the stamp of the document that got it */
 };
 
 const struct view_webhook *view_webhook_by_name(const struct view *v, struct slice name);
@@ -105,5 +105,9 @@ struct slice webhook_state_encode(const struct view_webhook *w, struct arena *a)
 struct part_webhooks *part_webhooks_make(struct catalogue *c);
 struct part_webhooks *part_webhooks_ref(struct part_webhooks *p); /* NULL is allowed */
 void part_webhooks_unref(struct part_webhooks *p);                /* likewise */
+
+/* Identifies the present text of a document: by its time, which a standby copies, or by its local
+ * version while a node of an earlier release runs. */
+uint64_t webhook_document_stamp(const struct view *v, const struct view_document *d);
 
 #endif

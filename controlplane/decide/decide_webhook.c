@@ -153,9 +153,9 @@ void decide_webhook(struct plan *p)
     state.held_until_ms = 0; /* each change of the state ends a pause */
     if (r->webhook.action == WEBHOOK_HOLD && plan_needs(p, FEATURE_WEBHOOK_STATE)) {
         state.held_until_ms = r->now_ms + r->webhook.keep_ms;
-        state.held_version = d->version;
+        state.held_version = webhook_document_stamp(p->v, d);
     } else if (r->webhook.action == WEBHOOK_DISABLE) {
-        state.disabled_version = d->version;
+        state.disabled_version = webhook_document_stamp(p->v, d);
     } else if (r->webhook.action == WEBHOOK_RESUME) {
         state.disabled_version = 0;
         state.is_paused = false;

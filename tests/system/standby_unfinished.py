@@ -83,6 +83,18 @@ def test_a_webhook_without_copied_state_skips_nothing():
         wait(lambda: [d.json["n"] for d in receiver.of("hook")] == [1, 1])
 
 
+def test_a_disabled_webhook_stays_disabled():
+    with Receiver() as receiver, pair(SiteNode, SiteNode, *OPTIONAL) as (a, b):
+        receiver.respond["/hook"] = lambda _: 410
+        a.make_topic("shop.jobs", value=JSON)
+        apply(a, POLICY, receiver.hook("hook", "shop.jobs", start="earliest"))
+        send(a, [0])
+        wait(lambda: a.http("GET", "/v1/audit?action=webhook.disable")[1]["items"])
+        a.switch_over(b)
+        wait(lambda: b.http("GET", "/v1/webhooks/hook/status")[1]["state"] == "disabled")
+        assert len(receiver.of("hook")) == 1
+
+
 def test_a_redrive_overtakes_the_copy():
     with balanced(SiteNode, SiteNode, *OPTIONAL) as (a, b):
         a.make_topic("shop.jobs", value=JSON, retry=["1h"])
