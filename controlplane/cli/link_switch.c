@@ -286,7 +286,10 @@ static int fail_over(struct role_change *s)
     bool is_dry_run = cli_flag(s->c, "dry-run");
     if (has_arrived(s))
         return 0;
-    if (site_has(s, "partner.responds") && site_has(s, "partner.accepts_writes"))
+    if (cli_site_is(s->site, "deposed"))
+        (void)fprintf(stderr, "warning: this site has copied nothing since it was the primary. To "
+                              "lose nothing, run writ link resync and then a switchover.\n");
+    else if (site_has(s, "partner.responds") && site_has(s, "partner.accepts_writes"))
         (void)fprintf(stderr,
                       "warning: the primary responded %.1f s ago. If it is still running, writ "
                       "link switchover loses nothing.\n",

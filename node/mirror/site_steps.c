@@ -252,8 +252,7 @@ static void step_standby(struct site_steps *s)
         WAIT_FOR(s, "site.primary", "the primary %s",
                  p->is_known ? "has no working Link to this site" : "has not responded");
     else if (status->wants_to_lead)
-        WAIT_FOR(s, "site.primary", "the other site has the role %s; see its `writ link status`",
-                 site_role_name(p->role));
+        WAIT_FOR(s, "site.primary", "`writ link status` at the other site has the details");
     job_end_round(j, SITE_POLL_MS);
 }
 
