@@ -87,6 +87,7 @@ static void append_finish(struct broker *b, struct append *a)
     if (copy) {
         resp.last_epoch = standby_last_epoch(copy);
         resp.purged_offset = plog_purged_offset(copy->log);
+        resp.own_start = standby_own_start(b, copy);
     }
     row_answer(b, row, &resp);
 }

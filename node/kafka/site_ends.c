@@ -3,6 +3,7 @@
 #include "base/minmax.h"
 #include "broker/coordinators/txn_shard.h"
 #include "broker/partitions/standby.h"
+#include "broker/partitions/standby_align.h"
 #include "broker/partitions/txn_cuts.h"
 #include "broker/queues/queues.h"
 #include "txn/drain.h"
@@ -46,7 +47,8 @@ static void *move_to_arena(struct arena *a, struct bytes *items)
     return copy;
 }
 
-static void describe_end(const struct partition *p, struct wire_site_response_end *e)
+static void describe_end(const struct broker *b, const struct partition *p,
+                         struct wire_site_response_end *e)
 {
     memcpy(e->topic_id, p->topic->id.bytes, sizeof e->topic_id);
     e->partition = p->index;
@@ -55,6 +57,7 @@ static void describe_end(const struct partition *p, struct wire_site_response_en
     e->end_offset = plog_end_offset(p->log);
     e->high_watermark = p->high_watermark;
     e->last_epoch = standby_last_epoch(p);
+    e->own_start = standby_own_start(b, p);
 }
 
 static void describe_transactions(struct broker *b, struct wire_site_response *r)
@@ -95,7 +98,7 @@ void site_describe_ends(struct broker *b, struct request_row *row, struct wire_s
             const struct partition *p = t->partition[i];
             if (!p || !p->lead)
                 continue;
-            describe_end(p, &r->ends[r->ends_n++]);
+            describe_end(b, p, &r->ends[r->ends_n++]);
             if (req->subject != WIRE_SITE_CUTS || !p->outcomes)
                 continue;
             cuts_each(b, p, add_cut, &cuts);

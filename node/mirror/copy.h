@@ -22,6 +22,7 @@ enum copy_phase {
 struct copy_exact {
     int32_t last_epoch;    /* of the batch before `next`; -1: unknown */
     int64_t purged_offset; /* of the local log, when the session began */
+    int64_t own_start;     /* likewise; 0 once the primary is known not to start below it */
     int64_t gap_end;       /* if above `next`, the primary's log starts here */
     int64_t rewrite_start,
         rewrite_end; /* the log may start at the first once it has reached the second */

@@ -124,8 +124,9 @@ static void on_appended(void *arg, const struct call_result *result)
     if (p->phase == COPY_OPENING) {
         p->phase = COPY_UNVALIDATED;
         p->next = r->base_offset;
-        p->exact =
-            (struct copy_exact){.last_epoch = r->last_epoch, .purged_offset = r->purged_offset};
+        p->exact = (struct copy_exact){.last_epoch = r->last_epoch,
+                                       .purged_offset = r->purged_offset,
+                                       .own_start = r->own_start};
         copy_wake(c);
     } else if (done.size_bytes > 0) {
         copy_set_problem(p, NULL);

@@ -208,7 +208,9 @@ static bool check_position(struct copy_partition *p,
                            const struct wire_fetch_response_partition *got)
 {
     bool is_out_of_range = got->error_code != 0, was_after_gap = p->exact.gap_end > p->next;
-    if (!is_out_of_range && got->diverging_epoch.end_offset < 0 &&
+    if (p->exact.own_start <= got->log_start_offset)
+        p->exact.own_start = 0;
+    if (!is_out_of_range && got->diverging_epoch.end_offset < 0 && p->exact.own_start == 0 &&
         !may_have_missed(p, got->purged_offset) && (!was_after_gap || got->records.n > 0))
         return true;
     if (is_out_of_range && awaits_redrive(p, got))

@@ -61,8 +61,10 @@ static void set_role(struct site_steps *s, enum site_role role, int64_t until_ms
 /* Before the logs are frozen, the copy need only have what was replicated a moment ago. */
 static bool is_copied(const site_end *own, const site_end *copy, bool is_final)
 {
-    if (!copy || !is_final)
-        return copy && copy->high_watermark >= own->high_watermark;
+    if (!copy || copy->own_start > own->start_offset)
+        return false;
+    if (!is_final)
+        return copy->high_watermark >= own->high_watermark;
     return copy->high_watermark == own->end_offset && copy->end_offset == own->end_offset &&
            copy->start_offset >= own->start_offset &&
            (copy->last_epoch == own->last_epoch || copy->last_epoch < 0 || own->last_epoch < 0);

@@ -200,7 +200,7 @@ def test_a_failover_within_a_rewrite_finds_every_group():
 
 
 def resync(kind):
-    topics = ("t", "cut", "keys", "same")
+    topics = ("t", "cut", "trimmed", "keys", "same", "only-cut")
     with kind() as a, standby_of(a) as b:
         for topic in topics:
             a.new_topic(topic, 1, COMPACTED if topic == "keys" else None)
@@ -209,10 +209,11 @@ def resync(kind):
         a.commit("app", "t", 1)
         b.await_logs(a, *topics, GROUPS)
         b.kill()
-        for topic in topics[:3]:
+        for topic in topics[:4]:
             a.produce(topic, ["k:surplus"] * 3, "-K:")
-        with a.raw("cut") as client:
-            client.delete_before("cut", 0, 3)
+        for topic, start in ("cut", 3), ("trimmed", 1), ("only-cut", 1):
+            with a.raw(topic) as client:
+                client.delete_before(topic, 0, start)
         a.rewrite_groups("t")
         a.await_values("keys", ["surplus"])
         a.widen("wide", 3, "surplus")
@@ -279,6 +280,26 @@ def test_tiers_are_separate_and_lose_their_surplus():
             a.drain(*topics)
             for topic in topics:
                 a.await_values(topic, ["old", "new"])
+
+
+def test_a_resync_brings_back_tiered_records_that_only_one_site_had_cut():
+    with One("--tier") as a, standby_of(a, "--tier") as b:
+        a.new_topic("t", 1, TIERED)
+        for value in "cut", "kept":
+            a.produce("t", [value])
+        b.await_logs(a, "t")
+        a.drain("t")
+        b.kill()
+        with a.raw("t") as client:
+            client.delete_before("t", 0, 1)
+        a.kill()
+        b.start()
+        b.fail_over()
+        a.start()
+        a.resync()
+        b.switch_over(a)
+        a.drain("t")
+        a.await_values("t", ["cut", "kept"])
 
 
 def test_logs_that_are_only_in_the_tier_survive_two_failovers():

@@ -35,6 +35,12 @@ bool standby_surplus_is_saved(const struct broker *b, const struct partition *p,
            replaced_from >= saved_from;
 }
 
+bool standby_is_from_before_resync(const struct broker *b, const struct partition *p)
+{
+    return b->view->site.status.resynced_ms > 0 && !p->topic->view->internal &&
+           standby_surplus_is_saved(b, p, plog_end_offset(p->log), standby_last_epoch(p));
+}
+
 int64_t standby_replaced_from(const struct partition *p)
 {
     int64_t offset;
@@ -59,7 +65,11 @@ bool standby_start_is_outdated(const struct broker *b, const struct partition *p
         return false;
     if (d->step == REPLICA_TRUNCATE)
         return d->loses_acknowledged && (standby_holds_copies(b) || b->view->site.status.term > 0);
-    return d->step == REPLICA_APPEND && standby_holds_copies(b) &&
-           (p->topic->view->internal || p->topic->view->tier) &&
-           !view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id);
+    if (d->step != REPLICA_APPEND)
+        return false;
+    bool is_in_sync = view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id);
+    if (standby_is_from_before_resync(b, p) && (site_copies(&b->view->site) || !is_in_sync))
+        return true;
+    return standby_holds_copies(b) && (p->topic->view->internal || p->topic->view->tier) &&
+           !is_in_sync;
 }

@@ -3,6 +3,7 @@
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/role.h"
 #include "broker/partitions/standby.h"
+#include "broker/partitions/tier/state.h"
 #include "broker/partitions/tier/tiering.h"
 
 #include "base/log.h"
@@ -96,8 +97,20 @@ static bool is_current(const struct broker *b, const struct partition *p,
     return req->alignment.fetch_offset == end && plog_stable_offset(p->log) == end &&
            req->alignment.log_start_offset >= 0 && req->alignment.purged_offset >= 0 &&
            req->session == p->link_session && site_copies(&b->view->site) &&
-           req->term == b->view->site.status.term &&
+           b->view->site.copied_version > 0 && req->term == b->view->site.status.term &&
            (uint64_t)req->catalogue_version <= b->view->version && replica_leader_accepts(p->lead);
+}
+
+int64_t standby_own_start(const struct broker *b, const struct partition *p)
+{
+    struct partition_tier row = partition_tier_row(p);
+    int64_t start = plog_start_wanted(p->log);
+    bool lacks_history = b->view->site.copied_version == 0;
+    if (!lacks_history && !standby_is_from_before_resync(b, p))
+        return 0;
+    if (p->tier && p->tier->is_cutting) /* the alignment has begun, and must be completed */
+        return INT64_MAX;
+    return row.version > 0 && start <= row.end ? row.start : start;
 }
 
 int16_t standby_align(struct broker *b, struct partition *p, const struct wire_append_request *req,
@@ -108,7 +121,8 @@ int16_t standby_align(struct broker *b, struct partition *p, const struct wire_a
         return 0;
     struct replica_decision d = decide(p, in);
     bool truncates = d.step == REPLICA_TRUNCATE;
-    if (d.step == REPLICA_APPEND && !cleaner_has_missed(b, p, in->purged_offset))
+    if (d.step == REPLICA_APPEND && !cleaner_has_missed(b, p, in->purged_offset) &&
+        standby_own_start(b, p) <= in->log_start_offset)
         return 0;
     if (d.step == REPLICA_APPEND)
         d = (struct replica_decision){.step = REPLICA_RESET, .offset = in->log_start_offset};

@@ -10,4 +10,8 @@
 int16_t standby_align(struct broker *b, struct partition *p, const struct wire_append_request *req,
                       const char **why);
 
+/* The start of a resynced log that has copied nothing since, or 0. The site may have raised it
+ * while it was the primary. If it is above the primary's, an alignment copies the log again. */
+int64_t standby_own_start(const struct broker *b, const struct partition *p);
+
 #endif
