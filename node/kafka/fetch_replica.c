@@ -75,6 +75,12 @@ int16_t fetch_progress(struct broker *b, struct fetch_part *part,
         return WIRE_E_STALE_BROKER_EPOCH; /* KIP-903 */
     if (fetch_has_parted(part) || part->offset > plog_end_offset(p->log))
         return 0;
+    /* Such a follower copies the log again, and must not join the ISR before. */
+    bool missed_resync = in->log_start_offset > p->start_wish &&
+                         !view_ids_have(p->view->isr, p->view->isr_n, work->follower) &&
+                         standby_is_from_before_resync(b, p, part->offset, in->last_fetched_epoch);
+    if (missed_resync && !p->topic->view->tier)
+        return 0;
     struct replica_progress progress = {
         .node = work->follower,
         .broker_epoch = work->broker_epoch,
@@ -96,7 +102,7 @@ int16_t fetch_progress(struct broker *b, struct fetch_part *part,
         isr_look(b, p); /* it may join, or has to leave; who lags is found by isr_sweep */
     /* A wish of a former leader that this one has not carried out: it is not taken back. A standby
      * hears it from the primary again. */
-    if (in->log_start_offset <= p->high_watermark && !standby_holds_copies(b))
+    if (in->log_start_offset <= p->high_watermark && !standby_holds_copies(b) && !missed_resync)
         start_wish(b, p, in->log_start_offset);
     start_moved(b, p);
     return 0;

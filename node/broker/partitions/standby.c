@@ -35,10 +35,11 @@ bool standby_surplus_is_saved(const struct broker *b, const struct partition *p,
            replaced_from >= saved_from;
 }
 
-bool standby_is_from_before_resync(const struct broker *b, const struct partition *p)
+bool standby_is_from_before_resync(const struct broker *b, const struct partition *p, int64_t end,
+                                   int32_t last_epoch)
 {
     return b->view->site.status.resynced_ms > 0 && !p->topic->view->internal &&
-           standby_surplus_is_saved(b, p, plog_end_offset(p->log), standby_last_epoch(p));
+           standby_surplus_is_saved(b, p, end, last_epoch);
 }
 
 int64_t standby_replaced_from(const struct partition *p)
@@ -63,13 +64,14 @@ bool standby_start_is_outdated(const struct broker *b, const struct partition *p
 {
     if (leader_start < 0 || plog_start_wanted(p->log) <= leader_start)
         return false;
+    const struct view_topic *t = p->topic->view;
+    bool is_in_sync = view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id);
+    if (d->step != REPLICA_TRUNCATE && d->step != REPLICA_APPEND)
+        return false;
+    if ((site_copies(&b->view->site) || (!is_in_sync && !t->tier)) &&
+        standby_is_from_before_resync(b, p, plog_end_offset(p->log), standby_last_epoch(p)))
+        return true;
     if (d->step == REPLICA_TRUNCATE)
         return d->loses_acknowledged && (standby_holds_copies(b) || b->view->site.status.term > 0);
-    if (d->step != REPLICA_APPEND)
-        return false;
-    bool is_in_sync = view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id);
-    if (standby_is_from_before_resync(b, p) && (site_copies(&b->view->site) || !is_in_sync))
-        return true;
-    return standby_holds_copies(b) && (p->topic->view->internal || p->topic->view->tier) &&
-           !is_in_sync;
+    return standby_holds_copies(b) && (t->internal || t->tier) && !is_in_sync;
 }

@@ -37,7 +37,8 @@ bool standby_accepts_loss(const struct broker *b, const struct partition *p, int
 bool standby_start_is_outdated(const struct broker *b, const struct partition *p,
                                const struct replica_decision *d, int64_t leader_start);
 
-/* Does the log end before a change of history for which the site was resynced? */
-bool standby_is_from_before_resync(const struct broker *b, const struct partition *p);
+/* Does a replica's log end before a change of history for which the site was resynced? */
+bool standby_is_from_before_resync(const struct broker *b, const struct partition *p, int64_t end,
+                                   int32_t last_epoch);
 
 #endif
