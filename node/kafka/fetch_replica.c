@@ -75,11 +75,11 @@ int16_t fetch_progress(struct broker *b, struct fetch_part *part,
         return WIRE_E_STALE_BROKER_EPOCH; /* KIP-903 */
     if (fetch_has_parted(part) || part->offset > plog_end_offset(p->log))
         return 0;
-    /* Such a follower copies the log again, and must not join the ISR before. */
+    /* Unless the tier has what it lacks, such a follower copies the log again before it joins. */
     bool missed_resync = in->log_start_offset > p->start_wish &&
                          !view_ids_have(p->view->isr, p->view->isr_n, work->follower) &&
                          standby_is_from_before_resync(b, p, part->offset, in->last_fetched_epoch);
-    if (missed_resync && !p->topic->view->tier)
+    if (missed_resync && in->log_start_offset > partition_tier_row(p).end)
         return 0;
     struct replica_progress progress = {
         .node = work->follower,

@@ -200,10 +200,10 @@ def test_a_failover_within_a_rewrite_finds_every_group():
 
 
 def resync(kind):
-    topics = ("t", "cut", "trimmed", "keys", "same", "only-cut")
-    with kind() as a, standby_of(a) as b:
+    topics = ("t", "cut", "trimmed", "keys", "same", "only-cut", "tiered")
+    with kind("--tier") as a, standby_of(a) as b:
         for topic in topics:
-            a.new_topic(topic, 1, COMPACTED if topic == "keys" else None)
+            a.new_topic(topic, 1, {"keys": COMPACTED, "tiered": {"remote.storage.enable": "true"}}.get(topic))
             a.produce(topic, ["k:old"], "-K:")
         a.new_topic("wide")
         a.commit("app", "t", 1)
@@ -211,7 +211,7 @@ def resync(kind):
         b.kill()
         for topic in topics[:4]:
             a.produce(topic, ["k:surplus"] * 3, "-K:")
-        for topic, start in ("cut", 3), ("trimmed", 1), ("only-cut", 1):
+        for topic, start in ("cut", 3), ("trimmed", 1), ("only-cut", 1), ("tiered", 1):
             with a.raw(topic) as client:
                 client.delete_before(topic, 0, start)
         a.rewrite_groups("t")

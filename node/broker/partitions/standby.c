@@ -68,7 +68,8 @@ bool standby_start_is_outdated(const struct broker *b, const struct partition *p
     bool is_in_sync = view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id);
     if (d->step != REPLICA_TRUNCATE && d->step != REPLICA_APPEND)
         return false;
-    if ((site_copies(&b->view->site) || (!is_in_sync && !t->tier)) &&
+    if ((site_copies(&b->view->site) ||
+         (!is_in_sync && plog_start_wanted(p->log) > partition_tier_row(p).end)) &&
         standby_is_from_before_resync(b, p, plog_end_offset(p->log), standby_last_epoch(p)))
         return true;
     if (d->step == REPLICA_TRUNCATE)
