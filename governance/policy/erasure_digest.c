@@ -1,0 +1,32 @@
+#include "policy/erasure_digest.h"
+
+#include "base/codec.h"
+#include "base/map.h"
+#include "policy/correlation.h"
+#include "policy/trace_id.h"
+
+#include <sodium.h>
+
+uint32_t erasure_index_hash(struct slice id)
+{
+    char room[TRACE_ID_SIZE];
+    struct slice normal = trace_id_normal(id, room);
+    return (uint32_t)hash_bytes(normal.n ? normal : id, 0);
+}
+
+void erasure_digest(const uint8_t salt[ERASURE_SALT_BYTES], struct slice id,
+                    uint8_t out[ERASURE_DIGEST_BYTES])
+{
+    char room[TRACE_ID_SIZE];
+    id = correlation_canonical(id);
+    struct slice normal = id.n >= TRACE_ID_DIGITS ? trace_id_normal(id, room) : SLICE_NULL;
+    if (normal.n && slice_eq_nocase(id, normal))
+        id = normal;
+    crypto_generichash(out, ERASURE_DIGEST_BYTES, id.p, id.n, salt, ERASURE_SALT_BYTES);
+    be32_put(out, erasure_index_hash(id));
+}
+
+uint32_t erasure_digest_index_hash(const uint8_t digest[ERASURE_DIGEST_BYTES])
+{
+    return be32_get(digest);
+}
