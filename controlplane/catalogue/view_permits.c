@@ -106,21 +106,26 @@ static bool question_denies(void *question, struct access_need need, struct slic
     return access_denies(about(question, need, name));
 }
 
+bool view_question_of(const struct view *v, const struct caller *c, struct access_question *out)
+{
+    bool is_named = c->via == CALLER_NAMED_TOKEN;
+    const struct view_token *t = is_named ? view_token_by_name(v, slice_str(c->token)) : NULL;
+    *out = (struct access_question){.principal = caller_principal(c),
+                                    .issuer_groups = issuer_groups_digests(&c->groups),
+                                    .host = access_host(slice_str(c->address)),
+                                    .root = caller_is_root(c),
+                                    .bounds = t ? &t->bounds : NULL,
+                                    .rules = v->access,
+                                    .view = v};
+    return t || !is_named;
+}
+
 bool view_permits_client(const struct view *v, const struct caller *c, struct access_need need,
                          struct slice name)
 {
-    struct access_question q = {.principal = caller_principal(c),
-                                .issuer_groups = issuer_groups_digests(&c->groups),
-                                .host = access_host(slice_str(c->address)),
-                                .root = caller_is_root(c),
-                                .rules = v->access,
-                                .view = v};
-    if (c->via == CALLER_NAMED_TOKEN) {
-        const struct view_token *t = view_token_by_name(v, slice_str(c->token));
-        if (!t)
-            return false;
-        q.bounds = &t->bounds;
-    }
+    struct access_question q;
+    if (!view_question_of(v, c, &q))
+        return false;
     const struct permit_rules rules = {question_allows, question_denies, &q, q.principal};
     return view_permits(v, PERMIT_CLIENT, &rules, need, name);
 }

@@ -27,6 +27,8 @@ struct permit_rules {
 
 bool view_permits(const struct view *v, enum permit_path path, const struct permit_rules *rules,
                   struct access_need need, struct slice name);
+/* A question of the caller, without need and name. False: its named token does not exist. */
+bool view_question_of(const struct view *v, const struct caller *c, struct access_question *out);
 /* view_permits with the plain rules, for PERMIT_CLIENT and PERMIT_API. */
 bool view_permits_client(const struct view *v, const struct caller *c, struct access_need need,
                          struct slice name);

@@ -129,6 +129,10 @@ static void add_grant(struct access_builder *b, const struct grant *g)
                         .rule = g->name,
                         .host = g->hosts.item,
                         .hosts_n = g->hosts.n};
+    if (g->personal) {
+        item.operations = BIT(OPERATION_PERSONAL);
+        put_names(b, &g->principals, ACCESS_TOPIC, &g->topics, true, item);
+    }
     if (g->role != ACCESS_ROLE_NONE) {
         add_role(b, g, item);
         return;

@@ -315,6 +315,22 @@ bool access_allows(const struct access_question *q)
     return answer.allowed;
 }
 
+void access_decide_clearance(const struct access_question *question, struct access_answer *out)
+{
+    const struct part *source[SOURCES_MAX];
+    struct access_question q = *question;
+    q.need = (struct access_need){(enum access_operation)OPERATION_PERSONAL, ACCESS_TOPIC};
+    *out = (struct access_answer){.allowed = q.root,
+                                  .why = q.root ? ACCESS_BY_ROOT : ACCESS_BY_NOTHING};
+    if (q.root || !q.rules)
+        return;
+    const struct item *it = search_all(&q, source, sources(&q, source), 0);
+    if (q.bounds && !fits_bounds(q.bounds, q.name))
+        out->why = ACCESS_BY_TOKEN;
+    else if (it)
+        *out = (struct access_answer){!it->deny, it->why, it->rule};
+}
+
 bool access_denies(const struct access_question *q)
 {
     struct access_question unbounded = *q;

@@ -16,6 +16,9 @@ static inline unsigned part_of(enum access_resource resource)
     return resource >= ACCESS_TEAM ? 4 + resource - ACCESS_TEAM : resource - ACCESS_TOPIC;
 }
 
+/* Clearance is compiled as an operation on topics that no role, team or ACL includes. */
+enum { OPERATION_PERSONAL = ACCESS_OPERATIONS_END };
+
 /* One name or prefix of one rule, for one principal. */
 struct item {
     struct slice text; /* without the '*' */

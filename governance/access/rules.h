@@ -72,6 +72,9 @@ enum access_resource access_resource_of(enum document_kind kind);
 void access_decide(const struct access_question *q, struct access_answer *out);
 /* The decision on one name. Requests are checked by view_permits, which builds on it. */
 bool access_allows(const struct access_question *q);
+/* May the caller see the personal data of the topic q->name unmasked? Only root and a Grant with
+ * `personal: true` allow that. Decides as if access control were on, and ignores q->need. */
+void access_decide_clearance(const struct access_question *q, struct access_answer *out);
 /* Does a Grant deny it? That also applies to what a token's role does not cover. */
 bool access_denies(const struct access_question *q);
 /* Does a Grant allow this operation with `cluster: true`, as a Kafka ACL on the cluster does? Roles

@@ -90,6 +90,17 @@ struct rule_list {
     size_t n;
 };
 
+enum personal_mode { PERSONAL_UNSTATED, PERSONAL_NONE, PERSONAL_LABEL, PERSONAL_MASK };
+
+/* Where records have personal data (personal.h). */
+struct personal {
+    enum personal_mode mode;
+    struct name_list fields; /* personal_item_parse */
+    struct name_list tags;   /* of the schema's fields */
+    struct slice subject;    /* an item of the contract's index; empty: none */
+    struct name_list replace_pointers, replace_values; /* parallel; the values are JSON texts */
+};
+
 /* Defaults stand in policy/contract.c's field table, from which docs/reference/contracts.md is
  * generated. */
 struct contract {
@@ -169,6 +180,7 @@ struct contract {
     struct name_list index;                 /* further IDs of a record (index.h) */
     struct name_list tag_names, tag_values; /* parallel */
     struct rule_list rules;
+    struct personal personal;
 };
 
 struct team {
@@ -225,7 +237,8 @@ struct policy {
     int64_t deletion_grace_ms; /* how long a deleted topic can be brought back */
     int32_t deletion_approval; /* a second person agrees to what loses records; -1 unset, 0, 1 */
     struct destination_rules webhooks;
-    struct rule_list rules; /* these accumulate, so policy_resolve leaves them out */
+    struct name_list personal_modes; /* if there are any, a contract must state one of them */
+    struct rule_list rules;          /* these accumulate, so policy_resolve leaves them out */
 };
 
 /* Who may do what: a role, or Kafka's operations, on names. */
@@ -240,6 +253,7 @@ struct grant {
     bool cluster;
     struct name_list hosts; /* addresses; empty: any */
     bool deny;
+    bool personal; /* clearance for the personal data of its topics */
 };
 
 /* How much somebody may use. -1: as much as it wants. */

@@ -135,8 +135,10 @@ static void put_tags(struct json_writer *w, const struct field *f)
     json_end_object(w);
     json_name(w, "additionalProperties");
     json_begin_object(w);
-    json_member_cstr(w, "type", "string");
-    put_length(w, 0, f->item_most);
+    if (f->type == FIELD_TAGS) {
+        json_member_cstr(w, "type", "string");
+        put_length(w, 0, f->item_most);
+    }
     json_end_object(w);
 }
 
@@ -205,6 +207,7 @@ static void put_field(struct json_writer *w, const struct field *f, bool in_path
         put_items(w, f);
         break;
     case FIELD_TAGS:
+    case FIELD_VALUES:
         put_tags(w, f);
         break;
     case FIELD_PUBLIC_KEY:

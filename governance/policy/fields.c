@@ -4,6 +4,7 @@
 #include "policy/attachments.h"
 #include "policy/index.h"
 #include "policy/limits.h"
+#include "policy/personal.h"
 #include "policy/retry.h"
 #include "sign/sign.h"
 
@@ -197,6 +198,14 @@ static const struct field_choice rule_dialects[] = {
     END_OF_CHOICES,
 };
 
+static const struct field_choice personal_modes[] = {
+    {"none", PERSONAL_NONE, true, "the records have no personal data"},
+    {"label", PERSONAL_LABEL, true, "they have some, and every reader sees it"},
+    {"mask", PERSONAL_MASK, true,
+     "readers without a Grant that has `personal: true` get the marked fields masked"},
+    END_OF_CHOICES,
+};
+
 #define AT(type, member)  .offset = (uint16_t)offsetof(struct type, member)
 #define AT2(type, member) .offset2 = (uint16_t)offsetof(struct type, member)
 
@@ -383,6 +392,27 @@ static const struct field topic_fields[] = {
               "`key`, `header:NAME`, or a JSON Pointer such as `/order/id`."},
     {"rules", FIELD_RULES, AT(contract, rules), .most = POLICY_RULES_MAX, .standard = "",
      .later = true, .feature = "RULES", .about = "[Conditions](#rule) that each record must meet."},
+    {"personal.mode", FIELD_CHOICE, AT(contract, personal.mode), .choices = personal_modes,
+     .standard = "null", .later = true, .feature = "PERSONAL",
+     .about = "Whether the records have [personal data](../how-to/personal-data.md), and whether "
+              "it is hidden. Masks apply in every `mode`, and also where governance is off."},
+    {"personal.fields", FIELD_LIST, AT(contract, personal.fields), .most = PERSONAL_FIELDS_MAX,
+     .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true,
+     .form = "^(header:.|(attachments|key|(key)?(/([^~/]|~[01])*)+)$)",
+     .about = "Where the data is: JSON Pointers into the value, in which `*` stands for every item "
+              "of an array or map, `header:NAME`, `attachments`, or, with `label`, `key`."},
+    {"personal.tags", FIELD_LIST, AT(contract, personal.tags), .most = PERSONAL_TAGS_MAX,
+     .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true,
+     .about = "Also marks the fields that have one of these tags in the schema's `confluent:tags` "
+              "or `confluent.field_meta`. `debug_redact` selects that Protobuf option."},
+    {"personal.subject", FIELD_TEXT, AT(contract, personal.subject), .most = INDEX_ITEM_MAX_BYTES,
+     .standard = "", .later = true,
+     .about = "The item of `index` that identifies a person, for `writ erase --subject`."},
+    {"personal.replace", FIELD_VALUES, AT(contract, personal.replace_pointers),
+     AT2(contract, personal.replace_values), .most = PERSONAL_FIELDS_MAX,
+     .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true,
+     .about = "The value that stands for a masked field, by the field's pointer. It is needed "
+              "where the schema allows neither absence, null, a default nor the type's zero."},
     {"stale", FIELD_NOT_BUILT,
      .about = "What a node does when its copy of the catalogue is stale."},
     {"tags", FIELD_TAGS, AT(contract, tag_names), AT2(contract, tag_values),
@@ -555,6 +585,9 @@ static const struct field policy_fields[] = {
      .item_most = POLICY_TOPIC_NAME_MAX, .standard = "", .later = true, .feature = "WEBHOOKS",
      .about = "Host names, such as `*.example.com`, to which they may connect if the name "
               "resolves to a public address."},
+    {"personal.modes", FIELD_CHOICES, AT(policy, personal_modes), .choices = personal_modes,
+     .most = POLICY_LIST_MAX, .standard = "", .later = true, .feature = "PERSONAL",
+     .about = "Allowed values of `personal.mode`. If any are listed, a contract must state one."},
     {"rules", FIELD_RULES, AT(policy, rules), .most = POLICY_RULES_MAX, .standard = "",
      .later = true, .feature = "RULES",
      .about = "[Conditions](#rule) on the records of every contract with this prefix. The rules of "
@@ -576,7 +609,7 @@ static const struct field_table tables[] = {
 static const struct field_table keys_table = {"Key of a Producer", "An Ed25519 public key.",
                                               key_fields, COUNT(key_fields)};
 
-_Static_assert(COUNT(topic_fields) <= FIELDS_MAX, "a set of fields is one 64-bit word");
+_Static_assert(COUNT(topic_fields) <= FIELDS_MAX, "the parser has a flag for each field");
 
 const struct field_table *field_table_of(enum document_kind kind)
 {

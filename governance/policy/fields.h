@@ -24,6 +24,7 @@ enum field_type {
     FIELD_SOURCE,      /* struct slice: a text, or JSON in place */
     FIELD_SOURCES,     /* struct name_list of such */
     FIELD_TAGS,        /* struct name_list of names at offset, of values at offset2 */
+    FIELD_VALUES,      /* the same, and the values are JSON texts */
     FIELD_PUBLIC_KEY,  /* 32 bytes, base64url */
     FIELD_KEYS,        /* struct producer_key *, count at offset2 */
     FIELD_RULES,       /* struct rule_list */
@@ -67,7 +68,7 @@ struct field_table {
     size_t n;
 };
 
-enum { FIELDS_MAX = 64, DOCUMENT_ERRORS_MAX = 100 };
+enum { FIELDS_MAX = 96, DOCUMENT_ERRORS_MAX = 100 };
 
 const struct field_table *field_table_of(enum document_kind kind);
 extern const struct field_table grant_table, quota_table, webhook_table, link_table;

@@ -79,6 +79,10 @@ static const struct field grant_fields[] = {
     {"hosts", FIELD_LIST, AT(grant, hosts), NAMES, .item_most = POLICY_HOST_MAX,
      .about = "The clients that the grant applies to, as IPv4 or IPv6 addresses or CIDR ranges. "
               "Empty: all."},
+    {"personal", FIELD_BOOL, AT(grant, personal), .standard = "false", .later = true,
+     .feature = "PERSONAL",
+     .about = "Clears the principals to see the [personal data](../how-to/personal-data.md) of "
+              "these topics unmasked. Such a Grant needs no role or operations."},
     {"effect", FIELD_CHOICE_BOOL, AT(grant, deny), .choices = effects, .standard = "allow",
      .about = "Whether the grant allows or denies."},
 };

@@ -66,8 +66,13 @@ void check_grant(struct parse *p, struct grant *g)
     check_topics(p, &g->topics);
     if (g->principals.n + g->issuer_groups.n == 0)
         parse_invalid(p, "/principals", "names nobody");
-    if ((g->role == ACCESS_ROLE_NONE) == (g->operations == 0))
+    bool only_clears = g->personal && g->role == ACCESS_ROLE_NONE && g->operations == 0;
+    if (!only_clears && (g->role == ACCESS_ROLE_NONE) == (g->operations == 0))
         parse_invalid(p, "/role", "set either a role or operations, but not both");
+    if (g->personal && g->topics.n == 0 && !is_for_whole_cluster(g->role))
+        parse_invalid(p, "/personal", "needs topics (\"*\" matches every topic)");
+    if (only_clears && (g->groups.n > 0 || g->transactional_ids.n > 0 || g->cluster))
+        parse_invalid(p, "/role", "set a role or operations, or list only topics");
     check_names(p, g);
 }
 

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "policy/attachments.h"
 #include "policy/index.h"
+#include "policy/personal.h"
 #include "policy/retry.h"
 #include "schema/bundle.h"
 
@@ -100,7 +101,7 @@ static int field_find(const struct field_table *t, const char *group, struct sli
 }
 
 static void parse_members(struct parse *p, const struct field_table *t, void *base, uint32_t node,
-                          const char *group, const char *pointer, uint64_t *seen, size_t *next)
+                          const char *group, const char *pointer, bool *seen, size_t *next)
 {
     for (uint32_t i = json_first(p->doc, node); i != JSON_NONE;
          i = json_sibling(p->doc, node, p->doc->node[i].next)) {
@@ -116,7 +117,7 @@ static void parse_members(struct parse *p, const struct field_table *t, void *ba
         if (found == NOT_A_FIELD) {
             unknown_field(p, t, group, at, name);
         } else if (found != IS_A_GROUP) {
-            *seen |= UINT64_C(1) << found;
+            seen[found] = true;
             parse_set_field(p, &t->field[found], base, at, value);
         } else if (json_type(p->doc, value) == JSON_OBJECT) {
             char inner[32];
@@ -144,12 +145,12 @@ static void pointer_of_path(char out[POINTER_MAX], const char *base, const char 
 void parse_fields(struct parse *p, const struct field_table *t, void *base, uint32_t node,
                   const char *pointer)
 {
-    uint64_t seen = 0;
+    bool seen[FIELDS_MAX] = {0};
     size_t next = 0;
-    parse_members(p, t, base, node, "", pointer, &seen, &next);
+    parse_members(p, t, base, node, "", pointer, seen, &next);
     for (size_t i = 0; i < t->n; i++) {
         const struct field *f = &t->field[i];
-        if ((seen & (UINT64_C(1) << i)) != 0 || f->type == FIELD_NOT_BUILT)
+        if (seen[i] || f->type == FIELD_NOT_BUILT)
             continue;
         if (f->standard != NULL) {
             parse_set_default(p, f, base);
@@ -211,6 +212,7 @@ static void check_topic(struct parse *p, struct contract *c)
     ladder_check(p->errors, c);
     attachments_check(p->errors, c);
     index_items_check(p->errors, c);
+    personal_check(p->errors, c);
     check_compaction(p, c);
     bool has_schema = c->value.schema_text.n > 0;
     if (c->value.format != SCHEMA_BYTES && !has_schema && !p->cut)

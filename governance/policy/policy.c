@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "policy/pattern.h"
+#include "policy/personal.h"
 
 #include <stdio.h>
 
@@ -27,7 +28,7 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
                        .deletion_grace_ms = -1,
                        .deletion_approval = -1};
     /* Per field, the policy that set it. */
-    const struct policy *of[17] = {NULL};
+    const struct policy *of[18] = {NULL};
 #define LAY(slot, is_set, assign)                                                                  \
     do {                                                                                           \
         if ((is_set) && better(p, of[slot])) {                                                     \
@@ -57,6 +58,7 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
         LAY(14, p->deletion_approval >= 0, r.deletion_approval = p->deletion_approval);
         LAY(15, p->webhooks.networks.n > 0, r.webhooks.networks = p->webhooks.networks);
         LAY(16, p->webhooks.hosts.n > 0, r.webhooks.hosts = p->webhooks.hosts);
+        LAY(17, p->personal_modes.n > 0, r.personal_modes = p->personal_modes);
     }
 #undef LAY
     return r;
@@ -163,6 +165,12 @@ static void check_values(const struct policy *r, const struct contract *c,
         list_text(r->modes_allowed, allowed, sizeof allowed);
         document_errors_add(out, "policy.mode", "/mode", "is %s; allowed: %s", mode_names[c->mode],
                             allowed);
+    }
+    const char *personal = personal_mode_name(c->personal.mode);
+    if (r->personal_modes.n > 0 && !(personal && list_has(r->personal_modes, personal))) {
+        list_text(r->personal_modes, allowed, sizeof allowed);
+        document_errors_add(out, "policy.personal", "/personal/mode", "is %s; allowed: %s",
+                            personal ? personal : "not stated", allowed);
     }
     if (r->signing_required == 1 && !c->signing.required)
         document_errors_add(out, "policy.signing", "/signing/required",

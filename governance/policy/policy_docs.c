@@ -37,6 +37,8 @@ static const char *type_text(const struct field *f)
         return "list of strings or JSON";
     case FIELD_TAGS:
         return "map of strings";
+    case FIELD_VALUES:
+        return "map of JSON values";
     case FIELD_PUBLIC_KEY:
         return "base64url";
     case FIELD_KEYS:
@@ -90,6 +92,7 @@ static void put_limit(struct bytes *out, const struct field *f)
     case FIELD_LIST:
     case FIELD_SOURCES:
     case FIELD_TAGS:
+    case FIELD_VALUES:
     case FIELD_KEYS:
     case FIELD_RULES:
         bytes_printf(out, " At most %lld", (long long)f->most);

@@ -204,6 +204,7 @@ void parse_set_default(struct parse *p, const struct field *f, void *base)
     case FIELD_CHOICES:
     case FIELD_SOURCES:
     case FIELD_TAGS:
+    case FIELD_VALUES:
     case FIELD_KEYS:
     case FIELD_RULES:
     case FIELD_MAP:
@@ -284,12 +285,23 @@ static void set_list(struct parse *p, const struct field *f, void *base, const c
     PUT(struct name_list, base, f->offset) = list;
 }
 
+static struct slice canonical_text(struct parse *p, uint32_t node)
+{
+    struct bytes text = {0};
+    json_canonical(p->doc, node, &text);
+    struct slice kept = arena_copy(p->arena, bytes_slice(&text));
+    bytes_free(&text);
+    return kept;
+}
+
 /* Tags sorted by name, so that equal documents are written alike. */
 static void set_tags(struct parse *p, const struct field *f, void *base, const char *pointer,
                      uint32_t node)
 {
+    bool any_value = f->type == FIELD_VALUES;
     if (json_type(p->doc, node) != JSON_OBJECT) {
-        parse_invalid(p, pointer, "must be a map of names to strings");
+        parse_invalid(p, pointer,
+                      any_value ? "must be a map" : "must be a map of names to strings");
         return;
     }
     uint32_t count = p->doc->node[node].count;
@@ -306,11 +318,11 @@ static void set_tags(struct parse *p, const struct field *f, void *base, const c
         uint32_t value = p->doc->node[i].next;
         char at[POINTER_MAX];
         pointer_child(at, pointer, name);
-        if (json_type(p->doc, value) != JSON_STRING) {
+        if (!any_value && json_type(p->doc, value) != JSON_STRING) {
             parse_invalid(p, at, wanted(FIELD_TEXT));
             continue;
         }
-        struct slice text = node_text(p, value);
+        struct slice text = any_value ? canonical_text(p, value) : node_text(p, value);
         if (!length_ok(p, at, name.n, 1, f->item_most) ||
             !length_ok(p, at, text.n, 0, f->item_most))
             continue;
@@ -463,6 +475,7 @@ void parse_set_field(struct parse *p, const struct field *f, void *base, const c
         set_list(p, f, base, pointer, node);
         return;
     case FIELD_TAGS:
+    case FIELD_VALUES:
         set_tags(p, f, base, pointer, node);
         return;
     case FIELD_KEYS:

@@ -100,7 +100,10 @@
       "Send fewer items in one record, or avoid nested iteration in the rule.")                    \
     X(TOPIC_LINKED, "topic.linked",                                                                \
       "A link has closed the topic: its records are written in another cluster.",                  \
-      "Write to that cluster, or move the topic here with writ link promote.")
+      "Write to that cluster, or move the topic here with writ link promote.")                     \
+    X(RECORD_MASKED, "record.masked",                                                              \
+      "The record was masked when it was read, and must not replace a real one.",                  \
+      "Read it with a Grant that has personal: true, or write it to another topic.")
 
 enum verdict_code {
 #define X(sym, code, cause, remedy) VERDICT_##sym,

@@ -54,13 +54,17 @@ static void write_choice(struct json_writer *w, const struct field *f, int value
     json_put_null(w);
 }
 
-static void write_tags(struct json_writer *w, struct name_list names, struct name_list values)
+static void write_tags(struct json_writer *w, const struct field *f, struct name_list names,
+                       struct name_list values)
 {
     ASSERT(names.n == values.n);
     json_begin_object(w);
     for (size_t i = 0; i < names.n; i++) {
         json_name_slice(w, names.item[i]);
-        json_put_string(w, values.item[i]);
+        if (f->type == FIELD_VALUES)
+            json_put_raw(w, values.item[i]);
+        else
+            json_put_string(w, values.item[i]);
     }
     json_end_object(w);
 }
@@ -160,7 +164,8 @@ static void write_value(struct json_writer *w, const struct field *f, const void
         write_list(w, GET(struct name_list, base, f->offset));
         return;
     case FIELD_TAGS:
-        write_tags(w, GET(struct name_list, base, f->offset),
+    case FIELD_VALUES:
+        write_tags(w, f, GET(struct name_list, base, f->offset),
                    GET(struct name_list, base, f->offset2));
         return;
     case FIELD_PUBLIC_KEY:
@@ -200,7 +205,9 @@ static bool is_unwritten(const struct field *f, const void *base)
         return GET(struct slice, base, f->offset).n == 0;
     case FIELD_LIST:
     case FIELD_SOURCES:
+    case FIELD_CHOICES:
     case FIELD_TAGS:
+    case FIELD_VALUES:
         return GET(struct name_list, base, f->offset).n == 0;
     case FIELD_RULES:
         return GET(struct rule_list, base, f->offset).n == 0;

@@ -1,0 +1,54 @@
+#include "catalogue/view_personal.h"
+
+#include "access/rules.h"
+#include "base/check.h"
+#include "catalogue/internal.h"
+#include "catalogue/view_permits.h"
+#include "policy/limits.h"
+
+#include <stdio.h>
+
+const struct view_topic *view_contract_origin(const struct view *v, const struct view_topic *t)
+{
+    if (t && view_is_derived(t)) {
+        const struct view_topic *live = view_topic_live(v, t->parent.topic);
+        const struct view_topic *kept =
+            t->kept_until_ms || !live ? view_topic_kept(v, t->parent.topic) : NULL;
+        t = kept ? kept : live;
+    }
+    return t && t->contract ? t : NULL;
+}
+
+const struct view_topic *view_mask_origin(const struct view *v, const struct view_topic *t)
+{
+    t = view_contract_origin(v, t);
+    return t && contract_masks(t->contract) ? t : NULL;
+}
+
+bool view_is_cleared_api(const struct access_question *q, const struct view_topic *origin)
+{
+    ASSERT(origin);
+    struct access_question about = *q;
+    struct access_answer answer;
+    if (!q->rules)
+        return true;
+    about.name = view_topic_name(origin);
+    access_decide_clearance(&about, &answer);
+    return answer.allowed;
+}
+
+bool view_is_cleared(const struct view *v, const struct caller *c, const struct view_topic *origin)
+{
+    struct access_question q;
+    return view_question_of(v, c, &q) && view_is_cleared_api(&q, origin);
+}
+
+bool view_team_is_cleared(const struct view *v, struct slice team, const struct view_topic *origin)
+{
+    char principal[sizeof "team:" + POLICY_NAME_MAX];
+    ASSERT(team.n <= POLICY_NAME_MAX);
+    (void)snprintf(principal, sizeof principal, "team:%.*s", SLICE_FMT(team));
+    const struct access_question q = {
+        .principal = slice_str(principal), .rules = v->access, .view = v};
+    return view_is_cleared_api(&q, origin);
+}

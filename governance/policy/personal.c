@@ -1,0 +1,149 @@
+#include "policy/personal.h"
+
+#include "base/check.h"
+#include "policy/index.h"
+#include "policy/parse.h"
+
+enum personal_place personal_item_parse(struct slice item, struct slice *detail)
+{
+    static const enum personal_place places[] = {[INDEX_INVALID] = PERSONAL_INVALID,
+                                                 [INDEX_KEY] = PERSONAL_IN_KEY,
+                                                 [INDEX_VALUE] = PERSONAL_IN_VALUE,
+                                                 [INDEX_HEADER] = PERSONAL_IN_HEADER};
+    if (!slice_eq_str(item, "attachments"))
+        return places[index_item_parse(item, detail)];
+    *detail = SLICE_LIT("");
+    return PERSONAL_IN_ATTACHMENTS;
+}
+
+/* name: of a header; SLICE_NULL: any item in that place. */
+static bool marks(const struct personal *p, enum personal_place place, struct slice name)
+{
+    for (size_t i = 0; i < p->fields.n; i++) {
+        struct slice detail;
+        if (p->fields.item[i].p[0] != '/' &&
+            personal_item_parse(p->fields.item[i], &detail) == place &&
+            (!name.p || slice_eq(detail, name)))
+            return true;
+    }
+    return false;
+}
+
+bool personal_marks_header(const struct personal *p, struct slice name)
+{
+    return name.n > 0 && marks(p, PERSONAL_IN_HEADER, name);
+}
+
+bool personal_marks_key(const struct personal *p)
+{
+    return marks(p, PERSONAL_IN_KEY, SLICE_NULL);
+}
+
+bool personal_marks_attachments(const struct personal *p)
+{
+    return marks(p, PERSONAL_IN_ATTACHMENTS, SLICE_NULL);
+}
+
+struct slice personal_replacement(const struct personal *p, struct slice pointer)
+{
+    for (size_t i = 0; i < p->replace_pointers.n; i++)
+        if (slice_eq(p->replace_pointers.item[i], pointer))
+            return p->replace_values.item[i];
+    return SLICE_NULL;
+}
+
+const char *personal_mode_name(enum personal_mode mode)
+{
+    static const char *const names[] = {
+        [PERSONAL_NONE] = "none", [PERSONAL_LABEL] = "label", [PERSONAL_MASK] = "mask"};
+    ASSERT((unsigned)mode <= PERSONAL_MASK);
+    return names[mode];
+}
+
+/* Without these, a consumer cannot decode a record or recognize it as masked. */
+static bool is_structural_header(struct slice name)
+{
+    return slice_eq_str(name, HEADER_MASKED) || slice_eq_str(name, "__value_schema_id") ||
+           slice_eq_str(name, "__key_schema_id");
+}
+
+static bool is_once_header(const struct contract *c, struct slice name)
+{
+    return c->once.id == ONCE_CLOUDEVENT
+               ? slice_eq_str(name, "ce_id") || slice_eq_str(name, "ce_source")
+               : c->once.id == ONCE_HEADER && slice_eq(name, c->once.header);
+}
+
+static void check_fields(struct document_errors *errors, const struct contract *c)
+{
+    for (size_t i = 0; i < c->personal.fields.n; i++) {
+        char at[POINTER_MAX];
+        struct slice detail;
+        enum personal_place place = personal_item_parse(c->personal.fields.item[i], &detail);
+        pointer_item(at, "/personal/fields", (uint32_t)i);
+        if (place == PERSONAL_INVALID)
+            document_errors_add(errors, "value.invalid", at,
+                                "must be a JSON Pointer into the value, such as /email or "
+                                "/contacts/*/phone, or header:NAME, key or attachments");
+        else if (place == PERSONAL_IN_HEADER && is_structural_header(detail))
+            document_errors_add(errors, "value.invalid", at,
+                                "consumers need this header, and it has no personal data");
+        else if (place == PERSONAL_IN_HEADER && contract_masks(c) && is_once_header(c, detail))
+            document_errors_add(errors, "personal.key", at,
+                                "the ID of once cannot be masked, because a writer could test a "
+                                "guess by sending it: use an ID that is not personal data");
+        else if (place == PERSONAL_IN_KEY && contract_masks(c))
+            document_errors_add(errors, "personal.key", at,
+                                "keys cannot be masked, because partitioning and compaction depend "
+                                "on them: use a key that is not personal data, or mode: label");
+    }
+}
+
+static void check_replacements(struct document_errors *errors, const struct personal *p)
+{
+    if (p->replace_pointers.n > 0 && p->mode != PERSONAL_MASK)
+        document_errors_add(errors, "value.invalid", "/personal/replace",
+                            "has no meaning unless personal.mode is mask");
+    for (size_t i = 0; i < p->replace_pointers.n; i++) {
+        char at[POINTER_MAX];
+        struct slice pointer;
+        pointer_child(at, "/personal/replace", p->replace_pointers.item[i]);
+        if (personal_item_parse(p->replace_pointers.item[i], &pointer) != PERSONAL_IN_VALUE)
+            document_errors_add(errors, "value.invalid", at,
+                                "must be the JSON Pointer of a marked field, such as /email");
+    }
+}
+
+static void check_subject(struct document_errors *errors, const struct contract *c)
+{
+    bool is_indexed = false;
+    for (size_t i = 0; i < c->index.n; i++)
+        is_indexed |= slice_eq(c->index.item[i], c->personal.subject);
+    if (c->personal.subject.n > 0 && !is_indexed)
+        document_errors_add(errors, "personal.subject", "/personal/subject",
+                            "must be an item of index, by which a person's records are found: add "
+                            "%.*s to index",
+                            SLICE_FMT(c->personal.subject));
+}
+
+void personal_check(struct document_errors *errors, const struct contract *c)
+{
+    const struct personal *p = &c->personal;
+    size_t marked = p->fields.n + p->tags.n;
+    bool has_details = marked + p->subject.n + p->replace_pointers.n > 0;
+    if (p->mode == PERSONAL_UNSTATED && has_details) {
+        document_errors_add(errors, "field.missing", "/personal/mode",
+                            "\"personal.mode\" is required: label or mask");
+    } else if (p->mode == PERSONAL_NONE && has_details) {
+        document_errors_add(errors, "value.invalid", "/personal/mode",
+                            "none says that the topic has no personal data: use label or mask, or "
+                            "leave out the other fields of personal");
+    } else if (p->mode == PERSONAL_MASK && marked == 0) {
+        document_errors_add(errors, "field.missing", "/personal/fields",
+                            "mode mask needs personal.fields or personal.tags");
+    } else {
+        check_fields(errors, c);
+        check_replacements(errors, p);
+        check_subject(errors, c);
+    }
+}

@@ -1,0 +1,53 @@
+/* The contract field `personal` (struct personal in contract.h), which says where a topic's records
+ * have personal data. */
+#ifndef POLICY_PERSONAL_H
+#define POLICY_PERSONAL_H
+
+#include "policy/contract.h"
+
+/* A masked record has this header. Its value is the name of the topic whose contract masked it. */
+#define HEADER_MASKED "writ-masked"
+
+enum {
+    PERSONAL_FIELDS_MAX = 200,
+    PERSONAL_TAGS_MAX = 32,
+    PERSONAL_ITEM_MAX_BYTES = 256, /* of a field, a tag, or the JSON of a replacement */
+};
+
+enum personal_place {
+    PERSONAL_INVALID,
+    PERSONAL_IN_VALUE,
+    PERSONAL_IN_KEY,
+    PERSONAL_IN_HEADER,
+    PERSONAL_IN_ATTACHMENTS,
+};
+
+/* Parses an item of personal.fields: "/POINTER", "key", "key/POINTER", "header:NAME" or
+ * "attachments". *detail receives the JSON Pointer or the header's name, borrowed from the item. */
+enum personal_place personal_item_parse(struct slice item, struct slice *detail);
+
+/* These three do not depend on the mode: a label marks too. */
+bool personal_marks_header(const struct personal *p, struct slice name);
+bool personal_marks_key(const struct personal *p); /* also a part of it */
+bool personal_marks_attachments(const struct personal *p);
+
+/* The JSON text that personal.replace gives for the pointer; SLICE_NULL: none. */
+struct slice personal_replacement(const struct personal *p, struct slice pointer);
+
+const char *personal_mode_name(enum personal_mode mode); /* "mask"; NULL if it is unstated */
+
+/* The checks that need no schema. */
+void personal_check(struct document_errors *errors, const struct contract *c);
+
+/* c may be NULL. Masks also apply while the contract is not enforced. */
+static inline bool contract_masks(const struct contract *c)
+{
+    return c && c->personal.mode == PERSONAL_MASK;
+}
+
+static inline bool contract_has_personal_data(const struct contract *c)
+{
+    return c && c->personal.mode >= PERSONAL_LABEL;
+}
+
+#endif
