@@ -4,6 +4,7 @@
 #include "log/clean_round.h"
 
 #include "base/mem.h"
+#include "wire/batch_filter.h"
 
 #include <stdlib.h>
 
@@ -184,27 +185,20 @@ static int rebuild(struct clean_round *r, const struct wire_batch *b, const stru
 {
     struct wire_batch_builder bb;
     struct wire_record record;
-    wire_batch_builder_init(&bb, wire_batch_codec(b));
+    wire_rebuild_begin(&bb, b);
     bb.attributes = (int16_t)(h->attributes & ~WIRE_BATCH_CODEC_MASK);
-    bb.producer_id = b->producer_id;
-    bb.producer_epoch = b->producer_epoch;
-    bb.base_sequence = b->base_sequence;
-    bb.times_given = true;
     bb.base_timestamp = h->base_timestamp;
     bb.max_timestamp = f->newest;
     while (f->n && wire_record_next(&f->records, &record, NULL) == 1) {
         if (r->stays.p[record.index]) {
-            bb.offsets = record.offset_delta;
-            wire_batch_builder_copy(&bb, b, &record, NULL, 0);
+            wire_rebuild_keep(&bb, b, &record);
         }
     }
-    bb.offsets = wire_batch_offsets(b);
-    int e = wire_batch_builder_finish(&bb, &r->made, &r->err);
+    int e = wire_rebuild_finish(&bb, b, &r->made, &r->err);
     wire_batch_builder_free(&bb);
     if (e) {
         return e;
     }
-    log_batch_patch(r->made.p, b->base_offset, b->partition_leader_epoch);
     if (r->made.n > b->bytes.n && r->made.n > r->batch_bytes) { /* followers would reject it */
         return err_set(&r->err, ERR_LIMIT, "after recompression it would have %zu bytes",
                        r->made.n);

@@ -6,8 +6,8 @@ list(JOIN declarations "" includes)
 file(CONFIGURE OUTPUT generated/wire/def_files.h CONTENT "${includes}" @ONLY)
 
 writ_room(NAME wire PURE
-  SOURCES aborted.c api.c batch.c batch_build.c compress.c decode.c describe.c encode.c error.c
-          header.c record.c
+  SOURCES aborted.c api.c batch.c batch_build.c batch_filter.c compress.c decode.c describe.c
+          encode.c error.c header.c record.c
   USES base
   LIBS zlib snappy liblz4 libzstd)
 

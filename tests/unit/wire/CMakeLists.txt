@@ -10,4 +10,5 @@ set_tests_properties(wire_kafka_python PROPERTIES TIMEOUT 300 LABELS "unit")
 
 writ_test(NAME wire_message SOURCES test_message.c USES testlib wire base)
 writ_test(NAME wire_batch SOURCES test_batch.c USES testlib wire base)
+writ_test(NAME wire_batch_filter SOURCES test_batch_filter.c USES testlib wire base)
 writ_test(NAME wire_compress SOURCES test_compress.c USES testlib wire base)
