@@ -1,0 +1,88 @@
+/* Hides marked fields in values (docs/internals/masking.md).
+ *
+ * A mask covers all schema versions of a topic, because a field that one version tags or renames
+ * must be hidden in the values of the others too. Any number of threads may use a mask at once. It
+ * compiles the plan of a version on first use. */
+#ifndef SCHEMA_MASK_H
+#define SCHEMA_MASK_H
+
+#include "schema/schema.h"
+
+struct schema_marks {
+    const struct slice *pointer; /* JSON Pointers, in which a step may be `*`; "" is the value */
+    size_t pointers_n;
+    const struct slice *tag;
+    size_t tags_n;
+    const struct slice *replace_pointer, *replace_json; /* parallel */
+    size_t replacements_n;
+    struct slice type; /* the contract's */
+};
+
+struct schema_mask;
+
+/* `version` is ordered from oldest to newest, and the last is the contract's. NULL stands for the
+ * format bytes. Takes references to the schemas, copies the marks, and cannot fail. */
+struct schema_mask *schema_mask_new(struct schema *const *version, size_t n,
+                                    const struct schema_marks *marks);
+void schema_mask_free(struct schema_mask *m); /* NULL is allowed */
+
+/* ---- questions ---- */
+
+/* Does any version describe a field at this pointer, which need not be marked? */
+bool schema_mask_matches(const struct schema_mask *m, struct slice pointer);
+/* In any version, is the field at this pointer hidden, inside a hidden field, or a container of
+ * one? The pointer is read as those of `index` are. True if the schema is too complex to tell. */
+bool schema_mask_hides(const struct schema_mask *m, struct slice pointer);
+/* Is the whole field hidden in every version that has it, and does one have it? */
+bool schema_mask_covers(const struct schema_mask *m, struct slice pointer);
+
+enum mask_replacement {
+    MASK_ABSENT,
+    MASK_NULL,
+    MASK_DEFAULT,
+    MASK_ZERO,
+    MASK_GIVEN,      /* by schema_marks.replace_json, which takes precedence */
+    MASK_IMPOSSIBLE, /* nothing is valid, so values that have the field are withheld */
+};
+
+struct schema_mask_field {
+    struct slice pointer; /* with `*` for items and map values; valid during the call */
+    size_t version;       /* the newest that has the field, as an index */
+    bool is_tagged;       /* a tag selects it */
+    bool rejects_given;   /* the given replacement is not valid there */
+    enum mask_replacement replacement;
+};
+typedef void (*schema_mask_field_seen)(void *arg, const struct schema_mask_field *field);
+/* Visits each hidden field once, those of the newest version first. A recursive type is entered
+ * once on each path, and at most MASK_LISTED_MAX fields are visited. False: a version is too
+ * complex to be masked, and its values are withheld. */
+enum { MASK_LISTED_MAX = 10000 };
+bool schema_mask_fields(const struct schema_mask *m, schema_mask_field_seen seen, void *arg);
+
+/* ---- values ---- */
+
+enum mask_outcome {
+    MASK_DONE,
+    /* The value must be withheld: */
+    MASK_UNREADABLE,     /* it is valid under no version that it may have */
+    MASK_AMBIGUOUS,      /* versions disagree on which of its bytes are hidden */
+    MASK_NO_REPLACEMENT, /* the result would not be valid */
+    MASK_TOO_COMPLEX,    /* the schema is */
+};
+/* A fragment of a sentence about a record, without any of its data. */
+const char *mask_outcome_text(enum mask_outcome outcome);
+
+/* These append the masked payload to `out`, or nothing unless they return MASK_DONE. The payload
+ * may be any bytes, but not null. */
+
+/* For a value whose frame names its version. `index` and `payload` are those of
+ * schema_validate_indexed. A message index in front of the payload is copied. */
+enum mask_outcome schema_mask_framed(const struct schema_mask *m, size_t version,
+                                     struct slice *index, struct slice *payload,
+                                     struct schema_scratch *scratch, struct bytes *out);
+/* For a value without a frame. It is masked under the newest version that accepts it. Avro values
+ * must also have the same hidden bytes under all versions from `oldest` on that accept them. */
+enum mask_outcome schema_mask_bare(const struct schema_mask *m, size_t oldest, struct slice payload,
+                                   struct schema_scratch *scratch, struct bytes *out);
+
+#endif

@@ -1,0 +1,39 @@
+/* Rebuilds stored batches for a reader without clearance (docs/internals/masking.md). Pure, and
+ * meant for the validation pool.
+ *
+ * A batch keeps its header and codec, and its records keep their offsets, times and keys. Each
+ * record gets its masked value and HEADER_MASKED, and loses the headers that hold personal data or
+ * could confirm a guess. A record that cannot be masked is withheld. A batch of which no record is
+ * left becomes an empty one. Control batches are copied. */
+#ifndef ADMIT_MASK_H
+#define ADMIT_MASK_H
+
+#include "admit/admit.h"
+#include "catalogue/view_mask.h"
+
+/* Everything is borrowed during a call. */
+struct admit_masking {
+    const struct view *view;
+    const struct view_topic *topic; /* that stores the batches */
+    int32_t partition;
+    const struct view_topic *origin; /* view_mask_origin; NULL: records are only dropped */
+    /* Is the record erased? It is then dropped, and not counted as withheld. May be NULL. */
+    bool (*is_erased)(void *arg, int64_t offset, int32_t leader_epoch);
+    /* Called for each withheld record, in order. May be NULL. */
+    void (*on_withheld)(void *arg, int64_t offset, enum mask_outcome why);
+    void *arg;
+
+    /* Results, which accumulate over calls. */
+    uint64_t masked, withheld, erased; /* records */
+    int64_t first_withheld_offset;     /* these two are set if withheld > 0 */
+    enum mask_outcome first_withheld_why;
+};
+
+/* Appends one batch to `out` for each whole batch in `batches`, and ignores a partial one at the
+ * end. The result may be larger than the input. Returns 0, or ERR_CORRUPT, ERR_INVALID, ERR_LIMIT
+ * or ERR_UNSUPPORTED if a batch is damaged or cannot be decompressed. `out` then ends with the
+ * batch before it. */
+int admit_mask_batches(struct admit_masking *m, struct slice batches, struct admit_scratch *scratch,
+                       struct bytes *out, struct err *err);
+
+#endif
