@@ -7,6 +7,8 @@
 
 #include <sodium.h>
 
+enum { LEDGER_KEY_AT = ERASURE_DIGEST_BYTES - 8 };
+
 uint32_t erasure_index_hash(struct slice id)
 {
     char room[TRACE_ID_SIZE];
@@ -24,6 +26,12 @@ void erasure_digest(const uint8_t salt[ERASURE_SALT_BYTES], struct slice id,
         id = normal;
     crypto_generichash(out, ERASURE_DIGEST_BYTES, id.p, id.n, salt, ERASURE_SALT_BYTES);
     be32_put(out, erasure_index_hash(id));
+    be64_put(out + LEDGER_KEY_AT, correlation_key(id, true));
+}
+
+uint64_t erasure_digest_ledger_key(const uint8_t digest[ERASURE_DIGEST_BYTES])
+{
+    return be64_get(digest + LEDGER_KEY_AT);
 }
 
 uint32_t erasure_digest_index_hash(const uint8_t digest[ERASURE_DIGEST_BYTES])

@@ -8,7 +8,8 @@
 enum { ERASURE_SALT_BYTES = 16, ERASURE_DIGEST_BYTES = 32, ERASURE_SUBJECT_MAX_BYTES = 4096 };
 
 /* BLAKE2b-256 of the ID, keyed by the salt, with erasure_index_hash in place of its first four
- * bytes. A UUID, or 32 hexadecimal digits, has the same digest in upper and lower case. */
+ * bytes and the ledger's key in place of its last eight. A UUID, or 32 hexadecimal digits, has the
+ * same digest in upper and lower case. */
 void erasure_digest(const uint8_t salt[ERASURE_SALT_BYTES], struct slice id,
                     uint8_t out[ERASURE_DIGEST_BYTES]);
 /* A hash without a salt, from which the indexes of IDs derive their entries, so that a digest
@@ -16,5 +17,7 @@ void erasure_digest(const uint8_t salt[ERASURE_SALT_BYTES], struct slice id,
 uint32_t erasure_index_hash(struct slice id);
 /* The erasure_index_hash of the ID that has this digest. */
 uint32_t erasure_digest_index_hash(const uint8_t digest[ERASURE_DIGEST_BYTES]);
+/* Likewise its correlation_key as an ID from a record's content, by which the ledger finds it. */
+uint64_t erasure_digest_ledger_key(const uint8_t digest[ERASURE_DIGEST_BYTES]);
 
 #endif
