@@ -27,6 +27,9 @@ struct partition_tier {
     /* The first object, so that retention can be evaluated without the store. */
     int64_t oldest_end, oldest_bytes, oldest_ms;
     struct tier_root root;
+    /* Sequences of erasures (docs/internals/erasure-stores.md). The manifest's objects reflect all
+     * steps up to `erased`. The store has no other file with records of those up to `swept`. */
+    int64_t erased, swept;
 };
 
 #endif

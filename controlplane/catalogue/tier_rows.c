@@ -3,7 +3,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 
-enum { PACKED_MAX_BYTES = 192 }; /* 12 varints and a digest */
+enum { PACKED_MAX_BYTES = 192 }; /* 15 varints and a digest */
 
 struct part_purges {
     _Atomic uint32_t refs;
@@ -35,6 +35,8 @@ void tier_pack(struct bytes *out, const struct partition_tier *row)
     pack_i64(out, row->root.leader_epoch);
     pack_u64(out, row->root.version);
     pack_slice(out, slice_of(row->root.digest, sizeof row->root.digest));
+    pack_i64(out, row->erased);
+    pack_i64(out, row->swept);
 }
 
 struct partition_tier tier_unpack(struct unpack *u)
@@ -56,6 +58,8 @@ struct partition_tier tier_unpack(struct unpack *u)
     row.root.leader_epoch = unpack_i32(u);
     row.root.version = unpack_u64(u);
     unpack_exactly(u, row.root.digest, sizeof row.root.digest);
+    row.erased = unpack_i64(u);
+    row.swept = unpack_i64(u);
     return row;
 }
 
