@@ -10,6 +10,8 @@ static void survey_record(struct admit_survey *s, const struct wire_batch *batch
     size_t n = record_ids_read_stored(s->ids, s->partition, batch, record, &id, &undecodable);
     for (size_t i = 0; i < n; i++)
         s->id_seen(s->arg, record_ids_hash(id[i].text, s->key));
+    if (record_ids_lacks_any(s->ids))
+        s->id_seen(s->arg, record_ids_rehash(RECORD_IDS_LACKING, s->key));
     s->has_undecodable |= undecodable;
 }
 

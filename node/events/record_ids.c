@@ -4,14 +4,15 @@
 #include "base/field_path.h"
 #include "base/mem.h"
 #include "catalogue/subjects.h"
+#include "catalogue/view_personal.h"
 #include "events/value.h"
 #include "policy/correlation.h"
-#include "policy/index.h"
+#include "policy/erasure_digest.h"
 #include "policy/trace_id.h"
 #include "schema/field_path.h"
 
 enum {
-    RULES_VERSION = 4, /* raise it when the same record yields other IDs: indexes are rebuilt */
+    RULES_VERSION = 5, /* raise it when the same record yields other IDs: indexes are rebuilt */
     SCHEMAS_KEPT = 8,
     UUID_BYTES = 16,
 };
@@ -19,8 +20,11 @@ enum {
 struct record_ids {
     const struct view *view;
     const struct contract *contract; /* NULL: it names no IDs */
+    struct contract narrowed;        /* of record_ids_select_item, as is: */
+    struct slice only_item;
     enum topic_kind kind;
     bool expects_json, undecodable;
+    bool is_unread[2]; /* the value, the key */
     struct values values;
     struct json_doc doc;
     struct arena arena;
@@ -75,9 +79,8 @@ void record_ids_free(struct record_ids *x)
 
 const struct view_topic *record_ids_origin(const struct view *v, const struct view_topic *t)
 {
-    const struct view_topic *origin =
-        view_is_derived(t) ? view_topic_by_name(v, t->parent.topic) : NULL;
-    return origin && !origin->deleted ? origin : t;
+    const struct view_topic *origin = view_is_derived(t) ? view_contract_origin(v, t) : NULL;
+    return origin ? origin : t;
 }
 
 uint64_t record_ids_digest(const struct view *v, const struct view_topic *t)
@@ -112,6 +115,19 @@ void record_ids_select(struct record_ids *x, const struct view *v, const struct 
     x->view = v;
     x->contract = t && t->contract && t->contract->index.n ? t->contract : NULL;
     values_use_topic(&x->values, v, x->contract ? t : NULL);
+}
+
+void record_ids_select_item(struct record_ids *x, const struct view *v, const struct view_topic *t,
+                            struct slice item)
+{
+    x->kind = t->kind;
+    t = record_ids_origin(v, t);
+    x->view = v;
+    x->only_item = item;
+    x->narrowed = t->contract ? *t->contract : (struct contract){.name = t->name};
+    x->narrowed.index = (struct name_list){&x->only_item, 1};
+    x->contract = &x->narrowed;
+    values_use_topic(&x->values, v, t);
 }
 
 bool record_ids_reads_content(const struct record_ids *x)
@@ -312,6 +328,13 @@ static void add_scalar(struct record_ids *x, uint32_t node, struct slice source)
     struct slice text =
         type == JSON_STRING ? json_string(&x->doc, node, &x->arena) : json_raw(&x->doc, node);
     add(x, arena_copy(&x->arena, text), source, true);
+    if (type == JSON_STRING || x->doc.node[node].integer)
+        return;
+    struct bytes shortest = {0}; /* 42.0 is also 42 */
+    json_canonical(&x->doc, node, &shortest);
+    if (!slice_eq(bytes_slice(&shortest), text))
+        add(x, arena_copy(&x->arena, bytes_slice(&shortest)), source, true);
+    bytes_free(&shortest);
 }
 
 /* The key or the value of a record, and one item of `index` that names it. */
@@ -393,15 +416,20 @@ static void add_decoded(struct record_ids *x, struct indexed_part *part,
     enum shown kind = values_show(v, part->is_key ? &v->key : &v->value, &whole, &text);
     if (kind != SHOWN_JSON && v->reading.outcome != READING_UNDECIDED) {
         x->undecodable |= part->format > SCHEMA_JSON;
+        x->is_unread[part->is_key] = true;
         return;
     }
-    x->undecodable |= !add_fields(x, part, bytes_slice(&v->text));
+    x->is_unread[part->is_key] = !add_fields(x, part, bytes_slice(&v->text));
+    x->undecodable |= x->is_unread[part->is_key];
+    size_t likely_end = v->reading.outcome == READING_UNDECIDED ? first : x->n;
     for (size_t i = 0; i < v->reading.also_n; i++)
         if (values_print_by(v, v->reading.also[i], part->is_key ? r->key : r->value))
             add_fields(x, part, bytes_slice(&v->text));
-    for (size_t i = first; i < x->n; i++)
+    for (size_t i = first; i < x->n; i++) {
         x->id[i].is_ambiguous =
             v->reading.outcome == READING_LIKELY || v->reading.outcome == READING_UNDECIDED;
+        x->id[i].is_doubtful = x->id[i].is_ambiguous && i >= likely_end;
+    }
 }
 
 static void add_named(struct record_ids *x, const struct wire_record *r, bool is_key)
@@ -441,7 +469,7 @@ static size_t read_all_ids(struct record_ids *x, const struct wire_record *r,
     if (x->arena.used_bytes)
         arena_reset(&x->arena);
     x->n = 0;
-    x->undecodable = false;
+    x->undecodable = x->is_unread[0] = x->is_unread[1] = false;
     if (add_header_ids(x, r))
         add_attributes(x, r->value);
     if (x->contract) {
@@ -473,9 +501,19 @@ size_t record_ids_read_stored(struct record_ids *x, int32_t partition, const str
     return n;
 }
 
+bool record_ids_lacks(const struct record_ids *x, enum index_source part)
+{
+    return x->n == RECORD_IDS_MAX || (part != INDEX_HEADER && x->is_unread[part == INDEX_KEY]);
+}
+
+uint32_t record_ids_rehash(uint32_t index_hash, uint64_t key)
+{
+    uint8_t bytes[sizeof index_hash];
+    be32_put(bytes, index_hash);
+    return (uint32_t)hash_bytes(slice_of(bytes, sizeof bytes), key);
+}
+
 uint32_t record_ids_hash(struct slice id, uint64_t key)
 {
-    char room[TRACE_ID_SIZE];
-    struct slice normal = trace_id_normal(id, room);
-    return (uint32_t)hash_bytes(normal.n ? normal : id, key);
+    return record_ids_rehash(erasure_index_hash(id), key);
 }

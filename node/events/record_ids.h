@@ -4,6 +4,7 @@
 #define EVENTS_RECORD_IDS_H
 
 #include "catalogue/view.h"
+#include "policy/index.h"
 #include "wire/batch.h"
 
 enum { RECORD_IDS_MAX = 1000 }; /* of one record */
@@ -14,6 +15,7 @@ struct record_id {
     bool is_content;     /* part of the key or value, or named by the contract */
     bool is_normal;      /* the text is a trace_id_normal, and is found by any of its spellings */
     bool is_ambiguous;   /* the record has it under one of several schema versions */
+    bool is_doubtful;    /* and that version is not the most likely one */
 };
 
 struct record_ids; /* the working memory of one thread */
@@ -27,6 +29,9 @@ const struct view_topic *record_ids_origin(const struct view *v, const struct vi
 uint64_t record_ids_digest(const struct view *v, const struct view_topic *t);
 /* Selects the topic of the following records. Both are borrowed until then; t may be NULL. */
 void record_ids_select(struct record_ids *x, const struct view *v, const struct view_topic *t);
+/* The same, as if `index` had only this item, which is borrowed too. `t` must not be NULL. */
+void record_ids_select_item(struct record_ids *x, const struct view *v, const struct view_topic *t,
+                            struct slice item);
 /* Can a record of the selected topic have IDs without having headers? */
 bool record_ids_reads_content(const struct record_ids *x);
 /* Whether keys and values are the JSON or text that an HTTP sender gave, whatever their format. */
@@ -40,7 +45,19 @@ size_t record_ids_read(struct record_ids *x, const struct wire_record *r,
 size_t record_ids_read_stored(struct record_ids *x, int32_t partition, const struct wire_batch *b,
                               const struct wire_record *r, const struct record_id **out,
                               bool *undecodable);
+/* May the last record have further IDs in this part of it? Unlike *undecodable, this is also true
+ * of a key or value that is not the JSON that `index` expects. */
+bool record_ids_lacks(const struct record_ids *x, enum index_source part);
+/* Indexes have an entry with this erasure_index_hash for each record that lacks IDs in any part. */
+#define RECORD_IDS_LACKING UINT32_C(0x6c61636b)
+static inline bool record_ids_lacks_any(const struct record_ids *x)
+{
+    return record_ids_lacks(x, INDEX_KEY) || record_ids_lacks(x, INDEX_VALUE);
+}
+
 /* For indexes, which store it. All spellings of a trace ID have the same hash. */
 uint32_t record_ids_hash(struct slice id, uint64_t key);
+/* The same from an ID's erasure_index_hash. */
+uint32_t record_ids_rehash(uint32_t index_hash, uint64_t key);
 
 #endif

@@ -38,7 +38,7 @@ static struct tier_block object_end(struct tier_writer *w)
 static void test_the_hash_does_not_change(void **state)
 {
     (void)state;
-    assert_int_equal(record_ids_hash(SLICE_LIT("order-1"), 7), 0xf0a87485);
+    assert_int_equal(record_ids_hash(SLICE_LIT("order-1"), 7), 0x357394f1);
     assert_int_equal(record_ids_hash(SLICE_LIT("4BF92F3577B34DA6A3CE929D0E0E4736"), 7),
                      record_ids_hash(SLICE_LIT("4bf92f3577b34da6a3ce929d0e0e4736"), 7));
 }

@@ -1,0 +1,113 @@
+#include "events/record_subject.h"
+
+#include "base/mem.h"
+#include "policy/index.h"
+
+#include <stdlib.h>
+
+struct slice record_subject_item(const struct view *v, const struct view_topic *t)
+{
+    const struct contract *c = view_is_object_store(t) ? NULL : record_ids_origin(v, t)->contract;
+    return c ? c->personal.subject : SLICE_NULL;
+}
+
+void record_subjects_free(struct record_subjects *s)
+{
+    mem_free(s->id);
+    *s = (struct record_subjects){0};
+}
+
+/* A well-known header is its own source, also if `index` names it. */
+static bool is_of_item(const struct record_id *id, struct slice item, struct slice header)
+{
+    if (!header.n)
+        return id->is_content && slice_eq(id->source, item);
+    return slice_eq_nocase(id->source, id->is_content ? item : header);
+}
+
+void record_subjects_select(const struct record_ids *x, struct slice item,
+                            const struct record_id *id, size_t n, struct record_subjects *out)
+{
+    struct slice detail;
+    enum index_source source = index_item_parse(item, &detail);
+    struct slice header = source == INDEX_HEADER ? detail : SLICE_NULL;
+    bool all_equal = true;
+    out->n = 0;
+    out->is_unreadable = record_ids_lacks(x, source);
+    for (int doubtful = 0; doubtful < 2; doubtful++) {
+        out->certain_n = out->n;
+        for (size_t i = 0; i < n; i++) {
+            if (id[i].is_doubtful != doubtful || !is_of_item(&id[i], item, header))
+                continue;
+            MEM_ROOM(out->id, out->n, out->cap, 4);
+            out->id[out->n++] = id[i].text;
+            all_equal &= slice_eq(id[i].text, out->id[0]);
+        }
+    }
+    if (all_equal)
+        out->certain_n = out->n;
+}
+
+void record_subjects_read(struct record_ids *x, struct slice item, int32_t partition,
+                          const struct wire_batch *b, const struct wire_record *r,
+                          struct record_subjects *out)
+{
+    const struct record_id *id;
+    bool undecodable;
+    size_t n = record_ids_read_stored(x, partition, b, r, &id, &undecodable);
+    record_subjects_select(x, item, id, n, out);
+}
+
+void subject_set_free(struct subject_set *s)
+{
+    mem_free(s->item);
+    *s = (struct subject_set){0};
+}
+
+void subject_set_add(struct subject_set *s, const uint8_t salt[ERASURE_SALT_BYTES],
+                     const uint8_t digest[ERASURE_DIGEST_BYTES], size_t tag)
+{
+    MEM_ROOM(s->item, s->n, s->cap, 4);
+    struct subject_digest *d = &s->item[s->n++];
+    memcpy(d->digest, digest, sizeof d->digest);
+    memcpy(d->salt, salt, sizeof d->salt);
+    d->tag = tag;
+    s->is_sorted = false;
+}
+
+/* A digest begins with its index hash, so this also orders by that. */
+static int compare_digests(const void *a, const void *b)
+{
+    return memcmp(a, b, ERASURE_DIGEST_BYTES);
+}
+
+static size_t first_with_hash(const struct subject_set *s, uint32_t hash)
+{
+    size_t low = 0, high = s->n;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (erasure_digest_index_hash(s->item[middle].digest) < hash)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+const struct subject_digest *subject_set_next(struct subject_set *s, struct slice id, size_t *at)
+{
+    if (!s->is_sorted && s->n)
+        qsort(s->item, s->n, sizeof *s->item, compare_digests);
+    s->is_sorted = true;
+    uint32_t hash = erasure_index_hash(id);
+    if (*at == 0)
+        *at = first_with_hash(s, hash);
+    while (*at < s->n && erasure_digest_index_hash(s->item[*at].digest) == hash) {
+        const struct subject_digest *d = &s->item[(*at)++];
+        uint8_t digest[ERASURE_DIGEST_BYTES];
+        erasure_digest(d->salt, id, digest);
+        if (memcmp(digest, d->digest, sizeof digest) == 0)
+            return d;
+    }
+    return NULL;
+}

@@ -1,0 +1,48 @@
+/* The persons that a record is about: its IDs under the contract's `personal.subject`. */
+#ifndef EVENTS_RECORD_SUBJECT_H
+#define EVENTS_RECORD_SUBJECT_H
+
+#include "events/record_ids.h"
+#include "policy/erasure_digest.h"
+
+/* The personal.subject that applies to a topic, which may be derived or deleted and kept. Empty:
+ * there is none. */
+struct slice record_subject_item(const struct view *v, const struct view_topic *t);
+
+/* Zero-initialize it. It can be reused for any number of records. */
+struct record_subjects {
+    struct slice *id; /* valid as long as the record_id array that they come from */
+    size_t n;
+    /* The further ones are the record's only if another schema version wrote it. */
+    size_t certain_n;
+    bool is_unreadable; /* the part of the record that has the subject cannot be decoded */
+    size_t cap;
+};
+void record_subjects_free(struct record_subjects *s);
+
+/* Reads a stored record of the topic that is selected in `x`. With record_ids_select_item, the
+ * contract need not name the item. */
+void record_subjects_read(struct record_ids *x, struct slice item, int32_t partition,
+                          const struct wire_batch *b, const struct wire_record *r,
+                          struct record_subjects *out);
+/* The same from the IDs that `x` has just returned. */
+void record_subjects_select(const struct record_ids *x, struct slice item,
+                            const struct record_id *id, size_t n, struct record_subjects *out);
+
+/* Digests of subjects, each with a number of the caller's. Zero-initialize it. A test costs one
+ * short hash, whatever the size of the set, and a digest only if that hash matches. */
+struct subject_set {
+    struct subject_digest {
+        uint8_t digest[ERASURE_DIGEST_BYTES], salt[ERASURE_SALT_BYTES];
+        size_t tag;
+    } * item;
+    size_t n, cap;
+    bool is_sorted;
+};
+void subject_set_free(struct subject_set *s);
+void subject_set_add(struct subject_set *s, const uint8_t salt[ERASURE_SALT_BYTES],
+                     const uint8_t digest[ERASURE_DIGEST_BYTES], size_t tag);
+/* The next digest of this ID, or NULL. *at begins as 0. The first call sorts the set. */
+const struct subject_digest *subject_set_next(struct subject_set *s, struct slice id, size_t *at);
+
+#endif
