@@ -52,7 +52,4 @@ void api_put_flow_differences(struct api_ctx *x, struct json_writer *w,
 /* The Producer document that a producer writes as; NULL: none. */
 const struct producer *api_flow_producer(const struct view *v, const struct flow *f);
 
-/* topic_permissions.c: the operations on a topic that a Grant allows or denies, as bits. */
-uint32_t api_granted(const struct grant *g, struct slice topic);
-
 #endif

@@ -1,4 +1,5 @@
 /* Compares the flows of a topic with the Producers that declare it and the Grants that allow it. */
+#include "access/rules.h"
 #include "api/flows.h"
 
 #include "base/mem.h"
@@ -169,7 +170,7 @@ static void compare_grants(struct comparison *c)
     size_t from = 0, n = view_documents_of(c->x->view, DOCUMENT_GRANT, &from);
     for (size_t i = from; i < from + n; i++) {
         const struct grant *g = &view_document_at(c->x->view, i)->document->grant;
-        uint32_t operations = g->deny ? 0 : api_granted(g, c->of->topic->name);
+        uint32_t operations = g->deny ? 0 : access_granted(g, c->of->topic->name);
         if (g->issuer_groups.n > 0 && operations & BIT(WRITE)) {
             c->groups_write |= g->role != ACCESS_ROLE_ADMINISTRATOR;
             c->groups_administer |= g->role == ACCESS_ROLE_ADMINISTRATOR;

@@ -1,4 +1,5 @@
 /* Lists the principals that may write and read a topic, and the documents that say so. */
+#include "access/rules.h"
 #include "api/flows.h"
 
 #define BIT(operation) (UINT32_C(1) << ACCESS_##operation)
@@ -33,47 +34,28 @@ static void put_rule(struct json_writer *w, const char *kind, struct slice name,
     json_end_object(w);
 }
 
-static bool fits(const struct name_list *patterns, struct slice topic)
-{
-    for (size_t i = 0; i < patterns->n; i++)
-        if (access_pattern_fits(patterns->item[i], topic))
-            return true;
-    return false;
-}
-
-/* Cluster-wide roles apply without listing any names. */
-uint32_t api_granted(const struct grant *g, struct slice topic)
-{
-    bool whole = g->role != ACCESS_ROLE_NONE && g->role != ACCESS_ROLE_OWNER &&
-                 g->role != ACCESS_ROLE_PRODUCER && g->role != ACCESS_ROLE_CONSUMER &&
-                 g->topics.n + g->groups.n + g->transactional_ids.n == 0;
-    if (!whole && !fits(&g->topics, topic))
-        return 0;
-    return g->role == ACCESS_ROLE_NONE ? g->operations
-                                       : access_role_operations(g->role, ACCESS_TOPIC);
-}
-
 /* For a retry or dead-letter topic: the operations that this Grant alone allows (see
  * view_permits). */
 static uint32_t granted_on_ladder(const struct grant *g, struct slice name,
                                   const struct ladder_name *l)
 {
     char room[LADDER_NAME_SIZE];
-    uint32_t own = api_granted(g, name);
-    if (!(api_granted(g, l->topic) & BIT(READ)))
+    uint32_t own = access_granted(g, name);
+    if (!(access_granted(g, l->topic) & BIT(READ)))
         return own & BIT(ALTER);
-    bool as_group = g->deny || g->topics.n == 0 || fits(&g->groups, ladder_group(l, room));
+    bool as_group =
+        g->deny || g->topics.n == 0 || access_patterns_fit(&g->groups, ladder_group(l, room));
     return as_group ? own | BIT(READ) | BIT(WRITE) : own & ~BIT(WRITE);
 }
 
 static void put_document(struct json_writer *w, const struct document *d,
                          const struct view_topic *t, struct slice team)
 {
-    uint32_t operations = d->kind == DOCUMENT_GRANT ? api_granted(&d->grant, t->name) : 0;
+    uint32_t operations = d->kind == DOCUMENT_GRANT ? access_granted(&d->grant, t->name) : 0;
     if (d->kind == DOCUMENT_GRANT && view_is_ladder(t))
         operations = granted_on_ladder(&d->grant, t->name, &t->parent);
     else if (d->kind == DOCUMENT_GRANT && d->grant.deny && view_is_quarantine(t))
-        operations |= api_granted(&d->grant, t->parent.topic) & BIT(READ);
+        operations |= access_granted(&d->grant, t->parent.topic) & BIT(READ);
     if (d->kind == DOCUMENT_PRODUCER && !view_is_ladder(t) &&
         view_producer_granted(&d->producer, t->name))
         put_rule(w, "Producer", d->name, &d->producer.principals, BIT(WRITE), NULL);

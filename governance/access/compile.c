@@ -115,6 +115,29 @@ static void add_role(struct access_builder *b, const struct grant *g, struct ite
     }
 }
 
+bool access_patterns_fit(const struct name_list *patterns, struct slice name)
+{
+    for (size_t i = 0; i < patterns->n; i++)
+        if (access_pattern_fits(patterns->item[i], name))
+            return true;
+    return false;
+}
+
+uint32_t access_granted(const struct grant *g, struct slice topic)
+{
+    bool all = g->role != ACCESS_ROLE_NONE && is_for_all(g->role) &&
+               g->topics.n + g->groups.n + g->transactional_ids.n == 0;
+    if (!all && !access_patterns_fit(&g->topics, topic))
+        return 0;
+    return g->role == ACCESS_ROLE_NONE ? g->operations
+                                       : access_role_operations(g->role, ACCESS_TOPIC);
+}
+
+bool access_grants_clearance(const struct grant *g, struct slice topic)
+{
+    return g->personal && (g->topics.n == 0 || access_patterns_fit(&g->topics, topic));
+}
+
 bool access_makes_administrators(const struct grant *g)
 {
     bool all = g->role == ACCESS_ROLE_ADMINISTRATOR;

@@ -56,6 +56,11 @@ bool access_administers(const struct access_rules *r, struct slice principal);
 bool access_group_administers(const struct access_rules *r, struct slice issuer_group);
 /* Is there an administrator other than root? A team counts through its members. */
 bool access_has_administrator(const struct access_rules *r);
+bool access_patterns_fit(const struct name_list *patterns, struct slice name);
+/* The operations on a topic that this Grant alone allows or denies, as bits. */
+uint32_t access_granted(const struct grant *g, struct slice topic);
+/* Does this Grant give, or deny, clearance for the topic? */
+bool access_grants_clearance(const struct grant *g, struct slice topic);
 /* Does this Grant make its principals administrators, unless another one denies it? */
 bool access_makes_administrators(const struct grant *g);
 /* Returns the i-th team that the principal belongs to, or SLICE_NULL. */

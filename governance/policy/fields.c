@@ -398,9 +398,10 @@ static const struct field topic_fields[] = {
               "it is hidden. Masks apply in every `mode`, and also where governance is off."},
     {"personal.fields", FIELD_LIST, AT(contract, personal.fields), .most = PERSONAL_FIELDS_MAX,
      .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true,
-     .form = "^(header:.|(attachments|key|(key)?(/([^~/]|~[01])*)+)$)",
+     .form = "^(header:.|(attachments|value|key|(key)?(/([^~/]|~[01])*)+)$)",
      .about = "Where the data is: JSON Pointers into the value, in which `*` stands for every item "
-              "of an array or map, `header:NAME`, `attachments`, or, with `label`, `key`."},
+              "of an array or map, `value` for all of it, `header:NAME`, `attachments`, or, with "
+              "`label`, `key`."},
     {"personal.tags", FIELD_LIST, AT(contract, personal.tags), .most = PERSONAL_TAGS_MAX,
      .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true,
      .about = "Also marks the fields that have one of these tags in the schema's `confluent:tags` "

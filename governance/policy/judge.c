@@ -9,6 +9,7 @@
 #include "policy/attachments.h"
 #include "policy/frameworks.h"
 #include "policy/judge_rules.h"
+#include "policy/personal.h"
 #include "policy/policy.h"
 #include "sign/cache.h"
 
@@ -318,6 +319,10 @@ static enum outcome rule_key(struct judge *j)
 static enum outcome rule_headers(struct judge *j)
 {
     const struct name_list *names = &j->ctx->contract->headers_required;
+    /* The broker tests this first and in every mode, so it is only explained here. */
+    if (j->note != NULL && !j->ctx->handed_back &&
+        personal_rejects(j->ctx->topic, j->rec->headers, j->rec->headers_n, j->verdict))
+        return FAIL;
     for (size_t i = 0; i < names->n; i++) {
         bool found = false;
         for (size_t k = 0; k < j->rec->headers_n && !found; k++)

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "policy/index.h"
 #include "policy/parse.h"
+#include "sign/sign.h"
 
 enum personal_place personal_item_parse(struct slice item, struct slice *detail)
 {
@@ -10,10 +11,11 @@ enum personal_place personal_item_parse(struct slice item, struct slice *detail)
                                                  [INDEX_KEY] = PERSONAL_IN_KEY,
                                                  [INDEX_VALUE] = PERSONAL_IN_VALUE,
                                                  [INDEX_HEADER] = PERSONAL_IN_HEADER};
-    if (!slice_eq_str(item, "attachments"))
+    bool is_value = slice_eq_str(item, "value");
+    if (!is_value && !slice_eq_str(item, "attachments"))
         return places[index_item_parse(item, detail)];
     *detail = SLICE_LIT("");
-    return PERSONAL_IN_ATTACHMENTS;
+    return is_value ? PERSONAL_IN_VALUE : PERSONAL_IN_ATTACHMENTS;
 }
 
 /* name: of a header; SLICE_NULL: any item in that place. */
@@ -47,7 +49,7 @@ bool personal_marks_attachments(const struct personal *p)
 struct slice personal_replacement(const struct personal *p, struct slice pointer)
 {
     for (size_t i = 0; i < p->replace_pointers.n; i++)
-        if (slice_eq(p->replace_pointers.item[i], pointer))
+        if (slice_eq(p->replace_pointers.item[i], personal_field_name(pointer)))
             return p->replace_values.item[i];
     return SLICE_NULL;
 }
@@ -58,6 +60,27 @@ const char *personal_mode_name(enum personal_mode mode)
         [PERSONAL_NONE] = "none", [PERSONAL_LABEL] = "label", [PERSONAL_MASK] = "mask"};
     ASSERT((unsigned)mode <= PERSONAL_MASK);
     return names[mode];
+}
+
+void personal_masked_verdict(struct verdict *out)
+{
+    *out = (struct verdict){
+        .code = VERDICT_RECORD_MASKED,
+        .rule = "personal",
+        .path = HEADER_MASKED,
+        .detail = "the record was masked when it was read from this topic, and must not replace a "
+                  "real one"};
+}
+
+bool personal_rejects(struct slice topic, const struct sign_header *header, size_t n,
+                      struct verdict *out)
+{
+    for (size_t i = 0; i < n; i++)
+        if (personal_is_masked_by(header[i].name, header[i].value, topic)) {
+            personal_masked_verdict(out);
+            return true;
+        }
+    return false;
 }
 
 /* Without these, a consumer cannot decode a record or recognize it as masked. */
@@ -84,7 +107,7 @@ static void check_fields(struct document_errors *errors, const struct contract *
         if (place == PERSONAL_INVALID)
             document_errors_add(errors, "value.invalid", at,
                                 "must be a JSON Pointer into the value, such as /email or "
-                                "/contacts/*/phone, or header:NAME, key or attachments");
+                                "/contacts/*/phone, or value, header:NAME, key or attachments");
         else if (place == PERSONAL_IN_HEADER && is_structural_header(detail))
             document_errors_add(errors, "value.invalid", at,
                                 "consumers need this header, and it has no personal data");

@@ -4,6 +4,7 @@
 #define POLICY_PERSONAL_H
 
 #include "policy/contract.h"
+#include "policy/verdict.h"
 
 /* A masked record has this header. Its value is the name of the topic whose contract masked it. */
 #define HEADER_MASKED "writ-masked"
@@ -22,9 +23,15 @@ enum personal_place {
     PERSONAL_IN_ATTACHMENTS,
 };
 
-/* Parses an item of personal.fields: "/POINTER", "key", "key/POINTER", "header:NAME" or
+/* Parses an item of personal.fields: "/POINTER", "value", "key", "key/POINTER", "header:NAME" or
  * "attachments". *detail receives the JSON Pointer or the header's name, borrowed from the item. */
 enum personal_place personal_item_parse(struct slice item, struct slice *detail);
+
+/* The inverse for a pointer into the value: the empty one is "value". */
+static inline struct slice personal_field_name(struct slice pointer)
+{
+    return pointer.n > 0 ? pointer : SLICE_LIT("value");
+}
 
 /* These three do not depend on the mode: a label marks too. */
 bool personal_marks_header(const struct personal *p, struct slice name);
@@ -35,6 +42,18 @@ bool personal_marks_attachments(const struct personal *p);
 struct slice personal_replacement(const struct personal *p, struct slice pointer);
 
 const char *personal_mode_name(enum personal_mode mode); /* "mask"; NULL if it is unstated */
+
+/* Does this header say that the topic's contract has masked the record? */
+static inline bool personal_is_masked_by(struct slice name, struct slice value, struct slice topic)
+{
+    return slice_eq(name, SLICE_LIT(HEADER_MASKED)) && slice_eq(value, topic);
+}
+/* Why the topic rejects such a record. */
+void personal_masked_verdict(struct verdict *out);
+/* True, with that verdict, if one of the headers says so. */
+struct sign_header;
+bool personal_rejects(struct slice topic, const struct sign_header *header, size_t n,
+                      struct verdict *out);
 
 /* The checks that need no schema. */
 void personal_check(struct document_errors *errors, const struct contract *c);

@@ -2,7 +2,9 @@
  * the batch, and each refused record is described. */
 #include "admit/scratch.h"
 
+#include "admit/written_back.h"
 #include "base/mem.h"
+#include "policy/personal.h"
 #include "wire/error.h"
 #include "wire/outcome.h"
 
@@ -171,6 +173,8 @@ static bool judge_accepts(struct admit_job *job, const struct wire_batch *batch,
     struct judge_signature *signature = &job->signature[record->index];
     judge_read(batch, record, scratch, &rec);
     judge_time(job, rec.timestamp_ms);
+    if (personal_rejects(ctx->topic, rec.headers, rec.headers_n, verdict))
+        return false;
     if (job->seen && job->seen[record->index]) {
         admit_seen_verdict((enum verdict_code)job->seen[record->index], verdict);
         return false;
@@ -216,12 +220,14 @@ static void judge_as_granted(struct admit_job *job, const struct wire_batch *bat
 static bool judge_refused(struct admit_job *job, struct admit_split *split,
                           const struct admit_returned *was, const struct verdict *verdict)
 {
-    if (split) {
+    bool in_every_mode = verdict->code == VERDICT_RECORD_MASKED && !job->redrives;
+    if (split && !in_every_mode) {
         admit_spare(job, &was->record, verdict);
         admit_split_off(split, &was->record, verdict, job->redrives ? was : NULL);
         return true;
     }
-    if (job->topic->contract->mode == MODE_SHADOW && verdict->code != VERDICT_TIMESTAMP_FUTURE) {
+    if (job->topic->contract->mode == MODE_SHADOW && !in_every_mode &&
+        verdict->code != VERDICT_TIMESTAMP_FUTURE) {
         admit_spare(job, &was->record, verdict);
         return true;
     }
@@ -305,6 +311,15 @@ static bool judge_no_key(const struct admit_job *job, const struct wire_record *
     return true;
 }
 
+static bool judge_is_masked(const struct admit_job *job, const struct wire_record *record,
+                            struct verdict *out)
+{
+    if (!admit_is_masked_by(job->topic, record))
+        return false;
+    personal_masked_verdict(out);
+    return true;
+}
+
 /* Without a contract: is the batch whole, has each record of a compacted topic a key, and none a
  * time far ahead (Kafka's LogValidator; the others of its batch are refused with it, KIP-467). */
 static void judge_structure(struct admit_job *job, const struct wire_batch *batch,
@@ -319,7 +334,8 @@ static void judge_structure(struct admit_job *job, const struct wire_batch *batc
     while ((more = wire_record_next(&it, &record, &err)) == 1) {
         judge_time(job, wire_record_timestamp(batch, &record));
         if (job->refusals_n < ADMIT_REFUSALS_MAX &&
-            (judge_no_key(job, &record, &verdict) || judge_is_ahead(job, batch, &record, &verdict)))
+            (judge_is_masked(job, &record, &verdict) || judge_no_key(job, &record, &verdict) ||
+             judge_is_ahead(job, batch, &record, &verdict)))
             admit_refuse(job, &record, &verdict);
     }
     if (more < 0)

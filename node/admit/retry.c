@@ -7,8 +7,10 @@
  * record that was valid under an older contract or key can still be stored. */
 #include "admit/scratch.h"
 
+#include "admit/written_back.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "policy/personal.h"
 #include "wire/error.h"
 
 #include <stdio.h>
@@ -24,6 +26,7 @@ struct ladder {
     char next_room[LADDER_NAME_SIZE];
     bool judges;
     struct view_judging judging;
+    struct masked_terms masked;           /* if the contract masks */
     struct wire_batch_builder kept, away; /* away: redriven records that stay dead letters */
     uint64_t away_set;
     /* The current record. */
@@ -150,9 +153,12 @@ static void take_record(struct ladder *l, const struct wire_record *record)
     struct judge_signature unused; /* a copy, so there is no replay check */
     struct verdict verdict;
     take_apart(l, record, &rec);
+    const struct view_topic *of = l->judging.topic;
+    bool is_masked = contract_masks(of->contract) && admit_is_masked_by(of, record);
+    const struct judge_context *ctx = is_masked ? &l->masked.ctx : &l->judging.ctx;
     bool handed_back = is_handed_back(l, &verdict);
-    if (handed_back && (!l->judges || judge_record(&l->judging.ctx, &rec, l->scratch->judge,
-                                                   &verdict, &unused) == VERDICT_ACCEPTED)) {
+    if (handed_back && (!l->judges || judge_record(ctx, &rec, l->scratch->judge, &verdict,
+                                                   &unused) == VERDICT_ACCEPTED)) {
         add(l, &l->kept, record, NULL);
     } else if (handed_back && l->name.rung == LADDER_DEAD) {
         add(l, &l->kept, record, &verdict);
@@ -204,6 +210,8 @@ static bool begin(struct ladder *l)
     l->judges = of->governed && of->contract->mode != MODE_SHADOW;
     l->judging.ctx.handed_back = true;
     l->judging.ctx.principal_granted = true; /* access control decides who may retry */
+    if (contract_masks(of->contract))
+        admit_masked_terms(&l->judging.ctx, &l->masked);
     l->next = next_of(l, of->contract);
     l->away_set = (uint64_t)l->batch->base_sequence;
     begin_batch(l, &l->kept);

@@ -24,6 +24,7 @@
 #include "broker/partitions/restore.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/unstored.h"
+#include "policy/personal.h"
 #include "policy/quarantine.h"
 
 #include <stdio.h>
@@ -621,8 +622,8 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
     }
     error = malformed;
     bool plain = !t->governed && !view_is_ladder(t) && !part_is_redrive(part) &&
-                 !attachments_are_stored(t->contract) && t->cleanup == CLEANUP_DELETE &&
-                 wire_batch_codec(&part->batch) == WIRE_CODEC_NONE;
+                 !contract_has_personal_data(t->contract) && !attachments_are_stored(t->contract) &&
+                 t->cleanup == CLEANUP_DELETE && wire_batch_codec(&part->batch) == WIRE_CODEC_NONE;
     if (!error && plain)
         error = admit_walk(&part->batch, note, t, b->late_ms, &why);
     if (error == WIRE_E_INVALID_TIMESTAMP) { /* the pool finds which, and it is said in its turn */
