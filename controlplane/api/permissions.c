@@ -7,6 +7,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "catalogue/view_permits.h"
+#include "catalogue/view_personal.h"
 #include "catalogue/webhooks.h"
 
 #include <stdlib.h>
@@ -182,6 +183,30 @@ static const char *contract_text(const struct api_ctx *x, const struct access_qu
                  "Producer, and no Producer lists this one";
 }
 
+/* Adds the member "cleared" to an allowed read of masked records, and returns its explanation. */
+static const char *put_clearance(struct api_ctx *x, struct json_writer *w, struct viewer *s,
+                                 struct access_question q)
+{
+    struct access_answer a;
+    bool reads = q.need.resource == ACCESS_TOPIC && q.need.operation == ACCESS_READ && q.name.p;
+    const struct view_topic *origin =
+        reads ? view_mask_origin(x->view, view_topic_by_name(x->view, q.name)) : NULL;
+    if (!origin)
+        return "";
+    q.name = view_topic_name(origin);
+    access_decide_clearance(&q, &a);
+    json_member_bool(w, "cleared", a.allowed);
+    const char *grant = is_rule_hidden(s, &a)
+                            ? "a grant that you may not view"
+                            : arena_printf(x->arena, "the grant %.*s", SLICE_FMT(a.rule));
+    if (a.why != ACCESS_BY_GRANT)
+        return "; personal data is masked, because no grant with personal: true clears it";
+    return arena_printf(x->arena,
+                        a.allowed ? "; %s clears it for personal data"
+                                  : "; personal data is masked, because %s denies clearance",
+                        grant);
+}
+
 static void put_why(struct api_ctx *x, struct json_writer *w, const struct access_question *q,
                     const struct access_answer *a)
 {
@@ -196,9 +221,10 @@ static void put_why(struct api_ctx *x, struct json_writer *w, const struct acces
         json_put_cstr(w, arena_printf(x->arena, "%s/%.*s", kinds[a->why], SLICE_FMT(a->rule)));
     else
         json_put_null(w);
+    const char *clearance = a->allowed ? put_clearance(x, w, &viewer, *q) : "";
     json_member_cstr(w, "why",
-                     arena_printf(x->arena, "%s%s", why_text(x, &viewer, a),
-                                  a->allowed ? contract_text(x, q) : ""));
+                     arena_printf(x->arena, "%s%s%s", why_text(x, &viewer, a),
+                                  a->allowed ? contract_text(x, q) : "", clearance));
 }
 
 struct explaining {

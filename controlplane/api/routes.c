@@ -9,6 +9,7 @@
 #include "api/link_status.h"
 #include "api/logs.h"
 #include "api/operations.h"
+#include "api/personal.h"
 #include "api/proofs.h"
 #include "api/sessions.h"
 #include "api/topic_rules.h"
@@ -324,6 +325,7 @@ static const struct api_route routes[] = {
           .conditional = true, .query = PARAMS(PARAM_ACCEPT), .summary = "Delete a quota"),
 
 #include "api/link_routes.def"
+#include "api/personal_routes.def"
 
     ROUTE("GET", "/v1/webhooks", api_list_webhooks, DESCRIBE, WEBHOOK,
           .operation = "listWebhooks", .tag = "webhooks", .status = 200,
