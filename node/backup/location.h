@@ -8,12 +8,18 @@
 
 enum { PLACE_GUARDS_MAX = 2 };
 
+typedef void place_visit(void *arg, const char *name);
+
 struct place {
     /* Replaces any existing file. The data is durable on return. */
     int (*put)(struct place *p, const char *name, struct slice data, struct err *err);
     /* Appends to *out. ERR_NOT_FOUND; ERR_LIMIT: more than `most` bytes. */
     int (*get)(struct place *p, const char *name, size_t most, struct bytes *out, struct err *err);
     int (*remove)(struct place *p, const char *name, struct err *err); /* 0 if it does not exist */
+    /* Calls `visit` for each file below the directory, whose name ends in a slash. A bucket may
+     * fail with ERR_DENIED or ERR_UNSUPPORTED although everything else works. */
+    int (*list)(struct place *p, const char *directory, place_visit *visit, void *arg,
+                struct err *err);
     /* For a writer, before it reads `name`: from now on put fails with ERR_CONFLICT, and remove
      * does nothing, if another process has changed the file since this one last read or wrote it.
      * At most PLACE_GUARDS_MAX names. NULL where a lock keeps other writers out. */

@@ -4,6 +4,7 @@
 #include "os/clock.h"
 #include "os/files.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -144,6 +145,32 @@ static int folder_remove(struct place *p, const char *name, struct err *err)
     return 0;
 }
 
+/* The length of a path limits the depth. Links are not followed. */
+static int folder_list(struct place *p, const char *directory, place_visit *visit, void *arg,
+                       struct err *err)
+{
+    const struct folder *f = (const struct folder *)p;
+    int fd = openat(f->dir_fd, directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc = 0;
+    DIR *entries = fd >= 0 ? fdopendir(fd) : NULL;
+    if (entries == NULL)
+        return errno == ENOENT ? 0 : failed(f, directory, err);
+    for (const struct dirent *e; rc == 0 && (e = readdir(entries)) != NULL;) {
+        char name[PATH_BYTES];
+        struct stat st;
+        if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0 ||
+            fstatat(fd, e->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+            continue;
+        int n = snprintf(name, sizeof name, "%s%s%s", directory, e->d_name,
+                         S_ISDIR(st.st_mode) ? "/" : "");
+        if (n > 0 && (size_t)n < sizeof name && S_ISDIR(st.st_mode))
+            rc = folder_list(p, name, visit, arg, err);
+        else if (n > 0 && (size_t)n < sizeof name && S_ISREG(st.st_mode))
+            visit(arg, name);
+    }
+    (void)closedir(entries);
+    return rc;
+}
+
 static void folder_close(struct place *p)
 {
     struct folder *f = (struct folder *)p;
@@ -166,7 +193,8 @@ int place_open_folder(const char *path, bool make, struct place **out, struct er
         return err_set(err, ERR_CONFLICT, "another process is using the backup in %s", path);
     }
     struct folder *f = MEM_NEW(struct folder);
-    f->place = (struct place){folder_put, folder_get, folder_remove, NULL, folder_close};
+    f->place =
+        (struct place){folder_put, folder_get, folder_remove, folder_list, NULL, folder_close};
     f->dir_fd = fd;
     (void)snprintf(f->path, sizeof f->path, "%s", path);
     *out = &f->place;

@@ -200,6 +200,49 @@ static int bucket_remove(struct place *p, const char *name, struct err *err)
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
+struct listing {
+    const struct bucket *b;
+    const char *directory;
+    place_visit *visit;
+    void *arg;
+};
+
+static void take_key(void *arg, struct slice key)
+{
+    const struct listing *l = arg;
+    char name[FILE_NAME_BYTES];
+    if (!slice_take(&key, l->b->s3.address.prefix) || key.n >= sizeof name ||
+        !slice_starts(key, slice_str(l->directory)))
+        return;
+    (void)snprintf(name, sizeof name, "%.*s", SLICE_FMT(key));
+    l->visit(l->arg, name);
+}
+
+static int bucket_list(struct place *p, const char *directory, place_visit *visit, void *arg,
+                       struct err *err)
+{
+    enum { PAGES_MAX = 100000, PAGE_MAX_BYTES = 8 << 20 };
+    struct bucket *b = (struct bucket *)p;
+    struct listing l = {b, directory, visit, arg};
+    struct bytes page = {0}, continuation = {0};
+    int rc = 0;
+    for (int i = 0; rc == 0 && (i == 0 || continuation.n > 0); i++) {
+        struct s3_request r = {.method = "GET",
+                               .name = directory,
+                               .most = PAGE_MAX_BYTES,
+                               .lists = true,
+                               .continuation = bytes_slice(&continuation)};
+        bytes_clear(&page);
+        rc = s3_call(&b->s3, &r, &page, err);
+        if (rc == 0 &&
+            (i == PAGES_MAX || !s3_listing_parse(bytes_slice(&page), take_key, &l, &continuation)))
+            rc = err_set(err, ERR_UNSUPPORTED, "s3://%s cannot be listed", b->s3.address.name);
+    }
+    bytes_free(&page);
+    bytes_free(&continuation);
+    return rc;
+}
+
 static void bucket_guard(struct place *p, const char *name)
 {
     struct bucket *b = (struct bucket *)p;
@@ -217,7 +260,8 @@ static void bucket_close(struct place *p)
 int place_open_s3(const char *where, bool writes, struct place **out, struct err *err)
 {
     struct bucket *b = MEM_NEW(struct bucket);
-    b->place = (struct place){bucket_put, bucket_get, bucket_remove, bucket_guard, bucket_close};
+    b->place = (struct place){bucket_put,  bucket_get,   bucket_remove,
+                              bucket_list, bucket_guard, bucket_close};
     b->writes = writes;
     int rc = s3_open(&b->s3, where, err);
     if (rc != 0) {

@@ -13,6 +13,7 @@ enum {
     PAUSE_FIRST_MS = 200,
     PAUSE_MAX_MS = 3000,
     ERROR_MAX_BYTES = 1 << 20,
+    PAGE_NAMES = 1000,
 };
 
 static int rejection(struct s3 *s, const char *name, struct bytes *response, struct err *err)
@@ -57,7 +58,10 @@ static int call_once(struct s3 *s, const struct s3_request *r, struct bytes *res
     if (s3_credentials_renew(&s->credentials, clock_now_ms(), err) != 0)
         return err->code;
     s->signing = s3_keys_for_signing(&s->credentials.keys, s->address.region);
-    s3_address_add_object(&s->address, r->name, &path);
+    if (r->lists)
+        s3_address_add_listing(&s->address, r->name, "", r->continuation, PAGE_NAMES, &path);
+    else
+        s3_address_add_object(&s->address, r->name, &path);
     add_headers(r, &headers);
     int rc = https_call(s->https, r->method, bytes_cstr(&path), bytes_slice(&headers), r->body,
                         r->most > ERROR_MAX_BYTES ? r->most : ERROR_MAX_BYTES, &s->error.status,

@@ -22,6 +22,8 @@ struct s3_request {
     struct slice body;
     const char *condition; /* a header without CRLF, such as "If-Match: ..."; or NULL */
     size_t most;           /* maximum response size in bytes */
+    bool lists;            /* asks for a page of the names that begin with `name` */
+    struct slice continuation;
 };
 
 /* `where` is the part after "s3://". May fail with ERR_INVALID; call s3_close even then. */
