@@ -150,7 +150,14 @@ static inline int64_t wire_record_timestamp(const struct wire_batch *b, const st
 {
     return (int64_t)((uint64_t)b->base_timestamp + (uint64_t)r->timestamp_delta);
 }
-/* Likewise its offset. */
+/* The time that consumers see, which the broker may have set for the whole batch. */
+static inline int64_t wire_record_visible_time(const struct wire_batch *b,
+                                               const struct wire_record *r)
+{
+    return b->attributes & WIRE_BATCH_LOG_APPEND_TIME ? b->max_timestamp
+                                                      : wire_record_timestamp(b, r);
+}
+/* The record's offset. One that does not fit wraps. */
 static inline int64_t wire_record_offset(const struct wire_batch *b, const struct wire_record *r)
 {
     return (int64_t)((uint64_t)b->base_offset + (uint64_t)r->offset_delta);
