@@ -322,6 +322,7 @@ int archive_open(struct slice text, int64_t time_ms, struct archive **out, struc
     map_init(&a->plain, 0);
     map_init(&a->subjects, 0);
     a->time_ms = time_ms;
+    a->next_erasures = JSON_NONE;
     int rc = archive_add_units(a, text, SLICE_NULL, err);
     if (rc == 0 && json_type(a->doc[0], json_get(a->doc[0], 0, "state")) != JSON_ARRAY)
         rc = convert(a, err);

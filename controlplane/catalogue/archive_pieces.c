@@ -147,6 +147,8 @@ void archive_select(struct archive *a, const struct archive_selection *s)
         select_subjects(a);
     a->member = a->next_unit = 0;
     a->next_node = 0;
+    uint32_t list;
+    a->next_erasures = first_in(a->doc[0], 0, "erasures", &list);
 }
 
 /* --- pieces --- */
@@ -186,6 +188,17 @@ static bool may_follow(const struct unit *last, const struct unit *u, size_t n, 
            bytes < PIECE_BYTES;
 }
 
+static enum archive_piece next_erasures(struct archive *a, struct bytes *body)
+{
+    const struct json_doc *d = a->doc[0];
+    if (a->next_erasures == JSON_NONE)
+        return ARCHIVE_END;
+    bytes_clear(body);
+    bytes_printf(body, "[{\"erasures\":%.*s}]", SLICE_FMT(json_raw(d, a->next_erasures)));
+    a->next_erasures = json_sibling(d, json_get(d, 0, "erasures"), a->next_erasures);
+    return ARCHIVE_STATE;
+}
+
 enum archive_piece archive_next(struct archive *a, struct bytes *body)
 {
     const struct unit *last = NULL;
@@ -206,5 +219,5 @@ enum archive_piece archive_next(struct archive *a, struct bytes *body)
         n++;
     }
     bytes_add_u8(body, ']');
-    return last ? ARCHIVE_STATE : ARCHIVE_END;
+    return last ? ARCHIVE_STATE : next_erasures(a, body);
 }

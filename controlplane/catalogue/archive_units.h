@@ -36,6 +36,7 @@ struct archive {
     size_t member;       /* current member of the registry */
     uint32_t next_node;  /* position within that member; 0: its start */
     size_t next_unit, pieces;
+    uint32_t next_erasures; /* a node of the catalogue, or JSON_NONE */
 };
 
 /* Parses a copy of {"state": [...]} and adds its units. A unit whose name is taken is dropped,

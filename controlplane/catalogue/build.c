@@ -3,6 +3,8 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/document_row.h"
+#include "catalogue/erasure_topics.h"
+#include "catalogue/erasure_view.h"
 #include "catalogue/group_settings.h"
 #include "catalogue/leaf.h"
 #include "catalogue/link_rows.h"
@@ -150,8 +152,10 @@ static void build_topics(struct catalogue *c, struct view_full *full, const stru
                                   n->partitions_n)
             : n->made ? (struct leaf_topic *)(uintptr_t)n->leaf
                       : make_topic(c, n->name, prepared);
-        if (leaf)
+        if (leaf) {
             leaf->v.governed = is_governed(&leaf->v, &full->v);
+            leaf->v.erasures = erased_topic(full->parts.erasures, &leaf->v.id);
+        }
         if (leaf && !leaf->v.rules)
             leaf->v.rules = rules_in_force(&leaf->v, &full->v);
         change(&all, before, leaf);
@@ -167,6 +171,7 @@ static void build_all_topics(struct catalogue *c, struct view_full *full)
     for (size_t i = 0; i < n; i++) {
         leaf[i]->v.governed = is_governed(&leaf[i]->v, &full->v);
         leaf[i]->v.rules = rules_in_force(&leaf[i]->v, &full->v);
+        leaf[i]->v.erasures = erased_topic(full->parts.erasures, &leaf[i]->v.id);
         change(&all, NULL, leaf[i]);
     }
     change_topics(full, &all);
@@ -214,6 +219,29 @@ static void settle_policies(struct view_full *full, const struct view *old, cons
         if (is && !(was && slice_eq(was->document->policy.prefix, is->document->policy.prefix)))
             settle_governed(full, is->document->policy.prefix);
     }
+}
+
+/* A topic whose erasures have changed gets a new leaf, with the same version. */
+static void settle_erasures(struct view_full *full, const struct part_erasures *old)
+{
+    static const struct sorted none;
+    const struct part_erasures *now = full->parts.erasures;
+    struct changes all = {0};
+    struct topic_id id;
+    if (!now || now == old)
+        return;
+    struct sorted_diff diff = {.old = old ? &old->by_topic : &none, .now = &now->by_topic};
+    while (erased_topics_next(&diff, &id)) {
+        const struct view_topic *t =
+            sorted_get(&full->parts.topics->by_id, kind_id.compare, &(struct view_topic){.id = id});
+        if (!t || t->erasures == erased_topic(now, &id))
+            continue;
+        struct leaf_topic *leaf = leaf_topic_move(leaf_of(t), NULL, 0);
+        leaf->v.erasures = erased_topic(now, &id);
+        change(&all, t, leaf);
+    }
+    if (all.n)
+        change_topics(full, &all);
 }
 
 static struct part_topics *build_deleted(struct catalogue *c, const struct part_topics *old,
@@ -409,6 +437,7 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
     build_changes(c, full, old, t);
     tier_build(c, full, old, t);
     p->links = part_links_build(c, old->parts.links, t->links);
+    p->erasures = erasures_build(c, old->parts.erasures, t);
     p->topics = SHARE(old->parts.topics);
     view_count_topics(v);
     share_load(full, &old->v);
@@ -417,6 +446,7 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
     if (t->everything)
         build_all_topics(c, full);
     settle_policies(full, &old->v, t);
+    settle_erasures(full, old->parts.erasures);
     p->deleted =
         t->tombstones_n ? build_deleted(c, old->parts.deleted, t) : SHARE(old->parts.deleted);
     p->nodes = t->nodes ? build_nodes(c) : SHARE(old->parts.nodes);
@@ -444,7 +474,7 @@ void build_ahead(struct catalogue *c, struct touched *t, size_t n, const struct 
     some.names_n = n;
     some.tombstones_n = 0;
     some.nodes = some.meta = some.changes = false;
-    some.users.n = some.tokens.n = some.retired.n = 0;
+    some.users.n = some.tokens.n = some.retired.n = some.erasures.n = 0;
     c->making = build(c, before ? before : c->view, &some, prepared);
     t->built += n;
     arena_reset(&c->scratch);

@@ -58,6 +58,8 @@ static bool meta_is_copied(enum meta_key key)
     case META_KEY_NEXT_SCHEMA_ID_IN:
     case META_KEY_NEXT_PROPOSAL_ID:
     case META_KEY_NEXT_CHANGE_ID:
+    case META_KEY_NEXT_ERASURE_ID:
+    case META_KEY_ERASURE:
     case META_KEY_LEGACY:
     case META_KEY_WEBHOOK:
     case META_KEY_LINK_SOURCE:
@@ -78,6 +80,8 @@ static bool meta_is_copied(enum meta_key key)
     case META_KEY_LINK_PARTNER:
     case META_KEY_LINK_AUDIT:
     case META_KEY_AUDIT_PAGE:
+    case META_KEY_ERASURE_NODE:
+    case META_KEY_ERASURE_SURPLUS:
     case META_KEY_LISTENERS:
     case META_KEY_RESTART_TURN:
     case META_KEY_LEVEL:

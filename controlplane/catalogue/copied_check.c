@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "catalogue/copied.h"
 #include "catalogue/document_row.h"
+#include "catalogue/erasure_rows.h"
 #include "catalogue/subject.h"
 
 #include <zstd.h>
@@ -138,6 +139,7 @@ bool copied_row_is_valid(const struct row *r)
     case TABLE_ACCESS_TOKEN:
         return c[ACCESS_TOKEN_SHA256].b.n == DIGEST_BYTES;
     case TABLE_META:
+        return meta_key_of(c[META_NAME].b) != META_KEY_ERASURE || erasure_row_is_valid(r);
     case TABLE_SCHEMA_ID:
     case TABLE_CHANGE:
         return true;

@@ -116,9 +116,10 @@ struct view_parts {
     struct part_tokens *tokens;   /* the same */
     struct part_groups *groups;   /* the same */
     struct part_webhooks *webhooks;
-    struct part_retired *retired; /* retired_keys.c */
-    struct part_purges *purges;   /* tier_rows.c */
-    struct part_links *links;     /* link_meta.c */
+    struct part_retired *retired;   /* retired_keys.c */
+    struct part_purges *purges;     /* tier_rows.c */
+    struct part_links *links;       /* link_meta.c */
+    struct part_erasures *erasures; /* erasure_view.h; NULL: there are none */
 };
 
 /* The first key cells of the rows that an entry wrote to one table; after touched_settle, sorted
@@ -297,6 +298,7 @@ struct touched {
     struct topic_id *tombstone; /* may repeat, and be gone */
     size_t tombstones_n, tombstones_cap;
     struct touched_keys users, tokens, retired;
+    struct touched_keys erasures; /* whole names of rows */
     bool nodes, meta, changes, groups, webhooks, links, tier_meta;
     bool everything;
     bool settled; /* touched_settle was there */

@@ -46,6 +46,10 @@ enum meta_treatment {
     X(LINK_SKIP, "link_skip/", META_ADDED, "a linked topic that was deleted here")                 \
     X(LINK_AUDIT, "link_audit/", META_LEFT_OUT, "the heads of files: audit_copies.h")              \
     X(AUDIT_PAGE, "audit_page", META_LEFT_OUT, "carries lines to those files")                     \
+    X(ERASURE, "erasure/", META_LEFT_OUT, "saved as the member erasures: saved.h")                 \
+    X(ERASURE_NODE, "erasure_node/", META_LEFT_OUT, "what a node of this cluster has confirmed")   \
+    X(ERASURE_SURPLUS, "erasure_surplus/", META_LEFT_OUT, "concerns this cluster's primary")       \
+    X(NEXT_ERASURE_ID, "next_erasure_id", META_COUNTER, "people refer to erasures by number")      \
     X(LISTENERS, "listeners/", META_LEFT_OUT, "each node registers its own")                       \
     X(RESTART_TURN, "restart_turn", META_LEFT_OUT, "names a node of the old cluster")              \
     X(LEVEL, "level", META_LEFT_OUT, "follows from the releases of the new nodes")                 \

@@ -156,6 +156,16 @@ static void add_subject(struct bytes *b, const struct request_subject *s)
     references_pack(s->reference, s->references_n, b);
 }
 
+/* Without ranges and ends, which a repeated search finds changed. */
+static void add_erasure(struct bytes *b, const struct request_erasure *e)
+{
+    add(b, e->reference);
+    add(b, e->list);
+    bytes_add(b, e->digest, sizeof e->digest);
+    for (size_t i = 0; !e->has_digest && i < e->topics_n; i++)
+        bytes_add(b, e->topic[i].id.bytes, sizeof e->topic[i].id.bytes);
+}
+
 void outcome_request_digest(const struct request *r, uint8_t out[DIGEST_BYTES])
 {
     const struct request_wire w = request_to_wire(r);
@@ -185,6 +195,8 @@ void outcome_request_digest(const struct request *r, uint8_t out[DIGEST_BYTES])
         add_subject(&b, r->subject);
     if (r->kind == REQUEST_LINK_COMMAND) /* without the secret */
         link_request_pack(&b, &r->link);
+    if (request_is_about_erasure(r))
+        add_erasure(&b, &r->erasure);
     if (r->kind == REQUEST_SITE_COMMAND)
         site_request_pack(&b, &r->site);
     for (size_t i = 0; i < w.credentials_n; i++) { /* a salt differs each time */

@@ -39,6 +39,11 @@ bool request_is_about_site(const struct request *r)
     return strcmp(kinds[r->kind].payload, "site") == 0;
 }
 
+bool request_is_about_erasure(const struct request *r)
+{
+    return strcmp(kinds[r->kind].payload, "erasure") == 0;
+}
+
 struct request *request_new(enum request_kind kind)
 {
     struct request *r = MEM_NEW(struct request);

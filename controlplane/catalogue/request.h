@@ -88,6 +88,7 @@ struct request {
         struct request_webhook webhook;
         struct request_link link;
         struct request_site site;
+        struct request_erasure erasure;
     };
 
     struct arena arena; /* owns every slice and array above */
@@ -97,7 +98,8 @@ struct request *request_new(enum request_kind kind);
 /* For code that handles several kinds: the payload, or an empty one if r has another payload. */
 const struct request_apply *request_as_apply(const struct request *r);
 const struct request_topic *request_as_topic(const struct request *r);
-bool request_is_about_site(const struct request *r); /* its payload is `site` */
+bool request_is_about_site(const struct request *r);    /* its payload is `site` */
+bool request_is_about_erasure(const struct request *r); /* likewise */
 /* Computes the canonical texts and digests of the documents, and compresses them. The API worker
  * calls this before it sends the request, to spare the control thread that work. */
 void request_prepare(struct request *r);

@@ -2,6 +2,7 @@
 #include "base/mem.h"
 
 #include "base/check.h"
+#include "catalogue/erasure_rows.h"
 #include "catalogue/limits.h"
 #include "catalogue/link_rows.h"
 #include "catalogue/outcome.h"
@@ -279,6 +280,8 @@ void request_encode(const struct request *r, struct bytes *out)
         link_request_pack(out, &w->link);
     if (request_is_about_site(r))
         site_request_pack(out, &w->site);
+    if (request_is_about_erasure(r))
+        erasure_request_pack(out, &w->erasure);
     if (r->kind != REQUEST_CREDENTIALS) /* which older programs do not read at all */
         return;
     pack_u64(out, w->credentials_n);
@@ -358,6 +361,8 @@ int request_decode(struct slice in, struct request **out, struct err *err)
         link_request_unpack(&u, &r->arena, &w->link);
     if (request_is_about_site(r))
         site_request_unpack(&u, &r->arena, &w->site);
+    if (request_is_about_erasure(r))
+        erasure_request_unpack(&u, &r->arena, &w->erasure);
     request_from_wire(r, wire);
     if (u.failed || u.p != u.end || !request_can_be_forwarded(r)) {
         request_free(r);

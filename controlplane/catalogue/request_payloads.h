@@ -4,6 +4,7 @@
 #define CATALOGUE_REQUEST_PAYLOADS_H
 
 #include "catalogue/config.h"
+#include "catalogue/erasures.h"
 #include "catalogue/joins.h"
 #include "catalogue/secrets.h"
 #include "catalogue/subjects.h"
@@ -140,6 +141,39 @@ struct request_damage {
     size_t partitions_n;                       /* must be 1 */
     const struct view_config *value;           /* "offsets" and "file" */
     size_t values_n;
+};
+
+/* In place of a node's ID: the confirmation is about the whole standby. */
+enum { ERASURE_STANDBY = -1 };
+
+struct request_erasure {
+    /* ERASE: */
+    struct slice reference;
+    bool has_digest, all_topics;
+    uint8_t salt[16], digest[32];
+    /* Records that were found but are left to the last search, because a step has at most
+     * ERASURE_STEP_RANGES_MAX ranges. They count for guards and approval. */
+    int64_t more_records;
+    /* ERASE, ERASURE_EXTEND. ERASE names every partition that was searched, also without ranges.
+     * Nothing needs to be sorted, but a topic or a partition may appear only once. */
+    const struct erasure_topic *topic;
+    size_t topics_n;
+    const struct erasure_gap *gap;
+    size_t gaps_n;
+    /* ERASURE_EXTEND. Without topics it records that a last search found nothing, unless the
+     * erasure's sequence is no longer `sequence`, as it was when that search began. */
+    int64_t id;
+    /* ERASURE_EXTEND, if not 0: adds a step even if it has nothing new, but fails with
+     * "state.moved" unless this is still view_erasure_sequence. */
+    int64_t if_sequence;
+    /* ERASURE_CONFIRM: the node has finished the part for all steps up to `sequence`. A lower one
+     * withdraws the earlier confirmation. */
+    int64_t sequence;
+    int32_t node_id;
+    uint64_t broker_epoch; /* must be the node's current one; 0: any */
+    enum erasure_part part;
+    /* ERASURE_IMPORT: JSON (erasure_list.h). */
+    struct slice list;
 };
 
 /* ---- Clients ---- */

@@ -120,6 +120,7 @@ LAYOUT(link,
        FIELD(link.config, config),
        FIELD(link.config_n, config_n));
 LAYOUT(site, FIELD(site, site));
+LAYOUT(erasure, FIELD(erasure, erasure));
 /* clang-format on */
 
 static const struct field layout_none[] = {{0}};

@@ -26,6 +26,7 @@ struct request_wire {
     struct request_tier tier;
     struct request_link link;
     struct request_site site;
+    struct request_erasure erasure;
 };
 
 struct request_wire request_to_wire(const struct request *r);

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "catalogue/archive.h"
 #include "catalogue/document_row.h"
+#include "catalogue/erasure_list.h"
 #include "catalogue/internal.h"
 #include "catalogue/link_rows.h"
 #include "catalogue/partition.h"
@@ -233,6 +234,21 @@ static void put_restoring(const struct view *v, struct bytes *out)
     json_end_array(&w);
 }
 
+static void put_erasures(const struct view *v, struct bytes *out)
+{
+    struct erasure_cursor at = {0};
+    if (view_erasures_n(v) == 0)
+        return;
+    struct erasure_list *list = erasure_list_new();
+    erasure_list_add_view(list, v);
+    bytes_add_str(out, ",\"erasures\":[");
+    while (erasure_list_write_piece(list, &at, out))
+        bytes_add_u8(out, ',');
+    out->n -= erasure_list_n(list) > 0;
+    bytes_add_u8(out, ']');
+    erasure_list_free(list);
+}
+
 int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
 {
     sqlite3_stmt *query[PARTS_N];
@@ -244,6 +260,7 @@ int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
         return rc;
     out->n--; /* remove the closing brace */
     put_restoring(cat_view(c), out);
+    put_erasures(cat_view(c), out);
     bytes_add_str(out, ",\"state\":");
     json_writer_init(&w, out);
     json_begin_array(&w);

@@ -8,7 +8,10 @@
  *   LEFT_OUT(table, reason)
  *
  * A unit is {"table": name, "row": [cells], part table: [[cells], ...], ...}, with blobs in
- * base64url. That of a topic also has "partitions" and "replicas". */
+ * base64url. That of a topic also has "partitions" and "replicas".
+ *
+ * Erasures are saved beside the units, as an array "erasures" of lists (erasure_list.h). Each is
+ * restored after the topics, as the only unit of a request: {"erasures": list}. */
 #ifndef CATALOGUE_SAVED_H
 #define CATALOGUE_SAVED_H
 

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/document_row.h"
+#include "catalogue/erasure_view.h"
 #include "catalogue/group_settings.h"
 #include "catalogue/leaf.h"
 #include "catalogue/link_rows.h"
@@ -101,6 +102,7 @@ void touched_add(struct touched *t, const struct row *r, bool written)
         t->everything |= slice_eq_str(name, meta_name(META_KEY_REWOUND));
         t->groups |= slice_starts(name, SLICE_LIT(META_GROUP));
         t->webhooks |= slice_starts(name, SLICE_LIT(META_WEBHOOK));
+        erasures_touch(t, r);
         t->links |= slice_starts(name, SLICE_LIT("link_"));
         t->tier_meta |= slice_starts(name, slice_str(meta_name(META_KEY_TIER_PURGE)));
         break;
@@ -145,6 +147,7 @@ void touched_free(struct touched *t)
     mem_free(t->users.key);
     mem_free(t->tokens.key);
     mem_free(t->retired.key);
+    mem_free(t->erasures.key);
     arena_free(&t->arena);
     *t = (struct touched){0};
 }
@@ -232,6 +235,7 @@ void touched_settle(struct touched *t, const struct view *old)
     touched_keys_settle(&t->users);
     touched_keys_settle(&t->tokens);
     touched_keys_settle(&t->retired);
+    touched_keys_settle(&t->erasures);
     if (old)
         name_topics(t, old);
     if (t->names_n)

@@ -1,6 +1,7 @@
 #include "access/rules.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/erasure_view.h"
 #include "catalogue/group_settings.h"
 #include "catalogue/limits.h"
 #include "catalogue/link_rows.h"
@@ -156,6 +157,7 @@ void view_unref(const struct view *v)
     part_webhooks_unref(full->parts.webhooks);
     retired_unref(full->parts.retired);
     tier_purges_unref(full->parts.purges);
+    erasures_unref(full->parts.erasures);
     part_links_unref(full->parts.links);
     part_tokens_unref(full->parts.tokens);
     bytes_free(&full->sessions_ended);

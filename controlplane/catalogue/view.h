@@ -122,10 +122,11 @@ struct view_topic {
         bool on;
         int64_t local_ms, local_bytes; /* -1: no local limit of that kind */
     } tiering;
-    const struct partition_tier *tier; /* view_tier; NULL: no partition has a row */
-    const struct topic_link *link;     /* NULL: no Link has copied it */
-    bool log_append_time;              /* message.timestamp.type; false: CreateTime */
-    const struct view_config *config;  /* set explicitly through Kafka */
+    const struct partition_tier *tier;     /* view_tier; NULL: no partition has a row */
+    const struct topic_link *link;         /* NULL: no Link has copied it */
+    const struct topic_erasures *erasures; /* view_erased in erasures.h; NULL: none covers it */
+    bool log_append_time;                  /* message.timestamp.type; false: CreateTime */
+    const struct view_config *config;      /* set explicitly through Kafka */
     size_t config_n;
     /* Deleted: kept for a while so that the reason is topic.deleted. Not in view.topic; the
      * look-ups by name (when no topic of that name lives) and by id give it. Name, id, version and

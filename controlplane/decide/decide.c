@@ -7,6 +7,7 @@
 #include "decide/decide_audit_copy.h"
 #include "decide/decide_cut.h"
 #include "decide/decide_damage.h"
+#include "decide/decide_erasure.h"
 #include "decide/decide_groups.h"
 #include "decide/decide_level.h"
 #include "decide/decide_link.h"
@@ -125,6 +126,11 @@ static void decide_kind(struct plan *p)
         [REQUEST_SITE_COMMAND] = decide_site,
         [REQUEST_SITE] = decide_site,
         [REQUEST_SITE_COPY] = NULL, /* in steps, like REQUEST_APPLY */
+        [REQUEST_ERASE] = decide_erase,
+        [REQUEST_ERASURE_EXTEND] = decide_erasure_extend,
+        [REQUEST_ERASURE_CONFIRM] = decide_erasure_confirm,
+        [REQUEST_ERASURE_IMPORT] = decide_erasure_import,
+        [REQUEST_ERASURE_FINISH] = decide_erasure_finish,
     };
     _Static_assert(sizeof decide / sizeof *decide == REQUEST_KINDS, "a new kind needs a function");
     if (decide[p->r->kind])

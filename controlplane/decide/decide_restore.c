@@ -4,6 +4,7 @@
 #include "decide/decide_restore.h"
 
 #include "base/codec.h"
+#include "decide/decide_erasure.h"
 #include "decide/decide_history.h"
 #include "decide/decide_level.h"
 #include "decide/restoring.h"
@@ -105,6 +106,11 @@ static bool restore_unit(struct restoring *x)
 #undef NOTHING
     if (json_get(x->doc, x->unit, "refill") != JSON_NONE)
         return restore_refill_step(x);
+    uint32_t erasures = json_get(x->doc, x->unit, "erasures");
+    if (erasures != JSON_NONE && x->doc->node[0].count == 1) {
+        erasure_import(x->p, json_raw(x->doc, erasures));
+        return true;
+    }
     const struct table *table = saved_table_of(x->doc, x->unit);
     struct row r;
     return table &&

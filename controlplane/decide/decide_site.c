@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "catalogue/links.h"
 #include "catalogue/site_rows.h"
+#include "decide/decide_erasure.h"
 #include "decide/decide_history.h"
 #include "decide/placing.h"
 #include "decide/restoring.h"
@@ -14,6 +15,7 @@ enum {
     SWITCHOVER_MAX_MS = 24 * 3600 * 1000,
     /* A failover skips the IDs that the former primary may have assigned, or may still assign. */
     SCHEMA_IDS_SKIPPED = 100000,
+    ERASURE_IDS_SKIPPED = 10000,
     PRODUCER_IDS_SKIPPED = 1 << 30,
 };
 
@@ -163,6 +165,7 @@ static void skip_ids(struct plan *p, int64_t steps)
     int64_t producer_id = meta_number(p->c, meta_name(META_KEY_NEXT_PRODUCER_ID), 1);
     int64_t schema_id = meta_number(p->c, meta_name(META_KEY_NEXT_SCHEMA_ID), 1);
     restoring_raise_producer_ids(p, producer_id + steps * PRODUCER_IDS_SKIPPED);
+    erasure_raise_id(p, erasure_next_id(p) + steps * ERASURE_IDS_SKIPPED);
     skip_schema_ids(p, meta_row(META_KEY_NEXT_SCHEMA_ID, schema_id, SLICE_LIT("")), steps);
     sqlite3_stmt *st =
         rows_query(&p->c->rows, "SELECT * FROM meta WHERE name GLOB 'next_schema_id:*'");

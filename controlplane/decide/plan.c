@@ -542,6 +542,8 @@ static size_t state_limit(const struct plan *p, size_t most)
         if (r->subject->change != SUBJECT_DELETE && r->subject->change != SUBJECT_REFUSE)
             return most;
         return with_reserve;
+    case REQUEST_ERASURE_CONFIRM:
+    case REQUEST_ERASURE_FINISH:
     case REQUEST_SITE_COMMAND:
     case REQUEST_SITE:
     case REQUEST_SITE_COPY: /* the primary has applied the limit */
@@ -554,6 +556,9 @@ static size_t state_limit(const struct plan *p, size_t most)
     case REQUEST_EXPIRE:
     case REQUEST_RECOVER:
     case REQUEST_CUT:
+    case REQUEST_ERASE:
+    case REQUEST_ERASURE_EXTEND:
+    case REQUEST_ERASURE_IMPORT:
     case REQUEST_KEY_REVOKE:
     case REQUEST_TOKEN_REVOKE:
     case REQUEST_SESSION_END:

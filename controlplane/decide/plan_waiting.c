@@ -298,6 +298,7 @@ static void put_change(struct plan *p)
     bytes_clear(&p->same);
     bytes_clear(&p->impact);
     bytes_clear(&p->detail);
+    bytes_clear(&p->body);
     memset(&p->placed, 0, sizeof p->placed);
     bytes_printf(&p->detail, ",\"waits\":");
     struct json_writer w;

@@ -6,6 +6,7 @@
 #include "catalogue/retired_keys.h"
 #include "catalogue/site_rows.h"
 #include "catalogue/subject.h"
+#include "decide/decide_erasure.h"
 #include "decide/site_abandoned.h"
 
 #include <inttypes.h>
@@ -156,6 +157,8 @@ static void import_row(struct importing *x, const struct slice *encoded)
         (void)topic_of(x, now.cell[SHAPE_TOPIC].b);
         return;
     }
+    if (erasure_copy_row(p, &now, exists))
+        return;
     bool existed = !row_is_retained(p->v, &old) && rows_get(&p->c->rows, &old, &p->c->scratch);
     /* A text is deleted by the entry that ends its last use. */
     if (exists ? existed && rows_are_equal(&old, &now) && !is_ordered(&now)

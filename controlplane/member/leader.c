@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "catalogue/erasure_progress.h"
 
 enum {
     ADOPT_LOOK_MS = 1000,
@@ -322,15 +323,17 @@ void leader_adopted(struct member *m, const struct result *r)
                   LOG_I("subjects", view_subjects_n(m->view)));
 }
 
-/* ---- Expiry ---- */
+/* ---- Expiry, and the end of erasures ---- */
 
 static void expire(struct member *m)
 {
     struct leader *l = m->leader;
-    if (l->expiring || !m->controller || m->now.boot_ms < l->expire_ms ||
-        !view_expires(m->view, m->now.time_ms))
+    if (l->expiring || !m->controller || m->now.boot_ms < l->expire_ms)
         return;
-    struct request *r = request_new(REQUEST_EXPIRE);
+    bool finishes = view_finished_erasure(m->view) != NULL;
+    if (!finishes && !view_expires(m->view, m->now.time_ms))
+        return;
+    struct request *r = request_new(finishes ? REQUEST_ERASURE_FINISH : REQUEST_EXPIRE);
     r->principal = SLICE_LIT("controller");
     l->expiring = true;
     requests_own(m, r, ASK_EXPIRE, 0);

@@ -1,0 +1,196 @@
+/* Looking up erasures, their ranges and their progress. */
+#include "catalogue/erasure_progress.h"
+
+#include "base/check.h"
+#include "base/minmax.h"
+#include "catalogue/erasure_view.h"
+#include "catalogue/links.h"
+
+#include <stdlib.h>
+
+/* --- ranges --- */
+
+size_t erasures_find(const struct partition_erasures *e, int64_t offset)
+{
+    size_t low = 0, high = e ? e->range_n : 0;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (e->reach[middle] < offset)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+bool erasures_contain(const struct partition_erasures *e, int64_t offset, int32_t leader_epoch,
+                      int64_t timestamp)
+{
+    for (size_t i = erasures_find(e, offset); e && i < e->range_n; i++) {
+        const struct erased_range *r = &e->range[i];
+        if (r->first > offset)
+            break;
+        if (r->last >= offset &&
+            (r->leader_epoch == ERASED_EPOCH_UNKNOWN
+                 ? timestamp >= r->min_timestamp && timestamp <= r->max_timestamp
+                 : r->leader_epoch == leader_epoch))
+            return true;
+    }
+    return false;
+}
+
+bool erasures_overlap(const struct partition_erasures *e, int64_t first, int64_t last,
+                      int32_t leader_epoch)
+{
+    for (size_t i = erasures_find(e, first); e && i < e->range_n; i++) {
+        const struct erased_range *r = &e->range[i];
+        if (r->first > last)
+            break;
+        if (r->last >= first &&
+            (r->leader_epoch == ERASED_EPOCH_UNKNOWN || r->leader_epoch == leader_epoch))
+            return true;
+    }
+    return false;
+}
+
+/* --- erasures --- */
+
+static const struct part_erasures *part_of(const struct view *v)
+{
+    static const struct part_erasures none;
+    return full_of(v)->parts.erasures ? full_of(v)->parts.erasures : &none;
+}
+
+size_t view_erasures_n(const struct view *v)
+{
+    return part_of(v)->by_id.n;
+}
+
+const struct view_erasure *view_erasure_at(const struct view *v, size_t i)
+{
+    ASSERT(i < view_erasures_n(v));
+    return sorted_at(&part_of(v)->by_id, i);
+}
+
+const struct view_erasure *view_erasure_by_id(const struct view *v, int64_t id)
+{
+    size_t i = view_erasure_find(v, id);
+    return i < view_erasures_n(v) && view_erasure_at(v, i)->id == id ? view_erasure_at(v, i) : NULL;
+}
+
+const struct view_erasure *view_pending_erasure(const struct view *v, size_t i)
+{
+    return i < part_of(v)->pending.n ? sorted_at(&part_of(v)->pending, i) : NULL;
+}
+
+int64_t view_erasure_sequence(const struct view *v)
+{
+    return part_of(v)->sequence;
+}
+
+bool view_erasure_salt(const struct view *v, uint8_t salt[16])
+{
+    const struct view_erasure *e = part_of(v)->salted;
+    if (e)
+        memcpy(salt, e->salt, sizeof e->salt);
+    return e != NULL;
+}
+
+static int compare_topic(const void *id, const void *topic)
+{
+    return memcmp(id, &((const struct erasure_topic *)topic)->id, sizeof(struct topic_id));
+}
+
+const struct erasure_topic *erasure_topic_by_id(const struct view_erasure *e,
+                                                const struct topic_id *id)
+{
+    return e->topics_n ? bsearch(id, e->topic, e->topics_n, sizeof *e->topic, compare_topic) : NULL;
+}
+
+static int compare_partition(const void *number, const void *partition)
+{
+    int32_t x = *(const int32_t *)number;
+    int32_t y = ((const struct erasure_partition *)partition)->partition;
+    return (x > y) - (x < y);
+}
+
+const struct erasure_partition *erasure_partition_of(const struct erasure_topic *t,
+                                                     int32_t partition)
+{
+    if (!t || t->partitions_n == 0)
+        return NULL;
+    return bsearch(&partition, t->partition, t->partitions_n, sizeof *t->partition,
+                   compare_partition);
+}
+
+/* --- progress --- */
+
+int64_t view_erasure_confirmed(const struct view *v, int32_t node, enum erasure_part part)
+{
+    const struct view_node *n = view_node_by_id(v, node);
+    const struct erasure_confirmation c = view_erasure_confirmation(v, node);
+    ASSERT(part < ERASURE_PARTS);
+    return n && n->broker_epoch == c.broker_epoch ? c.sequence[part] : 0;
+}
+
+bool erasure_needs_node(const struct view_node *n)
+{
+    return !view_node_is_gone(n) && !view_node_is_awaited(n);
+}
+
+bool erasure_needs_standby(const struct view *v)
+{
+    return v->site.status.role < SITE_STANDBY && view_site_link(v);
+}
+
+int64_t view_erasure_nodes_confirmed(const struct view *v)
+{
+    int64_t all = view_erasure_sequence(v);
+    for (size_t i = 0; i < v->nodes_n && all > 0; i++)
+        for (int part = 0; part < ERASURE_PARTS && erasure_needs_node(&v->node[i]); part++)
+            all = min_i64(all, view_erasure_confirmed(v, v->node[i].id, (enum erasure_part)part));
+    return all;
+}
+
+int64_t view_erasure_standby_confirmed(const struct view *v)
+{
+    return view_erasure_confirmation(v, ERASURE_STANDBY).sequence[ERASURE_LOGS];
+}
+
+enum erasure_state view_erasure_state(const struct view *v, const struct view_erasure *e)
+{
+    if (e->done_ms)
+        return ERASURE_DONE;
+    return !e->is_checked && site_accepts_writes(&v->site) &&
+                   view_erasure_nodes_confirmed(v) >= e->sequence
+               ? ERASURE_CHECKING
+               : ERASURE_REMOVING;
+}
+
+const struct view_erasure *view_finished_erasure(const struct view *v)
+{
+    const struct view_erasure *e = view_pending_erasure(v, 0);
+    if (!e || !site_accepts_writes(&v->site))
+        return NULL;
+    int64_t confirmed = view_erasure_nodes_confirmed(v);
+    if (erasure_needs_standby(v))
+        confirmed = min_i64(confirmed, view_erasure_standby_confirmed(v));
+    for (size_t i = 1; e && !(e->is_checked && e->sequence <= confirmed); i++)
+        e = view_pending_erasure(v, i);
+    return e;
+}
+
+const char *erasure_part_name(enum erasure_part part)
+{
+    static const char *const names[ERASURE_PARTS] = {"logs", "tier", "attachments", "ledger",
+                                                     "index"};
+    ASSERT(part < ERASURE_PARTS);
+    return names[part];
+}
+
+const char *erasure_state_name(enum erasure_state state)
+{
+    static const char *const names[] = {"removing", "checking", "done"};
+    ASSERT(state <= ERASURE_DONE);
+    return names[state];
+}
