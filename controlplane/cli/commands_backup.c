@@ -10,6 +10,7 @@ static const struct cli_option backup_options[] = {
     {"forget-deleted", 0, NULL,
      "remove deleted topics, and records that were cut, from the backup"},
     {"forget-lost", 0, NULL, "remove the earlier histories of partitions from the backup"},
+    {"erasures", 0, "FILE", "only remove the records that this list erases; needs no node"},
     TIER_OPTIONS,
     END_OF_OPTIONS,
 };
@@ -24,6 +25,7 @@ static const struct cli_option restore_options[] = {
     {"history", 0, "N",
      "the history to take where a partition has several: 1 (default), 2, ... or latest"},
     {"with-cut", 0, NULL, "also restore the records that writ topic cut has removed"},
+    {"erasures", 0, "FILE", "leave out the records that this list erases; may be repeated"},
     {"governance", 0, "MODE", "set the cluster's governance to on, optional or off"},
     {"give-up", 0, NULL, "end an interrupted restore as it is, and let clients in"},
     {"token-out", 0, "FILE", "only write the saved admin token to this file; needs no node"},

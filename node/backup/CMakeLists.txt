@@ -7,5 +7,6 @@ writ_room(NAME backup
           save_records.c save_state.c save_topics.c secrets.c verify.c
           repair.c repair_source.c restore_refill.c restore_transactions.c
           lost_tier.c restore_failure.c restore_lost_tier.c
-  USES kafkaclient decide catalogue group queue txn wire cli s3 httpclient audit base LIBS libcjson libsodium libcrypto)
+          erased.c erasing.c restore_erasures.c save_erasures.c
+  USES kafkaclient events decide catalogue group queue txn wire cli s3 httpclient audit base LIBS libcjson libsodium libcrypto)
 target_link_libraries(writ PRIVATE writ_backup)

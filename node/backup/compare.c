@@ -39,8 +39,9 @@ static bool are_same(const struct wire_batch *a, const struct wire_batch *b)
     return same;
 }
 
+/* A batch that an erasure has emptied proves nothing. */
 static int compare_batch(struct kafka *k, const struct bound *now, const struct wire_batch *ours,
-                         enum likeness *out, struct err *err)
+                         enum likeness *out, bool *is_emptied, struct err *err)
 {
     int64_t start = now->offset[BOUND_START], since_ms = 0;
     struct slice found = SLICE_NULL;
@@ -50,9 +51,11 @@ static int compare_batch(struct kafka *k, const struct bound *now, const struct 
         rc = records_fetch(k, now->topic, now->partition,
                            ours->base_offset > start ? ours->base_offset : start, &found, err);
     while (kafka_again(k, rc, &since_ms));
-    if (rc == 0)
-        *out = wire_batch_parse(found, &theirs, NULL) == 0 && are_same(ours, &theirs) ? LIKE_SAME
-                                                                                      : LIKE_OTHER;
+    bool parsed = rc == 0 && wire_batch_parse(found, &theirs, NULL) == 0;
+    *is_emptied = parsed && theirs.records_count == 0 && theirs.base_offset == ours->base_offset &&
+                  theirs.last_offset_delta == ours->last_offset_delta;
+    if (rc == 0 && !*is_emptied)
+        *out = parsed && are_same(ours, &theirs) ? LIKE_SAME : LIKE_OTHER;
     return rc == ERR_LIMIT ? 0 : rc; /* retention has just deleted it */
 }
 
@@ -62,18 +65,19 @@ int records_compare(struct kafka *k, struct place *place, const struct manifest_
     int64_t start = now->offset[BOUND_START], end = now->offset[BOUND_END];
     struct bytes data = {0};
     struct wire_batch ours;
-    bool found = false;
+    bool goes_on = true;
     int rc = 0;
     *out = LIKE_UNKNOWN;
-    for (size_t i = p->chunks_n; i-- > 0 && start < end && !found && rc == 0;) {
+    for (size_t i = p->chunks_n; i-- > 0 && start < end && goes_on && rc == 0;) {
         if (p->chunk[i].first >= end || p->chunk[i].end <= start)
             continue;
         bytes_clear(&data);
         rc = parts_batches(place, p, &p->chunk[i], &(struct salvage){0}, &data, err);
-        found = rc == 0 && find_last(bytes_slice(&data), start, end, &ours);
+        while (rc == 0 && goes_on && find_last(bytes_slice(&data), start, end, &ours)) {
+            rc = compare_batch(k, now, &ours, out, &goes_on, err);
+            end = ours.base_offset;
+        }
     }
-    if (found)
-        rc = compare_batch(k, now, &ours, out, err);
     bytes_free(&data);
     return rc;
 }

@@ -211,6 +211,7 @@ static void select_partition(struct manifest *m, struct manifest_partition *p, i
 {
     while (--history > 0 && p->next != NULL)
         drop_first(m, p);
+    p->was_replaced = p->next != NULL;
     manifest_drop_part(m, &p->next);
     if (with_cut && p->cut != NULL) {
         struct manifest_partition all = kept_with_cut(p);

@@ -168,11 +168,15 @@ static int send_rest(struct load *l, const struct bound *now, struct slice recor
     return rc != 0 ? rc : send_batches(l, now, records, err);
 }
 
-int load_partition(struct load *l, const struct manifest_partition *p, const struct bound *now,
+int load_partition(struct load *l, const struct manifest_topic *t, const struct bound *now,
                    struct err *err)
 {
+    const struct manifest_partition *p = &t->partition[now->partition];
     int64_t end = now->offset[BOUND_END];
+    bool erases = false;
     int rc = p->chunks_n == 0 ? load_empty(l, p, now, err) : 0;
+    if (rc == 0 && (end < p->end || now->offset[BOUND_START] < p->start))
+        rc = erasing_select(&l->erasing, l->place, t, now->partition, p, &erases, err);
     for (size_t i = 0; i < p->chunks_n && rc == 0; i++) {
         const struct manifest_chunk *c = &p->chunk[i];
         bool has_start = c->first < p->start && now->offset[BOUND_START] < p->start;
@@ -183,6 +187,8 @@ int load_partition(struct load *l, const struct manifest_partition *p, const str
             struct err why = *err;
             return err_set(err, rc, "%s; --skip-damaged restores what is intact", why.msg);
         }
+        if (rc == 0 && erases)
+            rc = erasing_filter(&l->erasing, &l->data, true, err);
         struct slice records = skip_before(bytes_slice(&l->data), p->start);
         if (rc == 0)
             rc = send_rest(l, now, records, err);

@@ -2,6 +2,7 @@
 #ifndef BACKUP_LOAD_H
 #define BACKUP_LOAD_H
 
+#include "backup/erasing.h"
 #include "backup/parts.h"
 
 struct load {
@@ -11,6 +12,7 @@ struct load {
     struct bytes data; /* of one file */
     size_t send_bytes; /* in one request; lowered when a node's journal is smaller. 0: default */
     struct salvage *salvage; /* NULL: a damaged file is an error */
+    struct erasing erasing;
     struct progress progress;
     uint64_t done, total; /* offsets */
     uint64_t sent;        /* records that were missing */
@@ -18,7 +20,7 @@ struct load {
 
 /* load.c: appends what the partition lacks, at the old offsets, and sets the start of its log. The
  * caller has made sure that it holds no other records. `now` has its start and end. */
-int load_partition(struct load *l, const struct manifest_partition *p, const struct bound *now,
+int load_partition(struct load *l, const struct manifest_topic *t, const struct bound *now,
                    struct err *err);
 
 /* load_offsets.c: commits the offsets for which the group has none yet. All items belong to one

@@ -69,6 +69,7 @@ void manifest_free(struct manifest *m)
     mem_free(m->topic);
     mem_free(m->garbage);
     mem_free(m->missing);
+    mem_free(m->erased);
     map_free(&m->by_name);
     arena_free(&m->arena);
     *m = (struct manifest){0};
@@ -121,6 +122,12 @@ void manifest_add_missing(struct manifest *m, const char *sentence)
 {
     MEM_ROOM(m->missing, m->missing_n, m->missing_cap, 16);
     m->missing[m->missing_n++] = arena_strdup(&m->arena, slice_str(sentence));
+}
+
+void manifest_add_erased(struct manifest *m, const char *key)
+{
+    MEM_ROOM(m->erased, m->erased_n, m->erased_cap, 16);
+    m->erased[m->erased_n++] = arena_strdup(&m->arena, slice_str(key));
 }
 
 static void throw_file(void *m, const struct manifest_file *f, const struct manifest_chunk *chunk)
@@ -243,6 +250,19 @@ int manifest_put(struct place *p, struct manifest_file *f, struct slice data, st
     f->size_bytes = data.n;
     manifest_digest(data, f->sha256);
     return p->put(p, f->name, data, err);
+}
+
+int manifest_put_chunk(struct place *p, const struct manifest_topic *t, int32_t partition,
+                       struct manifest_chunk *c, struct slice batches, struct err *err)
+{
+    struct manifest_file *f = &c->file;
+    manifest_digest(batches, f->sha256);
+    f->size_bytes = batches.n;
+    int n = snprintf(f->name, sizeof f->name, MANIFEST_TOPICS "%s/%s/%d/%020lld-%lld-%.8s.batches",
+                     t->name, t->id, partition, (long long)c->first, (long long)c->end, f->sha256);
+    if (n < 0 || (size_t)n >= sizeof f->name)
+        return err_set(err, ERR_LIMIT, "the name of the topic %s is too long", t->name);
+    return p->put(p, f->name, batches, err);
 }
 
 static void take_back(struct manifest *m, const char *file)

@@ -14,8 +14,9 @@ enum {
     FILE_NAME_BYTES = 512,
     DIGEST_TEXT_BYTES = 65,
 };
-#define MANIFEST_DONE "manifest.json"   /* of the last finished backup */
-#define MANIFEST_WORK "unfinished.json" /* of a running or interrupted backup */
+#define MANIFEST_DONE   "manifest.json"   /* of the last finished backup */
+#define MANIFEST_TOPICS "topics/"         /* the directory of all files with records */
+#define MANIFEST_WORK   "unfinished.json" /* of a running or interrupted backup */
 
 /* A file in the backup. An empty name means that there is none. */
 struct manifest_file {
@@ -60,6 +61,7 @@ struct manifest_partition {
     struct manifest_partition *cut;
     struct manifest_partition *next; /* owned, or NULL: the history that replaced this one */
     struct manifest_file groups;     /* the offsets of the groups when it was replaced */
+    bool was_replaced;               /* not stored: a restore has dropped `next` */
 };
 
 #define MANIFEST_COMPACTION "writ.compaction" /* without it `compact` keeps every value */
@@ -111,6 +113,8 @@ struct manifest {
     size_t garbage_n, garbage_cap;
     const char **missing; /* what the last run could not save, a sentence each */
     size_t missing_n, missing_cap;
+    const char **erased; /* the keys, in hexadecimal, of erasures that no file has records of */
+    size_t erased_n, erased_cap;
     struct map by_name; /* topic name -> its index + 1; see manifest_topic */
     size_t indexed_n;
     struct arena arena; /* owns all strings */
@@ -138,6 +142,7 @@ void manifest_sweep(struct manifest *m);
 /* Takes the files that the manifest names off the list of garbage. */
 void manifest_spare_used(struct manifest *m);
 void manifest_add_missing(struct manifest *m, const char *sentence);
+void manifest_add_erased(struct manifest *m, const char *key);
 /* Calls `visit` once for every file; chunk is NULL unless the file holds record batches. */
 typedef void manifest_visit(void *arg, const struct manifest_file *f,
                             const struct manifest_chunk *chunk);
@@ -146,6 +151,10 @@ void manifest_digest(struct slice data, char out[DIGEST_TEXT_BYTES]);
 
 /* Writes a file, and sets its size and digest in *f. */
 int manifest_put(struct place *p, struct manifest_file *f, struct slice data, struct err *err);
+/* Writes a file of batches for the offsets of *c, and sets c->file. The digest is part of the name,
+ * so that no file is ever replaced by other content. */
+int manifest_put_chunk(struct place *p, const struct manifest_topic *t, int32_t partition,
+                       struct manifest_chunk *c, struct slice batches, struct err *err);
 /* Writes a metadata file, such as the catalogue. The name is derived from the content, so the
  * file that the last manifest refers to is not overwritten. */
 int manifest_put_own(struct place *p, struct manifest *m, struct manifest_file *f, const char *what,

@@ -202,6 +202,8 @@ int manifest_write(struct place *p, const char *name, const struct manifest *m, 
         put_topic(&w, &m->topic[i]);
     json_end_array(&w);
     put_texts(&w, "missing", m->missing, m->missing_n);
+    if (m->erased_n > 0)
+        put_texts(&w, "erased", m->erased, m->erased_n);
     put_texts(&w, "garbage", m->garbage, m->garbage_n);
     json_end_object(&w);
     end_with_sum(&text);
@@ -422,6 +424,9 @@ static int read_all(struct reader *r, const char *name, struct err *err)
     uint32_t missing = member(r, 0, "missing");
     for (uint32_t i = optional_first(r, missing); i != JSON_NONE; i = json_sibling(d, missing, i))
         manifest_add_missing(m, json_type(d, i) == JSON_STRING ? json_cstr(d, i, &m->arena) : "");
+    uint32_t erased = member(r, 0, "erased");
+    for (uint32_t i = optional_first(r, erased); i != JSON_NONE; i = json_sibling(d, erased, i))
+        manifest_add_erased(m, json_type(d, i) == JSON_STRING ? json_cstr(d, i, &m->arena) : "");
     return r->bad ? err_set(err, ERR_CORRUPT, "%s is damaged", name) : 0;
 }
 

@@ -136,6 +136,8 @@ static int restore_all(struct restore *r)
     int exit = kept_select(&r->m, r->c);
     if (exit == 0)
         exit = restore_check(r);
+    if (exit == 0)
+        exit = restore_find_erasures(r);
     if (exit == 0 && r->beside)
         exit = refill_find_held(r);
     if (exit == 0 && !r->dry_run)
@@ -143,10 +145,13 @@ static int restore_all(struct restore *r)
     if (exit != 0)
         return exit;
     exit = restore_catalogue(r);
+    if (exit == 0 && !r->dry_run)
+        exit = restore_import_erasures(r);
     if (exit == 0)
         check_cuts(r);
     if (exit == 0 && restore_records(r, &err) != 0)
         exit = parts_fail(&err);
+    erasing_tell(&r->l.erasing, "Left out");
     if (exit == 0 && r->beside)
         restore_tell_lost_tier(r);
     return finish(r, exit);
@@ -181,6 +186,7 @@ int restore_run(struct cli *c)
         exit = restore_all(&r);
     r.l.place->close(r.l.place);
     kafka_close(&r.l.k);
+    erasing_free(&r.l.erasing);
     saved_close(&r.saved);
     manifest_free(&r.m);
     mem_free(r.state);

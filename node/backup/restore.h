@@ -43,6 +43,8 @@ struct restore {
 int restore_check(struct restore *r);
 
 /* restore_catalogue.c */
+/* For an idempotent request, which is repeated while the controller changes. */
+int restore_post(struct restore *r, const char *path, const struct bytes *body, struct answer *a);
 /* Sends one list of units. The caller frees *a. */
 int restore_send_units(struct restore *r, struct slice units, bool dry_run, struct answer *a);
 /* Sends all of the archive, and sets the state of each topic. */
@@ -68,6 +70,12 @@ int refill_end(struct restore *r, size_t i, const bool *filled, bool adopts, str
  * ended in the backup, and reports those that it cannot end. `before` has its earlier bounds. */
 int restore_end_transactions(struct restore *r, const struct manifest_partition *p,
                              const struct bound *before, struct err *err);
+
+/* restore_erasures.c */
+/* After restore_check: collects the erasures that the backup's files may still have records of. */
+int restore_find_erasures(struct restore *r);
+/* After restore_catalogue: makes them known to the cluster. */
+int restore_import_erasures(struct restore *r);
 
 /* restore_failure.c */
 /* Reports something that could not be restored. The run continues, and ends with an error. */

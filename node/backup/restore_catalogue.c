@@ -12,8 +12,7 @@ struct report_lists {
     bool has_keys, added_producer;
 };
 
-/* Every piece is idempotent, so it is retried if the controller changes. */
-static int post(struct restore *r, const char *path, const struct bytes *body, struct answer *a)
+int restore_post(struct restore *r, const char *path, const struct bytes *body, struct answer *a)
 {
     int64_t since_ms = clock_monotonic_ms();
     int exit;
@@ -33,7 +32,7 @@ int restore_send_units(struct restore *r, struct slice units, bool dry_run, stru
                  r->beside ? "true" : "false");
     bytes_add_slice(&body, units);
     bytes_add_u8(&body, '}');
-    int exit = post(r, "/v1/restore/catalogue", &body, a);
+    int exit = restore_post(r, "/v1/restore/catalogue", &body, a);
     bytes_free(&body);
     return exit;
 }
@@ -126,7 +125,7 @@ static int send_piece(struct restore *r, enum archive_piece kind, const struct b
     const cJSON *item;
     if (kind == ARCHIVE_REGISTRY && r->dry_run)
         return 0;
-    int exit = kind == ARCHIVE_REGISTRY ? post(r, "/v1/restore/registry", body, &a)
+    int exit = kind == ARCHIVE_REGISTRY ? restore_post(r, "/v1/restore/registry", body, &a)
                                         : restore_send_units(r, bytes_slice(body), r->dry_run, &a);
     if (exit == 0 && a.status / 100 != 2)
         exit = answer_tell(&a);

@@ -132,13 +132,13 @@ static void count_lacking(struct restore *r, const struct manifest_topic *t,
     r->l.sent += n;
 }
 
-static int restore_partition(struct restore *r, const struct manifest_partition *p,
+static int restore_partition(struct restore *r, const struct manifest_topic *t,
                              const struct bound *now, struct err *err)
 {
     struct salvage s = {0};
     struct err why;
     r->l.salvage = cli_flag(r->c, "skip-damaged") ? &s : NULL;
-    int rc = load_partition(&r->l, p, now, err);
+    int rc = load_partition(&r->l, t, now, err);
     r->l.salvage = NULL;
     if (s.lost > 0) {
         (void)err_set(
@@ -225,7 +225,7 @@ static int load_topic(struct restore *r, size_t i, const struct target *to,
         if (rc == 0 && r->l.splits)
             rc = load_gap(&r->l, &t->partition[k], &now, err);
         if (rc == 0)
-            rc = restore_partition(r, &t->partition[k], &now, err);
+            rc = restore_partition(r, t, &now, err);
         if (rc == 0 && r->held[i])
             rc = restore_end_transactions(r, &t->partition[k], &to->bound[k], err);
     }

@@ -131,7 +131,9 @@ static void warn_unmatched(const struct save *s)
 static int save_all(struct save *s)
 {
     struct err err = {0};
-    int exit = take_cut(s, &err) != 0 ? parts_fail(&err) : read_catalogue(s);
+    int exit = save_read_erasures(s);
+    if (exit == 0)
+        exit = take_cut(s, &err) != 0 ? parts_fail(&err) : read_catalogue(s);
     if (exit != 0)
         return exit;
     if (s->only == NULL)
@@ -150,6 +152,8 @@ static int save_all(struct save *s)
     if (rc == 0 && s->surplus != NULL)
         surplus_withhold(s);
     progress_end(&s->progress);
+    if (rc == 0)
+        rc = save_apply_erasures(s, &err);
     if (rc == 0)
         rc = save_commit(s, &err);
     return rc != 0 ? parts_fail(&err) : 0;
@@ -320,6 +324,7 @@ static int save_begin(struct save *s, const char *where, bool writes)
 static void save_end(struct save *s)
 {
     s->place->close(s->place);
+    erasing_free(&s->erasing);
     cut_free(&s->cut);
     kafka_close(&s->k);
     manifest_free(&s->m);
@@ -341,10 +346,17 @@ int backup_run(struct cli *c)
     if (verify && cli_flag(c, "repair"))
         return cli_usage(c,
                          "--verify cannot be combined with --repair, which reads every file too");
+    s.only_erases = cli_value(c, "erasures") != NULL;
+    if (s.only_erases && (verify || cli_flag(c, "repair") || cli_flag(c, "secrets") ||
+                          cli_flag(c, "forget-deleted") || cli_flag(c, "forget-lost") ||
+                          cli_value(c, "topic") != NULL))
+        return cli_usage(c, "--erasures only removes records, and takes no other option");
     int exit = save_begin(&s, where, !verify);
     if (exit != 0)
         return exit;
-    exit = verify ? verify_run(s.place, c) : save_run(&s, where);
+    exit = verify          ? verify_run(s.place, c)
+           : s.only_erases ? save_only_erase(&s, where)
+                           : save_run(&s, where);
     save_end(&s);
     return exit;
 }

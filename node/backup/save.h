@@ -3,6 +3,7 @@
 #define BACKUP_SAVE_H
 
 #include "backup/cut.h"
+#include "backup/erasing.h"
 #include "backup/kept.h"
 
 struct save {
@@ -37,7 +38,9 @@ struct save {
     bool audit_incomplete;  /* cuts may be unknown */
     cJSON *changes;         /* the items of /v1/histories */
     struct map changes_by_topic;
-    size_t refused; /* entries of m.missing not caused by unavailable nodes */
+    struct erasing erasing;
+    bool only_erases; /* --erasures: the run saves nothing, so the backup keeps its time */
+    size_t refused;   /* entries of m.missing not caused by unavailable nodes */
 };
 
 struct save_topic {
@@ -129,6 +132,14 @@ int save_tolerate(struct save *s, int rc, bool *damaged, struct err *err);
 int save_check_file(struct save *s, const struct manifest_file *f, bool *damaged, struct err *err);
 /* Discards the damaged files that hold no records, so that this run writes them again. */
 int save_check_own_files(struct save *s, struct err *err);
+
+/* save_erasures.c */
+/* Before any record is read. Returns an exit code. */
+int save_read_erasures(struct save *s);
+/* After all are saved: rewrites the files that have erased records. */
+int save_apply_erasures(struct save *s, struct err *err);
+/* writ backup --erasures. Returns an exit code. */
+int save_only_erase(struct save *s, const char *where);
 
 /* save_audit.c */
 /* Whether the cluster was recovered or otherwise rolled back since the last run. */

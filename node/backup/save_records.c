@@ -157,15 +157,8 @@ static int find_markers(struct copy *c, struct err *err)
 static int write_chunk(struct copy *c, struct err *err)
 {
     struct manifest_chunk *k = &c->chunk;
-    /* The digest is part of the name, so that no file is ever replaced by other content. */
-    manifest_digest(bytes_slice(&c->records), k->file.sha256);
-    k->file.size_bytes = c->records.n;
-    int n = snprintf(k->file.name, sizeof k->file.name, "topics/%s/%s/%d/%020lld-%lld-%.8s.batches",
-                     c->t->name, c->t->id, c->bound->partition, (long long)k->first,
-                     (long long)k->end, k->file.sha256);
-    if (n < 0 || (size_t)n >= sizeof k->file.name)
-        return err_set(err, ERR_LIMIT, "the name of the topic %s is too long", c->t->name);
-    int rc = c->s->place->put(c->s->place, k->file.name, bytes_slice(&c->records), err);
+    int rc = manifest_put_chunk(c->s->place, c->t, c->bound->partition, k, bytes_slice(&c->records),
+                                err);
     if (rc != 0)
         return rc;
     *manifest_add_chunk(c->p) = *k;

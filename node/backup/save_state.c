@@ -37,7 +37,7 @@ int save_open(struct save *s, struct err *err)
         rc = rc == ERR_CORRUPT ? ERR_NOT_FOUND : rc;
     }
     const char *base = s->m.run;
-    if (rc == 0 && continues(&work, &s->m)) {
+    if (rc == 0 && !s->only_erases && continues(&work, &s->m)) {
         struct manifest done = s->m;
         base = arena_strdup(&work.arena, slice_str(base));
         s->m = work;
@@ -83,9 +83,11 @@ int save_claim(struct save *s, const char *cluster_id, const char *source, struc
         bytes_free(&text);
     }
     m->run = arena_printf(&m->arena, "%08x%08x", randombytes_random(), randombytes_random());
-    m->began_ms = clock_now_ms();
-    m->finished_ms = 0;
-    m->missing_n = 0;
+    if (!s->only_erases) {
+        m->began_ms = clock_now_ms();
+        m->finished_ms = 0;
+        m->missing_n = 0;
+    }
     int rc = save_checkpoint(s, true, err);
     return rc != 0 || s->place->guard == NULL ? rc : confirm_base(s, err);
 }
@@ -132,7 +134,7 @@ int save_commit(struct save *s, struct err *err)
     size_t garbage_n = m->garbage_n;
     /* A run that claims the backup from now on starts from a manifest without this garbage. */
     int rc = save_checkpoint(s, true, err);
-    m->finished_ms = clock_now_ms();
+    m->finished_ms = s->only_erases ? m->finished_ms : clock_now_ms();
     if (rc == 0)
         rc = manifest_write(s->place, MANIFEST_DONE, m, err);
     if (rc == 0)

@@ -151,7 +151,8 @@ static int run_read(struct cli *c)
 
 static int run_backup(struct cli *c)
 {
-    return cli_flag(c, "verify") ? backup_run(c) : alone_run(c, backup_run, NULL);
+    bool needs_no_node = cli_flag(c, "verify") || cli_value(c, "erasures");
+    return needs_no_node ? backup_run(c) : alone_run(c, backup_run, NULL);
 }
 
 /* These commands parse their own arguments and print their own help. */

@@ -1,0 +1,223 @@
+#include "backup/erased.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "catalogue/erasure_list.h"
+
+enum { RECORDS_MAX_BYTES = 128 << 20 }; /* of one batch, uncompressed */
+
+void erased_free(struct erased *e)
+{
+    mem_free(e->subject_end);
+    mem_free(e->range);
+    mem_free(e->reach);
+    map_free(&e->last_by_key);
+    subject_set_free(&e->subjects);
+    record_subjects_free(&e->found);
+    record_ids_free(e->ids);
+    wire_filter_free(&e->filter);
+    *e = (struct erased){0};
+}
+
+/* ---- selecting a source ---- */
+
+/* The saved batches have the epochs of the ranges only if the topic was never restored. */
+static void add_ranges(struct erased *e, const struct erasure_topic *t,
+                       const struct erasure_partition *p)
+{
+    bool same_epochs = memcmp(&t->id, &e->source.saved_id, sizeof t->id) == 0 &&
+                       memcmp(&t->id, &t->origin, sizeof t->id) == 0;
+    for (size_t i = 0; i < p->range_n; i++) {
+        MEM_ROOM(e->range, e->range_n, e->range_cap, 16);
+        e->range[e->range_n] = p->range[i];
+        if (!same_epochs)
+            e->range[e->range_n].leader_epoch = ERASED_EPOCH_UNKNOWN;
+        e->range_n++;
+    }
+}
+
+static bool has_gap(const struct view_erasure *erasure, struct slice topic)
+{
+    for (size_t i = 0; i < erasure->gaps_n; i++)
+        if (slice_eq(erasure->gap[i].topic, topic))
+            return true;
+    return false;
+}
+
+/* Adds what the erasure says about the source, and returns the offset below which its subject's
+ * records are erased. A restored topic has an entry for each of its IDs. */
+static int64_t take_erasure(struct erased *e, const struct view_erasure *erasure)
+{
+    const struct erased_source *s = &e->source;
+    const struct erasure_topic *own = erasure_topic_by_id(erasure, &s->saved_id);
+    struct erasure_topic saved = {.id = s->saved_id,
+                                  .origin = s->topic->origin,
+                                  .created_ms = s->topic->created_ms,
+                                  .name = s->topic->name};
+    bool is_listed = false, is_covered = false;
+    int64_t end = 0;
+    for (const struct erasure_topic *t = erasure->topic; t < erasure->topic + erasure->topics_n;
+         t++) {
+        if (own != NULL ? t != own : !erasure_topics_are_related(t, &saved))
+            continue;
+        const struct erasure_partition *p = erasure_partition_of(t, s->partition);
+        is_listed = true;
+        e->item = t->subject.n > 0 ? t->subject : e->item; /* the saved contract may be older */
+        if (p == NULL)
+            continue;
+        add_ranges(e, t, p);
+        end = p->end > end ? p->end : end;
+        is_covered = true;
+    }
+    e->is_covered |= is_covered;
+    if (!erasure->has_digest || (!is_listed && !erasure->all_topics))
+        return 0;
+    if ((s->saved_ms > 0 && s->saved_ms <= erasure->created_ms) ||
+        (is_listed ? s->is_replaced : s->is_deleted && saved.created_ms <= erasure->created_ms))
+        end = INT64_MAX;
+    e->is_searched &= end == 0 || (is_covered && !has_gap(erasure, saved.name));
+    return end;
+}
+
+static void begin(struct erased *e)
+{
+    e->ids = record_ids_new();
+    e->subject_end = mem_zalloc(e->erasures_n + 1, sizeof *e->subject_end);
+    e->filter.max_bytes = RECORDS_MAX_BYTES;
+    e->filter.ctx = e;
+    for (size_t i = 0; i < e->erasures_n; i++)
+        if (e->erasure[i]->has_digest)
+            subject_set_add(&e->subjects, e->erasure[i]->salt, e->erasure[i]->digest, i);
+}
+
+bool erased_select(struct erased *e, const struct erased_source *source)
+{
+    ASSERT(e->view != NULL && source->topic != NULL && source->partition >= 0);
+    bool has_ends = false;
+    if (e->ids == NULL)
+        begin(e);
+    e->source = *source;
+    e->item = record_subject_item(e->view, source->topic);
+    e->range_n = 0;
+    e->is_searched = true;
+    e->is_covered = false;
+    map_free(&e->last_by_key);
+    map_init(&e->last_by_key, (uint64_t)(uintptr_t)e);
+    for (size_t i = 0; i < e->erasures_n; i++) {
+        e->subject_end[i] = take_erasure(e, e->erasure[i]);
+        has_ends |= e->subject_end[i] > 0;
+    }
+    e->reach = mem_realloc(e->reach, (e->range_n + 1) * sizeof *e->reach);
+    erased_ranges_sort(e->range, e->range_n);
+    erased_ranges_index(e->range, e->range_n, e->reach);
+    e->has_subjects = has_ends && e->item.n > 0;
+    if (e->has_subjects)
+        record_ids_select_item(e->ids, e->view, source->topic, e->item);
+    bool removes = e->has_subjects || e->range_n > 0;
+    e->needs_all_keys = view_is_object_store(source->topic)
+                            ? e->is_covered
+                            : removes && source->topic->compaction.on;
+    return removes || e->needs_all_keys;
+}
+
+static struct partition_erasures selected_ranges(const struct erased *e)
+{
+    return (struct partition_erasures){.range = e->range, .range_n = e->range_n, .reach = e->reach};
+}
+
+bool erased_overlaps(const struct erased *e, int64_t first, int64_t end)
+{
+    struct partition_erasures ranges = selected_ranges(e);
+    size_t i = erasures_find(&ranges, first);
+    return i < e->range_n && e->range[i].first < end;
+}
+
+/* ---- records ---- */
+
+static bool has_erased_subject(struct erased *e, const struct wire_batch *b,
+                               const struct wire_record *r)
+{
+    record_subjects_read(e->ids, e->item, e->source.partition, b, r, &e->found);
+    for (size_t i = 0; i < e->found.certain_n; i++) {
+        const struct subject_digest *d;
+        for (size_t at = 0; (d = subject_set_next(&e->subjects, e->found.id[i], &at)) != NULL;)
+            if (wire_record_offset(b, r) < e->subject_end[d->tag])
+                return true;
+    }
+    return false;
+}
+
+static bool is_erased(struct erased *e, const struct wire_batch *b, const struct wire_record *r)
+{
+    struct partition_erasures ranges = selected_ranges(e);
+    e->found.is_unreadable = false;
+    return erasures_contain(&ranges, wire_record_offset(b, r), b->partition_leader_epoch,
+                            wire_record_visible_time(b, r)) ||
+           (e->matches_subjects && has_erased_subject(e, b, r));
+}
+
+/* A tombstone in an object store stands for an attachment that the cluster has removed. */
+static int note_key(void *ctx, const struct wire_batch *b, const struct wire_record *r,
+                    struct wire_replacement *unused)
+{
+    (void)unused;
+    struct erased *e = ctx;
+    uintptr_t offset = (uintptr_t)wire_record_offset(b, r);
+    bool ends_key =
+        (r->value.p == NULL && view_is_object_store(e->source.topic)) || is_erased(e, b, r);
+    if (r->key.p != NULL && ends_key && offset > (uintptr_t)map_get(&e->last_by_key, r->key))
+        map_put(&e->last_by_key, r->key, (void *)offset);
+    return WIRE_FILTER_KEEP;
+}
+
+static int decide(void *ctx, const struct wire_batch *b, const struct wire_record *r,
+                  struct wire_replacement *unused)
+{
+    (void)unused;
+    struct erased *e = ctx;
+    if (is_erased(e, b, r) ||
+        (r->key.p != NULL &&
+         (uintptr_t)wire_record_offset(b, r) < (uintptr_t)map_get(&e->last_by_key, r->key))) {
+        e->dropped++;
+        return WIRE_FILTER_DROP;
+    }
+    e->unreadable += e->found.is_unreadable;
+    return WIRE_FILTER_KEEP;
+}
+
+static int pass(struct erased *e, wire_filter_fn *visit, struct slice batches, struct bytes *out,
+                struct err *err)
+{
+    e->filter.decide = visit;
+    while (batches.n > 0) {
+        struct wire_batch b;
+        int rc = wire_batch_parse(batches, &b, err);
+        if (rc != 0)
+            return rc;
+        if (!e->matches_subjects && !e->needs_all_keys &&
+            !erased_overlaps(e, b.base_offset, wire_batch_last_offset(&b) + 1))
+            bytes_add_slice(out, b.bytes);
+        else if ((rc = wire_batch_filter(&e->filter, &b, out, err)) != 0)
+            return err_wrap(err, "offset %lld", (long long)b.base_offset);
+        batches = slice_from(batches, b.bytes.n);
+    }
+    return 0;
+}
+
+int erased_note_keys(struct erased *e, struct slice batches, struct err *err)
+{
+    ASSERT(e->needs_all_keys);
+    struct bytes unchanged = {0};
+    e->matches_subjects = e->has_subjects;
+    int rc = pass(e, note_key, batches, &unchanged, err);
+    bytes_free(&unchanged);
+    return rc;
+}
+
+int erased_filter(struct erased *e, struct slice batches, bool matches_subjects, struct bytes *out,
+                  struct err *err)
+{
+    ASSERT(e->ids != NULL);
+    e->matches_subjects = matches_subjects && e->has_subjects;
+    return pass(e, decide, batches, out, err);
+}

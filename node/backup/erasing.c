@@ -1,0 +1,195 @@
+#include "backup/erasing.h"
+
+#include "backup/kept.h"
+#include "base/check.h"
+#include "base/codec.h"
+#include "base/mem.h"
+#include "os/files.h"
+
+enum { LIST_MAX_BYTES = 1 << 30 };
+
+void erasing_free(struct erasing *e)
+{
+    erased_free(&e->erased);
+    erasure_list_free(e->list);
+    mem_free((void *)e->chosen);
+    bytes_free(&e->scratch);
+    *e = (struct erasing){0};
+}
+
+size_t erasing_known(const struct erasing *e)
+{
+    return e->list != NULL ? erasure_list_n(e->list) : 0;
+}
+
+/* ---- lists ---- */
+
+static int add_text(struct erasing *e, struct slice text, const char *source)
+{
+    struct err err;
+    ASSERT(e->chosen == NULL);
+    e->list = e->list != NULL ? e->list : erasure_list_new();
+    return erasure_list_read(e->list, text, &err) == 0
+               ? 0
+               : cli_fail(CLI_REFUSED, "%s is not a valid list of erasures: %s", source, err.msg);
+}
+
+int erasing_add_cluster(struct erasing *e, const struct cli *c)
+{
+    struct answer a = {0};
+    int exit = answer_any(c, "GET", "/v1/erasures/export", NULL, &a);
+    if (exit == 0 && a.status / 100 == 2)
+        exit = add_text(e, bytes_slice(&a.body), "the response of the cluster");
+    else if (exit == 0 && a.status != 404) /* an earlier release has no erasures */
+        exit = answer_tell(&a);
+    answer_free(&a);
+    return exit;
+}
+
+int erasing_add_options(struct erasing *e, const struct cli *c)
+{
+    const char *path;
+    int exit = 0;
+    for (size_t i = 0; exit == 0 && (path = cli_value_at(c, "erasures", i)) != NULL; i++) {
+        struct err err;
+        bytes_clear(&e->scratch);
+        exit = file_read(path, LIST_MAX_BYTES, &e->scratch, &err) != 0
+                   ? cli_fail(CLI_USAGE, "%s", err.msg)
+                   : add_text(e, bytes_slice(&e->scratch), path);
+    }
+    return exit;
+}
+
+/* The files have none of its records, so a damaged list need not stop anything. */
+int erasing_add_location(struct erasing *e, struct place *p)
+{
+    struct erasure_list *trial = erasure_list_new();
+    struct err err;
+    bytes_clear(&e->scratch);
+    int rc = p->get(p, ERASING_FILE, LIST_MAX_BYTES, &e->scratch, &err);
+    if (rc == 0)
+        rc = erasure_list_read(trial, bytes_slice(&e->scratch), &err);
+    erasure_list_free(trial);
+    if (rc == ERR_UNAVAILABLE)
+        return parts_fail(&err);
+    if (rc != 0 && rc != ERR_NOT_FOUND)
+        (void)fprintf(stderr, "Warning: " ERASING_FILE " of the backup is ignored: %s.\n", err.msg);
+    return rc == 0 ? add_text(e, bytes_slice(&e->scratch), ERASING_FILE) : 0;
+}
+
+int erasing_store_list(const struct erasing *e, struct place *p, struct err *err)
+{
+    struct bytes text = {0};
+    erasure_list_write(e->list, &text);
+    int rc = p->put(p, ERASING_FILE, bytes_slice(&text), err);
+    bytes_free(&text);
+    return rc;
+}
+
+/* ---- the erasures that a manifest has completed ---- */
+
+static const char *key_text(const struct view_erasure *erasure, struct bytes *out)
+{
+    bytes_clear(out);
+    hex_add(out, slice_of(erasure->key, sizeof erasure->key));
+    return bytes_cstr(out);
+}
+
+static struct map completed_keys(const struct manifest *m)
+{
+    struct map keys;
+    map_init(&keys, 0);
+    for (size_t i = 0; i < m->erased_n; i++)
+        map_put(&keys, slice_str(m->erased[i]), (void *)m);
+    return keys;
+}
+
+size_t erasing_choose(struct erasing *e, const struct manifest *m, bool all)
+{
+    ASSERT(e->chosen == NULL);
+    struct map completed = completed_keys(m);
+    size_t n = 0;
+    e->chosen = (const struct view_erasure **)mem_zalloc(erasing_known(e) + 1, sizeof(void *));
+    for (size_t i = 0; i < erasing_known(e); i++) {
+        const struct view_erasure *erasure = erasure_list_at(e->list, i);
+        if (all || map_get(&completed, slice_str(key_text(erasure, &e->scratch))) == NULL)
+            e->chosen[n++] = erasure;
+    }
+    map_free(&completed);
+    e->erased.erasure = e->chosen;
+    return e->erased.erasures_n = n;
+}
+
+void erasing_note_done(const struct erasing *e, struct manifest *m)
+{
+    struct map completed = completed_keys(m);
+    struct bytes text = {0};
+    for (size_t i = 0; i < e->erased.erasures_n; i++) {
+        const char *key = key_text(e->chosen[i], &text);
+        if (e->chosen[i]->done_ms > 0 && map_get(&completed, slice_str(key)) == NULL)
+            manifest_add_erased(m, key);
+    }
+    map_free(&completed);
+    bytes_free(&text);
+}
+
+/* ---- files ---- */
+
+static int note_keys(struct erasing *e, struct place *place, const struct manifest_partition *p,
+                     struct err *err)
+{
+    struct manifest_partition all = kept_with_cut(p);
+    int rc = 0;
+    all.withheld_n = 0;
+    for (size_t i = 0; i < all.chunks_n && rc == 0; i++) {
+        bytes_clear(&e->scratch);
+        rc = parts_batches(place, &all, &all.chunk[i], &(struct salvage){0}, &e->scratch, err);
+        if (rc == 0)
+            rc = erased_note_keys(&e->erased, bytes_slice(&e->scratch), err);
+    }
+    mem_free(all.chunk);
+    return rc;
+}
+
+int erasing_select(struct erasing *e, struct place *place, const struct manifest_topic *t,
+                   int32_t partition, const struct manifest_partition *p, bool *erases,
+                   struct err *err)
+{
+    struct erased_source source = {.partition = partition,
+                                   .saved_ms = e->saved_ms,
+                                   .is_deleted = t->deleted,
+                                   .is_replaced = p->next != NULL || p->was_replaced};
+    size_t n;
+    *erases = false;
+    if (e->erased.erasures_n == 0 || (p->chunks_n == 0 && p->cut == NULL))
+        return 0;
+    source.topic = view_topic_by_name(e->erased.view, slice_str(t->name));
+    if (source.topic == NULL || source.topic->deleted)
+        return err_set(err, ERR_CORRUPT, "the backup's catalogue lacks the topic %s", t->name);
+    (void)base64url_get(slice_str(t->id), source.saved_id.bytes, sizeof source.saved_id.bytes, &n);
+    *erases = erased_select(&e->erased, &source);
+    return *erases && e->erased.needs_all_keys ? note_keys(e, place, p, err) : 0;
+}
+
+int erasing_filter(struct erasing *e, struct bytes *batches, bool matches_subjects, struct err *err)
+{
+    bytes_clear(&e->scratch);
+    int rc = erased_filter(&e->erased, bytes_slice(batches), matches_subjects, &e->scratch, err);
+    struct bytes filtered = e->scratch;
+    e->scratch = *batches;
+    *batches = filtered;
+    return rc;
+}
+
+void erasing_tell(const struct erasing *e, const char *outcome)
+{
+    unsigned long long dropped = e->erased.dropped, unreadable = e->erased.unreadable;
+    if (dropped > 0)
+        (void)fprintf(stderr, "%s: %llu erased %s.\n", outcome, dropped,
+                      dropped == 1 ? "record" : "records");
+    if (unreadable > 0)
+        (void)fprintf(stderr,
+                      "Warning: %llu saved %s cannot be decoded, and may be about an erased "
+                      "person.\n",
+                      unreadable, unreadable == 1 ? "record" : "records");
+}

@@ -1,0 +1,70 @@
+/* Keeps a restore from bringing back records that were erased after the backup was made. */
+#include "backup/restore.h"
+
+#include "base/codec.h"
+
+#include <unistd.h>
+
+static bool states_personal_data(const struct view *v)
+{
+    for (size_t i = 0; i < v->topics_n; i++) {
+        const struct contract *c = view_topic_at(v, i)->contract;
+        if (c != NULL && c->personal.mode != PERSONAL_UNSTATED)
+            return true;
+    }
+    return false;
+}
+
+/* Records of any topic can be erased by offset. But a script that restores a cluster with no sign
+ * of this feature gets no new output. */
+static void warn_without_list(const struct restore *r)
+{
+    if (cli_value(r->c, "erasures") != NULL ||
+        slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id) ||
+        (erasing_known(&r->l.erasing) == 0 && !states_personal_data(r->saved.view) &&
+         !isatty(STDERR_FILENO)))
+        return;
+    (void)fprintf(stderr,
+                  "Warning: records that the saved cluster erased after %s come back with this "
+                  "restore. To leave them out, give --erasures with " ERASING_FILE " of its newest "
+                  "backup, or with the output of writ erase export.\n",
+                  TIME_TEXT(r->m.began_ms));
+}
+
+int restore_find_erasures(struct restore *r)
+{
+    struct erasing *e = &r->l.erasing;
+    int exit = erasing_add_options(e, r->c);
+    if (exit == 0)
+        exit = erasing_add_cluster(e, r->c);
+    if (exit == 0)
+        exit = erasing_add_location(e, r->l.place);
+    if (exit != 0)
+        return exit;
+    warn_without_list(r);
+    size_t n = erasing_choose(e, &r->m, false);
+    e->erased.view = r->saved.view;
+    e->saved_ms = r->m.finished_ms;
+    if (r->dry_run && n > 0)
+        (void)printf("Would leave out the records of %zu %s.\n", n,
+                     n == 1 ? "erasure" : "erasures");
+    return 0;
+}
+
+int restore_import_erasures(struct restore *r)
+{
+    struct erasure_cursor at = {0};
+    struct bytes body = {0};
+    int exit = 0;
+    while (exit == 0 && erasing_known(&r->l.erasing) > 0 &&
+           erasure_list_write_piece(r->l.erasing.list, &at, &body)) {
+        struct answer a = {0};
+        exit = restore_post(r, "/v1/erasures/import", &body, &a);
+        if (exit == 0 && a.status / 100 != 2)
+            exit = answer_tell(&a);
+        answer_free(&a);
+        bytes_clear(&body);
+    }
+    bytes_free(&body);
+    return exit;
+}
