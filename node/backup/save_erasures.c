@@ -4,6 +4,8 @@
 
 #include "backup/saved.h"
 
+#include <fnmatch.h>
+
 struct rewrite {
     struct save *s;
     const struct manifest_topic *t;
@@ -79,8 +81,7 @@ static int rewrite_history(struct rewrite *w, struct manifest_partition *p, stru
 
 static void throw_listed(void *m, const char *name)
 {
-    if (slice_ends(slice_str(name), SLICE_LIT(".batches")) ||
-        slice_ends(slice_str(name), SLICE_LIT(".batches.part")))
+    if (fnmatch("*.batches", name, 0) == 0 || fnmatch("*.batches.part", name, 0) == 0)
         manifest_throw(m, name);
 }
 

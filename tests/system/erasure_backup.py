@@ -1,0 +1,154 @@
+"""Erased records leave a backup at its next run, and no restore brings them back."""
+import json
+import pathlib
+import shutil
+import sys
+
+from backup import Place, backup, restore, writ
+from link_node import LinkNode
+from marker_search import count_in, files_with
+from object_stores import SmallStore
+
+import node
+
+MARKER = "gone-4711"
+ON = ("--governance", "on")
+SUBJECT = {"index": ["/id"], "personal": {"mode": "label", "fields": ["/mail"], "subject": "/id"}}
+ACCEPT = ("--accept", "loses-records")
+
+
+def make(n, name, **more):
+    n.make_topic(name, value={"format": "json", "schema": {"type": "object"}}, **more)
+
+
+def send(n, topic, *people, key=None):
+    """One compressed batch. The person `ada` carries the marker."""
+    lines = [f"{key or who}|" + json.dumps({"id": who, "mail": (MARKER if who == "ada" else f"kept-{who}") + "x" * 100}) for who in people]
+    n.produce(topic, lines, "-K", "|", "-z", "gzip", "-X", "linger.ms=200")
+
+
+def people(n, topic):
+    return [(int(line.split(" ", 1)[0]), json.loads(line.split(" ", 1)[1])["id"]) for line in n.records(topic, "%o %s")]
+
+
+def erase_ada(n):
+    n.command("erase", "--subject", "ada", "--reference", "DSR-1", *ACCEPT)
+
+
+def chunks(where):
+    return {str(p) for p in pathlib.Path(where).rglob("*.batches")}
+
+
+def test_a_run_reaches_what_only_the_backup_has():
+    """Records that were cut, a deleted topic, a key's earlier value, and the files of a killed run."""
+    with Place() as place, LinkNode(*ON) as n:
+        for name in "live", "cut", "deleted", "untouched":
+            make(n, f"shop.{name}", **SUBJECT)
+        make(n, "shop.keyed", cleanup="compact", **SUBJECT)
+        make(n, "shop.other")
+        for name in "live", "cut", "deleted":
+            send(n, f"shop.{name}", "bob", "ada", "cy")
+        send(n, "shop.untouched", "bob")
+        send(n, "shop.keyed", "nobody", key="k")
+        send(n, "shop.keyed", "ada", key="k")
+        send(n, "shop.keyed", "bob")
+        backup(n, place / "b")
+        n.command("topic", "cut", "shop.cut", "--partition", "0", "--before", "3", *ACCEPT)
+        n.command("delete", "topic", "shop.deleted", *ACCEPT)
+        backup(n, place / "b")
+        stray = next(name for name in chunks(place / "b") if "shop.live" in name)
+        shutil.copy(stray, stray + ".part")
+        assert len(files_with(MARKER, place / "b")) == 5
+        untouched = {name for name in chunks(place / "b") if "shop.untouched" in name}
+
+        erase_ada(n)
+        assert "Removed from the backup" in backup(n, place / "b").stderr
+        assert files_with(MARKER, place / "b") == [] and untouched <= chunks(place / "b")
+        assert "erased" not in backup(n, place / "b").stderr
+        assert "Whole" in writ("backup", place / "b", "--verify").stdout
+        with LinkNode(*ON) as new:
+            restore(new, place / "b", "--with-cut")
+            for name in "live", "cut", "deleted":
+                assert people(new, f"shop.{name}") == [(0, "bob"), (2, "cy")], name
+            assert people(new, "shop.keyed") == [(2, "bob")]
+            assert files_with(MARKER, new.data) == []
+            assert "DSR-1" in new.command("erase", "list").stdout
+
+
+def test_an_older_backup_brings_nothing_back():
+    with Place() as place, LinkNode(*ON) as n:
+        make(n, "shop.people")  # the backup's contract names no subject yet
+        make(n, "shop.secrets")
+        send(n, "shop.people", "ada", "bob")
+        send(n, "shop.people", "cy", "ada")
+        send(n, "shop.secrets", "bob")
+        send(n, "shop.secrets", "ada")
+        backup(n, place / "old")
+        make(n, "shop.people", **SUBJECT)
+        backup(n, place / "marked")
+        n.command("topic", "cut", "shop.people", "--partition", "0", "--before", "2", *ACCEPT)  # no search finds offset 0
+        erase_ada(n)
+        n.command("erase", "shop.secrets", "--partition", "0", "--offsets", "1", *ACCEPT)
+        send(n, "shop.people", "ada")  # she returns
+        backup(n, place / "new")
+        listed = place / "new/erasures.json"
+        assert "ada" not in pathlib.Path(listed).read_text()
+
+        def check(restored):
+            assert people(restored, "shop.people") == [(1, "bob"), (2, "cy")]
+            assert people(restored, "shop.secrets") == [(0, "bob")]
+
+        with LinkNode(*ON) as new:
+            assert "Left out: 3 erased records" in restore(new, place / "old", "--erasures", listed).stderr
+            check(new)
+            assert files_with(MARKER, new.data) == []
+            # The last batch is empty here, which is no sign of other records.
+            assert "Left as it is" not in restore(new, place / "old", "--beside").stderr
+            for name in "shop.people", "shop.secrets":  # the restored cluster has kept the list
+                new.command("delete", "topic", name, *ACCEPT)
+            restore(new, place / "old", "--beside")
+            check(new)
+        with LinkNode(*ON) as new:
+            assert "--erasures" in restore(new, place / "marked").stderr
+            assert len(people(new, "shop.people")) == 4
+        with LinkNode(*ON) as new:
+            restore(new, place / "new", "--erasures", listed)
+            assert people(new, "shop.people") == [(2, "cy"), (4, "ada")]
+
+        before = writ("backup", place / "old", "--verify").stdout.split("as of")[1]
+        assert "Applied 2 erasures" in writ("backup", place / "old", "--erasures", listed).stdout
+        assert files_with(MARKER, place / "old") == []
+        assert writ("backup", place / "old", "--verify").stdout.split("as of")[1] == before
+        assert writ("backup", place / "old", "--erasures", place / "old/manifest.json", check=False).returncode == 1
+
+
+def test_a_damaged_file_is_named_until_it_is_repaired():
+    with Place() as place, LinkNode(*ON) as n:
+        make(n, "shop.people", **SUBJECT)
+        send(n, "shop.people", "bob", "ada")
+        backup(n, place / "b")
+        with open(*chunks(place / "b"), "ab") as f:
+            f.write(b"!")
+        erase_ada(n)
+        for _ in range(2):
+            done = backup(n, place / "b", check=False)
+            assert done.returncode == 1 and "the removal of erased records from shop.people/0" in done.stderr, done
+        backup(n, place / "b", "--repair")
+        assert files_with(MARKER, place / "b") == []
+
+
+def test_a_bucket():
+    with SmallStore() as store, LinkNode(*ON) as n:
+        make(n, "shop.people", **SUBJECT)
+        send(n, "shop.people", "bob", "ada")
+        backup(n, store.settings["tier-store"], env=store.env)
+        saved = next(name for name in store.sizes() if name.endswith(".batches"))
+        store.write("topics/shop.people/stray.batches", store.read(saved))
+        assert count_in(store.read(saved), MARKER) == 1
+        erase_ada(n)
+        backup(n, store.settings["tier-store"], env=store.env)
+        assert not any(count_in(store.read(name), MARKER) for name in store.sizes())
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
