@@ -5,6 +5,7 @@
 #include "broker/coordinators/queue_shard.h"
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/compare_serve.h"
+#include "broker/partitions/erase.h"
 #include "broker/partitions/fetch_wait.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/history_start.h"
@@ -403,6 +404,7 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
     repair_step_all(b);
     scrub_step(b);
     tiering_step(b);
+    erase_step(b);
     waiters_tell(b);
     do {
         groups_step(b);

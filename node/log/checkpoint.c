@@ -206,6 +206,7 @@ bool log_checkpoint_wanted(const struct store *s, int64_t now_ms)
         return false;
     }
     return used > s->config.journal_total_bytes / 4 || (used && s->inherited) ||
+           s->wipe.wants_checkpoint || s->wipe.is_unsaved ||
            (s->names_wanted && used > s->config.journal_total_bytes / LOG_NAMES_PART) ||
            (used && !s->entries_n && now_ms - s->last_append_ms >= LOG_IDLE_CHECKPOINT_MS);
 }
@@ -247,6 +248,7 @@ void log_checkpoint_begin(struct store *s, uint64_t lsn)
     c->step = CHECKPOINT_WAIT;
     c->snapshot = s->snapshot++;
     s->inherited = s->names_wanted = s->runs_pause = false;
+    s->wipe.wants_checkpoint = s->wipe.is_unsaved = false;
     c->lsn = lsn;
     c->rows_below = s->row_serial + 1;
     c->items_n = c->items_issued = c->items_done = 0;

@@ -80,6 +80,29 @@ static bool is_young(const struct log_segment *g, const struct clean_rules *rule
     return rules->min_lag_ms && (!g->timed || time_ms - newest < rules->min_lag_ms);
 }
 
+int plog_clean_reach(struct plog *p, const struct clean_rules *rules, int64_t now_ms, int64_t *end)
+{
+    int64_t time_ms = log_time_ms(p->store, now_ms), young = -1;
+    const struct log_segment *g = &p->segment[log_segment_at(p, most(p->cleaned, p->start))];
+    while (g <= log_active(p) && !(g->size && is_young(g, rules, time_ms))) {
+        g++;
+    }
+    if (g > log_active(p)) {
+        return 0;
+    }
+    int e = g->timed && !g->belied && g->max_timestamp >= 0
+                ? plog_find_batch_time(p->store, p, time_ms - rules->min_lag_ms + 1, &young, NULL)
+                : 0;
+    *end = least(*end, least(most(young, g->base), log_segment_end(p, g)));
+    return e;
+}
+
+void plog_clean_force(struct plog *p, int64_t offset)
+{
+    plog_clean_request(p, offset);
+    p->clean_forced = least(offset, p->clean_goal);
+}
+
 /* True if no truncation is waiting to be journalled, which could undo earlier changes. */
 static bool is_settled(const struct plog *p)
 {
@@ -91,7 +114,7 @@ struct clean_need plog_clean_need(const struct plog *p, const struct clean_rules
 {
     int64_t time_ms = log_time_ms(p->store, now_ms), below = least(rules->below, p->stable.offset);
     int64_t from = most(p->cleaned, p->start);
-    struct clean_need need = {.from = from, .end = from};
+    struct clean_need need = {.from = from, .end = from, .keys_end = from};
     const struct log_segment *dirty = &p->segment[log_segment_at(p, from)];
     uint64_t clean_bytes = 0;
     if (p->store->time_doubted || !is_settled(p)) {
@@ -104,10 +127,15 @@ struct clean_need plog_clean_need(const struct plog *p, const struct clean_rules
             need.purges |=
                 g->horizon_ms && g->horizon_ms <= time_ms && g[1].base <= rules->purge_below;
         } else if (is_young(g, rules, time_ms)) {
+            if (p->clean_forced > need.end) {
+                need.dirty_bytes += g->size;
+                need.end = g[1].base;
+                need.keys_end = least(need.end, p->clean_forced);
+            }
             break;
         } else {
             need.dirty_bytes += g->size;
-            need.end = g[1].base;
+            need.end = need.keys_end = g[1].base;
         }
     }
     int64_t age_ms = from < p->end.offset ? time_ms - dirty->created_ms : 0;
@@ -163,7 +191,7 @@ struct clean_round *plog_clean_begin(struct plog *p, const struct clean_rules *r
         most(r->time_ms + least(rules->delete_retention_ms, LOG_CLEAN_HORIZON_MOST_MS), 1);
     r->start = p->start;
     r->from = need->from;
-    r->keys_end = need->supersedes ? need->end : need->from;
+    r->keys_end = need->supersedes ? need->keys_end : need->from;
     /* A tombstone's horizon may come from another replica. Purge it only after it was applied
      * here. */
     r->purge_below = least(rules->purge_below, p->cleaned);
@@ -173,10 +201,10 @@ struct clean_round *plog_clean_begin(struct plog *p, const struct clean_rules *r
     r->index_interval = (uint32_t)s->config.index_interval_bytes;
     r->epoch = log_epochs_copy(p);
     r->epochs_n = p->epochs_n;
-    take_inputs(r, p, r->keys_end);
+    take_inputs(r, p, need->supersedes ? need->end : need->from);
     r->next_generation = log_generations_take(s, (uint32_t)r->inputs_n);
     if (need->supersedes && p->cleaned >= p->clean_goal) {
-        p->clean_goal = need->end;
+        p->clean_goal = need->keys_end;
     }
     return r;
 }

@@ -26,6 +26,7 @@ int64_t clean_segment_ms(const struct clean_rules *rules);
 
 struct clean_need {
     int64_t from, end;    /* range of dirty segments that can be cleaned now */
+    int64_t keys_end;     /* the round is to clean up to here; `end` unless it is forced */
     uint64_t dirty_bytes; /* size of those segments */
     double dirty_ratio;
     int64_t late_ms; /* excess over max_lag_ms, for any reason; 0: met */
@@ -44,6 +45,12 @@ int64_t plog_purged_offset(const struct plog *p);
 void plog_set_purged_offset(struct store *s, struct plog *p, int64_t offset); /* journalled */
 /* Makes rounds due, regardless of the dirty ratio, until the log is cleaned up to `offset`. */
 void plog_clean_request(struct plog *p, int64_t offset);
+/* Lowers *end to the first batch that min_lag_ms still protects. No replica can have cleaned
+ * further, however its segments are divided. May read from the disk. */
+int plog_clean_reach(struct plog *p, const struct clean_rules *rules, int64_t now_ms, int64_t *end);
+/* As plog_clean_request, for a result of plog_clean_reach. The rounds do not wait until the rest of
+ * that segment is old enough. */
+void plog_clean_force(struct plog *p, int64_t offset);
 /* Has a round replaced the file that this range refers to, or is the range now in a hole? */
 bool plog_range_is_replaced(const struct plog *p, const struct plog_range *r);
 

@@ -129,6 +129,9 @@ int clean_batch_keys(struct clean_round *r, const struct wire_batch *b)
     walk_begin(r, b, &w);
     for (const struct keyed *k; (k = walk_next(r, &w));) {
         int64_t offset = wire_record_offset(b, &k->record);
+        if (offset >= r->keys_end) {
+            return 0;
+        }
         if (k->record.key.p && offset >= r->from && !clean_keys_put(&r->keys, k->key, offset)) {
             r->keys_end = offset;
             return 0;

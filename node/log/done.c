@@ -26,6 +26,12 @@ static void segment_gone(void *arg, const struct log_segment *g)
     remove_segment(x->ops, x->p, g->base, g->generation);
 }
 
+void log_trim_files(struct plog *p, struct disk_ops *ops)
+{
+    struct gone g = {p, ops};
+    log_plog_trim(p->store, p, segment_gone, &g);
+}
+
 /* The journal has the truncations up to p->generation_packed: their segments' files go. */
 static void remove_cut(struct plog *p, struct disk_ops *ops)
 {
@@ -93,8 +99,7 @@ static void touched_done(struct store *s, const struct log_touched *t, struct di
     if (p->start_packed > p->start) {
         p->start = p->start_packed;
         m = true;
-        struct gone g = {p, ops};
-        log_plog_trim(s, p, segment_gone, &g);
+        log_trim_files(p, ops);
     }
     if (m && moved) {
         moved(arg, p);

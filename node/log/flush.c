@@ -422,11 +422,26 @@ static void pack_group(struct store *s, const struct pack *k, int slot, int64_t 
     j->position += total;
     j->lsn += total;
     j->slot[slot].end_lsn = j->lsn;
+    if (j->position > j->slot[slot].used_bytes) {
+        j->slot[slot].used_bytes = j->position;
+    }
     s->group.active = true;
     s->group.end_lsn = j->lsn;
     s->stats.groups++;
     s->stats.group_bytes += total;
     log_pack_issue(s, before, ops);
+}
+
+/* An earlier file is free only when a later one is on disk. Returns true if a group was packed. */
+static bool pack_empty_group(struct store *s, int64_t now_ms, struct disk_ops *ops)
+{
+    struct pack k = {.header_bytes = LOG_GROUP_HEADER_BYTES};
+    bool last;
+    int slot = s->runs_n ? -1 : log_journal_place(s, pack_total(&k), &last);
+    if (slot >= 0) {
+        pack_group(s, &k, slot, now_ms, ops);
+    }
+    return slot >= 0;
 }
 
 void store_flush(struct store *s, int64_t now_ms, struct disk_ops *ops)
@@ -437,11 +452,12 @@ void store_flush(struct store *s, int64_t now_ms, struct disk_ops *ops)
     while (s->entries_n && log_entry_at(s, 0)->kind == LOG_NONE) {
         log_entry_drop(s, log_entry_at(s, 0)); /* what took it back stands behind it */
     }
+    log_wipe_step(s);
     log_runs_begin(s, now_ms, ops);
     if (!s->group.active) {
         bool snapshot = log_checkpoint_due(s, now_ms);
         if (!s->entries_n) {
-            if (snapshot) {
+            if ((s->wipe.leaves_file && pack_empty_group(s, now_ms, ops)) || snapshot) {
                 log_checkpoint_begin(s, s->journal.lsn);
             }
         } else {

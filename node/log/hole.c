@@ -33,6 +33,14 @@ static int locate(struct store *s, struct plog *p, struct log_segment *g, struct
                             log_readable(p, g, &p->stable), find_first_live, f, NULL);
 }
 
+int log_first_live(struct store *s, struct plog *p, struct log_segment *g, struct log_mark *out)
+{
+    struct first_live f = {.start = p->start};
+    int e = locate(s, p, g, &f);
+    *out = (struct log_mark){.offset = f.offset, .segment = g->base, .position = f.position};
+    return e;
+}
+
 /* The checkpoint of a directory that release 0.1.0 wrote has no place for a hole. */
 static bool checkpoint_can_hold(const struct store *s, int64_t now_ms)
 {

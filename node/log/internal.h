@@ -7,7 +7,9 @@
 #include "log/batch.h"
 #include "log/batch_reader.h"
 #include "log/damage.h"
+#include "log/erased.h"
 #include "log/format.h"
+#include "log/journal_state.h"
 #include "log/limits.h"
 #include "log/store.h"
 
@@ -61,6 +63,7 @@ struct log_segment {
     struct plog_damage *damage;       /* owned; sorted */
     int64_t suspect_from, suspect_to; /* offsets that are to be surveyed; to 0: none */
     uint32_t empty_lo, empty_hi;      /* of the verified bytes, only these hold empty batches */
+    int64_t erased, erased_below; /* erase_need.sequence and .below that it is known to satisfy */
     uint32_t damage_n;
     uint8_t verified_n;
     bool dirty;     /* written to since the last checkpoint's snapshot */
@@ -134,8 +137,10 @@ struct plog {
     /* Owned: segments that compaction took, until the journal has it; so many are in its group. */
     struct log_gone *replaced;
     uint32_t replaced_n, replaced_cap, replaced_packed;
-    int64_t cleaned, purged;     /* clean.h */
-    int64_t clean_goal;          /* rounds follow each other until it is cleaned up to here */
+    int64_t cleaned, purged; /* clean.h */
+    int64_t clean_goal;      /* rounds follow each other until it is cleaned up to here */
+    int64_t clean_forced;    /* ... and up to here also in a segment that is too young */
+    struct plog_erased erased;
     int64_t watermark;           /* -1: never set */
     int64_t watermark_saved;     /* what journal or checkpoint have */
     int64_t held, held_saved;    /* plog_held_start; 0: none is known */
@@ -245,46 +250,6 @@ struct log_group {
     size_t touched_n, touched_cap;
 };
 
-enum log_slot_state {
-    SLOT_ABSENT,
-    SLOT_PREPARING,
-    SLOT_FREE, /* exists and may be taken */
-    SLOT_USED, /* holds groups that a recovery may need */
-};
-
-struct log_slot {
-    enum log_slot_state state;
-    uint64_t seq, start_lsn, end_lsn; /* of a used one; end_lsn moves while it is the current one */
-    uint64_t capacity;
-    bool stored;  /* may hold STORED records */
-    bool cleaned; /* ... and CLEANED ones */
-};
-
-struct log_journal {
-    uint64_t store_id;
-    struct log_slot slot[LOG_SLOTS_MAX];
-    uint32_t slots_max; /* allowed by the configuration */
-    int current;        /* slot, -1: the next group begins a file */
-    uint64_t next_seq;
-    uint64_t salt;
-    uint64_t position; /* in the current file */
-    uint64_t lsn;      /* of the next group */
-    uint64_t synced_lsn;
-    uint64_t replay_lsn; /* of the newest durable checkpoint */
-    bool file_wanted;    /* a group waits for a file */
-    bool stored;         /* files that begin may hold STORED records */
-    bool cleaned;        /* ... and CLEANED ones */
-    bool cleaned_waits;  /* there is one: no other file takes groups any more */
-    uint64_t random;     /* state of the generator of salts */
-    /* preparation of a slot */
-    int prepare_slot; /* -1: none */
-    uint64_t prepare_at;
-    enum { PREPARE_ALLOCATE, PREPARE_ZERO, PREPARE_SYNC, PREPARE_DIR } prepare_step;
-    int64_t prepare_again_ms;
-    bool prepare_existed;
-    uint64_t synced_seq; /* of the file that holds the last synced group */
-};
-
 struct log_sync_item {
     enum { ITEM_SEGMENT, ITEM_ROLLED, ITEM_DIR, ITEM_TOPICS } kind;
     uint32_t plog_no;
@@ -374,6 +339,7 @@ struct store {
 
     struct log_group group;
     struct log_journal journal;
+    struct log_wipe wipe;
     struct log_checkpoint checkpoint;
     struct log_loaded loaded[LOG_INDEXES_LOADED_MAX];
     uint32_t loaded_next;
@@ -587,6 +553,8 @@ void log_times_settle(struct store *s, struct plog *p, struct log_segment *g);
 
 /* ---- hole.c, overdue.c: for each replica at each tick ---- */
 void log_hole_tick(struct store *s, struct plog *p, int64_t now_ms, struct disk_ops *ops);
+/* Finds the batch that contains the log start, which lies in `g`. A failure leaves a suspicion. */
+int log_first_live(struct store *s, struct plog *p, struct log_segment *g, struct log_mark *out);
 void log_ages_note(struct plog *p, bool step); /* step: LOG_AGE_STEP_MS have passed */
 
 /* ---- truncate.c ---- */
@@ -612,6 +580,8 @@ struct log_swap {
     struct log_segment segment; /* in place of those from its base to `end`; size 0: none */
     int64_t end;
     bool repaired; /* the segment need not lie below the high watermark */
+    bool has_erased;
+    struct plog_erased erased; /* of the plog from now on, if has_erased */
 };
 /* The first of n generations for new files that no file has, nor had since the start. */
 uint32_t log_generations_take(struct store *s, uint32_t n);
@@ -631,6 +601,9 @@ void log_journal_prepare(struct store *s, int64_t now_ms, struct disk_ops *ops);
 void log_journal_prepared(struct store *s, int status, int64_t now_ms, struct disk_ops *ops);
 uint64_t log_journal_used(const struct store *s);
 uint64_t log_journal_left(const struct store *s); /* in the current file */
+
+/* ---- wipe.c ---- */
+void log_wipe_step(struct store *s); /* before each flush */
 
 /* ---- supplement.c: what a checkpoint says beyond version 2 of its form ---- */
 size_t log_supplement_bytes(const struct store *s);
@@ -669,6 +642,7 @@ void log_run_synced(struct store *s, const struct log_row *r, int status);
 void log_run_failed(struct store *s, struct plog *p);
 
 /* ---- done.c ---- */
+void log_trim_files(struct plog *p, struct disk_ops *ops); /* log_plog_trim, and its files go */
 /* A segment write of a replica or segment that is gone for good. */
 void log_row_drop(struct store *s, struct log_row *r, struct disk_ops *ops, store_moved moved,
                   void *arg);

@@ -29,7 +29,8 @@ void log_journal_init(struct store *s, uint64_t seed)
 uint64_t log_journal_left(const struct store *s)
 {
     const struct log_journal *j = &s->journal;
-    if (j->current < 0 || (j->cleaned_waits && !j->slot[j->current].cleaned)) {
+    if (j->current < 0 || (j->cleaned_waits && !j->slot[j->current].cleaned) ||
+        (s->wipe.leaves_file && j->slot[j->current].tainted)) {
         return 0;
     }
     return j->slot[j->current].capacity - j->position;
@@ -52,7 +53,7 @@ int log_journal_place(struct store *s, uint64_t bytes, bool *last)
     uint32_t more = 0; /* others that are or can be made free */
     for (uint32_t i = 0; i < LOG_SLOTS_MAX; i++) {
         const struct log_slot *t = &j->slot[i];
-        if (t->state == SLOT_FREE && found < 0 && bytes + LOG_ALIGN <= t->capacity) {
+        if (t->state == SLOT_FREE && !t->tainted && found < 0 && bytes + LOG_ALIGN <= t->capacity) {
             found = (int)i;
         } else if (t->state == SLOT_FREE || t->state == SLOT_PREPARING ||
                    (t->state == SLOT_ABSENT && i < j->slots_max)) {
@@ -70,7 +71,7 @@ void log_journal_begin_file(struct store *s, int slot)
 {
     struct log_journal *j = &s->journal;
     struct log_slot *t = &j->slot[slot];
-    ASSERT(t->state == SLOT_FREE);
+    ASSERT(t->state == SLOT_FREE && !t->tainted);
     t->state = SLOT_USED;
     t->seq = j->next_seq++;
     t->stored = j->stored;
@@ -97,6 +98,12 @@ void log_journal_recycle(struct store *s)
 
 /* ---- preparation ---- */
 
+static uint64_t prepare_end(const struct store *s)
+{
+    const struct log_journal *j = &s->journal;
+    return j->prepare_wipes ? j->slot[j->prepare_slot].used_bytes : s->config.journal_file_bytes;
+}
+
 static void prepare_issue(struct store *s, struct disk_ops *ops)
 {
     struct log_journal *j = &s->journal;
@@ -111,7 +118,7 @@ static void prepare_issue(struct store *s, struct disk_ops *ops)
         op->offset = s->config.journal_file_bytes;
     } else if (j->prepare_step == PREPARE_ZERO) {
         op->offset = j->prepare_at;
-        uint64_t n = s->config.journal_file_bytes - j->prepare_at;
+        uint64_t n = prepare_end(s) - j->prepare_at;
         n = n < LOG_PREPARE_CHUNK_BYTES ? n : LOG_PREPARE_CHUNK_BYTES;
         j->prepare_at += n;
         while (n) {
@@ -144,18 +151,29 @@ static int prepare_choose(const struct store *s)
     return small;
 }
 
+static int wipe_choose(const struct store *s)
+{
+    for (int i = 0; s->wipe.step == WIPE_CLEARS && i < LOG_SLOTS_MAX; i++) {
+        if (s->journal.slot[i].tainted && s->journal.slot[i].state != SLOT_USED) {
+            return i;
+        }
+    }
+    return -1;
+}
+
 void log_journal_prepare(struct store *s, int64_t now_ms, struct disk_ops *ops)
 {
     struct log_journal *j = &s->journal;
     bool soon = j->current >= 0 && (j->position > j->slot[j->current].capacity / 2 ||
                                     j->cleaned != j->slot[j->current].cleaned);
     /* On a nearly full disk only what waits counts: it may be retention's way to make space. */
-    soon = soon && !s->space_low;
+    soon = (soon && !s->space_low) || s->wipe.wants_file;
+    int tainted = wipe_choose(s);
     if (s->failed || j->prepare_slot >= 0 || now_ms < j->prepare_again_ms ||
-        (!soon && !j->file_wanted)) {
+        (!soon && !j->file_wanted && tainted < 0)) {
         return;
     }
-    int slot = prepare_choose(s);
+    int slot = tainted >= 0 ? tainted : prepare_choose(s);
     if (slot < 0) {
         return;
     }
@@ -163,7 +181,8 @@ void log_journal_prepare(struct store *s, int64_t now_ms, struct disk_ops *ops)
     j->slot[slot].state = SLOT_PREPARING;
     j->prepare_slot = slot;
     j->prepare_at = 0;
-    j->prepare_step = PREPARE_ALLOCATE;
+    j->prepare_wipes = tainted >= 0;
+    j->prepare_step = j->prepare_wipes ? PREPARE_ZERO : PREPARE_ALLOCATE;
     prepare_issue(s, ops);
 }
 
@@ -195,7 +214,7 @@ void log_journal_prepared(struct store *s, int status, int64_t now_ms, struct di
         prepare_give_up(s, status, now_ms, ops);
         return;
     }
-    if (j->prepare_step == PREPARE_ZERO && j->prepare_at < s->config.journal_file_bytes) {
+    if (j->prepare_step == PREPARE_ZERO && j->prepare_at < prepare_end(s)) {
         prepare_issue(s, ops);
         return;
     }
@@ -204,7 +223,12 @@ void log_journal_prepared(struct store *s, int status, int64_t now_ms, struct di
         prepare_issue(s, ops);
         return;
     }
-    j->slot[j->prepare_slot].state = SLOT_FREE;
-    j->slot[j->prepare_slot].capacity = s->config.journal_file_bytes;
+    struct log_slot *t = &j->slot[j->prepare_slot];
+    if (t->used_bytes <= prepare_end(s)) {
+        t->used_bytes = 0;
+        t->tainted = false;
+    }
+    t->state = j->prepare_wipes && !j->prepare_existed ? SLOT_ABSENT : SLOT_FREE;
+    t->capacity = j->prepare_wipes ? t->capacity : s->config.journal_file_bytes;
     j->prepare_slot = -1;
 }

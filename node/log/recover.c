@@ -141,10 +141,12 @@ static int make_file(struct recovery *r, int slot, bool header)
     uint64_t size = s->config.journal_file_bytes;
     size = size < LOG_FIRST_FILE_BYTES ? size : LOG_FIRST_FILE_BYTES;
     int e = r->d->allocate(r->d, path, size);
-    s->journal.slot[slot] = (struct log_slot){.state = SLOT_FREE, .capacity = size};
+    s->journal.slot[slot] =
+        (struct log_slot){.state = SLOT_FREE, .capacity = size, .used_bytes = r->file[slot].size};
     if (!e && header) {
         uint8_t page[LOG_ALIGN] = {0};
         log_journal_begin_file(s, slot);
+        s->journal.slot[slot].used_bytes += sizeof page;
         struct log_file_header h = {
             .store_id = s->journal.store_id, .salt = s->journal.salt, .capacity = size};
         log_file_header_put(page, &h);
@@ -410,6 +412,7 @@ static int settle_ring(struct recovery *r)
         } else {
             absent = i;
         }
+        j->slot[i].used_bytes = f->size;
     }
     const struct found *last = &r->file[r->order[r->at]];
     j->next_seq = last->h.seq + 1;

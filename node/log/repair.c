@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "log/clean.h"
+#include "log/tail_internal.h"
 
 static void *copy_of(const void *p, size_t n)
 {
@@ -39,7 +40,8 @@ struct repair *plog_repair_begin(struct plog *p, int64_t offset, int64_t *end)
                          .cleaned = p->cleaned,
                          .purged = p->purged,
                          .end = g[1].base,
-                         .old = *g};
+                         .old = *g,
+                         .first_copied = {g->hole_offset, g->base, g->hole}};
     r->old.index = NULL;
     r->old.verified = NULL;
     r->old.damage = copy_of(g->damage, g->damage_n * sizeof *g->damage);
@@ -51,6 +53,11 @@ struct repair *plog_repair_begin(struct plog *p, int64_t offset, int64_t *end)
 void repair_add(struct repair *r, struct slice batch)
 {
     bytes_add_slice(&r->added, batch);
+}
+
+void repair_set_rule(struct repair *r, const struct erase_rule *rule)
+{
+    r->rule = *rule;
 }
 
 uint64_t repair_added_bytes(const struct repair *r)
@@ -71,6 +78,9 @@ void repair_free(struct repair *r)
     log_index_free(r->index);
     bytes_free(&r->added);
     bytes_free(&r->tail);
+    bytes_free(&r->filtered);
+    wire_codec_scratch_free(r->filter.codec);
+    wire_filter_free(&r->filter);
     bytes_free(&r->salvage.batches);
     mem_free(r->old.damage);
     mem_free(r->reader.bytes);
@@ -154,6 +164,9 @@ static void plan_rewrite(struct store *s, const struct plog *p, struct repair *r
     r->offset = r->old.base;
     r->index = log_index_new(s, 0);
     r->max_timestamp = -1;
+    r->max_offset = r->old.base;
+    r->batch_bytes = store_room_max(s);
+    r->filter.codec = r->rule.contains ? wire_codec_scratch_new() : NULL;
 }
 
 int store_repair_plan(struct store *s, struct repair *r, const struct repair_plan *plan,
@@ -169,7 +182,7 @@ int store_repair_plan(struct store *s, struct repair *r, const struct repair_pla
     if (r->overwrites) {
         return 0;
     }
-    if (r->old.size - r->old.hole + r->added.n > plan->room_bytes) {
+    if (r->old.size - r->first_copied.position + r->added.n > plan->room_bytes) {
         return err_set(err, ERR_LIMIT, "there is no room on the disk for a repaired copy of %s",
                        r->path);
     }
@@ -201,6 +214,13 @@ static void put_in_place(struct plog *p, struct repair *r, struct disk_ops *ops)
                                      .horizon_ms = g->horizon_ms,
                                      .spared = g->spared}};
     char path[DISK_PATH_MAX];
+    if (r->erases || r->erased_records) { /* its newest record may be gone */
+        w.segment.max_timestamp = r->max_timestamp;
+        w.segment.max_offset = r->max_offset;
+        w.segment.erased = r->erases;
+        w.segment.erased_below = r->erases ? r->rule.below : 0;
+        log_tail_drop(p->store, p);
+    }
     log_damage_replace(p, g, 0, UINT32_MAX, r->left, r->left_n);
     w.segment.damage = g->damage;
     w.segment.damage_n = g->damage_n;

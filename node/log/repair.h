@@ -77,6 +77,12 @@ struct repair *plog_repair_begin(struct plog *p, int64_t offset, int64_t *end);
 void repair_add(struct repair *r, struct slice batch);
 uint64_t repair_added_bytes(const struct repair *r);
 
+/* Every batch that a rewrite stores, old or added, loses the records of this rule. Call it before
+ * store_repair_plan, and do not allow overwriting if the rule concerns the segment. The rule's
+ * context must outlive the repair. */
+struct erase_rule;
+void repair_set_rule(struct repair *r, const struct erase_rule *rule);
+
 struct repair_plan {
     /* The batches are probably identical to the original bytes, so they may overwrite the damage
      * if their size fits. Otherwise the segment is rewritten. */

@@ -2,6 +2,7 @@
 #ifndef LOG_REPAIR_STATE_H
 #define LOG_REPAIR_STATE_H
 
+#include "log/erase_batch.h"
 #include "log/salvage.h"
 
 /* Some of the added bytes, to be written over the beginning of a damaged range. */
@@ -51,7 +52,16 @@ struct repair {
     struct bytes tail;
     uint64_t written;
     struct log_index *index; /* owned */
-    int64_t max_timestamp;
+    int64_t max_timestamp, max_offset;
+    struct log_mark first_copied; /* an empty batch replaces what precedes it */
+
+    /* For removing erased records in a rewrite. */
+    struct erase_rule rule; /* `contains` is NULL: there is none */
+    struct wire_filter filter;
+    struct bytes filtered;
+    uint64_t batch_bytes; /* maximum size of a batch */
+    uint64_t erased_records;
+    int64_t erases; /* not 0: erase.c began the rewrite, for this sequence */
 };
 
 #endif

@@ -95,13 +95,35 @@ static void output_note(struct repair *r, int64_t next, int64_t newest)
                                                      .position = (uint32_t)output_bytes(r),
                                                      .max_before = r->max_timestamp});
     r->index->interval = r->index->interval ? r->index->interval : interval;
+    r->max_offset = newest > r->max_timestamp ? r->offset : r->max_offset;
     r->max_timestamp = newest > r->max_timestamp ? newest : r->max_timestamp;
     r->offset = next;
+}
+
+/* Returns the batch without its erased records. An error is left in r->code. */
+static struct slice without_erased(struct repair *r, struct slice batch)
+{
+    struct wire_batch b;
+    int32_t dropped = 0;
+    if (!r->rule.contains || r->code || wire_batch_parse(batch, &b, NULL)) {
+        return batch;
+    }
+    bytes_clear(&r->filtered);
+    r->code = erase_batch(&r->rule, &b, &r->filter, &r->filtered, &dropped, &r->err);
+    if (r->filtered.n > batch.n && r->filtered.n > r->batch_bytes) { /* followers would reject it */
+        r->code = err_set(&r->err, ERR_LIMIT,
+                          "after recompression the batch at offset %lld would have %zu bytes; "
+                          "raise journal-file and journal-group",
+                          (long long)b.base_offset, r->filtered.n);
+    }
+    r->erased_records += (uint64_t)dropped;
+    return dropped ? bytes_slice(&r->filtered) : batch;
 }
 
 static void output_batch(struct repair *r, struct slice batch)
 {
     struct log_batch b;
+    batch = without_erased(r, batch);
     log_batch_parse(batch.p, &b);
     bool doubted = r->old.belied || !r->old.timed || log_batch_is_mistimed(&b);
     output_note(r, b.base_offset + b.last_delta + 1,
@@ -194,15 +216,15 @@ static int copy_batch(struct repair *r)
     return 0;
 }
 
-/* Writes an empty batch that covers the offsets whose bytes were deallocated. */
+/* Writes an empty batch that covers the offsets whose bytes were deallocated or are to go. */
 static void output_hole(struct repair *r)
 {
     uint8_t empty[WIRE_BATCH_HEADER_BYTES];
     int32_t epoch = log_epoch_in(r->reader.epochs, r->reader.epochs_n, r->old.base);
-    wire_batch_put_empty(empty, r->old.base, r->old.hole_offset - 1, epoch < 0 ? 0 : epoch);
+    wire_batch_put_empty(empty, r->old.base, r->first_copied.offset - 1, epoch < 0 ? 0 : epoch);
     output_batch(r, slice_of(empty, sizeof empty));
-    r->reader.position = r->old.hole;
-    r->reader.offset = r->old.hole_offset;
+    r->reader.position = r->first_copied.position;
+    r->reader.offset = r->first_copied.offset;
 }
 
 /* Advances by one batch or one damaged range. */
@@ -212,7 +234,7 @@ static int rewrite_next(struct repair *r, struct disk *disk)
     if (r->added_at < r->added.n) {
         log_batch_parse(r->added.p + r->added_at, &added);
     }
-    if (r->reader.position < r->old.hole) {
+    if (r->reader.position < r->first_copied.position) {
         output_hole(r);
         return 0;
     }
@@ -247,6 +269,7 @@ static int rewrite(struct repair *r, struct disk *disk)
     r->reader.disk = &lenient.disk;
     while (!e && r->offset < r->end && output_bytes(r) < until) {
         e = rewrite_next(r, disk);
+        e = e ? e : r->code;
         e = e ? e : output_pages(r, disk);
     }
     r->reader.disk = NULL;

@@ -6,12 +6,16 @@
  *   each replica: held start (8), cleaned offset (8), purged offset (8), then its segments
  *   each segment: last append time (8), flags (4), horizon (8), hole (4), offset after hole (8)
  *
+ * In a store that has carried out an erasure, each replica also has plog_erased (16) before its
+ * segments, and store_wiped (8) follows the last one.
+ *
  * A later release may add fields. The sizes in the header tell a reader how much to skip. */
 #include "log/internal.h"
 
 #include "base/codec.h"
 
 enum { HEAD_BYTES = 24, PLOG_BYTES = 24, SEGMENT_BYTES = 32 };
+enum { PLOG_ERASED_BYTES = 40, WIPED_BYTES = 8 };
 enum { SEGMENT_HORIZON_BYTES = 20 };                     /* size before holes were added */
 enum { PLOG_LEAST_BYTES = 8, SEGMENT_LEAST_BYTES = 12 }; /* sizes before compaction was added */
 enum { FLAG_TIMED = 1, FLAG_BELIED = 2, FLAG_SPARED = 4, FLAG_DAMAGED = 8 };
@@ -23,14 +27,24 @@ static bool is_unknown(const struct store *s)
     return s->clean && !s->own;
 }
 
+static bool has_erased(const struct store *s)
+{
+    const struct plog *p = s->first;
+    while (p && !p->erased.applied && !p->erased.finished) {
+        p = p->next;
+    }
+    return p || s->wipe.sequence;
+}
+
 size_t log_supplement_bytes(const struct store *s)
 {
-    size_t n = HEAD_BYTES;
+    bool erased = has_erased(s);
+    size_t n = erased ? HEAD_BYTES + WIPED_BYTES : HEAD_BYTES;
     if (is_unknown(s)) {
         return 0;
     }
     for (const struct plog *p = s->first; p; p = p->next) {
-        n += PLOG_BYTES + (size_t)p->segments_n * SEGMENT_BYTES;
+        n += (erased ? PLOG_ERASED_BYTES : PLOG_BYTES) + (size_t)p->segments_n * SEGMENT_BYTES;
     }
     return n;
 }
@@ -40,8 +54,10 @@ uint8_t *log_supplement_put(uint8_t *at, const struct store *s)
     if (is_unknown(s)) {
         return at;
     }
+    bool erased = has_erased(s);
+    uint32_t plog_n = erased ? PLOG_ERASED_BYTES : PLOG_BYTES;
     be32_put(at, magic);
-    be32_put(at + 4, PLOG_BYTES);
+    be32_put(at + 4, plog_n);
     be32_put(at + 8, SEGMENT_BYTES);
     be32_put(at + 12, 0);
     be64_put(at + 16, (uint64_t)s->spared.until_ms);
@@ -50,7 +66,11 @@ uint8_t *log_supplement_put(uint8_t *at, const struct store *s)
         be64_put(at, (uint64_t)p->held);
         be64_put(at + 8, (uint64_t)p->cleaned);
         be64_put(at + 16, (uint64_t)p->purged);
-        at += PLOG_BYTES;
+        if (erased) {
+            be64_put(at + 24, (uint64_t)p->erased.applied);
+            be64_put(at + 32, (uint64_t)p->erased.finished);
+        }
+        at += plog_n;
         for (uint32_t i = 0; i < p->segments_n; i++, at += SEGMENT_BYTES) {
             const struct log_segment *g = &p->segment[i];
             be64_put(at, (uint64_t)g->appended_ms);
@@ -61,6 +81,10 @@ uint8_t *log_supplement_put(uint8_t *at, const struct store *s)
             be32_put(at + 20, g->hole);
             be64_put(at + 24, (uint64_t)g->hole_offset);
         }
+    }
+    if (erased) {
+        be64_put(at, (uint64_t)s->wipe.sequence);
+        at += WIPED_BYTES;
     }
     return at;
 }
@@ -107,9 +131,16 @@ void log_supplement_get(struct store *s, struct slice rest)
             p->cleaned = cleaned < p->end.offset ? cleaned : p->end.offset;
             p->purged = (int64_t)be64_get(at + 16);
         }
+        if (plog_n >= PLOG_ERASED_BYTES) {
+            p->erased =
+                (struct plog_erased){(int64_t)be64_get(at + 24), (int64_t)be64_get(at + 32)};
+        }
         at += plog_n;
         for (uint32_t i = 0; i < p->segments_n; i++, at += segment_n) {
             segment_get(s, p, &p->segment[i], at, segment_n);
         }
+    }
+    if (plog_n >= PLOG_ERASED_BYTES && n + WIPED_BYTES <= rest.n) {
+        s->wipe.sequence = (int64_t)be64_get(at);
     }
 }

@@ -6,8 +6,9 @@
 #include "base/codec.h"
 #include "base/mem.h"
 
-/* The record of a repair is one byte longer, which earlier releases ignore. */
-enum { SWAP_BYTES = 84, SWAP_REPAIR_BYTES = 85 };
+/* The record of a repair is one byte longer, and one with the progress of erasures 16 more. Earlier
+ * releases ignore both. */
+enum { SWAP_BYTES = 84, SWAP_REPAIR_BYTES = 85, SWAP_ERASED_BYTES = 101 };
 
 static void swap_put(uint8_t *at, const struct log_swap *w)
 {
@@ -58,6 +59,12 @@ static uint32_t swap_books(struct plog *p, const struct log_swap *w, bool keep_r
 {
     p->cleaned = w->cleaned;
     p->purged = w->purged;
+    if (w->has_erased) {
+        if (w->erased.applied < p->erased.applied || w->erased.finished < p->erased.finished) {
+            p->store->wipe.sequence = 0;
+        }
+        p->erased = w->erased;
+    }
     if (!w->segment.size) {
         return 0;
     }
@@ -103,9 +110,11 @@ void log_swap(struct plog *p, const struct log_swap *w)
     uint32_t n = swap_books(p, w, true);
     struct log_entry *e = log_entry_push(s, LOG_CLEANED, p);
     e->value = n;
-    e->buf = buf_new(SWAP_REPAIR_BYTES);
-    e->buf->n = w->repaired ? SWAP_REPAIR_BYTES : SWAP_BYTES;
-    e->buf->data[SWAP_BYTES] = 1;
+    e->buf = buf_new(SWAP_ERASED_BYTES);
+    e->buf->n = w->has_erased ? SWAP_ERASED_BYTES : w->repaired ? SWAP_REPAIR_BYTES : SWAP_BYTES;
+    e->buf->data[SWAP_BYTES] = w->repaired;
+    be64_put(e->buf->data + SWAP_REPAIR_BYTES, (uint64_t)w->erased.applied);
+    be64_put(e->buf->data + SWAP_REPAIR_BYTES + 8, (uint64_t)w->erased.finished);
     swap_put(e->buf->data, w);
     e->bytes = buf_bytes(e->buf);
 }
@@ -122,6 +131,11 @@ bool log_swap_replay(struct plog *p, struct slice record)
     }
     struct log_swap w = swap_get(record.p);
     const struct log_segment *g = &w.segment;
+    w.has_erased = record.n >= SWAP_ERASED_BYTES;
+    if (w.has_erased) {
+        w.erased = (struct plog_erased){(int64_t)be64_get(record.p + SWAP_REPAIR_BYTES),
+                                        (int64_t)be64_get(record.p + SWAP_REPAIR_BYTES + 8)};
+    }
     if (g->size && w.end == p->end.offset && log_active(p)->size &&
         p->segments_n < LOG_SEGMENTS_MAX) {
         log_roll(p); /* the journal records a segment only with its first batch */

@@ -57,7 +57,7 @@ static void begin_again(struct plog *p, int64_t offset, uint32_t generation)
     p->generation = generation;
     p->cleaned = p->cleaned < offset ? p->cleaned : offset;
     p->purged = p->purged < offset ? p->purged : offset;
-    p->clean_goal = 0;
+    p->clean_goal = p->clean_forced = 0;
     struct log_segment *g = log_segment_add(p, offset);
     p->end = (struct log_mark){offset, g->base, 0};
     if (p->note_offset > offset) {

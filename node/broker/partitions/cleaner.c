@@ -47,7 +47,7 @@ void cleaner_free(struct cleaner *c)
 
 /* ---- the rules of a partition ---- */
 
-static bool is_compacted(const struct broker *b, const struct view_topic *t)
+bool cleaner_is_on(const struct broker *b, const struct view_topic *t)
 {
     return t->compaction.on && view_allows(b->view, FEATURE_COMPACTION);
 }
@@ -106,8 +106,26 @@ static struct clean_rules partition_rules(const struct broker *b, const struct p
 /* No compaction during a restore, which compares the log with the backup. */
 static bool may_clean(const struct broker *b, const struct partition *p)
 {
-    return p && is_compacted(b, p->topic->view) && b->view->restore == RESTORE_NONE &&
-           b->now_ms >= p->clean_again_ms && !plog_has_damage(p->log);
+    return p && cleaner_is_on(b, p->topic->view) && b->view->restore == RESTORE_NONE &&
+           b->now_ms >= p->clean_again_ms && !plog_has_damage(p->log) && !p->is_rewritten;
+}
+
+int64_t cleaner_reach(const struct broker *b, const struct partition *p, int64_t end)
+{
+    struct clean_rules rules = partition_rules(b, p);
+    return plog_clean_reach(p->log, &rules, b->now_ms, &end) ? -1 : end;
+}
+
+const char *cleaner_force(const struct broker *b, const struct partition *p, int64_t offset)
+{
+    plog_clean_force(p->log, offset);
+    if (b->view->restore != RESTORE_NONE)
+        return "compaction waits for the end of a restore";
+    if (b->group_time.doubted)
+        return "compaction waits because the clock is in doubt";
+    if (b->now_ms < p->clean_again_ms)
+        return "compaction has failed; see this node's log";
+    return partition_stable_offset(p) < offset ? "compaction waits for an open transaction" : NULL;
 }
 
 static struct partition *partition_of(const struct broker *b, const struct cleaner_turn *turn)
@@ -334,7 +352,7 @@ struct cleaner_gauges cleaner_gauges(const struct broker *b)
     struct map_iter it = {0};
     while (map_next(&b->partitions.topics_by_id, &it)) {
         const struct topic_row *t = it.value;
-        for (int32_t i = 0; is_compacted(b, t->view) && i < t->partitions_n; i++)
+        for (int32_t i = 0; cleaner_is_on(b, t->view) && i < t->partitions_n; i++)
             if (t->partition[i])
                 gauges_add(b, t->partition[i], &g);
     }

@@ -13,6 +13,13 @@ int64_t cleaner_segment_ms(const struct broker *b, const struct view_topic *t);
 void cleaner_tick(struct broker *b); /* with each tick of the store */
 void cleaner_worked(struct broker *b, struct work *work);
 
+bool cleaner_is_on(const struct broker *b, const struct view_topic *t);
+/* How far towards `end` the topic's minimum lag allows compaction now; -1: the log is unreadable.
+ */
+int64_t cleaner_reach(const struct broker *b, const struct partition *p, int64_t end);
+/* Makes rounds due up to such an offset. Returns what prevents them, or NULL. */
+const char *cleaner_force(const struct broker *b, const struct partition *p, int64_t offset);
+
 /* Called on a follower with the leader's purged offset, before it appends the batches of that
  * response. Returns true if it may hold records whose tombstone or marker it will never get, and
  * must copy the log again. */

@@ -2,6 +2,7 @@
  * which the store refers to. Before that each is checked: structure, CRC, place, epoch. */
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/compare_ask.h"
+#include "broker/partitions/erase_arrival.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/offsets.h"
 #include "broker/partitions/rebuild.h"
@@ -65,13 +66,16 @@ int fetched_append_one(struct broker *b, struct partition *p, struct buf *frame,
                        "a batch of epoch %d after epoch %d from a leader of epoch %d",
                        batch.partition_leader_epoch, plog_last_epoch(p->log), p->leader_epoch);
     uint8_t empty[WIRE_BATCH_HEADER_BYTES];
-    struct buf *own = fetched_rest(p, &batch, empty) ? buf_from(empty, sizeof empty) : NULL;
-    code = store_append_replica(b->store, p->log, own ? own : frame,
-                                own ? buf_bytes(own) : batch.bytes, b->now_ms, err);
+    bool is_rest = fetched_rest(p, &batch, empty);
+    struct buf *own = is_rest ? buf_from(empty, sizeof empty) : NULL;
+    code = is_rest ? 0 : erase_from_replicated(b, p, &batch, &own, err);
+    if (code == 0)
+        code = store_append_replica(b->store, p->log, own ? own : frame,
+                                    own ? buf_bytes(own) : batch.bytes, b->now_ms, err);
     buf_unref(own);
     if (code)
         return code;
-    if (!own)
+    if (!is_rest)
         rebuild_replicated(b, p, &batch);
     rest->p += batch.bytes.n;
     rest->n -= batch.bytes.n;

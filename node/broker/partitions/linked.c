@@ -2,6 +2,7 @@
  * which it opens to learn the end of the log. Opening one ends the previous session, so a request
  * that is delayed cannot add records that the copier does not know of. */
 #include "broker/partitions/linked.h"
+#include "broker/partitions/erase_arrival.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/restore.h"
 #include "broker/partitions/sequence.h"
@@ -45,6 +46,13 @@ static int16_t linked_check(const struct broker *b, const struct produce_part *p
     return 0;
 }
 
+static size_t linked_room_bytes(const struct produce_part *part, const struct wire_batch *batch)
+{
+    return part->append->origin == APPEND_STANDBY
+               ? batch->bytes.n
+               : erase_imported_bytes(part->partition, batch->bytes);
+}
+
 static int16_t linked_check_batch(const struct broker *b, const struct produce_part *part,
                                   struct wire_batch *batch, const char **why)
 {
@@ -52,7 +60,7 @@ static int16_t linked_check_batch(const struct broker *b, const struct produce_p
         *why = "a batch is malformed";
         return WIRE_E_OFFSET_OUT_OF_RANGE;
     }
-    if (batch->bytes.n > store_room_max(b->store)) {
+    if (linked_room_bytes(part, batch) > store_room_max(b->store)) {
         *why = "a batch is too large for the journal; raise journal-file and journal-group";
         return WIRE_E_MESSAGE_TOO_LARGE;
     }
@@ -111,11 +119,12 @@ bool linked_decide(struct broker *b, struct produce_part *part)
     while (!error && part->batch.bytes.n > 0) {
         if ((error = linked_check_batch(b, part, &batch, &why)))
             break;
-        if (store_room(b->store) < batch.bytes.n)
+        if (store_room(b->store) < linked_room_bytes(part, &batch))
             return false;
         if (part->append->origin == APPEND_STANDBY ? append_exact(b, part, &batch, &err)
                                                    : append_converted(b, part, &batch, &err)) {
-            error = WIRE_E_OFFSET_OUT_OF_RANGE;
+            error = err.code == ERR_UNAVAILABLE ? WIRE_E_NOT_ENOUGH_REPLICAS
+                                                : WIRE_E_OFFSET_OUT_OF_RANGE;
             why = err.msg;
         }
         part->batch.bytes = slice_from(part->batch.bytes, batch.bytes.n);

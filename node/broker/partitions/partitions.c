@@ -2,6 +2,8 @@
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/compare_ask.h"
 #include "broker/partitions/compare_serve.h"
+#include "broker/partitions/erase.h"
+#include "broker/partitions/erase_confirm.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/history_start.h"
 #include "broker/partitions/once_memory.h"
@@ -26,6 +28,8 @@ void partitions_init(struct broker *b, const struct broker_seeds *seeds,
     all->cleaner = cleaner_new();
     all->repairs = repairs_new();
     all->scrubber = scrubber_new(config, b->now_ms);
+    all->eraser = eraser_new();
+    all->confirmations = erase_confirmations_new();
     tiering_init(b);
     arena_init(&all->replica_arena, 0);
     /* A response that is meant for an earlier run of this node must match no request. */
@@ -45,6 +49,8 @@ void partitions_free(struct broker *b)
     cleaner_free(all->cleaner);
     repairs_free(all->repairs);
     scrubber_free(all->scrubber);
+    mem_free(all->eraser);
+    mem_free(all->confirmations);
     fetchers_free(b);
     compare_calls_free(b);
     mem_free(all->isr_wish);
@@ -64,6 +70,7 @@ int64_t partitions_deadline_ms(const struct broker *b)
     least = earlier_ms(least, once_memory_deadline_ms(b));
     least = earlier_ms(least, repair_deadline_ms(b));
     least = earlier_ms(least, scrub_deadline_ms(b));
+    least = earlier_ms(least, erase_deadline_ms(b));
     least = earlier_ms(least, tiering_deadline_ms(b));
     least = earlier_ms(least, history_start_deadline_ms(b));
     least = earlier_ms(least, positions_deadline_ms(b));

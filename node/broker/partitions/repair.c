@@ -1,6 +1,7 @@
 /* Schedules surveys and repairs of damage. At most one survey and one repair run at a time. An
  * *attempt* goes through the damaged segments of a replica, with one job for each. */
 #include "broker/partitions/repair.h"
+#include "broker/partitions/erase_arrival.h"
 #include "broker/partitions/fetch_wait.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/rebuild.h"
@@ -18,6 +19,7 @@ struct repair_work {
     int32_t index;
     struct survey *survey; /* owned; either this or repair is set */
     struct repair *repair;
+    const struct view *view; /* owned reference, if the repair removes erased records */
 };
 
 struct repairs *repairs_new(void)
@@ -67,6 +69,7 @@ static void work_free(struct work *work)
     if (w->survey)
         survey_free(w->survey);
     repair_free(w->repair);
+    view_unref(w->view);
     mem_free(w);
 }
 
@@ -207,6 +210,7 @@ static void job_end(struct broker *b, struct partition *p, bool placed, bool fai
         damage_tell(b, p, DAMAGE_EVENT_REPAIRED, &job->copied, job->source);
         damage_tell(b, p, DAMAGE_EVENT_SKIPPED, &job->skipped, -1);
         state->attempts = 0;
+        erase_repaired(b, p);
     }
     mark_ranges(b, job, p, failed);
     /* A replica that is in sync without these offsets shows that they were never committed. */
@@ -269,7 +273,11 @@ static void job_place(struct broker *b, struct repair_job *job, struct partition
     ASSERT(job->repair && !peer_call_is_pending(&job->call));
     struct err err = {0};
     job->plan.room_bytes = b->free_bytes < 0 ? UINT64_MAX : (uint64_t)b->free_bytes / 2;
+    const struct view *view =
+        erase_guard_repair(b, p, job->repair, &job->plan, job->from, job->end);
     int code = store_repair_plan(b->store, job->repair, &job->plan, &err);
+    if (code)
+        view_unref(view);
     if (code == ERR_UNAVAILABLE) {
         wake_at(b->partitions.repairs, b->now_ms + BROKER_REPAIR_POLL_MS);
         return;
@@ -286,6 +294,7 @@ static void job_place(struct broker *b, struct repair_job *job, struct partition
         rebuild_note(b, p);
     struct repair_work *w = work_new(p);
     w->repair = job->repair;
+    w->view = view;
     job->repair = NULL;
     work_push(b, w);
 }

@@ -9,6 +9,7 @@
  * rejected. */
 #include "broker/partitions/restore.h"
 #include "broker/lease.h"
+#include "broker/partitions/erase_arrival.h"
 #include "broker/partitions/isr.h"
 #include "broker/partitions/lead.h"
 #include "broker/partitions/offsets.h"
@@ -82,17 +83,22 @@ void restore_append_batch(struct broker *b, const struct produce_part *part,
                           const struct wire_batch *batch)
 {
     struct partition *p = part->partition;
+    struct buf *own = erase_from_imported(p, batch);
+    struct wire_batch stored = *batch;
+    if (own)
+        (void)wire_batch_parse(buf_bytes(own), &stored, NULL);
     struct store_batch in = {
-        .buf = part->append->buf,
-        .bytes = batch->bytes,
+        .buf = own ? own : part->append->buf,
+        .bytes = stored.bytes,
         .records_n = wire_batch_offsets(batch),
-        .max_timestamp_ms = batch->max_timestamp,
+        .max_timestamp_ms = stored.max_timestamp,
         .producer_id = batch->producer_id,
         .producer_epoch = batch->producer_epoch,
         .base_sequence = -1,
     };
     int64_t at = store_append(b->store, p->log, &in, p->leader_epoch, b->now_ms);
     ASSERT(at == batch->base_offset);
+    buf_unref(own);
     rebuild_replicated(b, p, batch);
     p->topic->counters.batches_in++;
     p->topic->counters.records_in += (uint64_t)batch->records_count;
@@ -137,7 +143,8 @@ bool restore_decide(struct broker *b, struct produce_part *part)
     }
     if (end > next)
         records = part->batch.bytes = skip_stored(records, next, &first);
-    if (records.n > store_room_max(b->store)) {
+    size_t size_bytes = erase_imported_bytes(p, records);
+    if (size_bytes > store_room_max(b->store)) {
         produce_refuse(b, part, WIRE_E_MESSAGE_TOO_LARGE, "too large for one journal write");
     } else if (end <= next) { /* a retry after a lost response */
         part->base_offset = first;
@@ -148,7 +155,7 @@ bool restore_decide(struct broker *b, struct produce_part *part)
     } else if (!lease_holds(b, p) || !replica_leader_accepts(p->lead) || store_is_full(b->store)) {
         produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS,
                        "too few replicas are in sync, or the disk is full; try again");
-    } else if (store_room(b->store) < records.n) {
+    } else if (store_room(b->store) < size_bytes) {
         return false;
     } else {
         if (first != next)

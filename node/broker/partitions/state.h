@@ -66,6 +66,13 @@ struct partitions {
     struct tiering *tiering;   /* owned */
     unsigned pool_checks_n;    /* ranges that the pool is verifying */
 
+    /* Erasures (erase.c). */
+    struct eraser *eraser;                     /* owned */
+    struct erase_confirmations *confirmations; /* owned */
+    int64_t erase_wake_ms;
+    bool erase_rewrites;   /* a segment is being rewritten; one at a time */
+    bool erase_taken_back; /* a replica has lowered its progress since the last look */
+
     /* Both lists are empty between steps. */
     struct partition *changed; /* partition_note */
     struct fetch_work *dirty;  /* reads to resume */

@@ -2,6 +2,7 @@
  * node holds. Switching to another view touches only what differs. */
 #include "broker/partitions/topics.h"
 #include "broker/partitions/cleaner.h"
+#include "broker/partitions/erase_state.h"
 #include "broker/partitions/objects/store.h"
 #include "broker/partitions/once_memory.h"
 #include "broker/partitions/orphans.h"
@@ -75,6 +76,7 @@ static void partition_free(struct broker *b, struct partition *p)
 {
     object_store_forget(p);
     tiering_forget(p);
+    erase_pass_drop(p);
     once_memory_free(b, p);
     replica_leader_free(p->lead);
     txn_producers_free(p->producers);
