@@ -1,5 +1,6 @@
 /* A backup in a directory. Each file is written under a temporary name, synced, and renamed. */
 #include "backup/location.h"
+#include "backup/manifest.h"
 #include "base/mem.h"
 #include "os/clock.h"
 #include "os/files.h"
@@ -10,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -69,9 +71,8 @@ static const char *base_name(const char *name)
     return slash != NULL ? slash + 1 : name;
 }
 
-static int folder_put(struct place *p, const char *name, struct slice data, struct err *err)
+static int write_file(const struct folder *f, const char *name, struct slice data, struct err *err)
 {
-    const struct folder *f = (const struct folder *)p;
     char beside[PATH_BYTES];
     int parent = open_parent(f, name, true);
     if (parent < 0)
@@ -89,6 +90,23 @@ static int folder_put(struct place *p, const char *name, struct slice data, stru
         (void)unlinkat(parent, beside, 0);
     (void)close(parent);
     return rc == ERR_NOT_FOUND ? ERR_IO : rc;
+}
+
+/* Root writes as the user who made the last backup, whose job could not read root's files. */
+static int folder_put(struct place *p, const char *name, struct slice data, struct err *err)
+{
+    const struct folder *f = (const struct folder *)p;
+    struct stat last;
+    if (geteuid() == 0 && fstatat(f->dir_fd, MANIFEST_DONE, &last, 0) == 0 && last.st_uid != 0) {
+        (void)setfsgid(last.st_gid);
+        (void)setfsuid(last.st_uid);
+        int rc = write_file(f, name, data, err);
+        (void)setfsuid(0);
+        (void)setfsgid(getegid());
+        if (rc == 0)
+            return 0;
+    }
+    return write_file(f, name, data, err);
 }
 
 static int read_all(const struct folder *f, int fd, const char *name, size_t most,

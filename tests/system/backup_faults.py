@@ -2,6 +2,8 @@
 import hashlib
 import json
 import os
+import pathlib
+import subprocess
 import sys
 import time
 
@@ -32,6 +34,19 @@ def test_what_can_be_reached_is_saved() -> None:
         c.call("start", str(lost), "--wait")
         node.wait(lambda: c.partition("t", number=lost - 1)["leader"] == lost)
         assert "1 new records" in backup(c, place / "b").stdout and json_of(place / "b")["missing"] == []
+
+
+def test_a_run_by_root_leaves_the_files_to_the_job() -> None:
+    if os.geteuid() != 0:
+        sys.exit(77)
+    nobody = 65534
+    with Place() as place, node.Node("--governance", "off") as n:
+        n.produce("old", ["a"])
+        backup(n, place / "b")
+        subprocess.run(["chown", "-R", f"{nobody}:{nobody}", place / "b"], check=True)
+        n.produce("new", ["b"])
+        backup(n, place / "b")
+        assert {(p.stat().st_uid, p.stat().st_gid) for p in pathlib.Path(place / "b").rglob("*")} == {(nobody, nobody)}
 
 
 def test_another_cluster_takes_it_all() -> None:
