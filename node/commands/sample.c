@@ -4,7 +4,7 @@
 #include "commands/accepted_schemas.h"
 #include "commands/last.h"
 
-enum { WHO_MAX = 20, WAIT_MS = 2000 };
+enum { WHO_MAX = 20, WAIT_MS = 2000, TROUBLE_MS = 20000 /* enough for an election */ };
 
 struct who {
     char name[80];
@@ -262,6 +262,7 @@ int sample_topic(struct cli *c, struct document *now, const struct policy_list *
                                    .now_is_time = true};
     if (rc == 0) {
         rc = kafka_open(&k, cli_nodes(c));
+        k.trouble_max_ms = TROUBLE_MS;
         if (rc == 0)
             rc = judge_last(&s, &k, most);
         kafka_close(&k);

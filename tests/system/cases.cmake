@@ -58,6 +58,7 @@ list(APPEND soak_cases "^standby_roles[.](clusters|a_frozen)") # the second must
 list(APPEND slow_cases "^standby_unfinished[.]")
 list(APPEND soak_cases "^standby_unfinished[.](open|writes)") # they wait for timeouts
 list(APPEND slow_cases "^standby_audit[.]")
+list(APPEND soak_cases "^rule_tools[.]a_sample_gives_up") # waits for its timeout
 list(APPEND slow_cases "^(personal|erasure)_")
 list(APPEND soak_cases "^(personal|erasure)_[a-z_]+[.]long_")
 list(APPEND soak_cases "^standby_audit_losses[.]")

@@ -4,10 +4,11 @@ import contextlib
 import json
 import subprocess
 import sys
+import time
 from collections.abc import Iterator
 from typing import Any
 
-from events_node import EventsNode
+from events_node import EventsCluster, EventsNode
 
 from node import BINARY, ROOT, main, wait
 
@@ -217,6 +218,18 @@ def test_export_and_describe(n: Any) -> None:
 
 def test_the_rules_of_the_shop_compile() -> None:
     subprocess.run([BINARY, "check", "-f", ROOT + "/deploy/samples/shop/contracts"], check=True, timeout=120)
+
+
+def test_a_sample_gives_up_on_a_partition_without_a_leader() -> None:
+    with EventsCluster() as c:
+        c.make_topic("shop.single", 3, replicas=1)
+        c.call("kill", "3")
+        wait(lambda: sum(leader in (1, 2) for leader in c.leaders("shop.single")) == 2 and 3 not in c.leaders("shop.single"))
+        stricter = {"kind": "Topic", "name": "shop.single", "team": "shop", "partitions": 3, "replicas": 1,
+                    "value": {"format": "bytes"}, "key": {"required": True}}
+        began = time.monotonic()
+        done = c.writ("plan", "-f", "-", "--sample", "10", stdin=json.dumps(stricter), check=False, timeout=200)
+        assert done.returncode == 3 and "shop.single" in done.stderr and time.monotonic() - began < 100, done
 
 
 if __name__ == "__main__":
