@@ -343,8 +343,10 @@ int json_program_compile(struct slice text, const struct schema_reference *refs,
     bool ok = load_documents(&c, text, refs, refs_n) && rule_for(&c, 0, 0, &root_rule) &&
               compile_all(&c) && compile_dynamic(&c) && check_loops(&c) && finish_constants(&c);
     p->root = root_rule;
-    if (ok) {
+    p->options = *c.options;
+    if (ok)
         keep_sources(&c);
+    if (ok && !p->options.keeps_references) {
         program_optimise(p);
         program_find_plain(p);
     }

@@ -1,26 +1,11 @@
 /* Steps through JSON text that is known to be valid. */
 #include "json/cursor.h"
 
-#include "base/json_scan.h"
 #include "base/json_text.h"
 #include "cel/decimal.h"
+#include "json/text_skip.h"
 
 enum { SHORT_DIGITS_MAX = 19 }; /* always fit in 64 bits */
-
-/* From after the opening quote to the closing one. */
-static inline const uint8_t *closing_quote(struct slice data, const uint8_t *p, bool *escaped)
-{
-    const uint8_t *end = data.p + data.n;
-    while (*(p = json_scan_plain(data.p, p, end)) != '"') {
-        if (*p == '\\') {
-            *escaped = true;
-            p += 2;
-        }
-        while (*p >= 0x80)
-            p++;
-    }
-    return p;
-}
 
 /* Returns the position after the string. out->p is NULL if the budget is exhausted. */
 static inline const uint8_t *string_at(struct cel_run *run, struct slice data, const uint8_t *p,
@@ -34,61 +19,6 @@ static inline const uint8_t *string_at(struct cel_run *run, struct slice data, c
         *out = slice_of(text, text ? json_unescape(*out, text) : 0);
     }
     return quote + 1;
-}
-
-/* Passes 16 bytes at a time from outside a string, and updates the depth. It stops outside a
- * string: after the bracket that leaves depth 0, or before an escape or the end of the data. */
-static const uint8_t *pass_nested(const uint8_t *p, const uint8_t *end, uint32_t *depth)
-{
-#if defined(__SSE2__)
-    unsigned in_string = 0;
-    for (const uint8_t *chunk = p; end - chunk >= 16; chunk += 16) {
-        __m128i v = _mm_loadu_si128((const __m128i *)(const void *)chunk);
-        __m128i folded = _mm_or_si128(v, _mm_set1_epi8(0x20)); /* [ and ] become { and } */
-        if (_mm_movemask_epi8(_mm_cmpeq_epi8(v, _mm_set1_epi8('\\'))))
-            break;
-        unsigned quoted = (unsigned)_mm_movemask_epi8(_mm_cmpeq_epi8(v, _mm_set1_epi8('"')));
-        unsigned opens = (unsigned)_mm_movemask_epi8(_mm_cmpeq_epi8(folded, _mm_set1_epi8('{')));
-        unsigned closes = (unsigned)_mm_movemask_epi8(_mm_cmpeq_epi8(folded, _mm_set1_epi8('}')));
-        quoted ^= quoted << 1; /* each bit becomes the parity of the quotes up to it */
-        quoted ^= quoted << 2;
-        quoted ^= quoted << 4;
-        quoted ^= quoted << 8 ^ in_string;
-        in_string = 0 - (quoted >> 15 & 1);
-        for (unsigned brackets = (opens | closes) & ~quoted; brackets; brackets &= brackets - 1) {
-            int i = __builtin_ctz(brackets);
-            p = chunk + i + 1;
-            *depth += (opens >> i & 1) * 2 - 1;
-            if (*depth == 0)
-                return p;
-        }
-    }
-#endif
-    (void)end, (void)depth;
-    return p;
-}
-
-/* From a value in a container to the comma or bracket that follows it. */
-static inline const uint8_t *end_of_child(struct slice data, const uint8_t *p)
-{
-    enum { OTHER, QUOTE, OPENS, CLOSES, COMMA };
-    static const uint8_t classes[256] = {
-        ['"'] = QUOTE, ['['] = OPENS, ['{'] = OPENS, [']'] = CLOSES, ['}'] = CLOSES, [','] = COMMA};
-    bool escaped;
-    for (uint32_t depth = 0;; p++) {
-        while (classes[*p] == OTHER)
-            p++;
-        if (*p == '"') {
-            p = closing_quote(data, p + 1, &escaped);
-        } else if (classes[*p] == OPENS) {
-            depth++;
-            p = pass_nested(p + 1, data.p + data.n, &depth) - 1;
-        } else if (depth == 0) {
-            return p;
-        } else {
-            depth -= classes[*p] == CLOSES;
-        }
-    }
 }
 
 static inline bool text_next(struct cel_run *run, struct slice data, uint32_t *at, uint32_t *left,

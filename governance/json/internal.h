@@ -85,6 +85,7 @@ struct json_program {
     uint32_t warnings_n;
     bool plain;       /* plain.h */
     bool metaschemas; /* some of the drafts' own are part of it */
+    struct json_compile_options options;
     struct source *sources;
     uint32_t sources_n;
 };

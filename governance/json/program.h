@@ -25,6 +25,7 @@ struct json_compile_options {
     bool check_formats;        /* "format" asserts */
     bool bounded;              /* it may take JSON_COMPILE_STEPS */
     bool brief;                /* its patterns may have JSON_PATTERNS_BRIEF_BYTES */
+    bool keeps_references;     /* a subschema that only has a $ref keeps its own rule */
     enum json_dialect dialect; /* of texts without $schema */
 };
 

@@ -6,6 +6,7 @@
 #ifndef SCHEMA_MASK_H
 #define SCHEMA_MASK_H
 
+#include "base/mask_plan.h"
 #include "schema/schema.h"
 
 struct schema_marks {
@@ -16,6 +17,7 @@ struct schema_marks {
     const struct slice *replace_pointer, *replace_json; /* parallel */
     size_t replacements_n;
     struct slice type; /* the contract's */
+    bool is_framed;    /* values name their version */
 };
 
 struct schema_mask;
@@ -28,6 +30,8 @@ void schema_mask_free(struct schema_mask *m); /* NULL is allowed */
 
 /* ---- questions ---- */
 
+/* Is there a pointer or a tag? Otherwise values are copied without being validated. */
+bool schema_mask_has_marks(const struct schema_mask *m);
 /* Does any version describe a field at this pointer, which need not be marked? */
 bool schema_mask_matches(const struct schema_mask *m, struct slice pointer);
 /* In any version, is the field at this pointer hidden, inside a hidden field, or a container of
@@ -35,15 +39,6 @@ bool schema_mask_matches(const struct schema_mask *m, struct slice pointer);
 bool schema_mask_hides(const struct schema_mask *m, struct slice pointer);
 /* Is the whole field hidden in every version that has it, and does one have it? */
 bool schema_mask_covers(const struct schema_mask *m, struct slice pointer);
-
-enum mask_replacement {
-    MASK_ABSENT,
-    MASK_NULL,
-    MASK_DEFAULT,
-    MASK_ZERO,
-    MASK_GIVEN,      /* by schema_marks.replace_json, which takes precedence */
-    MASK_IMPOSSIBLE, /* nothing is valid, so values that have the field are withheld */
-};
 
 struct schema_mask_field {
     struct slice pointer; /* with `*` for items and map values; valid during the call */

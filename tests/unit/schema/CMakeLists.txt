@@ -7,3 +7,4 @@ writ_test(NAME schema_compile_time SOURCES test_compile_time.c USES schema base 
 writ_test(NAME schema_converter SOURCES test_converter.c USES schema base)
 writ_test(NAME schema_field_path SOURCES test_field_path.c USES schema base)
 writ_test(NAME schema_cursor SOURCES test_cursor.c USES schema cel base)
+writ_test(NAME schema_mask SOURCES test_mask.c USES schema base)

@@ -1,0 +1,332 @@
+/* Outlines a schema, finds replacements, and splices them into valid values. */
+#include "avro/mask.h"
+
+#include "avro/internal.h"
+#include "avro/reader.h"
+#include "base/map.h"
+
+/* ---- the outline ---- */
+
+struct type_walk {
+    struct outliner *o;
+    const struct avro_schema *schema;
+    struct map types; /* by the address of the Avro type */
+};
+
+/* The parts of a new type are outlined later. */
+static struct outline *outline_of_type(struct type_walk *w, const struct avro_type *t)
+{
+    static const enum outline_kind kinds[AVRO_KINDS] = {[AVRO_RECORD] = OUTLINE_RECORD,
+                                                        [AVRO_ARRAY] = OUTLINE_ARRAY,
+                                                        [AVRO_MAP] = OUTLINE_MAP,
+                                                        [AVRO_UNION] = OUTLINE_UNION};
+    uintptr_t address = (uintptr_t)t;
+    struct slice key = slice_of(&address, sizeof address);
+    struct outline *type = map_get(&w->types, key);
+    if (type)
+        return type;
+    type = outline_add(w->o, kinds[t->kind], t);
+    type->is_tagged = outline_has_tag(w->o, &w->schema->documents[t->document], t->node);
+    type->has_positions = t->kind == AVRO_RECORD;
+    if (t->kind == AVRO_RECORD)
+        type->name = t->name;
+    map_put(&w->types, key, type);
+    return type;
+}
+
+static void outline_fields(struct type_walk *w, struct outline *type, const struct avro_type *t)
+{
+    const struct json_doc *d = &w->schema->documents[t->document];
+    uint32_t fields = json_get(d, t->node, "fields"), node = json_first(d, fields);
+    for (uint32_t i = 0; i < t->n; i++, node = json_sibling(d, fields, node)) {
+        uint32_t list = t->field[i].aliases, n = 1;
+        bool has_aliases = json_type(d, list) == JSON_ARRAY;
+        struct slice *name =
+            arena_zalloc(w->o->arena, 1 + (has_aliases ? d->node[list].count : 0), sizeof *name);
+        name[0] = t->field[i].name;
+        for (uint32_t k = has_aliases ? json_first(d, list) : JSON_NONE; k != JSON_NONE;
+             k = json_sibling(d, list, k))
+            if (json_type(d, k) == JSON_STRING)
+                name[n++] = json_string(d, k, w->o->arena);
+        type->member[i] = (struct outline_member){name, n, outline_of_type(w, t->part[i]),
+                                                  outline_has_tag(w->o, d, node), true};
+    }
+}
+
+/* A branch cannot be replaced without the union's index, so its tag counts for the union. */
+static void outline_branches(struct type_walk *w, struct outline *type, const struct avro_type *t)
+{
+    struct slice *name = arena_zalloc(w->o->arena, t->n + 1, sizeof *name);
+    for (uint32_t i = 0; i < t->n; i++) {
+        name[i] = avro_branch_name(t->part[i]);
+        type->member[i] = (struct outline_member){&name[i], 1, outline_of_type(w, t->part[i]),
+                                                  .is_required = true};
+        type->is_tagged |= type->member[i].type->is_tagged;
+    }
+}
+
+static bool outline_schema(const void *compiled, struct outliner *o)
+{
+    struct type_walk w = {.o = o, .schema = compiled};
+    o->context = (void *)(uintptr_t)compiled;
+    outline_set_root(o, outline_of_type(&w, w.schema->root));
+    for (struct outline *type = o->first; type; type = type->newer) {
+        const struct avro_type *t = type->source;
+        if (t->kind == AVRO_RECORD || t->kind == AVRO_UNION) {
+            type->n = t->n;
+            type->member = arena_zalloc(o->arena, t->n + 1, sizeof *type->member);
+            (t->kind == AVRO_RECORD ? outline_fields : outline_branches)(&w, type, t);
+        } else if (t->kind == AVRO_ARRAY) {
+            type->item = outline_of_type(&w, t->part[0]);
+        } else if (t->kind == AVRO_MAP) {
+            type->other = outline_of_type(&w, t->part[0]);
+        }
+    }
+    map_free(&w.types);
+    return true;
+}
+
+/* ---- replacements ---- */
+
+struct zero_writer {
+    const struct avro_schema *schema;
+    struct bytes *out;
+    int steps;
+};
+
+/* The schema as it would be with `t` as its root. It owns nothing. */
+static struct avro_schema schema_of_part(const struct avro_schema *s, const struct avro_type *t)
+{
+    struct avro_schema part = *s;
+    part.root = t;
+    return part;
+}
+
+/* Keeps what was appended since `start` if it is a valid value of the type. */
+static bool keep_value(const struct zero_writer *z, const struct avro_type *t, size_t start,
+                       bool is_written)
+{
+    struct avro_schema part = schema_of_part(z->schema, t);
+    struct avro_scratch *scratch = avro_scratch_new();
+    struct slice value = z->out->n > start ? slice_from(bytes_slice(z->out), start) : SLICE_LIT("");
+    bool is_valid = is_written && avro_judge(&part, value, scratch, NULL) == SCHEMA_VALID;
+    avro_scratch_free(scratch);
+    if (!is_valid)
+        z->out->n = start;
+    return is_valid;
+}
+
+/* A schema that was compiled leniently may have invalid defaults. */
+static bool put_default(struct zero_writer *z, const struct avro_type *t, uint32_t document,
+                        uint32_t node)
+{
+    if (node == JSON_NONE)
+        return false;
+    size_t start = z->out->n;
+    struct arena a = {0};
+    struct encoder e = {.schema = z->schema,
+                        .doc = &z->schema->documents[document],
+                        .arena = &a,
+                        .out = z->out,
+                        .is_default = true,
+                        .counts_bytes = true,
+                        .steps = MASK_ZERO_MAX_BYTES};
+    bool is_written = encode_value(&e, t, node);
+    arena_free(&a);
+    return keep_value(z, t, start, is_written);
+}
+
+static bool put_zero_bytes(struct bytes *out, size_t n)
+{
+    if (out->n + n > MASK_ZERO_MAX_BYTES)
+        return false;
+    for (size_t i = 0; i < n; i++)
+        bytes_add_u8(out, 0);
+    return true;
+}
+
+static enum mask_replacement put_replacement(struct zero_writer *z, const struct avro_type *t,
+                                             const struct avro_type *record, uint32_t field,
+                                             int depth);
+
+static bool put_zero(struct zero_writer *z, const struct avro_type *t, int depth)
+{
+    size_t start = z->out->n;
+    switch ((enum avro_kind)t->kind) {
+    case AVRO_FLOAT:
+    case AVRO_DOUBLE:
+        return put_zero_bytes(z->out, t->kind == AVRO_FLOAT ? sizeof(float) : sizeof(double));
+    case AVRO_FIXED:
+        return put_zero_bytes(z->out, t->n);
+    case AVRO_BYTES: /* some readers reject a decimal without bytes */
+        encode_sized(z->out, t->logical == LOGICAL_DECIMAL ? SLICE_LIT("\0") : SLICE_LIT(""));
+        return true;
+    case AVRO_STRING:
+        encode_sized(z->out, t->logical == LOGICAL_UUID
+                                 ? SLICE_LIT("00000000-0000-0000-0000-000000000000")
+                                 : SLICE_LIT(""));
+        return true;
+    case AVRO_ENUM:
+        return put_default(z, t, t->document,
+                           json_get(&z->schema->documents[t->document], t->node, "default")) ||
+               put_zero_bytes(z->out, 1);
+    case AVRO_RECORD:
+        for (uint32_t i = 0; i < t->n; i++)
+            if (put_replacement(z, t->part[i], t, i, depth + 1) == MASK_IMPOSSIBLE)
+                return false;
+        return true;
+    case AVRO_UNION:
+        for (uint32_t i = 0; i < t->n; i++, z->out->n = start) {
+            encode_long(z->out, i);
+            if (put_replacement(z, t->part[i], NULL, 0, depth + 1) != MASK_IMPOSSIBLE)
+                return true;
+        }
+        return false;
+    default:
+        return put_zero_bytes(z->out, 1);
+    }
+}
+
+/* `record` is NULL unless the value is that field of it. */
+static enum mask_replacement put_replacement(struct zero_writer *z, const struct avro_type *t,
+                                             const struct avro_type *record, uint32_t field,
+                                             int depth)
+{
+    if (depth > MASK_ZERO_DEPTH_MAX || --z->steps < 0)
+        return MASK_IMPOSSIBLE;
+    if (t->kind == AVRO_NULL)
+        return MASK_NULL;
+    for (uint32_t i = 0; t->kind == AVRO_UNION && i < t->n; i++) {
+        if (t->part[i]->kind == AVRO_NULL) {
+            encode_long(z->out, i);
+            return MASK_NULL;
+        }
+    }
+    if (record && put_default(z, t, record->document, record->field[field].standard))
+        return MASK_DEFAULT;
+    return put_zero(z, t, depth) ? MASK_ZERO : MASK_IMPOSSIBLE;
+}
+
+static enum mask_replacement replace_part(const void *context, const struct mask_target *target,
+                                          struct bytes *out)
+{
+    struct zero_writer z = {context, out, MASK_ZERO_STEPS};
+    const struct avro_type *t = target->type->source;
+    size_t start = out->n;
+    enum mask_replacement found = MASK_IMPOSSIBLE;
+    if (target->given.p) {
+        struct avro_schema part = schema_of_part(z.schema, t);
+        if (avro_from_json(&part, &(struct conversion){.json = target->given, .out = out}) ==
+            SCHEMA_VALID)
+            found = MASK_GIVEN;
+    } else if (target->member) {
+        found = put_replacement(&z, t, target->parent->source,
+                                (uint32_t)(target->member - target->parent->member), 0);
+    } else {
+        found = put_replacement(&z, t, NULL, 0, 0);
+    }
+    return keep_value(&z, t, start, found != MASK_IMPOSSIBLE) ? found : MASK_IMPOSSIBLE;
+}
+
+/* ---- values: validation has limited their depth and the number of their parts ---- */
+
+static void mask_datum(struct mask_splice *s, struct reader *r, const struct avro_type *t,
+                       const struct mask_place *place);
+
+/* Strings and numbers, which most fields are, are skipped without a call. */
+static inline void mask_or_skip(struct mask_splice *s, struct reader *r, const struct avro_type *t,
+                                const struct mask_place *place)
+{
+    struct slice bytes;
+    if (t->kind == AVRO_STRING || t->kind == AVRO_BYTES)
+        (void)read_sized(r, &bytes);
+    else if (t->kind == AVRO_INT || t->kind == AVRO_LONG || t->kind == AVRO_ENUM)
+        while (*r->p++ >= 0x80) {
+        }
+    else
+        mask_datum(s, r, t, place);
+}
+
+/* `entry` is where the part begins: at its key, if it has one. Returns whether it remains. */
+static inline bool mask_part(struct mask_splice *s, struct reader *r, const struct avro_type *t,
+                             const struct mask_edge *e, const uint8_t *entry)
+{
+    const uint8_t *value = r->p;
+    mask_or_skip(s, r, t, e->into);
+    if (!e->is_hidden)
+        return true;
+    mask_hide(s, e, e->replacement == MASK_ABSENT ? entry : value, r->p);
+    return e->replacement != MASK_ABSENT;
+}
+
+/* A block that has changed gets its new count and loses its size. An emptied one is removed,
+ * because a count of 0 would end the array or map. */
+static void mask_blocks(struct mask_splice *s, struct reader *r, const struct avro_type *t,
+                        const struct mask_place *place)
+{
+    static const struct mask_edge copied;
+    uint64_t items;
+    int64_t size;
+    for (const uint8_t *head = r->p; read_block(r, &items, &size) && items > 0; head = r->p) {
+        size_t position = mask_position(s, head), head_bytes = (size_t)(r->p - head);
+        uint32_t edits = s->edits;
+        int64_t kept = 0;
+        for (uint64_t i = 0; i < items; i++) {
+            const uint8_t *entry = r->p;
+            const struct mask_edge *e = place ? &place->item : &copied;
+            struct slice key;
+            if (t->kind == AVRO_MAP && read_sized(r, &key) && place)
+                e = mask_edge_named(place, key);
+            kept += mask_part(s, r, t->part[0], e, entry);
+        }
+        if (s->edits != edits) {
+            uint8_t count[10];
+            mask_patch(s, position, head_bytes,
+                       slice_of(count, kept ? varint_put(count, zigzag_encode(kept)) : 0));
+        }
+    }
+}
+
+static void mask_datum(struct mask_splice *s, struct reader *r, const struct avro_type *t,
+                       const struct mask_place *place)
+{
+    int64_t branch = 0;
+    switch ((enum avro_kind)t->kind) {
+    case AVRO_RECORD:
+        for (uint32_t i = 0; i < t->n; i++)
+            if (place)
+                (void)mask_part(s, r, t->part[i], &place->member[i], r->p);
+            else
+                mask_or_skip(s, r, t->part[i], NULL);
+        break;
+    case AVRO_UNION:
+        (void)read_long(r, &branch);
+        mask_or_skip(s, r, t->part[branch], place ? place->member[branch].into : NULL);
+        break;
+    case AVRO_ARRAY:
+    case AVRO_MAP:
+        mask_blocks(s, r, t, place);
+        break;
+    case AVRO_FIXED:
+        r->p += t->n;
+        break;
+    case AVRO_FLOAT:
+    case AVRO_DOUBLE:
+        r->p += t->kind == AVRO_FLOAT ? sizeof(float) : sizeof(double);
+        break;
+    default:
+        r->p += t->kind == AVRO_BOOLEAN;
+    }
+}
+
+static void mask_root(const void *context, const struct outline *type,
+                      const struct mask_place *place, struct mask_splice *s)
+{
+    struct reader r = {s->begin, s->end};
+    (void)context;
+    if (place)
+        mask_or_skip(s, &r, type->source, place);
+}
+
+const struct mask_format avro_mask_format = {
+    .outline = outline_schema, .replace = replace_part, .apply = mask_root};

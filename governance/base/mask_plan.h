@@ -1,0 +1,144 @@
+/* What a format needs to mask its values: the plan that the module schema has made from its
+ * outline, and the output into which it splices replacements (docs/internals/masking.md). */
+#ifndef BASE_MASK_PLAN_H
+#define BASE_MASK_PLAN_H
+
+#include "base/json_text.h"
+#include "base/outline.h"
+
+enum {
+    MASK_ZERO_DEPTH_MAX = 16, /* nesting of a zero value */
+    MASK_ZERO_STEPS = 10000,  /* its parts */
+    MASK_ZERO_MAX_BYTES = 1 << 20,
+};
+
+enum mask_replacement {
+    MASK_ABSENT,
+    MASK_NULL,
+    MASK_DEFAULT,
+    MASK_ZERO,
+    MASK_GIVEN,      /* by the contract, which takes precedence */
+    MASK_IMPOSSIBLE, /* nothing is valid, so values that have the field are withheld */
+};
+
+/* What happens to one part of a value. If it is zero, the part is copied. */
+struct mask_edge {
+    struct slice name;             /* of a member or a key */
+    const struct outline *type;    /* NULL: valid values have no such part */
+    const struct mask_place *into; /* something inside the part is hidden */
+    bool is_hidden, is_tagged, rejects_given;
+    enum mask_replacement replacement;
+    struct slice bytes; /* the encoded replacement */
+    uint32_t ordinal;   /* among the members of its place that have a given replacement */
+};
+
+/* A value in which something is hidden. */
+struct mask_place {
+    const struct outline *type;
+    struct mask_edge *member; /* parallel to the type's; then come keys that it does not list */
+    uint32_t n;
+    const struct mask_edge **sorted; /* those that differ from `other`, by mask_name_compare */
+    uint32_t sorted_n;
+    struct mask_edge other, item;
+};
+
+static inline int mask_name_compare(struct slice a, struct slice b)
+{
+    return a.n != b.n ? (a.n > b.n) - (a.n < b.n) : a.n ? memcmp(a.p, b.p, a.n) : 0;
+}
+
+static inline const struct mask_edge *mask_edge_named(const struct mask_place *place,
+                                                      struct slice name)
+{
+    for (uint32_t low = 0, high = place->sorted_n; low < high;) {
+        uint32_t middle = (low + high) / 2;
+        int order = mask_name_compare(name, place->sorted[middle]->name);
+        if (order == 0)
+            return place->sorted[middle];
+        if (order < 0)
+            high = middle;
+        else
+            low = middle + 1;
+    }
+    return &place->other;
+}
+
+/* Copies a payload with edits, which come in the order of their positions. The bytes between two
+ * edits are copied at once. */
+struct mask_splice {
+    const uint8_t *begin, *end;
+    const uint8_t *copied; /* the output accounts for everything before it */
+    struct bytes *out;
+    uint32_t edits;
+    uint64_t hidden_digest; /* of the positions of the hidden bytes */
+    bool has_failed;        /* the output must not be used */
+};
+
+static inline void mask_copy_to(struct mask_splice *s, const uint8_t *p)
+{
+    bytes_add(s->out, s->copied, (size_t)(p - s->copied));
+    s->copied = p;
+}
+
+/* Where a byte that has not been copied yet will be in the output. */
+static inline size_t mask_position(const struct mask_splice *s, const uint8_t *p)
+{
+    return s->out->n + (size_t)(p - s->copied);
+}
+
+static inline void mask_drop(struct mask_splice *s, const uint8_t *from, const uint8_t *to)
+{
+    mask_copy_to(s, from);
+    s->copied = to;
+    s->edits++;
+}
+
+static inline void mask_hide(struct mask_splice *s, const struct mask_edge *e, const uint8_t *from,
+                             const uint8_t *to)
+{
+    mask_drop(s, from, to);
+    if (e->bytes.n)
+        bytes_add_slice(s->out, e->bytes);
+    s->has_failed |= e->replacement == MASK_IMPOSSIBLE;
+    s->hidden_digest = json_hash_mix(s->hidden_digest + 1,
+                                     (uint64_t)(from - s->begin) << 32 | (uint64_t)(to - s->begin));
+}
+
+/* Replaces n bytes of the output, such as a length that an edit has made wrong. */
+static inline void mask_patch(struct mask_splice *s, size_t position, size_t n, struct slice with)
+{
+    struct bytes *out = s->out;
+    if (with.n != n) {
+        bytes_reserve(out, with.n);
+        memmove(out->p + position + with.n, out->p + position + n, out->n - position - n);
+        out->n = out->n - n + with.n;
+    }
+    if (with.n)
+        memcpy(out->p + position, with.p, with.n);
+}
+
+/* A part that needs a replacement. */
+struct mask_target {
+    const struct outline *parent;        /* NULL: the part is the whole value */
+    const struct outline_member *member; /* NULL: it is that, an item, or a map's value */
+    const struct outline *type;
+    bool is_item;
+    struct slice given; /* JSON; if p is not NULL, nothing else is tried */
+    uint32_t ordinal;   /* as in mask_edge */
+};
+
+/* `context` is outliner.context. Only `outline` and `release` may change it. */
+struct mask_format {
+    /* False: the schema is too complex. `compiled` is borrowed until `release`. */
+    bool (*outline)(const void *compiled, struct outliner *o);
+    void (*release)(void *context); /* optional; also called after a failure */
+    /* Appends the encoding of the first valid one of null, the default and zero. */
+    enum mask_replacement (*replace)(const void *context, const struct mask_target *target,
+                                     struct bytes *out);
+    /* Edits a valid payload of the type. `place` may be NULL. */
+    void (*apply)(const void *context, const struct outline *type, const struct mask_place *place,
+                  struct mask_splice *s);
+    bool needs_validation; /* valid replacements do not ensure a valid result */
+};
+
+#endif

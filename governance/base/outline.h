@@ -1,0 +1,98 @@
+/* The structure of a schema in terms that all formats share: which places a value has, what they
+ * are called, and which of them carry one of the wanted tags (docs/internals/masking.md). */
+#ifndef BASE_OUTLINE_H
+#define BASE_OUTLINE_H
+
+#include "base/json.h"
+
+#define OUTLINE_TAGS_KEYWORD "confluent:tags"
+
+enum outline_kind {
+    OUTLINE_SCALAR,
+    OUTLINE_RECORD, /* in a JSON Schema, it may also allow other members, or an array */
+    OUTLINE_MAP,
+    OUTLINE_ARRAY,
+    OUTLINE_UNION,  /* its members are the branches, of which the value names one */
+    OUTLINE_OPAQUE, /* it has parts that the schema does not describe, and is only hidden whole */
+};
+
+struct outline_member {
+    /* Its name, and then its aliases. A Protobuf field's last one stands for its number. */
+    const struct slice *name;
+    uint32_t names_n;
+    struct outline *type;
+    bool is_tagged, is_required;
+};
+
+/* One type. Types may refer to each other cyclically. */
+struct outline {
+    enum outline_kind kind;
+    struct slice name; /* the full name of a named type */
+    struct outline_member *member;
+    uint32_t n;
+    struct outline *other; /* of a map's values, or of members that are not listed; NULL: none */
+    struct outline *item;  /* of an array's items; NULL: it is never an array */
+    bool is_tagged;
+    bool is_open;                    /* the schema says nothing about it */
+    bool needs_others, needs_items;  /* removing them could make the value invalid */
+    bool has_numbers;                /* Protobuf: names are not stored, and their spelling varies */
+    bool has_positions;              /* Avro: only their order identifies the members */
+    const void *source;              /* the format's own type */
+    struct outline *older, *newer;   /* in the list of all types, by creation */
+    struct outline_relations *links; /* for the module schema */
+};
+
+/* The state in which a format outlines one schema. */
+struct outliner {
+    struct arena *arena; /* owns the result */
+    const struct slice *tag;
+    size_t tags_n;
+    struct slice type; /* the contract's */
+    bool is_framed;    /* values may select one of several roots */
+
+    struct outline *first, *last;
+    struct outline **root; /* the first is the default */
+    uint32_t roots_n;
+    uint32_t main_roots_n; /* so many come first that are not also the types of fields */
+    void *context;         /* the format's own, for its other functions */
+};
+
+static inline struct outline *outline_add(struct outliner *o, enum outline_kind kind,
+                                          const void *source)
+{
+    struct outline *t = arena_alloc(o->arena, sizeof *t);
+    *t = (struct outline){.kind = kind, .source = source, .older = o->last};
+    *(o->last ? &o->last->newer : &o->first) = t;
+    return o->last = t;
+}
+
+static inline void outline_set_root(struct outliner *o, struct outline *root)
+{
+    o->root = arena_alloc(o->arena, sizeof(struct outline *));
+    o->root[0] = root;
+    o->roots_n = o->main_roots_n = 1;
+}
+
+static inline bool outline_wants_tag(const struct outliner *o, struct slice tag)
+{
+    for (size_t i = 0; i < o->tags_n; i++)
+        if (slice_eq(o->tag[i], tag))
+            return true;
+    return false;
+}
+
+/* Does this node of a schema text have a wanted tag? A single string counts as a list of one. */
+static inline bool outline_has_tag(const struct outliner *o, const struct json_doc *d,
+                                   uint32_t node)
+{
+    uint32_t list = o->tags_n && json_type(d, node) == JSON_OBJECT
+                        ? json_get(d, node, OUTLINE_TAGS_KEYWORD)
+                        : JSON_NONE;
+    for (uint32_t i = list; list != JSON_NONE && i < d->node[list].next; i++)
+        for (size_t k = 0; k < o->tags_n; k++)
+            if (json_string_is(d, i, o->tag[k]))
+                return true;
+    return false;
+}
+
+#endif

@@ -1,0 +1,373 @@
+/* Outlines a JSON Schema, and finds replacements that it accepts. Each type of the outline stands
+ * for a set of subschemas, so all alternatives of a place share one type. */
+#include "base/check.h"
+#include "base/map.h"
+#include "json/mask.h"
+#include "json/terms.h"
+
+/* The `source` of a type. */
+struct subschemas {
+    struct terms terms;
+    struct slice fallback; /* the JSON of its default; empty: none */
+    uint8_t types;
+    bool has_unique_items;
+};
+
+struct schema_walk {
+    struct outliner *o;
+    struct term_finder f;
+    struct map types; /* by their terms */
+    struct outline *open;
+    pcre2_match_data *match;
+    pcre2_match_context *match_context;
+};
+
+/* ---- annotations ---- */
+
+/* Adds the anchors to which a dynamic reference may lead, besides its initial target. */
+static struct terms expand_fully(struct schema_walk *w, const struct terms *from, uint8_t type)
+{
+    const struct json_program *p = w->f.program;
+    struct terms all = terms_expand(&w->f, from, type);
+    for (size_t known = 0; p->dynamic && known < all.n && w->f.steps >= 0;) {
+        known = all.n;
+        for (size_t i = 0; i < known; i++) {
+            const struct rule *r = terms_rule(&w->f, all.item[i]);
+            for (uint32_t k = 0; k < r->ops_n; k++)
+                for (uint32_t a = 0; r->ops[k].kind == OP_DYNAMIC && a < p->anchors_n; a++)
+                    if (p->anchors[a].anchor == r->ops[k].anchor)
+                        terms_add(&w->f, &all, p->anchors[a].rule, false);
+        }
+        all = terms_expand(&w->f, &all, type);
+    }
+    return all;
+}
+
+static void read_annotations(struct schema_walk *w, struct outline *t, struct subschemas *of)
+{
+    struct terms all = expand_fully(w, &of->terms, TYPE_ANY);
+    for (size_t i = 0; i < all.n; i++) {
+        const struct rule *r = terms_rule(&w->f, all.item[i]);
+        const struct json_doc *d = &w->f.documents[r->document];
+        t->is_tagged |= outline_has_tag(w->o, d, r->node);
+        if (!of->fallback.n)
+            of->fallback = terms_default_at(&w->f, d, r->node);
+    }
+}
+
+/* ---- types ---- */
+
+static bool rule_allows_anything(const struct schema_walk *w, const struct rule *r)
+{
+    return !r->never && r->types == TYPE_ANY && !r->leaf && !r->array && !r->object && !r->ops_n &&
+           json_type(&w->f.documents[r->document], r->node) == JSON_TRUE;
+}
+
+/* NULL: no value is valid. The parts of a new type are outlined later. */
+static struct outline *type_of_terms(struct schema_walk *w, struct terms terms)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < terms.n; i++) {
+        const struct rule *r = terms_rule(&w->f, terms.item[i]);
+        if (r->never && terms.item[i] % 2)
+            return NULL;
+        if (!r->never && !rule_allows_anything(w, r))
+            terms.item[n++] = terms.item[i];
+    }
+    terms.n = n;
+    if (n == 0)
+        return w->open;
+    struct slice key = terms_key(&w->f, &terms, FORM_STRING);
+    struct outline *t = map_get(&w->types, key);
+    if (t)
+        return t;
+    struct subschemas *of = arena_zalloc(w->o->arena, 1, sizeof *of);
+    of->terms.n = of->terms.cap = terms.n;
+    of->terms.item = memcpy(arena_alloc(w->o->arena, key.n), key.p, key.n);
+    t = outline_add(w->o, OUTLINE_SCALAR, of);
+    map_put(&w->types, key, t);
+    w->f.steps -= JSON_SHAPE_FIELD_STEPS;
+    return t;
+}
+
+static const struct property *property_named(const struct rule_object *o, struct slice name)
+{
+    if (o->properties_n == 0)
+        return NULL;
+    for (uint32_t slot = json_name_hash(name); o->table[slot & o->mask]; slot++)
+        if (slice_eq(o->properties[o->table[slot & o->mask] - 1].name, name))
+            return &o->properties[o->table[slot & o->mask] - 1];
+    return NULL;
+}
+
+static bool is_dependent(const struct rule_object *o, struct slice name)
+{
+    for (uint32_t i = 0; i < o->dependents_n; i++)
+        for (uint32_t k = 0; k < o->dependents[i].n; k++)
+            if (slice_eq(o->dependents[i].required[k], name))
+                return true;
+    return false;
+}
+
+/* Adds what one object's subschema says about a member. Returns whether it may need the member. */
+static bool add_member_terms(struct schema_walk *w, uint32_t term, struct slice name,
+                             struct terms *out)
+{
+    const struct rule_object *o = terms_rule(&w->f, term)->object;
+    if (!o)
+        return false;
+    const struct property *p = property_named(o, name);
+    bool is_described = p && p->rule != RULE_NONE;
+    w->f.steps -= 1 + (int64_t)o->patterns_n * JSON_SHAPE_FIELD_STEPS + o->dependents_n;
+    if (p)
+        terms_add(&w->f, out, p->rule, term % 2);
+    for (uint32_t i = 0; i < o->patterns_n; i++) {
+        enum regex_result found = regex_match(o->patterns[i].pattern->code, name,
+                                              JSON_PATTERN_STEPS_TRY, w->match, w->match_context);
+        if (found != REGEX_NO)
+            terms_add(&w->f, out, o->patterns[i].rule, term % 2 && found == REGEX_YES);
+        is_described |= found != REGEX_NO;
+    }
+    if (!is_described)
+        terms_add(&w->f, out, o->additional, term % 2);
+    return (p && p->required) || o->min > o->required_n || is_dependent(o, name);
+}
+
+static void outline_member(struct schema_walk *w, struct outline *t, const struct terms *objects,
+                           struct slice name)
+{
+    struct terms terms = {0};
+    struct slice *own = arena_alloc(w->o->arena, sizeof *own);
+    struct outline_member m = {.name = own, .names_n = 1};
+    *own = name;
+    for (size_t i = 0; i < objects->n; i++)
+        m.is_required |= add_member_terms(w, objects->item[i], name, &terms);
+    for (size_t i = 0, described = terms.n; i < objects->n && !described; i++)
+        if (terms_rule(&w->f, objects->item[i])->object)
+            terms_add(&w->f, &terms, terms_rule(&w->f, objects->item[i])->object->unevaluated,
+                      false);
+    m.type = type_of_terms(w, terms);
+    if (m.type)
+        t->member[t->n++] = m;
+}
+
+/* Any pattern may match a member that is not listed, so all of them describe `other`. */
+static void outline_object(struct schema_walk *w, struct outline *t, const struct terms *objects)
+{
+    struct terms others = {0};
+    struct map names = {0};
+    size_t most = 0;
+    for (size_t i = 0; i < objects->n; i++) {
+        const struct rule_object *o = terms_rule(&w->f, objects->item[i])->object;
+        most += o ? o->properties_n : 0;
+    }
+    t->member = arena_zalloc(w->o->arena, most + 1, sizeof *t->member);
+    for (size_t i = 0; i < objects->n && w->f.steps >= 0; i++) {
+        const struct rule_object *o = terms_rule(&w->f, objects->item[i])->object;
+        if (!o)
+            continue;
+        for (uint32_t k = 0; k < o->properties_n && w->f.steps >= 0; k++)
+            if (!map_put(&names, o->properties[k].name, t))
+                outline_member(w, t, objects, o->properties[k].name);
+        for (uint32_t k = 0; k < o->patterns_n; k++)
+            terms_add(&w->f, &others, o->patterns[k].rule, false);
+        terms_add(&w->f, &others, o->additional, objects->item[i] % 2 && o->patterns_n == 0);
+        terms_add(&w->f, &others, o->unevaluated, false);
+        t->needs_others |= o->min > o->required_n;
+    }
+    t->other = type_of_terms(w, others);
+    map_free(&names);
+}
+
+static void outline_array(struct schema_walk *w, struct outline *t, struct subschemas *of)
+{
+    struct terms arrays = expand_fully(w, &of->terms, TYPE_ARRAY);
+    struct terms items = terms_of_items(&w->f, &arrays);
+    for (size_t i = 0; i < arrays.n; i++) {
+        const struct rule_array *a = terms_rule(&w->f, arrays.item[i])->array;
+        if (!a)
+            continue;
+        terms_add(&w->f, &items, a->contains, false);
+        terms_add(&w->f, &items, a->unevaluated, false);
+        t->needs_items |= a->min > 0 || (a->contains != RULE_NONE && a->min_contains > 0);
+        of->has_unique_items |= a->unique;
+    }
+    t->item = type_of_terms(w, items);
+}
+
+/* Only what is certain to apply can rule out an object or an array. */
+static void outline_parts(struct schema_walk *w, struct outline *t)
+{
+    struct subschemas *of = (struct subschemas *)(uintptr_t)t->source;
+    struct terms certain = {0};
+    for (size_t i = 0; i < of->terms.n; i++)
+        if (of->terms.item[i] % 2)
+            terms_add(&w->f, &certain, of->terms.item[i] / 2, true);
+    uint8_t possible = terms_summarize(&w->f, &certain).types;
+    of->types = terms_summarize(&w->f, &of->terms).types;
+    read_annotations(w, t, of);
+    if (possible & TYPE_ARRAY) {
+        t->kind = OUTLINE_ARRAY;
+        outline_array(w, t, of);
+    }
+    if (possible & TYPE_OBJECT) {
+        struct terms objects = expand_fully(w, &of->terms, TYPE_OBJECT);
+        t->kind = OUTLINE_RECORD;
+        outline_object(w, t, &objects);
+    }
+}
+
+/* A program has no rule for a subschema that only refers to another, but that one may have tags. */
+static struct json_program *compile_unshortened(const struct json_program *p, struct arena *a)
+{
+    struct schema_reference *refs = arena_zalloc(a, p->sources_n, sizeof *refs);
+    struct json_compile_options options = p->options;
+    struct json_program *whole = NULL;
+    options.keeps_references = true;
+    for (uint32_t i = 1; i < p->sources_n; i++)
+        refs[i - 1] = (struct schema_reference){p->sources[i].name, p->sources[i].text};
+    return json_program_compile(p->sources[0].text, refs, p->sources_n - 1, &options, &whole, NULL,
+                                NULL) == 0
+               ? whole
+               : NULL;
+}
+
+bool json_mask_outline(const void *program, struct outliner *o)
+{
+    static const struct subschemas anything = {.types = TYPE_ANY};
+    struct json_program *whole = compile_unshortened(program, o->arena);
+    struct schema_walk w = {.o = o};
+    struct terms top = {0};
+    o->context = whole;
+    if (!whole)
+        return false;
+    term_finder_init(&w.f, whole, false);
+    w.match = pcre2_match_data_create(1, NULL);
+    w.match_context = pcre2_match_context_create(NULL);
+    ASSERT(w.match && w.match_context);
+    w.open = outline_add(o, OUTLINE_RECORD, &anything);
+    w.open->other = w.open->item = w.open;
+    w.open->is_open = true;
+    terms_add(&w.f, &top, whole->root, true);
+    struct outline *root = type_of_terms(&w, top);
+    outline_set_root(o, root ? root : w.open);
+    for (struct outline *t = w.open->newer; t && w.f.steps >= 0; t = t->newer)
+        outline_parts(&w, t);
+    bool is_complete = w.f.steps >= 0;
+    pcre2_match_data_free(w.match);
+    pcre2_match_context_free(w.match_context);
+    map_free(&w.types);
+    term_finder_free(&w.f);
+    return is_complete;
+}
+
+void json_mask_release(void *context)
+{
+    json_program_free(context);
+}
+
+/* ---- replacements ---- */
+
+struct replacer {
+    struct json_program program; /* a shallow copy, whose root is the subschema to be tried */
+    struct json_scratch_run *scratch;
+    struct bytes *out;
+    int steps;
+};
+
+/* Keeps what was appended since `start` if it is valid under everything that is certain to apply,
+ * and under all of the alternatives or at least one. */
+static bool keep_if_valid(struct replacer *r, const struct subschemas *of, size_t start,
+                          bool under_all)
+{
+    struct slice json = slice_from(bytes_slice(r->out), start);
+    size_t alternatives = 0, accepting = 0;
+    bool is_valid = json.n > 0;
+    for (size_t i = 0; i < of->terms.n && is_valid; i++) {
+        r->program.root = of->terms.item[i] / 2;
+        bool accepts =
+            json_program_run(&r->program, json, r->scratch, NULL, 0, NULL) == SCHEMA_VALID;
+        is_valid = accepts || !(of->terms.item[i] % 2 || under_all);
+        alternatives += of->terms.item[i] % 2 == 0;
+        accepting += of->terms.item[i] % 2 == 0 && accepts;
+    }
+    is_valid &= alternatives == 0 || accepting > 0;
+    if (!is_valid)
+        r->out->n = start;
+    return is_valid;
+}
+
+static bool try_text(struct replacer *r, const struct subschemas *of, struct slice json,
+                     bool under_all)
+{
+    size_t start = r->out->n;
+    bytes_add_slice(r->out, json);
+    return keep_if_valid(r, of, start, under_all);
+}
+
+static enum mask_replacement put_first_valid(struct replacer *r, const struct outline *t,
+                                             int depth);
+
+/* An object with only its required members. */
+static bool try_object(struct replacer *r, const struct outline *t, bool under_all, int depth)
+{
+    size_t start = r->out->n;
+    struct json_writer w;
+    json_writer_init(&w, r->out);
+    json_begin_object(&w);
+    for (uint32_t i = 0; i < t->n; i++) {
+        if (!t->member[i].is_required)
+            continue;
+        json_name_slice(&w, t->member[i].name[0]);
+        json_put_null(&w);
+        r->out->n -= strlen("null");
+        if (put_first_valid(r, t->member[i].type, depth + 1) == MASK_IMPOSSIBLE) {
+            r->out->n = start;
+            return false;
+        }
+    }
+    json_end_object(&w);
+    return keep_if_valid(r, t->source, start, under_all);
+}
+
+static enum mask_replacement put_first_valid(struct replacer *r, const struct outline *t, int depth)
+{
+    static const struct {
+        uint8_t types;
+        char json[6];
+    } zeros[] = {{TYPE_STRING, "\"\""},
+                 {TYPE_INTEGER | TYPE_NUMBER, "0"},
+                 {TYPE_BOOLEAN, "false"},
+                 {TYPE_ARRAY, "[]"}};
+    const struct subschemas *of = t->source;
+    if (depth > MASK_ZERO_DEPTH_MAX || --r->steps < 0)
+        return MASK_IMPOSSIBLE;
+    for (int under_all = 1; under_all >= 0; under_all--) {
+        if (try_text(r, of, SLICE_LIT("null"), under_all))
+            return MASK_NULL;
+        if (try_text(r, of, of->fallback, under_all))
+            return MASK_DEFAULT;
+        for (size_t i = 0; i < sizeof zeros / sizeof *zeros; i++)
+            if (of->types & zeros[i].types && try_text(r, of, slice_str(zeros[i].json), under_all))
+                return MASK_ZERO;
+        if (of->types & TYPE_OBJECT && try_object(r, t, under_all, depth))
+            return MASK_ZERO;
+    }
+    return MASK_IMPOSSIBLE;
+}
+
+enum mask_replacement json_mask_replace(const void *context, const struct mask_target *target,
+                                        struct bytes *out)
+{
+    if (target->is_item && ((const struct subschemas *)target->parent->source)->has_unique_items)
+        return MASK_IMPOSSIBLE; /* all items would be equal */
+    struct replacer r = {*(const struct json_program *)context, json_scratch_new(), out,
+                         MASK_ZERO_STEPS};
+    enum mask_replacement found = MASK_IMPOSSIBLE;
+    if (!target->given.p)
+        found = put_first_valid(&r, target->type, 0);
+    else if (try_text(&r, target->type->source, target->given, false))
+        found = MASK_GIVEN;
+    json_scratch_free(r.scratch);
+    return found;
+}

@@ -1,0 +1,314 @@
+/* Makes the plan of one version: a place for each different state that its values can reach. Equal
+ * states share a place, which ends the recursion of recursive schemas. */
+#include "base/map.h"
+#include "base/mem.h"
+#include "schema/mask_internal.h"
+
+#include <stdatomic.h>
+#include <stdlib.h>
+
+struct planned_place {
+    struct mask_place place; /* must be first */
+    struct mask_state state;
+    bool hides;
+    struct planned_place *older, *newer;
+};
+
+struct planner {
+    struct mask_stepper k; /* its arena is reset for each edge */
+    const struct mask_version *version;
+    struct arena *arena; /* the plan's */
+    struct arena states;
+    struct map places; /* by their states */
+    struct planned_place *first, *last;
+    struct bytes text;
+};
+
+static void *copy_list(struct arena *a, const void *list, size_t bytes)
+{
+    return bytes ? memcpy(arena_alloc(a, bytes), list, bytes) : NULL;
+}
+
+/* The edges of a new place are planned later. */
+static const struct mask_place *place_of_state(struct planner *p, const struct mask_state *s)
+{
+    size_t types_bytes = s->types_n * sizeof(struct outline *);
+    size_t cursors_bytes = s->cursors_n * sizeof *s->cursor;
+    bytes_clear(&p->text);
+    bytes_add_be32(&p->text, s->own->links->id);
+    bytes_add_be32(&p->text, (uint32_t)s->types_n);
+    bytes_add(&p->text, s->type, types_bytes);
+    bytes_add(&p->text, s->cursor, cursors_bytes);
+    struct planned_place *at = map_get(&p->places, bytes_slice(&p->text));
+    if (at)
+        return &at->place;
+    at = arena_alloc(p->arena, sizeof *at);
+    *at = (struct planned_place){.place.type = s->own, .state = *s, .older = p->last};
+    at->state.type = copy_list(&p->states, s->type, types_bytes);
+    at->state.cursor = copy_list(&p->states, s->cursor, cursors_bytes);
+    *(p->last ? &p->last->newer : &p->first) = at;
+    p->last = at;
+    map_put(&p->places, bytes_slice(&p->text), at);
+    return &at->place;
+}
+
+static bool may_be_absent(const struct mask_target *t)
+{
+    if (!t->parent)
+        return false;
+    return !(t->member    ? t->member->is_required
+             : t->is_item ? t->parent->needs_items
+                          : t->parent->needs_others);
+}
+
+/* A given replacement that an older version rejects does not keep its values from being masked. */
+static void choose_replacement(struct planner *p, struct mask_edge *e, struct mask_target t)
+{
+    const struct mask_version *v = p->version;
+    bytes_clear(&p->text);
+    e->replacement = t.given.p ? v->format->replace(v->outline.context, &t, &p->text) : MASK_ABSENT;
+    e->rejects_given = e->replacement == MASK_IMPOSSIBLE;
+    if (e->replacement != MASK_GIVEN) {
+        bytes_clear(&p->text);
+        t.given = SLICE_NULL;
+        e->replacement =
+            may_be_absent(&t) ? MASK_ABSENT : v->format->replace(v->outline.context, &t, &p->text);
+    }
+    if (e->replacement != MASK_IMPOSSIBLE && p->text.n)
+        e->bytes = arena_copy(p->arena, bytes_slice(&p->text));
+    p->k.steps -= MASK_EDGE_STEPS + (int64_t)p->text.n;
+}
+
+/* Consumes the state. */
+static void plan_edge(struct planner *p, struct mask_edge *e, struct mask_state s,
+                      struct mask_target t)
+{
+    e->type = t.type = s.own;
+    e->is_hidden = s.is_hidden;
+    e->is_tagged = s.is_tagged;
+    e->ordinal = t.ordinal;
+    t.given = s.given;
+    if (s.is_hidden)
+        choose_replacement(p, e, t);
+    else if (s.own->kind != OUTLINE_SCALAR && s.own->kind != OUTLINE_OPAQUE &&
+             mask_state_is_live(p->k.mask, &s))
+        e->into = place_of_state(p, &s);
+    p->k.steps -= MASK_EDGE_STEPS;
+    arena_reset(&p->k.temporary);
+}
+
+/* Keys that the own type does not list, but a pointer or another version does. */
+struct key_list {
+    struct map seen;
+    struct slice *item;
+    size_t n, cap;
+};
+
+static void note_key(struct key_list *keys, const struct outline *own, struct slice name)
+{
+    if (mask_find_key(own, name) < own->links->keys_n || map_put(&keys->seen, name, keys))
+        return;
+    MEM_ROOM(keys->item, keys->n, keys->cap, 8);
+    keys->item[keys->n++] = name;
+}
+
+static void find_keys(struct planner *p, const struct mask_state *s, struct key_list *keys)
+{
+    for (size_t c = 0; c < s->cursors_n; c++)
+        if (!p->k.mask->step[s->cursor[c]].is_wildcard)
+            note_key(keys, s->own, p->k.mask->step[s->cursor[c]].name);
+    for (size_t i = 0; i < s->types_n; i++) {
+        const struct outline *t = s->type[i];
+        for (uint32_t m = 0; t->kind == OUTLINE_RECORD && m < t->n; m++, p->k.steps--)
+            note_key(keys, s->own, t->member[m].name[0]);
+    }
+}
+
+static void plan_members(struct planner *p, struct mask_place *place, const struct mask_state *s)
+{
+    const struct outline *t = place->type;
+    struct key_list keys = {0};
+    uint32_t given = 0;
+    if (t->other)
+        find_keys(p, s, &keys);
+    place->n = t->n + (uint32_t)keys.n;
+    place->member = arena_zalloc(p->arena, place->n + 1, sizeof *place->member);
+    for (uint32_t i = 0; i < place->n && p->k.steps >= 0; i++) {
+        const struct outline_member *m = i < t->n ? &t->member[i] : NULL;
+        struct mask_edge *e = &place->member[i];
+        e->name = m ? m->name[0] : keys.item[i - t->n];
+        struct mask_state next = m && t->kind == OUTLINE_UNION
+                                     ? mask_state_of_branch(&p->k, s, m)
+                                     : mask_state_of_member(&p->k, s, m, m ? SLICE_NULL : e->name);
+        plan_edge(p, e, next, (struct mask_target){.parent = t, .member = m, .ordinal = given});
+        given += e->replacement == MASK_GIVEN;
+    }
+    map_free(&keys.seen);
+    mem_free(keys.item);
+}
+
+static void plan_place(struct planner *p, struct planned_place *at)
+{
+    const struct outline *t = at->place.type;
+    plan_members(p, &at->place, &at->state);
+    if (t->other)
+        plan_edge(p, &at->place.other, mask_state_of_member(&p->k, &at->state, NULL, SLICE_NULL),
+                  (struct mask_target){.parent = t});
+    if (t->item)
+        plan_edge(p, &at->place.item, mask_state_of_item(&p->k, &at->state),
+                  (struct mask_target){.parent = t, .is_item = true});
+}
+
+/* ---- removing the places in which nothing is hidden after all ---- */
+
+static bool edge_hides(const struct mask_edge *e)
+{
+    return e->is_hidden || (e->into && ((const struct planned_place *)e->into)->hides);
+}
+
+static void find_hiding_places(struct planner *p)
+{
+    bool has_changed = true;
+    for (int pass = 0; has_changed; pass++) {
+        has_changed = false;
+        for (struct planned_place *at = p->last; at; at = at->older) {
+            bool hides = at->hides || pass == MASK_PASSES_MAX || edge_hides(&at->place.other) ||
+                         edge_hides(&at->place.item);
+            for (uint32_t i = 0; i < at->place.n && !hides; i++)
+                hides = edge_hides(&at->place.member[i]);
+            has_changed |= hides != at->hides;
+            at->hides = hides;
+        }
+    }
+}
+
+static void prune_edge(struct mask_edge *e)
+{
+    if (!edge_hides(e))
+        e->into = NULL;
+}
+
+static int compare_edges(const void *a, const void *b)
+{
+    return mask_name_compare((*(const struct mask_edge *const *)a)->name,
+                             (*(const struct mask_edge *const *)b)->name);
+}
+
+static void finish_place(struct planner *p, struct mask_place *place)
+{
+    place->sorted = arena_zalloc(p->arena, place->n + 1, sizeof(struct mask_edge *));
+    prune_edge(&place->other);
+    prune_edge(&place->item);
+    for (uint32_t i = 0; i < place->n; i++) {
+        prune_edge(&place->member[i]);
+        if (edge_hides(&place->member[i]) || edge_hides(&place->other))
+            place->sorted[place->sorted_n++] = &place->member[i];
+    }
+    qsort(place->sorted, place->sorted_n, sizeof(struct mask_edge *), compare_edges);
+}
+
+/* ---- plans ---- */
+
+/* An Avro union is replaced whole, so it is hidden if one of its branches is. */
+static void lift_hidden_branches(struct planner *p, struct mask_edge *e, struct mask_target t)
+{
+    const struct mask_place *u = e->into;
+    for (uint32_t i = 0; u && u->type->kind == OUTLINE_UNION && i < u->n; i++) {
+        e->is_hidden |= u->member[i].is_hidden;
+        e->is_tagged |= u->member[i].is_tagged;
+    }
+    if (!u || !e->is_hidden)
+        return;
+    e->into = NULL;
+    t.type = e->type;
+    choose_replacement(p, e, t);
+}
+
+static void lift_in_place(struct planner *p, struct mask_place *place)
+{
+    const struct outline *t = place->type;
+    for (uint32_t i = 0; i < place->n; i++)
+        lift_hidden_branches(
+            p, &place->member[i],
+            (struct mask_target){.parent = t, .member = i < t->n ? &t->member[i] : NULL});
+    lift_hidden_branches(p, &place->other, (struct mask_target){.parent = t});
+    lift_hidden_branches(p, &place->item, (struct mask_target){.parent = t, .is_item = true});
+}
+
+static void plan_version(const struct schema_mask *m, const struct mask_version *v, uint32_t root,
+                         struct mask_plan *plan)
+{
+    struct planner p = {
+        .k = {.mask = m, .steps = MASK_PLAN_STEPS}, .version = v, .arena = &plan->arena};
+    plan_edge(&p, &plan->root, mask_state_of_root(&p.k, v, root), (struct mask_target){0});
+    for (struct planned_place *at = p.first; at && p.k.steps >= 0; at = at->newer)
+        plan_place(&p, at);
+    lift_hidden_branches(&p, &plan->root, (struct mask_target){0});
+    for (struct planned_place *at = p.first; at && p.k.steps >= 0; at = at->newer)
+        lift_in_place(&p, &at->place);
+    plan->is_too_complex = p.k.steps < 0;
+    if (plan->is_too_complex) {
+        plan->root = (struct mask_edge){0};
+        arena_free(&plan->arena);
+    } else {
+        find_hiding_places(&p);
+        prune_edge(&plan->root);
+        for (struct planned_place *at = p.first; at; at = at->newer)
+            finish_place(&p, &at->place);
+    }
+    arena_free(&p.k.temporary);
+    arena_free(&p.states);
+    map_free(&p.places);
+    bytes_free(&p.text);
+}
+
+/* Bytes have no parts. Their replacement is empty, or the text of a given JSON string. */
+static void plan_bytes(const struct schema_mask *m, struct mask_plan *plan)
+{
+    struct mask_edge *e = &plan->root;
+    e->replacement = MASK_ZERO;
+    for (uint32_t i = 0; i < m->steps_n; i++) {
+        const struct mask_step *step = &m->step[i];
+        if (!step->is_end || (i > 0 && !step[-1].is_end))
+            continue;
+        struct json_doc doc = {0};
+        if (!step->replacement.p) {
+            e->is_hidden = true;
+        } else if (json_parse(&doc, step->replacement, NULL, NULL) == 0 &&
+                   json_type(&doc, 0) == JSON_STRING) {
+            e->bytes = json_string(&doc, 0, &plan->arena);
+            e->replacement = MASK_GIVEN;
+        } else {
+            e->rejects_given = true;
+        }
+        json_free(&doc);
+    }
+}
+
+void mask_plan_free(struct mask_plan *p)
+{
+    if (p)
+        arena_free(&p->arena);
+    mem_free(p);
+}
+
+const struct mask_plan *mask_plan_of(const struct schema_mask *m, const struct mask_version *v,
+                                     uint32_t root)
+{
+    static const struct mask_plan impossible = {.is_too_complex = true};
+    if (m->is_too_complex)
+        return &impossible;
+    struct mask_plan *plan = atomic_load_explicit(&v->plan[root], memory_order_acquire);
+    struct mask_plan *other = NULL;
+    if (plan)
+        return plan;
+    plan = MEM_NEW(struct mask_plan);
+    if (v->format)
+        plan_version(m, v, root, plan);
+    else
+        plan_bytes(m, plan);
+    if (atomic_compare_exchange_strong(&v->plan[root], &other, plan))
+        return plan;
+    mask_plan_free(plan); /* another thread was faster */
+    return other;
+}

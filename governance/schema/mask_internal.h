@@ -1,0 +1,113 @@
+/* What the files of schema/mask.h share. */
+#ifndef SCHEMA_MASK_INTERNAL_H
+#define SCHEMA_MASK_INTERNAL_H
+
+#include "schema/mask.h"
+
+enum {
+    MASK_PLAN_STEPS = 20 * 1000 * 1000, /* work for one plan, with ... */
+    MASK_EDGE_STEPS = 50,               /* ... this much for each edge, which bounds its memory */
+    MASK_QUERY_STEPS = 1000 * 1000,     /* work for one question about one plan */
+    MASK_PATH_DEPTH_MAX = 512,          /* of a question or a listed field */
+    MASK_PASSES_MAX = 64,               /* over a graph, to find which parts lead to hidden ones */
+};
+
+/* The steps of all pointers are in one array. Each pointer ends with an element that is none. */
+struct mask_step {
+    struct slice name; /* unescaped */
+    bool is_end, is_wildcard;
+    bool selects_items;       /* it is `*` or a number */
+    struct slice replacement; /* JSON, if the pointer is a replacement's; else p is NULL */
+};
+
+struct member_key {
+    struct slice name;
+    uint32_t member;
+};
+
+/* The named types of all versions that have one name. */
+struct type_group {
+    struct outline *first;
+    bool leads_to_tag;
+};
+
+struct outline_relations {
+    uint32_t id, version;
+    bool leads_to_tag;      /* a type inside it, or inside its group, has a tagged part */
+    struct member_key *key; /* the names and aliases of its members, sorted */
+    uint32_t keys_n;
+    struct type_group *group; /* NULL: it has no name */
+    struct outline *next_in_group;
+};
+
+struct mask_plan {
+    struct arena arena;
+    bool is_too_complex;
+    struct mask_edge root;
+};
+
+struct mask_version {
+    struct schema *schema;            /* a reference; NULL: bytes */
+    const struct mask_format *format; /* NULL: bytes */
+    struct outliner outline;
+    _Atomic(struct mask_plan *) *plan; /* owned; for each root, NULL until it is needed */
+};
+
+struct schema_mask {
+    struct arena arena;
+    struct mask_version *version;
+    size_t versions_n;
+    struct mask_step *step;
+    uint32_t steps_n;
+    struct slice type;
+    bool is_framed;
+    bool is_too_complex; /* an outline is incomplete, so no version can be masked */
+    bool has_marks;
+    bool marks_parts; /* a pointer or a tag selects something inside a value */
+};
+
+/* mask_links.c: sets outline.links in all versions. Returns whether any type has a tag. */
+bool mask_link_versions(struct schema_mask *m);
+/* The position of the first key with this name, or keys_n. */
+uint32_t mask_find_key(const struct outline *t, struct slice name);
+/* Is the step of a pointer one of the member's names? */
+bool mask_step_names(const struct outline *parent, const struct outline_member *member,
+                     struct slice step, bool ignores_spelling);
+/* Removes the first step of a pointer, which must have one, and returns it unescaped. */
+struct slice mask_take_step(struct slice *pointer, struct arena *a);
+
+/* mask_step.c: what is known about one place of the values of one version. */
+struct mask_state {
+    const struct outline *own;   /* its type in that version */
+    const struct outline **type; /* in all versions, sorted by ID */
+    size_t types_n, types_cap;
+    uint32_t *cursor; /* the next steps of the pointers that lead here, sorted */
+    size_t cursors_n, cursors_cap;
+    bool is_hidden, is_tagged;
+    struct slice given;
+};
+
+struct mask_stepper {
+    const struct schema_mask *mask;
+    struct arena temporary; /* owns the states */
+    int64_t steps;          /* remaining; the results are incomplete below 0 */
+};
+
+struct mask_state mask_state_of_root(struct mask_stepper *k, const struct mask_version *v,
+                                     uint32_t root);
+/* `member` is one of the own type's, or NULL for a key that it does not list. A NULL `key` then
+ * stands for all keys that no version and no pointer names. */
+struct mask_state mask_state_of_member(struct mask_stepper *k, const struct mask_state *from,
+                                       const struct outline_member *member, struct slice key);
+struct mask_state mask_state_of_item(struct mask_stepper *k, const struct mask_state *from);
+struct mask_state mask_state_of_branch(struct mask_stepper *k, const struct mask_state *from,
+                                       const struct outline_member *branch);
+/* Might something inside be hidden? */
+bool mask_state_is_live(const struct schema_mask *m, const struct mask_state *s);
+
+/* mask_compile.c: never NULL. It lives as long as the mask. */
+const struct mask_plan *mask_plan_of(const struct schema_mask *m, const struct mask_version *v,
+                                     uint32_t root);
+void mask_plan_free(struct mask_plan *p); /* NULL is allowed */
+
+#endif
