@@ -45,8 +45,10 @@ struct leaf_body {
     atomic_bool broken;                  /* the schema does not compile */
     _Atomic(struct schema *) schema;     /* a reference; NULL: nobody has needed it yet */
     _Atomic(struct schema *) key_schema; /* the same */
-    struct slice name;                   /* in data, as are the packed texts */
-    struct document *document;           /* owned, without schema and examples; NULL: ungoverned */
+    struct view_mask *mask;              /* a reference, or NULL (view_mask.c) */
+    atomic_bool mask_is_locked;
+    struct slice name;         /* in data, as are the packed texts */
+    struct document *document; /* owned, without schema and examples; NULL: ungoverned */
     struct packed_text schema_text, examples;
     struct partition_history *history; /* owned, its changes too */
     int32_t history_n;

@@ -11,6 +11,7 @@
 #include "catalogue/retired_keys.h"
 #include "catalogue/schema_history.h"
 #include "catalogue/tier_rows.h"
+#include "catalogue/view_mask.h"
 #include "policy/rule_set.h"
 
 #include <stdatomic.h>
@@ -337,6 +338,7 @@ static void body_unref(struct leaf_body *b)
 {
     if (!b || atomic_fetch_sub_explicit(&b->refs, 1, memory_order_acq_rel) != 1)
         return;
+    view_mask_close(b->mask);
     document_free(b->document);
     schema_unref(b->schema);
     schema_unref(b->key_schema);

@@ -29,7 +29,7 @@ bool view_mask_hides_item(const struct view_mask *m, struct slice item);
 /* Where a record is stored in the origin. It excludes versions that were no longer accepted. */
 struct view_mask_position {
     int32_t partition; /* -1: unknown, as in a derived topic */
-    int64_t offset;
+    int64_t offset, time_ms;
 };
 /* Appends a value that is not null, masked and with its frame, or nothing unless the result is
  * MASK_DONE. `frame_header` is the record's FRAME_VALUE_HEADER, or SLICE_NULL. */

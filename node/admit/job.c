@@ -83,6 +83,7 @@ void admit_scratch_free(struct admit_scratch *s)
     if (!s)
         return;
     judge_scratch_free(s->judge);
+    schema_scratch_free(s->masking);
     wire_codec_scratch_free(s->codec);
     bytes_free(&s->records[0]);
     bytes_free(&s->records[1]);

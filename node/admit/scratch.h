@@ -13,6 +13,7 @@ struct admit_scratch {
         records[2]; /* decompressed; two, to compare a record of one batch with another's */
     struct sign_header *header; /* owned; room for headers_cap */
     size_t headers_cap;
+    struct schema_scratch *masking; /* NULL until a batch is masked */
 };
 
 /* Makes the job's batch anew without the records that job->stored names. */

@@ -1,0 +1,214 @@
+#include "admit/mask.h"
+
+#include "admit/scratch.h"
+#include "base/check.h"
+#include "base/codec.h"
+#include "base/mem.h"
+#include "events/versions.h"
+#include "policy/personal.h"
+#include "wire/batch_filter.h"
+#include "wire/once_checksum.h"
+#include "wire/outcome.h"
+
+#define MASKED_TEXT "masked" /* the value of a header that must stay */
+
+struct batch_masker {
+    struct admit_masking *m;
+    struct admit_scratch *scratch;
+    struct view_mask *mask; /* NULL: records are only dropped */
+    bool withholds_all;
+    struct bytes value;
+    struct wire_record_header *header; /* owned */
+    size_t headers_cap;
+};
+
+/* ---- headers ---- */
+
+static bool is_one_of(struct slice name, const char *const *list, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (slice_eq_nocase(name, slice_str(list[i])))
+            return true;
+    return false;
+}
+
+/* These are computed from the value, so they would confirm a guess. */
+static bool confirms_guess(struct slice name)
+{
+    static const char *const names[] = {SIGN_HEADER_NAME, WIRE_IDEMPOTENCY_HEADER,
+                                        WIRE_ONCE_CHECKSUM_HEADER};
+    return is_one_of(name, names, sizeof names / sizeof *names);
+}
+
+/* These explain a failure, and may quote the record. The prefixes are those of Kafka Connect and
+ * Spring. */
+static bool may_quote_record(struct slice name)
+{
+    const char *const names[] = {
+        ladder_header_name[LADDER_REASON], ladder_header_name[LADDER_REFUSED],
+        quarantine_header_name[QUARANTINE_PATH], quarantine_header_name[QUARANTINE_DETAIL]};
+    return is_one_of(name, names, sizeof names / sizeof *names) ||
+           slice_eq_str(name, DEAD_LETTER_PREFIX "message") ||
+           slice_starts(name, SLICE_LIT("__connect.errors.exception.")) ||
+           slice_starts(name, SLICE_LIT("kafka_dlt-exception-"));
+}
+
+static bool is_required_header(const struct contract *c, struct slice name)
+{
+    for (size_t i = 0; i < c->headers_required.n; i++)
+        if (slice_eq(c->headers_required.item[i], name))
+            return true;
+    return false;
+}
+
+/* Returns whether the header remains. A required one does, so that the record can be retried. */
+static bool mask_header(const struct contract *c, struct wire_record_header *h)
+{
+    bool is_marked = personal_marks_header(&c->personal, h->key);
+    if (confirms_guess(h->key) || (is_marked && !is_required_header(c, h->key)) ||
+        (slice_eq_nocase(h->key, SLICE_LIT(ATTACHMENT_HEADER)) &&
+         personal_marks_attachments(&c->personal)))
+        return false;
+    if (is_marked || may_quote_record(h->key))
+        h->value = SLICE_LIT(MASKED_TEXT);
+    return true;
+}
+
+/* Sets the replacement's headers, and returns the value of the one that names the schema. */
+static struct slice mask_headers(struct batch_masker *k, const struct wire_record *record,
+                                 struct wire_replacement *to)
+{
+    const struct wire_record_header mark = {SLICE_LIT(HEADER_MASKED),
+                                            view_topic_name(k->m->origin)};
+    struct slice frame = SLICE_NULL;
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    size_t n = 0, room = (size_t)record->headers_count + 1;
+    if (room > k->headers_cap) {
+        k->headers_cap = room;
+        k->header = mem_realloc(k->header, room * sizeof *k->header);
+    }
+    wire_header_iter_init(&it, record);
+    while (wire_header_next(&it, &h)) {
+        if (!frame.p && slice_eq_str(h.key, FRAME_VALUE_HEADER))
+            frame = h.value;
+        if (!(slice_eq(h.key, mark.key) && slice_eq(h.value, mark.value)) &&
+            mask_header(k->m->origin->contract, &h))
+            k->header[n++] = h;
+    }
+    k->header[n++] = mark;
+    to->header = k->header;
+    to->headers_n = n;
+    return frame;
+}
+
+/* ---- records ---- */
+
+static int withhold_record(struct admit_masking *m, int64_t offset, enum mask_outcome why)
+{
+    if (m->withheld++ == 0) {
+        m->first_withheld_offset = offset;
+        m->first_withheld_why = why;
+    }
+    if (m->on_withheld)
+        m->on_withheld(m->arg, offset, why);
+    return WIRE_FILTER_DROP;
+}
+
+static enum mask_outcome mask_record_value(struct batch_masker *k, const struct wire_record *record,
+                                           struct record_place place, struct slice frame,
+                                           struct wire_replacement *to)
+{
+    struct view_mask_position at = {place.offset < 0 ? -1 : place.partition, place.offset,
+                                    place.time_ms};
+    bytes_clear(&k->value);
+    enum mask_outcome outcome =
+        view_mask_value(k->mask, at, frame, record->value, k->scratch->masking, &k->value);
+    to->value = k->value.n ? bytes_slice(&k->value) : SLICE_LIT(""); /* null is a tombstone */
+    return outcome;
+}
+
+static int decide_record(void *ctx, const struct wire_batch *b, const struct wire_record *record,
+                         struct wire_replacement *to)
+{
+    struct batch_masker *k = ctx;
+    struct admit_masking *m = k->m;
+    int64_t offset = wire_record_offset(b, record);
+    int64_t time_ms = b->attributes & WIRE_BATCH_LOG_APPEND_TIME ? b->max_timestamp
+                                                                 : wire_record_timestamp(b, record);
+    m->plain_bytes += record->bytes.n;
+    if (m->is_erased && m->is_erased(m->arg, offset, b->partition_leader_epoch, time_ms)) {
+        m->erased++;
+        return WIRE_FILTER_DROP;
+    }
+    if (k->withholds_all)
+        return withhold_record(m, offset, MASK_NO_REPLACEMENT);
+    if (!k->mask)
+        return WIRE_FILTER_KEEP;
+    struct slice frame = mask_headers(k, record, to);
+    enum mask_outcome outcome = MASK_DONE;
+    if (to->headers_n > WIRE_RECORD_HEADERS_MAX)
+        outcome = MASK_NO_REPLACEMENT;
+    else if (record->value.p)
+        outcome = mask_record_value(k, record,
+                                    record_place_of(m->topic->kind, view_topic_name(m->origin),
+                                                    record, m->partition, offset, time_ms),
+                                    frame, to);
+    if (outcome != MASK_DONE)
+        return withhold_record(m, offset, outcome);
+    m->masked++;
+    return WIRE_FILTER_REPLACE;
+}
+
+/* ---- batches ---- */
+
+/* Keys cannot be hidden, and the records of an object store are pieces of attachments. */
+static void begin_masking(struct batch_masker *k)
+{
+    const struct personal *p = &k->m->origin->contract->personal;
+    bool is_store = view_is_object_store(k->m->topic);
+    k->withholds_all = is_store ? personal_marks_attachments(p) : personal_marks_key(p);
+    if (is_store)
+        return;
+    k->mask = view_mask_open(k->m->view, k->m->origin);
+    if (!k->scratch->masking)
+        k->scratch->masking = schema_scratch_new();
+}
+
+static bool has_whole_batch(struct slice batches)
+{
+    enum { LENGTH_OFFSET = 8 };
+    if (batches.n < WIRE_BATCH_PREFIX_BYTES)
+        return false;
+    int32_t length = (int32_t)be32_get(batches.p + LENGTH_OFFSET);
+    return length < 0 || (size_t)length <= batches.n - WIRE_BATCH_PREFIX_BYTES;
+}
+
+int admit_mask_batches(struct admit_masking *m, struct slice batches, struct admit_scratch *scratch,
+                       struct bytes *out, struct err *err)
+{
+    ASSERT(m->view && m->topic && (!m->origin || m->origin->contract));
+    struct batch_masker k = {.m = m, .scratch = scratch};
+    struct wire_filter filter = {.decide = decide_record,
+                                 .ctx = &k,
+                                 .max_bytes = ADMIT_RECORDS_MAX_BYTES,
+                                 .codec = scratch->codec};
+    int code = 0;
+    if (m->origin)
+        begin_masking(&k);
+    while (code == 0 && has_whole_batch(batches)) {
+        struct wire_batch b;
+        code = wire_batch_parse(batches, &b, err);
+        if (code == 0) /* a new CRC must not vouch for damaged bytes */
+            code = wire_batch_check(&b, err);
+        if (code == 0)
+            code = wire_batch_filter(&filter, &b, out, err);
+        if (code == 0)
+            batches = slice_from(batches, b.bytes.n);
+    }
+    wire_filter_free(&filter);
+    view_mask_close(k.mask);
+    bytes_free(&k.value);
+    mem_free(k.header);
+    return code;
+}
