@@ -15,6 +15,7 @@ writ_room(NAME api PURE
           nodes.c cluster.c restore.c rotate.c questions.c references.c asyncapi.c registry.c proposals.c older_controller.c
           personal.c proofs.c trace.c trace_coverage.c trace_merge.c webhooks.c
           activity.c activity_groups.c activity_series.c activity_topics.c cookie.c operations.c renewal.c seal.c sessions.c sessions_issuer.c sessions_state.c
+          erasures.c erasure_reach.c
           health.c health_cluster.c health_partitions.c link_status.c site_status.c topic_rules.c
           redrive.c resource.c permissions.c change.c jwks.c logs.c gather.c pass.c delegate.c access.c bounds.c caller.c condition.c call.c answer.c
   USES access base flows schema sign policy proof catalogue asyncapi registry routes LIBS libcrypto libsodium)

@@ -192,6 +192,7 @@ static const struct alarm_lead {
     const char *text, *covered_by, *command, *affects;
 } alarm_leads[] = {
     {"writ link status", NULL, "link status", "links"},
+    {"writ erase status", NULL, "erase status", "nodes"},
     {"writ link resync", NULL, "link resync --help", "links"},
     {"there is no controller", "controller.missing", "status", "nodes"},
     {"partitions with conflicting", NULL, "topic elect --help", "partitions"},

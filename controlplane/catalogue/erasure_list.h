@@ -39,25 +39,4 @@ const struct erasure_step *erasure_list_step(const struct erasure_list *l, size_
  * or origin that is not known is zero. */
 bool erasure_topics_are_related(const struct erasure_topic *a, const struct erasure_topic *b);
 
-/* A subject whose records below `end` are erased. */
-struct erased_subject {
-    const uint8_t *salt, *digest; /* 16 and 32 bytes */
-    int64_t end;
-    int64_t sequence;
-};
-
-struct listed_partition {
-    /* For erasures_contain and erasures_overlap. Ranges that were recorded under another topic ID
-     * have ERASED_EPOCH_UNKNOWN. The sequence is 0 if no erasure covers the partition. */
-    struct partition_erasures ranges;
-    const struct erased_subject *subject;
-    size_t subjects_n;
-};
-
-/* What the list erases from a partition of a saved topic, of which id, origin, name and created_ms
- * are used. The result is in the arena, and borrows from the list. */
-struct listed_partition erasure_list_partition(const struct erasure_list *l,
-                                               const struct erasure_topic *topic, int32_t partition,
-                                               struct arena *a);
-
 #endif

@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "catalogue/erasure_view.h"
 #include "catalogue/links.h"
+#include "catalogue/tokens.h"
 
 #include <stdlib.h>
 
@@ -83,6 +84,11 @@ const struct view_erasure *view_pending_erasure(const struct view *v, size_t i)
     return i < part_of(v)->pending.n ? sorted_at(&part_of(v)->pending, i) : NULL;
 }
 
+size_t view_pending_erasures_n(const struct view *v)
+{
+    return part_of(v)->pending.n;
+}
+
 int64_t view_erasure_sequence(const struct view *v)
 {
     return part_of(v)->sequence;
@@ -140,7 +146,10 @@ bool erasure_needs_node(const struct view_node *n)
 
 bool erasure_needs_standby(const struct view *v)
 {
-    return v->site.status.role < SITE_STANDBY && view_site_link(v);
+    bool has_token = false;
+    for (size_t i = 0; i < v->tokens_n; i++)
+        has_token |= v->token[i].bounds.role == ACCESS_ROLE_STANDBY;
+    return v->site.status.role < SITE_STANDBY && (has_token || view_site_link(v));
 }
 
 int64_t view_erasure_nodes_confirmed(const struct view *v)
@@ -178,6 +187,52 @@ const struct view_erasure *view_finished_erasure(const struct view *v)
     for (size_t i = 1; e && !(e->is_checked && e->sequence <= confirmed); i++)
         e = view_pending_erasure(v, i);
     return e;
+}
+
+static void describe_node(const struct view *v, const struct view_erasure *e,
+                          const struct view_node *n, struct bytes *out)
+{
+    size_t missing = 0;
+    for (enum erasure_part part = ERASURE_LOGS; part < ERASURE_PARTS; part++) {
+        if (view_erasure_confirmed(v, n->id, part) >= e->sequence)
+            continue;
+        if (missing++ == 0)
+            bytes_printf(out, "%snode %d (", out->n ? ", " : "", n->id);
+        if (!n->fenced)
+            bytes_printf(out, "%s%s", missing > 1 ? ", " : "", erasure_part_name(part));
+    }
+    if (missing && n->fenced)
+        bytes_add_str(out, slice_eq_str(n->state, "joining") ? "joining" : "down");
+    bytes_add_str(out, missing ? ")" : "");
+}
+
+static const char *standby_text(const struct view *v)
+{
+    const struct view_document *link = view_site_link(v);
+    if (!link)
+        return "the standby (this site has a token for one but no Link to it: apply the Link, or "
+               "revoke the token)";
+    return view_link_of(v, link->name).cluster_id.n
+               ? "the standby"
+               : "the standby (its Link has not reached it yet)";
+}
+
+void erasure_describe_waiting(const struct view *v, const struct view_erasure *e, struct bytes *out)
+{
+    struct bytes text = {0};
+    if (e->done_ms)
+        return;
+    for (size_t i = 0; i < v->nodes_n; i++)
+        if (erasure_needs_node(&v->node[i]))
+            describe_node(v, e, &v->node[i], &text);
+    if (text.n == 0 && !site_accepts_writes(&v->site))
+        bytes_add_str(&text, "the primary");
+    else if (text.n == 0 && !e->is_checked)
+        bytes_add_str(&text, "the last search");
+    if (erasure_needs_standby(v) && view_erasure_standby_confirmed(v) < e->sequence)
+        bytes_printf(&text, "%s%s", text.n ? " and " : "", standby_text(v));
+    bytes_add_slice(out, text.n ? bytes_slice(&text) : SLICE_LIT("the controller"));
+    bytes_free(&text);
 }
 
 const char *erasure_part_name(enum erasure_part part)

@@ -172,7 +172,7 @@ struct request_erasure {
     int32_t node_id;
     uint64_t broker_epoch; /* must be the node's current one; 0: any */
     enum erasure_part part;
-    /* ERASURE_IMPORT: JSON (erasure_list.h). */
+    /* ERASURE_IMPORT: JSON (erasure_list.h). That of ERASURE_STANDBY needs no approval. */
     struct slice list;
 };
 

@@ -1,4 +1,5 @@
 /* status: every node at a glance. */
+#include "cli/erasure.h"
 #include "cli/display.h"
 #include "cli/link_site.h"
 #include "cli/status_health.h"
@@ -159,6 +160,7 @@ static void tell_cluster(const cJSON *status)
                      "shows them)\n",
                      cJSON_GetNumberValue(idle));
     tell_webhooks(cJSON_GetObjectItemCaseSensitive(status, "stopped_webhooks"));
+    cli_erasure_tell_pending(status);
     tell_waiting(nodes);
     status_tell_quarantines(nodes);
     cJSON_ArrayForEach(node, nodes)

@@ -164,33 +164,31 @@ static bool has_record_since(const struct erasure_topic *topic, int64_t time_ms)
     return false;
 }
 
-static void ask_approval(struct plan *p, const struct view_topic *t,
-                         const struct erasure_topic *topic, int64_t records)
+void erasure_ask_approval(struct plan *p, const struct erasure_topic *topic, struct slice reference,
+                          const char *what)
 {
-    struct slice governed = view_is_derived(t) ? t->parent.topic : topic->name;
+    const struct view_topic *t = view_topic_by_id(p->v, &topic->id);
+    struct slice name = view_topic_name(t), governed = view_is_derived(t) ? t->parent.topic : name;
     const struct policy policy = policy_resolve(p->v->policy, p->v->policies_n, governed);
     bool has_minimum = policy.retention_min_ms > 0;
-    bool overrides =
-        has_minimum && (p->r->erasure.more_records > 0 ||
-                        has_record_since(topic, p->r->now_ms - policy.retention_min_ms));
-    struct slice reference = p->r->erasure.reference;
+    bool has_more = p->r->kind != REQUEST_ERASE || p->r->erasure.more_records > 0;
+    bool overrides = has_minimum &&
+                     (has_more || has_record_since(topic, p->r->now_ms - policy.retention_min_ms));
     p->policies_checked = true;
     if (policy.deletion_approval < APPROVAL_SECOND && !overrides)
         return;
-    /* An approval compares this text, so it does not depend on the time. */
-    const char *what = arena_printf(&p->arena, "erase %s%" PRId64 " record%s of %.*s%s%s%.*s",
-                                    p->r->erasure.more_records ? "at least " : "", records,
-                                    records == 1 ? "" : "s", SLICE_FMT(topic->name),
-                                    has_minimum ? " (a policy has retention.min)" : "",
-                                    reference.n ? ", reference " : "", SLICE_FMT(reference));
-    plan_impact(p, "needs-consent", DOCUMENT_TOPIC, topic->name, -1,
+    plan_impact(p, "needs-consent", DOCUMENT_TOPIC, name, -1,
                 "%s: this erasure waits for a second person",
                 overrides ? "it overrides a policy's retention.min" : "a policy requires approval");
+    /* An approval compares this text, so it does not depend on the time. */
+    const char *text = arena_printf(&p->arena, "erase %s of %.*s%s%s%.*s", what, SLICE_FMT(name),
+                                    has_minimum ? " (a policy has retention.min)" : "",
+                                    reference.n ? ", reference " : "", SLICE_FMT(reference));
     waiting_need(p, &(struct need){.kind = DOCUMENT_TOPIC,
-                                   .name = topic->name,
+                                   .name = name,
                                    .team = view_topic_team(p->v, t),
                                    .topic = t,
-                                   .what = what,
+                                   .what = text,
                                    .strict = policy.deletion_approval == APPROVAL_INDEPENDENT});
 }
 
@@ -208,7 +206,10 @@ static void check_topic(struct plan *p, const struct erasure_topic *topic)
         plan_impact(p, "records-lost", DOCUMENT_TOPIC, topic->name, records,
                     "%" PRId64 " record%s will be erased", records, records == 1 ? "" : "s");
     if (records || !view_is_derived(t))
-        ask_approval(p, t, topic, records);
+        erasure_ask_approval(p, topic, p->r->erasure.reference,
+                             arena_printf(&p->arena, "%s%" PRId64 " record%s",
+                                          p->r->erasure.more_records ? "at least " : "", records,
+                                          records == 1 ? "" : "s"));
 }
 
 static void check_guards(struct plan *p, const struct view_erasure *e)
@@ -272,8 +273,14 @@ void decide_erase(struct plan *p)
     erasure_put_head(p, &head);
     (void)erasure_put_step(p, e->key, step);
     audit(p, e);
-    put_report(e, &p->body);
-    bytes_add_u8(&p->body, '}');
+    if (asked->more_records)
+        bytes_printf(&p->detail, ",\"more_records\":%" PRId64, asked->more_records);
+    if (p->r->dry_run) {
+        put_report(e, &p->body);
+        bytes_printf(&p->body, ",\"more_records\":%" PRId64 "}", asked->more_records);
+    } else {
+        bytes_printf(&p->body, "\"id\":%" PRId64 "}", e->id);
+    }
 }
 
 /* --- progress --- */

@@ -19,6 +19,10 @@ void erasure_put_head(struct plan *p, const struct erasure_head *head);
 /* Adds a valid step, which needs no sorting. False: the erasure already has it. */
 bool erasure_put_step(struct plan *p, const uint8_t key[ERASURE_KEY_BYTES],
                       struct erasure_step step);
+/* Makes the plan wait if a policy demands approval for this topic, which must exist. `what` is
+ * such as "3 records". */
+void erasure_ask_approval(struct plan *p, const struct erasure_topic *topic, struct slice reference,
+                          const char *what);
 /* The identity of a topic, without partitions. */
 struct erasure_topic erasure_topic_of(const struct view *v, const struct view_topic *t);
 

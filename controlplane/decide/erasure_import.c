@@ -89,12 +89,27 @@ static struct erasure_step bind_step(struct merging *x, const struct erasure_ste
 
 /* --- lists --- */
 
-static bool covers_present_topic(const struct view *v, const struct erasure_step *step)
+/* Returns false if the step concerns no topic of this cluster. A list can name any records, so it
+ * needs the approval that a request would, except where a restore is only adding them. */
+static bool admit_step(struct plan *p, const struct view_erasure *e,
+                       const struct erasure_step *step)
 {
-    for (size_t i = 0; i < step->topics_n; i++)
-        if (is_present(v, &step->topic[i]))
-            return true;
-    return false;
+    bool is_from_standby =
+        p->r->kind == REQUEST_ERASURE_IMPORT && p->r->erasure.node_id == ERASURE_STANDBY;
+    bool has_work = false;
+    for (size_t i = 0; i < step->topics_n; i++) {
+        const struct view_topic *t = view_topic_by_id(p->v, &step->topic[i].id);
+        if (!t || t->deleted)
+            continue;
+        has_work = true;
+        if (t->internal)
+            outcome_set(p->out, ERR_INVALID, "erasure.invalid",
+                        "the list names one of the cluster's own topics");
+        else if (!is_from_standby && p->v->restore != RESTORE_ALONE &&
+                 !view_topic_is_restoring(p->v, t))
+            erasure_ask_approval(p, &step->topic[i], e->reference, "an imported list's records");
+    }
+    return has_work;
 }
 
 /* An erasure keeps its ID unless another one has it. */
@@ -121,7 +136,8 @@ static void import_erasure(struct merging *x, size_t i)
         bool is_new = erasure_put_step(p, listed->key, *step);
         const struct erasure_step bound = bind_step(x, step, is_new ? NULL : known, !is_applied);
         bool binds = bound.topics_n > 0 && erasure_put_step(p, listed->key, bound);
-        adds_work |= (is_new && covers_present_topic(p->v, step)) || (binds && !is_applied);
+        adds_work |= is_new && admit_step(p, listed, step);
+        adds_work |= binds && !is_applied && admit_step(p, listed, &bound);
         steps += is_new + binds;
     }
     if (steps == 0)

@@ -449,10 +449,15 @@ static void final_body(struct plan *p, bool changed)
 {
     bytes_clear(&p->out->body);
     bytes_printf(&p->out->body, "{\"version\":%llu,", (unsigned long long)p->c->version);
-    if (p->r->kind == REQUEST_SUBJECT || (p->r->kind == REQUEST_RESTORE && p->r->restore.units.n))
+    if (p->r->kind == REQUEST_SUBJECT || p->r->kind == REQUEST_ERASURE_IMPORT ||
+        (p->r->kind == REQUEST_RESTORE && p->r->restore.units.n))
         bytes_add_slice(&p->out->body, bytes_slice(&p->body));
     else
         write_body(p, changed, &p->out->body);
+    if (p->r->kind == REQUEST_ERASE && p->r->dry_run) { /* its members join the plan's */
+        p->out->body.p[p->out->body.n - 1] = ',';
+        bytes_add_slice(&p->out->body, bytes_slice(&p->body));
+    }
 }
 
 /* New replicas lie where nodes serve: nothing may have happened to these since it was looked at,

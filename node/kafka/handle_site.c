@@ -5,6 +5,7 @@
 #include "broker/lease.h"
 #include "broker/site.h"
 #include "catalogue/audit_copies.h"
+#include "catalogue/erasure_site.h"
 #include "catalogue/links.h"
 #include "kafka/handlers.h"
 #include "kafka/site.h"
@@ -78,6 +79,14 @@ static void respond_with_catalogue(struct broker *b, struct request_row *row)
         site_answer(b, row, WIRE_E_REQUEST_TIMED_OUT, "the node is busy", SLICE_NULL);
 }
 
+static void respond_with_erasures(struct broker *b, struct request_row *row)
+{
+    struct bytes page = {0};
+    erasure_site_write(b->view, &page);
+    site_answer(b, row, 0, NULL, arena_copy(&row->arena, bytes_slice(&page)));
+    bytes_free(&page);
+}
+
 static void respond(struct broker *b, struct request_row *row)
 {
     const struct wire_site_request *req = row->request;
@@ -98,6 +107,9 @@ static void respond(struct broker *b, struct request_row *row)
         break;
     case WIRE_SITE_HISTORIES:
         site_serve_histories(b, row);
+        break;
+    case WIRE_SITE_ERASURES:
+        respond_with_erasures(b, row);
         break;
     default:
         site_answer(b, row, WIRE_E_INVALID_REQUEST, "the subject is unknown", SLICE_NULL);

@@ -6,6 +6,7 @@
 #include "main/node.h"
 #include "main/observe.h"
 #include "main/status_backup.h"
+#include "main/status_erasure.h"
 #include "main/status_health.h"
 #include "main/status_site.h"
 
@@ -422,6 +423,7 @@ static void put_alarms(struct json_writer *w, const struct node *n, const struct
     status_site_alarms(w, view, thread_time_ms());
     gateway_link_alarms(n->events_http.gateway, w);
     status_backup_alarms(w, view, thread_wall_ms());
+    status_erasure_alarm(w, view, thread_wall_ms());
     if (f->audit_damaged)
         json_put_cstr(w, "the audit log's file does not continue the catalogue's chain: run writ "
                          "audit verify");

@@ -1,6 +1,7 @@
 #include "mirror/mirror.h"
 
 #include "base/mem.h"
+#include "catalogue/erasures.h"
 #include "events/loop/state.h"
 #include "mirror/follow_audit.h"
 #include "mirror/follow_catalogue.h"
@@ -50,6 +51,20 @@ static void start_standby_jobs(struct running_link *l)
     l->offsets.began_ms = -1; /* they are copied as records */
 }
 
+static void update_erasures(struct running_link *l, bool supervises_site)
+{
+    struct link_run *run = &l->run;
+    if (!supervises_site || run->state.cluster_id.n == 0 ||
+        !site_accepts_writes(&run->view->site)) {
+        job_free(l->erasures);
+        l->erasures = NULL;
+    } else if (!l->erasures) {
+        l->erasures = site_erasures_new(run);
+    } else if (view_pending_erasure(run->view, 0)) {
+        job_wake(l->erasures);
+    }
+}
+
 static void update_jobs(struct running_link *l)
 {
     struct link_run *run = &l->run;
@@ -66,6 +81,7 @@ static void update_jobs(struct running_link *l)
         l->steps = site_steps_new(run);
     }
     job_wake(l->steps);
+    update_erasures(l, supervises && is_site);
 }
 
 static void update_copier(struct running_link *l, const struct view *old)
@@ -84,6 +100,7 @@ static void end_link(struct running_link *l)
 {
     end_jobs(l);
     job_free(l->poll);
+    job_free(l->erasures);
     job_free(l->steps);
     copier_free(l->copier);
     source_close(l->run.source);

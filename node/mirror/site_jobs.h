@@ -9,6 +9,8 @@
 struct job *site_poll_new(struct link_run *run, struct job *const *steps);
 /* On the supervising node: carries out switchovers and failovers. */
 struct job *site_steps_new(struct link_run *run);
+/* On the supervising node of a primary: learns of the erasures at the other site. */
+struct job *site_erasures_new(struct link_run *run);
 
 /* Returns true, with the reason, if this site must not form a pair with the one that responded. */
 bool site_pairing_problem(const struct view *v, struct slice cluster_id,

@@ -1,0 +1,203 @@
+#include "api/erasures.h"
+
+#include "catalogue/erasure_list.h"
+#include "catalogue/erasure_progress.h"
+#include "catalogue/erasure_report.h"
+
+#include <inttypes.h>
+
+/* Holds a request with ERASURE_STEP_RANGES_MAX ranges while it waits for approval. */
+enum { WAITING_CALL_MAX_BYTES = 2 << 20 };
+
+static bool sees_erasure(const struct api_ctx *x, const struct view_erasure *e)
+{
+    const struct access_bounds *bounds = api_bounds(x);
+    bool sees = true;
+    if (api_sees_all_topics(x) ||
+        (!(bounds && bounds->topics_n) && slice_eq(e->requester, x->principal)))
+        return true;
+    for (size_t i = 0; i < e->topics_n && sees; i++)
+        sees = api_sees_topic(x, e->topic[i].name);
+    return sees;
+}
+
+/* ---- one erasure ---- */
+
+static void put_state(struct json_writer *w, const struct view *v, const struct view_erasure *e)
+{
+    erasure_put_summary(w, e);
+    json_member_cstr(w, "state", erasure_state_name(view_erasure_state(v, e)));
+    json_member_time(w, "created_at", e->created_ms);
+    json_member_time_if(w, "done_at", e->done_ms != 0, e->done_ms);
+}
+
+static void put_node(struct json_writer *w, const struct view *v, const struct view_erasure *e,
+                     const struct view_node *n)
+{
+    json_begin_object(w);
+    json_member_int(w, "node", n->id);
+    json_member_text(w, "state", n->state);
+    json_name(w, "parts");
+    json_begin_object(w);
+    for (enum erasure_part part = ERASURE_LOGS; part < ERASURE_PARTS; part++)
+        json_member_bool(w, erasure_part_name(part),
+                         e->done_ms || view_erasure_confirmed(v, n->id, part) >= e->sequence);
+    json_end_object(w);
+    json_end_object(w);
+}
+
+static void put_progress(struct json_writer *w, const struct view *v, const struct view_erasure *e)
+{
+    struct bytes waiting = {0};
+    bool is_confirmed = e->done_ms || view_erasure_standby_confirmed(v) >= e->sequence;
+    json_name(w, "nodes");
+    json_begin_array(w);
+    for (size_t i = 0; i < v->nodes_n; i++)
+        if (erasure_needs_node(&v->node[i]))
+            put_node(w, v, e, &v->node[i]);
+    json_end_array(w);
+    json_member_cstr(w, "standby",
+                     !erasure_needs_standby(v) ? NULL
+                     : is_confirmed            ? "confirmed"
+                                               : "waiting");
+    json_member_cstr(w, "last_search", e->is_checked ? "clean" : "waiting");
+    erasure_describe_waiting(v, e, &waiting);
+    json_member_text(w, "waiting_for", bytes_slice(&waiting));
+    bytes_free(&waiting);
+}
+
+static void respond_with(struct api_ctx *x, int status, const struct view_erasure *e)
+{
+    struct json_writer w;
+    api_json(x, status, &w);
+    json_begin_object(&w);
+    put_state(&w, x->view, e);
+    erasure_put_topics(&w, e);
+    put_progress(&w, x->view, e);
+    api_put_out_of_reach(x, &w, e);
+    json_end_object(&w);
+}
+
+void api_get_erasure(struct api_ctx *x)
+{
+    int64_t id = slice_to_int(x->param[0], INT64_MAX / 10);
+    const struct view_erasure *e = view_erasure_by_id(x->view, id);
+    if (e && sees_erasure(x, e))
+        respond_with(x, 200, e);
+    else /* The path is not repeated, in case it has a person's ID. */
+        api_problem(x, 404, "erasure.unknown", "there is no such erasure: see writ erase list");
+}
+
+/* ---- requests ---- */
+
+static void on_begun(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    struct json_doc doc = {0};
+    int64_t id = 0;
+    if (p->dry_run || r->code) {
+        api_put_plan(x, r, p->dry_run);
+        return;
+    }
+    if (json_parse(&doc, bytes_slice(&r->body), NULL, NULL) == 0) {
+        uint32_t at = json_get(&doc, 0, "id");
+        if (at == JSON_NONE || !json_int64(&doc, at, &id))
+            id = 0;
+    }
+    json_free(&doc);
+    const struct view_erasure *e = view_erasure_by_id(x->view, id);
+    if (!e) {
+        api_problem(x, 503, "node.behind",
+                    "the erasure has begun, but this node cannot show it yet: see writ erase list");
+        return;
+    }
+    respond_with(x, 202, e);
+    api_field(x, "Location", "/v1/erasures/%" PRId64, id);
+    api_field(x, "Catalogue-Version", "%" PRIu64, r->version);
+}
+
+static void submit(struct api_ctx *x, struct request *r, api_result_fn on_result)
+{
+    struct api_pending *p = api_pending_new(x);
+    if (r->call.n == 0 && !x->consent.change && x->call->body.n <= WAITING_CALL_MAX_BYTES) {
+        struct bytes call = {0};
+        api_call_encode(x->call, &x->caller, SLICE_NULL, &call);
+        r->call = arena_copy(&r->arena, bytes_slice(&call));
+        bytes_free(&call);
+    }
+    p->dry_run = r->dry_run;
+    p->on_result = on_result;
+    api_ask_catalogue(x, r, p);
+}
+
+void api_erase_submit(struct api_ctx *x, struct request *r)
+{
+    submit(x, r, on_begun);
+}
+
+static void on_imported(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    (void)p;
+    api_put_plan(x, r, false);
+}
+
+void api_import_erasures(struct api_ctx *x)
+{
+    struct json_doc doc = {0};
+    if (api_may_back_up(x) && api_body(x, &doc)) {
+        struct request *r = api_request_new(x, REQUEST_ERASURE_IMPORT);
+        r->erasure.list = arena_copy(&r->arena, doc.text);
+        submit(x, r, on_imported);
+    }
+    json_free(&doc);
+}
+
+/* ---- lists ---- */
+
+void api_export_erasures(struct api_ctx *x)
+{
+    struct json_writer w;
+    if (!api_may_back_up(x))
+        return;
+    struct erasure_list *list = erasure_list_new();
+    erasure_list_add_view(list, x->view);
+    api_json(x, 200, &w);
+    erasure_list_write(list, w.out);
+    api_field(x, "Catalogue-Version", "%" PRIu64, x->view->version);
+    erasure_list_free(list);
+}
+
+void api_list_erasures(struct api_ctx *x)
+{
+    const struct view *v = x->view;
+    struct slice cursor, state = api_query(x, "state");
+    struct json_writer w;
+    int32_t limit, taken = 0;
+    if (!api_page(x, &limit, &cursor))
+        return;
+    int64_t last = cursor.p ? slice_to_int(cursor, INT64_MAX / 10) : 0;
+    if (last < 0) {
+        (void)api_reject_cursor(x);
+        return;
+    }
+    api_begin_list(x, &w);
+    for (size_t i = view_erasure_find(v, last + 1); i < view_erasures_n(v) && taken <= limit; i++) {
+        const struct view_erasure *e = view_erasure_at(v, i);
+        if ((state.n && slice_eq_str(state, "done") != (e->done_ms != 0)) || !sees_erasure(x, e) ||
+            taken++ == limit)
+            continue;
+        json_begin_object(&w);
+        put_state(&w, v, e);
+        json_end_object(&w);
+        last = e->id;
+    }
+    json_end_array(&w);
+    json_member_cstr(&w, "next", taken > limit ? arena_printf(x->arena, "%" PRId64, last) : NULL);
+    json_end_object(&w);
+}
+
+void api_put_pending_erasures(const struct api_ctx *x, struct json_writer *w)
+{
+    size_t n = view_pending_erasures_n(x->view);
+    if (n > 0)
+        json_member_int(w, "pending_erasures", (int64_t)n);
+}

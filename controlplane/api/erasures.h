@@ -1,0 +1,22 @@
+/* The routes that show, export and import erasures. */
+#ifndef API_ERASURES_H
+#define API_ERASURES_H
+
+#include "api/internal.h"
+
+/* Takes over a filled REQUEST_ERASE from api_request_new, and responds: with 202 and the erasure as
+ * GET /v1/erasures/{id} shows it, or after a dry run with 200 and a plan that has the member
+ * "erasure". */
+void api_erase_submit(struct api_ctx *x, struct request *r);
+
+void api_list_erasures(struct api_ctx *x);
+void api_get_erasure(struct api_ctx *x);
+void api_export_erasures(struct api_ctx *x);
+void api_import_erasures(struct api_ctx *x);
+/* For /v1/status: the member "pending_erasures", unless there are none. */
+void api_put_pending_erasures(const struct api_ctx *x, struct json_writer *w);
+
+/* erasure_reach.c: the member "out_of_reach". */
+void api_put_out_of_reach(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e);
+
+#endif

@@ -1,0 +1,89 @@
+#include "catalogue/erasure_site.h"
+
+#include "base/minmax.h"
+#include "catalogue/erasure_list.h"
+#include "catalogue/erasure_progress.h"
+#include "catalogue/erasure_view.h"
+
+/* The rest follows when the primary has taken these. */
+enum { OFFERED_STEPS_MAX = 200, OFFERED_BYTES_MAX = 1 << 20 };
+
+struct offer {
+    struct erasure_list *list;
+    size_t steps, size_bytes;
+};
+
+/* `name` selects one step; NULL: all. */
+static void offer_steps(struct offer *o, const struct view_erasure *e, struct slice name)
+{
+    const struct erasure_body *b = erasure_body_of(e);
+    for (size_t i = 0; i < b->steps_n; i++) {
+        if (o->steps >= OFFERED_STEPS_MAX || o->size_bytes >= OFFERED_BYTES_MAX ||
+            (name.p && !slice_eq(name, b->step[i].name)))
+            continue;
+        erasure_list_add_step(o->list, e, i);
+        o->steps++;
+        o->size_bytes += b->step[i].content.n;
+    }
+}
+
+/* A deposed primary learns only in its resync what its successor lacks. Until then it offers those
+ * that are not done. */
+static void put_surplus(const struct view *v, struct bytes *out)
+{
+    const struct part_erasures *p = full_of(v)->parts.erasures;
+    struct offer o = {.list = erasure_list_new()};
+    for (size_t i = 0; p && site_copies(&v->site) && i < p->surplus_n; i++) {
+        struct row r = row_new(TABLE_META);
+        uint8_t key[ERASURE_KEY_BYTES];
+        r.cell[META_NAME].b = p->surplus[i];
+        if (erasure_row_kind(&r, key) == ERASURE_ROW_STEP && view_erasure_by_key(v, key))
+            offer_steps(&o, view_erasure_by_key(v, key), p->surplus[i]);
+    }
+    for (size_t i = 0; v->site.status.role == SITE_DEPOSED && view_pending_erasure(v, i); i++)
+        offer_steps(&o, view_pending_erasure(v, i), SLICE_NULL);
+    (void)erasure_list_write_piece(o.list, &(struct erasure_cursor){0}, out);
+    erasure_list_free(o.list);
+}
+
+void erasure_site_write(const struct view *v, struct bytes *out)
+{
+    int64_t confirmed = view_erasure_nodes_confirmed(v);
+    struct bytes keys = {0};
+    const struct view_erasure *e;
+    for (size_t i = 0; (e = view_pending_erasure(v, i)) != NULL; i++)
+        if (e->sequence > confirmed)
+            bytes_add(&keys, e->key, sizeof e->key);
+    pack_i64(out, v->site.status.term);
+    pack_u64(out, v->site.copied_from);
+    pack_u64(out, site_copies(&v->site) ? v->site.copied_version : 0);
+    pack_slice(out, bytes_slice(&keys));
+    put_surplus(v, out);
+    bytes_free(&keys);
+}
+
+struct erasure_site erasure_site_read(const struct view *v, struct slice page)
+{
+    struct unpack u = unpack_of(page);
+    int64_t term = unpack_i64(&u);
+    uint64_t copied_from = unpack_u64(&u), copied_version = unpack_u64(&u);
+    struct slice keys = unpack_slice(&u);
+    struct erasure_site s = {0};
+    const struct view_erasure *e;
+    if (u.failed || keys.n % ERASURE_KEY_BYTES != 0)
+        return s;
+    s.list = slice_of(u.p, (size_t)(u.end - u.p));
+    if (term != v->site.status.term || copied_from != hash_bytes(v->cluster_id, 0) ||
+        copied_version == 0 || copied_version > v->version)
+        return s;
+    s.sequence = view_erasure_sequence(v);
+    for (size_t i = 0; (e = view_pending_erasure(v, i)) != NULL; i++)
+        if (erasure_body_of(e)->rev > copied_version)
+            s.sequence = min_i64(s.sequence, e->sequence - 1);
+    for (size_t at = 0; at < keys.n; at += ERASURE_KEY_BYTES) {
+        e = view_erasure_by_key(v, keys.p + at);
+        if (e && !e->done_ms)
+            s.sequence = min_i64(s.sequence, e->sequence - 1);
+    }
+    return s;
+}

@@ -1,0 +1,66 @@
+/* At a primary: learns how far the standby has erased, and takes the erasures that only the other
+ * site has. Failures need no report, because site_poll.c has the same ones. */
+#include "catalogue/erasure_progress.h"
+#include "catalogue/erasure_site.h"
+#include "mirror/site_call.h"
+#include "mirror/site_jobs.h"
+
+enum { PENDING_PAUSE_MS = 250, IDLE_PAUSE_MS = 3000 };
+
+struct site_erasures {
+    struct job job;
+    const struct task_reply *reply;
+};
+
+static void end_round(void *arg)
+{
+    struct job *j = arg;
+    job_end_round(j, view_pending_erasure(j->run->view, 0) ? PENDING_PAUSE_MS : IDLE_PAUSE_MS);
+}
+
+static struct request *new_request(const struct job *j, enum request_kind kind)
+{
+    struct request *r = request_new(kind);
+    r->principal = slice_str(arena_printf(&r->arena, "link:%.*s", SLICE_FMT(j->run->name)));
+    r->erasure.node_id = ERASURE_STANDBY;
+    return r;
+}
+
+static void on_page(void *arg)
+{
+    struct site_erasures *s = arg;
+    struct job *j = &s->job;
+    const struct view *v = j->run->view;
+    const struct wire_site_response *response = s->reply->response;
+    struct mirror_problem problem;
+    struct erasure_site other = {0};
+    if (!site_reply_problem(s->reply, &problem) && site_accepts_writes(&v->site))
+        other = erasure_site_read(v, response->page);
+    bool confirms =
+        view_pending_erasure(v, 0) && other.sequence > view_erasure_standby_confirmed(v);
+    if (!confirms && other.list.n == 0) {
+        end_round(j);
+        return;
+    }
+    struct request *r = new_request(j, confirms ? REQUEST_ERASURE_CONFIRM : REQUEST_ERASURE_IMPORT);
+    if (confirms)
+        r->erasure.sequence = other.sequence;
+    else
+        r->erasure.list = arena_copy(&r->arena, other.list);
+    (void)task_ask_catalogue(&j->task, r);
+    task_then(&j->task, end_round);
+}
+
+static void ask_page(void *arg)
+{
+    struct site_erasures *s = arg;
+    struct job *j = &s->job;
+    s->reply = site_ask_partner(&j->task, SOURCE_ANY_BROKER,
+                                site_request(&j->task, j->run, WIRE_SITE_ERASURES));
+    task_then(&j->task, on_page);
+}
+
+struct job *site_erasures_new(struct link_run *run)
+{
+    return job_new(run, sizeof(struct site_erasures), ask_page);
+}
