@@ -35,6 +35,7 @@ struct tier_entry tier_block_entry(const struct tier_block *block, uint32_t i)
     ASSERT(i < block->entries_n);
     const uint8_t *p = block->entries.p + (size_t)i * TIER_ENTRY_BYTES;
     struct tier_entry e = {.level = p[0],
+                           .has_excess = p[1] != 0,
                            .leader_epoch = (int32_t)be32_get(p + 4),
                            .first = (int64_t)be64_get(p + 8),
                            .end = (int64_t)be64_get(p + END_AT),
@@ -52,7 +53,7 @@ struct tier_entry tier_block_entry(const struct tier_block *block, uint32_t i)
 
 static void entry_write(struct bytes *out, const struct tier_entry *e)
 {
-    bytes_add_be32(out, (uint32_t)e->level << 24);
+    bytes_add_be32(out, (uint32_t)e->level << 24 | (uint32_t)e->has_excess << 16);
     bytes_add_be32(out, (uint32_t)e->leader_epoch);
     bytes_add_be64(out, (uint64_t)e->first);
     bytes_add_be64(out, (uint64_t)e->end);
@@ -164,6 +165,7 @@ struct tier_entry tier_entry_over(const struct tier_entry *entry, size_t n, uint
         over.oldest_ms = min_i64(over.oldest_ms, entry[i].oldest_ms);
         over.size_bytes += entry[i].size_bytes;
         over.objects += entry[i].objects;
+        over.has_excess |= entry[i].has_excess;
     }
     SHA256(block.p, block.n, over.digest);
     return over;
@@ -179,6 +181,28 @@ struct tier_entry tier_entry_of_row(const struct partition_tier *row)
                            .block_bytes = row->root.size_bytes};
     memcpy(e.digest, row->root.digest, sizeof e.digest);
     return e;
+}
+
+struct tier_entry tier_entry_cut(struct tier_entry entry, int64_t end)
+{
+    entry.has_excess |= entry.end > end;
+    entry.end = min_i64(entry.end, end);
+    return entry;
+}
+
+struct tier_entry tier_placeholder(int64_t first, int64_t end, int64_t newest_ms)
+{
+    return (struct tier_entry){.level = TIER_LEVEL_OBJECT,
+                               .first = first,
+                               .end = end,
+                               .first_ms = -1,
+                               .newest_ms = newest_ms,
+                               .block_bytes = 1};
+}
+
+bool tier_entry_is_placeholder(const struct tier_entry *entry)
+{
+    return entry->level == TIER_LEVEL_OBJECT && entry->block_bytes == 1;
 }
 
 /* ---- sections ---- */
@@ -270,7 +294,9 @@ void tier_prefix(struct slice cluster_id, const struct topic_id *topic, int32_t 
 
 static const char *directory_of(uint8_t level)
 {
-    return level == TIER_LEVEL_OBJECT ? "data/" : level == TIER_LEVEL_ROOT ? TIER_ROOTS : "index/";
+    return level == TIER_LEVEL_OBJECT ? TIER_OBJECTS
+           : level == TIER_LEVEL_ROOT ? TIER_ROOTS
+                                      : "index/";
 }
 
 void tier_name(const char *prefix, const struct tier_entry *entry, bool is_copy,

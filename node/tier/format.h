@@ -28,6 +28,7 @@ enum {
 
 struct tier_entry {
     uint8_t level;
+    bool has_excess; /* an object below it has records outside its offsets */
     /* Its offsets. The first batch may begin earlier, and the block may go on beyond `end`. */
     int64_t first, end;
     int64_t first_ms; /* the time of its first record; -1: none */
@@ -35,7 +36,7 @@ struct tier_entry {
     int64_t newest_ms;
     int64_t oldest_ms;           /* 0, or the smallest timestamp if that is larger; a piece has 0 */
     int64_t size_bytes, objects; /* of all batches and objects below it */
-    /* For the name. A piece has that of its object. */
+    /* For the name. A piece has that of its object. An object's version is in tier/stale.h. */
     int32_t leader_epoch;
     uint64_t version;
     /* The block. */
@@ -75,7 +76,11 @@ void tier_section_write(struct bytes *out, uint32_t tag, struct slice content);
 /* The entry for a block of these entries (at least one), without its name. */
 struct tier_entry tier_entry_over(const struct tier_entry *entry, size_t n, uint8_t level,
                                   struct slice block);
-struct tier_entry tier_entry_of_row(const struct partition_tier *row); /* of its root */
+struct tier_entry tier_entry_of_row(const struct partition_tier *row);  /* of its root */
+struct tier_entry tier_entry_cut(struct tier_entry entry, int64_t end); /* to the offsets below */
+/* An entry for offsets in a gap, which names no file. */
+struct tier_entry tier_placeholder(int64_t first, int64_t end, int64_t newest_ms);
+bool tier_entry_is_placeholder(const struct tier_entry *entry);
 
 void tier_aborted_write(struct bytes *out, struct tier_aborted aborted);
 /* Removes the next item of a section. False: there is none. */
@@ -92,6 +97,7 @@ bool tier_reference_at(struct slice list, size_t i, struct tier_entry *out);
 /* ---- names ---- */
 
 #define TIER_COPY_SUFFIX ".copy"
+#define TIER_OBJECTS     "data/"
 #define TIER_ROOTS       "root/"
 
 enum { TIER_PREFIX_MAX = 96 };

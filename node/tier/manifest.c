@@ -38,8 +38,7 @@ static enum tier_result entries_add(struct draft *d, const struct tier_entry *of
     if (result != TIER_FOUND)
         return result;
     for (uint32_t i = 0; i < block->entries_n; i++) {
-        struct tier_entry e = tier_block_entry(block, i);
-        e.end = min_i64(e.end, of->end);
+        struct tier_entry e = tier_entry_cut(tier_block_entry(block, i), of->end);
         if (e.first < e.end)
             entry_add(d, e);
     }
@@ -66,6 +65,8 @@ static enum tier_result load(struct draft *d, const struct partition_tier *row)
         root.block_bytes && !c->ignores_root ? entries_add(d, &root, &block) : TIER_FOUND;
     if (result != TIER_FOUND)
         return result;
+    if (c->adopted) /* only its objects' versions tell which erasures it reflects */
+        next->erased = next->swept = 0;
     if (c->adopted && d->n > 0)
         next->start = max_i64(next->start, d->entry->first);
     tier_lineage_write(&d->lineage, tier_block_section(&block, TIER_SECTION_LINEAGE),
@@ -76,14 +77,9 @@ static enum tier_result load(struct draft *d, const struct partition_tier *row)
     if (c->attach_end || c->ignores_root)
         gap_add(d, (struct tier_gap){d->n ? d->entry[d->n - 1].end : covered, next->end});
     gap_add(d, c->skip);
-    /* A manifest needs an entry. This one names no file, and lies wholly in the gap. */
-    if (d->n == 0 && d->gaps.n > 0)
-        entry_add(d, (struct tier_entry){.level = TIER_LEVEL_OBJECT,
-                                         .first = next->start,
-                                         .end = next->end,
-                                         .first_ms = -1,
-                                         .newest_ms = c->ignores_root ? row->newest_ms : c->time_ms,
-                                         .block_bytes = 1});
+    if (d->n == 0 && d->gaps.n > 0) /* a manifest needs an entry */
+        entry_add(d, tier_placeholder(next->start, next->end,
+                                      c->ignores_root ? row->newest_ms : c->time_ms));
     return TIER_FOUND;
 }
 
@@ -94,21 +90,50 @@ static bool is_passed(const struct tier_retention *r, const struct tier_entry *f
            (r->keep_bytes >= 0 && total_bytes - first->size_bytes >= r->keep_bytes);
 }
 
-/* Replaces the first entry, a page, by its entries. */
-static enum tier_result expand(struct draft *d)
+/* Replaces an entry, a page, by its entries. */
+static enum tier_result expand(struct draft *d, size_t at)
 {
     struct draft expanded = {.source = d->source};
     struct tier_block block;
-    enum tier_result result = entries_add(&expanded, d->entry, &block);
-    if (result != TIER_FOUND)
+    for (size_t i = 0; i < at; i++)
+        entry_add(&expanded, d->entry[i]);
+    enum tier_result result = entries_add(&expanded, &d->entry[at], &block);
+    if (result != TIER_FOUND) {
+        mem_free(expanded.entry);
         return result;
-    drop(&d->m, *d->entry);
-    for (size_t i = 1; i < d->n; i++)
+    }
+    drop(&d->m, d->entry[at]);
+    for (size_t i = at + 1; i < d->n; i++)
         entry_add(&expanded, d->entry[i]);
     mem_free(d->entry);
     d->entry = expanded.entry;
     d->n = expanded.n;
     d->cap = expanded.cap;
+    return TIER_FOUND;
+}
+
+/* Expands the pages above the old entry, which `fold` makes again. */
+static enum tier_result replace_entry(struct draft *d, const struct tier_replacement *r)
+{
+    for (size_t at = 0; at < d->n;) {
+        struct tier_entry *e = &d->entry[at];
+        if (e->end < r->old.end) {
+            at++;
+        } else if (tier_name_eq(e, &r->old) && e->end == r->old.end) {
+            d->m.leaves_orphans |= e->level != TIER_LEVEL_OBJECT;
+            drop(&d->m, *e);
+            *e = r->with;
+            d->differs = true;
+            return TIER_FOUND;
+        } else if (e->level > r->old.level) {
+            enum tier_result result = expand(d, at);
+            if (result != TIER_FOUND)
+                return result;
+        } else {
+            break;
+        }
+    }
+    d->m.leaves_orphans = true;
     return TIER_FOUND;
 }
 
@@ -128,7 +153,7 @@ static enum tier_result prune(struct draft *d)
             drop(&d->m, first);
             memmove(d->entry, d->entry + 1, --d->n * sizeof *d->entry);
         } else {
-            enum tier_result result = first.level == TIER_LEVEL_OBJECT ? TIER_NONE : expand(d);
+            enum tier_result result = first.level == TIER_LEVEL_OBJECT ? TIER_NONE : expand(d, 0);
             if (result != TIER_FOUND)
                 return result == TIER_WAIT ? TIER_WAIT : TIER_FOUND;
         }
@@ -181,7 +206,9 @@ static void row_without_manifest(struct partition_tier *row)
                                    .end = row->end,
                                    .last_epoch = row->last_epoch,
                                    .newest_ms = -1,
-                                   .oldest_ms = -1};
+                                   .oldest_ms = -1,
+                                   .erased = row->erased,
+                                   .swept = row->swept};
 }
 
 static void finish(struct draft *d)
@@ -209,6 +236,8 @@ static enum tier_result draw_up(struct draft *d, const struct partition_tier *ro
     const struct tier_change *c = d->change;
     struct partition_tier *next = &d->m.row;
     enum tier_result result = load(d, row);
+    for (size_t i = 0; i < c->replacements_n && result == TIER_FOUND; i++)
+        result = replace_entry(d, &c->replacement[i]);
     if (result != TIER_FOUND)
         return result;
     for (size_t i = 0; i < c->objects_n; i++) {

@@ -10,6 +10,11 @@ struct tier_retention {
     int64_t keep_bytes; /* the oldest go as long as this many remain; -1: no limit */
 };
 
+/* `with` has the offsets of `old`, except for those below the log start. */
+struct tier_replacement {
+    struct tier_entry old, with;
+};
+
 struct tier_change {
     int32_t leader_epoch;
     uint32_t page_entries;           /* at least 2 */
@@ -26,6 +31,9 @@ struct tier_change {
     bool ignores_root;                /* it is lost, and all of the row's offsets become a gap */
     bool renews_root;                 /* a root is written even if nothing changes */
     int64_t time_ms;                  /* from which a manifest of only a gap ages */
+    /* One whose old entry is no longer in the manifest is ignored. */
+    const struct tier_replacement *replacement;
+    size_t replacements_n;
 };
 
 struct tier_file {

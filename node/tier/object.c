@@ -47,6 +47,7 @@ void tier_writer_add(struct tier_writer *w, struct slice batch, int64_t newest_m
     ASSERT(parsed && b.size_bytes == batch.n);
     ASSERT(b.base_offset <= w->next && w->next <= b.base_offset + b.last_delta);
     uint32_t position = body_add(w, batch);
+    w->has_excess |= b.base_offset < w->next;
     if (w->pieces_n == 0 || w->piece[w->pieces_n - 1].block_bytes + batch.n > w->piece_bytes) {
         bool is_stamped = b.attributes & WIRE_BATCH_LOG_APPEND_TIME;
         if (w->pieces_n > 0)
@@ -82,6 +83,7 @@ struct tier_entry tier_writer_finish(struct tier_writer *w, int32_t leader_epoch
         tier_entry_over(w->piece, w->pieces_n, TIER_LEVEL_OBJECT, bytes_slice(&footer));
     object.position = body_add(w, bytes_slice(&footer));
     object.objects = 1;
+    object.has_excess = w->has_excess;
     object.leader_epoch = leader_epoch;
     object.newest_ms = object.newest_ms < 0 ? time_ms : object.newest_ms;
     bytes_free(&footer);

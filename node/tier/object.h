@@ -10,6 +10,7 @@ struct tier_writer {
     size_t pieces_n, pieces_cap;
     uint32_t piece_bytes;
     int64_t next;
+    bool has_excess;
     struct bytes sections; /* for the footer: tier_section_write */
 };
 

@@ -6,6 +6,7 @@
 #include "tier/adopt.h"
 #include "tier/manifest.h"
 #include "tier/object.h"
+#include "tier/stale.h"
 #include "wire/batch.h"
 
 #include <setjmp.h>
@@ -340,10 +341,78 @@ static void test_a_row_is_made_from_its_root(void **state)
     model_free(m);
 }
 
+/* Replaces each stale object by one of the pass's version. Returns their number. */
+static size_t replace_stale(struct model *m, const struct partition_erasures *erasures)
+{
+    static struct tier_replacement replacement[OBJECTS_MAX];
+    struct tier_pass pass = {.sequence = erasures->sequence};
+    struct tier_change c = plain_change(m);
+    struct tier_stale stale;
+    for (c.replacement = replacement;
+         tier_find_stale(&m->source, &m->row, erasures, &pass, &stale) == TIER_FOUND;
+         pass.next = stale.entry.end) {
+        char name[TIER_NAME_MAX];
+        struct tier_entry with = stale.entry;
+        with.version = (uint64_t)pass.sequence;
+        with.has_excess = false;
+        store(m, &with, map_get(&m->files, name_of(&stale.entry, name)));
+        replacement[c.replacements_n++] = (struct tier_replacement){stale.entry, with};
+    }
+    change(m, c, 0);
+    return c.replacements_n;
+}
+
+static void test_erasures_replace_only_stale_objects(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        struct model *m = model_new(seed, 2 + (uint32_t)(seed % 3));
+        for (int64_t sequence = 1; sequence < STEPS / 2; sequence++) {
+            change(m, plain_change(m), 1 + (size_t)below(m, 7));
+            struct erased_range r = {.first = below(m, m->row.end), .sequence = sequence};
+            r.last = min_i64(r.first + below(m, 20), m->row.end - 1);
+            struct partition_erasures erasures = {sequence, &r, 1, &r.last};
+            assert_int_equal(replace_stale(m, &erasures),
+                             r.last / (2 * BATCHES) - r.first / (2 * BATCHES) + 1);
+            assert_int_equal(replace_stale(m, &erasures), 0);
+            assert_int_equal(sweep(m), 0);
+            m->row.erased = below(m, 2) ? sequence : 0; /* as after an adoption */
+        }
+        assert_int_equal(m->row.objects, m->objects_n);
+        assert_true(m->row.root.size_bytes < 24 * TIER_ENTRY_BYTES);
+        for (int64_t offset = 0; offset < m->row.end; offset++) {
+            struct tier_place place;
+            struct tier_query query = {.offset = offset, .least_ms = INT64_MIN};
+            assert_int_equal(tier_find(&m->source, &m->row, query, &place), TIER_FOUND);
+        }
+        model_free(m);
+    }
+}
+
+/* A standby's cut leaves records in an object that no reader reaches. */
+static void test_an_object_that_was_cut_is_stale(void **state)
+{
+    struct model *m = model_new(1, 2);
+    struct tier_change cut = plain_change(m);
+    struct tier_manifest next;
+    (void)state;
+    change(m, plain_change(m), 9);
+    cut.attach_end = m->object[4].first + 2;
+    assert_int_equal(tier_manifest_next(&m->source, &m->row, &cut, &next), TIER_FOUND);
+    m->row.end = next.row.end;
+    commit(m, &next);
+    change(m, plain_change(m), 9);
+    assert_int_equal(replace_stale(m, &(struct partition_erasures){.sequence = 1}), 1);
+    assert_int_equal(replace_stale(m, &(struct partition_erasures){.sequence = 2}), 0);
+    model_free(m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_random_histories),
+        cmocka_unit_test(test_erasures_replace_only_stale_objects),
+        cmocka_unit_test(test_an_object_that_was_cut_is_stale),
         cmocka_unit_test(test_the_root_stays_small),
         cmocka_unit_test(test_an_unreadable_page_does_not_stop_uploads),
         cmocka_unit_test(test_an_outdated_row_adopts_a_newer_root),

@@ -1,4 +1,5 @@
 #include "broker/partitions/tier/build.h"
+#include "broker/partitions/erase_rule.h"
 #include "broker/partitions/repair.h"
 #include "broker/partitions/stable.h"
 
@@ -9,6 +10,7 @@
 #include "log/batch_reader.h"
 #include "tier/attachments.h"
 #include "tier/ids.h"
+#include "tier/piece.h"
 
 /* ---- on the other thread ---- */
 
@@ -19,6 +21,8 @@ struct building {
     struct tier_ids ids;
     int64_t base_offset; /* of the current batch, as is: */
     uint32_t position;
+    struct wire_filter filter;
+    struct bytes filtered;
 };
 
 static void attachment_seen(void *arg, int32_t offset_delta, const uint8_t *sha256)
@@ -46,6 +50,35 @@ static void batch_add(struct building *x, struct slice bytes, bool is_timed)
         x->uses.is_partial = x->survey.has_undecodable = true;
 }
 
+static int batch_copy(struct tier_build *job, struct building *x, struct slice bytes, bool is_timed)
+{
+    struct erase_rule rule = erase_rule_of(view_erased(job->topic, job->partition), job->first);
+    struct wire_batch batch;
+    int32_t dropped = 0;
+    int code = job->version ? wire_batch_parse(bytes, &batch, &job->err) : 0;
+    x->filtered.n = 0;
+    if (code == 0 && job->version)
+        code = erase_batch(&rule, &batch, &x->filter, &x->filtered, &dropped, &job->err);
+    if (code == 0)
+        batch_add(x, dropped ? bytes_slice(&x->filtered) : bytes, is_timed);
+    return code;
+}
+
+static int batches_copy(struct tier_build *job, struct building *x)
+{
+    struct slice rest = bytes_slice(&job->batches), bytes;
+    struct log_batch head;
+    int code = 0;
+    while (code == 0 && x->writer.next < job->end) {
+        job->failed_offset = x->writer.next;
+        if (!tier_batch_take(&rest, &bytes, &head) || head.base_offset > x->writer.next)
+            return err_set(&job->err, ERR_CORRUPT, "the object lacks some of its offsets");
+        if (head.base_offset + head.last_delta >= x->writer.next)
+            code = batch_copy(job, x, bytes, false);
+    }
+    return code;
+}
+
 static int range_copy(struct tier_build *job, size_t i, struct building *x)
 {
     const struct plog_range *range = &job->range[i];
@@ -58,8 +91,9 @@ static int range_copy(struct tier_build *job, size_t i, struct building *x)
                            .epoch_until = range->epoch_until};
     struct slice bytes;
     int code;
-    while ((code = log_reader_next(&r, &bytes, &job->err)) == 1)
-        batch_add(x, bytes, job->is_timed[i]);
+    while ((code = log_reader_next(&r, &bytes, &job->err)) == 1 &&
+           (code = batch_copy(job, x, bytes, job->is_timed[i])) == 0)
+        ;
     if (code == 0 && r.offset != range->next_offset)
         code = err_set(&job->err, ERR_CORRUPT, "%s ends at the wrong offset", range->path);
     job->failed_offset = r.offset;
@@ -76,7 +110,9 @@ static void object_finish(struct tier_build *job, struct building *x)
     tier_section_write(&w->sections, TIER_SECTION_ABORTED, bytes_slice(&job->aborted));
     tier_uses_write(&x->uses, w);
     tier_ids_write(&x->ids, w);
-    job->entry = tier_writer_finish(w, job->leader_epoch, job->time_ms);
+    w->has_excess &= job->version == 0; /* the filter drops what lies below the first offset */
+    job->entry = tier_entry_cut(tier_writer_finish(w, job->leader_epoch, job->time_ms), job->end);
+    job->entry.version = job->version;
     job->entry.oldest_ms =
         max_i64(x->survey.has_records ? x->survey.oldest_ms : job->entry.newest_ms, 0);
     job->body = buf_ref(w->body);
@@ -97,8 +133,12 @@ static void build_run(struct work *work)
     tier_uses_init(&x.uses, x.survey.key + (uint64_t)job->time_ms);
     for (size_t i = 0; i < job->ranges_n && code == 0; i++)
         code = range_copy(job, i, &x);
+    if (job->ranges_n == 0)
+        code = batches_copy(job, &x);
     if (code == 0)
         object_finish(job, &x);
+    wire_filter_free(&x.filter);
+    bytes_free(&x.filtered);
     admit_survey_free(&x.survey);
     tier_ids_free(&x.ids);
     tier_uses_free(&x.uses);
@@ -112,6 +152,7 @@ void tier_build_free(struct work *work)
     struct tier_build *job = (struct tier_build *)work;
     view_unref(job->view);
     bytes_free(&job->aborted);
+    bytes_free(&job->batches);
     buf_unref(job->body);
     mem_free(job);
 }
@@ -140,9 +181,9 @@ static bool range_add(struct broker *b, struct partition *p, struct tier_build *
     return true;
 }
 
-struct tier_build *tier_build_new(struct broker *b, struct partition *p, int64_t first,
-                                  int64_t limit, uint64_t max_bytes)
+static struct tier_build *job_new(struct broker *b, struct partition *p, int64_t first)
 {
+    const struct partition_erasures *erasures = view_erased(p->topic->view, p->index);
     struct tier_build *job = MEM_NEW(struct tier_build);
     job->work =
         (struct work){.disk = b->disk, .uploads = true, .run = build_run, .free = tier_build_free};
@@ -153,6 +194,27 @@ struct tier_build *tier_build_new(struct broker *b, struct partition *p, int64_t
     job->time_ms = b->time_ms;
     job->leader_epoch = p->leader_epoch;
     job->piece_bytes = b->partitions.tiering->config.piece_bytes;
+    job->version =
+        (uint64_t)max_i64(erasures ? erasures->sequence : 0, partition_tier_row(p).erased);
+    return job;
+}
+
+struct tier_build *tier_build_of_batches(struct broker *b, struct partition *p, int64_t first,
+                                         int64_t end, struct bytes *batches)
+{
+    ASSERT(first < end);
+    struct tier_build *job = job_new(b, p, first);
+    job->end = end;
+    job->size_bytes = batches->n;
+    job->batches = *batches;
+    *batches = (struct bytes){0};
+    return job;
+}
+
+struct tier_build *tier_build_new(struct broker *b, struct partition *p, int64_t first,
+                                  int64_t limit, uint64_t max_bytes)
+{
+    struct tier_build *job = job_new(b, p, first);
     while (job->ranges_n < TIER_UPLOAD_RANGES && job->end < limit && job->size_bytes < max_bytes &&
            range_add(b, p, job, limit, max_bytes))
         ;

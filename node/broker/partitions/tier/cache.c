@@ -116,7 +116,8 @@ static void name_of(const struct broker *b, const struct tier_cached *c, char ou
 bool tier_cache_is_replaced(struct broker *b, struct partition *p, const struct tier_entry *entry)
 {
     struct tier_asker a;
-    if (!p || !p->tier || entry->level < TIER_LEVEL_PAGE || entry->level == TIER_LEVEL_ROOT)
+    if (!p || !p->tier || entry->level == TIER_LEVEL_ROOT ||
+        (entry->level == TIER_LEVEL_OBJECT && !view_erased(p->topic->view, p->index)))
         return false;
     tier_asker_init(&a, b, p);
     return tier_needs(&a.source, &p->tier->row, entry) == TIER_NONE;
@@ -130,7 +131,7 @@ static void download_failed(struct broker *b, struct tier_call *call, const stru
         b->partitions.tiering->downloads_n--;
     c->missing_n = op->status == TIER_MISSING ? c->missing_n + 1 : 0;
     if (c->damaged_n >= TIER_DAMAGE_FAILURES &&
-        !tier_cache_is_replaced(b, partition_of(b, c), &c->entry))
+        !tier_cache_is_replaced(b, partition_of(b, c), &c->object))
         tier_damage_note(b, partition_of(b, c), &c->entry, &c->object, op, c->missing_n >= 2);
     name_of(b, c, call->request->name);
 }
@@ -357,6 +358,17 @@ static void pool_expire(struct broker *b, struct tier_pool *pool, bool all)
         next = TAILQ_NEXT(c, link);
         if (all || (has_failed && c->is_misnamed) ||
             b->now_ms - c->used_ms >= (c->is_done || has_failed ? TIER_DONE_MS : TIER_IDLE_MS))
+            block_free(b, c);
+    }
+}
+
+void tier_cache_drop_erased(struct broker *b)
+{
+    struct tier_cached *c = TAILQ_FIRST(&b->partitions.tiering->pieces.blocks), *next;
+    for (; c; c = next) {
+        const struct partition *p = partition_of(b, c);
+        next = TAILQ_NEXT(c, link);
+        if (!p || view_erased(p->topic->view, p->index))
             block_free(b, c);
     }
 }

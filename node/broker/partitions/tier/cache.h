@@ -25,7 +25,8 @@ enum tier_result tier_cache_get(const struct tier_asker *a, const struct tier_en
 /* Adds a block that this node has made itself. Takes a new reference. */
 struct tier_cached *tier_cache_add(struct broker *b, const struct partition *p,
                                    const struct tier_entry *entry, struct buf *bytes);
-/* Is it a page that the leader's manifest is known not to have? A download outlives its row. */
+/* Is it a page or an object that the leader's manifest is known not to have? A download outlives
+ * its row. */
 bool tier_cache_is_replaced(struct broker *b, struct partition *p, const struct tier_entry *entry);
 /* Its reader has reached the end of the piece, which may now make room for another. */
 void tier_cache_release(struct tier_cached *piece);
@@ -39,6 +40,8 @@ bool tier_cache_is_lost(const struct broker *b, const struct partition *p, int64
 /* Why a read of the partition does not succeed, for a person. Valid until the step ends. */
 const char *tier_cache_failure(const struct broker *b, const struct partition *p);
 void tier_cache_forget_partition(struct partition *p); /* before it is freed */
+/* Frees the pieces of all partitions that have erasures. No block may be in use. */
+void tier_cache_drop_erased(struct broker *b);
 void tier_cache_tick(struct broker *b);
 void tier_cache_free(struct broker *b);
 

@@ -2,6 +2,7 @@
 
 #include "base/backoff.h"
 #include "base/log.h"
+#include "base/minmax.h"
 
 #include <stdio.h>
 
@@ -35,6 +36,11 @@ void tier_call_begin(struct broker *b, struct tier_call *call, struct tier_op *r
     attempt(b, &call->timer);
 }
 
+static bool puts_object(const struct tier_op *op)
+{
+    return op->kind == TIER_OP_PUT && strstr(op->name, "/" TIER_OBJECTS);
+}
+
 void tier_call_cancel(struct broker *b, struct tier_call *call)
 {
     struct tiering *all = b->partitions.tiering;
@@ -42,6 +48,7 @@ void tier_call_cancel(struct broker *b, struct tier_call *call)
         return;
     if (call->id)
         idmap_remove(&all->attempts, call->id);
+    all->cancelled_puts_n += call->id && puts_object(call->request);
     broker_timer_stop(b, &call->timer);
     TAILQ_REMOVE(&all->calls, call, link);
     tier_op_free(call->request);
@@ -76,6 +83,12 @@ void tier_call_returned(struct broker *b, struct tier_op *op)
     size_t size_bytes = op->status == TIER_OK && op->body ? op->body->n : 0;
     ASSERT(all->in_flight > 0);
     all->in_flight--;
+    all->cancelled_puts_n -= !call && puts_object(op);
+    if (op->status != TIER_OK && puts_object(op)) {
+        int64_t late_ms = op->status == TIER_SLOW ? TIER_IDLE_MS : TIER_RETRY_MOST_MS;
+        all->late_puts_until_ms =
+            max_i64(all->late_puts_until_ms, b->now_ms + min_i64(late_ms, all->config.sweep_ms));
+    }
     c->operations[op->kind]++;
     c->failures[op->kind][op->status] += op->status != TIER_OK;
     c->uploaded_bytes += op->kind == TIER_OP_PUT ? size_bytes : 0;

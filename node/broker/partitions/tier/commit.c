@@ -22,6 +22,19 @@ static bool is_proposed(const struct tier_proposal *proposal, const struct parti
            memcmp(own->root.digest, row->root.digest, sizeof row->root.digest) == 0;
 }
 
+/* Downloads of the old objects would find them missing. */
+static void replacements_committed(struct broker *b, struct tier_leader *l, size_t n)
+{
+    struct tier_erase *x = &l->erase;
+    n = n < x->staged_n ? n : x->staged_n;
+    for (size_t i = 0; i < n; i++)
+        tier_cache_cancel(b, l->partition,
+                          (struct tier_gap){x->staged[i].old.first, x->staged[i].old.end});
+    x->staged_n -= n;
+    if (x->staged_n > 0)
+        memmove(x->staged, x->staged + n, x->staged_n * sizeof *x->staged);
+}
+
 static void committed(struct broker *b, struct tier_leader *l)
 {
     const struct partition *p = l->partition;
@@ -36,7 +49,7 @@ static void committed(struct broker *b, struct tier_leader *l)
     for (size_t i = 0; proposal->attaches && i < l->attach.roots_n; i++)
         if (!tier_name_eq(&l->attach.root[i], &own))
             (void)tier_garbage_add(b, l->prefix, &l->attach.root[i]);
-    if (leaves_orphans)
+    if (leaves_orphans || m->row.erased > l->row.erased)
         l->sweep_ms = min_i64(l->sweep_ms, b->now_ms);
     if (m->files_n > 0)
         tier_cache_add(b, p, &m->file[m->files_n - 1].entry, m->file[m->files_n - 1].body);
@@ -45,6 +58,8 @@ static void committed(struct broker *b, struct tier_leader *l)
                   LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
                   LOG_I("from", l->row.end), LOG_I("to", m->row.end),
                   LOG_T("by", tier_attach_candidate(l) ? "a newer manifest" : "a gap"));
+    if (proposal->replacements_n > 0)
+        replacements_committed(b, l, proposal->replacements_n);
     if (proposal->skip.end > 0) {
         l->skipped = proposal->skip;
         tier_cache_cancel(b, p, proposal->skip);

@@ -40,6 +40,10 @@ enum {
     TIER_RECHECK_MS = 5000,  /* between two looks at them */
     TIER_VERIFY_DOWNLOADS = 8,
 
+    TIER_REWRITES_MAX = 2,      /* objects in memory for erasures */
+    TIER_REWRITE_AHEAD = 8,     /* pieces of one of them that are downloaded at a time */
+    TIER_REPLACEMENTS_DUE = 16, /* of a partition, which are then committed */
+
     TIER_DELETES_MAX = 8,        /* in flight */
     TIER_GARBAGE_MAX = 4096,     /* names that wait for their deletion */
     TIER_DELETE_TURN_MS = 20000, /* until one that keeps failing lets the others go first */

@@ -1,4 +1,5 @@
 #include "broker/partitions/tier/probe.h"
+#include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/damage.h"
 
@@ -36,7 +37,7 @@ static void probe_failed(struct broker *b, struct tier_call *call, const struct 
     probe->is_lost =
         l && probe->lost_n >= PROBE_DAMAGE_FAILURES && b->partitions.tiering->marker.is_found;
     tier_call_cancel(b, call);
-    if (probe->is_lost)
+    if (probe->is_lost && !tier_cache_is_replaced(b, l->partition, &probe->object))
         tier_damage_note(b, l->partition, &probe->entry, &probe->object, op, probe->missing_n >= 2);
     b->partitions.tiering->is_due = true;
     probe->done(b, probe, op);

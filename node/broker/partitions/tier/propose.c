@@ -112,6 +112,7 @@ static enum tier_result propose_manifest(struct broker *b, struct tier_leader *l
     if (result != TIER_FOUND)
         return result;
     proposal->skip = change->skip;
+    proposal->replacements_n = change->replacements_n;
     proposal->attaches = change->attach_end > 0 && !l->is_cutting;
     if (proposal->manifest.files_n == 0) {
         make_ready(b, l);
@@ -193,6 +194,37 @@ static enum tier_result propose_uploads(struct broker *b, struct tier_leader *l)
     return result;
 }
 
+/* Changes nothing else, so that it needs no block of the store. */
+static enum tier_result propose_progress(struct broker *b, struct tier_leader *l, int64_t erased,
+                                         int64_t swept)
+{
+    propose_start(b, l, l->row.start);
+    l->proposal.manifest.row.erased = erased;
+    l->proposal.manifest.row.swept = swept;
+    return TIER_FOUND;
+}
+
+static enum tier_result propose_replacements(struct broker *b, struct tier_leader *l)
+{
+    struct tier_change change = {.retention = {.expired_ms = INT64_MIN, .keep_bytes = -1},
+                                 .replacement = l->erase.staged,
+                                 .replacements_n = l->erase.staged_n};
+    enum tier_result result = propose_manifest(b, l, &l->row, &change);
+    if (result == TIER_NONE) /* retention has dropped their objects */
+        l->erase.staged_n = 0;
+    return result;
+}
+
+static enum tier_result propose_erasure(struct broker *b, struct tier_leader *l)
+{
+    const struct tier_erase *x = &l->erase;
+    if (x->listed > l->row.swept && tier_garbage_is_gone(b->partitions.tiering))
+        return propose_progress(b, l, l->row.erased, x->listed);
+    if (x->is_complete)
+        return propose_progress(b, l, x->pass.sequence, l->row.swept);
+    return x->commits_staged ? propose_replacements(b, l) : TIER_NONE;
+}
+
 /* Commits cost requests and an audit record, so most wait for the next routine one. */
 static bool wants_manifest(const struct broker *b, struct tier_leader *l)
 {
@@ -204,7 +236,7 @@ static bool wants_manifest(const struct broker *b, struct tier_leader *l)
     l->is_routine = is_due && (l->is_routine || b->partitions.tiering->is_routine);
     return l->is_routine || l->skip.end > 0 || l->renews_root ||
            (has_objects && (l->wanted_end > tier_upload_base(l) || l->row.version == 1 ||
-                            l->uploads_n >= TIER_STAGED_MAX / 2));
+                            l->erase.awaits_uploads || l->uploads_n >= TIER_STAGED_MAX / 2));
 }
 
 /* Tiering is off and has left nothing, and the replicas keep the log start by themselves again. */
@@ -249,6 +281,8 @@ void tier_propose(struct broker *b, struct tier_leader *l)
         result = propose_without_root(b, l);
     else if (l->is_detached)
         result = propose_attach(b, l);
+    else if (propose_erasure(b, l) == TIER_FOUND)
+        return;
     else if (wants_manifest(b, l))
         result = propose_uploads(b, l);
     l->is_routine &= result == TIER_WAIT;

@@ -75,7 +75,7 @@ void tier_skip_look(struct broker *b, struct tier_leader *l)
         return;
     for (size_t i = l->damages_n; i-- > 0;)
         if (l->damages[i].skip != TIER_SKIP_PROPOSED &&
-            tier_cache_is_replaced(b, l->partition, &l->damages[i].entry))
+            tier_cache_is_replaced(b, l->partition, &l->damages[i].object))
             tier_damage_remove(l, &l->damages[i]);
     if (l->skip.end == 0)
         propose_skip(l);

@@ -8,6 +8,7 @@
 #include "log/place.h"
 #include "log/repair.h"
 #include "tier/manifest.h"
+#include "tier/stale.h"
 
 /* An operation on the store that is repeated until it succeeds (call.h). Embedded in its owner. */
 struct tier_call {
@@ -63,7 +64,7 @@ struct tier_upload {
     struct tier_leader *leader;
     struct tier_build *build; /* on another thread; else NULL */
     struct tier_call put;
-    struct tier_entry entry; /* until it is built, only the offsets and the size */
+    struct tier_entry entry; /* until it is built, only the offsets and the version */
     int32_t last_epoch;
     bool is_stored;
     TAILQ_ENTRY(tier_upload) link;
@@ -82,6 +83,7 @@ struct tier_proposal {
     struct tier_manifest manifest;
     bool removes_row, attaches;
     struct tier_gap skip;
+    size_t replacements_n; /* the first so many of tier_erase.staged */
     uint64_t topic_version;
     size_t written; /* files, counting each copy */
     struct tier_call put;
@@ -144,6 +146,22 @@ struct tier_attach {
     int64_t again_ms;
 };
 
+/* The leader's part in erasures (erase.c). The numbers are sequences, as in the row. */
+struct tier_erase {
+    int64_t seen; /* the uploads have been checked against it */
+    struct tier_pass pass;
+    bool has_replaced;               /* since the pass was at the first offset */
+    struct tier_rewrite *rewrite;    /* owned; of the object at pass.next (rewrite.c) */
+    int64_t again_ms;                /* no rewrite begins before this */
+    struct tier_replacement *staged; /* owned; stored, and not yet committed */
+    size_t staged_n, staged_cap;
+    /* What is due: a commit of the uploads, of `staged`, or of the pass's sequence. */
+    bool awaits_uploads, commits_staged, is_complete;
+    int64_t settled;  /* no object of a lower version can arrive in the store any more */
+    int64_t listed;   /* a sweep since then has queued the deletion of those not in use */
+    int64_t sweep_ms; /* the earliest time to ask for one */
+};
+
 /* Of a partition that this node leads, and that is tiered or has a row. */
 struct tier_leader {
     struct partition *partition;
@@ -180,6 +198,8 @@ struct tier_leader {
     bool renews_root; /* a scrub wants both copies written again */
     int64_t sweep_ms; /* of the next sweep */
     bool is_swept;    /* one has begun and ended under the current row, and decided every name */
+    struct tier_erase erase;
+    int64_t foreign_puts_until_ms; /* until then, an upload of the previous leader may arrive */
 
     TAILQ_ENTRY(tier_leader) link, woken_link, upload_link, writer_link;
     bool is_woken, awaits_upload, awaits_writing;
@@ -226,6 +246,7 @@ struct tier_garbage {
 struct tier_sweep {
     struct tier_leader *leader; /* NULL: none is under way */
     uint64_t version;           /* of the row at its beginning */
+    int64_t settled;            /* tier_erase.settled then */
     bool has_undecided;         /* it has left a file that may yet be committed */
     struct tier_listing listing;
 };
@@ -253,7 +274,9 @@ struct tiering {
     TAILQ_HEAD(, tier_call) calls; /* pending, oldest first */
     struct idmap attempts;         /* ID -> struct tier_call */
     uint64_t last_id;
-    uint32_t in_flight; /* with cancelled ones */
+    uint32_t in_flight;         /* with cancelled ones */
+    uint32_t cancelled_puts_n;  /* of objects; they are still in flight */
+    int64_t late_puts_until_ms; /* until then, one that has failed may yet take effect */
 
     struct map cache; /* struct tier_cached_key -> struct tier_cached */
     struct tier_pool pieces, index;
@@ -264,11 +287,13 @@ struct tiering {
 
     TAILQ_HEAD(, tier_leader) leaders, woken, uploaders;
     struct tier_writers writers; /* they wait until fewer manifests are being written */
-    uint32_t uploading_n, manifests_n;
+    uint32_t uploading_n, manifests_n, rewrites_n;
     int64_t routine_ms;      /* of the next commit that nothing waits for */
     bool is_routine;         /* this tick proposes such commits */
     bool has_ready, is_sent; /* proposals for the catalogue; a request is with it */
     int64_t commit_again_ms;
+
+    int64_t erased; /* tier_erase_progress */
 
     struct tier_marker marker;
     struct tier_census census;

@@ -87,12 +87,17 @@ bool tier_garbage_is_gone(const struct tiering *all)
 /* ---- orphans ---- */
 
 /* Only this leader can commit a file of its epoch, and it appends only at the row's end and in the
- * row's next version. No leader of an earlier epoch can commit anything. */
+ * row's next version. No leader of an earlier epoch can commit anything. An object replaces another
+ * only while its version is above the row's `erased`, and none below that is committed. */
 static bool may_be_committed(const struct tier_leader *l, const struct tier_entry *name)
 {
     int32_t epoch = l->partition->leader_epoch;
-    bool is_passed = name->level == TIER_LEVEL_OBJECT ? name->first < l->row.end
-                                                      : name->version <= l->row.version;
+    uint64_t erased = (uint64_t)l->row.erased;
+    if (name->level == TIER_LEVEL_OBJECT && name->version < erased)
+        return false;
+    bool is_passed = name->level == TIER_LEVEL_OBJECT
+                         ? name->first < l->row.end && name->version == erased
+                         : name->version <= l->row.version;
     return name->leader_epoch > epoch || (name->leader_epoch == epoch && !is_passed);
 }
 
@@ -171,6 +176,7 @@ static void sweep_begin(struct broker *b, struct tier_sweep *s)
     l->sweep_ms = b->now_ms + all->config.sweep_ms;
     s->leader = l;
     s->version = l->row.version;
+    s->settled = l->erase.settled;
     s->has_undecided = false;
     tier_listing_begin(b, &s->listing, l->prefix);
 }
@@ -184,6 +190,10 @@ static void sweep_step(struct broker *b, bool is_tick)
     for (enum tier_result result; s->leader && (result = sweep_names(b, s)) != TIER_WAIT;) {
         struct tier_leader *l = s->leader;
         l->is_swept = result == TIER_NONE && l->row.version == s->version && !s->has_undecided;
+        if (result == TIER_NONE && s->settled > l->erase.listed && s->settled <= l->erase.settled) {
+            l->erase.listed = s->settled;
+            tier_wake(b, l);
+        }
         if (result == TIER_FAILED)
             l->sweep_ms = min_i64(l->sweep_ms, b->now_ms + TIER_IDLE_MS);
         tier_sweep_cancel(b, l);

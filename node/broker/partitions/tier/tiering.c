@@ -5,6 +5,7 @@
 #include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/census.h"
 #include "broker/partitions/tier/commit.h"
+#include "broker/partitions/tier/erase.h"
 #include "broker/partitions/tier/marker.h"
 #include "broker/partitions/tier/propose.h"
 #include "broker/partitions/tier/report.h"
@@ -80,6 +81,7 @@ static void leader_begin(struct broker *b, struct partition *p)
     l->retention = (struct tier_retention){.expired_ms = INT64_MIN, .keep_bytes = -1};
     /* Late enough for the requests of the previous leader to have ended. */
     l->sweep_ms = b->now_ms + min_i64(all->config.sweep_ms, TIER_IDLE_MS);
+    l->foreign_puts_until_ms = p->leader_epoch > 0 && b->view->nodes_n > 1 ? l->sweep_ms : 0;
     tier_prefix(b->view->cluster_id, &p->topic->id, p->index, l->prefix);
     TAILQ_INIT(&l->uploads);
     TAILQ_INSERT_TAIL(&all->leaders, l, link);
@@ -97,6 +99,7 @@ void tiering_resign(struct broker *b, struct partition *p)
     tier_attach_reset(b, l);
     tier_sweep_cancel(b, l);
     tier_reupload_cancel(b, l);
+    tier_erase_reset(b, l);
     tier_writers_leave(b, l);
     if (l->is_woken)
         TAILQ_REMOVE(&all->woken, l, woken_link);
@@ -159,6 +162,7 @@ static void leader_step(struct broker *b, struct tier_leader *l)
     tier_reupload_look(b, l);
     tier_skip_look(b, l);
     tier_attach_look(b, l);
+    tier_erase_look(b, l);
     tier_retain(b, l);
     tier_trim(b, l);
     tier_upload_look(b, l);

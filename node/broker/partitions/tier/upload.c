@@ -54,6 +54,15 @@ void tier_uploads_cancel(struct broker *b, struct tier_leader *l)
     dequeue(b->partitions.tiering, l);
 }
 
+void tier_uploads_cancel_erased(struct broker *b, struct tier_leader *l,
+                                const struct partition_erasures *erasures)
+{
+    struct tier_upload *u = TAILQ_FIRST(&l->uploads);
+    while (u && !tier_has_erased(erasures, &u->entry, (int64_t)u->entry.version))
+        u = TAILQ_NEXT(u, link);
+    cancel_from(b, u);
+}
+
 void tier_uploads_settle(struct broker *b, struct tier_leader *l)
 {
     struct tier_upload *u = TAILQ_FIRST(&l->uploads);
@@ -80,7 +89,9 @@ static void stored(struct broker *b, struct tier_call *call, struct tier_op *op)
 static void build_failed(struct broker *b, struct tier_upload *u, const struct tier_build *job)
 {
     struct partition *p = u->leader->partition;
-    if (job->failed_offset >= plog_start_wanted(p->log)) {
+    /* An erasure replaces segments, possibly while they are being read. */
+    bool may_be_replaced = job->err.code != ERR_CORRUPT && view_erased(p->topic->view, p->index);
+    if (job->failed_offset >= plog_start_wanted(p->log) && !may_be_replaced) {
         log_event(LOG_ERROR, "tier", "damaged records are not uploaded",
                   LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
                   LOG_I("offset", job->failed_offset), LOG_T("why", job->err.msg));
@@ -139,11 +150,12 @@ static void upload_begin(struct broker *b, struct tier_leader *l)
         return;
     }
     struct tier_upload *u = job->upload = MEM_NEW(struct tier_upload);
-    *u = (struct tier_upload){.leader = l,
-                              .build = job,
-                              .put.done = stored,
-                              .entry = {.first = job->first, .end = job->end},
-                              .last_epoch = plog_epoch_at(p->log, job->end - 1)};
+    *u = (struct tier_upload){
+        .leader = l,
+        .build = job,
+        .put.done = stored,
+        .entry = {.first = job->first, .end = job->end, .version = job->version},
+        .last_epoch = plog_epoch_at(p->log, job->end - 1)};
     TAILQ_INSERT_TAIL(&l->uploads, u, link);
     l->uploads_n++;
     all->uploading_n++;

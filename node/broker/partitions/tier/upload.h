@@ -14,5 +14,8 @@ void tier_uploads_start(struct broker *b);
 /* The row has changed: forgets the uploads that it includes, or all if they no longer follow it. */
 void tier_uploads_settle(struct broker *b, struct tier_leader *l);
 void tier_uploads_cancel(struct broker *b, struct tier_leader *l);
+/* Cancels the first upload that may have an erased record, and those after it. */
+void tier_uploads_cancel_erased(struct broker *b, struct tier_leader *l,
+                                const struct partition_erasures *erasures);
 
 #endif

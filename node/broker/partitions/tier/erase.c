@@ -1,0 +1,169 @@
+#include "broker/partitions/tier/erase.h"
+#include "broker/partitions/tier/cache.h"
+#include "broker/partitions/tier/reupload.h"
+#include "broker/partitions/tier/rewrite.h"
+#include "broker/partitions/tier/upload.h"
+
+#include "base/minmax.h"
+
+/* ---- replacing objects ---- */
+
+void tier_erase_reset(struct broker *b, struct tier_leader *l)
+{
+    tier_rewrite_cancel(b, l);
+    mem_free(l->erase.staged);
+    l->erase = (struct tier_erase){.seen = l->erase.seen};
+}
+
+static void stage(struct tier_erase *x, const struct tier_entry *old, const struct tier_entry *with)
+{
+    MEM_ROOM(x->staged, x->staged_n, x->staged_cap, 2);
+    x->staged[x->staged_n++] = (struct tier_replacement){*old, *with};
+    x->pass.next = old->end;
+    x->has_replaced = true;
+}
+
+/* Returns true if the pass has reached the row's end. */
+static bool pass_advance(struct broker *b, struct tier_leader *l,
+                         const struct partition_erasures *erasures)
+{
+    struct tier_erase *x = &l->erase;
+    struct tier_asker a;
+    struct tier_stale stale;
+    tier_asker_init(&a, b, l->partition);
+    while (x->staged_n < 2 * (size_t)TIER_REPLACEMENTS_DUE) {
+        enum tier_result result = tier_find_stale(&a.source, &l->row, erasures, &x->pass, &stale);
+        if (result != TIER_WAIT && (result != TIER_FOUND || stale.is_lost))
+            tier_rewrite_cancel(b, l);
+        if (result != TIER_FOUND)
+            return result == TIER_NONE;
+        struct tier_entry with =
+            tier_placeholder(stale.entry.first, stale.entry.end, stale.entry.newest_ms);
+        if (!stale.is_lost && !tier_rewrite_step(b, l, &stale, &with))
+            break;
+        stage(x, &stale.entry, &with);
+    }
+    return false;
+}
+
+/* The row claims a step only after a pass that has found nothing. Later steps wait for the next
+ * pass, so that it ends however fast they come. */
+static void pass_look(struct broker *b, struct tier_leader *l,
+                      const struct partition_erasures *erasures)
+{
+    struct tier_erase *x = &l->erase;
+    if (x->pass.sequence <= l->row.erased) {
+        x->pass = (struct tier_pass){.sequence = erasures->sequence};
+        x->has_replaced = false;
+    }
+    bool is_through = pass_advance(b, l, erasures);
+    if (is_through && x->has_replaced && x->staged_n == 0) {
+        x->pass.next = 0;
+        x->has_replaced = false;
+        is_through = pass_advance(b, l, erasures);
+    }
+    const struct tier_upload *first = TAILQ_FIRST(&l->uploads); /* it has the lowest version */
+    x->awaits_uploads = first && first->entry.version < (uint64_t)x->pass.sequence;
+    x->commits_staged = x->staged_n >= (is_through ? 1 : TIER_REPLACEMENTS_DUE);
+    x->is_complete = is_through && !x->has_replaced && !x->awaits_uploads;
+}
+
+/* ---- deleting what is left ---- */
+
+/* Can no object of an earlier version arrive in the store any more? A replica that has confirmed
+ * its logs has also learned whether it still leads. */
+static bool uploads_have_ended(const struct broker *b, const struct tier_leader *l)
+{
+    const struct tiering *all = b->partitions.tiering;
+    const struct view_partition *p = l->partition->view;
+    for (int32_t i = 0; i < p->replicas_n; i++)
+        if (p->replicas[i] != b->config.node_id &&
+            view_erasure_confirmed(b->view, p->replicas[i], ERASURE_LOGS) < l->row.erased)
+            return false;
+    return all->cancelled_puts_n == 0 && b->now_ms >= all->late_puts_until_ms &&
+           b->now_ms >= l->foreign_puts_until_ms;
+}
+
+static void sweep_look(struct broker *b, struct tier_leader *l)
+{
+    struct tier_erase *x = &l->erase;
+    const struct tiering *all = b->partitions.tiering;
+    if (!all->census.is_alone) /* the deletions may have been given up */
+        x->listed = 0;
+    if (x->settled < l->row.erased && uploads_have_ended(b, l)) {
+        x->settled = l->row.erased;
+        x->sweep_ms = 0;
+    }
+    if (x->listed < x->settled && all->sweep.leader != l && b->now_ms >= x->sweep_ms) {
+        l->sweep_ms = min_i64(l->sweep_ms, b->now_ms);
+        x->sweep_ms = b->now_ms + TIER_RECHECK_MS; /* in case it fails */
+    }
+}
+
+void tier_erase_look(struct broker *b, struct tier_leader *l)
+{
+    const struct partition_erasures *erasures =
+        view_erased(l->partition->topic->view, l->partition->index);
+    struct tier_erase *x = &l->erase;
+    x->awaits_uploads = x->commits_staged = x->is_complete = false;
+    if (erasures && erasures->sequence > x->seen) {
+        x->seen = erasures->sequence;
+        tier_uploads_cancel_erased(b, l, erasures);
+        tier_reupload_cancel(b, l);
+    }
+    if (!erasures || l->row.version == 0 || l->is_detached || l->is_cutting) {
+        tier_erase_reset(b, l);
+        return;
+    }
+    if (l->row.erased < erasures->sequence && tier_is_usable(b))
+        pass_look(b, l, erasures);
+    if (l->row.swept < l->row.erased)
+        sweep_look(b, l);
+}
+
+/* ---- every node ---- */
+
+static int64_t topic_progress(const struct broker *b, const struct view_topic *t, int64_t most)
+{
+    const struct topic_row *own = topic_by_id(b, t->id.bytes);
+    for (int32_t i = 0; i < t->partitions_n; i++) {
+        const struct partition_erasures *erasures = view_erased(t, i);
+        const struct partition *p = own && i < own->partitions_n ? own->partition[i] : NULL;
+        struct partition_tier row = view_tier(t, i);
+        if (erasures && row.version > 0 && row.swept < erasures->sequence)
+            most = min_i64(most, row.swept);
+        if (erasures && p && p->tier && p->tier->is_detached)
+            most = 0;
+    }
+    return most;
+}
+
+/* No search can look into a removed topic, so any of them may have the person's records. */
+static bool awaits_purge(const struct view *v, const struct view_erasure *e)
+{
+    for (size_t i = 0; i < v->tier_purges_n; i++)
+        if (erasure_topic_by_id(e, &v->tier_purge[i].topic) ||
+            (e->has_digest && v->tier_purge[i].removed_ms <= e->created_ms))
+            return true;
+    return false;
+}
+
+/* A node waits also for the partitions of other nodes, because replicas can move. */
+int64_t tier_erase_progress(struct broker *b)
+{
+    const struct view *v = b->view;
+    const struct view_erasure *e;
+    struct tiering *all = b->partitions.tiering;
+    int64_t most = view_erasure_sequence(v);
+    if (all->erased >= most)
+        return all->erased = most;
+    for (size_t i = 0; i < v->topics_all_n; i++)
+        if (view_topic_at(v, i)->erasures)
+            most = topic_progress(b, view_topic_at(v, i), most);
+    for (size_t i = 0; v->tier_purges_n > 0 && (e = view_pending_erasure(v, i)); i++)
+        if (awaits_purge(v, e))
+            most = min_i64(most, e->sequence - 1);
+    if (most > all->erased)
+        tier_cache_drop_erased(b);
+    return all->erased = max_i64(all->erased, most);
+}
