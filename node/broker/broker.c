@@ -6,10 +6,12 @@
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/compare_serve.h"
 #include "broker/partitions/erase.h"
+#include "broker/partitions/erase_stores.h"
 #include "broker/partitions/fetch_wait.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/history_start.h"
 #include "broker/partitions/isr.h"
+#include "broker/partitions/objects/locate.h"
 #include "broker/partitions/objects/serve.h"
 #include "broker/partitions/objects/store.h"
 #include "broker/partitions/once_ask.h"
@@ -51,6 +53,7 @@ static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
     [PEER_CALL_OBJECT_CLAIM] = object_store_serve_claim,
     [PEER_CALL_OBJECT_SCAN] = object_serve_scan,
     [PEER_CALL_OBJECT_DROP] = object_serve_drop,
+    [PEER_CALL_OBJECT_LOCATE] = object_serve_locate,
     [PEER_CALL_QUEUE_OPEN] = queue_shard_serve_open,
     [PEER_CALL_QUEUE_SAVE] = queue_shard_serve_save,
     [PEER_CALL_QUEUE_ASK] = queues_serve_ask,
@@ -271,6 +274,7 @@ static void broker_switch_view(struct broker *b, const struct view *view)
     quotas_view_moved(b);
     waiters_tell(b);
     groups_view_moved(b);
+    erase_stores_view_moved(b);
     broker_effect(b, EFFECT_VIEW_ENFORCED)->version = b->view->version;
     catalogue_view_moved(b);
     conn_view_moved(b);

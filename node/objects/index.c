@@ -144,6 +144,7 @@ bool object_index_load(struct object_index *ix, const struct object_host *host, 
     if (!object_entry_read(value, &e) || !slice_eq(key, upload_key(e.upload)))
         return false;
     struct object *o = apply(ix, host, offset, &e);
+    o->may_have_been_named = true;
     if (!host->time_doubted && host->time_ms > e.time_ms)
         o->age_ms = host->time_ms - e.time_ms;
     return true;
@@ -187,6 +188,7 @@ static void replace(struct object_index *ix, const struct object_host *host, str
     ASSERT(old->entry.state == OBJECT_STORED && upload->entry.state == OBJECT_OPEN);
     object_index_put(ix, host, wanted);
     mem_free(upload->use);
+    upload->may_have_been_named = old->may_have_been_named;
     upload->use = old->use;
     upload->uses_n = old->uses_n;
     upload->uses_cap = old->uses_cap;
@@ -260,7 +262,7 @@ enum object_presence object_index_claim(struct object_index *ix, const struct ob
     struct object *o = map_get(&ix->by_digest, digest_key(sha256));
     if (o) {
         touch(ix, o);
-        o->claimed = ix->wanted = true;
+        o->claimed = o->may_have_been_named = ix->wanted = true;
     }
     return presence_of(o, host);
 }
@@ -298,6 +300,20 @@ void object_index_dropped(struct object_index *ix, const struct object_host *hos
         host->append(host->arg, upload_key(drop->upload[i].id), SLICE_NULL);
         forget(ix, upload_key(drop->upload[i].id));
     }
+}
+
+struct object_entry *object_index_garbage(const struct object_index *ix, size_t *n)
+{
+    struct object_entry *entry = mem_zalloc(ix->count[OBJECT_GARBAGE] + 1, sizeof *entry);
+    *n = 0;
+    for (struct object *o = TAILQ_FIRST(&ix->list[OBJECT_GARBAGE]); o; o = TAILQ_NEXT(o, link))
+        entry[(*n)++] = o->entry;
+    return entry;
+}
+
+bool object_index_has_upload(const struct object_index *ix, const uint8_t *upload)
+{
+    return map_get(&ix->by_upload, upload_key(upload)) != NULL;
 }
 
 struct object_counts object_index_counts(const struct object_index *ix)

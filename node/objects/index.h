@@ -84,6 +84,10 @@ bool object_index_next_drop(struct object_index *ix, const struct object_host *h
 void object_index_dropped(struct object_index *ix, const struct object_host *host,
                           const struct object_drop *drop);
 
+/* A copy of all entries that are garbage, which the caller frees. */
+struct object_entry *object_index_garbage(const struct object_index *ix, size_t *n);
+bool object_index_has_upload(const struct object_index *ix, const uint8_t *upload);
+
 struct object_counts {
     uint64_t objects, bytes, uploads, garbage;
     uint64_t removed; /* objects, since the index was loaded */

@@ -23,10 +23,11 @@ struct object {
     int64_t age_ms;           /* at known_ms */
     struct object_use *use;   /* owned */
     uint32_t uses_n, uses_cap;
-    uint64_t touched_in; /* the sweep during or after which it was last uploaded or claimed */
-    uint64_t unused_in;  /* the first sweep since then that found no use; 0: none */
-    bool claimed;        /* since its last upload */
-    bool named;          /* a sweep has seen a new record since that claim */
+    uint64_t touched_in;      /* the sweep during or after which it was last uploaded or claimed */
+    uint64_t unused_in;       /* the first sweep since then that found no use; 0: none */
+    bool claimed;             /* since its last upload */
+    bool named;               /* a sweep has seen a new record since that claim */
+    bool may_have_been_named; /* ever, also under an earlier leader */
 };
 
 TAILQ_HEAD(object_list, object);
@@ -55,6 +56,8 @@ struct object_index {
     bool scanning_began; /* order[order_at] has had its first scan */
     uint64_t undecided;
     bool wanted;
+    uint64_t hastened_from; /* the first sweep for an erasure; 0: there is none */
+    uint64_t suspects;      /* objects that this sweep has left, and that the erasure removes */
     /* A Bloom filter of digests that records named while no such object existed, as they may in
      * a quarantine. If one is uploaded later, all sources are scanned again. */
     uint8_t *unknown;

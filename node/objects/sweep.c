@@ -34,7 +34,7 @@ void object_sweep_begin(struct object_index *ix, const struct object_source *sou
         struct sweep_source *s = ix->order[i] = source_of(ix, &source[i]);
         /* A new leader may have other records at the offsets that were scanned. */
         if (ix->rescan || s->swept_in != ix->sweep ||
-            s->id.leader_epoch != source[i].leader_epoch) {
+            s->id.leader_epoch != source[i].leader_epoch || s->id.erased != source[i].erased) {
             s->generation++;
             s->next = 0;
         }
@@ -47,7 +47,7 @@ void object_sweep_begin(struct object_index *ix, const struct object_source *sou
     }
     ix->sweep++;
     ix->order_n = n;
-    ix->order_at = 0;
+    ix->order_at = ix->suspects = 0;
     ix->undecided = ix->count[OBJECT_STORED];
     ix->scanning_began = ix->rescan = ix->wanted = false;
 }
@@ -67,6 +67,7 @@ static void note_use(struct object *o, const struct sweep_source *s, int64_t off
     uint32_t i = 0;
     while (i < o->uses_n && o->use[i].source != s->number)
         i++;
+    o->may_have_been_named = true;
     o->named |= o->claimed && (i == o->uses_n || offset > o->use[i].offset);
     if (i == o->uses_n) {
         MEM_ROOM(o->use, o->uses_n, o->uses_cap, 1);
@@ -119,8 +120,15 @@ static bool is_used(const struct object_index *ix, struct object *o)
 static void decide(struct object_index *ix, const struct object_host *host, struct object *o,
                    int64_t unused_ms)
 {
-    if (is_used(ix, o) || o->touched_in == ix->sweep ||
-        !(o->named || object_is_older(o, host, unused_ms))) {
+    bool used = is_used(ix, o);
+    bool is_suspect = !used && o->may_have_been_named && o->touched_in < ix->hastened_from &&
+                      ix->sweep >= ix->hastened_from;
+    bool is_due = o->named || object_is_older(o, host, unused_ms) ||
+                  (is_suspect && (o->claimed || host->now_ms - o->known_ms + o->age_ms >=
+                                                    OBJECT_ERASURE_GRACE_MS));
+    ix->suspects += is_suspect;
+    ix->wanted |= is_suspect;
+    if (used || o->touched_in == ix->sweep || !is_due) {
         o->unused_in = 0;
     } else if (o->unused_in == 0 || o->unused_in == ix->sweep) {
         o->unused_in = ix->sweep;
@@ -130,6 +138,7 @@ static void decide(struct object_index *ix, const struct object_host *host, stru
         e.state = OBJECT_GARBAGE;
         object_index_put(ix, host, &e);
         ix->removed++;
+        ix->suspects -= is_suspect;
     }
 }
 
@@ -152,4 +161,17 @@ bool object_sweep_decide(struct object_index *ix, const struct object_host *host
 bool object_sweep_is_wanted(const struct object_index *ix)
 {
     return ix->wanted;
+}
+
+void object_sweep_hasten(struct object_index *ix, bool on)
+{
+    ix->hastened_from = on ? ix->sweep + 1 : 0;
+    ix->wanted |= on;
+}
+
+bool object_sweep_is_settled(const struct object_index *ix)
+{
+    return ix->count[OBJECT_STORED] == 0 ||
+           (ix->hastened_from > 0 && ix->sweep >= ix->hastened_from &&
+            ix->order_at == ix->order_n && ix->undecided == 0 && ix->suspects == 0);
 }

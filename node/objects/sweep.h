@@ -7,11 +7,14 @@
 #include "objects/index.h"
 
 enum { OBJECT_SWEEP_STEP = 256 }; /* objects that one call of object_sweep_decide examines */
+/* After its upload, an erasure leaves an object this long unless it is known to have been named. */
+enum { OBJECT_ERASURE_GRACE_MS = 30000 };
 
 struct object_source {
     uint8_t topic[16];
     int32_t partition;
     int32_t leader_epoch;
+    int64_t erased; /* changes when records are erased; the source is then read again */
 };
 
 /* A request to the leader of a source. */
@@ -64,5 +67,11 @@ bool object_sweep_decide(struct object_index *ix, const struct object_host *host
 /* Has the last sweep left something for the next: a recent claim, or an object that seems
  * unused? */
 bool object_sweep_is_wanted(const struct object_index *ix);
+
+/* For an erasure. From the next sweep on, an object that may have been named before now does not
+ * stay for unused_ms. `false` ends that. */
+void object_sweep_hasten(struct object_index *ix, bool on);
+/* Has a sweep since then ended, and left no such object that is unused? */
+bool object_sweep_is_settled(const struct object_index *ix);
 
 #endif

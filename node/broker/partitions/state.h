@@ -8,6 +8,7 @@
 #include "base/map.h"
 #include "broker/idmap.h"
 #include "broker/partitions/once_state.h"
+#include "broker/pending.h"
 #include "timer/deadline.h"
 
 #include <sys/queue.h>
@@ -105,6 +106,8 @@ struct partitions {
     struct history_reports history;
     struct comparisons comparisons;
     struct positions_inquiry positions;
+
+    struct broker_timer stores_look; /* erase_stores.c */
 };
 
 #endif

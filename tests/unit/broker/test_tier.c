@@ -5,7 +5,10 @@
 #include "base/mem.h"
 #include "broker/partitions/tier/report.h"
 #include "broker/partitions/tier/skip.h"
+#include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/tier/verify.h"
+#include "catalogue/erasures.h"
+#include "tier/piece.h"
 #include "txn/producer.h"
 
 #include <setjmp.h>
@@ -331,11 +334,250 @@ static void test_the_state_of_producers_omits_a_batch_across_the_start(void **st
     txn_producers_free(all);
 }
 
+/* ---- erasures ---- */
+
+enum { BATCH_RECORDS = 4, ERASURE_MS = 120000 };
+
+static struct partition *partition_of(struct scene *s)
+{
+    return topic_by_name(world_broker(s->w), SLICE_LIT("t"))->partition[0];
+}
+
+static void produce_batches(struct scene *s, int first, int end)
+{
+    struct client_producer producer = CLIENT_PRODUCER_NONE;
+    for (int i = first; i < end; i += BATCH_RECORDS) {
+        struct client_record record[BATCH_RECORDS] = {0};
+        char text[BATCH_RECORDS][16];
+        for (int k = 0; k < BATCH_RECORDS; k++)
+            record[k].value = slice_of(text[k], (size_t)snprintf(text[k], 16, "%d", i + k));
+        producer.codec = i / BATCH_RECORDS % 2 ? WIRE_CODEC_GZIP : WIRE_CODEC_NONE;
+        assert_int_equal(
+            client_produce(s->w, s->conn, "t", 0, &producer, record, BATCH_RECORDS).error, 0);
+    }
+}
+
+/* Many objects, in pages. */
+static void fill_slowly(struct scene *s)
+{
+    for (int i = 0; i < RECORDS; i += 2 * BATCH_RECORDS) {
+        produce_batches(s, i, i + 2 * BATCH_RECORDS);
+        world_run_ms(s->w, 2500);
+    }
+    world_run_ms(s->w, SETTLE_MS);
+    assert_true(partition_tier_row(partition_of(s)).objects >= 20);
+}
+
+/* With first above last, the erasure covers the partition without a range. */
+static void erase(struct scene *s, int64_t first, int64_t last)
+{
+    struct request *r = request_new(REQUEST_ERASE);
+    struct slice guard = SLICE_LIT("loses-records");
+    struct erased_range range = {.first = first, .last = last, .max_timestamp = INT64_MAX / 2};
+    struct erasure_partition partition = {
+        .end = RECORDS, .records = 1, .range = &range, .range_n = first <= last};
+    struct erasure_topic topic = {
+        .id = partition_of(s)->topic->id, .partition = &partition, .partitions_n = 1};
+    r->accept = (struct name_list){&guard, 1};
+    r->erasure = (struct request_erasure){.topic = &topic, .topics_n = 1, .has_digest = true};
+    struct result *result = world_request(s->w, r);
+    assert_int_equal(result->code, ERR_OK);
+    result_free(result);
+    mem_free(result);
+}
+
+static bool is_confirmed_within(struct scene *s, int64_t ms)
+{
+    for (int64_t until_ms = world_now_ms(s->w) + ms; world_now_ms(s->w) < until_ms;) {
+        const struct broker *b = world_broker(s->w);
+        if (view_erasure_confirmed(b->view, b->config.node_id, ERASURE_TIER) ==
+            view_erasure_sequence(b->view))
+            return true;
+        world_run_ms(s->w, 10);
+    }
+    return false;
+}
+
+/* Counts each record of these batches. Returns the offset after them. */
+static int64_t count_records(struct slice batches, int copies[RECORDS])
+{
+    struct bytes scratch = {0};
+    struct slice bytes;
+    struct log_batch head = {0};
+    int64_t next = 0;
+    while (tier_batch_take(&batches, &bytes, &head)) {
+        struct wire_batch batch;
+        struct wire_record_iter it;
+        struct wire_record r;
+        assert_int_equal(wire_batch_parse(bytes, &batch, NULL), 0);
+        wire_record_iter_open(&it, &batch, 1 << 20, NULL, &scratch, NULL);
+        while (wire_record_next(&it, &r, NULL) == 1) {
+            assert_int_equal(slice_to_int(r.value, RECORDS), batch.base_offset + r.offset_delta);
+            copies[batch.base_offset + r.offset_delta]++;
+        }
+        next = head.base_offset + head.last_delta + 1;
+    }
+    bytes_free(&scratch);
+    return next;
+}
+
+static void count_stored(const struct scene *s, int copies[RECORDS])
+{
+    for (size_t i = 0; i < s->store.n; i++)
+        if (!s->store.object[i]->is_lost)
+            count_records(buf_bytes(s->store.object[i]->body), copies);
+}
+
+/* The store and consumers have each record from the log start on, except for first..last. */
+static void expect_all_but(struct scene *s, int64_t first, int64_t last)
+{
+    int stored[RECORDS] = {0}, fetched[RECORDS] = {0};
+    int64_t start = partition_start(partition_of(s));
+    count_stored(s, stored);
+    for (struct client_fetch from = {.offset = start, .max_wait_ms = 5000, .leader_epoch = -1};
+         from.offset < RECORDS;) {
+        const struct wire_fetch_response *r = client_fetch(s->w, s->conn, "t", 0, &from);
+        int64_t next = count_records(r->responses[0].partitions[0].records, fetched);
+        assert_true(next > from.offset);
+        from.offset = next;
+    }
+    for (int64_t i = 0; i < RECORDS; i++) {
+        bool stays = i >= start && (i < first || i > last);
+        assert_int_equal(stored[i], stays);
+        assert_int_equal(fetched[i], stays);
+    }
+    assert_false(has_alarm(s));
+}
+
+static size_t count_rewritten(const struct scene *s)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < s->store.n; i++) {
+        const char *name = strstr(s->store.object[i]->name, "/data/");
+        struct tier_entry entry;
+        n += name && tier_name_parse(slice_str(name + 1), &entry) && entry.version > 0;
+    }
+    return n;
+}
+
+static void test_an_erasure_rewrites_only_the_objects_with_its_records(void **state)
+{
+    struct scene *s = *state;
+    fill_slowly(s);
+    erase(s, 101, 101);
+    erase(s, 102, 109);
+    assert_true(is_confirmed_within(s, ERASURE_MS));
+    expect_all_but(s, 101, 109);
+    assert_int_equal(count_rewritten(s), 2);
+    erase(s, 110, 190); /* more objects than one commit takes */
+    erase(s, 10, 100);
+    assert_true(is_confirmed_within(s, ERASURE_MS));
+    expect_all_but(s, 10, 190);
+}
+
+static void test_an_erasure_removes_deleted_records_and_orphans(void **state)
+{
+    struct scene *s = *state;
+    char orphan[TIER_NAME_MAX];
+    fill_slowly(s);
+    tiering_delete_before(world_broker(s->w), partition_of(s), 42);
+    world_run_ms(s->w, SETTLE_MS);
+    const struct sim_object *first = first_file(s, "/data/");
+    (void)snprintf(orphan, sizeof orphan, "%s", first->name);
+    strstr(orphan, "/data/")[sizeof "/data/0000"] = '1'; /* an upload that may yet be committed */
+    sim_store_put(&s->store, orphan, first->body);
+    world_run_ms(s->w, SETTLE_MS);
+    assert_non_null(first_file(s, orphan));
+    erase(s, 0, -1);
+    assert_true(is_confirmed_within(s, ERASURE_MS));
+    expect_all_but(s, 0, 41);
+    assert_int_equal(count_rewritten(s), 1);
+}
+
+static void test_an_erasure_survives_a_crash_at_any_time(void **state)
+{
+    struct scene *s = *state;
+    fill_slowly(s);
+    for (int64_t i = 0; i < 12; i++) {
+        erase(s, 50 + 5 * i, 54 + 5 * i);
+        world_run_ms(s->w, 200 * i);
+        restart(s);
+        world_run_ms(s->w, 10);
+        assert_true(is_confirmed_within(s, ERASURE_MS));
+        expect_all_but(s, 50, 54 + 5 * i);
+    }
+}
+
+static void test_uploads_that_wait_or_follow_lack_erased_records(void **state)
+{
+    struct scene *s = *state;
+    set_local_bytes(s, "1000000");
+    produce_batches(s, 0, RECORDS / 2);
+    world_run_ms(s->w, SETTLE_MS);
+    produce_batches(s, RECORDS / 2, RECORDS - 40);
+    while (partition_of(s)->tier->uploads_n == 0)
+        assert_true(world_step(s->w));
+    produce_batches(s, RECORDS - 40, RECORDS);
+    erase(s, RECORDS - 45, RECORDS - 35);
+    assert_true(is_confirmed_within(s, ERASURE_MS));
+    int copies[RECORDS] = {0};
+    count_stored(s, copies);
+    assert_int_equal(copies[RECORDS - 45], 0);
+    world_run_ms(s->w, SETTLE_MS);
+    expect_all_but(s, RECORDS - 45, RECORDS - 35);
+}
+
+static void test_an_erasure_waits_for_a_store_that_is_gone(void **state)
+{
+    struct scene *s = *state;
+    fill_slowly(s);
+    lose_files(s, "/");
+    erase(s, 77, 77);
+    assert_false(is_confirmed_within(s, ERASURE_MS));
+    for (size_t i = 0; i < s->store.n; i++)
+        s->store.object[i]->is_lost = false;
+    assert_true(is_confirmed_within(s, ERASURE_MS));
+    expect_all_but(s, 77, 77);
+}
+
+static void test_an_erasure_replaces_a_damaged_object_from_the_disk(void **state)
+{
+    struct scene *s = *state;
+    set_local_bytes(s, "1000000");
+    fill_slowly(s);
+    first_file(s, "/data/")->is_damaged = true;
+    erase(s, 1, 1);
+    assert_true(is_confirmed_within(s, ERASURE_MS));
+    expect_all_but(s, 1, 1);
+}
+
+/* Its bytes may still be readable by other means. */
+static void test_an_erasure_deletes_a_damaged_object_once_it_is_skipped(void **state)
+{
+    struct scene *s = *state;
+    fill_slowly(s);
+    first_file(s, "/data/")->is_damaged = true;
+    erase(s, 1, 1);
+    assert_false(is_confirmed_within(s, ERASURE_MS));
+    assert_true(has_alarm(s));
+    int64_t skipped_end = partition_of(s)->tier->damage.end;
+    assert_int_equal(tier_skip_request(world_broker(s->w), partition_of(s)->tier, 0, INT64_MAX), 1);
+    assert_true(is_confirmed_within(s, ERASURE_MS));
+    expect_all_but(s, 0, skipped_end - 1);
+}
+
 #define SCENE(test) cmocka_unit_test_setup_teardown(test, scene_open, scene_close)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        SCENE(test_an_erasure_rewrites_only_the_objects_with_its_records),
+        SCENE(test_an_erasure_removes_deleted_records_and_orphans),
+        SCENE(test_an_erasure_survives_a_crash_at_any_time),
+        SCENE(test_uploads_that_wait_or_follow_lack_erased_records),
+        SCENE(test_an_erasure_waits_for_a_store_that_is_gone),
+        SCENE(test_an_erasure_replaces_a_damaged_object_from_the_disk),
+        SCENE(test_an_erasure_deletes_a_damaged_object_once_it_is_skipped),
         SCENE(test_records_are_read_across_the_border_after_a_crash),
         SCENE(test_the_alarm_for_a_lost_object_ends_when_it_is_back),
         SCENE(test_a_damaged_root_is_not_replaced_by_an_orphan),

@@ -21,7 +21,7 @@ struct record {
 
 struct source {
     struct record log[STEPS];
-    int64_t start, end, compacted;
+    int64_t start, end, compacted, erased;
     int32_t epoch;
     uint64_t passed, claimed_at;
     int waiting; /* content that a batch has claimed but not yet stored; GONE: none */
@@ -161,7 +161,8 @@ static void sweep(struct world *w)
     struct object_scan request;
     if (!w->sweeping) {
         for (int32_t i = 0; i < SOURCES; i++)
-            all[i] = (struct object_source){.partition = i, .leader_epoch = w->source[i].epoch};
+            all[i] = (struct object_source){
+                .partition = i, .leader_epoch = w->source[i].epoch, .erased = w->source[i].erased};
         object_sweep_begin(w->ix, all, SOURCES);
         w->sweeping = true;
     } else if (object_sweep_next(w->ix, &request)) {
@@ -231,6 +232,13 @@ static void step(struct world *w)
         w->host.committed = w->end;
     } else if (what < 50) {
         drop(w);
+    } else if (what == 50 && retained > 0 && below(w, 4) == 0) { /* an erasure */
+        s->log[s->start + below(w, retained)].content = GONE;
+        s->erased++;
+        object_sweep_hasten(w->ix, true);
+        w->sweeping = false;
+        sweep(w);
+        memset(w->promised_ms, 0, sizeof w->promised_ms);
     } else {
         sweep(w);
     }
@@ -337,6 +345,36 @@ static void test_object_goes_with_its_last_record(void **state)
     world_free(w);
 }
 
+/* The sweeps that have seen the record need not be those of this leader. */
+static void test_an_erasure_removes_an_object_that_may_have_been_named(void **state)
+{
+    (void)state;
+    for (int changes_leader = 0; changes_leader <= 1; changes_leader++) {
+        struct world *w = world_new(1);
+        uint8_t digest[OBJECT_DIGEST_BYTES];
+        digest_of(0, digest);
+        store_first_content(w);
+        object_sweep_hasten(w->ix, true);
+        sweep_often(w);
+        assert_true(exists(w, 0) && object_sweep_is_settled(w->ix)); /* it was never named */
+        object_sweep_hasten(w->ix, false);
+        assert_int_equal(object_index_claim(w->ix, &w->host, digest), OBJECT_PRESENT);
+        if (changes_leader)
+            change_index_leader(w);
+        sweep_often(w); /* its record is erased already */
+        assert_true(exists(w, 0));
+        object_sweep_hasten(w->ix, true);
+        assert_false(object_sweep_is_settled(w->ix));
+        sweep_often(w);
+        assert_int_equal(exists(w, 0), changes_leader);
+        assert_int_equal(object_sweep_is_settled(w->ix), !changes_leader);
+        pass_time(w, OBJECT_ERASURE_GRACE_MS);
+        sweep_often(w);
+        assert_true(!exists(w, 0) && object_sweep_is_settled(w->ix));
+        world_free(w);
+    }
+}
+
 static bool in_partition_one(void *arg, const struct object_entry *e)
 {
     (void)arg;
@@ -389,6 +427,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_random_histories),
         cmocka_unit_test(test_object_goes_with_its_last_record),
+        cmocka_unit_test(test_an_erasure_removes_an_object_that_may_have_been_named),
         cmocka_unit_test(test_an_upload_replaces_an_object_whose_chunks_may_be_lost),
         cmocka_unit_test(test_setting_the_clock_removes_nothing_at_once),
     };

@@ -1,10 +1,11 @@
 /* Drives the sweeps of an object index (objects/sweep.h), and deletes the chunks of its garbage. */
-#include "broker/partitions/objects/keeper.h"
+#include "broker/partitions/objects/erase.h"
 #include "broker/partitions/objects/serve.h"
 #include "broker/partitions/rebuild.h"
 
 #include "base/codec.h"
 #include "base/log.h"
+#include "base/minmax.h"
 
 enum {
     CALL_TIMEOUT_MS = 10000,
@@ -130,7 +131,24 @@ static void drop_step(struct broker *b, struct object_keeper *k)
 struct sources {
     struct object_source *item;
     size_t n, cap;
+    const struct view *view;
+    int64_t sequence;   /* of the newest step of an erasure that covers one of them */
+    bool has_unapplied; /* a leader may still have erased records */
 };
+
+static void note_erasures(struct sources *list, const struct view_topic *t, int32_t partition,
+                          struct object_source *s)
+{
+    const struct partition_erasures *erasures = view_erased(t, partition);
+    s->erased = 0;
+    if (!erasures)
+        return;
+    for (size_t i = 0; i < erasures->range_n; i++)
+        s->erased = max_i64(s->erased, erasures->range[i].sequence);
+    list->sequence = max_i64(list->sequence, erasures->sequence);
+    list->has_unapplied |= view_erasure_confirmed(list->view, t->partition[partition].leader,
+                                                  ERASURE_LOGS) < erasures->sequence;
+}
 
 static void add_topic(struct sources *list, const struct view_topic *t)
 {
@@ -140,6 +158,7 @@ static void add_topic(struct sources *list, const struct view_topic *t)
         memcpy(s->topic, t->id.bytes, sizeof s->topic);
         s->partition = i;
         s->leader_epoch = t->partition[i].leader_epoch;
+        note_erasures(list, t, i, s);
     }
 }
 
@@ -153,21 +172,29 @@ static void add_derived(struct sources *list, const struct view_topic *t, struct
 }
 
 /* Soft-deleted topics count, because they can be undeleted. */
+static struct sources sources_of(const struct view *v, const struct view_topic *owner)
+{
+    struct slice name = view_topic_name(owner);
+    struct sources list = {.view = v};
+    add_topic(&list, owner);
+    for (int rejected = 0; rejected <= 1; rejected++) {
+        for (size_t i = view_topic_find(v, name);
+             i < v->topics_n && slice_starts(view_topic_at(v, i)->name, name); i++)
+            add_derived(&list, view_topic_at(v, i), name, rejected);
+        for (size_t i = v->topics_n; i < v->topics_all_n; i++)
+            add_derived(&list, view_topic_at(v, i), name, rejected);
+    }
+    return list;
+}
+
+/* A source is read again only once for each erasure, so its leader must have applied that. */
 static void begin_sweep(struct broker *b, struct object_keeper *k, const struct view_topic *owner)
 {
     ASSERT(!k->sweeping && !peer_call_is_pending(&k->scan));
-    const struct view *v = b->view;
-    struct sources list = {0};
-    add_topic(&list, owner);
-    for (int rejected = 0; rejected <= 1; rejected++) {
-        for (size_t i = view_topic_find(v, owner->name);
-             i < v->topics_n && slice_starts(view_topic_at(v, i)->name, owner->name); i++)
-            add_derived(&list, view_topic_at(v, i), owner->name, rejected);
-        for (size_t i = v->topics_n; i < v->topics_all_n; i++)
-            add_derived(&list, view_topic_at(v, i), owner->name, rejected);
-    }
-    object_sweep_begin(k->index, list.item, list.n);
-    k->sweeping = true;
+    struct sources list = sources_of(b->view, owner);
+    k->sweeping = !list.has_unapplied || !k->erasing.sequence;
+    if (k->sweeping)
+        object_sweep_begin(k->index, list.item, list.n);
     k->began_ms = b->now_ms;
     k->pause_ms = (int64_t)(list.n * PAUSE_PER_SOURCE_MS +
                             object_index_counts(k->index).objects / OBJECTS_PER_PAUSE_MS);
@@ -231,7 +258,7 @@ static int64_t next_sweep_ms(const struct object_keeper *k, int64_t unused_ms)
 /* Returns the time until its next step. A response to a scan brings that forward. */
 static int64_t sweep_step(struct broker *b, struct object_keeper *k, const struct view_topic *owner)
 {
-    int64_t unused_ms = attachments_unused_ms(owner->contract);
+    int64_t unused_ms = owner->kept_until_ms ? INT64_MAX : attachments_unused_ms(owner->contract);
     struct object_host host = object_keeper_host(k);
     struct object_scan scan;
     if (!k->sweeping) {
@@ -244,6 +271,8 @@ static int64_t sweep_step(struct broker *b, struct object_keeper *k, const struc
             return wait_ms < OBJECT_RETRY_MS ? wait_ms : OBJECT_RETRY_MS;
         begin_sweep(b, k, owner);
     }
+    if (!k->sweeping)
+        return SWEEP_SOON_MS;
     if (peer_call_is_pending(&k->scan) || b->now_ms < k->retry_ms)
         return OBJECT_RETRY_MS;
     if (object_sweep_next(k->index, &scan)) {
@@ -258,12 +287,41 @@ static int64_t sweep_step(struct broker *b, struct object_keeper *k, const struc
     return OBJECT_STEP_MS;
 }
 
+/* Begins a round for erasures, and another whenever a source has a new step. */
+static void erasing_look(struct broker *b, struct object_keeper *k, const struct view_topic *owner,
+                         const struct view_erasure *erasure)
+{
+    struct sources list = erasure ? sources_of(b->view, owner) : (struct sources){0};
+    mem_free(list.item);
+    list.sequence = max_i64(list.sequence, erasure != NULL);
+    if (list.sequence == k->erasing.sequence)
+        return;
+    object_erase_restart(b, k);
+    if (!erasure)
+        object_erase_free(&k->erasing);
+    k->erasing.sequence = list.sequence;
+    object_sweep_hasten(k->index, erasure != NULL);
+    peer_call_cancel(b, &k->scan);
+    k->sweeping = false;
+}
+
+static const struct view_topic *owner_of(const struct view *v, const struct view_topic *store,
+                                         const struct view_erasure *erasure)
+{
+    const struct view_topic *kept =
+        erasure && store->kept_until_ms ? view_topic_kept(v, store->parent.topic) : NULL;
+    return kept ? kept : view_parent(v, store);
+}
+
 int64_t object_removal_step(struct broker *b, struct object_keeper *k)
 {
     ASSERT(k->partition->lead != NULL);
-    const struct view_topic *owner = view_parent(b->view, k->partition->topic->view);
-    /* A soft-deleted topic keeps everything. A restore may not have loaded the records yet, and
-     * needs the store's offsets for itself. */
+    const struct view_topic *store = k->partition->topic->view;
+    const struct view_erasure *erasure = object_erase_awaited(b->view, store);
+    const struct view_topic *owner = owner_of(b->view, store, erasure);
+    erasing_look(b, k, owner, owner ? erasure : NULL);
+    /* A soft-deleted topic keeps everything that is not erased. A restore may not have loaded the
+     * records yet, and needs the store's offsets for itself. */
     if (!owner || b->view->restore != RESTORE_NONE || b->config.borrowed ||
         !site_accepts_writes(&b->view->site)) {
         peer_call_cancel(b, &k->scan);
@@ -274,6 +332,10 @@ int64_t object_removal_step(struct broker *b, struct object_keeper *k)
     struct object_host host = object_keeper_host(k);
     if (can_append(b, k))
         object_index_expire(k->index, &host);
-    drop_step(b, k);
+    if (!erasure || k->erasing.phase >= OBJECT_ERASING_DROPS)
+        drop_step(b, k);
+    if (erasure && (k->erasing.phase != OBJECT_ERASING_SWEEPS ||
+                    (!k->sweeping && object_sweep_is_settled(k->index))))
+        return object_erase_step(b, k, erasure);
     return sweep_step(b, k, owner);
 }

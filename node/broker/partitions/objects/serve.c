@@ -34,6 +34,14 @@ static int64_t scan_from(const struct scanning *s, const struct partition *p)
     return from > partition_start(p) ? from : partition_start(p);
 }
 
+/* The tier's lists of attachments cannot be filtered. */
+static bool tier_has_erased_uses(const struct partition *p)
+{
+    const struct partition_erasures *erasures = view_erased(p->topic->view, p->index);
+    struct partition_tier row = partition_tier_row(p);
+    return erasures && row.version > 0 && row.erased < erasures->sequence;
+}
+
 /* Both nodes must agree on both leaders. From then on, claims from here go to that index leader
  * or to a later one. */
 static struct partition *scanned_partition(const struct scanning *s, int16_t *error)
@@ -52,7 +60,7 @@ static struct partition *scanned_partition(const struct scanning *s, int16_t *er
         *error = WIRE_E_FENCED_LEADER_EPOCH;
     else if (plog_has_damage(p->log))
         *error = WIRE_E_CORRUPT_MESSAGE;
-    else if (!lead_is_settled(p) || tier_start_is_doubted(p))
+    else if (!lead_is_settled(p) || tier_start_is_doubted(p) || tier_has_erased_uses(p))
         *error = WIRE_E_NOT_ENOUGH_REPLICAS;
     else
         return p;

@@ -1,7 +1,7 @@
 #include "broker/partitions/objects/store.h"
 #include "broker/lease.h"
 #include "broker/partitions/lead.h"
-#include "broker/partitions/objects/keeper.h"
+#include "broker/partitions/objects/erase.h"
 
 #include "base/codec.h"
 #include "base/log.h"
@@ -84,6 +84,7 @@ void object_store_forget(struct partition *p)
     if (!p->objects)
         return;
     object_index_free(p->objects->index);
+    object_erase_free(&p->objects->erasing);
     mem_free(p->objects->dropping);
     mem_free(p->objects);
     p->objects = NULL;
@@ -96,6 +97,7 @@ void object_store_resign(struct broker *b, struct partition *p)
     broker_timer_stop(b, &p->objects->timer);
     peer_call_cancel(b, &p->objects->scan);
     peer_call_cancel(b, &p->objects->drop);
+    peer_call_cancel(b, &p->objects->erasing.locate);
     object_store_forget(p);
 }
 
