@@ -67,7 +67,8 @@ struct ledger {
 
 static const char schema[] =
     "PRAGMA journal_mode=WAL;"
-    "PRAGMA synchronous=OFF;" /* survives the process, not the machine: it may be lost */
+    "PRAGMA synchronous=OFF;"  /* survives the process, not the machine: it may be lost */
+    "PRAGMA secure_delete=ON;" /* an erasure cannot find the remains of expired rows */
     "PRAGMA cache_size=-512;"
     "PRAGMA wal_autocheckpoint=500;"
     "PRAGMA journal_size_limit=4194304;"
@@ -167,7 +168,7 @@ static int open_db(struct ledger *l, struct err *err)
     if (code != SQLITE_NOTADB && code != SQLITE_CORRUPT)
         return rc;
     char aside[4300];
-    (void)snprintf(aside, sizeof aside, "%s.damaged", l->path);
+    (void)snprintf(aside, sizeof aside, "%s" LEDGER_DAMAGED_SUFFIX, l->path);
     log_event(LOG_ERROR, "main", "ledger is damaged, a new one is made", LOG_T("why", err->msg),
               LOG_T("kept", aside));
     (void)rename(l->path, aside);

@@ -14,6 +14,8 @@ enum { LEDGER_QUEUE_QUARANTINED_MAX = 200000 };
 /* Of the notes that wait: their batches' bytes, and the second number for each record. */
 enum { LEDGER_QUEUE_NOTES_MAX_BYTES = 16 << 20, LEDGER_NOTED_RECORD_BYTES = 256 };
 
+#define LEDGER_DAMAGED_SUFFIX ".damaged" /* of a file that was set aside */
+
 struct ledger;
 
 struct ledger_config {

@@ -3,7 +3,7 @@
 #ifndef MAIN_NODE_H
 #define MAIN_NODE_H
 
-#include "auditstore/ledger.h"
+#include "auditstore/ledger_erase.h"
 #include "control/control.h"
 #include "disk/folder.h"
 #include "identity/identity.h"
@@ -42,6 +42,7 @@ struct node {
     struct runtime *runtime;
     struct control *control;
     struct ledger *ledger;
+    struct ledger_eraser *ledger_eraser;
     uint64_t audit_indexed_version; /* of the catalogue; for the control thread */
     struct logstore *logs;
     struct otlp *otlp;              /* NULL: nothing is exported */

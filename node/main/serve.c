@@ -71,6 +71,7 @@ static void stop(struct node *n)
         control_stop(n->control);
     if (n->ledger)
         ledger_stop(n->ledger);
+    ledger_eraser_free(n->ledger_eraser);
     if (n->control)
         control_free(n->control);
     if (n->admin)

@@ -107,6 +107,7 @@ static void on_view(void *arg, const struct view *v)
     struct node *n = arg;
     admin_set_view(n->admin, view_ref(v)); /* first: who is told of the change sees it */
     gateway_set_view(n->events_http.gateway, view_ref(v));
+    tracer_note_view(n->tracer, v, (int32_t)n->config.node);
     if (v->version >= n->audit_indexed_version + AUDIT_INDEX_EVERY) {
         n->audit_indexed_version = v->version;
         audit_index_refresh(n->ledger, n->folder.dir_fd, v);
@@ -589,7 +590,10 @@ static int find_identity(struct node *n, struct err *err)
 
 static int start_tracer(struct node *n, struct err *err)
 {
+    n->ledger_eraser = ledger_eraser_new(n->ledger);
     struct tracer_config config = {.runtime = n->runtime,
+                                   .erase_ledger = ledger_erase,
+                                   .arg = n->ledger_eraser,
                                    .dir_fd = n->folder.dir_fd,
                                    .free_min_bytes = n->config.free_space_min_bytes,
                                    .rate_bytes =

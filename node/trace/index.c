@@ -30,7 +30,7 @@ struct index {
     uint64_t seed;
     struct map files;         /* path -> struct file */
     char path[DISK_PATH_MAX]; /* of the file that was last looked up */
-    bool swept;
+    bool swept, has_failed_removal;
     struct record_ids *ids;
     struct batch_reader reader;
     struct entries fresh, stored;
@@ -183,7 +183,7 @@ static void remove_file(struct index *x, const char *path)
 {
     char directory[DISK_PATH_MAX];
     directory_of(path, directory);
-    (void)x->disk->remove(x->disk, path);
+    x->has_failed_removal |= x->disk->remove(x->disk, path) != 0;
     (void)x->disk->remove(x->disk, directory); /* fails unless it is empty */
 }
 
@@ -226,6 +226,25 @@ void index_sweep(struct index *x)
         ((struct file *)it.value)->kept = false;
     bytes_free(&paths);
     bytes_free(&directories);
+}
+
+bool index_sweep_all(struct index *x)
+{
+    x->swept = x->has_failed_removal = false;
+    index_sweep(x);
+    return !x->has_failed_removal;
+}
+
+bool index_trim(struct index *x, const struct index_replica *r)
+{
+    struct disk *d = x->disk;
+    bool ok = true;
+    for (size_t i = 0; i < r->log->n; i++) {
+        uint64_t end = file_end(file_open(x, r, i));
+        if (d->size(d, x->path) > (int64_t)end)
+            ok &= d->truncate(d, x->path, end) == 0;
+    }
+    return ok;
 }
 
 /* ---- building ---- */

@@ -27,6 +27,10 @@ void index_release_memory(struct index *x); /* frees the working memory */
 /* Call index_keep for every replica, then index_sweep to remove the files of all other segments. */
 void index_keep(struct index *x, const struct index_replica *r);
 void index_sweep(struct index *x);
+/* For erasures. The first is index_sweep with a listing of the directory. The second cuts the
+ * replica's files to the runs that are still valid. Both return false if the disk has failed. */
+bool index_sweep_all(struct index *x);
+bool index_trim(struct index *x, const struct index_replica *r);
 
 /* Bytes of the i-th segment that a search would have to scan. */
 uint32_t index_backlog_bytes(struct index *x, const struct index_replica *r, size_t i);

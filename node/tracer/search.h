@@ -20,6 +20,11 @@ struct search_state {
     struct tier_thread tier;
 };
 
+static inline bool replica_is_indexed(const struct listed_replica *r)
+{
+    return r->log.n && !r->topic->internal && !view_is_object_store(r->topic);
+}
+
 void search_state_init(struct search_state *s, const struct tracer_config *config);
 void search_state_free(struct search_state *s);
 /* Gets a new list from the data thread. Returns false if that is not running yet. */

@@ -4,7 +4,9 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "catalogue/erasures.h"
 #include "threads/worker.h"
+#include "tracer/erasing.h"
 #include "tracer/search.h"
 
 #include <stdatomic.h>
@@ -33,6 +35,7 @@ struct tracer {
     struct tracer_config config;
     struct worker worker; /* of pointers to struct tracer_job */
     _Atomic uint64_t backlog_bytes;
+    struct erasing erasing;
     /* Only the thread uses the rest. */
     struct search_state state;
     uint64_t rounds;
@@ -43,11 +46,6 @@ struct tracer {
     bool lacks_room;  /* and that has been logged */
     int64_t listed_ms, saved_ms, warned_ms;
 };
-
-static bool is_indexed(const struct listed_replica *r)
-{
-    return r->log.n && !r->topic->internal && !view_is_object_store(r->topic);
-}
 
 /* Derived files must not use the space that keeps the node writable, so they stop growing when the
  * disk is nearly full. */
@@ -69,7 +67,7 @@ static bool begin_round(struct tracer *t)
     for (size_t i = 0; i < s->list.n; i++) {
         const struct plog_segments *log = &s->list.replica[i].log;
         sum += log->n ? (uint64_t)log->segment[log->n - 1].end : 0;
-        if (is_indexed(&s->list.replica[i]))
+        if (replica_is_indexed(&s->list.replica[i]))
             index_keep(s->index, &(struct index_replica){.log = log});
     }
     index_sweep(s->index);
@@ -90,7 +88,7 @@ static void measure_backlog(struct tracer *t)
     uint64_t sum = 0;
     for (size_t i = 0; i < s->list.n; i++) {
         struct index_replica r = search_state_replica(s, i);
-        for (size_t k = 0; k < r.log->n && is_indexed(&s->list.replica[i]); k++)
+        for (size_t k = 0; k < r.log->n && replica_is_indexed(&s->list.replica[i]); k++)
             sum += index_backlog_bytes(s->index, &r, k);
     }
     t->backlog_bytes = sum;
@@ -109,7 +107,7 @@ static void note_failure(struct tracer *t, const struct index_replica *r)
 /* Takes one step in the newest segment that needs one. Returns whether it made progress. */
 static bool index_replica(struct tracer *t, size_t i)
 {
-    ASSERT(t->config.rate_bytes != 0 && is_indexed(&t->state.list.replica[i]));
+    ASSERT(t->config.rate_bytes != 0 && replica_is_indexed(&t->state.list.replica[i]));
     struct index *x = t->state.index;
     struct index_replica r = search_state_replica(&t->state, i);
     bool takes_small = !t->is_busy || t->rounds % SMALL_ROUNDS == 0;
@@ -139,7 +137,7 @@ static bool index_some(struct tracer *t)
     const struct replica_list *list = &t->state.list;
     for (size_t complete = 0; complete < list->n;) {
         t->next = (t->next + 1) % list->n;
-        if (!is_indexed(&list->replica[t->next]) || !index_replica(t, t->next)) {
+        if (!replica_is_indexed(&list->replica[t->next]) || !index_replica(t, t->next)) {
             complete++;
             continue;
         }
@@ -187,17 +185,21 @@ static void *tracer_main(void *arg)
     struct tracer *t = arg;
     int64_t pause_ms = ROUND_MS;
     uint64_t next_ns = thread_clock_ns() + ROUND_MS * UINT64_C(1000000);
+    uint64_t erasing_ns = WORKER_FOREVER;
     thread_yield_to_others();
     t->saved_ms = thread_steady_ms();
     for (bool stopping = false; !stopping;) {
         struct tracer_job *job = NULL;
-        stopping = !worker_take(&t->worker, next_ns, &job, sizeof(struct tracer_job *));
+        stopping = !worker_take(&t->worker, next_ns < erasing_ns ? next_ns : erasing_ns, &job,
+                                sizeof(struct tracer_job *));
         if (job)
             search_run(&t->state, job);
         if (!stopping && thread_clock_ns() >= next_ns) {
             uint64_t wait_ns = work(t, &pause_ms);
             next_ns = thread_clock_ns() + wait_ns;
         }
+        if (!stopping)
+            erasing_ns = erasing_work(&t->erasing, &t->state, &t->config);
         plain_disk_close(&t->state.disk);
     }
     if (has_room(t))
@@ -229,6 +231,15 @@ void tracer_submit(struct tracer *t, struct tracer_job *job)
         return;
     err_set(&err, ERR_UNAVAILABLE, "too many searches are pending: try again");
     job->done(job, &err);
+}
+
+void tracer_note_view(struct tracer *t, const struct view *v, int32_t node_id)
+{
+    int64_t sequence = view_erasure_sequence(v);
+    int64_t logs = view_erasure_confirmed(v, node_id, ERASURE_LOGS);
+    bool differs = atomic_exchange(&t->erasing.sequence, sequence) != sequence;
+    if (atomic_exchange(&t->erasing.logs, logs) != logs || differs)
+        worker_wake(&t->worker);
 }
 
 void tracer_metrics(const struct tracer *t, struct metric_set *out)

@@ -7,6 +7,7 @@
 #include "runtime/runtime.h"
 #include "trace/timeline.h"
 
+struct replica_list;
 struct tracer;
 
 struct tracer_config {
@@ -14,6 +15,9 @@ struct tracer_config {
     int dir_fd;             /* of the data directory */
     int64_t rate_bytes;     /* of segments indexed per second; 0: no index is built */
     int64_t free_min_bytes; /* the setting free-space-min */
+    /* Called on the thread while an erasure waits for the ledger; as ledger_erase. */
+    int64_t (*erase_ledger)(void *arg, const struct replica_list *list);
+    void *arg;
 };
 
 struct tracer_place {
@@ -42,6 +46,8 @@ struct tracer_job {
 int tracer_start(struct tracer **out, const struct tracer_config *config, struct err *err);
 /* From any thread. Calls job->done exactly once, on a thread of the tracer or immediately. */
 void tracer_submit(struct tracer *t, struct tracer_job *job);
+/* From any thread, with each new view, which it borrows. */
+void tracer_note_view(struct tracer *t, const struct view *v, int32_t node_id);
 /* From any thread. */
 void tracer_metrics(const struct tracer *t, struct metric_set *out);
 /* Joins the thread. Call it before runtime_stop. Later jobs fail. */

@@ -2,12 +2,17 @@
 
 #include "broker/queues/led_queue.h"
 #include "broker/trace_note.h"
+#include "catalogue/erasures.h"
 #include "queue/retry.h"
 
 void queue_attempts_note(struct broker *b, const struct led_queue *q,
                          const struct queue_ack_item *item)
 {
     enum queue_verdict verdict = item->outcome.verdict;
+    const struct partition *p = q->partition;
+    bool is_erased =
+        erasures_overlap(view_erased(p->topic->view, p->index), item->outcome.first,
+                         item->outcome.last, plog_epoch_at(p->log, item->outcome.first));
     /* A webhook returns a record with a reason if the failure does not use an attempt. */
     if (verdict == QUEUE_RELEASE || verdict == QUEUE_REJECT ||
         (verdict == QUEUE_RETURN && item->reason.n))
@@ -15,7 +20,7 @@ void queue_attempts_note(struct broker *b, const struct led_queue *q,
                                                  .topic = q->partition->topic->view,
                                                  .partition = q->partition->index,
                                                  .principal = item->ack->principal,
-                                                 .detail = item->reason,
+                                                 .detail = is_erased ? SLICE_NULL : item->reason,
                                                  .group = q->name.group,
                                                  .first = item->outcome.first,
                                                  .last = item->outcome.last,
