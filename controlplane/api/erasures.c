@@ -6,9 +6,6 @@
 
 #include <inttypes.h>
 
-/* Holds a request with ERASURE_STEP_RANGES_MAX ranges while it waits for approval. */
-enum { WAITING_CALL_MAX_BYTES = 2 << 20 };
-
 static bool sees_erasure(const struct api_ctx *x, const struct view_erasure *e)
 {
     const struct access_bounds *bounds = api_bounds(x);
@@ -66,10 +63,10 @@ static void put_progress(struct json_writer *w, const struct view *v, const stru
     bytes_free(&waiting);
 }
 
-static void respond_with(struct api_ctx *x, int status, const struct view_erasure *e)
+static void respond_with(struct api_ctx *x, const struct view_erasure *e)
 {
     struct json_writer w;
-    api_json(x, status, &w);
+    api_json(x, 200, &w);
     json_begin_object(&w);
     put_state(&w, x->view, e);
     erasure_put_topics(&w, e);
@@ -83,56 +80,12 @@ void api_get_erasure(struct api_ctx *x)
     int64_t id = slice_to_int(x->param[0], INT64_MAX / 10);
     const struct view_erasure *e = view_erasure_by_id(x->view, id);
     if (e && sees_erasure(x, e))
-        respond_with(x, 200, e);
+        respond_with(x, e);
     else /* The path is not repeated, in case it has a person's ID. */
         api_problem(x, 404, "erasure.unknown", "there is no such erasure: see writ erase list");
 }
 
-/* ---- requests ---- */
-
-static void on_begun(struct api_ctx *x, struct api_pending *p, const struct result *r)
-{
-    struct json_doc doc = {0};
-    int64_t id = 0;
-    if (p->dry_run || r->code) {
-        api_put_plan(x, r, p->dry_run);
-        return;
-    }
-    if (json_parse(&doc, bytes_slice(&r->body), NULL, NULL) == 0) {
-        uint32_t at = json_get(&doc, 0, "id");
-        if (at == JSON_NONE || !json_int64(&doc, at, &id))
-            id = 0;
-    }
-    json_free(&doc);
-    const struct view_erasure *e = view_erasure_by_id(x->view, id);
-    if (!e) {
-        api_problem(x, 503, "node.behind",
-                    "the erasure has begun, but this node cannot show it yet: see writ erase list");
-        return;
-    }
-    respond_with(x, 202, e);
-    api_field(x, "Location", "/v1/erasures/%" PRId64, id);
-    api_field(x, "Catalogue-Version", "%" PRIu64, r->version);
-}
-
-static void submit(struct api_ctx *x, struct request *r, api_result_fn on_result)
-{
-    struct api_pending *p = api_pending_new(x);
-    if (r->call.n == 0 && !x->consent.change && x->call->body.n <= WAITING_CALL_MAX_BYTES) {
-        struct bytes call = {0};
-        api_call_encode(x->call, &x->caller, SLICE_NULL, &call);
-        r->call = arena_copy(&r->arena, bytes_slice(&call));
-        bytes_free(&call);
-    }
-    p->dry_run = r->dry_run;
-    p->on_result = on_result;
-    api_ask_catalogue(x, r, p);
-}
-
-void api_erase_submit(struct api_ctx *x, struct request *r)
-{
-    submit(x, r, on_begun);
-}
+/* ---- importing ---- */
 
 static void on_imported(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
@@ -146,7 +99,9 @@ void api_import_erasures(struct api_ctx *x)
     if (api_may_back_up(x) && api_body(x, &doc)) {
         struct request *r = api_request_new(x, REQUEST_ERASURE_IMPORT);
         r->erasure.list = arena_copy(&r->arena, doc.text);
-        submit(x, r, on_imported);
+        struct api_pending *p = api_pending_new(x);
+        p->on_result = on_imported;
+        api_ask_catalogue(x, r, p);
     }
     json_free(&doc);
 }

@@ -4,11 +4,6 @@
 
 #include "api/internal.h"
 
-/* Takes over a filled REQUEST_ERASE from api_request_new, and responds: with 202 and the erasure as
- * GET /v1/erasures/{id} shows it, or after a dry run with 200 and a plan that has the member
- * "erasure". */
-void api_erase_submit(struct api_ctx *x, struct request *r);
-
 void api_list_erasures(struct api_ctx *x);
 void api_get_erasure(struct api_ctx *x);
 void api_export_erasures(struct api_ctx *x);

@@ -42,7 +42,8 @@ static void put_content(struct api_ctx *x, struct json_writer *w, const struct r
 static const char *segment_form(const char *path, struct slice name)
 {
     bool number = strncmp(path, "/v1/nodes", 9) == 0 || strncmp(path, "/v1/proposals", 13) == 0 ||
-                  strncmp(path, "/v1/changes", 11) == 0 || strstr(path, "/partitions/{id}") != NULL;
+                  strncmp(path, "/v1/changes", 11) == 0 || strncmp(path, "/v1/erasures", 12) == 0 ||
+                  strstr(path, "/partitions/{id}") != NULL;
     if (slice_eq_str(name, "id") && number)
         return "^[0-9]{1,9}$";
     bool free_text = strncmp(path, "/v1/", 4) != 0 || strncmp(path, "/v1/groups", 10) == 0 ||

@@ -66,6 +66,7 @@ static void print_nodes(const cJSON *erasure)
                                             {"INDEX", "parts.index"}};
     print_table("Confirmed so far:\n", output_member(erasure, "nodes"), columns,
                 sizeof columns / sizeof *columns);
+    table_note("A running node that makes no progress gives the reason in writ logs --node NODE.");
 }
 
 static bool is_done(const cJSON *erasure)

@@ -279,7 +279,7 @@ void decide_erase(struct plan *p)
         put_report(e, &p->body);
         bytes_printf(&p->body, ",\"more_records\":%" PRId64 "}", asked->more_records);
     } else {
-        bytes_printf(&p->body, "\"id\":%" PRId64 "}", e->id);
+        bytes_printf(&p->body, "\"erasure\":{\"id\":%" PRId64 "}}", e->id);
     }
 }
 
