@@ -43,6 +43,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "catalogue/erasures.h"
 #include "log/watermark.h"
 
 static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
@@ -268,10 +269,13 @@ static void broker_switch_view(struct broker *b, const struct view *view)
 {
     bool is_first = !b->view;
     struct view_site before = is_first ? view->site : b->view->site;
+    bool erases = !is_first && view_erasure_sequence(view) != view_erasure_sequence(b->view);
     nodes_note_left(b, view);
     topics_switch_view(b, view);
     broker_site_view_moved(b, is_first ? NULL : &before);
     quotas_view_moved(b);
+    if (erases)
+        queues_erasures_moved(b);
     waiters_tell(b);
     groups_view_moved(b);
     erase_stores_view_moved(b);

@@ -1,6 +1,7 @@
 #include "broker/health.h"
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/once_memory.h"
+#include "broker/partitions/redact.h"
 #include "broker/partitions/tier/report.h"
 #include "broker/queues/queues.h"
 
@@ -83,5 +84,6 @@ void broker_health(const struct broker *b, struct broker_health *h)
     alarm_compaction(b, h);
     h->alarms_n += tier_store_alarm(b, h->alarm[h->alarms_n], BROKER_HEALTH_ALARM_BYTES);
     h->alarms_n += tier_damage_alarm(b, h->alarm[h->alarms_n], BROKER_HEALTH_ALARM_BYTES);
+    h->alarms_n += redact_alarm(b, h->alarm[h->alarms_n], BROKER_HEALTH_ALARM_BYTES);
     h->alarms_n += queues_alarm(b, h->alarm[h->alarms_n], BROKER_HEALTH_ALARM_BYTES);
 }

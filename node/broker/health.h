@@ -5,7 +5,7 @@
 
 #include "broker/quarantine_report.h"
 
-enum { BROKER_HEALTH_ALARMS_MAX = 8, BROKER_HEALTH_ALARM_BYTES = 800 };
+enum { BROKER_HEALTH_ALARMS_MAX = 12, BROKER_HEALTH_ALARM_BYTES = 800 };
 
 /* Zero-initialize it, and pass it again each time. */
 struct broker_health {

@@ -84,6 +84,7 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
     *o = wire_fetch_response_partition_default;
     o->partition_index = index;
     o->error_code = part->error;
+    o->lacks_clearance = part->lacks_clearance;
     o->high_watermark = -1;
     o->records = slice_of("", 0); /* clients expect an empty set, not null */
     if (part->diverges) {
@@ -240,6 +241,8 @@ void fetch_answer(struct broker *b, struct request_row *row)
         resp.catalogue_version = (int64_t)b->view->version;
         resp.primary_term = b->view->site.status.term;
     }
+    if (req->reports_state)
+        resp.catalogue_version = (int64_t)b->view->version;
     resp.session_id = fetch_session_id(work->session);
     resp.responses = arena_alloc(&row->arena, (size_t)req->topics_n * sizeof *resp.responses);
     struct fetch_part *part = work->part;

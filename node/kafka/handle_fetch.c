@@ -3,7 +3,8 @@
  * Otherwise it joins the wait list of each of its partitions. Records are sent as ranges of
  * segment files. A range whose CRCs were not checked recently is loaded by a reader thread
  * (EFFECT_READ) and verified here before it is served. A session's incremental request (KIP-227)
- * is first expanded to a full one.
+ * is first expanded to a full one. Ranges that are masked or have erased records are rebuilt in
+ * the pool and sent from memory.
  *
  * Consumers see the records below visible_offset. Followers (on the replica listener only) get
  * everything written, even if not yet synced, and report their own progress in the request. */
@@ -14,6 +15,7 @@
 #include "broker/sessions/login.h"
 #include "broker/sessions/misdirected.h"
 #include "broker/sessions/quotas.h"
+#include "kafka/clearance.h"
 #include "kafka/fetch.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
@@ -57,6 +59,34 @@ static void fetch_ask_again(const struct broker *b, struct request_row *row)
     }
 }
 
+static void fetch_check_clearance(const struct broker *b, struct fetch_part *part,
+                                  const struct topic_row *t)
+{
+    const struct request_row *row = fetch_row(part);
+    const struct wire_fetch_request *req = row->request;
+    enum clearance c = clearance_to_read(
+        b, row, t->view, (struct clearance_wish){part->as_uncleared, req->needs_real});
+    part->is_masked = c == CLEARANCE_MASKED;
+    if (c != CLEARANCE_DENIED)
+        return;
+    part->lacks_clearance = true;
+    part->error = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
+    part->partition = NULL;
+    part->range.size_bytes = 0;
+}
+
+/* While the fetch waited, a mask may have been added or a Grant revoked. */
+static void fetch_recheck_clearance(const struct broker *b, struct fetch_work *work)
+{
+    if (work->clearance_version == b->view->version || work->follower >= 0 || work->reads)
+        return;
+    work->clearance_version = b->view->version;
+    fetch_unlink_all(work);
+    for (uint32_t i = 0; i < work->parts_n; i++)
+        if (work->part[i].partition)
+            fetch_check_clearance(b, &work->part[i], work->part[i].partition->topic);
+}
+
 /* ---- deciding ---- */
 
 static bool fetch_is_served(const struct broker *b, struct fetch_part *part)
@@ -71,27 +101,33 @@ static uint64_t fetch_look_all(struct broker *b, struct request_row *row, bool *
     const struct wire_fetch_request *req = row->request;
     struct fetch_work *work = row->work;
     uint64_t room = req->max_bytes < 0 ? 0 : (uint64_t)req->max_bytes;
-    uint64_t found = 0, used = 0;
+    uint64_t found = 0, used = 0, to_mask = 0;
     int64_t most =
         work->follower >= 0 ? b->config.replica_fetch_max_bytes : b->config.fetch_max_bytes;
     if (room > (uint64_t)most)
         room = (uint64_t)most;
     uint64_t quota = row->conn ? quotas_fetch_most(b, row->conn) : UINT64_MAX;
     room = room < quota ? room : quota;
+    work->room = room;
     work->pieces = work->searches = 0;
-    work->has_tiered = false;
+    work->is_full = false;
     for (uint32_t i = 0; i < work->parts_n; i++) {
         struct fetch_part *part = &work->part[i];
+        uint64_t left = room > used ? room - used : 0;
+        if (part->is_masked && left + to_mask > REDACT_STORED_BYTES)
+            left = to_mask < REDACT_STORED_BYTES ? REDACT_STORED_BYTES - to_mask : 0;
         if (part->partition && !part->error && fetch_is_served(b, part))
-            fetch_look(b, part, room > used ? room - used : 0, found == 0);
+            fetch_look(b, part, left, found == 0);
         if (part->error || part->diverges || part->sent_on) {
             part->range.size_bytes = 0; /* discard the result of an earlier pass */
             *wrong = true;
         }
         found += part->range.size_bytes; /* includes skipped bytes, so gaps add no wait */
         used += fetch_size_bytes(part);
-        work->has_tiered |= part->tiered && part->range.size_bytes > 0;
+        to_mask += part->is_masked ? fetch_size_bytes(part) : 0;
+        work->is_full |= part->tiered && part->range.size_bytes > 0;
     }
+    work->is_full |= to_mask >= REDACT_STORED_BYTES / 2;
     return found;
 }
 
@@ -124,6 +160,27 @@ static int64_t fetch_wait_ms(const struct request_row *row)
     return wait;
 }
 
+static void fetch_finish(struct broker *b, struct request_row *row)
+{
+    if (!fetch_redact_first(b, row->work))
+        fetch_answer(b, row);
+}
+
+/* If the redaction has left no record, the fetch goes on after them for the rest of its wait. */
+static bool fetch_serve_redacted(struct broker *b, struct request_row *row)
+{
+    struct fetch_work *work = row->work;
+    int64_t left_ms = row->received_ms + fetch_wait_ms(row) - b->now_ms;
+    if (fetch_use_redacted(b, work) || left_ms + BROKER_FETCH_SEARCH_MS <= 0) {
+        fetch_answer(b, row);
+        return true;
+    }
+    work->expired |= left_ms <= 0;
+    if (!work->expired)
+        broker_timer_set(b, &work->timer, left_ms);
+    return false;
+}
+
 /* Responds once the ranges are in memory. Returns false instead if a range had no record and the
  * search must continue after it. */
 static bool fetch_serve(struct broker *b, struct request_row *row)
@@ -134,15 +191,17 @@ static bool fetch_serve(struct broker *b, struct request_row *row)
         struct fetch_part *part = &work->part[i];
         bool had_range = part->range.size_bytes > 0;
         fetch_verify(b, part);
-        if (!had_range || !part->partition || part->error)
+        if (!had_range || !part->partition || part->error || part->is_in_job)
             continue;
         fetch_sift(b, part, fetch_limit(b, part));
         again |= part->range.size_bytes == 0 && part->from > part->offset;
     }
     work->reading = false;
+    if (work->redaction.item)
+        return fetch_serve_redacted(b, row);
     if (again && b->now_ms - row->received_ms < fetch_wait_ms(row) + BROKER_FETCH_SEARCH_MS)
         return false;
-    fetch_answer(b, row);
+    fetch_finish(b, row);
     return true;
 }
 
@@ -167,8 +226,9 @@ static void fetch_decide(struct broker *b, struct request_row *row)
     bool wrong = false;
     if (work->reads)
         return; /* decide when the reads finish */
+    fetch_recheck_clearance(b, work);
     uint64_t found = fetch_look_all(b, row, &wrong);
-    bool enough = work->has_tiered || found >= (uint64_t)(req->min_bytes > 0 ? req->min_bytes : 0);
+    bool enough = work->is_full || found >= (uint64_t)(req->min_bytes > 0 ? req->min_bytes : 0);
     /* A consumer that closes its session requests no partitions, and waits for the response. */
     bool idle = work->parts_n == 0 && work->follower < 0 && !work->session;
     if (work->expired && found == 0 && !wrong && work->hides_gaps)
@@ -178,7 +238,7 @@ static void fetch_decide(struct broker *b, struct request_row *row)
         fetch_unlink_all(work);
         broker_timer_stop(b, &work->timer);
         if (!fetch_read_first(b, work))
-            fetch_answer(b, row);
+            fetch_finish(b, row);
         return;
     }
     work->known_bytes = found;
@@ -264,7 +324,10 @@ static void fetch_begin_parts(struct broker *b, struct request_row *row)
             part->error = refused;
             if (work->session)
                 part->session_part = sp = fetch_session_next(work->session, sp);
-            if (!refused)
+            part->as_uncleared = in->partitions[j].as_uncleared;
+            if (!refused && t && work->follower < 0)
+                fetch_check_clearance(b, part, t);
+            if (!part->error)
                 fetch_begin_part(b, part, t, &in->partitions[j]);
         }
     }
@@ -274,6 +337,7 @@ static void fetch_resume(struct broker *b, struct fetch_work *work)
 {
     struct request_row *row = work->owner;
     fetch_ask_again(b, row);
+    fetch_recheck_clearance(b, work);
     if (!work->reading || work->reads > 0 || !fetch_serve(b, row))
         fetch_decide(b, row);
 }
@@ -363,7 +427,7 @@ static void fetch_begin(struct broker *b, struct request_row *row)
     work->skips_delay = !conn_is_application(row->conn) || searches;
     work->has_rack = follower < 0 && req->rack_id.n > 0;
     work->broker_epoch = (uint64_t)req->replica_state.replica_epoch;
-    work->view_version = b->view->version;
+    work->view_version = work->clearance_version = b->view->version;
     work->session = row->conn->session;
     row->work = work;
     fetch_begin_parts(b, row);

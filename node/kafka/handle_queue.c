@@ -98,6 +98,10 @@ static void take_begin(struct broker *b, struct request_row *row)
         error = WIRE_E_OFFSET_NOT_AVAILABLE;
         why = "the webhook's last change has not reached the partition's leader yet";
     }
+    if (!error && req->catalogue_version > (int64_t)b->view->version) {
+        error = WIRE_E_OFFSET_NOT_AVAILABLE;
+        why = "the last change of the catalogue has not reached the partition's leader yet";
+    }
     if (error) {
         struct wire_queue_take_response resp = wire_queue_take_response_default;
         resp.error_code = error;
@@ -111,6 +115,7 @@ static void take_begin(struct broker *b, struct request_row *row)
         part[i].place.partition = req->partitions[i];
         part[i].is_read = true;
     }
+    work->as_uncleared = req->as_uncleared;
     share_resolve(b, work);
     take_settings(req, &work->settings);
     work->take.max_records = req->max_records;

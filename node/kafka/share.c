@@ -3,6 +3,7 @@
 #include "broker/lease.h"
 #include "broker/sessions/login.h"
 #include "broker/sessions/quotas.h"
+#include "kafka/clearance.h"
 #include "kafka/reader_flows.h"
 #include "kafka/restoring.h"
 
@@ -26,6 +27,10 @@ int16_t share_topic_refused(const struct broker *b, const struct request_row *ro
     int16_t refused = access_refused(b, row, ACCESS_READ, ACCESS_TOPIC, t->name);
     if (!refused && (!lease_lets_read(b, row->conn) || login_has_expired(b, row->conn)))
         return WIRE_E_NOT_LEADER_OR_FOLLOWER; /* the client refreshes metadata and retries */
+    const struct share_work *work = row->work;
+    struct clearance_wish wish = {.as_uncleared = work && work->as_uncleared};
+    if (!refused && clearance_to_read(b, row, t->view, wish) == CLEARANCE_DENIED)
+        return WIRE_E_TOPIC_AUTHORIZATION_FAILED;
     return refused;
 }
 
@@ -110,6 +115,8 @@ bool share_take(struct broker *b, struct share_work *work)
     struct queue_take *take = &work->take;
     take->arena = &work->row->arena;
     take->settings = work->settings;
+    work->taken = take->done;
+    take->done = share_redact;
     take->part = arena_zalloc(take->arena, work->parts_n + 1, sizeof *take->part);
     if (take->wait_ms > BROKER_FETCH_WAIT_MAX_MS)
         take->wait_ms = BROKER_FETCH_WAIT_MAX_MS;
@@ -124,6 +131,12 @@ bool share_take(struct broker *b, struct share_work *work)
         part->taken = &take->part[take->parts_n++];
         part->taken->topic = part->place.topic;
         part->taken->partition = part->place.partition;
+        if (take->max_bytes > REDACT_STORED_BYTES &&
+            (take->parts_n == 1 || !share_same_topic(part, part - 1))) {
+            const struct topic_row *t = topic_by_id_live(b, part->place.topic.bytes);
+            if (t && share_is_masked(b, work, t))
+                take->max_bytes = REDACT_STORED_BYTES;
+        }
     }
     uint64_t most = quotas_fetch_most(b, work->row->conn);
     if (most > (uint64_t)b->config.fetch_max_bytes)
@@ -137,32 +150,6 @@ bool share_take(struct broker *b, struct share_work *work)
     if (work->is_taking)
         queue_take(b, take);
     return work->is_taking;
-}
-
-static void ignore_result(struct broker *b, struct queue_ack *ack)
-{
-    (void)b;
-    (void)ack;
-}
-
-static void give_back(struct broker *b, struct share_work *work, struct share_part *part)
-{
-    const struct queue_take_part *taken = part->taken;
-    struct queue_ack ack = {
-        .group = work->group, .items_n = (uint32_t)taken->acquired_n, .done = ignore_result};
-    ack.item = arena_zalloc(&work->row->arena, ack.items_n + 1, sizeof *ack.item);
-    for (uint32_t i = 0; i < ack.items_n; i++)
-        ack.item[i] = (struct queue_ack_item){.topic = taken->topic,
-                                              .partition = taken->partition,
-                                              .holder = work->holder,
-                                              .outcome = {.first = taken->acquired[i].first,
-                                                          .last = taken->acquired[i].last,
-                                                          .verdict = QUEUE_RETURN}};
-    queue_acknowledge(b, &ack);
-    queue_ack_cancel(b, &ack);
-    for (uint32_t i = 0; i < taken->pieces_n; i++)
-        buf_unref(taken->piece[i].buf);
-    part->taken = NULL;
 }
 
 /* While the take waited, a permission may have been revoked, the client's token may have expired,
@@ -192,7 +179,7 @@ void share_taken(struct broker *b, struct share_work *work, bool is_unwanted)
         struct topic_row *t = topic_by_id_live(b, part->place.topic.bytes);
         part->error = refused_now(b, work, t);
         if (part->error || is_unwanted || !t) {
-            give_back(b, work, part);
+            share_give_back(b, work, part);
             continue;
         }
         size_bytes += part->taken->size_bytes;
@@ -210,6 +197,10 @@ bool share_abandon(struct broker *b, struct request_row *row)
     struct share_work *work = row->work;
     queue_ack_cancel(b, &work->ack);
     queue_take_cancel(b, &work->take);
+    for (uint32_t i = 0; i < work->parts_n && work->redaction.read.id; i++)
+        if (share_has_records(&work->part[i]))
+            share_give_back(b, work, &work->part[i]);
+    redaction_cancel(b, &work->redaction);
     for (uint32_t i = 0; i < work->parts_n; i++)
         if (work->part[i].forward)
             queue_forward_cancel(b, work->part[i].forward);

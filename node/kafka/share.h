@@ -4,6 +4,7 @@
 #ifndef KAFKA_SHARE_H
 #define KAFKA_SHARE_H
 
+#include "broker/partitions/redact.h"
 #include "broker/queues/acknowledge.h"
 #include "broker/queues/forward.h"
 #include "broker/queues/take.h"
@@ -47,6 +48,9 @@ struct share_work {
     bool hides_leader; /* of a part, so the take waits even if it has no parts */
     bool is_taking;
     uint64_t view_version; /* that authorized the take */
+    bool as_uncleared;     /* the request asks for masking */
+    struct redaction redaction;
+    void (*taken)(struct broker *b, struct queue_take *take); /* the handler's completion */
 };
 
 /* ---- share.c ---- */
@@ -69,6 +73,17 @@ bool share_take(struct broker *b, struct share_work *work);
  * everything if `is_unwanted`, and accounts for the rest. */
 void share_taken(struct broker *b, struct share_work *work, bool is_unwanted);
 bool share_abandon(struct broker *b, struct request_row *row);
+
+/* ---- share_redact.c ---- */
+
+#define SHARE_WITHHELD "the record cannot be masked for a consumer without clearance"
+
+bool share_is_masked(const struct broker *b, const struct share_work *work,
+                     const struct topic_row *t);
+/* The completion of every take. It calls work->taken when the records are as they may be sent. */
+void share_redact(struct broker *b, struct queue_take *take);
+/* Returns all that the part has acquired, without counting an attempt. */
+void share_give_back(struct broker *b, struct share_work *work, struct share_part *part);
 
 /* ---- share_response.c ---- */
 

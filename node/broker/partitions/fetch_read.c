@@ -102,6 +102,8 @@ void fetch_verify(struct broker *b, struct fetch_part *part)
 {
     struct partition *p = part->partition;
     struct err err = {0};
+    if (part->tiered && part->is_in_job)
+        return;         /* the job has a copy */
     if (part->tiered) { /* the cache may have dropped it while other parts were being read */
         part->tiered = NULL;
         part->range.size_bytes = 0;

@@ -23,6 +23,16 @@ void fetch_verify(struct broker *b, struct fetch_part *part);
 void fetch_find_tiered(struct broker *b, struct fetch_part *part, int64_t limit,
                        uint64_t max_bytes);
 
+/* ---- fetch_redact.c: masked and erased records ---- */
+
+/* Call when the ranges are verified, just before the response. Returns true if some must be
+ * redacted first. The work is then resumed like after fetch_read_first: with redaction.item set if
+ * the job has ended, and otherwise to call this again. */
+bool fetch_redact_first(struct broker *b, struct fetch_work *work);
+/* Replaces the ranges by the job's results, which must be sent in this step. A range that the view
+ * no longer allows is left out. Returns whether any part has records. */
+bool fetch_use_redacted(struct broker *b, struct fetch_work *work);
+
 /* ---- fetch_gaps.c: offsets without a record ---- */
 
 /* Advances part->from past offsets known to have no record, but not beyond `limit`. */

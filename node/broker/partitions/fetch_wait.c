@@ -175,6 +175,23 @@ bool fetch_ask_check(struct broker *b, struct fetch_part *part, bool is_loaded)
     return part->was_in_pool;
 }
 
+static void redaction_moved(struct broker *b, struct broker_read *read, int status)
+{
+    struct fetch_work *work = OWNER_OF(read, struct fetch_work, redaction.read);
+    (void)status;
+    ASSERT(work->reads == 1);
+    work->reads = 0;
+    work->resume(b, work);
+}
+
+void fetch_expect_redaction(struct fetch_work *work)
+{
+    ASSERT(work->reads == 0);
+    work->redaction.read.done = redaction_moved;
+    work->reads = 1;
+    work->reading = true;
+}
+
 /* ---- reads ---- */
 
 /* The partition is being removed, so all fetches of it get the error. */
@@ -190,9 +207,11 @@ void fetch_fail_all(struct broker *b, struct partition *p, int16_t error)
     size_t at = 0;
     struct broker_read *read;
     while ((read = idmap_next(&b->reads, &at))) {
-        if (read->done != part_read_done)
+        if (read->done != part_read_done && read->done != redaction_moved)
             continue;
-        struct fetch_work *work = OWNER_OF(read, struct fetch_part, read)->work;
+        struct fetch_work *work = read->done == part_read_done
+                                      ? OWNER_OF(read, struct fetch_part, read)->work
+                                      : OWNER_OF(read, struct fetch_work, redaction.read);
         for (uint32_t i = 0; i < work->parts_n; i++) {
             if (work->part[i].partition != p)
                 continue;
@@ -207,6 +226,7 @@ void fetch_leave(struct broker *b, struct fetch_work *work)
 {
     fetch_unlink_all(work);
     broker_timer_stop(b, &work->timer);
+    redaction_cancel(b, &work->redaction);
     for (uint32_t i = 0; i < work->parts_n; i++)
         broker_read_cancel(b, &work->part[i].read);
     if (!work->dirty)

@@ -6,7 +6,7 @@
 #ifndef BROKER_PARTITIONS_FETCH_WAIT_H
 #define BROKER_PARTITIONS_FETCH_WAIT_H
 
-#include "broker/partitions/partition.h"
+#include "broker/partitions/redact.h"
 #include "log/gaps.h"
 
 struct fetch_session;
@@ -36,7 +36,8 @@ struct fetch_part {
     int64_t diverging_end;
     int16_t error;
     struct plog_range range;
-    /* If not NULL, the range is in this buffer of the tier's cache. Borrowed during the step. */
+    /* If not NULL, the range is in this buffer of the tier's cache or of a redaction. Borrowed
+     * during the step. */
     struct buf *tiered;
     bool is_sifted;            /* the range has been searched for gaps */
     struct plog_sifted sifted; /* pieces of range to send (none: all); in the work's arena */
@@ -44,8 +45,12 @@ struct fetch_part {
     struct wire_fetch_response_aborted_transaction *aborted; /* within range; in the work's arena */
     int32_t aborted_n;
     struct broker_read read;
-    int32_t read_epoch; /* leader epoch when the read was requested */
-    bool was_in_pool;   /* its range */
+    int32_t read_epoch;   /* leader epoch when the read was requested */
+    bool was_in_pool;     /* its range */
+    bool as_uncleared;    /* the request asks for masking */
+    bool is_masked;       /* for this reader; the owner keeps it current */
+    bool lacks_clearance; /* the cause of `error` */
+    bool is_in_job;       /* its range is being redacted */
 };
 
 _Static_assert(sizeof(struct fetch_part) <= BROKER_FETCH_PART_BYTES,
@@ -66,7 +71,7 @@ struct fetch_work {
     uint32_t reads;       /* parts that are being loaded or verified */
     bool reading;         /* reads were requested; respond when they finish */
     bool expired, never_waits;
-    bool has_tiered; /* it has found records in the tier, where waiting adds none to a response */
+    bool is_full; /* waiting adds no records: they are from the tier, or enough for a redaction */
     bool hides_gaps; /* for Kafka clients; replicas and Writ's commands get the stored log */
     uint32_t pieces, searches; /* since all parts were last checked */
     bool committed;            /* a consumer with isolation.level=read_committed */
@@ -74,7 +79,10 @@ struct fetch_work {
     int32_t follower;          /* the requesting follower's node ID; -1: a consumer */
     uint64_t reader;           /* identifies the reader from one read to the next */
     uint64_t broker_epoch;
-    uint64_t view_version;         /* of the view that authorized the reader */
+    uint64_t view_version;      /* of the view that authorized the reader */
+    uint64_t clearance_version; /* of the view from which is_masked was set */
+    uint64_t room;              /* the limit of the whole response */
+    struct redaction redaction;
     struct fetch_session *session; /* the connection's, if the response is incremental */
 };
 
@@ -85,6 +93,8 @@ void fetch_unlink_all(struct fetch_work *work);             /* remove all parts 
 void fetch_ask_read(struct broker *b, struct fetch_part *part);
 /* Likewise has the pool verify it. Returns false if the range is not one for the pool. */
 bool fetch_ask_check(struct broker *b, struct fetch_part *part, bool is_loaded);
+/* Counts work->redaction as a read. Call it before redaction_begin. */
+void fetch_expect_redaction(struct fetch_work *work);
 /* The log cannot be read at part->from: the part gets no records, and perhaps an error. */
 void fetch_unreadable(const struct broker *b, struct fetch_part *part);
 /* Does this node's role for the partition allow it to serve this reader? */

@@ -9,6 +9,7 @@
 #include "broker/partitions/once_memory.h"
 #include "broker/partitions/orphans.h"
 #include "broker/partitions/positions_ask.h"
+#include "broker/partitions/redact.h"
 #include "broker/partitions/repair.h"
 #include "broker/partitions/scrub.h"
 #include "broker/partitions/tier/tiering.h"
@@ -31,6 +32,7 @@ void partitions_init(struct broker *b, const struct broker_seeds *seeds,
     all->eraser = eraser_new();
     all->confirmations = erase_confirmations_new();
     tiering_init(b);
+    redact_init(b);
     arena_init(&all->replica_arena, 0);
     /* A response that is meant for an earlier run of this node must match no request. */
     all->txn.next_question = (uint64_t)b->now_ms << 20;
@@ -45,6 +47,7 @@ void partitions_free(struct broker *b)
     gate_free_all(b);
     markers_free_all(b);
     tiering_free(b);
+    redact_free(b);
     topics_free_all(b);
     cleaner_free(all->cleaner);
     repairs_free(all->repairs);

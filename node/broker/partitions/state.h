@@ -65,6 +65,7 @@ struct partitions {
     struct repairs *repairs;   /* owned */
     struct scrubber *scrubber; /* owned */
     struct tiering *tiering;   /* owned */
+    struct redactor *redactor; /* owned */
     unsigned pool_checks_n;    /* ranges that the pool is verifying */
 
     /* Erasures (erase.c). */

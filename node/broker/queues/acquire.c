@@ -9,6 +9,7 @@
 
 #include "base/codec.h"
 #include "base/minmax.h"
+#include "catalogue/erasures.h"
 
 enum {
     CUT_FROM_BYTES = 8192, /* a smaller batch is sent whole, unless it is compressed */
@@ -150,6 +151,8 @@ static void admit_records(struct led_queue *q, const struct queue_decoded *d, in
     int64_t front = queue_front(q->core);
     for (size_t i = queue_decoded_place(d, offset); i < d->records_n; i++) {
         int64_t at = wire_record_offset(&d->batch, &d->record[i]);
+        if (led_queue_is_erased(q, &d->batch, &d->record[i]))
+            continue;
         (void)queue_skip(q->core, offset, at - 1);
         if (at >= front && most-- == 0)
             return;
@@ -171,7 +174,9 @@ static void admit_batch(struct broker *b, struct acquisition *a, int64_t offset,
         (void)queue_skip(q->core, offset, last);
         return;
     }
-    bool has_gaps = batch->records_count != wire_batch_offsets(batch);
+    bool has_gaps = batch->records_count != wire_batch_offsets(batch) ||
+                    erasures_overlap(view_erased(q->partition->topic->view, q->partition->index),
+                                     batch->base_offset, last, batch->partition_leader_epoch);
     bool has_new = most > 0 && front <= last;
     const struct queue_decoded *d =
         has_gaps || (q->ordered && has_new) ? queue_reader_decode(b, &a->reader) : NULL;
@@ -244,6 +249,8 @@ void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct qu
     struct acquisition a;
     queue_tick(q->core, led_queue_policy(b, q), b->now_ms);
     led_queue_trim(b, q);
+    part->leader_epoch = q->partition->leader_epoch;
+    part->has_dead_letters = q->policy.dead_letters;
     a.part = part;
     a.queue = q;
     a.acquired_cap = a.pieces_cap = 0;

@@ -50,6 +50,7 @@ struct queue_reason {
 struct queue_letter_writer {
     struct wire_batch_builder builder;
     struct bytes batch; /* not empty: complete */
+    bool is_outdated;   /* those two may have records that were erased since */
     int64_t first, last;
     int32_t sequence; /* of the next batch; 0: there has been none */
     uint64_t change;  /* that gave its records their sequence number */
@@ -85,11 +86,13 @@ struct led_queue {
     bool token_unchecked;        /* it delivers nothing until its token has been tested */
     int64_t wake_ms;             /* when takes should look again; 0: when something happens */
     int64_t trimmed;             /* the log start when it was last looked at */
-    int64_t history_offset;      /* of the newest change when it was opened */
-    int64_t lost_ms;             /* when retention last took an unfinished record; 0: never */
-    int64_t ready_ms;            /* since when some record has been ready; 0: none is */
-    bool had_webhook;            /* at some time since it was opened */
-    bool has_worker;             /* its last consumer was not a webhook */
+    int64_t erased_sequence;     /* of the partition's erasures, when they were last looked at */
+    int64_t erased_again_ms; /* not 0: an erased record was held then; look again at this time */
+    int64_t history_offset;  /* of the newest change when it was opened */
+    int64_t lost_ms;         /* when retention last took an unfinished record; 0: never */
+    int64_t ready_ms;        /* since when some record has been ready; 0: none is */
+    bool had_webhook;        /* at some time since it was opened */
+    bool has_worker;         /* its last consumer was not a webhook */
 
     TAILQ_HEAD(take_parts, queue_take_part) takes;
     TAILQ_HEAD(, queue_ack_item) acks;
@@ -223,6 +226,14 @@ const struct queue_decoded *queue_reader_decode(struct broker *b, struct queue_r
 bool queue_decoded_is_malformed(const struct queue_decoded *d);
 size_t queue_decoded_place(const struct queue_decoded *d, int64_t offset); /* first not below */
 void queue_decoded_free(struct broker *b, struct led_queue *q);
+
+/* ---- erased.c: erased records, which are gaps even while the log still has them ---- */
+
+bool led_queue_is_erased(const struct led_queue *q, const struct wire_batch *batch,
+                         const struct wire_record *record);
+bool led_queue_has_new_erasures(const struct led_queue *q);
+/* Forgets the unfinished ones, and the copies that the queue has in memory. */
+void led_queue_forget_erased(struct broker *b, struct led_queue *q);
 
 /* ---- alone.c, acquire.c ---- */
 

@@ -161,7 +161,8 @@ static enum queue_read letter_read(struct broker *b, struct queue_reader *r,
         return QUEUE_READ_FOUND;
     }
     size_t at = queue_decoded_place(d, letter->offset);
-    if (at == d->records_n || wire_record_offset(&d->batch, &d->record[at]) != letter->offset)
+    if (at == d->records_n || wire_record_offset(&d->batch, &d->record[at]) != letter->offset ||
+        led_queue_is_erased(q, &d->batch, &d->record[at]))
         (void)queue_skip(q->core, letter->offset, letter->offset);
     else if (may_stop && q->writer.builder.records.n + d->record[at].bytes.n > most)
         return QUEUE_READ_END;
@@ -332,6 +333,11 @@ void queue_letters_step(struct broker *b, struct led_queue *q)
     if (peer_call_is_pending(&writer->call) || b->now_ms < writer->again_ms)
         return;
     writer->again_ms = 0;
+    if (writer->is_outdated) { /* it is built again with the same sequence number */
+        writer->is_outdated = false;
+        builder_clear(writer);
+        bytes_free(&writer->batch);
+    }
     if (writer->batch.n == 0)
         batch_build(b, q);
     if (writer->batch.n == 0 || queue_saved(q->core) < writer->change)

@@ -71,6 +71,13 @@ void queues_close_all(struct broker *b)
     }
 }
 
+void queues_erasures_moved(struct broker *b)
+{
+    for (struct led_queue *q = LIST_FIRST(&b->queues.led); q; q = LIST_NEXT(q, link))
+        if (led_queue_has_new_erasures(q))
+            led_queue_mark(b, q);
+}
+
 int32_t queues_count_busy(const struct broker *b)
 {
     int32_t n = 0;
@@ -161,7 +168,7 @@ static void led_queue_schedule(struct broker *b, struct led_queue *q)
     int64_t at_ms = b->now_ms + (q->decoded.stored.cap ? QUEUE_DECODED_MS : QUEUE_IDLE_MS);
     at_ms = q->core ? earlier_ms(at_ms, queue_deadline_ms(q->core)) : b->now_ms + QUEUE_WAIT_MS;
     at_ms = earlier_if_set(earlier_if_set(at_ms, q->wake_ms), q->again_ms);
-    at_ms = earlier_if_set(at_ms, q->writer.again_ms);
+    at_ms = earlier_if_set(earlier_if_set(at_ms, q->writer.again_ms), q->erased_again_ms);
     if (q->payload.n == 0) /* otherwise the end of the call brings the next step */
         at_ms = earlier_if_set(earlier_if_set(at_ms, q->locks_ms), q->members_ms);
     if (broker_timer_is_set(&q->timer) && q->timer.due.at_ms <= at_ms)
@@ -189,6 +196,7 @@ static void led_queue_step(struct broker *b, struct led_queue *q)
         queue_tick(q->core, led_queue_policy(b, q), b->now_ms);
         led_queue_follow_webhook(b, q);
         led_queue_trim(b, q);
+        led_queue_forget_erased(b, q);
         queue_claims_step(b, q);
         if (queue_next(q->core) >= queue_front(q->core))
             q->ready_ms = 0;

@@ -41,6 +41,8 @@ struct queue_take_part {
     struct send_part *piece;
     uint32_t pieces_n;
     uint64_t size_bytes;
+    int32_t leader_epoch;
+    bool has_dead_letters; /* the queue keeps the records that it gives up */
 
     /* Not for the caller. */
     struct queue_take *take;

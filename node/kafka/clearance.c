@@ -1,0 +1,33 @@
+#include "kafka/clearance.h"
+
+#include "catalogue/view_personal.h"
+
+/* Only the listener decides whether a connection is a node's, never a field of the request. */
+static bool is_cleared(const struct broker *b, const struct conn *c,
+                       const struct view_topic *origin)
+{
+    return c && (peer_is_node(c->node) || view_is_cleared(b->view, &c->caller, origin));
+}
+
+bool clearance_is_lacking(const struct broker *b, const struct request_row *row,
+                          const struct view_topic *t)
+{
+    const struct view_topic *origin = view_mask_origin(b->view, t);
+    return origin &&
+           !is_cleared(b, row->conn ? row->conn : idmap_get(&b->sessions.conns, row->conn_id),
+                       origin);
+}
+
+enum clearance clearance_to_read(const struct broker *b, const struct request_row *row,
+                                 const struct view_topic *t, struct clearance_wish wish)
+{
+    const struct view_topic *origin = view_mask_origin(b->view, t);
+    if (!origin || (!wish.as_uncleared && is_cleared(b, row->conn, origin)))
+        return CLEARANCE_REAL;
+    if (view_is_object_store(t))
+        return personal_marks_attachments(&origin->contract->personal) ? CLEARANCE_DENIED
+                                                                       : CLEARANCE_REAL;
+    bool copies = wish.needs_real || (row->conn && row->conn->backs_up);
+    /* The records of a quarantine do not follow the schema that locates the fields. */
+    return copies || view_is_quarantine(t) ? CLEARANCE_DENIED : CLEARANCE_MASKED;
+}
