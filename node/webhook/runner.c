@@ -5,7 +5,10 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "catalogue/erasures.h"
 #include "catalogue/request.h"
+#include "catalogue/subjects.h"
+#include "catalogue/view_personal.h"
 #include "events/loop/state.h"
 #include "events/queue/client.h"
 #include "policy/limits.h"
@@ -24,6 +27,13 @@ enum {
     HOLD_MIN_MS = 300000, /* a shorter Retry-After is not worth a change of the catalogue */
 };
 
+/* What decides which parts of a topic's records a webhook may deliver. */
+struct redaction_rules {
+    uint64_t mask_version; /* of the contract that masks them; 0: they are not masked */
+    int64_t schemas_revision;
+    int64_t erasure_sequence;
+};
+
 struct webhook_runner {
     struct webhook_runners *all;
     LIST_ENTRY(webhook_runner) link;
@@ -31,6 +41,7 @@ struct webhook_runner {
     const struct view_document *document; /* of the current view; NULL: it has retired */
     uint64_t version;
     struct topic_id topic;
+    struct redaction_rules rules; /* under which its records were taken */
     char group[sizeof WEBHOOK_GROUP_PREFIX + POLICY_NAME_MAX];
     struct caller caller;
     struct webhook_signer signer;
@@ -313,7 +324,8 @@ static void take(struct webhook_runner *r, int32_t records)
         /* The leader prefers the start that the catalogue has, if any. */
         .start = w->from_earliest ? TAKE_FROM_EARLIEST : r->document->updated_ms,
         .ordered = w->ordered,
-        .keeps_trying = !r->outbox.limits_attempts};
+        .keeps_trying = !r->outbox.limits_attempts,
+        .as_uncleared = r->rules.mask_version != 0};
     r->take = gateway_take_records(r->gateway, &request, on_taken, r);
 }
 
@@ -411,6 +423,31 @@ static struct topic_id topic_id_of(const struct view *v, const struct view_docum
     return t != NULL ? t->id : (struct topic_id){0};
 }
 
+static struct redaction_rules rules_of(const struct view *v, const struct view_document *d)
+{
+    const struct view_topic *t = topic_of(v, d), *origin = view_mask_origin(v, t);
+    struct redaction_rules rules = {0};
+    if (origin != NULL && !view_team_is_cleared(v, d->document->webhook.team, origin)) {
+        rules.mask_version = origin->version;
+        rules.schemas_revision = view_schemas_revision(v, t);
+    }
+    for (int32_t i = 0; t != NULL && t->erasures != NULL && i < t->partitions_n; i++) {
+        const struct partition_erasures *e = view_erased(t, i);
+        rules.erasure_sequence = max_i64(rules.erasure_sequence, e != NULL ? e->sequence : 0);
+    }
+    return rules;
+}
+
+/* A runner that is replaced returns the records that it has not sent, so they are read again. */
+static bool is_outdated(const struct webhook_runner *r, const struct view *v,
+                        const struct view_document *d)
+{
+    struct topic_id topic = topic_id_of(v, d);
+    struct redaction_rules rules = rules_of(v, d);
+    return r->version != d->version || memcmp(&r->topic, &topic, sizeof topic) != 0 ||
+           memcmp(&r->rules, &rules, sizeof rules) != 0;
+}
+
 static struct webhook_runner *runner_new(struct webhook_runners *all, const struct view_document *d)
 {
     struct webhook_runner *r = MEM_NEW(struct webhook_runner);
@@ -418,6 +455,7 @@ static struct webhook_runner *runner_new(struct webhook_runners *all, const stru
     r->gateway = all->gateway;
     r->version = d->version;
     r->topic = topic_id_of(gateway_view(r->gateway), d);
+    r->rules = rules_of(gateway_view(r->gateway), d);
     (void)snprintf(r->group, sizeof r->group, WEBHOOK_GROUP_PREFIX "%.*s", SLICE_FMT(d->name));
     /* It has every permission; view_webhook_check applies those of the team. */
     r->caller = *gateway_own_caller(r->gateway);
@@ -462,8 +500,7 @@ void webhook_runners_update(struct webhook_runners *all, bool stopping)
         if (view_webhook_node(v, d->name) != gateway_node_id(all->gateway))
             continue;
         struct webhook_runner *old = map_get(&before, d->name), *r = old;
-        struct topic_id topic = topic_id_of(v, d);
-        if (r == NULL || r->version != d->version || memcmp(&r->topic, &topic, sizeof topic) != 0)
+        if (r == NULL || is_outdated(r, v, d))
             r = runner_new(all, d);
         if (old != NULL && old != r)
             r->outbox.history = old->outbox.history;

@@ -27,6 +27,7 @@ struct take_request {
     int64_t start;     /* where a new group begins */
     bool ordered;      /* by key */
     bool keeps_trying; /* attempts are not limited */
+    bool as_uncleared; /* personal data is masked even if the caller is cleared */
 };
 
 /* Valid during the callback. Without records, it may describe a failure. */

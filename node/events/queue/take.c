@@ -285,8 +285,12 @@ static void ask_next(struct take *t)
                                 .node = t->node[(t->first + t->asked_n++) % t->nodes_n],
                                 .timeout_ms = hurries ? CALL_HOLDING_MS : CALL_MS,
                                 .waits = topic->tier != NULL};
+    struct wire_queue_take_request request = t->request;
+    /* A webhook may keep its records for long, so they must be as this node's view allows. */
+    if (t->request.as_uncleared || topic->erasures != NULL)
+        request.catalogue_version = (int64_t)gateway_view(t->gateway)->version;
     t->is_calling = true;
-    (void)queue_call_leader(t->gateway, topic, call, t->request, on_response, t);
+    (void)queue_call_leader(t->gateway, topic, call, request, on_response, t);
 }
 
 /* Takes begin at random leaders, so that a busy one does not starve the others. */
@@ -342,7 +346,8 @@ struct take *gateway_take_records(struct gateway *g, const struct take_request *
                                                   .start = request->start,
                                                   .ordered_by_key = request->ordered,
                                                   .read_committed = true,
-                                                  .keeps_trying = request->keeps_trying};
+                                                  .keeps_trying = request->keeps_trying,
+                                                  .as_uncleared = request->as_uncleared};
     memcpy(t->request.topic_id, request->topic.bytes, sizeof t->request.topic_id);
     gateway_timer_start(g, &t->timer, 0, begin_round, t);
     return t;

@@ -33,6 +33,7 @@ struct read_fetch {
     struct gateway_call *call;
     int32_t node;
     bool waits;
+    uint64_t view_version; /* when it was sent */
     struct feed_demand **demand;
     size_t n, cap;
     LIST_ENTRY(read_fetch) link;
@@ -144,6 +145,18 @@ static void note_trouble(struct read_fetch *fetch, const struct feed_demand *d,
         (void)snprintf(f->why, sizeof f->why, "its new leader waits for the other replicas");
 }
 
+/* The records were read before a mask or an erasure took effect. Unless the request is as old, the
+ * leader is behind this node. */
+static void await_leaders_view(struct read_fetch *fetch, struct feed_demand *d, int64_t now_ms)
+{
+    if (fetch->view_version >= topic_of(d)->least_version) {
+        (void)snprintf(fetch->fetcher->why, sizeof fetch->fetcher->why,
+                       "the topic's last change has not reached node %d yet", fetch->node);
+        d->not_before_ms = now_ms + FEED_RETRY_MS;
+    }
+    feed_demand_again(d);
+}
+
 /* Returns the number of demands that the response has settled. */
 static size_t take_response(struct read_fetch *fetch, const struct wire_fetch_response *response)
 {
@@ -162,6 +175,9 @@ static size_t take_response(struct read_fetch *fetch, const struct wire_fetch_re
             if (decoded > DECODED_MAX_BYTES || leader_of(d) != fetch->node ||
                 leader_epoch_of(d) != d->leader_epoch) {
                 feed_demand_again(d);
+            } else if (p->records.n > 0 &&
+                       (uint64_t)response->catalogue_version < topic_of(d)->least_version) {
+                await_leaders_view(fetch, d, now_ms);
             } else if (may_be_from_former_leader(f, d, p)) {
                 (void)snprintf(f->why, sizeof f->why,
                                "the cursor is ahead of node %d, which may no longer be the leader",
@@ -222,6 +238,7 @@ static void fetch_send(struct read_fetch *fetch)
         p[i].fetch_offset = d->at.offset;
         p[i].current_leader_epoch = d->leader_epoch = leader_epoch_of(d);
         p[i].last_fetched_epoch = d->at.epoch;
+        p[i].as_uncleared = topic_of(d)->is_masked;
         /* If the records are cached, only the state of the log is needed. */
         p[i].partition_max_bytes = feed_chunk_after(d->feed, d->at) ? 1 : partition_bytes(d);
         t->partitions_n++;
@@ -232,6 +249,7 @@ static void fetch_send(struct read_fetch *fetch)
     request.max_bytes = RESPONSE_BYTES;
     request.isolation_level = 1;
     request.reports_state = true;
+    fetch->view_version = gateway_view(g)->version;
     struct call_request call = {.caller = gateway_own_caller(g),
                                 .node = fetch->node,
                                 .api_key = WIRE_FETCH,
@@ -316,16 +334,19 @@ static struct slice id_key(const struct topic_id *id)
 static void topic_drop(struct read_fetcher *f, struct read_topic *t)
 {
     LIST_REMOVE(t, link);
-    (void)map_remove(&f->by_id, id_key(&t->id));
+    (void)map_remove(&f->by_id[t->is_masked], id_key(&t->id));
     read_topic_free(t);
 }
 
-struct read_topic *read_fetcher_enter(struct read_fetcher *f, const struct topic_id *id)
+struct read_topic *read_fetcher_enter(struct read_fetcher *f, const struct topic_id *id,
+                                      bool is_masked)
 {
-    struct read_topic *t = map_get(&f->by_id, id_key(id));
+    struct read_topic *t = map_get(&f->by_id[is_masked], id_key(id));
     if (t == NULL) {
         t = read_topic_new(&f->feeds, gateway_view(f->gateway), id);
-        (void)map_put(&f->by_id, id_key(id), t);
+        if (is_masked)
+            read_topic_mask(t);
+        (void)map_put(&f->by_id[is_masked], id_key(id), t);
         LIST_INSERT_HEAD(&f->topics, t, link);
     }
     t->readers++;
@@ -377,7 +398,8 @@ void read_fetcher_init(struct read_fetcher *f, struct gateway *g,
     *f = (struct read_fetcher){
         .gateway = g, .fetched = fetched, .why = "its leader does not respond"};
     feeds_init(&f->feeds);
-    map_init(&f->by_id, gateway_seed(g));
+    map_init(&f->by_id[0], gateway_seed(g));
+    map_init(&f->by_id[1], gateway_seed(g));
 }
 
 void read_fetcher_free(struct read_fetcher *f)
@@ -386,6 +408,7 @@ void read_fetcher_free(struct read_fetcher *f)
         fetch_cancel(LIST_FIRST(&f->fetches));
     while (!LIST_EMPTY(&f->topics))
         topic_drop(f, LIST_FIRST(&f->topics));
-    map_free(&f->by_id);
+    map_free(&f->by_id[0]);
+    map_free(&f->by_id[1]);
     feeds_free(&f->feeds);
 }

@@ -15,7 +15,7 @@ struct read_fetcher {
     size_t shared_cache_bytes; /* these members of `feeds`, when they were last shared */
     uint64_t shared_clock_bytes;
     LIST_HEAD(, read_topic) topics;
-    struct map by_id;
+    struct map by_id[2]; /* by is_masked */
     LIST_HEAD(, read_fetch) fetches;
     /* A fetch has ended. Let the readers run, and then call read_fetcher_work. */
     void (*fetched)(struct read_fetcher *f);
@@ -31,7 +31,8 @@ void read_fetcher_view_changed(struct read_fetcher *f);
 int64_t read_fetcher_work(struct read_fetcher *f);
 
 /* Counts one more reader of a topic of the current view. */
-struct read_topic *read_fetcher_enter(struct read_fetcher *f, const struct topic_id *id);
+struct read_topic *read_fetcher_enter(struct read_fetcher *f, const struct topic_id *id,
+                                      bool is_masked);
 void read_fetcher_leave(struct read_fetcher *f, struct read_topic *t);
 
 #endif

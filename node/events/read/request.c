@@ -1,5 +1,6 @@
 #include "events/read/request.h"
 
+#include "catalogue/view_personal.h"
 #include "events/read/flows.h"
 #include "events/read/seen.h"
 
@@ -35,6 +36,13 @@ static bool fail(struct read_problem *p, int status, const char *code, const cha
     return false;
 }
 
+bool read_is_masked(const struct exchange *x, const struct view_topic *t)
+{
+    const struct view *v = gateway_view(x->gateway);
+    const struct view_topic *origin = view_mask_origin(v, t);
+    return origin != NULL && !view_is_cleared(v, &x->caller, origin);
+}
+
 bool read_is_allowed(struct exchange *x, struct slice name, const struct view_topic *t,
                      struct read_problem *problem)
 {
@@ -48,6 +56,12 @@ bool read_is_allowed(struct exchange *x, struct slice name, const struct view_to
     else if (t == NULL || t->deleted)
         read_problem_set(problem, 404, "topic.unknown", "topic %.*s does not exist",
                          SLICE_FMT(name));
+    else if (view_is_quarantine(t) && read_is_masked(x, t))
+        read_problem_set(problem, entered ? 403 : 401, entered ? "access.denied" : "token.required",
+                         "the records of %.*s cannot be masked, so %.*s needs a Grant with "
+                         "personal: true for %.*s",
+                         SLICE_FMT(name), SLICE_FMT(caller_principal(&x->caller)),
+                         SLICE_FMT(t->parent.topic));
     else if (v->restore == RESTORE_ALONE || view_topic_is_restoring(v, t))
         read_problem_set(problem, 503, "topic.restoring", "topic %.*s is being restored",
                          SLICE_FMT(name));

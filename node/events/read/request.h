@@ -32,6 +32,8 @@ struct read_request {
 bool read_request_parse(struct read_request *r, struct exchange *x, bool paged,
                         struct cursor *cursor, struct read_problem *problem);
 
+/* Whether the caller gets the topic's records masked. t may be NULL. */
+bool read_is_masked(const struct exchange *x, const struct view_topic *t);
 /* Whether the caller may read the topic now. t may be NULL. */
 bool read_is_allowed(struct exchange *x, struct slice name, const struct view_topic *t,
                      struct read_problem *problem);

@@ -293,6 +293,21 @@ void scan_add(struct scan *s, size_t topic, struct feed *feed)
         look_again(l);
 }
 
+void scan_replace_feeds(struct scan *s, size_t topic, struct feed *const *feed)
+{
+    for (struct scan_lane *l = SLIST_FIRST(&s->lanes); l != NULL; l = SLIST_NEXT(l, link)) {
+        if (l->topic != topic)
+            continue;
+        l->feed = feed[l->feed->partition];
+        if (l->waiter.demand == NULL)
+            continue;
+        feed_leave(&l->waiter);
+        set_flag(&l->pending, &s->pending_n, false);
+        set_flag(&l->failed, &s->failed_n, false);
+        look_again(l);
+    }
+}
+
 void scan_release(struct scan *s)
 {
     for (struct scan_lane *l = SLIST_FIRST(&s->lanes); l != NULL; l = SLIST_NEXT(l, link)) {

@@ -44,6 +44,8 @@ struct scan {
 void scan_init(struct scan *s, const struct feeds *all);
 /* Reads this partition of the cursor's topic. The feed must outlive the scan. */
 void scan_add(struct scan *s, size_t topic, struct feed *feed);
+/* Continues the topic's partitions in other feeds, which are indexed by partition. */
+void scan_replace_feeds(struct scan *s, size_t topic, struct feed *const *feed);
 /* A partition with a deferred position counts as failed. Call this after replacing such positions.
  */
 void scan_release(struct scan *s);

@@ -432,6 +432,24 @@ static void add_lanes(struct subscription *s, size_t topic, int32_t from)
             scan_add(&s->scan, topic, t->feed[k]);
 }
 
+static struct read_topic *enter_topic(struct subscription *s, size_t i)
+{
+    const struct topic_id *id = &s->request.id[i];
+    const struct view_topic *t = view_topic_by_id(gateway_view(s->exchange->gateway), id);
+    return read_fetcher_enter(&s->service->fetcher, id, read_is_masked(s->exchange, t));
+}
+
+/* Moves to the topic's other feeds if the caller has gained or lost its clearance. */
+static void follow_clearance(struct subscription *s, size_t i)
+{
+    struct read_topic *old = s->topic[i];
+    if (read_is_masked(s->exchange, old->topic) == old->is_masked)
+        return;
+    s->topic[i] = enter_topic(s, i);
+    scan_replace_feeds(&s->scan, i, s->topic[i]->feed);
+    read_fetcher_leave(&s->service->fetcher, old);
+}
+
 /* Applies the current view. Returns false if that ends the subscription. */
 static bool check_topics(struct subscription *s)
 {
@@ -442,6 +460,7 @@ static bool check_topics(struct subscription *s)
             s->sink->ended(s->arg, &p);
             return false;
         }
+        follow_clearance(s, i);
         add_lanes(s, i, s->started ? s->scan.cursor.topic[i].n : 0);
     }
     return true;
@@ -602,7 +621,7 @@ struct subscription *subscription_open(struct exchange *x, const struct ticket *
     s->scan.wake = on_wake;
     scan_init(&s->scan, &all->fetcher.feeds);
     for (size_t i = 0; i < s->request.topics_n; i++)
-        s->topic[i] = read_fetcher_enter(&all->fetcher, &s->request.id[i]);
+        s->topic[i] = enter_topic(s, i);
     LIST_INSERT_HEAD(&all->all, s, in_all);
     s->start = read_start_find(x, &s->request, &s->scan.cursor, 0, on_start_found, s);
     request_turn(&all->fetcher);

@@ -1,7 +1,10 @@
 #include "events/read/topic.h"
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/retired_keys.h"
+#include "catalogue/subjects.h"
+#include "catalogue/view_personal.h"
 #include "events/topic_schema.h"
 
 enum { SCHEMAS_MAX = 1000 }; /* values that name further ones are shown as bytes */
@@ -52,12 +55,34 @@ static void take_contract(struct read_topic *t)
     values_use_topic(&t->decoder.values, t->view, t->origin);
 }
 
+/* Returns whether the mask has changed. */
+static bool take_mask(struct read_topic *t, const struct view *v, const struct view_topic *now)
+{
+    const struct view_topic *origin = t->is_masked ? view_mask_origin(v, now) : NULL;
+    int64_t revision = origin != NULL ? view_schemas_revision(v, now) : 0;
+    bool has_changed = origin != t->mask_origin || revision != t->mask_revision;
+    t->mask_origin = origin;
+    t->mask_revision = revision;
+    return has_changed;
+}
+
+void read_topic_mask(struct read_topic *t)
+{
+    ASSERT(t->readers == 0 && !t->is_masked);
+    t->is_masked = true;
+    t->least_version = t->view->version;
+    (void)take_mask(t, t->view, t->topic);
+}
+
 void read_topic_update(struct read_topic *t, struct feeds *all, const struct view *v)
 {
     const struct view *old = t->view;
     const struct view_topic *now = view_topic_by_id(v, &t->id);
-    for (int32_t i = 0; i < t->feeds_n && now != t->topic; i++)
+    bool has_changed = take_mask(t, v, now) || now != t->topic;
+    for (int32_t i = 0; i < t->feeds_n && has_changed; i++)
         feed_clear(t->feed[i]);
+    if (has_changed && (t->is_masked || (now != NULL && now->erasures != NULL)))
+        t->least_version = v->version;
     t->view = view_ref(v);
     t->topic = now != NULL && !now->deleted && now->kept_until_ms == 0 ? now : NULL;
     if (old != NULL)
