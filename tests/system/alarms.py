@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 import link_status
+import personal_readers
 from cluster import Cluster
 from damage import LINES, change
 from deleting import apply, writ
@@ -241,6 +242,20 @@ def test_quarantines() -> set[str]:
         p.fire("RecordsQuarantined", by=lambda: send(n, "keyed", [[]] * 5))
         apply(n, topic("new", key={"required": True}))
         p.fire("RecordsRejected", by=lambda: send(n, "new", [[]] * 5))  # the series begins with this burst
+        return p.fired
+
+
+@fires("RecordsWithheld")
+def test_consumers_miss_withheld_records() -> set[str]:
+    with node.Node(*settings()) as n, watch(n) as p:
+        personal_readers.set_up(n)
+        personal_readers.declare(n, "shop.people")
+        n.produce("shop.people", [personal_readers.person(0)])
+        assert len(n.consume("shop.people")) == 1
+        p.scrape()
+        assert p.value('writ_masked_withheld_total{topic="shop.people"}') == 0
+        n.produce("shop.people", ["no JSON", personal_readers.person(2)])
+        p.fire("RecordsWithheld", by=lambda: n.consume("shop.people"))
         return p.fired
 
 
