@@ -189,6 +189,16 @@ const struct view_erasure *view_finished_erasure(const struct view *v)
     return e;
 }
 
+/* No search can look into a removed topic, so any of them may have the person's records. */
+bool erasure_awaits_purge(const struct view *v, const struct view_erasure *e)
+{
+    for (size_t i = 0; i < v->tier_purges_n; i++)
+        if (erasure_topic_by_id(e, &v->tier_purge[i].topic) ||
+            (e->has_digest && v->tier_purge[i].removed_ms <= e->created_ms))
+            return true;
+    return false;
+}
+
 static void describe_node(const struct view *v, const struct view_erasure *e,
                           const struct view_node *n, struct bytes *out)
 {
@@ -200,6 +210,8 @@ static void describe_node(const struct view *v, const struct view_erasure *e,
             bytes_printf(out, "%snode %d (", out->n ? ", " : "", n->id);
         if (!n->fenced)
             bytes_printf(out, "%s%s", missing > 1 ? ", " : "", erasure_part_name(part));
+        if (!n->fenced && part == ERASURE_TIER && erasure_awaits_purge(v, e))
+            bytes_add_str(out, ": a deleted topic's objects are purged after 15 minutes");
     }
     if (missing && n->fenced)
         bytes_add_str(out, slice_eq_str(n->state, "joining") ? "joining" : "down");

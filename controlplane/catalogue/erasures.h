@@ -148,6 +148,9 @@ const struct erasure_topic *erasure_topic_by_id(const struct view_erasure *e,
 const struct erasure_partition *erasure_partition_of(const struct erasure_topic *t,
                                                      int32_t partition);
 
+/* May the tier have its records in a removed topic that is not purged yet? */
+bool erasure_awaits_purge(const struct view *v, const struct view_erasure *e);
+
 const char *erasure_part_name(enum erasure_part part);
 const char *erasure_state_name(enum erasure_state state);
 

@@ -566,6 +566,28 @@ static void test_an_erasure_deletes_a_damaged_object_once_it_is_skipped(void **s
     expect_all_but(s, 0, skipped_end - 1);
 }
 
+static void test_an_erasure_waits_for_the_purge_of_a_removed_topic(void **state)
+{
+    struct scene *s = *state;
+    int copies[RECORDS] = {0};
+    fill_slowly(s);
+    struct buf *late = buf_ref(first_file(s, "/data/")->body);
+    char name[TIER_NAME_MAX];
+    (void)snprintf(name, sizeof name, "%s", first_file(s, "/data/")->name);
+    struct slice topic = SLICE_LIT("t");
+    struct wire_delete_topics_request removal = {
+        .topic_names = &topic, .topic_names_n = 1, .timeout_ms = 1000};
+    world_call(s->w, s->conn, WIRE_DELETE_TOPICS, 4, &removal);
+    client_create_topic(s->w, s->conn, "t", 1);
+    erase(s, 0, -1);
+    assert_false(is_confirmed_within(s, 60000));
+    sim_store_put(&s->store, name, late); /* an upload that was in flight */
+    buf_unref(late);
+    assert_true(is_confirmed_within(s, 900000));
+    count_stored(s, copies);
+    assert_int_equal(copies[0], 0);
+}
+
 #define SCENE(test) cmocka_unit_test_setup_teardown(test, scene_open, scene_close)
 
 int main(void)
@@ -575,6 +597,7 @@ int main(void)
         SCENE(test_an_erasure_removes_deleted_records_and_orphans),
         SCENE(test_an_erasure_survives_a_crash_at_any_time),
         SCENE(test_uploads_that_wait_or_follow_lack_erased_records),
+        SCENE(test_an_erasure_waits_for_the_purge_of_a_removed_topic),
         SCENE(test_an_erasure_waits_for_a_store_that_is_gone),
         SCENE(test_an_erasure_replaces_a_damaged_object_from_the_disk),
         SCENE(test_an_erasure_deletes_a_damaged_object_once_it_is_skipped),

@@ -138,16 +138,6 @@ static int64_t topic_progress(const struct broker *b, const struct view_topic *t
     return most;
 }
 
-/* No search can look into a removed topic, so any of them may have the person's records. */
-static bool awaits_purge(const struct view *v, const struct view_erasure *e)
-{
-    for (size_t i = 0; i < v->tier_purges_n; i++)
-        if (erasure_topic_by_id(e, &v->tier_purge[i].topic) ||
-            (e->has_digest && v->tier_purge[i].removed_ms <= e->created_ms))
-            return true;
-    return false;
-}
-
 /* A node waits also for the partitions of other nodes, because replicas can move. */
 int64_t tier_erase_progress(struct broker *b)
 {
@@ -161,7 +151,7 @@ int64_t tier_erase_progress(struct broker *b)
         if (view_topic_at(v, i)->erasures)
             most = topic_progress(b, view_topic_at(v, i), most);
     for (size_t i = 0; v->tier_purges_n > 0 && (e = view_pending_erasure(v, i)); i++)
-        if (awaits_purge(v, e))
+        if (erasure_awaits_purge(v, e))
             most = min_i64(most, e->sequence - 1);
     if (most > all->erased)
         tier_cache_drop_erased(b);
