@@ -17,6 +17,7 @@ writ_room(NAME api PURE
           activity.c activity_groups.c activity_series.c activity_topics.c cookie.c operations.c renewal.c seal.c sessions.c sessions_issuer.c sessions_state.c
           erasures.c erasure_reach.c
           health.c health_cluster.c health_partitions.c link_status.c site_status.c topic_rules.c
+          erase.c erase_call.c erase_submit.c last_search.c personal_export.c record_gather.c search_request.c
           redrive.c resource.c permissions.c change.c jwks.c logs.c gather.c pass.c delegate.c access.c bounds.c caller.c condition.c call.c answer.c
   USES access base flows schema sign policy proof catalogue asyncapi registry routes LIBS libcrypto libsodium)
 target_include_directories(writ_api PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

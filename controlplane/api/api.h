@@ -90,7 +90,8 @@ struct api_reply {
 struct api_part {
     int32_t node;
     bool remove;              /* a DELETE instead of a GET */
-    bool post;                /* a POST without a body */
+    bool post;                /* a POST */
+    struct slice request;     /* its body, if any; borrows from pending */
     struct slice path, query; /* of the call; borrow from pending */
     uint32_t timeout_ms;      /* for its answer */
     int status;               /* set by the shell; 0: it did not answer */

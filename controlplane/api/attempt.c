@@ -81,7 +81,8 @@ void attempt_describe(struct api_ctx *x, struct api_attempt *out)
     const struct api_route *r = x->route;
     /* These handlers check permissions themselves, based on the body or on the pending item. */
     bool decides = slice_eq_str(slice_str(r->method), "POST") &&
-                   (is_under(r, "/v1/proposals/") || is_under(r, "/v1/changes/"));
+                   (is_under(r, "/v1/proposals/") || is_under(r, "/v1/changes/") ||
+                    is_under(r, "/v1/erasures") || is_under(r, "/v1/personal/"));
     if (r->need.operation == ACCESS_DESCRIBE && !decides && r->handle != api_apply)
         return;
     out->action = r->operation;

@@ -222,10 +222,13 @@ static void put_admin_operation(struct api_ctx *x, struct json_writer *w, const 
 {
     const struct route_content *content =
         ROUTE_CONTENT({r->response ? "application/json" : "text/plain", r->response});
+    const struct route_content *progress = ROUTE_CONTENT({"application/json", "SearchProgress"});
     struct route_response responses[3] = {
         {r->status, r->summary, r->status == 204 || r->status == 101 ? NULL : content}};
     if (strcmp(r->method, "PUT") == 0 && r->handle != api_registry)
         responses[1] = (struct route_response){201, "Created", content};
+    if (!strcmp(r->operation, "erase") || !strcmp(r->operation, "exportPersonalData"))
+        responses[1] = (struct route_response){202, "The search goes on", progress};
     if (r->handle == api_readyz)
         responses[1] =
             (struct route_response){503, "Not ready; the response lists the reasons", content};

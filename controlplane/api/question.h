@@ -122,6 +122,7 @@ struct api_question {
         struct slice join;              /* joinCluster: the request's body */
         struct api_entries entries;     /* listRejections, listAudit, listRefusals */
         struct api_logs logs;           /* listLogs */
+        struct slice search;            /* searchRecords: an encoded record_search */
         struct api_trace trace;         /* getTrace */
         struct api_record record;       /* getRecordStatement */
         struct proof_subject evidence;  /* getEvidenceStatement */

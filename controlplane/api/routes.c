@@ -2,6 +2,7 @@
 #include "api/actions.h"
 #include "api/activity.h"
 #include "api/cut.h"
+#include "api/erase.h"
 #include "api/erasures.h"
 #include "api/health.h"
 #include "api/internal.h"

@@ -19,6 +19,7 @@ enum seal_purpose {
     SEAL_SIGN_IN,     /* a browser's state while it visits the issuer */
     SEAL_OPERATION,   /* acts for a caller, from that caller's address */
     SEAL_RENEWAL,     /* renews a session at the issuer */
+    SEAL_SEARCH,      /* continues a search for a person's records */
 };
 
 struct view;

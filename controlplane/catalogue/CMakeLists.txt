@@ -7,5 +7,6 @@ writ_room(NAME catalogue PURE
           subject_view.c team_names.c text.c tier_rows.c tokens.c touched_keys.c user_build.c users.c view.c view_access.c
           view_caller.c view_changes.c view_converter.c view_kind.c view_mask.c view_permits.c view_personal.c view_restore.c view_retry.c viewer.c webhook_rows.c webhooks.c
           erasure_list.c erasure_report.c erasure_rows.c erasure_site.c erasure_step.c erasure_topics.c erasure_view.c erasures.c
+          record_search.c record_search_code.c
           copied.c copied_check.c site_copy.c site_export.c site_journal.c site_page.c site_rows.c sites.c
   USES access policy schema sign sasl audit base LIBS sqlite3 libzstd libsodium)

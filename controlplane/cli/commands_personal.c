@@ -1,11 +1,32 @@
 /* Commands that find, export and erase personal data. */
 #include "cli/commands.h"
+#include "cli/erase.h"
 #include "cli/erasure.h"
 #include "cli/personal.h"
 
 static const struct cli_option list_options[] = {
     {"team", 0, "TEAM", "only the topics of this team"},
     {"mode", 0, "MODE", "only mask, label, marked (both of these), none or unstated"},
+    END_OF_OPTIONS,
+};
+
+static const struct cli_option export_options[] = {
+    {"subject", 0, "ID", "the person's ID; - reads it from standard input"},
+    {"topic", 0, "TOPIC", "only this topic and its derived topics; may be repeated"},
+    END_OF_OPTIONS,
+};
+
+static const struct cli_option erase_options[] = {
+    {"subject", 0, "ID", "the person's ID; - reads it from standard input"},
+    {"topic", 0, "TOPIC",
+     "with --subject: only this topic and its derived topics; may be repeated"},
+    {"partition", 0, "N", "with TOPIC: the partition"},
+    {"offsets", 0, "LIST", "with TOPIC: the records, such as 17,40-42"},
+    {"reference", 0, "TEXT", "names the request in reports; required with --subject"},
+    {"accept", 0, "GUARD", "loses-records, and incomplete if the search is; may be repeated"},
+    {"dry-run", 0, NULL, "only show what would be erased"},
+    {"no-wait", 0, NULL, "return as soon as the erasure has begun"},
+    {"timeout", 0, "DURATION", "wait at most this long, and exit with 1 if it is not done"},
     END_OF_OPTIONS,
 };
 
@@ -28,6 +49,25 @@ static const struct cli_command commands[] = {
      "topics that do not say whether they have any. TOPIC may end with *.\n\n"
      "  writ personal list\n"
      "  writ personal list 'shop.*' --mode unstated\n"},
+    {"personal export", "", 0, 0, export_options, true, false, cli_personal_export,
+     "print all records of one person",
+     "It searches the topics whose contract has personal.subject, with their quarantine, retry and "
+     "dead-letter topics, and prints each record as one line of JSON. The caller must be allowed "
+     "to read them and have a Grant with personal: true. What the search did not cover is listed "
+     "on standard error, and makes the command exit with 1. The audit log records the export, but "
+     "not the ID.\n\n"
+     "  writ personal export --subject c-42 > c-42.jsonl\n"},
+    {"erase", "[TOPIC]", 0, 1, erase_options, true, true, cli_erase,
+     "erase the records of a person, or single records",
+     "With --subject, it searches the topics whose contract has personal.subject, with their "
+     "quarantine, retry and dead-letter topics. With TOPIC, it takes the records at the given "
+     "offsets and their copies in retry and dead-letter topics. In a compacted topic, the earlier "
+     "records of their keys go too. The records are removed from every copy that the cluster "
+     "controls, and cannot be brought back. If a policy requires approval, the erasure waits for "
+     "writ change accept. The ID is not recorded, so the reference must not contain it.\n\n"
+     "  writ erase --subject c-42 --dry-run\n"
+     "  writ erase --subject - --reference DSR-17 --accept loses-records\n"
+     "  writ erase shop.orders --partition 0 --offsets 17,40-42 --accept loses-records\n"},
     {"erase status", "[ID]", 0, 1, status_options, true, true, cli_erase_status,
      "show the progress and the report of an erasure",
      "An erasure is done when every node and the standby have confirmed it, and a last search has "

@@ -10,6 +10,6 @@ writ_room(NAME decide PURE
           restoring.c restoring_topic.c same_text.c soft_delete.c sponsors.c subject_plan.c topic.c
           decide_salvage.c restoring_refill.c schema_starts.c plan_rules.c decide_tier.c plan_tiering.c
           decide_link.c link_commands.c link_follow.c plan_link.c restoring_link.c
-          decide_erasure.c erasure_import.c
+          decide_erasure.c decide_personal_read.c erasure_import.c
           decide_site.c site_abandoned.c site_guard.c site_import.c site_import_topic.c
   USES catalogue proof access policy protovalidate schema sign sasl audit base LIBS sqlite3 libzstd libsodium)

@@ -11,6 +11,7 @@
 #include "decide/decide_groups.h"
 #include "decide/decide_level.h"
 #include "decide/decide_link.h"
+#include "decide/decide_personal_read.h"
 #include "decide/decide_recover.h"
 #include "decide/decide_restore.h"
 #include "decide/decide_sessions.h"
@@ -131,6 +132,7 @@ static void decide_kind(struct plan *p)
         [REQUEST_ERASURE_CONFIRM] = decide_erasure_confirm,
         [REQUEST_ERASURE_IMPORT] = decide_erasure_import,
         [REQUEST_ERASURE_FINISH] = decide_erasure_finish,
+        [REQUEST_PERSONAL_READ] = decide_personal_read,
     };
     _Static_assert(sizeof decide / sizeof *decide == REQUEST_KINDS, "a new kind needs a function");
     if (decide[p->r->kind])

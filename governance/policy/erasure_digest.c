@@ -38,3 +38,19 @@ uint32_t erasure_digest_index_hash(const uint8_t digest[ERASURE_DIGEST_BYTES])
 {
     return be32_get(digest);
 }
+
+static bool is_word_at(struct slice text, size_t at)
+{
+    uint8_t c = at < text.n ? text.p[at] : ' ';
+    return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
+}
+
+bool erasure_text_has_id(struct slice text, struct slice id)
+{
+    enum { SHORT_BYTES = 5 };
+    for (size_t at = 0; id.n && at + id.n <= text.n; at++)
+        if (slice_eq_nocase(slice_of(text.p + at, id.n), id) &&
+            (id.n > SHORT_BYTES || (!is_word_at(text, at - 1) && !is_word_at(text, at + id.n))))
+            return true;
+    return false;
+}

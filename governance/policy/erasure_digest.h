@@ -20,4 +20,7 @@ uint32_t erasure_digest_index_hash(const uint8_t digest[ERASURE_DIGEST_BYTES]);
 /* Likewise its correlation_key as an ID from a record's content, by which the ledger finds it. */
 uint64_t erasure_digest_ledger_key(const uint8_t digest[ERASURE_DIGEST_BYTES]);
 
+/* Does the text contain the ID, in any case? A short ID counts only as a word of its own. */
+bool erasure_text_has_id(struct slice text, struct slice id);
+
 #endif

@@ -43,6 +43,7 @@ void admin_set_view(struct admin *a, const struct view *v)
     pthread_mutex_lock(&a->lock);
     const struct view *old = a->view;
     a->view = v;
+    last_search_notice(a, v);
     pthread_mutex_unlock(&a->lock);
     if (old)
         view_unref(old);
@@ -185,12 +186,14 @@ static void answer(struct admin *a, const struct flight *f, struct api_response 
 void flight_finish(struct flight *f, struct api_response *r)
 {
     struct admin *a = f->admin;
+    if (f->on_response)
+        f->on_response(a, r);
     if (f->gather)
         relay_part(f->gather, f->part, r);
     else if (f->to)
         relay_answer(f, r);
-    else if (a->ended)
-        api_response_free(r); /* the client is gone */
+    else if (a->ended || f->on_response)
+        api_response_free(r); /* there is no client */
     else
         answer(a, f, r);
     if (f->result) {
@@ -553,6 +556,7 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
     uv_loop_init(&a->loop);
     inbox_init(&a->inbox, &a->loop, receive, a);
     relay_open(a);
+    last_search_open(a);
     const struct folder *folder = config->folder;
     struct api_config api = {.token_required = true,
                              .node_id = folder->node_id,
@@ -627,6 +631,7 @@ void admin_free(struct admin *a)
     a->ended = true;
     inbox_drain(&a->inbox);
     relay_close(a);
+    last_search_close(a);
     operations_close(a);
     inbox_end(&a->inbox);
     passwords_free(a->passwords);

@@ -5,6 +5,7 @@
 #include "admin/admin.h"
 
 #include "admin/ask.h"
+#include "admin/last_search.h"
 #include "admin/passwords.h"
 #include "admin/proxies.h"
 #include "admin/sock.h"
@@ -49,6 +50,8 @@ struct flight {
     struct link_answer *to;
     struct gather *gather;
     size_t part;
+    /* Of a call that the node makes by itself: receives the response instead. */
+    void (*on_response)(struct admin *a, const struct api_response *r);
     struct caller caller;       /* set once api_call has identified it */
     struct api_attempt attempt; /* what the caller wants to change */
     struct bytes documents;     /* api_attempt_documents, if it has documents */
@@ -95,6 +98,7 @@ struct admin {
     LIST_HEAD(, flight) relaying;
     uint64_t relay_id;
     uv_timer_t relay_timer; /* runs while there are relays */
+    struct last_search last_search;
     uint64_t answers[ADMIN_STATUS_CLASSES], logins_failed;
     struct histogram latency;
 };

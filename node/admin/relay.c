@@ -135,6 +135,7 @@ static void gather_own(struct gather *g, size_t i)
     struct api_call call = {.method = method,
                             .path = part->path,
                             .query = part->query,
+                            .body = part->request,
                             .passed_on = true,
                             .caller = g->flight->caller};
     memcpy(f->correlation_id, g->flight->correlation_id, sizeof f->correlation_id);
@@ -149,6 +150,7 @@ static void gather_other(struct gather *g, size_t i)
     struct api_call call = {.method = method_of(part),
                             .path = part->path,
                             .query = part->query,
+                            .body = part->request,
                             .correlation_id = slice_str(g->flight->correlation_id)};
     struct bytes text = {0};
     api_call_encode(&call, &g->flight->caller, SLICE_NULL, &text);

@@ -10,6 +10,7 @@ struct listed_replica {
     const struct view_topic *topic;
     struct plog_segments log;
     int64_t high_watermark;
+    int64_t end; /* of the log, with the batches that are not stable yet */
     bool leads;
     bool has_tiered; /* only the tier has the records below log.start */
 };

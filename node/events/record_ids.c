@@ -130,6 +130,11 @@ void record_ids_select_item(struct record_ids *x, const struct view *v, const st
     values_use_topic(&x->values, v, t);
 }
 
+struct values *record_ids_values(struct record_ids *x)
+{
+    return &x->values;
+}
+
 bool record_ids_reads_content(const struct record_ids *x)
 {
     return x->contract != NULL;

@@ -32,6 +32,8 @@ void record_ids_select(struct record_ids *x, const struct view *v, const struct 
 /* The same, as if `index` had only this item, which is borrowed too. `t` must not be NULL. */
 void record_ids_select_item(struct record_ids *x, const struct view *v, const struct view_topic *t,
                             struct slice item);
+/* The decoder, as it was set up for the last record. */
+struct values *record_ids_values(struct record_ids *x);
 /* Can a record of the selected topic have IDs without having headers? */
 bool record_ids_reads_content(const struct record_ids *x);
 /* Whether keys and values are the JSON or text that an HTTP sender gave, whatever their format. */

@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "trace/batch_reader.h"
-#include "trace/run.h"
+#include "trace/copies.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -259,9 +259,10 @@ uint32_t index_backlog_bytes(struct index *x, const struct index_replica *r, siz
 }
 
 /* Returns the uncompressed size of the records. */
-static size_t add_batch(struct index *x, int32_t partition, const struct wire_batch *b,
+static size_t add_batch(struct index *x, const struct index_replica *r, const struct wire_batch *b,
                         uint32_t position)
 {
+    int32_t partition = r->log->id.partition;
     struct wire_record_iter it;
     struct wire_record record;
     const struct record_id *id;
@@ -274,6 +275,11 @@ static size_t add_batch(struct index *x, int32_t partition, const struct wire_ba
              k-- > 0;)
             entries_add(&x->fresh, record_ids_hash(id[k].text, x->seed), position);
         any_undecodable |= undecodable;
+        if (record_ids_lacks_any(x->ids))
+            entries_add(&x->fresh, record_ids_rehash(RECORD_IDS_LACKING, x->seed), position);
+        if (r->topic && view_is_ladder(r->topic))
+            entries_add(&x->fresh, record_ids_rehash(copies_hash_of(r->topic, &record), x->seed),
+                        position);
     }
     if (any_undecodable)
         entries_add(&x->fresh, record_ids_hash(UNDECODABLE_ID, x->seed), position);
@@ -345,7 +351,7 @@ struct index_progress index_extend(struct index *x, const struct index_replica *
         progress.failed = !batch_reader_get(&x->reader, f->done, true, &b);
         if (progress.failed)
             break;
-        work += add_batch(x, r->log->id.partition, &b, f->done);
+        work += add_batch(x, r, &b, f->done);
         progress.read_bytes += b.bytes.n;
         f->last_position = f->done;
         f->last_crc = b.crc;
@@ -428,4 +434,26 @@ enum index_outcome index_scan(struct index *x, const struct index_replica *r, si
         batch_search(&x->reader, x->ids, r->log->id.partition, r->log->start, &b, q);
     }
     return INDEX_COMPLETE;
+}
+
+uint32_t index_positions(struct index *x, const struct index_replica *r, size_t i,
+                         const struct entries *hashes, struct entries *out)
+{
+    struct file *f = file_open(x, r, i);
+    out->n = 0;
+    for (uint32_t k = 0; k < f->runs_n; k++) {
+        size_t before = out->n;
+        for (size_t h = 0; h < hashes->n; h++) {
+            uint32_t hash = record_ids_rehash((uint32_t)(hashes->item[h] >> 32), x->seed);
+            if (!run_find(x->disk, x->path, &f->run[k], hash, &x->scratch, &x->stored)) {
+                drop_runs(f, k);
+                out->n = before;
+                break;
+            }
+            for (size_t e = 0; e < x->stored.n; e++)
+                entries_add(out, (uint32_t)x->stored.item[e], 0);
+        }
+    }
+    entries_sort(out);
+    return f->done;
 }

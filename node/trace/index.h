@@ -6,6 +6,7 @@
 
 #include "log/segment_list.h"
 #include "trace/batch_search.h"
+#include "trace/run.h"
 
 #define INDEX_DIRECTORY "ids"
 
@@ -52,5 +53,11 @@ enum index_outcome index_look_up(struct index *x, const struct index_replica *r,
                                  const struct index_search *q);
 enum index_outcome index_scan(struct index *x, const struct index_replica *r, size_t i,
                               const struct index_search *q);
+
+/* For a search that reads the batches itself. `hashes` has erasure_index_hash values in the upper
+ * halves. Replaces *out with the positions of the batches that may have one, sorted and likewise in
+ * the upper halves. Returns the position from which the segment is not indexed. */
+uint32_t index_positions(struct index *x, const struct index_replica *r, size_t i,
+                         const struct entries *hashes, struct entries *out);
 
 #endif

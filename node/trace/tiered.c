@@ -3,6 +3,7 @@
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "policy/erasure_digest.h"
 #include "tier/find_last.h"
 #include "tier/ids.h"
 #include "tier/piece.h"
@@ -28,17 +29,20 @@ struct slot {
     struct part *part; /* NULL: the slot is free */
     struct tier_entry object;
     int64_t first;           /* the offsets to be searched lie between this and the object's end */
-    struct buf *footer;      /* these three are references */
-    struct buf *bucket;      /* NULL: every batch is read */
+    struct buf *footer;      /* these two are references */
     struct buf *piece;       /* that waits for tiered_examine */
     struct tier_block block; /* of the footer */
-    bool has_index;          /* the bucket has been obtained, or done without */
-    uint32_t hash;
-    uint32_t at; /* the number of the current piece */
+    bool has_index;          /* the buckets have been obtained, or done without */
+    bool reads_all;
+    size_t hashes_done;
+    struct entries positions; /* of the batches to be read, in the upper halves */
+    uint32_t at;              /* the number of the current piece */
 };
 
 struct tiered {
     struct tiered_query query;
+    uint64_t id_hash; /* the only element of `hashes`, unless there is a reader */
+    struct entries hashes;
     struct arena arena;
     struct part **part;
     size_t parts_n, parts_cap;
@@ -54,6 +58,8 @@ struct tiered *tiered_new(const struct tiered_query *query)
 {
     struct tiered *s = MEM_NEW(struct tiered);
     s->query = *query;
+    s->id_hash = (uint64_t)erasure_index_hash(query->id) << 32;
+    s->hashes = (struct entries){.item = &s->id_hash, .n = 1};
     s->ids = record_ids_new();
     arena_init(&s->arena, 0);
     STAILQ_INIT(&s->turns);
@@ -63,7 +69,7 @@ struct tiered *tiered_new(const struct tiered_query *query)
 void tiered_add(struct tiered *s, const struct view_topic *topic, const struct plog_id *id,
                 int64_t below)
 {
-    const struct timeline *t = s->query.timeline;
+    const struct timeline *t = s->query.reader ? &(struct timeline){0} : s->query.timeline;
     struct part *p = arena_alloc(&s->arena, sizeof *p);
     *p = (struct part){.topic = topic,
                        .id = *id,
@@ -83,7 +89,7 @@ void tiered_add(struct tiered *s, const struct view_topic *topic, const struct p
 static void slot_clear(struct slot *slot)
 {
     buf_unref(slot->footer);
-    buf_unref(slot->bucket);
+    mem_free(slot->positions.item);
     buf_unref(slot->piece);
     *slot = (struct slot){0};
 }
@@ -173,28 +179,60 @@ static enum tier_result block_get(struct tiered *s, const struct tiered_host *ho
 static enum tier_result index_get(struct tiered *s, const struct tiered_host *host,
                                   struct slot *slot)
 {
+    const struct entries *hashes = s->query.reader ? s->query.reader->hashes : &s->hashes;
     struct tier_ids_head head;
-    struct tier_entry bucket;
-    if (!tier_ids_open(&slot->block, &head) || head.rules != slot->part->rules)
+    struct tier_entry entry;
+    struct buf *bucket;
+    slot->reads_all =
+        !hashes || !tier_ids_open(&slot->block, &head) || head.rules != slot->part->rules;
+    if (slot->reads_all)
         return TIER_FOUND;
     slot->part->has_undecodable |= head.has_undecodable;
-    slot->hash = record_ids_hash(s->query.id, head.key);
-    if (!tier_ids_bucket(&slot->block, slot->hash, &bucket))
-        return TIER_NONE;
-    return block_get(s, host, slot, &bucket, &slot->bucket) == TIER_WAIT ? TIER_WAIT : TIER_FOUND;
+    for (; slot->hashes_done < hashes->n; slot->hashes_done++) {
+        uint32_t hash =
+            record_ids_rehash((uint32_t)(hashes->item[slot->hashes_done] >> 32), head.key);
+        if (!tier_ids_bucket(&slot->block, hash, &entry))
+            continue;
+        enum tier_result result = block_get(s, host, slot, &entry, &bucket);
+        if (result != TIER_FOUND) {
+            slot->reads_all = result != TIER_WAIT;
+            return slot->reads_all ? TIER_FOUND : TIER_WAIT;
+        }
+        uint32_t position;
+        for (uint64_t least = 0; tier_ids_next(buf_bytes(bucket), hash, least, &position);
+             least = position + UINT64_C(1))
+            entries_add(&slot->positions, position, 0);
+        buf_unref(bucket);
+    }
+    entries_sort(&slot->positions);
+    return slot->positions.n ? TIER_FOUND : TIER_NONE;
+}
+
+static bool wants_offsets(const struct tiered *s, int64_t first, int64_t end)
+{
+    return !s->query.reader || s->query.reader->wants(s->query.reader->arg, first, end);
 }
 
 static bool may_have_id(const struct slot *slot, uint64_t position, uint64_t size_bytes)
 {
-    uint32_t found;
-    return !slot->bucket || (tier_ids_next(buf_bytes(slot->bucket), slot->hash, position, &found) &&
-                             found < position + size_bytes);
+    const struct entries *e = &slot->positions;
+    size_t low = 0, high = e->n;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (e->item[middle] >> 32 < position)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return slot->reads_all || (low < e->n && e->item[low] >> 32 < position + size_bytes);
 }
 
 /* TIER_FOUND: it has a piece to be examined. TIER_NONE: there are no more. */
 static enum tier_result slot_advance(struct tiered *s, const struct tiered_host *host,
                                      struct slot *slot)
 {
+    if (!wants_offsets(s, slot->first, slot->object.end))
+        return TIER_NONE;
     enum tier_result result =
         slot->footer ? TIER_FOUND : block_get(s, host, slot, &slot->object, &slot->footer);
     if (result != TIER_FOUND)
@@ -209,6 +247,7 @@ static enum tier_result slot_advance(struct tiered *s, const struct tiered_host 
         struct tier_entry piece = tier_block_entry(&slot->block, slot->at);
         if (piece.first >= slot->object.end || piece.end <= slot->first ||
             piece.newest_ms < slot->part->cursor.since_ms ||
+            !wants_offsets(s, piece.first, piece.end) ||
             !may_have_id(slot, piece.position, piece.block_bytes))
             continue;
         result = block_get(s, host, slot, &piece, &slot->piece);
@@ -271,6 +310,15 @@ static void found(void *arg, const struct wire_batch *b, const struct wire_recor
         tier_aborted_has(aborted, b->producer_id, item->offset) ? "aborted" : "committed";
 }
 
+static void pass_to_reader(const struct tiered_reader *reader, const struct slot *slot,
+                           const struct wire_batch *b)
+{
+    struct slice aborted = tier_block_section(&slot->block, TIER_SECTION_ABORTED);
+    reader->read(reader->arg, b, slot->first, slot->object.end,
+                 b && (b->attributes & WIRE_BATCH_TRANSACTIONAL) &&
+                     tier_aborted_has(aborted, b->producer_id, b->base_offset));
+}
+
 /* Returns false if it is too late. */
 static bool examine_piece(struct tiered *s, struct slot *slot, bool (*is_late)(void *arg),
                           void *arg)
@@ -292,7 +340,10 @@ static bool examine_piece(struct tiered *s, struct slot *slot, bool (*is_late)(v
             continue;
         if (is_late(arg))
             return false;
-        if (wire_batch_parse(bytes, &batch, NULL) == 0)
+        bool is_parsed = wire_batch_parse(bytes, &batch, NULL) == 0;
+        if (s->query.reader)
+            pass_to_reader(s->query.reader, slot, is_parsed ? &batch : NULL);
+        else if (is_parsed)
             batch_search(&s->reader, s->ids, p->id.partition, slot->first, &batch, &q);
         else
             p->has_undecodable = true;
@@ -315,6 +366,11 @@ void tiered_examine(struct tiered *s, bool (*is_late)(void *arg), void *arg)
 
 /* ---- the end ---- */
 
+bool tiered_has_failed(const struct tiered *s)
+{
+    return s->failures > 0;
+}
+
 static void add_gap(const struct tiered *s, const struct part *p, bool is_stalled)
 {
     struct timeline *t = s->query.timeline;
@@ -335,7 +391,7 @@ static void add_gap(const struct tiered *s, const struct part *p, bool is_stalle
 
 void tiered_end(struct tiered *s, bool is_stalled)
 {
-    for (size_t i = 0; i < s->parts_n; i++)
+    for (size_t i = 0; i < s->parts_n && !s->query.reader; i++)
         add_gap(s, s->part[i], is_stalled);
     for (size_t i = 0; i < TIERED_OBJECTS_AT_ONCE; i++)
         slot_clear(&s->slot[i]);

@@ -5,18 +5,31 @@
 #define TRACE_TIERED_H
 
 #include "tier/find.h"
+#include "trace/run.h"
 #include "trace/timeline.h"
+#include "wire/batch.h"
 
 enum {
     TIERED_OBJECTS_AT_ONCE = 16,
     TIERED_FAILURES_MAX = 8, /* after which no further object is begun */
 };
 
+/* For a search that reads the batches itself. */
+struct tiered_reader {
+    const struct entries *hashes; /* as for index_positions; NULL: it reads every batch */
+    bool (*wants)(void *arg, int64_t first, int64_t end);
+    /* Only the offsets [first, below) count. `b` is NULL if the batch is malformed. */
+    void (*read)(void *arg, const struct wire_batch *b, int64_t first, int64_t below,
+                 bool is_aborted);
+    void *arg;
+};
+
 struct tiered_query {
-    struct slice id;           /* correlation_canonical */
-    const struct view *view;   /* these three are borrowed */
-    struct timeline *timeline; /* has the times, and receives the items and gaps */
-    uint64_t max_bytes;        /* of blocks, after which no further object is begun */
+    struct slice id;                    /* correlation_canonical */
+    const struct view *view;            /* these three are borrowed */
+    struct timeline *timeline;          /* has the times, and receives the items and gaps */
+    uint64_t max_bytes;                 /* of blocks, after which no further object is begun */
+    const struct tiered_reader *reader; /* borrowed; replaces the ID and the timeline */
 };
 
 struct tiered_host {
@@ -38,6 +51,7 @@ enum tiered_state { TIERED_ADVANCED, TIERED_WAITS, TIERED_DONE };
 enum tiered_state tiered_fetch(struct tiered *s, const struct tiered_host *host);
 /* is_late is asked before each batch. Once it has returned true, only tiered_end may follow. */
 void tiered_examine(struct tiered *s, bool (*is_late)(void *arg), void *arg);
+bool tiered_has_failed(const struct tiered *s); /* to obtain a block */
 /* Adds a gap for whatever was not searched, and frees the search. With is_stalled, the store is
  * named as the cause and not the limit. */
 void tiered_end(struct tiered *s, bool is_stalled);

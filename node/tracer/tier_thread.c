@@ -38,6 +38,13 @@ static void fetch(void *arg, struct broker *b)
     task->state = tiered_fetch(task->search, &(struct tiered_host){row_get, block_get, b});
 }
 
+enum tiered_state tier_thread_fetch(struct runtime *rt, struct tiered *search)
+{
+    struct task task = {.search = search, .state = TIERED_WAITS};
+    call_broker(rt, fetch, &task);
+    return task.state;
+}
+
 static bool is_late(void *arg)
 {
     const struct task *task = arg;

@@ -17,6 +17,8 @@ void tier_thread_init(struct tier_thread *t, struct runtime *rt);
 /* Takes the search and a reference to its view, and completes the job. */
 void tier_thread_submit(struct tier_thread *t, struct tracer_job *job, struct tiered *search,
                         const struct view *view);
+/* Calls tiered_fetch on the data thread, from any other thread. */
+enum tiered_state tier_thread_fetch(struct runtime *rt, struct tiered *search);
 void tier_thread_free(struct tier_thread *t); /* ends the searches, and joins it */
 
 #endif

@@ -7,6 +7,7 @@
 #include "catalogue/erasures.h"
 #include "threads/worker.h"
 #include "tracer/erasing.h"
+#include "tracer/finders.h"
 #include "tracer/search.h"
 
 #include <stdatomic.h>
@@ -38,6 +39,7 @@ struct tracer {
     struct erasing erasing;
     /* Only the thread uses the rest. */
     struct search_state state;
+    struct finders finders;
     uint64_t rounds;
     uint64_t log_sum; /* changes when a log grows */
     bool is_busy;     /* a log has grown since the previous round */
@@ -185,15 +187,19 @@ static void *tracer_main(void *arg)
     struct tracer *t = arg;
     int64_t pause_ms = ROUND_MS;
     uint64_t next_ns = thread_clock_ns() + ROUND_MS * UINT64_C(1000000);
-    uint64_t erasing_ns = WORKER_FOREVER;
+    uint64_t erasing_ns = WORKER_FOREVER, finders_ns = WORKER_FOREVER;
     thread_yield_to_others();
     t->saved_ms = thread_steady_ms();
     for (bool stopping = false; !stopping;) {
         struct tracer_job *job = NULL;
-        stopping = !worker_take(&t->worker, next_ns < erasing_ns ? next_ns : erasing_ns, &job,
+        uint64_t due_ns = erasing_ns < finders_ns ? erasing_ns : finders_ns;
+        stopping = !worker_take(&t->worker, next_ns < due_ns ? next_ns : due_ns, &job,
                                 sizeof(struct tracer_job *));
-        if (job)
+        if (job && job->search.p)
+            finders_submit(&t->finders, &t->state, job);
+        else if (job)
             search_run(&t->state, job);
+        finders_ns = finders_work(&t->finders, &t->state);
         if (!stopping && thread_clock_ns() >= next_ns) {
             uint64_t wait_ns = work(t, &pause_ms);
             next_ns = thread_clock_ns() + wait_ns;
@@ -202,6 +208,7 @@ static void *tracer_main(void *arg)
             erasing_ns = erasing_work(&t->erasing, &t->state, &t->config);
         plain_disk_close(&t->state.disk);
     }
+    finders_free(&t->finders);
     if (has_room(t))
         search_state_save_commits(&t->state);
     search_state_free(&t->state);

@@ -39,6 +39,10 @@ struct tracer_job {
     struct json_writer *out;
     struct tracer_place *place; /* result; the caller frees it */
     size_t places_n, places_cap;
+    /* Instead of all the above: an encoded record_search, which goes on after the job. The job
+     * ends within about a second, with an encoded search_report. */
+    struct slice search;
+    struct bytes *report;
     void (*done)(struct tracer_job *job, const struct err *err); /* NULL: success */
     int64_t submitted_ms;
 };

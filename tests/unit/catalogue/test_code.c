@@ -124,6 +124,7 @@ static void fill_topic(struct request *r)
         break;
     case REQUEST_GROUPS_DELETED:
     case REQUEST_GROUP_RESET:
+    case REQUEST_PERSONAL_READ:
     case REQUEST_TRANSACTION_ABORTED:
         r->name = SLICE_LIT("Group/g");
         r->audit.value = settings;

@@ -1,6 +1,7 @@
 set(log ${CMAKE_CURRENT_SOURCE_DIR}/../log)
 writ_test(NAME trace_index SOURCES test_index.c ${log}/clean_model.c ${log}/log_fixture.c USES trace log harness ARGS 40)
 writ_test_run(NAME trace_index_long OF trace_index ARGS 500 TIMEOUT 900 LABELS slow)
+writ_test(NAME trace_finder SOURCES test_finder.c ${log}/clean_model.c ${log}/log_fixture.c USES trace decide log harness)
 writ_test(NAME trace_commits SOURCES test_commits.c ${log}/log_fixture.c USES trace log harness)
 writ_test(NAME trace_tiered SOURCES test_tiered.c USES trace tier)
 writ_test(NAME trace_tier_blocks SOURCES test_tier_blocks.c USES trace tier)

@@ -1,0 +1,138 @@
+#include "admin/internal.h"
+
+#include "base/backoff.h"
+#include "base/check.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "threads/thread.h"
+
+#include <sys/random.h>
+
+enum { LOOK_MS = 500, PAUSE_MAX_MS = 15000, WARN_EVERY_MS = 60000 };
+
+static void look_for_erasures(void *arg);
+
+static void postpone(struct admin *a, struct slice why)
+{
+    struct last_search *s = &a->last_search;
+    uint64_t now = uv_now(&a->loop);
+    s->pause_ms = backoff_next_ms(s->pause_ms, LOOK_MS, PAUSE_MAX_MS);
+    s->again_ms = now + (uint64_t)s->pause_ms;
+    if (s->pause_ms < PAUSE_MAX_MS || (s->warned_ms && now - s->warned_ms < WARN_EVERY_MS))
+        return;
+    s->warned_ms = now;
+    log_event(LOG_WARN, "main", "the last search of an erasure is postponed", LOG_S("why", why));
+}
+
+static void after_request(void *arg)
+{
+    struct admin *a = arg;
+    a->last_search.waiting--;
+    look_for_erasures(a);
+}
+
+static void after_failed_request(void *arg)
+{
+    postpone(arg, SLICE_LIT("the catalogue did not accept its result"));
+    after_request(arg);
+}
+
+/* On the control thread. */
+static void on_extended(void *arg, struct result *result)
+{
+    admin_call(arg, result->code || !result->changed ? after_failed_request : after_request, arg);
+    result_free(result);
+    mem_free(result);
+}
+
+static void submit_extensions(struct admin *a, struct slice rest)
+{
+    for (struct request *r; (r = last_search_next_request(&rest));) {
+        r->principal = SLICE_LIT("controller");
+        r->now_ms = thread_time_ms();
+        a->last_search.waiting++;
+        control_ask(a->control, r, on_extended, a);
+    }
+}
+
+static void on_last_search(struct admin *a, const struct api_response *r)
+{
+    struct last_search *s = &a->last_search;
+    s->waiting--;
+    if (a->ended || a->stopping)
+        return;
+    if (r->status != 202)
+        bytes_free(&s->body);
+    if (r->status == 200) {
+        s->pause_ms = 0;
+        submit_extensions(a, bytes_slice(&r->body));
+    } else if (r->status != 202) {
+        struct slice code, detail;
+        struct arena arena;
+        arena_init(&arena, 0);
+        (void)api_problem_read(r, &arena, &code, &detail);
+        postpone(a, detail);
+        arena_free(&arena);
+    }
+}
+
+static void call_nodes(struct admin *a)
+{
+    struct api_call call = {.method = SLICE_LIT("POST"),
+                            .path = SLICE_LIT(LAST_SEARCH_PATH),
+                            .body = bytes_slice(&a->last_search.body),
+                            .passed_on = true};
+    struct flight *f = flight_new(a, call.method, call.path);
+    (void)caller_enter(&call.caller, CALLER_SOCKET, SLICE_LIT("admin"));
+    flight_correlate(f, SLICE_NULL);
+    f->on_response = on_last_search;
+    a->last_search.waiting++;
+    flight_begin(f, &call);
+}
+
+static void on_look(uv_timer_t *timer)
+{
+    look_for_erasures(timer->data);
+}
+
+static void look_for_erasures(void *arg)
+{
+    struct admin *a = arg;
+    struct last_search *s = &a->last_search;
+    uint8_t random[16];
+    if (a->stopping || a->ended)
+        return;
+    const struct view *v = admin_view(a);
+    bool is_pending = view_pending_erasure(v, 0) != NULL;
+    if (!is_pending)
+        uv_timer_stop(&s->timer);
+    else if (!uv_is_active((uv_handle_t *)&s->timer))
+        uv_timer_start(&s->timer, on_look, LOOK_MS, LOOK_MS);
+    if (!is_pending || relay_controller(a) != a->config.folder->node_id) {
+        bytes_free(&s->body);
+    } else if (!s->waiting && uv_now(&a->loop) >= s->again_ms) {
+        ssize_t got = getrandom(random, sizeof random, 0);
+        ASSERT(got == sizeof random);
+        if (s->body.n || last_search_plan(v, thread_time_ms(), random, &s->memory, &s->body))
+            call_nodes(a);
+    }
+    view_unref(v);
+}
+
+void last_search_open(struct admin *a)
+{
+    uv_timer_init(&a->loop, &a->last_search.timer);
+    a->last_search.timer.data = a;
+}
+
+void last_search_notice(struct admin *a, const struct view *v)
+{
+    if (v && view_pending_erasure(v, 0))
+        admin_call(a, look_for_erasures, a);
+}
+
+void last_search_close(struct admin *a)
+{
+    bytes_free(&a->last_search.body);
+    uv_close((uv_handle_t *)&a->last_search.timer, NULL);
+}

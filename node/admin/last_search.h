@@ -1,0 +1,26 @@
+/* Runs the last search of erasures while this node is the controller (api/last_search.h). It keeps
+ * nothing that another controller would need. Internal to the API thread. */
+#ifndef ADMIN_LAST_SEARCH_H
+#define ADMIN_LAST_SEARCH_H
+
+#include "api/last_search.h"
+
+#include <uv.h>
+
+struct admin;
+
+struct last_search {
+    uv_timer_t timer; /* runs while an erasure is pending */
+    struct last_search_memory memory;
+    struct bytes body; /* of the search in progress; empty: there is none */
+    size_t waiting;    /* its call, or the requests that came of it */
+    uint64_t again_ms, warned_ms;
+    int64_t pause_ms;
+};
+
+void last_search_open(struct admin *a);
+/* From any thread, for each new view. */
+void last_search_notice(struct admin *a, const struct view *v);
+void last_search_close(struct admin *a);
+
+#endif

@@ -1,0 +1,410 @@
+#include "trace/matcher.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "base/minmax.h"
+#include "events/record_subject.h"
+#include "policy/index.h"
+#include "policy/quarantine.h"
+#include "trace/batch_reader.h"
+#include "trace/copies.h"
+#include "trace/record_text.h"
+
+#include <stdlib.h>
+
+enum {
+    HASHES_MAX = 1 << 16,
+    UNREADABLE_RANGES_MAX = 1 << 18, /* further ones are not counted */
+    /* A consumer may have read a record just before its erasure, and hand it back so much later. */
+    LATE_COPY_MS = 5 * 60 * 1000,
+};
+
+/* What one query wants of the partition. */
+struct term {
+    const struct search_place *place;
+    struct search_finding *found;
+    const struct view_erasure *erasure; /* of a last search */
+    /* For SEARCH_COPIES, the originals: their offsets for each partition, and their contents. */
+    struct search_ranges *origins;
+    struct search_finding contents;
+    struct map keys; /* key -> the highest offset that was found with it */
+    bool names;      /* the current record names its person */
+};
+
+struct matcher {
+    const struct view *view;
+    const struct view_topic *topic, *origin;
+    int32_t partition;
+    struct slice item; /* personal.subject; empty: no query needs it */
+    struct term *term;
+    size_t terms_n;
+    struct subject_set digests;
+    struct entries hashes;
+    bool reads_all, is_reading_keys;
+    int64_t keys_below;
+    size_t texts_bytes, texts_room_bytes;
+    int64_t texts_below;
+    struct arena arena;
+    struct record_ids *ids;
+    struct record_subjects subjects;
+    struct batch_reader reader;
+};
+
+/* ---- preparing ---- */
+
+static void add_hash(struct matcher *m, uint32_t hash)
+{
+    m->reads_all |= m->hashes.n == HASHES_MAX;
+    if (!m->reads_all)
+        entries_add(&m->hashes, hash, 0);
+}
+
+static void add_origins(struct matcher *m, struct term *t, int32_t partition,
+                        const struct erased_range *range, size_t n)
+{
+    for (size_t i = 0; i < n && partition < m->origin->partitions_n; i++)
+        search_ranges_add(&t->origins[partition],
+                          (struct erased_range){.first = range[i].first, .last = range[i].last});
+}
+
+static void hash_origins(struct matcher *m, struct search_ranges *origins, int32_t partition)
+{
+    int64_t block = 0;
+    search_ranges_sort(origins);
+    for (size_t i = 0; i < origins->n; i++)
+        for (block = max_i64(block, origins->item[i].first / COPIES_BLOCK_OFFSETS);
+             block <= origins->item[i].last / COPIES_BLOCK_OFFSETS && !m->reads_all; block++)
+            add_hash(m, copies_hash_of_origin(
+                            (struct copy_origin){partition, block * COPIES_BLOCK_OFFSETS}));
+}
+
+static void prepare_copies(struct matcher *m, struct term *t, const struct record_search *s)
+{
+    const struct erasure_topic *erased =
+        t->erasure ? erasure_topic_by_id(t->erasure, &m->origin->id) : NULL;
+    t->origins = mem_zalloc((size_t)m->origin->partitions_n, sizeof *t->origins);
+    for (size_t i = 0; erased && i < erased->partitions_n; i++)
+        add_origins(m, t, erased->partition[i].partition, erased->partition[i].range,
+                    erased->partition[i].range_n);
+    for (size_t i = 0; !t->erasure && i < s->places_n; i++) {
+        const struct search_place *p = &s->place[i];
+        if (p->query != t->place->query || memcmp(&p->topic, &m->origin->id, sizeof p->topic) != 0)
+            continue;
+        add_origins(m, t, p->partition, p->found.ranges.item, p->found.ranges.n);
+        for (size_t k = 0; k < p->found.contents_n; k++) {
+            search_finding_add_content(&t->contents, p->found.content[k]);
+            add_hash(m, copies_hash_of_content(p->found.content[k]));
+        }
+    }
+    search_finding_sort(&t->contents);
+    for (int32_t i = 0; i < m->origin->partitions_n; i++)
+        hash_origins(m, &t->origins[i], i);
+}
+
+static void prepare_term(struct matcher *m, const struct record_search *s, size_t i)
+{
+    struct term *t = &m->term[i];
+    const struct search_query *q = &s->query[t->place->query];
+    struct slice item = record_subject_item(m->view, m->topic);
+    map_init(&t->keys, hash_bytes(slice_of(s->key, sizeof s->key), 0));
+    t->erasure = q->erasure ? view_erasure_by_id(m->view, q->erasure) : NULL;
+    m->reads_all |= (t->place->wants & SEARCH_OFFSETS) != 0;
+    if ((t->place->wants & SEARCH_COPIES) && view_is_ladder(m->topic))
+        prepare_copies(m, t, s);
+    if (!(t->place->wants & SEARCH_SUBJECT) || !q->has_digest || !item.n)
+        return;
+    m->item = item;
+    subject_set_add(&m->digests, q->salt, q->digest, i);
+    add_hash(m, erasure_digest_index_hash(q->digest));
+    if (t->place->wants & SEARCH_UNREADABLE)
+        add_hash(m, RECORD_IDS_LACKING);
+}
+
+struct matcher *matcher_new(const struct record_search *s, size_t first, size_t n,
+                            const struct view *v, struct search_reported *found)
+{
+    struct matcher *m = MEM_NEW(struct matcher);
+    m->view = v;
+    m->topic = view_topic_by_id(v, &s->place[first].topic);
+    ASSERT(m->topic && n > 0);
+    m->origin = record_ids_origin(v, m->topic);
+    m->partition = s->place[first].partition;
+    m->term = mem_zalloc(n, sizeof *m->term);
+    m->terms_n = n;
+    m->texts_room_bytes = SIZE_MAX;
+    m->texts_below = INT64_MAX;
+    arena_init(&m->arena, 0);
+    for (size_t i = 0; i < n; i++) {
+        m->term[i] = (struct term){.place = &s->place[first + i], .found = &found[i].found};
+        prepare_term(m, s, i);
+    }
+    entries_sort(&m->hashes);
+    if (m->item.n) {
+        m->ids = record_ids_new();
+        record_ids_select_item(m->ids, v, m->topic, m->item);
+    }
+    return m;
+}
+
+void matcher_free(struct matcher *m)
+{
+    if (!m)
+        return;
+    for (struct term *t = m->term; t < m->term + m->terms_n; t++) {
+        for (int32_t i = 0; t->origins && i < m->origin->partitions_n; i++)
+            search_ranges_free(&t->origins[i]);
+        mem_free(t->origins);
+        search_finding_free(&t->contents);
+        map_free(&t->keys);
+    }
+    mem_free(m->term);
+    subject_set_free(&m->digests);
+    mem_free(m->hashes.item);
+    arena_free(&m->arena);
+    record_ids_free(m->ids);
+    record_subjects_free(&m->subjects);
+    batch_reader_free(&m->reader);
+    mem_free(m);
+}
+
+/* ---- what must be read ---- */
+
+bool matcher_wants(const struct matcher *m, int64_t first, int64_t end)
+{
+    if (m->is_reading_keys)
+        return first < m->keys_below;
+    for (const struct term *t = m->term; t < m->term + m->terms_n; t++) {
+        const struct search_place *p = t->place;
+        if (p->wants & SEARCH_OFFSETS
+                ? search_ranges_overlap(&p->asked, first, end - 1)
+                : (m->reads_all || m->hashes.n) && end > p->from && first < m->texts_below)
+            return true;
+    }
+    return false;
+}
+
+const struct entries *matcher_hashes(const struct matcher *m)
+{
+    return m->reads_all || m->is_reading_keys ? NULL : &m->hashes;
+}
+
+/* ---- one record ---- */
+
+struct candidate {
+    const struct matcher_batch *in;
+    struct wire_record record;
+    struct erased_range at;
+    const char *transaction; /* NULL: it has not been asked for */
+};
+
+static const char *transaction_of(struct candidate *c)
+{
+    if (!c->transaction && (c->in->batch->attributes & WIRE_BATCH_TRANSACTIONAL))
+        c->transaction = c->in->transaction(c->in->arg, c->in->batch);
+    return c->transaction;
+}
+
+static int compare_contents(const void *left, const void *right)
+{
+    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
+    return (a > b) - (a < b);
+}
+
+static bool is_copy(const struct matcher *m, const struct term *t, const struct candidate *c)
+{
+    struct copy_origin of = copies_origin(m->topic, &c->record);
+    if (of.offset >= 0)
+        return of.partition < m->origin->partitions_n &&
+               search_ranges_overlap(&t->origins[of.partition], of.offset, of.offset);
+    uint64_t content = t->contents.contents_n ? copies_content(&c->record) : 0;
+    return t->contents.contents_n && bsearch(&content, t->contents.content, t->contents.contents_n,
+                                             sizeof content, compare_contents);
+}
+
+/* For a record of the person that arrived after the erasure began: does it stem from an earlier
+ * one? Where nothing tells, it is taken to do so for a limited time. */
+static bool is_late_copy(const struct matcher *m, const struct term *t, const struct candidate *c)
+{
+    bool is_recent = c->at.min_timestamp <= t->erasure->created_ms + LATE_COPY_MS;
+    if (!view_is_ladder(m->topic))
+        return is_recent && c->in->batch->producer_id >= QUARANTINE_PRODUCER_ID &&
+               view_quarantine(m->view, m->topic);
+    struct copy_origin of = copies_origin(m->topic, &c->record);
+    if (of.offset < 0)
+        return is_recent;
+    const struct erasure_partition *p =
+        erasure_partition_of(erasure_topic_by_id(t->erasure, &m->origin->id), of.partition);
+    return p && of.offset < p->end;
+}
+
+static bool is_wanted(const struct matcher *m, const struct term *t, const struct candidate *c)
+{
+    const struct search_place *p = t->place;
+    int64_t offset = c->at.first;
+    if (m->is_reading_keys) {
+        const int64_t *last = c->record.key.p ? map_get(&t->keys, c->record.key) : NULL;
+        return last && offset < *last;
+    }
+    if (p->wants & SEARCH_OFFSETS)
+        return search_ranges_overlap(&p->asked, offset, offset);
+    if (t->names && offset >= p->from &&
+        (offset < p->below || (t->erasure && is_late_copy(m, t, c))))
+        return true;
+    return t->origins && is_copy(m, t, c);
+}
+
+/* An aborted record supersedes nothing, so the value before it is still the key's own. */
+static void note_key(struct matcher *m, struct term *t, struct candidate *c)
+{
+    if (!c->record.key.p || (transaction_of(c) && strcmp(c->transaction, "aborted") == 0))
+        return;
+    int64_t *last = map_get(&t->keys, c->record.key);
+    if (!last) {
+        last = arena_zalloc(&m->arena, 1, sizeof *last);
+        map_put(&t->keys, c->record.key, last);
+    }
+    *last = max_i64(*last, c->at.first);
+    m->keys_below = max_i64(m->keys_below, c->at.first);
+}
+
+static void trim_texts(struct matcher *m, struct search_finding *f)
+{
+    size_t kept = 0;
+    search_finding_sort(f);
+    m->texts_bytes = 0;
+    while (kept < f->texts_n &&
+           (!kept || m->texts_bytes + f->text[kept].json.n <= m->texts_room_bytes))
+        m->texts_bytes += f->text[kept++].json.n;
+    if (kept < f->texts_n)
+        m->texts_below = f->text[kept].offset;
+    while (f->texts_n > kept)
+        bytes_free(&f->text[--f->texts_n].json);
+}
+
+static void add_text(struct matcher *m, struct search_finding *f, struct candidate *c)
+{
+    struct search_text text = {.offset = c->at.first};
+    if (text.offset >= m->texts_below)
+        return;
+    record_text_write(m->ids,
+                      &(struct record_text){.topic = m->topic,
+                                            .partition = m->partition,
+                                            .offset = text.offset,
+                                            .time_ms = c->at.min_timestamp,
+                                            .record = &c->record,
+                                            .transaction = transaction_of(c)},
+                      &text.json);
+    MEM_ROOM(f->text, f->texts_n, f->texts_cap, 16);
+    f->text[f->texts_n++] = text;
+    m->texts_bytes += text.json.n;
+    if (m->texts_bytes > m->texts_room_bytes)
+        trim_texts(m, f);
+}
+
+/* Records with the same key have the same subject if that is part of the key. */
+static bool needs_keys(const struct matcher *m, const struct term *t)
+{
+    struct slice detail;
+    return (t->place->wants & SEARCH_KEYS) && m->topic->compaction.on &&
+           !(t->names && index_item_parse(m->item, &detail) == INDEX_KEY);
+}
+
+static void take(struct matcher *m, struct term *t, struct candidate *c)
+{
+    if ((t->place->wants & SEARCH_TEXTS) && m->ids) {
+        add_text(m, t->found, c);
+        return;
+    }
+    search_ranges_add(&t->found->ranges, c->at);
+    if ((t->place->wants & SEARCH_CONTENTS) && t->found->contents_n < SEARCH_CONTENTS_MAX)
+        search_finding_add_content(t->found, copies_content(&c->record));
+    if (!m->is_reading_keys && needs_keys(m, t))
+        note_key(m, t, c);
+}
+
+static void note_unreadable(struct term *t, const struct candidate *c)
+{
+    if ((t->place->wants & SEARCH_UNREADABLE) && !t->names && c->at.first >= t->place->from &&
+        t->found->unreadable.n < UNREADABLE_RANGES_MAX)
+        search_ranges_add(&t->found->unreadable,
+                          (struct erased_range){.first = c->at.first, .last = c->at.first});
+}
+
+/* Sets `names` of the terms. Returns whether any has it. */
+static bool read_subjects(struct matcher *m, const struct candidate *c)
+{
+    struct record_subjects *s = &m->subjects;
+    bool any = false;
+    record_subjects_read(m->ids, m->item, m->partition, c->in->batch, &c->record, s);
+    for (size_t i = 0; i < s->n; i++) {
+        const struct subject_digest *d;
+        for (size_t at = 0; (d = subject_set_next(&m->digests, s->id[i], &at));)
+            if (i < s->certain_n)
+                any = m->term[d->tag].names = true;
+            else
+                note_unreadable(&m->term[d->tag], c);
+    }
+    for (size_t i = 0; s->is_unreadable && i < m->terms_n; i++)
+        note_unreadable(&m->term[i], c);
+    return any;
+}
+
+static void read_record(struct matcher *m, struct candidate *c)
+{
+    bool only_subjects = m->item.n && !m->reads_all && !view_is_ladder(m->topic);
+    if (m->item.n && !m->is_reading_keys && !read_subjects(m, c) && only_subjects)
+        return;
+    for (struct term *t = m->term; t < m->term + m->terms_n; t++) {
+        if (is_wanted(m, t, c))
+            take(m, t, c);
+        t->names = false;
+    }
+}
+
+bool matcher_read(struct matcher *m, const struct matcher_batch *b)
+{
+    const struct wire_batch *batch = b->batch;
+    const struct partition_erasures *erased = view_erased(m->topic, m->partition);
+    struct candidate c = {.in = b, .at.leader_epoch = batch->partition_leader_epoch};
+    struct wire_record_iter it;
+    int more;
+    if (batch->records_count <= 0 || (batch->attributes & WIRE_BATCH_CONTROL) ||
+        !matcher_wants(m, batch->base_offset, wire_batch_last_offset(batch) + 1))
+        return true;
+    if (!batch_reader_records(&m->reader, batch, &it))
+        return false;
+    while ((more = wire_record_next(&it, &c.record, NULL)) == 1) {
+        int64_t offset = c.at.first = c.at.last = wire_record_offset(batch, &c.record);
+        c.at.min_timestamp = c.at.max_timestamp = wire_record_visible_time(batch, &c.record);
+        if (offset >= b->first && offset < b->below &&
+            !erasures_contain(erased, offset, c.at.leader_epoch, c.at.min_timestamp))
+            read_record(m, &c);
+    }
+    return more == 0;
+}
+
+/* ---- the end ---- */
+
+bool matcher_begin_keys(struct matcher *m)
+{
+    bool begins = !m->is_reading_keys && m->keys_below > 0;
+    m->is_reading_keys |= begins;
+    return begins;
+}
+
+void matcher_limit_texts(struct matcher *m, size_t room_bytes)
+{
+    m->texts_room_bytes = room_bytes;
+}
+
+int64_t matcher_finish(struct matcher *m)
+{
+    for (struct term *t = m->term; t < m->term + m->terms_n; t++) {
+        struct search_finding *f = t->found;
+        search_finding_sort(f);
+        f->unreadable_records = search_ranges_count(&f->unreadable);
+        if (f->unreadable.n > SEARCH_UNREADABLE_SHOWN)
+            f->unreadable.n = SEARCH_UNREADABLE_SHOWN;
+    }
+    return m->texts_below;
+}

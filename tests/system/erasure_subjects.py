@@ -1,0 +1,260 @@
+"""Finding a person's records: writ erase and its dry run, the last search, and writ personal export."""
+import contextlib
+import json
+import struct
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from approvals import accept, admins, apply, pending, send, set_up, team
+from kafka.record.default_records import DefaultRecordBatchBuilder
+from marker_search import files_with
+from raw_client import PRODUCE, Client, Transactions, produce_request
+from rights import user, writ_as
+from tier_node import TierCluster, TierNode, chosen_store
+
+import node
+
+LOSES = ("--accept", "loses-records")
+OBJECT = {"format": "json", "schema": {"type": "object", "properties": {"total": {"minimum": 0}}}}
+PERSONAL = {"index": ["/order", "/id"], "personal": {"mode": "label", "fields": ["/mail"], "subject": "/id"}}
+
+
+@contextlib.contextmanager
+def shared() -> Iterator[TierNode]:
+    with chosen_store() as store, TierNode(store, "--governance", "on") as n:
+        yield n
+
+
+def write(n: Any, topic: str, *records: Any, partition: int = 0) -> None:
+    """One batch. A record is a value, or a tuple of key, value and headers."""
+    builder = DefaultRecordBatchBuilder(2, 0, False, -1, -1, -1, 1 << 24)
+    for i, record in enumerate(records):
+        key, value, headers = record if isinstance(record, tuple) else (None, record, {})
+        stored = value if value is None or isinstance(value, bytes) else json.dumps(value).encode()
+        builder.append(i, int(time.time() * 1000), key and key.encode(), stored, [(k, v.encode()) for k, v in headers.items()])
+    with Client(n) as client:
+        client.call(PRODUCE, 3, produce_request(None, topic, partition, bytes(builder.build())), -22)
+
+
+def hand_back(n: Any, topic: str, value: Any, origin: str = "") -> None:
+    """As a consumer does. Its first record creates the topic."""
+    n.produce(topic, [json.dumps(value)], "-H", "writ-retry-reason=failed", *(("-H", f"writ-retry-origin={origin}") if origin else ()))
+
+
+def offsets(n: Any, topic: str) -> list[int]:
+    return [int(line) for line in n.kcat("-C", "-t", topic, "-e", "-q", "-f", "%o\n").stdout.split()]
+
+
+def post(n: Any, who: str | None, path: str, **body: Any) -> tuple[int, Any]:
+    for _ in range(200):
+        status, response = send(n, who, "POST", path, body)
+        if status != 202:
+            return status, response
+        body["search"] = response["search"]
+    raise AssertionError(response)
+
+
+def preview(n: Any, *words: str) -> dict[str, str]:
+    """The offsets in each partition, and the reason of each gap."""
+    told = json.loads(n.command("erase", *words, "--dry-run", "-o", "json").stdout)
+    return {**{f"{p['topic']}/{p['partition']}": p["offsets"] for p in told["partitions"]},
+            **{f"{g['topic']}: {g['reason']}": g["offsets"] for g in told["not_covered"]}}
+
+
+def erase(n: Any, subject: str, topic: str, *more: str) -> Any:
+    done = n.command("erase", "--subject", subject, "--topic", topic, "--reference", "DSR-1", *LOSES, "-o", "json", *more)
+    return json.loads(done.stdout)
+
+
+def exported(done: "subprocess.CompletedProcess[str]") -> list[Any]:
+    return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+def test_only_the_subject_matches(n: TierNode) -> None:
+    uuid = "0F8FAD5B-D9CB-469F-A165-70867728950E"
+    n.make_topic("shop.a", 2, value=OBJECT, **PERSONAL)
+    n.make_topic("shop.unmarked", value=OBJECT, index=["/id"])
+    write(n, "shop.unmarked", {"id": 42})
+    write(n, "shop.a", {"id": 42}, {"id": 7, "order": 42}, {"id": "42"}, b'{"id": 42.0}', {"id": "042"}, {"id": 420},
+          (None, {"id": 8}, {"correlation-id": "42"}), {"id": uuid})
+    with Client(n) as client:
+        for name, ends in ("aborted", False), ("committed", True), ("open", None):
+            transactions = Transactions(client, name)
+            transactions.produce("shop.a", b'{"id": 42}', 1)
+            if ends is not None:
+                transactions.end(ends)
+                node.wait(lambda name=name: name in n.command("personal", "export", "--subject", "42", "--topic", "shop.a").stdout)
+        for _ in "scanned", "indexed":
+            assert preview(n, "--subject", "42", "--topic", "shop.a") == {"shop.a/0": "0,2-3", "shop.a/1": "0,2,4"}
+            assert preview(n, "--subject", uuid.lower(), "--topic", "shop.a") == {"shop.a/0": "7"}
+            node.wait(lambda: len(list(Path(n.data).glob("ids/*/*.ids"))) >= 3 and n.metric("writ_index_backlog_bytes") == 0)
+        lines = exported(n.command("personal", "export", "--subject", "-", "--topic", "shop.a", stdin="42\n"))
+        assert [(r["offset"], r["value"]["id"], r.get("transaction")) for r in lines] == [
+            (0, 42, None), (2, "42", None), (3, 42, None), (0, 42, "aborted"), (2, 42, "committed"), (4, 42, "open")]
+        transactions.end()
+    assert "personal.subject" in n.command("erase", "--subject", "42", "--topic", "shop.unmarked", "--dry-run", code=1).stderr
+    assert "6 records" in n.command("erase", "--subject", "42", "--topic", "shop.a", "--reference", "x", code=1).stderr
+    report = erase(n, "42", "shop.a")
+    assert (report["state"], report["records"]) == ("done", 6), report
+    assert offsets(n, "shop.a") == [1, 4, 5, 6, 7] and offsets(n, "shop.unmarked") == [0]
+    assert (erase(n, "42", "shop.a")["id"], preview(n, "--subject", "42", "--topic", "shop.a")) == (report["id"] + 1, {})
+
+
+def test_keys_headers_and_older_schemas(n: TierNode) -> None:
+    def avro(*fields: dict[str, Any]) -> dict[str, Any]:
+        return {"format": "avro", "schema": {"type": "record", "name": "P", "fields": list(fields)}}
+
+    n.make_topic("shop.key", index=["key"], personal={"mode": "label", "fields": ["key"], "subject": "key"})
+    with Client(n) as client:
+        client.produce("shop.key", 0, [(b"43", b"a"), (struct.pack(">q", 43), b"b"), (b"44", b"43"), (b"43", None)])
+    header = "header:correlation-id"
+    n.make_topic("shop.header", index=[header], personal={"mode": "label", "fields": [header], "subject": header})
+    write(n, "shop.header", (None, b"a", {"x-request-id": "43"}), (None, b"b", {"Correlation-Id": "43"}))
+    first = [{"name": "id", "type": "long"}, {"name": "mail", "type": "string"}]
+    marked = {**PERSONAL, "index": ["/id"]}
+    n.make_topic("shop.avro", value=avro(*first), **marked)
+    write(n, "shop.avro", b"\x56\x02a", b"\x58\x02b")
+    n.make_topic("shop.avro", value=avro({"name": "town", "type": "string", "default": ""}, *first), **marked)
+    write(n, "shop.avro", b"\x04xy\x56\x02c", b"\x04xy\x58\x02d")
+    topics = ("--topic", "shop.key", "--topic", "shop.header", "--topic", "shop.avro")
+    wanted = {"shop.key/0": "0-1,3", "shop.header/0": "1", "shop.avro/0": "0,2"}
+    assert preview(n, "--subject", "43", *topics) == wanted
+    apply(n, None, {"kind": "Policy", "name": "kept", "prefix": "shop.avro", "deletion": {"grace": "1h"}})
+    n.command("delete", "topic", "shop.avro", *LOSES)
+    assert preview(n, "--subject", "43", *topics) == wanted
+    lines = exported(n.command("personal", "export", "--subject", "43", "--topic", "shop.avro"))
+    assert [(r["topic_deleted"], r["value"]["mail"]) for r in lines] == [(True, "a"), (True, "c")]
+
+
+def test_earlier_records_of_a_compacted_key(n: TierNode) -> None:
+    n.make_topic("shop.keyed", value=OBJECT, cleanup="compact", **PERSONAL)
+    write(n, "shop.keyed", ("a", {}, {}), ("b", {"id": "other"}, {}), ("k", {"id": "other"}, {}), ("a", {"id": "c-1"}, {}),
+          ("a", {"id": "next"}, {}), ("b", {"id": "other"}, {}))
+    with Client(n) as client:
+        transactions = Transactions(client, "keyed")
+        transactions.produce("shop.keyed", b'{"id": "c-1"}')  # with the key k
+        transactions.end(False)
+    node.wait(lambda: preview(n, "--subject", "c-1", "--topic", "shop.keyed") == {"shop.keyed/0": "0,3,6"})
+    assert preview(n, "shop.keyed", "--partition", "0", "--offsets", "5") == {"shop.keyed/0": "1,5"}
+    assert [r["offset"] for r in exported(n.command("personal", "export", "--subject", "c-1", "--topic", "shop.keyed"))] == [3, 6]
+
+
+def test_offsets_and_their_copies(n: TierNode) -> None:
+    n.make_topic("shop.b", value=OBJECT, retry=["100ms"])
+    write(n, "shop.b", *({"n": i} for i in range(600)))
+    retry, dead = "shop.b.retry-1.g", "shop.b.dead.g"
+    for topic, number, origin in (retry, 17, "shop.b/0/17"), (retry, 18, "shop.b/0/18"), (dead, 541, ""), (dead, 543, ""):
+        hand_back(n, topic, {"n": number}, origin)
+    words = ("shop.b", "--partition", "0", "--offsets")
+    for _ in "scanned", "indexed":
+        assert preview(n, *words, "540-542,17") == {"shop.b/0": "17,540-542", f"{retry}/0": "0", f"{dead}/0": "0"}
+        node.wait(lambda: n.metric("writ_index_backlog_bytes") == 0)
+    n.command("erase", *words, "17,540-542", *LOSES)
+    assert (len(offsets(n, "shop.b")), offsets(n, retry), offsets(n, dead)) == (596, [1], [1])
+    for wrong, why in ("16,17", "no record at 17"), ("599-600", "no offset 600"), ("3-2", "such as"), ("1,", "such as"):
+        assert why in n.command("erase", *words, wrong, *LOSES, code=1).stderr
+    assert "partitions 0 to 0" in n.command("erase", "shop.b", "--partition", "1", "--offsets", "1", *LOSES, code=1).stderr
+    n.command("erase", "shop.b", "--subject", "x", *LOSES, code=2)
+    assert len(offsets(n, "shop.b")) == 596
+
+
+def test_undecodable_records_are_listed(n: TierNode) -> None:
+    n.make_topic("shop.c", value=OBJECT, mode="quarantine", **PERSONAL)
+    for value in {"id": "c-2"}, {"id": "c-2", "total": -1}, b'{"id": "c-2', {"id": "other", "total": -1}:
+        n.produce("shop.c", [value.decode() if isinstance(value, bytes) else json.dumps(value)])
+    wanted = {"shop.c/0": "0", "shop.c.quarantine/0": "0", "shop.c.quarantine: undecodable": "1"}
+    node.wait(lambda: offsets(n, "shop.c.quarantine") == [0, 1, 2])
+    assert preview(n, "--subject", "c-2", "--topic", "shop.c") == wanted
+    done = n.command("personal", "export", "--subject", "c-2", "--topic", "shop.c", code=1)
+    assert len(exported(done)) == 2 and "shop.c.quarantine partition 0" in done.stderr, done.stderr
+    done = n.command("erase", "--subject", "c-2", "--topic", "shop.c", "--reference", "x", *LOSES, code=1)
+    assert "--accept incomplete" in done.stderr and "offsets 1" in done.stderr, done.stderr
+    report = erase(n, "c-2", "shop.c", "--accept", "incomplete")
+    assert [(g["reason"], g["records"]) for g in report["not_covered"]] == [("undecodable", 1)], report
+    assert offsets(n, "shop.c.quarantine") == [1, 2]
+
+
+def test_the_tier_and_pages(n: TierNode) -> None:
+    n.make_tiered("shop.d", 2, value=OBJECT, **PERSONAL)
+    for _ in range(4):
+        for partition in 0, 1:
+            write(n, "shop.d", {"id": "c-3", "mail": "x" * 400000}, {"id": "other"}, partition=partition)
+    n.drain("shop.d")
+    write(n, "shop.d", {"id": "c-3"})
+    assert preview(n, "--subject", "c-3", "--topic", "shop.d") == {"shop.d/0": "0,2,4,6,8", "shop.d/1": "0,2,4,6"}
+    assert preview(n, "shop.d", "--partition", "1", "--offsets", "3-4") == {"shop.d/1": "3-4"}
+    assert post(n, None, "/v1/personal/export", subject="c-3", topics=["shop.d"])[1]["next"]
+    lines = exported(n.command("personal", "export", "--subject", "c-3", "--topic", "shop.d"))
+    assert [(r["partition"], r["offset"]) for r in lines] == [(0, i) for i in range(0, 9, 2)] + [(1, i) for i in range(0, 7, 2)]
+
+
+def test_permissions_approval_and_the_last_search() -> None:
+    person, mail = "c-40417-x", "ada@example.org"
+    masked = {"value": OBJECT, "index": ["/id"], "personal": {"mode": "mask", "fields": ["/id", "/mail"], "subject": "/id"}}
+    with TierNode(None, "--governance", "on") as n:
+        set_up(n, "ada sam sue eve dora", admins("ada"), team("shop", "sam", "sue"), team("hr"),
+               {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.*"], "principals": ["anonymous"]},
+               {"kind": "Policy", "name": "two", "prefix": "shop.", "deletion": {"approval": True}},
+               {"kind": "Grant", "name": "all", "principals": ["anonymous", "eve", "dora"], "role": "consumer", "topics": ["shop.*"], "groups": ["g"]},
+               {"kind": "Grant", "name": "cleared", "principals": ["anonymous", "dora"], "topics": ["shop.*"], "personal": True})
+        apply(n, None, {"kind": "Topic", "name": "shop.a", "team": "shop", "retry": ["100ms"], **masked},
+              {"kind": "Topic", "name": "hr.people", "team": "hr", **masked})
+        write(n, "shop.a", {"id": person, "mail": mail}, {"id": "other"})
+
+        for who, path in ("eve", "/v1/erasures"), ("eve", "/v1/personal/export"), ("sam", "/v1/personal/export"), ("ada", "/v1/personal/export"):
+            assert post(n, who, path, subject=person, **({"dry_run": True} if "erasures" in path else {}))[0] == 403
+        assert post(n, "eve", "/v1/erasures", topic="shop.a", partition=0, offsets="0", dry_run=True)[0] == 403
+        done = writ_as(n, user("dora"), "personal", "export", "--subject", person)
+        assert done.returncode == 1 and [r["value"]["mail"] for r in exported(done)] == [mail] and "other topics" in done.stderr, done
+        token = send(n, "dora", "POST", "/v1/personal/export", {"subject": "other"})[1]["search"]
+        assert send(n, "dora", "POST", "/v1/personal/export", {"subject": person, "search": token})[1]["code"] == "search.invalid"
+        told = post(n, "sam", "/v1/erasures", subject=person, dry_run=True)[1]
+        assert (told["records"], told["needs_approval"], [(g["topic"], g["reason"]) for g in told["not_covered"]]) == (1, True, [("*", "permission")]), told
+        request = {"subject": person, "reference": "DSR-17", "accept": ["loses-records"]}
+        assert post(n, "sam", "/v1/erasures", **request)[1]["code"] == "incomplete"
+        assert post(n, "sam", "/v1/erasures", **{**request, "reference": f"for {person.upper()}"})[1]["code"] == "erasure.reveals-subject"
+        change = pending(post(n, "sam", "/v1/erasures", **request, topics=["shop.a"]))
+
+        retry = "shop.a.retry-1.g"
+        write(n, "shop.a", {"id": person, "mail": mail})
+        hand_back(n, retry, {"id": person, "mail": mail}, "shop.a/0/0")
+        hand_back(n, retry, {"id": "other"}, "shop.a/0/1")
+        shown = json.dumps(send(n, "sue", "GET", f"/v1/changes/{change}")[1])
+        assert "DSR-17" in shown and person not in shown and offsets(n, "shop.a") == [0, 1, 2]
+        assert accept(n, "sam", change) != "done" and accept(n, "sue", change) == "done"
+        report = json.loads(n.command("erase", "status", "1", "--wait", "-o", "json").stdout)
+        assert (report["records"], report["requester"], report["approver"]) == (3, "sam", "sue"), report
+        assert (offsets(n, "shop.a"), offsets(n, retry)) == ([1], [1])
+        actions = [(e["action"], e["principal"]) for e in n.http("GET", "/v1/audit?limit=1000")[1]["items"]]
+        assert ("personal.exported", "dora") in actions and ("personal.searched", "sam") in actions, actions
+        assert files_with(person, n.base) == []
+
+
+def test_a_node_is_down_and_the_controller_changes() -> None:
+    """The erasure cannot end while a node is down. What the person writes meanwhile stays, but late copies go."""
+    with TierCluster(None, "--governance", "on") as c:
+        c.make_topic("shop.a", value=OBJECT, retry=["100ms"], **PERSONAL)
+        c.produce("shop.a", [json.dumps({"id": who}) for who in ("c-4", "other")])
+        retry = "shop.a.retry-1.g"
+        hand_back(c, retry, {"id": "other"}, "shop.a/0/1")
+        absent = c.http("GET", "/v1/cluster")[1]["controller"]
+        c.call("kill", str(absent))
+        node.wait(lambda: c.command("erase", "--subject", "c-4", "--reference", "DSR-2", *LOSES, "--no-wait", code=None).returncode == 0)
+        c.produce("shop.a", [json.dumps({"id": "c-4"})])
+        for origin in 0, 2:
+            hand_back(c, retry, {"id": "c-4"}, f"shop.a/0/{origin}")
+        assert offsets(c, "shop.a") == [1, 2] and c.http("GET", "/v1/erasures/1")[1]["state"] == "removing"
+        second = c.http("GET", "/v1/cluster")[1]["controller"]
+        c.call("start", str(absent), "--wait")
+        c.call("kill", str(second))
+        c.call("start", str(second), "--wait")
+        c.command("erase", "status", "1", "--wait")
+        assert (offsets(c, "shop.a"), offsets(c, retry)) == ([1, 2], [0, 2])
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
