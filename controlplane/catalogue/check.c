@@ -1,5 +1,6 @@
 /* What must hold after every entry; for tests. */
 #include "base/check.h"
+#include "catalogue/erasure_topics.h"
 #include "catalogue/leaf.h"
 #include "catalogue/partition.h"
 #include "catalogue/subject.h"
@@ -143,6 +144,7 @@ static void check_view(struct catalogue *c)
         for (int32_t p = 0; p < t->partitions_n; p++)
             check_partition(v, &t->partition[p]);
         check_rows(c, t);
+        ASSERT(t->erasures == erased_topic(c->view->parts.erasures, &t->id));
     }
     check_load(v);
     for (size_t i = 1; i < v->documents_n; i++)

@@ -14,7 +14,7 @@ if(TARGET writ_schema)
     writ_test(NAME catalogue_${name} SOURCES test_${name}.c cluster.c help.c USES decide catalogue sign base
               LIBS libsodium)
   endforeach()
-  foreach(name site_copy site_roles)
+  foreach(name erasures site_copy site_roles)
     writ_test(NAME catalogue_${name} SOURCES test_${name}.c sites.c history.c cluster.c help.c USES decide catalogue sign base
               LIBS libsodium)
   endforeach()

@@ -1,5 +1,7 @@
 #include "history.h"
 
+#include "catalogue/erasure_report.h"
+#include "catalogue/internal.h"
 #include "catalogue/tokens.h"
 
 #include <stdio.h>
@@ -254,6 +256,52 @@ static struct request *random_secret(struct world *w)
     return r;
 }
 
+struct request *erasure_confirmation(struct world *w, int32_t node, enum erasure_part part)
+{
+    const struct view *v = cat_view(w->a);
+    struct request *r = world_request(w, REQUEST_ERASURE_CONFIRM);
+    r->erasure = (struct request_erasure){.node_id = node,
+                                          .broker_epoch = view_node_by_id(v, node)->broker_epoch,
+                                          .part = part,
+                                          .sequence = view_erasure_sequence(v)};
+    return r;
+}
+
+void dump_erasures(const struct view *v, struct bytes *out)
+{
+    struct json_writer w;
+    json_writer_init(&w, out);
+    json_begin_array(&w);
+    for (size_t i = 0; i < view_erasures_n(v); i++) {
+        json_begin_object(&w);
+        erasure_put_summary(&w, view_erasure_at(v, i));
+        erasure_put_topics(&w, view_erasure_at(v, i));
+        json_end_object(&w);
+    }
+    json_end_array(&w);
+}
+
+/* Begins an erasure or extends one. */
+static struct request *random_erasure(struct world *w)
+{
+    const struct view *v = cat_view(w->a);
+    size_t n = view_erasures_n(v);
+    struct request *r =
+        accepting(world_request(w, n && pick(w, 2) ? REQUEST_ERASURE_EXTEND : REQUEST_ERASE));
+    struct erased_range *range = arena_zalloc(&r->arena, 1, sizeof *range);
+    struct erasure_partition *p = arena_zalloc(&r->arena, 1, sizeof *p);
+    struct erasure_topic *t = arena_zalloc(&r->arena, 1, sizeof *t);
+    range->first = pick(w, 50);
+    range->last = range->first + pick(w, 3);
+    *p = (struct erasure_partition){(int32_t)pick(w, 2), 60, 1, range, pick(w, 4) > 0, 0};
+    *t = (struct erasure_topic){.partition = p, .partitions_n = 1};
+    if (v->topics_all_n)
+        t->id = view_topic_at(v, pick(w, (unsigned)v->topics_all_n))->id;
+    r->erasure = (struct request_erasure){.has_digest = pick(w, 2), .topic = t, .topics_n = 1};
+    r->erasure.id = n ? view_erasure_at(v, pick(w, (unsigned)n))->id : 0;
+    return r;
+}
+
 struct request *any_request(struct world *w)
 {
     struct request *r;
@@ -276,6 +324,8 @@ struct request *any_request(struct world *w)
         r = accepting(world_request(w, REQUEST_ACCESS));
         r->access.enforce = pick(w, 2);
         return r;
+    case 9:
+        return random_erasure(w);
     default:
         return random_request(w);
     }

@@ -1,5 +1,7 @@
 #include "sites.h"
 
+#include "catalogue/erasure_site.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 
@@ -83,6 +85,26 @@ size_t sites_copy(struct world *from, struct world *to)
     return size_bytes;
 }
 
+void sites_exchange_erasures(struct world *primary, struct world *other)
+{
+    for (bool changed = true; changed;) {
+        struct bytes page = {0};
+        erasure_site_write(cat_view(other->a), &page);
+        struct erasure_site told = erasure_site_read(cat_view(primary->a), bytes_slice(&page));
+        struct request *r =
+            world_request(primary, told.list.n ? REQUEST_ERASURE_IMPORT : REQUEST_ERASURE_CONFIRM);
+        r->erasure = (struct request_erasure){
+            .node_id = ERASURE_STANDBY, .sequence = told.sequence, .list = told.list};
+        struct result out = world_do(primary, r);
+        assert_int_equal(out.code, ERR_OK);
+        changed = out.changed && told.list.n;
+        if (changed && site_copies(&cat_view(other->a)->site))
+            (void)sites_copy(primary, other);
+        result_free(&out);
+        bytes_free(&page);
+    }
+}
+
 /* ---- comparing, independently of copied.c ---- */
 
 #define NOT_RETAINED "NOT IN (SELECT topic FROM config WHERE name='~site/retained')"
@@ -131,6 +153,9 @@ static void dump_topic(const struct view_topic *t, struct bytes *out)
         struct partition_history h = view_history(t, i);
         h.n -= history_is_pending(h);
         history_write(h, out);
+        const struct partition_erasures *e = view_erased(t, i);
+        for (int64_t offset = 0; e && offset < 60; offset++)
+            bytes_add_u8(out, erasures_contain(e, offset, 0, 0) ? 'x' : '.');
     }
 }
 
@@ -148,6 +173,8 @@ static void dump(struct catalogue *c, struct bytes *out)
     for (size_t i = 0; i < v->topics_all_n; i++)
         if (!view_topic_at(v, i)->is_retained)
             dump_topic(view_topic_at(v, i), out);
+    bytes_add_u8(out, '\n');
+    dump_erasures(v, out);
     bytes_printf(out, "\n%d %zu %zu %zu", v->access != NULL, v->tokens_n, v->groups_n,
                  view_credentials_n(v));
 }

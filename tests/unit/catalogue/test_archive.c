@@ -166,6 +166,9 @@ static struct bytes contents(struct world *world)
         put_part(&d, i, TABLE_HISTORY, &a, &w);
     }
     json_end_array(&w);
+    const struct view *v = catalogue_view(world->a);
+    dump_erasures(v, &out);
+    view_unref(v);
     arena_free(&a);
     json_free(&d);
     bytes_free(&text);

@@ -80,6 +80,8 @@ static void random_histories_arrive_through_changes_of_roles(void **state)
             }
             leads ^= event < 2;
             copy_while_changing(&site[leads], &site[!leads]);
+            sites_exchange_erasures(&site[leads], &site[!leads]);
+            (void)sites_copy(&site[leads], &site[!leads]);
             change(&site[!leads], 10);
             sites_try(&site[!leads], world_request(&site[!leads], REQUEST_EXPIRE));
             sites_compare(&site[leads], &site[!leads]);
