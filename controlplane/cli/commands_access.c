@@ -6,6 +6,10 @@ static const struct cli_option access_options[] = {
     {"accept", 0, "GUARD", "override the named guard: no-administrator or unchecked-changes"},
     END_OF_OPTIONS,
 };
+static const struct cli_option access_off_options[] = {
+    {"accept", 0, "GUARD", "override the named guard: reveals-data"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option user_remove_options[] = {
     {"accept", 0, "GUARD", "override the named guard: no-administrator"},
     END_OF_OPTIONS,
@@ -80,8 +84,10 @@ static const struct cli_command commands[] = {
      "protocol. If that has happened, the command lists those changes and stops. Pass --accept "
      "unchecked-changes to keep them.\n\n"
      "  writ access preview && writ access on\n"},
-    {"access off", "", 0, 0, NULL, true, true, cli_access_off, "stop enforcing permissions",
-     "If everyone is locked out, run the command with --data on the machine of a node.\n\n"
+    {"access off", "", 0, 0, access_off_options, true, true, cli_access_off,
+     "stop enforcing permissions",
+     "If everyone is locked out, run the command with --data on the machine of a node. "
+     "If a contract masks personal data, it needs --accept reveals-data.\n\n"
      "  writ access off --data /var/lib/writ\n"},
     {"can", "PRINCIPAL OPERATION RESOURCE", 3, 3, can_options, true, true, cli_can,
      "check a permission and show the rule",

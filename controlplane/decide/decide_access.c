@@ -5,6 +5,7 @@
 #include "catalogue/view_permits.h"
 #include "decide/decide_level.h"
 #include "decide/plan_caller.h"
+#include "decide/plan_personal.h"
 
 #include <stdlib.h>
 
@@ -340,6 +341,8 @@ void decide_access(struct plan *p)
     if (p->r->access.enforce) {
         guard(p);
         guard_unchecked(p);
+    } else {
+        personal_check_access_off(p);
     }
     struct row row = meta_row(row_key, p->r->access.enforce, SLICE_LIT(""));
     facts_put(&p->facts, &row, found ? now.rev : 0);

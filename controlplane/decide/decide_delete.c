@@ -5,6 +5,7 @@
 #include "decide/plan_consent.h"
 #include "decide/plan_link.h"
 #include "decide/plan_objects.h"
+#include "decide/plan_personal.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
 #include "decide/plan_rules.h"
@@ -38,6 +39,7 @@ void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bo
     struct slice team = view_topic_team(p->v, t);
     if (team.n)
         plan_owner(p, index, team);
+    personal_check_delete(p, index, t);
     contract_versions_end(p, t);
     plan_tell_webhooks_of(p, t->name);
     link_topic_deleted(p, t);
@@ -109,6 +111,7 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         p->grants_moved = true;
         plan_owner(p, index, d->name);
         check_team_free(p, index, d->name);
+        clearance_check_team(p, &d->document->team, NULL);
         sponsors_note_team(p, &d->document->team, NULL);
         p->strict = true; /* nobody may come to refer to it meanwhile */
         break;
@@ -123,6 +126,7 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         break;
     case DOCUMENT_GRANT:
         p->grants_narrowed = true;
+        clearance_check_grant(p, &d->document->grant, NULL);
         p->grants_moved |= access_makes_administrators(&d->document->grant);
         if (p->r->owner_checked && !consent_owns_grant(p, &d->document->grant))
             consent_refuse_grant(p, index, &d->document->grant);

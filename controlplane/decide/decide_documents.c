@@ -6,6 +6,7 @@
 #include "decide/plan_caller.h"
 #include "decide/plan_link.h"
 #include "decide/plan_objects.h"
+#include "decide/plan_personal.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
 #include "decide/plan_rules.h"
@@ -232,8 +233,10 @@ bool decide_documents(struct plan *p, size_t work)
         if (steps[p->step](p))
             continue;
         p->at = p->step == 1 && p->apply->prune ? view_topic_find(p->v, p->apply->prune_scope) : 0;
-        if (++p->step == STEPS_N)
+        if (++p->step == STEPS_N) {
+            clearance_tell_readers(p);
             return false;
+        }
     }
     return true;
 }

@@ -5,6 +5,7 @@
 #include "decide/decide_adoption.h"
 #include "decide/decide_level.h"
 #include "decide/plan_consent.h"
+#include "decide/plan_personal.h"
 #include "decide/plan_rules.h"
 #include "decide/sponsors.h"
 #include "policy/approval.h"
@@ -50,6 +51,7 @@ void plan_team(struct plan *p, int index, const struct document *d)
     if (!plan_put_document(p, d))
         return;
     sponsors_note_team(p, old ? &old->document->team : NULL, &d->team);
+    clearance_check_team(p, old ? &old->document->team : NULL, &d->team);
     if (!exists)
         consent_tell_new_team(p, d->name);
     p->grants_moved = true; /* the team's grants now apply to other members */
@@ -181,6 +183,7 @@ void plan_grant(struct plan *p, int index, const struct document *d)
         tell_unknown_teams(p, &d->grant);
         p->grants_moved |= may_end_administrator(was, &d->grant);
         p->grants_narrowed |= was || d->grant.deny;
+        clearance_check_grant(p, was, &d->grant);
         consent_ask_grant(p, index, &d->grant, was);
         sponsors_note_grant(p, &d->grant);
     }

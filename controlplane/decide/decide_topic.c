@@ -9,6 +9,7 @@
 #include "decide/plan_compaction.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_link.h"
+#include "decide/plan_personal.h"
 #include "decide/plan_queue.h"
 #include "decide/plan_rules.h"
 #include "decide/plan_tiering.h"
@@ -386,6 +387,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
         adopted(p, old);
     plan_schemas(p, index, d, schema, schema_id, old);
     plan_rules_contract(p, index, rd, old);
+    personal_check_contract(p, index, &d->topic, schema, old);
     if (!old || !old->contract)
         topic_tell_nobody(p, &d->topic);
     if (!old) {

@@ -3,6 +3,7 @@
 #include "catalogue/webhooks.h"
 #include "decide/decide_webhook.h"
 #include "decide/plan_caller.h"
+#include "decide/plan_personal.h"
 #include "decide/plan_queue.h"
 
 /* The caller chooses where the records go, so a deny that applies to the caller counts too. */
@@ -70,6 +71,7 @@ void plan_webhook(struct plan *p, int index, const struct document *d)
         plan_owner(p, index, old->document->webhook.team);
     plan_owner(p, index, w->team);
     check_topic(p, index, w);
+    clearance_check_webhook(p, w);
     if (old && old->document->webhook.ordered && !w->ordered &&
         slice_eq(old->document->webhook.topic, w->topic))
         plan_impact(p, "webhook.ordering", DOCUMENT_WEBHOOK, w->name, -1,

@@ -12,6 +12,7 @@
 #include "decide/restoring.h"
 #include "decide/soft_delete.h"
 #include "decide/subject_plan.h"
+#include "policy/personal.h"
 #include "policy/quarantine.h"
 
 #include <string.h>
@@ -471,6 +472,9 @@ bool restore_topic(struct restoring *x, struct row *r)
     const char *misfit = !why && t.document ? plan_rules_returning(x->p, t.document) : NULL;
     if (misfit)
         t.note = t.note ? arena_printf(&x->p->arena, "%s; %s", t.note, misfit) : misfit;
+    if (!why && t.document && contract_masks(&t.document->topic) && !x->fresh && !x->p->v->access)
+        t.note = arena_printf(&x->p->arena, "%s%sit is not masked until access control is on",
+                              t.note ? t.note : "", t.note ? "; " : "");
     if (t.replicas_wanted)
         t.note = replicas_note(&t);
     restoring_tell(x, kind, t.name, why ? ARCHIVE_FAILED : ARCHIVE_ADDED, why ? why : t.note);

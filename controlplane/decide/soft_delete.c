@@ -15,6 +15,7 @@
 #include "decide/plan_consent.h"
 #include "decide/plan_link.h"
 #include "decide/plan_objects.h"
+#include "decide/plan_personal.h"
 #include "decide/plan_retry.h"
 #include "decide/plan_rules.h"
 #include "decide/plan_waiting.h"
@@ -231,7 +232,7 @@ void decide_undelete(struct plan *p)
                     SLICE_FMT(p->r->name));
         return;
     }
-    if (!object_store_is_not(p, t))
+    if (!object_store_is_not(p, t) || !personal_allows_undelete(p, t))
         return;
     if (t->contract || t->is_retained)
         plan_owner(p, -1, t->contract ? t->contract->team : SLICE_NULL);

@@ -1,0 +1,28 @@
+/* Changes that concern personal data (docs/internals/decide.md). Internal to the module. */
+#ifndef DECIDE_PLAN_PERSONAL_H
+#define DECIDE_PLAN_PERSONAL_H
+
+#include "decide/plan.h"
+
+/* ---- plan_personal.c: marks, and the guard reveals-data ---- */
+
+/* A contract is new or changes. `schema` is its compiled schema, or NULL; so may `old` be. */
+void personal_check_contract(struct plan *p, int index, const struct contract *k,
+                             const struct schema *schema, const struct view_topic *old);
+/* A derived topic must not outlive the contract that masks it. */
+void personal_check_delete(struct plan *p, int index, const struct view_topic *t);
+bool personal_allows_undelete(struct plan *p, const struct view_topic *t); /* else in the result */
+void personal_check_access_off(struct plan *p);
+
+/* ---- plan_clearance.c: who is cleared ---- */
+
+/* If the requester is not an administrator, the change waits for one. */
+void clearance_ask(struct plan *p, enum document_kind kind, struct slice name, const char *what);
+/* `was` is NULL for a new document, and `now` for a deleted one. */
+void clearance_check_grant(struct plan *p, const struct grant *was, const struct grant *now);
+void clearance_check_team(struct plan *p, const struct team *was, const struct team *now);
+void clearance_check_webhook(struct plan *p, const struct webhook *w);
+/* After all documents: names the readers that lose sight of something that becomes masked. */
+void clearance_tell_readers(struct plan *p);
+
+#endif
