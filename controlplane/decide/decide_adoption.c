@@ -229,6 +229,10 @@ void adoption_check_policy(struct plan *p, int index, const struct policy *polic
         plan_impact(p, "contract.idle", DOCUMENT_POLICY, policy->name, -1,
                     "governance is off for this prefix, so no topic is adopted; set governance to "
                     "on or optional");
+    if (policy_resolve(p->policy, p->policies_n, policy->prefix).personal_modes.n > 0)
+        plan_impact(p, "contract.idle", DOCUMENT_POLICY, policy->name, -1,
+                    "personal.modes demands an answer that only a person can give, so no topic "
+                    "with this prefix is adopted automatically; use writ adopt");
     struct contract any = {
         .name = slice_str(arena_printf(&p->arena, "%.*s*", SLICE_FMT(policy->prefix))),
         .mode = slice_eq_str(policy->adopt.mode, "quarantine") ? MODE_QUARANTINE
