@@ -27,6 +27,7 @@ VIEWS = {
     "links": "There are no links",
     "webhooks": "receipts",
     "webhooks?name=receipts": "Send a test",
+    "personal": "Topics that do not say",
     "changes": "payments.captured",
     "changes/edit?topic=sales.orders": "Retention",
     "cluster": "127.0.0.1",

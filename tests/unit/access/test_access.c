@@ -3,6 +3,7 @@
 #include "access/rules.h"
 #include "access/seen.h"
 #include "base/mem.h"
+#include "policy/issuer_groups.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -455,6 +456,58 @@ static void test_seen_keeps_groups(void **state)
     access_seen_free(t);
 }
 
+static bool is_cleared(const struct world *w, struct access_question q, const char *who,
+                       const char *topic)
+{
+    struct access_answer answer;
+    q.principal = slice_str(who);
+    q.name = slice_str(topic);
+    q.rules = w->rules;
+    access_decide_clearance(&q, &answer);
+    return answer.allowed;
+}
+
+static void test_clearance(void **state)
+{
+    (void)state;
+    const struct access_question plain = {0};
+    const struct slice prefix = SLICE_LIT("shop.a*");
+    const struct access_bounds bounds = {ACCESS_ROLE_ADMINISTRATOR, &prefix, 1};
+    const struct access_question token = {.bounds = &bounds};
+    uint8_t digest[ISSUER_GROUP_BYTES];
+    struct world w = {0};
+    add(&w, "{\"kind\":\"Team\",\"name\":\"shop\",\"members\":[\"sam\",\"sue\"]}");
+    add(&w, GRANT "\"a\",\"principals\":[\"sam\"],\"role\":\"administrator\"}");
+    add(&w, GRANT "\"b\",\"principals\":[\"*\"],\"operations\":[\"all\"],\"topics\":[\"*\"],"
+                  "\"cluster\":true}");
+    assert_false(is_cleared(&w, plain, "sam", "shop.a") || is_cleared(&w, token, "sam", "shop.a"));
+    assert_true(is_cleared(&w, (struct access_question){.root = true}, "x", "shop.a"));
+    end(&w);
+
+    add(&w, "{\"kind\":\"Team\",\"name\":\"help\",\"members\":[\"sam\",\"sue\"]}");
+    add(&w, GRANT "\"c\",\"principals\":[\"team:help\"],\"issuer_groups\":[\"dpo\"],"
+                  "\"topics\":[\"shop.*\"],\"personal\":true}");
+    assert_true(is_cleared(&w, plain, "sam", "shop.b") &&
+                is_cleared(&w, plain, "team:help", "shop.b"));
+    assert_false(is_cleared(&w, plain, "sam", "hr.a") || is_cleared(&w, plain, "bob", "shop.a"));
+    assert_false(may(&w, "sam", ACCESS_DESCRIBE, ACCESS_TOPIC, "shop.a"));
+    assert_true(is_cleared(&w, token, "sam", "shop.a") && !is_cleared(&w, token, "sam", "shop.b"));
+    issuer_group_digest(SLICE_LIT("dpo"), digest);
+    assert_true(
+        is_cleared(&w, (struct access_question){.issuer_groups = slice_of(digest, sizeof digest)},
+                   "bob", "shop.a"));
+
+    add(&w, GRANT "\"d\",\"principals\":[\"sue\"],\"topics\":[\"shop.a\"],\"personal\":true,"
+                  "\"effect\":\"deny\"}");
+    assert_true(is_cleared(&w, plain, "sue", "shop.b") && !is_cleared(&w, plain, "sue", "shop.a"));
+    add(&w, GRANT "\"e\",\"principals\":[\"ops\"],\"role\":\"operator\",\"personal\":true,"
+                  "\"hosts\":[\"10.0.0.1\"]}");
+    assert_true(
+        is_cleared(&w, (struct access_question){.host = SLICE_LIT("10.0.0.1")}, "ops", "x"));
+    assert_false(is_cleared(&w, plain, "ops", "x"));
+    end(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -471,6 +524,7 @@ int main(void)
         cmocka_unit_test(test_seen_keeps_groups),
         cmocka_unit_test(test_registry),
         cmocka_unit_test(test_token_for_some),
+        cmocka_unit_test(test_clearance),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

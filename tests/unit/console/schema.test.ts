@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { parseJson, stringifyJson } from "../../../controlplane/console/src/lib/json";
-import { fieldAt, schemaFields } from "../../../controlplane/console/src/lib/schema";
+import { fieldAt, isMarked, schemaFields } from "../../../controlplane/console/src/lib/schema";
 import { toYaml } from "../../../controlplane/console/src/lib/yaml";
 
 function rows(format: string, schema: unknown, type?: string): string[] {
@@ -165,4 +165,15 @@ test("libyaml reads a document back unchanged", () => {
     parseJson(execFileSync("/usr/bin/python3", ["-c", script], { input: toYaml(document) }).toString()),
     document,
   );
+});
+
+test("personal marks cover fields in arrays, and what is inside a marked field", () => {
+  const person = { properties: { phone: {}, kind: {} } };
+  const schema = { properties: { id: {}, home: person, notes: { type: "array" }, contacts: { items: person } } };
+  const { fields } = schemaFields("json", stringifyJson(schema));
+  const marked = (...pointers: string[]) =>
+    fields.filter((field) => isMarked(field, pointers)).map((field) => field.path.join("/"));
+  assert.deepEqual(marked("/contacts/*/phone", "/notes/*"), ["notes", "contacts/*/phone"]);
+  assert.deepEqual(marked("/home"), ["home", "home/phone", "home/kind"]);
+  assert.equal(marked("").length, fields.length);
 });

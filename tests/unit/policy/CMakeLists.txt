@@ -4,3 +4,4 @@ writ_test(NAME policy_judge SOURCES test_judge.c policy_help.c USES policy schem
 writ_test(NAME policy_mapping SOURCES test_mapping.c USES policy base)
 writ_test(NAME policy_destination SOURCES test_destination.c USES policy base)
 writ_test(NAME policy_rule_set SOURCES test_rule_set.c policy_help.c USES policy schema sign base)
+writ_test(NAME policy_personal SOURCES test_personal.c policy_help.c USES policy schema sign base)

@@ -25,6 +25,8 @@ static bool beyond_schema(const struct document_error *e)
                                           "must be a map with kind"};
     if (strncmp(e->pointer, "/once/", 6) == 0 || strstr(e->detail, "once.") != NULL)
         return true; /* its fields hang on one another */
+    if (strncmp(e->pointer, "/personal", 9) == 0 || strstr(e->detail, "list only topics") != NULL)
+        return true; /* likewise */
     for (size_t i = 0; i < sizeof details / sizeof details[0]; i++)
         if (strstr(e->detail, details[i]) != NULL)
             return true;

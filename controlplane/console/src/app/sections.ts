@@ -6,6 +6,7 @@ import { Groups } from "../screens/groups/Groups";
 import { Links } from "../screens/links/Links";
 import { FlowMap } from "../screens/map/FlowMap";
 import { Overview } from "../screens/overview/Overview";
+import { Personal } from "../screens/personal/Personal";
 import { Records } from "../screens/records/Records";
 import { Rejections } from "../screens/rejections/Rejections";
 import { Topics } from "../screens/topics/Topics";
@@ -32,6 +33,7 @@ export const SECTIONS: readonly Section[] = [
   { id: "groups", label: "Groups", icon: "group", screen: Groups, heading: "Operate" },
   { id: "webhooks", label: "Webhooks", icon: "webhook", screen: Webhooks },
   { id: "links", label: "Links", icon: "inbound", screen: Links },
+  { id: "personal", label: "Personal data", icon: "user", screen: Personal },
   { id: "changes", label: "Changes", icon: "changes", screen: Changes },
   { id: "cluster", label: "Cluster", icon: "cluster", screen: Cluster },
 ];

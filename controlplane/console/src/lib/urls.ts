@@ -34,6 +34,7 @@ export const urls = {
   group: (name: string) => view("groups")({ name }),
   webhooks: view("webhooks"),
   links: view("links"),
+  personal: view("personal"),
   changes: view("changes"),
   cluster: view("cluster"),
 };

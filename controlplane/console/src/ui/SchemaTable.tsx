@@ -1,5 +1,5 @@
 import { useMemo } from "react";
-import { fieldAt, schemaFields, type Field } from "../lib/schema";
+import { fieldAt, isMarked, schemaFields, type Field } from "../lib/schema";
 import { Badge } from "./Layout";
 import { Empty, Notice } from "./States";
 import { Table, type Column } from "./Table";
@@ -12,9 +12,11 @@ interface SchemaTableProps {
   type?: string;
   /** A JSON Pointer into a value. Its field is marked as the place of a rejection. */
   marked?: string;
+  /** JSON Pointers to the fields that have personal data. */
+  personal?: readonly string[];
 }
 
-export function SchemaTable({ format, schema, type, marked }: SchemaTableProps) {
+export function SchemaTable({ format, schema, type, marked, personal = [] }: SchemaTableProps) {
   const { fields, truncated } = useMemo(() => schemaFields(format, schema, type), [format, schema, type]);
   const rejected = marked ? fieldAt(fields, marked) : undefined;
   const columns: Column<Field>[] = [
@@ -25,6 +27,11 @@ export function SchemaTable({ format, schema, type, marked }: SchemaTableProps) 
         <div className="schema-field" style={{ marginLeft: field.depth * 18 }} data-nested={field.depth > 0}>
           <Text mono>{field.name}</Text>
           {field.required && <small className="muted">required</small>}
+          {isMarked(field, personal) && (
+            <Badge tone="warning" icon="user">
+              personal
+            </Badge>
+          )}
           {field === rejected && (
             <Badge tone="bad" icon="rejection">
               rejected here

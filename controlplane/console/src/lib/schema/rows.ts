@@ -50,13 +50,28 @@ export function pointerSegments(pointer: string): string[] {
     .map((segment) => segment.replace(/~1/g, "/").replace(/~0/g, "~"));
 }
 
+// Protobuf's JSON mapping writes on_hand as onHand.
+function matches(name: string, segment?: string): boolean {
+  return (
+    segment !== undefined &&
+    (name === ANY || name === segment || name.replace(/_(.)/g, (_, next: string) => next.toUpperCase()) === segment)
+  );
+}
+
+/** Is the field at or inside one of these JSON Pointers, in which a step may be `*`? */
+export function isMarked({ path }: Field, pointers: readonly string[]): boolean {
+  return pointers.map(pointerSegments).some((segments) =>
+    segments.every((segment, i) => {
+      const name = path[i];
+      // The items of an array of scalars have no row of their own.
+      return segment === ANY || (name !== undefined && matches(name, segment));
+    }),
+  );
+}
+
 /** The innermost field that contains the place that a JSON Pointer names in a value. */
 export function fieldAt(fields: readonly Field[], pointer: string): Field | undefined {
   const segments = pointerSegments(pointer);
-  // Protobuf's JSON mapping writes on_hand as onHand.
-  const matches = (name: string, segment?: string) =>
-    segment !== undefined &&
-    (name === ANY || name === segment || name.replace(/_(.)/g, (_, next: string) => next.toUpperCase()) === segment);
   return fields
     .filter((field) => field.path.length && field.path.every((name, i) => matches(name, segments[i])))
     .sort((a, b) => b.path.length - a.path.length)[0];

@@ -3,11 +3,11 @@ import { useLoad } from "../../app/hooks";
 import { readBinary, toHex } from "../../lib/binary";
 import { hexDump, textToBase64 } from "../../lib/hex";
 import { topicPath, urls, withQuery } from "../../lib/urls";
-import { Code, CopyButton, LongCode, Facts, LinkButton, Loaded, Notice, Segmented, Text, Time } from "../../ui";
+import { Badge, Code, CopyButton, LongCode, Facts, LinkButton, Loaded, Notice, Segmented, Text, Time } from "../../ui";
 import { ActionButton } from "../shared/ActionButton";
 import { Signer } from "../shared/Names";
 import type { StoredRecord } from "../shared/types";
-import { partText, quarantinedFrom, traceId } from "./record";
+import { isMasked, MASKED_NOTE, partText, quarantinedFrom, traceId } from "./record";
 import { readPage } from "./useRecords";
 
 /** Reads one record. The data is null if retention or compaction has removed it. */
@@ -96,6 +96,17 @@ function StoredKey({ record, form }: { record: StoredRecord; form: string }) {
   );
 }
 
+/** A mask removes the signature, so "unsigned" would mislead. */
+export function RecordSigner({ record }: { record: StoredRecord }) {
+  return isMasked(record) ? (
+    <Badge tone="warning" icon="lock" title={MASKED_NOTE}>
+      masked
+    </Badge>
+  ) : (
+    <Signer kid={record.signed_by} state={record.signature} />
+  );
+}
+
 export function RecordDetail({ record, onResend }: { record: StoredRecord; onResend?: () => void }) {
   const { topic, partition, offset, headers } = record;
   const [form, setForm] = useState("auto");
@@ -104,6 +115,7 @@ export function RecordDetail({ record, onResend }: { record: StoredRecord; onRes
     <div className="columns">
       <Value record={record} />
       <div className="stack">
+        {isMasked(record) && <Notice>{MASKED_NOTE}</Notice>}
         {record.key_warning && <Notice tone="warning">Key {record.key_warning}.</Notice>}
         {record.value_warning && <Notice tone="warning">Value {record.value_warning}.</Notice>}
         <div className="row">
@@ -112,7 +124,7 @@ export function RecordDetail({ record, onResend }: { record: StoredRecord; onRes
               Trace
             </LinkButton>
           )}
-          {onResend && (
+          {onResend && !isMasked(record) && (
             <ActionButton
               need={["topic.send", quarantinedFrom(record) ?? topic]}
               small
@@ -146,7 +158,7 @@ export function RecordDetail({ record, onResend }: { record: StoredRecord; onRes
                 <StoredKey record={record} form={form} />
               ),
             ],
-            ["Signer", <Signer kid={record.signed_by} state={record.signature} />],
+            ["Signer", <RecordSigner record={record} />],
           ]}
         />
         <span className="label">{headers.length ? "Headers" : "No headers"}</span>

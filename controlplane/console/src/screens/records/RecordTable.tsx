@@ -4,10 +4,10 @@ import { readBinary } from "../../lib/binary";
 import { localTime, zoneName } from "../../lib/format";
 import { visible } from "../../lib/text";
 import { Badge, Highlighted, Table, Text, type Column } from "../../ui";
-import { Expander, Signer } from "../shared/Names";
+import { Expander } from "../shared/Names";
 import type { StoredRecord } from "../shared/types";
 import { partText, recordId, setAsideReason } from "./record";
-import { RecordDetail } from "./RecordDetail";
+import { RecordDetail, RecordSigner } from "./RecordDetail";
 
 const PREVIEW_LENGTH = 240;
 
@@ -81,7 +81,7 @@ export function RecordTable({ records, empty, onResend }: RecordTableProps) {
       width: "20%",
       cell: (r) => <Text clip>{setAsideReason(r)}</Text>,
     },
-    { id: "signer", label: "Signer", width: "1%", cell: (r) => <Signer kid={r.signed_by} state={r.signature} /> },
+    { id: "signer", label: "Signer", width: "1%", cell: (r) => <RecordSigner record={r} /> },
   ];
   return (
     <Table

@@ -40,7 +40,8 @@ export function exampleDraft(contract: JsonObject | null): Draft {
 
 const HEADER_LINE = /^\s*("(?:[^"\\]|\\.)*"|[^="][^=]*?)(?::(int32|int64|uuid|hex|null))?\s*=(.*)$/s;
 // A schema ID is set anew, a signature cannot be used twice, and writ- headers are the cluster's.
-const NOT_COPIED = /^(__(key|value)_schema_id$|x-jws-signature$|writ-)/;
+// A copy of a masked record stays marked, so that it cannot replace the real one.
+const NOT_COPIED = /^(__(key|value)_schema_id$|x-jws-signature$|writ-(?!masked$))/;
 
 function headerLine({ name = "", value, value_base64 }: Header): string {
   const written = /^[\w.-]+$/.test(name) ? name : stringifyJson(name);

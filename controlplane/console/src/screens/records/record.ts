@@ -59,6 +59,12 @@ export function header(record: StoredRecord, name: string): string | undefined {
   return record.headers.filter((one) => one.name === name).pop()?.value ?? undefined;
 }
 
+export const MASKED_NOTE = "Personal data in this record is masked. Seeing it needs a Grant with personal: true.";
+
+export function isMasked(record: StoredRecord): boolean {
+  return header(record, "writ-masked") !== undefined;
+}
+
 /** The ID under which a trace finds the record, if it has one in a header. */
 export function traceId(record: StoredRecord): string | undefined {
   const find = (pattern: RegExp) =>

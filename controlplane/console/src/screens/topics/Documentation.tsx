@@ -7,6 +7,7 @@ import { plural } from "../../lib/format";
 import { webUrl } from "../../lib/text";
 import { urls } from "../../lib/urls";
 import { Badge, Card, Code, Command, Empty, Facts, LinkButton, SchemaTable, Segmented, Text, Time } from "../../ui";
+import { useMarkedFields } from "../personal/marks";
 import { Rules } from "./Rules";
 
 /** Text whose http and https addresses are links. */
@@ -34,7 +35,17 @@ const FORMS = [
   ["source", "Source"],
 ] as const;
 
-function Schema({ part, payload, type }: { part: "Value" | "Key"; payload: Payload; type?: string }) {
+interface SchemaProps {
+  part: "Value" | "Key";
+  payload: Payload;
+  type?: string;
+  /** As in personal.fields. */
+  personal: readonly string[];
+}
+
+function Schema({ part, payload, type, personal }: SchemaProps) {
+  const place = part === "Key" ? /^key(?=\/|$)/ : /^(value$|(?=\/))/;
+  const pointers = personal.filter((item) => place.test(item)).map((item) => item.replace(place, ""));
   const [form, setForm] = useState("fields");
   const { format, schema, examples = [] } = payload;
   return (
@@ -47,7 +58,7 @@ function Schema({ part, payload, type }: { part: "Value" | "Key"; payload: Paylo
           actions={<Segmented label={`${part} schema as`} value={form} onChange={setForm} options={FORMS} />}
         >
           {form === "fields" ? (
-            <SchemaTable format={format} schema={schema} type={type} />
+            <SchemaTable format={format} schema={schema} type={type} personal={pointers} />
           ) : (
             <Code text={readable(schema)} json={format !== "protobuf"} label={`the ${part.toLowerCase()} schema`} />
           )}
@@ -86,8 +97,10 @@ function Owner({ team }: { team: string }) {
   );
 }
 
+const PERSONAL_MODES: Record<string, string> = { none: "None", label: "Labelled", mask: "Masked without clearance" };
+
 function Terms({ topic, contract }: { topic: Topic; contract: Contract }) {
-  const { key, value, headers, signing, once, retention, limits } = contract;
+  const { key, value, headers, signing, once, retention, limits, personal } = contract;
   const list = (items?: string[]) => (items?.length ? <Text>{items.join(", ")}</Text> : null);
   const join = (...parts: unknown[]) => parts.filter(Boolean).join(", ");
   const cleanup = retention?.cleanup ?? "delete";
@@ -127,6 +140,8 @@ function Terms({ topic, contract }: { topic: Topic; contract: Contract }) {
           ],
           ["Retries after", list(contract.retry)],
           ["Indexed by", list(contract.index)],
+          ["Personal data", personal && <Link to={urls.personal()}>{PERSONAL_MODES[personal.mode]}</Link>],
+          ["Marked", list([...(personal?.fields ?? []), ...(personal?.tags ?? []).map((tag) => `the tag ${tag}`)])],
         ]}
       />
     </Card>
@@ -156,6 +171,7 @@ function WithoutContract({ topic: { name, ladder } }: { topic: Topic }) {
 
 export function Documentation({ topic }: { topic: Topic }) {
   const contract = topic.document;
+  const personal = useMarkedFields(contract?.personal ? topic.name : null);
   if (!contract)
     return (
       <Card flush>
@@ -186,9 +202,9 @@ export function Documentation({ topic }: { topic: Topic }) {
             ))}
           </div>
         </Card>
-        <Schema part="Value" payload={contract.value} type={contract.type} />
+        <Schema part="Value" payload={contract.value} type={contract.type} personal={personal} />
         <Rules topic={topic.name} />
-        {contract.key && <Schema part="Key" payload={contract.key} />}
+        {contract.key && <Schema part="Key" payload={contract.key} personal={personal} />}
       </div>
       <div className="stack">
         <Owner team={contract.team} />

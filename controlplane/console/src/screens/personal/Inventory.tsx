@@ -1,0 +1,119 @@
+// Where personal data is, how long it stays, and who sees it.
+import { plural } from "../../lib/format";
+import { withQuery } from "../../lib/urls";
+import { Badge, Card, Empty, Facts, Text, Time, type Column } from "../../ui";
+import { Names, TopicLink } from "../shared/Names";
+import { PagedTable } from "../shared/PagedTable";
+import { readerNames, retentionText, type PersonalTopic } from "./marks";
+
+function Mode({ topic }: { topic: PersonalTopic }) {
+  if (topic.mode === "label") return <Badge>labelled</Badge>;
+  return topic.access === "on" ? (
+    <Badge tone="good" icon="lock">
+      masked
+    </Badge>
+  ) : (
+    <Badge tone="bad" icon="warning" title="Masks need access control, which is off.">
+      not masked
+    </Badge>
+  );
+}
+
+function seenBy(topic: PersonalTopic): string[] {
+  if (topic.access === "off") return ["everyone, because access control is off"];
+  const hidden = topic.readers_hidden ? [`${plural(topic.readers_hidden, "document")} that you may not view`] : [];
+  return ["the admin token", ...readerNames(topic, "allow"), ...hidden];
+}
+
+function Details({ topic }: { topic: PersonalTopic }) {
+  const { fields = [], derived = [], webhooks = [], readers = [] } = topic;
+  const lines = (texts: string[]) => texts.length > 0 && <Text multiline>{texts.join("\n")}</Text>;
+  const notes = (...texts: (string | false | null)[]) => texts.filter(Boolean).join(", ");
+  return (
+    <Facts
+      rows={[
+        [
+          "Fields",
+          lines(
+            fields.map(({ field, tagged, replacement }) =>
+              notes(field, tagged && "by a tag", replacement && `when masked: ${replacement}`),
+            ),
+          ),
+        ],
+        ["Subject", topic.subject ? <Text mono>{topic.subject}</Text> : "None, so a person's records cannot be found"],
+        ["Removed", topic.kept_until && <Time value={topic.kept_until} />],
+        ["Copies", lines(derived.map((copy) => `${copy.topic ?? copy.kind}: ${retentionText(copy)}`))],
+        ["Decided by", lines(readers.map(({ kind, name }) => `${kind} ${name}`))],
+        ["Denied to", lines(readerNames(topic, "deny"))],
+        [
+          "Webhooks",
+          lines(
+            webhooks.map(
+              ({ name, masked }) => `${name ?? "One that you may not view"}: ${masked ? "masked" : "unmasked"}`,
+            ),
+          ),
+        ],
+      ]}
+    />
+  );
+}
+
+const TOPIC: Column<PersonalTopic> = {
+  id: "topic",
+  label: "Topic",
+  cell: ({ topic, kept_until }) => (kept_until ? <Text>{topic}</Text> : <TopicLink name={topic} />),
+};
+const TEAM: Column<PersonalTopic> = {
+  id: "team",
+  label: "Team",
+  optional: true,
+  cell: ({ team }) => <Text>{team}</Text>,
+};
+const RETENTION: Column<PersonalTopic> = { id: "retention", label: "Kept for", optional: true, cell: retentionText };
+const MARKED: Column<PersonalTopic>[] = [
+  TOPIC,
+  TEAM,
+  { id: "mode", label: "Mode", cell: (topic) => <Mode topic={topic} /> },
+  {
+    id: "fields",
+    label: "Fields",
+    optional: true,
+    cell: ({ fields = [] }) => <Text mono>{fields.map(({ field }) => field).join(", ") || null}</Text>,
+  },
+  RETENTION,
+  { id: "readers", label: "Seen by", cell: (topic) => <Names names={seenBy(topic)} /> },
+];
+
+function rowKey({ topic, kept_until }: PersonalTopic): string {
+  return kept_until ? `${topic} (deleted)` : topic;
+}
+
+export function Inventory() {
+  return (
+    <>
+      <Card flush title="Topics with personal data">
+        <PagedTable
+          label="Topics with personal data"
+          path={withQuery("/v1/personal", { mode: "marked" })}
+          columns={MARKED}
+          rowKey={rowKey}
+          detail={(topic) => <Details topic={topic} />}
+          empty={
+            <Empty icon="user" title="No contract marks personal data">
+              Add <code>personal</code> to a contract, with a mode and the fields.
+            </Empty>
+          }
+        />
+      </Card>
+      <Card flush title="Topics that do not say" subtitle="A Policy can demand an answer with personal.modes.">
+        <PagedTable
+          label="Topics that do not say"
+          path={withQuery("/v1/personal", { mode: "unstated" })}
+          columns={[TOPIC, TEAM, RETENTION]}
+          rowKey={rowKey}
+          empty={<Empty icon="ok" title="Every topic says whether it has personal data" />}
+        />
+      </Card>
+    </>
+  );
+}

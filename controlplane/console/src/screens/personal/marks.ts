@@ -1,0 +1,54 @@
+// The items of /v1/personal.
+import { useApi } from "../../app/hooks";
+import type { Page } from "../../app/api";
+import { duration } from "../../lib/format";
+import type { Num } from "../../lib/json";
+import { withQuery } from "../../lib/urls";
+
+export interface Retention {
+  retention_ms: Num | null;
+  compacted: boolean;
+  tiered: boolean;
+  kept_until: string | null;
+}
+
+export interface Reader {
+  kind: string;
+  name: string;
+  effect: "allow" | "deny";
+  principals: string[];
+  issuer_groups: string[];
+}
+
+/** The optional members are present for the modes mask and label. */
+export interface PersonalTopic extends Retention {
+  topic: string;
+  team: string | null;
+  mode: "mask" | "label" | "none" | "unstated";
+  access?: "on" | "off";
+  fields?: { field: string; tagged: boolean; replacement: string | null }[];
+  subject?: string | null;
+  derived?: (Retention & { topic: string | null; kind: string })[];
+  readers?: Reader[];
+  readers_hidden?: number;
+  webhooks?: { name: string | null; masked: boolean }[];
+}
+
+export function retentionText({ retention_ms, compacted, tiered, kept_until }: Retention): string {
+  const time =
+    retention_ms === null ? (compacted ? "until replaced" : "forever") : duration(Number(retention_ms) / 1000);
+  return [time, tiered && "also in the object store", kept_until && "deleted but kept"].filter(Boolean).join(", ");
+}
+
+export function readerNames({ readers = [] }: PersonalTopic, effect: Reader["effect"]): string[] {
+  const names = readers
+    .filter((reader) => reader.effect === effect)
+    .flatMap((reader) => [...reader.principals, ...reader.issuer_groups.map((group) => `Group:${group}`)]);
+  return [...new Set(names)];
+}
+
+/** The marked fields of a topic, including those that tags select. Nothing is loaded for null. */
+export function useMarkedFields(topic: string | null): string[] {
+  const list = useApi<Page<PersonalTopic>>(topic && withQuery("/v1/personal", { topic, limit: 1 }));
+  return list.data?.items[0]?.fields?.map(({ field }) => field) ?? [];
+}

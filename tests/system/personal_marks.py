@@ -1,0 +1,237 @@
+"""Marking personal data: what a plan rejects and guards, who can give clearance, what may be written back, and the inventory."""
+import contextlib
+import json
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from typing import Any
+
+from approvals import accept, admins, apply, pending, send, set_up, team, token
+from rights import user, writ, writ_as
+
+from node import BINARY, Node, main, wait
+
+Document = dict[str, Any]
+TEXT = {"type": "string"}
+RECORD = json.dumps({"id": "c-1"})
+REVEAL = ["reveals-data"]
+
+
+def schema(**properties: Any) -> Document:
+    return {"format": "json", "schema": {"type": "object", "properties": {"id": TEXT, **properties}}}
+
+
+def topic(name: str, *fields: str, **more: Any) -> Document:
+    return {"kind": "Topic", "name": name, "team": "shop", "value": schema(email=TEXT, phone=TEXT),
+            "personal": {"mode": "mask", "fields": fields or ["/email"]}, **more}
+
+
+def grant(name: str, principal: str, topics: str, **more: Any) -> Document:
+    return {"kind": "Grant", "name": name, "principals": [principal], "topics": [topics], **more}
+
+
+@contextlib.contextmanager
+def shared() -> Iterator[Node]:
+    with Node() as n:
+        set_up(n, "ada sam bob", admins("ada"), team("shop", "sam"), team("billing", "bob"),
+               {"kind": "Producer", "name": "web", "team": "shop", "topics": ["*"], "principals": ["anonymous"]},
+               grant("clients", "anonymous", "back.*", role="consumer", groups=["g"]), topic("first", personal=None))
+        yield n
+
+
+def plan(n: Node, *documents: Document, **options: Any) -> dict[str, str]:
+    """The violations and impacts, by code."""
+    body = send(n, None, "POST", "/v1/plan", {"documents": documents, **options})[1]
+    return {item["code"]: item["detail"] for part in ("violations", "errors", "impact") for item in body.get(part, [])}
+
+
+def submit(n: Node, who: str | None, *documents: Document) -> tuple[int, Any]:
+    return send(n, who, "POST", "/v1/apply", {"documents": documents, "accept": REVEAL})
+
+
+def is_cleared(n: Node, who: str, name: str) -> Any:
+    return send(n, None, "GET", f"/v1/access/can?principal={who}&operation=read&name={name}")[1].get("cleared")
+
+
+def test_marks_must_fit_the_schema(n: Node) -> None:
+    assert "/emial" in plan(n, topic("fit.a", "/emial"))["personal.unknown"]
+    assert '"value"' in plan(n, topic("fit.a", value={"format": "bytes"}))["personal.unknown"]
+    apply(n, None, topic("fit.bytes", "value", value={"format": "bytes"}))
+    strict = topic("fit.a", value=schema(email={**TEXT, "minLength": 3}))
+    strict["value"]["schema"]["required"] = ["email"]
+    assert "personal.replace" in plan(n, strict)["personal.no-mask"]
+    strict["personal"]["replace"] = {"/email": "x"}
+    assert "not valid" in plan(n, strict)["personal.no-mask"]
+    strict["personal"]["replace"] = {"/email": "hidden", "/id": "x"}
+    assert "/id is not a marked field" in plan(n, strict)["personal.unknown"]
+    strict["personal"]["replace"] = {"/email": "hidden"}
+    apply(n, None, strict)
+    assert "personal.untagged" in plan(n, topic("fit.b", personal={"mode": "label", "tags": ["PII"]}))
+
+
+def test_the_plan_names_readers_without_clearance(n: Node) -> None:
+    apply(n, None, grant("reads", "bob", "named.a", operations=["read"], issuer_groups=["analysts"]))
+    readers = plan(n, topic("named.a"))["personal.masks"]
+    assert all(name in readers for name in ("ada", "sam", "bob", "group analysts")), readers
+    readers = plan(n, topic("named.a"), grant("clears", "team:billing", "named.*", personal=True))["personal.masks"]
+    assert "sam" in readers and "bob" not in readers, readers
+
+
+def test_revealing_is_guarded(n: Node) -> None:
+    marks = ("/email", "/phone", "header:user")
+    apply(n, None, topic("guard.a", *marks))
+    revealing = {
+        "/phone would no longer": topic("guard.a", "/email", "header:user"),
+        "header:user would no longer": topic("guard.a", "/email", "/phone"),
+        "its records would no longer": topic("guard.a", personal={"mode": "label", "fields": marks}),
+        "lacks the masked field /email": topic("guard.a", *marks, value=schema(mail=TEXT, phone=TEXT)),
+    }
+    for reason, document in revealing.items():
+        assert reason in plan(n, document).get("reveals-data", ""), (reason, plan(n, document))
+    for harmless in (topic("guard.a", "value", "header:user"), topic("guard.a", *marks, mode="off"),
+                     topic("guard.a", *marks, "/mail", value=schema(mail=TEXT, phone=TEXT))):
+        assert send(n, None, "POST", "/v1/plan", {"documents": [harmless]})[0] == 200, plan(n, harmless)
+        assert "reveals-data" not in plan(n, harmless)
+    assert "reveals-data" in writ(n, "access", "off", check=False).stderr
+
+    # Owning the topic is not enough.
+    change = pending(submit(n, "sam", topic("guard.a", personal=None)))
+    assert accept(n, "bob", change) != "done" and accept(n, "ada", change) == "done"
+    assert "reveals-data" in json.dumps(n.http("GET", "/v1/audit?target=Topic/guard.a")[1])
+
+
+def test_a_schema_that_drops_a_tag_waits_for_review(n: Node) -> None:
+    def avro(*more: Document, **email: Any) -> str:
+        return json.dumps({"type": "record", "name": "C", "fields": [{"name": "email", "type": "string", **email}, *more]})
+
+    def register(text: str) -> int:
+        return send(n, None, "POST", "/subjects/tags.a-value/versions", {"schema": text})[0]
+
+    tag = {"confluent:tags": ["PII"]}
+    added = {"name": "n", "type": "int", "default": 0}
+    apply(n, None, {"kind": "Policy", "name": "tags", "prefix": "tags.", "proposals": "compatible"},
+          topic("tags.a", personal={"mode": "mask", "tags": ["PII"]},
+                value={"format": "avro", "framing": "confluent", "schema": avro(**tag), "compatibility": "BACKWARD"}))
+    assert register(avro(added, **tag)) == 200
+    assert register(avro(added, {**added, "name": "m"})) != 200
+    (proposal,) = n.http("GET", "/v1/proposals?topic=tags.a")[1]["items"]
+    path = f"/v1/proposals/{proposal['id']}/accept"
+    assert "reveals-data" in json.dumps(send(n, "sam", "POST", path)[1])
+    assert accept(n, "ada", pending(send(n, "sam", "POST", path, {"accept": REVEAL}))) == "done"
+
+
+def test_only_an_administrator_gives_clearance(n: Node) -> None:
+    apply(n, None, topic("clear.a"))
+    assert is_cleared(n, "sam", "clear.a") is False and is_cleared(n, "ada", "clear.a") is False
+    assert "masked, because no grant" in writ(n, "can", "sam", "read", "clear.a").stdout
+    own = grant("own", "team:shop", "clear.a", personal=True)
+    bounded = writ(n, "token", "add", "bounded", "--role", "administrator", "--prefix", "clear.").stdout.strip()
+    assert submit(n, bounded, own)[0] != 200
+    pending(submit(n, token(n, None, "sams", "owner", "sam"), own))
+    change = pending(submit(n, "sam", own))
+    assert accept(n, "sam", change) != "done" and is_cleared(n, "sam", "clear.a") is False
+    assert accept(n, "ada", change) == "done" and is_cleared(n, "sam", "clear.a") is True
+    assert "the grant own clears it" in writ(n, "can", "sam", "read", "clear.a").stdout
+
+    # Nor can a member pass it on, or get round a deny.
+    pending(submit(n, "sam", team("shop", "sam", "bob")))
+    pending(submit(n, "sam", {**own, "principals": ["team:shop", "bob"]}))
+    hook = {"kind": "Webhook", "name": "out", "team": "shop", "topic": "clear.a", "url": "http://127.0.0.1:9/"}
+    apply(n, None, grant("not-sam", "sam", "clear.a", personal=True, effect="deny"),
+          {"kind": "Policy", "name": "hooks", "prefix": "clear.", "webhooks": {"networks": ["127.0.0.1"]}})
+    assert is_cleared(n, "sam", "clear.a") is False
+    pending(send(n, "sam", "DELETE", "/v1/grants/not-sam"))
+    pending(submit(n, "sam", hook))
+    assert send(n, "sam", "DELETE", "/v1/grants/own")[0] == 204
+
+
+def test_a_masked_record_cannot_replace_a_real_one(n: Node) -> None:
+    modes = ("enforce", "shadow", "quarantine", "off")
+    apply(n, None, *(topic(f"back.{mode}", mode=mode) for mode in modes))
+    for name in (f"back.{mode}" for mode in modes):
+        done = n.produce(name, [RECORD], "-H", f"writ-masked={name}", "-H", "writ-masked=other", check=False)
+        assert done.returncode and "failed to validate record" in done.stderr, (name, done.stderr)
+        n.produce(name, [RECORD], "-H", "writ-masked=other")
+        assert writ(n, "read", name).stdout.count("c-1") == 1
+    assert not writ(n, "read", "back.quarantine.quarantine").stdout
+    wait(lambda: "back.enforce" in writ(n, "rejections", "--code", "record.masked").stdout)
+
+
+def test_retry_topics_accept_masked_records(n: Node) -> None:
+    apply(n, None, topic("back.retried", "/email", "header:user", retry=["100ms"], signing={"required": True},
+                         headers={"required": ["user", "kind"]}, rules=[{"name": "mail", "expression": "has(value.email)"}]))
+
+    def is_accepted(value: str, *headers: str) -> bool:
+        flags = [word for header in ("writ-retry-reason=busy", *headers) for word in ("-H", header)]
+        return bool(n.produce("back.retried.retry-1.g", [value], *flags, check=False).returncode == 0)
+
+    masked = "writ-masked=back.retried"
+    assert is_accepted(RECORD, masked, "kind=a")
+    assert not is_accepted(RECORD, "writ-masked=other", "kind=a", "user=u")
+    assert not is_accepted(RECORD, masked) and not is_accepted('{"id": 1}', masked, "kind=a")
+    wait(lambda: "writ-masked" in writ(n, "read", "back.retried.retry-1.g", "-o", "json").stdout)
+
+
+def test_a_derived_topic_does_not_outlive_its_mask(n: Node) -> None:
+    apply(n, None, {"kind": "Policy", "name": "grace", "prefix": "kept.", "deletion": {"grace": "1h"}}, topic("kept.a", mode="quarantine"))
+    apply(n, None, topic("kept.a"))
+    writ(n, "delete", "topic", "kept.a.quarantine", "--accept", "loses-records")
+    done = writ(n, "delete", "topic", "kept.a", "--accept", "loses-records", "--accept", "no-grace", check=False)
+    assert done.returncode and "kept.a.quarantine could be undeleted" in done.stderr + done.stdout, done
+    writ(n, "delete", "topic", "kept.a", "--accept", "loses-records")
+    assert "undelete kept.a instead" in writ(n, "topic", "undelete", "kept.a.quarantine", check=False).stderr
+    (item,) = n.http("GET", "/v1/personal?topic=kept.*")[1]["items"]
+    assert item["kept_until"] and item["derived"][0]["kept_until"], item
+
+
+def test_the_inventory(n: Node) -> None:
+    tagged = schema(email={**TEXT, "confluent:tags": ["PII"]}, contacts={"type": "array", "items": {"properties": {"phone": TEXT}}})
+    apply(n, None, topic("list.masked", mode="quarantine", index=["/id"], value=tagged, retention={"time": "30d"},
+                         personal={"mode": "mask", "fields": ["/contacts/*/phone", "header:user"], "tags": ["PII"], "subject": "/id"}),
+          topic("list.labelled", team="billing", personal={"mode": "label", "fields": ["key"]}),
+          topic("list.none", personal={"mode": "none"}), topic("list.silent", personal=None),
+          grant("support", "carol", "list.m*", personal=True),
+          {"kind": "Policy", "name": "list", "prefix": "list.", "webhooks": {"networks": ["127.0.0.1"]}},
+          {"kind": "Webhook", "name": "mailer", "team": "shop", "topic": "list.masked", "url": "http://127.0.0.1:9/"})
+    labelled, masked, none, silent = json.loads(writ(n, "personal", "list", "list.*", "-o", "json").stdout)
+    assert (none["mode"], silent["mode"]) == ("none", "unstated")
+    assert {f["field"]: f["tagged"] for f in masked["fields"]} == {"/email": True, "/contacts/*/phone": False, "header:user": False}
+    assert masked["retention_ms"] == 30 * 86400000 and [d["topic"] for d in masked["derived"]] == ["list.masked.quarantine"]
+    assert [r["name"] for r in masked["readers"]] == ["support"] and masked["webhooks"] == [{"name": "mailer", "team": "shop", "masked": True}]
+    assert [r["name"] for r in labelled["readers"]] == ["billing", "admins"]
+    text = writ(n, "personal", "list", "list.*").stdout
+    assert all(part in text for part in ("carol (Grant support)", "mailer (masked)", "30d", "list.silent")), text
+
+    first = n.http("GET", "/v1/personal?topic=list.*&mode=marked&limit=1")[1]
+    second = n.http("GET", f"/v1/personal?topic=list.*&mode=marked&limit=1&cursor={first['next']}")[1]
+    assert first["items"] + second["items"] == [labelled, masked] and second["next"] is None
+    seen = writ_as(n, user("bob"), "personal", "list").stdout
+    assert "list.labelled" in seen and not any(name in seen for name in ("list.masked", "list.none", "list.silent")), seen
+
+
+def test_exports_keep_the_marks(n: Node) -> None:
+    marks = {"mode": "mask", "fields": ["/email", "/phone"], "tags": ["PII"], "subject": "/id", "replace": {"/email": "no", "/phone": ""}}
+    apply(n, None, topic("export.a", index=["/id"], personal=marks))
+    for name, words in (("all.yaml", []), ("api.yaml", ["--asyncapi", "--topic", "export.a"])):
+        path = os.path.join(n.base, name)
+        with open(path, "w", encoding="utf-8") as file:
+            file.write(writ(n, "export", *words).stdout)
+        changes = json.loads(writ(n, "plan", "-f", path, "-o", "json").stdout)["changes"]
+        assert {c["action"] for c in changes if c["name"] == "export.a"} == {"unchanged"}, changes
+    done = subprocess.run([BINARY, "check", "-f", path], capture_output=True, text=True, timeout=60, check=False)
+    assert done.returncode == 0, done
+
+
+def test_masks_need_access_control() -> None:
+    with Node() as n:
+        assert "personal.needs-access" in plan(n, team("shop", "sam"), topic("shop.a"))
+        set_up(n, "ada", admins("ada"), team("shop", "sam"))
+        apply(n, None, topic("shop.a"))
+        writ(n, "access", "off", "--accept", "reveals-data")
+        assert "everyone, because access control is off" in writ(n, "personal", "list").stdout
+        apply(n, None, topic("shop.a", description="It can still be edited."))
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
