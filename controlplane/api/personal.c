@@ -33,15 +33,32 @@ static void put_field(struct json_writer *w, struct slice name, bool is_tagged,
     json_end_object(w);
 }
 
-static void put_fields(struct json_writer *w, const struct view_topic *t)
+static void put_value_field(void *arg, const struct schema_mask_field *f)
+{
+    static const char *const names[] = {
+        [MASK_ABSENT] = "absent", [MASK_NULL] = "null",   [MASK_DEFAULT] = "default",
+        [MASK_ZERO] = "zero",     [MASK_GIVEN] = "given", [MASK_IMPOSSIBLE] = "withheld"};
+    const struct field_list *list = arg;
+    put_field(list->w, personal_field_name(f->pointer), f->is_tagged,
+              list->masks ? names[f->replacement] : NULL);
+}
+
+static void put_fields(const struct view *v, struct json_writer *w, const struct view_topic *t)
 {
     const struct personal *p = &t->contract->personal;
+    struct field_list list = {w, contract_masks(t->contract)};
+    struct view_mask *mask = view_mask_open(v, t);
     json_name(w, "fields");
     json_begin_array(w);
-    for (size_t i = 0; i < p->fields.n; i++)
-        put_field(w, p->fields.item[i], false, NULL);
+    bool is_complete = schema_mask_fields(view_mask_schema(mask), put_value_field, &list);
+    view_mask_close(mask);
+    for (size_t i = 0; i < p->fields.n; i++) {
+        struct slice detail;
+        if (personal_item_parse(p->fields.item[i], &detail) != PERSONAL_IN_VALUE)
+            put_field(w, p->fields.item[i], false, list.masks ? "absent" : NULL);
+    }
     json_end_array(w);
-    json_member_bool(w, "fields_complete", p->tags.n == 0);
+    json_member_bool(w, "fields_complete", is_complete);
     put_names(w, "tags", &p->tags);
     json_member_text(w, "subject", p->subject);
 }
@@ -180,7 +197,7 @@ static void put_topic(struct api_ctx *x, struct json_writer *w, struct viewer *s
     put_retention(w, t);
     if (contract_has_personal_data(t->contract)) {
         json_member_cstr(w, "access", x->view->access ? "on" : "off");
-        put_fields(w, t);
+        put_fields(x->view, w, t);
         put_derived(x, w, t);
         put_readers(x, w, s, t);
         put_webhooks(x, w, s, t);
