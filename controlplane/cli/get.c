@@ -49,6 +49,7 @@ static const struct column grant_columns[] = {
     {"TOPICS", "document.topics"},
     {"GROUPS", "document.groups"},
     {"UPDATED", "updated_at"},
+    {"PERSONAL", "document.personal"}, /* only if a Grant has it */
 };
 static const struct column quota_columns[] = {
     {"NAME", "name"},
@@ -176,6 +177,14 @@ void kind_path(struct bytes *path, const char *many, const char *name)
     query_add(path, "group", in_query ? name : NULL);
 }
 
+static void print_table(const cJSON *list, const struct column *columns, size_t n)
+{
+    const cJSON *item = list->child;
+    while (item != NULL && output_member(item, columns[n - 1].path) == NULL)
+        item = item->next;
+    output_table(list, columns, n - (columns == grant_columns && item == NULL));
+}
+
 static int get_one(struct cli *c, const struct kind *k, const char *name)
 {
     struct bytes path = {0};
@@ -191,7 +200,7 @@ static int get_one(struct cli *c, const struct kind *k, const char *name)
         cJSON_AddItemReferenceToArray(list, a.json);
         if (strcmp(k->one, "topic") == 0)
             mark_idle(list);
-        output_table(list, k->columns, k->columns_n);
+        print_table(list, k->columns, k->columns_n);
         if (k->columns == webhook_columns)
             cli_tell_webhook_states(c, list);
         cJSON_Delete(list);
@@ -224,7 +233,7 @@ static int print_list(struct cli *c, const char *path, const struct column *colu
         else if (columns == topic_columns)
             mark_idle(list);
         if (cJSON_GetArraySize(list) > 0)
-            output_table(list, columns, n);
+            print_table(list, columns, n);
         if (columns == webhook_columns)
             cli_tell_webhook_states(c, list);
         cJSON_Delete(list);

@@ -15,6 +15,7 @@
 #include "base/version.h"
 #include "oidc/oidc.h"
 #include "otlp/otlp.h"
+#include "policy/personal.h"
 #include "threads/thread.h"
 #include "threads/usage.h"
 
@@ -361,6 +362,16 @@ static void alarm_contracts(struct json_writer *w, const struct view *view)
     json_put_cstr(w, text);
 }
 
+static void alarm_unmasked(struct json_writer *w, const struct view *view)
+{
+    for (size_t i = 0; view && !view->access && i < view->topics_n; i++)
+        if (contract_masks(view_topic_at(view, i)->contract)) {
+            json_put_cstr(w, "personal data is not masked, because access control is off: run writ "
+                             "access on, or change the contracts to personal.mode: label");
+            return;
+        }
+}
+
 static void alarm_compaction(struct json_writer *w, const struct view *view)
 {
     enum { NAMED_MAX = 20 };
@@ -418,6 +429,7 @@ static void put_alarms(struct json_writer *w, const struct node *n, const struct
     doors_alarm(n, w);
     alarm_awaited(w, f, view);
     alarm_contracts(w, view);
+    alarm_unmasked(w, view);
     if (view && !site_copies(&view->site))
         alarm_compaction(w, view);
     status_site_alarms(w, view, thread_time_ms());

@@ -133,6 +133,7 @@ def test_only_an_administrator_gives_clearance(n: Node) -> None:
     assert accept(n, "sam", change) != "done" and is_cleared(n, "sam", "clear.a") is False
     assert accept(n, "ada", change) == "done" and is_cleared(n, "sam", "clear.a") is True
     assert "the grant own clears it" in writ(n, "can", "sam", "read", "clear.a").stdout
+    assert "PERSONAL" in writ(n, "get", "grants").stdout
 
     # Nor can a member pass it on, or get round a deny.
     pending(submit(n, "sam", team("shop", "sam", "bob")))
@@ -228,7 +229,9 @@ def test_masks_need_access_control() -> None:
         assert "personal.needs-access" in plan(n, team("shop", "sam"), topic("shop.a"))
         set_up(n, "ada", admins("ada"), team("shop", "sam"))
         apply(n, None, topic("shop.a"))
+        assert "not masked" not in writ(n, "status").stdout and "PERSONAL" not in writ(n, "get", "grants").stdout
         writ(n, "access", "off", "--accept", "reveals-data")
+        assert "personal data is not masked" in writ(n, "status", check=False).stdout
         assert "everyone, because access control is off" in writ(n, "personal", "list").stdout
         apply(n, None, topic("shop.a", description="It can still be edited."))
 
