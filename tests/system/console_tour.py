@@ -28,6 +28,7 @@ VIEWS = {
     "webhooks": "receipts",
     "webhooks?name=receipts": "Send a test",
     "personal": "Topics that do not say",
+    "personal/erasures": "Nothing has been erased",
     "changes": "payments.captured",
     "changes/edit?topic=sales.orders": "Retention",
     "cluster": "127.0.0.1",
