@@ -90,3 +90,7 @@ writ_link(bench_webhook USES webhook base LIBS libsodium)
 # Rules in each format; tests/bench/run_rules runs it beside cel-go.
 add_executable(bench_rules EXCLUDE_FROM_ALL bench_rules.c)
 writ_link(bench_rules USES policy schema base)
+
+# Masks in each format; tests/bench/run_mask.
+add_executable(bench_mask EXCLUDE_FROM_ALL bench_mask.c)
+writ_link(bench_mask USES schema base)

@@ -40,6 +40,12 @@ writ_link(avro_values USES avro)
 add_test(NAME avro_values COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/avro_values.sh ${CMAKE_BINARY_DIR})
 set_tests_properties(avro_values PROPERTIES TIMEOUT 600 LABELS "ci")
 
+# Masked values beside the deserializers of all formats. Needs PyPI: .ci/run.
+add_executable(mask_values mask_values.c)
+writ_link(mask_values USES schema base)
+add_test(NAME mask_values COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mask_values.sh ${CMAKE_BINARY_DIR})
+set_tests_properties(mask_values PROPERTIES TIMEOUT 600 LABELS "ci")
+
 # Protobuf beside Google's package. Needs PyPI: .ci/run.
 add_executable(protobuf_values protobuf_values.c)
 writ_link(protobuf_values USES protobuf)

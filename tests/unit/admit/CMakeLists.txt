@@ -1,2 +1,3 @@
 writ_test(NAME admit SOURCES test_admit.c USES world)
 writ_test(NAME admit_batch_notes SOURCES test_batch_notes.c USES world)
+writ_test(NAME admit_mask SOURCES test_mask.c USES world)

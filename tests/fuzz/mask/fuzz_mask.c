@@ -1,0 +1,70 @@
+/* A byte of options, then two versions of a schema (the first may be empty), a pointer and a
+ * replacement (which may be empty), each followed by a zero, and a value. The tag is PII. A masked
+ * value must be valid, and masking it again must not change it. */
+#include "base/check.h"
+#include "schema/mask.h"
+
+enum { OPTION_FORMAT = 3, OPTION_UNKNOWN_FIELDS = 4 };
+
+static struct slice take_part(struct slice *rest)
+{
+    const uint8_t *zero = slice_find(*rest, '\0');
+    struct slice text = slice_of(rest->p, zero ? (size_t)(zero - rest->p) : rest->n);
+    *rest = slice_from(*rest, text.n + (zero != NULL));
+    return text;
+}
+
+static void check_listed(void *arg, const struct schema_mask_field *field)
+{
+    ASSERT(field->version < *(const size_t *)arg && field->replacement <= MASK_IMPOSSIBLE);
+}
+
+static void check_value(const struct schema_mask *mask, struct schema *const *version, size_t n,
+                        struct slice value)
+{
+    struct schema_scratch *scratch = schema_scratch_new();
+    struct bytes once = {0}, twice = {0};
+    if (schema_mask_bare(mask, 0, value, scratch, &once) == MASK_DONE) {
+        struct slice masked = once.n ? bytes_slice(&once) : SLICE_LIT("");
+        ASSERT(schema_validate(version[0], masked, scratch, NULL) == SCHEMA_VALID ||
+               schema_validate(version[n - 1], masked, scratch, NULL) == SCHEMA_VALID);
+        ASSERT(n > 1 || (schema_mask_bare(mask, 0, masked, scratch, &twice) == MASK_DONE &&
+                         slice_eq(masked, bytes_slice(&twice))));
+    } else {
+        ASSERT(once.n == 0);
+    }
+    bytes_free(&once);
+    bytes_free(&twice);
+    schema_scratch_free(scratch);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    if (size == 0)
+        return 0;
+    struct slice rest = slice_of(data + 1, size - 1), tag = SLICE_LIT("PII");
+    struct schema_options options = {
+        .brief = true, .bounded = true, .unknown_fields = data[0] & OPTION_UNKNOWN_FIELDS};
+    struct schema *version[2];
+    size_t n = 0;
+    for (int i = 0; i < 2; i++)
+        n += schema_compile(SCHEMA_JSON + (data[0] & OPTION_FORMAT), take_part(&rest), NULL, 0,
+                            &options, &version[n], NULL, NULL) == 0;
+    struct slice pointer = take_part(&rest), json = take_part(&rest);
+    if (n == 0)
+        return 0;
+    struct schema_mask *mask =
+        schema_mask_new(version, n,
+                        &(struct schema_marks){&pointer, 1, &tag, 1, &pointer, &json,
+                                               .replacements_n = json.n > 0});
+    (void)schema_mask_fields(mask, check_listed, &n);
+    (void)schema_mask_matches(mask, pointer);
+    ASSERT(!schema_mask_covers(mask, pointer) || schema_mask_hides(mask, pointer));
+    check_value(mask, version, n, rest);
+    schema_mask_free(mask);
+    while (n-- > 0)
+        schema_unref(version[n]);
+    return 0;
+}
