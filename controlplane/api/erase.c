@@ -287,13 +287,14 @@ static void begin_erasure(struct api_ctx *x, struct erase_call *c)
     json_free(&r.body);
 }
 
-/* A client's call is never passed on as it is, so only nodes can choose a stage. */
+/* A client's own call is passed on only after its body has been read as JSON, so only nodes can
+ * choose a stage. */
 void api_erase(struct api_ctx *x)
 {
     struct erase_call c = {0};
     if (record_gather_serve(x))
         return;
-    if (!x->call->passed_on)
+    if (!x->call->passed_on || !erase_call_is_encoded(x->call->body))
         begin_erasure(x, &c);
     else if (!erase_call_decode(x->call->body, x->arena, &c))
         api_problem(x, 400, "body.malformed", "this node cannot read the erasure");

@@ -50,6 +50,11 @@ void erase_call_encode(const struct erase_call *c, struct bytes *out)
     record_search_encode(&c->search, out);
 }
 
+bool erase_call_is_encoded(struct slice body)
+{
+    return body.n && body.p[0] == ERASE_CALL_FORM;
+}
+
 bool erase_call_decode(struct slice in, struct arena *a, struct erase_call *out)
 {
     struct slice *texts[] = {&out->token, &out->reference, &out->offsets, &out->reason,

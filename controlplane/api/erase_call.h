@@ -29,6 +29,7 @@ struct erase_call {
 };
 
 void erase_call_encode(const struct erase_call *c, struct bytes *out);
+bool erase_call_is_encoded(struct slice body); /* rather than JSON */
 /* Free out->search in any case. */
 bool erase_call_decode(struct slice in, struct arena *a, struct erase_call *out);
 

@@ -6,7 +6,7 @@
 #include "cli/internal.h"
 #include "policy/erasure_digest.h"
 
-enum { BUSY_PAUSE_MS = 500, BUSY_MAX_MS = 60000 };
+enum { BUSY_PAUSE_MS = 1000, BUSY_MAX_MS = 60000, RESTARTS_MAX = 20 };
 
 /* ---- a search ---- */
 
@@ -96,7 +96,7 @@ static int run_search(struct searching *s, struct answer *a)
 {
     struct progress bar;
     int64_t advanced_ms = clock_monotonic_ms();
-    int rc;
+    int rc, restarts = 0;
     progress_start(&bar, "searching");
     while ((rc = post_search(s, a)) == 0) {
         const char *code = answer_text(a->json, "code");
@@ -106,9 +106,11 @@ static int run_search(struct searching *s, struct answer *a)
             progress_step(&bar, count_in(a->json, "done"), count_in(a->json, "total"));
             advanced_ms = clock_monotonic_ms();
         } else if (a->status == 503 && strncmp(code, "search.", strlen("search.")) == 0 &&
-                   clock_monotonic_ms() - advanced_ms < BUSY_MAX_MS) {
-            if (strcmp(code, "search.outdated") == 0)
+                   clock_monotonic_ms() - advanced_ms < BUSY_MAX_MS && restarts < RESTARTS_MAX) {
+            if (strcmp(code, "search.outdated") == 0) {
                 bytes_clear(&s->token);
+                restarts++;
+            }
             clock_pause_ms(BUSY_PAUSE_MS);
         } else {
             break;

@@ -72,6 +72,7 @@ static void keep_refusal(struct admin *a, const struct flight *f, const struct a
     bool login = slice_starts(code, SLICE_LIT("password.")) ||
                  (r->status == 401 && !slice_eq_str(code, "token.required"));
     a->logins_failed += login;
+    bool hides_reason = slice_eq_str(code, "erasure.reveals-subject");
     struct api_refusal item[API_REFUSALS_MAX];
     size_t n = 0;
     if (login)
@@ -88,7 +89,7 @@ static void keep_refusal(struct admin *a, const struct flight *f, const struct a
                                        .target = item[i].target,
                                        .code = item[i].code,
                                        .detail = item[i].detail,
-                                       .reason = slice_str(f->reason),
+                                       .reason = slice_str(hides_reason ? "" : f->reason),
                                        .correlation_id = slice_str(f->correlation_id)});
     arena_free(&arena);
 }

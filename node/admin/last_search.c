@@ -28,13 +28,15 @@ static void after_request(void *arg)
 {
     struct admin *a = arg;
     a->last_search.waiting--;
+    a->last_search.pause_ms = 0;
     look_for_erasures(a);
 }
 
 static void after_failed_request(void *arg)
 {
-    postpone(arg, SLICE_LIT("the catalogue did not accept its result"));
-    after_request(arg);
+    struct admin *a = arg;
+    a->last_search.waiting--;
+    postpone(a, SLICE_LIT("the catalogue did not accept its result"));
 }
 
 /* On the control thread. */
@@ -64,7 +66,6 @@ static void on_last_search(struct admin *a, const struct api_response *r)
     if (r->status != 202)
         bytes_free(&s->body);
     if (r->status == 200) {
-        s->pause_ms = 0;
         submit_extensions(a, bytes_slice(&r->body));
     } else if (r->status != 202) {
         struct slice code, detail;

@@ -8,6 +8,7 @@ static struct listed_replica replica_of(const struct partition *p, struct arena 
     struct listed_replica r = {.topic = p->topic->view,
                                .log = plog_list_segments(p->log, a),
                                .high_watermark = p->high_watermark,
+                               .stable = plog_stable_offset(p->log),
                                .end = plog_end_offset(p->log),
                                .leads = p->role == ROLE_LEADER,
                                .has_tiered = partition_start(p) < plog_start_offset(p->log)};

@@ -10,7 +10,7 @@ struct listed_replica {
     const struct view_topic *topic;
     struct plog_segments log;
     int64_t high_watermark;
-    int64_t end; /* of the log, with the batches that are not stable yet */
+    int64_t stable, end; /* the log's offsets; `log` has no batch from `stable` on */
     bool leads;
     bool has_tiered; /* only the tier has the records below log.start */
 };

@@ -6,10 +6,11 @@
 #include "trace/matcher.h"
 
 enum {
-    ATTEMPTS_MAX = 3,    /* at one batch, or at the tier of one partition */
-    LOOKUP_BYTES = 512,  /* of a segment, that take as long to scan as one hash to look up */
-    LOOKUPS_LEAST = 16,  /* are made in any segment */
-    PROGRESS_UNITS = 100 /* of one partition */
+    ATTEMPTS_MAX = 3,      /* at one batch, or at the tier of one partition */
+    SYNC_WAITS_MAX = 5000, /* of one search, for records that are not stable yet */
+    LOOKUP_BYTES = 512,    /* of a segment, that take as long to scan as one hash to look up */
+    LOOKUPS_LEAST = 16,    /* are made in any segment */
+    PROGRESS_UNITS = 100   /* of one partition */
 };
 
 /* A batch in a segment file. */
@@ -26,7 +27,6 @@ struct walk {
     struct plog_id id;
     size_t places_n;
     enum search_coverage coverage;
-    int64_t end;
     int64_t first, next, until; /* of the segments' offsets, those below `next` have been read */
     struct spot resume, failed;
     unsigned failures;
@@ -40,6 +40,8 @@ struct finder {
     struct record_search search;
     struct search_report report;
     size_t place; /* the first of the current partition */
+    int64_t *end; /* for the first place of each partition: its end when the search began, or -1 */
+    unsigned sync_waits;
     struct walk walk;
     size_t ranges_room, texts_bytes;
     struct batch_reader reader;
@@ -76,6 +78,7 @@ void finder_free(struct finder *f)
     search_report_free(&f->report);
     batch_reader_free(&f->reader);
     mem_free(f->positions.item);
+    mem_free(f->end);
     mem_free(f);
 }
 
@@ -276,9 +279,8 @@ static void walk_begin(struct finder *f, const struct finder_replica *r, size_t 
     f->walk = (struct walk){.view = view_ref(r->indexed.view),
                             .id = log->id,
                             .places_n = places_n,
-                            .end = r->end,
                             .first = log->start,
-                            .until = log->n ? log->segment[log->n - 1].end : 0};
+                            .until = f->end[f->place] < 0 ? r->end : f->end[f->place]};
     for (size_t i = 0; i < places_n; i++) {
         MEM_ROOM(report->item, report->n, report->cap, 16);
         report->item[report->n++] = (struct search_reported){.place = f->place + i};
@@ -296,7 +298,7 @@ static void walk_end(struct finder *f)
     for (size_t i = report->n - w->places_n; i < report->n; i++) {
         struct search_finding *found = &report->item[i].found;
         found->coverage = w->coverage;
-        found->end = w->end;
+        found->end = w->until;
         search_finding_limit(found, &f->ranges_room);
         for (size_t k = 0; k < found->texts_n; k++)
             f->texts_bytes += found->text[k].json.n;
@@ -335,6 +337,9 @@ static enum finder_state partition_step(struct finder *f, const struct finder_ho
     const struct search_place *p = &f->search.place[f->place];
     struct finder_replica r;
     bool is_here = host->replica(host->arg, &p->topic, p->partition, &r);
+    if (is_here && !f->walk.matcher && p->wants && r.stable < min_i64(f->end[f->place], r.end) &&
+        f->sync_waits++ < SYNC_WAITS_MAX)
+        return FINDER_STALE;
     if (is_here) {
         if (!f->walk.matcher)
             walk_begin(f, &r, places_of_partition(&f->search, f->place));
@@ -350,14 +355,16 @@ static enum finder_state partition_step(struct finder *f, const struct finder_ho
     return FINDER_ADVANCED;
 }
 
-static int64_t count_replicas(const struct finder *f, const struct finder_host *host)
+static void note_ends(struct finder *f, const struct finder_host *host)
 {
     const struct record_search *s = &f->search;
     struct finder_replica r;
-    int64_t n = 0;
-    for (size_t i = 0; i < s->places_n; i += places_of_partition(s, i))
-        n += host->replica(host->arg, &s->place[i].topic, s->place[i].partition, &r);
-    return n;
+    f->end = mem_zalloc(s->places_n + 1, sizeof *f->end);
+    for (size_t i = 0; i < s->places_n; i += places_of_partition(s, i)) {
+        bool is_here = host->replica(host->arg, &s->place[i].topic, s->place[i].partition, &r);
+        f->end[i] = is_here ? r.end : -1;
+        f->report.total += is_here ? PROGRESS_UNITS : 0;
+    }
 }
 
 enum finder_state finder_step(struct finder *f, const struct finder_host *host)
@@ -365,8 +372,8 @@ enum finder_state finder_step(struct finder *f, const struct finder_host *host)
     enum finder_state state = FINDER_ADVANCED;
     if (view_erasure_sequence(host->view) < f->search.sequence)
         return FINDER_WAITS;
-    if (f->place == 0 && !f->walk.matcher)
-        f->report.total = count_replicas(f, host) * PROGRESS_UNITS;
+    if (!f->end)
+        note_ends(f, host);
     while (state == FINDER_ADVANCED && f->place < f->search.places_n) {
         state = partition_step(f, host);
         if (host->is_late(host->arg))

@@ -10,7 +10,7 @@
 
 struct finder_replica {
     struct index_replica indexed;
-    int64_t end; /* of the log, with the batches that are not stable yet */
+    int64_t stable, end; /* of the log */
     bool leads, has_tiered;
 };
 
@@ -32,7 +32,7 @@ struct finder_host {
 enum finder_state {
     FINDER_ADVANCED,
     FINDER_WAITS, /* for the tier or a newer view */
-    FINDER_STALE, /* a file could not be read: list the segments again before the next step */
+    FINDER_STALE, /* list the segments again before the next step */
     FINDER_DONE,
 };
 

@@ -19,7 +19,7 @@ from tier_node import TierCluster, TierNode, chosen_store
 import node
 
 LOSES = ("--accept", "loses-records")
-OBJECT = {"format": "json", "schema": {"type": "object", "properties": {"total": {"minimum": 0}}}}
+OBJECT = {"format": "json", "schema": {"type": "object", "properties": {"id": {}, "order": {}, "mail": {}, "total": {"minimum": 0}}}}
 PERSONAL = {"index": ["/order", "/id"], "personal": {"mode": "label", "fields": ["/mail"], "subject": "/id"}}
 
 
@@ -110,7 +110,7 @@ def test_keys_headers_and_older_schemas(n: TierNode) -> None:
 
     n.make_topic("shop.key", index=["key"], personal={"mode": "label", "fields": ["key"], "subject": "key"})
     with Client(n) as client:
-        client.produce("shop.key", 0, [(b"43", b"a"), (struct.pack(">q", 43), b"b"), (b"44", b"43"), (b"43", None)])
+        client.produce("shop.key", 0, [(b"43", b"a"), (struct.pack(">q", 43), b"b"), (b"44", b"43"), (b"43", b"c")])
     header = "header:correlation-id"
     n.make_topic("shop.header", index=[header], personal={"mode": "label", "fields": [header], "subject": header})
     write(n, "shop.header", (None, b"a", {"x-request-id": "43"}), (None, b"b", {"Correlation-Id": "43"}))
@@ -131,7 +131,7 @@ def test_keys_headers_and_older_schemas(n: TierNode) -> None:
 
 
 def test_earlier_records_of_a_compacted_key(n: TierNode) -> None:
-    n.make_topic("shop.keyed", value=OBJECT, cleanup="compact", **PERSONAL)
+    n.make_topic("shop.keyed", value=OBJECT, retention={"cleanup": "compact"}, **PERSONAL)
     write(n, "shop.keyed", ("a", {}, {}), ("b", {"id": "other"}, {}), ("k", {"id": "other"}, {}), ("a", {"id": "c-1"}, {}),
           ("a", {"id": "next"}, {}), ("b", {"id": "other"}, {}))
     with Client(n) as client:
@@ -192,6 +192,15 @@ def test_the_tier_and_pages(n: TierNode) -> None:
     assert [(r["partition"], r["offset"]) for r in lines] == [(0, i) for i in range(0, 9, 2)] + [(1, i) for i in range(0, 7, 2)]
 
 
+def test_long_more_ranges_than_a_step_holds(n: TierNode) -> None:
+    n.make_topic("shop.many", 2, value=OBJECT, **PERSONAL)
+    for partition in (0, 1) * 6:
+        write(n, "shop.many", *({"id": "c-5" if i % 2 else "other"} for i in range(20000)), partition=partition)
+    assert len(n.command("personal", "export", "--subject", "c-5", "--topic", "shop.many").stdout.splitlines()) == 120000
+    assert erase(n, "c-5", "shop.many")["records"] == 120000
+    assert sorted(offsets(n, "shop.many")) == sorted(2 * list(range(0, 120000, 2)))
+
+
 def test_permissions_approval_and_the_last_search() -> None:
     person, mail = "c-40417-x", "ada@example.org"
     masked = {"value": OBJECT, "index": ["/id"], "personal": {"mode": "mask", "fields": ["/id", "/mail"], "subject": "/id"}}
@@ -203,7 +212,9 @@ def test_permissions_approval_and_the_last_search() -> None:
                {"kind": "Grant", "name": "cleared", "principals": ["anonymous", "dora"], "topics": ["shop.*"], "personal": True})
         apply(n, None, {"kind": "Topic", "name": "shop.a", "team": "shop", "retry": ["100ms"], **masked},
               {"kind": "Topic", "name": "hr.people", "team": "hr", **masked})
+        retry = "shop.a.retry-1.g"
         write(n, "shop.a", {"id": person, "mail": mail}, {"id": "other"})
+        hand_back(n, retry, {}, "shop.a/0/0")  # as an uncleared consumer has read it
 
         for who, path in ("eve", "/v1/erasures"), ("eve", "/v1/personal/export"), ("sam", "/v1/personal/export"), ("ada", "/v1/personal/export"):
             assert post(n, who, path, subject=person, **({"dry_run": True} if "erasures" in path else {}))[0] == 403
@@ -213,13 +224,13 @@ def test_permissions_approval_and_the_last_search() -> None:
         token = send(n, "dora", "POST", "/v1/personal/export", {"subject": "other"})[1]["search"]
         assert send(n, "dora", "POST", "/v1/personal/export", {"subject": person, "search": token})[1]["code"] == "search.invalid"
         told = post(n, "sam", "/v1/erasures", subject=person, dry_run=True)[1]
-        assert (told["records"], told["needs_approval"], [(g["topic"], g["reason"]) for g in told["not_covered"]]) == (1, True, [("*", "permission")]), told
+        assert (told["records"], told["needs_approval"], [(g["topic"], g["reason"]) for g in told["not_covered"]]) == (2, True, [("*", "permission")]), told
         request = {"subject": person, "reference": "DSR-17", "accept": ["loses-records"]}
         assert post(n, "sam", "/v1/erasures", **request)[1]["code"] == "incomplete"
         assert post(n, "sam", "/v1/erasures", **{**request, "reference": f"for {person.upper()}"})[1]["code"] == "erasure.reveals-subject"
+        assert n.http("POST", "/v1/erasures", request, headers={"X-Writ-Reason": f"{person} asked"})[1]["code"] == "erasure.reveals-subject"
         change = pending(post(n, "sam", "/v1/erasures", **request, topics=["shop.a"]))
 
-        retry = "shop.a.retry-1.g"
         write(n, "shop.a", {"id": person, "mail": mail})
         hand_back(n, retry, {"id": person, "mail": mail}, "shop.a/0/0")
         hand_back(n, retry, {"id": "other"}, "shop.a/0/1")
@@ -227,8 +238,8 @@ def test_permissions_approval_and_the_last_search() -> None:
         assert "DSR-17" in shown and person not in shown and offsets(n, "shop.a") == [0, 1, 2]
         assert accept(n, "sam", change) != "done" and accept(n, "sue", change) == "done"
         report = json.loads(n.command("erase", "status", "1", "--wait", "-o", "json").stdout)
-        assert (report["records"], report["requester"], report["approver"]) == (3, "sam", "sue"), report
-        assert (offsets(n, "shop.a"), offsets(n, retry)) == ([1], [1])
+        assert (report["records"], report["requester"], report["approver"]) == (4, "sam", "sue"), report
+        assert (offsets(n, "shop.a"), offsets(n, retry)) == ([1], [2])
         actions = [(e["action"], e["principal"]) for e in n.http("GET", "/v1/audit?limit=1000")[1]["items"]]
         assert ("personal.exported", "dora") in actions and ("personal.searched", "sam") in actions, actions
         assert files_with(person, n.base) == []
@@ -253,6 +264,8 @@ def test_a_node_is_down_and_the_controller_changes() -> None:
         c.call("kill", str(second))
         c.call("start", str(second), "--wait")
         c.command("erase", "status", "1", "--wait")
+        for at in 1, 2, 3:
+            assert [r["offset"] for r in exported(c.writ("personal", "export", "--subject", "c-4", at=at))] == [2, 2]
         assert (offsets(c, "shop.a"), offsets(c, retry)) == ([1, 2], [0, 2])
 
 

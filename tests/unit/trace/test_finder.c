@@ -56,8 +56,9 @@ static struct request *contract_request(void)
 {
     static const char *const text[] = {
         "{\"kind\":\"Team\",\"name\":\"u\"}",
-        "{\"kind\":\"Topic\",\"name\":\"u.a\",\"team\":\"u\",\"replicas\":1,\"cleanup\":"
-        "\"compact\",\"value\":{\"format\":\"json\",\"schema\":{}},\"index\":[\"/order\",\"/id\"],"
+        "{\"kind\":\"Topic\",\"name\":\"u.a\",\"team\":\"u\",\"replicas\":1,"
+        "\"retention\":{\"cleanup\":\"compact\"},\"index\":[\"/order\",\"/id\"],"
+        "\"value\":{\"format\":\"json\",\"schema\":{\"properties\":{\"id\":{},\"order\":{}}}},"
         "\"personal\":{\"mode\":\"label\",\"fields\":[\"/id\"],\"subject\":\"/id\"}}"};
     struct request *r = request_new(REQUEST_APPLY);
     r->apply.documents_n = sizeof text / sizeof *text;
@@ -182,7 +183,8 @@ static bool the_replica(void *arg, const struct topic_id *topic, int32_t partiti
 {
     struct finder_play *p = arg;
     (void)topic;
-    *out = (struct finder_replica){.indexed = indexed_replica(p), .end = p->m->end, .leads = true};
+    *out = (struct finder_replica){
+        .indexed = indexed_replica(p), .stable = p->m->end, .end = p->m->end, .leads = true};
     return partition == 0;
 }
 
