@@ -134,15 +134,6 @@ void plan_violations(struct plan *p, int index, struct document_errors *errors)
     document_errors_free(errors);
 }
 
-static void note_accepted(struct plan *p, const char *guard)
-{
-    if (!p->accepted.n)
-        p->accepted = slice_str(guard);
-    else if (!memmem(p->accepted.p, p->accepted.n, guard, strlen(guard)))
-        p->accepted =
-            slice_str(arena_printf(&p->arena, "%.*s\",\"%s", SLICE_FMT(p->accepted), guard));
-}
-
 bool plan_guard(struct plan *p, int index, const char *guard, const char *pointer, const char *fmt,
                 ...)
 {
@@ -153,7 +144,10 @@ bool plan_guard(struct plan *p, int index, const char *guard, const char *pointe
     va_end(ap);
     for (size_t i = 0; i < p->r->accept.n; i++)
         if (slice_eq_str(p->r->accept.item[i], guard)) {
-            note_accepted(p, guard);
+            struct slice had = p->accepted;
+            if (!had.n || !memmem(had.p, had.n, guard, strlen(guard)))
+                p->accepted = slice_str(arena_printf(&p->arena, "%.*s%s%s", SLICE_FMT(had),
+                                                     had.n ? "\",\"" : "", guard));
             return true;
         }
     snprintf(detail, sizeof detail, "%s; if this is intended, accept \"%s\"", facts, guard);

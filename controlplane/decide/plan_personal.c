@@ -258,17 +258,6 @@ void personal_check_delete(struct plan *p, int index, const struct view_topic *t
                                  SLICE_FMT(view_topic_name(d))));
 }
 
-bool personal_allows_undelete(struct plan *p, const struct view_topic *t)
-{
-    const struct view_topic *origin = view_mask_origin(p->v, t);
-    if (!origin || origin == t || !origin->kept_until_ms)
-        return true;
-    outcome_set(p->out, ERR_CONFLICT, guard,
-                "%.*s would outlive the deleted contract that masks it: undelete %.*s instead",
-                SLICE_FMT(view_topic_name(t)), SLICE_FMT(view_topic_name(origin)));
-    return false;
-}
-
 void personal_check_access_off(struct plan *p)
 {
     size_t n = 0;

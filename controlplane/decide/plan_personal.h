@@ -11,7 +11,6 @@ void personal_check_contract(struct plan *p, int index, const struct contract *k
                              const struct schema *schema, const struct view_topic *old);
 /* A derived topic must not outlive the contract that masks it. */
 void personal_check_delete(struct plan *p, int index, const struct view_topic *t);
-bool personal_allows_undelete(struct plan *p, const struct view_topic *t); /* else in the result */
 void personal_check_access_off(struct plan *p);
 
 /* ---- plan_clearance.c: who is cleared ---- */
@@ -22,6 +21,9 @@ void clearance_ask(struct plan *p, enum document_kind kind, struct slice name, c
 void clearance_check_grant(struct plan *p, const struct grant *was, const struct grant *now);
 void clearance_check_team(struct plan *p, const struct team *was, const struct team *now);
 void clearance_check_webhook(struct plan *p, const struct webhook *w);
+
+/* ---- plan_masked_readers.c ---- */
+
 /* After all documents: names the readers that lose sight of something that becomes masked. */
 void clearance_tell_readers(struct plan *p);
 

@@ -9,13 +9,13 @@
 #include "base/codec.h"
 #include "catalogue/schema_history.h"
 #include "catalogue/skips.h"
+#include "catalogue/view_personal.h"
 #include "decide/decide_conflict.h"
 #include "decide/decide_history.h"
 #include "decide/decide_tier.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_link.h"
 #include "decide/plan_objects.h"
-#include "decide/plan_personal.h"
 #include "decide/plan_retry.h"
 #include "decide/plan_rules.h"
 #include "decide/plan_waiting.h"
@@ -222,6 +222,17 @@ void soft_delete_undo(struct plan *p, const struct view_topic *t)
     plan_change_fields(p, "create", DOCUMENT_TOPIC, name, SLICE_NULL);
 }
 
+static bool stays_masked(struct plan *p, const struct view_topic *t)
+{
+    const struct view_topic *origin = view_mask_origin(p->v, t);
+    if (!origin || origin == t || !origin->kept_until_ms)
+        return true;
+    outcome_set(p->out, ERR_CONFLICT, "reveals-data",
+                "%.*s would outlive the deleted contract that masks it: undelete %.*s instead",
+                SLICE_FMT(view_topic_name(t)), SLICE_FMT(view_topic_name(origin)));
+    return false;
+}
+
 void decide_undelete(struct plan *p)
 {
     const struct view_topic *t = view_topic_kept(p->v, p->r->name), *q;
@@ -232,7 +243,7 @@ void decide_undelete(struct plan *p)
                     SLICE_FMT(p->r->name));
         return;
     }
-    if (!object_store_is_not(p, t) || !personal_allows_undelete(p, t))
+    if (!object_store_is_not(p, t) || !stays_masked(p, t))
         return;
     if (t->contract || t->is_retained)
         plan_owner(p, -1, t->contract ? t->contract->team : SLICE_NULL);

@@ -1,9 +1,7 @@
 #include "policy/personal.h"
 
-#include "base/check.h"
 #include "policy/index.h"
 #include "policy/parse.h"
-#include "sign/sign.h"
 
 enum personal_place personal_item_parse(struct slice item, struct slice *detail)
 {
@@ -52,35 +50,6 @@ struct slice personal_replacement(const struct personal *p, struct slice pointer
         if (slice_eq(p->replace_pointers.item[i], personal_field_name(pointer)))
             return p->replace_values.item[i];
     return SLICE_NULL;
-}
-
-const char *personal_mode_name(enum personal_mode mode)
-{
-    static const char *const names[] = {
-        [PERSONAL_NONE] = "none", [PERSONAL_LABEL] = "label", [PERSONAL_MASK] = "mask"};
-    ASSERT((unsigned)mode <= PERSONAL_MASK);
-    return names[mode];
-}
-
-void personal_masked_verdict(struct verdict *out)
-{
-    *out = (struct verdict){
-        .code = VERDICT_RECORD_MASKED,
-        .rule = "personal",
-        .path = HEADER_MASKED,
-        .detail = "the record was masked when it was read from this topic, and must not replace a "
-                  "real one"};
-}
-
-bool personal_rejects(struct slice topic, const struct sign_header *header, size_t n,
-                      struct verdict *out)
-{
-    for (size_t i = 0; i < n; i++)
-        if (personal_is_masked_by(header[i].name, header[i].value, topic)) {
-            personal_masked_verdict(out);
-            return true;
-        }
-    return false;
 }
 
 /* Without these, a consumer cannot decode a record or recognize it as masked. */
