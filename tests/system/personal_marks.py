@@ -230,10 +230,16 @@ def test_masks_need_access_control() -> None:
         set_up(n, "ada", admins("ada"), team("shop", "sam"))
         apply(n, None, topic("shop.a"))
         assert "not masked" not in writ(n, "status").stdout and "PERSONAL" not in writ(n, "get", "grants").stdout
+        backup = os.path.join(n.base, "backup")
+        writ(n, "backup", backup)
         writ(n, "access", "off", "--accept", "reveals-data")
         assert "personal data is not masked" in writ(n, "status", check=False).stdout
         assert "everyone, because access control is off" in writ(n, "personal", "list").stdout
         apply(n, None, topic("shop.a", description="It can still be edited."))
+        writ(n, "delete", "topic", "shop.a", "--accept", "loses-records")
+        done = writ(n, "restore", backup, "--beside")
+        assert "not masked until access control is on" in done.stdout + done.stderr, done
+        assert n.http("GET", "/v1/personal")[1]["items"][0]["mode"] == "mask"
 
 
 if __name__ == "__main__":
