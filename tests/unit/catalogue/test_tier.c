@@ -123,7 +123,9 @@ static void test_every_field_is_kept(void **state)
                                  INT64_MAX - 4,
                                  INT64_MAX - 5,
                                  INT64_MAX - 6,
-                                 {UINT32_MAX, INT32_MAX, UINT64_MAX, {1, [31] = 2}}};
+                                 {UINT32_MAX, INT32_MAX, UINT64_MAX, {1, [31] = 2}},
+                                 0,
+                                 0};
     item_of(r)->row = row;
     send(&w, r, true);
     assert_non_null(strstr(w.audit_line, "\"action\":\"tier.commit\",\"target\":\"Topic/t/0\""));
