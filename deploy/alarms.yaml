@@ -208,6 +208,11 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations: {summary: "a restore has been open for an hour; compaction and redrive are paused"}
+      - alert: WritErasurePending
+        expr: max by (job) (writ_erasure_pending_age_seconds) > 3600
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "an erasure has been unconfirmed for {{ $value | humanizeDuration }}; see writ erase status"}
       - alert: WritRefusalsNotWritten
         expr: increase(writ_ledger_dropped_total[5m]) > 0 or increase(writ_ledger_failed_total[5m]) > 0
         labels: {severity: ticket}

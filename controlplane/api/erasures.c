@@ -3,19 +3,27 @@
 #include "catalogue/erasure_list.h"
 #include "catalogue/erasure_progress.h"
 #include "catalogue/erasure_report.h"
+#include "catalogue/team_names.h"
 
 #include <inttypes.h>
 
+/* Being able to describe its topics is not enough, because it says who asked, and why. */
 static bool sees_erasure(const struct api_ctx *x, const struct view_erasure *e)
 {
     const struct access_bounds *bounds = api_bounds(x);
-    bool sees = true;
-    if (api_sees_all_topics(x) ||
-        (!(bounds && bounds->topics_n) && slice_eq(e->requester, x->principal)))
+    bool is_limited = bounds && bounds->topics_n, is_member = true;
+    if (api_sees_all_topics(x))
         return true;
-    for (size_t i = 0; i < e->topics_n && sees; i++)
-        sees = api_sees_topic(x, e->topic[i].name);
-    return sees;
+    for (size_t i = 0; i < e->topics_n; i++) {
+        const struct view_topic *t = view_topic_by_id(x->view, &e->topic[i].id);
+        if (is_limited && !api_sees_topic(x, e->topic[i].name))
+            return false;
+        is_member = is_member && t && !t->deleted &&
+                    view_team_has_member(x->view, view_topic_team(x->view, t), x->principal);
+    }
+    return is_member || !x->view->access || slice_eq(e->requester, x->principal) ||
+           slice_eq(e->approver, x->principal) ||
+           api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_AUDIT}, SLICE_NULL);
 }
 
 /* ---- one erasure ---- */

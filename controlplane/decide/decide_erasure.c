@@ -296,9 +296,21 @@ static void note_clean_search(struct plan *p, const struct view_erasure *e)
     erasure_put_head(p, &head);
 }
 
+static bool has_gap(const struct view_erasure *e, const struct erasure_gap *g)
+{
+    for (size_t i = 0; i < e->gaps_n; i++)
+        if (slice_eq(e->gap[i].topic, g->topic) && e->gap[i].partition == g->partition &&
+            slice_eq(e->gap[i].reason, g->reason))
+            return true;
+    return false;
+}
+
 /* A repeated request must not be counted twice. */
 static bool adds_something(const struct view_erasure *e, const struct erasure_step *step)
 {
+    for (size_t i = 0; i < step->gaps_n; i++)
+        if (!has_gap(e, &step->gap[i]))
+            return true;
     for (const struct erasure_topic *t = step->topic; t < step->topic + step->topics_n; t++)
         for (size_t k = 0; k < t->partitions_n; k++) {
             const struct erasure_partition *now = &t->partition[k];

@@ -370,6 +370,21 @@ def test_clocks_and_certificates() -> set[str]:
             return p.fired
 
 
+@fires("WritErasurePending")
+def test_an_erasure_that_no_standby_confirms() -> set[str]:
+    with Clocks(*settings()) as n, watch(n) as p:
+        declare(n, topic("t"))
+        n.produce("t", ["v"])
+        writ(n, "token", "add", "site", "--role", "standby")
+        writ(n, "erase", "t", "--partition", "0", "--offsets", "0", "--accept", "loses-records", "--no-wait")
+        p.scrape()
+        p.fire("WritErasurePending", by=lambda: n.set(2 * 3600, 1))
+        assert "erasure 1 has been waiting for more than an hour" in writ(n, "status")
+        writ(n, "token", "revoke", "site")
+        p.end("WritErasurePending")
+        return p.fired
+
+
 @fires("WritCataloguesDiffer", "WritRulesBehind", "WritThreadSaturated")
 def test_faults_that_need_a_bug() -> set[str]:
     """No action of a test causes these, so one value of a real node's metrics is replaced."""

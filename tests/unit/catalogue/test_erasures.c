@@ -229,6 +229,12 @@ static void a_repeated_extension_counts_once(void **state)
     cluster_do(w, ranges(w, REQUEST_ERASURE_EXTEND, 9, 1, 1), true);
     cluster_do(w, ranges(w, REQUEST_ERASURE_EXTEND, 9, 1, 1), false);
     assert_int_equal(view_erasure_at(view_of(w), 0)->records, 3);
+    for (int i = 0; i < 2; i++) {
+        struct request *damage = ranges(w, REQUEST_ERASURE_EXTEND, 0, 0, 0);
+        damage->erasure.gap = &(struct erasure_gap){SLICE_LIT("a"), 0, SLICE_LIT("damaged"), 0};
+        damage->erasure.gaps_n = 1;
+        cluster_do(w, damage, i == 0);
+    }
     int64_t sequence = view_erasure_sequence(view_of(w));
     struct request *r = ranges(w, REQUEST_ERASURE_EXTEND, 0, 0, 0);
     r->erasure.if_sequence = sequence;

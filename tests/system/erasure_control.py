@@ -1,0 +1,133 @@
+"""Who may erase, what an erasure waits for, and what its report says; also across two sites."""
+import json
+import sys
+
+from deleting import writ
+from events_node import bearer
+from marker_search import files_with
+from standby_node import SiteCluster, SiteNode, pair
+
+import node
+
+PERSON, MARKER = "c-90211-q", "leaked-90211-secret"
+TOPIC = {"value": {"format": "json", "schema": {"type": "object"}}, "index": ["/id"],
+         "personal": {"mode": "label", "fields": ["/mail"], "subject": "/id"}}
+RECORDS = [json.dumps({"id": who, "mail": mail}) for who, mail in (("bob", "b"), (PERSON, MARKER), ("cy", "c"))]
+ERASE = ("erase", "--subject", PERSON, "--reference", "DSR-17", "--accept", "loses-records")
+
+
+def fill(site):
+    site.make_topic("shop.t", **TOPIC)
+    site.produce("shop.t", RECORDS)
+
+
+def report(site, number=1):
+    return site.http("GET", f"/v1/erasures/{number}")[1]
+
+
+def await_waiting(site, text, number=1):
+    node.wait(lambda: report(site, number).get("waiting_for") == text, 120, lambda: report(site, number))
+
+
+def audited(site, action):
+    return [entry for entry in site.http("GET", "/v1/audit?limit=1000")[1]["items"] if entry["action"] == action]
+
+
+def test_a_second_person_approves_and_nothing_names_the_person():
+    with SiteNode("--governance", "on") as n:
+        fill(n)
+        documents = [{"kind": "Team", "name": "shop", "members": ["ann", "bob"]},
+                     {"kind": "Grant", "name": "admins", "principals": ["ada"], "role": "administrator"},
+                     {"kind": "Policy", "name": "two", "prefix": "shop.", "deletion": {"approval": True}}]
+        n.command("apply", "-f", "-", stdin="\n---\n".join(map(json.dumps, documents)))
+        token = {who: bearer(n.command("token", "add", who, "--role", "owner", "--principal", who).stdout.strip())
+                 for who in ("ann", "bob", "eve")}
+        n.command("access", "on")
+
+        def call(who, method, path, body=None):
+            return n.http(method, path, body, token=False, headers=token[who])[:2]
+
+        request = {"subject": PERSON, "reference": "DSR-17", "accept": ["loses-records"]}
+        assert call("eve", "POST", "/v1/erasures", request)[0] in (403, 422)
+        assert call("ann", "POST", "/v1/erasures", request)[1]["code"] == "change.waits"
+        assert "erase 1 record of shop.t, reference DSR-17" in n.command("change", "list").stdout
+        assert call("ann", "POST", "/v1/changes/1/accept")[1]["code"] == "change.other-person"
+        assert "pending_erasures" not in n.http("GET", "/v1/status")[1]
+        assert call("bob", "POST", "/v1/changes/1/accept")[0] == 200
+
+        shown = n.command("erase", "status", "1", "--timeout", "120s").stdout
+        assert all(text in shown for text in ("done", "DSR-17", "ann", "bob", "no complete backup has run since")), shown
+        assert [e["id"] for e in call("bob", "GET", "/v1/erasures")[1]["items"]] == [1]
+        assert call("eve", "GET", "/v1/erasures")[1]["items"] == []
+        assert [call(who, "GET", "/v1/erasures/1")[0] for who in ("ann", "bob", "eve")] == [200, 200, 404]
+        assert call("ann", "GET", "/v1/erasures/export")[0] == call("ann", "POST", "/v1/erasures/import", {})[0] == 403
+
+        exported = json.loads(n.command("erase", "export").stdout)
+        digest = exported["erasures"][0]["digest"]
+        assert n.http("POST", "/v1/erasures/import", exported)[1]["added"] == 0
+        for action in ("erasure.begun", "erasure.done"):
+            (entry,) = audited(n, action)
+            told = entry["detail"]["erasure"]
+            assert (told["requester"], told["approver"], told["records"], told["topics"][0]["name"]) == ("ann", "bob", 1, "shop.t")
+        assert digest not in json.dumps([report(n), n.http("GET", "/v1/audit?limit=1000")[1]])
+        assert not files_with(PERSON, n.base) + files_with(MARKER, n.base)
+
+        n.command("erase", "shop.t", "--partition", "0", "--offsets", "0", "--accept", "loses-records", code=1)
+        assert call("bob", "POST", "/v1/changes/2/accept")[0] == 200
+        first = n.http("GET", "/v1/erasures?limit=1")[1]
+        second = n.http("GET", f"/v1/erasures?limit=1&cursor={first['next']}")[1]
+        assert [e["by"] for e in first["items"] + second["items"]] == ["subject", "offsets"] and second["next"] is None
+
+
+def test_it_is_not_done_before_the_standby():
+    with pair() as (a, b):
+        fill(a)
+        b.await_records(a, "shop.t")
+        b.kill()
+        a.command(*ERASE, "--no-wait")
+        await_waiting(a, "the standby")
+        assert "waits for the standby" in a.command("erase", "status", "1", "--timeout", "1ms", code=1).stderr
+        assert "1 erasure is not done yet" in writ(a, "status")
+        assert a.metric("writ_erasures_pending") == 1 and files_with(MARKER, b.data)
+        b.start()
+        assert json.loads(a.command("erase", "status", "1", "--timeout", "120s", "-o", "json").stdout)["standby"] == "confirmed"
+        assert not files_with(MARKER, b.data) and len(b.records("shop.t")) == 2
+        assert "erasure" not in writ(a, "status")
+        node.wait(lambda: report(b)["state"] == "done", 60, lambda: report(b))
+
+
+def test_an_erasure_that_a_failover_has_missed_returns():
+    with pair() as (a, b):
+        fill(a)
+        b.await_records(a, "shop.t")
+        b.kill()
+        a.command(*ERASE, "--no-wait")
+        a.kill()
+        b.start()
+        b.fail_over()
+        b.command("erase", "shop.t", "--partition", "0", "--offsets", "0", "--accept", "loses-records", "--no-wait")
+        await_waiting(b, "the standby", 10001)
+        a.start()
+        await_waiting(b, "the standby")
+        assert not files_with(MARKER, b.data)
+        a.follow_again()
+        b.command("erase", "status", "--timeout", "120s")
+        assert "resync-surplus" in [item["code"] for item in report(b)["out_of_reach"]]
+        for site in (a, b):
+            assert site.records("shop.t", "%p %o") == ["0 2"]
+
+
+def test_long_it_waits_for_a_node_that_is_down():
+    with SiteCluster("--governance", "on") as c:
+        fill(c)
+        c.call("kill", "3")
+        node.wait(lambda: c.http("GET", "/v1/nodes/3")[1].get("state") == "fenced", 120)
+        c.command(*ERASE, "--accept", "incomplete", "--no-wait")
+        await_waiting(c, "node 3 (down)")
+        c.call("start", "3")
+        c.command("erase", "status", "--timeout", "120s")
+        assert not files_with(MARKER, c.base)
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
