@@ -78,6 +78,8 @@ static int finish(struct restore *r, int exit)
         !r->dry_run && (r->beside ? refill_tell_held(r) || tell_unfinished(r) || r->half_loaded
                                   : exit != 0 || r->failures > r->tolerable);
     int ended = r->dry_run || stays_open ? 0 : end(r->c);
+    if (exit == 0 && ended == 0 && r->imports_last && !r->dry_run && !stays_open)
+        exit = restore_import_erasures(r);
     if (exit == 0 && ended == 0)
         tell_done(r);
     if (exit == 0 && r->failures > 0)
@@ -145,7 +147,8 @@ static int restore_all(struct restore *r)
     if (exit != 0)
         return exit;
     exit = restore_catalogue(r);
-    if (exit == 0 && !r->dry_run)
+    r->imports_last = restore_imports_last(r);
+    if (exit == 0 && !r->dry_run && !r->imports_last)
         exit = restore_import_erasures(r);
     if (exit == 0)
         check_cuts(r);

@@ -19,6 +19,7 @@ struct restore {
     struct cli *c;
     bool beside, dry_run;
     bool older_cluster; /* it cannot hold partitions for a refill */
+    bool imports_last;  /* restore_imports_last */
     bool half_loaded;   /* a topic created by this restore lacks records that a rerun can add */
     struct load l;
     struct reach reach;
@@ -74,7 +75,10 @@ int restore_end_transactions(struct restore *r, const struct manifest_partition 
 /* restore_erasures.c */
 /* After restore_check: collects the erasures that the backup's files may still have records of. */
 int restore_find_erasures(struct restore *r);
-/* After restore_catalogue: makes them known to the cluster. */
+/* After restore_catalogue: whether the cluster may already have records of the given lists. It
+ * assumes that an open restore has left them out, so they are then imported after its end. */
+bool restore_imports_last(const struct restore *r);
+/* Makes all of them known to the cluster. */
 int restore_import_erasures(struct restore *r);
 
 /* restore_failure.c */

@@ -27,7 +27,8 @@ static void warn_without_list(const struct restore *r)
     (void)fprintf(stderr,
                   "Warning: records that the saved cluster erased after %s come back with this "
                   "restore. To leave them out, give --erasures with " ERASING_FILE " of its newest "
-                  "backup, or with the output of writ erase export.\n",
+                  "backup, or with the output of writ erase export. To remove them afterwards, "
+                  "repeat the command with that option and --beside.\n",
                   TIME_TEXT(r->m.began_ms));
 }
 
@@ -49,6 +50,14 @@ int restore_find_erasures(struct restore *r)
         (void)printf("Would leave out the records of %zu %s.\n", n,
                      n == 1 ? "erasure" : "erasures");
     return 0;
+}
+
+bool restore_imports_last(const struct restore *r)
+{
+    bool has_records = r->beside;
+    for (size_t i = 0; i < r->m.topics_n; i++)
+        has_records |= r->state[i] == TOPIC_RELATED || r->state[i] == TOPIC_FOREIGN;
+    return has_records && cli_value(r->c, "erasures") != NULL;
 }
 
 int restore_import_erasures(struct restore *r)

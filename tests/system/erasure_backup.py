@@ -44,7 +44,7 @@ def test_a_run_reaches_what_only_the_backup_has():
     with Place() as place, LinkNode(*ON) as n:
         for name in "live", "cut", "deleted", "untouched":
             make(n, f"shop.{name}", **SUBJECT)
-        make(n, "shop.keyed", cleanup="compact", **SUBJECT)
+        make(n, "shop.keyed", retention={"cleanup": "compact"}, **SUBJECT)
         make(n, "shop.other")
         for name in "live", "cut", "deleted":
             send(n, f"shop.{name}", "bob", "ada", "cy")
@@ -111,6 +111,10 @@ def test_an_older_backup_brings_nothing_back():
         with LinkNode(*ON) as new:
             assert "--erasures" in restore(new, place / "marked").stderr
             assert len(people(new, "shop.people")) == 4
+            restore(new, place / "marked", "--beside", "--erasures", listed)
+            new.command("erase", "status", "--wait")
+            check(new)
+            assert files_with(MARKER, new.data) == []
         with LinkNode(*ON) as new:
             restore(new, place / "new", "--erasures", listed)
             assert people(new, "shop.people") == [(2, "cy"), (4, "ada")]

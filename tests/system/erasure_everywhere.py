@@ -38,7 +38,7 @@ def make_topics(a):
     plain = {"value": {"format": "json", "schema": OBJECT}, **PERSONAL}
     a.make_topic(RICH, mode="quarantine", retry=["100ms"], attachments={"max_size": "2MiB"}, **plain)
     a.make_topic(TIERED, retention={"time": "7y", "local": "1s"}, **plain)
-    a.make_topic(KEYED, cleanup="compact", **plain)
+    a.make_topic(KEYED, retention={"cleanup": "compact"}, **plain)
 
 
 def plant(a):
