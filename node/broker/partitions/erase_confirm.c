@@ -1,5 +1,6 @@
 #include "broker/partitions/erase_confirm.h"
 #include "broker/catalogue_wait.h"
+#include "broker/partitions/tier/erase.h"
 
 enum { CONFIRM_AGAIN_MS = 100 };
 
@@ -31,14 +32,17 @@ bool erase_may_be_confirmed(const struct broker *b, enum erasure_part part, int6
            view_erasure_confirmed(b->view, b->config.node_id, part) >= sequence;
 }
 
-/* A view without this run's registration may be older than the disk. */
+/* A view without this run's registration may be older than the disk. The leaders of tiered
+ * partitions rely on a confirmation of logs to mean that no old upload from them is under way. */
 static bool confirmation_is_due(const struct broker *b, enum erasure_part part)
 {
     const struct part_confirmation *c = &b->partitions.confirmations->part[part];
-    return c->is_known && !c->is_sent && b->partitions.registered && !b->config.borrowed &&
-           c->sequence <= view_erasure_sequence(b->view) &&
-           (c->unsure > c->sequence ||
-            c->sequence != view_erasure_confirmed(b->view, b->config.node_id, part));
+    if (!c->is_known || c->is_sent || !b->partitions.registered || b->config.borrowed)
+        return false;
+    int64_t shown = view_erasure_confirmed(b->view, b->config.node_id, part);
+    return c->sequence <= view_erasure_sequence(b->view) &&
+           (c->unsure > c->sequence || c->sequence != shown) &&
+           (part != ERASURE_LOGS || c->sequence <= shown || !tier_has_stray_uploads(b));
 }
 
 static void confirmation_answered(struct broker *b, struct request_row *row, uint32_t part,

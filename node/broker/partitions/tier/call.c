@@ -41,6 +41,16 @@ static bool puts_object(const struct tier_op *op)
     return op->kind == TIER_OP_PUT && strstr(op->name, "/" TIER_OBJECTS);
 }
 
+/* For a PUT that is not repeated. If an attempt has failed, it may still take effect. */
+static void note_late_put(struct broker *b, const struct tier_op *op)
+{
+    struct tiering *all = b->partitions.tiering;
+    int64_t late_ms = op->status == TIER_SLOW ? TIER_IDLE_MS : TIER_LATE_PUT_MS;
+    if (op->status != TIER_OK && puts_object(op))
+        all->late_puts_until_ms =
+            max_i64(all->late_puts_until_ms, b->now_ms + min_i64(late_ms, all->config.sweep_ms));
+}
+
 void tier_call_cancel(struct broker *b, struct tier_call *call)
 {
     struct tiering *all = b->partitions.tiering;
@@ -49,6 +59,7 @@ void tier_call_cancel(struct broker *b, struct tier_call *call)
     if (call->id)
         idmap_remove(&all->attempts, call->id);
     all->cancelled_puts_n += call->id && puts_object(call->request);
+    note_late_put(b, call->request);
     broker_timer_stop(b, &call->timer);
     TAILQ_REMOVE(&all->calls, call, link);
     tier_op_free(call->request);
@@ -84,11 +95,8 @@ void tier_call_returned(struct broker *b, struct tier_op *op)
     ASSERT(all->in_flight > 0);
     all->in_flight--;
     all->cancelled_puts_n -= !call && puts_object(op);
-    if (op->status != TIER_OK && puts_object(op)) {
-        int64_t late_ms = op->status == TIER_SLOW ? TIER_IDLE_MS : TIER_RETRY_MOST_MS;
-        all->late_puts_until_ms =
-            max_i64(all->late_puts_until_ms, b->now_ms + min_i64(late_ms, all->config.sweep_ms));
-    }
+    if (!call)
+        note_late_put(b, op);
     c->operations[op->kind]++;
     c->failures[op->kind][op->status] += op->status != TIER_OK;
     c->uploaded_bytes += op->kind == TIER_OP_PUT ? size_bytes : 0;

@@ -70,15 +70,27 @@ static void pass_look(struct broker *b, struct tier_leader *l,
 
 /* ---- deleting what is left ---- */
 
-/* Can no object of an earlier version arrive in the store any more? A replica that has confirmed
- * its logs has also learned whether it still leads. */
+bool tier_has_stray_uploads(const struct broker *b)
+{
+    const struct tiering *all = b->partitions.tiering;
+    for (const struct tier_leader *l = TAILQ_FIRST(&all->leaders); l; l = TAILQ_NEXT(l, link)) {
+        const struct partition_erasures *erasures =
+            view_erased(l->partition->topic->view, l->partition->index);
+        if (erasures && erasures->sequence > l->erase.seen && l->uploads_n > 0)
+            return true;
+    }
+    return all->cancelled_puts_n > 0 || b->now_ms < all->late_puts_until_ms;
+}
+
+/* Can no object with an erased record arrive in the store any more? Any node may have led the
+ * partition, and confirms its logs only when it has no stray uploads. */
 static bool uploads_have_ended(const struct broker *b, const struct tier_leader *l)
 {
     const struct tiering *all = b->partitions.tiering;
-    const struct view_partition *p = l->partition->view;
-    for (int32_t i = 0; i < p->replicas_n; i++)
-        if (p->replicas[i] != b->config.node_id &&
-            view_erasure_confirmed(b->view, p->replicas[i], ERASURE_LOGS) < l->row.erased)
+    const struct view *v = b->view;
+    for (const struct view_node *n = v->node; n < v->node + v->nodes_n; n++)
+        if (n->id != b->config.node_id && !view_node_is_gone(n) && !view_node_is_awaited(n) &&
+            view_erasure_confirmed(v, n->id, ERASURE_LOGS) < l->row.erased)
             return false;
     return all->cancelled_puts_n == 0 && b->now_ms >= all->late_puts_until_ms &&
            b->now_ms >= l->foreign_puts_until_ms;

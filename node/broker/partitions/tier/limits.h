@@ -43,6 +43,7 @@ enum {
     TIER_REWRITES_MAX = 2,      /* objects in memory for erasures */
     TIER_REWRITE_AHEAD = 8,     /* pieces of one of them that are downloaded at a time */
     TIER_REPLACEMENTS_DUE = 16, /* of a partition, which are then committed */
+    TIER_LATE_PUT_MS = 5000,    /* after its connection has ended, a PUT may still take effect */
 
     TIER_DELETES_MAX = 8,        /* in flight */
     TIER_GARBAGE_MAX = 4096,     /* names that wait for their deletion */

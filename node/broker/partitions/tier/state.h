@@ -199,7 +199,7 @@ struct tier_leader {
     int64_t sweep_ms; /* of the next sweep */
     bool is_swept;    /* one has begun and ended under the current row, and decided every name */
     struct tier_erase erase;
-    int64_t foreign_puts_until_ms; /* until then, an upload of the previous leader may arrive */
+    int64_t foreign_puts_until_ms; /* until then, an upload of a leader that died may arrive */
 
     TAILQ_ENTRY(tier_leader) link, woken_link, upload_link, writer_link;
     bool is_woken, awaits_upload, awaits_writing;

@@ -81,7 +81,8 @@ static void leader_begin(struct broker *b, struct partition *p)
     l->retention = (struct tier_retention){.expired_ms = INT64_MIN, .keep_bytes = -1};
     /* Late enough for the requests of the previous leader to have ended. */
     l->sweep_ms = b->now_ms + min_i64(all->config.sweep_ms, TIER_IDLE_MS);
-    l->foreign_puts_until_ms = p->leader_epoch > 0 && b->view->nodes_n > 1 ? l->sweep_ms : 0;
+    if (p->leader_epoch > 0)
+        l->foreign_puts_until_ms = b->now_ms + min_i64(all->config.sweep_ms, TIER_LATE_PUT_MS);
     tier_prefix(b->view->cluster_id, &p->topic->id, p->index, l->prefix);
     TAILQ_INIT(&l->uploads);
     TAILQ_INSERT_TAIL(&all->leaders, l, link);
