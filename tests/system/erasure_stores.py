@@ -18,7 +18,8 @@ from tracing import trace
 
 from node import main, wait
 
-JSON = {"format": "json", "schema": {"type": "object", "properties": {"id": {"type": "string"}, "n": {"type": "integer"}}}}
+FIELDS = {"id": {"type": "string"}, "email": {"type": "string"}, "n": {"type": "integer"}}
+JSON = {"format": "json", "schema": {"type": "object", "properties": FIELDS}}
 PERSONAL = {"value": JSON, "index": ["/id"], "personal": {"mode": "label", "fields": ["/email"], "subject": "/id"}}
 ATTACHMENTS = {"max_size": "4MiB", "unused": "1d"}
 TIER_SOON = ("--set", "tier-upload-after=1s")
