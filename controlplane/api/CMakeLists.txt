@@ -13,7 +13,7 @@ writ_room(NAME api PURE
   SOURCES actions.c adoptions.c api.c attempt.c routes.c link_commands.c openapi.c
           users.c topics.c topic_permissions.c visible.c waiting.c partitions.c compact.c cut.c damage.c elect.c flows.c flows_differences.c flows_json.c flows_services.c groups.c link_check.c document.c producers.c plan.c explain.c schemas.c tokens.c
           nodes.c cluster.c restore.c rotate.c questions.c references.c asyncapi.c registry.c proposals.c older_controller.c
-          personal.c proofs.c trace.c trace_coverage.c trace_merge.c webhooks.c
+          personal.c clearance.c proofs.c trace.c trace_coverage.c trace_merge.c webhooks.c
           activity.c activity_groups.c activity_series.c activity_topics.c cookie.c operations.c renewal.c seal.c sessions.c sessions_issuer.c sessions_state.c
           erasures.c erasure_reach.c
           health.c health_cluster.c health_partitions.c link_status.c site_status.c topic_rules.c

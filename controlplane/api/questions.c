@@ -30,7 +30,7 @@ static void on_page_reply(struct api_ctx *x, struct api_pending *p, const struct
         json_put_cstr(&w, arena_printf(x->arena, "%lld", (long long)r->next));
     else
         json_put_null(&w);
-    if (p->question.view)
+    if (strcmp(p->question.operation, "listAudit") == 0)
         put_sites(p->question.view, &w);
     json_end_object(&w);
 }
@@ -56,6 +56,7 @@ static void ask_list(struct api_ctx *x, const char *operation, struct slice topi
     q->by_people = slice_eq_str(api_query(x, "own"), "false");
     q->topic = arena_copy(&p->arena, topic);
     if (strcmp(operation, "listRejections") == 0) {
+        p->question.view = view_ref(x->view);
         q->topics = api_topics_seen(x, &p->arena);
         q->creations =
             api_topic_creations(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_TOPIC}, &p->arena);

@@ -1,5 +1,6 @@
 #include "api/trace.h"
 
+#include "api/clearance.h"
 #include "base/codec.h"
 #include "policy/correlation.h"
 
@@ -72,18 +73,48 @@ static void on_own_page_for_client(struct api_ctx *x, struct api_pending *p,
     api_on_json_reply(x, p, r);
 }
 
-/* Leaves out the groups that the caller may not describe. */
-static void put_visible(struct api_ctx *x, struct json_writer *w, const struct json_doc *doc,
-                        uint32_t places)
+/* Takes the first "TOPIC:PARTITION:OFFSET" off the list, and returns its topic. */
+static struct slice take_place(struct slice *list)
 {
+    const uint8_t *colon = slice_find(*list, ':'), *comma = slice_find(*list, ',');
+    struct slice topic = slice_of(list->p, colon ? (size_t)(colon - list->p) : 0);
+    *list = slice_from(*list, comma ? (size_t)(comma - list->p) + 1 : list->n);
+    return topic;
+}
+
+/* The reason of a failed attempt is a consumer's own text, which may quote the record. */
+static void put_without_reason(struct json_writer *w, const struct json_doc *doc, uint32_t attempt,
+                               struct arena *a)
+{
+    static const char *const kept[] = {"time", "outcome", "group", "principal"};
+    json_begin_object(w);
+    for (size_t k = 0; k < sizeof kept / sizeof *kept; k++) {
+        uint32_t i = json_get(doc, attempt, kept[k]);
+        json_member_text(w, kept[k],
+                         json_type(doc, i) == JSON_STRING ? json_string(doc, i, a) : SLICE_NULL);
+    }
+    json_member_cstr(w, "reason", NULL);
+    json_end_object(w);
+}
+
+/* Leaves out the groups that the caller may not describe. `names` lists the same places. */
+static void put_visible(struct api_ctx *x, struct json_writer *w, const struct json_doc *doc,
+                        enum trace_list list, struct slice names)
+{
+    uint32_t places = json_get(doc, doc->n ? 0 : JSON_NONE, trace_list_name(list));
     json_begin_array(w);
     TRACE_EACH(place, doc, places)
     {
+        bool hides_reasons = list == TRACE_ATTEMPTS && api_lacks_clearance(x, take_place(&names));
         json_begin_array(w);
         TRACE_EACH(i, doc, place)
         {
-            if (api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP},
-                         json_string(doc, json_get(doc, i, "group"), x->arena)))
+            if (!api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP},
+                          json_string(doc, json_get(doc, i, "group"), x->arena)))
+                continue;
+            if (hides_reasons)
+                put_without_reason(w, doc, i, x->arena);
+            else
                 json_put_raw(w, json_raw(doc, i));
         }
         json_end_array(w);
@@ -95,13 +126,14 @@ static void on_own_commits(struct api_ctx *x, struct api_pending *p, const struc
 {
     struct json_doc doc = {0};
     struct json_writer w;
-    (void)p;
     uint32_t root = json_parse(&doc, bytes_slice(&r->body), NULL, NULL) ? JSON_NONE : 0;
+    if (root == JSON_NONE)
+        json_free(&doc);
     api_json(x, 200, &w);
     json_begin_object(&w);
     for (enum trace_list list = 0; list < TRACE_LISTS; list++) {
         json_name(&w, trace_list_name(list));
-        put_visible(x, &w, &doc, json_get(&doc, root, trace_list_name(list)));
+        put_visible(x, &w, &doc, list, p->question.trace.places);
     }
     json_member_bool(&w, "partial", root == JSON_NONE || trace_is_true(&doc, root, "partial"));
     json_member_bool(&w, "more_attempts", trace_is_true(&doc, root, "more_attempts"));

@@ -95,6 +95,7 @@ struct survey {
     int64_t kept_from_ms;
     struct json_writer earlier; /* the array "earlier_gaps" */
     int64_t complete_from_ms;   /* the end of the last of them; 0: there is none */
+    bool lacks_clearance;
 };
 
 /* Programs repeat a trace until not_covered is empty, so a loss in the past is not listed there. */
@@ -164,6 +165,7 @@ static void read_gaps(struct survey *s, struct json_writer *w, size_t i)
         if (topic.n)
             note_partition_gap(s, key_of(a, node, topic, trace_number(doc, g, "partition")), reason,
                                until_ms);
+        s->lacks_clearance |= slice_eq_str(reason, "clearance");
         if (slice_eq_str(reason, "ledger-time") && (!s->kept_from_ms || until_ms < s->kept_from_ms))
             s->kept_from_ms = until_ms;
         const char *when = until_ms > 0 ? arena_printf(a, " before %s", TIME_TEXT(until_ms)) : "";
@@ -367,6 +369,10 @@ void trace_put_not_covered(struct api_ctx *x, struct json_writer *w, const struc
     put_skips(&s, since_ms);
     if (hidden)
         trace_put_gap(w, "permission", 0, "topics that you may not read were not searched");
+    if (s.lacks_clearance)
+        trace_put_gap(w, "permission", 0,
+                      "marked fields and headers, quarantines and some rejections of masked topics "
+                      "were not searched, which needs a Grant with personal: true");
     if (!api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_AUDIT}, SLICE_NULL))
         trace_put_gap(w, "permission", 0, "you may not read the audit log and the nodes' logs");
     json_end_array(w);

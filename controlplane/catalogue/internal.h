@@ -47,8 +47,9 @@ struct leaf_body {
     _Atomic(struct schema *) key_schema; /* the same */
     struct view_mask *mask;              /* a reference, or NULL (view_mask.c) */
     atomic_bool mask_is_locked;
-    struct slice name;         /* in data, as are the packed texts */
-    struct document *document; /* owned, without schema and examples; NULL: ungoverned */
+    struct slice name;                    /* in data, as are the packed texts */
+    struct document *document;            /* owned, without schema and examples; NULL: ungoverned */
+    _Atomic(struct schema_types *) types; /* of `schema`; owned, and built on first use */
     struct packed_text schema_text, examples;
     struct partition_history *history; /* owned, its changes too */
     int32_t history_n;

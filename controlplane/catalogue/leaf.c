@@ -13,6 +13,7 @@
 #include "catalogue/tier_rows.h"
 #include "catalogue/view_mask.h"
 #include "policy/rule_set.h"
+#include "schema/cursor.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -342,6 +343,7 @@ static void body_unref(struct leaf_body *b)
     document_free(b->document);
     schema_unref(b->schema);
     schema_unref(b->key_schema);
+    schema_types_free(b->types);
     for (size_t i = 0; i < b->config_n; i++) {
         mem_free((void *)(uintptr_t)b->config[i].name.p);
         mem_free((void *)(uintptr_t)b->config[i].value.p);

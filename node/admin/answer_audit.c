@@ -1,6 +1,7 @@
 /* Queries on rejected records and on the audit log. */
 #include "admin/ask.h"
 
+#include "admin/masked_entries.h"
 #include "audit/lines.h"
 #include "auditstore/audit_index.h"
 #include "auditstore/refusals.h"
@@ -21,7 +22,18 @@ int answer_rejections(struct ask *a, struct ledger *l, struct err *err)
                                  .after = q->after,
                                  .ascending = q->ascending,
                                  .limit = q->limit};
-    return ledger_find(l, &query, &a->reply->body, &a->reply->next, err);
+    struct masked_search masked = {0};
+    if (q->correlation_id.n)
+        masked_search_init(&masked, a->question->view, a->question->caller, q->topics);
+    if (masked.hides_headers) { /* this query matches no ID from a record's content */
+        bytes_add_slice(&masked.by_any_id, bytes_slice(&masked.by_header));
+        query.topics = bytes_slice(&masked.by_any_id);
+    }
+    int rc = ledger_find(l, &query, &a->reply->body, &a->reply->next, err);
+    masked_search_free(&masked);
+    if (rc == 0 && !masked_entries_redact(a->question->view, &a->reply->body))
+        return err_set(err, ERR_CORRUPT, "the ledger has an entry that cannot be read");
+    return rc;
 }
 
 int answer_audit(struct ask *a, struct ledger *l, struct err *err)

@@ -2,6 +2,7 @@
  * log lines on the ledger thread. */
 #include "admin/ask.h"
 
+#include "admin/masked_entries.h"
 #include "audit/lines.h"
 #include "auditstore/audit_index.h"
 #include "auditstore/ledger_notes.h"
@@ -25,7 +26,9 @@ struct trace_ask {
 struct entry_source {
     enum timeline_kind kind;
     const struct audit_copies *copies;
-    size_t copy; /* as in struct auditlog_query */
+    size_t copy;         /* as in struct auditlog_query */
+    struct slice topics; /* as in struct ledger_query */
+    bool by_content;
 };
 
 /* Appends a page of entries to *out, separated by commas. *next is the cursor, before and after. */
@@ -37,19 +40,24 @@ static int find_page(struct ask *a, struct ledger *l, struct entry_source from, 
     struct slice id = correlation_canonical(q->id);
     struct err err;
     if (kind == TIMELINE_REJECTION || kind == TIMELINE_UNSTORED) {
-        struct ledger_query query = {.topics = q->topics,
+        struct ledger_query query = {.topics = from.topics,
                                      .creations = q->creations,
                                      .correlation_id = id,
-                                     .by_content = true,
+                                     .by_content = from.by_content,
                                      .since_ms = q->since_ms,
                                      .until_ms = q->until_ms,
                                      .after = *next,
                                      .ascending = true,
                                      .limit = PAGE_ENTRIES};
-        if (kind == TIMELINE_REJECTION)
-            return ledger_find(l, &query, out, next, &err);
-        return ledger_notes(l) && ledger_notes_find(ledger_notes(l), &query, out, next) ? 0
-                                                                                        : ERR_IO;
+        struct bytes entries = {0};
+        bool ok =
+            kind == TIMELINE_REJECTION
+                ? ledger_find(l, &query, &entries, next, &err) == 0
+                : ledger_notes(l) && ledger_notes_find(ledger_notes(l), &query, &entries, next);
+        ok = ok && masked_entries_redact(a->question->view, &entries);
+        bytes_add_slice(out, bytes_slice(&entries));
+        bytes_free(&entries);
+        return ok ? 0 : ERR_IO;
     }
     if (kind == TIMELINE_DENIAL) {
         struct refusals_query query = {
@@ -200,17 +208,39 @@ static void on_ledger_for_attempts(void *arg, struct ledger *l)
     finish(x, NULL);
 }
 
+/* The ledger does not know which field an ID came from. If the caller must not search for some IDs
+ * of a topic, its entries are found only by well-known headers, unless those are marked too. */
+static void add_rejections(struct ask *a, struct ledger *l, struct timeline *t)
+{
+    struct entry_source from = {.topics = a->question->trace.topics, .by_content = true};
+    struct masked_search masked;
+    masked_search_init(&masked, a->question->view, a->question->caller, from.topics);
+    if (masked.hides_some)
+        from.topics = bytes_slice(&masked.by_any_id);
+    from.kind = TIMELINE_REJECTION;
+    add_entries(a, l, t, from);
+    from.kind = TIMELINE_UNSTORED;
+    add_entries(a, l, t, from);
+    if (masked.has_header_topics)
+        add_entries(a, l, t,
+                    (struct entry_source){.kind = TIMELINE_REJECTION,
+                                          .topics = bytes_slice(&masked.by_header)});
+    if (masked.hides_some || masked.hides_a_quarantine)
+        timeline_add_gap(t, "clearance", SLICE_NULL, -1);
+    masked_search_free(&masked);
+}
+
 static void on_ledger(void *arg, struct ledger *l)
 {
     struct trace_ask *x = arg;
     struct ask *a = x->ask;
-    add_entries(a, l, &x->timeline, (struct entry_source){.kind = TIMELINE_REJECTION});
-    add_entries(a, l, &x->timeline, (struct entry_source){.kind = TIMELINE_UNSTORED});
+    add_rejections(a, l, &x->timeline);
     add_ledger_gaps(&x->timeline, l);
     struct audit_copies copies;
     view_audit_copies(a->question->view, &copies);
     for (size_t i = 0; a->question->trace.audit_log && i <= copies.n; i++)
-        add_entries(a, l, &x->timeline, (struct entry_source){TIMELINE_AUDIT, &copies, i});
+        add_entries(a, l, &x->timeline,
+                    (struct entry_source){.kind = TIMELINE_AUDIT, .copies = &copies, .copy = i});
     if (a->question->trace.sees_audit) {
         add_entries(a, l, &x->timeline, (struct entry_source){.kind = TIMELINE_DENIAL});
         add_log_lines(a, &x->timeline, correlation_canonical(a->question->trace.id));
@@ -240,7 +270,8 @@ void answer_trace(struct ask *a)
     x->timeline = (struct timeline){.after = q->cursor,
                                     .since_ms = q->since_ms,
                                     .until_ms = q->until_ms,
-                                    .limit = (size_t)q->limit};
+                                    .limit = (size_t)q->limit,
+                                    .caller = a->question->caller};
     x->job = (struct tracer_job){.id = q->id,
                                  .topics = q->topics,
                                  .timeline = &x->timeline,

@@ -4,11 +4,10 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "events/hidden_headers.h"
 #include "events/versions.h"
 #include "policy/personal.h"
 #include "wire/batch_filter.h"
-#include "wire/once_checksum.h"
-#include "wire/outcome.h"
 
 #define MASKED_TEXT "masked" /* the value of a header that must stay */
 
@@ -24,35 +23,6 @@ struct batch_masker {
 
 /* ---- headers ---- */
 
-static bool is_one_of(struct slice name, const char *const *list, size_t n)
-{
-    for (size_t i = 0; i < n; i++)
-        if (slice_eq_nocase(name, slice_str(list[i])))
-            return true;
-    return false;
-}
-
-/* These are computed from the value, so they would confirm a guess. */
-static bool confirms_guess(struct slice name)
-{
-    static const char *const names[] = {SIGN_HEADER_NAME, WIRE_IDEMPOTENCY_HEADER,
-                                        WIRE_ONCE_CHECKSUM_HEADER};
-    return is_one_of(name, names, sizeof names / sizeof *names);
-}
-
-/* These explain a failure, and may quote the record. The prefixes are those of Kafka Connect and
- * Spring. */
-static bool may_quote_record(struct slice name)
-{
-    const char *const names[] = {
-        ladder_header_name[LADDER_REASON], ladder_header_name[LADDER_REFUSED],
-        quarantine_header_name[QUARANTINE_PATH], quarantine_header_name[QUARANTINE_DETAIL]};
-    return is_one_of(name, names, sizeof names / sizeof *names) ||
-           slice_eq_str(name, DEAD_LETTER_PREFIX "message") ||
-           slice_starts(name, SLICE_LIT("__connect.errors.exception.")) ||
-           slice_starts(name, SLICE_LIT("kafka_dlt-exception-"));
-}
-
 static bool is_required_header(const struct contract *c, struct slice name)
 {
     for (size_t i = 0; i < c->headers_required.n; i++)
@@ -65,11 +35,9 @@ static bool is_required_header(const struct contract *c, struct slice name)
 static bool mask_header(const struct contract *c, struct wire_record_header *h)
 {
     bool is_marked = personal_marks_header(&c->personal, h->key);
-    if (confirms_guess(h->key) || (is_marked && !is_required_header(c, h->key)) ||
-        (slice_eq_nocase(h->key, SLICE_LIT(ATTACHMENT_HEADER)) &&
-         personal_marks_attachments(&c->personal)))
+    if (header_confirms_guess(c, h->key) || (is_marked && !is_required_header(c, h->key)))
         return false;
-    if (is_marked || may_quote_record(h->key))
+    if (is_marked || header_may_quote_record(h->key))
         h->value = SLICE_LIT(MASKED_TEXT);
     return true;
 }

@@ -7,6 +7,10 @@
 
 struct buf;
 
+/* Begins the detail of a record whose neighbour was invalid. Its index follows and, unless the
+ * topic is masked, a colon and the message for the sender. */
+#define NOTE_NEIGHBOUR_PREFIX "its batch was rejected because of the record at index"
+
 enum trace_note_kind {
     NOTE_REJECTED,   /* records of `batch` were rejected */
     NOTE_DUPLICATES, /* records of `batch` were acknowledged, and left out */

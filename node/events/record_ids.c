@@ -231,6 +231,11 @@ static enum header_kind header_kind_of(struct slice name)
     return HEADER_OTHER;
 }
 
+bool record_ids_is_id_header(struct slice name)
+{
+    return header_kind_of(name) != HEADER_OTHER;
+}
+
 /* The ID may be any text, so case is ignored only in a UUID and in 32 hexadecimal digits. */
 static void add_header_id(struct record_ids *x, struct slice value, struct slice source,
                           bool is_content)
@@ -461,11 +466,17 @@ static void add_named(struct record_ids *x, const struct wire_record *r, bool is
 /* In CloudEvents' structured mode, the attributes are members of the value. */
 static void add_attributes(struct record_ids *x, struct slice value)
 {
-    static const char pointers[][16] = {"/id", "/correlationid", "/traceparent"};
+    struct slice pointer;
     if (!parse_json(x, value))
         return;
-    for (size_t i = 0; i < sizeof pointers / sizeof *pointers; i++)
-        add_scalar(x, json_at(&x->doc, 0, slice_str(pointers[i])), slice_str(pointers[i]));
+    for (size_t i = 0; (pointer = record_ids_attribute(i)).p; i++)
+        add_scalar(x, json_at(&x->doc, 0, pointer), pointer);
+}
+
+struct slice record_ids_attribute(size_t i)
+{
+    static const char pointers[][16] = {"/id", "/correlationid", "/traceparent"};
+    return i < sizeof pointers / sizeof *pointers ? slice_str(pointers[i]) : SLICE_NULL;
 }
 
 static size_t read_all_ids(struct record_ids *x, const struct wire_record *r,

@@ -18,6 +18,11 @@ struct record_id {
     bool is_doubtful;    /* and that version is not the most likely one */
 };
 
+/* The sources of IDs that need no item in `index`: well-known headers, and the i-th pointer into a
+ * structured CloudEvent (SLICE_NULL after the last). */
+bool record_ids_is_id_header(struct slice name);
+struct slice record_ids_attribute(size_t i);
+
 struct record_ids; /* the working memory of one thread */
 struct record_ids *record_ids_new(void);
 void record_ids_free(struct record_ids *x); /* NULL is allowed */

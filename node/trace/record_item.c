@@ -1,6 +1,8 @@
 #include "trace/record_item.h"
 
 #include "catalogue/retired_keys.h"
+#include "catalogue/view_personal.h"
+#include "events/hidden_ids.h"
 #include "events/signer.h"
 #include "events/value.h"
 #include "policy/quarantine.h"
@@ -99,21 +101,28 @@ static void put_quarantined(struct json_writer *w, const struct record_hit *hit)
     json_member_text(w, "client_id", header_of(hit, quarantine_header_name[QUARANTINE_CLIENT]));
 }
 
-static void put_retry(struct json_writer *w, const struct record_hit *hit,
-                      const struct ladder_name *l)
+/* A consumer's reason may quote the record. */
+static void put_retry(struct json_writer *w, const struct record_hit *hit, bool shows_reason)
 {
+    const struct ladder_name *l = &hit->topic->parent;
     char room[LADDER_NAME_SIZE];
     struct slice text = header_of(hit, ladder_header_name[LADDER_ATTEMPTS]);
     int64_t attempts = text.n < 10 ? slice_to_int(text, INT32_MAX) : -1;
     json_member_text(w, "group", ladder_group(l, room));
     json_member_known(w, "attempts", attempts);
-    json_member_text(w, "reason", header_of(hit, ladder_header_name[LADDER_REASON]));
+    json_member_text(w, "reason",
+                     shows_reason ? header_of(hit, ladder_header_name[LADDER_REASON]) : SLICE_NULL);
     json_member_text(w, "origin", header_of(hit, ladder_header_name[LADDER_ORIGIN]));
     json_member_text(w, "principal", header_of(hit, ladder_header_name[LADDER_BY]));
 }
 
 struct timeline_item *record_item_add(struct timeline *t, const struct record_hit *hit)
 {
+    const struct view_topic *masked = t->caller ? view_mask_origin(hit->view, hit->topic) : NULL;
+    bool is_cleared = !masked || view_is_cleared(hit->view, t->caller, masked);
+    if (!is_cleared &&
+        (view_is_quarantine(hit->topic) || hidden_ids_contain(hit->view, masked, hit->id)))
+        return NULL;
     const struct wire_batch *b = hit->batch;
     int64_t offset = wire_record_offset(b, hit->record);
     int64_t time_ms = b->attributes & WIRE_BATCH_LOG_APPEND_TIME
@@ -153,7 +162,7 @@ struct timeline_item *record_item_add(struct timeline *t, const struct record_hi
         json_member_text(&w, "principal", principal);
         put_quarantined(&w, hit);
     } else if (retried) {
-        put_retry(&w, hit, &hit->topic->parent);
+        put_retry(&w, hit, is_cleared);
     }
     put_writer(&w, *hit, principal, time_ms);
     return item;

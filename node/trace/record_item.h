@@ -14,7 +14,8 @@ struct record_hit {
     const struct record_id *id;
 };
 
-/* Returns the item, or NULL if it does not belong on the page. */
+/* Returns the item, or NULL if it does not belong on the page, or is hidden from the
+ * timeline's caller. */
 struct timeline_item *record_item_add(struct timeline *t, const struct record_hit *hit);
 
 #endif

@@ -29,11 +29,12 @@ struct timeline_item {
     const char *transaction;
 };
 
-/* Set the first four members and zero the rest. */
+/* Set the first five members and zero the rest. */
 struct timeline {
     struct slice after;         /* the cursor; may be empty */
     int64_t since_ms, until_ms; /* 0: open */
     size_t limit;
+    const struct caller *caller; /* whose clearance applies to records; NULL: none is needed */
     struct timeline_item **item;
     size_t n;
     bool more;                     /* items after the first `limit` were dropped */

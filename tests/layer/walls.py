@@ -88,7 +88,7 @@ ROOMS = {
                                 "identity", "auditstore"]),
     "admin": ("node", False, ["base", "proof", "admit", "flows", "logstore", "access", "sasl", "schema", "sign", "policy", "audit", "catalogue", "address",
                               "link", "http", "asyncapi", "api", "wire", "group", "broker", "threads", "disk", "runtime", "identity",
-                              "auditstore", "control", "trace", "tracer", "console", "webhook", "mirror"]),
+                              "auditstore", "control", "events", "trace", "tracer", "console", "webhook", "mirror"]),
     "gateway": ("node", False, ["base", "flows", "policy", "catalogue", "address", "http", "api", "broker", "threads", "net",
                                 "runtime", "auditstore", "admin", "webhook", "mirror", "httpclient", "events"]),
     "main": ("node", False, ["base", "otlp", "logstore", "decide", "schema", "sign", "policy", "audit", "catalogue", "placement",
@@ -98,7 +98,7 @@ ROOMS = {
 }
 
 # node and controlplane meet in these headers only (design: the view, a request, a report).
-MEETING_HEADERS = {"catalogue/view.h", "catalogue/view_groups.h", "catalogue/erasures.h", "catalogue/erasure_site.h", "catalogue/view_permits.h", "catalogue/view_mask.h", "catalogue/view_personal.h", "catalogue/links.h", "catalogue/audit_copies.h", "catalogue/site_histories.h", "catalogue/tokens.h", "catalogue/request.h", "catalogue/report.h"}
+MEETING_HEADERS = {"catalogue/view.h", "catalogue/view_groups.h", "catalogue/erasures.h", "catalogue/erasure_site.h", "catalogue/view_permits.h", "catalogue/view_mask.h", "catalogue/view_personal.h", "catalogue/view_redact.h", "catalogue/links.h", "catalogue/audit_copies.h", "catalogue/site_histories.h", "catalogue/tokens.h", "catalogue/request.h", "catalogue/report.h"}
 MEETING_ROOMS = {"admit", "broker", "kafka"}
 
 # The parts of node/broker, each a subdirectory with a field of its name in struct broker, and the headers of other

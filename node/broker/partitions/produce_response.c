@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "broker/partitions/produce_flows.h"
 #include "broker/partitions/rule_counts.h"
+#include "catalogue/view_redact.h"
 
 #include <stdio.h>
 
@@ -98,16 +99,22 @@ static struct rejection record_rejection(struct broker *b, const struct produce_
     struct arena *a = &b->fx->arena;
     struct rejection j =
         part_rejection(b, part, part->partition->topic->view, part->partition->index);
+    const struct view_topic *masked = view_mask_origin(b->view, part->partition->topic->view);
+    struct verdict verdict = r->verdict;
+    view_redact_verdict(masked, &verdict);
     j.batch_index = r->batch_index;
-    j.code = r->verdict.code;
-    j.path = arena_copy(a, slice_str(r->verdict.path));
-    j.rule = arena_copy(a, slice_str(r->verdict.rule));
-    j.detail = arena_copy(a, verdict_public_detail(&r->verdict));
+    j.code = verdict.code;
+    j.path = arena_copy(a, slice_str(verdict.path));
+    j.rule = arena_copy(a, slice_str(verdict.rule));
+    j.detail = arena_copy(a, verdict_public_detail(&verdict));
     j.key_id = arena_copy(a, slice_str(r->key_id));
-    j.correlation_id = arena_copy(a, slice_str(r->correlation_id));
-    j.trace_id = arena_copy(a, slice_str(r->trace_id));
+    if (!view_hides_correlation(masked)) {
+        j.correlation_id = arena_copy(a, slice_str(r->correlation_id));
+        j.trace_id = arena_copy(a, slice_str(r->trace_id));
+    }
     j.id_keys = arena_copy(a, slice_of(r->id_key, r->id_keys_n * sizeof *r->id_key));
-    memcpy(j.digest, r->digest, sizeof j.digest);
+    if (!masked) /* the digest would confirm a guess of the value */
+        memcpy(j.digest, r->digest, sizeof j.digest);
     return j;
 }
 
@@ -314,7 +321,7 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
     uint32_t neighbours = (size_t)records_n > n ? (uint32_t)((size_t)records_n - n) : 0;
     if (outcomes_are_wanted(part)) /* its producer sends the other records again */
         neighbours = 0;
-    span_reject_records(part, refusal, n);
+    span_reject_records(b, part, refusal, n);
     outcomes_list_refusals(part, WIRE_OUTCOME_REJECTED, refusal, n);
     part->record_error = arena_alloc(a, n * sizeof *part->record_error);
     part->record_errors_n = (int32_t)n;

@@ -1,6 +1,7 @@
 #include "broker/partitions/span_note.h"
 
 #include "broker/span.h"
+#include "catalogue/view_redact.h"
 #include "wire/outcome.h"
 
 _Static_assert((int)SPAN_VERDICTS_MAX <= (int)WIRE_OUTCOME_RECORDS_MAX,
@@ -21,6 +22,8 @@ void span_begin(struct broker *b, struct produce_part *part, struct slice record
     if (!b->config.spans || part->append->origin != APPEND_CLIENT || !may_be_traced(records))
         return;
     const struct view_topic *t = part->partition->topic->view;
+    if (view_hides_correlation(view_mask_origin(b->view, t))) /* a span repeats the traceparent */
+        return;
     part->span = arena_alloc(part->append->arena, sizeof *part->span);
     *part->span = (struct batch_span){.batch = records,
                                       .topic = arena_copy(part->append->arena, t->name),
@@ -44,12 +47,13 @@ static void reserve_verdicts(struct produce_part *part, size_t n)
     s->verdict = arena_zalloc(part->append->arena, s->verdicts_n + 1, sizeof *s->verdict);
 }
 
-static struct span_verdict verdict_of(struct produce_part *part, int32_t index,
-                                      enum span_outcome outcome, const struct verdict *v)
+static struct span_verdict verdict_of(const struct broker *b, struct produce_part *part,
+                                      int32_t index, enum span_outcome outcome, struct verdict v)
 {
     struct arena *a = part->append->arena;
-    return (struct span_verdict){index, outcome, v->code, arena_copy(a, slice_str(v->rule)),
-                                 arena_copy(a, slice_str(v->path))};
+    view_redact_verdict(view_mask_origin(b->view, part->partition->topic->view), &v);
+    return (struct span_verdict){index, outcome, v.code, arena_copy(a, slice_str(v.rule)),
+                                 arena_copy(a, slice_str(v.path))};
 }
 
 void span_reject_batch(struct produce_part *part, enum verdict_code code)
@@ -60,14 +64,15 @@ void span_reject_batch(struct produce_part *part, enum verdict_code code)
     part->span->verdict[0] = (struct span_verdict){.index = -1, .code = code};
 }
 
-void span_reject_records(struct produce_part *part, const struct admit_refusal *refusal, size_t n)
+void span_reject_records(const struct broker *b, struct produce_part *part,
+                         const struct admit_refusal *refusal, size_t n)
 {
     if (part->span == NULL)
         return;
     reserve_verdicts(part, n);
     for (size_t i = 0; i < part->span->verdicts_n; i++)
         part->span->verdict[i] =
-            verdict_of(part, refusal[i].batch_index, SPAN_REJECTED, &refusal[i].verdict);
+            verdict_of(b, part, refusal[i].batch_index, SPAN_REJECTED, refusal[i].verdict);
 }
 
 void span_stored(const struct broker *b, struct produce_part *part)
@@ -85,9 +90,9 @@ void span_stored(const struct broker *b, struct produce_part *part)
         return;
     reserve_verdicts(part, job->violations_n);
     for (size_t i = 0; i < s->verdicts_n; i++)
-        s->verdict[i] = verdict_of(part, job->violation[i].index,
+        s->verdict[i] = verdict_of(b, part, job->violation[i].index,
                                    admit_is_quarantined(job, i) ? SPAN_QUARANTINED : SPAN_SHADOW,
-                                   &job->violation[i].verdict);
+                                   job->violation[i].verdict);
 }
 
 void span_end(struct broker *b, struct produce_part *part)

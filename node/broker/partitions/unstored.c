@@ -3,6 +3,7 @@
 #include "broker/partitions/once_memory.h"
 #include "broker/partitions/outcomes.h"
 #include "broker/trace_note.h"
+#include "catalogue/view_personal.h"
 
 static void tell(struct broker *b, const struct produce_part *part, struct trace_note note)
 {
@@ -54,9 +55,11 @@ void unstored_records(struct broker *b, const struct produce_part *part,
     }
     if (is_told)
         return;
-    const char *why = arena_printf(
-        &b->fx->arena, "its batch was rejected because of the record at index %d: %.*s",
-        refusal[0].batch_index, SLICE_FMT(part->record_error[0].message));
+    bool is_masked = view_mask_origin(b->view, part->partition->topic->view) != NULL;
+    const char *why =
+        arena_printf(&b->fx->arena, NOTE_NEIGHBOUR_PREFIX " %d%s%.*s", refusal[0].batch_index,
+                     is_masked ? "" : ": ",
+                     SLICE_FMT(is_masked ? SLICE_LIT("") : part->record_error[0].message));
     tell(b, part,
          (struct trace_note){.kind = NOTE_REJECTED,
                              .detail = slice_str(why),

@@ -1,0 +1,43 @@
+#include "events/hidden_headers.h"
+
+#include "policy/attachments.h"
+#include "policy/personal.h"
+#include "policy/quarantine.h"
+#include "policy/retry.h"
+#include "sign/sign.h"
+#include "wire/once_checksum.h"
+#include "wire/outcome.h"
+
+static bool is_one_of(struct slice name, const char *const *list, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (slice_eq_nocase(name, slice_str(list[i])))
+            return true;
+    return false;
+}
+
+bool header_confirms_guess(const struct contract *c, struct slice name)
+{
+    static const char *const names[] = {SIGN_HEADER_NAME, WIRE_IDEMPOTENCY_HEADER,
+                                        WIRE_ONCE_CHECKSUM_HEADER};
+    return is_one_of(name, names, sizeof names / sizeof *names) ||
+           (slice_eq_nocase(name, SLICE_LIT(ATTACHMENT_HEADER)) &&
+            personal_marks_attachments(&c->personal));
+}
+
+static bool begins_with(struct slice name, struct slice prefix)
+{
+    return name.n >= prefix.n && slice_eq_nocase(slice_of(name.p, prefix.n), prefix);
+}
+
+/* The prefixes are those of Kafka Connect and Spring. */
+bool header_may_quote_record(struct slice name)
+{
+    const char *const names[] = {
+        ladder_header_name[LADDER_REASON], ladder_header_name[LADDER_REFUSED],
+        quarantine_header_name[QUARANTINE_PATH], quarantine_header_name[QUARANTINE_DETAIL]};
+    return is_one_of(name, names, sizeof names / sizeof *names) ||
+           slice_eq_nocase(name, SLICE_LIT(DEAD_LETTER_PREFIX "message")) ||
+           begins_with(name, SLICE_LIT("__connect.errors.exception.")) ||
+           begins_with(name, SLICE_LIT("kafka_dlt-exception-"));
+}

@@ -1,0 +1,13 @@
+/* The headers that a masked topic hides although its contract does not mark them. Case is ignored.
+ */
+#ifndef EVENTS_HIDDEN_HEADERS_H
+#define EVENTS_HIDDEN_HEADERS_H
+
+#include "policy/contract.h"
+
+/* Is it computed from the value, or from an attachment that the contract marks? */
+bool header_confirms_guess(const struct contract *c, struct slice name);
+/* Does it explain a failure? */
+bool header_may_quote_record(struct slice name);
+
+#endif
