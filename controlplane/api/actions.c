@@ -1,5 +1,6 @@
 #include "api/actions.h"
 
+#include "api/clearance.h"
 #include "base/check.h"
 #include "catalogue/team_names.h"
 #include "catalogue/view_permits.h"
@@ -88,13 +89,20 @@ static const char *reset_denial(struct check c)
     return !c.topic.n && view_is_own_webhook_group_api(&q, c.name) ? NULL : queue_denial(c);
 }
 
+static const char *topic_redrive_denial(struct check c)
+{
+    const char *why = owner_denial(c);
+    return why ? why : api_clearance_denial(c.x, c.name);
+}
+
 static const char *redrive_denial(struct check c)
 {
     const struct access_question q = api_access_question(c.x, c.need, c.topic);
     const struct view_topic *dead =
         c.name.n && c.topic.n ? view_dead_letters(c.x->view, c.topic, c.name) : NULL;
     c.name = c.topic;
-    return dead && view_may_redrive_own_api(&q, dead->name) ? NULL : owner_denial(c);
+    return dead && view_may_redrive_own_api(&q, dead->name) ? api_clearance_denial(c.x, c.topic)
+                                                            : topic_redrive_denial(c);
 }
 
 static const char *approval_denial(struct check c)
@@ -120,7 +128,7 @@ static const struct {
     {"topic.delete", {ACCESS_DELETE, ACCESS_TOPIC}, owner_denial},
     {"topic.read", {ACCESS_READ, ACCESS_TOPIC}, client_denial},
     {"topic.send", {ACCESS_WRITE, ACCESS_TOPIC}, client_denial},
-    {"topic.redrive", {ACCESS_ALTER, ACCESS_TOPIC}, owner_denial},
+    {"topic.redrive", {ACCESS_ALTER, ACCESS_TOPIC}, topic_redrive_denial},
     {"group.reset", {ACCESS_READ, ACCESS_GROUP}, reset_denial},
     {"group.delete", {ACCESS_DELETE, ACCESS_GROUP}, offsets_denial},
     {"group.records", {ACCESS_READ, ACCESS_GROUP}, queue_denial},

@@ -1,6 +1,7 @@
 /* A link's secret and commands. Its document is handled in document.c. */
 #include "api/link_commands.h"
 
+#include "api/clearance.h"
 #include "base/codec.h"
 #include "catalogue/links.h"
 
@@ -69,6 +70,20 @@ static bool take_command(struct api_ctx *x, const struct json_doc *doc, struct r
     return take_options(x, doc, r, &r->link.timeout_ms);
 }
 
+/* A revert writes the real records to the other cluster. */
+static bool take_revert(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+{
+    const struct name_list *patterns = &r->link.patterns;
+    bool ok = take_command(x, doc, r);
+    for (size_t i = 0; ok && i < x->view->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(x->view, i);
+        bool is_linked = t->link && slice_eq(t->link->link, r->name);
+        for (size_t k = 0; ok && is_linked && k < patterns->n; k++)
+            ok = !access_pattern_fits(patterns->item[k], t->name) || api_cleared_or_403(x, t->name);
+    }
+    return ok;
+}
+
 static bool take_number(struct api_ctx *x, const struct json_doc *doc, const char *name,
                         int64_t *out)
 {
@@ -119,7 +134,10 @@ static void submit(struct api_ctx *x, enum link_action action)
 {
     struct request *r = api_request_new(x, REQUEST_LINK_COMMAND);
     r->link.action = action;
-    submit_request(x, r, action == LINK_SET_SECRET ? take_secret : take_command);
+    submit_request(x, r,
+                   action == LINK_SET_SECRET ? take_secret
+                   : action == LINK_REVERT   ? take_revert
+                                             : take_command);
 }
 
 static void submit_for_site(struct api_ctx *x, enum site_action action)

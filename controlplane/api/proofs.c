@@ -2,6 +2,7 @@
  * a caller cannot obtain a signature for anything else. */
 #include "api/proofs.h"
 
+#include "api/clearance.h"
 #include "base/codec.h"
 #include "catalogue/ticket_key.h"
 #include "policy/quarantine.h"
@@ -108,7 +109,7 @@ void api_get_record_statement(struct api_ctx *x)
         !api_query_value(x, PARAM_RECORD_OFFSET, &offset))
         return;
     const struct view_topic *t = api_topic_or_404(x);
-    if (t == NULL)
+    if (t == NULL || !api_cleared_or_403(x, t->name))
         return;
     if (x->caller.credential.session != 0) { /* their reads are audited, and only by the gateway */
         api_problem(x, 403, "access.denied",

@@ -1,6 +1,6 @@
 /* writ redrive sends the records to the brokers itself. This endpoint only writes an audit log
  * entry before it starts. */
-#include "api/internal.h"
+#include "api/clearance.h"
 
 static void on_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
@@ -14,6 +14,8 @@ static void on_result(struct api_ctx *x, struct api_pending *p, const struct res
 void api_begin_redrive(struct api_ctx *x)
 {
     struct slice name = x->param[0], group = api_query(x, "group");
+    if (!api_cleared_or_403(x, name))
+        return;
     if (group.p) { /* redrive the group's dead letters */
         const struct view_topic *dead = view_dead_letters(x->view, name, group);
         if (!dead) {

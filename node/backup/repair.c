@@ -79,7 +79,8 @@ static int list_damage(struct repair *r, int64_t *offsets)
 /* ---- whether the source belongs to the partition ---- */
 
 /* Compares the batches that the cluster and the source have at an offset. */
-static enum likeness compare_at(struct repair *r, int64_t offset, bool *other_epoch)
+static enum likeness compare_at(struct repair *r, int64_t offset, bool *other_epoch,
+                                struct err *unread)
 {
     struct bytes own = {0};
     struct slice found = SLICE_NULL;
@@ -91,7 +92,7 @@ static enum likeness compare_at(struct repair *r, int64_t offset, bool *other_ep
                         : repair_source_read(&r->source, offset, offset + 1, 1, &own, &ignored);
     if (rc == 0 && own.n > 0)
         do
-            rc = records_fetch(&r->k, slice_str(r->topic), r->partition, offset, &found, &ignored);
+            rc = records_fetch(&r->k, slice_str(r->topic), r->partition, offset, &found, unread);
         while (kafka_again(&r->k, rc, &since_ms));
     /* Compaction may have removed records of the cluster's batch since the copy was made. */
     if (rc == 0 && found.n > 0 && wire_batch_parse(bytes_slice(&own), &ours, NULL) == 0 &&
@@ -124,9 +125,12 @@ static bool has_identity(const struct repair *r, const struct damaged_range *d)
 static int validate_source(struct repair *r, const struct damaged_range *d, struct err *err)
 {
     bool other_before = false;
+    struct err unread = {0};
     r->other_epoch = false;
-    enum likeness before = compare_at(r, d->first - 1, &other_before);
-    enum likeness after = compare_at(r, d->next, &r->other_epoch);
+    enum likeness before = compare_at(r, d->first - 1, &other_before, &unread);
+    enum likeness after = compare_at(r, d->next, &r->other_epoch, &unread);
+    if (unread.code == ERR_DENIED)
+        return err_set(err, ERR_DENIED, "%s", unread.msg);
     /* The histories may part right behind the range, which the epochs then show. */
     if (before == LIKE_OTHER || (after == LIKE_OTHER && before != LIKE_SAME && !has_identity(r, d)))
         return err_set(err, ERR_CONFLICT,

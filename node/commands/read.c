@@ -7,6 +7,7 @@
 #include "commands/print.h"
 #include "commands/time_bound.h"
 #include "policy/dead_letters.h"
+#include "policy/personal.h"
 #include "policy/quarantine.h"
 #include "policy/retry.h"
 
@@ -33,6 +34,7 @@ struct look {
     uint64_t limit;    /* 0: none */
     int64_t now_ms;    /* from which durations are counted */
     bool last, follow;
+    bool has_masked; /* some record that was shown is */
 };
 
 static volatile sig_atomic_t stopped; /* the signal received, or 0 */
@@ -219,6 +221,7 @@ static int show_records(struct look *l, uint64_t *shown)
         }
         if (rc == 1 && is_wanted(l, rec)) {
             printer_record(&l->p, rec);
+            l->has_masked |= wire_record_header_find(&rec->wire, HEADER_MASKED, &(struct slice){0});
             ++*shown;
         }
         if (live || rc != 1)
@@ -319,6 +322,7 @@ int read_run(struct cli *c)
     if (rc == 0) {
         l.k.trouble_max_ms = c->audit_end ? 0 : OPEN_TROUBLE_MS;
         l.k.stop = &stopped;
+        l.k.accepts_masked = true;
         watch_signals();
         rc = find_start(&l);
         l.k.trouble_max_ms = TOLD_AFTER_MS;
@@ -327,6 +331,10 @@ int read_run(struct cli *c)
             rc = show_records(&l, &shown);
         if (rc == 0 && !l.follow)
             tell_undecided(&l);
+        if (l.has_masked)
+            (void)fprintf(stderr,
+                          "writ: personal data in these records is masked; reading it needs "
+                          "a Grant with personal: true\n");
         if (l.p.skipped_doubtful)
             (void)fprintf(stderr, "writ: some keys cannot be decoded or are ambiguous, so records "
                                   "with this key may be missing\n");

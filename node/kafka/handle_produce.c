@@ -3,10 +3,13 @@
 #include "broker/old_forms.h"
 #include "broker/sessions/misdirected.h"
 #include "broker/sessions/nodes.h"
+#include "catalogue/view_permits.h"
+#include "kafka/clearance.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 #include "kafka/transaction.h"
 #include "kafka/writes.h"
+#include "wire/outcome.h"
 
 enum { PRODUCE_ZSTD = 7, PRODUCE_BY_ID = 13 };
 
@@ -70,6 +73,28 @@ static int16_t produce_error(const struct broker *b, const struct request_row *r
     return gone ? WIRE_E_UNKNOWN_TOPIC_ID : error;
 }
 
+static bool lacks_clearance(const struct broker *b, const struct request_row *row,
+                            struct slice topic)
+{
+    const struct view_topic *t = view_topic_by_name(b->view, topic);
+    return t && !t->deleted && clearance_is_lacking(b, row, t);
+}
+
+/* The outcome of a duplicate has the checksum of the first copy (wire/once_checksum.h). Whoever
+ * reads that record masked knows its ID and its other fields, and could test guesses of the rest.
+ */
+static void hide_checksums(const struct broker *b, const struct request_row *row,
+                           struct slice topic, struct wire_produce_response_partition *o)
+{
+    const struct access_need reading = {ACCESS_READ, ACCESS_TOPIC};
+    if (o->outcomes_n == 0 || !row->conn || !lacks_clearance(b, row, topic) ||
+        !view_permits_client(b->view, &row->conn->caller, reading, topic))
+        return;
+    for (int32_t i = 0; i < o->outcomes_n; i++)
+        if (o->outcomes[i].kind == WIRE_OUTCOME_DUPLICATE)
+            o->outcomes[i].detail = SLICE_LIT("");
+}
+
 static void produce_finish(struct broker *b, struct append *a)
 {
     struct request_row *row = OWNER_OF(a, struct produce_work, append)->row;
@@ -110,6 +135,7 @@ static void produce_finish(struct broker *b, struct append *a)
             o->repeats = part->repeats;
             o->outcomes = part->outcome;
             o->outcomes_n = part->outcomes_n;
+            hide_checksums(b, row, in->name, o);
             o->error_message = text_or_null(part->error_message);
             moved |= part->error == WIRE_E_NOT_LEADER_OR_FOLLOWER;
         }
@@ -177,6 +203,11 @@ static void produce_begin(struct broker *b, struct request_row *row)
         int16_t refused = whole;
         if (!refused && (in->name.n || !by_id))
             refused = writes_refused(b, row, a->origin, in->name);
+        /* Outcomes tell whether a request equals a stored one. Only the gateway limits that to the
+         * sender's own idempotency keys. */
+        if (!refused && a->lists_outcomes && !(c && c->by_gateway) &&
+            lacks_clearance(b, row, in->name))
+            refused = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
         for (int32_t j = 0; j < in->partition_data_n; j++, part++) {
             const struct wire_produce_request_partition *p = &in->partition_data[j];
             if (refused)

@@ -1,6 +1,7 @@
 /* QueueManage (10008): `writ group records` lists, retries or gives up unfinished records. */
 #include "broker/queues/manage.h"
 #include "kafka/audit.h"
+#include "kafka/clearance.h"
 #include "kafka/handlers.h"
 
 static void manage_answer(struct broker *b, struct queue_manage *m)
@@ -48,6 +49,7 @@ static void manage_begin(struct broker *b, struct request_row *row)
         return;
     }
     m->topic = t->id;
+    m->hides_reasons = clearance_is_lacking(b, row, t->view);
     m->principal = arena_copy(&row->arena, conn_principal(row->conn));
     queue_manage(b, m);
 }

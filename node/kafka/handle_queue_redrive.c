@@ -1,6 +1,8 @@
 /* QueueRedrive (10006): `writ redrive` returns a batch of dead letters to a queue. */
 #include "broker/queues/redrive.h"
+#include "kafka/clearance.h"
 #include "kafka/handlers.h"
+#include "kafka/writes.h"
 
 static void redrive_answer(struct broker *b, struct queue_redrive *r)
 {
@@ -25,6 +27,9 @@ static void redrive_begin(struct broker *b, struct request_row *row)
         r->response.error_code = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
     } else if (!t) {
         r->response.error_code = WIRE_E_UNKNOWN_TOPIC_OR_PARTITION;
+    } else if (clearance_is_lacking(b, row, t->view)) { /* letters are compared with the records */
+        r->response.error_code = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
+        r->response.error_message = SLICE_LIT(WRITES_REDRIVE_UNCLEARED);
     } else {
         r->topic = t->id;
         queue_redrive(b, r);

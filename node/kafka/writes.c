@@ -2,6 +2,7 @@
 
 #include "broker/partitions/sequence.h"
 #include "broker/sessions/quotas.h"
+#include "kafka/clearance.h"
 #include "kafka/denied.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
@@ -55,6 +56,10 @@ void writes_add(struct broker *b, const struct request_row *row, struct produce_
 {
     struct topic_row *t = topic_by_name(b, topic);
     int16_t error = 0;
+    if (t && append_is_redrive(part->append->origin) && clearance_is_lacking(b, row, t->view)) {
+        append_fail(b, part, WIRE_E_TOPIC_AUTHORIZATION_FAILED, WRITES_REDRIVE_UNCLEARED);
+        return;
+    }
     struct partition *p = restore_find_partition(b, row, t, partition, &error);
     if (p) {
         append_add(b, part, p, records);

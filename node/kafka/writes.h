@@ -5,6 +5,9 @@
 #include "broker/partitions/produce.h"
 #include "broker/sessions/conn.h"
 
+#define WRITES_REDRIVE_UNCLEARED                                                                   \
+    "the topic masks personal data, so a redrive needs a Grant with personal: true for it"
+
 /* An append on behalf of the request's connection, with the fields that every write has. */
 struct append writes_new_append(struct request_row *row, const struct conn *c);
 /* Counts the request against the connection's produce quota. */

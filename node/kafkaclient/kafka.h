@@ -28,6 +28,7 @@ struct kafka {
     struct client_cluster cluster;
     char client_id[32];                /* "writ-" and the command, for the nodes' logs */
     bool backs_up;                     /* read everything; for cluster administrators */
+    bool accepts_masked;               /* else reading a masked topic needs clearance */
     bool prefers_given;                /* try the given servers before a node's own address */
     int64_t trouble_max_ms;            /* retry limit of kafka_again; default 2 minutes */
     const volatile sig_atomic_t *stop; /* nonzero stops kafka_again; may be NULL */

@@ -3,7 +3,7 @@
 #include "base/mem.h"
 
 enum {
-    FETCH_VERSION = 11,
+    FETCH_VERSION = 12,        /* the first with tagged fields */
     PART_MIN_BYTES = 64 << 10, /* per partition and response, when there are many */
     BATCH_PLAIN_MAX_BYTES = 128 << 20,
     PROGRESS_WAIT_MS = 500, /* wait for records that are known to exist */
@@ -206,8 +206,7 @@ static int take_answer(struct reader *r, const struct wire_fetch_response *answe
             if (a->error_code == WIRE_E_OFFSET_OUT_OF_RANGE)
                 deleted = p;
             else
-                rc = kafka_error_of("read", a->error_code, "topic", slice_str(r->topic), p->index,
-                                    err);
+                rc = records_error(a, slice_str(r->topic), err);
             bytes_clear(&p->batches);
             p->batches_at = 0;
             bytes_add_slice(&p->batches, a->records);
@@ -239,6 +238,7 @@ static int fetch_at(struct reader *r, int32_t node, struct wire_fetch_request_pa
     req.topics = &t;
     req.topics_n = 1;
     req.max_wait_ms = (int32_t)wait_ms;
+    req.needs_real = !r->k->accepts_masked;
     req.min_bytes = 1;
     req.isolation_level = 1;
     req.max_bytes = RECORDS_FETCH_BYTES;

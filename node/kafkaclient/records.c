@@ -8,6 +8,17 @@ enum {
     APPEND_TIMEOUT_MS = 30000,
 };
 
+int records_error(const struct wire_fetch_response_partition *got, struct slice topic,
+                  struct err *err)
+{
+    if (got->error_code != 0 && got->lacks_clearance)
+        return err_set(err, ERR_DENIED,
+                       "%.*s has masked personal data, and this needs its real records: you need a "
+                       "Grant with personal: true for the topic, or the admin token",
+                       SLICE_FMT(topic));
+    return kafka_error_of("read", got->error_code, "topic", topic, got->partition_index, err);
+}
+
 static int fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
                  bool committed, int32_t max_bytes,
                  const struct wire_fetch_response_partition **got, struct err *err)
@@ -32,6 +43,7 @@ static int fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t
     req.min_bytes = 1;
     req.isolation_level = (int8_t)committed;
     req.max_bytes = max_bytes;
+    req.needs_real = !k->accepts_masked;
     rc = kafka_call(k, node, WIRE_FETCH, FETCH_VERSION, &req, &response, err);
     const struct wire_fetch_response *r = rc == 0 ? response : NULL;
     if (rc != 0)
@@ -43,8 +55,7 @@ static int fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t
     k->purged_offset = (*got)->purged_offset;
     if (r->responses[0].partitions[0].error_code == WIRE_E_OFFSET_OUT_OF_RANGE)
         return err_set(err, ERR_LIMIT, "offset %lld does not exist", (long long)offset);
-    return kafka_error_of("read", r->responses[0].partitions[0].error_code, "topic", topic,
-                          partition, err);
+    return records_error(*got, topic, err);
 }
 
 int records_fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
@@ -143,7 +154,7 @@ int records_append(struct kafka *k, enum wire_append_purpose purpose, struct sli
     bool restores = purpose == WIRE_PURPOSE_RESTORE;
     rc =
         kafka_error_of(restores ? "write" : "alter", r->error_code, "topic", topic, partition, err);
-    if (rc != ERR_CONFLICT || r->error_message.n == 0)
+    if ((rc != ERR_CONFLICT && rc != ERR_DENIED) || r->error_message.n == 0)
         return rc;
     return restores ? err_set(err, rc, "%.*s/%d: %.*s", SLICE_FMT(topic), partition,
                               SLICE_FMT(r->error_message))

@@ -12,6 +12,16 @@ static void read_partition(struct copy_partition *p,
     struct copier *c = p->topic->copier;
     int64_t received_ms = p->asked_by->received_ms;
     p->asked_by = NULL;
+    if (got->error_code && got->lacks_clearance) {
+        struct mirror_problem problem;
+        mirror_problem_set(
+            &problem, "link.denied",
+            "the source masks personal data in %.*s: there, the link's user or token "
+            "needs a Grant with personal: true for the topic",
+            SLICE_FMT(p->topic->view->name));
+        copy_fail(p, &problem);
+        return;
+    }
     if (got->error_code && got->error_code != WIRE_E_OFFSET_OUT_OF_RANGE) {
         copy_fail_by_source(p, got->error_code, "Read");
         return;
@@ -193,6 +203,7 @@ void copy_fetch(struct copy_lane *l)
     *body = wire_fetch_request_default;
     body->max_wait_ms = wait_ms;
     body->min_bytes = 1;
+    body->needs_real = true;
     body->max_bytes = c->rate_bytes > 0
                           ? (int32_t)min_i64(c->rate_bytes / FETCHES_PER_S + 1, l->fetch_bytes)
                           : l->fetch_bytes;

@@ -92,6 +92,7 @@ static struct wire_fetch_request *fetch_request(struct revert_partition *p, int6
     asked->partition_max_bytes = MIRROR_APPEND_BYTES;
     *body = wire_fetch_request_default;
     body->max_wait_ms = MIRROR_FETCH_WAIT_MS;
+    body->needs_real = true;
     body->min_bytes = body->topics_n = 1;
     body->topics = TASK_NEW(&p->task, struct wire_fetch_request_topic, 1);
     *body->topics = (struct wire_fetch_request_topic){

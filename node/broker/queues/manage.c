@@ -27,12 +27,13 @@ static void manage_saved(struct broker *b, struct queue_ack *ack)
 }
 
 static const char *manage_reason(const struct led_queue *q, const struct queue_record *r,
-                                 struct arena *a)
+                                 const struct queue_manage *m)
 {
     static const char *const causes[] = {"", "released", "lock expired", "rejected"};
-    const char *text =
-        r->cause == QUEUE_RELEASED ? queue_releases_find(&q->releases, r->offset) : "";
-    return *text ? arena_printf(a, "%s: %s", causes[r->cause], text) : causes[r->cause];
+    const char *text = r->cause == QUEUE_RELEASED && !m->hides_reasons
+                           ? queue_releases_find(&q->releases, r->offset)
+                           : "";
+    return *text ? arena_printf(m->arena, "%s: %s", causes[r->cause], text) : causes[r->cause];
 }
 
 static void manage_list(const struct broker *b, struct queue_manage *m, const struct led_queue *q)
@@ -48,7 +49,7 @@ static void manage_list(const struct broker *b, struct queue_manage *m, const st
             .offset = r.offset,
             .state = slice_str(r.state),
             .attempts = r.deliveries,
-            .reason = slice_str(manage_reason(q, &r, m->arena)),
+            .reason = slice_str(manage_reason(q, &r, m)),
             .due_ms = r.due_ms ? r.due_ms - b->now_ms + b->time_ms : -1};
 }
 

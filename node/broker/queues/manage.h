@@ -12,6 +12,7 @@ struct queue_manage {
     const struct wire_queue_manage_request *request;
     struct topic_id topic;
     struct slice principal;
+    bool hides_reasons; /* those that holders gave, which may quote a record */
     struct arena *arena;
     void (*done)(struct broker *b, struct queue_manage *m); /* once; perhaps at once */
     void *owner;

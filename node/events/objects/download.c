@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "catalogue/view_personal.h"
 #include "events/loop/limits.h"
 #include "wire/batch.h"
 
@@ -58,10 +59,19 @@ static void fail(struct download *d, const struct call_result *result, int16_t e
     download_free(d);
 }
 
+/* The topic whose contract masks the attachments of `t`, or NULL. */
+static const struct view_topic *masking_topic(const struct view *v, const struct view_topic *t)
+{
+    t = view_mask_origin(v, t);
+    return t && personal_marks_attachments(&t->contract->personal) ? t : NULL;
+}
+
 static void fail_damaged(struct download *d, const char *why)
 {
-    char hex[OBJECT_HEX_BYTES];
-    object_hex(d->sha256, hex);
+    const struct view *v = gateway_view(d->transfer.gateway);
+    char hex[OBJECT_HEX_BYTES] = "masked";
+    if (!masking_topic(v, view_topic_by_id(v, &d->transfer.store)))
+        object_hex(d->sha256, hex);
     log_event(LOG_ERROR, "gateway", "an object is damaged", LOG_T("topic", d->transfer.topic),
               LOG_T("sha256", hex), LOG_I("chunk", d->number), LOG_T("why", why));
     gateway_count(d->transfer.gateway, GATEWAY_OBJECTS_DAMAGED, 1);
@@ -406,11 +416,25 @@ static void on_interrupt(struct exchange *x, enum exchange_interrupt why)
     download_free(d);
 }
 
+/* Even the existence of an object would confirm a guess of its content. */
+static bool may_download(struct exchange *x, const struct view_topic *t)
+{
+    const struct view *v = gateway_view(x->gateway);
+    const struct view_topic *masked = masking_topic(v, t);
+    if (!masked || view_is_cleared(v, &x->caller, masked))
+        return true;
+    exchange_problem(x, 403, "access.denied",
+                     "the attachments of %.*s are personal data: reading them needs a Grant with "
+                     "personal: true",
+                     SLICE_FMT(masked->name));
+    return false;
+}
+
 static void handle_get(struct exchange *x)
 {
     const struct view_topic *t = exchange_topic(x, x->param[0], ACCESS_READ);
     struct attachment wanted;
-    if (!t)
+    if (!t || !may_download(x, t))
         return;
     exchange_audit_read(x, t->name);
     if (!attachment_parse(x->param[1], &wanted) || wanted.url.p) {
