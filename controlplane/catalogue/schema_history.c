@@ -65,11 +65,25 @@ static void split_at_latest(struct schema_history *h, const struct view_topic *t
     h->period[h->n++] = p;
 }
 
+/* The versions of a deleted topic that is kept stay under its name, marked as deleted. */
+static const struct view_version *last_version(const struct view *v, const struct view_topic *t,
+                                               bool is_key)
+{
+    const struct view_subject *s =
+        view_topic_subject(v, &(struct view_topic){.name = view_topic_name(t)}, is_key);
+    if (!t->kept_until_ms)
+        return view_contract_version(s);
+    for (size_t i = s ? s->versions_n : 0; i-- > 0;)
+        if (s->version[i].deleted && s->version[i].since && s->version[i].time_ms <= t->updated_ms)
+            return &s->version[i];
+    return NULL;
+}
+
 struct schema_history view_schema_history(const struct view *v, const struct view_topic *t,
                                           bool is_key, struct arena *a)
 {
-    const struct view_subject *s = t->contract ? view_topic_subject(v, t, is_key) : NULL;
-    const struct view_version *last = view_contract_version(s);
+    const struct view_version *last = t->contract ? last_version(v, t, is_key) : NULL;
+    const struct view_subject *s = last ? last->subject : NULL;
     struct schema_history h = {0};
     struct slice change = SLICE_NULL;
     bool needed = false;
@@ -81,7 +95,8 @@ struct schema_history view_schema_history(const struct view *v, const struct vie
         struct slice offsets = change, next = change_after(t, is_key, x->version);
         bool has_starts = offsets.n && take_start_field(&offsets) == x->time_ms;
         /* Other deleted versions are those of an earlier topic with this name. */
-        if (!x->since || (x->deleted && !has_starts && !next.n))
+        bool is_own = t->kept_until_ms && x->time_ms >= t->created_ms;
+        if (!x->since || (x->deleted && !is_own && !has_starts && !next.n))
             continue;
         oldest_read[h.n] = oldest_read[h.n + 1] = x->since;
         struct schema_period *p = &h.period[h.n++];

@@ -122,10 +122,10 @@ def test_keys_headers_and_older_schemas(n: TierNode) -> None:
     write(n, "shop.avro", b"\x04xy\x56\x02c", b"\x04xy\x58\x02d")
     topics = ("--topic", "shop.key", "--topic", "shop.header", "--topic", "shop.avro")
     wanted = {"shop.key/0": "0-1,3", "shop.header/0": "1", "shop.avro/0": "0,2"}
-    assert preview(n, "--subject", "43", *topics) == wanted
+    assert (found := preview(n, "--subject", "43", *topics)) == wanted, found
     apply(n, None, {"kind": "Policy", "name": "kept", "prefix": "shop.avro", "deletion": {"grace": "1h"}})
     n.command("delete", "topic", "shop.avro", *LOSES)
-    assert preview(n, "--subject", "43", *topics) == wanted
+    assert (found := preview(n, "--subject", "43", *topics)) == wanted, found
     lines = exported(n.command("personal", "export", "--subject", "43", "--topic", "shop.avro"))
     assert [(r["topic_deleted"], r["value"]["mail"]) for r in lines] == [(True, "a"), (True, "c")]
 
