@@ -222,13 +222,16 @@ static bool take_places_by_subject(struct api_ctx *x, const struct search_reques
         return reject_value(x, "give either subject, or else topic, partition and offsets");
     if (!c->reference.n && !c->dry_run)
         return reject_value(x, "reference is required, because the ID itself is not recorded");
+    bool is_valid = search_request_conceals(x, r, "the reference", c->reference) &&
+                    search_request_conceals(x, r, "the reason", c->reason) &&
+                    search_request_conceals(x, r, "the Idempotency-Key", c->idempotency_key) &&
+                    search_request_add_topics(x, r, erase_denial,
+                                              SEARCH_SUBJECT | SEARCH_KEYS | SEARCH_UNREADABLE,
+                                              &c->search, &c->gaps);
     c->all_topics = json_type(&r->body, json_get(&r->body, 0, "topics")) == JSON_NULL;
-    return search_request_conceals(x, r, "the reference", c->reference) &&
-           search_request_conceals(x, r, "the reason", c->reason) &&
-           search_request_conceals(x, r, "the Idempotency-Key", c->idempotency_key) &&
-           search_request_add_topics(x, r, erase_denial,
-                                     SEARCH_SUBJECT | SEARCH_KEYS | SEARCH_UNREADABLE, &c->search,
-                                     &c->gaps);
+    for (size_t i = 0; i < c->gaps.n; i++) /* a restore must not exceed the caller's permissions */
+        c->all_topics &= slice_eq_str(c->gaps.item[i].gap.reason, "restoring");
+    return is_valid;
 }
 
 /* The guards are in guards->arena. */

@@ -397,6 +397,15 @@ struct flight *flight_new(struct admin *a, struct slice method, struct slice pat
     return f;
 }
 
+static void call_itself(struct admin *a, const struct api_call *call,
+                        void (*on_response)(struct admin *a, const struct api_response *r))
+{
+    struct flight *f = flight_new(a, call->method, call->path);
+    flight_correlate(f, SLICE_NULL);
+    f->on_response = on_response;
+    flight_begin(f, call);
+}
+
 bool admin_may_answer(struct admin *a, struct slice path)
 {
     const struct view *v = admin_view(a);
@@ -557,7 +566,8 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
     uv_loop_init(&a->loop);
     inbox_init(&a->inbox, &a->loop, receive, a);
     relay_open(a);
-    last_search_open(a);
+    last_search_open(
+        a, (struct last_search_host){admin_view, relay_controller, admin_call, call_itself});
     const struct folder *folder = config->folder;
     struct api_config api = {.token_required = true,
                              .node_id = folder->node_id,

@@ -42,7 +42,9 @@ static void after_failed_request(void *arg)
 /* On the control thread. */
 static void on_extended(void *arg, struct result *result)
 {
-    admin_call(arg, result->code || !result->changed ? after_failed_request : after_request, arg);
+    struct admin *a = arg;
+    a->last_search.host.post(
+        a, result->code || !result->changed ? after_failed_request : after_request, a);
     result_free(result);
     mem_free(result);
 }
@@ -83,12 +85,9 @@ static void call_nodes(struct admin *a)
                             .path = SLICE_LIT(LAST_SEARCH_PATH),
                             .body = bytes_slice(&a->last_search.body),
                             .passed_on = true};
-    struct flight *f = flight_new(a, call.method, call.path);
     (void)caller_enter(&call.caller, CALLER_SOCKET, SLICE_LIT("admin"));
-    flight_correlate(f, SLICE_NULL);
-    f->on_response = on_last_search;
     a->last_search.waiting++;
-    flight_begin(f, &call);
+    a->last_search.host.call(a, &call, on_last_search);
 }
 
 static void on_look(uv_timer_t *timer)
@@ -103,13 +102,13 @@ static void look_for_erasures(void *arg)
     uint8_t random[16];
     if (a->stopping || a->ended)
         return;
-    const struct view *v = admin_view(a);
+    const struct view *v = s->host.view(a);
     bool is_pending = view_pending_erasure(v, 0) != NULL;
     if (!is_pending)
         uv_timer_stop(&s->timer);
     else if (!uv_is_active((uv_handle_t *)&s->timer))
         uv_timer_start(&s->timer, on_look, LOOK_MS, LOOK_MS);
-    if (!is_pending || relay_controller(a) != a->config.folder->node_id) {
+    if (!is_pending || s->host.controller(a) != a->config.folder->node_id) {
         bytes_free(&s->body);
     } else if (!s->waiting && uv_now(&a->loop) >= s->again_ms) {
         ssize_t got = getrandom(random, sizeof random, 0);
@@ -120,8 +119,9 @@ static void look_for_erasures(void *arg)
     view_unref(v);
 }
 
-void last_search_open(struct admin *a)
+void last_search_open(struct admin *a, struct last_search_host host)
 {
+    a->last_search.host = host;
     uv_timer_init(&a->loop, &a->last_search.timer);
     a->last_search.timer.data = a;
 }
@@ -129,7 +129,7 @@ void last_search_open(struct admin *a)
 void last_search_notice(struct admin *a, const struct view *v)
 {
     if (v && view_pending_erasure(v, 0))
-        admin_call(a, look_for_erasures, a);
+        a->last_search.host.post(a, look_for_erasures, a);
 }
 
 void last_search_close(struct admin *a)

@@ -9,7 +9,18 @@
 
 struct admin;
 
+/* What it needs of the API thread, which calls it in turn. */
+struct last_search_host {
+    const struct view *(*view)(struct admin *a);
+    int32_t (*controller)(struct admin *a);
+    void (*post)(struct admin *a, void (*call)(void *arg), void *arg);
+    /* Makes a call of the API. The response is borrowed. */
+    void (*call)(struct admin *a, const struct api_call *call,
+                 void (*on_response)(struct admin *a, const struct api_response *r));
+};
+
 struct last_search {
+    struct last_search_host host;
     uv_timer_t timer; /* runs while an erasure is pending */
     struct last_search_memory memory;
     struct bytes body; /* of the search in progress; empty: there is none */
@@ -18,7 +29,7 @@ struct last_search {
     int64_t pause_ms;
 };
 
-void last_search_open(struct admin *a);
+void last_search_open(struct admin *a, struct last_search_host host);
 /* From any thread, for each new view. */
 void last_search_notice(struct admin *a, const struct view *v);
 void last_search_close(struct admin *a);

@@ -118,6 +118,7 @@ def test_keys_headers_and_older_schemas(n: TierNode) -> None:
     marked = {**PERSONAL, "index": ["/id"]}
     n.make_topic("shop.avro", value=avro(*first), **marked)
     write(n, "shop.avro", b"\x56\x02a", b"\x58\x02b")
+    node.wait(lambda: "shop.avro-value" in n.http("GET", "/subjects")[1])  # a new cluster starts its registry a moment later
     n.make_topic("shop.avro", value=avro({"name": "town", "type": "string", "default": ""}, *first), **marked)
     write(n, "shop.avro", b"\x04xy\x56\x02c", b"\x04xy\x58\x02d")
     topics = ("--topic", "shop.key", "--topic", "shop.header", "--topic", "shop.avro")
