@@ -52,6 +52,7 @@ FORM = {"query.invalid", "body.malformed", "body.missing", "field.unknown", "fie
 BEYOND = re.compile(r"must be at (least|most)|more than the \d|min is longer|later than not_before|same id|"
                     r"but not both|name both|list the topics|names nobody|only with op|needs a resource|"
                     r"to the whole cluster|exactly one of|up to 24h|must be an IP address|must be a host name|"
+                    r"needs topics|is required: label or mask|"
                     r"limits nothing|needs a subject|not a safe|regular expression|leave it out|valid Ed25519|up to 7d|twice|is not valid under")
 VALUES = [None, True, 0, 1, 1.5, 10 ** 12, "", "x", "..", "off", "1h", "forever", "2026-12-01T00:00:00Z", "eA==", KEY,
           "x" * 5000, [], ["a", "a"], [1], [{}], ["/x"], {"a": 1}, {"a": "b"}]
