@@ -295,7 +295,7 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $value }} records for {{ $labels.topic }} were quarantined in 10 minutes"}
       - alert: RecordsWithheld
-        expr: sum by (job, topic) ((writ_masked_withheld_total unless writ_masked_withheld_total offset 10m) or increase(writ_masked_withheld_total[10m])) > 0
+        expr: sum by (job, topic) ((writ_masked_withheld_total and count_over_time(writ_masked_withheld_total[10m]) < on (job, instance) group_left () max by (job, instance) (count_over_time(process_start_time_seconds[10m]))) or increase(writ_masked_withheld_total[10m])) > 0
         labels: {severity: ticket}
         annotations: {summary: "Records of {{ $labels.topic }} cannot be masked, and readers without clearance do not get them"}
 

@@ -59,15 +59,24 @@ static void fetch_ask_again(const struct broker *b, struct request_row *row)
     }
 }
 
+/* The last decision, which serves the further partitions of a topic. */
+struct last_clearance {
+    const struct topic_row *topic;
+    bool as_uncleared;
+    enum clearance result;
+};
+
 static void fetch_check_clearance(const struct broker *b, struct fetch_part *part,
-                                  const struct topic_row *t)
+                                  const struct topic_row *t, struct last_clearance *last)
 {
     const struct request_row *row = fetch_row(part);
     const struct wire_fetch_request *req = row->request;
-    enum clearance c = clearance_to_read(
-        b, row, t->view, (struct clearance_wish){part->as_uncleared, req->needs_real});
-    part->is_masked = c == CLEARANCE_MASKED;
-    if (c != CLEARANCE_DENIED)
+    struct clearance_wish wish = {part->as_uncleared, req->needs_real};
+    if (last->topic != t || last->as_uncleared != part->as_uncleared)
+        *last = (struct last_clearance){t, part->as_uncleared,
+                                        clearance_to_read(b, row, t->view, wish)};
+    part->is_masked = last->result == CLEARANCE_MASKED;
+    if (last->result != CLEARANCE_DENIED)
         return;
     part->lacks_clearance = true;
     part->error = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
@@ -80,11 +89,12 @@ static void fetch_recheck_clearance(const struct broker *b, struct fetch_work *w
 {
     if (work->clearance_version == b->view->version || work->follower >= 0 || work->reads)
         return;
+    struct last_clearance last = {0};
     work->clearance_version = b->view->version;
     fetch_unlink_all(work);
     for (uint32_t i = 0; i < work->parts_n; i++)
         if (work->part[i].partition)
-            fetch_check_clearance(b, &work->part[i], work->part[i].partition->topic);
+            fetch_check_clearance(b, &work->part[i], work->part[i].partition->topic, &last);
 }
 
 /* ---- deciding ---- */
@@ -315,6 +325,7 @@ static void fetch_begin_parts(struct broker *b, struct request_row *row)
     struct fetch_work *work = row->work;
     struct fetch_part *part = work->part;
     struct session_part *sp = NULL;
+    struct last_clearance last = {0};
     for (int32_t i = 0; i < req->topics_n; i++) {
         const struct wire_fetch_request_topic *in = &req->topics[i];
         struct topic_row *t = fetch_topic(b, row, in);
@@ -326,7 +337,7 @@ static void fetch_begin_parts(struct broker *b, struct request_row *row)
                 part->session_part = sp = fetch_session_next(work->session, sp);
             part->as_uncleared = in->partitions[j].as_uncleared;
             if (!refused && t && work->follower < 0)
-                fetch_check_clearance(b, part, t);
+                fetch_check_clearance(b, part, t, &last);
             if (!part->error)
                 fetch_begin_part(b, part, t, &in->partitions[j]);
         }

@@ -7,7 +7,6 @@
 #include "base/minmax.h"
 #include "catalogue/erasures.h"
 #include "catalogue/request.h"
-#include "catalogue/subjects.h"
 #include "catalogue/view_personal.h"
 #include "events/loop/state.h"
 #include "events/queue/client.h"

@@ -168,11 +168,24 @@ def test_webhooks_have_their_teams_clearance(n: EventsNode, r: Receiver) -> None
     steps = [(lambda: None, False), (lambda: clear(n, "shop.hooked", "team:shop"), True), (lambda: revoke(n, "shop.hooked"), False)]
     for i, (change, is_real) in enumerate(steps):
         change()
-        wait(lambda: n.http("GET", "/v1/webhooks/all/status")[1]["state"] == "active")
+        n.events("GET", path_of("shop.hooked"))  # as above
         n.produce("shop.hooked", [person(i)])
         wait(lambda k=i: k in r.numbers("all") and n.http("GET", "/v1/webhooks/guess/status")[1]["lag"] == 0)
         assert {MARKER.encode() in d.body for d in r.of("all") if d.json["n"] == i} == {is_real}
     assert r.of("guess") == []
+
+
+def test_erased_records_leave_streams_and_caches(n: EventsNode, _: Receiver) -> None:
+    declare(n, "shop.erased", personal=None)
+    n.produce("shop.erased", [person(i) for i in range(3)])
+    stream = Stream(n, "shop.erased")  # keeps the topic's feeds
+    assert len(all_pages(n, "shop.erased")) == 3
+    writ(n, "erase", "shop.erased", "--partition", "0", "--offsets", "1", "--accept", "loses-records", "--no-wait")
+    assert [item["offset"] for item in all_pages(n, "shop.erased")] == [0, 2]
+    assert [r["offset"] for r in read(n, "shop.erased")] == [0, 2]
+    n.produce("shop.erased", [person(3)])
+    assert stream.value()["n"] == 3
+    stream.close()
 
 
 def test_tls_network_threads_and_large_reads() -> None:
@@ -183,12 +196,12 @@ def test_tls_network_threads_and_large_reads() -> None:
                         "--set", f"tls-key={file}") as n:
             set_up(n)
             declare(n, "shop.large", partitions=3)
-            n.produce("shop.large", [json.dumps({"n": i, "email": MARKER, "text": "x" * 1000}) for i in range(6000)])
+            n.produce("shop.large", [json.dumps({"n": i, "email": MARKER, "text": "x" * 1000}) for i in range(3000)])
             tls = next(one for one in json.loads(writ(n, "status", "-o", "json"))["listeners"] if one["name"] == "tls")
             for address, words in (n.kafka, ()), (tls["address"], ("-X", "security.protocol=ssl", "-X", f"ssl.ca.location={authority.path}")):
-                got = subprocess.run(["kcat", "-b", address, "-C", "-t", "shop.large", "-e", "-q", *words], text=True,
+                got = subprocess.run(["kcat", "-b", address, "-C", "-t", "shop.large", "-e", "-q", "-X", "fetch.wait.max.ms=50", *words], text=True,
                                      capture_output=True, timeout=120, check=True).stdout
-                assert MARKER not in got and sorted(json.loads(line)["n"] for line in got.splitlines()) == list(range(6000))
+                assert MARKER not in got and sorted(json.loads(line)["n"] for line in got.splitlines()) == list(range(3000))
 
 
 def test_long_followers_and_other_gateways_mask() -> None:

@@ -2,7 +2,6 @@
 
 #include "base/log.h"
 #include "broker/partitions/erased.h"
-#include "catalogue/subjects.h"
 #include "catalogue/view_personal.h"
 #include "log/tail.h"
 

@@ -3,7 +3,6 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/retired_keys.h"
-#include "catalogue/subjects.h"
 #include "catalogue/view_personal.h"
 #include "events/topic_schema.h"
 

@@ -198,9 +198,14 @@ static struct seen fetch_from(struct consumer *k, int64_t offset)
     return received(k);
 }
 
+static const struct partition *first_partition(struct world *w)
+{
+    return topic_by_name(world_broker(w), SLICE_LIT("t"))->partition[0];
+}
+
 static uint64_t withheld(struct world *w)
 {
-    return topic_by_name(world_broker(w), SLICE_LIT("t"))->counters.withheld;
+    return first_partition(w)->topic->counters.withheld;
 }
 
 /* ---- Fetch ---- */
@@ -486,11 +491,12 @@ static void test_aborted_records_stay_aborted(void **state)
 
 /* ---- queues ---- */
 
-static struct seen take(struct world *w, int32_t most, const char *ranges)
+/* Returns the connection. */
+static uint64_t send_take(struct world *w, int32_t most)
 {
     int32_t partition = 0;
     struct wire_queue_take_request req = wire_queue_take_request_default;
-    const char *got = "";
+    uint64_t c = world_connect_as(w, (struct broker_visitor){.by_gateway = true});
     req.group_id = req.holder_id = SLICE_LIT("g");
     memcpy(req.topic_id, consumer_new(w, 0)->topic.topic_id, sizeof req.topic_id);
     req.partitions = &partition;
@@ -498,9 +504,14 @@ static struct seen take(struct world *w, int32_t most, const char *ranges)
     req.max_records = most;
     req.max_wait_ms = WAIT_MS;
     req.start = -2;
-    const struct wire_queue_take_response *r =
-        world_call(w, world_connect_as(w, (struct broker_visitor){.by_gateway = true}),
-                   WIRE_QUEUE_TAKE, 0, &req);
+    world_send(w, c, WIRE_QUEUE_TAKE, 0, &req);
+    return c;
+}
+
+static struct seen take(struct world *w, int32_t most, const char *ranges)
+{
+    const struct wire_queue_take_response *r = world_receive(w, send_take(w, most));
+    const char *got = "";
     assert_int_equal(r->error_code, 0);
     const struct wire_share_fetch_response_partition *p = r->partitions;
     for (int32_t i = 0; r->partitions_n > 0 && i < p->acquired_records_n; i++)
@@ -575,6 +586,37 @@ static void test_without_dead_letters_they_stay_in_the_queue(void **state)
     world_free(w);
 }
 
+/* What a job has acquired returns if its client leaves or the mask changes. */
+static void test_an_interrupted_take_uses_no_attempt(void **state)
+{
+    (void)state;
+    struct world *w = with_coordinator(open_seed(1, EMAIL));
+    take(w, 10, "");
+    append(w, 0, 0, "xx");
+    const struct led_queue *q = first_partition(w)->queues;
+    uint64_t c = send_take(w, 10);
+    while (queue_stats(q->core).held == 0)
+        assert_true(world_step(w));
+    world_disconnect(w, c);
+    world_run_ms(w, 100);
+    assert_int_equal(queue_stats(q->core).ready, 2);
+
+    for (int i = 0; i < 20 * REDACT_JOBS_MAX; i++) /* it must wait for its turn */
+        send_fetch(consumer_new(w, world_connect(w)));
+    world_run_ms(w, 2);
+    c = send_take(w, 10);
+    while (queue_stats(q->core).held == 0)
+        assert_true(world_step(w));
+    erase(w, 0, 0);
+    assert_int_not_equal(broker_conn_pending(world_broker(w), c), 0);
+    const struct wire_queue_take_response *r = world_receive(w, c);
+    if (r->partitions_n == 0)
+        assert_string_equal(take(w, 10, "1-1x1").offsets, "1");
+    else
+        assert_string_equal(see(r->partitions->records, 0).offsets, "1");
+    world_free(w);
+}
+
 static void test_erased_records_leave_a_queue(void **state)
 {
     (void)state;
@@ -591,7 +633,7 @@ static void test_erased_records_leave_a_queue(void **state)
     assert_string_equal(take(w, 10, "5-5x1").offsets, "5");
     acknowledge(w, 5, 5, ACCEPT);
     assert_int_equal(dead_letters(w).records, 1);
-    const struct partition *led = topic_by_name(world_broker(w), SLICE_LIT("t"))->partition[0];
+    const struct partition *led = first_partition(w);
     assert_int_equal(queue_stats(led->queues->core).unfinished, 0);
     world_free(w);
 }
@@ -603,7 +645,7 @@ static void test_a_dead_letter_that_waits_is_built_again(void **state)
     append(w, 0, 0, "xx");
     take(w, 2, "0-1x1");
     acknowledge(w, 0, 1, REJECT); /* the topic for the letters does not exist yet */
-    const struct partition *led = topic_by_name(world_broker(w), SLICE_LIT("t"))->partition[0];
+    const struct partition *led = first_partition(w);
     world_set_space(w, 0, 1 << 20);
     erase(w, 0, 0);
     assert_int_not_equal(queue_stats(led->queues->core).given_up, 0);
@@ -627,8 +669,7 @@ static void test_tiered_records(void **state)
     for (int i = 0; i < 10; i++)
         append(w, 0, 0, "x.x");
     world_run_ms(w, 30000);
-    assert_true(
-        plog_start_offset(topic_by_name(world_broker(w), SLICE_LIT("t"))->partition[0]->log) > 9);
+    assert_true(plog_start_offset(first_partition(w)->log) > 9);
     struct consumer *k = consumer_new(w, world_connect(w));
     k->partition->partition_max_bytes = 1;
     struct seen seen = fetch_from(k, 0);
@@ -658,6 +699,7 @@ int main(void)
         cmocka_unit_test(test_aborted_records_stay_aborted),
         cmocka_unit_test(test_a_queue_gives_up_withheld_records),
         cmocka_unit_test(test_without_dead_letters_they_stay_in_the_queue),
+        cmocka_unit_test(test_an_interrupted_take_uses_no_attempt),
         cmocka_unit_test(test_erased_records_leave_a_queue),
         cmocka_unit_test(test_a_dead_letter_that_waits_is_built_again),
         cmocka_unit_test(test_tiered_records),
