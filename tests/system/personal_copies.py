@@ -1,9 +1,13 @@
-"""A link and a standby copy the real records of a masked topic, or nothing, and say which Grant they lack."""
+"""Links, standbys and repairs use the real records of a masked topic, or none, and say which Grant they lack."""
 import json
+import os
+import subprocess
 import sys
+import urllib.parse
 from typing import Any
 
-from link_node import LinkNode
+from damage_repair import LINES, damage
+from link_node import LinkCluster, LinkNode
 from markers import find, marker
 from masked_shop import contract, encode
 from standby_node import pair
@@ -12,7 +16,7 @@ from webhook_receiver import apply
 import node
 
 
-def mask(n: LinkNode) -> None:
+def mask(n: Any) -> None:
     topic = {name: value for name, value in contract("json", "enforce").items() if name not in ("retry", "attachments")}
     topic["personal"]["fields"] = ["/email"]
     apply(n, {"kind": "Team", "name": "shop"},
@@ -23,9 +27,18 @@ def mask(n: LinkNode) -> None:
     apply(n, topic)
 
 
-def mask_and_fill(n: LinkNode) -> None:
+def mask_and_fill(n: Any) -> None:
     mask(n)
     n.produce("shop.json", [encode("json", marker("copied")).decode()])
+
+
+def uncleared_administrator(n: Any) -> str:
+    apply(n, {"kind": "Grant", "name": "admins", "principals": ["eve"], "role": "administrator"})
+    return str(n.command("token", "add", "eve", "--role", "administrator").stdout.strip())
+
+
+def clear(n: Any, principal: str) -> None:
+    apply(n, {"kind": "Grant", "name": "copies", "principals": [principal], "topics": ["*"], "personal": True})
 
 
 def await_denial_and_copy(source: LinkNode, copy: LinkNode, principal: str) -> None:
@@ -35,7 +48,7 @@ def await_denial_and_copy(source: LinkNode, copy: LinkNode, principal: str) -> N
     node.wait(lambda: "Grant with personal: true" in json.dumps(copy.link_status()), seen=copy.link_status)
     assert copy.link_status()["health"]["label"] != "healthy" and not stored()
     assert "personal: true" in copy.command("link", "status", copy.link_status()["name"], code=None).stdout
-    apply(source, {"kind": "Grant", "name": "copies", "principals": [principal], "topics": ["*"], "personal": True})
+    clear(source, principal)
     node.wait(stored, seen=copy.link_status)
     assert find(stored().encode()) == {"copied"} and "writ-masked" not in stored()
     node.wait(lambda: "personal: true" not in json.dumps(copy.link_status()), seen=copy.link_status)
@@ -48,8 +61,7 @@ def test_link() -> None:
         await_denial_and_copy(source, n, "anonymous")
 
         mask(n)  # a revert would write real records to the source
-        apply(n, {"kind": "Grant", "name": "admins", "principals": ["eve"], "role": "administrator"})
-        token = n.command("token", "add", "eve", "--role", "administrator").stdout.strip()
+        token = uncleared_administrator(n)
         replies = [n.events("POST", "/v1/links/old/revert", {"topics": ["shop.*"], "dry_run": True}, token=who, admin=True)
                    for who in (token, n.status["token"])]
         assert [r.status for r in replies] == [403, 200] and b"Grant with personal: true" in replies[0].body, replies
@@ -60,6 +72,37 @@ def test_standby() -> None:
         mask_and_fill(primary)
         await_denial_and_copy(primary, standby, "site")
         assert primary.records("shop.json") == standby.records("shop.json") and "writ-masked" in standby.records("shop.json")[0]
+
+
+def test_repair() -> None:
+    with LinkNode("--governance", "on", "--set", "scrub-rate=0") as n:
+        mask(n)
+        n.produce("shop.json", [encode("json", line).decode() for line in LINES[:3]], "-X", "batch.num.messages=1")
+        n.command("backup", f"{n.base}/b")
+        env = dict(os.environ, WRIT_SERVER=n.me["admin"], WRIT_TOKEN=uncleared_administrator(n))
+        damage(n, 1)
+        words = [node.BINARY, "topic", "repair", "shop.json", "0", "--from", f"{n.base}/b"]
+        denied = subprocess.run(words, env=env, text=True, capture_output=True, timeout=200, check=False)
+        assert denied.returncode == 1 and "Grant with personal: true" in denied.stderr, denied
+        clear(n, "eve")
+        subprocess.run(words, env=env, capture_output=True, timeout=200, check=True)
+        assert LINES[1] in n.command("read", "shop.json").stdout
+
+
+def test_long_every_node_applies_the_clearance() -> None:
+    """Traces and statements are passed on to other nodes."""
+    with LinkCluster("--governance", "on") as c:
+        mask_and_fill(c)
+        token = uncleared_administrator(c)
+
+        def ask(at: int) -> tuple[int, int]:
+            trace, statement = (c.events("GET", path, token=token, at=at, admin=True) for path in (
+                "/v1/trace/" + urllib.parse.quote(marker("copied")), "/v1/topics/shop.json/statement?partition=0&offset=0"))
+            return len(trace.json["items"]), statement.status
+
+        assert [ask(at) for at in (1, 2, 3)] == [(0, 403)] * 3
+        clear(c, "eve")
+        assert [ask(at) for at in (1, 2, 3)] == [(1, 200)] * 3
 
 
 if __name__ == "__main__":
