@@ -233,15 +233,19 @@ static size_t oldest_possible(const struct view_mask *m, struct view_mask_positi
     return index;
 }
 
+static bool has_name(const struct masked_version *v, const struct frame_name *name)
+{
+    return name->id ? name->id == v->name.id
+                    : v->name.id && memcmp(name->guid, v->name.guid, sizeof name->guid) == 0;
+}
+
 static enum mask_outcome mask_with_frame(const struct view_mask *m, struct frame *frame,
                                          struct slice value, struct schema_scratch *scratch,
                                          struct bytes *out)
 {
     size_t i = m->versions_n, start = out->n;
     while (i-- > 0) {
-        const struct frame_name *name = &m->version[i].name;
-        if (!name->id || (frame->name.id ? frame->name.id != name->id
-                                         : memcmp(frame->name.guid, name->guid, sizeof name->guid)))
+        if (!has_name(&m->version[i], &frame->name))
             continue;
         bytes_add(out, value.p, value.n - frame->payload.n);
         enum mask_outcome outcome =

@@ -44,7 +44,9 @@ struct mask_place {
 
 static inline int mask_name_compare(struct slice a, struct slice b)
 {
-    return a.n != b.n ? (a.n > b.n) - (a.n < b.n) : a.n ? memcmp(a.p, b.p, a.n) : 0;
+    if (a.n != b.n || a.n == 0)
+        return (a.n > b.n) - (a.n < b.n);
+    return a.p[0] != b.p[0] ? a.p[0] - b.p[0] : memcmp(a.p, b.p, a.n);
 }
 
 static inline const struct mask_edge *mask_edge_named(const struct mask_place *place,
@@ -74,9 +76,20 @@ struct mask_splice {
     bool has_failed;        /* the output must not be used */
 };
 
+/* bytes_add, inlined, because most pieces are short. */
+static inline void mask_append(struct bytes *out, const uint8_t *p, size_t n)
+{
+    if (n == 0)
+        return;
+    if (out->cap - out->n < n)
+        bytes_reserve(out, n);
+    memcpy(out->p + out->n, p, n);
+    out->n += n;
+}
+
 static inline void mask_copy_to(struct mask_splice *s, const uint8_t *p)
 {
-    bytes_add(s->out, s->copied, (size_t)(p - s->copied));
+    mask_append(s->out, s->copied, (size_t)(p - s->copied));
     s->copied = p;
 }
 
@@ -97,8 +110,7 @@ static inline void mask_hide(struct mask_splice *s, const struct mask_edge *e, c
                              const uint8_t *to)
 {
     mask_drop(s, from, to);
-    if (e->bytes.n)
-        bytes_add_slice(s->out, e->bytes);
+    mask_append(s->out, e->bytes.p, e->bytes.n);
     s->has_failed |= e->replacement == MASK_IMPOSSIBLE;
     s->hidden_digest = json_hash_mix(s->hidden_digest + 1,
                                      (uint64_t)(from - s->begin) << 32 | (uint64_t)(to - s->begin));
@@ -138,7 +150,6 @@ struct mask_format {
     /* Edits a valid payload of the type. `place` may be NULL. */
     void (*apply)(const void *context, const struct outline *type, const struct mask_place *place,
                   struct mask_splice *s);
-    bool needs_validation; /* valid replacements do not ensure a valid result */
 };
 
 #endif

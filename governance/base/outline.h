@@ -54,6 +54,7 @@ struct outliner {
     struct outline **root; /* the first is the default */
     uint32_t roots_n;
     uint32_t main_roots_n; /* so many come first that are not also the types of fields */
+    bool needs_validation; /* valid replacements do not ensure a valid result */
     void *context;         /* the format's own, for its other functions */
 };
 

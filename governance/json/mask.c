@@ -65,5 +65,4 @@ static void mask_text(const void *context, const struct outline *type,
 const struct mask_format json_mask_format = {.outline = json_mask_outline,
                                              .release = json_mask_release,
                                              .replace = json_mask_replace,
-                                             .apply = mask_text,
-                                             .needs_validation = true};
+                                             .apply = mask_text};

@@ -232,6 +232,21 @@ static struct json_program *compile_unshortened(const struct json_program *p, st
                : NULL;
 }
 
+/* Can it accept a value and reject it once a part has been replaced by another valid one? */
+static bool relates_parts(const struct rule *r)
+{
+    const struct rule_object *o = r->object;
+    const struct rule_array *a = r->array;
+    for (uint32_t i = 0; i < r->ops_n; i++)
+        if (r->ops[i].kind != OP_MUST)
+            return true;
+    return (r->values && r->values->types & (TYPE_OBJECT | TYPE_ARRAY)) ||
+           (r->constant && r->constant->types & (TYPE_OBJECT | TYPE_ARRAY)) ||
+           (o && (o->patterns_n || o->dependents_n || o->unevaluated != RULE_NONE)) ||
+           (a &&
+            (a->prefix_n || a->unique || a->contains != RULE_NONE || a->unevaluated != RULE_NONE));
+}
+
 bool json_mask_outline(const void *program, struct outliner *o)
 {
     static const struct subschemas anything = {.types = TYPE_ANY};
@@ -241,6 +256,8 @@ bool json_mask_outline(const void *program, struct outliner *o)
     o->context = whole;
     if (!whole)
         return false;
+    for (uint32_t i = 0; i < whole->rules_n; i++)
+        o->needs_validation |= relates_parts(&whole->rules[i]);
     term_finder_init(&w.f, whole, false);
     w.match = pcre2_match_data_create(1, NULL);
     w.match_context = pcre2_match_context_create(NULL);

@@ -126,5 +126,4 @@ static enum mask_replacement replace_packed(const void *context, const struct ma
 const struct mask_format msgpack_mask_format = {.outline = json_mask_outline,
                                                 .release = json_mask_release,
                                                 .replace = replace_packed,
-                                                .apply = mask_message,
-                                                .needs_validation = true};
+                                                .apply = mask_message};

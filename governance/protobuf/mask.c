@@ -89,12 +89,16 @@ static void mask_sized(struct field_masker *k, struct open_message in, const uin
         return;
     uint8_t length[10];
     size_t n = mask_position(s, slice_end(body)) - position - length_bytes;
-    mask_patch(s, position, length_bytes, slice_of(length, varint_put(length, n)));
+    if (length_bytes == 1 && n < 0x80)
+        s->out->p[position] = (uint8_t)n;
+    else
+        mask_patch(s, position, length_bytes, slice_of(length, varint_put(length, n)));
 }
 
 /* Reads to the end of the input or of the group. A given replacement is written only once, because
  * it stands for all occurrences. */
-static void mask_fields(struct field_masker *k, struct open_message in, struct wire *w)
+static __attribute__((flatten)) void mask_fields(struct field_masker *k, struct open_message in,
+                                                 struct wire *w)
 {
     const struct proto_message *m = in.type;
     struct wire_item item;

@@ -162,8 +162,8 @@ static enum mask_outcome splice_payload(const struct reading *r, struct slice pa
         v->format->apply(v->outline.context, plan->root.type, plan->root.into, &s);
     mask_copy_to(&s, s.end);
     *hidden_digest = s.hidden_digest;
-    if (!s.has_failed && (!s.edits || !v->format || !v->format->needs_validation ||
-                          reading_accepts(r, output_since(out, start))))
+    if (!s.has_failed &&
+        (!s.edits || !v->outline.needs_validation || reading_accepts(r, output_since(out, start))))
         return MASK_DONE;
     out->n = start;
     return MASK_NO_REPLACEMENT;

@@ -142,6 +142,24 @@ static void test_json_without_replacement(void **state)
     case_close(&c);
 }
 
+/* Each of these accepts the value, and rejects it without the hidden part. */
+static void test_json_related_parts(void **state)
+{
+    (void)state;
+    static const char *const schemas[] = {
+        "{'enum':[{'l':[{'e':1},{'e':2}]}]}", "{'properties':{'l':{'const':[{'e':1},{'e':2}]}}}",
+        "{'properties':{'l':{'uniqueItems':true}}}",
+        "{'properties':{'l':{'not':{'items':{'maxProperties':0}}}}}",
+        "{'patternProperties':{'l':{'enum':[[{'e':1},{'e':2}]]}}}"};
+    for (size_t i = 0; i < sizeof schemas / sizeof *schemas; i++) {
+        struct mask_case c = {.format = SCHEMA_JSON, {schemas[i]}, "/l/*/e"};
+        case_open(&c);
+        assert_int_equal(case_mask(&c, 0, requoted(&c, "{'l':[{'e':1},{'e':2}]}")),
+                         MASK_NO_REPLACEMENT);
+        case_close(&c);
+    }
+}
+
 static void test_json_versions(void **state)
 {
     (void)state;
@@ -485,6 +503,7 @@ int main(void)
         cmocka_unit_test(test_json_and_msgpack),
         cmocka_unit_test(test_json_spellings),
         cmocka_unit_test(test_json_without_replacement),
+        cmocka_unit_test(test_json_related_parts),
         cmocka_unit_test(test_json_versions),
         cmocka_unit_test(test_msgpack_encodings),
         cmocka_unit_test(test_avro_replacements),
