@@ -180,28 +180,34 @@ static void use_result(struct broker *b, struct share_work *work, struct share_p
     settle(b, work, &d.ack);
 }
 
+/* `item` is NULL if the part was not in the job. */
+static bool may_be_sent(const struct broker *b, const struct share_work *work,
+                        const struct share_part *part, const struct redact_item *item)
+{
+    const struct partition *p = partition_of(b, part);
+    if (!item)
+        return is_intact(p, part->taken) && !needs_redaction(b, work, part);
+    return p && p->leader_epoch == part->taken->leader_epoch && item->result &&
+           item->masks == share_is_masked(b, work, p->topic) &&
+           redact_item_is_current(b, &work->redaction, item, p);
+}
+
 static void use_results(struct broker *b, struct share_work *work)
 {
     const struct redact_item *item = work->redaction.item, *end = item + work->redaction.items_n;
-    uint64_t room = (uint64_t)work->take.max_bytes;
-    bool is_first = true;
+    uint64_t used_bytes = 0;
     for (uint32_t i = 0; i < work->parts_n; i++) {
         struct share_part *part = &work->part[i];
         const struct redact_item *own = item < end && item->part == i ? item++ : NULL;
         if (!share_has_records(part))
             continue;
-        const struct partition *p = partition_of(b, part);
-        if (!own && (!is_intact(p, part->taken) || needs_redaction(b, work, part))) {
-            share_give_back(b, work, part);
-        } else if (own && (!p || p->leader_epoch != part->taken->leader_epoch || !own->result ||
-                           (!is_first && own->result->n > room) ||
-                           own->masks != share_is_masked(b, work, p->topic) ||
-                           !redact_item_is_current(b, &work->redaction, own, p))) {
+        if (!may_be_sent(b, work, part, own) ||
+            (own && used_bytes > 0 &&
+             used_bytes + own->result->n > (uint64_t)work->take.max_bytes)) {
             share_give_back(b, work, part);
         } else if (own) {
             use_result(b, work, part, own);
-            room -= part->taken->size_bytes < room ? part->taken->size_bytes : room;
-            is_first = false;
+            used_bytes += part->taken->size_bytes;
         }
     }
 }
