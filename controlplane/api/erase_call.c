@@ -64,7 +64,7 @@ bool erase_call_decode(struct slice in, struct arena *a, struct erase_call *out)
     *out = (struct erase_call){.stage = (enum erase_stage)unpack_count(&u, ERASE_STAGES - 1)};
     out->dry_run = unpack_bool(&u);
     out->all_topics = unpack_bool(&u);
-    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+    for (size_t i = 0; i < sizeof texts / sizeof(void *); i++)
         *texts[i] = unpack_copy(&u, a);
     out->accept.n = unpack_count(&u, ACCEPTED_MAX);
     out->accept.item = arena_zalloc(a, out->accept.n + 1, sizeof *out->accept.item);
