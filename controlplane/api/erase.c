@@ -5,6 +5,9 @@
 #include "base/codec.h"
 #include "catalogue/view_personal.h"
 
+#define ONE_FORM                                                                                   \
+    "give exactly one of subject (with any topics) and offsets (with topic and partition)"
+
 enum { OFFSET_DIGITS_MAX = 18, GUARDS_MAX = 16 };
 
 /* ---- offsets ---- */
@@ -189,7 +192,7 @@ static bool take_places_by_offsets(struct api_ctx *x, const struct search_reques
         return false;
     if (!name.n || !c->offsets.n || json_get(&r->body, 0, "topics") != JSON_NONE ||
         !json_int64(&r->body, json_get(&r->body, 0, "partition"), &partition))
-        return reject_value(x, "give either subject, or else topic, partition and offsets");
+        return reject_value(x, ONE_FORM);
     const struct view_topic *t = topic_to_erase(x, name);
     if (!t)
         return false;
@@ -219,7 +222,7 @@ static bool take_places_by_subject(struct api_ctx *x, const struct search_reques
 {
     if (c->offsets.p || json_get(&r->body, 0, "topic") != JSON_NONE ||
         json_get(&r->body, 0, "partition") != JSON_NONE)
-        return reject_value(x, "give either subject, or else topic, partition and offsets");
+        return reject_value(x, ONE_FORM);
     if (!c->reference.n && !c->dry_run)
         return reject_value(x, "reference is required, because the ID itself is not recorded");
     bool is_valid = search_request_conceals(x, r, "the reference", c->reference) &&

@@ -250,12 +250,16 @@ def test_a_node_is_down_and_the_controller_changes() -> None:
     """The erasure cannot end while a node is down. What the person writes meanwhile stays, but late copies go."""
     with TierCluster(None, "--governance", "on") as c:
         c.make_topic("shop.a", value=OBJECT, retry=["100ms"], **PERSONAL)
+        c.make_topic("shop.single", 3, replicas=1, value=OBJECT, **PERSONAL)
         c.produce("shop.a", [json.dumps({"id": who}) for who in ("c-4", "other")])
         retry = "shop.a.retry-1.g"
         hand_back(c, retry, {"id": "other"}, "shop.a/0/1")
         absent = c.http("GET", "/v1/cluster")[1]["controller"]
         c.call("kill", str(absent))
-        node.wait(lambda: c.command("erase", "--subject", "c-4", "--reference", "DSR-2", *LOSES, "--no-wait", code=None).returncode == 0)
+        words = ("erase", "--subject", "c-4", "--reference", "DSR-2", *LOSES, "--no-wait")
+        node.wait(lambda: "shop.single partition" in c.command(*words, code=None).stderr)
+        assert preview(c, "--subject", "c-4") == {"shop.a/0": "0", "shop.single: unavailable": None}
+        c.command(*words, "--topic", "shop.a")
         c.produce("shop.a", [json.dumps({"id": "c-4"})])
         for origin in 0, 2:
             hand_back(c, retry, {"id": "c-4"}, f"shop.a/0/{origin}")

@@ -25,7 +25,7 @@ WORLD: list[dict[str, Any]] = [
 NAMES = {"topics": "shop.orders", "teams": "orders", "producers": "shop", "policies": "root", "grants": "readers", "quotas": "all",
          "groups": "readers", "nodes": "1", "partitions": "0", "keys": "k1", "jobs": "drain-1",
          "proposals": "1", "ids": "1", "guids": "0", "subjects": "s", "versions": "latest", "config": "s", "mode": "s", "resources": "-", "changes": "1",
-         "webhooks": "mail", "links": "old", "queues": "workers", "users": "alice", "tokens": "ci", "trace": "r-1", "operations": "1-0"}
+         "webhooks": "mail", "links": "old", "queues": "workers", "users": "alice", "tokens": "ci", "trace": "r-1", "operations": "1-0", "erasures": "1"}
 # Bodies that do something, to start from.
 BODIES: dict[str, dict[str, Any]] = {
     "TopicDocument": {"team": "orders", "value": {"format": "json", "schema": {"type": "object"}}},
@@ -41,7 +41,8 @@ BODIES: dict[str, dict[str, Any]] = {
     "RestoreUnits": {"units": [], "dry_run": True, "clients_stay": True},
     "RestoreRequest": {"backup": "b", "clients_stay": True}, "ChangeRequest": {"documents": []}, "ExplainRequest": {"value": {}},
     "RegistryRequest": {"schema": '"int"'}, "RegistryConfigRequest": {"compatibility": "FULL"}, "RegistryMode": {"mode": "READWRITE"},
-    "GroupRecordsRequest": {"topic": "t"},
+    "GroupRecordsRequest": {"topic": "t"}, "EraseRequest": {"subject": "c-1", "reference": "r", "dry_run": True},
+    "PersonalExportRequest": {"subject": "c-1"},
     "ResetRequest": {"to": "latest"}, "SampleRequest": {"document": WORLD[-1]},
     "ValidateRequest": {"format": "json", "schema": {}, "payload": 1}}
 # Refusals of a request's form; every other one is about what is there, or what it would do.

@@ -101,6 +101,7 @@ static void test_every_route(void **state)
         /* Three responses have secrets, and the list of damage names every topic. */
         bool privileged = route[i].handle == api_export_users ||
                           !strcmp(route[i].path, "/v1/restore/catalogue") ||
+                          !strcmp(route[i].path, "/v1/erasures/export") ||
                           !strcmp(route[i].path, "/v1/webhooks/{name}/secret") ||
                           !strcmp(route[i].path, "/v1/links/{name}/acls") ||
                           !strcmp(route[i].path, "/v1/links/{name}/histories") ||
