@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "catalogue/schema_history.h"
+#include "catalogue/mask_cache.h"
 #include "catalogue/subject.h"
 #include "policy/personal.h"
 
@@ -10,24 +10,6 @@
 
 /* Around a change of the schema, a record may have either version (docs/reference/decoding.md). */
 enum { MASK_CHANGE_MARGIN_MS = 2000 };
-
-struct masked_version {
-    struct frame_name name; /* both ID and GUID; zero if it has none */
-    int32_t number;         /* in the topic's subject; 0: it is not there */
-};
-
-struct view_mask {
-    _Atomic uint32_t refs;
-    int64_t revision; /* view_schemas_revision */
-    const struct contract *contract;
-    bool is_broken; /* the contract's schema does not compile here */
-    struct arena arena;
-    struct schema_mask *mask;
-    struct schema **schema; /* parallel to `version`; the mask holds the references */
-    struct masked_version *version;
-    size_t versions_n, writers_n; /* the writers' schemas come first */
-    struct schema_history history;
-};
 
 /* ---- making ---- */
 
@@ -129,50 +111,19 @@ static struct view_mask *mask_of_topic(const struct view *v, const struct view_t
     return m;
 }
 
-/* ---- the cache: a writer's schema can be added while the contract stays the same ---- */
-
-/* The lock is held only to copy a pointer and count a reference. */
-static void lock_mask(struct leaf_body *b)
-{
-    while (atomic_exchange_explicit(&b->mask_is_locked, true, memory_order_acquire)) {
-    }
-}
-
-static void unlock_mask(struct leaf_body *b)
-{
-    atomic_store_explicit(&b->mask_is_locked, false, memory_order_release);
-}
-
+/* A writer's schema can be added while the contract stays the same. */
 struct view_mask *view_mask_open(const struct view *v, const struct view_topic *origin)
 {
     ASSERT(origin->contract);
     struct leaf_body *b = leaf_of(origin)->body;
     int64_t revision = view_schemas_revision(v, origin);
-    lock_mask(b);
-    struct view_mask *m = b->mask && b->mask->revision == revision ? b->mask : NULL;
-    if (m)
-        atomic_fetch_add_explicit(&m->refs, 1, memory_order_relaxed);
-    unlock_mask(b);
+    struct view_mask *m = mask_cache_get(b, revision);
     if (m)
         return m;
     m = mask_of_topic(v, origin);
     m->revision = revision;
-    atomic_store_explicit(&m->refs, 2, memory_order_relaxed);
-    lock_mask(b);
-    struct view_mask *replaced = b->mask;
-    b->mask = m;
-    unlock_mask(b);
-    view_mask_close(replaced);
+    mask_cache_put(b, m);
     return m;
-}
-
-void view_mask_close(struct view_mask *m)
-{
-    if (!m || atomic_fetch_sub_explicit(&m->refs, 1, memory_order_acq_rel) != 1)
-        return;
-    schema_mask_free(m->mask);
-    arena_free(&m->arena);
-    mem_free(m);
 }
 
 /* ---- questions ---- */
