@@ -14,7 +14,7 @@ static bool needs_redaction(const struct fetch_part *part)
     return has_range(part) &&
            (part->is_masked ||
             (part->partition->topic->view->erasures && part->work->follower < 0 &&
-             redact_has_erased(part->partition, part->from, part->range.next_offset,
+             redact_has_erased(part->partition, part->range.first_offset, part->range.next_offset,
                                part->tiered != NULL)));
 }
 
