@@ -192,6 +192,7 @@ struct clean_round *plog_clean_begin(struct plog *p, const struct clean_rules *r
     r->start = p->start;
     r->from = need->from;
     r->keys_end = need->supersedes ? need->keys_end : need->from;
+    r->young_from = need->keys_end < need->end ? need->keys_end : INT64_MAX;
     /* A tombstone's horizon may come from another replica. Purge it only after it was applied
      * here. */
     r->purge_below = least(rules->purge_below, p->cleaned);

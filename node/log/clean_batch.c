@@ -234,6 +234,10 @@ int clean_batch_left(struct clean_round *r, const struct wire_batch *b, struct c
     bool marker = b->attributes & WIRE_BATCH_CONTROL;
     bool pinned = producer && b->base_offset >= producer->from;
     struct sifted f = {.newest = -1};
+    if (b->base_offset >= r->young_from) {
+        *out = (struct clean_left){.bytes = b->bytes};
+        return 0;
+    }
     int e = !marker && is_aborted(r, b) ? 0 : sift(r, b, pinned, &f);
     if (e) {
         return e;

@@ -96,6 +96,7 @@ struct clean_round {
     int64_t time_ms, horizon_ms; /* now; horizon for newly seen tombstones */
     int64_t start;               /* log start, as of the last step */
     int64_t from, keys_end;      /* offsets whose keys go into the map */
+    int64_t young_from;          /* batches from here on are copied as they are */
     int64_t purge_below;
     uint64_t segment_bytes, batch_bytes; /* maximum size of an output and of a batch */
     int64_t span_ms;                     /* maximum span of append times in one output */

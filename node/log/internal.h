@@ -158,6 +158,7 @@ struct plog {
     bool was_read;    /* since its last run began, by a reader that is not in `reader` */
     uint32_t repairs; /* segments that a repair has written anew */
     bool damaged;     /* false: no segment has damage or a suspicion */
+    bool cuts_synced; /* leftovers.c has synced its files since the start */
     bool dir_made;    /* its folder exists or its making is under way */
     bool dir_found;   /* at the start, after the replay */
     bool dirty;       /* a segment is */

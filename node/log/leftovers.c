@@ -17,13 +17,19 @@ struct listed_file {
     uint32_t generation;
 };
 
+struct listed_replica {
+    struct plog_id id;
+    bool syncs_files; /* recovery cuts the tails of files off, but does not sync them */
+};
+
 struct leftovers {
-    struct plog_id *id; /* owned: the replicas whose directories are listed */
-    size_t ids_n, ids_cap;
+    struct listed_replica *replica; /* owned */
+    size_t replicas_n, replicas_cap;
 
     struct listed_file *file; /* owned */
     size_t files_n, files_cap;
     struct bytes directories; /* the names in topics/ */
+    int sync_status;          /* of a segment */
     int code;                 /* of the listing, or for what no metadata can explain */
     struct err err;
 };
@@ -33,8 +39,8 @@ struct leftovers *store_leftovers_begin(const struct store *s)
     struct leftovers *l = MEM_NEW(struct leftovers);
     for (const struct plog *p = s->first; p; p = p->next) {
         if (p->erased.applied > s->wipe.sequence || p->erased.finished > s->wipe.sequence) {
-            MEM_ROOM(l->id, l->ids_n, l->ids_cap, 16);
-            l->id[l->ids_n++] = p->id;
+            MEM_ROOM(l->replica, l->replicas_n, l->replicas_cap, 16);
+            l->replica[l->replicas_n++] = (struct listed_replica){p->id, !p->cuts_synced};
         }
     }
     return l;
@@ -42,7 +48,7 @@ struct leftovers *store_leftovers_begin(const struct store *s)
 
 void leftovers_free(struct leftovers *l)
 {
-    mem_free(l->id);
+    mem_free(l->replica);
     mem_free(l->file);
     bytes_free(&l->directories);
     mem_free(l);
@@ -71,23 +77,37 @@ static int stray(struct err *err, const char *dir, const char *name)
                    "%s/%s has not been removed yet; if it stays, restart the node", dir, name);
 }
 
-static int list_replica(struct leftovers *l, struct disk *disk, const struct plog_id *id)
+static int list_segment(struct leftovers *l, struct disk *disk, struct listed_file f, bool syncs)
 {
-    char dir[DISK_PATH_MAX], path[DISK_PATH_MAX];
+    char path[DISK_PATH_MAX];
+    log_path_segment(&f.id, f.base, f.generation, ".log", path);
+    f.size = disk->size(disk, path);
+    if (f.size < 0) {
+        return f.size == -ENOENT ? 0 : log_disk_error(&l->err, "read", path, f.size);
+    }
+    MEM_ROOM(l->file, l->files_n, l->files_cap, 64);
+    l->file[l->files_n++] = f;
+    int status = syncs ? disk->sync(disk, path) : 0;
+    if (!status || status == -ENOENT) {
+        return 0;
+    }
+    l->sync_status = status == -EMFILE || status == -ENFILE ? 0 : status;
+    return log_disk_error(&l->err, "sync", path, status);
+}
+
+static int list_replica(struct leftovers *l, struct disk *disk, const struct listed_replica *r)
+{
+    char dir[DISK_PATH_MAX];
     struct bytes names = {0};
     size_t at = 0;
-    log_path_dir(id, dir);
+    log_path_dir(&r->id, dir);
     int e = list_and_sync(disk, dir, &names, &l->err);
     for (const char *name; !e && (name = name_next(&names, &at));) {
-        struct listed_file f = {.id = *id};
+        struct listed_file f = {.id = r->id};
         if (!log_path_parse_segment(name, &f.base, &f.generation)) {
             e = stray(&l->err, dir, name);
         } else if (!strstr(name, ".index")) { /* an index has only offsets and times */
-            log_path_segment(id, f.base, f.generation, ".log", path);
-            f.size = disk->size(disk, path);
-            e = f.size < 0 && f.size != -ENOENT ? log_disk_error(&l->err, "read", path, f.size) : 0;
-            MEM_ROOM(l->file, l->files_n, l->files_cap, 64);
-            l->file[l->files_n++] = f;
+            e = list_segment(l, disk, f, r->syncs_files);
         }
     }
     bytes_free(&names);
@@ -131,8 +151,8 @@ static int list_recoveries(struct leftovers *l, struct disk *disk)
 void leftovers_list(struct leftovers *l, struct disk *disk)
 {
     int e = 0;
-    for (size_t i = 0; !e && i < l->ids_n; i++) {
-        e = list_replica(l, disk, &l->id[i]);
+    for (size_t i = 0; !e && i < l->replicas_n; i++) {
+        e = list_replica(l, disk, &l->replica[i]);
     }
     e = e ? e : list_and_sync(disk, "topics", &l->directories, &l->err);
     e = e ? e : list_removed(l, disk); /* last, because files move there */
@@ -145,7 +165,7 @@ static int check_file(struct store *s, const struct listed_file *f, struct disk_
                       struct err *err)
 {
     char path[DISK_PATH_MAX];
-    const struct plog *p = store_find(s, &f->id);
+    struct plog *p = store_find(s, &f->id);
     const struct log_segment *g = p ? log_segment_find(p, f->base, f->generation) : NULL;
     log_path_segment(&f->id, f->base, f->generation, ".log", path);
     if (!g) {
@@ -155,6 +175,7 @@ static int check_file(struct store *s, const struct listed_file *f, struct disk_
     if (g == log_active(p) || g->dirty || g->allocated || f->size <= (int64_t)g->size) {
         return 0;
     }
+    p->cuts_synced = false;
     disk_ops_add(ops, DISK_BACKGROUND, DISK_TRUNCATE, path)->offset = g->size;
     return err_set(err, ERR_UNAVAILABLE, "%s has not been shortened yet", path);
 }
@@ -163,6 +184,9 @@ int store_leftovers_check(struct store *s, const struct leftovers *l, struct dis
                           struct err *err)
 {
     size_t at = 0;
+    if (l->sync_status) { /* a checkpoint's sync might not report it again */
+        log_store_fail(s, "sync of a segment", l->sync_status);
+    }
     int e = l->code ? err_set(err, l->code, "%s", l->err.msg) : 0;
     for (size_t i = 0; !e && i < l->files_n; i++) {
         e = check_file(s, &l->file[i], ops, err);
@@ -171,6 +195,12 @@ int store_leftovers_check(struct store *s, const struct leftovers *l, struct dis
         struct plog_id id;
         if (log_path_parse_dir(name, &id) && !store_find(s, &id)) {
             e = stray(err, "topics", name);
+        }
+    }
+    for (size_t i = 0; !e && i < l->replicas_n; i++) {
+        struct plog *p = store_find(s, &l->replica[i].id);
+        if (p) {
+            p->cuts_synced = true;
         }
     }
     return e;

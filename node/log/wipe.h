@@ -20,7 +20,8 @@ void store_set_wiped(struct store *s, int64_t sequence);
 struct leftovers;
 struct leftovers *store_leftovers_begin(const struct store *s);
 void leftovers_list(struct leftovers *l, struct disk *disk); /* any thread; once */
-/* Returns 0 if there are none. Otherwise the error names one; begin again later. */
+/* Call it after every listing. Returns 0 if there are none. Otherwise the error names one; begin
+ * again later. */
 int store_leftovers_check(struct store *s, const struct leftovers *l, struct disk_ops *ops,
                           struct err *err);
 void leftovers_free(struct leftovers *l);

@@ -130,8 +130,7 @@ static void listing_worked(struct broker *b, struct work *work)
     struct eraser *e = b->partitions.eraser;
     struct err err = {0};
     bool is_wanted = e->stage == ERASER_LISTS && !b->partitions.erase_taken_back;
-    if (is_wanted &&
-        store_leftovers_check(b->store, ((struct listing_work *)work)->leftovers, &b->ops, &err)) {
+    if (store_leftovers_check(b->store, ((struct listing_work *)work)->leftovers, &b->ops, &err)) {
         (void)snprintf(e->leftover, sizeof e->leftover, "%.255s", err.msg);
         e->list_again_ms = b->now_ms + ERASE_LIST_AGAIN_MS;
     } else if (is_wanted) {

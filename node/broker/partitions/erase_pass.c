@@ -17,6 +17,7 @@
 enum {
     REWRITE_AGAIN_MS = 2000, /* after a failure */
     PASS_RENEW_MS = 5000,    /* a pass that is blocked for so long includes newer steps */
+    CLOCKS_APART_MS = 1000,  /* another replica may have found a record old enough so much sooner */
 };
 
 static const char is_rewriting[] = "segments are being rewritten";
@@ -187,11 +188,12 @@ static const char *await_compaction(struct broker *b, struct partition *p)
     struct erase_pass *pass = p->erase_pass;
     if (plog_has_damage(p->log))
         return is_damaged;
-    if (pass->clean_goal < 0)
-        pass->clean_goal = cleaner_reach(b, p, pass->end);
-    if (pass->clean_goal < 0)
+    int64_t goal = pass->clean_goal < 0 ? cleaner_reach(b, p, pass->end) : pass->clean_goal;
+    if (goal < 0)
         return is_damaged;
-    pass->clean_goal = min_i64(pass->clean_goal, plog_end_offset(p->log));
+    if (pass->clean_goal < 0 && goal < pass->end && b->now_ms - pass->began_ms < CLOCKS_APART_MS)
+        return is_compacting;
+    pass->clean_goal = min_i64(goal, plog_end_offset(p->log));
     int64_t cleaned = plog_cleaned_offset(p->log);
     if (max_i64(cleaned, plog_start_offset(p->log)) < pass->clean_goal) {
         const char *obstacle = cleaner_force(b, p, pass->clean_goal);
