@@ -49,6 +49,11 @@ static inline const struct partition_erasures *view_erased(const struct view_top
     return e && partition >= 0 && partition < e->partitions_n ? e->partition[partition] : NULL;
 }
 
+/* The ranges in this partition of every topic that has had the name; `sequence` is the view's. It
+ * looks at all erasures. The result does not depend on the view, and is freed with mem_free. */
+struct partition_erasures *view_erased_by_name(const struct view *v, struct slice name,
+                                               int32_t partition);
+
 /* Is this record erased? leader_epoch is its batch's. The timestamp is as consumers see it, and
  * matters only for ranges with ERASED_EPOCH_UNKNOWN. In all three functions `e` may be NULL. */
 bool erasures_contain(const struct partition_erasures *e, int64_t offset, int32_t leader_epoch,

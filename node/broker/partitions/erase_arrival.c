@@ -102,9 +102,25 @@ int erase_from_replicated(struct broker *b, struct partition *p, const struct wi
     return code ? code : filter_arrived(&rule, batch, own, err);
 }
 
-struct buf *erase_from_imported(const struct partition *p, const struct wire_batch *batch)
+/* A resync copies a linked topic again under a new ID, from a source that may still have the
+ * records. */
+static const struct partition_erasures *erasures_for_imports(const struct broker *b,
+                                                             struct partition *p)
 {
-    const struct partition_erasures *e = view_erased(p->topic->view, p->index);
+    int64_t newest = view_erasure_sequence(b->view);
+    if (!newest || !link_copies(p->topic->view->link))
+        return view_erased(p->topic->view, p->index);
+    if (!p->erased_by_name || p->erased_by_name->sequence != newest) {
+        mem_free(p->erased_by_name);
+        p->erased_by_name = view_erased_by_name(b->view, view_topic_name(p->topic->view), p->index);
+    }
+    return p->erased_by_name;
+}
+
+struct buf *erase_from_imported(const struct broker *b, struct partition *p,
+                                const struct wire_batch *batch)
+{
+    const struct partition_erasures *e = erasures_for_imports(b, p);
     struct erase_rule rule = erase_rule_in_any_epoch(e);
     struct buf *own = NULL;
     int code = e ? filter_arrived(&rule, batch, &own, NULL) : 0;
@@ -112,12 +128,12 @@ struct buf *erase_from_imported(const struct partition *p, const struct wire_bat
     return own;
 }
 
-size_t erase_imported_bytes(const struct partition *p, struct slice batches)
+size_t erase_imported_bytes(const struct broker *b, struct partition *p, struct slice batches)
 {
     size_t n = batches.n;
     struct wire_batch batch;
-    while (view_erased(p->topic->view, p->index) && !wire_batch_parse(batches, &batch, NULL)) {
-        struct buf *own = erase_from_imported(p, &batch);
+    while (erasures_for_imports(b, p) && !wire_batch_parse(batches, &batch, NULL)) {
+        struct buf *own = erase_from_imported(b, p, &batch);
         n += own && own->n > batch.bytes.n ? own->n - batch.bytes.n : 0;
         buf_unref(own);
         batches = slice_from(batches, batch.bytes.n);

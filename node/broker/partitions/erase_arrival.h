@@ -14,9 +14,10 @@
 int erase_from_replicated(struct broker *b, struct partition *p, const struct wire_batch *batch,
                           struct buf **own, struct err *err);
 /* The same for a batch of a link or a restore, which is given this leader's epoch. */
-struct buf *erase_from_imported(const struct partition *p, const struct wire_batch *batch);
+struct buf *erase_from_imported(const struct broker *b, struct partition *p,
+                                const struct wire_batch *batch);
 /* The room that such batches need. It can be more than their size, after recompression. */
-size_t erase_imported_bytes(const struct partition *p, struct slice batches);
+size_t erase_imported_bytes(const struct broker *b, struct partition *p, struct slice batches);
 
 /* Before a repair of the offsets [from, end) is planned. Returns a reference to the view that the
  * repair needs until it is freed, or NULL. */

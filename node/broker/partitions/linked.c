@@ -46,11 +46,12 @@ static int16_t linked_check(const struct broker *b, const struct produce_part *p
     return 0;
 }
 
-static size_t linked_room_bytes(const struct produce_part *part, const struct wire_batch *batch)
+static size_t linked_room_bytes(const struct broker *b, const struct produce_part *part,
+                                const struct wire_batch *batch)
 {
     return part->append->origin == APPEND_STANDBY
                ? batch->bytes.n
-               : erase_imported_bytes(part->partition, batch->bytes);
+               : erase_imported_bytes(b, part->partition, batch->bytes);
 }
 
 static int16_t linked_check_batch(const struct broker *b, const struct produce_part *part,
@@ -60,7 +61,7 @@ static int16_t linked_check_batch(const struct broker *b, const struct produce_p
         *why = "a batch is malformed";
         return WIRE_E_OFFSET_OUT_OF_RANGE;
     }
-    if (linked_room_bytes(part, batch) > store_room_max(b->store)) {
+    if (linked_room_bytes(b, part, batch) > store_room_max(b->store)) {
         *why = "a batch is too large for the journal; raise journal-file and journal-group";
         return WIRE_E_MESSAGE_TOO_LARGE;
     }
@@ -119,7 +120,7 @@ bool linked_decide(struct broker *b, struct produce_part *part)
     while (!error && part->batch.bytes.n > 0) {
         if ((error = linked_check_batch(b, part, &batch, &why)))
             break;
-        if (store_room(b->store) < linked_room_bytes(part, &batch))
+        if (store_room(b->store) < linked_room_bytes(b, part, &batch))
             return false;
         if (part->append->origin == APPEND_STANDBY ? append_exact(b, part, &batch, &err)
                                                    : append_converted(b, part, &batch, &err)) {

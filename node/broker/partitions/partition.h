@@ -154,8 +154,9 @@ struct partition {
     bool copy_free;             /* that range is no longer held */
     struct partition_standing standing;
     struct partition_repair repair;
-    struct erase_pass *erase_pass; /* owned; NULL: none is under way (erase_state.h) */
-    bool is_rewritten;             /* an erasure is rewriting a segment, so compaction waits */
+    struct erase_pass *erase_pass;             /* owned; NULL: none is under way (erase_state.h) */
+    struct partition_erasures *erased_by_name; /* owned; of a linked topic (erase_arrival.c) */
+    bool is_rewritten; /* an erasure is rewriting a segment, so compaction waits */
     /* Damage prevented the producer and transaction state from being loaded. Until it is loaded,
      * the replica does not lead and writes no note. */
     bool incomplete;

@@ -83,7 +83,7 @@ void restore_append_batch(struct broker *b, const struct produce_part *part,
                           const struct wire_batch *batch)
 {
     struct partition *p = part->partition;
-    struct buf *own = erase_from_imported(p, batch);
+    struct buf *own = erase_from_imported(b, p, batch);
     struct wire_batch stored = *batch;
     if (own)
         (void)wire_batch_parse(buf_bytes(own), &stored, NULL);
@@ -143,7 +143,7 @@ bool restore_decide(struct broker *b, struct produce_part *part)
     }
     if (end > next)
         records = part->batch.bytes = skip_stored(records, next, &first);
-    size_t size_bytes = erase_imported_bytes(p, records);
+    size_t size_bytes = erase_imported_bytes(b, p, records);
     if (size_bytes > store_room_max(b->store)) {
         produce_refuse(b, part, WIRE_E_MESSAGE_TOO_LARGE, "too large for one journal write");
     } else if (end <= next) { /* a retry after a lost response */

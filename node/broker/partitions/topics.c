@@ -77,6 +77,7 @@ static void partition_free(struct broker *b, struct partition *p)
     object_store_forget(p);
     tiering_forget(p);
     erase_pass_drop(p);
+    mem_free(p->erased_by_name);
     once_memory_free(b, p);
     replica_leader_free(p->lead);
     txn_producers_free(p->producers);
