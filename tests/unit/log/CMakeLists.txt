@@ -7,6 +7,7 @@ writ_test(NAME log_retention SOURCES test_retention.c ${fixture} USES log harnes
 writ_test(NAME log_lowered SOURCES test_lowered.c ${fixture} USES log harness)
 writ_test(NAME log_damage SOURCES test_damage.c ${fixture} USES log harness)
 writ_test(NAME log_repair SOURCES test_repair.c ${fixture} USES log harness)
+writ_test(NAME log_erase SOURCES test_erase.c ${fixture} USES log harness)
 writ_test(NAME log_reconstruct SOURCES test_reconstruct.c ${fixture} USES log harness)
 writ_test(NAME log_crash SOURCES test_crash.c crash_model.c ${fixture} USES log harness ARGS 500 ALONE OPTIMIZE)
 # The same with faults, and both for longer: seeds, first seed.
