@@ -105,6 +105,13 @@ foreach(name IN ITEMS produce_site_rejects site_ends_find broker_site_hear_term 
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 
+# Erasures, beside the clients of most modes.
+target_sources(cluster_sim PRIVATE erasing.c erasing_check.c erasing_operator.c erasing_plant.c)
+foreach(name IN ITEMS store_wipe_begin erase_from_replicated erase_guard_repair plog_erase_search plog_erase_begin
+        cleaner_reach erase_batch leftovers_list)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+
 # Each seed chooses its own features. The first ones are played twice, which checks determinism, and
 # once more with sanitizers. The others are divided so that they run side by side.
 if(NOT WRIT_SANITIZE)
@@ -117,10 +124,13 @@ foreach(first 9 37 65 93)
   set_tests_properties(cluster_sim_from_${first} PROPERTIES TIMEOUT 1200 LABELS "unit;slow" COST 50)
 endforeach()
 
-# No seed chooses --link or --standby by itself.
+# No seed chooses --link, --standby or --erase by itself.
 add_test(NAME cluster_sim_link COMMAND cluster_sim --link --mix --count 6 --quiet)
 add_test(NAME cluster_sim_standby COMMAND cluster_sim --standby --mix --count 8 --quiet)
-set_tests_properties(cluster_sim_link cluster_sim_standby PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+add_test(NAME cluster_sim_erase COMMAND cluster_sim --erase --count 12 --quiet)
+add_test(NAME cluster_sim_erase_mixed COMMAND cluster_sim --erase --mix --count 8 --quiet)
+set_tests_properties(cluster_sim_link cluster_sim_standby cluster_sim_erase cluster_sim_erase_mixed
+                     PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS found_seeds.txt)
 file(STRINGS found_seeds.txt found REGEX "^-")

@@ -150,7 +150,7 @@ static void wipe(struct cluster *c, struct sim_node *n)
 
 /* ---- the operator ---- */
 
-static void ask(struct cluster *c, enum request_kind kind, struct request_partition item)
+void accidents_ask(struct cluster *c, enum request_kind kind, struct request_partition item)
 {
     struct request *r = request_new(kind);
     struct slice nodes = slice_of(item.replica, (size_t)item.replicas_n * sizeof *item.replica);
@@ -190,29 +190,37 @@ static void elect_if_needed(struct cluster *c, const struct view_topic *t, int32
                   node);
     c->result->conflicts += conflict != NULL;
     c->result->elections++;
-    ask(c, REQUEST_ELECT,
-        (struct request_partition){.topic = t->id,
-                                   .partition = index,
-                                   .replica = &node,
-                                   .replicas_n = conflict != NULL,
-                                   .unclean = true});
+    accidents_ask(c, REQUEST_ELECT,
+                  (struct request_partition){.topic = t->id,
+                                             .partition = index,
+                                             .replica = &node,
+                                             .replicas_n = conflict != NULL,
+                                             .unclean = true});
 }
 
-static void move_a_replica(struct cluster *c)
+bool accidents_move(struct cluster *c, const struct view_topic *t, int32_t index, int32_t node)
 {
-    int32_t index, target[REPLICATION], node = any_node(c)->at + 1;
-    const struct view_topic *t = loss_topic(c, (int)cluster_random(c, LOSS_PLACES), &index);
+    int32_t target[REPLICATION];
     const struct view_partition *v = &t->partition[index];
     if (v->target_n || v->replicas_n != REPLICATION ||
         view_ids_have(v->replicas, REPLICATION, node))
-        return;
+        return false;
     memcpy(target, v->replicas, sizeof target);
     target[cluster_random(c, REPLICATION)] = node;
     cluster_trace(c, "the operator moves a replica of %.*s/%d to node %d", SLICE_FMT(t->name),
                   index, node);
-    ask(c, REQUEST_REASSIGN,
+    accidents_ask(
+        c, REQUEST_REASSIGN,
         (struct request_partition){
             .topic = t->id, .partition = index, .replica = target, .replicas_n = REPLICATION});
+    return true;
+}
+
+static void move_a_replica(struct cluster *c)
+{
+    int32_t index, node = any_node(c)->at + 1;
+    const struct view_topic *t = loss_topic(c, (int)cluster_random(c, LOSS_PLACES), &index);
+    accidents_move(c, t, index, node);
 }
 
 static void operator_tick(struct cluster *c, int64_t step_us)

@@ -52,6 +52,10 @@ void accidents_free(struct cluster *c);
 /* Returns true while no other fault may happen. */
 bool accidents_tick(struct cluster *c, int64_t step_us);
 void accidents_check(struct cluster *c, struct sim_node *n); /* after each step of a node */
+/* An operator's requests at the controller, which must run. */
+void accidents_ask(struct cluster *c, enum request_kind kind, struct request_partition item);
+/* The node is to replace one of the replicas. False: that is not possible now. */
+bool accidents_move(struct cluster *c, const struct view_topic *t, int32_t index, int32_t node);
 
 /* ---- loss.c: the clients of --losses ---- */
 

@@ -3,6 +3,7 @@
 #include "harness/cluster_calls.h"
 #include "harness/cluster_plant.h"
 #include "harness/damage.h"
+#include "harness/erasing.h"
 #include "harness/exact_plant.h"
 #include "harness/table_plant.h"
 #include "harness/tiered_plant.h"
@@ -73,7 +74,7 @@ uint32_t modes_mix(uint32_t modes, uint64_t seed)
     if (has_main)
         modes = modes_complete(perhaps_add(modes, seed, drawn, 1));
     for (int i = MODE_losses + 1; i < WORKLOADS; i++)
-        if (i != MODE_tier && i != MODE_link && i != MODE_standby)
+        if (i != MODE_tier && i != MODE_link && i != MODE_standby && i != MODE_erase)
             modes =
                 perhaps_add(modes, seed, i, has_main ? BESIDE_MAIN_ONE_IN : AMONG_OTHERS_ONE_IN);
     modes = perhaps_add(modes, seed, MODE_tier, TIER_ONE_IN);
@@ -99,6 +100,7 @@ static uint32_t modes_of_plant(unsigned number)
         {PLANT_LOSS_FIRST, PLANT_ACCIDENT_END, MODE_BIT(losses)},
         {PLANT_NO_ABORTED_LIST, PLANT_NOT_ALIGNED, MODE_BIT(exact)},
         {PLANT_NOT_ALIGNED, PLANT_TIER_END, MODE_BIT(losses)},
+        {PLANT_ERASE_REPAIR_UNFILTERED, PLANT_ERASE_OTHERS, MODE_BIT(damage)},
     };
     for (size_t i = 0; i < sizeof range / sizeof *range; i++)
         if (number >= range[i].first && number < range[i].end)

@@ -62,23 +62,29 @@ static void writer_heard(struct cluster *c, struct line *l, void *answer)
         l->at.wait_until_us = c->now_us + cluster_between(c, 0, SELDOM_US);
 }
 
-void table_send(struct cluster *c, struct table_writer *w, struct slice transactional_id)
+void table_produce(struct cluster *c, struct table_writer *w, const char *topic, int node,
+                   struct slice transactional_id)
 {
     struct wire_produce_request req = wire_produce_request_default;
     struct wire_produce_request_topic t = wire_produce_request_topic_default;
     struct wire_produce_request_partition p = wire_produce_request_partition_default;
-    if (!w->batch.n)
-        make_batch(c, w, transactional_id.p != NULL);
     req.transactional_id = transactional_id;
     p.records = bytes_slice(&w->batch);
-    t.name = SLICE_LIT(TABLE_TOPIC);
+    t.name = slice_str(topic);
     t.partition_data = &p;
     t.partition_data_n = 1;
     req.acks = -1;
     req.timeout_ms = 2000;
     req.topic_data = &t;
     req.topic_data_n = 1;
-    line_ask(c, &w->line, find_leader(c), WIRE_PRODUCE, EXACT_PRODUCE_VERSION, &req);
+    line_ask(c, &w->line, node, WIRE_PRODUCE, EXACT_PRODUCE_VERSION, &req);
+}
+
+void table_send(struct cluster *c, struct table_writer *w, struct slice transactional_id)
+{
+    if (!w->batch.n)
+        make_batch(c, w, transactional_id.p != NULL);
+    table_produce(c, w, TABLE_TOPIC, find_leader(c), transactional_id);
 }
 
 /* ---- reading ---- */

@@ -66,6 +66,9 @@ struct table {
 
 /* Its batch, or a new one. transactional_id: SLICE_NULL outside a transaction. */
 void table_send(struct cluster *c, struct table_writer *w, struct slice transactional_id);
+/* Its batch, to partition 0 of any topic. */
+void table_produce(struct cluster *c, struct table_writer *w, const char *topic, int node,
+                   struct slice transactional_id);
 void table_txn_tick(struct cluster *c, struct table_txn *t); /* table_txn.c */
 
 /* ---- table_check.c: invariants 61 and 62 ---- */

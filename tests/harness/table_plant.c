@@ -1,4 +1,5 @@
 #include "harness/table_plant.h"
+#include "harness/erasing.h"
 
 #include "broker/partitions/cleaner.h"
 #include "log/clean.h"
@@ -60,6 +61,6 @@ WRAPPED(bool, wire_batch_rest, const struct wire_batch *b, int64_t offset, size_
 
 WRAPPED(void, plog_set_purged_offset, struct store *s, struct plog *p, int64_t offset)
 {
-    if (!planted(PLANT_COPY_NEVER_ENDS))
+    if (!planted(PLANT_COPY_NEVER_ENDS) && !cluster_planted((enum plant)PLANT_ERASE_PURGED_STAYS))
         __real_plog_set_purged_offset(s, p, offset);
 }
