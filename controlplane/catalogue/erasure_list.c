@@ -20,7 +20,6 @@ struct erasure_list {
     struct listed **item;
     size_t n, cap;
     struct map known; /* an erasure's key, or that and the hash of a step -> struct listed */
-    int64_t sources, sequence;
 };
 
 struct erasure_list *erasure_list_new(void)
@@ -67,7 +66,7 @@ static void add_step(struct erasure_list *l, const struct view_erasure *e, struc
 {
     struct listed *x = add_head(l, e);
     uint8_t key[ERASURE_KEY_BYTES + ERASURE_HASH_BYTES];
-    step.sequence = l->sources;
+    step.sequence = 0;
     step = erasure_steps_merge(&step, 1, &l->arena);
     memcpy(key, e->key, ERASURE_KEY_BYTES);
     erasure_step_hash(&step, key + ERASURE_KEY_BYTES);
@@ -78,7 +77,6 @@ static void add_step(struct erasure_list *l, const struct view_erasure *e, struc
     MEM_ROOM(x->step, x->steps_n, x->steps_cap, 1);
     x->step[x->steps_n++] = step;
     x->e.done_ms = e->done_ms;
-    l->sequence = l->sources;
 }
 
 static void merge_steps(struct erasure_list *l, struct listed *x)
@@ -105,14 +103,12 @@ static void add_stored(struct erasure_list *l, const struct view_erasure *e, siz
 
 void erasure_list_add_view(struct erasure_list *l, const struct view *v)
 {
-    l->sources++;
     for (size_t i = 0; i < view_erasures_n(v); i++)
         add_stored(l, view_erasure_at(v, i), 0, (size_t)view_erasure_at(v, i)->steps);
 }
 
 void erasure_list_add_step(struct erasure_list *l, const struct view_erasure *e, size_t step)
 {
-    l->sources++;
     add_stored(l, e, step, step + 1);
 }
 
@@ -293,7 +289,6 @@ int erasure_list_read(struct erasure_list *l, struct slice text, struct err *err
 {
     struct reading r = {0};
     arena_init(&r.arena, 0);
-    l->sources++;
     int rc = json_parse(&r.d, text, NULL, NULL) == 0
                  ? read_list(l, &r, err)
                  : err_set(err, ERR_INVALID, "the list of erasures is not JSON: %s at byte %u",
@@ -417,11 +412,6 @@ bool erasure_list_write_piece(const struct erasure_list *l, struct erasure_curso
 }
 
 /* --- looking up --- */
-
-int64_t erasure_list_sequence(const struct erasure_list *l)
-{
-    return l->sequence;
-}
 
 size_t erasure_list_n(const struct erasure_list *l)
 {

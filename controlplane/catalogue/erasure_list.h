@@ -11,14 +11,12 @@ struct erasure_list;
 struct erasure_list *erasure_list_new(void);
 void erasure_list_free(struct erasure_list *l); /* NULL is allowed */
 
-/* Adds the erasures and steps that the list lacks. They get the next sequence: 1 in the first call,
- * 2 in the second, and so on, so a caller can tell what one list adds to another. Fails with
- * ERR_INVALID or, for a newer format, ERR_UNSUPPORTED; the list must then be freed. */
+/* Adds the erasures and steps that the list lacks. Their sequences are 0. Fails with ERR_INVALID
+ * or, for a newer format, ERR_UNSUPPORTED; the list must then be freed. */
 int erasure_list_read(struct erasure_list *l, struct slice text, struct err *err);
 /* Likewise for all erasures of a view, or for one of its steps. */
 void erasure_list_add_view(struct erasure_list *l, const struct view *v);
 void erasure_list_add_step(struct erasure_list *l, const struct view_erasure *e, size_t step);
-int64_t erasure_list_sequence(const struct erasure_list *l); /* of its newest step; 0: empty */
 
 void erasure_list_write(const struct erasure_list *l, struct bytes *out);
 /* Appends the next part, which is a valid list of about ERASURE_PIECE_BYTES or one step. Importing

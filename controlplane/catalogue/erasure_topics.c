@@ -6,9 +6,11 @@
 
 #include <stdlib.h>
 
+/* Most steps add no range to most of their partitions, and then share the arrays. */
 struct merged_partition {
-    struct partition_erasures v; /* first; owns its arrays */
+    struct partition_erasures v; /* first */
     _Atomic uint32_t refs;
+    const struct partition_erasures *owner; /* a reference; NULL: it owns the arrays itself */
 };
 
 struct merged_topic {
@@ -18,14 +20,25 @@ struct merged_topic {
     const struct partition_erasures *partition[]; /* references */
 };
 
+static const struct partition_erasures *partition_ref(const struct partition_erasures *v)
+{
+    if (v)
+        atomic_fetch_add_explicit(&((struct merged_partition *)v)->refs, 1, memory_order_relaxed);
+    return v;
+}
+
 static void partition_unref(const struct partition_erasures *v)
 {
     struct merged_partition *p = (struct merged_partition *)v;
-    if (!p || atomic_fetch_sub_explicit(&p->refs, 1, memory_order_acq_rel) != 1)
-        return;
-    mem_free((void *)p->v.range);
-    mem_free((void *)p->v.reach);
-    mem_free(p);
+    while (p && atomic_fetch_sub_explicit(&p->refs, 1, memory_order_acq_rel) == 1) {
+        struct merged_partition *owner = (struct merged_partition *)p->owner;
+        if (!owner) {
+            mem_free((void *)p->v.range);
+            mem_free((void *)p->v.reach);
+        }
+        mem_free(p);
+        p = owner;
+    }
 }
 
 static void topic_take(const void *item)
@@ -64,13 +77,35 @@ static int compare_additions(const void *a, const void *b)
     return order ? order : x->partition->partition - y->partition->partition;
 }
 
+/* Sets the arrays of `to`. `fresh` is sorted, and `old` may be NULL. */
+static void merge_ranges(struct partition_erasures *to, const struct partition_erasures *old,
+                         const struct erased_range *fresh, size_t added)
+{
+    size_t kept = old ? old->range_n : 0, copied = 0;
+    struct erased_range *range = mem_alloc((kept + added + 1) * sizeof *range);
+    int64_t *reach = mem_alloc((kept + added + 1) * sizeof *reach);
+    for (size_t k = 0; k <= added; k++) {
+        size_t end = k < added ? copied : kept;
+        while (end < kept && old->range[end].first <= fresh[k].first)
+            end++;
+        if (end > copied)
+            memcpy(range + copied + k, old->range + copied, (end - copied) * sizeof *range);
+        copied = end;
+        if (k < added)
+            range[copied + k] = fresh[k];
+    }
+    erased_ranges_index(range, kept + added, reach);
+    *to = (struct partition_erasures){to->sequence, range, kept + added, reach};
+}
+
 static const struct partition_erasures *merge_partition(const struct partition_erasures *old,
                                                         const struct addition *add, size_t n)
 {
     struct merged_partition *p = MEM_NEW(struct merged_partition);
-    size_t kept = old ? old->range_n : 0, added = 0, most = 0;
+    size_t added = 0, most = 0;
     atomic_init(&p->refs, 1);
-    p->v.sequence = old ? old->sequence : 0;
+    if (old)
+        p->v = *old;
     for (size_t i = 0; i < n; i++)
         most += add[i].partition->range_n;
     struct erased_range *fresh = mem_alloc((most + 1) * sizeof *fresh);
@@ -81,16 +116,13 @@ static const struct partition_erasures *merge_partition(const struct partition_e
             if (from->range[k].sequence > add[i].known)
                 fresh[added++] = from->range[k];
     }
-    erased_ranges_sort(fresh, added);
-    struct erased_range *range = mem_alloc((kept + added + 1) * sizeof *range);
-    int64_t *reach = mem_alloc((kept + added + 1) * sizeof *reach);
-    for (size_t i = 0, k = 0; i < kept || k < added;) {
-        bool takes_old = i < kept && (k == added || old->range[i].first <= fresh[k].first);
-        range[p->v.range_n++] = takes_old ? old->range[i++] : fresh[k++];
+    if (old && added == 0) {
+        const struct partition_erasures *owner = ((const struct merged_partition *)old)->owner;
+        p->owner = partition_ref(owner ? owner : old);
+    } else {
+        erased_ranges_sort(fresh, added);
+        merge_ranges(&p->v, old, fresh, added);
     }
-    erased_ranges_index(range, p->v.range_n, reach);
-    p->v.range = range;
-    p->v.reach = reach;
     mem_free(fresh);
     return &p->v;
 }
@@ -110,10 +142,8 @@ static struct merged_topic *merge_topic(const struct merged_topic *old, const st
         size_t from = to;
         while (to < n && add[to].partition->partition == i)
             to++;
-        t->partition[i] = to > from ? merge_partition(was, add + from, to - from) : was;
-        if (was && to == from)
-            atomic_fetch_add_explicit(&((struct merged_partition *)was)->refs, 1,
-                                      memory_order_relaxed);
+        t->partition[i] =
+            to > from ? merge_partition(was, add + from, to - from) : partition_ref(was);
     }
     return t;
 }

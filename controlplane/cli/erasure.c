@@ -42,7 +42,7 @@ static void print_table(const char *title, const cJSON *items, const struct colu
     output_table(items, columns, n);
 }
 
-void cli_erasure_print_topics(const cJSON *erasure)
+static void print_topics(const cJSON *erasure)
 {
     static const struct column topics[] = {
         {"TOPIC", "name"}, {"PARTITIONS", "partitions"}, {"RECORDS", "records"}};
@@ -84,7 +84,7 @@ static void print_report(const cJSON *erasure)
     const cJSON *item;
     for (size_t i = 0; i < sizeof facts / sizeof *facts; i++)
         print_member(facts[i].title, erasure, facts[i].path);
-    cli_erasure_print_topics(erasure);
+    print_topics(erasure);
     if (!is_done(erasure))
         print_nodes(erasure);
     (void)printf("\nOut of reach:\n");

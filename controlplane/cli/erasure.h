@@ -8,8 +8,6 @@
  * done, for at most timeout_ms unless that is 0, and shows progress on standard error. Returns an
  * exit code, which is CLI_REFUSED if it has waited in vain. */
 int cli_erasure_follow(const struct cli *c, int64_t id, bool waits, int64_t timeout_ms);
-/* Prints the member "erasure" of a dry run, or the topics of a report. */
-void cli_erasure_print_topics(const cJSON *erasure);
 /* For writ status. */
 void cli_erasure_tell_pending(const cJSON *status);
 

@@ -159,7 +159,7 @@ void erasure_import(struct plan *p, struct slice list)
     map_init(&x.by_origin, 0);
     map_init(&x.ids, 0);
     if (erasure_list_read(x.list, list, &err) != 0) {
-        outcome_set(p->out, err.code, "erasure.invalid", "%s", err.msg);
+        outcome_set(p->out, ERR_INVALID, "value.invalid", "%s", err.msg);
     } else if (erasure_list_n(x.list) == 0 || plan_needs(p, FEATURE_PERSONAL)) {
         index_restored(&x);
         for (size_t i = 0; i < erasure_list_n(x.list); i++)

@@ -98,7 +98,7 @@ static void test_every_route(void **state)
         bool signs_out = !strcmp(route[i].path, "/v1/session");
         if (!signs_out && (!strcmp(route[i].method, "PUT") || !strcmp(route[i].method, "DELETE")))
             assert_int_not_equal(route[i].need.operation, ACCESS_DESCRIBE);
-        /* Three responses have secrets, and the list of damage names every topic. */
+        /* Some responses have secrets, and the list of damage names every topic. */
         bool privileged = route[i].handle == api_export_users ||
                           !strcmp(route[i].path, "/v1/restore/catalogue") ||
                           !strcmp(route[i].path, "/v1/erasures/export") ||

@@ -475,10 +475,11 @@ static void a_list_survives_pieces_and_damage(void **state)
     struct bytes text = exported(w);
     assert_int_equal(erasure_list_read(list, bytes_slice(&text), NULL), 0);
     assert_int_equal(erasure_list_read(list, bytes_slice(&small), NULL), 0);
-    assert_int_equal(erasure_list_sequence(list), 1);
-    for (; erasure_list_write_piece(list, &at, &piece); bytes_clear(&piece))
+    assert_true(erasure_list_n(list) == 2 && erasure_list_at(list, 0)->steps == 2);
+    int pieces = 0;
+    for (; erasure_list_write_piece(list, &at, &piece); bytes_clear(&piece), pieces++)
         assert_int_equal(erasure_list_read(again, bytes_slice(&piece), NULL), 0);
-    assert_int_equal(erasure_list_sequence(again), 2);
+    assert_int_equal(pieces, 2);
     erasure_list_write(again, &piece);
     assert_true(slice_eq(bytes_slice(&piece), bytes_slice(&text)));
     cluster_do(w, import(w, &text), false);
