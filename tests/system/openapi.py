@@ -34,7 +34,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "WebhookHeaders": {"headers": ["Authorization: Bearer x"]},
     "WebhookDocument": {"team": "orders", "topic": "shop.orders", "url": "https://hooks.example.com/"},
     "LinkSecret": {"secret": "x"}, "LinkCommand": {"topics": ["none"]}, "LinkResync": {"topics": ["none"]},
-    "SiteCommand": {},
+    "SiteCommand": {}, "ErasureExport": {"format": 1, "erasures": []},
     "AccessRequest": {"access": "off"}, "TokenRequest": {"name": "ci", "role": "viewer"},
     "UserRequest": {"password": "correct horse"}, "UserExport": {"users": []},
     "KeyRequest": {"id": "k2", "public_key": KEY}, "RevokeRequest": {"reason": "lost"},
