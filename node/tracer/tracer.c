@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "catalogue/erasures.h"
+#include "broker/erasure_parts.h"
 #include "threads/worker.h"
 #include "tracer/erasing.h"
 #include "tracer/finders.h"
