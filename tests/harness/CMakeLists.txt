@@ -48,10 +48,10 @@ endforeach()
 
 # The gateway's core on each node, and its clients.
 target_sources(cluster_sim PRIVATE sim_gateway.c sim_http.c tagged.c http_plant.c http_senders.c http_streams.c http_uploads.c
-               http_rules.c)
+               http_rules.c http_masks.c)
 writ_link(cluster_sim USES mirror webhook events)
 foreach(name IN ITEMS idempotency_stamp wire_batch_set_producer once_memory_find_key scan_next cursor_read ticket_open
-        object_sweep_scanned object_index_claim object_sweep_decide rule_set_new)
+        object_sweep_scanned object_index_claim object_sweep_decide rule_set_new clearance_to_read read_topic_mask)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 
@@ -131,6 +131,8 @@ add_test(NAME cluster_sim_erase COMMAND cluster_sim --erase --count 12 --quiet)
 add_test(NAME cluster_sim_erase_mixed COMMAND cluster_sim --erase --mix --count 8 --quiet)
 set_tests_properties(cluster_sim_link cluster_sim_standby cluster_sim_erase cluster_sim_erase_mixed
                      PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+add_test(NAME cluster_sim_masks COMMAND cluster_sim --masks --mix --count 6 --quiet)
+set_tests_properties(cluster_sim_masks PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS found_seeds.txt)
 file(STRINGS found_seeds.txt found REGEX "^-")

@@ -49,7 +49,10 @@ static int64_t check_records(struct cluster *c, const struct auditor *a, struct 
             continue;
         if (b.records_count > 0 && next <= t->batch[at].first)
             continue; /* it has only records below the offset, or is not archived */
-        if (t->batch[at].first >= t->row.start && !slice_eq(b.bytes, t->batch[at].bytes))
+        bool is_same = c->options.modes & MODE_BIT(masks) /* then its values may differ */
+                           ? b.base_offset == t->batch[at].first
+                           : slice_eq(b.bytes, t->batch[at].bytes);
+        if (t->batch[at].first >= t->row.start && !is_same)
             cluster_violation(c, "%s: the batch served at %" PRId64 " is not the one at %" PRId64,
                               t->label, b.base_offset, t->batch[at].first);
         else

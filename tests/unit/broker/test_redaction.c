@@ -454,6 +454,9 @@ static void test_erased_records_go_before_the_rewrite(void **state)
     struct seen seen = fetch_from(k, 0);
     assert_string_equal(seen.offsets, "1 3 5");
     assert_true(seen.real == 3 && withheld(w) == 0);
+    k->partition->partition_max_bytes = 1; /* the batch begins before the offset */
+    assert_string_equal(fetch_from(k, 3).offsets, "1 3");
+    k->partition->partition_max_bytes = 1 << 20;
     assert_int_equal(end(&p, true), 0);
     for (int i = 0; i < 20; i++, world_run_ms(w, 50))
         assert_string_equal(fetch_from(k, 0).offsets, "1 3 5");
