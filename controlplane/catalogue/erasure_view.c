@@ -106,7 +106,7 @@ static struct leaf_erasure *leaf_new(const struct view_erasure *e)
     uint8_t *next = leaf->texts;
     leaf->v = *e;
     atomic_init(&leaf->refs, 1);
-    for (size_t i = 0; i < sizeof text / sizeof *text; i++) {
+    for (size_t i = 0; i < sizeof text / sizeof text[0]; i++) {
         if (text[i]->n)
             memcpy(next, text[i]->p, text[i]->n);
         text[i]->p = next;

@@ -314,9 +314,10 @@ static bool is_request_name(const char *action)
 int ledger_none(struct cli *c)
 {
     static const char *const kinds[] = {
-        "Topic",  "Team",     "Producer",    "Policy",  "Grant",           "Quota",   "Key",
-        "Node",   "Cluster",  "ProducerIds", "Group",   "TransactionalId", "Webhook", "Access",
-        "Change", "Proposal", "Session",     "Subject", "Token",           "User",    "Link"};
+        "Topic",   "Team",   "Producer", "Policy",      "Grant",   "Quota",
+        "Key",     "Node",   "Cluster",  "ProducerIds", "Group",   "TransactionalId",
+        "Webhook", "Access", "Change",   "Proposal",    "Session", "Subject",
+        "Token",   "User",   "Link",     "Erasure"};
     const char *action = cli_value(c, "action"), *target = cli_value(c, "target");
     const char *slash = target != NULL ? strchr(target, '/') : NULL;
     int rc = answer_known(c, "topics", cli_value(c, "topic"));

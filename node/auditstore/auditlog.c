@@ -399,6 +399,8 @@ static bool by_cluster(const struct json_doc *doc)
     uint32_t by = json_type(doc, detail) == JSON_OBJECT ? json_get(doc, detail, "by") : JSON_NONE;
     if (json_string_is(doc, who, SLICE_LIT("policy"))) /* 0.2.0 took anonymous clients for nodes */
         return false;
+    if (has_text(doc, "action", SLICE_LIT("erasure.done"))) /* it completes a person's request */
+        return false;
     if (json_type(doc, by) == JSON_OBJECT)
         return json_string_is(doc, json_get(doc, by, "via"), SLICE_LIT("node"));
     return json_type(doc, who) == JSON_STRING &&

@@ -69,7 +69,11 @@ def test_a_second_person_approves_and_nothing_names_the_person():
             (entry,) = audited(n, action)
             told = entry["detail"]["erasure"]
             assert (told["requester"], told["approver"], told["records"], told["topics"][0]["name"]) == ("ann", "bob", 1, "shop.t")
-        assert digest not in json.dumps([report(n), n.http("GET", "/v1/audit?limit=1000")[1]])
+        log = n.command("audit").stdout
+        assert "erasure.done" in log and "erasure.confirmed" not in log, log
+        for path in ("/v1/erasures", "/v1/erasures/1", "/v1/audit?limit=1000", "/v1/catalogue"):
+            status, body, _ = n.http("GET", path)
+            assert status == 200 and digest not in json.dumps(body), path
         assert not files_with(PERSON, n.base) + files_with(MARKER, n.base)
 
         n.command("erase", "shop.t", "--partition", "0", "--offsets", "0", "--accept", "loses-records", code=1)
