@@ -258,7 +258,8 @@ static struct part_erasures *read_all(struct catalogue *c, const struct part_era
     (void)sqlite3_finalize(st);
     touched_keys_settle(&all.erasures);
     struct part_erasures *p = all.erasures.n ? change_part(c, none, &all.erasures) : NULL;
-    touched_free(&all);
+    mem_free(all.erasures.key);
+    arena_free(&all.arena);
     return p;
 }
 
