@@ -200,35 +200,3 @@ bool erased_topics_next(struct sorted_diff *d, struct topic_id *id)
         }
     return false;
 }
-
-/* Copies the ranges to `out` unless that is NULL. Returns their number. */
-static size_t ranges_by_name(const struct view *v, struct slice name, int32_t partition,
-                             struct erased_range *out)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < view_erasures_n(v); i++) {
-        const struct view_erasure *e = view_erasure_at(v, i);
-        for (const struct erasure_topic *t = e->topic; t < e->topic + e->topics_n; t++) {
-            const struct erasure_partition *p =
-                slice_eq(t->name, name) ? erasure_partition_of(t, partition) : NULL;
-            for (size_t k = 0; p && out && k < p->range_n; k++)
-                out[n + k] = p->range[k];
-            n += p ? p->range_n : 0;
-        }
-    }
-    return n;
-}
-
-struct partition_erasures *view_erased_by_name(const struct view *v, struct slice name,
-                                               int32_t partition)
-{
-    size_t n = ranges_by_name(v, name, partition, NULL);
-    struct partition_erasures *e = mem_alloc(sizeof *e + n * (sizeof *e->range + sizeof *e->reach));
-    struct erased_range *range = (struct erased_range *)(e + 1);
-    int64_t *reach = (int64_t *)(range + n);
-    ranges_by_name(v, name, partition, range);
-    erased_ranges_sort(range, n);
-    erased_ranges_index(range, n, reach);
-    *e = (struct partition_erasures){view_erasure_sequence(v), range, n, reach};
-    return e;
-}
