@@ -70,10 +70,7 @@ static void put_topics(struct api_ctx *x, struct json_writer *w, const struct vi
         if (t && (t->tier || t->tiering.on))
             add_name(x, &tiered, e->topic[i].name, true);
     }
-    put_named(x, w, "link-source",
-              "The source cluster of these linked topics, from which a resync would copy the "
-              "records again",
-              &linked);
+    put_named(x, w, "link-source", "The source cluster of these linked topics", &linked);
     put_named(x, w, "object-versions",
               "Earlier objects that a versioned or locked bucket keeps of these tiered topics",
               &tiered);
