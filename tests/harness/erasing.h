@@ -85,7 +85,7 @@ struct erasing {
     int64_t sequence; /* the newest step that has been noted */
     struct {
         int64_t wiped, again_us;
-    } disk[CLUSTER_NODES_MAX];
+    } disk[CLUSTER_NODES_MAX], store;
 
     /* The operator. */
     int64_t leave_us, ask_us;
@@ -109,6 +109,7 @@ struct erasing_walk {
     struct cluster *c;
     int place;
     int64_t from, below;
+    bool reads_tier; /* it begins at the log start, and not at the local one */
     void (*visit)(struct erasing_walk *w, const struct wire_batch *b, int64_t offset,
                   const struct erasing_fact *found);
     void *arg;

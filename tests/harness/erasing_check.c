@@ -1,6 +1,7 @@
 /* The checks of `--erase`: what each replica has lost, and what each disk still holds. */
 #include "harness/damage.h"
 #include "harness/erasing.h"
+#include "harness/tiered.h"
 
 #include "base/minmax.h"
 #include "broker/partitions/stable.h"
@@ -89,7 +90,12 @@ bool erasing_walk_log(struct erasing_walk *w, const struct sim_node *n)
     struct erasing_walk own = *w;
     struct plog *log = erasing_partition(n, w->place)->log;
     own.from = max_i64(w->from, plog_start_offset(log));
-    int code = plog_scan(n->broker->store, log, own.from, erasing_walk_batch, &own, &err);
+    if (w->reads_tier && w->c->tiered) {
+        own.from = tiered_log_start(w->c, log);
+        tiered_scan_archive(w->c, plog_id(log), own.from, erasing_walk_batch, &own);
+    }
+    int code = plog_scan(n->broker->store, log, max_i64(own.from, plog_start_offset(log)),
+                         erasing_walk_batch, &own, &err);
     if (code && !damage_is_in(w->c, n, log))
         cluster_violation(w->c, "node %d cannot read its log: %s", n->at + 1, err.msg);
     w->next = own.next;
@@ -277,22 +283,29 @@ struct disk_scan {
     const char *dir;
 };
 
-static void scan_file(const struct disk_scan *s, const char *path)
+static void scan_bytes(const struct disk_scan *s, const char *path, struct slice bytes,
+                       int64_t confirmed)
 {
-    int64_t size = s->disk->size(s->disk, path), confirmed = store_wiped(s->n->broker->store);
-    uint8_t *bytes = mem_alloc((size_t)max_i64(size, 1));
-    const uint8_t *end = bytes + max_i64(s->disk->read(s->disk, path, 0, bytes, (size_t)size), 0);
-    for (const uint8_t *p = bytes;
+    const uint8_t *end = bytes.p + bytes.n;
+    for (const uint8_t *p = bytes.p;
          (p = memmem(p, (size_t)(end - p), ERASING_MARK, strlen(ERASING_MARK))); p++) {
         int32_t number = record_at(p, (size_t)(end - p));
         const struct erasing_record *r = number < 0 ? NULL : &erasing->record[number];
-        if (r && must_be_gone(r, confirmed)) /* 114 */
+        if (r && must_be_gone(r, confirmed)) /* 114, 120 */
             cluster_violation(s->c,
                               "node %d has confirmed, but %s has record %d (%s, offset %lld) of "
                               "person %d%s",
                               s->n->at + 1, path, number, erasing_topic_name(r->place),
                               (long long)r->offset, r->person, s->when);
     }
+}
+
+static void scan_file(const struct disk_scan *s, const char *path)
+{
+    int64_t size = s->disk->size(s->disk, path);
+    uint8_t *bytes = mem_alloc((size_t)max_i64(size, 1));
+    size = max_i64(s->disk->read(s->disk, path, 0, bytes, (size_t)size), 0);
+    scan_bytes(s, path, slice_of(bytes, (size_t)size), store_wiped(s->n->broker->store));
     mem_free(bytes);
 }
 
@@ -326,6 +339,24 @@ static void scan_disk(struct cluster *c, const struct sim_node *n)
     erasing->scans++;
 }
 
+/* One node's confirmation holds for the whole tier. */
+static void scan_store(struct cluster *c, const struct sim_node *n)
+{
+    const struct sim_store *store = &c->tiered->store.objects;
+    const struct view *v = n->broker->view;
+    int64_t confirmed = v ? view_erasure_confirmed(v, n->at + 1, ERASURE_TIER) : 0;
+    if (confirmed < erasing->store.wiped ||
+        (confirmed == erasing->store.wiped && c->now_us < erasing->store.again_us))
+        return;
+    erasing->store.wiped = confirmed;
+    erasing->store.again_us = c->now_us + LOOK_US;
+    for (size_t i = 0; confirmed && i < store->n; i++)
+        if (store->object[i]->body)
+            scan_bytes(&(struct disk_scan){.c = c, .n = n, .when = ""},
+                       strrchr(store->object[i]->name, '/'), buf_bytes(store->object[i]->body),
+                       confirmed);
+}
+
 void erasing_stepped(struct cluster *c, struct sim_node *n)
 {
     int64_t wiped = store_wiped(n->broker->store);
@@ -337,6 +368,8 @@ void erasing_stepped(struct cluster *c, struct sim_node *n)
         scan_disk(c, n);
     }
     erasing->disk[n->at].wiped = wiped;
+    if (c->tiered)
+        scan_store(c, n);
 }
 
 void erasing_check_end(struct cluster *c)

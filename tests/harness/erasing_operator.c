@@ -101,7 +101,8 @@ static bool search_place(struct cluster *c, int place, int person, struct reques
         plog_stable_offset(p->log) < plog_end_offset(p->log))
         return false;
     struct person_search s = {.person = person};
-    struct erasing_walk w = {.c = c, .place = place, .visit = note_keys, .arg = &s};
+    struct erasing_walk w = {
+        .c = c, .place = place, .reads_tier = true, .visit = note_keys, .arg = &s};
     erasing->looks++;
     bool is_whole = search_replicas(c, w, n);
     w.visit = note_range;

@@ -32,6 +32,8 @@ struct tiered_partition {
     /* The archive: every batch that a committed manifest has had, in order. */
     struct tiered_batch *batch;
     size_t batches_n, batches_cap;
+    int64_t filtered; /* the first filtered_n batches lack what steps up to this one erase */
+    size_t filtered_n;
     int64_t start;      /* the highest that a row has had */
     int64_t deleted;    /* the highest local start of a replica while there was no row */
     int64_t told_start; /* the highest log start that an auditor has heard */
@@ -149,6 +151,14 @@ const struct view_topic *tiered_topic(const struct cluster *c, const struct tier
 size_t tiered_seek(const struct tiered_partition *t, int64_t offset);
 void tiered_check_replicas(struct cluster *c, struct sim_node *n);
 bool tiered_is_tidy(struct cluster *c, char *why, size_t size);
+
+/* ---- tiered_erase.c ---- */
+
+/* Are these copies of a batch equal, apart from the records that an erasure may remove? */
+bool tiered_batches_match(const struct cluster *c, const struct tiered_partition *t, struct slice a,
+                          struct slice b);
+bool tiered_is_erased(const struct cluster *c, const struct tiered_partition *t, int64_t offset);
+void tiered_erase_archive(struct cluster *c, struct tiered_partition *t);
 
 /* ---- tiered_audit.c ---- */
 

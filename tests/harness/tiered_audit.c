@@ -51,7 +51,7 @@ static int64_t check_records(struct cluster *c, const struct auditor *a, struct 
             continue; /* it has only records below the offset, or is not archived */
         bool is_same = c->options.modes & MODE_BIT(masks) /* then its values may differ */
                            ? b.base_offset == t->batch[at].first
-                           : slice_eq(b.bytes, t->batch[at].bytes);
+                           : tiered_batches_match(c, t, b.bytes, t->batch[at].bytes);
         if (t->batch[at].first >= t->row.start && !is_same)
             cluster_violation(c, "%s: the batch served at %" PRId64 " is not the one at %" PRId64,
                               t->label, b.base_offset, t->batch[at].first);
@@ -100,7 +100,8 @@ static void lookup_heard(struct cluster *c, const struct auditor *a,
         cluster_violation(c, "%s: a time is found at %" PRId64 ", below the log start", t->label,
                           p->offset);
     bool is_archived = at < a->archived && (p->offset < 0 || p->offset >= t->row.start);
-    if (is_archived && (p->offset != offset || p->timestamp != time_ms))
+    if (is_archived && !tiered_is_erased(c, t, p->offset) &&
+        (p->offset != offset || p->timestamp != time_ms))
         cluster_violation(c, "%s: a time is found at %" PRId64 ", and is at %" PRId64, t->label,
                           p->offset, offset);
 }

@@ -1,10 +1,12 @@
 /* The object store of --tier: its delays and faults, and what no node may do to it. */
 #include "harness/tiered.h"
+#include "harness/workload.h"
 
 #include <stdio.h>
 
 enum {
     LATE_MOST_US = 4000000,
+    LATE_WITH_ERASURES_US = 900000, /* an erasure waits for a failed upload for at most sweep_ms */
     LATE_AFTER_FAULTS_US = 300000,
     HURT_ONE_IN = 40, /* ticks */
 };
@@ -88,7 +90,8 @@ static void execute(struct cluster *c, uint64_t id)
 static void execute_anyway(struct cluster *c, const struct tier_op *op)
 {
     int64_t most_us = c->faults_end_us + LATE_AFTER_FAULTS_US - c->now_us;
-    most_us = cluster_random(c, 2) ? 1000 : most_us < LATE_MOST_US ? most_us : LATE_MOST_US;
+    int64_t limit_us = c->options.modes & MODE_BIT(erase) ? LATE_WITH_ERASURES_US : LATE_MOST_US;
+    most_us = cluster_random(c, 2) ? 1000 : most_us < limit_us ? most_us : limit_us;
     if (op->kind != TIER_OP_PUT && op->kind != TIER_OP_DELETE)
         return;
     struct tier_op *copy = tier_op_new(op->kind, op->name);

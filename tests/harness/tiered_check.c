@@ -91,7 +91,12 @@ static void archive_piece(struct walk *w, struct slice piece)
     struct slice bytes;
     struct log_batch b;
     while (tier_batch_take(&piece, &bytes, &b)) {
-        if (t->batches_n > 0 && b.base_offset < t->batch[t->batches_n - 1].end)
+        size_t at = tiered_seek(t, b.base_offset);
+        if (t->filtered && at < t->batches_n && t->batch[at].first == b.base_offset &&
+            !tiered_batches_match(w->c, t, t->batch[at].bytes, bytes)) /* 121 */
+            cluster_violation(w->c, "%s: the tier's batch at %" PRId64 " has changed", t->label,
+                              b.base_offset);
+        if (at < t->batches_n)
             continue;
         MEM_ROOM(t->batch, t->batches_n, t->batches_cap, 64);
         t->batch[t->batches_n++] =
@@ -136,7 +141,7 @@ static void walk_block(struct walk *w, const struct tier_entry *of)
             continue;
         }
         w->next = e.first <= w->next ? e.end : w->next;
-        if (w->t->batches_n == 0 || e.end > w->t->batch[w->t->batches_n - 1].end)
+        if (w->t->batches_n == 0 || of->version > 0 || e.end > w->t->batch[w->t->batches_n - 1].end)
             archive_piece(w, slice_of(o->body->data + e.position, e.block_bytes));
     }
 }
@@ -225,6 +230,7 @@ void tiered_committed(struct cluster *c)
             row = view_tier(topic, t->id.partition);
         if (row.version != t->row.version)
             follow_row(c, t, row);
+        tiered_erase_archive(c, t);
         if (topic)
             t->leader_epoch = topic->partition[t->id.partition].leader_epoch;
     }
@@ -247,7 +253,7 @@ static bool compare_batch(void *arg, int64_t base_offset, struct slice bytes)
     if (base_offset >= k->below || at == k->t->batches_n)
         return false;
     const struct tiered_batch *b = &k->t->batch[at];
-    if (b->first <= base_offset && !slice_eq(b->bytes, bytes))
+    if (b->first <= base_offset && !tiered_batches_match(k->c, k->t, b->bytes, bytes))
         cluster_violation(k->c, "%s: node %d and the tier differ at offset %" PRId64, k->t->label,
                           k->node + 1, base_offset);
     *k->next = b->first <= base_offset ? b->end : b->first;
