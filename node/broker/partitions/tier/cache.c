@@ -198,7 +198,7 @@ static bool may_download(const struct tier_asker *a, const struct tier_entry *en
     if (all->downloads_n >= TIER_DOWNLOADS_MAX || (a->is_ahead && !may_read_ahead(all, entry)))
         return false;
     return make_room(a->b, pool_of(all, entry), charge_of(entry)) ||
-           entry->level != TIER_LEVEL_PIECE;
+           entry->level != TIER_LEVEL_PIECE || (a->is_urgent && !a->is_ahead);
 }
 
 static struct tier_cached *download(const struct tier_asker *a, const struct tier_entry *entry,

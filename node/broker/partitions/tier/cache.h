@@ -10,7 +10,8 @@ struct tier_asker {
     struct tier_source source;
     struct broker *b;
     struct partition *partition;
-    bool is_ahead; /* nobody waits for them yet */
+    bool is_ahead;  /* nobody waits for them yet */
+    bool is_urgent; /* a piece that it waits for is admitted even without room */
 };
 
 /* The asker must stay where it is. */
