@@ -82,7 +82,7 @@ struct erasure_topic {
     struct topic_id origin;
     int64_t created_ms;
     struct slice name;
-    struct slice subject; /* its contract's personal.subject at the time; may be empty */
+    struct slice subject; /* subject_items_join of its contract at the time; may be empty */
     const struct erasure_partition *partition; /* in a view or list: sorted */
     size_t partitions_n;
 };

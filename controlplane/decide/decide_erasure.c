@@ -8,6 +8,7 @@
 #include "decide/decide_level.h"
 #include "decide/plan_waiting.h"
 #include "policy/approval.h"
+#include "policy/personal.h"
 
 #include <inttypes.h>
 
@@ -59,15 +60,16 @@ bool erasure_put_step(struct plan *p, const uint8_t key[ERASURE_KEY_BYTES],
     return true;
 }
 
-struct erasure_topic erasure_topic_of(const struct view *v, const struct view_topic *t)
+struct erasure_topic erasure_topic_of(struct plan *p, const struct view_topic *t)
 {
-    const struct view_topic *origin = t->deleted ? NULL : view_contract_origin(v, t);
+    const struct view_topic *origin = t->deleted ? NULL : view_contract_origin(p->v, t);
+    struct subject_items subjects =
+        origin ? personal_subjects(&origin->contract->personal) : (struct subject_items){0};
     return (struct erasure_topic){.id = t->id,
                                   .origin = t->deleted ? t->id : t->origin,
                                   .created_ms = t->created_ms,
                                   .name = view_topic_name(t),
-                                  .subject =
-                                      origin ? origin->contract->personal.subject : SLICE_NULL};
+                                  .subject = subject_items_join(&subjects, &p->arena)};
 }
 
 /* --- what requests share --- */
@@ -122,7 +124,7 @@ static bool identify_topic(struct plan *p, struct erasure_topic *topic)
         if (view_is_object_store(t)) /* chunks do not count as records */
             partition->records = 0;
     }
-    struct erasure_topic known = erasure_topic_of(p->v, t);
+    struct erasure_topic known = erasure_topic_of(p, t);
     known.partition = topic->partition;
     known.partitions_n = topic->partitions_n;
     *topic = known;

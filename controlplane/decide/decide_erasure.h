@@ -24,7 +24,7 @@ bool erasure_put_step(struct plan *p, const uint8_t key[ERASURE_KEY_BYTES],
 void erasure_ask_approval(struct plan *p, const struct erasure_topic *topic, struct slice reference,
                           const char *what);
 /* The identity of a topic, without partitions. */
-struct erasure_topic erasure_topic_of(const struct view *v, const struct view_topic *t);
+struct erasure_topic erasure_topic_of(struct plan *p, const struct view_topic *t);
 
 /* erasure_import.c */
 void decide_erasure_import(struct plan *p);

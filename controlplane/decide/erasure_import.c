@@ -41,7 +41,7 @@ static const struct view_topic *relative_of(const struct merging *x,
     t = t ? t : view_topic_live(x->p->v, topic->name);
     if (!t || is_present(x->p->v, topic))
         return NULL;
-    const struct erasure_topic here = erasure_topic_of(x->p->v, t);
+    const struct erasure_topic here = erasure_topic_of(x->p, t);
     return erasure_topics_are_related(&here, topic) ? t : NULL;
 }
 
@@ -77,7 +77,7 @@ static struct erasure_step bind_step(struct merging *x, const struct erasure_ste
             continue;
         struct erasure_partition *partition =
             arena_zalloc(&p->arena, f->partitions_n, sizeof *partition);
-        struct erasure_topic to = erasure_topic_of(x->p->v, t);
+        struct erasure_topic to = erasure_topic_of(x->p, t);
         to.partition = partition;
         for (size_t k = 0; k < f->partitions_n && f->partition[k].partition < t->partitions_n; k++)
             partition[to.partitions_n++] = bind_partition(p, t, &f->partition[k], with_ranges);

@@ -198,6 +198,23 @@ static void guard_topic(struct plan *p, int index, struct slice topic, const cha
         arena_printf(&p->arena, "reveal personal data of %.*s: %s", SLICE_FMT(topic), what));
 }
 
+/* The index is rebuilt from the new contract, so records are found only by its items. */
+static void guard_subjects(struct plan *p, int index, const struct contract *was,
+                           const struct contract *now)
+{
+    struct subject_items before = personal_subjects(&was->personal);
+    struct subject_items after = personal_subjects(&now->personal);
+    for (size_t i = 0; i < before.n; i++)
+        if (!subject_items_have(&after, before.item[i])) {
+            plan_guard(
+                p, index, "loses-subject", "/personal/subject",
+                "writ erase would no longer find the records that name a person only in "
+                "%.*s: keep it in index, and in personal.subject or personal.former_subjects",
+                SLICE_FMT(before.item[i]));
+            return;
+        }
+}
+
 void personal_check_contract(struct plan *p, int index, const struct contract *k,
                              const struct schema *schema, const struct view_topic *old)
 {
@@ -218,6 +235,8 @@ void personal_check_contract(struct plan *p, int index, const struct contract *k
     const char *what = masked ? revealed_by(p, old, k, shared, mask) : NULL;
     if (what)
         guard_topic(p, index, k->name, "/personal", what);
+    if (old && old->contract)
+        guard_subjects(p, index, old->contract, k);
     view_mask_close(mask);
 }
 

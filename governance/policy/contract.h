@@ -95,9 +95,10 @@ enum personal_mode { PERSONAL_UNSTATED, PERSONAL_NONE, PERSONAL_LABEL, PERSONAL_
 /* Where records have personal data (personal.h). */
 struct personal {
     enum personal_mode mode;
-    struct name_list fields; /* personal_item_parse */
-    struct name_list tags;   /* of the schema's fields */
-    struct slice subject;    /* an item of the contract's index; empty: none */
+    struct name_list fields;          /* personal_item_parse */
+    struct name_list tags;            /* of the schema's fields */
+    struct slice subject;             /* an item of the contract's index; empty: none */
+    struct name_list former_subjects; /* such items, for records without the subject */
     struct name_list replace_pointers, replace_values; /* parallel; the values are JSON texts */
 };
 

@@ -409,6 +409,10 @@ static const struct field topic_fields[] = {
     {"personal.subject", FIELD_TEXT, AT(contract, personal.subject), .most = INDEX_ITEM_MAX_BYTES,
      .standard = "", .later = true,
      .about = "The item of `index` that identifies a person, for `writ erase --subject`."},
+    {"personal.former_subjects", FIELD_LIST, AT(contract, personal.former_subjects),
+     .most = INDEX_ITEMS_MAX - 1, .item_most = INDEX_ITEM_MAX_BYTES, .standard = "", .later = true,
+     .about = "Items of `index` that identified a person in older records. For a record without "
+              "`personal.subject`, the first of these that it has counts."},
     {"personal.replace", FIELD_VALUES, AT(contract, personal.replace_pointers),
      AT2(contract, personal.replace_values), .most = PERSONAL_FIELDS_MAX,
      .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true,

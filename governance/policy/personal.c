@@ -52,6 +52,42 @@ struct slice personal_replacement(const struct personal *p, struct slice pointer
     return SLICE_NULL;
 }
 
+struct subject_items personal_subjects(const struct personal *p)
+{
+    struct subject_items s = {.item = {p->subject}, .n = p->subject.n > 0};
+    for (size_t i = 0; i < p->former_subjects.n && s.n < INDEX_ITEMS_MAX; i++)
+        s.item[s.n++] = p->former_subjects.item[i];
+    return s;
+}
+
+bool subject_items_have(const struct subject_items *s, struct slice item)
+{
+    for (size_t i = 0; i < s->n; i++)
+        if (slice_eq(s->item[i], item))
+            return true;
+    return false;
+}
+
+struct slice subject_items_join(const struct subject_items *s, struct arena *a)
+{
+    const char *text = "";
+    for (size_t i = 0; i < s->n; i++)
+        text = arena_printf(a, "%s%s%.*s", text, i ? "\n" : "", SLICE_FMT(s->item[i]));
+    return s->n ? slice_str(text) : SLICE_NULL;
+}
+
+struct subject_items subject_items_split(struct slice text)
+{
+    struct subject_items s = {0};
+    while (text.n > 0 && s.n < INDEX_ITEMS_MAX) {
+        const uint8_t *end = slice_find(text, '\n');
+        size_t n = end ? (size_t)(end - text.p) : text.n;
+        s.item[s.n++] = slice_of(text.p, n);
+        text = slice_from(text, end ? n + 1 : n);
+    }
+    return s;
+}
+
 /* Without these, a consumer cannot decode a record or recognize it as masked. */
 static bool is_structural_header(struct slice name)
 {
@@ -106,23 +142,34 @@ static void check_replacements(struct document_errors *errors, const struct pers
     }
 }
 
-static void check_subject(struct document_errors *errors, const struct contract *c)
+static void check_subjects(struct document_errors *errors, const struct contract *c)
 {
-    bool is_indexed = false;
-    for (size_t i = 0; i < c->index.n; i++)
-        is_indexed |= slice_eq(c->index.item[i], c->personal.subject);
-    if (c->personal.subject.n > 0 && !is_indexed)
-        document_errors_add(errors, "personal.subject", "/personal/subject",
-                            "must be an item of index, by which a person's records are found: add "
-                            "%.*s to index",
-                            SLICE_FMT(c->personal.subject));
+    struct subject_items subjects = personal_subjects(&c->personal);
+    if (subjects.n > 0 && c->personal.subject.n == 0) {
+        document_errors_add(errors, "field.missing", "/personal/subject",
+                            "personal.former_subjects needs personal.subject");
+        return;
+    }
+    for (size_t i = 0; i < subjects.n; i++) {
+        char at[POINTER_MAX] = "/personal/subject";
+        bool is_indexed = false;
+        for (size_t k = 0; k < c->index.n; k++)
+            is_indexed |= slice_eq(c->index.item[k], subjects.item[i]);
+        if (i > 0)
+            pointer_item(at, "/personal/former_subjects", (uint32_t)i - 1);
+        if (!is_indexed)
+            document_errors_add(errors, "personal.subject", at,
+                                "must be an item of index, by which a person's records are found: "
+                                "add %.*s to index",
+                                SLICE_FMT(subjects.item[i]));
+    }
 }
 
 void personal_check(struct document_errors *errors, const struct contract *c)
 {
     const struct personal *p = &c->personal;
     size_t marked = p->fields.n + p->tags.n;
-    bool has_details = marked + p->subject.n + p->replace_pointers.n > 0;
+    bool has_details = marked + personal_subjects(p).n + p->replace_pointers.n > 0;
     if (p->mode == PERSONAL_UNSTATED && has_details) {
         document_errors_add(errors, "field.missing", "/personal/mode",
                             "\"personal.mode\" is required: label or mask");
@@ -136,6 +183,6 @@ void personal_check(struct document_errors *errors, const struct contract *c)
     } else {
         check_fields(errors, c);
         check_replacements(errors, p);
-        check_subject(errors, c);
+        check_subjects(errors, c);
     }
 }

@@ -4,6 +4,7 @@
 #define POLICY_PERSONAL_H
 
 #include "policy/contract.h"
+#include "policy/index.h"
 #include "policy/verdict.h"
 
 /* A masked record has this header. Its value is the name of the topic whose contract masked it. */
@@ -40,6 +41,17 @@ bool personal_marks_attachments(const struct personal *p);
 
 /* The JSON text that personal.replace gives for the pointer; SLICE_NULL: none. */
 struct slice personal_replacement(const struct personal *p, struct slice pointer);
+
+/* The items of `index` that identify a person. A record's subject is the first one that it has. */
+struct subject_items {
+    struct slice item[INDEX_ITEMS_MAX];
+    size_t n;
+};
+struct subject_items personal_subjects(const struct personal *p); /* borrows from p */
+bool subject_items_have(const struct subject_items *s, struct slice item);
+/* As text, with one item on each line. */
+struct slice subject_items_join(const struct subject_items *s, struct arena *a);
+struct subject_items subject_items_split(struct slice text);
 
 const char *personal_mode_name(enum personal_mode mode); /* "mask"; NULL if it is unstated */
 

@@ -62,7 +62,8 @@ static int64_t take_erasure(struct erased *e, const struct view_erasure *erasure
             continue;
         const struct erasure_partition *p = erasure_partition_of(t, s->partition);
         is_listed = true;
-        e->item = t->subject.n > 0 ? t->subject : e->item; /* the saved contract may be older */
+        if (t->subject.n > 0) /* the saved contract may be older */
+            e->items = subject_items_split(t->subject);
         if (p == NULL)
             continue;
         add_ranges(e, t, p);
@@ -97,7 +98,7 @@ bool erased_select(struct erased *e, const struct erased_source *source)
     if (e->ids == NULL)
         begin(e);
     e->source = *source;
-    e->item = record_subject_item(e->view, source->topic);
+    e->items = record_subject_items(e->view, source->topic);
     e->range_n = 0;
     e->is_searched = true;
     e->is_covered = false;
@@ -110,9 +111,9 @@ bool erased_select(struct erased *e, const struct erased_source *source)
     e->reach = mem_realloc(e->reach, (e->range_n + 1) * sizeof *e->reach);
     erased_ranges_sort(e->range, e->range_n);
     erased_ranges_index(e->range, e->range_n, e->reach);
-    e->has_subjects = has_ends && e->item.n > 0;
+    e->has_subjects = has_ends && e->items.n > 0;
     if (e->has_subjects)
-        record_ids_select_item(e->ids, e->view, source->topic, e->item);
+        record_ids_select_items(e->ids, e->view, source->topic, &e->items);
     bool removes = e->has_subjects || e->range_n > 0;
     e->needs_all_keys = view_is_object_store(source->topic)
                             ? e->is_covered
@@ -137,7 +138,7 @@ bool erased_overlaps(const struct erased *e, int64_t first, int64_t end)
 static bool has_erased_subject(struct erased *e, const struct wire_batch *b,
                                const struct wire_record *r)
 {
-    record_subjects_read(e->ids, e->item, e->source.partition, b, r, &e->found);
+    record_subjects_read(e->ids, &e->items, e->source.partition, b, r, &e->found);
     for (size_t i = 0; i < e->found.certain_n; i++) {
         const struct subject_digest *d;
         for (size_t at = 0; (d = subject_set_next(&e->subjects, e->found.id[i], &at)) != NULL;)

@@ -36,7 +36,7 @@ struct erased {
 
     struct erased_source source;
     bool is_covered;
-    struct slice item;
+    struct subject_items items;
     int64_t *subject_end; /* for each erasure, the offset below which its digest matches */
     struct erased_range *range;
     size_t range_n, range_cap;

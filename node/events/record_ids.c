@@ -8,6 +8,7 @@
 #include "events/value.h"
 #include "policy/correlation.h"
 #include "policy/erasure_digest.h"
+#include "policy/personal.h"
 #include "policy/trace_id.h"
 #include "schema/field_path.h"
 
@@ -20,8 +21,8 @@ enum {
 struct record_ids {
     const struct view *view;
     const struct contract *contract; /* NULL: it names no IDs */
-    struct contract narrowed;        /* of record_ids_select_item, as is: */
-    struct slice only_item;
+    struct contract narrowed;        /* of record_ids_select_items, as is: */
+    struct subject_items only_items;
     enum topic_kind kind;
     bool expects_json, undecodable;
     bool is_unread[2]; /* the value, the key */
@@ -117,15 +118,15 @@ void record_ids_select(struct record_ids *x, const struct view *v, const struct 
     values_use_topic(&x->values, v, x->contract ? t : NULL);
 }
 
-void record_ids_select_item(struct record_ids *x, const struct view *v, const struct view_topic *t,
-                            struct slice item)
+void record_ids_select_items(struct record_ids *x, const struct view *v, const struct view_topic *t,
+                             const struct subject_items *items)
 {
     x->kind = t->kind;
     t = record_ids_origin(v, t);
     x->view = v;
-    x->only_item = item;
+    x->only_items = *items;
     x->narrowed = t->contract ? *t->contract : (struct contract){.name = t->name};
-    x->narrowed.index = (struct name_list){&x->only_item, 1};
+    x->narrowed.index = (struct name_list){x->only_items.item, items->n};
     x->contract = &x->narrowed;
     values_use_topic(&x->values, v, t);
 }

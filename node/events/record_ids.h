@@ -23,6 +23,7 @@ struct record_id {
 bool record_ids_is_id_header(struct slice name);
 struct slice record_ids_attribute(size_t i);
 
+struct subject_items;
 struct record_ids; /* the working memory of one thread */
 struct record_ids *record_ids_new(void);
 void record_ids_free(struct record_ids *x); /* NULL is allowed */
@@ -34,9 +35,10 @@ const struct view_topic *record_ids_origin(const struct view *v, const struct vi
 uint64_t record_ids_digest(const struct view *v, const struct view_topic *t);
 /* Selects the topic of the following records. Both are borrowed until then; t may be NULL. */
 void record_ids_select(struct record_ids *x, const struct view *v, const struct view_topic *t);
-/* The same, as if `index` had only this item, which is borrowed too. `t` must not be NULL. */
-void record_ids_select_item(struct record_ids *x, const struct view *v, const struct view_topic *t,
-                            struct slice item);
+/* The same, as if `index` had only these items, whose texts are borrowed too. `t` must not be NULL.
+ */
+void record_ids_select_items(struct record_ids *x, const struct view *v, const struct view_topic *t,
+                             const struct subject_items *items);
 /* The decoder, as it was set up for the last record. */
 struct values *record_ids_values(struct record_ids *x);
 /* Can a record of the selected topic have IDs without having headers? */

@@ -5,10 +5,10 @@
 
 #include <stdlib.h>
 
-struct slice record_subject_item(const struct view *v, const struct view_topic *t)
+struct subject_items record_subject_items(const struct view *v, const struct view_topic *t)
 {
     const struct contract *c = view_is_object_store(t) ? NULL : record_ids_origin(v, t)->contract;
-    return c ? c->personal.subject : SLICE_NULL;
+    return c ? personal_subjects(&c->personal) : (struct subject_items){0};
 }
 
 void record_subjects_free(struct record_subjects *s)
@@ -25,14 +25,13 @@ static bool is_of_item(const struct record_id *id, struct slice item, struct sli
     return slice_eq_nocase(id->source, id->is_content ? item : header);
 }
 
-void record_subjects_select(const struct record_ids *x, struct slice item,
+static void select_subjects(const struct record_ids *x, struct slice item,
                             const struct record_id *id, size_t n, struct record_subjects *out)
 {
     struct slice detail;
     enum index_source source = index_item_parse(item, &detail);
     struct slice header = source == INDEX_HEADER ? detail : SLICE_NULL;
     bool all_equal = true;
-    out->n = 0;
     out->is_unreadable = record_ids_lacks(x, source);
     for (int doubtful = 0; doubtful < 2; doubtful++) {
         out->certain_n = out->n;
@@ -48,14 +47,17 @@ void record_subjects_select(const struct record_ids *x, struct slice item,
         out->certain_n = out->n;
 }
 
-void record_subjects_read(struct record_ids *x, struct slice item, int32_t partition,
-                          const struct wire_batch *b, const struct wire_record *r,
-                          struct record_subjects *out)
+void record_subjects_read(struct record_ids *x, const struct subject_items *items,
+                          int32_t partition, const struct wire_batch *b,
+                          const struct wire_record *r, struct record_subjects *out)
 {
     const struct record_id *id;
     bool undecodable;
     size_t n = record_ids_read_stored(x, partition, b, r, &id, &undecodable);
-    record_subjects_select(x, item, id, n, out);
+    out->n = out->certain_n = 0;
+    out->is_unreadable = false;
+    for (size_t i = 0; i < items->n && out->n == 0 && !out->is_unreadable; i++)
+        select_subjects(x, items->item[i], id, n, out);
 }
 
 void subject_set_free(struct subject_set *s)

@@ -4,10 +4,10 @@
 
 #include "events/record_ids.h"
 #include "policy/erasure_digest.h"
+#include "policy/personal.h"
 
-/* The personal.subject that applies to a topic, which may be derived or deleted and kept. Empty:
- * there is none. */
-struct slice record_subject_item(const struct view *v, const struct view_topic *t);
+/* The subjects that apply to a topic, which may be derived or deleted and kept. */
+struct subject_items record_subject_items(const struct view *v, const struct view_topic *t);
 
 /* Zero-initialize it. It can be reused for any number of records. */
 struct record_subjects {
@@ -20,14 +20,10 @@ struct record_subjects {
 };
 void record_subjects_free(struct record_subjects *s);
 
-/* Reads a stored record of the topic that is selected in `x`. With record_ids_select_item, the
- * contract need not name the item. */
-void record_subjects_read(struct record_ids *x, struct slice item, int32_t partition,
-                          const struct wire_batch *b, const struct wire_record *r,
-                          struct record_subjects *out);
-/* The same from the IDs that `x` has just returned. */
-void record_subjects_select(const struct record_ids *x, struct slice item,
-                            const struct record_id *id, size_t n, struct record_subjects *out);
+/* Reads a stored record, after record_ids_select_items with the same items. */
+void record_subjects_read(struct record_ids *x, const struct subject_items *items,
+                          int32_t partition, const struct wire_batch *b,
+                          const struct wire_record *r, struct record_subjects *out);
 
 /* Digests of subjects, each with a number of the caller's. Zero-initialize it. A test costs one
  * short hash, whatever the size of the set, and a digest only if that hash matches. */

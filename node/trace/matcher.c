@@ -35,7 +35,7 @@ struct matcher {
     const struct view *view;
     const struct view_topic *topic, *origin;
     int32_t partition;
-    struct slice item; /* personal.subject; empty: no query needs it */
+    struct subject_items items; /* none: no query needs them */
     struct term *term;
     size_t terms_n;
     struct subject_set digests;
@@ -105,15 +105,15 @@ static void prepare_term(struct matcher *m, const struct record_search *s, size_
 {
     struct term *t = &m->term[i];
     const struct search_query *q = &s->query[t->place->query];
-    struct slice item = record_subject_item(m->view, m->topic);
+    struct subject_items items = record_subject_items(m->view, m->topic);
     map_init(&t->keys, hash_bytes(slice_of(s->key, sizeof s->key), 0));
     t->erasure = q->erasure ? view_erasure_by_id(m->view, q->erasure) : NULL;
     m->reads_all |= (t->place->wants & SEARCH_OFFSETS) != 0;
     if ((t->place->wants & SEARCH_COPIES) && view_is_ladder(m->topic))
         prepare_copies(m, t, s);
-    if (!(t->place->wants & SEARCH_SUBJECT) || !q->has_digest || !item.n)
+    if (!(t->place->wants & SEARCH_SUBJECT) || !q->has_digest || !items.n)
         return;
-    m->item = item;
+    m->items = items;
     subject_set_add(&m->digests, q->salt, q->digest, i);
     add_hash(m, erasure_digest_index_hash(q->digest));
     if (t->place->wants & SEARCH_UNREADABLE)
@@ -139,9 +139,9 @@ struct matcher *matcher_new(const struct record_search *s, size_t first, size_t 
         prepare_term(m, s, i);
     }
     entries_sort(&m->hashes);
-    if (m->item.n) {
+    if (m->items.n) {
         m->ids = record_ids_new();
-        record_ids_select_item(m->ids, v, m->topic, m->item);
+        record_ids_select_items(m->ids, v, m->topic, &m->items);
     }
     return m;
 }
@@ -306,7 +306,8 @@ static bool needs_keys(const struct matcher *m, const struct term *t)
 {
     struct slice detail;
     return (t->place->wants & SEARCH_KEYS) && m->topic->compaction.on &&
-           !(t->names && index_item_parse(m->item, &detail) == INDEX_KEY);
+           !(t->names && m->items.n == 1 &&
+             index_item_parse(m->items.item[0], &detail) == INDEX_KEY);
 }
 
 static void take(struct matcher *m, struct term *t, struct candidate *c)
@@ -335,7 +336,7 @@ static bool read_subjects(struct matcher *m, const struct candidate *c)
 {
     struct record_subjects *s = &m->subjects;
     bool any = false;
-    record_subjects_read(m->ids, m->item, m->partition, c->in->batch, &c->record, s);
+    record_subjects_read(m->ids, &m->items, m->partition, c->in->batch, &c->record, s);
     for (size_t i = 0; i < s->n; i++) {
         const struct subject_digest *d;
         for (size_t at = 0; (d = subject_set_next(&m->digests, s->id[i], &at));)
@@ -351,8 +352,8 @@ static bool read_subjects(struct matcher *m, const struct candidate *c)
 
 static void read_record(struct matcher *m, struct candidate *c)
 {
-    bool only_subjects = m->item.n && !m->reads_all && !view_is_ladder(m->topic);
-    if (m->item.n && !m->is_reading_keys && !read_subjects(m, c) && only_subjects)
+    bool only_subjects = m->items.n && !m->reads_all && !view_is_ladder(m->topic);
+    if (m->items.n && !m->is_reading_keys && !read_subjects(m, c) && only_subjects)
         return;
     for (struct term *t = m->term; t < m->term + m->terms_n; t++) {
         if (is_wanted(m, t, c))

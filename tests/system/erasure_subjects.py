@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from approvals import accept, admins, apply, pending, send, set_up, team
+from backup import Place, backup
 from kafka.record.default_records import DefaultRecordBatchBuilder
 from marker_search import files_with
 from raw_client import PRODUCE, Client, Transactions, produce_request
@@ -129,6 +130,32 @@ def test_keys_headers_and_older_schemas(n: TierNode) -> None:
     assert (found := preview(n, "--subject", "43", *topics)) == wanted, found
     lines = exported(n.command("personal", "export", "--subject", "43", "--topic", "shop.avro"))
     assert [(r["topic_deleted"], r["value"]["mail"]) for r in lines] == [(True, "a"), (True, "c")]
+
+
+def test_a_renamed_subject(n: TierNode) -> None:
+    """The old item counts only in records that lack the new one, also in a backup whose contract had no subject."""
+    def contract(*index: str, **personal: Any) -> dict[str, Any]:
+        return {"kind": "Topic", "name": "shop.renamed", "team": "shop", "partitions": 1, "index": index,
+                "value": {"format": "json", "schema": {"type": "object"}}, "personal": {"mode": "label", **personal}}
+
+    with Place() as place:
+        n.make_topic("shop.renamed", value=contract()["value"])
+        write(n, "shop.renamed", {"id": 44, "mail": "only@backup"})
+        backup(n, place / "old", "--topic", "shop.renamed")
+        n.command("topic", "cut", "shop.renamed", "--partition", "0", "--before", "1", *LOSES)
+        apply(n, None, contract("/id", subject="/id"))
+        write(n, "shop.renamed", {"id": 44})
+        for forgetful in contract("/customer", subject="/customer"), contract("/id"):
+            assert "loses-subject" in n.command("apply", "-f", "-", stdin=json.dumps(forgetful), code=1).stderr
+        renamed = {"subject": "/customer", "former_subjects": ["/id"]}
+        assert "add /id to index" in n.command("apply", "-f", "-", stdin=json.dumps(contract("/customer", **renamed)), code=1).stderr
+        apply(n, None, contract("/customer", "/id", **renamed))
+        write(n, "shop.renamed", {"customer": 44}, {"customer": 45, "id": 44})
+        assert erase(n, "44", "shop.renamed")["records"] == 2 and offsets(n, "shop.renamed") == [3]
+        Path(place / "list.json").write_text(n.command("erase", "export").stdout)
+        assert files_with("only@backup", place / "old")
+        n.command("backup", place / "old", "--erasures", place / "list.json")
+        assert not files_with("only@backup", place / "old")
 
 
 def test_earlier_records_of_a_compacted_key(n: TierNode) -> None:
