@@ -264,13 +264,9 @@ static bool take_options(struct api_ctx *x, const struct search_request *r, stru
 /* Whether a person has records in a masked topic is otherwise hidden from this caller. */
 static bool reveals_masked(const struct api_ctx *x, const struct record_search *s)
 {
-    struct access_question q = api_access_question(x, x->route->need, SLICE_NULL);
-    for (size_t i = 0; s->query->has_digest && i < s->places_n; i++) {
-        const struct view_topic *origin =
-            view_mask_origin(x->view, view_topic_by_id(x->view, &s->place[i].topic));
-        if (origin && !view_is_cleared_api(&q, origin))
+    for (size_t i = 0; s->query->has_digest && i < s->places_n; i++)
+        if (search_lacks_clearance(x, view_topic_by_id(x->view, &s->place[i].topic)))
             return true;
-    }
     return false;
 }
 

@@ -2,6 +2,7 @@
 #include "api/actions.h"
 #include "api/erase.h"
 #include "api/erase_call.h"
+#include "api/erasures.h"
 #include "base/codec.h"
 #include "catalogue/team_names.h"
 
@@ -146,6 +147,8 @@ static void put_found(struct api_ctx *x, struct json_writer *w, const struct rec
             continue;
         records += search_finding_records(&p->found);
         shown.n = shown.n < SHOWN_RANGES_MAX ? shown.n : SHOWN_RANGES_MAX;
+        if (s->query->has_digest && search_lacks_clearance(x, t))
+            shown.n = 0; /* offsets would tell whose masked records these are */
         search_ranges_print(&shown, &offsets);
         json_begin_object(w);
         json_member_text(w, "topic", view_topic_name(t));
@@ -191,6 +194,8 @@ static void on_erase_decided(struct api_ctx *x, struct api_pending *p, const str
     json_member_known(&w, "id", id);
     put_found(x, &w, &c.search);
     search_gaps_put(&w, &c.gaps, x->arena);
+    if (c.dry_run && c.search.query->has_digest)
+        api_put_unsearchable(x, &w);
     if (c.dry_run)
         json_member_bool(&w, "needs_approval", is_parsed && impacts_need_approval(&result));
     json_end_object(&w);

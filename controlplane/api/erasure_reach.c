@@ -5,6 +5,7 @@
 #include "api/visible.h"
 #include "base/codec.h"
 #include "catalogue/lost_history.h"
+#include "policy/personal.h"
 
 enum { NAMES_MAX = 20 };
 
@@ -110,11 +111,35 @@ static void put_nodes(struct api_ctx *x, struct json_writer *w)
     put_item(w, "disk-blocks", "Freed disk blocks, and snapshots of disks");
 }
 
+static void put_unsearchable(struct api_ctx *x, struct json_writer *w)
+{
+    struct names names = {0};
+    for (size_t i = 0; i < x->view->topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(x->view, i);
+        if (!t->deleted && contract_has_personal_data(t->contract) &&
+            !t->contract->personal.subject.n)
+            add_name(x, &names, view_topic_name(t), api_sees_topic(x, view_topic_name(t)));
+    }
+    put_named(x, w, "no-subject",
+              "These topics, which have personal data but no personal.subject to search by",
+              &names);
+}
+
+void api_put_unsearchable(struct api_ctx *x, struct json_writer *w)
+{
+    json_name(w, "out_of_reach");
+    json_begin_array(w);
+    put_unsearchable(x, w);
+    json_end_array(w);
+}
+
 void api_put_out_of_reach(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e)
 {
     json_name(w, "out_of_reach");
     json_begin_array(w);
     put_item(w, "consumers", "What consumers have read, and what they wrote to other topics");
+    if (e->has_digest)
+        put_unsearchable(x, w);
     put_webhooks(x, w, e);
     put_topics(x, w, e);
     put_backups(x, w, e);

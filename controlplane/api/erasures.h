@@ -13,5 +13,7 @@ void api_put_pending_erasures(const struct api_ctx *x, struct json_writer *w);
 
 /* erasure_reach.c: the member "out_of_reach". */
 void api_put_out_of_reach(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e);
+/* The same for a search: only the topics in which no person can be found. */
+void api_put_unsearchable(struct api_ctx *x, struct json_writer *w);
 
 #endif

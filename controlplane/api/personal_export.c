@@ -2,6 +2,7 @@
 #include "api/actions.h"
 #include "api/erase.h"
 #include "api/erase_call.h"
+#include "api/erasures.h"
 #include "base/codec.h"
 #include "catalogue/view_personal.h"
 
@@ -69,6 +70,8 @@ static void put_export_page(struct api_ctx *x, struct erase_call *c, struct sear
     }
     json_end_array(&w);
     search_gaps_put(&w, &c->gaps, x->arena);
+    if (!next)
+        api_put_unsearchable(x, &w);
     json_member_cstr(&w, "next", next);
     json_member_text(&w, "search", c->token);
     json_end_object(&w);

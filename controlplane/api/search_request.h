@@ -50,6 +50,8 @@ bool search_request_add_topics(struct api_ctx *x, const struct search_request *r
                                struct search_gaps *gaps);
 /* The topic whose contract describes the records of `t`, or else `t`. */
 const struct view_topic *search_origin(const struct view *v, const struct view_topic *t);
+/* Is the topic masked for the caller? `t` may be NULL. */
+bool search_lacks_clearance(const struct api_ctx *x, const struct view_topic *t);
 
 /* Records the search in the audit log, and then responds with the token that starts it. */
 void search_request_audit(struct api_ctx *x, const struct search_request *r,

@@ -157,6 +157,15 @@ static int describe_erasure(struct searching *s)
     return rc;
 }
 
+static void tell_out_of_reach(FILE *out, const cJSON *response)
+{
+    const cJSON *item;
+    cJSON_ArrayForEach(item, output_member(response, "out_of_reach"))
+    {
+        (void)fprintf(out, "Out of reach: %s\n", answer_text(item, "detail"));
+    }
+}
+
 static void tell_preview(cJSON *preview)
 {
     static const struct column columns[] = {
@@ -172,8 +181,9 @@ static void tell_preview(cJSON *preview)
                      cJSON_IsTrue(output_member(p, "topic_deleted")) ? " (deleted)" : "");
         cJSON_AddStringToObject(p, "shown", bytes_cstr(&text));
         bytes_clear(&text);
-        bytes_printf(&text, "%s%s", answer_text(p, "offsets"),
-                     cJSON_IsTrue(output_member(p, "more_offsets")) ? ",..." : "");
+        bytes_add_str(&text, answer_text(p, "offsets"));
+        if (cJSON_IsTrue(output_member(p, "more_offsets")))
+            bytes_add_str(&text, text.n ? ",..." : "not shown");
         cJSON_AddStringToObject(p, "at", bytes_cstr(&text));
     }
     bytes_free(&text);
@@ -183,6 +193,7 @@ static void tell_preview(cJSON *preview)
     {
         (void)printf("Not covered: %s\n", answer_text(gap, "detail"));
     }
+    tell_out_of_reach(stdout, preview);
     (void)printf("%llu record%s would be erased. Nothing was changed.\n", records,
                  records == 1 ? "" : "s");
     (void)printf("The erasure needs --accept loses-records%s%s.\n",
@@ -263,8 +274,10 @@ static int export_pages(struct searching *s)
         int64_t n = rc == 0 ? print_export_page(&a) : 0;
         if (n < 0)
             rc = cli_fail(CLI_UNREACHABLE, "the node's response cannot be read");
-        if (rc == 0)
+        if (rc == 0) {
             tell_new_gaps(&a, &told);
+            tell_out_of_reach(stderr, a.json);
+        }
         records += n;
         bytes_clear(&s->cursor);
         bytes_add_str(&s->cursor, answer_text(a.json, "next"));

@@ -158,6 +158,16 @@ def test_a_renamed_subject(n: TierNode) -> None:
         assert not files_with("only@backup", place / "old")
 
 
+def test_a_topic_without_a_subject_is_named(n: TierNode) -> None:
+    n.make_topic("shop.searchable", value=OBJECT, **PERSONAL)
+    n.make_topic("shop.anonymous", value=OBJECT, personal={"mode": "label", "fields": ["/mail"]})
+    words = ("--subject", "46", "--topic", "shop.searchable")
+    assert "shop.anonymous" in n.command("erase", *words, "--dry-run").stdout
+    assert "shop.anonymous" in n.command("personal", "export", *words).stderr
+    reach = {item["code"]: item["detail"] for item in erase(n, "46", "shop.searchable")["out_of_reach"]}
+    assert "shop.anonymous" in reach["no-subject"] and "shop.searchable" not in reach["no-subject"], reach
+
+
 def test_earlier_records_of_a_compacted_key(n: TierNode) -> None:
     n.make_topic("shop.keyed", value=OBJECT, retention={"cleanup": "compact"}, **PERSONAL)
     write(n, "shop.keyed", ("a", {}, {}), ("b", {"id": "other"}, {}), ("k", {"id": "other"}, {}), ("a", {"id": "c-1"}, {}),

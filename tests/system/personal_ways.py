@@ -338,7 +338,7 @@ def test_guesses_are_not_confirmed(s: Shop) -> None:
 def test_a_preview_of_an_erasure_is_audited(s: Shop) -> None:
     """It tells whoever may erase that a person has records, but nothing of them."""
     done = s.command("eve", "erase", "--subject", "-", "--topic", "shop.json", "--dry-run", stdin=marker("json.lz4"))
-    assert "shop.json" in done.stdout and not s.find((done.stdout + done.stderr).encode()), done
+    assert re.search(r"shop.json +0 +1 +not shown", done.stdout) and not s.find((done.stdout + done.stderr).encode()), done
     assert [e["principal"] for e in s.ok("eve", "GET", "/v1/audit?action=personal.searched").json["items"]] == ["eve"]
 
 
