@@ -107,6 +107,13 @@ void erasure_list_add_view(struct erasure_list *l, const struct view *v)
         add_stored(l, view_erasure_at(v, i), 0, (size_t)view_erasure_at(v, i)->steps);
 }
 
+void erasure_list_extend(struct erasure_list *l, const struct view_erasure *e,
+                         const struct erasure_step *step)
+{
+    add_step(l, e, *step);
+    merge_steps(l, add_head(l, e));
+}
+
 void erasure_list_add_step(struct erasure_list *l, const struct view_erasure *e, size_t step)
 {
     add_stored(l, e, step, step + 1);

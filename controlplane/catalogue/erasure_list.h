@@ -17,6 +17,9 @@ int erasure_list_read(struct erasure_list *l, struct slice text, struct err *err
 /* Likewise for all erasures of a view, or for one of its steps. */
 void erasure_list_add_view(struct erasure_list *l, const struct view *v);
 void erasure_list_add_step(struct erasure_list *l, const struct view_erasure *e, size_t step);
+/* Likewise for a step that the erasure does not have, which is copied. */
+void erasure_list_extend(struct erasure_list *l, const struct view_erasure *e,
+                         const struct erasure_step *step);
 
 void erasure_list_write(const struct erasure_list *l, struct bytes *out);
 /* Appends the next part, which is a valid list of about ERASURE_PIECE_BYTES or one step. Importing

@@ -151,24 +151,68 @@ static int note_keys(struct erasing *e, struct place *place, const struct manife
     return rc;
 }
 
-int erasing_select(struct erasing *e, struct place *place, const struct manifest_topic *t,
-                   int32_t partition, const struct manifest_partition *p, bool *erases,
-                   struct err *err)
+/* The topic is NULL if the backup's catalogue lacks it. */
+static struct erased_source source_of(const struct erasing *e, const struct manifest_topic *t,
+                                      int32_t partition, const struct manifest_partition *p)
 {
-    struct erased_source source = {.partition = partition,
+    const struct view_topic *topic = view_topic_by_name(e->erased.view, slice_str(t->name));
+    struct erased_source source = {.topic = topic != NULL && !topic->deleted ? topic : NULL,
+                                   .partition = partition,
                                    .saved_ms = e->saved_ms,
                                    .is_deleted = t->deleted,
                                    .is_replaced = p->next != NULL || p->was_replaced};
     size_t n;
+    (void)base64url_get(slice_str(t->id), source.saved_id.bytes, sizeof source.saved_id.bytes, &n);
+    return source;
+}
+
+int erasing_select(struct erasing *e, struct place *place, const struct manifest_topic *t,
+                   int32_t partition, const struct manifest_partition *p, bool *erases,
+                   struct err *err)
+{
     *erases = false;
     if (e->erased.erasures_n == 0 || (p->chunks_n == 0 && p->cut == NULL))
         return 0;
-    source.topic = view_topic_by_name(e->erased.view, slice_str(t->name));
-    if (source.topic == NULL || source.topic->deleted)
+    struct erased_source source = source_of(e, t, partition, p);
+    if (source.topic == NULL)
         return err_set(err, ERR_CORRUPT, "the backup's catalogue lacks the topic %s", t->name);
-    (void)base64url_get(slice_str(t->id), source.saved_id.bytes, sizeof source.saved_id.bytes, &n);
     *erases = erased_select(&e->erased, &source);
     return *erases && e->erased.needs_all_keys ? note_keys(e, place, p, err) : 0;
+}
+
+/* Adds the selected partition to each erasure whose subject it may have beyond the known end. */
+static void add_unsearched(const struct erased *e, int64_t saved_end, struct erasure_list *out)
+{
+    const struct erased_source *s = &e->source;
+    for (size_t i = 0; i < e->erasures_n; i++) {
+        const struct erasure_topic *own = erasure_topic_by_id(e->erasure[i], &s->saved_id);
+        const struct erasure_partition *known =
+            own ? erasure_partition_of(own, s->partition) : NULL;
+        if (e->subject_end[i] != INT64_MAX || (known != NULL && known->end >= saved_end))
+            continue;
+        struct erasure_partition partition = {.partition = s->partition, .end = saved_end};
+        struct erasure_topic topic = {.id = s->saved_id,
+                                      .origin = s->topic->origin,
+                                      .created_ms = s->topic->created_ms,
+                                      .name = s->topic->name,
+                                      .partition = &partition,
+                                      .partitions_n = 1};
+        struct erasure_step step = {
+            .time_ms = e->erasure[i]->created_ms, .topic = &topic, .topics_n = 1};
+        erasure_list_extend(out, e->erasure[i], &step);
+    }
+}
+
+void erasing_list_unsearched(struct erasing *e, const struct manifest_topic *t,
+                             struct erasure_list *out)
+{
+    for (size_t k = 0; e->erased.erasures_n > 0 && k < t->partitions_n; k++) {
+        const struct manifest_partition *p = &t->partition[k];
+        struct erased_source source = source_of(e, t, (int32_t)k, p);
+        if (source.topic != NULL && p->chunks_n > 0 && erased_select(&e->erased, &source) &&
+            e->erased.has_subjects)
+            add_unsearched(&e->erased, p->end, out);
+    }
 }
 
 int erasing_filter(struct erasing *e, struct bytes *batches, bool matches_subjects, struct err *err)

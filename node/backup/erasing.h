@@ -38,6 +38,11 @@ void erasing_note_done(const struct erasing *e, struct manifest *m);
 int erasing_select(struct erasing *e, struct place *place, const struct manifest_topic *t,
                    int32_t partition, const struct manifest_partition *p, bool *erases,
                    struct err *err);
+/* Adds steps to `out` for the saved records that a chosen erasure concerns but has not searched,
+ * such as those of a topic that was deleted before it. A cluster that has them then searches them.
+ */
+void erasing_list_unsearched(struct erasing *e, const struct manifest_topic *t,
+                             struct erasure_list *out);
 /* Removes the erased records from *batches. */
 int erasing_filter(struct erasing *e, struct bytes *batches, bool matches_subjects,
                    struct err *err);

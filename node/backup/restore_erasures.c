@@ -60,13 +60,12 @@ bool restore_imports_last(const struct restore *r)
     return has_records && cli_value(r->c, "erasures") != NULL;
 }
 
-int restore_import_erasures(struct restore *r)
+static int import_list(struct restore *r, const struct erasure_list *list)
 {
     struct erasure_cursor at = {0};
     struct bytes body = {0};
     int exit = 0;
-    while (exit == 0 && erasing_known(&r->l.erasing) > 0 &&
-           erasure_list_write_piece(r->l.erasing.list, &at, &body)) {
+    while (exit == 0 && erasure_list_n(list) > 0 && erasure_list_write_piece(list, &at, &body)) {
         struct answer a = {0};
         exit = restore_post(r, "/v1/erasures/import", &body, &a);
         if (exit == 0 && a.status / 100 != 2)
@@ -75,5 +74,20 @@ int restore_import_erasures(struct restore *r)
         bytes_clear(&body);
     }
     bytes_free(&body);
+    return exit;
+}
+
+int restore_import_erasures(struct restore *r)
+{
+    struct erasing *e = &r->l.erasing;
+    if (erasing_known(e) == 0)
+        return 0;
+    struct erasure_list *unsearched = erasure_list_new();
+    for (size_t i = 0; r->imports_last && i < r->m.topics_n; i++)
+        erasing_list_unsearched(e, &r->m.topic[i], unsearched);
+    int exit = import_list(r, e->list);
+    if (exit == 0)
+        exit = import_list(r, unsearched);
+    erasure_list_free(unsearched);
     return exit;
 }

@@ -85,7 +85,10 @@ def test_an_older_backup_brings_nothing_back():
         send(n, "shop.secrets", "ada")
         backup(n, place / "old")
         make(n, "shop.people", **SUBJECT)
+        make(n, "shop.deleted", **SUBJECT)
+        send(n, "shop.deleted", "ada", "bob")
         backup(n, place / "marked")
+        n.command("delete", "topic", "shop.deleted", *ACCEPT)  # so the erasure does not name it
         n.command("topic", "cut", "shop.people", "--partition", "0", "--before", "2", *ACCEPT)  # no search finds offset 0
         erase_ada(n)
         n.command("erase", "shop.secrets", "--partition", "0", "--offsets", "1", *ACCEPT)
@@ -114,6 +117,7 @@ def test_an_older_backup_brings_nothing_back():
             restore(new, place / "marked", "--beside", "--erasures", listed)
             new.command("erase", "status", "--wait")
             check(new)
+            assert people(new, "shop.deleted") == [(1, "bob")]
             assert files_with(MARKER, new.data) == []
         with LinkNode(*ON) as new:
             restore(new, place / "new", "--erasures", listed)
