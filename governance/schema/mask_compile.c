@@ -71,8 +71,11 @@ static void choose_replacement(struct planner *p, struct mask_edge *e, struct ma
     if (e->replacement != MASK_GIVEN) {
         bytes_clear(&p->text);
         t.given = SLICE_NULL;
-        e->replacement =
-            may_be_absent(&t) ? MASK_ABSENT : v->format->replace(v->outline.context, &t, &p->text);
+        /* Replacing the value of an unknown key would leave that key, which may be the data. */
+        bool keeps_key = t.parent && !t.member && !t.is_item && !e->name.p;
+        e->replacement = may_be_absent(&t) ? MASK_ABSENT
+                         : keeps_key       ? MASK_IMPOSSIBLE
+                                           : v->format->replace(v->outline.context, &t, &p->text);
     }
     if (e->replacement != MASK_IMPOSSIBLE && p->text.n)
         e->bytes = arena_copy(p->arena, bytes_slice(&p->text));

@@ -142,6 +142,19 @@ static void test_json_without_replacement(void **state)
     case_close(&c);
 }
 
+static void test_json_keys_of_a_map_that_cannot_be_empty(void **state)
+{
+    (void)state;
+    struct mask_case c = {.format = SCHEMA_JSON,
+                          {"{'type':'object','properties':{'a':{'type':'object','minProperties':1,"
+                           "'additionalProperties':{'type':'string'}}}}"},
+                          "/a/*"};
+    case_open(&c);
+    expect_fields(&c, "/a/*=impossible ");
+    assert_int_equal(case_mask(&c, 0, requoted(&c, "{'a':{'SECRET':'to'}}")), MASK_NO_REPLACEMENT);
+    case_close(&c);
+}
+
 /* Each of these accepts the value, and rejects it without the hidden part. */
 static void test_json_related_parts(void **state)
 {
@@ -503,6 +516,7 @@ int main(void)
         cmocka_unit_test(test_json_and_msgpack),
         cmocka_unit_test(test_json_spellings),
         cmocka_unit_test(test_json_without_replacement),
+        cmocka_unit_test(test_json_keys_of_a_map_that_cannot_be_empty),
         cmocka_unit_test(test_json_related_parts),
         cmocka_unit_test(test_json_versions),
         cmocka_unit_test(test_msgpack_encodings),
