@@ -104,6 +104,13 @@ static struct map completed_keys(const struct manifest *m)
     return keys;
 }
 
+/* The erasures that a surplus has not completed are those of the new primary, which has never had
+ * its records. */
+void erasing_note_saved(struct erasing *e, const struct manifest *m)
+{
+    e->saved_ms = manifest_is_surplus(m) ? 1 : m->finished_ms;
+}
+
 size_t erasing_choose(struct erasing *e, const struct manifest *m, bool all)
 {
     ASSERT(e->chosen == NULL);

@@ -27,6 +27,8 @@ int erasing_add_options(struct erasing *e, const struct cli *c); /* the files of
 int erasing_add_location(struct erasing *e, struct place *p);
 int erasing_store_list(const struct erasing *e, struct place *p, struct err *err);
 
+/* For a backup that is finished, before erasing_select. */
+void erasing_note_saved(struct erasing *e, const struct manifest *m);
 /* Chooses the erasures that the manifest does not list as erased, or all of them. Returns their
  * number. Afterwards the list must not change, and the caller sets e->erased.view. */
 size_t erasing_choose(struct erasing *e, const struct manifest *m, bool all);

@@ -163,4 +163,10 @@ int manifest_put_own(struct place *p, struct manifest *m, struct manifest_file *
 int manifest_get(struct place *p, const struct manifest_file *f, struct bytes *out,
                  struct err *err);
 
+#define SURPLUS_SOURCE "surplus of a site" /* how the source of such a manifest begins */
+static inline bool manifest_is_surplus(const struct manifest *m)
+{
+    return slice_starts(slice_str(m->source), SLICE_LIT(SURPLUS_SOURCE));
+}
+
 #endif

@@ -45,7 +45,7 @@ int restore_find_erasures(struct restore *r)
     warn_without_list(r);
     size_t n = erasing_choose(e, &r->m, false);
     e->erased.view = r->saved.view;
-    e->saved_ms = r->m.finished_ms;
+    erasing_note_saved(e, &r->m);
     if (r->dry_run && n > 0)
         (void)printf("Would leave out the records of %zu %s.\n", n,
                      n == 1 ? "erasure" : "erasures");

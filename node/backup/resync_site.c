@@ -104,6 +104,20 @@ static void print_surplus(const struct surplus *u, const char *where)
     (void)fflush(stdout);
 }
 
+/* This site has not copied the erasures that the primary has made since the failover. */
+static void warn_of_erasures(const struct cli *c, const char *where)
+{
+    struct answer a = {0};
+    if (answer_any(c, "GET", "/v1/personal?mode=marked&limit=1", NULL, &a) == 0 &&
+        cJSON_GetArraySize(output_member(a.json, "items")) > 0)
+        (void)fprintf(stderr,
+                      "warning: the surplus may have records of persons whom the primary has "
+                      "erased. Run writ erase export > LIST there, and then writ backup %s "
+                      "--erasures LIST\n",
+                      where);
+    answer_free(&a);
+}
+
 /* A backup cannot read a topic that is in its grace period. */
 static int check_deleted_topics(const struct cli *c, const cJSON *local)
 {
@@ -148,6 +162,8 @@ static int save_and_follow(struct cli *c, const char *where, const cJSON *sites,
     cJSON_AddNumberToObject(result, "uncommitted_records", (double)u.uncommitted);
     if (c->format == CLI_TABLE)
         print_surplus(&u, where);
+    if (u.records > 0)
+        warn_of_erasures(c, where);
     return request_resync(c, local, saved_ms);
 }
 

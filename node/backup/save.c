@@ -203,7 +203,7 @@ static const char *why_foreign(struct save *s, const char *cluster_id, const cha
     if (m->id == NULL)
         return NULL;
     const char *saved_id = m->cluster_id;
-    if (slice_starts(slice_str(m->source), SLICE_LIT(SURPLUS_SOURCE)) && s->surplus == NULL)
+    if (manifest_is_surplus(m) && s->surplus == NULL)
         return "this backup is the surplus of a site";
     if (strcmp(saved_id, cluster_id) != 0 && !save_take_from_partner(s, cluster_id))
         return arena_printf(&s->notes, "this is the backup of another cluster (%s)", saved_id);

@@ -6,8 +6,6 @@
 #include "backup/save.h"
 #include "catalogue/site_histories.h"
 
-#define SURPLUS_SOURCE "surplus of a site" /* how the manifest's source begins */
-
 struct surplus {
     const cJSON *sites; /* LinkHistories */
     bool is_deposed;

@@ -1,5 +1,6 @@
 """Who may erase, what an erasure waits for, and what its report says; also across two sites."""
 import json
+import pathlib
 import sys
 
 from deleting import writ
@@ -131,6 +132,25 @@ def test_long_it_waits_for_a_node_that_is_down():
         c.call("start", "3")
         c.command("erase", "status", "--timeout", "120s")
         assert not files_with(MARKER, c.base)
+
+
+def test_long_a_surplus_is_cleaned_by_the_list_of_the_new_primary():
+    with pair() as (a, b):
+        fill(a)
+        b.await_records(a, "shop.t")
+        b.kill()
+        a.produce("shop.t", RECORDS)
+        a.kill()
+        b.start()
+        b.fail_over()
+        b.command(*ERASE, "--no-wait")
+        a.start()
+        a.await_role("deposed")
+        surplus, listed = f"{a.base}/surplus", pathlib.Path(a.base, "list.json")
+        assert "--erasures" in a.command("link", "resync", "site", "--save", surplus).stderr and files_with(MARKER, surplus)
+        listed.write_text(b.command("erase", "export").stdout)
+        a.command("backup", surplus, "--erasures", str(listed))
+        assert not files_with(MARKER, surplus) and files_with('"cy"', surplus)
 
 
 if __name__ == "__main__":
