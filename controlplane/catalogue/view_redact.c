@@ -1,7 +1,6 @@
 #include "catalogue/view_redact.h"
 
 #include "catalogue/leaf.h"
-#include "policy/correlation.h"
 #include "policy/redact.h"
 #include "schema/cursor.h"
 
@@ -33,12 +32,8 @@ void view_redact_verdict(const struct view_topic *origin, struct verdict *v)
 
 bool view_hides_correlation(const struct view_topic *origin)
 {
-    const struct name_list *fields = origin ? &origin->contract->personal.fields : NULL;
-    for (size_t i = 0; fields && i < fields->n; i++) {
-        struct slice name;
-        if (personal_item_parse(fields->item[i], &name) == PERSONAL_IN_HEADER &&
-            (correlation_is_header(name) || slice_eq_nocase(name, SLICE_LIT("traceparent"))))
-            return true;
-    }
-    return false;
+    const struct personal *p = origin ? &origin->contract->personal : NULL;
+    return p && (personal_marks_header(p, SLICE_LIT("correlation-id")) ||
+                 personal_marks_header(p, SLICE_LIT("x-correlation-id")) ||
+                 personal_marks_header(p, SLICE_LIT("traceparent")));
 }

@@ -1,5 +1,6 @@
 #include "policy/personal.h"
 
+#include "base/field_path.h"
 #include "policy/index.h"
 #include "policy/parse.h"
 
@@ -16,14 +17,15 @@ enum personal_place personal_item_parse(struct slice item, struct slice *detail)
     return is_value ? PERSONAL_IN_VALUE : PERSONAL_IN_ATTACHMENTS;
 }
 
-/* name: of a header; SLICE_NULL: any item in that place. */
+/* name: of a header, which producers spell in different ways; SLICE_NULL: any item in that place.
+ */
 static bool marks(const struct personal *p, enum personal_place place, struct slice name)
 {
     for (size_t i = 0; i < p->fields.n; i++) {
         struct slice detail;
         if (p->fields.item[i].p[0] != '/' &&
             personal_item_parse(p->fields.item[i], &detail) == place &&
-            (!name.p || slice_eq(detail, name)))
+            (!name.p || field_names_alike(detail, name)))
             return true;
     }
     return false;
@@ -91,15 +93,17 @@ struct subject_items subject_items_split(struct slice text)
 /* Without these, a consumer cannot decode a record or recognize it as masked. */
 static bool is_structural_header(struct slice name)
 {
-    return slice_eq_str(name, HEADER_MASKED) || slice_eq_str(name, "__value_schema_id") ||
-           slice_eq_str(name, "__key_schema_id");
+    return field_names_alike(name, SLICE_LIT(HEADER_MASKED)) ||
+           field_names_alike(name, SLICE_LIT("__value_schema_id")) ||
+           field_names_alike(name, SLICE_LIT("__key_schema_id"));
 }
 
 static bool is_once_header(const struct contract *c, struct slice name)
 {
     return c->once.id == ONCE_CLOUDEVENT
-               ? slice_eq_str(name, "ce_id") || slice_eq_str(name, "ce_source")
-               : c->once.id == ONCE_HEADER && slice_eq(name, c->once.header);
+               ? field_names_alike(name, SLICE_LIT("ce_id")) ||
+                     field_names_alike(name, SLICE_LIT("ce_source"))
+               : c->once.id == ONCE_HEADER && field_names_alike(name, c->once.header);
 }
 
 static void check_fields(struct document_errors *errors, const struct contract *c)

@@ -30,14 +30,25 @@ static bool begins_with(struct slice name, struct slice prefix)
     return name.n >= prefix.n && slice_eq_nocase(slice_of(name.p, prefix.n), prefix);
 }
 
-/* The prefixes are those of Kafka Connect and Spring. */
+/* The prefixes are those of Kafka Connect, Kafka Streams, Spring and Spring Cloud Stream. */
 bool header_may_quote_record(struct slice name)
 {
     const char *const names[] = {
         ladder_header_name[LADDER_REASON], ladder_header_name[LADDER_REFUSED],
         quarantine_header_name[QUARANTINE_PATH], quarantine_header_name[QUARANTINE_DETAIL]};
+    static const char *const prefixes[] = {"__connect.errors.exception.",
+                                           "__streams.errors.exception",
+                                           "__streams.errors.message",
+                                           "__streams.errors.stacktrace",
+                                           "kafka_dlt-exception-",
+                                           "kafka_dlt-key-exception-",
+                                           "kafka_exception-",
+                                           "kafka_key-exception-",
+                                           "springDeserializerException",
+                                           "x-exception-"};
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+        if (begins_with(name, slice_str(prefixes[i])))
+            return true;
     return is_one_of(name, names, sizeof names / sizeof *names) ||
-           slice_eq_nocase(name, SLICE_LIT(DEAD_LETTER_PREFIX "message")) ||
-           begins_with(name, SLICE_LIT("__connect.errors.exception.")) ||
-           begins_with(name, SLICE_LIT("kafka_dlt-exception-"));
+           slice_eq_nocase(name, SLICE_LIT(DEAD_LETTER_PREFIX "message"));
 }

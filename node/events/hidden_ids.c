@@ -5,16 +5,11 @@
 #include "events/hidden_headers.h"
 #include "policy/personal.h"
 
-/* An item of `index` names its header in any case, and may name one that masking always hides. */
+/* An item of `index` may also name a header that masking always hides. */
 static bool hides_header(const struct contract *c, struct slice name)
 {
-    for (size_t i = 0; i < c->personal.fields.n; i++) {
-        struct slice marked;
-        if (personal_item_parse(c->personal.fields.item[i], &marked) == PERSONAL_IN_HEADER &&
-            slice_eq_nocase(marked, name))
-            return true;
-    }
-    return header_confirms_guess(c, name) || header_may_quote_record(name);
+    return personal_marks_header(&c->personal, name) || header_confirms_guess(c, name) ||
+           header_may_quote_record(name);
 }
 
 static bool hides_item(const struct view_mask *m, const struct contract *c, struct slice item)

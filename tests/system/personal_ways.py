@@ -345,7 +345,7 @@ def test_a_preview_of_an_erasure_is_audited(s: Shop) -> None:
 def test_a_marked_correlation_header_is_not_kept(s: Shop) -> None:
     topic = {"kind": "Topic", "name": "shop.calls", "team": "shop", "partitions": 1, "value": {"format": "json", "schema": {"type": "object"}}}
     with Connection(s, s.tokens["ada"]) as c:
-        for place, more in (("early.call", {}), ("call", {"personal": {"mode": "mask", "fields": ["header:correlation-id"]}})):
+        for place, more in (("early.call", {}), ("call", {"personal": {"mode": "mask", "fields": ["header:Correlation_ID"]}})):
             apply(s, topic | more)
             s.produce_batch(c, "shop.calls", batch([b"1"], {"correlation-id": marker(place)}), 87)
     for who in ("ada", "eve"):

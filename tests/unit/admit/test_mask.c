@@ -207,6 +207,34 @@ static void test_headers(void **state)
     close_shop(&s);
 }
 
+static void test_other_spellings_of_headers(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"x-user",
+                                        "X_USER",
+                                        "ce_subject",
+                                        "x.user",
+                                        "__streams.errors.message",
+                                        "__streams.errors.stacktrace",
+                                        "__streams.errors.offset",
+                                        "kafka_exception-message",
+                                        "x-exception-message",
+                                        "springDeserializerExceptionValue"};
+    enum { N = sizeof names / sizeof *names };
+    struct wire_record_header h[N];
+    struct masked_shop s = {0};
+    for (size_t i = 0; i < N; i++)
+        h[i] = (struct wire_record_header){slice_str(names[i]), SLICE_LIT("x")};
+    apply_people(&s, "'format':'bytes'", "'fields':['header:X-User','header:ce-subject']", "");
+    store_batch(&s, 0, &(struct client_record){NULL, SLICE_LIT("v"), h, N, 0}, 1);
+    assert_string_equal(masked_text(&s),
+                        "40 v x.user=x __streams.errors.message=masked "
+                        "__streams.errors.stacktrace=masked __streams.errors.offset=x "
+                        "kafka_exception-message=masked x-exception-message=masked "
+                        "springDeserializerExceptionValue=masked" MARK);
+    close_shop(&s);
+}
+
 static struct frame_name name_of_schema(const struct masked_shop *s)
 {
     const struct view_schema *schema =
@@ -268,6 +296,7 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_batches_in_all_codecs),
                                        cmocka_unit_test(test_damaged_and_partial_batches),
                                        cmocka_unit_test(test_headers),
+                                       cmocka_unit_test(test_other_spellings_of_headers),
                                        cmocka_unit_test(test_frames_of_older_versions)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -78,6 +78,8 @@ static void test_invalid_marks(void **state)
     help_refused(MASK("\"fields\":[\"key/id\"]"), "personal.key", "/personal/fields/0", "keys");
     help_refused(MASK("\"fields\":[\"header:__value_schema_id\"]"), "value.invalid",
                  "/personal/fields/0", "need this header");
+    help_refused(MASK("\"fields\":[\"header:Value-Schema-ID\"]"), "value.invalid",
+                 "/personal/fields/0", "need this header");
     help_refused(TOPIC(",\"once\":{\"header\":\"id\"},\"personal\":{\"mode\":\"mask\","
                        "\"fields\":[\"header:id\"]}"),
                  "personal.key", "/personal/fields/0", "once");
