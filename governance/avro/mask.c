@@ -219,7 +219,7 @@ static enum mask_replacement replace_part(const void *context, const struct mask
         if (avro_from_json(&part, &(struct conversion){.json = target->given, .out = out}) ==
             SCHEMA_VALID)
             found = MASK_GIVEN;
-    } else if (target->member) {
+    } else if (target->member && target->parent->kind == OUTLINE_RECORD) { /* not a branch */
         found = put_replacement(&z, t, target->parent->source,
                                 (uint32_t)(target->member - target->parent->member), 0);
     } else {

@@ -9,6 +9,7 @@
 struct subschemas {
     struct terms terms;
     struct slice fallback; /* the JSON of its default; empty: none */
+    struct slice neutral;  /* the JSON of a string in its format; empty: none */
     uint8_t types;
     bool has_unique_items;
 };
@@ -43,6 +44,40 @@ static struct terms expand_fully(struct schema_walk *w, const struct terms *from
     return all;
 }
 
+/* Readers parse strings by their format, even where the contract does not assert it. */
+static struct slice neutral_of_format(const struct json_doc *d, uint32_t format)
+{
+    static const char *const neutral[][2] = {{"date", "\"1970-01-01\""},
+                                             {"time", "\"00:00:00Z\""},
+                                             {"date-time", "\"1970-01-01T00:00:00Z\""},
+                                             {"duration", "\"PT0S\""},
+                                             {"uuid", "\"00000000-0000-0000-0000-000000000000\""},
+                                             {"email", "\"masked@example.invalid\""},
+                                             {"idn-email", "\"masked@example.invalid\""},
+                                             {"hostname", "\"example.invalid\""},
+                                             {"idn-hostname", "\"example.invalid\""},
+                                             {"uri", "\"https://example.invalid/\""},
+                                             {"iri", "\"https://example.invalid/\""},
+                                             {"ipv4", "\"0.0.0.0\""},
+                                             {"ipv6", "\"::\""},
+                                             {"relative-json-pointer", "\"0\""}};
+    for (size_t i = 0; i < sizeof neutral / sizeof *neutral; i++)
+        if (json_string_is(d, format, slice_str(neutral[i][0])))
+            return slice_str(neutral[i][1]);
+    return SLICE_NULL;
+}
+
+/* Does it judge a container by what its parts are, beyond the subschema of each part? */
+static bool compares_parts(const struct rule *r)
+{
+    for (uint32_t i = 0; i < r->ops_n; i++)
+        if (r->ops[i].kind == OP_ONE || r->ops[i].kind == OP_NOT || r->ops[i].kind == OP_IF)
+            return true;
+    return (r->values && r->values->types & (TYPE_OBJECT | TYPE_ARRAY)) ||
+           (r->constant && r->constant->types & (TYPE_OBJECT | TYPE_ARRAY)) ||
+           (r->array && (r->array->unique || r->array->contains != RULE_NONE));
+}
+
 static void read_annotations(struct schema_walk *w, struct outline *t, struct subschemas *of)
 {
     struct terms all = expand_fully(w, &of->terms, TYPE_ANY);
@@ -52,6 +87,9 @@ static void read_annotations(struct schema_walk *w, struct outline *t, struct su
         t->is_tagged |= outline_has_tag(w->o, d, r->node);
         if (!of->fallback.n)
             of->fallback = terms_default_at(&w->f, d, r->node);
+        if (!of->neutral.n)
+            of->neutral = neutral_of_format(d, terms_annotation(&w->f, d, r->node, "format"));
+        t->compares_parts |= compares_parts(r);
     }
 }
 
@@ -240,11 +278,9 @@ static bool relates_parts(const struct rule *r)
     for (uint32_t i = 0; i < r->ops_n; i++)
         if (r->ops[i].kind != OP_MUST)
             return true;
-    return (r->values && r->values->types & (TYPE_OBJECT | TYPE_ARRAY)) ||
-           (r->constant && r->constant->types & (TYPE_OBJECT | TYPE_ARRAY)) ||
+    return compares_parts(r) ||
            (o && (o->patterns_n || o->dependents_n || o->unevaluated != RULE_NONE)) ||
-           (a &&
-            (a->prefix_n || a->unique || a->contains != RULE_NONE || a->unevaluated != RULE_NONE));
+           (a && (a->prefix_n || a->unevaluated != RULE_NONE));
 }
 
 bool json_mask_outline(const void *program, struct outliner *o)
@@ -364,6 +400,8 @@ static enum mask_replacement put_first_valid(struct replacer *r, const struct ou
             return MASK_NULL;
         if (try_text(r, of, of->fallback, under_all))
             return MASK_DEFAULT;
+        if (of->types & TYPE_STRING && try_text(r, of, of->neutral, under_all))
+            return MASK_ZERO;
         for (size_t i = 0; i < sizeof zeros / sizeof *zeros; i++)
             if (of->types & zeros[i].types && try_text(r, of, slice_str(zeros[i].json), under_all))
                 return MASK_ZERO;

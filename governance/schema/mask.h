@@ -39,6 +39,8 @@ bool schema_mask_matches(const struct schema_mask *m, struct slice pointer);
 bool schema_mask_hides(const struct schema_mask *m, struct slice pointer);
 /* Is the whole field hidden in every version that has it, and does one have it? */
 bool schema_mask_covers(const struct schema_mask *m, struct slice pointer);
+/* Does the record that is the newest version's whole value have a tag, which hides nothing? */
+bool schema_mask_ignores_root_tag(const struct schema_mask *m);
 
 struct schema_mask_field {
     struct slice pointer; /* with `*` for items and map values; valid during the call */
@@ -46,6 +48,7 @@ struct schema_mask_field {
     bool is_tagged;       /* a tag selects it */
     bool rejects_given;   /* the given replacement is not valid there */
     enum mask_replacement replacement;
+    bool is_compared; /* it is inside a type with outline.compares_parts */
 };
 typedef void (*schema_mask_field_seen)(void *arg, const struct schema_mask_field *field);
 /* Visits each hidden field once, those of the newest version first. A recursive type is entered
@@ -53,6 +56,9 @@ typedef void (*schema_mask_field_seen)(void *arg, const struct schema_mask_field
  * complex to be masked, and its values are withheld. */
 enum { MASK_LISTED_MAX = 10000 };
 bool schema_mask_fields(const struct schema_mask *m, schema_mask_field_seen seen, void *arg);
+/* Likewise for the fields that have no replacement in some version, with the newest such one. */
+void schema_mask_impossible_fields(const struct schema_mask *m, schema_mask_field_seen seen,
+                                   void *arg);
 
 /* ---- values ---- */
 

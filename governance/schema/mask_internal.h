@@ -84,6 +84,7 @@ struct mask_state {
     uint32_t *cursor; /* the next steps of the pointers that lead here, sorted */
     size_t cursors_n, cursors_cap;
     bool is_hidden, is_tagged;
+    bool is_null_branch; /* of a union, so it holds no data */
     struct slice given;
 };
 

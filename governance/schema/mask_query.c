@@ -140,12 +140,20 @@ bool schema_mask_covers(const struct schema_mask *m, struct slice pointer)
     return m->has_marks && ask_versions(m, IS_ALL_HIDDEN, pointer) == FINDS_HIDDEN;
 }
 
+bool schema_mask_ignores_root_tag(const struct schema_mask *m)
+{
+    const struct outliner *o = &m->version[m->versions_n - 1].outline;
+    const struct outline *root = m->is_too_complex || !o->roots_n ? NULL : o->root[0];
+    return root && root->is_tagged && root->kind == OUTLINE_RECORD;
+}
+
 /* ---- listing ---- */
 
 struct field_lister {
     schema_mask_field_seen seen;
     void *arg;
     size_t version;
+    bool only_impossible;
     struct map listed; /* pointers */
     struct bytes pointer;
     const struct mask_place *path[MASK_PATH_DEPTH_MAX];
@@ -193,6 +201,14 @@ static void list_place(struct field_lister *l, const struct mask_place *place)
     l->depth--;
 }
 
+static bool is_compared_on_path(const struct field_lister *l)
+{
+    for (int i = 0; i < l->depth; i++)
+        if (l->path[i]->type->compares_parts)
+            return true;
+    return false;
+}
+
 /* A NULL step adds nothing to the pointer. */
 static void list_edge(struct field_lister *l, const struct mask_edge *e, struct slice step)
 {
@@ -204,15 +220,18 @@ static void list_edge(struct field_lister *l, const struct mask_edge *e, struct 
     struct slice pointer = l->pointer.n ? bytes_slice(&l->pointer) : SLICE_LIT("");
     if (e->into)
         list_place(l, e->into);
-    else if (!map_put(&l->listed, pointer, l))
-        l->seen(l->arg, &(struct schema_mask_field){pointer, l->version, e->is_tagged,
-                                                    e->rejects_given, e->replacement});
+    else if ((!l->only_impossible || e->replacement == MASK_IMPOSSIBLE) &&
+             !map_put(&l->listed, pointer, l))
+        l->seen(l->arg,
+                &(struct schema_mask_field){pointer, l->version, e->is_tagged, e->rejects_given,
+                                            e->replacement, is_compared_on_path(l)});
     l->pointer.n = before;
 }
 
-bool schema_mask_fields(const struct schema_mask *m, schema_mask_field_seen seen, void *arg)
+static bool list_fields(const struct schema_mask *m, bool only_impossible,
+                        schema_mask_field_seen seen, void *arg)
 {
-    struct field_lister l = {.seen = seen, .arg = arg};
+    struct field_lister l = {.seen = seen, .arg = arg, .only_impossible = only_impossible};
     bool is_complete = !m->is_too_complex;
     for (l.version = m->versions_n; l.version-- > 0 && !m->is_too_complex;) {
         const struct mask_version *v = &m->version[l.version];
@@ -226,4 +245,15 @@ bool schema_mask_fields(const struct schema_mask *m, schema_mask_field_seen seen
     map_free(&l.listed);
     bytes_free(&l.pointer);
     return is_complete;
+}
+
+bool schema_mask_fields(const struct schema_mask *m, schema_mask_field_seen seen, void *arg)
+{
+    return list_fields(m, false, seen, arg);
+}
+
+void schema_mask_impossible_fields(const struct schema_mask *m, schema_mask_field_seen seen,
+                                   void *arg)
+{
+    (void)list_fields(m, true, seen, arg);
 }

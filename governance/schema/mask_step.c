@@ -196,6 +196,23 @@ static bool has_unreachable_marks(const struct schema_mask *m, const struct mask
     return false;
 }
 
+/* A scalar, such as an address in one string, may hold what another version has in marked parts.
+ * Only the tags of later versions count, because those of earlier ones could never be lifted. */
+static bool stands_for_marked_parts(const struct schema_mask *m, const struct mask_state *s)
+{
+    uint32_t version = s->own->links->version;
+    if (s->own->kind != OUTLINE_SCALAR || s->is_null_branch)
+        return false;
+    for (size_t i = 0; i < s->types_n; i++) {
+        const struct outline *t = s->type[i];
+        if ((t->kind == OUTLINE_RECORD || t->kind == OUTLINE_MAP) && !t->is_open &&
+            t->links->version != version &&
+            (has_marking_cursor(m, s) || (t->links->leads_to_tag && t->links->version > version)))
+            return true;
+    }
+    return false;
+}
+
 /* `s` has its own type and the cursors. */
 static struct mask_state complete_state(struct mask_stepper *k, struct mask_state s,
                                         const struct counterparts *list, bool is_root)
@@ -219,7 +236,8 @@ static struct mask_state complete_state(struct mask_stepper *k, struct mask_stat
             s.given = step->replacement;
     }
     s.cursors_n = kept;
-    s.is_hidden |= s.is_tagged || has_unreachable_marks(k->mask, &s);
+    s.is_hidden |=
+        s.is_tagged || has_unreachable_marks(k->mask, &s) || stands_for_marked_parts(k->mask, &s);
     return s;
 }
 
@@ -358,8 +376,8 @@ static bool has_branch(const struct outline *t, struct slice name)
 struct mask_state mask_state_of_branch(struct mask_stepper *k, const struct mask_state *from,
                                        const struct outline_member *branch)
 {
-    struct mask_state s = {.own = branch->type};
     struct slice name = branch->name[0];
+    struct mask_state s = {.own = branch->type, .is_null_branch = slice_eq_str(name, "null")};
     for (size_t i = 0; i < from->types_n; i++) {
         const struct outline *t = from->type[i];
         if (t->kind != OUTLINE_UNION &&

@@ -190,6 +190,67 @@ static void test_json_versions(void **state)
     case_close(&c);
 }
 
+static void test_json_formats(void **state)
+{
+    (void)state;
+    static const char *const neutral[][2] = {{"date", "1970-01-01"},
+                                             {"time", "00:00:00Z"},
+                                             {"date-time", "1970-01-01T00:00:00Z"},
+                                             {"duration", "PT0S"},
+                                             {"uuid", "00000000-0000-0000-0000-000000000000"},
+                                             {"email", "masked@example.invalid"},
+                                             {"hostname", "example.invalid"},
+                                             {"uri", "https://example.invalid/"},
+                                             {"ipv4", "0.0.0.0"},
+                                             {"ipv6", "::"},
+                                             {"relative-json-pointer", "0"},
+                                             {"phone", ""}};
+    for (size_t i = 0; i < 2 * sizeof neutral / sizeof *neutral; i++) {
+        struct mask_case c = {.format = i % 2 ? SCHEMA_JSON : SCHEMA_MSGPACK, .fields = "/a"};
+        c.version[0] = arena_printf(&c.arena,
+                                    "{'required':['a'],'properties':{'a':{'$ref':'#/$defs/a'}},"
+                                    "'$defs':{'a':{'type':'string','format':'%s'}}}",
+                                    neutral[i / 2][0]);
+        case_open(&c);
+        const char *value = arena_printf(&c.arena, "{'a':'%s'}", neutral[i / 2][1]);
+        expect_masked(&c, 0, value, value);
+        case_close(&c);
+    }
+}
+
+static void test_a_scalar_that_became_an_object(void **state)
+{
+    (void)state;
+    for (int is_tagged = 0; is_tagged <= 1; is_tagged++) {
+        struct mask_case c = {
+            .format = SCHEMA_JSON,
+            {"{'properties':{'a':{'type':'string'},'l':{'type':'string'},'id':{'type':'string'}}}",
+             "{'properties':{'a':{'$ref':'#/$defs/A'},'l':{'type':'array','items':"
+             "{'$ref':'#/$defs/A'}}},'$defs':{'A':{'type':'object','properties':{'s':{" PII
+             "}}}}}"},
+            is_tagged ? "" : "/*/s",
+            is_tagged ? "PII" : ""};
+        case_open(&c);
+        expect_masked(&c, 0, "{'a':'SECRET','l':'SECRET','id':'1'}", "{'id':'1'}");
+        expect_masked(&c, 1, "{'a':{'s':'SECRET','city':'c'}}", "{'a':{'city':'c'}}");
+        case_close(&c);
+    }
+#define PLACE(name) RECORD(name, TEXT("s") "," TEXT("city"))
+    struct mask_case c = {
+        .format = SCHEMA_AVRO,
+        {RECORD("R", TEXT("a") ",{'name':'u','type':['null','string']},"
+                               "{'name':'k','type':['null'," PLACE("Old") "]}"),
+         RECORD("R", "{'name':'a','type':" PLACE("A") "},{'name':'u','type':['null','A']},"
+                                                      "{'name':'k','type':'A'}")},
+        "/a/s /u/s /k/s",
+        .is_framed = true};
+    case_open(&c);
+    expect_masked(&c, 0,
+                  "{'a':'SECRET','u':{'string':'SECRET'},'k':{'Old':{'s':'SECRET','city':'c'}}}",
+                  "{'a':'','u':null,'k':{'Old':{'s':'','city':'c'}}}");
+    case_close(&c);
+}
+
 static void test_msgpack_encodings(void **state)
 {
     (void)state;
@@ -519,6 +580,8 @@ int main(void)
         cmocka_unit_test(test_json_keys_of_a_map_that_cannot_be_empty),
         cmocka_unit_test(test_json_related_parts),
         cmocka_unit_test(test_json_versions),
+        cmocka_unit_test(test_json_formats),
+        cmocka_unit_test(test_a_scalar_that_became_an_object),
         cmocka_unit_test(test_msgpack_encodings),
         cmocka_unit_test(test_avro_replacements),
         cmocka_unit_test(test_avro_unions_and_recursion),
