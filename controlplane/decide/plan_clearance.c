@@ -3,6 +3,7 @@
 #include "decide/plan_personal.h"
 
 #include "catalogue/team_names.h"
+#include "catalogue/view_mask.h"
 #include "catalogue/view_personal.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_waiting.h"
@@ -73,13 +74,17 @@ void clearance_check_webhook(struct plan *p, const struct webhook *w)
     const struct view_topic *origin = view_mask_origin(p->v, view_topic_live(p->v, w->topic));
     if (!origin || !p->v->access)
         return;
-    if (!view_team_is_cleared(p->v, w->team, origin))
+    if (!view_team_is_cleared(p->v, w->team, origin)) {
+        struct view_mask *mask = view_mask_open(p->v, origin);
         plan_impact(p, "personal.masks", DOCUMENT_WEBHOOK, w->name, -1,
                     "it delivers masked records, unless a Grant with personal: true names "
                     "team:%.*s",
                     SLICE_FMT(w->team));
-    else if (!view_is_cleared_api(&plan_viewer(p)->caller, origin))
+        clearance_tell_filter(p, w, origin->contract, mask);
+        view_mask_close(mask);
+    } else if (!view_is_cleared_api(&plan_viewer(p)->caller, origin)) {
         clearance_ask(p, DOCUMENT_WEBHOOK, w->name,
                       arena_printf(&p->arena, "Webhook %.*s delivers the personal data of %.*s",
                                    SLICE_FMT(w->name), SLICE_FMT(w->topic)));
+    }
 }

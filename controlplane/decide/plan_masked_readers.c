@@ -2,6 +2,7 @@
 #include "decide/plan_personal.h"
 
 #include "access/rules.h"
+#include "catalogue/view_mask.h"
 #include "decide/plan_caller.h"
 #include "policy/personal.h"
 
@@ -11,12 +12,44 @@ struct readers {
     struct plan *p;
     const struct access_rules *rules; /* as they will be */
     const struct contract *contract;
+    const struct view_mask *mask;
     struct map seen;
     const char *names;
     size_t n;
 };
 
-static void add_if_uncleared(struct readers *r, struct access_question q, const char *label)
+/* A condition is NAME, NAME=TEXT or NAME:TEXT, and a name may contain a colon. */
+static bool tests_marked_header(const struct personal *marks, struct slice condition)
+{
+    for (size_t n = 1; n <= condition.n; n++)
+        if ((n == condition.n || condition.p[n] == '=' || condition.p[n] == ':') &&
+            personal_marks_header(marks, slice_of(condition.p, n)))
+            return true;
+    return false;
+}
+
+void clearance_tell_filter(struct plan *p, const struct webhook *w, const struct contract *k,
+                           const struct view_mask *mask)
+{
+    bool is_blind = false;
+    for (size_t i = 0; i < w->filter.headers.n; i++)
+        is_blind |= tests_marked_header(&k->personal, w->filter.headers.item[i]);
+    for (size_t i = 0; i < w->filter.values.n; i++) {
+        struct slice condition = w->filter.values.item[i];
+        const uint8_t *equals = slice_find(condition, '=');
+        is_blind |= equals && view_mask_hides_item(
+                                  mask, slice_of(condition.p, (size_t)(equals - condition.p)));
+    }
+    if (is_blind)
+        plan_impact(p, "personal.filter", DOCUMENT_WEBHOOK, w->name, -1,
+                    "its filter tests masked data, so it will skip records that it should deliver, "
+                    "and not return to them: first give team:%.*s a Grant with personal: true, or "
+                    "change the filter",
+                    SLICE_FMT(w->team));
+}
+
+/* Returns whether the reader lacks clearance. */
+static bool add_if_uncleared(struct readers *r, struct access_question q, const char *label)
 {
     struct access_answer answer;
     q.name = r->contract->name;
@@ -24,9 +57,10 @@ static void add_if_uncleared(struct readers *r, struct access_question q, const 
     q.view = r->p->v;
     access_decide_clearance(&q, &answer);
     if (answer.allowed || map_put(&r->seen, slice_str(label), r))
-        return;
+        return !answer.allowed;
     if (r->n++ < NAMED_MAX)
         r->names = arena_printf(&r->p->arena, "%s%s%s", r->names, *r->names ? ", " : "", label);
+    return true;
 }
 
 static void add_principals(struct readers *r, const struct name_list *list, struct slice host)
@@ -62,11 +96,12 @@ static void add_document(struct readers *r, const struct document *d)
         add_grant(r, &d->grant);
     else if (d->kind == DOCUMENT_TEAM && slice_eq(d->name, r->contract->team))
         add_principals(r, &d->team.members, SLICE_NULL);
-    else if (d->kind == DOCUMENT_WEBHOOK && slice_eq(w->topic, r->contract->name))
-        add_if_uncleared(r,
-                         (struct access_question){.principal = slice_str(arena_printf(
-                                                      a, "team:%.*s", SLICE_FMT(w->team)))},
-                         arena_printf(a, "the webhook %.*s", SLICE_FMT(w->name)));
+    else if (d->kind == DOCUMENT_WEBHOOK && slice_eq(w->topic, r->contract->name) &&
+             add_if_uncleared(r,
+                              (struct access_question){.principal = slice_str(arena_printf(
+                                                           a, "team:%.*s", SLICE_FMT(w->team)))},
+                              arena_printf(a, "the webhook %.*s", SLICE_FMT(w->name))))
+        clearance_tell_filter(r->p, w, r->contract, r->mask);
 }
 
 /* Tokens that can read, back up or copy the topic. */
@@ -86,9 +121,12 @@ static void add_tokens(struct readers *r)
 }
 
 static void tell_readers_of(struct plan *p, const struct access_rules *rules,
-                            const struct contract *k)
+                            const struct request_document *rd)
 {
-    struct readers r = {.p = p, .rules = rules, .contract = k, .names = ""};
+    const struct contract *k = &rd->document->topic;
+    const struct view_topic *old = view_topic_live(p->v, k->name);
+    struct view_mask *mask = view_mask_proposed(p->v, old, k, rd->schema);
+    struct readers r = {.p = p, .rules = rules, .contract = k, .mask = mask, .names = ""};
     map_init(&r.seen, 0);
     if (viewer_may(plan_viewer(p), (struct access_need){ACCESS_DESCRIBE, ACCESS_SECRET},
                    SLICE_NULL))
@@ -107,6 +145,7 @@ static void tell_readers_of(struct plan *p, const struct access_rules *rules,
                 "backups and links fail%s%s",
                 r.n ? ": " : "", r.names);
     map_free(&r.seen);
+    view_mask_close(mask);
 }
 
 static bool has_other_item(const struct name_list *list, const struct name_list *than)
@@ -121,12 +160,15 @@ static bool has_other_item(const struct name_list *list, const struct name_list 
     return false;
 }
 
+/* A new schema may tag more fields. */
 static bool masks_more(const struct plan *p, const struct contract *k)
 {
     const struct view_topic *old = view_topic_live(p->v, k->name);
     return !old || !contract_masks(old->contract) ||
            has_other_item(&k->personal.fields, &old->contract->personal.fields) ||
-           has_other_item(&k->personal.tags, &old->contract->personal.tags);
+           has_other_item(&k->personal.tags, &old->contract->personal.tags) ||
+           (k->personal.tags.n > 0 &&
+            !slice_eq(k->value.schema_text, old->contract->value.schema_text));
 }
 
 void clearance_tell_readers(struct plan *p)
@@ -139,7 +181,7 @@ void clearance_tell_readers(struct plan *p)
             continue;
         rules = rules ? rules : plan_access_rules(p);
         if (examined++ < TOPICS_EXAMINED_MAX)
-            tell_readers_of(p, rules, &d->topic);
+            tell_readers_of(p, rules, &p->apply->documents[i]);
         else
             plan_impact(p, "personal.masks", DOCUMENT_TOPIC, d->name, -1,
                         "readers without clearance get masked records");

@@ -2,6 +2,7 @@
  * what is masked now. */
 #include "decide/plan_personal.h"
 
+#include "base/field_path.h"
 #include "catalogue/view_mask.h"
 #include "catalogue/view_personal.h"
 #include "decide/plan_caller.h"
@@ -16,7 +17,7 @@ struct marks_check {
     struct plan *p;
     int index;
     const struct personal *personal;
-    size_t newest, tagged_n, impossible_n;
+    size_t newest, impossible_n;
 };
 
 static void check_replacement(void *arg, const struct schema_mask_field *f)
@@ -24,7 +25,6 @@ static void check_replacement(void *arg, const struct schema_mask_field *f)
     enum { REPORTED_MAX = 10 };
     struct marks_check *c = arg;
     struct slice name = personal_field_name(f->pointer);
-    c->tagged_n += f->is_tagged;
     if (c->personal->mode != PERSONAL_MASK || f->version != c->newest ||
         (f->replacement != MASK_IMPOSSIBLE && !f->rejects_given) ||
         c->impossible_n++ >= REPORTED_MAX)
@@ -72,9 +72,137 @@ static void check_marks(struct plan *p, int index, const struct contract *k,
     if (!is_listed && contract_masks(k))
         plan_violation(p, index, "personal.no-mask", "/value/schema",
                        "a version of the schema is too complex to be masked");
-    if (is_listed && k->personal.tags.n > 0 && c.tagged_n == 0)
-        plan_impact(p, "personal.untagged", DOCUMENT_TOPIC, k->name, -1,
-                    "personal.tags selects no field of the schema yet");
+}
+
+/* ---- warnings about marks that hide less, or more, than they seem to ---- */
+
+enum { WARNINGS_MAX = 5 }; /* of each code */
+
+struct field_warnings {
+    struct plan *p;
+    struct slice topic;
+    const struct view_mask *mask;
+    size_t withholding_n, visible_n;
+};
+
+/* The same column in the other row of a change event; SLICE_NULL: it is in neither. */
+static struct slice pointer_in_other_row(struct arena *a, struct slice pointer)
+{
+    for (struct slice rest = pointer; rest.n > 0;) {
+        struct slice step = field_path_step(rest), head = slice_of(pointer.p, pointer.n - rest.n);
+        bool is_after = slice_eq_str(step, "/after");
+        rest = slice_from(rest, step.n);
+        if (is_after || slice_eq_str(step, "/before"))
+            return slice_str(arena_printf(a, "%.*s/%s%.*s", SLICE_FMT(head),
+                                          is_after ? "before" : "after", SLICE_FMT(rest)));
+    }
+    return SLICE_NULL;
+}
+
+static void warn_of_field(void *arg, const struct schema_mask_field *f)
+{
+    struct field_warnings *w = arg;
+    const struct schema_mask *mask = view_mask_schema(w->mask);
+    struct slice name = personal_field_name(f->pointer);
+    struct slice other = pointer_in_other_row(&w->p->arena, f->pointer);
+    if (f->is_compared && w->withholding_n++ < WARNINGS_MAX)
+        plan_impact(
+            w->p, "personal.withholds", DOCUMENT_TOPIC, w->topic, -1,
+            "valid records are withheld if hiding %.*s violates uniqueItems, contains, oneOf, not, "
+            "if, enum or const around it: mark what has that keyword, or remove the keyword",
+            SLICE_FMT(name));
+    if (other.p && schema_mask_matches(mask, other) && !schema_mask_hides(mask, other) &&
+        w->visible_n++ < WARNINGS_MAX)
+        plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
+                    "%.*s is masked, but %.*s is not: add it to personal.fields", SLICE_FMT(name),
+                    SLICE_FMT(other));
+}
+
+/* In the newest version, it is a violation. */
+static void warn_of_older_version(void *arg, const struct schema_mask_field *f)
+{
+    struct field_warnings *w = arg;
+    struct slice name = personal_field_name(f->pointer);
+    if (f->version != view_mask_newest(w->mask) && w->withholding_n++ < WARNINGS_MAX)
+        plan_impact(w->p, "personal.withholds", DOCUMENT_TOPIC, w->topic, -1,
+                    "records that only an older version accepts are withheld, because it allows no "
+                    "neutral value for %.*s: give one in personal.replace",
+                    SLICE_FMT(name));
+}
+
+static void count_field(void *arg, const struct schema_mask_field *f)
+{
+    (void)f;
+    ++*(size_t *)arg;
+}
+
+/* Would these tags alone hide a field of the schema? True if it is too complex to tell. */
+static bool tags_select_field(struct plan *p, const struct contract *k, struct name_list tags,
+                              struct schema *schema)
+{
+    struct contract only = *k;
+    size_t n = 0;
+    only.personal = (struct personal){.tags = tags};
+    struct view_mask *mask = view_mask_proposed(p->v, NULL, &only, schema);
+    bool is_listed = schema_mask_fields(view_mask_schema(mask), count_field, &n);
+    view_mask_close(mask);
+    return n > 0 || !is_listed;
+}
+
+static bool has_tagged_key(struct plan *p, const struct contract *k)
+{
+    struct document d = {.kind = DOCUMENT_TOPIC, .name = k->name, .topic = *k};
+    struct document_errors reported = {0};
+    struct schema *key = NULL;
+    struct contract of_key = {0};
+    bool is_tagged = k->personal.tags.n > 0 && document_compile_key(&d, &key, &reported) == 0 &&
+                     key && tags_select_field(p, &of_key, k->personal.tags, key);
+    schema_unref(key);
+    document_errors_free(&reported);
+    return is_tagged;
+}
+
+static void warn_of_marks(struct plan *p, const struct contract *k, struct schema *schema,
+                          const struct view_mask *mask)
+{
+    const struct name_list *tags = &k->personal.tags;
+    for (size_t i = 0; i < tags->n; i++)
+        if (!tags_select_field(p, k, (struct name_list){&tags->item[i], 1}, schema))
+            plan_impact(p, "personal.untagged", DOCUMENT_TOPIC, k->name, -1,
+                        "the tag %.*s selects no field of the schema yet: check its spelling and "
+                        "case",
+                        SLICE_FMT(tags->item[i]));
+    if (!contract_masks(k))
+        return;
+    struct field_warnings w = {.p = p, .topic = k->name, .mask = mask};
+    schema_mask_impossible_fields(view_mask_schema(mask), warn_of_older_version, &w);
+    (void)schema_mask_fields(view_mask_schema(mask), warn_of_field, &w);
+    if (schema_mask_ignores_root_tag(view_mask_schema(mask)) &&
+        !schema_mask_covers(view_mask_schema(mask), SLICE_LIT("")))
+        plan_impact(p, "personal.visible", DOCUMENT_TOPIC, k->name, -1,
+                    "the tag on the whole value hides nothing: tag its fields, or add \"value\" to "
+                    "personal.fields");
+    if (has_tagged_key(p, k))
+        plan_impact(p, "personal.visible", DOCUMENT_TOPIC, k->name, -1,
+                    "the key's schema has a tagged field, but keys cannot be masked: use a key "
+                    "that is not personal data");
+}
+
+static bool stores_invalid_records(const struct contract *k)
+{
+    return !k || (k->mode != MODE_ENFORCE && k->mode != MODE_QUARANTINE);
+}
+
+static void warn_of_invalid_records(struct plan *p, const struct contract *k,
+                                    const struct view_topic *old, const struct view_mask *mask)
+{
+    bool masked = old && contract_masks(old->contract);
+    if (contract_masks(k) && k->value.format != SCHEMA_BYTES &&
+        schema_mask_has_marks(view_mask_schema(mask)) &&
+        (stores_invalid_records(k) || (old && !masked && stores_invalid_records(old->contract))))
+        plan_impact(p, "personal.withholds", DOCUMENT_TOPIC, k->name, -1,
+                    "records that are stored without enforcement and violate the schema are "
+                    "withheld from readers without clearance: find them with writ plan --sample");
 }
 
 /* ---- what a change of the contract reveals ---- */
@@ -231,6 +359,8 @@ void personal_check_contract(struct plan *p, int index, const struct contract *k
         (!old || !old->contract || old->contract->value.format == k->value.format)) {
         mask = view_mask_proposed(p->v, old, k, shared);
         check_marks(p, index, k, mask);
+        warn_of_marks(p, k, shared, mask);
+        warn_of_invalid_records(p, k, old, mask);
     }
     const char *what = masked ? revealed_by(p, old, k, shared, mask) : NULL;
     if (what)

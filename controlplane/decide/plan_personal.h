@@ -26,5 +26,9 @@ void clearance_check_webhook(struct plan *p, const struct webhook *w);
 
 /* After all documents: names the readers that lose sight of something that becomes masked. */
 void clearance_tell_readers(struct plan *p);
+/* Warns if the filter of a webhook without clearance tests what the contract's mask hides. */
+struct view_mask;
+void clearance_tell_filter(struct plan *p, const struct webhook *w, const struct contract *k,
+                           const struct view_mask *mask);
 
 #endif

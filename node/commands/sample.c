@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "commands/accepted_schemas.h"
 #include "commands/last.h"
+#include "policy/personal.h"
 
 enum { WHO_MAX = 20, WAIT_MS = 2000, TROUBLE_MS = 20000 /* enough for an election */ };
 
@@ -66,6 +67,8 @@ static bool is_among(const char *name, const char *const *list, size_t n)
 bool sample_depends_on(const char *pointer)
 {
     return slice_starts(slice_str(pointer), SLICE_LIT("/rules/")) ||
+           slice_starts(slice_str(pointer),
+                        SLICE_LIT("/personal")) || /* masks withhold invalid records */
            is_among(pointer, fields, sizeof fields / sizeof fields[0]);
 }
 
@@ -212,6 +215,10 @@ static void tell(const struct sample *s, bool refuses, struct bytes *out)
                      s->who[i].name);
     if (s->refused > 0)
         bytes_printf(out, "; the first is at %.*s", SLICE_FMT(bytes_slice(&s->first)));
+    if (s->refused > 0 && contract_masks(s->ctx.contract))
+        bytes_add_str(
+            out,
+            "; a value that no version of the schema accepts cannot be masked, and is withheld");
 }
 
 static int judge_last(struct sample *s, struct kafka *k, uint64_t most)

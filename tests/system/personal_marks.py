@@ -70,6 +70,51 @@ def test_marks_must_fit_the_schema(n: Node) -> None:
     assert "personal.untagged" in plan(n, topic("fit.b", personal={"mode": "label", "tags": ["PII"]}))
 
 
+def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
+    def warnings(*fields: str, **more: Any) -> dict[str, str]:
+        found = plan(n, topic("warn.a", *fields, **more))
+        return {code: detail for code, detail in found.items() if code.startswith("personal.") and code != "personal.masks"}
+
+    row = {"type": "object", "properties": {"email": TEXT}}
+    unique = schema(rows={"type": "array", "uniqueItems": True, "items": row}, email=TEXT)
+    assert "/rows/*/email" in warnings("/rows/*/email", value=unique)["personal.withholds"]
+    assert not warnings("/rows", "/email", value=unique)
+
+    change = schema(before=row, after=row)
+    assert "/before/email" in warnings("/after/email", value=change)["personal.visible"]
+    assert "/payload/after" in warnings("/payload/before", value=schema(payload=change["schema"]))["personal.visible"]
+    assert not warnings("/after/email", "/before", "/after", value=change) and not warnings("/after/email", value=schema(after=row))
+
+    pii = {"confluent:tags": ["PII"]}
+    tagged, by_tag = schema(email=TEXT | pii), {"mode": "mask", "tags": ["PII"]}
+    assert not warnings(value=tagged, key=schema(), personal=by_tag)
+    assert "SECRET" in warnings(value=tagged, personal=by_tag | {"tags": ["PII", "SECRET"]})["personal.untagged"]
+    assert "key" in warnings(value=tagged, key=tagged, personal=by_tag)["personal.visible"]
+    assert "whole value" in warnings(value=tagged | {"schema": tagged["schema"] | pii}, personal=by_tag)["personal.visible"]
+
+    strict = schema(email={**TEXT, "minLength": 3})
+    strict["schema"]["required"] = ["email"]
+    apply(n, None, topic("warn.a", value=strict, personal=None))
+    assert "older version" in warnings(value=schema())["personal.withholds"]
+
+
+def test_the_plan_warns_of_records_that_readers_will_miss(n: Node) -> None:
+    def hook(**conditions: list[str]) -> Document:
+        return {"kind": "Webhook", "name": "miss", "team": "billing", "topic": "miss.a", "url": "http://127.0.0.1:9/", "filter": conditions}
+
+    masked = topic("miss.a", "/email", "header:user")
+    apply(n, None, topic("miss.a", personal=None, mode="shadow"), hook(where=["/email=a"]),
+          grant("miss", "team:billing", "miss.a", operations=["read"]),
+          {"kind": "Policy", "name": "miss", "prefix": "miss.", "webhooks": {"networks": ["127.0.0.1"]}})
+    assert "--sample" in plan(n, masked)["personal.withholds"]
+    assert "team:billing" in plan(n, masked)["personal.filter"]
+    assert "personal.filter" not in plan(n, topic("miss.a", "/phone"))
+    assert "personal.filter" not in plan(n, masked, grant("sees", "team:billing", "miss.a", personal=True))
+    apply(n, None, masked)
+    assert "personal.filter" in plan(n, hook(header=["User=a"]))
+    assert "personal.filter" not in plan(n, hook(header=["users"], where=["/id=1"]))
+
+
 def test_the_plan_names_readers_without_clearance(n: Node) -> None:
     apply(n, None, grant("reads", "bob", "named.a", operations=["read"], issuer_groups=["analysts"]))
     readers = plan(n, topic("named.a"))["personal.masks"]
