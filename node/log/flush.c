@@ -284,6 +284,10 @@ static void pack_batch(struct store *s, const struct log_entry *e, struct buf *b
 static void pack_small(struct store *s, struct log_entry *e)
 {
     struct plog *p = e->plog;
+    /* A first batch that begins below the log start begins a generation, too. */
+    if ((e->kind == LOG_BATCH || e->kind == LOG_STORED) && e->generation > p->generation_packed) {
+        p->generation_packed = e->generation;
+    }
     switch (e->kind) {
     case LOG_STORED:
         s->stats.stored_bytes += e->size_bytes;

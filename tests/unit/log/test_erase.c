@@ -345,6 +345,25 @@ static void test_a_tail_that_recovery_has_cut_stays_away(void **state)
     fx_free(&m.fx);
 }
 
+/* As a new follower's does. Repairs and compaction have the same precondition. */
+static void test_a_log_that_began_within_a_batch_is_rewritten(void **state)
+{
+    struct erased_store m;
+    struct buf *batch = fx_batch(RECORDS, VALUE_BYTES, TIME + START - 1, 1, 0);
+    (void)state;
+    store_make(&m, 7);
+    plog_reset(m.fx.s, m.p, START);
+    fx_drain(&m.fx);
+    wire_batch_set_base_offset(batch->data, START - 1);
+    assert_int_equal(store_append_replica(m.fx.s, m.p, batch, buf_bytes(batch), m.fx.now_ms, NULL),
+                     0);
+    fx_drain(&m.fx);
+    assert_int_equal(erase_all(&m), 0);
+    assert_int_equal(m.rewrites, 1);
+    buf_unref(batch);
+    fx_free(&m.fx);
+}
+
 static void test_a_store_without_replicas_is_wiped(void **state)
 {
     struct erased_store m;
@@ -411,6 +430,7 @@ int main(void)
         cmocka_unit_test(test_a_crash_at_any_call),
         cmocka_unit_test(test_lowered_progress_survives_a_crash),
         cmocka_unit_test(test_a_tail_that_recovery_has_cut_stays_away),
+        cmocka_unit_test(test_a_log_that_began_within_a_batch_is_rewritten),
         cmocka_unit_test(test_a_store_without_replicas_is_wiped),
         cmocka_unit_test(test_obstacles_are_reported),
         cmocka_unit_test(test_damage_delays_only_its_segment),
