@@ -2,6 +2,7 @@
 #include "harness/erasing.h"
 #include "harness/workload.h"
 
+#include "base/minmax.h"
 #include "broker/partitions/stable.h"
 
 #include <stdio.h>
@@ -93,6 +94,19 @@ static void check_delivered(struct erasing_walk *w, const struct wire_batch *b, 
                           erasing_topic_name(w->place), (long long)offset);
 }
 
+/* 112, also for the tier. Only erasures remove records from the plain topic's batches. */
+static void check_complete(struct cluster *c, const struct wire_batch *b, int64_t from)
+{
+    int32_t needed = 0;
+    for (int64_t at = max_i64(from, b->base_offset); at <= wire_batch_last_offset(b); at++) {
+        const struct erasing_fact *f = erasing_fact(ERASING_LOG, at, b->partition_leader_epoch);
+        needed += f && f->record >= 0 && !f->erased;
+    }
+    if (b->records_count < needed)
+        cluster_violation(c, "a consumer misses records of the batch at %lld",
+                          (long long)b->base_offset);
+}
+
 static void consumer_heard(struct cluster *c, struct line *l, void *answer)
 {
     struct erasing_reader *reader = (struct erasing_reader *)l;
@@ -106,13 +120,19 @@ static void consumer_heard(struct cluster *c, struct line *l, void *answer)
                              .arg = reader};
     struct slice rest = p && !p->error_code ? p->records : SLICE_NULL;
     struct wire_batch b;
-    while (!wire_batch_parse(rest, &b, NULL) && erasing_walk_batch(&w, b.base_offset, b.bytes))
+    while (!wire_batch_parse(rest, &b, NULL) && erasing_walk_batch(&w, b.base_offset, b.bytes)) {
+        if (reader->place == ERASING_LOG)
+            check_complete(c, &b, reader->offset);
         rest = slice_from(rest, b.bytes.n);
+    }
     if (p && p->error_code == WIRE_E_KAFKA_STORAGE_ERROR && !c->damage && !c->tiered)
         cluster_violation(c, "offset %lld cannot be read", (long long)reader->offset);
     if (w.next && w.next <= reader->offset)
         cluster_violation(c, "a consumer does not get past %lld", (long long)reader->offset);
-    reader->offset = w.next ? w.next : (int64_t)cluster_random(c, erasing->records_n / 2 + 1);
+    if (p && p->log_start_offset >= 0 && p->high_watermark >= p->log_start_offset && !w.next)
+        reader->offset = cluster_between(c, p->log_start_offset, p->high_watermark);
+    else
+        reader->offset = w.next ? w.next : (int64_t)cluster_random(c, erasing->records_n / 2 + 1);
     line_pause(c, l);
 }
 
@@ -124,6 +144,8 @@ static void consume(struct cluster *c, struct erasing_reader *reader)
     int node = erasing_find_leader(c, reader->place);
     const struct broker *b = node >= 0 ? c->node[node].broker : NULL;
     reader->known = b && b->view ? view_erasure_sequence(b->view) : 0;
+    req.min_bytes = 1;
+    req.max_wait_ms = c->tiered ? 100 : 0;
     p.fetch_offset = reader->offset;
     p.partition_max_bytes = (int32_t)cluster_random(c, 8000);
     t.topic = slice_str(erasing_topic_name(reader->place));

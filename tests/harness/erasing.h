@@ -89,7 +89,6 @@ struct erasing {
 
     /* The operator. */
     int64_t leave_us, ask_us;
-    struct line deleter;
     unsigned elections, moved, scans;
 };
 

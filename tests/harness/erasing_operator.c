@@ -11,11 +11,10 @@
 enum {
     ASK_US = 150000,
     LEAVE_MOST_US = 2000000,
-    DELETE_MOST_US = 1500000,
-    DELETE_KEEPS = 30,
+    CUT_ONE_IN = 10,
+    CUT_KEEPS = 30,
     MOVE_ONE_IN = 12,
     ELECT_ONE_IN = 2,
-    DELETE_VERSION = 2,
 };
 
 int erasing_find_leader(struct cluster *c, int place)
@@ -137,6 +136,13 @@ static struct request *search_person(struct cluster *c, enum request_kind kind, 
 
 /* ---- erasing ---- */
 
+static void ask_accepting_loss(struct cluster *c, struct request *r)
+{
+    r->accept = (struct name_list){arena_alloc(&r->arena, sizeof(struct slice)), 1};
+    r->accept.item[0] = SLICE_LIT("loses-records");
+    control_ask(c, &c->node[c->leader], r, ASK_UNHEARD);
+}
+
 static bool batch_is_about(const struct table_writer *w, int person)
 {
     for (int32_t i = 0; w->batch.n && i < w->n; i++)
@@ -164,11 +170,9 @@ static void request_erasure(struct cluster *c, int person)
         return;
     cluster_trace(c, "the operator erases person %d", person);
     erasing->person[person].elections = erasing->elections;
-    r->accept = (struct name_list){arena_alloc(&r->arena, sizeof(struct slice)), 1};
-    r->accept.item[0] = SLICE_LIT("loses-records");
     r->erasure.reference = slice_str(arena_printf(&r->arena, "%d", person));
     r->erasure.has_digest = true;
-    control_ask(c, &c->node[c->leader], r, ASK_UNHEARD);
+    ask_accepting_loss(c, r);
 }
 
 static void search_last(struct cluster *c, const struct view_erasure *e)
@@ -226,32 +230,20 @@ static void erase_persons(struct cluster *c)
 
 /* ---- other changes of the logs ---- */
 
-static void deleter_heard(struct cluster *c, struct line *l, void *answer)
-{
-    (void)answer;
-    l->at.wait_until_us = c->now_us + cluster_between(c, 0, DELETE_MOST_US);
-}
-
 /* To any offset, also one within a batch. */
-static void delete_records(struct cluster *c)
+static void cut_log(struct cluster *c)
 {
-    struct wire_delete_records_request req = wire_delete_records_request_default;
-    struct wire_delete_records_request_topic t = wire_delete_records_request_topic_default;
-    struct wire_delete_records_request_partition p = wire_delete_records_request_partition_default;
     int leader = erasing_find_leader(c, ERASING_LOG);
-    const struct partition *led =
+    const struct partition *p =
         leader < 0 ? NULL : erasing_partition(&c->node[leader], ERASING_LOG);
-    if (!led || led->high_watermark <= partition_start(led) + DELETE_KEEPS)
+    if (!p || p->high_watermark <= partition_start(p) + CUT_KEEPS)
         return;
-    p.offset = cluster_between(c, partition_start(led), led->high_watermark - DELETE_KEEPS);
-    t.name = slice_str(erasing_topic_name(ERASING_LOG));
-    t.partitions = &p;
-    t.partitions_n = 1;
-    req.topics = &t;
-    req.topics_n = 1;
-    req.timeout_ms = 2000;
-    erasing->deleter.heard = deleter_heard;
-    line_ask(c, &erasing->deleter, leader, WIRE_DELETE_RECORDS, DELETE_VERSION, &req);
+    struct request *r = request_new(REQUEST_CUT);
+    int64_t *offset = arena_alloc(&r->arena, sizeof *offset);
+    *offset = cluster_between(c, partition_start(p), p->high_watermark - CUT_KEEPS);
+    r->name = slice_str(erasing_topic_name(ERASING_LOG));
+    r->cut = (struct request_cut){offset, 1};
+    ask_accepting_loss(c, r);
 }
 
 static void elect_and_move(struct cluster *c)
@@ -270,12 +262,12 @@ static void elect_and_move(struct cluster *c)
 
 void erasing_operator_tick(struct cluster *c)
 {
-    if (!c->ending && line_is_free(c, &erasing->deleter))
-        delete_records(c);
     if (c->now_us < erasing->ask_us || c->leader < 0 || !c->node[c->leader].core ||
         !node_runs(c, &c->node[c->leader]))
         return;
     erasing->ask_us = c->now_us + ASK_US;
     erase_persons(c);
     elect_and_move(c);
+    if (!c->ending && cluster_random(c, c->tiered ? 4 * CUT_ONE_IN : CUT_ONE_IN) == 0)
+        cut_log(c);
 }
