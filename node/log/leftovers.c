@@ -25,19 +25,21 @@ struct listed_replica {
 struct leftovers {
     struct listed_replica *replica; /* owned */
     size_t replicas_n, replicas_cap;
+    struct map known; /* the IDs of all replicas */
 
     struct listed_file *file; /* owned */
     size_t files_n, files_cap;
-    struct bytes directories; /* the names in topics/ */
-    int sync_status;          /* of a segment */
-    int code;                 /* of the listing, or for what no metadata can explain */
+    int sync_status; /* of a segment */
+    int code;        /* of the listing, or for what no metadata can explain */
     struct err err;
 };
 
 struct leftovers *store_leftovers_begin(const struct store *s)
 {
     struct leftovers *l = MEM_NEW(struct leftovers);
+    map_init(&l->known, s->config.seed);
     for (const struct plog *p = s->first; p; p = p->next) {
+        map_put(&l->known, slice_of(&p->id, sizeof p->id), l);
         if (p->erased.applied > s->wipe.sequence || p->erased.finished > s->wipe.sequence) {
             MEM_ROOM(l->replica, l->replicas_n, l->replicas_cap, 16);
             l->replica[l->replicas_n++] = (struct listed_replica){p->id, !p->cuts_synced};
@@ -50,7 +52,7 @@ void leftovers_free(struct leftovers *l)
 {
     mem_free(l->replica);
     mem_free(l->file);
-    bytes_free(&l->directories);
+    map_free(&l->known);
     mem_free(l);
 }
 
@@ -114,6 +116,24 @@ static int list_replica(struct leftovers *l, struct disk *disk, const struct lis
     return e;
 }
 
+/* The directory of a deleted replica can remain, for example with an index that was written late.
+ */
+static int list_deleted(struct leftovers *l, struct disk *disk)
+{
+    struct bytes names = {0};
+    size_t at = 0;
+    int e = log_list(disk, "topics", &names, &l->err);
+    for (const char *name; !e && (name = name_next(&names, &at));) {
+        struct listed_replica r = {0};
+        if (log_path_parse_dir(name, &r.id) && !map_get(&l->known, slice_of(&r.id, sizeof r.id))) {
+            e = list_replica(l, disk, &r);
+        }
+    }
+    bytes_free(&names);
+    int status = e ? 0 : disk->sync_dir(disk, "topics"); /* last: one may just have gone */
+    return status ? log_disk_error(&l->err, "sync", "topics", status) : e;
+}
+
 static int list_removed(struct leftovers *l, struct disk *disk)
 {
     struct bytes names = {0};
@@ -154,7 +174,7 @@ void leftovers_list(struct leftovers *l, struct disk *disk)
     for (size_t i = 0; !e && i < l->replicas_n; i++) {
         e = list_replica(l, disk, &l->replica[i]);
     }
-    e = e ? e : list_and_sync(disk, "topics", &l->directories, &l->err);
+    e = e ? e : list_deleted(l, disk);
     e = e ? e : list_removed(l, disk); /* last, because files move there */
     l->code = e ? e : list_recoveries(l, disk);
 }
@@ -183,19 +203,12 @@ static int check_file(struct store *s, const struct listed_file *f, struct disk_
 int store_leftovers_check(struct store *s, const struct leftovers *l, struct disk_ops *ops,
                           struct err *err)
 {
-    size_t at = 0;
     if (l->sync_status) { /* a checkpoint's sync might not report it again */
         log_store_fail(s, "sync of a segment", l->sync_status);
     }
     int e = l->code ? err_set(err, l->code, "%s", l->err.msg) : 0;
     for (size_t i = 0; !e && i < l->files_n; i++) {
         e = check_file(s, &l->file[i], ops, err);
-    }
-    for (const char *name; !e && (name = name_next(&l->directories, &at));) {
-        struct plog_id id;
-        if (log_path_parse_dir(name, &id) && !store_find(s, &id)) {
-            e = stray(err, "topics", name);
-        }
     }
     for (size_t i = 0; !e && i < l->replicas_n; i++) {
         struct plog *p = store_find(s, &l->replica[i].id);

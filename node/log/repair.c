@@ -255,6 +255,11 @@ int store_repair_stepped(struct store *s, struct repair *r, struct disk_ops *ops
 {
     struct plog *p = plog_unchanged(s, r);
     if (r->phase == REPAIR_OVER) {
+        if (!log_plog_by_no(s, r->plog_no) && !store_find(s, &r->id)) {
+            char dir[DISK_PATH_MAX]; /* the new file may have blocked its removal */
+            log_path_dir(&r->id, dir);
+            disk_ops_add(ops, DISK_FILES, DISK_REMOVE, dir);
+        }
         return err_set(err, r->err.code, "%s", r->err.msg);
     }
     if (!p || r->code) {

@@ -373,7 +373,9 @@ static void test_a_store_without_replicas_is_wiped(void **state)
     store_wipe_begin(m.fx.s);
     assert_int_equal(check_leftovers(&m), ERR_UNAVAILABLE); /* its directory is still there */
     assert_false(store_is_wiping(m.fx.s));
-    assert_int_equal(check_leftovers(&m), 0);
+    struct disk *d = sim_disk_disk(m.fx.sd);
+    assert_int_equal(d->make_dir(d, "topics/00000000000000000000000000000001-0"), 0);
+    assert_int_equal(check_leftovers(&m), 0); /* an empty one does not count */
     sim_disk_power_cut_all(m.fx.sd);
     assert_int_equal(copies_in(&m, "journal") + copies_in(&m, "topics"), 0);
     store_reopen(&m);
