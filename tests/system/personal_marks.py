@@ -4,6 +4,7 @@ import json
 import os
 import subprocess
 import sys
+import tempfile
 from collections.abc import Iterator
 from typing import Any
 
@@ -82,6 +83,10 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
 
     change = schema(before=row, after=row)
     assert "/before/email" in warnings("/after/email", value=change)["personal.visible"]
+    with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
+        print(json.dumps(topic("warn.a", "/after/email", value=change)), file=file, flush=True)
+        told = writ(n, "plan", "-f", file.name, check=False)
+    assert "warning: Topic warn.a: /after/email" in told.stdout + told.stderr, told
     assert "/payload/after" in warnings("/payload/before", value=schema(payload=change["schema"]))["personal.visible"]
     assert not warnings("/after/email", "/before", "/after", value=change) and not warnings("/after/email", value=schema(after=row))
 
