@@ -36,25 +36,29 @@ struct erase_pass {
 
 enum erased_share { ERASED_NONE, ERASED_SOME, ERASED_ALL };
 
-#define ERASED_REJECTIONS                                                                          \
-    "(SELECT id FROM rejection_key JOIN rejection USING(id) WHERE is_subject(key, topic)"          \
-    " UNION SELECT id FROM rejection"                                                              \
-    " WHERE is_subject(correlation_id, topic) OR is_subject(trace_id, topic))"
-#define ERASED_UNSTORED                                                                            \
-    "(SELECT batch, batch_index FROM unstored JOIN unstored_batch b ON b.id = batch"               \
-    " WHERE is_subject(key, topic) OR is_erased_copy(topic, partition, first_offset))"
 #define ERASED_ATTEMPTS "erased_share(topic_id, partition, first_offset, last_offset)"
 
 /* The reason of a batch can quote any of its records. A rejection has no offset, so after an
  * erasure by offsets no digest of a stored value may stay. An attempt can have several records. */
 static const char erase_sql[] =
+    "CREATE TEMP TABLE erased_rejection AS"
+    " SELECT id FROM rejection CROSS JOIN rejection_key USING(id) WHERE is_subject(key, topic)"
+    " UNION SELECT id FROM rejection NOT INDEXED"
+    " WHERE (correlation_id <> '' AND is_subject(correlation_id, topic))"
+    " OR (trace_id <> '' AND is_subject(trace_id, topic));"
+    "CREATE TEMP TABLE erased_record AS"
+    " SELECT batch, batch_index FROM unstored NOT INDEXED CROSS JOIN unstored_batch b ON b.id = "
+    "batch"
+    " WHERE is_subject(key, topic) OR is_erased_copy(topic, partition, first_offset);"
     "UPDATE unstored_batch SET detail = 'its reason was erased' WHERE NOT duplicates AND"
-    " (id IN (SELECT batch FROM " ERASED_UNSTORED ") OR (time_ms, topic) IN"
-    " (SELECT time_ms, topic FROM rejection WHERE id IN " ERASED_REJECTIONS "));"
-    "DELETE FROM unstored WHERE (batch, batch_index) IN " ERASED_UNSTORED ";"
-    "DELETE FROM unstored_batch WHERE id NOT IN (SELECT batch FROM unstored);"
-    "DELETE FROM rejection WHERE id IN " ERASED_REJECTIONS ";"
-    "DELETE FROM rejection_key WHERE id NOT IN (SELECT id FROM rejection);"
+    " (id IN (SELECT batch FROM erased_record) OR (time_ms, topic) IN"
+    " (SELECT time_ms, topic FROM rejection WHERE id IN erased_rejection));"
+    "DELETE FROM unstored WHERE (batch, batch_index) IN erased_record;"
+    "DELETE FROM unstored_batch WHERE id IN"
+    " (SELECT batch FROM erased_record EXCEPT SELECT batch FROM unstored);"
+    "DELETE FROM rejection WHERE id IN erased_rejection;"
+    "DELETE FROM rejection_key WHERE id IN erased_rejection;"
+    "DROP TABLE erased_rejection; DROP TABLE erased_record;"
     "UPDATE rejection SET digest = zeroblob(32) WHERE outcome <> 'refused'"
     " AND digest <> zeroblob(32) AND is_targeted(topic);"
     "DELETE FROM attempt WHERE " ERASED_ATTEMPTS " = 2;"
