@@ -1,6 +1,6 @@
 #include "broker/partitions/erase_confirm.h"
 #include "broker/catalogue_wait.h"
-#include "broker/partitions/tier/erase.h"
+#include "broker/partitions/tier/call.h"
 
 enum { CONFIRM_AGAIN_MS = 100 };
 

@@ -112,6 +112,18 @@ void tier_call_returned(struct broker *b, struct tier_op *op)
     tier_op_free(op);
 }
 
+bool tier_has_stray_uploads(const struct broker *b)
+{
+    const struct tiering *all = b->partitions.tiering;
+    for (const struct tier_leader *l = TAILQ_FIRST(&all->leaders); l; l = TAILQ_NEXT(l, link)) {
+        const struct partition_erasures *erasures =
+            view_erased(l->partition->topic->view, l->partition->index);
+        if (erasures && erasures->sequence > l->erase.seen && l->uploads_n > 0)
+            return true;
+    }
+    return all->cancelled_puts_n > 0 || b->now_ms < all->late_puts_until_ms;
+}
+
 struct tier_op *tier_put_request(const char *name, struct buf *body)
 {
     struct tier_op *op = tier_op_new(TIER_OP_PUT, name);

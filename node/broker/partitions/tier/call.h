@@ -15,6 +15,10 @@ static inline bool tier_call_is_pending(const struct tier_call *call)
     return call->request != NULL;
 }
 
+/* May an upload that this node has given up, or has not checked for erased records, still arrive in
+ * the store? */
+bool tier_has_stray_uploads(const struct broker *b);
+
 struct tier_op *tier_put_request(const char *name, struct buf *body); /* takes a new reference */
 
 void tier_listing_begin(struct broker *b, struct tier_listing *l, const char *prefix);

@@ -70,18 +70,6 @@ static void pass_look(struct broker *b, struct tier_leader *l,
 
 /* ---- deleting what is left ---- */
 
-bool tier_has_stray_uploads(const struct broker *b)
-{
-    const struct tiering *all = b->partitions.tiering;
-    for (const struct tier_leader *l = TAILQ_FIRST(&all->leaders); l; l = TAILQ_NEXT(l, link)) {
-        const struct partition_erasures *erasures =
-            view_erased(l->partition->topic->view, l->partition->index);
-        if (erasures && erasures->sequence > l->erase.seen && l->uploads_n > 0)
-            return true;
-    }
-    return all->cancelled_puts_n > 0 || b->now_ms < all->late_puts_until_ms;
-}
-
 /* Can no object with an erased record arrive in the store any more? Any node may have led the
  * partition, and confirms its logs only when it has no stray uploads. */
 static bool uploads_have_ended(const struct broker *b, const struct tier_leader *l)

@@ -9,9 +9,6 @@
 void tier_erase_look(struct broker *b, struct tier_leader *l);
 /* Forgets the pass and the replacements that wait. */
 void tier_erase_reset(struct broker *b, struct tier_leader *l);
-/* May an upload that this node has given up, or has not checked for erased records, still arrive in
- * the store? */
-bool tier_has_stray_uploads(const struct broker *b);
 /* The sequence up to which this node can confirm ERASURE_TIER. */
 int64_t tier_erase_progress(struct broker *b);
 
