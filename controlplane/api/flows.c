@@ -123,7 +123,7 @@ static struct flows_coverage coverage_of(struct api_ctx *x, const struct api_flo
     struct flows_coverage c = {part, n, max_i64(summary.since_ms, max_i64(oldest_ms, lost_ms)),
                                summary.evicted, NULL};
     c.since_ms = max_i64(c.since_ms, view_other_site_until_ms(x->view, all->now_ms));
-    if (x->view->site.status.role >= SITE_STANDBY)
+    if (!site_role_leads(x->view->site.status.role))
         c.doubt = "this site is not the primary";
     if (!view_allows(x->view, FEATURE_LOST_HISTORY))
         c.doubt = "not all nodes are upgraded";

@@ -24,7 +24,7 @@ bool site_knows_groups(struct api_ctx *x)
     if (!x->view || site_originates(&x->view->site))
         return true;
     enum site_role role = x->view->site.status.role;
-    if (role == SITE_STANDBY || role == SITE_DEPOSED)
+    if (site_role_has_other_primary(role))
         api_problem(x, 409, "site.standby",
                     "groups and queues are unknown here, because they are served only by the "
                     "primary site");

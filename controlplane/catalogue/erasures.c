@@ -182,7 +182,7 @@ bool erasure_needs_standby(const struct view *v)
     bool has_token = false;
     for (size_t i = 0; i < v->tokens_n; i++)
         has_token |= v->token[i].bounds.role == ACCESS_ROLE_STANDBY;
-    return v->site.status.role < SITE_STANDBY && (has_token || view_site_link(v));
+    return site_role_leads(v->site.status.role) && (has_token || view_site_link(v));
 }
 
 int64_t view_erasure_nodes_confirmed(const struct view *v)

@@ -47,7 +47,7 @@ void catalogue_evidence(struct catalogue *c, struct slice topic, struct slice ki
         put_key(c, &w, &key);
     else
         json_put_null(&w);
-    if (cat_view(c)->site.status.role >= SITE_STANDBY)
+    if (!site_role_leads(cat_view(c)->site.status.role))
         json_member_bool(&w, "standby", true);
     rule_history_write(c, topic, &w);
     arena_reset(&c->scratch);

@@ -12,7 +12,7 @@ struct lost_history view_lost_history(const struct view *v)
 
 int64_t view_other_site_until_ms(const struct view *v, int64_t now_ms)
 {
-    if (v->site.status.role >= SITE_STANDBY)
+    if (!site_role_leads(v->site.status.role))
         return now_ms;
     return v->site.status.term > 0 ? v->site.changed_ms : 0;
 }

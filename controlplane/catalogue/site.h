@@ -38,6 +38,18 @@ struct view_site {
     uint64_t copied_from, copied_lineage;
 };
 
+/* The primary, also during a switchover. */
+static inline bool site_role_leads(enum site_role role)
+{
+    return role < SITE_STANDBY;
+}
+
+/* Unlike !site_role_leads, this is false during a failover. */
+static inline bool site_role_has_other_primary(enum site_role role)
+{
+    return role == SITE_STANDBY || role == SITE_DEPOSED;
+}
+
 /* May clients write, join groups, commit offsets and change what a standby copies? */
 static inline bool site_accepts_writes(const struct view_site *s)
 {

@@ -157,7 +157,7 @@ bool catalogue_export_page(struct catalogue *c, struct slice cursor, size_t page
     struct site_page page = {.level = v->level,
                              .cluster_id = v->cluster_id,
                              .term = v->site.status.term,
-                             .is_from_primary = v->site.status.role < SITE_STANDBY};
+                             .is_from_primary = site_role_leads(v->site.status.role)};
     if (!site_cursor_read(cursor, &page.next))
         return false;
     map_init(&x.kept, 0);

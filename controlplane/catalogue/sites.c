@@ -50,7 +50,7 @@ const char *view_site_rejection(const struct view *v, struct arena *a)
     struct slice other = d ? d->document->link.source.servers.item[0] : SLICE_LIT("the other site");
     if (role == SITE_TAKING_OVER)
         return "this site is about to become the primary: try again";
-    if (role < SITE_STANDBY)
+    if (site_role_leads(role))
         return arena_printf(a, "a switchover to %.*s is in progress: try again, at the new primary",
                             SLICE_FMT(other));
     return arena_printf(a, "this site is %s and accepts no changes: the primary is %.*s",

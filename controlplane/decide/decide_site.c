@@ -79,7 +79,7 @@ static void switch_over(struct plan *p)
 static void fail_over(struct plan *p)
 {
     const struct site_status *s = &p->v->site.status;
-    if (s->role < SITE_STANDBY) {
+    if (site_role_leads(s->role)) {
         reject(p, "site.role", "a failover is run at the site that is to become the primary");
         return;
     }

@@ -156,7 +156,7 @@ void plan_link_delete(struct plan *p, int index, struct slice name)
     enum site_role role = p->v->site.status.role;
     bool is_from_kafka = !site || !slice_eq(site->name, name);
     forget(p, META_KEY_LINK_SECRET, name);
-    if (is_from_kafka && (role == SITE_STANDBY || role == SITE_DEPOSED))
+    if (is_from_kafka && site_role_has_other_primary(role))
         return; /* its topics are the primary's */
     if (is_from_kafka)
         (void)release_topics(p, index, name, NULL);

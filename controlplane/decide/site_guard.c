@@ -47,8 +47,8 @@ void site_guard(struct plan *p)
         return;
     document_errors_free(&p->out->violations);
     outcome_set(p->out, ERR_CONFLICT,
-                role == SITE_STANDBY || role == SITE_DEPOSED ? "site.standby" : "site.switching",
-                "%s", view_site_rejection(p->v, &p->arena));
+                site_role_has_other_primary(role) ? "site.standby" : "site.switching", "%s",
+                view_site_rejection(p->v, &p->arena));
 }
 
 /* A salvage invents rows for the logs that it finds, so the next copy must be a full one. */

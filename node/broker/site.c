@@ -40,11 +40,6 @@ void broker_site_step(struct broker *b)
         broker_site_hold(b, SITE_HOLD_MS);
 }
 
-static bool has_other_primary(const struct view_site *s)
-{
-    return s->status.role == SITE_STANDBY || s->status.role == SITE_DEPOSED;
-}
-
 static void deposed(struct broker *b, struct request_row *row, uint32_t part,
                     const struct result *r)
 {
@@ -58,7 +53,7 @@ void broker_site_hear_term(struct broker *b, int64_t term)
 {
     const struct view_site *s = &b->view->site;
     term = min_i64(term, s->status.term + TERM_STEP_MAX);
-    if (term <= s->status.term || term > INT32_MAX || has_other_primary(s))
+    if (term <= s->status.term || term > INT32_MAX || site_role_has_other_primary(s->status.role))
         return;
     struct request *r = request_new(REQUEST_SITE);
     r->site = (struct request_site){
@@ -80,12 +75,13 @@ void broker_site_view_moved(struct broker *b, const struct view_site *before)
 {
     const struct view_site *s = &b->view->site;
     if (!before)
-        b->site.holds_writes = !has_other_primary(s) && can_ask_partner(b);
+        b->site.holds_writes = !site_role_has_other_primary(s->status.role) && can_ask_partner(b);
     if (!before || before->status.role == s->status.role)
         return;
     log_event(s->status.role == SITE_DEPOSED ? LOG_WARN : LOG_INFO, "site", "the role has changed",
               LOG_T("role", site_role_name(s->status.role)), LOG_I("term", s->status.term));
-    if (has_other_primary(s) && !has_other_primary(before)) {
+    if (site_role_has_other_primary(s->status.role) &&
+        !site_role_has_other_primary(before->status.role)) {
         broker_site_hold(b, 0);
         misdirected_close_all(b);
     }

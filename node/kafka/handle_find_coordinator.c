@@ -81,7 +81,7 @@ static struct found find_one(struct broker *b, const struct request_row *row,
     if (refused)
         return (struct found){.error = refused, .message = ACCESS_REFUSED, .node = nowhere};
     /* Applications retry until they reach the primary, but a command stays at its site. */
-    if (row->conn && row->conn->by_api && b->view->site.status.role >= SITE_STANDBY)
+    if (row->conn && row->conn->by_api && !site_role_leads(b->view->site.status.role))
         return (struct found){WIRE_E_POLICY_VIOLATION,
                               "groups and transactions are served only by the primary site",
                               nowhere};

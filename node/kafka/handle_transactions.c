@@ -152,7 +152,7 @@ static void list_transactions_begin(struct broker *b, struct request_row *row)
 {
     struct listing l = {.b = b, .row = row, .resp = wire_list_transactions_response_default};
     list_filters(&l);
-    if (row->conn && row->conn->by_api && b->view->site.status.role >= SITE_STANDBY)
+    if (row->conn && row->conn->by_api && !site_role_leads(b->view->site.status.role))
         l.resp.error_code = WIRE_E_POLICY_VIOLATION; /* as in FindCoordinator */
     else if (!site_originates(&b->view->site))
         l.resp.error_code = WIRE_E_COORDINATOR_NOT_AVAILABLE;

@@ -11,8 +11,8 @@ struct site_poll {
 bool site_pairing_problem(const struct view *v, struct slice cluster_id,
                           const struct wire_site_response *other, struct mirror_problem *out)
 {
-    bool is_primary = v->site.status.role < SITE_STANDBY;
-    bool other_is_primary = other->role < SITE_STANDBY;
+    bool is_primary = site_role_leads(v->site.status.role);
+    bool other_is_primary = site_role_leads(other->role);
     out->code = NULL;
     if (slice_eq(cluster_id, v->cluster_id))
         mirror_problem_set(out, "link.self", "the link's servers belong to this cluster");
@@ -122,7 +122,7 @@ static void ask_role(void *arg)
     if (run->state.cluster_id.n > 0) {
         body->after_version = (int64_t)run->partner.state.catalogue_version;
         body->max_wait_ms = j->last_notes.by_topic.n > 0 ? 0 : SITE_POLL_MS;
-        body->primary_term = own->role == SITE_STANDBY || own->role == SITE_DEPOSED ? 0 : own->term;
+        body->primary_term = site_role_has_other_primary(own->role) ? 0 : own->term;
     } else if (view_link_node(j->view, run->name) == gateway_node_id(run->gateway)) {
         p->metadata =
             task_ask_source(&j->task, SOURCE_ANY_BROKER, WIRE_METADATA, run_metadata(&j->task, 0));

@@ -297,7 +297,7 @@ static void step(void *arg)
     s->site_version = site->version;
     if (site->status.role == SITE_PRIMARY)
         step_primary(s);
-    else if (site->status.role < SITE_STANDBY)
+    else if (site_role_leads(site->status.role))
         step_switchover(s);
     else if (site->status.role == SITE_STANDBY)
         step_standby(s);

@@ -36,7 +36,7 @@ static void visit_aborted(void *arg, int64_t producer_id, int64_t first_offset, 
 
 void cuts_each(const struct broker *b, const struct partition *p, cut_visit *visit, void *arg)
 {
-    bool is_primary = b->view->site.status.role < SITE_STANDBY;
+    bool is_primary = site_role_leads(b->view->site.status.role);
     struct search s = {p, is_primary ? partition_failover(p) : NULL, visit, arg};
     if (!p->outcomes || (is_primary && !s.failover))
         return;

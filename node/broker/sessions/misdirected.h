@@ -8,7 +8,7 @@
 /* c may be NULL. */
 static inline bool conn_is_off_primary(const struct broker *b, const struct conn *c)
 {
-    return b->view->site.status.role >= SITE_STANDBY && c && conn_is_application(c) &&
+    return !site_role_leads(b->view->site.status.role) && c && conn_is_application(c) &&
            !c->by_gateway;
 }
 

@@ -119,8 +119,8 @@ static void handle(struct exchange_state *r)
     if (!suits_site(&r->x)) {
         exchange_add_field(&r->x, "Connection", "close"); /* the client resolves the name again */
         exchange_problem(&r->x, 503,
-                         g->view->site.status.role < SITE_STANDBY ? "site.switching"
-                                                                  : "site.standby",
+                         !site_role_has_other_primary(g->view->site.status.role) ? "site.switching"
+                                                                                 : "site.standby",
                          "%s", view_site_rejection(g->view, &r->x.arena));
         return;
     }
