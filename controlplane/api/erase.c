@@ -182,6 +182,24 @@ static const struct view_topic *topic_to_erase(struct api_ctx *x, struct slice n
     return NULL;
 }
 
+/* Covering the quarantine removes the bytes of redriven records, which lie below its start. Returns
+ * whether the topic has a retry or dead-letter topic. */
+static bool add_derived_places(const struct view *v, const struct view_topic *t,
+                               struct record_search *s)
+{
+    bool has_ladder = false;
+    for (size_t i = 0; i < v->topics_all_n; i++) {
+        const struct view_topic *other = view_topic_at(v, i);
+        if ((!view_is_ladder(other) && !view_is_quarantine(other)) ||
+            view_contract_origin(v, other) != t)
+            continue;
+        has_ladder |= view_is_ladder(other);
+        for (int32_t k = 0; k < other->partitions_n; k++)
+            (void)record_search_add_place(s, 0, &other->id, k);
+    }
+    return has_ladder;
+}
+
 static bool take_places_by_offsets(struct api_ctx *x, const struct search_request *r,
                                    struct erase_call *c)
 {
@@ -206,14 +224,8 @@ static bool take_places_by_offsets(struct api_ctx *x, const struct search_reques
         if (!take_offset_range(&rest, &range))
             return reject_value(x, "offsets must be a list such as 17,40-42");
     search_ranges_sort(&p->asked);
-    for (size_t i = 0; i < x->view->topics_all_n; i++) {
-        const struct view_topic *other = view_topic_at(x->view, i);
-        bool has_copies = view_is_ladder(other) && view_contract_origin(x->view, other) == t;
-        for (int32_t k = 0; has_copies && k < other->partitions_n; k++)
-            (void)record_search_add_place(&c->search, 0, &other->id, k);
-    }
-    c->search.place[0].wants =
-        SEARCH_OFFSETS | SEARCH_KEYS | (c->search.places_n > 1 ? SEARCH_CONTENTS : 0);
+    bool has_ladder = add_derived_places(x->view, t, &c->search);
+    c->search.place[0].wants = SEARCH_OFFSETS | SEARCH_KEYS | (has_ladder ? SEARCH_CONTENTS : 0);
     return true;
 }
 

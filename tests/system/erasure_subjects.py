@@ -168,6 +168,15 @@ def test_a_topic_without_a_subject_is_named(n: TierNode) -> None:
     assert "shop.anonymous" in reach["no-subject"] and "shop.searchable" not in reach["no-subject"], reach
 
 
+def test_a_redriven_record_leaves_its_quarantine(n: TierNode) -> None:
+    n.make_topic("shop.redriven", value=OBJECT, mode="quarantine")
+    write(n, "shop.redriven", {"total": -1, "mail": "was@quarantined"}, b"not JSON")
+    n.make_topic("shop.redriven", value={"format": "json", "schema": {"type": "object"}}, mode="quarantine")
+    n.command("redrive", "shop.redriven")
+    n.command("erase", "shop.redriven", "--partition", "0", "--offsets", str(offsets(n, "shop.redriven")[0]), *LOSES)
+    assert not files_with("was@quarantined", n.data) and len(offsets(n, "shop.redriven.quarantine")) == 1
+
+
 def test_earlier_records_of_a_compacted_key(n: TierNode) -> None:
     n.make_topic("shop.keyed", value=OBJECT, retention={"cleanup": "compact"}, **PERSONAL)
     write(n, "shop.keyed", ("a", {}, {}), ("b", {"id": "other"}, {}), ("k", {"id": "other"}, {}), ("a", {"id": "c-1"}, {}),
