@@ -46,7 +46,7 @@ static bool has_gap(const struct view_erasure *erasure, struct slice topic)
 
 /* Adds what the erasure says about the source, and returns the offset below which its subject's
  * records are erased. A restored topic has an entry for each of its IDs. */
-static int64_t take_erasure(struct erased *e, const struct view_erasure *erasure)
+static int64_t take_erasure(struct erased *e, const struct view_erasure *erasure, bool is_completed)
 {
     const struct erased_source *s = &e->source;
     const struct erasure_topic *own = erasure_topic_by_id(erasure, &s->saved_id);
@@ -73,6 +73,8 @@ static int64_t take_erasure(struct erased *e, const struct view_erasure *erasure
     e->is_covered |= is_covered;
     if (!erasure->has_digest || (!is_listed && !erasure->all_topics))
         return 0;
+    if (is_completed) /* a history may have been replaced, or a topic deleted, much later */
+        return end;
     if ((s->saved_ms > 0 && s->saved_ms <= erasure->created_ms) ||
         (is_listed ? s->is_replaced : s->is_deleted && saved.created_ms <= erasure->created_ms))
         end = INT64_MAX;
@@ -105,7 +107,7 @@ bool erased_select(struct erased *e, const struct erased_source *source)
     map_free(&e->last_by_key);
     map_init(&e->last_by_key, (uint64_t)(uintptr_t)e);
     for (size_t i = 0; i < e->erasures_n; i++) {
-        e->subject_end[i] = take_erasure(e, e->erasure[i]);
+        e->subject_end[i] = take_erasure(e, e->erasure[i], e->is_completed[i]);
         has_ends |= e->subject_end[i] > 0;
     }
     e->reach = mem_realloc(e->reach, (e->range_n + 1) * sizeof *e->reach);

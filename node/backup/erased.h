@@ -25,6 +25,7 @@ struct erased_source {
 /* Zero it, and set the first group of fields, which are borrowed. */
 struct erased {
     const struct view_erasure *const *erasure;
+    const bool *is_completed; /* for each: it was applied earlier, so only its own ends count */
     size_t erasures_n;
     const struct view *view; /* the backup's catalogue */
 

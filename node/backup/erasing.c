@@ -13,6 +13,7 @@ void erasing_free(struct erasing *e)
     erased_free(&e->erased);
     erasure_list_free(e->list);
     mem_free((void *)e->chosen);
+    mem_free(e->is_completed);
     bytes_free(&e->scratch);
     *e = (struct erasing){0};
 }
@@ -117,13 +118,16 @@ size_t erasing_choose(struct erasing *e, const struct manifest *m, bool all)
     struct map completed = completed_keys(m);
     size_t n = 0;
     e->chosen = (const struct view_erasure **)mem_zalloc(erasing_known(e) + 1, sizeof(void *));
+    e->is_completed = mem_zalloc(erasing_known(e) + 1, sizeof *e->is_completed);
     for (size_t i = 0; i < erasing_known(e); i++) {
         const struct view_erasure *erasure = erasure_list_at(e->list, i);
-        if (all || map_get(&completed, slice_str(key_text(erasure, &e->scratch))) == NULL)
+        e->is_completed[n] = map_get(&completed, slice_str(key_text(erasure, &e->scratch))) != NULL;
+        if (all || !e->is_completed[n])
             e->chosen[n++] = erasure;
     }
     map_free(&completed);
     e->erased.erasure = e->chosen;
+    e->erased.is_completed = e->is_completed;
     return e->erased.erasures_n = n;
 }
 
@@ -187,15 +191,14 @@ int erasing_select(struct erasing *e, struct place *place, const struct manifest
     return *erases && e->erased.needs_all_keys ? note_keys(e, place, p, err) : 0;
 }
 
-/* Adds the selected partition to each erasure whose subject it may have beyond the known end. */
+/* Adds the selected partition to each erasure that may concern it but does not list it. */
 static void add_unsearched(const struct erased *e, int64_t saved_end, struct erasure_list *out)
 {
     const struct erased_source *s = &e->source;
     for (size_t i = 0; i < e->erasures_n; i++) {
         const struct erasure_topic *own = erasure_topic_by_id(e->erasure[i], &s->saved_id);
-        const struct erasure_partition *known =
-            own ? erasure_partition_of(own, s->partition) : NULL;
-        if (e->subject_end[i] != INT64_MAX || (known != NULL && known->end >= saved_end))
+        if (e->subject_end[i] != INT64_MAX ||
+            (own != NULL && erasure_partition_of(own, s->partition) != NULL))
             continue;
         struct erasure_partition partition = {.partition = s->partition, .end = saved_end};
         struct erasure_topic topic = {.id = s->saved_id,

@@ -13,6 +13,7 @@
 struct erasing {
     struct erasure_list *list;
     const struct view_erasure **chosen;
+    bool *is_completed;
     struct erased erased;
     int64_t saved_ms; /* see erased_source */
     struct bytes scratch;

@@ -158,8 +158,9 @@ int save_only_erase(struct save *s, const char *where)
     int rc = save_open(s, &err);
     if (rc == 0 && s->m.id == NULL)
         return cli_fail(CLI_REFUSED, "%s holds no finished backup", where);
-    erasing_note_saved(&s->erasing, &s->m);
-    size_t n = erasing_choose(&s->erasing, &s->m, rc == 0 && !manifest_is_surplus(&s->m));
+    if (rc == 0)
+        erasing_note_saved(&s->erasing, &s->m);
+    size_t n = erasing_choose(&s->erasing, &s->m, true);
     if (rc == 0 && n > 0)
         rc = save_claim(s, NULL, NULL, &err);
     if (rc == 0 && n > 0)

@@ -130,6 +130,21 @@ def test_an_older_backup_brings_nothing_back():
         assert writ("backup", place / "old", "--erasures", place / "old/manifest.json", check=False).returncode == 1
 
 
+def test_a_repair_spares_later_records():
+    with Place() as place, LinkNode(*ON) as n:
+        make(n, "shop.people", **SUBJECT)
+        make(n, "shop.later")
+        erase_ada(n)
+        backup(n, place / "b")
+        make(n, "shop.later", **SUBJECT)
+        send(n, "shop.later", "ada")
+        backup(n, place / "b")
+        n.command("delete", "topic", "shop.later", *ACCEPT)
+        backup(n, place / "b", "--repair")
+        writ("backup", place / "b", "--erasures", place / "b/erasures.json")
+        assert files_with(MARKER, place / "b")
+
+
 def test_a_damaged_file_is_named_until_it_is_repaired():
     with Place() as place, LinkNode(*ON) as n:
         make(n, "shop.people", **SUBJECT)
