@@ -267,12 +267,17 @@ static int claim_backup(struct save *s, const char **where, const char **foreign
 
 /* A run counts as complete only if a plain restore from the given location returns what it saved.
  * Until the operator has seen to that, the exit code and the alarm remind them. */
-static int finish(struct save *s, const char *where, const char *foreign)
+static int finish(struct save *s, const char *given, const char *where, const char *foreign)
 {
     size_t changed = kept_tell(&s->m, s->c);
     if (foreign != NULL ? !save_was_ever_complete(s) : changed == 0)
         note_complete(s); /* a cluster's first report starts the time for the alarm */
     int exit = tell_done(s, where);
+    if (foreign != NULL && erasing_known(&s->erasing) > 0)
+        (void)fprintf(stderr,
+                      "Warning: erased records stay in the old backup until you run writ backup %s "
+                      "--erasures %s/" ERASING_FILE ".\n",
+                      given, where);
     if (foreign != NULL)
         return cli_fail(CLI_REFUSED,
                         "%s: it stays as it is, and this run has saved to %s instead. Keep both, "
@@ -290,7 +295,7 @@ static int finish(struct save *s, const char *where, const char *foreign)
 static int save_run(struct save *s, const char *where)
 {
     struct err err = {0};
-    const char *foreign = NULL;
+    const char *given = where, *foreign = NULL;
     /* Read here for the permissions and the cluster's id, and again after the cut. */
     int exit = read_catalogue(s);
     if (exit == 0)
@@ -306,7 +311,8 @@ static int save_run(struct save *s, const char *where)
         exit = secrets_save(s->place, &s->m, s->c);
     if (exit == 0)
         exit = save_all(s);
-    return exit != 0 || s->only != NULL || s->surplus != NULL ? exit : finish(s, where, foreign);
+    return exit != 0 || s->only != NULL || s->surplus != NULL ? exit
+                                                              : finish(s, given, where, foreign);
 }
 
 static int save_begin(struct save *s, const char *where, bool writes)

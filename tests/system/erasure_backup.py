@@ -122,6 +122,7 @@ def test_an_older_backup_brings_nothing_back():
         with LinkNode(*ON) as new:
             restore(new, place / "new", "--erasures", listed)
             assert people(new, "shop.people") == [(2, "cy"), (4, "ada")]
+            assert "stay in the old backup" in backup(new, place / "marked", check=False).stderr
 
         before = writ("backup", place / "old", "--verify").stdout.split("as of")[1]
         assert "Applied 2 erasures" in writ("backup", place / "old", "--erasures", listed).stdout
