@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "catalogue/erasure_progress.h"
 #include "catalogue/erasure_report.h"
+#include "catalogue/skips.h"
 #include "catalogue/view_personal.h"
 #include "decide/decide_level.h"
 #include "decide/plan_waiting.h"
@@ -244,6 +245,23 @@ static bool is_valid_request(struct plan *p, const struct erasure_step *step)
     return true;
 }
 
+/* The cluster has nothing in a skipped range, so this needs no guard. But a backup may have the
+ * records, and searches a topic itself only if the erasure has a gap there. */
+static void add_skipped_gaps(struct plan *p, struct erasure_step *step)
+{
+    struct erasure_gap *gap = arena_zalloc(&p->arena, step->gaps_n + step->topics_n, sizeof *gap);
+    size_t n = 0;
+    for (; n < step->gaps_n; n++)
+        gap[n] = step->gap[n];
+    for (size_t i = 0; i < step->topics_n && n < ERASURE_STEP_GAPS_MAX; i++) {
+        const struct view_topic *t = view_topic_by_id(p->v, &step->topic[i].id);
+        if (!t->deleted && view_skips(t).n > 0)
+            gap[n++] = (struct erasure_gap){step->topic[i].name, -1, SLICE_LIT("skipped"), 0};
+    }
+    step->gap = gap;
+    step->gaps_n = n;
+}
+
 void decide_erase(struct plan *p)
 {
     const struct request_erasure *asked = &p->r->erasure;
@@ -271,6 +289,9 @@ void decide_erase(struct plan *p)
         check_topic(p, &step.topic[i]);
     p->about = NULL;
     check_guards(p, e);
+    if (e->has_digest)
+        add_skipped_gaps(p, &step);
+    erasure_take_steps(e, &step, 1);
     erasure_raise_id(p, e->id + 1);
     erasure_put_head(p, &head);
     (void)erasure_put_step(p, e->key, step);

@@ -146,6 +146,24 @@ def test_a_repair_spares_later_records():
         assert files_with(MARKER, place / "b")
 
 
+def test_long_a_range_that_the_cluster_has_skipped():
+    with Place() as place, LinkNode(*ON, "--set", "scrub-rate=0") as n:
+        make(n, "shop.people", **SUBJECT)
+        for who in "bob", "ada", "cy":
+            n.produce("shop.people", [json.dumps({"id": who, "mail": MARKER if who == "ada" else who})])
+        backup(n, place / "b")
+        node.wait(lambda: n.metric("writ_journal_used_bytes") == 0)
+        path = pathlib.Path(next(p for p in files_with(MARKER, n.data) if p.endswith(".log")))
+        with path.open("r+b") as f:
+            f.seek(path.read_bytes().index(MARKER.encode()))
+            f.write(b"X")
+        n.command("scrub", code=1)
+        n.command("topic", "skip", "shop.people", "0", "--offsets", "1-1", *ACCEPT)
+        erase_ada(n)
+        backup(n, place / "b", check=False)
+        assert files_with(MARKER, place / "b") == []
+
+
 def test_a_damaged_file_is_named_until_it_is_repaired():
     with Place() as place, LinkNode(*ON) as n:
         make(n, "shop.people", **SUBJECT)
