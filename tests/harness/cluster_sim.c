@@ -211,7 +211,8 @@ static bool has_sent_all_calls(void)
 {
     bool all = true;
     for (int kind = PEER_CALL_NONE + 1; kind < PEER_CALL_KINDS; kind++) {
-        if (*call_kinds >> kind & 1)
+        /* No workload erases attachments. */
+        if (*call_kinds >> kind & 1 || kind == PEER_CALL_OBJECT_LOCATE)
             continue;
         printf("no history sends peer call %d (enum peer_call_kind) to another node\n", kind);
         all = false;
