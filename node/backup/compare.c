@@ -64,7 +64,7 @@ int records_compare(struct kafka *k, struct place *place, const struct manifest_
 {
     int64_t start = now->offset[BOUND_START], end = now->offset[BOUND_END];
     struct bytes data = {0};
-    struct wire_batch ours;
+    struct wire_batch ours = {0};
     bool goes_on = true;
     int rc = 0;
     *out = LIKE_UNKNOWN;
