@@ -74,7 +74,10 @@ static const struct cli_command commands[] = {
      "found nothing. The report also lists the copies that are out of the cluster's reach. Without "
      "ID, it shows every erasure that is not done.\n\n"
      "  writ erase status 7 --wait\n"},
-    {"erase list", "", 0, 0, erasures_options, true, true, cli_erase_list, "list erasures", NULL},
+    {"erase list", "", 0, 0, erasures_options, true, true, cli_erase_list, "list erasures",
+     "It shows the reference, state and number of records of each erasure that the caller may "
+     "view.\n\n"
+     "  writ erase list --pending\n"},
     {"erase export", "", 0, 0, NULL, true, false, cli_erase_export,
      "print the list of erasures that a restore needs",
      "With this list, writ restore --erasures leaves erased records out of an older backup. It "
