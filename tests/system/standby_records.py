@@ -347,8 +347,11 @@ def test_three_nodes_lose_records_that_the_standby_keeps():
         a.produce("shop.t", ["new", "newer"])
         node.wait(lambda: (b.topic_status("shop.t")["problem"] or {})["code"] == "link.diverged", seen=b.link_status)
         b.await_values("shop.t", ["old", "lost"])
+        a.command("erase", "shop.t", "--partition", "0", "--offsets", "2", "--no-wait", "--accept", "loses-records")
+        node.wait(lambda: "records that the primary has lost" in b.log())  # no search has seen them, so it must not confirm
         b.resync()
-        b.await_values("shop.t", ["old", "new", "newer"])
+        b.await_values("shop.t", ["old", "new"])
+        node.wait(lambda: all(b.http("GET", "/v1/erasures/1")[1]["nodes"][0]["parts"].values()))
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/repair_state.h"
 #include "broker/partitions/stable.h"
+#include "broker/partitions/standby.h"
 
 #include "base/log.h"
 #include "base/minmax.h"
@@ -162,6 +163,8 @@ static const char *await_sync(const struct broker *b, const struct partition *p)
     if (!b->partitions.registered || !has_heard ||
         !view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id))
         return "the replica is not in sync";
+    if (standby_holds_copies(b) && standby_replaced_from(p) < plog_end_offset(log))
+        return "it has records that the primary has lost; run writ link resync";
     pass->end = pass->end < 0 ? plog_end_offset(log) : min_i64(pass->end, plog_end_offset(log));
     if (p->high_watermark < pass->end)
         return "its last records are not replicated yet";
