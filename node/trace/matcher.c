@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "catalogue/partition_history.h"
 #include "events/record_subject.h"
 #include "policy/index.h"
 #include "policy/quarantine.h"
@@ -28,6 +29,7 @@ struct term {
     struct search_ranges *origins;
     struct search_finding contents;
     struct map keys; /* key -> the highest offset that was found with it */
+    bool has_digest; /* it is in the matcher's `digests` */
     bool names;      /* the current record names its person */
 };
 
@@ -64,7 +66,9 @@ static void add_origins(struct matcher *m, struct term *t, int32_t partition,
 {
     for (size_t i = 0; i < n && partition < m->origin->partitions_n; i++)
         search_ranges_add(&t->origins[partition],
-                          (struct erased_range){.first = range[i].first, .last = range[i].last});
+                          (struct erased_range){.first = range[i].first,
+                                                .last = range[i].last,
+                                                .min_timestamp = range[i].min_timestamp});
 }
 
 static void hash_origins(struct matcher *m, struct search_ranges *origins, int32_t partition)
@@ -111,10 +115,13 @@ static void prepare_term(struct matcher *m, const struct record_search *s, size_
     m->reads_all |= (t->place->wants & SEARCH_OFFSETS) != 0;
     if ((t->place->wants & SEARCH_COPIES) && view_is_ladder(m->topic))
         prepare_copies(m, t, s);
-    if (!(t->place->wants & SEARCH_SUBJECT) || !q->has_digest || !items.n)
+    t->has_digest = q->has_digest && items.n && (t->origins || (t->place->wants & SEARCH_SUBJECT));
+    if (!t->has_digest)
         return;
     m->items = items;
     subject_set_add(&m->digests, q->salt, q->digest, i);
+    if (!(t->place->wants & SEARCH_SUBJECT))
+        return;
     add_hash(m, erasure_digest_index_hash(q->digest));
     if (t->place->wants & SEARCH_UNREADABLE)
         add_hash(m, RECORD_IDS_LACKING);
@@ -210,12 +217,47 @@ static int compare_contents(const void *left, const void *right)
     return (a > b) - (a < b);
 }
 
+/* The subject of a masked copy may be a replacement, so it proves nothing. */
+static bool is_of_another_person(const struct matcher *m, const struct term *t,
+                                 const struct candidate *c)
+{
+    const struct record_subjects *s = &m->subjects;
+    struct slice topic;
+    return t->has_digest && !t->names && s->n && s->certain_n == s->n &&
+           !wire_record_header_find(&c->record, HEADER_MASKED, &topic);
+}
+
+/* Unlike history_resume_since, this counts a restore, whose change has the epoch 0. */
+static bool is_reused_since(struct partition_history h, int64_t offset, int64_t time_ms)
+{
+    for (int32_t i = h.n - 1; i >= 0 && h.change[i].time_ms > time_ms; i--)
+        if (h.change[i].offset != HISTORY_OFFSET_PENDING && h.change[i].offset <= offset)
+            return true;
+    return false;
+}
+
+/* A copy is of an earlier record at that offset if it is older than both the change of history and
+ * the original. Either alone is not enough, because producers choose timestamps, and a queue's dead
+ * letter keeps that of its original. */
+static bool has_origin(const struct matcher *m, const struct term *t, struct copy_origin of,
+                       int64_t time_ms)
+{
+    if (of.partition >= m->origin->partitions_n ||
+        !search_ranges_overlap(&t->origins[of.partition], of.offset, of.offset))
+        return false;
+    if (!is_reused_since(view_history(m->origin, of.partition), of.offset, time_ms))
+        return true;
+    const struct erased_range *original = t->origins[of.partition].item;
+    while (original->last < of.offset)
+        original++;
+    return time_ms >= original->min_timestamp;
+}
+
 static bool is_copy(const struct matcher *m, const struct term *t, const struct candidate *c)
 {
     struct copy_origin of = copies_origin(m->topic, &c->record);
     if (of.offset >= 0)
-        return of.partition < m->origin->partitions_n &&
-               search_ranges_overlap(&t->origins[of.partition], of.offset, of.offset);
+        return has_origin(m, t, of, c->at.min_timestamp) && !is_of_another_person(m, t, c);
     uint64_t content = t->contents.contents_n ? copies_content(&c->record) : 0;
     return t->contents.contents_n && bsearch(&content, t->contents.content, t->contents.contents_n,
                                              sizeof content, compare_contents);
@@ -247,7 +289,7 @@ static bool is_wanted(const struct matcher *m, const struct term *t, const struc
     }
     if (p->wants & SEARCH_OFFSETS)
         return search_ranges_overlap(&p->asked, offset, offset);
-    if (t->names && offset >= p->from &&
+    if ((p->wants & SEARCH_SUBJECT) && t->names && offset >= p->from &&
         (offset < p->below || (t->erasure && is_late_copy(m, t, c))))
         return true;
     return t->origins && is_copy(m, t, c);

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from approvals import accept, admins, apply, pending, send, set_up, team
-from backup import Place, backup
+from backup import Place, backup, restore
 from kafka.record.default_records import DefaultRecordBatchBuilder
 from marker_search import files_with
 from raw_client import PRODUCE, Client, Transactions, produce_request
@@ -207,6 +207,24 @@ def test_offsets_and_their_copies(n: TierNode) -> None:
     assert "partitions 0 to 0" in n.command("erase", "shop.b", "--partition", "1", "--offsets", "1", *LOSES, code=1).stderr
     n.command("erase", "shop.b", "--subject", "x", *LOSES, code=2)
     assert len(offsets(n, "shop.b")) == 596
+
+
+def test_copies_of_an_offset_that_was_used_again(n: TierNode) -> None:
+    """A backup has dead letters of records that it lacks, so others get their offset after a restore."""
+    dead, masked = "shop.reused.dead.g", ("-H", "writ-masked=shop.reused", "-H", "writ-retry-reason=failed")
+    n.make_topic("shop.reused", value=OBJECT, retry=["100ms"], **PERSONAL)
+    hand_back(n, dead, {"id": "other"}, "shop.reused/0/0")
+    hand_back(n, dead, {}, "shop.reused/0/0")
+    with Place() as place, TierNode(None, "--governance", "on") as new:
+        backup(n, place / "b", "--topic", "shop.reused", "--topic", dead)
+        restore(new, place / "b")
+        write(new, "shop.reused", {"id": "c-6"})
+        hand_back(new, dead, {"id": "other"}, "shop.reused/0/0")
+        hand_back(new, dead, {}, "shop.reused/0/0")
+        new.produce(dead, ['{"id": "***"}'], *masked, "-H", "writ-retry-origin=shop.reused/0/0")
+        found = preview(new, "shop.reused", "--partition", "0", "--offsets", "0")
+        assert found == {"shop.reused/0": "0", f"{dead}/0": "2-4"}, found
+        assert erase(new, "c-6", "shop.reused")["records"] == 3 and offsets(new, dead) == [0, 1, 2]
 
 
 def test_undecodable_records_are_listed(n: TierNode) -> None:
