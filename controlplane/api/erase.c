@@ -111,6 +111,12 @@ static bool is_within_limit(struct api_ctx *x, const struct record_search *s)
     }
     if (s->query->has_digest || (!has_more && ranges <= ERASURE_STEP_RANGES_MAX))
         return true;
+    if (ranges < ERASURE_STEP_RANGES_MAX) {
+        api_problem(x, 409, "erasure.uncommitted",
+                    "a record is not replicated yet, or its transaction is open, so it is unknown "
+                    "whether it replaces the earlier records of its key: try again later");
+        return false;
+    }
     api_problem(x, 422, "erasure.too-large",
                 "the records form more than %d separate ranges of offsets: erase them in several "
                 "requests",

@@ -200,7 +200,9 @@ static void put_extensions(struct api_ctx *x, struct record_search *s)
         mem_free((void *)result[i].place);
     }
     if (is_stuck && !out.n) {
-        api_problem(x, 503, "search.unavailable", "a partition or the tier store is not available");
+        api_problem(
+            x, 503, "search.unavailable",
+            "a partition or the tier store is not available, or a record is not committed yet");
         return;
     }
     x->resp->status = 200;

@@ -28,6 +28,7 @@ struct walk {
     size_t places_n;
     enum search_coverage coverage;
     int64_t first, next, until; /* of the segments' offsets, those below `next` have been read */
+    int64_t high_watermark;
     struct spot resume, failed;
     unsigned failures;
     bool is_in_tier;
@@ -163,8 +164,9 @@ static enum finder_state read_segment(struct finder *f, const struct index_repli
             w->resume.position = is_scanning ? g->to : w->resume.position + 1;
             continue;
         }
-        if (!matcher_read(w->matcher, &(struct matcher_batch){&b, r->log->start, w->until,
-                                                              transaction_in_log, w}))
+        if (!matcher_read(w->matcher,
+                          &(struct matcher_batch){&b, r->log->start, w->until, w->high_watermark,
+                                                  transaction_in_log, w}))
             note_gap(w, SEARCH_DAMAGED);
         w->next = max_i64(w->next, wire_batch_last_offset(&b) + 1);
         w->resume.position += (uint32_t)b.bytes.n;
@@ -219,7 +221,7 @@ static void read_tiered(void *arg, const struct wire_batch *b, int64_t first, in
                         bool is_aborted)
 {
     struct walk *w = arg;
-    if (!b || !matcher_read(w->matcher, &(struct matcher_batch){b, first, below,
+    if (!b || !matcher_read(w->matcher, &(struct matcher_batch){b, first, below, INT64_MAX,
                                                                 transaction_in_tier, &is_aborted}))
         note_gap(w, SEARCH_DAMAGED);
 }
@@ -344,6 +346,7 @@ static enum finder_state partition_step(struct finder *f, const struct finder_ho
         if (!f->walk.matcher)
             walk_begin(f, &r, places_of_partition(&f->search, f->place));
         f->walk.host = host;
+        f->walk.high_watermark = r.high_watermark;
         return walk_step(f, &r);
     }
     if (f->walk.matcher) {

@@ -10,7 +10,7 @@
 
 struct finder_replica {
     struct index_replica indexed;
-    int64_t stable, end; /* of the log */
+    int64_t high_watermark, stable, end; /* of the log */
     bool leads, has_tiered;
 };
 

@@ -28,9 +28,10 @@ struct term {
     /* For SEARCH_COPIES, the originals: their offsets for each partition, and their contents. */
     struct search_ranges *origins;
     struct search_finding contents;
-    struct map keys; /* key -> the highest offset that was found with it */
-    bool has_digest; /* it is in the matcher's `digests` */
-    bool names;      /* the current record names its person */
+    struct map keys;                /* key -> the highest offset that was found with it */
+    struct search_ranges undecided; /* hits that need keys, but may never be committed */
+    bool has_digest;                /* it is in the matcher's `digests` */
+    bool names;                     /* the current record names its person */
 };
 
 struct matcher {
@@ -163,6 +164,7 @@ void matcher_free(struct matcher *m)
         mem_free(t->origins);
         search_finding_free(&t->contents);
         map_free(&t->keys);
+        search_ranges_free(&t->undecided);
     }
     mem_free(m->term);
     subject_set_free(&m->digests);
@@ -352,10 +354,21 @@ static bool needs_keys(const struct matcher *m, const struct term *t)
              index_item_parse(m->items.item[0], &detail) == INDEX_KEY);
 }
 
+static bool is_undecided(struct candidate *c)
+{
+    return c->at.first >= c->in->high_watermark ||
+           (transaction_of(c) && strcmp(c->transaction, "open") == 0);
+}
+
 static void take(struct matcher *m, struct term *t, struct candidate *c)
 {
     if ((t->place->wants & SEARCH_TEXTS) && m->ids) {
         add_text(m, t->found, c);
+        return;
+    }
+    /* No later search sees the key of an erased record, so this one is only counted for now. */
+    if (!m->is_reading_keys && needs_keys(m, t) && c->record.key.p && is_undecided(c)) {
+        search_ranges_add(&t->undecided, c->at);
         return;
     }
     search_ranges_add(&t->found->ranges, c->at);
@@ -440,11 +453,23 @@ void matcher_limit_texts(struct matcher *m, size_t room_bytes)
     m->texts_room_bytes = room_bytes;
 }
 
+/* The second pass may have taken some of them for their keys. */
+static int64_t count_undecided(struct term *t)
+{
+    int64_t n = 0;
+    search_ranges_sort(&t->undecided);
+    for (size_t i = 0; i < t->undecided.n; i++)
+        for (int64_t at = t->undecided.item[i].first; at <= t->undecided.item[i].last; at++)
+            n += !search_ranges_overlap(&t->found->ranges, at, at);
+    return n;
+}
+
 int64_t matcher_finish(struct matcher *m)
 {
     for (struct term *t = m->term; t < m->term + m->terms_n; t++) {
         struct search_finding *f = t->found;
         search_finding_sort(f);
+        f->more_records = count_undecided(t);
         f->unreadable_records = search_ranges_count(&f->unreadable);
         if (f->unreadable.n > SEARCH_UNREADABLE_SHOWN)
             f->unreadable.n = SEARCH_UNREADABLE_SHOWN;

@@ -25,6 +25,7 @@ const struct entries *matcher_hashes(const struct matcher *m);
 struct matcher_batch {
     const struct wire_batch *batch;
     int64_t first, below; /* only these offsets count */
+    int64_t high_watermark;
     /* For a transactional batch: "committed", "aborted" or "open". */
     const char *(*transaction)(void *arg, const struct wire_batch *b);
     void *arg;
@@ -38,7 +39,9 @@ bool matcher_begin_keys(struct matcher *m);
 
 /* Texts are limited to this size, or to one record, by leaving out the highest offsets. */
 void matcher_limit_texts(struct matcher *m, size_t room_bytes);
-/* Sorts the findings. Returns the offset from which texts were left out, or INT64_MAX. */
+/* Sorts the findings. `more_records` counts the hits that are left out because they would take the
+ * earlier records of their keys, but are not committed yet. Returns the offset from which texts
+ * were left out, or INT64_MAX. */
 int64_t matcher_finish(struct matcher *m);
 
 #endif

@@ -41,7 +41,11 @@ static bool find_replica(void *arg, const struct topic_id *topic, int32_t partit
     if (!r || !view_topic_by_id(list->view, topic))
         return false;
     *out = (struct finder_replica){search_state_replica(step->state, (size_t)(r - list->replica)),
-                                   r->stable, r->end, r->leads, r->has_tiered};
+                                   r->high_watermark,
+                                   r->stable,
+                                   r->end,
+                                   r->leads,
+                                   r->has_tiered};
     return true;
 }
 

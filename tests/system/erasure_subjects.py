@@ -190,6 +190,23 @@ def test_earlier_records_of_a_compacted_key(n: TierNode) -> None:
     assert [r["offset"] for r in exported(n.command("personal", "export", "--subject", "c-1", "--topic", "shop.keyed"))] == [3, 6]
 
 
+def test_an_open_transaction_in_a_compacted_topic(n: TierNode) -> None:
+    """The key's earlier value goes only if the transaction commits."""
+    n.make_topic("shop.open", 2, value=OBJECT, retention={"cleanup": "compact"}, **PERSONAL)
+    with Client(n) as client:
+        transactions = [Transactions(client, f"open-{partition}") for partition in (0, 1)]
+        for partition, transaction in enumerate(transactions):
+            write(n, "shop.open", ("k", {"id": f"other-{partition}"}, {}), partition=partition)
+            transaction.produce("shop.open", b'{"id": "c-7"}', partition)
+        assert "transaction is open" in n.command("erase", "shop.open", "--partition", "0", "--offsets", "1", *LOSES, code=1).stderr
+        number = str(erase(n, "c-7", "shop.open", "--no-wait")["id"])
+        transactions[0].end(False)
+        transactions[1].end(True)
+    n.command("erase", "status", number, "--wait")
+    assert (left := n.consume("shop.open")) == ['{"id": "other-0"}'], left
+    assert not files_with('"c-7"', n.data) and not files_with("other-1", n.data)
+
+
 def test_offsets_and_their_copies(n: TierNode) -> None:
     n.make_topic("shop.b", value=OBJECT, retry=["100ms"])
     write(n, "shop.b", *({"n": i} for i in range(600)))

@@ -22,6 +22,7 @@ struct finder_play {
     struct plog_segments log;
     uint64_t rng;
     size_t batches_read;
+    int64_t unreplicated; /* records above the high watermark */
     struct {
         int person, key;
     } record[MODEL_OFFSETS];
@@ -183,8 +184,11 @@ static bool the_replica(void *arg, const struct topic_id *topic, int32_t partiti
 {
     struct finder_play *p = arg;
     (void)topic;
-    *out = (struct finder_replica){
-        .indexed = indexed_replica(p), .stable = p->m->end, .end = p->m->end, .leads = true};
+    *out = (struct finder_replica){.indexed = indexed_replica(p),
+                                   .high_watermark = p->m->end - p->unreplicated,
+                                   .stable = p->m->end,
+                                   .end = p->m->end,
+                                   .leads = true};
     return partition == 0;
 }
 
@@ -368,6 +372,30 @@ static void test_a_damaged_batch_is_a_gap(void **state)
     play_free(p);
 }
 
+static void test_an_unreplicated_record_takes_no_key(void **state)
+{
+    struct finder_play *p = play_new(1);
+    struct record_search s = {0};
+    (void)state;
+    for (int i = 0; i < 2 * KEYS; i++)
+        add_records(p, 0);
+    int64_t replicated = p->m->end;
+    add_records(p, 1);
+    p->unreplicated = p->m->end - replicated;
+    (void)add_person(p, &s, 1, SEARCH_SUBJECT | SEARCH_KEYS);
+    struct search_report report = run_finder(p, &s, false);
+    assert_int_equal(report.item->found.ranges.n, 0);
+    assert_int_equal(report.item->found.more_records, p->unreplicated);
+    search_report_free(&report);
+    p->unreplicated = 0;
+    report = run_finder(p, &s, false);
+    assert_true(search_ranges_overlap(&report.item->found.ranges, 0, replicated - 1));
+    assert_int_equal(report.item->found.more_records, 0);
+    search_report_free(&report);
+    record_search_free(&s);
+    play_free(p);
+}
+
 static void test_a_reference_that_has_the_id(void **state)
 {
     (void)state;
@@ -383,6 +411,7 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_finder_agrees_with_a_full_scan),
                                        cmocka_unit_test(test_only_batches_with_hits_are_read),
                                        cmocka_unit_test(test_a_damaged_batch_is_a_gap),
+                                       cmocka_unit_test(test_an_unreplicated_record_takes_no_key),
                                        cmocka_unit_test(test_a_reference_that_has_the_id)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
