@@ -125,6 +125,29 @@ static void put_unsearchable(struct api_ctx *x, struct json_writer *w)
               &names);
 }
 
+/* Only a request without a list of topics can have a gap for a permission. */
+static bool was_for_all_topics(const struct view_erasure *e)
+{
+    for (size_t i = 0; i < e->gaps_n; i++)
+        if (slice_eq_str(e->gap[i].reason, "permission"))
+            return true;
+    return e->all_topics;
+}
+
+/* A topic may have got its subject after the search, as while the erasure awaited approval. */
+static void put_unsearched(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e)
+{
+    struct names names = {0};
+    for (size_t i = 0; i < x->view->topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(x->view, i);
+        if (!t->deleted && t->contract && t->contract->personal.subject.n &&
+            t->created_ms <= e->created_ms && !erasure_topic_by_id(e, &t->id))
+            add_name(x, &names, view_topic_name(t), api_sees_topic(x, view_topic_name(t)));
+    }
+    put_named(x, w, "not-searched",
+              "These topics, which have personal.subject now but were not searched", &names);
+}
+
 void api_put_unsearchable(struct api_ctx *x, struct json_writer *w)
 {
     json_name(w, "out_of_reach");
@@ -140,6 +163,8 @@ void api_put_out_of_reach(struct api_ctx *x, struct json_writer *w, const struct
     put_item(w, "consumers", "What consumers have read, and what they wrote to other topics");
     if (e->has_digest)
         put_unsearchable(x, w);
+    if (was_for_all_topics(e))
+        put_unsearched(x, w, e);
     put_webhooks(x, w, e);
     put_topics(x, w, e);
     put_backups(x, w, e);

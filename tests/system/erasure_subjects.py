@@ -326,6 +326,12 @@ def test_permissions_approval_and_the_last_search() -> None:
         assert ("personal.exported", "dora") in actions and ("personal.searched", "sam") in actions, actions
         assert files_with(person, n.base) == []
 
+        change = pending(post(n, "ada", "/v1/erasures", **request))
+        apply(n, None, {"kind": "Topic", "name": "hr.later", "team": "hr", **masked})
+        assert accept(n, "sue", change) == "done"
+        reach = [{item["code"]: item["detail"] for item in n.http("GET", f"/v1/erasures/{i}")[1]["out_of_reach"]} for i in (1, 2)]
+        assert "not-searched" not in reach[0] and reach[1]["not-searched"].endswith(": hr.later"), reach
+
 
 def test_a_node_is_down_and_the_controller_changes() -> None:
     """The erasure cannot end while a node is down. What the person writes meanwhile stays, but late copies go."""
