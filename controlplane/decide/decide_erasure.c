@@ -223,11 +223,9 @@ static void check_guards(struct plan *p, const struct view_erasure *e)
                    "the search did not cover everything: %.*s (%.*s)%s; records may remain there",
                    SLICE_FMT(e->gap->topic), SLICE_FMT(e->gap->reason),
                    e->gaps_n > 1 ? arena_printf(&p->arena, " and %zu more", e->gaps_n - 1) : "");
-    bool accepts_gaps = p->accepted.n > 0;
-    if (plan_guard(p, -1, "loses-records", "", "the erasure removes %" PRId64 " record%s for good",
-                   records, records == 1 ? "" : "s") &&
-        accepts_gaps)
-        p->accepted = SLICE_LIT("loses-records\",\"incomplete");
+    (void)plan_guard(p, -1, "loses-records", "",
+                     "the erasure removes %" PRId64 " record%s for good", records,
+                     records == 1 ? "" : "s");
 }
 
 static bool is_valid_request(struct plan *p, const struct erasure_step *step)

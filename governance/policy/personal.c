@@ -46,14 +46,6 @@ bool personal_marks_attachments(const struct personal *p)
     return marks(p, PERSONAL_IN_ATTACHMENTS, SLICE_NULL);
 }
 
-struct slice personal_replacement(const struct personal *p, struct slice pointer)
-{
-    for (size_t i = 0; i < p->replace_pointers.n; i++)
-        if (slice_eq(p->replace_pointers.item[i], personal_field_name(pointer)))
-            return p->replace_values.item[i];
-    return SLICE_NULL;
-}
-
 struct subject_items personal_subjects(const struct personal *p)
 {
     struct subject_items s = {.item = {p->subject}, .n = p->subject.n > 0};

@@ -39,9 +39,6 @@ bool personal_marks_header(const struct personal *p, struct slice name);
 bool personal_marks_key(const struct personal *p); /* also a part of it */
 bool personal_marks_attachments(const struct personal *p);
 
-/* The JSON text that personal.replace gives for the pointer; SLICE_NULL: none. */
-struct slice personal_replacement(const struct personal *p, struct slice pointer);
-
 /* The items of `index` that identify a person. A record's subject is the first one that it has. */
 struct subject_items {
     struct slice item[INDEX_ITEMS_MAX];

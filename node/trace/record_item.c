@@ -125,9 +125,7 @@ struct timeline_item *record_item_add(struct timeline *t, const struct record_hi
         return NULL;
     const struct wire_batch *b = hit->batch;
     int64_t offset = wire_record_offset(b, hit->record);
-    int64_t time_ms = b->attributes & WIRE_BATCH_LOG_APPEND_TIME
-                          ? b->max_timestamp
-                          : wire_record_timestamp(b, hit->record);
+    int64_t time_ms = wire_record_visible_time(b, hit->record);
     struct json_writer w;
     struct timeline_item *item = timeline_add(t, TIMELINE_RECORD, time_ms, hit->topic->name,
                                               hit->partition->partition, offset, &w);

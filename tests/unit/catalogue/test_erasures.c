@@ -328,7 +328,7 @@ static void it_needs_the_team_and_both_guards(void **state)
         else
             cluster_do(w, r, true);
     }
-    assert_non_null(strstr(w->audit_line, "\"accepted\":[\"loses-records\",\"incomplete\"]"));
+    assert_non_null(strstr(w->audit_line, "\"accepted\":[\"incomplete\",\"loses-records\"]"));
     assert_int_equal(view_erasure_at(view_of(w), 0)->gaps_n, 1);
 }
 

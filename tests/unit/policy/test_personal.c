@@ -30,14 +30,13 @@ static void test_marks_are_read_and_written_back(void **state)
     assert_true(personal_marks_header(p, SLICE_LIT("user")));
     assert_false(personal_marks_header(p, SLICE_LIT("use")) || personal_marks_key(p) ||
                  personal_marks_header(p, SLICE_NULL));
-    assert_true(slice_eq_str(personal_replacement(p, SLICE_LIT("/z")), "{\"x\":null,\"y\":1}"));
-    assert_true(slice_eq_str(personal_replacement(p, SLICE_LIT("/b")), "\"1\""));
-    assert_true(slice_eq_str(personal_replacement(p, SLICE_LIT("")), "null"));
-    assert_null(personal_replacement(p, SLICE_LIT("/a")).p);
     for (const char *name; (name = document_next_feature(d, &row));)
         needs_feature |= strcmp(name, "PERSONAL") == 0;
     assert_true(needs_feature);
     document_write(d, &first);
+    assert_non_null(strstr(bytes_cstr(&first), "\"/z\":{\"x\":null,\"y\":1}"));
+    assert_non_null(strstr(bytes_cstr(&first), "\"/b\":\"1\""));
+    assert_non_null(strstr(bytes_cstr(&first), "\"value\":null"));
     struct document *again = help_document(bytes_cstr(&first));
     document_write(again, &second);
     assert_string_equal(bytes_cstr(&first), bytes_cstr(&second));
