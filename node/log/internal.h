@@ -51,8 +51,8 @@ struct log_segment {
     uint32_t snapshot_size;           /* at the last checkpoint's snapshot of this life */
     uint32_t hole;                    /* the bytes before it may be deallocated (hole.c); 0: none */
     uint32_t punched;                 /* how much of the hole was deallocated since the start */
-    int64_t hole_offset;              /* base offset of the batch behind the hole */
     uint32_t allocated;               /* bytes reserved, 0: none */
+    int64_t hole_offset;              /* base offset of the batch behind the hole */
     int64_t created_ms;               /* of its first batch's append; 0: empty, not known */
     int64_t appended_ms;              /* of its last one's */
     int64_t max_timestamp;            /* -1: empty */
@@ -105,10 +105,10 @@ struct log_gone {
 /* What overdue.c has found out under the present settings. */
 struct log_overdue {
     uint32_t generation; /* of the plog */
+    bool timed;          /* first_ms is the time of the record at `first` */
     int64_t offset;      /* retention asks for this log start */
     uint64_t segment;    /* handle and position of the last look by size */
     uint64_t position;
-    bool timed; /* first_ms is the time of the record at `first` */
     int64_t first, first_ms, again_ms;
 };
 
@@ -127,16 +127,20 @@ struct plog {
     int64_t hole_start;       /* the log start for which a hole was last considered */
     uint64_t hole_serial;     /* of the entry with a hole that is not synced yet; 0: none */
     bool hole_packed;
+    bool watermark_waits; /* `watermark` waits for the next group */
     /* RESET: wanted and packed run ahead of `start` and `stable` until the journal has it. */
     bool reset_wanted, reset_packed;
+    uint32_t touched_at; /* see `touched` */
     struct log_mark end, synced, written, stable;
     uint32_t generation; /* rises with each truncation, so that no file name comes twice */
     uint32_t generation_packed, generation_durable;
+    uint32_t holds;        /* rows, entries and the group under way that point here */
     struct log_gone *gone; /* owned; in order of cut */
     uint32_t gone_n, gone_cap;
     /* Owned: segments that compaction took, until the journal has it; so many are in its group. */
     struct log_gone *replaced;
     uint32_t replaced_n, replaced_cap, replaced_packed;
+    uint32_t repairs;        /* segments that a repair has written anew */
     int64_t cleaned, purged; /* clean.h */
     int64_t clean_goal;      /* rounds follow each other until it is cleaned up to here */
     int64_t clean_forced;    /* ... and up to here also in a segment that is too young */
@@ -144,7 +148,6 @@ struct plog {
     int64_t watermark;           /* -1: never set */
     int64_t watermark_saved;     /* what journal or checkpoint have */
     int64_t held, held_saved;    /* plog_held_start; 0: none is known */
-    bool watermark_waits;        /* for the next group */
     struct log_segment *segment; /* owned; the last one is the active one */
     uint32_t segments_n, segments_cap;
     struct log_epoch *epoch; /* owned */
@@ -156,7 +159,6 @@ struct plog {
     uint8_t cursor_next, readers_n;
     bool large;       /* in the store's list */
     bool was_read;    /* since its last run began, by a reader that is not in `reader` */
-    uint32_t repairs; /* segments that a repair has written anew */
     bool damaged;     /* false: no segment has damage or a suspicion */
     bool cuts_synced; /* leftovers.c has synced its files since the start */
     bool dir_made;    /* its folder exists or its making is under way */
@@ -165,9 +167,7 @@ struct plog {
     bool deleted;     /* gone for the caller */
     bool delete_packed;
     bool files_removed;
-    bool touched;   /* by the group under way */
-    uint32_t holds; /* rows, entries and the group under way that point here */
-    uint32_t touched_at;
+    bool touched;                         /* by the group under way */
     struct log_row *row_first, *row_last; /* segment writes under way, in order */
     struct log_row *row_pack;             /* of the group being packed */
     /* A run under way (large.c): entries from this serial on wait for it, up to the other they are
