@@ -132,8 +132,7 @@ static void put_readers(struct api_ctx *x, struct json_writer *w, struct viewer 
     const struct view_document *team =
         view_document_by_name(x->view, DOCUMENT_TEAM, t->contract->team);
     size_t from, n = view_documents_of(x->view, DOCUMENT_GRANT, &from), hidden = 0;
-    bool sees_grants =
-        api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GRANT}, SLICE_NULL);
+    bool sees_grants = api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GRANT}, SLICE_NULL);
     bool sees_teams = api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_TEAM}, SLICE_NULL);
     json_name(w, "readers");
     json_begin_array(w);

@@ -1,6 +1,6 @@
 /* status: every node at a glance. */
-#include "cli/erasure.h"
 #include "cli/display.h"
+#include "cli/erasure.h"
 #include "cli/link_site.h"
 #include "cli/status_health.h"
 #include "cli/status_quarantines.h"
