@@ -157,10 +157,3 @@ void api_list_erasures(struct api_ctx *x)
     json_member_cstr(&w, "next", taken > limit ? arena_printf(x->arena, "%" PRId64, last) : NULL);
     json_end_object(&w);
 }
-
-void api_put_pending_erasures(const struct api_ctx *x, struct json_writer *w)
-{
-    size_t n = view_pending_erasures_n(x->view);
-    if (n > 0)
-        json_member_int(w, "pending_erasures", (int64_t)n);
-}

@@ -8,8 +8,6 @@ void api_list_erasures(struct api_ctx *x);
 void api_get_erasure(struct api_ctx *x);
 void api_export_erasures(struct api_ctx *x);
 void api_import_erasures(struct api_ctx *x);
-/* For /v1/status: the member "pending_erasures", unless there are none. */
-void api_put_pending_erasures(const struct api_ctx *x, struct json_writer *w);
 
 /* erasure_reach.c: the member "out_of_reach". */
 void api_put_out_of_reach(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e);

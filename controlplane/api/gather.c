@@ -1,10 +1,10 @@
 /* Questions to several nodes, and how their answers become one. Each node is sent a GET with
  * scope=node; who does not answer is named in "missing", and the answer is made of the rest. */
-#include "api/erasures.h"
 #include "api/health.h"
 #include "api/visible.h"
 
 #include "base/check.h"
+#include "catalogue/erasures.h"
 #include "catalogue/webhooks.h"
 
 #include <stdio.h>
@@ -378,7 +378,8 @@ static void on_status(struct api_ctx *x, struct api_pending *p, const struct api
     put_away(x, &w, part, n);
     put_idle(x, &w);
     put_stopped_webhooks(x, &w);
-    api_put_pending_erasures(x, &w);
+    if (view_pending_erasures_n(x->view) > 0)
+        json_member_int(&w, "pending_erasures", (int64_t)view_pending_erasures_n(x->view));
     struct health_reach reach = health_reach(x, part, n);
     health_read_disks(&reach);
     const char *so_far = arena_printf(x->arena, "%s}", bytes_cstr(w.out));

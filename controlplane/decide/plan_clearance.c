@@ -68,6 +68,36 @@ void clearance_check_team(struct plan *p, const struct team *was, const struct t
     }
 }
 
+/* A condition is NAME, NAME=TEXT or NAME:TEXT, and a name may contain a colon. */
+static bool tests_marked_header(const struct personal *marks, struct slice condition)
+{
+    for (size_t n = 1; n <= condition.n; n++)
+        if ((n == condition.n || condition.p[n] == '=' || condition.p[n] == ':') &&
+            personal_marks_header(marks, slice_of(condition.p, n)))
+            return true;
+    return false;
+}
+
+void clearance_tell_filter(struct plan *p, const struct webhook *w, const struct contract *k,
+                           const struct view_mask *mask)
+{
+    bool is_blind = false;
+    for (size_t i = 0; i < w->filter.headers.n; i++)
+        is_blind |= tests_marked_header(&k->personal, w->filter.headers.item[i]);
+    for (size_t i = 0; i < w->filter.values.n; i++) {
+        struct slice condition = w->filter.values.item[i];
+        const uint8_t *equals = slice_find(condition, '=');
+        is_blind |= equals && view_mask_hides_item(
+                                  mask, slice_of(condition.p, (size_t)(equals - condition.p)));
+    }
+    if (is_blind)
+        plan_impact(p, "personal.filter", DOCUMENT_WEBHOOK, w->name, -1,
+                    "its filter tests masked data, so it will skip records that it should deliver, "
+                    "and not return to them: first give team:%.*s a Grant with personal: true, or "
+                    "change the filter",
+                    SLICE_FMT(w->team));
+}
+
 /* A member can lack the team's clearance because of a deny, or the bounds of a token. */
 void clearance_check_webhook(struct plan *p, const struct webhook *w)
 {

@@ -21,14 +21,14 @@ void clearance_ask(struct plan *p, enum document_kind kind, struct slice name, c
 void clearance_check_grant(struct plan *p, const struct grant *was, const struct grant *now);
 void clearance_check_team(struct plan *p, const struct team *was, const struct team *now);
 void clearance_check_webhook(struct plan *p, const struct webhook *w);
+/* Warns if the filter of a webhook without clearance tests what the contract's mask hides. */
+struct view_mask;
+void clearance_tell_filter(struct plan *p, const struct webhook *w, const struct contract *k,
+                           const struct view_mask *mask);
 
 /* ---- plan_masked_readers.c ---- */
 
 /* After all documents: names the readers that lose sight of something that becomes masked. */
 void clearance_tell_readers(struct plan *p);
-/* Warns if the filter of a webhook without clearance tests what the contract's mask hides. */
-struct view_mask;
-void clearance_tell_filter(struct plan *p, const struct webhook *w, const struct contract *k,
-                           const struct view_mask *mask);
 
 #endif
