@@ -108,6 +108,8 @@ def test_runbook():
     entries += re.findall(r"^### (WritTier\w+)$", text_of("docs/how-to/tiered-storage.md"), re.MULTILINE)
     entries += re.findall(r"^### (WritLink\w+)$", text_of("docs/reference/links.md"), re.MULTILINE)
     entries += re.findall(r"^### (WritSite\w+)$", text_of("docs/reference/standby.md"), re.MULTILINE)
+    for page in "erasures", "masks":
+        entries += re.findall(r"^### (\w+)$", text_of(f"docs/reference/{page}.md"), re.MULTILINE)
     alarms = re.findall(r"- alert: (\w+)", text_of("deploy/alarms.yaml"))
     assert sorted(entries) == sorted(alarms), set(entries) ^ set(alarms)
 
