@@ -85,26 +85,12 @@ struct field_warnings {
     size_t withholding_n, visible_n;
 };
 
-/* The same column in the other row of a change event; SLICE_NULL: it is in neither. */
-static struct slice pointer_in_other_row(struct arena *a, struct slice pointer)
-{
-    for (struct slice rest = pointer; rest.n > 0;) {
-        struct slice step = field_path_step(rest), head = slice_of(pointer.p, pointer.n - rest.n);
-        bool is_after = slice_eq_str(step, "/after");
-        rest = slice_from(rest, step.n);
-        if (is_after || slice_eq_str(step, "/before"))
-            return slice_str(arena_printf(a, "%.*s/%s%.*s", SLICE_FMT(head),
-                                          is_after ? "before" : "after", SLICE_FMT(rest)));
-    }
-    return SLICE_NULL;
-}
-
 static void warn_of_field(void *arg, const struct schema_mask_field *f)
 {
     struct field_warnings *w = arg;
     const struct schema_mask *mask = view_mask_schema(w->mask);
     struct slice name = personal_field_name(f->pointer);
-    struct slice other = pointer_in_other_row(&w->p->arena, f->pointer);
+    struct slice other = personal_pointer_in_other_row(&w->p->arena, f->pointer);
     if (f->is_compared && w->withholding_n++ < WARNINGS_MAX)
         plan_impact(
             w->p, "personal.withholds", DOCUMENT_TOPIC, w->topic, -1,
@@ -326,23 +312,6 @@ static void guard_topic(struct plan *p, int index, struct slice topic, const cha
         arena_printf(&p->arena, "reveal personal data of %.*s: %s", SLICE_FMT(topic), what));
 }
 
-/* The index is rebuilt from the new contract, so records are found only by its items. */
-static void guard_subjects(struct plan *p, int index, const struct contract *was,
-                           const struct contract *now)
-{
-    struct subject_items before = personal_subjects(&was->personal);
-    struct subject_items after = personal_subjects(&now->personal);
-    for (size_t i = 0; i < before.n; i++)
-        if (!subject_items_have(&after, before.item[i])) {
-            plan_guard(
-                p, index, "loses-subject", "/personal/subject",
-                "writ erase would no longer find the records that name a person only in "
-                "%.*s: keep it in index, and in personal.subject or personal.former_subjects",
-                SLICE_FMT(before.item[i]));
-            return;
-        }
-}
-
 void personal_check_contract(struct plan *p, int index, const struct contract *k,
                              const struct schema *schema, const struct view_topic *old)
 {
@@ -365,8 +334,7 @@ void personal_check_contract(struct plan *p, int index, const struct contract *k
     const char *what = masked ? revealed_by(p, old, k, shared, mask) : NULL;
     if (what)
         guard_topic(p, index, k->name, "/personal", what);
-    if (old && old->contract)
-        guard_subjects(p, index, old->contract, k);
+    subject_check_contract(p, index, k, mask ? shared : NULL, old);
     view_mask_close(mask);
 }
 

@@ -292,5 +292,22 @@ def test_masks_need_access_control() -> None:
         assert n.http("GET", "/v1/personal")[1]["items"][0]["mode"] == "mask"
 
 
+def test_the_subject_stays_findable(n: Node) -> None:
+    def labelled(name: str, value: Document, *subjects: str) -> Document:
+        return topic(name, value=value, index=subjects, personal={"mode": "label", "subject": subjects[0], "former_subjects": subjects[1:]})
+
+    def avro(field: str) -> Document:
+        return {"format": "avro", "schema": {"type": "record", "name": "P", "fields": [{"name": field, "type": "int", "default": 0}]}}
+
+    apply(n, None, labelled("found.avro", avro("id"), "/id"), labelled("found.json", schema(), "/id"))
+    assert "former_subjects" in plan(n, labelled("found.avro", avro("cid"), "/id"))["personal.subject"]
+    assert "personal.subject" not in plan(n, labelled("found.avro", avro("cid"), "/cid", "/id"))
+    renamed = {"format": "json", "schema": {"type": "object", "properties": {"cid": TEXT}}}
+    assert "loses-subject" in plan(n, labelled("found.json", renamed, "/id"))
+    rows = schema(before=schema()["schema"], after=schema()["schema"])
+    assert "/before/id" in plan(n, labelled("found.rows", rows, "/after/id"))["personal.subject"]
+    assert "personal.subject" not in plan(n, labelled("found.rows", rows, "/after/id", "/before/id"))
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])
