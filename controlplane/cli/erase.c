@@ -36,6 +36,9 @@ static int read_subject_option(struct searching *s)
     } else if (file_read("-", ERASURE_SUBJECT_MAX_BYTES + 2, id, &err) != 0) {
         return cli_fail(CLI_USAGE, "cannot read the ID: %s", err.msg);
     } else {
+        struct slice text = bytes_slice(id);
+        if (slice_take(&text, "\xEF\xBB\xBF")) /* a byte order mark */
+            memmove(id->p, text.p, id->n = text.n);
         id->n -= id->n && id->p[id->n - 1] == '\n';
         id->n -= id->n && id->p[id->n - 1] == '\r';
     }

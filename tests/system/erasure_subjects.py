@@ -93,7 +93,7 @@ def test_only_the_subject_matches(n: TierNode) -> None:
             assert preview(n, "--subject", "42", "--topic", "shop.a") == {"shop.a/0": "0,2-3", "shop.a/1": "0,2,4"}
             assert preview(n, "--subject", uuid.lower(), "--topic", "shop.a") == {"shop.a/0": "7"}
             node.wait(lambda: len(list(Path(n.data).glob("ids/*/*.ids"))) >= 3 and n.metric("writ_index_backlog_bytes") == 0)
-        lines = exported(n.command("personal", "export", "--subject", "-", "--topic", "shop.a", stdin="42\n"))
+        lines = exported(n.command("personal", "export", "--subject", "-", "--topic", "shop.a", stdin="\ufeff42\r\n"))
         assert [(r["offset"], r["value"]["id"], r.get("transaction")) for r in lines] == [
             (0, 42, None), (2, "42", None), (3, 42, None), (0, 42, "aborted"), (2, 42, "committed"), (4, 42, "open")]
         transactions.end()
