@@ -79,9 +79,10 @@ static int find_record(struct ask *a, struct ledger *l, struct err *err)
     else if ((c.batch.attributes & WIRE_BATCH_CONTROL) != 0 || offset < c.batch.base_offset ||
              offset > wire_batch_last_offset(&c.batch) ||
              !admit_cursor_at(&c, (int32_t)(offset - c.batch.base_offset)))
-        rc = err_set(err, ERR_NOT_FOUND,
-                     "there is no record at this offset: it was compacted, quarantined or is the "
-                     "marker of a transaction");
+        rc = err_set(
+            err, ERR_NOT_FOUND,
+            "there is no record at this offset: it was compacted, quarantined or erased, or is the "
+            "marker of a transaction");
     else
         put_record(a, &c);
     admit_scratch_free(scratch);
