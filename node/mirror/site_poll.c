@@ -12,7 +12,7 @@ bool site_pairing_problem(const struct view *v, struct slice cluster_id,
                           const struct wire_site_response *other, struct mirror_problem *out)
 {
     bool is_primary = site_role_leads(v->site.status.role);
-    bool other_is_primary = site_role_leads(other->role);
+    bool other_is_primary = site_role_leads((enum site_role)other->role);
     out->code = NULL;
     if (slice_eq(cluster_id, v->cluster_id))
         mirror_problem_set(out, "link.self", "the link's servers belong to this cluster");

@@ -201,7 +201,8 @@ static void open_masks(struct cluster *c)
     masks->log.name = "people";
     masks->sender.done = on_sent;
     for (int i = 0; i < READER_KINDS; i++)
-        masks->reader[i] = (struct masked_reader){.http.done = on_read, .kind = i};
+        masks->reader[i] =
+            (struct masked_reader){.http.done = on_read, .kind = (enum reader_kind)i};
 }
 
 static const char *masks_documents(struct cluster *c)

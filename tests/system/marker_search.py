@@ -27,7 +27,7 @@ def contents(data: bytes) -> Iterator[bytes]:
     for decode, start, end in attempts:
         try:
             yield decode(data[start:end])
-        except Exception:  # noqa: S112 - bytes that only looked like a header; each codec has its own errors
+        except Exception:  # noqa: BLE001, S112 - bytes that only looked like a header; each codec has its own errors
             continue
 
 
