@@ -102,8 +102,7 @@ static int decide_record(void *ctx, const struct wire_batch *b, const struct wir
     struct batch_masker *k = ctx;
     struct admit_masking *m = k->m;
     int64_t offset = wire_record_offset(b, record);
-    int64_t time_ms = b->attributes & WIRE_BATCH_LOG_APPEND_TIME ? b->max_timestamp
-                                                                 : wire_record_timestamp(b, record);
+    int64_t time_ms = wire_record_visible_time(b, record);
     m->plain_bytes += record->bytes.n;
     if (m->is_erased && m->is_erased(m->arg, offset, b->partition_leader_epoch, time_ms)) {
         m->erased++;
