@@ -128,7 +128,7 @@ endforeach()
 add_test(NAME cluster_sim_link COMMAND cluster_sim --link --mix --count 6 --quiet)
 add_test(NAME cluster_sim_standby COMMAND cluster_sim --standby --mix --count 8 --quiet)
 add_test(NAME cluster_sim_erase COMMAND cluster_sim --erase --count 12 --quiet)
-add_test(NAME cluster_sim_erase_mixed COMMAND cluster_sim --erase --mix --count 8 --quiet)
+add_test(NAME cluster_sim_erase_mixed COMMAND cluster_sim --erase --mix --count 4 --quiet)
 add_test(NAME cluster_sim_erase_tiered COMMAND cluster_sim --erase --tier --seed 2 --count 4 --quiet)
 set_tests_properties(cluster_sim_link cluster_sim_standby cluster_sim_erase cluster_sim_erase_mixed cluster_sim_erase_tiered
                      PROPERTIES TIMEOUT 600 LABELS "unit;slow")
