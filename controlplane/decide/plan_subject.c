@@ -44,7 +44,9 @@ static bool check_subject_field(struct plan *p, int index, const struct contract
     struct subject_items subjects = personal_subjects(&k->personal);
     struct document only = {.kind = DOCUMENT_TOPIC, .name = k->name, .topic = *k};
     only.topic.index = (struct name_list){&subject, 1};
-    if (index_items_unmatched(&only, schema))
+    /* A frame may select another Protobuf message than the first, which alone is examined here. */
+    if (index_items_unmatched(&only, schema) &&
+        !(k->value.format == SCHEMA_PROTOBUF && declares_field(p, k, schema, subject)))
         plan_violation(p, index, "personal.subject", SUBJECT_POINTER,
                        "the schema allows no string or number at %.*s: if the field was renamed, "
                        "name the new one, and list this one in personal.former_subjects",

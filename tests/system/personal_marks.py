@@ -304,6 +304,9 @@ def test_the_subject_stays_findable(n: Node) -> None:
     assert "personal.subject" not in plan(n, labelled("found.avro", avro("cid"), "/cid", "/id"))
     renamed = {"format": "json", "schema": {"type": "object", "properties": {"cid": TEXT}}}
     assert "loses-subject" in plan(n, labelled("found.json", renamed, "/id"))
+    messages = {"format": "protobuf", "framing": "confluent",
+                "schema": 'syntax = "proto3"; message Address { string town = 1; } message Customer { string id = 1; }'}
+    assert ["personal.subject" in plan(n, labelled("found.messages", messages, item)) for item in ("/id", "/cid")] == [False, True]
     rows = schema(before=schema()["schema"], after=schema()["schema"])
     assert "/before/id" in plan(n, labelled("found.rows", rows, "/after/id"))["personal.subject"]
     assert "personal.subject" not in plan(n, labelled("found.rows", rows, "/after/id", "/before/id"))
