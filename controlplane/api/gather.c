@@ -4,7 +4,7 @@
 #include "api/visible.h"
 
 #include "base/check.h"
-#include "catalogue/erasures.h"
+#include "catalogue/erasure_progress.h"
 #include "catalogue/webhooks.h"
 
 #include <stdio.h>

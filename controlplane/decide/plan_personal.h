@@ -15,7 +15,7 @@ void personal_check_access_off(struct plan *p);
 
 /* ---- plan_subject.c: personal.subject, and the guard loses-subject ---- */
 
-/* As personal_check_contract. Without a schema, only the items of the two contracts are compared. */
+/* As personal_check_contract. Without a schema, only the two contracts are compared. */
 void subject_check_contract(struct plan *p, int index, const struct contract *k,
                             struct schema *schema, const struct view_topic *old);
 /* The same column in the other row of a change event; SLICE_NULL: it is in neither. */
