@@ -81,17 +81,7 @@ const char *erasure_step_problem(const struct erasure_step *s)
     return NULL;
 }
 
-/* --- encoding. Each number of a range is stored as a difference, which may wrap around. --- */
-
-static void pack_since(struct bytes *out, int64_t value, int64_t base)
-{
-    pack_i64(out, (int64_t)((uint64_t)value - (uint64_t)base));
-}
-
-static int64_t unpack_since(struct unpack *u, int64_t base)
-{
-    return (int64_t)((uint64_t)unpack_i64(u) + (uint64_t)base);
-}
+/* --- encoding. Each number of a range is stored as a difference. --- */
 
 static void pack_partition(struct bytes *out, const struct erasure_partition *p)
 {
@@ -102,11 +92,11 @@ static void pack_partition(struct bytes *out, const struct erasure_partition *p)
     pack_u64(out, p->range_n);
     for (size_t i = 0; i < p->range_n; i++) {
         const struct erased_range *r = &p->range[i];
-        pack_since(out, r->first, before.last);
-        pack_since(out, r->last, r->first);
-        pack_since(out, r->leader_epoch, before.leader_epoch);
-        pack_since(out, r->min_timestamp, before.max_timestamp);
-        pack_since(out, r->max_timestamp, r->min_timestamp);
+        pack_difference(out, r->first, before.last);
+        pack_difference(out, r->last, r->first);
+        pack_difference(out, r->leader_epoch, before.leader_epoch);
+        pack_difference(out, r->min_timestamp, before.max_timestamp);
+        pack_difference(out, r->max_timestamp, r->min_timestamp);
         before = *r;
     }
 }
@@ -121,13 +111,13 @@ static void unpack_partition(struct unpack *u, struct arena *a, struct erasure_p
     struct erased_range *r = p->range_n ? arena_zalloc(a, p->range_n, sizeof *r) : NULL;
     p->range = r;
     for (size_t i = 0; i < p->range_n; i++) {
-        r[i].first = unpack_since(u, before.last);
-        r[i].last = unpack_since(u, r[i].first);
-        int64_t epoch = unpack_since(u, before.leader_epoch);
+        r[i].first = unpack_difference(u, before.last);
+        r[i].last = unpack_difference(u, r[i].first);
+        int64_t epoch = unpack_difference(u, before.leader_epoch);
         u->failed |= epoch < INT32_MIN || epoch > INT32_MAX;
         r[i].leader_epoch = (int32_t)epoch;
-        r[i].min_timestamp = unpack_since(u, before.max_timestamp);
-        r[i].max_timestamp = unpack_since(u, r[i].min_timestamp);
+        r[i].min_timestamp = unpack_difference(u, before.max_timestamp);
+        r[i].max_timestamp = unpack_difference(u, r[i].min_timestamp);
         before = r[i];
     }
 }

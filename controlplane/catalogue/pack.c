@@ -13,6 +13,11 @@ void pack_i64(struct bytes *out, int64_t v)
     pack_u64(out, zigzag_encode(v));
 }
 
+void pack_difference(struct bytes *out, int64_t value, int64_t base)
+{
+    pack_i64(out, (int64_t)((uint64_t)value - (uint64_t)base));
+}
+
 void pack_slice(struct bytes *out, struct slice s)
 {
     pack_u64(out, s.p ? s.n + 1 : 0);
@@ -39,6 +44,11 @@ uint64_t unpack_u64(struct unpack *u)
 int64_t unpack_i64(struct unpack *u)
 {
     return zigzag_decode(unpack_u64(u));
+}
+
+int64_t unpack_difference(struct unpack *u, int64_t base)
+{
+    return (int64_t)((uint64_t)base + (uint64_t)unpack_i64(u));
 }
 
 int32_t unpack_i32(struct unpack *u)

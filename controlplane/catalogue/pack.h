@@ -8,7 +8,8 @@
 
 void pack_u64(struct bytes *out, uint64_t v);
 void pack_i64(struct bytes *out, int64_t v);
-void pack_slice(struct bytes *out, struct slice s); /* null and empty differ */
+void pack_difference(struct bytes *out, int64_t value, int64_t base); /* it may wrap around */
+void pack_slice(struct bytes *out, struct slice s);                   /* null and empty differ */
 
 struct unpack {
     const uint8_t *p, *end;
@@ -17,6 +18,7 @@ struct unpack {
 struct unpack unpack_of(struct slice s);
 uint64_t unpack_u64(struct unpack *u);
 int64_t unpack_i64(struct unpack *u);
+int64_t unpack_difference(struct unpack *u, int64_t base);
 int32_t unpack_i32(struct unpack *u); /* fails when it does not fit */
 bool unpack_bool(struct unpack *u);   /* 0 or 1 */
 size_t unpack_count(struct unpack *u, size_t most);

@@ -110,6 +110,12 @@ static int by_content(const void *left, const void *right)
     return (a > b) - (a < b);
 }
 
+bool search_finding_has_content(const struct search_finding *f, uint64_t content)
+{
+    return f->contents_n &&
+           bsearch(&content, f->content, f->contents_n, sizeof content, by_content);
+}
+
 static int by_text_offset(const void *a, const void *b)
 {
     return order_of(((const struct search_text *)a)->offset,

@@ -61,6 +61,7 @@ struct search_finding {
 void search_finding_add_content(struct search_finding *f, uint64_t content);
 /* Sorts the ranges, the contents and the texts, and removes duplicates. */
 void search_finding_sort(struct search_finding *f);
+bool search_finding_has_content(const struct search_finding *f, uint64_t content); /* when sorted */
 /* Keeps at most *room ranges, the lowest, and counts them off it. */
 void search_finding_limit(struct search_finding *f, size_t *room);
 int64_t search_finding_records(const struct search_finding *f);

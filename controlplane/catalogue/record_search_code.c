@@ -17,17 +17,6 @@ static size_t unpack_at_most(struct unpack *u, size_t most)
     return u->failed ? 0 : (size_t)v;
 }
 
-/* Differences wrap around, so any number survives them. */
-static void pack_difference(struct bytes *out, int64_t value, int64_t base)
-{
-    pack_i64(out, (int64_t)((uint64_t)value - (uint64_t)base));
-}
-
-static int64_t unpack_difference(struct unpack *u, int64_t base)
-{
-    return (int64_t)((uint64_t)base + (uint64_t)unpack_i64(u));
-}
-
 static void pack_search_ranges(struct bytes *out, const struct search_ranges *ranges)
 {
     struct erased_range before = {0};

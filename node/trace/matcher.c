@@ -213,12 +213,6 @@ static const char *transaction_of(struct candidate *c)
     return c->transaction;
 }
 
-static int compare_contents(const void *left, const void *right)
-{
-    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-    return (a > b) - (a < b);
-}
-
 /* The subject of a masked copy may be a replacement, so it proves nothing. */
 static bool is_of_another_person(const struct matcher *m, const struct term *t,
                                  const struct candidate *c)
@@ -260,9 +254,8 @@ static bool is_copy(const struct matcher *m, const struct term *t, const struct 
     struct copy_origin of = copies_origin(m->topic, &c->record);
     if (of.offset >= 0)
         return has_origin(m, t, of, c->at.min_timestamp) && !is_of_another_person(m, t, c);
-    uint64_t content = t->contents.contents_n ? copies_content(&c->record) : 0;
-    return t->contents.contents_n && bsearch(&content, t->contents.content, t->contents.contents_n,
-                                             sizeof content, compare_contents);
+    return t->contents.contents_n &&
+           search_finding_has_content(&t->contents, copies_content(&c->record));
 }
 
 /* For a record of the person that arrived after the erasure began: does it stem from an earlier
