@@ -74,10 +74,6 @@ static struct slice mask_headers(struct batch_masker *k, const struct wire_recor
 
 static int withhold_record(struct admit_masking *m, int64_t offset, enum mask_outcome why)
 {
-    if (m->withheld++ == 0) {
-        m->first_withheld_offset = offset;
-        m->first_withheld_why = why;
-    }
     if (m->on_withheld)
         m->on_withheld(m->arg, offset, why);
     return WIRE_FILTER_DROP;
@@ -104,10 +100,8 @@ static int decide_record(void *ctx, const struct wire_batch *b, const struct wir
     int64_t offset = wire_record_offset(b, record);
     int64_t time_ms = wire_record_visible_time(b, record);
     m->plain_bytes += record->bytes.n;
-    if (m->is_erased && m->is_erased(m->arg, offset, b->partition_leader_epoch, time_ms)) {
-        m->erased++;
+    if (m->is_erased && m->is_erased(m->arg, offset, b->partition_leader_epoch, time_ms))
         return WIRE_FILTER_DROP;
-    }
     if (k->withholds_all)
         return withhold_record(m, offset, MASK_NO_REPLACEMENT);
     if (!k->mask)
@@ -123,7 +117,6 @@ static int decide_record(void *ctx, const struct wire_batch *b, const struct wir
                                     frame, to);
     if (outcome != MASK_DONE)
         return withhold_record(m, offset, outcome);
-    m->masked++;
     return WIRE_FILTER_REPLACE;
 }
 

@@ -17,18 +17,14 @@ struct admit_masking {
     const struct view_topic *topic; /* that stores the batches */
     int32_t partition;
     const struct view_topic *origin; /* view_mask_origin; NULL: records are only dropped */
-    /* Is the record erased? It is then dropped, and not counted as withheld. The timestamp is the
+    /* Is the record erased? It is then dropped, and not reported as withheld. The timestamp is the
      * one that consumers see. May be NULL. */
     bool (*is_erased)(void *arg, int64_t offset, int32_t leader_epoch, int64_t timestamp_ms);
     /* Called for each withheld record, in order. May be NULL. */
     void (*on_withheld)(void *arg, int64_t offset, enum mask_outcome why);
     void *arg;
 
-    /* Results, which accumulate over calls. */
-    uint64_t masked, withheld, erased; /* records */
-    uint64_t plain_bytes;              /* of all records that were read, decompressed */
-    int64_t first_withheld_offset;     /* these two are set if withheld > 0 */
-    enum mask_outcome first_withheld_why;
+    uint64_t plain_bytes; /* grows by each record that is read, decompressed */
 };
 
 /* Appends one batch to `out` for each whole batch in `batches`, and ignores a partial one at the
