@@ -10,6 +10,8 @@
 #include "events/record_subject.h"
 #include "wire/batch_filter.h"
 
+enum { SAVED_BEFORE_EVERY_ERASURE = 1 }; /* a value of saved_ms */
+
 /* One history of a saved partition. */
 struct erased_source {
     const struct view_topic *topic; /* in the backup's catalogue */

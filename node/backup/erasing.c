@@ -109,7 +109,7 @@ static struct map completed_keys(const struct manifest *m)
  * its records. */
 void erasing_note_saved(struct erasing *e, const struct manifest *m)
 {
-    e->saved_ms = manifest_is_surplus(m) ? 1 : m->finished_ms;
+    e->saved_ms = manifest_is_surplus(m) ? SAVED_BEFORE_EVERY_ERASURE : m->finished_ms;
 }
 
 size_t erasing_choose(struct erasing *e, const struct manifest *m, bool all)
@@ -133,14 +133,10 @@ size_t erasing_choose(struct erasing *e, const struct manifest *m, bool all)
 
 void erasing_note_done(const struct erasing *e, struct manifest *m)
 {
-    struct map completed = completed_keys(m);
     struct bytes text = {0};
-    for (size_t i = 0; i < e->erased.erasures_n; i++) {
-        const char *key = key_text(e->chosen[i], &text);
-        if (e->chosen[i]->done_ms > 0 && map_get(&completed, slice_str(key)) == NULL)
-            manifest_add_erased(m, key);
-    }
-    map_free(&completed);
+    for (size_t i = 0; i < e->erased.erasures_n; i++)
+        if (e->chosen[i]->done_ms > 0 && !e->is_completed[i])
+            manifest_add_erased(m, key_text(e->chosen[i], &text));
     bytes_free(&text);
 }
 
