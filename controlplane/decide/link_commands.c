@@ -43,7 +43,7 @@ static void promote_by_force(struct plan *p, const struct view_topic *t)
     struct link_status now = link_status_of(was_promoted ? LINK_PROMOTED : LINK_SEALED);
     now.is_forced = true;
     now.until_ms = p->r->now_ms + p->r->link.timeout_ms;
-    p->accepted = SLICE_LIT("loses-records");
+    plan_note_accepted(p, "loses-records");
     plan_impact(
         p, "records-lost", DOCUMENT_TOPIC, t->name, -1,
         "records that only the source has are never copied, and the topic cannot be reverted");

@@ -52,6 +52,7 @@ void plan_close(struct plan *p)
     bytes_free(&p->changes);
     bytes_free(&p->same);
     bytes_free(&p->impact);
+    bytes_free(&p->accepted);
     bytes_free(&p->digests);
     bytes_free(&p->detail);
     bytes_free(&p->body);
@@ -134,6 +135,13 @@ void plan_violations(struct plan *p, int index, struct document_errors *errors)
     document_errors_free(errors);
 }
 
+void plan_note_accepted(struct plan *p, const char *guard)
+{
+    const char *quoted = arena_printf(&p->arena, "\"%s\"", guard);
+    if (!strstr(bytes_cstr(&p->accepted), quoted))
+        bytes_printf(&p->accepted, "%s%s", p->accepted.n ? "," : "", quoted);
+}
+
 bool plan_guard(struct plan *p, int index, const char *guard, const char *pointer, const char *fmt,
                 ...)
 {
@@ -144,10 +152,7 @@ bool plan_guard(struct plan *p, int index, const char *guard, const char *pointe
     va_end(ap);
     for (size_t i = 0; i < p->r->accept.n; i++)
         if (slice_eq_str(p->r->accept.item[i], guard)) {
-            struct slice had = p->accepted;
-            if (!had.n || !memmem(had.p, had.n, guard, strlen(guard)))
-                p->accepted = slice_str(arena_printf(&p->arena, "%.*s%s%s", SLICE_FMT(had),
-                                                     had.n ? "\",\"" : "", guard));
+            plan_note_accepted(p, guard);
             return true;
         }
     snprintf(detail, sizeof detail, "%s; if this is intended, accept \"%s\"", facts, guard);
@@ -437,7 +442,7 @@ static void write_detail(struct plan *p, struct bytes *out)
     if (p->impact.n)
         bytes_printf(out, ",\"impact\":[%.*s]", SLICE_FMT(bytes_slice(&p->impact)));
     if (p->accepted.n)
-        bytes_printf(out, ",\"accepted\":[\"%.*s\"]", SLICE_FMT(p->accepted));
+        bytes_printf(out, ",\"accepted\":[%.*s]", SLICE_FMT(bytes_slice(&p->accepted)));
     if (p->digests.n)
         bytes_printf(out, ",\"contracts\":{%.*s}", SLICE_FMT(bytes_slice(&p->digests)));
     bytes_add_slice(out, bytes_slice(&p->detail));

@@ -22,7 +22,7 @@ struct plan {
     size_t created_of[DOCUMENT_KINDS];
     const char *action;    /* for the audit record */
     struct slice target;   /* "Topic/name" of the only change, "" when there are several */
-    struct slice accepted; /* guards that were overridden, comma-separated */
+    struct bytes accepted; /* guards that were overridden: JSON strings, separated by commas */
     bool strict;           /* must be applied to exactly this version */
     int64_t first_producer_id, waiting_change;
     struct topic_id topic_id;
@@ -114,6 +114,8 @@ void plan_violations(struct plan *p, int index, struct document_errors *errors);
  * of that code. */
 bool plan_guard(struct plan *p, int index, const char *guard, const char *pointer, const char *fmt,
                 ...) __attribute__((format(printf, 5, 6)));
+/* Names the guard in the audit record, once. */
+void plan_note_accepted(struct plan *p, const char *guard);
 /* How many of this kind there will be, deletions not counted. */
 size_t plan_count(struct plan *p, enum document_kind kind);
 /* The resource's team lets the principal change it (request.owner_checked)? Else a violation. */

@@ -307,7 +307,7 @@ static void put_change(struct plan *p)
     p->next_schema_id = 0;
     p->policies_moved = p->policies_checked = p->strict = false;
     p->raised_to = VIEW_LEVEL_FIRST;
-    p->accepted = SLICE_NULL;
+    bytes_clear(&p->accepted);
     p->action = "change.ask";
     p->target = slice_str(arena_printf(&p->arena, "Change/%" PRId64, id));
     p->waiting_change = id;
