@@ -6,6 +6,11 @@ if(WRIT_HAS_GOLD)
   add_link_options(-fuse-ld=gold)
 endif()
 
+# In a sanitizer build, these unit tests belong to the soak.
+set(WRIT_LONG_WITH_SANITIZERS
+    broker_crash broker_groups_nodes broker_replicas_random broker_time broker_transactions_log broker_views
+    catalogue_archive catalogue_random catalogue_site_copy catalogue_staged catalogue_subject_edges)
+
 # Most test code runs for less time than optimising it takes. Simulators and benchmarks ask for more.
 if(NOT WRIT_FUZZ OR NOT WRIT_FUZZ_COVERAGE)
   add_compile_options(-O0)

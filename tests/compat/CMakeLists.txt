@@ -37,7 +37,7 @@ set_tests_properties(record_errors PROPERTIES TIMEOUT 900 LABELS soak
 # Avro beside fastavro and Apache's package. Needs PyPI: .ci/run.
 add_executable(avro_values avro_values.c)
 writ_link(avro_values USES avro)
-add_test(NAME avro_values COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/avro_values.sh ${CMAKE_BINARY_DIR})
+add_test(NAME avro_values COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/avro_values.sh ${CMAKE_BINARY_DIR} 1 1000)
 set_tests_properties(avro_values PROPERTIES TIMEOUT 600 LABELS "ci")
 
 # Masked values beside the deserializers of all formats. Needs PyPI: .ci/run.
@@ -50,7 +50,7 @@ set_tests_properties(mask_values PROPERTIES TIMEOUT 600 LABELS "ci")
 add_executable(protobuf_values protobuf_values.c)
 writ_link(protobuf_values USES protobuf)
 add_test(NAME protobuf_values
-         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/protobuf_values.sh ${CMAKE_BINARY_DIR})
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/protobuf_values.sh ${CMAKE_BINARY_DIR} 1 1000)
 add_test(NAME protobuf_standard
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/protobuf_standard.sh ${CMAKE_BINARY_DIR})
 set_tests_properties(protobuf_values PROPERTIES TIMEOUT 600 LABELS "ci")
@@ -66,13 +66,13 @@ set_tests_properties(protovalidate_values PROPERTIES TIMEOUT 900 LABELS soak)
 # Which changes of a JSON Schema break values, beside a validator from PyPI: .ci/run.
 add_executable(json_changes json_changes.c)
 writ_link(json_changes USES json)
-add_test(NAME json_changes COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/json_changes.sh ${CMAKE_BINARY_DIR})
+add_test(NAME json_changes COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/json_changes.sh ${CMAKE_BINARY_DIR} 1 7000)
 set_tests_properties(json_changes PROPERTIES TIMEOUT 600 LABELS "ci")
 
 # MessagePack beside Python's packages. Needs PyPI: .ci/run.
 add_executable(msgpack_values msgpack_values.c)
 writ_link(msgpack_values USES schema)
-add_test(NAME msgpack_values COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/msgpack_values.sh ${CMAKE_BINARY_DIR})
+add_test(NAME msgpack_values COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/msgpack_values.sh ${CMAKE_BINARY_DIR} 1 7000)
 set_tests_properties(msgpack_values PROPERTIES TIMEOUT 600 LABELS "ci")
 
 # CEL's conformance cases. Needs npm. tests/search also compares this program with cel-go.

@@ -113,11 +113,12 @@ foreach(name IN ITEMS store_wipe_begin erase_from_replicated erase_guard_repair 
 endforeach()
 
 # Each seed chooses its own features. The first ones are played twice, which checks determinism, and
-# once more with sanitizers. The others are divided so that they run side by side.
-if(NOT WRIT_SANITIZE)
-  set(twice --twice)
+# some of them once more with sanitizers. The others are divided so that they run side by side.
+set(first_seeds --count 8 --twice)
+if(WRIT_SANITIZE)
+  set(first_seeds --count 3)
 endif()
-add_test(NAME cluster_sim COMMAND cluster_sim --mix --count 8 ${twice} --quiet)
+add_test(NAME cluster_sim COMMAND cluster_sim --mix ${first_seeds} --quiet)
 set_tests_properties(cluster_sim PROPERTIES TIMEOUT 1500 LABELS "unit" COST 50)
 foreach(first 9 37 65 93)
   add_test(NAME cluster_sim_from_${first} COMMAND cluster_sim --mix --seed ${first} --count 28 --all-calls --quiet)

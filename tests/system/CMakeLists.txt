@@ -23,7 +23,7 @@ writ_system_test(NAME hostile
 # not judged here, where tests run side by side, but by tests/system/crowd.sh.
 add_executable(crowd crowd.c crowd_net.c crowd_requests.c)
 writ_link(crowd USES testlib wire base)
-writ_system_test(NAME crowd LABELS slow SET group-initial-rebalance-delay 0ms
+writ_system_test(NAME crowd LABELS soak SET group-initial-rebalance-delay 0ms
                  COMMAND sh -c "$<TARGET_FILE:crowd> $WRIT_KAFKA --quick --secs 1 --least 0 --most 0")
 add_test(NAME crowd_timed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/crowd.sh $<TARGET_FILE:writ> $<TARGET_FILE:crowd>)
 set_tests_properties(crowd_timed PROPERTIES LABELS soak TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77)
@@ -59,7 +59,7 @@ function(writ_script_test name labels timeout script)
   set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${timeout} SKIP_RETURN_CODE 77
                        ENVIRONMENT "${environment}" COST 60)
 endfunction()
-writ_script_test(system_opening "system;slow" 600 opening.py)
+writ_script_test(system_opening "system;soak" 600 opening.py)
 foreach(name dev_cluster quotas racks)
   if(NOT name IN_LIST files_with_cases)
     writ_script_test(system_${name} system 600 ${name}.py)
@@ -123,5 +123,5 @@ writ_link(transactions_worker LIBS rdkafka)
 writ_script_test(system_chaos system 600 chaos.py --secs 20 --seed 1)
 writ_script_test(system_power_cut ci 600 chaos.py --power --secs 5 --seed 1)
 writ_script_test(system_transactions "system;slow" 600 transactions.py --seed 1)
-writ_script_test(system_transactions_power ci 600 transactions.py --power --rounds 2 --seed 1)
+writ_script_test(system_transactions_power soak 600 transactions.py --power --rounds 2 --seed 1)
 set_tests_properties(system_power_cut system_transactions_power PROPERTIES RESOURCE_LOCK chaos)

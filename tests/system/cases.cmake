@@ -2,35 +2,25 @@
 # share a node, and together are the test system_FILE.shared. Nothing is listed: a new case runs in
 # tests/run unless one of these patterns gives it another place.
 set(slow_cases # too long for tests/run
-    "^(activity|daily_work|sessions|sign_on)[.]"
-    "^events_read[.](pages|streams)" "^formation[.]"
-    "^events_queue[.]" "^events_tools[.]a_partition"
-    "^revocation[.]readers" "^logs[.](fatal|unread)" "^approvals[.](joins|nobody)" "^visibility[.]no_"
-    "^(tracing|tracing_failures|completeness|decoding)[.]" "^backup_damage[.](a_survivor|secrets)" "^importing[.]too_many"
-    "^events_(faults|gateway|websocket)[.]cluster" "^key_files[.]an_unreadable_key" "^local_commands[.]other_nodes" "^rescue_faults[.]"
-    "^upgrading[.]upgrade_goes" "^versions[.]upgrade_replaces" "^rescue[.]one_survivor" "^large[.]the_controller_dies"
-    "^backup_history[.]" "^backup_kept[.]an_" "^backup_kept[.]a_run" "^backup_kept[.].*can_be_restored"
-    "^backup_bucket[.]overlapping" "^backup[.]killed" "^openapi[.]requests" "^asyncapi[.]large"
-    "^signed_groups[.]" "^proofs[.]"
-    "^queues[.]"
-    "^disk[.]a_consumer_at_the_end"
-    "^webhooks[.]"
-    "^objects[.](removal|failover)" "^events_tls[.]revoked"
-    "^console_files[.]" "^flows[.]" "^tokens[.]secrets_change" "^backup[.].*drill" "^(retries|deleting|logins|oauth|tls)[.]")
-list(APPEND slow_cases "^(cluster|frameworks|rights|compaction|rescue|removal|relay|pages_kubernetes)[.]")
-list(APPEND slow_cases "^backup_(refill|outdated)[.]" "^history_readers[.]" "^snapshots[.]elections" "^salvage[.]one_changed" "^damage_repair[.]a_restored")
-list(APPEND slow_cases
-     "^(backup_damage|backup_faults|backup_idle|backup_transactions|consumer_admin|credentials|group_pages|key_files|stalls)[.]"
-     "^backup[.](no_group|what_is_wrong)" "^damage[.]damage_heals" "^disk[.](history|space|what_nobody)"
-     "^durability[.].*_much" "^events_descriptors[.]tls" "^events_send[.]idempotency_in" "^faults[.](a_clock|clocks)"
-     "^history[.]shared" "^large[.]everybody" "^modes[.]quarantine_while" "^snapshots[.](an_operator|records)"
-     "^tokens[.](audit|marked|revoked|roles)")
-list(APPEND slow_cases "^link_copy[.]")
-list(APPEND slow_cases "^rules[.]proofs" "^link_catalogue[.]")
-list(APPEND slow_cases "^tier_features[.]")
-list(APPEND slow_cases "^standby_records[.]")
-list(APPEND soak_cases "^standby_records[.]three_nodes")
-list(APPEND slow_cases "^tier_offline[.]" "^tier_store[.](keys_are|a_web)")
+    "^(activity|cluster|compaction|completeness|console_files|consumer_admin|credentials|daily_work|decoding)[.]"
+    "^(deleting|events_queue|flows|formation|frameworks|group_pages|history_readers|key_files|logins|oauth)[.]"
+    "^(pages_kubernetes|proofs|queues|relay|removal|rescue|rescue_faults|retries|rights|sessions|sign_on)[.]"
+    "^(signed_groups|stalls|tls|tracing|tracing_failures|webhooks)[.]"
+    "^(personal|erasure)_"
+    "^approvals[.](joins|nobody)" "^asyncapi[.]large"
+    "^backup_(damage|faults|history|idle|outdated|refill|transactions)[.]"
+    "^backup[.](no_group|what_is_wrong|.*drill)" "^backup_kept[.](an_|a_run|.*can_be_restored)"
+    "^damage[.]damage_heals" "^damage_repair[.]a_restored"
+    "^disk[.](a_consumer_at_the_end|space|what_nobody)" "^durability[.].*_much"
+    "^events_(faults|gateway|websocket)[.]cluster" "^events_read[.](pages|streams)" "^events_send[.]idempotency_in"
+    "^events_tls[.]revoked" "^events_tools[.]a_partition"
+    "^faults[.](a_clock|clocks)" "^history[.]shared" "^large[.]everybody"
+    "^link_(catalogue|copy|status)[.]"
+    "^local_commands[.]other_nodes" "^modes[.]quarantine_while" "^objects[.](removal|failover)"
+    "^revocation[.]readers" "^rules[.]proofs" "^salvage[.]one_changed" "^snapshots[.](an_operator|elections|records)"
+    "^standby_(audit|commands|records|roles|shop|unfinished)[.]"
+    "^tier(_cluster|_features|_history|_offline|_readers)?[.]" "^tier_store[.](keys_are|a_web)"
+    "^tokens[.](audit|marked|revoked|roles|secrets_change)" "^visibility[.]no_")
 set(quick_cases # exceptions to the above
     "^cluster[.](leader_is_killed|every_node_answers|a_node_joins)" "^compaction[.]the_newest_stays"
     "^retries[.]up_the_ladder_and_back$" "^deleting[.]goes_in_its_time$" "^logins[.]backup_has_users$"
@@ -39,36 +29,33 @@ set(release_cases # need the programs of earlier releases
     "^upgrade[.]" "_upgrade[.]" "^large[.].*release")
 set(previous_release_cases "0_3_0") # of those, the gate runs these, and the soak the others
 set(confluent_cases # need packages from PyPI
-    "^webhook_libraries[.]" "^pending_offsets[.]" "^flows_services[.]"
+    "^webhook_libraries[.]" "^pending_offsets[.]" "^flows_services[.]" "^tier_confluent[.]"
     "^otlp(_collector)?[.]" "^events_read_clients[.]" "^flows_telemetry[.]" "^(new|share)_groups[.]" "^pages_application[.]")
 set(tool_cases # need Prometheus or Chromium, which tests/run does not install
     "^console_tour[.]" "^alarms[.](a_healthy|disks)" "^dashboard[.]")
-set(soak_cases # too long for the gate
-    "^webhook_libraries[.]javascript"
-    "^otlp_collector[.]" "^application_logs[.]" "^events_crowd[.]" "^events_websocket_browser[.]" "^events_gateway[.]a_busy"
-    "^console_(daily|records|screens|safety|views|webhooks|snippets)[.]" "^events_read_browser[.]" "^events_(tutorial|openapi)[.]" "^graphql_example[.]"
-    "^alarms[.](consumers|queues|quarantines|limits|clocks|faults|cluster)")
-list(APPEND soak_cases "^events_queue[.]the_first" "^queue_nodes[.]") # no leader may change meanwhile
-list(APPEND soak_cases "^webhooks[.]records_behind" "^tracing_failures[.]gaps_expire") # take minutes
-list(APPEND soak_cases "^completeness[.]random")
-list(APPEND slow_cases "^link_status[.]" "^standby_(commands|shop)[.]")
-list(APPEND soak_cases "^console_links[.]" "^alarms[.]links" "^link_status[.]cluster")
-list(APPEND slow_cases "^standby_roles[.]")
-list(APPEND soak_cases "^standby_roles[.](clusters|a_frozen)") # the second must act within a second
-list(APPEND slow_cases "^standby_unfinished[.]")
-list(APPEND soak_cases "^standby_unfinished[.](open|writes)") # they wait for timeouts
-list(APPEND slow_cases "^standby_audit[.]")
-list(APPEND soak_cases "^rule_tools[.]a_sample_gives_up") # waits for its timeout
-list(APPEND slow_cases "^(personal|erasure)_")
-list(APPEND soak_cases "^(personal|erasure)_[a-z_]+[.]long_")
-list(APPEND soak_cases "^standby_audit_losses[.]")
-list(APPEND soak_cases "^console_provider[.]")
-list(APPEND soak_cases "^console_outage[.]") # takes minutes
-list(APPEND soak_cases "^logs[.]fatal") # a dying node waits only briefly for its peer
-list(APPEND soak_cases "^tier_store[.]operations_with") # install their servers
-list(APPEND slow_cases "^tier(_readers|_cluster|_history)?[.]")
-list(APPEND confluent_cases "^tier_confluent[.]")
-list(APPEND soak_cases "^tier_(faults|backup|confluent|endurance)[.]" "^tier_history[.](an_unclean|recovery_with)" "^tier_readers[.]redrive" "^alarms[.]tier")
+set(soak_cases
+    # Too long for the gate.
+    "^(personal|erasure)_[a-z_]+[.]long_"
+    "^alarms[.](clocks|cluster|consumers|faults|limits|links|quarantines|queues|tier)"
+    "^backup[.]killed" "^backup_bucket[.]overlapping" "^backup_history[.]any_history" "^backup_outdated[.]a_damaged_log"
+    "^completeness[.]random"
+    "^console_(daily|links|outage|provider|records|safety|screens|snippets|views|webhooks)[.]"
+    "^deleting[.]comes_back_while" "^disk[.]history"
+    "^erasure_(everywhere|logs)[.]a_node_that_is_down"
+    "^events_(crowd|openapi|read_browser|tutorial|websocket_browser)[.]" "^events_descriptors[.]tls" "^events_gateway[.]a_busy"
+    "^importing[.]too_many" "^key_files[.]an_unreadable_key" "^large[.]the_controller_dies"
+    "^link_copy[.]nodes_fail" "^link_status[.]cluster" "^logs[.]unread" "^openapi[.]requests"
+    "^rescue_faults[.]killed" "^retries[.]delays_outlive" "^rule_tools[.]a_sample_gives_up"
+    "^standby_audit_losses[.]" "^standby_records[.]three_nodes" "^standby_unfinished[.](open|writes)"
+    "^tier_(backup|confluent|endurance|faults)[.]" "^tier_history[.](an_unclean|recovery_with)" "^tier_readers[.]redrive"
+    "^tls[.]what_each_side" "^tracing_failures[.]gaps_expire"
+    "^upgrading[.]upgrade_goes" "^versions[.]upgrade_replaces" "^webhooks[.]records_behind"
+    # They install further programs.
+    "^(application_logs|graphql_example|otlp_collector)[.]" "^tier_store[.]operations_with" "^webhook_libraries[.]javascript"
+    # They need a quiet machine.
+    "^events_queue[.]the_first" "^queue_nodes[.]" # no leader may change meanwhile
+    "^standby_roles[.](clusters|a_frozen)" # the second must act within a second
+    "^logs[.]fatal") # a dying node waits only briefly for its peer
 set(store_cases "^tier(_readers|_cluster|_backup|_confluent|_history)?[.]") # the soak repeats them with other stores
 set(otlp_packages "confluent-kafka==2.16.1 protobuf==7.37.1 opentelemetry-proto==1.45.1 opentelemetry-sdk==1.45.1 \
 opentelemetry-exporter-otlp-proto-http==1.45.1 opentelemetry-instrumentation-confluent-kafka==0.66b1")

@@ -1,7 +1,7 @@
 writ_test(NAME group_transcripts SOURCES test_transcripts.c script.c USES group wire base)
 writ_test(NAME group_members SOURCES test_members.c USES group wire base)
 writ_test(NAME group_simulation SOURCES test_simulation.c USES group wire base ARGS 1 3 OPTIMIZE)
-writ_test_run(NAME group_simulation_long OF group_simulation ARGS 1000 60 LABELS slow)
+writ_test_run(NAME group_simulation_long OF group_simulation ARGS 1000 60 LABELS soak)
 writ_test(NAME group_store SOURCES test_store.c store_log.c USES group wire base)
 writ_test(NAME group_transaction SOURCES test_transaction.c store_log.c USES group wire base)
 writ_test(NAME group_store_sim SOURCES test_store_sim.c store_log.c USES group wire base)
