@@ -100,6 +100,19 @@ def test_files_and_partitions(n):
     assert [(r["offset"], r["key"], r["value"]) for r in page(n, "shop.files")["items"]] == [(i, "é", {"id": "é"}) for i in range(3)]
 
 
+def test_misplaced_members(n):
+    n.make_topic("shop.misplaced")
+    one = [{"value": 1}]
+    for body in {"key": "a", "value": 1, "items": []}, {"records": one, "items": one}, {"records": one, "key": "k"}:
+        assert post(n, "shop.misplaced", body, envelope="true").problem == (422, "body.invalid"), body
+    typo = {"value": 1, "headers": [{"name": "a", "valeu": "b"}]}
+    assert post(n, "shop.misplaced", typo, envelope="true").problem == (422, "record.invalid")
+    proxied = {"records": [{"value": 1, "headers": [{"key": "a", "valeu": "Yg=="}]}]}
+    assert n.events("POST", "/topics/shop.misplaced", json.dumps(proxied), {"Content-Type": "application/vnd.kafka.json.v2+json"}).status == 422
+    body = {"records": [{"value": 1, "headers": [{"name": "a"}]}], "key": None, "note": "x"}
+    assert post(n, "shop.misplaced", body, envelope="true").json["records"] == [{"partition": 0, "offset": 0}]
+
+
 def test_arrays_and_keys(n):
     batch = [{"id": "a"}, {"id": "b"}]
     for topic, value in (("shop.array", OBJECT), ("shop.array-avro", AVRO)):

@@ -35,6 +35,12 @@ void send_fail(struct send_parser *p, struct send_record *r, const char *code, s
 /* The same for a member of the record's object that is not `what` it must be. */
 void send_fail_member(struct send_parser *p, struct send_record *r, const char *member,
                       const char *what);
+/* Missing data is null, and a null value deletes its key. Beside an unknown member, the data is
+ * more likely misplaced. Returns a message that says so, or NULL. `known` ends with NULL, and its
+ * first member holds the data. */
+const char *send_misplaced_data(struct send_parser *p, uint32_t object, const char *const *known);
+void send_fail_if_misplaced(struct send_parser *p, struct send_record *r, uint32_t object,
+                            const char *const *known);
 void send_add_header(struct send_parser *p, struct send_record *r, struct slice name,
                      struct slice value);
 struct wire_record_header *send_find_header(const struct send_record *r, struct slice name);

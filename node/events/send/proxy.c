@@ -40,36 +40,6 @@ static const char *const v3_data_members[] = {
     "data",      "type",           "subject", "subject_name_strategy",
     "schema_id", "schema_version", "schema",  NULL};
 
-/* Missing data is null, and a null value deletes its key. Beside an unknown member, the data is
- * more likely misplaced. Returns a message that says so, or NULL. */
-static const char *misplaced_data(struct send_parser *p, uint32_t object, const char *const *known)
-{
-    enum { NAME_SHOWN_BYTES = 64 };
-    const struct json_doc *doc = &p->doc;
-    if (json_type(doc, object) != JSON_OBJECT || json_get(doc, object, known[0]) != JSON_NONE)
-        return NULL;
-    for (uint32_t name = json_first(doc, object); name != JSON_NONE;
-         name = json_sibling(doc, object, name + 1)) {
-        struct slice text = json_raw(doc, name);
-        size_t i = 0;
-        while (known[i] && !json_string_is(doc, name, slice_str(known[i])))
-            i++;
-        text.n = text.n < NAME_SHOWN_BYTES ? text.n : NAME_SHOWN_BYTES;
-        if (!known[i])
-            return arena_printf(p->arena, "Unrecognized field: %.*s, in an object without \"%s\"",
-                                SLICE_FMT(text), known[0]);
-    }
-    return NULL;
-}
-
-static void fail_if_misplaced(struct send_parser *p, struct send_record *r, uint32_t object,
-                              const char *const *known)
-{
-    const char *why = misplaced_data(p, object, known);
-    if (why)
-        send_fail(p, r, "record.invalid", SLICE_NULL, "%s", why);
-}
-
 static struct send_data data_of(struct send_parser *p, struct send_record *r, uint32_t object,
                                 const char *member, enum proxy_type type, uint32_t id_node)
 {
@@ -108,6 +78,7 @@ static void take_headers(struct send_parser *p, struct send_record *r, uint32_t 
     for (uint32_t i = json_first(doc, list); i != JSON_NONE && r->state == SEND_WAITING;
          i = json_sibling(doc, list, i)) {
         uint32_t name = json_get(doc, i, name_member);
+        send_fail_if_misplaced(p, r, i, (const char *const[]){"value", name_member, NULL});
         if (json_type(doc, name) == JSON_STRING)
             send_add_header(p, r, json_string(doc, name, p->arena),
                             send_member_base64(p, r, i, "value"));
@@ -173,7 +144,7 @@ bool send_parse_proxy_v2(struct send_parser *p)
     uint32_t list = json_get(&p->doc, 0, "records");
     for (uint32_t i = json_first(&p->doc, list); i != JSON_NONE;
          i = json_sibling(&p->doc, list, i)) {
-        const char *why = misplaced_data(p, i, v2_members);
+        const char *why = send_misplaced_data(p, i, v2_members);
         if (why)
             return send_reject(p->request, 422, "body.invalid", "%s", why);
     }
@@ -190,7 +161,7 @@ static struct send_data v3_data(struct send_parser *p, struct send_record *r, ui
             send_fail_member(p, r, member, "an object with type and data");
         return (struct send_data){0};
     }
-    fail_if_misplaced(p, r, object, v3_data_members);
+    send_fail_if_misplaced(p, r, object, v3_data_members);
     uint32_t name = json_get(doc, object, "type"), id = json_get(doc, object, "schema_id");
     if (!is_schema_id(doc, id)) {
         send_fail_member(p, r, "schema_id", "a 32-bit integer");
@@ -230,7 +201,7 @@ static void v3_schema(struct send_parser *p, uint32_t object, bool is_key, struc
 
 static void v3_record(struct send_parser *p, struct send_record *r, uint32_t object)
 {
-    fail_if_misplaced(p, r, object, v3_members);
+    send_fail_if_misplaced(p, r, object, v3_members);
     r->key = v3_data(p, r, object, "key");
     r->value = v3_data(p, r, object, "value");
     if (r->key.form == FORM_SCHEMA)

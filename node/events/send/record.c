@@ -67,6 +67,34 @@ void send_fail_member(struct send_parser *p, struct send_record *r, const char *
     send_fail(p, r, "record.invalid", SLICE_NULL, "\"%s\" must be %s", member, what);
 }
 
+const char *send_misplaced_data(struct send_parser *p, uint32_t object, const char *const *known)
+{
+    enum { NAME_SHOWN_BYTES = 64 };
+    const struct json_doc *doc = &p->doc;
+    if (json_type(doc, object) != JSON_OBJECT || json_get(doc, object, known[0]) != JSON_NONE)
+        return NULL;
+    for (uint32_t name = json_first(doc, object); name != JSON_NONE;
+         name = json_sibling(doc, object, name + 1)) {
+        struct slice text = json_raw(doc, name);
+        size_t i = 0;
+        while (known[i] && !json_string_is(doc, name, slice_str(known[i])))
+            i++;
+        text.n = text.n < NAME_SHOWN_BYTES ? text.n : NAME_SHOWN_BYTES;
+        if (!known[i])
+            return arena_printf(p->arena, "Unrecognized field: %.*s, in an object without \"%s\"",
+                                SLICE_FMT(text), known[0]);
+    }
+    return NULL;
+}
+
+void send_fail_if_misplaced(struct send_parser *p, struct send_record *r, uint32_t object,
+                            const char *const *known)
+{
+    const char *why = send_misplaced_data(p, object, known);
+    if (why)
+        send_fail(p, r, "record.invalid", SLICE_NULL, "%s", why);
+}
+
 static struct slice pair_find(const struct wire_record_header *pair, size_t n, const char *name)
 {
     struct slice wanted = slice_str(name);
