@@ -113,6 +113,13 @@ def test_misplaced_members(n):
     assert post(n, "shop.misplaced", body, envelope="true").json["records"] == [{"partition": 0, "offset": 0}]
 
 
+def test_byte_order_mark_in_a_body(n):
+    n.make_topic("shop.marked")
+    for kind in "json", "x-ndjson", "octet-stream":
+        assert post(n, "shop.marked", b"\xef\xbb\xbf{}", {"Content-Type": "application/" + kind}).status == 200
+    assert [r["value_base64"] for r in page(n, "shop.marked", raw="true")["items"]] == ["e30=", "e30=", "77u/e30="]
+
+
 def test_arrays_and_keys(n):
     batch = [{"id": "a"}, {"id": "b"}]
     for topic, value in (("shop.array", OBJECT), ("shop.array-avro", AVRO)):
