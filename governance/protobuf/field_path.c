@@ -13,6 +13,30 @@ static const struct proto_field *field_of_step(const struct proto_message *m, st
     return NULL;
 }
 
+static const struct proto_field *field_of_name(const struct proto_message *m, struct slice name)
+{
+    const struct proto_field *declared = NULL;
+    for (uint32_t i = 0; i < m->n; i++) {
+        if (slice_eq(m->field[i].json, name))
+            return &m->field[i];
+        if (slice_eq(m->field[i].name, name))
+            declared = &m->field[i];
+    }
+    return declared;
+}
+
+bool proto_path_step(const struct proto_message **m, struct slice name, struct slice *shown)
+{
+    const struct proto_message *from = *m;
+    const struct proto_field *f = NULL;
+    if (from && from->known == KNOWN_NONE)
+        f = from->entry ? proto_field_at(from, 2) : field_of_name(from, name);
+    bool is_field = f && !from->entry;
+    *m = f ? f->message : NULL;
+    *shown = is_field ? f->json : name;
+    return is_field;
+}
+
 bool proto_path_may_match(const struct proto_message *m, struct slice pointer)
 {
     while (m->known == KNOWN_NONE) {

@@ -9,4 +9,14 @@ bool schema_path_may_match(const struct schema *s, struct slice text, struct sli
 /* The i-th alias of the Avro fields with this name, borrowed, or SLICE_NULL. */
 struct slice schema_field_alias(const struct schema *s, struct slice name, size_t i);
 
+/* A place in the JSON form of a Protobuf value. An array has the place of its elements. */
+struct schema_place {
+    const struct proto_message *message; /* borrowed; NULL: no fields are known here */
+};
+struct schema_place schema_place_root(const struct schema *s); /* s may be NULL, or of any format */
+/* Moves to the member `name` of an object. Returns true if it is a field, by its declared or its
+ * JSON name, and false if it is a key of a map or a Struct, or unknown. *shown is its name in JSON.
+ */
+bool schema_place_step(struct schema_place *at, struct slice name, struct slice *shown);
+
 #endif

@@ -436,6 +436,16 @@ struct schema *schema_select_type(struct schema *s, struct slice type)
     return part;
 }
 
+struct schema_place schema_place_root(const struct schema *s)
+{
+    return (struct schema_place){s && s->format == SCHEMA_PROTOBUF ? s->compiled : NULL};
+}
+
+bool schema_place_step(struct schema_place *at, struct slice name, struct slice *shown)
+{
+    return proto_path_step(&at->message, name, shown);
+}
+
 bool schema_path_may_match(const struct schema *s, struct slice text, struct slice pointer)
 {
     if (!s->compiled)

@@ -149,22 +149,17 @@ int filter_add(struct filter *f, struct slice name, struct slice value, struct a
 
 /* ---- matching ---- */
 
-static enum schema_format format_of(const struct values_part *part)
-{
-    return part->schema != NULL ? schema_format_of(part->schema) : SCHEMA_BYTES;
-}
-
 /* A string is compared with the term's text alone. Otherwise a ticket for the customer "x", with
  * the quotes as part of the name, would also show the records of the customer x. */
-static bool equals(const struct filter_term *t, enum schema_format format,
+static bool equals(const struct filter_term *t, const struct schema *schema,
                    const struct json_doc *doc, uint32_t node)
 {
     if (node == JSON_NONE)
         return false;
     if (json_type(doc, node) == JSON_STRING)
-        return json_string_is(doc, node, t->value) || spelling_is_time(format, doc, node, t->value);
-    return t->json.n > 0 &&
-           (json_equal(doc, node, &t->json, 0) || spelling_is_value(format, doc, node, &t->json));
+        return json_string_is(doc, node, t->value) || spelling_is_time(schema, doc, node, t->value);
+    return t->json.n > 0 && (json_equal(doc, node, &t->json, 0) ||
+                             spelling_is_value(schema, doc, node, t->name, &t->json));
 }
 
 static bool term_denotes(const struct filter_term *t, struct slice bytes)
@@ -181,7 +176,7 @@ static bool has_key(const struct filter_term *t, struct item_ref r)
     if (t->kind == FILTER_KEY_BYTES || item_key(r, &text) != SHOWN_JSON)
         return slice_eq(key, t->value) || term_denotes(t, key);
     return json_parse(doc, text, &values_limits, NULL) == 0 &&
-           equals(t, format_of(&r.decoder->values.key), doc, 0);
+           equals(t, r.decoder->values.key.schema, doc, 0);
 }
 
 /* A term that was split at a colon may instead have one in its name, as in ns:x=1. */
@@ -268,8 +263,8 @@ static bool contains(const struct filter_term *t, struct item_ref r)
 static bool has_field(const struct filter_term *t, struct item_ref r)
 {
     const struct json_doc *doc = item_value(r);
-    enum schema_format format = format_of(&r.decoder->values.value);
-    return doc != NULL && equals(t, format, doc, spelling_find(format, doc, t->name));
+    const struct schema *schema = r.decoder->values.value.schema;
+    return doc != NULL && equals(t, schema, doc, spelling_find(schema, doc, t->name));
 }
 
 /* For a term that has failed, and so has decoded what it tests. */
@@ -372,7 +367,7 @@ void filter_project(const struct filter *f, struct item_ref r, struct bytes *out
     }
     for (const struct filter_term *t = f->first; t != NULL; t = t->next)
         if (t->kind == FILTER_FIELD)
-            s.node[s.n++] = spelling_find(format_of(&r.decoder->values.value), value, t->name);
+            s.node[s.n++] = spelling_find(r.decoder->values.value.schema, value, t->name);
     project(&s, 0, out);
 }
 

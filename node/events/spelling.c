@@ -3,55 +3,46 @@
 #include "base/codec.h"
 #include "base/field_path.h"
 #include "events/read/limits.h"
+#include "schema/field_path.h"
 
 #include <stdio.h>
 
-static bool has_spellings(enum schema_format format)
+static bool has_spellings(const struct schema *s)
 {
-    return format == SCHEMA_AVRO || format == SCHEMA_PROTOBUF;
+    return s && (schema_format_of(s) == SCHEMA_AVRO || schema_format_of(s) == SCHEMA_PROTOBUF);
 }
 
 /* ---- Names ---- */
 
-/* Protobuf's JSON name drops each underscore and capitalizes the letter after it. */
-static bool is_json_name_of(struct slice shown, struct slice name)
+static uint32_t member_of_name(const struct json_doc *doc, uint32_t object, struct slice name)
 {
-    size_t n = 0;
-    for (size_t i = 0; i < name.n; i++) {
-        uint8_t c = name.p[i];
-        if (c == '_')
-            continue;
-        if (i > 0 && name.p[i - 1] == '_' && c >= 'a' && c <= 'z')
-            c -= 'a' - 'A';
-        if (n == shown.n || shown.p[n++] != c)
-            return false;
-    }
-    return n == shown.n;
-}
-
-static uint32_t member_by_proto_name(const struct json_doc *doc, uint32_t object, struct slice name)
-{
-    if (json_type(doc, object) != JSON_OBJECT || !slice_find(name, '_'))
-        return JSON_NONE;
     for (uint32_t i = object + 1; i < doc->node[object].next; i = doc->node[i + 1].next)
-        if (is_json_name_of(json_raw(doc, i), name))
+        if (json_string_is(doc, i, name))
             return i + 1;
     return JSON_NONE;
 }
 
-uint32_t spelling_find(enum schema_format format, const struct json_doc *shown,
-                       struct slice pointer)
+static uint32_t follow_pointer(const struct json_doc *shown, struct slice pointer,
+                               struct schema_place *place)
 {
     uint32_t at = 0;
-    if (format != SCHEMA_PROTOBUF || !slice_find(pointer, '_'))
-        return json_at(shown, 0, pointer);
     while (pointer.n > 0 && at != JSON_NONE) {
-        struct slice step = field_path_step(pointer);
+        struct slice step = field_path_step(pointer), name;
         uint32_t exact = json_at(shown, at, step);
-        at = exact != JSON_NONE ? exact : member_by_proto_name(shown, at, slice_from(step, 1));
+        bool is_field = json_type(shown, at) == JSON_OBJECT &&
+                        schema_place_step(place, slice_from(step, 1), &name);
+        at = exact == JSON_NONE && is_field ? member_of_name(shown, at, name) : exact;
         pointer = slice_from(pointer, step.n);
     }
     return at;
+}
+
+uint32_t spelling_find(const struct schema *schema, const struct json_doc *shown,
+                       struct slice pointer)
+{
+    struct schema_place place = schema_place_root(schema);
+    uint32_t at = json_at(shown, 0, pointer);
+    return at != JSON_NONE || !place.message ? at : follow_pointer(shown, pointer, &place);
 }
 
 /* ---- Times ---- */
@@ -77,14 +68,14 @@ static bool read_time(const char *before, struct slice time, const char *after, 
     return time_parse(slice_str(text), ms);
 }
 
-bool spelling_is_time(enum schema_format format, const struct json_doc *shown, uint32_t node,
+bool spelling_is_time(const struct schema *schema, const struct json_doc *shown, uint32_t node,
                       struct slice text)
 {
     /* A timestamp, a local one, and a time of day. */
     static const char *const around[][2] = {{"", ""}, {"", "Z"}, {"1970-01-01T", "Z"}};
     struct slice time = json_raw(shown, node);
     int64_t a, b;
-    if (!has_spellings(format) || !slice_find(text, ':') ||
+    if (!has_spellings(schema) || !slice_find(text, ':') ||
         !slice_eq(fraction_of(time), fraction_of(text)))
         return false;
     for (size_t i = 0; i < sizeof around / sizeof *around; i++)
@@ -96,7 +87,7 @@ bool spelling_is_time(enum schema_format format, const struct json_doc *shown, u
 /* ---- Values ---- */
 
 struct comparison {
-    enum schema_format format;
+    const struct schema *schema;
     const struct json_doc *shown, *given;
 };
 
@@ -109,48 +100,64 @@ static bool is_zero(const struct json_doc *doc, uint32_t node)
            slice_eq_str(json_raw(doc, node), "0");
 }
 
-static bool is_same(const struct comparison *c, uint32_t shown, uint32_t given, int depth);
+static bool is_same(const struct comparison *c, struct schema_place place, uint32_t shown,
+                    uint32_t given, int depth);
 
-static bool has_same_members(const struct comparison *c, uint32_t shown, uint32_t given, int depth)
+static bool denotes_member(struct schema_place place, struct slice given, struct slice shown)
+{
+    struct slice name;
+    (void)schema_place_step(&place, given, &name);
+    return slice_eq(name, shown);
+}
+
+static bool has_same_members(const struct comparison *c, struct schema_place place, uint32_t shown,
+                             uint32_t given, int depth)
 {
     const struct json_doc *s = c->shown, *g = c->given;
-    bool is_proto = c->format == SCHEMA_PROTOBUF;
     uint32_t found_n = 0;
     for (uint32_t i = shown + 1; i < s->node[shown].next; i = s->node[i + 1].next) {
+        struct schema_place inner = place;
+        struct slice name;
+        bool is_field = schema_place_step(&inner, json_raw(s, i), &name);
         uint32_t k = given + 1;
-        while (k < g->node[given].next && !slice_eq(json_raw(s, i), json_raw(g, k)) &&
-               !(is_proto && is_json_name_of(json_raw(s, i), json_raw(g, k))))
+        while (k < g->node[given].next && !denotes_member(place, json_raw(g, k), name))
             k = g->node[k + 1].next;
         bool found = k < g->node[given].next;
-        if (found ? !is_same(c, i + 1, k + 1, depth + 1) : !is_proto || !is_zero(s, i + 1))
+        if (found ? !is_same(c, inner, i + 1, k + 1, depth + 1) : !is_field || !is_zero(s, i + 1))
             return false;
         found_n += found;
     }
     return found_n == g->node[given].count;
 }
 
-static bool is_same(const struct comparison *c, uint32_t shown, uint32_t given, int depth)
+static bool is_same(const struct comparison *c, struct schema_place place, uint32_t shown,
+                    uint32_t given, int depth)
 {
     const struct json_doc *s = c->shown, *g = c->given;
     enum json_type type = json_type(s, shown), given_type = json_type(g, given);
     if (type == JSON_STRING && given_type == JSON_NUMBER)
-        return c->format == SCHEMA_PROTOBUF && slice_eq(json_raw(s, shown), json_raw(g, given));
+        return schema_format_of(c->schema) == SCHEMA_PROTOBUF &&
+               slice_eq(json_raw(s, shown), json_raw(g, given));
     if (type == JSON_STRING && given_type == JSON_STRING &&
-        spelling_is_time(c->format, s, shown, json_raw(g, given)))
+        spelling_is_time(c->schema, s, shown, json_raw(g, given)))
         return true;
     if (type != given_type || type < JSON_ARRAY || depth == FILTER_DEPTH_MAX)
         return json_equal(s, shown, g, given);
     if (type == JSON_OBJECT)
-        return has_same_members(c, shown, given, depth);
+        return has_same_members(c, place, shown, given, depth);
     bool same = s->node[shown].count == g->node[given].count;
     for (uint32_t i = shown + 1, k = given + 1; same && i < s->node[shown].next;
          i = s->node[i].next, k = g->node[k].next)
-        same = is_same(c, i, k, depth + 1);
+        same = is_same(c, place, i, k, depth + 1);
     return same;
 }
 
-bool spelling_is_value(enum schema_format format, const struct json_doc *shown, uint32_t node,
-                       const struct json_doc *given)
+bool spelling_is_value(const struct schema *schema, const struct json_doc *shown, uint32_t node,
+                       struct slice pointer, const struct json_doc *given)
 {
-    return has_spellings(format) && is_same(&(struct comparison){format, shown, given}, node, 0, 0);
+    struct schema_place place = schema_place_root(schema);
+    if (place.message && json_type(shown, node) >= JSON_ARRAY)
+        (void)follow_pointer(shown, pointer, &place);
+    return has_spellings(schema) &&
+           is_same(&(struct comparison){schema, shown, given}, place, node, 0, 0);
 }

@@ -134,6 +134,46 @@ static void test_conditions(void **state)
                      ERR_INVALID);
 }
 
+static struct schema *compile_sample(enum schema_format format)
+{
+    static const char *const text[] = {
+        [SCHEMA_JSON] = "{}",
+        [SCHEMA_AVRO] = "\"string\"",
+        [SCHEMA_PROTOBUF] = "syntax = 'proto3'; import 'google/protobuf/struct.proto'; "
+                            "message M { int64 order_id = 1; string note = 2; repeated M a_b = 3; "
+                            "map<string, M> by_user = 4; google.protobuf.Struct extra = 5; }"};
+    struct schema *s = NULL;
+    assert_int_equal(schema_compile(format, slice_str(text[format]), NULL, 0,
+                                    &(struct schema_options){0}, &s, NULL, NULL),
+                     0);
+    return s;
+}
+
+static void test_only_fields_have_two_names(void **state)
+{
+    (void)state;
+    struct schema *proto = compile_sample(SCHEMA_PROTOBUF);
+    struct json_doc shown = {0}, given = {0};
+    struct slice text =
+        SLICE_LIT("{\"aB\":[{\"orderId\":\"1\"}],\"byUser\":{\"orderId\":{\"orderId\":\"2\"}},"
+                  "\"extra\":{\"orderId\":3}}");
+    assert_int_equal(json_parse(&shown, text, NULL, NULL), 0);
+    assert_int_equal(spelling_find(proto, &shown, SLICE_LIT("/a_b/0/order_id")), 5);
+    assert_int_equal(spelling_find(proto, &shown, SLICE_LIT("/by_user/orderId/order_id")), 11);
+    assert_int_equal(spelling_find(proto, &shown, SLICE_LIT("/by_user/order_id")), JSON_NONE);
+    assert_int_equal(spelling_find(proto, &shown, SLICE_LIT("/extra/order_id")), JSON_NONE);
+    assert_int_equal(spelling_find(NULL, &shown, SLICE_LIT("/a_b")), JSON_NONE);
+    assert_int_equal(json_parse(&given, SLICE_LIT("{\"order_id\":{\"order_id\":2}}"), NULL, NULL),
+                     0);
+    assert_false(spelling_is_value(proto, &shown, 7, SLICE_LIT("/by_user"), &given));
+    assert_int_equal(json_parse(&given, SLICE_LIT("{\"orderId\":{\"order_id\":2}}"), NULL, NULL),
+                     0);
+    assert_true(spelling_is_value(proto, &shown, 7, SLICE_LIT("/by_user"), &given));
+    json_free(&shown);
+    json_free(&given);
+    schema_unref(proto);
+}
+
 static void test_other_spellings(void **state)
 {
     (void)state;
@@ -145,6 +185,7 @@ static void test_other_spellings(void **state)
         {"{\"orderId\":\"7\",\"note\":\"\"}", "{\"order_id\":7}", SCHEMA_PROTOBUF, true},
         {"{\"orderId\":\"7\",\"note\":\"a\"}", "{\"order_id\":7}", SCHEMA_PROTOBUF, false},
         {"{\"orderId\":\"7\"}", "{\"orderId\":7,\"other\":0}", SCHEMA_PROTOBUF, false},
+        {"{\"extra\":{\"n\":0}}", "{\"extra\":{}}", SCHEMA_PROTOBUF, false},
         {"[\"7\",\"8\"]", "[7,9]", SCHEMA_PROTOBUF, false},
         {"{\"id\":\"7\"}", "{\"id\":7}", SCHEMA_AVRO, false},
         {"\"2026-01-31T09:30:00.000Z\"", "\"2026-01-31T10:30:00+01:00\"", SCHEMA_AVRO, true},
@@ -157,13 +198,11 @@ static void test_other_spellings(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_int_equal(json_parse(&shown, slice_str(cases[i].shown), NULL, NULL), 0);
         assert_int_equal(json_parse(&given, slice_str(cases[i].given), NULL, NULL), 0);
-        if (spelling_is_value(cases[i].format, &shown, 0, &given) != cases[i].same)
+        struct schema *schema = compile_sample(cases[i].format);
+        if (spelling_is_value(schema, &shown, 0, SLICE_NULL, &given) != cases[i].same)
             fail_msg("row %zu", i);
+        schema_unref(schema);
     }
-    assert_int_equal(json_parse(&shown, SLICE_LIT("{\"aB\":[{\"cD\":1,\"c_d\":2}]}"), NULL, NULL),
-                     0);
-    assert_int_equal(spelling_find(SCHEMA_PROTOBUF, &shown, SLICE_LIT("/a_b/0/c_d")), 7);
-    assert_int_equal(spelling_find(SCHEMA_JSON, &shown, SLICE_LIT("/a_b")), JSON_NONE);
     json_free(&shown);
     json_free(&given);
     assert_true(matches(binary, "header", "ns:x=1") && matches(binary, "header", "ns:x"));
@@ -270,6 +309,7 @@ int main(void)
         cmocka_unit_test(test_search),
         cmocka_unit_test(test_fields),
         cmocka_unit_test(test_other_spellings),
+        cmocka_unit_test(test_only_fields_have_two_names),
         cmocka_unit_test(test_a_ticket_cannot_be_changed),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
