@@ -41,6 +41,9 @@ enum view_converter_state view_converter_open(struct view_converter *c, const st
     if (needs_schema && !(is_key ? view_topic_key_schema : view_topic_schema)(t, &schema))
         return VIEW_CONVERTER_BROKEN;
     to->current.schema = schema;
+    struct schema *of_keys = NULL;
+    if (is_key && !needs_schema && view_topic_key_schema(t, &of_keys))
+        to->text_schema = of_keys;
     if (to->framing == FRAMING_NONE)
         return VIEW_CONVERTER_READY;
     const struct view_version *latest = view_contract_version(view_topic_subject(v, t, is_key));

@@ -139,25 +139,45 @@ enum schema_verdict converter_json(struct converter *c, struct slice json, enum 
     return verdict == SCHEMA_VALID ? convert_by(c, &c->current, &job) : verdict;
 }
 
+static void quote_text(struct converter *c, struct slice text)
+{
+    struct json_writer w;
+    bytes_clear(&c->quoted);
+    json_writer_init(&w, &c->quoted);
+    json_put_string(&w, text);
+}
+
+/* With a JSON Schema any JSON converts, so only validation tells that 42 must be a string. */
+static bool is_valid_only_as_string(struct converter *c, struct slice text, enum json_type type)
+{
+    const struct schema *schema = c->schema ? c->schema : c->text_schema;
+    if (c->format != SCHEMA_JSON || !schema || type == JSON_STRING || type >= JSON_ARRAY)
+        return false;
+    struct schema_scratch *scratch = schema_scratch_new();
+    quote_text(c, text);
+    bool is_string =
+        schema_validate(schema, text, scratch, NULL) != SCHEMA_VALID &&
+        schema_validate(schema, bytes_slice(&c->quoted), scratch, NULL) == SCHEMA_VALID;
+    schema_scratch_free(scratch);
+    return is_string;
+}
+
 enum schema_verdict converter_text(struct converter *c, struct slice text,
                                    struct schema_problem *problem)
 {
     static const struct json_limits any = {.max_depth = CONVERTER_DEPTH_MAX,
                                            .allow_duplicates = true};
     struct schema_problem unused;
-    struct json_writer w;
     bool is_json = json_parse(&c->doc, text, &any, NULL) == 0;
     enum schema_verdict first =
         is_json ? converter_json(c, text, DIALECT_NATIVE, problem) : SCHEMA_MALFORMED;
-    if (first == SCHEMA_VALID)
+    if (first == SCHEMA_VALID && !is_valid_only_as_string(c, text, json_type(&c->doc, 0)))
         return first;
     if (!utf8_valid(text)) { /* quoting would replace bytes */
         *problem = (struct schema_problem){.rule = "malformed", .message = "is not UTF-8"};
         return SCHEMA_MALFORMED;
     }
-    bytes_clear(&c->quoted);
-    json_writer_init(&w, &c->quoted);
-    json_put_string(&w, text);
+    quote_text(c, text);
     enum schema_verdict second =
         converter_json(c, bytes_slice(&c->quoted), DIALECT_NATIVE, is_json ? &unused : problem);
     return is_json && second != SCHEMA_VALID ? first : second;

@@ -21,6 +21,7 @@ struct converter {
     enum schema_format format;
     enum framing framing;
     struct converter_version current; /* the schema may be NULL for JSON and bytes */
+    const struct schema *text_schema; /* for converter_text, if `current` omits its JSON Schema */
     struct slice type;                /* the contract's, for values */
     bool is_key;
     bool canonical;     /* key.canonical */

@@ -120,6 +120,14 @@ def test_byte_order_mark_in_a_body(n):
     assert [r["value_base64"] for r in page(n, "shop.marked", raw="true")["items"]] == ["e30=", "e30=", "77u/e30="]
 
 
+def test_digits_as_a_string_key(n):
+    for kind, key in ("string", "42"), ("integer", 42):
+        n.make_topic("shop." + kind, key={"format": "json", "schema": {"type": kind}})
+        assert post(n, "shop." + kind, {}, key="42").status == 200
+        assert command(n, "send", "shop." + kind, "--key", "42", "{}")[0] == 0
+        assert [r["key"] for r in page(n, "shop." + kind, key="42")["items"]] == [key, key]
+
+
 def test_arrays_and_keys(n):
     batch = [{"id": "a"}, {"id": "b"}]
     for topic, value in (("shop.array", OBJECT), ("shop.array-avro", AVRO)):
