@@ -10,12 +10,12 @@
 
 enum {
     SEND_BUFFER_BYTES =
-        128 << 10, /* else the kernel takes up to 4 MB for a client that never reads */
-    LINGER_MS = 2000,
+        128 << 10,         /* else the kernel takes up to 4 MB for a client that never reads */
+    LINGER_MS = 2000,      /* without input */
+    LINGER_MAX_MS = 30000, /* for a client that sends its whole body before it reads */
     BODY_CREDIT_MAX_MS = 30000,
     CONGESTED_WRITE_MS = 2000,
     PATH_MAX_BYTES = 2048,
-    LINGER_MAX_BYTES = 16 << 20,
 };
 
 static bool is_busy(const struct http_conn *c)
@@ -133,6 +133,7 @@ static void linger(struct http_conn *c)
 {
     c->state = HTTP_CONN_LINGER;
     c->deadline_ms = uv_now(c->server->loop) + LINGER_MS;
+    c->linger_end_ms = uv_now(c->server->loop) + LINGER_MAX_MS;
     if (c->filter)
         http_filter_end(c);
     if (c->wire.n)
@@ -548,9 +549,8 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
         return;
     }
     if (c->state == HTTP_CONN_LINGER) {
-        c->lingered_bytes += (size_t)n;
-        if (c->lingered_bytes > LINGER_MAX_BYTES)
-            http_conn_close(c);
+        uint64_t idle_ms = uv_now(c->server->loop) + LINGER_MS;
+        c->deadline_ms = idle_ms < c->linger_end_ms ? idle_ms : c->linger_end_ms;
         return;
     }
     receive(c, slice_of(buf->base, (size_t)n));

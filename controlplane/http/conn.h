@@ -68,7 +68,7 @@ struct http_conn {
     uint64_t deadline_ms;
     uint64_t progress_ms;
     size_t progress_left;
-    size_t lingered_bytes;
+    uint64_t linger_end_ms;
 };
 
 struct http_listener {

@@ -128,6 +128,12 @@ def test_digits_as_a_string_key(n):
         assert [r["key"] for r in page(n, "shop." + kind, key="42")["items"]] == [key, key]
 
 
+def test_a_body_far_too_large(n):
+    """Python sends the whole body before it reads the response."""
+    n.make_topic("shop.flood")
+    assert post(n, "shop.flood", bytes(80 << 20), {"Content-Type": "application/octet-stream"}).problem == (413, "body.too-large")
+
+
 def test_arrays_and_keys(n):
     batch = [{"id": "a"}, {"id": "b"}]
     for topic, value in (("shop.array", OBJECT), ("shop.array-avro", AVRO)):
