@@ -76,6 +76,8 @@ static int take_options(struct look *l)
         return cli_usage(l->c, "give only one of --raw and --readable");
     if (key != NULL)
         l->key = slice_str(key);
+    if (cli_value_at(l->c, "key", 1) != NULL || cli_value_at(l->c, "partition", 1) != NULL)
+        (void)fprintf(stderr, "writ: only the last --key and the last --partition apply\n");
     return 0;
 }
 

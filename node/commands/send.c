@@ -365,6 +365,14 @@ static bool should_flush(const struct sending *s, int fd)
     return !cli_value(s->cli, "idempotency-key") && poll(&waiting, 1, 0) == 0;
 }
 
+static int fail_too_large(const struct value_input *input, const char *name)
+{
+    bool has_lines = !input->whole && !input->indented;
+    return cli_fail(CLI_USAGE, "%s %" PRIu64 " of %s exceeds %d MiB; it and the rest were not sent",
+                    has_lines ? "line" : "value", (has_lines ? input->lines : input->number) + 1,
+                    name, VALUE_MAX_BYTES >> 20);
+}
+
 static int add_input(struct sending *s, int fd, const char *name)
 {
     struct value_input input = {
@@ -384,7 +392,7 @@ static int add_input(struct sending *s, int fd, const char *name)
         if (rc == 0)
             rc = add_values(s, &input, is_idle);
         if (rc == 0 && input.text.n - input.at > VALUE_MAX_BYTES)
-            rc = cli_fail(CLI_USAGE, "a value in %s exceeds %d MiB", name, VALUE_MAX_BYTES >> 20);
+            rc = fail_too_large(&input, name);
         if (rc == 0 && is_idle && should_flush(s, fd))
             rc = flush(s);
     }
@@ -423,6 +431,8 @@ static int check_options(const struct cli *c)
     const char *partition = cli_value(c, "partition");
     if ((c->arguments_n > 1) + (cli_value(c, "file") != NULL) + cli_flag(c, "tombstone") > 1)
         return cli_usage(c, "give only one of VALUE, --file and --tombstone");
+    if (cli_value_at(c, "file", 1))
+        return cli_usage(c, "give only one --file; to send several files, pipe them in with cat");
     if (cli_flag(c, "envelope") && (cli_value(c, "sign") || cli_value(c, "header") ||
                                     cli_flag(c, "raw") || cli_flag(c, "tombstone")))
         return cli_usage(

@@ -134,6 +134,13 @@ def test_a_body_far_too_large(n):
     assert post(n, "shop.flood", bytes(80 << 20), {"Content-Type": "application/octet-stream"}).problem == (413, "body.too-large")
 
 
+def test_input_that_is_not_sent(n):
+    n.make_topic("shop.unsent")
+    assert command(n, "send", "shop.unsent", "-f", "/dev/null", "-f", "-", stdin=b"1")[0] == 2
+    assert "line 2 of standard input" in command(n, "send", "shop.unsent", stdin=b"1\n" + b"2" * (9 << 20))[2]
+    assert "only the last --key" in command(n, "read", "shop.unsent", "-k", "a", "-k", "b")[2]
+
+
 def test_arrays_and_keys(n):
     batch = [{"id": "a"}, {"id": "b"}]
     for topic, value in (("shop.array", OBJECT), ("shop.array-avro", AVRO)):
