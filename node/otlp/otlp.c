@@ -275,13 +275,30 @@ static void on_success(struct channel *c, const struct outgoing_response *r)
     end_request(c, rejected);
 }
 
+/* A proxy's login page, or a server that is no collector. Some frameworks give every response this
+ * media type, so the body must also begin like a page. */
+static bool is_web_page(const struct outgoing_response *r)
+{
+    size_t i = 0;
+    while (i < r->body.n && r->body.p[i] <= ' ')
+        i++;
+    return i < r->body.n && r->body.p[i] == '<' &&
+           slice_starts(outgoing_field(r->fields, "content-type"), SLICE_LIT("text/html"));
+}
+
+static void on_web_page(struct channel *c, const struct outgoing_response *r)
+{
+    note_failure(c, "the response is a web page", r->status, bytes_slice(&r->body));
+    end_request(c, c->items);
+}
+
 static void on_response(void *arg, struct outgoing_response *r)
 {
     struct channel *c = arg;
     c->in_flight = false;
     hide_credentials(bytes_slice(&c->target.fields), &r->body);
     if (r->error == 0 && r->status / 100 == 2) {
-        on_success(c, r);
+        (is_web_page(r) ? on_web_page : on_success)(c, r);
         return;
     }
     note_failure(c, r->error != 0 ? r->message : "the collector rejected the request", r->status,

@@ -41,6 +41,7 @@ class Receiver(http.server.BaseHTTPRequestHandler):
         if status == 200:
             self.server.got.append((signal, self.headers, body))
         self.send_response(status)
+        self.send_header("Content-Type", "text/html" if b"<h1>" in response else "application/x-protobuf")
         self.send_header("Content-Length", str(len(response)))
         self.end_headers()
         self.wfile.write(response)
@@ -150,7 +151,7 @@ def check_failures(n: node.Node, c: Collector) -> None:
     c.span(40)
     assert counted(n, "dropped") == 0
     partial = ExportTraceServiceResponse(partial_success={"rejected_spans": 1, "error_message": "too old"}).SerializeToString()
-    for dropped, response in ((1, (400, b"\x08\x03\x12\x14bad key 0123456789ab")), (2, (200, partial))):
+    for dropped, response in ((1, (400, b"\x08\x03\x12\x14bad key 0123456789ab")), (2, (200, partial)), (3, (200, b"\n<h1>Log in</h1>"))):
         c.script += [response]
         send(n, "enforce", (40 + dropped, "01", GOOD))
         node.wait(lambda d=dropped: counted(n, "dropped") == d)
@@ -158,7 +159,7 @@ def check_failures(n: node.Node, c: Collector) -> None:
     node.wait(lambda: '"reason":"bad key ************"' in n.log() and '"rejected":1,"reason":"too old"' in n.log())
     c.awake.clear()
     send(n, "enforce", *[(50, "01", GOOD)] * 3000)
-    node.wait(lambda: counted(n, "dropped") > 2)
+    node.wait(lambda: counted(n, "dropped") > 3)
 
 
 def test_export() -> None:
