@@ -134,14 +134,17 @@ static void sweep(struct quota_book *q, int64_t now_us)
     q->sweep_from = 2 * q->purses.n < PURSES_SWEPT_FROM ? PURSES_SWEPT_FROM : 2 * q->purses.n;
 }
 
-/* If the rate rises, usage from before the rule change is paid off at the new rate. A lower rate
- * applies only to later usage. */
+/* If the rate rises, usage from before the rule change is paid off at the new rate, within
+ * one burst period at most. A lower rate applies only to later usage. */
 static void purse_set_rate(const struct quota_book *q, struct quota_purse *p, int64_t rate)
 {
     int64_t full_us = q->edition_us - (int64_t)QUOTA_BURST_MS * US_PER_MS;
-    if (p->rate && p->edition != q->edition && rate > p->rate && p->paid_us > full_us)
-        p->paid_us =
+    int64_t latest_us = q->edition_us + (int64_t)QUOTA_BURST_MS * US_PER_MS;
+    if (p->rate && p->edition != q->edition && rate > p->rate && p->paid_us > full_us) {
+        int64_t paid_us =
             full_us + (int64_t)((double)(p->paid_us - full_us) * (double)p->rate / (double)rate);
+        p->paid_us = paid_us < latest_us ? paid_us : latest_us;
+    }
     p->rate = rate;
     p->edition = q->edition;
 }

@@ -506,7 +506,7 @@ static void conn_enter(struct broker *b, struct conn *c, struct request_row *row
         if (head->state == ROW_ACTIVE && head->handler->hurry)
             head->handler->hurry(b, head);
     } else if (known) {
-        if (!row->handler->when_head || !quotas_hold_request(b, c, row->header.api_key))
+        if (!quotas_hold_request(b, c, row->header.api_key))
             row_begin(b, row);
     } else {
         row->state = ROW_ACTIVE;
@@ -547,13 +547,25 @@ int16_t conn_check_replica(const struct request_row *row, int32_t replica_id)
     return node || replica_id < 0 ? 0 : WIRE_E_CLUSTER_AUTHORIZATION_FAILED;
 }
 
+/* Returns the first request that has waited only for a pause, or NULL. */
+static struct request_row *conn_first_held(const struct conn *c)
+{
+    struct request_row *row = c->closing ? NULL : c->first;
+    while (row && (row->state != ROW_QUEUED || row->handler->when_head))
+        row = row->next;
+    return row;
+}
+
 static void conn_end_pause(struct broker *b, struct conn *c)
 {
     broker_effect(b, EFFECT_RESUME)->conn = c->id;
-    if (c->first && c->first->state == ROW_QUEUED) {
-        c->first->received_ms = b->now_ms; /* its time limits begin now */
-        conn_pump(b, c);
-    }
+    for (struct request_row *row = c->first; row; row = row->next)
+        if (row->state == ROW_QUEUED && (row == c->first || !row->handler->when_head))
+            row->received_ms = b->now_ms; /* its time limits begin now */
+    conn_pump(b, c);
+    /* A Produce that arrives from now on begins at once, and must not overtake these. */
+    for (struct request_row *row; (row = conn_first_held(c));)
+        row_begin(b, row);
 }
 
 void conn_expire_rows(struct broker *b)

@@ -4,8 +4,8 @@
 
 /* Clients abandon a request after 30 s, so any longer delay is carried over to later pauses. */
 enum { PAUSE_MAX_MS = 25000 };
-/* In conn.rest_kinds: a Fetch waits for the end of this pause. */
-enum { HOLDS_FETCH = 1 << QUOTA_KINDS };
+/* In conn.rest_kinds: requests wait for the end of this pause. */
+enum { HOLDS_REQUESTS = 1 << QUOTA_KINDS };
 
 static struct quota_rule rule_of(const struct quota *q, char address[HOST_TEXT_BYTES])
 {
@@ -103,9 +103,9 @@ void quotas_rest(struct broker *b, struct conn *c, int16_t api_key)
 bool quotas_hold_request(struct broker *b, struct conn *c, int16_t api_key)
 {
     bool has_paused = c->rest.at_ms != 0;
-    if (api_key == WIRE_FETCH && !has_paused && !c->by_gateway)
-        rest(b, c, 1u << QUOTA_FETCH | HOLDS_FETCH);
-    return c->rest.place && (c->rest_kinds & HOLDS_FETCH);
+    if ((api_key == WIRE_FETCH || api_key == WIRE_PRODUCE) && !has_paused && !c->by_gateway)
+        rest(b, c, 1u << (api_key == WIRE_FETCH ? QUOTA_FETCH : QUOTA_PRODUCE) | HOLDS_REQUESTS);
+    return c->rest.place && (c->rest_kinds & HOLDS_REQUESTS);
 }
 
 void quotas_conn_opened(struct broker *b, struct conn *c)

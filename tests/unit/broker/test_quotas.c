@@ -180,6 +180,44 @@ static void test_reconnecting_consumer_keeps_to_its_rate(void **state)
     world_free(w);
 }
 
+static void test_reconnecting_producer_keeps_to_its_rate(void **state)
+{
+    (void)state;
+    struct world *w = open_world(QUOTA("q", "principal", "*", "produce", "1024"));
+    int64_t began_ms = world_now_ms(w);
+    for (int i = 0; i < 31; i++) { /* the last waits for 30 KiB, less the burst */
+        uint64_t c = world_connect(w);
+        produce(w, c, 1);
+        world_disconnect(w, c);
+    }
+    assert_in_range(world_now_ms(w) - began_ms, 20000, 30000);
+    uint64_t c = world_connect(w); /* requests that wait together keep their order */
+    struct client_producer none = CLIENT_PRODUCER_NONE;
+    struct bytes batch = {0};
+    client_batch(w, &none, &(struct client_record){.value = SLICE_LIT("v")}, 1, &batch);
+    for (int i = 0; i < 3; i++)
+        client_send_batch(w, c, "t", 0, bytes_slice(&batch), -1, 9);
+    world_run_ms(w, 100);
+    assert_int_equal(world_answers_waiting(w, c), 0);
+    for (int i = 0; i < 3; i++)
+        assert_int_equal(client_outcome(world_receive(w, c)).base_offset, 31 + i);
+    bytes_free(&batch);
+    world_free(w);
+}
+
+static void test_raised_quota_ends_a_long_debt(void **state)
+{
+    (void)state;
+    struct world *w = open_world(QUOTA("q", "principal", "*", "produce", "1024"));
+    uint64_t c = world_connect(w);
+    assert_int_equal(produce(w, c, 200), 25000);
+    world_apply(w, QUOTA("q", "principal", "*", "produce", "2048"));
+    world_run_ms(w, 11000);
+    assert_false(pauses(w, c));
+    assert_int_equal(produce(w, c, 1), 0);
+    world_free(w);
+}
+
 /* One entry for a user (NULL: the default): limits to set or, below 0, to take away. */
 static struct wire_alter_client_quotas_response_entry
 alter(struct world *w, uint64_t c, const char *user, const char *key, double value)
@@ -256,6 +294,8 @@ int main(void)
         cmocka_unit_test(test_each_quota_throttles_its_own_kind),
         cmocka_unit_test(test_raised_quota_counts_at_once),
         cmocka_unit_test(test_reconnecting_consumer_keeps_to_its_rate),
+        cmocka_unit_test(test_reconnecting_producer_keeps_to_its_rate),
+        cmocka_unit_test(test_raised_quota_ends_a_long_debt),
         cmocka_unit_test(test_kafka_changes_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

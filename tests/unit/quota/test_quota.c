@@ -125,11 +125,11 @@ static void test_rules_change(void **state)
     quota_book_free(q);
 }
 
-/* The client is away when its rate changes, and returns ten seconds later. */
+/* The client is away when its rate changes, and returns four seconds later. */
 static void test_debt_at_another_rate(void **state)
 {
     (void)state;
-    static const int64_t rate[] = {2000, 1000, 10}, pause_ms[] = {30000, 80000, 80000};
+    static const int64_t rate[] = {2000, 1000, 10}, pause_ms[] = {6000, 86000, 86000};
     for (size_t i = 0; i < sizeof rate / sizeof *rate; i++) {
         struct quota_book *q = quota_book_new(1);
         struct quota_rule r = rule("web", "", QUOTA_PRODUCE, 1000);
@@ -139,8 +139,8 @@ static void test_debt_at_another_rate(void **state)
         quota_leave(&p);
         r.rate[QUOTA_PRODUCE] = rate[i];
         quota_set_rules(q, &r, 1, NOW_MS);
-        p = payer(q, "web", "1", NOW_MS + 10000);
-        assert_int_equal(quota_pause_ms(&p, ALL_KINDS, NOW_MS + 10000), pause_ms[i]);
+        p = payer(q, "web", "1", NOW_MS + 4000);
+        assert_int_equal(quota_pause_ms(&p, ALL_KINDS, NOW_MS + 4000), pause_ms[i]);
         quota_leave(&p);
         quota_book_free(q);
     }
