@@ -184,6 +184,7 @@ static void go_on(struct look *l)
     for (int32_t i = 0; i < l->r.partitions_n; i++)
         if ((l->partition < 0 || l->partition == i) && !l->r.partition[i].unreachable)
             l->r.partition[i].end = READER_ENDLESS;
+    l->r.adds_partitions = l->partition < 0;
 }
 
 /* Decides whether to retry after a node failure, since another node may take over. Returns false

@@ -1,11 +1,13 @@
 #include "kafkaclient/reader.h"
 
 #include "base/mem.h"
+#include "os/clock.h"
 
 enum {
     FETCH_VERSION = 12,        /* the first with tagged fields */
     PART_MIN_BYTES = 64 << 10, /* per partition and response, when there are many */
     BATCH_PLAIN_MAX_BYTES = 128 << 20,
+    METADATA_AGE_MS = 5000, /* of a reader that adds partitions */
     PROGRESS_WAIT_MS = 500, /* wait for records that are known to exist */
 };
 
@@ -281,6 +283,24 @@ static int fetch_all(struct reader *r, int64_t wait_ms, bool *came, struct err *
     return rc;
 }
 
+/* The partitions move in memory, so none may have an open batch. */
+static int add_partitions(struct reader *r, struct err *err)
+{
+    int64_t now_ms = clock_monotonic_ms();
+    bool is_due = r->metadata_ms == 0 || now_ms - r->metadata_ms >= METADATA_AGE_MS;
+    r->metadata_ms = is_due ? now_ms : r->metadata_ms;
+    int rc = kafka_metadata(r->k, is_due, err);
+    const struct wire_metadata_response_topic *t =
+        rc == 0 ? kafka_topic(r->k, slice_str(r->topic)) : NULL;
+    if (t == NULL || t->partitions_n <= r->partitions_n)
+        return rc;
+    r->partition = mem_realloc(r->partition, (size_t)t->partitions_n * sizeof *r->partition);
+    for (int32_t i = r->partitions_n; i < t->partitions_n; i++)
+        r->partition[i] = (struct reader_partition){.index = i, .end = READER_ENDLESS};
+    r->partitions_n = t->partitions_n;
+    return 0;
+}
+
 /* ---- merging in time order ---- */
 
 /* Finds the earliest ready record. Sets *missing if existing records have not been fetched yet. */
@@ -324,7 +344,10 @@ int reader_next(struct reader *r, int64_t wait_ms, const struct reader_record **
         }
         if (!missing && !endless)
             return 0;
-        rc = fetch_all(r, missing ? PROGRESS_WAIT_MS : wait_ms, &came, err);
+        if (!missing && r->adds_partitions)
+            rc = add_partitions(r, err);
+        if (rc == 0)
+            rc = fetch_all(r, missing ? PROGRESS_WAIT_MS : wait_ms, &came, err);
         r->fetches += came;
         if (rc == 0 && !came && !missing)
             return 0;

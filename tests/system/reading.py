@@ -2,6 +2,7 @@
 import base64
 import json
 import os
+import select
 import signal
 import subprocess
 import tempfile
@@ -158,6 +159,11 @@ def test_following() -> None:
             for i in (1, 2):
                 n.produce("shop.orders", [f'{{"n": {i}}}'])
                 assert json.loads(f.stdout.readline())["value"] == {"n": i}
+            r.run("apply", "-f", "-", stdin="{kind: Topic, name: shop.orders, team: shop, partitions: 4, replicas: 1, "
+                                            "value: {format: json, schema: {type: object}}}")
+            n.produce("shop.orders", ['{"n": 3}'], "-p", "3")
+            assert select.select([f.stdout], [], [], 60)[0] or f.kill(), "the new partition is not read"
+            assert json.loads(f.stdout.readline())["partition"] == 3
             f.send_signal(signal.SIGINT)
             assert f.wait(timeout=60) == -signal.SIGINT
         with r.follow("shop.orders", "--from", "end") as f:
