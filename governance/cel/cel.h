@@ -86,6 +86,7 @@ struct cel_info {
      * others, through dyn or when whole messages are compared. */
     const struct cel_read *reads;
     size_t n_reads;
+    bool lacks_field; /* with `policy`: it tests a field that the type lacks */
     const struct cel_problem *warnings;
     size_t n_warnings;
     size_t prepared_weight; /* of its patterns; see cel_preparer */

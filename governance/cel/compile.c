@@ -29,6 +29,7 @@ static bool run_passes(struct cel_compiler *c, struct slice text)
         return false;
     struct cel_info *info = &c->program->info;
     info->type = t;
+    info->lacks_field = c->n_lacking > 0;
     info->prepared_weight = c->prepared_weight;
     info->constant = root->kind == NODE_CONSTANT ? c->program->code.constants : NULL;
     info->first_path = cel_copy_array(s->kept, c->path, info->n_first_path, sizeof *c->path);

@@ -202,6 +202,18 @@ static bool is_true(enum cel_status status, const struct cel_value *v)
     return status == CEL_EVAL_OK && v->kind == CEL_BOOL && v->b;
 }
 
+/* A Policy's rule takes a field that the type lacks for absent, without reading the record. But a
+ * Protobuf record may name another message, which has the field. Returns the error, or NULL. */
+static const struct cel_value *unreadable_part(const struct cel_program *p,
+                                               const struct cel_value *variable)
+{
+    const struct cel_info *info = p ? cel_program_info(p) : NULL;
+    for (int part = RULE_VALUE; info && info->lacks_field && part <= RULE_KEY; part++)
+        if (info->variables & 1u << part && variable[part].kind == CEL_ERROR)
+            return &variable[part];
+    return NULL;
+}
+
 bool rule_run_meets(struct rule_run *r, const struct rule_program *rule, struct verdict *out)
 {
     if (rule_lacks(r->in, rule))
@@ -215,6 +227,11 @@ bool rule_run_meets(struct rule_run *r, const struct rule_program *rule, struct 
     for (uint32_t missing = rule->variables & ~r->ready[dialect]; missing; missing &= missing - 1)
         load_variable(r, dialect, __builtin_ctz(missing));
     r->ready[dialect] |= rule->variables;
+    char why[CEL_MESSAGE_SIZE];
+    const struct cel_value *error = unreadable_part(rule->guard, variable);
+    error = error ? error : unreadable_part(rule->body, variable);
+    if (error && r->cel.steps >= 0)
+        return violated(r, rule, VERDICT_RULE_ERROR, cel_error_text(&error->error, why), out);
     enum cel_status status = CEL_EVAL_OK;
     if (rule->guard) { /* an error in a guard counts as false (how-to/confluent-rules.md) */
         status = cel_eval(rule->guard, variable, &r->cel, &result);
@@ -225,7 +242,6 @@ bool rule_run_meets(struct rule_run *r, const struct rule_program *rule, struct 
         status = cel_eval(rule->body, variable, &r->cel, &result);
     if (is_true(status, &result))
         return true;
-    char why[CEL_MESSAGE_SIZE];
     if (status != CEL_EVAL_OK)
         return violated(r, rule, status == CEL_EVAL_LIMIT ? VERDICT_RULE_LIMIT : VERDICT_RULE_ERROR,
                         cel_error_text(&result.error, why), out);

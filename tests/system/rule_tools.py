@@ -58,6 +58,18 @@ def register(n: Any, subject: str, *rules: Json) -> None:
     n.change("POST", f"/subjects/{subject}/versions", {"schema": json.dumps(ORDER), "ruleSet": {"domainRules": rules}})
 
 
+def test_another_message_does_not_avoid_a_policy(n: Any) -> None:
+    n.change("PUT", "/v1/policies/tenant", {"kind": "Policy", "name": "tenant", "prefix": "shop.two", "rules": [
+        rule("own", "value.tenant == null || value.tenant in writer.producers")]}, (201,))
+    n.make_topic("shop.two", value={"format": "protobuf", "framing": "confluent", "schema":
+                                    'syntax = "proto3"; message A { int32 n = 1; } message B { string tenant = 1; }'})
+    prefix = b"\0" + n.http("GET", "/v1/topics/shop.two")[1]["schema_id"].to_bytes(4, "big")
+    first, second = (subprocess.run([BINARY, "explain", "shop.two", "-", "--data", n.data], input=prefix + value,
+                                    capture_output=True, timeout=120, check=False).stdout
+                     for value in (b"\0\x08\x01", b"\x02\x02\x0a\x05other"))
+    assert b"pass   policy.tenant#own" in first and b"own: the value is not the message" in second, (first, second)
+
+
 def test_a_sample_counts_each_rule(n: Any) -> None:
     n.make_topic("shop.sampled", value=VALUE)
     assert [send(n, "shop.sampled", total) for total in (5, -1, 500, -2)] == [200] * 4
