@@ -45,7 +45,9 @@ static struct object_facts study_objects(struct shaper *b, const struct terms *o
             terms_add(&b->f, &out.others, o->patterns[k].rule, false);
         terms_add(&b->f, &out.others, rest, certain && o->patterns_n == 0 && rest == o->additional);
         has_patterns |= o->patterns_n > 0;
-        out.closed |= certain && rest != RULE_NONE && b->f.program->rules[rest].never;
+        /* Not `unevaluated`: `if`, or another subschema's `additional`, can evaluate any member. */
+        out.closed |=
+            certain && o->additional != RULE_NONE && b->f.program->rules[o->additional].never;
     }
     out.closed &= !has_patterns;
     return out;

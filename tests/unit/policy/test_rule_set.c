@@ -5,6 +5,7 @@
 #include "policy/judge.h"
 #include "policy/rule_set.h"
 
+#include <inttypes.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -378,6 +379,30 @@ static void test_too_many_inherited_rules_reject(void **state)
     ruling_close(&r);
 }
 
+/* `if`, or another subschema, can evaluate a member that no `properties` of the type has. */
+static void test_policy_reads_evaluated_members(void **state)
+{
+    static const char *const evaluates[] = {"`if`:{`properties`:{`id`:{}}}",
+                                            "`allOf`:[{`additionalProperties`:true}]"};
+    struct contract_rule rule = {
+        .name = SLICE_LIT("r"), .expression = SLICE_LIT("value.id == null"), .mode = RULE_ENFORCE};
+    const struct policy policy = {
+        .name = SLICE_LIT("p"), .prefix = SLICE_LIT("a"), .rules = {.item = &rule, .n = 1}};
+    (void)state;
+    for (size_t i = 0; i < sizeof evaluates / sizeof *evaluates; i++) {
+        struct ruling r;
+        ruling_open(&r,
+                    ticked("`format`:`json`,`schema`:{`type`:`object`,`properties`:{`n`:{},"
+                           "`all`:{}},%s,`unevaluatedProperties`:false,"
+                           "`$schema`:`https://json-schema.org/draft/2020-12/schema`}",
+                           evaluates[i]),
+                    "");
+        r.ctx.rules = rule_set_new(r.ctx.contract, (const struct policy *[]){&policy}, 1);
+        assert_int_equal(ruling_judge(&r), VERDICT_RULE_FAILED);
+        ruling_close(&r);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -390,6 +415,7 @@ int main(void)
         cmocka_unit_test(test_check),
         cmocka_unit_test(test_too_many_inherited_rules_reject),
         cmocka_unit_test(test_misspelt_symbol),
+        cmocka_unit_test(test_policy_reads_evaluated_members),
         cmocka_unit_test(test_patterns_are_limited_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
