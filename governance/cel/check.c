@@ -151,6 +151,8 @@ static void allow_absence(struct cel_compiler *c, struct cel_node *n, const stru
 static bool check_equality(struct cel_compiler *c, struct cel_node *n)
 {
     struct cel_node *a = n->operands[0], *b = n->operands[1];
+    a->guards = is_constant_of(b, CEL_NULL);
+    b->guards = is_constant_of(a, CEL_NULL);
     if (!c->env->standard) {
         allow_absence(c, a, b);
         allow_absence(c, b, a);

@@ -127,7 +127,8 @@ static void warn_if_unguarded(struct inspection *in, size_t index)
     const struct cel_node *n = in->selections[index];
     for (size_t i = 0; i < in->n_selections; i++) {
         const struct cel_node *other = in->selections[i];
-        if ((i < index || other->kind == NODE_HAS || other->lenient) && same_path(n, other))
+        bool guards = other->kind == NODE_HAS || other->lenient || other->guards;
+        if ((i < index || guards) && same_path(n, other))
             return;
     }
     struct slice path = cel_dotted_name(in->compiler, n), name = path.n > 0 ? path : n->name;

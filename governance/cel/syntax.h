@@ -84,6 +84,7 @@ struct cel_node {
 
     /* Set by the checker. */
     bool lenient; /* a selection or has() for which absent and null are alike */
+    bool guards;  /* it is compared with null, also with standard typing */
     bool sorted;  /* a constant list, by cel_list_sort */
     const struct cel_type *type;
     uint32_t index;       /* of a variable; a loop's level; for a local, 2 * level + its position */

@@ -403,6 +403,28 @@ static void test_policy_reads_evaluated_members(void **state)
     }
 }
 
+static size_t count_warnings(const char *format, const char *rule)
+{
+    struct document_errors found = {0};
+    struct ruling r;
+    ruling_open(&r, format, rule);
+    assert_true(rule_set_check(r.ctx.rules, r.ctx.schema, NULL, &found, &found));
+    size_t n = found.n;
+    document_errors_free(&found);
+    ruling_close(&r);
+    return n;
+}
+
+static void test_null_guards_a_confluent_condition(void **state)
+{
+#define CONDITION(text) "{`name`:`a`,`dialect`:`confluent`,`expression`:`" text "`}"
+    (void)state;
+    assert_int_equal(count_warnings(order_formats[2], CONDITION("message.note > 'a'")), 1);
+    assert_int_equal(
+        count_warnings(order_formats[2], CONDITION("message.note == null || message.note > 'a'")),
+        0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -416,6 +438,7 @@ int main(void)
         cmocka_unit_test(test_too_many_inherited_rules_reject),
         cmocka_unit_test(test_misspelt_symbol),
         cmocka_unit_test(test_policy_reads_evaluated_members),
+        cmocka_unit_test(test_null_guards_a_confluent_condition),
         cmocka_unit_test(test_patterns_are_limited_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
