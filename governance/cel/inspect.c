@@ -74,18 +74,6 @@ static void check_symbols(struct inspection *in, const struct cel_type *t, const
         check_symbol(in, t, n, &item);
 }
 
-/* unique() sorts only scalars. */
-static bool compares_all_pairs(const struct cel_node *n)
-{
-    if (n->kind != NODE_CALL || n->n != 1 || !slice_eq_str(n->name, "unique"))
-        return false;
-    const struct cel_node *list = n->operands[0];
-    if (list->kind == NODE_LIST || list->type->kind != CEL_LIST)
-        return false;
-    enum cel_kind item = list->type->element->kind;
-    return item == CEL_LIST || item == CEL_MAP || item == CEL_MESSAGE;
-}
-
 /* `outer` is the nearest enclosing loop whose length depends on the record. */
 static void visit(struct inspection *in, const struct cel_node *n, const struct cel_node *outer)
 {
@@ -95,10 +83,6 @@ static void visit(struct inspection *in, const struct cel_node *n, const struct 
         add_warning(in, CEL_WARNING_COSTLY, n,
                     "nested iteration can exhaust the budget of a record with many items");
     }
-    if (compares_all_pairs(n))
-        add_warning(in, CEL_WARNING_COSTLY, n,
-                    "unique() compares all pairs of these items, so a few hundred can exhaust the "
-                    "budget; map them to strings or numbers first");
     if (n->kind == NODE_EQUAL || n->kind == NODE_UNEQUAL || n->kind == NODE_IN)
         for (uint32_t i = 0; i < 2; i++)
             check_symbols(in, n->operands[i]->type, n->operands[1 - i]);

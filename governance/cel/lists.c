@@ -1,12 +1,13 @@
 /* Functions of whole lists, and the search in a constant one. */
 #include "cel/decimal.h"
+#include "cel/hash.h"
 #include "cel/library.h"
 #include "cel/program.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-enum { UNIQUE_PAIRWISE_MAX = 4, SEARCHED_IN_ORDER_MAX = 8 };
+enum { UNIQUE_PAIRWISE_MAX = 4, UNIQUE_UNHASHED_MAX = 8, SEARCHED_IN_ORDER_MAX = 8 };
 
 static bool is_sortable(enum cel_kind kind)
 {
@@ -113,6 +114,36 @@ static struct cel_value unique_by_pairs(struct cel_run *run, const struct cel_va
     return cel_bool(true);
 }
 
+/* Every probe is charged, so colliding items only exhaust the budget of their own record. */
+static struct cel_value unique_by_hashes(struct cel_run *run, const struct cel_value *items,
+                                         size_t n)
+{
+    size_t capacity = 1;
+    while (capacity < 2 * n)
+        capacity *= 2;
+    uint32_t *hashes = cel_alloc(run, n * sizeof *hashes);
+    uint32_t *table = cel_alloc(run, capacity * sizeof *table); /* of positions, from 1 */
+    if (!hashes || !table)
+        return cel_null();
+    if (!cel_hash_values(run, items, n, hashes))
+        return unique_by_pairs(run, items, n); /* a comparison may not reach the error */
+    memset(table, 0, capacity * sizeof *table);
+    for (size_t i = 0; i < n; i++) {
+        size_t at = hashes[i] & (capacity - 1);
+        for (; cel_charge(run, 1) && table[at]; at = (at + 1) & (capacity - 1)) {
+            size_t k = table[at] - 1;
+            struct cel_value same =
+                hashes[k] == hashes[i] ? cel_equal(run, &items[k], &items[i]) : cel_bool(false);
+            if (same.kind != CEL_BOOL)
+                return same;
+            if (same.b)
+                return cel_bool(false);
+        }
+        table[at] = (uint32_t)i + 1;
+    }
+    return cel_bool(true);
+}
+
 static struct cel_value call_unique(const struct cel_call *c)
 {
     const struct cel_value *list = &c->args[0];
@@ -130,7 +161,10 @@ static struct cel_value call_unique(const struct cel_call *c)
         if (!is_nan(&items[n])) /* NaN equals nothing */
             n++;
     }
-    return sortable ? unique_by_sorting(c->run, items, n) : unique_by_pairs(c->run, items, n);
+    if (sortable)
+        return unique_by_sorting(c->run, items, n);
+    return n > UNIQUE_UNHASHED_MAX ? unique_by_hashes(c->run, items, n)
+                                   : unique_by_pairs(c->run, items, n);
 }
 
 /* ---- sum() ---- */

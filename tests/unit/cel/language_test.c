@@ -239,9 +239,7 @@ static void warnings(void **state)
         {"value.tags.all(a, value.tags.exists(b, a < b))", 30, CEL_WARNING_COSTLY},
         {"value.parts.all(p, p.tags.all(t, ['a'].exists(s, s < t)))", 0, 0},
         {"value.tags.filter(t, t > 'a').all(t, t < 'c')", 0, 0},
-        {"value.parts.unique()", 13, CEL_WARNING_COSTLY},
-        {"value.tags.map(t, [t, t]).unique()", 27, CEL_WARNING_COSTLY},
-        {"value.tags.unique() && [value, fixed].unique()", 0, 0},
+        {"value.parts.unique() && value.tags.map(t, [t, t]).unique()", 0, 0},
     };
     (void)state;
     struct order o;

@@ -151,6 +151,12 @@ static void whole_lists(void **state)
     holds("value.tags.unique() && !(value.tags + value.tags + ['c']).unique() && [].unique()");
     holds("![1, 2, 3, 4, 3].map(x, value.total * x).unique() && ![value.count, 3u].unique()");
     holds("[1, 2, 3, 4, 5].map(x, value.at + duration(string(x) + 'ns')).unique()");
+#define BESIDE_OTHERS(pair) "[null, true, 'a', b'a', [1], {1: 1}, any, 0.5, " pair "].unique()"
+    holds(BESIDE_OTHERS("9007199254740993, 9007199254740992, [1, 2], [2, 1], {1: null}, {}"));
+    holds("!" BESIDE_OTHERS("9007199254740993, double('9007199254740992')"));
+    holds("!" BESIDE_OTHERS("[9007199254740993u], [decimal('9007199254740993.0')]"));
+    holds("!" BESIDE_OTHERS("{1: 0, 'b': value.total}, {'b': 0.3, 1u: -0.0}"));
+    holds("!" BESIDE_OTHERS("value") " && " BESIDE_OTHERS("[double('NaN')], [double('NaN')]"));
     holds("[1, 2, 7].map(x, value.total * x).sum() == 3 && [value.count, 4].sum() == 7");
     holds("[value.count, value.huge].sum() - 4 == 18446744073709551615u");
     holds("value.parts.map(p, p.weight).sum() + value.weight == 1.5");

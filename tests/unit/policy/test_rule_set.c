@@ -425,6 +425,40 @@ static void test_null_guards_a_confluent_condition(void **state)
         0);
 }
 
+static void test_unique_records_fit_the_budget(void **state)
+{
+    enum { LINES = 3000 };
+    static const char *const formats[] = {
+        ("`format`:`json`,`schema`:{`properties`:{`l`:{`items`:{`properties`:{`q`:{}}}}}}"),
+        ("`format`:`msgpack`,`schema`:{}"),
+        ("`format`:`avro`,`schema`:{`type`:`record`,`name`:`O`,`fields`:[{`name`:`id`,`type`:"
+         "`string`},{`name`:`n`,`type`:`long`},{`name`:`all`,`type`:{`type`:`array`,`items`:`int`}}"
+         ",{`name`:`l`,`default`:[],`type`:{`type`:`array`,`items`:{`type`:`record`,`name`:`L`,"
+         "`fields`:[{`name`:`s`,`type`:`string`},{`name`:`q`,`type`:`long`}]}}}]}"),
+        ("`format`:`protobuf`,`schema`:`syntax = 'proto3'; message O { string id = 1; int64 n = 2; "
+         "repeated int32 all = 4; repeated L l = 5; } message L { string s = 1; int64 q = 2; }`")};
+    (void)state;
+    for (size_t i = 0; i < 2 * (sizeof formats / sizeof *formats); i++) {
+        struct ruling r;
+        struct schema_problem problem;
+        struct bytes json = {0};
+        const int64_t first = INT64_C(1) << 62; /* a thousand of these round to one double */
+        ruling_open(&r, formats[i / 2], one_rule("value.l.unique()"));
+        bytes_printf(&json, "{\"id\":\"\",\"n\":0,\"all\":[],\"l\":[");
+        for (int k = 0; k < LINES; k++)
+            bytes_printf(&json, "{\"s\":\"a\",\"q\":%" PRId64 "},", first + k);
+        bytes_printf(&json, "{\"q\":%" PRId64 ",\"s\":\"%s\"}]}", first + 7, i % 2 ? "a" : "b");
+        bytes_clear(&r.value);
+        assert_int_equal(schema_encode(r.ctx.schema, bytes_slice(&json), &r.value, &problem),
+                         SCHEMA_VALID);
+        r.rec.value = bytes_slice(&r.value);
+        r.rec.size_bytes = r.value.n;
+        assert_int_equal(ruling_judge(&r), i % 2 ? VERDICT_RULE_FAILED : VERDICT_ACCEPTED);
+        bytes_free(&json);
+        ruling_close(&r);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -439,6 +473,7 @@ int main(void)
         cmocka_unit_test(test_misspelt_symbol),
         cmocka_unit_test(test_policy_reads_evaluated_members),
         cmocka_unit_test(test_null_guards_a_confluent_condition),
+        cmocka_unit_test(test_unique_records_fit_the_budget),
         cmocka_unit_test(test_patterns_are_limited_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
