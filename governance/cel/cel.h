@@ -86,6 +86,9 @@ struct cel_info {
      * others, through dyn or when whole messages are compared. */
     const struct cel_read *reads;
     size_t n_reads;
+    /* The types of the messages that it compares as a whole. They may repeat. */
+    const struct cel_type *const *compared;
+    size_t n_compared;
     bool lacks_field; /* with `policy`: it tests a field that the type lacks */
     const struct cel_problem *warnings;
     size_t n_warnings;

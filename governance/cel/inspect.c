@@ -9,6 +9,8 @@ struct inspection {
     const struct cel_compiler *compiler;
     const struct cel_node **selections; /* of known fields, in the order of the source */
     size_t n_selections, capacity;
+    const struct cel_type **compared;
+    size_t n_compared, compared_capacity;
     struct cel_problem warnings[CEL_WARNINGS_MAX];
     size_t n_warnings, n_comparisons;
     bool is_costly;
@@ -74,6 +76,29 @@ static void check_symbols(struct inspection *in, const struct cel_type *t, const
         check_symbol(in, t, n, &item);
 }
 
+static bool compares_operands(const struct cel_node *n)
+{
+    if (n->kind == NODE_CALL)
+        return slice_eq_str(n->name, "unique");
+    if (n->kind == NODE_IN)
+        return n->operands[1]->type->kind == CEL_LIST;
+    return (n->kind == NODE_EQUAL || n->kind == NODE_UNEQUAL) && !n->operands[0]->guards &&
+           !n->operands[1]->guards;
+}
+
+static void note_compared(struct inspection *in, const struct cel_type *t)
+{
+    while (t->element)
+        t = t->element;
+    if (t->kind != CEL_MESSAGE)
+        return;
+    if (in->n_compared == in->compared_capacity) {
+        in->compared_capacity = 2 * in->compared_capacity + 4;
+        in->compared = mem_realloc(in->compared, in->compared_capacity * sizeof(struct cel_type *));
+    }
+    in->compared[in->n_compared++] = t;
+}
+
 /* `outer` is the nearest enclosing loop whose length depends on the record. */
 static void visit(struct inspection *in, const struct cel_node *n, const struct cel_node *outer)
 {
@@ -83,6 +108,9 @@ static void visit(struct inspection *in, const struct cel_node *n, const struct 
         add_warning(in, CEL_WARNING_COSTLY, n,
                     "nested iteration can exhaust the budget of a record with many items");
     }
+    for (uint32_t i = 0; i < n->n && compares_operands(n); i++)
+        if (n->operands[i]->type)
+            note_compared(in, n->operands[i]->type);
     if (n->kind == NODE_EQUAL || n->kind == NODE_UNEQUAL || n->kind == NODE_IN)
         for (uint32_t i = 0; i < 2; i++)
             check_symbols(in, n->operands[i]->type, n->operands[1 - i]);
@@ -143,8 +171,12 @@ void cel_inspect(struct cel_compiler *c, const struct cel_node *root)
             warn_if_unguarded(&in, i);
     }
     info->reads = reads;
+    info->compared =
+        cel_copy_array(c->source.kept, in.compared, in.n_compared, sizeof(struct cel_type *));
+    info->n_compared = in.n_compared;
     info->warnings =
         cel_copy_array(c->source.kept, in.warnings, in.n_warnings, sizeof *in.warnings);
     info->n_warnings = in.n_warnings;
     mem_free(in.selections);
+    mem_free(in.compared);
 }

@@ -1,6 +1,8 @@
 /* Compiles each rule against both versions of a schema, and compares the fields that it reads. */
 #include "policy/rule_effect.h"
 
+#include "base/map.h"
+#include "base/mem.h"
 #include "policy/rule_programs.h"
 #include "schema/cursor.h"
 
@@ -36,6 +38,61 @@ static void note_change(struct rule_effect *out, enum rule_change change, struct
     out->field = arena_strdup(a, field);
 }
 
+/* Pairs of message types whose fields are all read, in the old and the new version. */
+struct message_pairs {
+    struct message_pair {
+        const struct cel_type *was, *now;
+    } * item;
+    size_t n, capacity;
+    struct map seen;
+};
+
+static void add_message_pair(struct message_pairs *pairs, struct message_pair p)
+{
+    for (; p.was->element && p.now->element; p.was = p.was->element)
+        p.now = p.now->element;
+    if (p.was == p.now || p.was->kind != CEL_MESSAGE || p.now->kind != CEL_MESSAGE ||
+        map_put(&pairs->seen, slice_of(&p, sizeof p), pairs))
+        return;
+    MEM_ROOM(pairs->item, pairs->n, pairs->capacity, 4);
+    pairs->item[pairs->n++] = p;
+}
+
+/* Returns the first field that differs, or NULL. Adds the messages that the fields contain. */
+static const struct cel_field *changed_field(struct message_pairs *pairs, struct message_pair p,
+                                             const struct schema_types *was,
+                                             const struct schema_types *now)
+{
+    uint32_t i = 0;
+    for (; i < p.was->n_fields && i < p.now->n_fields; i++) {
+        const struct cel_field *x = &p.was->fields[i], *y = &p.now->fields[i];
+        if (!slice_eq(x->name, y->name))
+            return p.was->n_fields < p.now->n_fields ? y : x;
+        if (!schema_types_same_field(was, (struct cel_read){p.was, x}, now,
+                                     (struct cel_read){p.now, y}))
+            return x;
+        add_message_pair(pairs, (struct message_pair){x->type, y->type});
+    }
+    return i < p.was->n_fields ? &p.was->fields[i] : i < p.now->n_fields ? &p.now->fields[i] : NULL;
+}
+
+/* ==, `in` and unique() read every field of a message. */
+static void compare_messages(const struct cel_info *x, const struct schema_types *was,
+                             const struct cel_info *y, const struct schema_types *now,
+                             struct rule_effect *out, struct arena *a)
+{
+    struct message_pairs pairs = {0};
+    const struct cel_field *changed = NULL;
+    for (size_t i = 0; i < x->n_compared && i < y->n_compared; i++)
+        add_message_pair(&pairs, (struct message_pair){x->compared[i], y->compared[i]});
+    for (size_t i = 0; i < pairs.n && !changed; i++)
+        changed = changed_field(&pairs, pairs.item[i], was, now);
+    if (changed)
+        note_change(out, RULE_READS_OTHERWISE, changed->name, a);
+    map_free(&pairs.seen);
+    mem_free(pairs.item);
+}
+
 /* The types of the other variables are shared, so their fields have equal addresses. */
 static void compare_reads(const struct cel_program *before, const struct schema_types *was,
                           const struct cel_program *after, const struct schema_types *now,
@@ -54,6 +111,7 @@ static void compare_reads(const struct cel_program *before, const struct schema_
         if (x->reads[i].field != y->reads[i].field &&
             !schema_types_same_field(was, x->reads[i], now, y->reads[i]))
             note_change(out, RULE_READS_OTHERWISE, x->reads[i].field->name, a);
+    compare_messages(x, was, y, now, out, a);
 }
 
 static void compare_part(const struct rule_program *after, struct part_version now[2],

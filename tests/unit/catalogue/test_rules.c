@@ -147,6 +147,38 @@ static void test_schema_changes_what_a_rule_reads(void **state)
     }
 }
 
+static void test_schema_changes_compared_messages(void **state)
+{
+#define LINES(inner)                                                                               \
+    PROTO("message I { " inner " } message L { I i = 1; M m = 2; } repeated L x = 1;")
+    static const char *const cases[][3] = {
+        {"value.x.unique()", LINES("int32 a = 1;"), "reads b"},
+        {"value.x[0] != value.x[1]", LINES("int32 a = 1; int32 b = 2; int32 c = 3;"), "reads c"},
+        {"value.x[0].i in [value.x[1].i]", LINES("int32 a = 1; optional int32 b = 2;"), "reads b"},
+        {"value.x.unique()", LINES("int32 a = 1; int64 b = 2;"), NULL},
+        {"value.x[0].i != null", LINES("int32 a = 1;"), NULL},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct world w;
+        struct bytes policy = {0};
+        open_for_rules(&w);
+        bytes_printf(&policy, "[" RULING("p", "b", RULE("x", "%s")) "]", cases[i][0]);
+        world_must(&w, bytes_cstr(&policy), true);
+        struct result out = apply_schema(&w, "protobuf", LINES("int32 a = 1; int32 b = 2;"), false);
+        assert_int_equal(out.code, ERR_OK);
+        result_free(&out);
+        out = apply_schema(&w, "protobuf", cases[i][1], false);
+        assert_int_equal(out.code, ERR_OK);
+        const char *found = strstr(bytes_cstr(&out.body), "p#x reads");
+        if (cases[i][2] ? !found || !strstr(found, cases[i][2]) : found != NULL)
+            fail_msg("case %zu: %s", i, bytes_cstr(&out.body));
+        result_free(&out);
+        bytes_free(&policy);
+        world_close(&w);
+    }
+}
+
 static void test_rule_that_always_holds_rejects_nothing(void **state)
 {
     struct world w;
@@ -223,6 +255,7 @@ int main(void)
         cmocka_unit_test(test_either_side_changes),
         cmocka_unit_test(test_longer_prefix_replaces),
         cmocka_unit_test(test_schema_changes_what_a_rule_reads),
+        cmocka_unit_test(test_schema_changes_compared_messages),
         cmocka_unit_test(test_rule_that_always_holds_rejects_nothing),
         cmocka_unit_test(test_misspelt_field_of_a_policy),
         cmocka_unit_test(test_rules_need_the_level),
