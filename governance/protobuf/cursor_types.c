@@ -158,9 +158,11 @@ static struct cel_value unset_scalar(const struct proto_field *f, bool standard,
     }
 }
 
+/* A value never reads as an alias, so a rule that names one gets a warning. */
 static struct slice declared_symbol(const void *host, uint32_t i)
 {
-    return ((const struct proto_enum *)host)->symbol[i].name;
+    const struct proto_enum *e = host;
+    return proto_symbol_at(e, e->symbol[i].number)->name;
 }
 
 static const struct cel_type *item_type(const struct proto_types *t, const struct proto_field *f,

@@ -415,6 +415,17 @@ static size_t count_warnings(const char *format, const char *rule)
     return n;
 }
 
+static void test_alias_gets_a_warning(void **state)
+{
+    static const char format[] =
+        "`format`:`protobuf`,`schema`:`syntax = 'proto3'; message O { string id = 1; int64 n = 2; "
+        "repeated int32 all = 4; S s = 5; } "
+        "enum S { option allow_alias = true; NEW = 0; PAID = 1; BOOKED = 1; }`";
+    (void)state;
+    assert_int_equal(count_warnings(format, one_rule("value.s != 'PAID'")), 0);
+    assert_int_equal(count_warnings(format, one_rule("value.s != 'BOOKED'")), 1);
+}
+
 static void test_null_guards_a_confluent_condition(void **state)
 {
 #define CONDITION(text) "{`name`:`a`,`dialect`:`confluent`,`expression`:`" text "`}"
@@ -472,6 +483,7 @@ int main(void)
         cmocka_unit_test(test_too_many_inherited_rules_reject),
         cmocka_unit_test(test_misspelt_symbol),
         cmocka_unit_test(test_policy_reads_evaluated_members),
+        cmocka_unit_test(test_alias_gets_a_warning),
         cmocka_unit_test(test_null_guards_a_confluent_condition),
         cmocka_unit_test(test_unique_records_fit_the_budget),
         cmocka_unit_test(test_patterns_are_limited_together),
