@@ -242,9 +242,14 @@ bool rule_run_meets(struct rule_run *r, const struct rule_program *rule, struct 
         status = cel_eval(rule->body, variable, &r->cel, &result);
     if (is_true(status, &result))
         return true;
-    if (status != CEL_EVAL_OK)
-        return violated(r, rule, status == CEL_EVAL_LIMIT ? VERDICT_RULE_LIMIT : VERDICT_RULE_ERROR,
-                        cel_error_text(&result.error, why), out);
+    if (status == CEL_EVAL_LIMIT)
+        return violated(r, rule, VERDICT_RULE_LIMIT, cel_error_text(&result.error, why), out);
+    if (status == CEL_EVAL_ERROR) {
+        (void)violated(r, rule, VERDICT_RULE_ERROR, cel_error_text(&result.error, why), out);
+        if (rule->variables & 1u << RULE_KEY && !r->in->rec->key.p)
+            add_detail(out, "; ", SLICE_LIT("the record has no key"));
+        return false;
+    }
     if (result.kind != CEL_BOOL)
         return violated(r, rule, VERDICT_RULE_ERROR, "the result is not a bool", out);
     return violated(r, rule, VERDICT_RULE_FAILED, NULL, out);

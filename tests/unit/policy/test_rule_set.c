@@ -436,6 +436,17 @@ static void test_null_guards_a_confluent_condition(void **state)
         0);
 }
 
+static void test_error_names_a_missing_key(void **state)
+{
+    struct ruling r;
+    (void)state;
+    ruling_open(&r, AS_JSON, one_rule("key.startsWith(value.id)"));
+    r.rec.key = SLICE_NULL;
+    assert_int_equal(ruling_judge(&r), VERDICT_RULE_ERROR);
+    assert_non_null(strstr(r.verdict.detail, "; the record has no key"));
+    ruling_close(&r);
+}
+
 static void test_unique_records_fit_the_budget(void **state)
 {
     enum { LINES = 3000 };
@@ -485,6 +496,7 @@ int main(void)
         cmocka_unit_test(test_policy_reads_evaluated_members),
         cmocka_unit_test(test_alias_gets_a_warning),
         cmocka_unit_test(test_null_guards_a_confluent_condition),
+        cmocka_unit_test(test_error_names_a_missing_key),
         cmocka_unit_test(test_unique_records_fit_the_budget),
         cmocka_unit_test(test_patterns_are_limited_together),
     };
