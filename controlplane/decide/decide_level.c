@@ -77,8 +77,10 @@ bool plan_needs(struct plan *p, enum feature feature)
 
 bool plan_takes_protobuf(struct plan *p, struct slice text)
 {
-    return view_allows(p->v, FEATURE_PROTOBUF_EDITIONS) || !schema_files_are_newer(text) ||
-           plan_needs(p, FEATURE_PROTOBUF_EDITIONS);
+    int release = p->v->level < VIEW_LEVEL_FOURTH ? schema_files_release(text) : 0;
+    if (release == 4)
+        return plan_needs_level(p, VIEW_LEVEL_FOURTH, "a Protobuf option that is inf or nan");
+    return release < 3 || plan_needs(p, FEATURE_PROTOBUF_EDITIONS);
 }
 
 /* Requested by a broker that needs VIEW_LEVEL_ONCE, and by the controller when a higher level is

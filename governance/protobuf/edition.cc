@@ -3,6 +3,7 @@
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/unknown_field_set.h>
 
+#include <cmath>
 #include <cstring>
 #include <functional>
 #include <map>
@@ -285,12 +286,24 @@ void drop_feature_extensions(pb::RepeatedPtrField<pb::FieldDescriptorProto> *lis
     }
 }
 
+// Whether token i is the sign in `OPTION = -inf` or `OPTION = -nan`. The parser accepts these only
+// for `default`.
+bool negates_word(const std::vector<Token> &all, size_t i)
+{
+    return i > 1 && i + 1 < all.size() && all[i].text == "-" && all[i - 1].text == "=" &&
+           all[i - 2].text != "default" && (all[i + 1].text == "inf" || all[i + 1].text == "nan");
+}
+
 // Returns the text that replaces token i for the parser. Its statement begins at token `start`.
 std::string replacement(const std::vector<Token> &all, size_t start, size_t i, int number)
 {
     const Token &t = all[i];
     const std::string &first = all[start].text, next = i + 1 < all.size() ? all[i + 1].text : "";
-    if (t.type != pb::io::Tokenizer::TYPE_IDENTIFIER)
+    if (negates_word(all, i) && next == "nan")
+        return " ";
+    if (i > 0 && negates_word(all, i - 1) && t.text == "inf")
+        return "1e999";
+    if (number == 0 || t.type != pb::io::Tokenizer::TYPE_IDENTIFIER)
         return t.text;
     bool listed = i == start + 1 || (i > start && all[i - 1].text == ",");
     if (first == "reserved" && listed && (next == "," || next == ";"))
@@ -346,24 +359,56 @@ std::string edition_line(std::string line)
     return line;
 }
 
-} // namespace
-
-int rewrite(pb::io::Tokenizer *tokens, std::string *out)
+// Replaces the first statement by that of proto3, whose grammar has fields without labels.
+int take_edition(std::vector<Token> &all)
 {
-    std::vector<Token> all;
-    while (tokens->Next() && (!all.empty() || tokens->current().text == "edition"))
-        all.push_back(tokens->current());
-    if (all.empty())
-        return 0;
     std::string year;
     if (all.size() > 2 && all[1].text == "=" && all[2].type == pb::io::Tokenizer::TYPE_STRING)
         pb::io::Tokenizer::ParseString(all[2].text, &year);
     if (year != "2023" && year != "2024")
         throw Invalid{"the edition must be \"2023\" or \"2024\"", nullptr, all[0].line,
                       all[0].column};
-    int number = year == "2023" ? EDITION_2023 : EDITION_2024, line = 0, column = 0;
-    all[0].text = "syntax"; // proto3's grammar has fields without labels
+    all[0].text = "syntax";
     all[2].text = "\"proto3\"";
+    return year == "2023" ? EDITION_2023 : EDITION_2024;
+}
+
+} // namespace
+
+bool non_finite_options(pb::FileDescriptorProto *file, bool convert)
+{
+    bool found = false;
+    const auto check = [&](pb::Message *m) {
+        auto *option = dynamic_cast<pb::UninterpretedOption *>(m);
+        if (!option)
+            return;
+        bool is_inf = option->identifier_value() == "inf";
+        bool is_word = is_inf || option->identifier_value() == "nan";
+        found |= is_word || std::isinf(option->double_value());
+        if (is_word && convert) {
+            option->clear_identifier_value();
+            option->set_double_value(is_inf ? INFINITY : NAN);
+        }
+    };
+    visit(file, [&](pb::Message *element) {
+        if (pb::Message *options = options_of(element))
+            visit(options, check);
+    });
+    return found;
+}
+
+int rewrite(pb::io::Tokenizer *tokens, bool all_tokens, std::string *out)
+{
+    std::vector<Token> all;
+    while (tokens->Next() && (all_tokens || !all.empty() || tokens->current().text == "edition"))
+        all.push_back(tokens->current());
+    int number = !all.empty() && all[0].text == "edition" ? take_edition(all) : 0;
+    bool changes = number != 0;
+    for (size_t i = 0; i < all.size() && !changes; i++)
+        changes = negates_word(all, i);
+    if (!changes)
+        return 0;
+    int line = 0, column = 0;
     for (size_t i = 0, start = 0; i < all.size(); i++) {
         for (; line < all[i].line; line++, column = 0)
             *out += '\n';

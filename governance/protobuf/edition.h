@@ -23,8 +23,13 @@ struct Invalid {
 };
 
 // If the tokens begin with `edition`, returns its number and writes text that the parser accepts,
-// with every token on its original line. Otherwise returns 0. Throws Invalid.
-int rewrite(google::protobuf::io::Tokenizer *tokens, std::string *out);
+// with every token on its original line. Otherwise returns 0, and writes such text only if
+// `all_tokens` is set and an option is -inf or -nan. Throws Invalid.
+int rewrite(google::protobuf::io::Tokenizer *tokens, bool all_tokens, std::string *out);
+
+// libprotobuf takes inf and nan in an option for the symbols of an enum. Returns whether a parsed
+// file has such an option, or one that is infinite. With `convert`, makes the words numbers.
+bool non_finite_options(google::protobuf::FileDescriptorProto *file, bool convert);
 
 // Prepares a parsed or decoded file for a DescriptorPool. number: the result of rewrite, or 0.
 // Returns whether the file uses anything that release 0.2.0 rejects. Throws Invalid.

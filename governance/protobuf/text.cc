@@ -33,6 +33,7 @@ extern "C" {
 #include <memory>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace pb = google::protobuf;
@@ -70,8 +71,11 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
         return read_file(name, files_.at(name));
     }
 
-    // Has it read something that release 0.2.0 rejects?
-    bool is_newer() const { return newer_; }
+    // The first release that accepts all that it has read.
+    proto_release release() const
+    {
+        return non_finite_ ? PROTO_RELEASE_0_4 : newer_ ? PROTO_RELEASE_0_3 : PROTO_RELEASE_0_2;
+    }
 
     // Counts the superlinear work that libprotobuf would do for a file, and rejects the file if it
     // is excessive. Returns false for any other error, which is reported if the file is used.
@@ -191,8 +195,14 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
             file_ = name;
         }
         edition::lower_importer(&proto, pool_);
+        const pb::FileDescriptor *file = nullptr;
+        if (places && edition::non_finite_options(&proto, false)) {
+            non_finite_ = true;
+            file = pool_.BuildFile(proto); // succeeds if the words are symbols of an enum
+            edition::non_finite_options(&proto, true);
+        }
         places_ = places.get();
-        const pb::FileDescriptor *file = pool_.BuildFileCollectingErrors(proto, this);
+        file = file ? file : pool_.BuildFileCollectingErrors(proto, this);
         places_ = nullptr;
         if (!file)
             refuse("is refused by libprotobuf");
@@ -230,11 +240,13 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
         try {
             pb::io::ArrayInputStream input(text.p, static_cast<int>(text.n));
             pb::io::Tokenizer tokens(&input, this);
-            *edition = edition::rewrite(&tokens, &rewritten);
+            const std::string_view all(reinterpret_cast<const char *>(text.p), text.n);
+            bool has_sign = all.find("-inf") != all.npos || all.find("-nan") != all.npos;
+            *edition = edition::rewrite(&tokens, has_sign, &rewritten);
         } catch (const edition::Invalid &e) {
             refuse(e, nullptr);
         }
-        if (*edition != 0)
+        if (!rewritten.empty())
             text = slice_of(rewritten.data(), rewritten.size());
         pb::io::ArrayInputStream input(text.p, static_cast<int>(text.n));
         pb::io::Tokenizer tokens(&input, this);
@@ -322,6 +334,7 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
     int parts_ = 0;
     bool failed_ = false;
     bool newer_ = false;
+    bool non_finite_ = false;
 };
 
 // Lists each file after the files that it imports.
@@ -512,7 +525,7 @@ void read_text(const struct proto_text *t, enum proto_text_form form, struct byt
             *error = {};
     Reader reader(files, normal, error);
     write(reader.read(own_name), form, out);
-    bool newer = reader.is_newer();
+    proto_release release = reader.release();
     std::sort(brought.begin(), brought.end());
     for (const std::string &name : brought) {
         if (!normal)
@@ -522,10 +535,10 @@ void read_text(const struct proto_text *t, enum proto_text_form form, struct byt
         Reader other(files, true, error);
         bytes_printf(out, "\n//// file %s\n", name.c_str());
         write(other.read(name), form, out);
-        newer |= other.is_newer();
+        release = std::max(release, other.release());
     }
-    if (t->newer)
-        *t->newer = newer;
+    if (t->release)
+        *t->release = release;
 }
 
 } // namespace

@@ -39,15 +39,15 @@ bool schema_file_is_known(struct slice name)
     return slice_starts(name, SLICE_LIT("google/protobuf/")) || proto_standard_file(name).p;
 }
 
-bool schema_files_are_newer(struct slice text)
+int schema_files_release(struct slice text)
 {
-    bool newer = false;
-    const struct proto_text t = {.text = text, .newer = &newer};
+    enum proto_release release = PROTO_RELEASE_0_2;
+    const struct proto_text t = {.text = text, .release = &release};
     struct proto_text_error error;
     struct bytes unused = {0};
     (void)proto_text_read(&t, PROTO_TEXT_NORMAL, &unused, &error);
     bytes_free(&unused);
-    return newer;
+    return (int)release;
 }
 
 /* Reads the next word, string (without its quotes) or punctuation mark, skipping comments. */

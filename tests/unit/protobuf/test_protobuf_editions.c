@@ -136,15 +136,20 @@ static void mistakes_name_their_line(void **state)
     }
 }
 
-static bool is_newer(const char *text)
+static enum proto_release release_of(const char *text)
 {
-    bool newer = false;
-    const struct proto_text t = {.text = slice_str(text), .newer = &newer};
+    enum proto_release release = PROTO_RELEASE_0_2;
+    const struct proto_text t = {.text = slice_str(text), .release = &release};
     struct proto_text_error error;
     struct bytes out = {0};
     assert_true(proto_text_read(&t, PROTO_TEXT_NORMAL, &out, &error));
     bytes_free(&out);
-    return newer;
+    return release;
+}
+
+static bool is_newer(const char *text)
+{
+    return release_of(text) == PROTO_RELEASE_0_3;
 }
 
 static void what_older_nodes_reject_is_reported(void **state)
@@ -174,11 +179,48 @@ static void only_options_that_descriptors_keep_are_changes(void **state)
         "edition = \"2024\"; option features.default_symbol_visibility = LOCAL_ALL; message M {}"));
 }
 
+#define WITH_OPTION(first, option)                                                                 \
+    first "import \"google/protobuf/descriptor.proto\"; enum E { Z = 0; inf = 1; }\n"              \
+          "message B { double d = 1; float f = 2; E e = 3; }\n"                                    \
+          "extend google.protobuf.FieldOptions { B b = 5000; }\n"                                  \
+          "message M { int32 n = 1 [" option "]; }"
+#define PROTO3 "syntax = \"proto3\";"
+
+static uint64_t options_digest(const char *text)
+{
+    uint64_t digest = proto_record_format.custom_options(slice_str(text), NULL, 0);
+    if (digest == 0)
+        fail_msg("does not compile: %s", text);
+    return digest;
+}
+
+static void options_may_be_infinite(void **state)
+{
+    static const char *const same[][2] = {
+        {WITH_OPTION(PROTO3, "(b).d = -inf"), WITH_OPTION(PROTO3, "(b) = { d: -inf }")},
+        {WITH_OPTION(E2023, "(b).f=-inf"), WITH_OPTION(E2023, "(b) = { f: -inf }")},
+        {WITH_OPTION(PROTO3, "(b).f = inf"), WITH_OPTION(PROTO3, "(b) = { f: inf }")},
+        {WITH_OPTION(PROTO3, "(b).d = -nan"), WITH_OPTION(PROTO3, "(b) = { d: nan }")},
+        {WITH_OPTION(PROTO3, "(b).e = inf"), WITH_OPTION(PROTO3, "(b) = { e: 1 }")},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof same / sizeof *same; i++) {
+        assert_int_equal(options_digest(same[i][0]), options_digest(same[i][1]));
+        assert_int_equal(release_of(same[i][0]), PROTO_RELEASE_0_4);
+        assert_int_not_equal(release_of(same[i][1]), PROTO_RELEASE_0_4);
+    }
+    assert_int_not_equal(options_digest(same[0][0]),
+                         options_digest(WITH_OPTION(PROTO3, "(b).d = inf")));
+    assert_int_equal(release_of("message M { optional double d = 1 [default = -inf]; }"),
+                     PROTO_RELEASE_0_2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(features_apply_in_every_form),
         cmocka_unit_test(mistakes_name_their_line),
+        cmocka_unit_test(options_may_be_infinite),
         cmocka_unit_test(only_options_that_descriptors_keep_are_changes),
         cmocka_unit_test(what_older_nodes_reject_is_reported),
     };
