@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 enum { CONFLICTS_MAX = 10, TEXT_MAX = 50 };
+enum { CONFLICT_BYTES_MAX = 239 }; /* plan_guard cuts a longer message */
 
 /* A version that the new schema is compared with. */
 struct beside {
@@ -68,7 +69,10 @@ static bool tell_conflicts(const struct change *of, enum schema_level level, con
         struct bytes text = {0};
         bytes_printf(&text, "%s: at %s%s%s: %s", name, place_of(c), c->forward ? " of " : "",
                      c->forward ? b->name : "", c->message);
+        size_t without_texts = text.n;
         add_texts(c, &text);
+        if (text.n + strlen("; ") + strlen(c->remedy) > CONFLICT_BYTES_MAX)
+            text.n = without_texts; /* the remedy matters more */
         bytes_printf(&text, "; %s", c->remedy);
         bool accepted = false;
         if (i == 0)

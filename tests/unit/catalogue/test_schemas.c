@@ -553,11 +553,31 @@ static void test_levels(void **state)
     world_close(&w);
 }
 
+static void test_long_conflict_keeps_its_remedy(void **state)
+{
+#define TIMED(unit)                                                                                \
+    "[" TEAM("t") ",{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\",\"value\":{\"format\":"      \
+                  "\"avro\",\"compatibility\":\"BACKWARD\",\"schema\":{\"type\":\"record\","       \
+                  "\"name\":\"R\","                                                                \
+                  "\"fields\":[{\"name\":\"t\",\"type\":{\"type\":\"long\",\"logicalType\":"       \
+                  "\"timestamp-" unit "\"}}]}}}]"
+    (void)state;
+    struct world w;
+    world_open(&w);
+    world_must(&w, TIMED("millis"), true);
+    struct result r = world_apply(&w, TIMED("micros"));
+    assert_int_equal(r.violations.n, 1);
+    assert_non_null(strstr(r.violations.item[0].detail, "or add a new field; if this is intended"));
+    result_free(&r);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_fields_that_came_later),
         cmocka_unit_test(test_a_word_on_old_times),
+        cmocka_unit_test(test_long_conflict_keeps_its_remedy),
         cmocka_unit_test(test_levels),
         cmocka_unit_test(test_senders),
         cmocka_unit_test(test_ids),
