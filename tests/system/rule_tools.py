@@ -70,6 +70,13 @@ def test_another_message_does_not_avoid_a_policy(n: Any) -> None:
     assert b"pass   policy.tenant#own" in first and b"own: the value is not the message" in second, (first, second)
 
 
+def test_check_counts_a_team_as_new() -> None:
+    documents = [{"kind": "Team", "name": "a"}, *({"kind": "Producer", "name": team, "team": team} for team in "ab")]
+    done = subprocess.run([BINARY, "check", "-f", "-"], input="\n---\n".join(map(json.dumps, documents)), text=True,
+                          capture_output=True, timeout=120, check=False)
+    assert "3 to create, 0 to update, 0 unchanged" in done.stdout, done
+
+
 def test_a_sample_counts_each_rule(n: Any) -> None:
     n.make_topic("shop.sampled", value=VALUE)
     assert [send(n, "shop.sampled", total) for total in (5, -1, 500, -2)] == [200] * 4
