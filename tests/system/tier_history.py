@@ -66,6 +66,21 @@ def test_recovery_of_a_node_that_was_away() -> None:
         node.wait(lambda: not c.alarms(), seen=c.alarms)
 
 
+def test_recovery_with_a_group_at_the_tiered_end() -> None:
+    """The new replica is empty, but the records that the group has read are not lost."""
+    with chosen_store() as store, TierCluster(store) as c:
+        c.make_tiered(TOPIC, replicas=1)
+        c.move(TOPIC, 3)
+        c.produce(TOPIC, lines(range(10)))
+        c.drain(TOPIC)
+        c.kcat("-G", "g", "-e", "-q", "-X", "auto.offset.reset=earliest", TOPIC)
+        c.call("kill", "all")
+        recover(c, *tier_options(c))
+        node.wait(lambda: c.fetch_error(TOPIC, 0) == 0, 120)
+        assert c.numbers(TOPIC) == list(range(10))
+        assert "snapshot" not in c.writ("describe", "topic", TOPIC).stdout + c.alarms()
+
+
 def test_recovery_with_a_catalogue_behind_the_log() -> None:
     """One topic's row ends below its local start, and the other has no row."""
     with chosen_store() as store, TierCluster(store) as c:

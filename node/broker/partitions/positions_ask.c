@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "base/log.h"
+#include "base/minmax.h"
 
 enum {
     POSITIONS_WAIT_MS = 10000, /* for all responses, once the node is in service */
@@ -47,15 +48,18 @@ static void take_entry(struct broker *b, const uint8_t *entry)
     int64_t position = (int64_t)be64_get(entry + 24);
     struct partition *p = t && index >= 0 && index < t->partitions_n ? t->partition[index] : NULL;
     /* Outside the ISR, the loss is known already, and the replica needs an unclean election. */
-    if (!p || !positions_are_awaited(b, p) || p->view->isr_n == 0 || p->standing.outdated ||
-        position <= plog_end_offset(p->log))
+    if (!p || !positions_are_awaited(b, p) || p->view->isr_n == 0 || p->standing.outdated)
+        return;
+    /* A shorter log begins again at the tiered end. */
+    int64_t end = max_i64(plog_end_offset(p->log), partition_tier_row(p).end);
+    if (position <= end)
         return;
     p->standing.outdated = true;
     p->standing.outdated_epoch = (int32_t)be32_get(entry + 20);
     b->metrics.outdated_leaders++;
     log_event(LOG_ERROR, "broker", "the only replica lacks records that a group has read",
               LOG_S("topic", view_topic_name(t->view)), LOG_I("partition", index),
-              LOG_I("end", plog_end_offset(p->log)), LOG_I("position", position));
+              LOG_I("end", end), LOG_I("position", position));
 }
 
 static void answered(struct broker *b, struct peer_call *call, int16_t error, struct slice response)
