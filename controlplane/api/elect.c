@@ -65,12 +65,18 @@ static void refuse_loss(struct api_ctx *x, const struct view_topic *t, int32_t n
     const struct view_partition *p = &t->partition[number];
     const char *eligible =
         p->elr_n ? arena_printf(x->arena, "; eligible: %s", ids(x, p->elr, p->elr_n)) : "";
+    struct partition_tier tier = view_tier(t, number);
+    const char *tiered =
+        tier.start < tier.end
+            ? arena_printf(x->arena, " The records below offset %lld are safe in the tier store.",
+                           (long long)tier.end)
+            : "";
     api_problem(x, 422, GUARD,
                 "partition %d of %.*s has no leader, because no replica that is known to have "
                 "every acknowledged record is in service (in sync: %s%s). Node %d can become "
                 "leader, but acknowledged records that it lacks are lost permanently, even if the "
-                "others return. Restart one of those if you can; otherwise accept " GUARD,
-                number, SLICE_FMT(t->name), ids(x, p->isr, p->isr_n), eligible, next);
+                "others return.%s Restart one of those if you can; otherwise accept " GUARD,
+                number, SLICE_FMT(t->name), ids(x, p->isr, p->isr_n), eligible, next, tiered);
 }
 
 static void refuse_conflict(struct api_ctx *x, const struct view_topic *t, int32_t number,

@@ -23,6 +23,7 @@ def test_an_unclean_election() -> None:
         c.retain(TOPIC, STAYS)
         c.produce(TOPIC, lines(range(10, 20)))
         lose_volume(c, 3)
+        node.wait(lambda: "below offset 10 are safe" in c.writ("topic", "elect", TOPIC, "0", "--unclean", check=False).stderr)
         elect(c, TOPIC)
         c.call("start", "3", "--wait")
         c.produce(TOPIC, lines(range(20, 30)), "-X", "enable.idempotence=true")
