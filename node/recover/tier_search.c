@@ -146,7 +146,8 @@ static bool find(struct roots *r, const struct partition_tier *row, int64_t offs
                  struct tier_place *out)
 {
     return tier_find(&(struct tier_source){get_block, r}, row,
-                     (struct tier_query){offset, INT64_MIN, level}, out) == TIER_FOUND;
+                     (struct tier_query){.offset = offset, .least_ms = INT64_MIN, .level = level},
+                     out) == TIER_FOUND;
 }
 
 /* Does the store have the objects that this row adds to the catalogue's? */

@@ -21,7 +21,7 @@ static bool entry_in(const struct tier_block *block, const struct tier_query *qu
         if (out->first >= end)
             return false;
         out->end = min_i64(out->end, end);
-        if (out->newest_ms >= query->least_ms)
+        if ((query->records_only ? out->newest_record_ms : out->newest_ms) >= query->least_ms)
             return true;
     }
     return false;

@@ -25,8 +25,9 @@ enum tier_result tier_source_open(const struct tier_source *source, const struct
 
 struct tier_query {
     int64_t offset;
-    int64_t least_ms; /* only entries with a timestamp at least this large; INT64_MIN: all */
-    uint8_t level;    /* TIER_LEVEL_PIECE, or TIER_LEVEL_OBJECT, whose footer is then not read */
+    int64_t least_ms;  /* only entries with a timestamp at least this large; INT64_MIN: all */
+    uint8_t level;     /* TIER_LEVEL_PIECE, or TIER_LEVEL_OBJECT, whose footer is then not read */
+    bool records_only; /* the timestamps of transaction markers do not count */
 };
 
 struct tier_place {

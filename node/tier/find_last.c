@@ -24,11 +24,11 @@ static bool last_in(const struct tier_block *block, const struct tier_cursor *cu
         *out = tier_block_entry(block, i);
         if (out->end <= first)
             return false;
-        if (out->first >= end || out->newest_ms < cursor->since_ms ||
+        if (out->first >= end || out->newest_record_ms < cursor->since_ms ||
             out->oldest_ms >= cursor->until_ms)
             continue;
         while (i-- > 0)
-            *newest_ms = max_i64(*newest_ms, tier_block_entry(block, i).newest_ms);
+            *newest_ms = max_i64(*newest_ms, tier_block_entry(block, i).newest_record_ms);
         return true;
     }
     return false;
@@ -47,7 +47,8 @@ static enum tier_result descend(const struct tier_source *source, struct tier_bl
         }
         end = out->end = min_i64(out->end, end);
         if (out->level <= TIER_LEVEL_OBJECT) {
-            cursor->newest_ms = out->first < first ? max_i64(newest_ms, out->newest_ms) : newest_ms;
+            cursor->newest_ms =
+                out->first < first ? max_i64(newest_ms, out->newest_record_ms) : newest_ms;
             cursor->below = max_i64(out->first, first);
             return TIER_FOUND;
         }

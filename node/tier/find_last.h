@@ -5,7 +5,7 @@
 #include "tier/find.h"
 
 struct tier_cursor {
-    int64_t since_ms, until_ms; /* only objects that may have a timestamp in [since, until) */
+    int64_t since_ms, until_ms; /* only objects that may have a record in [since, until) */
     int64_t below;              /* the offsets from here on have been passed */
     int64_t newest_ms;          /* no record below has a larger timestamp; begin with INT64_MAX */
 };

@@ -46,7 +46,8 @@ struct tier_entry tier_block_entry(const struct tier_block *block, uint32_t i)
                            .version = be64_get(p + 56),
                            .position = be32_get(p + 64),
                            .block_bytes = be32_get(p + 68),
-                           .oldest_ms = (int64_t)be64_get(p + 104)};
+                           .oldest_ms = (int64_t)be64_get(p + 104),
+                           .newest_record_ms = (int64_t)be64_get(p + 112)};
     memcpy(e.digest, p + 72, sizeof e.digest);
     return e;
 }
@@ -66,6 +67,7 @@ static void entry_write(struct bytes *out, const struct tier_entry *e)
     bytes_add_be32(out, e->block_bytes);
     bytes_add(out, e->digest, sizeof e->digest);
     bytes_add_be64(out, (uint64_t)e->oldest_ms);
+    bytes_add_be64(out, (uint64_t)e->newest_record_ms);
 }
 
 static bool section_take(struct slice *rest, uint32_t *tag, struct slice *content)
@@ -158,10 +160,12 @@ struct tier_entry tier_entry_over(const struct tier_entry *entry, size_t n, uint
                               .end = entry[n - 1].end,
                               .first_ms = entry->first_ms,
                               .newest_ms = -1,
+                              .newest_record_ms = -1,
                               .oldest_ms = entry->oldest_ms,
                               .block_bytes = (uint32_t)block.n};
     for (size_t i = 0; i < n; i++) {
         over.newest_ms = max_i64(over.newest_ms, entry[i].newest_ms);
+        over.newest_record_ms = max_i64(over.newest_record_ms, entry[i].newest_record_ms);
         over.oldest_ms = min_i64(over.oldest_ms, entry[i].oldest_ms);
         over.size_bytes += entry[i].size_bytes;
         over.objects += entry[i].objects;
@@ -197,6 +201,7 @@ struct tier_entry tier_placeholder(int64_t first, int64_t end, int64_t newest_ms
                                .end = end,
                                .first_ms = -1,
                                .newest_ms = newest_ms,
+                               .newest_record_ms = -1,
                                .block_bytes = 1};
 }
 

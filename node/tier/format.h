@@ -19,7 +19,7 @@ enum tier_section {
 };
 
 enum {
-    TIER_ENTRY_BYTES = 112,
+    TIER_ENTRY_BYTES = 120,
     TIER_REFERENCE_BYTES = 8 + TIER_DIGEST_BYTES,
     TIER_ABORTED_BYTES = 24,
     TIER_GAP_BYTES = 16,
@@ -34,6 +34,8 @@ struct tier_entry {
     int64_t first_ms; /* the time of its first record; -1: none */
     /* The largest timestamp; -1: none. An object without any has the time of its upload. */
     int64_t newest_ms;
+    /* The same without transaction markers, which have the time of their commit; -1: none. */
+    int64_t newest_record_ms;
     int64_t oldest_ms;           /* 0, or the smallest timestamp if that is larger; a piece has 0 */
     int64_t size_bytes, objects; /* of all batches and objects below it */
     /* For the name. A piece has that of its object. An object's version is in tier/stale.h. */

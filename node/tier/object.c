@@ -57,11 +57,14 @@ void tier_writer_add(struct tier_writer *w, struct slice batch, int64_t newest_m
             (struct tier_entry){.first = w->next,
                                 .first_ms = is_stamped ? b.max_timestamp : b.base_timestamp,
                                 .newest_ms = -1,
+                                .newest_record_ms = -1,
                                 .position = position};
     }
     struct tier_entry *piece = &w->piece[w->pieces_n - 1];
     piece->end = w->next = b.base_offset + b.last_delta + 1;
     piece->newest_ms = max_i64(piece->newest_ms, newest_ms);
+    if (!(b.attributes & WIRE_BATCH_CONTROL))
+        piece->newest_record_ms = max_i64(piece->newest_record_ms, newest_ms);
     piece->size_bytes = piece->block_bytes += b.size_bytes;
 }
 

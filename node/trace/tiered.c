@@ -246,7 +246,7 @@ static enum tier_result slot_advance(struct tiered *s, const struct tiered_host 
     for (; slot->at < slot->block.entries_n; slot->at++) {
         struct tier_entry piece = tier_block_entry(&slot->block, slot->at);
         if (piece.first >= slot->object.end || piece.end <= slot->first ||
-            piece.newest_ms < slot->part->cursor.since_ms ||
+            piece.newest_record_ms < slot->part->cursor.since_ms ||
             !wants_offsets(s, piece.first, piece.end) ||
             !may_have_id(slot, piece.position, piece.block_bytes))
             continue;
@@ -375,10 +375,10 @@ static void add_gap(const struct tiered *s, const struct part *p, bool is_stalle
 {
     struct timeline *t = s->query.timeline;
     bool is_open = !p->is_begun;
-    int64_t newest_ms = is_open ? p->cursor.newest_ms : -1;
+    int64_t newest_ms = is_open ? max_i64(p->cursor.newest_ms, 0) : 0;
     for (const struct slot *slot = s->slot; slot < s->slot + TIERED_OBJECTS_AT_ONCE; slot++) {
         is_open |= slot->part == p;
-        newest_ms = slot->part == p ? max_i64(newest_ms, slot->object.newest_ms) : newest_ms;
+        newest_ms = slot->part == p ? max_i64(newest_ms, slot->object.newest_record_ms) : newest_ms;
     }
     if (p->has_failed || (is_open && (is_stalled || s->failures >= TIERED_FAILURES_MAX)))
         timeline_add_gap(t, "tier-store", p->topic->name, p->id.partition);

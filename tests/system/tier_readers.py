@@ -109,16 +109,23 @@ def test_commands(n: TierNode) -> None:
 
 
 def test_times_pass_over_markers_and_aborted_records() -> None:
+    def reset(name: str, to: str) -> int:
+        return json.loads(n.command("group", "reset", "g", "--topic", name, "--to", to, "-o", "json").stdout)["partitions"][0]["new"]
+
     with chosen_store() as store, TierNode(store) as n:
         n.make_tiered("shop.late")
+        n.make_tiered("shop.long")
         with n.raw("shop.late") as client:
             producer = Transactions(client, "late")
             for minutes in 50, 1, 40, 10:
                 producer.produce("shop.late", b"x", 0, 1000 * (int(time.time()) - 60 * minutes))
                 producer.end(commit=minutes != 1)
-        n.drain("shop.late")
-        moves = json.loads(n.command("group", "reset", "g", "--topic", "shop.late", "--to", "30m", "-o", "json").stdout)
-        assert moves["partitions"][0]["new"] == 6, moves
+            for second in range(4):  # a piece has room for one record
+                producer.produce("shop.long", b"x" * 530_000, 0, 1000 * (BEGAN_S + second))
+                producer.end(commit=True)
+        n.drain("shop.late", "shop.long")
+        assert reset("shop.late", "30m") == 6 and reset("shop.long", moment(3)) == 6
+        assert n.metric("writ_tier_downloaded_bytes_total") < 1_500_000
 
 
 def test_redrive_and_the_records_of_a_key() -> None:

@@ -4,7 +4,7 @@
 struct time_search {
     struct broker *b;
     struct partition *p;
-    int64_t from, ms, budget_bytes;
+    int64_t from, end, ms, budget_bytes;
     struct partition_time found;
 };
 
@@ -31,17 +31,22 @@ static bool look_at_batch(void *arg, int64_t base_offset, struct slice bytes)
     struct partition_time found;
     (void)base_offset;
     s->budget_bytes -= (int64_t)bytes.n;
-    if (wire_batch_parse(bytes, &batch, NULL) == 0 && !is_void(s, &batch) &&
+    bool is_parsed = wire_batch_parse(bytes, &batch, NULL) == 0;
+    if (is_parsed && !is_void(s, &batch) &&
         log_batch_find_time(bytes, s->from, s->ms, &found.offset, &found.timestamp_ms))
         s->found = found;
-    return s->found.offset < 0 && s->budget_bytes > 0;
+    return s->found.offset < 0 && s->budget_bytes > 0 &&
+           (!is_parsed || wire_batch_last_offset(&batch) + 1 < s->end);
 }
 
 enum tier_result record_time_find(struct broker *b, struct partition *p, int64_t ms,
                                   int64_t *budget_bytes, struct partition_time *at)
 {
-    struct time_search s = {b, p, at->offset, ms, *budget_bytes, {-1, -1}};
-    enum tier_result result = partition_scan(b, p, &at->offset, look_at_batch, &s);
+    struct time_search s = {b, p, at->offset, INT64_MAX, ms, *budget_bytes, {-1, -1}};
+    enum tier_result result =
+        tier_serves(p, at->offset) ? tier_find_records(b, p, ms, &at->offset, &s.end) : TIER_FOUND;
+    if (result == TIER_FOUND)
+        result = partition_scan(b, p, &at->offset, look_at_batch, &s);
     *budget_bytes = s.budget_bytes;
     at->timestamp_ms = -1;
     if (result == TIER_FAILED && !tier_serves(p, at->offset))

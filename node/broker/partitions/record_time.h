@@ -1,5 +1,6 @@
 /* Continues a search by time past aborted records, and past transaction markers, which have the
- * time of their commit. The time index counts both, so the batches are read. */
+ * time of their commit. The time index counts both, so local batches are read. Of the tier, only
+ * the pieces that have a record of such a time are read. */
 #ifndef BROKER_PARTITIONS_RECORD_TIME_H
 #define BROKER_PARTITIONS_RECORD_TIME_H
 

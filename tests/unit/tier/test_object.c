@@ -133,6 +133,7 @@ static void test_the_stored_form(void **state)
                            .first_ms = 4,
                            .newest_ms = 5,
                            .oldest_ms = 11,
+                           .newest_record_ms = 12,
                            .size_bytes = 6,
                            .objects = 7,
                            .version = 8,
@@ -151,7 +152,7 @@ static void test_the_stored_form(void **state)
                         "0000000000000004000000000000000500000000000000060000000000000007"
                         "0000000000000008000000090000000a"
                         "ab00000000000000000000000000000000000000000000000000000000000000"
-                        "000000000000000b"
+                        "000000000000000b000000000000000c"
                         "000000550000000178");
     assert_true(tier_block_is_valid(bytes_slice(&block), TIER_LEVEL_ROOT));
     assert_false(tier_block_is_valid(bytes_slice(&block), TIER_LEVEL_PAGE));

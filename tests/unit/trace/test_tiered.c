@@ -17,6 +17,7 @@
 #include <stdlib.h>
 
 enum { OBJECTS = 40, PER_OBJECT = 6, RECORDS = OBJECTS * PER_OBJECT, KEY = 7, ROUNDS_MAX = 10000 };
+enum { ATTRIBUTES_LOW_AT = 22 }; /* in a batch */
 
 /* One partition, with a record in each batch. */
 struct world {
@@ -27,6 +28,7 @@ struct world {
     struct map files;  /* name -> struct buf */
     struct map blocks; /* digest -> struct buf: those that were downloaded */
     int64_t time_ms[RECORDS];
+    int64_t marker_ms[RECORDS]; /* not 0: the batch is a transaction marker with this time */
     bool has_id[RECORDS], is_gone[RECORDS];
     struct tier_entry object[OBJECTS];
     uint64_t rules_error; /* added to the rules of new objects */
@@ -119,7 +121,9 @@ static void record_add(struct world *w, int64_t offset, struct tier_writer *out,
     wire_batch_set_leader_epoch(batch.p, 0);
     if (!w->rules_error) /* other rules find other IDs */
         tier_ids_add(ids, record_ids_hash(h.value, KEY), (uint32_t)out->body->n);
-    tier_writer_add(out, bytes_slice(&batch), w->time_ms[offset]);
+    if (w->marker_ms[offset])
+        batch.p[ATTRIBUTES_LOW_AT] |= WIRE_BATCH_CONTROL;
+    tier_writer_add(out, bytes_slice(&batch), max_i64(w->time_ms[offset], w->marker_ms[offset]));
     wire_batch_builder_free(&builder);
     bytes_free(&batch);
 }
@@ -144,7 +148,8 @@ static void object_add(struct world *w, int64_t number)
     tier_writer_free(&out);
 }
 
-/* With is_irregular, some times are out of order, some indexes outdated and some offsets gone. */
+/* With is_irregular, some times are out of order, some indexes outdated and some offsets gone.
+ * Each object ends with a marker that is later than all records. */
 static struct world *world_new(uint64_t seed, bool is_irregular)
 {
     struct world *w = MEM_NEW(struct world);
@@ -154,7 +159,8 @@ static struct world *world_new(uint64_t seed, bool is_irregular)
     map_init(&w->blocks, 0);
     for (int i = 0; i < RECORDS; i++) {
         w->time_ms[i] = 1000 + (is_irregular && draw(w, 30) == 0 ? draw(w, RECORDS) : (uint32_t)i);
-        w->has_id[i] = draw(w, 4) == 0;
+        w->marker_ms[i] = i % PER_OBJECT == PER_OBJECT - 1 ? 5000 + i : 0;
+        w->has_id[i] = draw(w, 4) == 0 && !w->marker_ms[i];
     }
     for (int i = 0; i < OBJECTS; i++) {
         w->rules_error = is_irregular && draw(w, 4) == 0;

@@ -206,6 +206,22 @@ static enum tier_result tier_find_time(struct broker *b, struct partition *p, in
     return TIER_NONE;
 }
 
+enum tier_result tier_find_records(struct broker *b, struct partition *p, int64_t ms, int64_t *from,
+                                   int64_t *end)
+{
+    struct partition_tier row = partition_tier_row(p);
+    struct tier_query query = {.offset = *from, .least_ms = ms, .records_only = true};
+    struct tier_asker a;
+    struct tier_place place;
+    tier_asker_init(&a, b, p);
+    enum tier_result result = tier_find(&a.source, &row, query, &place);
+    if (result == TIER_WAIT || result == TIER_FAILED)
+        return counted(b, result);
+    *from = max_i64(*from, result == TIER_FOUND ? place.entry.first : row.end);
+    *end = result == TIER_FOUND ? place.entry.end : INT64_MAX;
+    return TIER_FOUND;
+}
+
 enum tier_result partition_find_time(struct broker *b, struct partition *p, int64_t ms,
                                      struct partition_time *out)
 {

@@ -45,6 +45,11 @@ struct partition_time {
     int64_t offset, timestamp_ms; /* -1: there is no such record */
 };
 
+/* Raises *from to the first piece that has a record, and not only a transaction marker, whose time
+ * is at least `ms`, and sets *end to that piece's end. Without one, they become the tiered end and
+ * INT64_MAX. No piece is downloaded. Never TIER_NONE. */
+enum tier_result tier_find_records(struct broker *b, struct partition *p, int64_t ms, int64_t *from,
+                                   int64_t *end);
 /* As plog_find_time and plog_max_timestamp_ms. Never TIER_NONE. */
 enum tier_result partition_find_time(struct broker *b, struct partition *p, int64_t ms,
                                      struct partition_time *out);

@@ -36,7 +36,8 @@ static void download_ahead(struct broker *b, struct partition *p, int64_t offset
     tier_asker_init(&a, b, p);
     a.is_ahead = true;
     for (int i = 0; i < AHEAD_OBJECTS && offset < plog_start_offset(p->log); i++) {
-        struct tier_query query = {offset, INT64_MIN, TIER_LEVEL_OBJECT};
+        struct tier_query query = {
+            .offset = offset, .least_ms = INT64_MIN, .level = TIER_LEVEL_OBJECT};
         struct tier_place place;
         struct slice list;
         if (tier_find(&a.source, &row, query, &place) != TIER_FOUND)
