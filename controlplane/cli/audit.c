@@ -506,6 +506,30 @@ static int verify_file(const char *path)
     return 0;
 }
 
+/* Each voter has a copy of the log, and a request verifies only one. The status is optional, so a
+ * failure to get it is not reported. */
+static void warn_of_other_copies(const struct cli *c)
+{
+    struct answer status = {0};
+    struct err ignored = {0};
+    const cJSON *node, *alarm;
+    (void)fflush(stdout);
+    (void)answer_fetch(c->target, "GET", "/v1/status", NULL, &status, &ignored);
+    cJSON_ArrayForEach(node, cJSON_GetObjectItemCaseSensitive(status.json, "nodes"))
+    {
+        cJSON_ArrayForEach(alarm, cJSON_GetObjectItemCaseSensitive(node, "alarms"))
+        {
+            if (cJSON_IsString(alarm) && strstr(alarm->valuestring, "writ audit verify") != NULL)
+                (void)fprintf(stderr,
+                              "writ: warning: only one node's copy was verified, and node %.0f "
+                              "reports a damaged one: run writ audit verify --server %s\n",
+                              cJSON_GetNumberValue(cJSON_GetObjectItemCaseSensitive(node, "node")),
+                              answer_text(node, "admin"));
+        }
+    }
+    answer_free(&status);
+}
+
 int cli_audit_verify(struct cli *c)
 {
     struct answer a;
@@ -521,7 +545,9 @@ int cli_audit_verify(struct cli *c)
         if (c->format == CLI_TABLE)
             c->format = CLI_YAML;
         rc = output_value(c, bytes_slice(&a.body));
-        if (!ok)
+        if (ok)
+            warn_of_other_copies(c);
+        else
             rc = CLI_REFUSED;
     }
     answer_free(&a);

@@ -432,7 +432,12 @@ static void test_ledgers(void **state)
     assert_non_null(
         strstr(server.asked[0], "GET /v1/rejections?topic=t&key_id=a%2Fb&limit=5 HTTP"));
     one(reply("200 OK", "{\"ok\":false   }"), "audit verify", 1, "ALTERED", "");
-    one(reply("200 OK", "{\"ok\":true    }"), "audit verify", 0, "intact", "");
+    start(2, reply("200 OK", "{\"ok\":true    }"),
+          reply("200 OK", "{\"nodes\":[{\"node\":1,\"alarms\":[\"fire\"]},{\"node\":2,\"admin\":"
+                          "\"http://b\",\"alarms\":[\"damage: run writ audit verify\"]}]}"));
+    help_expect("audit verify", 0, "intact",
+                "node 2 reports a damaged one: run writ audit verify --server http://b\n");
+    stop();
     /* Following: the newest first page is turned round, then what comes after the largest number.
      * Refusals are a list of their own. */
     const char *none = reply("200 OK", "{\"items\":[],\"next\":null}");
