@@ -22,9 +22,10 @@ struct source {
     unsigned long limit;             /* entries per page */
     struct answer page;
     struct json_doc doc;
-    uint32_t list, item; /* item is JSON_NONE at the end of the page */
-    struct bytes cursor; /* of the next page */
-    struct bytes follow; /* cursor for later entries, if the list gives one */
+    uint32_t list, item;  /* item is JSON_NONE at the end of the page */
+    struct bytes cursor;  /* of the next page */
+    struct bytes follow;  /* cursor for later entries, if the list gives one */
+    struct bytes missing; /* the nodes that have been reported as missing */
     bool ended;
 };
 
@@ -47,6 +48,7 @@ static void sources_free(struct sources *all)
         bytes_free(&s->taken);
         bytes_free(&s->cursor);
         bytes_free(&s->follow);
+        bytes_free(&s->missing);
     }
 }
 
@@ -86,6 +88,7 @@ static int load(struct cli *c, struct source *s, bool ascending)
         return cli_fail(
             CLI_UNREACHABLE,
             "the response is not a list; check that this is the admin address of a Writ node");
+    ledger_tell_missing(&s->page, &s->missing);
     s->list = json_get(&s->doc, 0, "items");
     if (json_type(&s->doc, s->list) == JSON_ARRAY)
         s->item = json_first(&s->doc, s->list);

@@ -153,6 +153,9 @@ int cli_post_change(struct cli *c, const char *path, const struct bytes *body,
  * it is empty. */
 int ledger_path(const struct cli *c, const char *list, struct bytes *path);
 int ledger_none(struct cli *c);
+void ledger_warn_of_empty_span(const struct cli *c);
+/* Reports the nodes that a page lacks, unless they are those in *told, which it updates. */
+void ledger_tell_missing(const struct answer *a, struct bytes *told);
 
 /* The commands. */
 int cli_adopt(struct cli *c);

@@ -153,8 +153,7 @@ static void put_cursor(const struct answer *a, int64_t last, struct bytes *out)
         bytes_printf(out, "%" PRId64, last);
 }
 
-/* Tells once which nodes do not answer, and again when they are others. */
-static void tell_missing(const struct answer *a, struct bytes *told)
+void ledger_tell_missing(const struct answer *a, struct bytes *told)
 {
     struct bytes now = {0};
     const cJSON *missing = cJSON_GetObjectItemCaseSensitive(a->json, "missing");
@@ -178,7 +177,7 @@ static int follow(struct cli *c, const struct ledger *l)
         rc = print_page(c, l, &a, true, &last);
     while (rc == 0 && !ferror(stdout)) { /* an error: the reader has gone */
         put_cursor(&a, last, &cursor);
-        tell_missing(&a, &missing);
+        ledger_tell_missing(&a, &missing);
         answer_free(&a);
         clock_pause_ms(CLI_FOLLOW_PAUSE_MS);
         rc = fetch(c, l, 100, true, bytes_cstr(&cursor), &a);
@@ -358,7 +357,7 @@ static int take_page(struct cli *c, const struct ledger *l, struct pages *p, str
     unsigned long limit = p->left < CLI_PAGE_ITEMS ? p->left : CLI_PAGE_ITEMS;
     int rc = fetch(c, l, limit, false, p->next.n > 0 ? bytes_cstr(&p->next) : NULL, &a);
     if (rc == 0) {
-        tell_missing(&a, missing);
+        ledger_tell_missing(&a, missing);
         if (p->taken == 0)
             put_rest(&a, &p->rest);
         const cJSON *items = cJSON_GetObjectItemCaseSensitive(a.json, "items");

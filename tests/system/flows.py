@@ -159,6 +159,7 @@ def test_nodes_are_merged_and_flows_survive_restarts() -> None:
         assert c.http("GET", "/v1/flows")[1]["missing"] == [victim]
         assert c.http("GET", "/v1/asyncapi.json")[1]["x-writ-missing-nodes"] == [victim]
         assert f"Node {victim} did not respond" in c.writ("flows").stdout
+        assert f"no answer from node {victim}" in c.writ("audit").stderr
         item = flows(c, "shop.t")
         assert item["missing"] == [victim] and "uncertain" in item["differences"][0]["detail"], item
         c.call("start", str(victim))
