@@ -309,6 +309,15 @@ static bool is_request_name(const char *action)
     return false;
 }
 
+void ledger_warn_of_empty_span(const struct cli *c)
+{
+    const char *since = cli_value(c, "since"), *until = cli_value(c, "until");
+    int64_t now_ms = clock_now_ms(), since_ms, until_ms;
+    if (since != NULL && until != NULL && time_read(since, now_ms, false, &since_ms) &&
+        time_read(until, now_ms, true, &until_ms) && since_ms > until_ms)
+        (void)fprintf(stderr, "--since is later than --until, so nothing can match.\n");
+}
+
 /* Filters whose value may be misspelt: then an empty list is no good news. */
 int ledger_none(struct cli *c)
 {
@@ -328,6 +337,10 @@ int ledger_none(struct cli *c)
     }
     if (rc == 0)
         (void)fprintf(stderr, "None.\n");
+    if (rc == 0 && target != NULL && strchr(target, '*') != NULL)
+        (void)fprintf(stderr, "--target compares whole names, and takes no pattern.\n");
+    if (rc == 0)
+        ledger_warn_of_empty_span(c);
     return rc;
 }
 

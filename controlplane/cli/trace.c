@@ -327,6 +327,8 @@ int cli_trace(struct cli *c)
         print_table(&t);
     else if (rc == 0)
         rc = print_object(c, &t);
+    if (rc == 0)
+        ledger_warn_of_empty_span(c);
     cJSON_Delete(t.first);
     bytes_free(&t.items);
     bytes_free(&t.cursor);

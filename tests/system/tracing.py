@@ -281,6 +281,9 @@ def test_the_audit_filter_knows_every_action(n: Any) -> None:
     for action in *actions, "login", "CreateTopics":
         assert "None." in writ(n, "audit", "--action", action, "--target", "Token/none")
     assert "damage.skipped" in writ(n, "audit", "--action", "damage.skiped", code=2)
+    assert "takes no pattern" in writ(n, "audit", "--target", "Topic/t.*")
+    for command in ["audit"], ["rejections"], ["trace", "x"]:
+        assert "later than --until" in writ(n, *command, "--since", "1h", "--until", "2h")
 
 
 def test_transactions(n: Any) -> None:
