@@ -97,11 +97,13 @@ static void put_without_reason(struct json_writer *w, const struct json_doc *doc
     json_end_object(w);
 }
 
-/* Leaves out the groups that the caller may not describe. `names` lists the same places. */
-static void put_visible(struct api_ctx *x, struct json_writer *w, const struct json_doc *doc,
+/* Leaves out the groups that the caller may not describe, and returns whether there were any.
+ * `names` lists the same places. */
+static bool put_visible(struct api_ctx *x, struct json_writer *w, const struct json_doc *doc,
                         enum trace_list list, struct slice names)
 {
     uint32_t places = json_get(doc, doc->n ? 0 : JSON_NONE, trace_list_name(list));
+    bool hides_groups = false;
     json_begin_array(w);
     TRACE_EACH(place, doc, places)
     {
@@ -111,8 +113,8 @@ static void put_visible(struct api_ctx *x, struct json_writer *w, const struct j
         {
             if (!api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP},
                           json_string(doc, json_get(doc, i, "group"), x->arena)))
-                continue;
-            if (hides_reasons)
+                hides_groups = true;
+            else if (hides_reasons)
                 put_without_reason(w, doc, i, x->arena);
             else
                 json_put_raw(w, json_raw(doc, i));
@@ -120,12 +122,14 @@ static void put_visible(struct api_ctx *x, struct json_writer *w, const struct j
         json_end_array(w);
     }
     json_end_array(w);
+    return hides_groups;
 }
 
 static void on_own_commits(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {
     struct json_doc doc = {0};
     struct json_writer w;
+    bool hides_groups = false;
     uint32_t root = json_parse(&doc, bytes_slice(&r->body), NULL, NULL) ? JSON_NONE : 0;
     if (root == JSON_NONE)
         json_free(&doc);
@@ -133,8 +137,9 @@ static void on_own_commits(struct api_ctx *x, struct api_pending *p, const struc
     json_begin_object(&w);
     for (enum trace_list list = 0; list < TRACE_LISTS; list++) {
         json_name(&w, trace_list_name(list));
-        put_visible(x, &w, &doc, list, p->question.trace.places);
+        hides_groups |= put_visible(x, &w, &doc, list, p->question.trace.places);
     }
+    json_member_bool(&w, "hides_groups", hides_groups);
     json_member_bool(&w, "partial", root == JSON_NONE || trace_is_true(&doc, root, "partial"));
     json_member_bool(&w, "more_attempts", trace_is_true(&doc, root, "more_attempts"));
     json_end_object(&w);

@@ -162,14 +162,19 @@ static void put_groups(struct bytes *out, enum trace_list list, const struct jso
     mem_free(c.item);
 }
 
-static void append_gap(struct api_ctx *x, struct bytes *out, const char *reason, int32_t node,
-                       const char *what)
+static void append_gap(struct bytes *out, const char *reason, int32_t node, const char *detail)
 {
     struct json_writer w;
     bytes_add_str(out, out->p[out->n - 1] == '[' ? "" : ",");
     json_writer_init(&w, out);
-    trace_put_gap(&w, reason, node,
-                  arena_printf(x->arena, "node %d could not report %s", node, what));
+    trace_put_gap(&w, reason, node, detail);
+}
+
+static void append_node_gap(struct api_ctx *x, struct bytes *out, const char *reason, int32_t node,
+                            const char *what)
+{
+    append_gap(out, reason, node,
+               arena_printf(x->arena, "node %d could not report %s", node, what));
 }
 
 void trace_merge_groups(struct api_ctx *x, const struct json_doc *page, const struct api_part *part,
@@ -179,6 +184,7 @@ void trace_merge_groups(struct api_ctx *x, const struct json_doc *page, const st
     uint32_t *place = arena_zalloc(x->arena, TRACE_LISTS * n + 1, sizeof *place);
     uint32_t items = json_get(page, 0, "items"), gaps = json_get(page, 0, "not_covered");
     const uint8_t *copied = page->text.p;
+    bool hides_groups = false;
     for (enum trace_list list = 0; list < TRACE_LISTS; list++)
         for (size_t i = 0; i < n; i++) {
             uint32_t places = doc[i].n ? json_get(&doc[i], 0, trace_list_name(list)) : JSON_NONE;
@@ -200,10 +206,13 @@ void trace_merge_groups(struct api_ctx *x, const struct json_doc *page, const st
     bytes_add(out, copied, (size_t)(end - copied));
     for (size_t i = 0; i < n; i++) {
         if (!doc[i].n || trace_is_true(&doc[i], 0, "partial"))
-            append_gap(x, out, "groups", part[i].node, "the commits of all groups");
+            append_node_gap(x, out, "groups", part[i].node, "the commits of all groups");
         if (!doc[i].n || trace_is_true(&doc[i], 0, "more_attempts"))
-            append_gap(x, out, "attempts", part[i].node, "all failed attempts");
+            append_node_gap(x, out, "attempts", part[i].node, "all failed attempts");
+        hides_groups |= doc[i].n && trace_is_true(&doc[i], 0, "hides_groups");
     }
+    if (hides_groups)
+        append_gap(out, "permission", 0, "groups that you may not describe are not shown");
     bytes_add(out, end, (size_t)(slice_end(page->text) - end));
     free_parts(doc, n);
 }

@@ -328,6 +328,7 @@ def test_pages_and_permissions(n: Any) -> None:
     told = trace(n, "r-1", by=narrow)
     assert [(i["topic"], i["groups"]) for i in told["items"]] == [("t.secret", [])] and told["total"] == 1, told
     assert "t.many" not in json.dumps(told) and {g["reason"] for g in told["not_covered"]} == {"permission"}
+    assert "groups that you may not describe" in json.dumps(told["not_covered"]), told
 
 
 if __name__ == "__main__":
