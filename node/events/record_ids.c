@@ -175,11 +175,19 @@ static bool add_normal(struct record_ids *x, struct slice text, struct slice sou
     return normal.n > 0;
 }
 
+/* An ID may be any text, so case is ignored only in a UUID and in 32 hexadecimal digits. */
+static bool ignores_case(struct slice text)
+{
+    char room[TRACE_ID_SIZE];
+    return text.n >= TRACE_ID_DIGITS && text.n < TRACE_ID_SIZE &&
+           slice_eq_nocase(text, trace_id_normal(text, room));
+}
+
 static void add(struct record_ids *x, struct slice text, struct slice source, bool is_content)
 {
     if (text.n == UUID_BYTES && values_kind(text) == SHOWN_BINARY) /* as Spring writes them */
         add_normal(x, uuid_text(&x->arena, text.p), source, is_content);
-    else if (correlation_canonical(text).n != text.n)
+    else if (correlation_canonical(text).n != text.n || ignores_case(text))
         add_normal(x, correlation_canonical(text), source, is_content);
     else
         push_id(x, (struct record_id){.text = text, .source = source, .is_content = is_content});
@@ -237,13 +245,11 @@ bool record_ids_is_id_header(struct slice name)
     return header_kind_of(name) != HEADER_OTHER;
 }
 
-/* The ID may be any text, so case is ignored only in a UUID and in 32 hexadecimal digits. */
 static void add_header_id(struct record_ids *x, struct slice value, struct slice source,
                           bool is_content)
 {
-    char room[TRACE_ID_SIZE];
     struct slice text = correlation_canonical(trace_id_unquote(value));
-    if (text.n >= TRACE_ID_DIGITS && slice_eq_nocase(text, trace_id_normal(text, room))) {
+    if (ignores_case(text)) {
         add_normal(x, text, source, is_content);
         return;
     }

@@ -182,6 +182,14 @@ def test_spellings(n: Any) -> None:
     assert "producer app (inferred)" in writ(n, "trace", "e-9")
 
 
+def test_the_case_of_a_uuid(n: Any) -> None:
+    lower = str(uuid.UUID(int=0xABCDEF << 100))
+    apply(n, topic("t.cases", index=["key", "/id"], mode="quarantine"))
+    send(n, "t.cases", (lower.encode(), b"{}", {}), (None, json.dumps({"id": lower.upper()}).encode(), {}), (lower.upper().encode(), b"7", {}))
+    for wanted in lower, lower.upper():
+        expect(n, wanted, *[("record", "t.cases")] * 2, ("rejection", "t.cases"), ("quarantined", "t.cases.quarantine"))
+
+
 def test_integer_keys(n: Any) -> None:
     apply(n, topic("t.numbers", index=["key"]))
     send(n, "t.numbers", *((struct.pack(form, number), b"{}", {}) for form in (">i", ">q") for number in (1042, -7, 123456789)))
