@@ -16,6 +16,7 @@ struct lag_flows {
     struct arena arena;
     struct measurement *all;
     size_t n, cap;
+    int64_t measured_ms;
 };
 
 static void add_row(struct measurement *m, const struct lag_row *r, int64_t now_ms)
@@ -40,6 +41,7 @@ struct lag_flows *lag_flows_new(const struct lag *l, int64_t now_ms)
     struct lag_flows *f = MEM_NEW(struct lag_flows);
     size_t *place = mem_zalloc(l->topics_n + 1, sizeof *place); /* by topic: its index + 1 */
     arena_init(&f->arena, 0);
+    f->measured_ms = now_ms;
     for (const struct lag_group *g = l->group; l->groups_n && g < l->group + l->groups_n; g++) {
         size_t first = f->n;
         struct slice name = arena_copy(&f->arena, g->id);
@@ -74,6 +76,8 @@ void lag_flows_apply(void *flows, struct broker *b)
             m->lag.ms = -1;
         flows_measure(broker_flows(b), &m->id, &m->lag, m->committed_ms);
     }
+    if (b)
+        flows_end_round(broker_flows(b), f->measured_ms);
     arena_free(&f->arena);
     mem_free(f->all);
     mem_free(f);

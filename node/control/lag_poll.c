@@ -99,7 +99,7 @@ static void publish(struct control *c, struct round *r)
     g->metrics = set;
     pthread_mutex_unlock(&c->lock);
     metric_set_free(&old);
-    if (r->lag->rows_n > 0 && !c->stopping)
+    if ((r->lag->rows_n > 0 || (g->last && g->last->rows_n > 0)) && !c->stopping)
         with_broker(c, lag_flows_apply, lag_flows_new(r->lag, thread_time_ms()));
     lag_free(g->last);
     g->last = r->lag;

@@ -143,6 +143,9 @@ def test_writers_readers_and_differences() -> None:
         write_signed(n)
         check_differences(n)
         check_asyncapi(n)
+        writ(n, "delete", "group", "billing")
+        node.wait(lambda: [g["lag"] for g in flows(n, "shop.orders")["groups"]] == [None])
+        assert not n.http("GET", "/v1/activity/topics?search=shop.orders")[1]["items"][0]["lag"]
         check_every_use_counts(n)
 
 
