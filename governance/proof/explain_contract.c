@@ -375,6 +375,17 @@ static int64_t select_version(struct reading *x)
     return later_ms != time_ms ? later_ms : select_within_window(x, time_ms);
 }
 
+/* The writer chooses the time, but the evidence says nothing about times after its own. */
+static int64_t limit_to_the_past(struct reading *x, int64_t time_ms)
+{
+    int64_t made_ms = proof_time(&x->doc, x->evidence, "made");
+    if (time_ms <= made_ms || made_ms < proof_number(&x->doc, x->contract, "from_ms"))
+        return time_ms;
+    proof_say(&x->report->unproven, "That its time is correct: %s is after this proof was made.",
+              reading_time(x, time_ms));
+    return made_ms;
+}
+
 void proof_explain_contract(struct reading *x)
 {
     struct proof_report *r = x->report;
@@ -403,8 +414,9 @@ void proof_explain_contract(struct reading *x)
         &r->proven,
         "At %s, version %lld of the contract of %.*s was in force, in the mode %s. %s applied it "
         "at %s.",
-        reading_time(x, time_ms), (long long)r->contract_version, SLICE_FMT(x->subject.topic),
-        reading_text(x, text, "mode"), reading_text(x, x->contract, "applied_by"),
+        reading_time(x, limit_to_the_past(x, time_ms)), (long long)r->contract_version,
+        SLICE_FMT(x->subject.topic), reading_text(x, text, "mode"),
+        reading_text(x, x->contract, "applied_by"),
         reading_time(x, proof_number(&x->doc, x->contract, "from_ms")));
     if (x->stored.redriven && x->stored.arrived_ms < 0)
         proof_say(

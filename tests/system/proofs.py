@@ -271,7 +271,10 @@ def test_a_fast_clock_and_a_revocation(n: Any, _signer: Any) -> None:
     apply(n, contract(topic))
     assert "offset" in post(n, signed(signer, topic, 2, iat=int(time.time() * 1000) + 300000)[0])
     writ(n, "key", "revoke", "shop", "fast", "--reason", "rotation")
-    assert "clock differed" in prove(n, topic, 0)["proves"]
+    told = prove(n, topic, 0)
+    assert "clock differed" in told["proves"]
+    made = json.loads(pathlib.Path(told["path"]).read_text())["evidence"]["statement"]["made"]
+    assert f"At {made}, version 1" in told["proves"] and "after this proof was made" in told["cannot_prove"], told
     check_shown(n, topic, "fast", "valid")
 
 
