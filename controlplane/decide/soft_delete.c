@@ -5,6 +5,7 @@
  * restored with it. */
 #include "decide/soft_delete.h"
 
+#include "access/rules.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/schema_history.h"
@@ -233,6 +234,32 @@ static bool stays_masked(struct plan *p, const struct view_topic *t)
     return false;
 }
 
+/* A retained topic returns as deleted.HEX.NAME, which a deny for NAME does not cover. NAME may be
+ * that of a derived topic, so each of its parts up to a dot counts too. */
+static bool stays_denied(struct plan *p, const struct view_topic *t)
+{
+    if (!t->is_retained || !p->v->access)
+        return true;
+    struct slice name = view_topic_name(t), former = slice_from(name, strlen("deleted.01234567."));
+    size_t from, n = view_documents_of(p->v, DOCUMENT_GRANT, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct grant *g = &view_document_at(p->v, i)->document->grant;
+        if (!g->deny || access_granted(g, name) & 1U << ACCESS_READ)
+            continue;
+        for (struct slice part = former; part.n > 0; part.n--) {
+            if ((part.n < former.n && former.p[part.n] != '.') ||
+                !(access_granted(g, part) & 1U << ACCESS_READ))
+                continue;
+            outcome_set(p->out, ERR_CONFLICT, "reveals-data",
+                        "the Grant %.*s denies reading %.*s, but not %.*s: first add that name to "
+                        "its topics",
+                        SLICE_FMT(g->name), SLICE_FMT(part), SLICE_FMT(name));
+            return false;
+        }
+    }
+    return true;
+}
+
 void decide_undelete(struct plan *p)
 {
     const struct view_topic *t = view_topic_kept(p->v, p->r->name), *q;
@@ -243,7 +270,7 @@ void decide_undelete(struct plan *p)
                     SLICE_FMT(p->r->name));
         return;
     }
-    if (!object_store_is_not(p, t) || !stays_masked(p, t))
+    if (!object_store_is_not(p, t) || !stays_masked(p, t) || !stays_denied(p, t))
         return;
     if (t->contract || t->is_retained)
         plan_owner(p, -1, t->contract ? t->contract->team : SLICE_NULL);

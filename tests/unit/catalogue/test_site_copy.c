@@ -255,6 +255,35 @@ static void a_removed_topic_is_retained_for_a_day(void **state)
     sites_compare(a, b);
 }
 
+#define DENY(topics)                                                                               \
+    "{\"kind\":\"Grant\",\"name\":\"no\",\"effect\":\"deny\",\"principals\":[\"bob\"],"            \
+    "\"operations\":[\"read\"],\"topics\":[" topics "]}"
+
+static void a_retained_topic_does_not_escape_a_deny(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    struct request *r = accepting(world_request(a, REQUEST_ACCESS));
+    r->access.enforce = true;
+    cluster_do(a, r, true);
+    world_must(a,
+               "[" TEAM("t") "," BYTES_TOPIC("x", ",\"mode\":\"quarantine\"") "," DENY("\"x\"") "]",
+               true);
+    (void)sites_copy(a, b);
+    cluster_do(a, named(a, REQUEST_DELETE, "x", NULL, NULL), true);
+    sites_switch(a, b);
+    char name[2][64];
+    assert_int_equal(cat_view(b->a)->topics_all_n, 2);
+    for (size_t i = 0; i < 2; i++)
+        (void)snprintf(name[i], sizeof name[i], "%.*s",
+                       SLICE_FMT(view_topic_name(view_topic_at(cat_view(b->a), i))));
+    for (size_t i = 0; i < 2; i++)
+        cluster_refused(b, named(b, REQUEST_UNDELETE, name[i], NULL, NULL), ERR_CONFLICT,
+                        "reveals-data");
+    world_must(b, "[" DENY("\"x\",\"deleted.*\"") "]", true);
+    for (size_t i = 0; i < 2; i++)
+        cluster_do(b, named(b, REQUEST_UNDELETE, name[i], NULL, NULL), true);
+}
+
 static void replicas_survive_a_round_trip(void **state)
 {
     struct world *a = *state, *b = a + 1;
@@ -320,6 +349,7 @@ int main(void)
         PAIR(a_primary_that_went_back_is_not_followed),
         PAIR(only_its_own_primary_is_followed),
         PAIR(a_removed_topic_is_retained_for_a_day),
+        PAIR(a_retained_topic_does_not_escape_a_deny),
         PAIR(undeleting_returns_the_same_versions),
         PAIR(replicas_survive_a_round_trip),
         cmocka_unit_test(random_histories_arrive_through_changes_of_roles),
