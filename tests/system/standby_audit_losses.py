@@ -113,6 +113,15 @@ def test_primary_is_recovered():
         assert output(b, "audit", "verify")["ok"]
 
 
+def test_a_topic_of_the_smaller_site_has_the_usual_replicas():
+    with pair(SiteCluster, SiteNode) as (a, b):
+        a.produce("old", ["x"])
+        a.switch_over(b)
+        b.produce("new", ["x"])
+        a.await_records(b, "new")
+        assert [len(p["replicas"]) for p in a.http("GET", "/v1/topics/new/partitions")[1]["items"]] == [3]
+
+
 def test_standby_is_recovered():
     with pair(SiteNode, SiteCluster) as (a, b):
         a.new_topic("t", 3)

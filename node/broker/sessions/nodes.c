@@ -115,6 +115,10 @@ int32_t default_replicas(const struct broker *b)
     size_t n = nodes_members(b), most = BROKER_DEFAULT_REPLICAS_MAX;
     if (b->config.default_replicas > 0)
         most = (size_t)b->config.default_replicas;
+    /* The smaller site of a pair asks for what the other can hold (placing_replicas_here). */
+    for (size_t i = 0; b->view->site.status.term > 0 && n < most && i < b->view->topics_all_n; i++)
+        if ((size_t)view_topic_at(b->view, i)->replicas_wanted > n)
+            n = (size_t)view_topic_at(b->view, i)->replicas_wanted;
     return (int32_t)(n < most ? n : most);
 }
 
