@@ -2,7 +2,9 @@
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "catalogue/tier_rows.h"
+#include "catalogue/view_personal.h"
 #include "decide/assign.h"
+#include "decide/decide_tier.h"
 #include "decide/placing.h"
 #include "decide/site_abandoned.h"
 #include "decide/site_import.h"
@@ -171,7 +173,8 @@ static bool follow_shape(struct importing *x, const struct imported_topic *t,
 
 /* --- topics that the primary no longer has --- */
 
-static void delete_parts(struct importing *x, const struct imported_topic *t, enum table_id table)
+static void delete_parts(struct importing *x, const struct imported_topic *t, enum table_id table,
+                         bool also_local)
 {
     struct catalogue *c = x->p->c;
     sqlite3_stmt *st =
@@ -181,7 +184,7 @@ static void delete_parts(struct importing *x, const struct imported_topic *t, en
     while (rows_step(st)) {
         struct row r;
         rows_column_row(st, table, &r);
-        if (row_is_copied(&r) || t->old->internal)
+        if (also_local || row_is_copied(&r))
             facts_delete_any(&x->p->facts, &r);
     }
     (void)sqlite3_finalize(st);
@@ -214,15 +217,20 @@ static void retain(struct importing *x, const struct imported_topic *t)
     x->retained++;
 }
 
-/* The internal topic is replaced only if each site has created its own. */
+/* The internal topic is replaced only if each site has created its own. Personal data is not
+ * retained, because without its contract it could be neither masked nor erased. */
 static void remove_topic(struct importing *x, const struct imported_topic *t)
 {
-    delete_parts(x, t, TABLE_CONFIG);
-    delete_parts(x, t, TABLE_HISTORY);
-    if (t->old->internal)
-        delete_partitions(x, t, 0);
-    else
+    const struct view_topic *origin = view_contract_origin(x->p->v, t->old);
+    bool is_dropped = t->old->internal || (origin && contract_has_personal_data(origin->contract));
+    delete_parts(x, t, TABLE_CONFIG, is_dropped);
+    delete_parts(x, t, TABLE_HISTORY, is_dropped);
+    if (!is_dropped) {
         retain(x, t);
+        return;
+    }
+    delete_partitions(x, t, 0);
+    tier_topic_removed(x->p, t->old);
 }
 
 static void end_retention(struct importing *x, const struct imported_topic *t)

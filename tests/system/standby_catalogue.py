@@ -3,6 +3,7 @@ import http.client
 import json
 import os
 import struct
+import subprocess
 import sys
 import time
 import types
@@ -106,6 +107,24 @@ def test_records_outlive_the_primarys_disk_and_topic():
         time.sleep(1.5)  # retention.local has passed
         assert b.records("shop.tiered", "%s") == a.records(retained, "%s") == ["{}"]
         assert "store" not in json.dumps(b.http("GET", "/v1/status")[1]["alarms"])
+
+
+def test_personal_data_is_not_retained():
+    def copies():
+        found = subprocess.run(["grep", "-rl", "ann@example.com", b.base], capture_output=True, text=True, check=False)
+        return found.stdout.split()
+
+    with pair(SiteNode, SiteNode, "--governance", "optional") as (a, b):
+        for name in ("shop.gone", "shop.stays"):
+            a.make_topic(name, value={"format": "json", "schema": {"type": "object", "properties": {"id": {"type": "string"}}}},
+                         mode="quarantine", index=["/id"], personal={"mode": "label", "fields": ["/id"], "subject": "/id"})
+        a.produce("shop.gone", ['{"id": "ann@example.com"}', '["ann@example.com"]'])
+        for name in ("shop.gone", "shop.gone.quarantine"):
+            b.await_records(a, name)
+        assert copies()
+        a.command("delete", "topic", "shop.gone", "--accept", "loses-records")
+        a.command("erase", "--subject", "ann@example.com", "--reference", "r", "--accept", "loses-records")
+        assert not copies() and "deleted." not in b.command("topic", "list", "--deleted").stdout, copies()
 
 
 def test_a_standby_forms_itself():
