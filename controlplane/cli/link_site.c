@@ -65,8 +65,44 @@ void cli_site_print_pair(const cJSON *link_status)
     bytes_free(&text);
 }
 
-void cli_site_print_loss(const cJSON *site)
+static const char *problem_code(const cJSON *object)
 {
+    return answer_text(output_member(object, "problem"), "code");
+}
+
+bool cli_site_has_diverged(const cJSON *link_status)
+{
+    const cJSON *topics = output_member(link_status, "topics"), *topic;
+    bool has_diverged = strcmp(problem_code(link_status), "link.went-back") == 0;
+    cJSON_ArrayForEach(topic, topics) has_diverged |=
+        strcmp(problem_code(topic), "link.diverged") == 0;
+    return has_diverged;
+}
+
+/* A primary that responds can go on accepting records that it never reports for these topics. */
+static void print_uncopied_topics(const cJSON *link_status)
+{
+    const cJSON *site = output_member(link_status, "site");
+    const cJSON *topics = output_member(link_status, "topics"), *topic;
+    bool responds = cJSON_IsTrue(output_member(site, "partner.responds"));
+    struct bytes text = {0};
+    int stalled = 0;
+    cJSON_ArrayForEach(topic, topics) stalled +=
+        *problem_code(topic) && (responds || strcmp(problem_code(topic), "link.unreachable") != 0);
+    if (cli_site_is(site, "standby") && cJSON_GetArraySize(topics) == 0)
+        bytes_add_str(&text, "all that the primary has, because this site has copied none");
+    else if (stalled > 0)
+        bytes_printf(&text,
+                     "the newest records of %d that %s not being copied, in addition to the "
+                     "reported ones; see writ link status",
+                     stalled, stalled == 1 ? "is" : "are");
+    print_and_clear("Topics", &text);
+    bytes_free(&text);
+}
+
+void cli_site_print_loss(const cJSON *link_status)
+{
+    const cJSON *site = output_member(link_status, "site");
     const cJSON *loss = output_member(site, "uncopied");
     double seconds = site_number(loss, "seconds"), age = site_number(site, "partner.age_seconds");
     struct bytes text = {0};
@@ -81,6 +117,7 @@ void cli_site_print_loss(const cJSON *site)
     if (cJSON_IsObject(loss))
         bytes_printf(&text, "%.0f that the primary has reported", site_number(loss, "records"));
     print_and_clear("Records", &text);
+    print_uncopied_topics(link_status);
     if (site_number(loss, "catalogue_versions") >= 0)
         bytes_printf(&text, "%.0f changes that the primary has reported",
                      site_number(loss, "catalogue_versions"));

@@ -14,6 +14,8 @@ int cli_link_failover(struct cli *c, cli_cut_lister *list_cut);
 bool cli_site_is(const cJSON *site, const char *role);
 void cli_site_print_role(const cJSON *site);
 void cli_site_print_pair(const cJSON *link_status);
-void cli_site_print_loss(const cJSON *site);
+void cli_site_print_loss(const cJSON *link_status);
+/* Has the primary lost what this standby has? Only a resync or a failover ends that. */
+bool cli_site_has_diverged(const cJSON *link_status);
 
 #endif

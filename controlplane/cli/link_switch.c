@@ -261,7 +261,7 @@ static int tell_failover(const struct role_change *s, cli_cut_lister *list_cut)
         print_primary(s);
     if (is_table && !cli_site_is(before, "primary")) {
         table_note("%s", is_done ? "It lacks:" : "Nothing was changed. A failover would lose:");
-        cli_site_print_loss(before);
+        cli_site_print_loss(s->before.json);
     }
     (void)fflush(stdout);
     cJSON *result = cJSON_Duplicate(s->site, true), *cut = cJSON_CreateArray();
@@ -289,6 +289,9 @@ static int fail_over(struct role_change *s)
     if (cli_site_is(s->site, "deposed"))
         (void)fprintf(stderr, "warning: this site has copied nothing since it was the primary. To "
                               "lose nothing, run writ link resync and then a switchover.\n");
+    else if (cli_site_has_diverged(s->before.json))
+        (void)fprintf(stderr, "warning: the sites have diverged. What the primary has accepted "
+                              "since then stays there as its surplus.\n");
     else if (site_has(s, "partner.responds") && site_has(s, "partner.accepts_writes"))
         (void)fprintf(stderr,
                       "warning: the primary responded %.1f s ago. If it is still running, writ "

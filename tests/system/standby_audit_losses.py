@@ -107,6 +107,10 @@ def test_primary_is_recovered():
         await_log(b.data, f"{a_id}.2", own_log(a))
         await_log(b.data, a_id, log)
         assert b.consume("t") == ["kept", "lost"]
+        node.wait(lambda: (b.link_status()["problem"] or {}).get("code") == "link.went-back" and b.topic_status("t")["problem"],
+                  seen=b.link_status)
+        trial = b.command("link", "failover", "site", "--dry-run")
+        assert "not being copied" in trial.stdout and "diverged" in trial.stderr and "switchover" not in trial.stderr, trial
         assert resync(b)["records"] == 1
         b.await_records(a, "t")
         a.switch_over(b)
