@@ -30,6 +30,9 @@ static void redrive_begin(struct broker *b, struct request_row *row)
     } else if (clearance_is_lacking(b, row, t->view)) { /* letters are compared with the records */
         r->response.error_code = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
         r->response.error_message = SLICE_LIT(WRITES_REDRIVE_UNCLEARED);
+    } else if (site_role_has_other_primary(b->view->site.status.role)) { /* no queue is open */
+        r->response.error_code = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+        r->response.error_message = SLICE_LIT("queues are served only by the primary site");
     } else {
         r->topic = t->id;
         queue_redrive(b, r);

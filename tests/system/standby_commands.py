@@ -71,6 +71,18 @@ def test_failover() -> None:
         wait(lambda: not alarms(east) + alarms(west))
 
 
+def test_a_dry_run_of_a_redrive_at_a_standby() -> None:
+    with pair(SiteNode, SiteNode, "--governance", "optional") as (east, west):
+        east.make_topic("shop.t", value={"format": "json", "schema": {"type": "object"}}, mode="quarantine", retry=["1s"])
+        east.produce("shop.t", ["{}", "[]"])
+        queue = "/v1/topics/shop.t/queues/q"
+        job = east.http("POST", f"{queue}/take?wait=30s", {})[1]["items"][0]
+        east.change("POST", f"{queue}/reject", {"receipts": [job["receipt"]]})
+        wait(lambda: west.records("shop.t.quarantine") and west.records("shop.t.dead.q"), seen=west.link_status)
+        assert "1 would still be refused" in west.command("redrive", "shop.t", "--dry-run").stdout
+        assert "only by the primary" in west.command("redrive", "shop.t", "--group", "q", "--dry-run", code=1).stderr
+
+
 def test_a_member_that_only_commits_is_disconnected() -> None:
     with SiteNode("--as-standby") as west, Client(west) as client:
         member = text("g") + struct.pack(">i", 1) + text("member") + struct.pack(">q", -1)

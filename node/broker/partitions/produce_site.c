@@ -7,7 +7,7 @@
 bool produce_site_rejects(struct broker *b, struct produce_part *part)
 {
     enum append_origin origin = part->append->origin;
-    if (broker_accepts_writes(b) || origin == APPEND_STANDBY)
+    if (broker_accepts_writes(b) || origin == APPEND_STANDBY || origin == APPEND_REDRIVE_DRY_RUN)
         return false;
     bool finishes_work =
         !append_is_validated(origin) || (part->batch.attributes & WIRE_BATCH_TRANSACTIONAL) != 0;
