@@ -5,7 +5,9 @@
 #include "base/map.h"
 #include "catalogue/internal.h"
 #include "catalogue/view_groups.h"
+#include "catalogue/view_mask.h"
 #include "catalogue/view_permits.h"
+#include "catalogue/view_personal.h"
 #include "policy/destination.h"
 #include "policy/limits.h"
 
@@ -123,6 +125,45 @@ bool view_team_may_read(const struct view *v, struct slice team, struct slice to
     return view_team_would_read(v, v->access, t ? view_topic_team(v, t) : SLICE_NULL, team, topic);
 }
 
+/* A condition is NAME, NAME=TEXT or NAME:TEXT, and a name may contain a colon. */
+static bool tests_marked_header(const struct personal *marks, struct slice condition)
+{
+    for (size_t n = 1; n <= condition.n; n++)
+        if ((n == condition.n || condition.p[n] == '=' || condition.p[n] == ':') &&
+            personal_marks_header(marks, slice_of(condition.p, n)))
+            return true;
+    return false;
+}
+
+bool webhook_filter_is_masked(const struct webhook *w, const struct contract *k,
+                              const struct view_mask *mask)
+{
+    bool is_masked = false;
+    for (size_t i = 0; i < w->filter.headers.n; i++)
+        is_masked |= tests_marked_header(&k->personal, w->filter.headers.item[i]);
+    for (size_t i = 0; i < w->filter.values.n; i++) {
+        struct slice condition = w->filter.values.item[i];
+        const uint8_t *equals = slice_find(condition, '=');
+        is_masked |= equals && view_mask_hides_item(
+                                   mask, slice_of(condition.p, (size_t)(equals - condition.p)));
+    }
+    return is_masked;
+}
+
+/* Such a filter would skip records that it selects, and a queue does not return to them. */
+static bool filter_needs_clearance(const struct view *v, const struct webhook *w,
+                                   const struct view_topic *t)
+{
+    const struct view_topic *origin = view_mask_origin(v, t);
+    if (!origin || w->filter.headers.n + w->filter.values.n == 0 ||
+        view_team_is_cleared(v, w->team, origin))
+        return false;
+    struct view_mask *mask = view_mask_open(v, origin);
+    bool is_masked = webhook_filter_is_masked(w, origin->contract, mask);
+    view_mask_close(mask);
+    return is_masked;
+}
+
 int view_webhook_check(const struct view *v, const struct webhook *w, struct err *err)
 {
     const struct view_topic *t = view_topic_live(v, w->topic);
@@ -138,6 +179,8 @@ int view_webhook_check(const struct view *v, const struct webhook *w, struct err
     if (!t || t->internal || view_is_object_store(t))
         return err_set(err, ERR_NOT_FOUND, "there is no topic %.*s with records to deliver",
                        SLICE_FMT(w->topic));
+    if (filter_needs_clearance(v, w, t))
+        return err_set(err, ERR_DENIED, WEBHOOK_FILTER_MASKED, SLICE_FMT(w->team));
     if (v->restore == RESTORE_ALONE || view_topic_is_restoring(v, t))
         return err_set(err, ERR_UNAVAILABLE, "the topic is being restored");
     if (!webhook_has_secret(view_webhook_by_name(v, w->name)))

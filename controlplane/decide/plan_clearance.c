@@ -5,6 +5,7 @@
 #include "catalogue/team_names.h"
 #include "catalogue/view_mask.h"
 #include "catalogue/view_personal.h"
+#include "catalogue/webhooks.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_waiting.h"
 
@@ -68,34 +69,30 @@ void clearance_check_team(struct plan *p, const struct team *was, const struct t
     }
 }
 
-/* A condition is NAME, NAME=TEXT or NAME:TEXT, and a name may contain a colon. */
-static bool tests_marked_header(const struct personal *marks, struct slice condition)
-{
-    for (size_t n = 1; n <= condition.n; n++)
-        if ((n == condition.n || condition.p[n] == '=' || condition.p[n] == ':') &&
-            personal_marks_header(marks, slice_of(condition.p, n)))
-            return true;
-    return false;
-}
-
 void clearance_tell_filter(struct plan *p, const struct webhook *w, const struct contract *k,
                            const struct view_mask *mask)
 {
-    bool is_blind = false;
-    for (size_t i = 0; i < w->filter.headers.n; i++)
-        is_blind |= tests_marked_header(&k->personal, w->filter.headers.item[i]);
-    for (size_t i = 0; i < w->filter.values.n; i++) {
-        struct slice condition = w->filter.values.item[i];
-        const uint8_t *equals = slice_find(condition, '=');
-        is_blind |= equals && view_mask_hides_item(
-                                  mask, slice_of(condition.p, (size_t)(equals - condition.p)));
-    }
-    if (is_blind)
+    if (webhook_filter_is_masked(w, k, mask))
         plan_impact(p, "personal.filter", DOCUMENT_WEBHOOK, w->name, -1,
-                    "its filter tests masked data, so it will skip records that it should deliver, "
-                    "and not return to them: first give team:%.*s a Grant with personal: true, or "
-                    "change the filter",
+                    "its filter tests masked data, so it delivers nothing until a Grant with "
+                    "personal: true names team:%.*s, or the filter changes",
                     SLICE_FMT(w->team));
+}
+
+void clearance_tell_lost(struct plan *p, const struct access_rules *rules, const struct webhook *w)
+{
+    const struct view_topic *origin = view_mask_origin(p->v, view_topic_live(p->v, w->topic));
+    if (!origin || !view_team_is_cleared(p->v, w->team, origin))
+        return;
+    const struct access_question q = {
+        .principal = slice_str(arena_printf(&p->arena, "team:%.*s", SLICE_FMT(w->team))),
+        .rules = rules,
+        .view = p->v};
+    if (view_is_cleared_api(&q, origin))
+        return;
+    struct view_mask *mask = view_mask_open(p->v, origin);
+    clearance_tell_filter(p, w, origin->contract, mask);
+    view_mask_close(mask);
 }
 
 /* A member can lack the team's clearance because of a deny, or the bounds of a token. */

@@ -33,6 +33,8 @@ void clearance_check_webhook(struct plan *p, const struct webhook *w);
 struct view_mask;
 void clearance_tell_filter(struct plan *p, const struct webhook *w, const struct contract *k,
                            const struct view_mask *mask);
+/* The same if the webhook's team has clearance now, but not under these rules. */
+void clearance_tell_lost(struct plan *p, const struct access_rules *rules, const struct webhook *w);
 
 /* ---- plan_masked_readers.c ---- */
 

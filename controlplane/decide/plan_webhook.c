@@ -109,9 +109,11 @@ void plan_tell_denied_webhooks(struct plan *p)
         const struct request_document *topic =
             plan_document(p, DOCUMENT_TOPIC, view_is_derived(t) ? t->parent.topic : t->name);
         struct slice owner = topic ? topic->document->topic.team : view_topic_team(p->v, t);
+        if (!now && viewer_sees_document(plan_viewer(p), d) == VISIBLE_NOT)
+            continue;
+        clearance_tell_lost(p, rules, w);
         if (!view_team_would_read(p->v, rules, owner, w->team, w->topic) &&
-            view_team_may_read(p->v, w->team, w->topic) &&
-            (now || viewer_sees_document(plan_viewer(p), d) != VISIBLE_NOT))
+            view_team_may_read(p->v, w->team, w->topic))
             plan_impact(p, "webhook.blocked", DOCUMENT_WEBHOOK, w->name, -1,
                         "stops delivering, because team:%.*s may no longer read %.*s",
                         SLICE_FMT(w->team), SLICE_FMT(w->topic));

@@ -118,6 +118,9 @@ def test_the_plan_warns_of_records_that_readers_will_miss(n: Node) -> None:
     apply(n, None, masked)
     assert "personal.filter" in plan(n, hook(header=["User=a"]))
     assert "personal.filter" not in plan(n, hook(header=["users"], where=["/id=1"]))
+    apply(n, None, grant("sees", "team:billing", "miss.a", personal=True))
+    assert "personal.filter" in plan(n, grant("sees", "team:billing", "miss.b", personal=True))
+    writ(n, "delete", "grant", "sees")
 
 
 def test_the_plan_names_readers_without_clearance(n: Node) -> None:

@@ -164,15 +164,21 @@ def test_queues_keep_the_real_record_as_a_dead_letter(n: EventsNode, _: Receiver
 
 def test_webhooks_have_their_teams_clearance(n: EventsNode, r: Receiver) -> None:
     declare(n, "shop.hooked")
-    apply(n, r.hook("all", "shop.hooked"), r.hook("guess", "shop.hooked", filter={"where": [f"/email={MARKER}-0@example.com"]}))
+    apply(n, r.hook("all", "shop.hooked"), r.hook("guess", "shop.hooked", filter={"where": [f"/email={MARKER}-0@example.com"]}),
+          r.hook("reason", "shop.hooked", filter={"header": ["writ-retry-reason=late"]}))
+
+    def is_blocked(name: str) -> bool:
+        return "tests masked data" in (n.http("GET", f"/v1/webhooks/{name}/status")[1]["reason"] or "")
+
     steps = [(lambda: None, False), (lambda: clear(n, "shop.hooked", "team:shop"), True), (lambda: revoke(n, "shop.hooked"), False)]
     for i, (change, is_real) in enumerate(steps):
         change()
         n.events("GET", path_of("shop.hooked"))  # as above
         n.produce("shop.hooked", [person(i)])
-        wait(lambda k=i: k in r.numbers("all") and n.http("GET", "/v1/webhooks/guess/status")[1]["lag"] == 0)
+        wait(lambda k=i: k in r.numbers("all"))
+        wait(lambda cleared=is_real: is_blocked("guess") != cleared and is_blocked("reason") != cleared)
+        wait(lambda k=i: r.numbers("guess") == ({0} if k else set()))  # the record has waited for the clearance
         assert {MARKER.encode() in d.body for d in r.of("all") if d.json["n"] == i} == {is_real}
-    assert r.of("guess") == []
 
 
 def test_erased_records_leave_streams_and_caches(n: EventsNode, _: Receiver) -> None:
