@@ -215,6 +215,18 @@ def test_has_its_own_retry(n: EventsNode, r: Receiver) -> None:
     wait(lambda: r.numbers("none") == {0})
 
 
+def test_a_record_that_is_given_up_outlasts_its_webhook(n: EventsNode, r: Receiver) -> None:
+    n.make_topic("shop.left")
+    r.respond["/left"] = lambda _: 400
+    apply(n, POLICY, r.hook("left", "shop.left", retry=["1h"]))
+    produce(n, "shop.left", [0])
+    dead, records = "shop.left.dead.webhook.left", ("group", "records", "webhook.left", "--topic", "shop.left")
+    wait(lambda: r.of("left") and "waiting" in writ(n, *records))
+    writ(n, "delete", "webhook", "left")
+    writ(n, *records, "--give-up", "0:0")
+    wait(lambda: n.http("GET", "/v1/topics/" + dead)[0] == 200 and n.consume(dead))
+
+
 def test_dead_letters_outside_the_filter_stay(n: EventsNode, r: Receiver) -> None:
     n.make_topic("shop.narrow", retry=["100ms"])
     r.respond["/narrow"] = lambda _: 400

@@ -3,6 +3,7 @@
 #include "base/minmax.h"
 #include "broker/queue_calls.h"
 #include "broker/queues/led_queue.h"
+#include "policy/webhook_group.h"
 #include "queue/retry.h"
 
 enum { LISTED_MAX = 10000 };
@@ -53,6 +54,17 @@ static void manage_list(const struct broker *b, struct queue_manage *m, const st
             .due_ms = r.due_ms ? r.due_ms - b->now_ms + b->time_ms : -1};
 }
 
+/* A webhook drops a record only if the contract says so. That also holds when its document, and
+ * with it its own `retry`, is gone. */
+static bool manage_give_up(const struct broker *b, struct led_queue *q, int64_t offset)
+{
+    const struct contract *k = q->partition->topic->view->contract;
+    struct queue_policy policy = *led_queue_policy(b, q);
+    if (k && webhook_name_of_group(q->name.group).n && ladder_topic_ok(k->name))
+        policy.dead_letters = k->queue.dead_letters != DEAD_LETTERS_DROP;
+    return queue_give_up(q->core, &policy, offset);
+}
+
 static void manage_apply(struct broker *b, struct queue_manage *m, struct led_queue *q)
 {
     const struct wire_queue_manage_request *req = m->request;
@@ -76,7 +88,7 @@ static void manage_apply(struct broker *b, struct queue_manage *m, struct led_qu
         queue_retry_now(q->core, max_i64(req->offset, 0),
                         req->offset < 0 ? QUEUE_OFFSET_MAX : req->offset);
         m->response.count = waiting - queue_stats(q->core).waiting;
-    } else if (queue_give_up(q->core, led_queue_policy(b, q), req->offset)) {
+    } else if (manage_give_up(b, q, req->offset)) {
         m->response.count = 1;
         queue_letters_note(q, &m->item);
     }
