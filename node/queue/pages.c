@@ -73,7 +73,7 @@ static bool span_continues(const struct queue_span *a, const struct queue_span *
 {
     return a->last + 1 == b->first && !a->key && !b->key && a->state == b->state &&
            a->number == b->number && a->holder == b->holder && a->deliveries == b->deliveries &&
-           a->cause == b->cause &&
+           a->cause == b->cause && a->has_failed == b->has_failed &&
            (a->state != SPAN_HELD ||
             (a->is_alone == b->is_alone && a->is_inherited == b->is_inherited));
 }

@@ -28,7 +28,8 @@ int64_t queue_next(const struct queue *q)
     return unfinished < QUEUE_UNFINISHED_MAX ? q->front : INT64_MAX;
 }
 
-static void add_records(struct queue *q, int64_t first, int64_t last, uint64_t key)
+static void add_records(struct queue *q, int64_t first, int64_t last, uint64_t key,
+                        bool is_redriven)
 {
     bool ready = !key || queue_key_join(q, key, first);
     while (first <= last) {
@@ -39,6 +40,8 @@ static void add_records(struct queue *q, int64_t first, int64_t last, uint64_t k
                           (struct queue_span){.key = key,
                                               .first = (uint16_t)(first - base),
                                               .last = (uint16_t)(end - base),
+                                              .cause = is_redriven ? QUEUE_REJECTED : QUEUE_UNTRIED,
+                                              .has_failed = is_redriven,
                                               .state = ready ? SPAN_READY : SPAN_BEHIND});
         queue_page_touch(q, page);
         first = end + 1;
@@ -48,7 +51,7 @@ static void add_records(struct queue *q, int64_t first, int64_t last, uint64_t k
 void queue_admit(struct queue *q, int64_t first, int64_t last, uint64_t key)
 {
     ASSERT(first == q->front && first <= last && (!key || first == last));
-    add_records(q, first, last, key);
+    add_records(q, first, last, key, false);
     q->front = last + 1;
 }
 
@@ -169,6 +172,7 @@ static bool span_fail(struct queue *q, const struct queue_policy *policy, struct
 {
     ASSERT(span->state == SPAN_HELD && cause != QUEUE_UNTRIED);
     span->cause = (uint8_t)cause;
+    span->has_failed |= cause != QUEUE_EXPIRED;
     if (cause != QUEUE_REJECTED && span->deliveries < policy->attempts)
         return false;
     if (cause == QUEUE_EXPIRED && policy->needs_attempt_alone && !span->is_alone &&
@@ -348,7 +352,7 @@ void queue_revive(struct queue *q, int64_t offset, uint64_t key)
     ASSERT(offset >= 0);
     if (offset >= q->front || queue_span_at(q, offset))
         return;
-    add_records(q, offset, offset, key);
+    add_records(q, offset, offset, key, true);
     q->changes++;
 }
 

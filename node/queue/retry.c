@@ -42,6 +42,7 @@ static bool span_give_up(struct queue *q, struct queue_span *span, int64_t base,
     span->state = SPAN_GIVEN_UP;
     span->cause = QUEUE_REJECTED;
     span->number = 0;
+    span->holder = 0;
     q->changes++;
     return true;
 }
@@ -54,6 +55,22 @@ bool queue_give_up(struct queue *q, const struct queue_policy *policy, int64_t o
         return false;
     queue_spans_each(q, offset, offset, span_give_up, &keeps);
     return true;
+}
+
+static bool span_keep_failed(struct queue *q, struct queue_span *span, int64_t base, void *any)
+{
+    bool keeps = true;
+    if (span->state != SPAN_HELD || !span->has_failed)
+        return false;
+    *(bool *)any = true;
+    return span_give_up(q, span, base, &keeps);
+}
+
+bool queue_keep_failed(struct queue *q, int64_t first, int64_t last)
+{
+    bool any = false;
+    queue_spans_each(q, first, last, span_keep_failed, &any);
+    return any;
 }
 
 bool queue_record_from(const struct queue *q, int64_t offset, struct queue_record *out)

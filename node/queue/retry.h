@@ -11,6 +11,9 @@ void queue_retry_now(struct queue *q, int64_t first, int64_t last);
 bool queue_resume(struct queue *q, int64_t resumed_ms);
 /* Returns false unless the record is ready or waiting. */
 bool queue_give_up(struct queue *q, const struct queue_policy *policy, int64_t offset);
+/* Makes dead letters of the held records that were released or redriven before. Returns whether
+ * there were any. */
+bool queue_keep_failed(struct queue *q, int64_t first, int64_t last);
 
 struct queue_record {
     int64_t offset;

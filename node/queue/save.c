@@ -28,7 +28,9 @@ static struct queue_span span_from(struct queue *q, const struct queue_stored_sp
                               .first = in->first,
                               .last = in->last,
                               .deliveries = in->deliveries,
-                              .cause = in->cause};
+                              .cause = in->cause,
+                              .has_failed =
+                                  in->cause == QUEUE_RELEASED || in->cause == QUEUE_REJECTED};
     int64_t wait_ms = in->number - time.wall_ms;
     if (in->given_up) {
         span.state = SPAN_GIVEN_UP;

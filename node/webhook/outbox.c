@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "policy/limits.h"
+#include "wire/queue_take.h"
 
 #include <stdio.h>
 
@@ -192,7 +193,7 @@ void outbox_add(struct outbox *o, struct outbox_record record, int64_t now_ms)
 void outbox_skip(struct outbox *o, struct receipt receipt)
 {
     o->history.filtered++;
-    add_ack(o, receipt, QUEUE_ACCEPT, -1, SLICE_NULL);
+    add_ack(o, receipt, QUEUE_ACCEPT, -1, SLICE_LIT(TAKE_FILTERED_REASON));
 }
 
 void outbox_return(struct outbox *o, struct receipt receipt)

@@ -9,4 +9,7 @@ enum { TAKE_FROM_LATEST = -1, TAKE_FROM_EARLIEST = -2, TAKE_FROM_SETTING = -3 };
  * of the webhook's last change. */
 #define TAKE_WEBHOOK_PRINCIPAL "writ-http"
 
+/* The reason with which a webhook accepts a record that it has not sent. */
+#define TAKE_FILTERED_REASON "the webhook's filter no longer selects the record"
+
 #endif

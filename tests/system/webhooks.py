@@ -240,6 +240,15 @@ def test_dead_letters_outside_the_filter_stay(n: EventsNode, r: Receiver) -> Non
     assert "widen the filter" in told, told
     assert sorted(json.loads(v)["n"] for v in n.consume(dead)) == [0, 2]
     wait(lambda: r.numbers("narrow") == {1})
+    writ(n, "webhook", "pause", "narrow")
+    apply(n, POLICY, r.hook("narrow", "shop.narrow"))
+    writ(n, *redrive)
+    produce(n, "shop.narrow", [3])  # it has never failed, so it is only skipped
+    apply(n, POLICY, r.hook("narrow", "shop.narrow", filter={"where": ["/n=2"]}))
+    writ(n, "webhook", "resume", "narrow")
+    wait(lambda: r.numbers("narrow") == {1, 2} and status_of(n, "narrow")["lag"] == 0)
+    assert [json.loads(v)["n"] for v in n.consume(dead)] == [0]
+    assert "filter no longer selects" in writ(n, "read", dead)
     apply(n, POLICY, r.hook("narrow", "shop.narrow"))
     writ(n, *redrive)
     wait(lambda: r.numbers("narrow") == {0, 1, 2})

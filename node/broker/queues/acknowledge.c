@@ -2,6 +2,8 @@
 #include "broker/queue_calls.h"
 #include "broker/queues/attempts.h"
 #include "broker/queues/led_queue.h"
+#include "queue/retry.h"
+#include "wire/queue_take.h"
 
 enum { OPENING_POLL_MS = 10 };
 
@@ -84,10 +86,21 @@ static void note_renewal(const struct broker *b, struct led_queue *q,
     led_queue_locking(b, q, left_ms);
 }
 
+/* The filter once selected a record that has failed, and a redrive has removed its dead letter. */
+static void keep_filtered(const struct broker *b, struct led_queue *q,
+                          const struct queue_ack_item *item)
+{
+    if (item->outcome.verdict == QUEUE_ACCEPT && slice_eq_str(item->reason, TAKE_FILTERED_REASON) &&
+        led_queue_keeps_letters(b, q) &&
+        queue_keep_failed(q->core, item->outcome.first, item->outcome.last))
+        queue_letters_note(q, item);
+}
+
 static void item_apply(struct broker *b, struct led_queue *q, struct queue_ack_item *item)
 {
     ASSERT(q->core && !q->error && !item->error);
     uint64_t holder = queue_holder(item->holder);
+    keep_filtered(b, q, item);
     if (queue_apply_ack(q->core, led_queue_policy(b, q), holder, &item->outcome, b->now_ms) > 0 &&
         q->policy.dead_letters)
         queue_letters_note(q, item);

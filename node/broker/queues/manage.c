@@ -3,7 +3,6 @@
 #include "base/minmax.h"
 #include "broker/queue_calls.h"
 #include "broker/queues/led_queue.h"
-#include "policy/webhook_group.h"
 #include "queue/retry.h"
 
 enum { LISTED_MAX = 10000 };
@@ -31,6 +30,8 @@ static const char *manage_reason(const struct led_queue *q, const struct queue_r
                                  const struct queue_manage *m)
 {
     static const char *const causes[] = {"", "released", "lock expired", "rejected"};
+    if (r->cause == QUEUE_REJECTED && strcmp(r->state, "given-up") != 0)
+        return "redriven";
     const char *text = r->cause == QUEUE_RELEASED && !m->hides_reasons
                            ? queue_releases_find(&q->releases, r->offset)
                            : "";
@@ -52,17 +53,6 @@ static void manage_list(const struct broker *b, struct queue_manage *m, const st
             .attempts = r.deliveries,
             .reason = slice_str(manage_reason(q, &r, m)),
             .due_ms = r.due_ms ? r.due_ms - b->now_ms + b->time_ms : -1};
-}
-
-/* A webhook drops a record only if the contract says so. That also holds when its document, and
- * with it its own `retry`, is gone. */
-static bool manage_give_up(const struct broker *b, struct led_queue *q, int64_t offset)
-{
-    const struct contract *k = q->partition->topic->view->contract;
-    struct queue_policy policy = *led_queue_policy(b, q);
-    if (k && webhook_name_of_group(q->name.group).n && ladder_topic_ok(k->name))
-        policy.dead_letters = k->queue.dead_letters != DEAD_LETTERS_DROP;
-    return queue_give_up(q->core, &policy, offset);
 }
 
 static void manage_apply(struct broker *b, struct queue_manage *m, struct led_queue *q)
@@ -88,7 +78,9 @@ static void manage_apply(struct broker *b, struct queue_manage *m, struct led_qu
         queue_retry_now(q->core, max_i64(req->offset, 0),
                         req->offset < 0 ? QUEUE_OFFSET_MAX : req->offset);
         m->response.count = waiting - queue_stats(q->core).waiting;
-    } else if (manage_give_up(b, q, req->offset)) {
+    } else if (queue_give_up(q->core,
+                             &(struct queue_policy){.dead_letters = led_queue_keeps_letters(b, q)},
+                             req->offset)) {
         m->response.count = 1;
         queue_letters_note(q, &m->item);
     }

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/minmax.h"
 #include "catalogue/view_groups.h"
+#include "policy/webhook_group.h"
 
 _Static_assert((int)LADDER_RUNGS_MAX <= (int)QUEUE_DELAYS_MAX, "a queue takes all delays");
 
@@ -65,6 +66,16 @@ const struct queue_policy *led_queue_policy(const struct broker *b, struct led_q
     q->ordered = q->settings.ordered || (k && k->queue.ordering == QUEUE_ORDERING_KEY) ||
                  (q->core && queue_head(q->core)->ordered);
     return policy;
+}
+
+/* A webhook drops a record only if the contract says so. That also holds when its document, and
+ * with it its own `retry`, is gone. */
+bool led_queue_keeps_letters(const struct broker *b, struct led_queue *q)
+{
+    const struct contract *k = q->partition->topic->view->contract;
+    if (k && webhook_name_of_group(q->name.group).n && ladder_topic_ok(k->name))
+        return k->queue.dead_letters != DEAD_LETTERS_DROP;
+    return led_queue_policy(b, q)->dead_letters;
 }
 
 void led_queue_trim(struct broker *b, struct led_queue *q)
