@@ -59,6 +59,17 @@ static void check_topic(struct plan *p, int index, const struct webhook *w)
                     SLICE_FMT(w->topic));
 }
 
+static void tell_former_topic(struct plan *p, const struct webhook *old, const struct webhook *w)
+{
+    if (!slice_eq(old->topic, w->topic) && plan_has(p, DOCUMENT_TOPIC, old->topic))
+        plan_impact(
+            p, "webhook.topic", DOCUMENT_WEBHOOK, w->name, -1,
+            "it no longer delivers the records of %.*s that are unread, wait for a retry or "
+            "are dead letters, and no alarm reports their loss; to deliver them, let it "
+            "finish first",
+            SLICE_FMT(old->topic));
+}
+
 void plan_webhook(struct plan *p, int index, const struct document *d)
 {
     const struct webhook *w = &d->webhook;
@@ -72,6 +83,9 @@ void plan_webhook(struct plan *p, int index, const struct document *d)
     plan_owner(p, index, w->team);
     check_topic(p, index, w);
     clearance_check_webhook(p, w);
+    plan_tell_webhook_filter(p, w);
+    if (old)
+        tell_former_topic(p, &old->document->webhook, w);
     if (old && old->document->webhook.ordered && !w->ordered &&
         slice_eq(old->document->webhook.topic, w->topic))
         plan_impact(p, "webhook.ordering", DOCUMENT_WEBHOOK, w->name, -1,

@@ -166,6 +166,12 @@ static bool plan_says(struct world *w, const char *documents, const char *text)
 {
     struct request *r = world_documents(w, documents);
     r->dry_run = true;
+    for (size_t i = 0; i < r->apply.documents_n; i++) { /* as the API does */
+        struct request_document *d = &r->apply.documents[i];
+        struct document_errors errors = {0};
+        if (d->document->kind == DOCUMENT_TOPIC)
+            assert_int_equal(document_compile(d->document, &d->schema, &errors), 0);
+    }
     struct result out = world_do(w, r);
     assert_int_equal(out.code, ERR_OK);
     bool says = strstr(bytes_cstr(&out.body), text) != NULL;
@@ -188,6 +194,30 @@ static void test_impacts_of_retention_and_ordering(void **state)
     assert_true(plan_says(&w, "[" KEPT("1h") "," SLOW_HOOK "]", "queue.retention"));
     assert_false(plan_says(&w, "[" KEPT("1h") "," HOOK("a", "t.a", "") "]", "queue.retention"));
     assert_true(plan_says(&w, "[" HOOK("a", "t.a", "") "]", "webhook.ordering"));
+    world_close(&w);
+}
+
+#define CLOSED(field)                                                                              \
+    "{\"kind\":\"Topic\",\"name\":\"t.j\",\"team\":\"t\",\"value\":{\"format\":\"json\","          \
+    "\"compatibility\":\"NONE\",\"schema\":{\"type\":\"object\",\"additionalProperties\":false,"   \
+    "\"properties\":{\"on\":{\"type\":\"boolean\"},\"" field "\":{\"type\":\"integer\"}}}}}"
+#define WHERE(condition) HOOK("j", "t.j", ",\"filter\":{\"where\":[\"" condition "\"]}")
+
+static void test_impacts_of_records_that_would_be_missed(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with_webhooks(&w);
+    assert_true(plan_says(&w, "[" CLOSED("n") "," WHERE("/m=1") "]", "webhook.unmatched"));
+    world_must(&w, "[" CLOSED("n") "," WHERE("/n=1") "]", true);
+    world_report(&w, "t.j", 0);
+    assert_true(plan_says(&w, "[" WHERE("/n>=1") "]", "webhook.unmatched"));
+    assert_false(plan_says(&w, "[" WHERE("/n=2") "]", "webhook.unmatched"));
+    assert_false(plan_says(&w, "[" WHERE("/on=true") "]", "webhook.unmatched"));
+    assert_true(plan_says(&w, "[" CLOSED("m") "]", "webhook.unmatched"));
+    assert_false(plan_says(&w, "[" CLOSED("m") "," WHERE("/m=1") "]", "webhook.unmatched"));
+    assert_true(plan_says(&w, "[" HOOK("a", "t.j", "") "]", "webhook.topic"));
+    assert_false(plan_says(&w, "[" HOOK("a", "t.a", ",\"concurrency\":2") "]", "webhook.topic"));
     world_close(&w);
 }
 
@@ -266,6 +296,7 @@ int main(void)
         cmocka_unit_test(test_the_start_applies_only_to_its_topic),
         cmocka_unit_test(test_disabling),
         cmocka_unit_test(test_impacts_of_retention_and_ordering),
+        cmocka_unit_test(test_impacts_of_records_that_would_be_missed),
         cmocka_unit_test(test_impacts_of_permissions),
         cmocka_unit_test(test_a_long_retry_after_is_stored),
     };
