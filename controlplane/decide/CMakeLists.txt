@@ -5,7 +5,7 @@ writ_room(NAME decide PURE
           decide_partition.c decide_policy.c decide_producer.c decide_proposal.c decide_recover.c decide_register.c
           decide_restart.c decide_restore.c decide_schema.c decide_secrets.c decide_subject.c decide_token.c
           decide_topic.c decide_sessions.c decide_user.c decide_version.c decide_webhook.c document_features.c placing.c
-          plan.c plan_caller.c plan_compaction.c plan_queue.c
+          plan.c plan_finish.c plan_caller.c plan_compaction.c plan_queue.c
           plan_clearance.c plan_consent.c plan_masked_readers.c plan_personal.c plan_subject.c plan_objects.c plan_producers.c plan_quarantine.c plan_retry.c plan_subjects.c plan_waiting.c plan_webhook.c recover.c
           restoring.c restoring_topic.c same_text.c soft_delete.c sponsors.c subject_plan.c topic.c
           decide_salvage.c restoring_refill.c schema_starts.c plan_rules.c decide_tier.c plan_tiering.c
