@@ -50,7 +50,9 @@
   <int:publish-subscribe-channel id="entries"/>
   <int:chain input-channel="entries" output-channel="toWrit" order="1">
     <int:header-enricher>
-      <int:header name="message-id" expression="payload.stream + '/' + payload.id.value"/>
+      <!-- A stream that is created again can reuse IDs, so the digest tells a new entry from a repeat. -->
+      <int:header name="message-id" expression="payload.stream + '/' + payload.id.value + '/' +
+          T(org.springframework.util.DigestUtils).md5DigestAsHex(payload.value.getOrDefault('payload', '').getBytes('ISO-8859-1'))"/>
       <int:header name="key" expression="payload.stream"/>
       <int:header name="traceparent" expression="payload.value['traceparent']"/>
     </int:header-enricher>

@@ -132,6 +132,9 @@ class Server:
         """Publishes OVERSIZED, and checks that the server rejects it or keeps it."""
         raise NotImplementedError
 
+    def reuse_id(self) -> None:
+        """Gives the next message the ID of an earlier one, if the server can legitimately do that."""
+
     def serve(self) -> None:
         """Starts the process and connects the client."""
         raise NotImplementedError
@@ -189,6 +192,8 @@ class PostgreSQL(Server):
 
 
 class Redis(Server):
+    next_id = b"*"
+
     def start(self) -> None:
         self.module = need("redis-server", "redis")
         self.serve()
@@ -202,7 +207,12 @@ class Redis(Server):
 
     def publish(self, bodies: list[bytes]) -> None:
         for body in bodies:
-            self.client.xadd("orders", {"payload": body, **trace_of(body)})
+            self.client.xadd("orders", {"payload": body, **trace_of(body)}, id=self.next_id)
+            self.next_id = b"*"
+
+    def reuse_id(self) -> None:
+        self.next_id = self.client.xrevrange("orders", count=1)[0][0]
+        self.client.pipeline().delete("orders").xgroup_create("orders", "writ", "0", mkstream=True).execute()
 
     def delivered(self) -> list[bytes]:
         entries = [fields for _, fields in self.client.xrange("invoices")]
