@@ -101,6 +101,8 @@ static const char *difference_of(struct view_config given, struct arena *a)
         slice_to_int(given.value, INT32_MAX) > DEFAULT_BATCH_MAX_BYTES)
         return "allows batches above 10.6 MiB, which stop the copy unless journal-file and "
                "journal-group are raised here";
+    if (mirror_disables_cleanup(given))
+        return "is copied as cleanup.policy=delete with an unlimited retention";
     switch (mirror_setting(given, a, &stored, &why)) {
     case SETTING_LOCAL:
         if (slice_eq_str(given.name, "min.insync.replicas"))

@@ -11,6 +11,10 @@ enum setting_treatment {
     SETTING_UNSUPPORTED, /* Writ does not know it, or does not accept the value */
 };
 
+/* Is it an empty cleanup.policy, with which Kafka keeps all records whatever the retention is? Writ
+ * lacks that value, so the copy gets an unlimited retention. */
+bool mirror_disables_cleanup(struct view_config given);
+
 /* For SETTING_FOLLOWED, *out is the setting as it is stored, in the arena. For SETTING_UNSUPPORTED,
  * *why has the reason. */
 enum setting_treatment mirror_setting(struct view_config given, struct arena *a,
