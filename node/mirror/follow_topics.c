@@ -21,12 +21,23 @@ struct follow_topics {
     size_t resume; /* where the last round ran out of requests; 0: it did not */
 };
 
+static void note_followed(struct follow_topics *f, const struct followed *t)
+{
+    const struct topic_link *link = t->local ? t->local->link : NULL;
+    if (link && link->status.state == LINK_PROMOTING)
+        job_note(&f->job, t->source->name)->followed_version = link->version;
+}
+
 static void on_followed(void *arg)
 {
     struct follow_topics *f = arg;
     bool has_progress = false;
-    for (const struct followed *t = f->topic; t < f->topic + f->topics_n; t++)
-        has_progress |= t->changed && !job_has_failed(&f->job, t->source->name, t->changed);
+    for (const struct followed *t = f->topic; t < f->topic + f->topics_n; t++) {
+        if (!t->changed || job_has_failed(&f->job, t->source->name, t->changed))
+            continue;
+        has_progress = true;
+        note_followed(f, t);
+    }
     job_end_round(&f->job, f->resume > 0 && has_progress ? 0 : MIRROR_TOPICS_MS);
 }
 
@@ -72,10 +83,12 @@ static void follow_one(struct follow_topics *f, struct followed *t)
     if (!t->local || !t->local->contract)
         r->link.config_n = mirror_setting_changes(t->configs, t->local, &r->arena, &config);
     r->link.config = config;
-    if (differs(t, &r->link))
+    if (differs(t, &r->link)) {
         t->changed = task_ask_catalogue(&f->job.task, r);
-    else
-        request_free(r);
+        return;
+    }
+    request_free(r);
+    note_followed(f, t);
 }
 
 static void assign_configs(struct follow_topics *f)

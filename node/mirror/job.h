@@ -9,6 +9,8 @@
 struct job_note {
     struct mirror_problem problem, waiting; /* as in struct mirror_topic_report */
     int64_t since_ms;                       /* every round since then has had a problem */
+    uint64_t followed_version; /* of the topic's status, when it had the source's settings; 0: it
+                                  did not */
 };
 
 #define JOB_LINK SLICE_LIT("") /* in place of a topic, for a note about the whole link */

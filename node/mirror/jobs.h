@@ -4,7 +4,8 @@
 
 #include "mirror/job.h"
 
-/* Pins the source's cluster ID, and follows its topics, partitions and settings. */
+/* Pins the source's cluster ID, and follows its topics, partitions and settings. The note of a
+ * promoting topic says whether that succeeded. */
 struct job *follow_topics_new(struct link_run *run);
 
 /* The last round in which no offset of a sealed topic was missed. */
@@ -15,7 +16,9 @@ struct offsets_progress {
 /* Copies the committed offsets of groups, and updates *progress, which must outlive the job. */
 struct job *follow_offsets_new(struct link_run *run, struct offsets_progress *progress);
 
-struct job *promote_new(struct link_run *run, const struct offsets_progress *offsets);
+/* `topics` is the job of follow_topics_new. */
+struct job *promote_new(struct link_run *run, const struct job *topics,
+                        const struct offsets_progress *offsets);
 /* Notices writes at the source after a promotion. */
 struct job *watch_new(struct link_run *run);
 struct job *revert_new(struct link_run *run);

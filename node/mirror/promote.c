@@ -1,5 +1,6 @@
-/* A topic is sealed when its ends have been those of the source for a while. It is promoted if they
- * still are after the groups' offsets have been copied once more. */
+/* A topic is sealed when its ends have been those of the source for a while, and it has the
+ * source's settings. It is promoted if they still are after the groups' offsets have been copied
+ * once more. */
 #include "mirror/jobs.h"
 #include "mirror/survey.h"
 
@@ -13,6 +14,7 @@ struct standstill {
 
 struct promote {
     struct survey survey;
+    const struct job *topics;
     const struct offsets_progress *offsets;
     int64_t offsets_ms;       /* its began_ms before this round's survey */
     int64_t first_offsets_ms; /* the first such time; -1: there has been none */
@@ -53,6 +55,20 @@ static bool has_offsets(struct promote *p, const struct surveyed *t)
 {
     return p->offsets_ms > still_since_ms(p, t) &&
            p->offsets_ms >= p->first_offsets_ms + MIRROR_QUIET_MS;
+}
+
+/* The promotion puts the retention into effect, and an outdated one could delete records. */
+static bool has_settings(const struct promote *p, const struct surveyed *t,
+                         struct mirror_problem *waiting)
+{
+    const struct job_note *note = map_get(&p->topics->last_notes.by_topic, t->view->name);
+    if (note && note->followed_version == t->view->link->version)
+        return true;
+    if (note && note->problem.code)
+        *waiting = note->problem;
+    else
+        mirror_problem_set(waiting, "link.settings", "the topic's settings are being copied");
+    return false;
 }
 
 static bool is_complete(const struct surveyed *t, struct mirror_problem *waiting)
@@ -102,12 +118,12 @@ static void advance(struct promote *p, const struct surveyed *t)
         finish_promotion(j, t);
     } else if (is_sealed) {
         mirror_problem_set(waiting, "link.offsets", "the offsets of the groups are being copied");
-    } else if (j->began_ms - still_since_ms(p, t) >= MIRROR_QUIET_MS) {
-        job_set_status(j, t->view, run_status(t->view, LINK_SEALED));
-    } else {
+    } else if (j->began_ms - still_since_ms(p, t) < MIRROR_QUIET_MS) {
         mirror_problem_set(waiting, "link.writing",
                            "the source's topic must receive no records for %d seconds",
                            MIRROR_QUIET_MS / 1000);
+    } else if (has_settings(p, t, waiting)) {
+        job_set_status(j, t->view, run_status(t->view, LINK_SEALED));
     }
 }
 
@@ -140,10 +156,12 @@ static void begin_promoting(void *arg)
     end_promoting(arg);
 }
 
-struct job *promote_new(struct link_run *run, const struct offsets_progress *offsets)
+struct job *promote_new(struct link_run *run, const struct job *topics,
+                        const struct offsets_progress *offsets)
 {
     struct promote *p = job_new(run, sizeof *p, begin_promoting);
     p->survey.job.close = forget_standstills;
+    p->topics = topics;
     p->offsets = offsets;
     p->first_offsets_ms = -1;
     map_init(&p->standstills, gateway_seed(run->gateway));

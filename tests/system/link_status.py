@@ -104,6 +104,17 @@ def test_promotion_and_late_writes(source: LinkNode, n: LinkNode) -> None:
     wait(lambda: not alarms(n, "late") and 'link="late"' not in metrics(n))
 
 
+def test_a_promotion_needs_the_settings() -> None:
+    with LinkNode() as source, LinkNode() as n:
+        follow(source, n, "old", "old.t")
+        grant = {"kind": "Grant", "name": "copy", "principals": ["anonymous"], "topics": ["*"], "operations": ["read"]}
+        source.command("apply", "-f", "-", stdin=json.dumps(grant))
+        writ(source, "access", "on", "--accept", "no-administrator")
+        n.change("POST", "/v1/links/old/promote", {"topics": ["*"]})
+        wait(lambda: "DescribeConfigs" in str(topic(n, "old.t")["waiting"]), seen=lambda: status(n, "old"))
+        assert topic(n, "old.t")["state"] == "promoting"
+
+
 def test_a_topic_that_cannot_be_linked(source: LinkNode, n: LinkNode) -> None:
     for cluster in (source, n):
         cluster.produce("own.t", ["x"])
