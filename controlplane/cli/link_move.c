@@ -19,7 +19,8 @@ struct move {
     cJSON *topics;      /* the selected ones, as they were before the request */
     struct map by_name; /* into `topics` */
     cJSON *latest;      /* the same topics from the last status */
-    struct bytes told;  /* the last line of progress */
+    cJSON *missed; /* from that status: a topic that matches, but was linked after the request */
+    struct bytes told; /* the last line of progress */
     int64_t told_ms;
 };
 
@@ -80,19 +81,27 @@ static bool is_under_way(const struct move *m, const cJSON *t)
                         : cli_link_topic_is(t, "promoting") || cli_link_topic_is(t, "sealed");
 }
 
+/* Must the topic be promoted for the command to succeed? */
+static bool must_arrive(const struct move *m, const cJSON *t)
+{
+    const char *pattern;
+    if (m->is_revert || m->is_forced)
+        return false;
+    for (size_t i = 0; (pattern = cli_value_at(m->c, "topic", i)) != NULL; i++)
+        if (access_pattern_fits(slice_str(pattern), slice_str(answer_text(t, "name"))))
+            return true;
+    return false;
+}
+
 /* The catalogue does not know the topics that the link has failed to create. */
 static int reject_absent(const struct move *m, const cJSON *topics)
 {
     const cJSON *t;
-    const char *pattern;
     cJSON_ArrayForEach(t, topics)
     {
-        const char *name = answer_text(t, "name");
-        for (size_t i = 0; (pattern = cli_value_at(m->c, "topic", i)) != NULL; i++)
-            if (cli_link_topic_is(t, "absent") &&
-                access_pattern_fits(slice_str(pattern), slice_str(name)))
-                return cli_fail(CLI_REFUSED, "%s is not being copied: %s", name,
-                                cli_link_topic_note(t));
+        if (cli_link_topic_is(t, "absent") && must_arrive(m, t))
+            return cli_fail(CLI_REFUSED, "%s is not being copied: %s", answer_text(t, "name"),
+                            cli_link_topic_note(t));
     }
     return 0;
 }
@@ -123,7 +132,7 @@ static int request_move(struct move *m)
     struct answer status, plan = {0};
     char timeout[32];
     int rc = cli_link_call(m->c, "GET", m->c->argument[0], "/status", NULL, &status);
-    if (rc == 0 && !m->is_revert && !m->is_forced)
+    if (rc == 0)
         rc = reject_absent(m, output_member(status.json, "topics"));
     if (rc == 0) {
         cJSON *body = cli_link_new_request(m->is_forced, cli_flag(m->c, "dry-run"));
@@ -191,11 +200,16 @@ static bool take_status(struct move *m, const cJSON *status)
     const cJSON *topic, *topics = output_member(status, "topics"), *pending = NULL;
     int arrived = 0;
     cJSON_Delete(m->latest);
+    cJSON_Delete(m->missed);
     m->latest = cJSON_CreateArray();
+    m->missed = NULL;
     cJSON_ArrayForEach(topic, topics)
     {
-        if (as_requested(m, topic) == NULL)
+        if (as_requested(m, topic) == NULL) {
+            if (m->missed == NULL && must_arrive(m, topic) && !cli_link_topic_is(topic, m->goal))
+                m->missed = cJSON_Duplicate(topic, true);
             continue;
+        }
         cJSON_AddItemToArray(m->latest, cJSON_Duplicate(topic, true));
         arrived += cli_link_topic_is(topic, m->goal);
         if (!is_pending(m, topic))
@@ -271,6 +285,10 @@ static int tell_result(const struct move *m)
     }
     if (cJSON_GetArraySize(m->latest) < cJSON_GetArraySize(m->topics))
         rc = cli_fail(CLI_REFUSED, "a selected topic has been deleted");
+    if (m->missed != NULL)
+        rc = cli_fail(CLI_REFUSED,
+                      "%s is new at the source and was not promoted; repeat the command",
+                      answer_text(m->missed, "name"));
     (void)fflush(stdout);
     return rc;
 }
@@ -301,6 +319,7 @@ static int run_move(struct move *m)
         rc = cli_flag(m->c, "dry-run") ? tell_dry_run(m) : await_result(m);
     cJSON_Delete(m->topics);
     cJSON_Delete(m->latest);
+    cJSON_Delete(m->missed);
     map_free(&m->by_name);
     bytes_free(&m->told);
     return rc;

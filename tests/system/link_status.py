@@ -3,11 +3,13 @@ import contextlib
 import json
 import sys
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
 from link_node import LinkCluster, LinkNode
 from pages_operations import blocks, environment, typed
+from raw_client import Client, Transactions
 
 from node import main, wait
 
@@ -102,6 +104,21 @@ def test_promotion_and_late_writes(source: LinkNode, n: LinkNode) -> None:
     assert "after the promotion" in writ(n, "link", "revert", "late", "--topic", "*", code=1)
     writ(n, "delete", "link", "late")
     wait(lambda: not alarms(n, "late") and 'link="late"' not in metrics(n))
+
+
+def test_a_promotion_that_waits(source: LinkNode, n: LinkNode) -> None:
+    follow(source, n, "slow", "slow.t")
+    commit(source, "app", "slow.t", 1)
+    with Client(source) as client, ThreadPoolExecutor() as pool:
+        unfinished = Transactions(client, "slow")
+        unfinished.offset("app", "slow.t", 2)
+        promotion = pool.submit(writ, n, "link", "promote", "slow", "--topic", "*", "--timeout", "90s", code=1)
+        wait(lambda: topic(n, "slow.t")["state"] != "following")
+        source.produce("slow.new", ["a"])
+        wait(lambda: "slow.new" in str(status(n, "slow")))
+        unfinished.end()
+        assert "slow.new is new at the source" in promotion.result()
+    assert (topic(n, "slow.t")["state"], n.position("app", "slow.t")) == ("promoted", 2)
 
 
 def test_a_promotion_needs_the_settings() -> None:
