@@ -23,8 +23,9 @@ struct follow_offsets {
     struct followed_group *groups;
     struct map groups_by_id;
     struct bounds ends;
-    struct map ends_by_topic; /* arrays of struct bound * */
-    struct map source_topics; /* by name, from `topics` */
+    struct map ends_by_topic;       /* arrays of struct bound * */
+    struct map source_topics;       /* by name, from `topics` */
+    struct mirror_problem unstable; /* of a sealed topic */
     bool needs_stable, is_complete;
 };
 
@@ -59,16 +60,27 @@ static void miss_here(struct follow_offsets *f, struct slice group, int16_t erro
 }
 
 /* A transient failure matters only to a promotion, which waits for a complete round. */
-static void miss_partition(struct follow_offsets *f, struct slice topic)
+static void miss_partition(struct follow_offsets *f, struct slice group, struct slice topic,
+                           int16_t error)
 {
     const struct view_topic *t = followed_topic(f, topic);
-    f->is_complete &= !t || t->link->status.state != LINK_SEALED;
+    if (!t || t->link->status.state != LINK_SEALED)
+        return;
+    f->is_complete = false;
+    if (error == WIRE_E_UNSTABLE_OFFSET_COMMIT)
+        mirror_problem_set(&f->unstable, "link.offsets",
+                           "the group %.*s has offsets of %.*s in an open transaction",
+                           SLICE_FMT(group), SLICE_FMT(topic));
 }
 
 static void end_offsets(struct follow_offsets *f)
 {
+    const struct job_note *note = map_get(&f->job.notes.by_topic, JOB_LINK);
     if (f->is_complete)
-        *f->progress = (struct offsets_progress){f->job.began_ms, (int32_t)f->known.n};
+        *f->progress =
+            (struct offsets_progress){.began_ms = f->job.began_ms, .groups_n = (int32_t)f->known.n};
+    else
+        f->progress->obstacle = note ? note->problem : f->unstable;
     map_free(&f->groups_by_id);
     map_free(&f->ends_by_topic);
     map_free(&f->source_topics);
@@ -84,7 +96,7 @@ static void on_committed(void *arg)
             for (int32_t k = 0; k < r->topics[i].partitions_n; k++) {
                 int16_t error = r->topics[i].partitions[k].error_code;
                 if (error == WIRE_E_UNSTABLE_OFFSET_COMMIT)
-                    miss_partition(f, r->topics[i].name);
+                    miss_partition(f, g->id, r->topics[i].name, error);
                 else if (error && error != WIRE_E_OPERATION_NOT_ATTEMPTED)
                     miss_here(f, g->id, error);
             }
@@ -100,7 +112,7 @@ static void add_offsets(struct follow_offsets *f, const struct wire_offset_fetch
     struct bound *const *ends = map_get(&f->ends_by_topic, in->name);
     const struct wire_metadata_response_topic *source = map_get(&f->source_topics, in->name);
     if (!t || !source || source->error_code || run_is_recreated(t, source)) {
-        miss_partition(f, in->name);
+        miss_partition(f, body->group_id, in->name, 0);
         return;
     }
     struct wire_offset_commit_request_topic *out = &body->topics[body->topics_n++];
@@ -114,7 +126,7 @@ static void add_offsets(struct follow_offsets *f, const struct wire_offset_fetch
             continue;
         int64_t end = ends ? ends[index]->offset : link_partition(t->link, index).end_offset;
         if (p->error_code || end < 0)
-            miss_partition(f, in->name);
+            miss_partition(f, body->group_id, in->name, p->error_code);
         else if (p->committed_offset >= 0)
             out->partitions[out->partitions_n++] =
                 mirror_commit_item(p, min_i64(p->committed_offset, end));
@@ -281,6 +293,7 @@ static void begin_offsets(void *arg)
     size_t n = job_topics(&f->job, takes_offsets, &topic);
     f->groups = NULL;
     f->is_complete = true;
+    f->unstable.code = NULL;
     f->needs_stable = false;
     map_init(&f->groups_by_id, gateway_seed(t->gateway));
     map_init(&f->source_topics, gateway_seed(t->gateway));

@@ -12,6 +12,7 @@ struct job *follow_topics_new(struct link_run *run);
 struct offsets_progress {
     int64_t began_ms; /* -1: there was none */
     int32_t groups_n;
+    struct mirror_problem obstacle; /* of a later round; it has no code if the cause is transient */
 };
 /* Copies the committed offsets of groups, and updates *progress, which must outlive the job. */
 struct job *follow_offsets_new(struct link_run *run, struct offsets_progress *progress);

@@ -116,6 +116,8 @@ static void advance(struct promote *p, const struct surveyed *t)
             job_set_status(j, t->view, run_status(t->view, LINK_PROMOTING));
     } else if (s->is_forced || (is_sealed && has_offsets(p, t))) {
         finish_promotion(j, t);
+    } else if (is_sealed && p->offsets->obstacle.code) {
+        *waiting = p->offsets->obstacle;
     } else if (is_sealed) {
         mirror_problem_set(waiting, "link.offsets", "the offsets of the groups are being copied");
     } else if (j->began_ms - still_since_ms(p, t) < MIRROR_QUIET_MS) {

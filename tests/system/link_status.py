@@ -116,6 +116,7 @@ def test_a_promotion_that_waits(source: LinkNode, n: LinkNode) -> None:
         wait(lambda: topic(n, "slow.t")["state"] != "following")
         source.produce("slow.new", ["a"])
         wait(lambda: "slow.new" in str(status(n, "slow")))
+        wait(lambda: "the group app has offsets of slow.t" in str(topic(n, "slow.t")["waiting"]), seen=lambda: status(n, "slow"))
         unfinished.end()
         assert "slow.new is new at the source" in promotion.result()
     assert (topic(n, "slow.t")["state"], n.position("app", "slow.t")) == ("promoted", 2)
