@@ -97,9 +97,7 @@ static bool must_wait(struct revert *r)
     if (r->written < 0 && !obstacle(r)->code)
         return false;
     if (r->written >= 0)
-        set_status_with_rows(j, t,
-                             run_status_with(t, state, LINK_CAUSE_WRITTEN, r->written,
-                                             link_partition(t->link, r->written).end_offset));
+        set_status_with_rows(j, t, survey_written_status(r->survey.topic, state, r->written));
     else if (is_late && state == LINK_PROMOTED)
         set_status_with_rows(j, t, run_status(t, state));
     else if (is_late)

@@ -111,12 +111,25 @@ void survey_begin(struct survey *s, const struct view_topic **topic, size_t n, t
     task_then(task, on_survey_metadata);
 }
 
+/* The offset at the source from which no record was copied. */
+static int64_t copied_end(const struct surveyed *t, int32_t partition)
+{
+    return run_is_recreated(t->view, t->source)
+               ? 0
+               : link_partition(t->view->link, partition).end_offset;
+}
+
+struct link_status survey_written_status(const struct surveyed *t, enum link_state state,
+                                         int32_t partition)
+{
+    return run_status_with(t->view, state, LINK_CAUSE_WRITTEN, partition, copied_end(t, partition));
+}
+
 int32_t survey_find_written(const struct surveyed *t)
 {
-    bool is_recreated = run_is_recreated(t->view, t->source);
     for (int32_t i = 0; i < t->source->partitions_n; i++) {
         struct partition_link row = link_partition(t->view->link, i);
-        if (row.returning.to == 0 && t->source_end[i]->offset > (is_recreated ? 0 : row.end_offset))
+        if (row.returning.to == 0 && t->source_end[i]->offset > copied_end(t, i))
             return i;
     }
     return -1;

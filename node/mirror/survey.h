@@ -32,5 +32,8 @@ void survey_begin(struct survey *s, const struct view_topic **topic, size_t n, t
 /* The first partition that the source has written to since the promotion, of those to which no
  * revert has produced; -1: there is none. */
 int32_t survey_find_written(const struct surveyed *t);
+/* The topic's status in this state, with such a partition as its cause. */
+struct link_status survey_written_status(const struct surveyed *t, enum link_state state,
+                                         int32_t partition);
 
 #endif

@@ -18,9 +18,7 @@ static void on_watched(void *arg)
     for (const struct surveyed *t = s->topic; t < s->topic + s->topics_n; t++) {
         int32_t written = t->source ? survey_find_written(t) : -1;
         if (written >= 0)
-            job_set_status(&s->job, t->view,
-                           run_status_with(t->view, LINK_PROMOTED, LINK_CAUSE_WRITTEN, written,
-                                           link_partition(t->view->link, written).end_offset));
+            job_set_status(&s->job, t->view, survey_written_status(t, LINK_PROMOTED, written));
         else if (t->problem.code && strcmp(t->problem.code, "link.missing") != 0)
             job_note(&s->job, t->view->name)->problem = t->problem;
     }

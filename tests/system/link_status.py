@@ -120,6 +120,9 @@ def test_a_promotion_that_waits(source: LinkNode, n: LinkNode) -> None:
         unfinished.end()
         assert "slow.new is new at the source" in promotion.result()
     assert (topic(n, "slow.t")["state"], n.position("app", "slow.t")) == ("promoted", 2)
+    recreate(source, "slow.t", ["x"])
+    wait(lambda: topic(n, "slow.t")["problem"] and topic(n, "slow.t")["problem"]["code"] == "link.written")
+    assert "offset 0)" in topic(n, "slow.t")["problem"]["detail"]
 
 
 def test_a_promotion_needs_the_settings() -> None:
