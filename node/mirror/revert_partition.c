@@ -51,6 +51,23 @@ bool revert_commits_have_failed(const struct revert_commit *c, struct mirror_pro
     return false;
 }
 
+/* For an error that only a change of the topic at the source removes; otherwise NULL. */
+static const char *remedy_of(int16_t error)
+{
+    switch (error) {
+    case WIRE_E_MESSAGE_TOO_LARGE:
+        return "raise its max.message.bytes";
+    case WIRE_E_RECORD_LIST_TOO_LARGE:
+        return "raise its segment.bytes";
+    case WIRE_E_INVALID_TIMESTAMP:
+        return "raise its message.timestamp.before.max.ms or message.timestamp.after.max.ms";
+    case WIRE_E_INVALID_RECORD:
+        return "if a record has no key, remove compact from its cleanup.policy";
+    default:
+        return NULL;
+    }
+}
+
 /* The following end the work if they return true. */
 
 static bool reply_has_failed(struct revert_partition *p)
@@ -66,7 +83,12 @@ static bool source_has_failed(struct revert_partition *p, int16_t error, const c
 {
     if (!error)
         return false;
-    mirror_problem_of_error(&p->problem, error, operation, "topic", p->topic->name);
+    if (remedy_of(error))
+        mirror_problem_set(&p->problem, "link.source",
+                           "the source rejects a record of %.*s with %s; %s there",
+                           SLICE_FMT(p->topic->name), wire_error_name(error), remedy_of(error));
+    else
+        mirror_problem_of_error(&p->problem, error, operation, "topic", p->topic->name);
     p->done(p);
     return true;
 }

@@ -90,6 +90,12 @@ def test_there_and_back(source, n):
             here.produce("shop.move", 0, numbered(first, first + 20))
         for group, offset in (("app", 50), ("early", 2), ("gap", 13), ("done", 116)):
             here.commit(group, "shop.move", 0, offset)
+        here.configure(TOPIC_RESOURCE, "shop.move", "max.message.bytes", "2000")
+        node.wait(lambda: setting(n, "shop.move", "max.message.bytes") == "2000")
+        here.produce("shop.move", 1, [(b"large", b"x" * 1000)])
+        n.change("POST", "/v1/links/old/revert", {"topics": ["shop.move"]})
+        node.wait(lambda: "raise its max.message.bytes" in str(n.topic_status("shop.move")), 60, n.link_status)
+        there.configure(TOPIC_RESOURCE, "shop.move", "max.message.bytes", "2000")
     n.command("link", "revert", "old", "--topic", "shop.move")
     assert source.records("shop.move", "%p %T %k %s") == n.records("shop.move", "%p %T %k %s")
     assert [source.position(group, "shop.move") for group in ("app", "early", "gap", "done")] == [47, 2, 12, 113]
