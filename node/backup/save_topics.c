@@ -102,6 +102,10 @@ static int adopt(struct save *s, struct manifest_topic *t, const struct save_top
 {
     *yes = cli_flag(s->c, "forget-deleted") || !has_records(t);
     if (*yes) {
+        if (has_records(t))
+            (void)fprintf(stderr,
+                          "Created again in the cluster, and now replaced in the backup: %s.\n",
+                          t->name);
         manifest_clear_topic(&s->m, t);
         return 0;
     }
@@ -128,7 +132,7 @@ static int adopt(struct save *s, struct manifest_topic *t, const struct save_top
     s->refused++;
     save_missing(s,
                  "%s, which was deleted and created again. The backup keeps the old topic; "
-                 "--forget-deleted replaces it with the new one",
+                 "--forget-deleted replaces it with the new one, and removes every deleted topic",
                  t->name);
     return 0;
 }
@@ -191,19 +195,23 @@ static void take_settings(struct save *s)
 
 static void mark_deleted(struct save *s)
 {
-    size_t kept = 0;
+    bool forgets = cli_flag(s->c, "forget-deleted");
+    const char *title = forgets ? "Deleted in the cluster, and now removed from the backup:"
+                                : "Deleted in the cluster, kept here:";
+    size_t named = 0;
     for (size_t i = 0; i < s->m.topics_n; i++) {
         struct manifest_topic *t = &s->m.topic[i];
         if (map_get(&s->present, slice_str(t->name)) != NULL)
             continue;
         t->deleted = true;
-        t->forgotten = cli_flag(s->c, "forget-deleted");
-        if (!t->forgotten)
-            (void)fprintf(stderr, "%s %s", kept++ == 0 ? "Deleted in the cluster, kept here:" : ",",
-                          t->name);
+        t->forgotten = forgets;
+        (void)fprintf(stderr, "%s %s", named++ == 0 ? title : ",", t->name);
     }
-    if (kept > 0)
-        (void)fprintf(stderr, " (--forget-deleted removes them from the backup).\n");
+    if (named > 0)
+        (void)fprintf(stderr, "%s.\n",
+                      forgets ? ""
+                              : " (--forget-deleted removes them all from the backup, whatever "
+                                "--topic selects)");
     manifest_sweep(&s->m);
 }
 

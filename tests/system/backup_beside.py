@@ -210,7 +210,8 @@ def test_patterns_limit_a_restore_but_not_forget_deleted() -> None:
         backup(n, place / "b")
         n.produce("unsaved", ["new"])
         delete(n, "erased")
-        backup(n, place / "b", "--topic", "kept", "--forget-deleted")
+        assert "whatever --topic selects" in backup(n, place / "b", "--topic", "kept").stderr
+        assert "removed from the backup: erased." in backup(n, place / "b", "--topic", "kept", "--forget-deleted").stderr
         delete(n, "kept", "unsaved")
         done = restore(n, place / "b", "--beside", "-t", "kept", "-t", "erased", "-t", "unsaved")
         assert "matches --topic erased" in done.stderr and "start empty: unsaved." in done.stderr, done
