@@ -297,7 +297,7 @@ static int restore_groups(struct restore *r, struct err *err)
             r->l.k.trouble_max_ms = BOUNDS_LEADERLESS_MS;
         if (r->dry_run && added > 0)
             (void)printf("Would add %zu offsets to the group %.*s.\n", added, SLICE_FMT(group));
-        r->groups += any && its == 0;
+        r->groups += added > 0 && its == 0;
     }
     offsets_free(&all);
     return rc;

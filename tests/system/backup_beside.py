@@ -226,7 +226,8 @@ def test_a_commit_that_is_not_utf8() -> None:
         client.call(OFFSET_COMMIT, 2, group + struct.pack(">i", -1) + text("") + struct.pack(">q", -1) + one_partition("t", 0, commit), -2)
         backup(n, place / "b")
         delete(n, "t")
-        restore(n, place / "b", "--beside")
+        assert "the offsets of 1 groups" in restore(n, place / "b", "--beside").stdout
+        assert "the offsets of 0 groups" in restore(n, place / "b", "--beside").stdout
         assert commit in client.call(offset_fetch, 1, group + one_partition("t", 0), -2)
 
 
