@@ -30,6 +30,40 @@ static int end(const struct cli *c)
     return exit;
 }
 
+/* `unfinished` is the saved catalogue's list "restoring", which it has while a restore is open. */
+static void tell_given_up(const cJSON *unfinished)
+{
+    const cJSON *topic;
+    size_t n = 0;
+    (void)fputs(unfinished != NULL ? "Ended the restore as it is.\n"
+                                   : "The cluster reports no open restore.\n",
+                stderr);
+    cJSON_ArrayForEach(topic, unfinished)
+    {
+        if (cJSON_IsString(topic))
+            (void)fprintf(stderr, "%s %s",
+                          n++ == 0 ? "Open to clients now, and may lack saved records and offsets:"
+                                   : ",",
+                          topic->valuestring);
+    }
+    if (n > 0)
+        (void)fputs(".\n  writ restore --beside can still fill a partition until a producer writes "
+                    "to it. Keep the backup.\n",
+                    stderr);
+}
+
+static int give_up(const struct cli *c)
+{
+    struct answer before = {0};
+    int exit = answer_any(c, "GET", "/v1/restore/catalogue", NULL, &before);
+    if (exit == 0)
+        exit = end(c);
+    if (exit == 0 && before.status == 200)
+        tell_given_up(cJSON_GetObjectItemCaseSensitive(before.json, "restoring"));
+    answer_free(&before);
+    return exit;
+}
+
 static void tell_done(const struct restore *r)
 {
     if (r->dry_run)
@@ -176,7 +210,7 @@ int restore_run(struct cli *c)
     if (r.dry_run && (cli_flag(c, "give-up") || cli_value(c, "token-out") != NULL))
         return cli_usage(c, "--dry-run cannot be combined with --give-up or --token-out");
     if (cli_flag(c, "give-up"))
-        return end(c);
+        return give_up(c);
     if (c->arguments_n == 0)
         return cli_usage(c, "name the directory or bucket of the backup");
     if (place_open_when_free(c->argument[0], &r.l.place, &err) != 0)

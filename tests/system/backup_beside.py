@@ -203,6 +203,17 @@ def test_another_topic_does_not_end_an_interrupted_restore() -> None:
         assert metric(n, "writ_restore_open") == 0 and n.consume("t") + n.consume("u") == ["one", "two"]
 
 
+def test_giving_up_names_the_unfinished_topics() -> None:
+    with Place() as place, node.Node("--governance", "off") as n:
+        interrupt_restore(n, place)
+        done = restore(n, "--give-up")
+        assert "may lack saved records and offsets: t.\n" in done.stderr and done.stdout == "", done
+        assert metric(n, "writ_restore_open") == 0
+        assert "no open restore" in restore(n, "--give-up").stderr
+        restore(n, place / "b", "--beside")
+        assert n.consume("t") == ["one"]
+
+
 def test_patterns_limit_a_restore_but_not_forget_deleted() -> None:
     with Place() as place, node.Node("--governance", "off") as n:
         for topic in "kept", "erased":
