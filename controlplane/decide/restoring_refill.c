@@ -3,9 +3,11 @@
  *
  *   {"refill": "list"}
  *   {"refill": "hold", "topic": NAME, "partitions": [NUMBER, ...]}
+ *   {"refill": "cut", "topic": NAME, "partitions": [NUMBER]}
  *   {"refill": "release", "topic": NAME, "partitions": [[END, LAST EPOCH], ...], "origin": ID}
  *
  * The list has the topics with a held partition, and as "added" those that the restore has created.
+ * "cut" changes nothing, and has an item for the partition's last writ topic cut, if there was one.
  * A release has one pair for each partition, as history_release takes them. It has an origin if the
  * topic has never had other records than the saved ones; END is then where offsets are reused. */
 #include "catalogue/archive.h"
@@ -39,6 +41,17 @@ static bool hold(struct restoring *x, const struct view_topic *t, uint32_t list)
         history_hold(x->p, t, (int32_t)k);
         previous = k;
     }
+    return true;
+}
+
+static bool tell_cut(struct restoring *x, const struct view_topic *t, uint32_t list)
+{
+    int64_t k;
+    if (x->doc->node[list].count != 1 || !json_int64(x->doc, json_first(x->doc, list), &k) || k < 0)
+        return false;
+    if (k < t->cuts_n && t->cut[k].offset > 0)
+        bytes_printf(&x->items, "{\"kind\":\"Cut\",\"offset\":%lld,\"leader_epoch\":%d}",
+                     (long long)t->cut[k].offset, t->cut[k].leader_epoch);
     return true;
 }
 
@@ -99,8 +112,9 @@ bool restore_refill_step(struct restoring *x)
         return true;
     }
     bool holds = slice_eq_str(json_raw(d, step), "hold");
+    bool asks = slice_eq_str(json_raw(d, step), "cut");
     if (json_type(d, name) != JSON_STRING || json_type(d, list) != JSON_ARRAY ||
-        (!holds && !slice_eq_str(json_raw(d, step), "release")))
+        (!holds && !asks && !slice_eq_str(json_raw(d, step), "release")))
         return false;
     const struct view_topic *t = view_topic_live(v, json_raw(d, name));
     if (!t || t->internal || v->restore != RESTORE_BESIDE) {
@@ -108,6 +122,8 @@ bool restore_refill_step(struct restoring *x)
                        "the topic was deleted, or the cluster is not in use");
         return true;
     }
+    if (asks)
+        return tell_cut(x, t, list);
     restoring_tell(x, "Refill", t->name, ARCHIVE_RELATED, holds ? "held" : "released");
     return holds ? hold(x, t, list) : release(x, t, list);
 }

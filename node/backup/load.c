@@ -93,6 +93,16 @@ static int delete_before(struct kafka *k, const struct bound *at, int64_t offset
                        err);
 }
 
+int load_delete_before(struct load *l, const struct bound *at, int64_t offset, struct err *err)
+{
+    int64_t since_ms = 0;
+    int rc;
+    do
+        rc = delete_before(&l->k, at, offset, err);
+    while (kafka_again(&l->k, rc, &since_ms));
+    return rc;
+}
+
 /* The log may begin with a batch that straddles the saved start. The records before the start are
  * deleted only if that batch is exactly the backup's own, so never a record of a client. */
 static int set_start(struct load *l, const struct bound *at, struct slice first, int64_t start,

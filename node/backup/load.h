@@ -22,6 +22,8 @@ struct load {
  * caller has made sure that it holds no other records. `now` has its start and end. */
 int load_partition(struct load *l, const struct manifest_topic *t, const struct bound *now,
                    struct err *err);
+/* Returns when all in-sync replicas start at the offset or later. */
+int load_delete_before(struct load *l, const struct bound *at, int64_t offset, struct err *err);
 
 /* load_offsets.c: commits the offsets for which the group has none yet. All items belong to one
  * group and are sorted. *added is their number; with dry_run they are only counted. */

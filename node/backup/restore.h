@@ -63,6 +63,11 @@ int refill_begin(struct restore *r, size_t i, struct bound *now, size_t n, struc
  * written to after the saved records, which must then not follow its own. */
 int refill_compare_age(struct restore *r, const struct manifest_topic *t, const struct bound *now,
                        enum likeness *like, struct err *err);
+/* After a partition of topic i has been loaded, deletes the records that the cluster had deleted
+ * before it lost them. The log must have no other history than the saved one. `before` has its
+ * earlier bounds. `may_lose`: the operator has accepted that the replica's own records go too. */
+int refill_delete_again(struct restore *r, size_t i, const struct bound *before, bool may_lose,
+                        struct err *err);
 /* Releases all partitions of the topic. filled[k]: partition k has all saved records. `adopts`: the
  * topic had never had records, and takes the place of the saved one. */
 int refill_end(struct restore *r, size_t i, const bool *filled, bool adopts, struct err *err);

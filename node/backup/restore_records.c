@@ -1,5 +1,5 @@
-/* Restores records and offsets topic by topic. Nothing in the cluster is deleted or replaced,
- * and a topic that fails does not stop the others. */
+/* Restores records and offsets topic by topic. Nothing in the cluster is replaced, and only what
+ * it had already deleted is deleted. A topic that fails does not stop the others. */
 #include "backup/restore.h"
 
 #include "base/mem.h"
@@ -58,6 +58,7 @@ struct comparison {
     bool lost;     /* a partition has no leader, or an earlier run has begun to refill one */
     bool unproven; /* a shorter partition has had records, but none that can be compared */
     bool *fits;    /* of each partition: it has no other records than the backup */
+    bool *proven;  /* of each partition: it is empty, or its records were checked against those */
 };
 
 /* Whether the operator has asked for a refill, so that leaving saved records out is a failure. */
@@ -106,6 +107,8 @@ static int compare_topic(struct restore *r, size_t i, const struct target *to, s
         proven |= like == LIKE_SAME && !longer;
         other |= like == LIKE_OTHER && !longer;
         c->fits[k] = like != LIKE_OTHER;
+        c->proven[k] = like == LIKE_SAME || b->offset[BOUND_END] == 0 ||
+                       (like == LIKE_UNKNOWN && !longer && must_refill(r, c));
     }
     c->accepts = (related && c->lost) || (!other && (related || proven || !c->used));
     return rc;
@@ -228,6 +231,9 @@ static int load_topic(struct restore *r, size_t i, const struct target *to,
             rc = restore_partition(r, t, &now, err);
         if (rc == 0 && r->held[i])
             rc = restore_end_transactions(r, &t->partition[k], &to->bound[k], err);
+        if (rc == 0 && r->held[i] && r->state[i] == TOPIC_RELATED && c->proven[k] &&
+            t->partition[k].chunks_n > 0)
+            rc = refill_delete_again(r, i, &to->bound[k], must_refill(r, c), err);
     }
     return rc;
 }
@@ -238,7 +244,8 @@ static int restore_topic(struct restore *r, size_t i, const struct target *to, s
     bool imagined = r->dry_run && r->state[i] == TOPIC_CREATED;
     struct comparison c = {.accepts = imagined,
                            .lost = r->held[i],
-                           .fits = mem_zalloc(to->n + t->partitions_n + 1, sizeof *c.fits)};
+                           .fits = mem_zalloc(to->n + t->partitions_n + 1, sizeof *c.fits),
+                           .proven = mem_zalloc(to->n + t->partitions_n + 1, sizeof *c.proven)};
     int rc = imagined ? 0 : prepare_topic(r, i, to, &c, err);
     if (rc == 0 && !c.accepts)
         (void)fprintf(stderr, "Left as it is: %s, which has other records than the backup.\n",
@@ -259,6 +266,7 @@ static int restore_topic(struct restore *r, size_t i, const struct target *to, s
     r->state[i] = rc != 0 ? TOPIC_FAILED : c.accepts ? TOPIC_LOADED : TOPIC_SKIPPED;
     r->topics += r->state[i] == TOPIC_LOADED;
     mem_free(c.fits);
+    mem_free(c.proven);
     return rc;
 }
 

@@ -11,16 +11,24 @@ static int fail_with(const struct answer *a, struct err *err)
                    answer_text(a->json, "detail"));
 }
 
+/* Frees the unit. The caller frees *a. */
+static int ask_step(struct restore *r, struct bytes *unit, bool dry_run, struct answer *a,
+                    struct err *err)
+{
+    int rc = restore_send_units(r, bytes_slice(unit), dry_run, a) != 0
+                 ? err_set(err, ERR_UNAVAILABLE, "the cluster does not respond")
+             : a->status / 100 != 2 ? fail_with(a, err)
+                                    : 0;
+    bytes_free(unit);
+    return rc;
+}
+
 /* Frees the unit. */
 static int send_step(struct restore *r, struct bytes *unit, struct err *err)
 {
     struct answer a = {0};
-    int rc = restore_send_units(r, bytes_slice(unit), false, &a) != 0
-                 ? err_set(err, ERR_UNAVAILABLE, "the cluster does not respond")
-             : a.status / 100 != 2 ? fail_with(&a, err)
-                                   : 0;
+    int rc = ask_step(r, unit, false, &a, err);
     answer_free(&a);
-    bytes_free(unit);
     return rc;
 }
 
@@ -201,6 +209,52 @@ int refill_compare_age(struct restore *r, const struct manifest_topic *t, const 
         is_later(&last, p, known ? epoch : INT32_MAX))
         *like = LIKE_OTHER;
     return rc == ERR_LIMIT ? 0 : rc;
+}
+
+/* The offset below which writ topic cut has deleted the saved records, or 0. A leader applies a cut
+ * only to records of its epoch or earlier ones, and a refill appends under a later epoch. */
+static int find_cut(struct restore *r, const struct manifest_topic *t, int32_t partition,
+                    int64_t *offset, struct err *err)
+{
+    const struct manifest_partition *p = &t->partition[partition];
+    struct bytes unit = {0};
+    struct answer a = {0};
+    int32_t epoch;
+    bool known;
+    bytes_printf(&unit, "[{\"refill\":\"cut\",\"topic\":\"%s\",\"partitions\":[%d]}]", t->name,
+                 partition);
+    int rc = ask_step(r, &unit, true, &a, err);
+    const cJSON *cut = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(a.json, "items"), 0);
+    bool found = rc == 0 && strcmp(answer_text(cut, "kind"), "Cut") == 0;
+    if (found)
+        rc = find_last_epoch(r, t, p, &epoch, &known, err);
+    *offset = found && epoch <= parts_number(cut, "leader_epoch") ? parts_number(cut, "offset") : 0;
+    *offset = *offset < p->end ? *offset : p->end;
+    answer_free(&a);
+    return rc == ERR_CORRUPT ? 0 : rc; /* the load has reported it */
+}
+
+int refill_delete_again(struct restore *r, size_t i, const struct bound *before, bool may_lose,
+                        struct err *err)
+{
+    const struct manifest_topic *t = &r->m.topic[i];
+    const struct manifest_partition *p = &t->partition[before->partition];
+    const struct wire_metadata_response_topic *now = kafka_topic(&r->l.k, before->topic);
+    /* A topic with another ID may have been put together from several backups on purpose. */
+    bool is_outdated = may_lose && now != NULL && parts_has_id(now, t->id) &&
+                       before->offset[BOUND_END] > 0 && p->start > p->cut_before;
+    int64_t start = is_outdated ? p->start : 0, cut = 0;
+    int rc = cli_flag(r->c, "with-cut") ? 0 : find_cut(r, t, before->partition, &cut, err);
+    start = cut > start && (cut > p->start || before->offset[BOUND_END] > 0) ? cut : start;
+    if (rc != 0 || start <= before->offset[BOUND_START])
+        return rc;
+    rc = load_delete_before(&r->l, before, start, err);
+    if (rc == 0)
+        (void)fprintf(stderr,
+                      "%s/%d starts at offset %lld, because the cluster had deleted the earlier "
+                      "records.\n",
+                      t->name, before->partition, (long long)start);
+    return rc;
 }
 
 int refill_end(struct restore *r, size_t i, const bool *filled, bool adopts, struct err *err)

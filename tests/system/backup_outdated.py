@@ -62,7 +62,7 @@ def test_a_refill_continues_a_log_that_was_compacted_or_trimmed_since() -> None:
             snapshot(n, place / "disk")
             restore(n, place / "b", "--beside", *words)
             assert n.consume("keyed") == ["a1", "b1", "b3"]
-            assert n.consume("trimmed") == lines("rec", 0, 5) + lines("rec", 10, 15)
+            assert n.consume("trimmed") == ([] if words else lines("rec", 0, 5)) + lines("rec", 10, 15)
 
 
 def test_a_refill_that_cannot_add_the_records_fails() -> None:

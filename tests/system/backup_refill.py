@@ -89,6 +89,29 @@ def test_a_recovery_holds_lost_partitions_for_the_restore() -> None:
         assert c.consume(TOPIC, lost) == lines(range(60))
 
 
+def test_a_refill_leaves_out_what_was_cut_after_the_backup() -> None:
+    topics = TOPIC, "shop.undone"
+    with EventsCluster() as c:
+        where, data = f"{c.base}/b", c.node(1)["data"]
+        for topic in topics:
+            c.make_topic(topic, partitions=3, replicas=1, min_insync_replicas=1)
+        lost = {topic: c.leaders(topic).index(3) for topic in topics}
+        for topic in topics:
+            c.produce(topic, lines(range(10)), "-p", str(lost[topic]))
+        backup(c, where)
+        for topic in topics:
+            writ("topic", "cut", topic, "--partition", str(lost[topic]), "--before", "6", "--accept", "loses-records", "--data", data)
+        c.call("kill", "1", "2", "3")
+        writ("recover", "--data", data, "--await-restore", "--accept", "loses-records")
+        c.call("start", "1")
+        wait(lambda: c.call("status") and c.node(1)["state"] == "up", 120)
+        writ("restore", where, "--beside", "--topic", "shop.undone", "--with-cut", "--data", data)
+        writ("restore", where, "--beside", "--data", data)
+        c.produce(TOPIC, lines(range(10, 12)), "-p", str(lost[TOPIC]))
+        assert c.consume(TOPIC, lost[TOPIC]) == lines(range(6, 12))
+        assert c.consume("shop.undone", lost["shop.undone"]) == lines(range(10))
+
+
 def test_a_survivor_that_failed_first_is_held_too() -> None:
     """It is in sync by its own catalogue, and has missed a deletion."""
     with EventsCluster() as c:
