@@ -35,6 +35,7 @@ struct look {
     int64_t now_ms;    /* from which durations are counted */
     bool last, follow;
     bool has_masked; /* some record that was shown is */
+    bool told_withheld;
 };
 
 static volatile sig_atomic_t stopped; /* the signal received, or 0 */
@@ -187,6 +188,17 @@ static void go_on(struct look *l)
     l->r.adds_partitions = l->partition < 0;
 }
 
+static void tell_withheld(struct look *l)
+{
+    for (int32_t i = 0; i < l->r.partitions_n && !l->told_withheld; i++) {
+        l->told_withheld = l->r.partition[i].has_withheld;
+        if (l->told_withheld)
+            (void)fprintf(stderr,
+                          "writ: some records are withheld, because their personal data cannot be "
+                          "masked; reading them needs a Grant with personal: true\n");
+    }
+}
+
 /* Decides whether to retry after a node failure, since another node may take over. Returns false
  * on timeout or for other errors. */
 static bool wait_out(const struct err *err, int64_t *since_ms)
@@ -229,6 +241,8 @@ static int show_records(struct look *l, uint64_t *shown)
         }
         if (live || rc != 1)
             (void)fflush(stdout);
+        if (live)
+            tell_withheld(l);
         if (rc == 0 && (!l->follow || reader_has_gone()))
             break;
         if (rc == 0 && !live)
@@ -334,6 +348,7 @@ int read_run(struct cli *c)
             rc = show_records(&l, &shown);
         if (rc == 0 && !l.follow)
             tell_undecided(&l);
+        tell_withheld(&l);
         if (l.has_masked)
             (void)fprintf(stderr,
                           "writ: personal data in these records is masked; reading it needs "
@@ -342,7 +357,7 @@ int read_run(struct cli *c)
             (void)fprintf(stderr, "writ: some keys cannot be decoded or are ambiguous, so records "
                                   "with this key may be missing\n");
         rc = rc == 0 ? partly : rc;
-        if (rc == 0 && shown == 0 && stopped == 0 && c->format == CLI_TABLE)
+        if (rc == 0 && shown == 0 && !l.told_withheld && stopped == 0 && c->format == CLI_TABLE)
             tell_none(&l);
         reader_close(&l.r);
     }

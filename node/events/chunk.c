@@ -1,6 +1,7 @@
 #include "events/chunk.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "events/read/limits.h"
 #include "wire/aborted.h"
 
@@ -11,7 +12,8 @@ enum {
 
 struct builder {
     struct chunk *chunk;
-    size_t cap, max_bytes;
+    size_t cap, withheld_cap, max_bytes;
+    int32_t withheld_at; /* the first of the response's ranges that may concern the next batch */
     struct chunk_scratch *scratch;
 };
 
@@ -68,6 +70,28 @@ static int add_batch(struct builder *b, const struct wire_batch *batch)
     return rc;
 }
 
+/* Notes the withheld records of a batch, as far as the chunk has taken it. */
+static void add_withheld(struct builder *b, const struct wire_fetch_response_partition *got,
+                         const struct wire_batch *batch)
+{
+    struct chunk *c = b->chunk;
+    int64_t start = max_i64(batch->base_offset, c->from.offset);
+    while (b->withheld_at < got->withheld_n && got->withheld[b->withheld_at].last_offset < start)
+        b->withheld_at++;
+    for (int32_t i = b->withheld_at; i < got->withheld_n; i++) {
+        int64_t from = max_i64(got->withheld[i].first_offset, start);
+        if (from >= c->next.offset)
+            break;
+        if (c->withheld_n == 0 || c->withheld[c->withheld_n - 1].next.offset != from) {
+            MEM_ROOM(c->withheld, c->withheld_n, b->withheld_cap, 1);
+            c->withheld[c->withheld_n++].from = from;
+        }
+        c->withheld[c->withheld_n - 1].next =
+            (struct position){min_i64(got->withheld[i].last_offset, c->next.offset - 1) + 1,
+                              batch->partition_leader_epoch};
+    }
+}
+
 static void add_batches(struct builder *b, const struct wire_fetch_response_partition *got)
 {
     struct chunk *c = b->chunk;
@@ -78,15 +102,20 @@ static void add_batches(struct builder *b, const struct wire_fetch_response_part
     records_aborted_take(&aborted, got);
     while (!is_full(b) && !c->unreadable && wire_batch_parse(rest, &batch, &err) == 0) {
         rest = slice_of(rest.p + batch.bytes.n, rest.n - batch.bytes.n);
-        bool is_void = records_are_void(&aborted, &batch) || batch.records_count == 0;
+        bool is_void = records_are_void(&aborted, &batch);
         int64_t last = wire_batch_last_offset(&batch);
         if (last < c->next.offset || last >= POSITION_MAX)
             continue;
-        int rc = is_void ? 0 : add_batch(b, &batch);
-        if (rc == 1 || (rc < 0 && c->next.offset > c->from.offset))
+        int rc = is_void || batch.records_count == 0 ? 0 : add_batch(b, &batch);
+        bool is_cut = rc == 1 || (rc < 0 && c->next.offset > c->from.offset);
+        if (!is_cut) {
+            c->unreadable = rc < 0;
+            c->next = (struct position){last + 1, batch.partition_leader_epoch};
+        }
+        if (!is_void)
+            add_withheld(b, got, &batch);
+        if (is_cut)
             break; /* the rest is left to the next chunk */
-        c->unreadable = rc < 0;
-        c->next = (struct position){last + 1, batch.partition_leader_epoch};
     }
     records_aborted_free(&aborted);
 }
@@ -168,6 +197,7 @@ void chunk_free(struct chunk *c)
 {
     arena_free(&c->arena);
     mem_free(c->record);
+    mem_free(c->withheld);
     mem_free(c);
 }
 
@@ -179,7 +209,8 @@ void chunk_scratch_free(struct chunk_scratch *s)
 
 size_t chunk_bytes(const struct chunk *c)
 {
-    return sizeof *c + c->n * sizeof *c->record + c->arena.used_bytes;
+    return sizeof *c + c->n * sizeof *c->record + c->withheld_n * sizeof *c->withheld +
+           c->arena.used_bytes;
 }
 
 size_t chunk_search(const struct chunk *c, int64_t offset)
@@ -193,6 +224,23 @@ size_t chunk_search(const struct chunk *c, int64_t offset)
             high = middle;
     }
     return low;
+}
+
+const struct chunk_withheld *chunk_find_withheld(const struct chunk *c, int64_t from, int64_t to,
+                                                 bool last)
+{
+    size_t low = 0, high = c->withheld_n;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (last ? c->withheld[middle].from < to : c->withheld[middle].next.offset <= from)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    if (from >= to || (last ? low == 0 : low == c->withheld_n))
+        return NULL;
+    const struct chunk_withheld *w = &c->withheld[low - last];
+    return w->from < to && w->next.offset > from ? w : NULL;
 }
 
 bool chunk_continues(const struct chunk *c, struct position at)

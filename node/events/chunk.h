@@ -21,6 +21,12 @@ struct chunk_record {
     struct item *item;       /* owned; NULL until a reader needs it */
 };
 
+/* Consecutive committed records that the reader may not see, because they cannot be masked. */
+struct chunk_withheld {
+    int64_t from;
+    struct position next;
+};
+
 struct chunk {
     struct position from, next; /* the range; offsets without a committed record are part of it */
     int32_t partition;
@@ -28,6 +34,8 @@ struct chunk {
     bool unreadable; /* the range is one batch that cannot be decoded, and has no records */
     struct chunk_record *record;
     size_t n;
+    struct chunk_withheld *withheld; /* ascending, within the range */
+    size_t withheld_n;
     struct arena arena; /* the records' bytes and items */
 
     /* The cache's own. */
@@ -60,6 +68,9 @@ size_t chunk_bytes(const struct chunk *c);
 
 /* The index of the first record at or after the offset; c->n if there is none. */
 size_t chunk_search(const struct chunk *c, int64_t offset);
+/* The first, or else the last, that overlaps the offsets from `from` up to `to`. NULL: none. */
+const struct chunk_withheld *chunk_find_withheld(const struct chunk *c, int64_t from, int64_t to,
+                                                 bool last);
 /* Whether a reader at this position can continue in the chunk. It cannot if the record that it
  * read last may belong to another history of the log. */
 bool chunk_continues(const struct chunk *c, struct position at);

@@ -124,6 +124,10 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
     if (size_bytes == 0)
         return;
     o->records = slice_of(part, (size_t)size_bytes); /* fetch_send recovers the part from the cut */
+    if (work->withheld) {
+        o->withheld = work->withheld[part - work->part].range;
+        o->withheld_n = work->withheld[part - work->part].n;
+    }
     if (work->committed && part->range.size_bytes > 0) {
         o->aborted_transactions = part->aborted;
         o->aborted_transactions_n = part->aborted_n;

@@ -433,6 +433,7 @@ static void fetch_begin(struct broker *b, struct request_row *row)
     work->reader = row->conn->id;
     work->committed = follower < 0 && req->isolation_level != 0;
     work->hides_gaps = conn_is_application(row->conn);
+    work->reports_withheld = conn_has_private_apis(row->conn);
     /* Only the search for a key's records (events/keys) fetches like this. */
     bool searches = row->conn->by_gateway && req->reports_state && !work->committed;
     work->skips_delay = !conn_is_application(row->conn) || searches;

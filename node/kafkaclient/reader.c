@@ -1,6 +1,7 @@
 #include "kafkaclient/reader.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "os/clock.h"
 
 enum {
@@ -96,6 +97,7 @@ void reader_close(struct reader *r)
         bytes_free(&r->partition[i].batches);
         bytes_free(&r->partition[i].plain);
         records_aborted_free(&r->partition[i].aborted);
+        mem_free(r->partition[i].withheld);
     }
     mem_free(r->partition);
     mem_free(r->topic);
@@ -104,6 +106,16 @@ void reader_close(struct reader *r)
 }
 
 /* ---- from batches to records ---- */
+
+static void note_withheld(struct reader_partition *p, const struct wire_batch *b)
+{
+    int64_t from = max_i64(b->base_offset, p->next);
+    while (p->withheld_at < p->withheld_n && p->withheld[p->withheld_at].last_offset < from)
+        p->withheld_at++;
+    if (p->withheld_at < p->withheld_n)
+        p->has_withheld |= max_i64(p->withheld[p->withheld_at].first_offset, from) <=
+                           min_i64(wire_batch_last_offset(b), p->end - 1);
+}
 
 /* Opens the next wanted batch among those fetched. Returns 1, 0 if none is left, or an error. */
 static int open_batch(struct reader *r, struct reader_partition *p, struct err *err)
@@ -124,6 +136,7 @@ static int open_batch(struct reader *r, struct reader_partition *p, struct err *
             p->next = wire_batch_last_offset(b) + 1;
             continue;
         }
+        note_withheld(p, b);
         rc = wire_record_iter_open(&p->records, b, BATCH_PLAIN_MAX_BYTES, r->codec, &p->plain, err);
         return rc != 0 ? rc : 1;
     }
@@ -194,6 +207,16 @@ static int pass_deleted(struct reader *r, struct reader_partition *p, struct err
     return rc;
 }
 
+static void take_withheld(struct reader_partition *p, const struct wire_fetch_response_partition *a)
+{
+    p->withheld_n = a->withheld_n;
+    p->withheld_at = 0;
+    if (a->withheld_n == 0)
+        return;
+    size_t size_bytes = (size_t)a->withheld_n * sizeof *a->withheld;
+    p->withheld = memcpy(mem_realloc(p->withheld, size_bytes), a->withheld, size_bytes);
+}
+
 static int take_answer(struct reader *r, const struct wire_fetch_response *answer, bool *came,
                        struct err *err)
 {
@@ -213,6 +236,7 @@ static int take_answer(struct reader *r, const struct wire_fetch_response *answe
             p->batches_at = 0;
             bytes_add_slice(&p->batches, a->records);
             records_aborted_take(&p->aborted, a);
+            take_withheld(p, a);
             if (p->end != READER_ENDLESS && records_are_undecided(a, p->next)) {
                 p->end = p->next;
                 p->undecided = *came = true;

@@ -17,12 +17,15 @@ struct reader_record {
 
 struct reader_partition {
     int32_t index;
-    int64_t next;     /* the offset to read next */
-    int64_t end;      /* exclusive; READER_ENDLESS: wait for new records */
-    bool undecided;   /* `end` was lowered to an open transaction */
-    bool unreachable; /* skipped by reader_open_some */
-    int32_t leader;   /* of a skipped partition; -1: none */
+    int64_t next;      /* the offset to read next */
+    int64_t end;       /* exclusive; READER_ENDLESS: wait for new records */
+    bool undecided;    /* `end` was lowered to an open transaction */
+    bool unreachable;  /* skipped by reader_open_some */
+    int32_t leader;    /* of a skipped partition; -1: none */
+    bool has_withheld; /* it has passed committed records that cannot be masked */
     /* Private to the reader: */
+    struct wire_fetch_response_withheld *withheld; /* among `batches`; owned */
+    int32_t withheld_n, withheld_at;
     struct records_aborted aborted;
     struct bytes batches; /* as fetched */
     size_t batches_at;    /* position of the next batch */

@@ -3,6 +3,7 @@ tests/unit/broker/test_redaction.c has the limits and the races."""
 import asyncio
 import contextlib
 import json
+import os
 import subprocess
 import sys
 import tempfile
@@ -12,14 +13,15 @@ from typing import Any
 import websockets
 from events_node import EventsCluster, EventsNode, bearer
 from events_queue import report, take, take_exactly
-from events_reader import Stream, all_pages, path_of, writ
+from events_reader import Stream, all_pages, page, path_of, writ
 from events_websocket import receive
 from kafka import KafkaConsumer, TopicPartition
+from raw_client import Client, Transactions
 from share_worker import ACCEPT, REJECT, Worker
 from tls_door import Authority
 from webhook_receiver import POLICY, Receiver, apply
 
-from node import Node, main, wait
+from node import BINARY, Node, main, wait
 
 MARKER = "marker-7f3a"
 SCHEMA = {"type": "object", "required": ["n"], "properties": {"n": {"type": "integer"}, "email": {"type": "string"}}}
@@ -99,6 +101,18 @@ def test_clearance_changes_on_an_open_connection(n: EventsNode, _: Receiver) -> 
     stream.close()
 
 
+def withheld_offsets(n: EventsNode, topic: str, **query: Any) -> list[int]:
+    offsets = []
+    for _ in range(20):
+        got = page(n, topic, **query)
+        assert all(gap["reason"] == "withheld" for gap in got.get("gaps", [])), got
+        offsets += [offset for gap in got.get("gaps", []) for offset in range(gap["from"], gap["to"])]
+        if not got["more"]:
+            break
+        query["cursor"] = got["next"]
+    return sorted(offsets)
+
+
 def test_withheld_records_are_gaps(n: EventsNode, _: Receiver) -> None:
     declare(n, "shop.gaps")
     for lines in [MARKER], [MARKER], [person(2), MARKER], [MARKER], [MARKER], [person(6)], [MARKER]:
@@ -106,6 +120,16 @@ def test_withheld_records_are_gaps(n: EventsNode, _: Receiver) -> None:
     assert [r["offset"] for r in read(n, "shop.gaps")] == [2, 6]
     assert [item["offset"] for item in all_pages(n, "shop.gaps")] == [2, 6]
     assert [item["offset"] for item in all_pages(n, "shop.gaps", order="newest")] == [6, 2]
+    for query in {}, {"order": "newest"}, {"limit": 1}, {"where": "/n=0"}:
+        assert withheld_offsets(n, "shop.gaps", **query) == [0, 1, 3, 4, 5, 7], query
+    assert "gaps" not in page(n, "shop.gaps", token=n.status["token"])
+    writ(n, "user", "add", "gus", "--password-file", "-", stdin="a long enough password")
+    apply(n, {"kind": "Grant", "name": "gus", "principals": ["gus"], "role": "consumer", "topics": ["shop.gaps"], "groups": ["*"]})
+    apply(n, {"kind": "Grant", "name": "gaps", "principals": ["anonymous"], "role": "producer", "topics": ["shop.gaps"], "transactional_ids": ["gaps"]})
+    for words, warns in ([], True), (["--from", "7"], True), (["--from", "6", "--to", "7"], False):
+        done = subprocess.run([BINARY, "read", "shop.gaps", *words], capture_output=True, text=True, timeout=100, check=True,
+                              env=dict(os.environ, WRIT_SERVER=n.me["admin"], WRIT_TOKEN="gus:a long enough password"))
+        assert ("are withheld" in done.stderr) == warns and "No records" not in done.stderr, (words, done.stderr)
     with contextlib.closing(KafkaConsumer(bootstrap_servers=n.kafka, auto_offset_reset="earliest", fetch_max_wait_ms=50)) as consumer:
         consumer.assign([partition := TopicPartition("shop.gaps", 0)])
         offsets: list[int] = []
@@ -113,6 +137,12 @@ def test_withheld_records_are_gaps(n: EventsNode, _: Receiver) -> None:
         assert offsets == [2, 6]
     assert n.metric('writ_masked_withheld_total{topic="shop.gaps"}') >= 6
     wait(lambda: "cannot be masked" in writ(n, "status"))
+    with Client(n) as client:
+        producer = Transactions(client, "gaps")
+        for commit in False, True:
+            producer.produce("shop.gaps", MARKER.encode())
+            producer.end(commit)
+    wait(lambda: withheld_offsets(n, "shop.gaps", partition=0, from_=8) == [10])
     assert MARKER not in n.log()
 
 

@@ -71,6 +71,21 @@ bool fetch_redact_first(struct broker *b, struct fetch_work *work)
     return true;
 }
 
+/* The emptied batches are then sent too, so that the reader can tell which were aborted. */
+static void report_withheld(struct fetch_part *part, const struct redact_item *item)
+{
+    struct fetch_work *work = part->work;
+    struct wire_fetch_response_withheld *range =
+        arena_alloc(work->arena, item->omitted_n * sizeof *range);
+    for (size_t i = 0; i < item->omitted_n; i++)
+        range[i] = (struct wire_fetch_response_withheld){.first_offset = item->omitted[i].first,
+                                                         .last_offset = item->omitted[i].last};
+    if (!work->withheld)
+        work->withheld = arena_zalloc(work->arena, work->parts_n, sizeof *work->withheld);
+    work->withheld[item->part] = (struct fetch_withheld){range, (int32_t)item->omitted_n};
+    part->is_sifted = true;
+}
+
 static void use_result(struct broker *b, struct fetch_part *part, const struct redact_item *item)
 {
     const struct fetch_work *work = part->work;
@@ -85,6 +100,8 @@ static void use_result(struct broker *b, struct fetch_part *part, const struct r
     part->range.verified = true;
     part->is_sifted = false;
     part->sifted.pieces_n = 0;
+    if (is_usable && work->reports_withheld && item->omitted_n > 0)
+        report_withheld(part, item);
 }
 
 bool fetch_use_redacted(struct broker *b, struct fetch_work *work)

@@ -56,6 +56,11 @@ struct fetch_part {
 _Static_assert(sizeof(struct fetch_part) <= BROKER_FETCH_PART_BYTES,
                "sessions are charged too little");
 
+struct fetch_withheld {
+    struct wire_fetch_response_withheld *range;
+    int32_t n;
+};
+
 struct fetch_work {
     void (*resume)(struct broker *b, struct fetch_work *work);
     void *owner;
@@ -73,6 +78,7 @@ struct fetch_work {
     bool expired, never_waits;
     bool is_full; /* waiting adds no records: they are from the tier, or enough for a redaction */
     bool hides_gaps; /* for Kafka clients; replicas and Writ's commands get the stored log */
+    bool reports_withheld;
     uint32_t pieces, searches; /* since all parts were last checked */
     bool committed;            /* a consumer with isolation.level=read_committed */
     bool has_rack;             /* a consumer with a rack, which may read from followers */
@@ -83,7 +89,8 @@ struct fetch_work {
     uint64_t clearance_version; /* of the view from which is_masked was set */
     uint64_t room;              /* the limit of the whole response */
     struct redaction redaction;
-    struct fetch_session *session; /* the connection's, if the response is incremental */
+    struct fetch_withheld *withheld; /* of each part, in the arena; NULL: none has any */
+    struct fetch_session *session;   /* the connection's, if the response is incremental */
 };
 
 void fetch_mark(struct broker *b, struct fetch_work *work); /* recheck it before the step ends */

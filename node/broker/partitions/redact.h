@@ -35,7 +35,7 @@ struct redact_item {
     struct buf *result; /* owned; NULL: the job ended before the item's first batch */
     int64_t next_offset;
     bool is_damaged;                 /* the batch after the result has a wrong CRC */
-    struct redact_omission *omitted; /* with `only`; ascending; owned */
+    struct redact_omission *omitted; /* ascending; owned. Erased ones only with `only`. */
     size_t omitted_n, omitted_cap;
 
     /* Not for the owner. */

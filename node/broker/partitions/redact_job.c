@@ -21,7 +21,7 @@ static const struct queue_acquired *acquired_from(const struct redact_item *item
 static void note_omitted(struct redact_item *item, struct redact_omission o)
 {
     struct redact_omission *last = item->omitted_n ? &item->omitted[item->omitted_n - 1] : NULL;
-    if (!item->only)
+    if (!item->only && !(o.is_withheld && item->masks))
         return;
     if (last && last->is_withheld == o.is_withheld && last->last + 1 == o.first) {
         last->last = o.last;

@@ -4,6 +4,7 @@
 #include "events/read/sse.h"
 
 enum { PIECE_BYTES = 64 << 10 }; /* a larger page is sent in pieces, as the client reads it */
+enum { GAPS_BYTES = 256 << 10 };
 
 struct page {
     _Atomic size_t *all_bytes; /* of the bodies of all pages */
@@ -53,11 +54,13 @@ static void add_gap(void *arg, const char *name, struct slice json)
     bytes_add_slice(&p->gaps, json);
 }
 
-/* Pages become short while clients that do not read hold too much memory. */
+/* Pages become short while clients that do not read hold too much memory. Gaps do not count
+ * towards `limit`, so they have their own. */
 static bool is_writable(void *arg)
 {
     const struct page *p = arg;
-    return p->body.n < PIECE_BYTES / 2 || *p->all_bytes < READ_PAGES_BYTES;
+    return p->gaps.n < GAPS_BYTES &&
+           (p->body.n < PIECE_BYTES / 2 || *p->all_bytes < READ_PAGES_BYTES);
 }
 
 /* A request without parameters begins a plain listing. Generic clients follow `next` until it is

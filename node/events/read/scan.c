@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "events/read/limits.h"
 
 enum { WINDOW_FIRST = 128 }; /* offsets that a backward lane fetches at first */
@@ -18,9 +19,10 @@ struct scan_lane {
     uint32_t topic;
     enum gap_reason gap; /* not yet reported */
     struct position gap_to;
-    int64_t window; /* backward: how far before the position a fetch begins */
-    bool pending;   /* the merge waits for it */
-    bool held;      /* its position is deferred */
+    int64_t withheld_edge; /* of such a gap, on the side of the position */
+    int64_t window;        /* backward: how far before the position a fetch begins */
+    bool pending;          /* the merge waits for it */
+    bool held;             /* its position is deferred */
     bool at_end, failed;
 };
 
@@ -119,6 +121,20 @@ static void pass_chunk(struct scan_lane *l, const struct chunk *c)
     l->at_end = c->is_last && c->serial > l->scan->serial;
 }
 
+/* Looks between the position and the next record in the lane's direction, and sets the gap. */
+static bool find_withheld(struct scan_lane *l, const struct chunk *c, int64_t from, int64_t to)
+{
+    bool backward = l->scan->cursor.backward;
+    const struct chunk_withheld *w = chunk_find_withheld(c, from, to, backward);
+    if (w == NULL)
+        return false;
+    from = max_i64(from, w->from);
+    l->gap = GAP_WITHHELD;
+    l->gap_to = backward ? (struct position){from, position_of(l)->epoch} : w->next;
+    l->withheld_edge = backward ? min_i64(to, w->next.offset) : from;
+    return true;
+}
+
 /* These two set out->record, or the lane's gap, or else wait for what is missing. */
 static void find_forward(struct scan_lane *l, struct scan_result *out)
 {
@@ -144,6 +160,8 @@ static void find_forward(struct scan_lane *l, struct scan_result *out)
             l->gap_to = (struct position){c->next.offset, -1};
             return;
         }
+        if (find_withheld(l, c, at.offset, i < c->n ? c->record[i].offset : c->next.offset))
+            return;
         if (i < c->n) {
             if (at.offset > 0 && at.epoch < 0)
                 move(l, (struct position){at.offset, c->record[i].epoch});
@@ -190,6 +208,9 @@ static void find_backward(struct scan_lane *l, struct scan_result *out)
             l->gap_to = (struct position){c->from.offset, position_of(l)->epoch};
             return;
         }
+        int64_t after = i > 0 ? c->record[i - 1].offset + 1 : c->from.offset;
+        if (find_withheld(l, c, max_i64(after, l->feed->start), offset))
+            return;
         if (i > 0 && c->record[i - 1].offset >= l->feed->start) {
             out->chunk = c;
             out->record = &c->record[i - 1];
@@ -217,6 +238,10 @@ static enum scan_step take_gap(struct scan_lane *l, struct scan_result *out)
     out->reason = l->gap;
     out->from = position_of(l)->offset;
     out->to = l->gap_to.offset;
+    if (l->gap == GAP_WITHHELD) { /* ascending in both directions */
+        out->from = min_i64(l->withheld_edge, l->gap_to.offset);
+        out->to = max_i64(l->withheld_edge, l->gap_to.offset);
+    }
     l->gap = GAP_NONE;
     move(l, l->gap_to);
     look_again(l);
@@ -227,7 +252,8 @@ static enum scan_step take_record(struct scan_lane *l, const struct scan_result 
 {
     const struct chunk *c = found->chunk;
     const struct chunk_record *r = found->record;
-    if (!l->scan->cursor.backward && r == &c->record[c->n - 1]) {
+    if (!l->scan->cursor.backward && r == &c->record[c->n - 1] &&
+        !chunk_find_withheld(c, r->offset, c->next.offset, false)) {
         pass_chunk(l, c); /* including the markers that follow, so that a group's lag is zero */
     } else if (!l->scan->cursor.backward) {
         move(l, (struct position){r->offset + 1, r->epoch});

@@ -205,7 +205,8 @@ static void send_gap(struct subscription *s, const struct scan_result *gap)
     static const char *const reasons[] = {[GAP_NONE] = "recreated",
                                           [GAP_DELETED] = "retention",
                                           [GAP_TRUNCATED] = "truncated",
-                                          [GAP_UNREADABLE] = "unreadable"};
+                                          [GAP_UNREADABLE] = "unreadable",
+                                          [GAP_WITHHELD] = "withheld"};
     struct json_writer w;
     begin_event(s, &w);
     json_member_text(&w, "topic", s->request.name[gap->topic]);

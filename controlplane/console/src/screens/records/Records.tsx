@@ -24,6 +24,7 @@ const GAPS: Record<string, string> = {
   truncated: "were lost when the log was truncated",
   "beyond-end": "do not exist yet",
   unreadable: "are in a batch that cannot be read",
+  withheld: "are withheld, because their personal data cannot be masked",
 };
 
 function Warnings({ reading: { gaps = [], unavailable = [] } }: { reading: Reading }) {
