@@ -109,8 +109,9 @@ BROKER_PARTS = {
     # A coordinator keeps its state in a partition's log, and always runs beside that partition.
     "coordinators": ["partitions/partition.h", "partitions/coordinator_hooks.h"],
     # A queue reads the log of a partition that this node leads.
-    "queues": ["partitions/partition.h", "partitions/queue_hooks.h", "partitions/repair.h", "partitions/repair_peer.h",
-               "partitions/retry_delay.h", "partitions/stable.h", "partitions/tier/read.h", "partitions/visible.h"],
+    "queues": ["partitions/partition.h", "partitions/queue_hooks.h", "partitions/record_time.h", "partitions/repair.h",
+               "partitions/repair_peer.h", "partitions/retry_delay.h", "partitions/stable.h", "partitions/tier/read.h",
+               "partitions/visible.h"],
 }
 
 # What any pure room may call besides other rooms: functions of their arguments alone.

@@ -115,10 +115,12 @@ def test_times_pass_over_markers_and_aborted_records() -> None:
     with chosen_store() as store, TierNode(store) as n:
         n.make_tiered("shop.late")
         n.make_tiered("shop.long")
+        n.make_tiered("shop.local", retention={"time": "7y"})
         with n.raw("shop.late") as client:
             producer = Transactions(client, "late")
             for minutes in 50, 1, 40, 10:
-                producer.produce("shop.late", b"x", 0, 1000 * (int(time.time()) - 60 * minutes))
+                for name in "shop.late", "shop.local":
+                    producer.produce(name, b"x", 0, 1000 * (int(time.time()) - 60 * minutes))
                 producer.end(commit=minutes != 1)
             for second in range(4):  # a piece has room for one record
                 producer.produce("shop.long", b"x" * 530_000, 0, 1000 * (BEGAN_S + second))
@@ -126,6 +128,8 @@ def test_times_pass_over_markers_and_aborted_records() -> None:
         n.drain("shop.late", "shop.long")
         assert reset("shop.late", "30m") == 6 and reset("shop.long", moment(3)) == 6
         assert n.metric("writ_tier_downloaded_bytes_total") < 1_500_000
+        for name, since in ("shop.late", "30m"), ("shop.long", moment(3)), ("shop.local", "30m"):
+            assert [item["offset"] for item in take(n, name, f"from={since}&wait=60s", topic=name)] == [6], name
 
 
 def test_redrive_and_the_records_of_a_key() -> None:

@@ -66,6 +66,13 @@ struct queue_releases {
     size_t n, cap;              /* `n` includes those that were overwritten */
 };
 
+/* The search for the first record of a time, which can take several steps. */
+struct queue_start_search {
+    bool has_begun;
+    int64_t time_ms, offset; /* the record is not below this offset */
+    int64_t until_ms;        /* for reading the local log; 0: that has not begun */
+};
+
 struct led_queue {
     LIST_ENTRY(led_queue) link; /* of the broker */
     struct led_queue *sibling;  /* of the partition */
@@ -110,8 +117,9 @@ struct led_queue {
     struct broker_read read;
     struct plog_range cold; /* that is being read */
     bool is_downloading;    /* its last read found that it must wait for the tier */
-    bool seeks_start;       /* where a new queue would begin is still being looked up in the tier */
+    bool seeks_start;       /* where a new queue would begin is still being looked up */
     bool unreadable;        /* that read has failed */
+    struct queue_start_search search;
     struct queue_decoded decoded;
     struct queue_letter_writer writer;
     struct queue_releases releases;

@@ -1,6 +1,7 @@
 /* Creates queues, and keeps their state with the coordinator of their group (queue_calls.h). One
  * call is in flight at a time, and all changes that are made meanwhile share the next one. */
 #include "broker/catalogue_wait.h"
+#include "broker/partitions/record_time.h"
 #include "broker/partitions/tier/read.h"
 #include "broker/partitions/visible.h"
 #include "broker/queue_calls.h"
@@ -118,9 +119,28 @@ static int16_t opened(struct broker *b, struct led_queue *q, struct slice respon
     return 0;
 }
 
+/* Passes over markers and aborted records. The first step reads only one batch, because the queue
+ * may exist already. Returns false unless the search has ended. */
+static bool find_record(struct broker *b, struct partition *p, int64_t time_ms,
+                        struct queue_start_search *search, struct partition_time *at)
+{
+    bool continues = search->has_begun && search->time_ms <= time_ms;
+    int64_t budget_bytes = continues ? RECORD_TIME_STEP_BYTES : 1;
+    at->offset = search->offset;
+    if (!continues && partition_find_time(b, p, time_ms, at) != TIER_FOUND)
+        return false;
+    if (at->offset < 0 || record_time_find(b, p, time_ms, &budget_bytes, at) == TIER_FOUND)
+        return true;
+    int64_t until_ms = continues ? search->until_ms : 0;
+    if (until_ms == 0 && !tier_serves(p, at->offset))
+        until_ms = b->now_ms + RECORD_TIME_LOCAL_MS;
+    *search = (struct queue_start_search){true, time_ms, at->offset, until_ms};
+    return until_ms != 0 && b->now_ms >= until_ms;
+}
+
 /* Returns -1 if the log cannot be searched, or not yet. */
 static int64_t start_of(struct broker *b, struct partition *p, struct slice group,
-                        const struct queue_settings *s)
+                        const struct queue_settings *s, struct queue_start_search *search)
 {
     struct partition_time found = {.offset = -1};
     if (s->start == QUEUE_START_EARLIEST)
@@ -131,7 +151,10 @@ static int64_t start_of(struct broker *b, struct partition *p, struct slice grou
                         : -1;
     if (fixed >= 0)
         return max_i64(partition_start(p), min_i64(fixed, plog_end_offset(p->log)));
-    if (s->start == QUEUE_START_TIME && partition_find_time(b, p, start_ms, &found) != TIER_FOUND)
+    /* A webhook is to get what was written after a time, and so a marker of that time counts. */
+    if (s->start == QUEUE_START_TIME &&
+        !(webhook_name_of_group(group).n ? partition_find_time(b, p, start_ms, &found) == TIER_FOUND
+                                         : find_record(b, p, start_ms, search, &found)))
         return -1;
     return found.offset >= 0 ? found.offset : visible_offset(b, false, p, s->committed);
 }
@@ -176,7 +199,7 @@ static void answered(struct broker *b, struct peer_call *call, int16_t error, st
     } else if (q->seeks_start &&
                (error == WIRE_E_GROUP_ID_NOT_FOUND || error == QUEUE_E_NO_STATE)) {
         open_request_put(b, q, &q->settings,
-                         start_of(b, q->partition, q->name.group, &q->settings));
+                         start_of(b, q->partition, q->name.group, &q->settings, &q->search));
         q->again_ms = b->now_ms + TIER_ASK_AGAIN_MS;
     } else if (error == WIRE_E_GROUP_ID_NOT_FOUND || error == WIRE_E_INVALID_GROUP_ID ||
                error == QUEUE_E_NO_STATE) {
@@ -316,10 +339,12 @@ static int16_t led_queue_open(struct broker *b, struct partition *p, struct slic
                   LOG_I("most", QUEUES_MAX));
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;
     }
-    int64_t start = start_of(b, p, group, settings);
-    if (start < 0 && !p->tier)
+    struct queue_start_search search = {0};
+    int64_t start = start_of(b, p, group, settings, &search);
+    if (start < 0 && !p->tier && !search.has_begun)
         return WIRE_E_KAFKA_STORAGE_ERROR;
     struct led_queue *q = led_queue_new(b, p, group);
+    q->search = search;
     open_request_put(b, q, settings, start);
     return 0;
 }

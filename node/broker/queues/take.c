@@ -142,7 +142,8 @@ static bool part_is_busy(const struct broker *b, const struct queue_take_part *p
 static bool part_misses_tier(const struct broker *b, const struct queue_take_part *part)
 {
     const struct led_queue *q = part->queue;
-    return q && (q->core ? q->is_downloading : q->seeks_start) && part->records_n == 0 &&
+    return q && (q->core ? q->is_downloading : q->seeks_start && q->partition->tier) &&
+           part->records_n == 0 &&
            b->now_ms >= part->take->load_until_ms - QUEUE_WAIT_MS + QUEUE_DOWNLOAD_MS;
 }
 
