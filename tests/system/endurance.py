@@ -66,8 +66,8 @@ class Load:
         while time.monotonic() < end:
             with contextlib.suppress(OSError, http.client.HTTPException):
                 reply = self.primary.events(method, path, body, headers, at=random.randint(1, 3))
-                if reply.status < 500 and reply.status not in (409, 429):
-                    assert reply.status < 300, (method, path, reply)
+                if reply.status < 500 and reply.status != 429:
+                    assert reply.status < 300 or reply.problem == (409, "receipt.expired"), (method, path, reply)
                     return reply
             time.sleep(0.2)
         raise AssertionError(f"no node has served {method} {path}")
