@@ -114,6 +114,8 @@ void rule_program_init(struct rule_program *out, const struct rule_entry *e,
     out->tests_tombstone = (cel_program_info(out->body)->null_tested & 1u << RULE_VALUE) != 0;
     out->variables = cel_program_info(out->body)->variables |
                      (out->guard ? cel_program_info(out->guard)->variables : 0);
+    out->lacks_field = cel_program_info(out->body)->lacks_field ||
+                       (out->guard && cel_program_info(out->guard)->lacks_field);
 }
 
 void rule_program_free(struct rule_program *p)
@@ -194,10 +196,8 @@ static void rule_types_free(struct rule_types *t)
     schema_types_free(t->types);
 }
 
-void rule_programs_free(struct rule_programs *p)
+static void free_one_version(struct rule_programs *p)
 {
-    if (!p)
-        return;
     for (size_t i = 0; i < p->n; i++)
         rule_program_free(&p->item[i]);
     protovalidate_free(p->options);
@@ -208,6 +208,88 @@ void rule_programs_free(struct rule_programs *p)
     }
     arena_free(&p->arena);
     mem_free(p);
+}
+
+void rule_programs_free(struct rule_programs *p)
+{
+    if (!p)
+        return;
+    for (struct rule_programs *v = p->versions, *next; v; v = next) {
+        next = v->next;
+        free_one_version(v);
+    }
+    free_one_version(p);
+}
+
+/* ---- other versions of the schemas ---- */
+
+static size_t count_reads(const struct cel_program *p, struct slice name)
+{
+    const struct cel_info *info = p ? cel_program_info(p) : NULL;
+    size_t n = 0;
+    for (size_t i = 0; info && i < info->n_reads; i++)
+        n += slice_eq(info->reads[i].field->name, name);
+    return n;
+}
+
+/* Names are counted, because different messages can have fields with the same name. */
+static bool reads_more(const struct cel_program *p, const struct cel_program *than)
+{
+    const struct cel_info *info = p ? cel_program_info(p) : NULL;
+    for (size_t i = 0; info && i < info->n_reads; i++) {
+        struct slice name = info->reads[i].field->name;
+        if (count_reads(p, name) > count_reads(than, name))
+            return true;
+    }
+    return false;
+}
+
+static struct rule_programs *compile_version(const struct rule_programs *current,
+                                             struct schema *const writer[2])
+{
+    struct rule_programs *p = mem_zalloc(1, sizeof *p + current->n * sizeof *p->item);
+    size_t effort = 0;
+    arena_init(&p->arena, 0);
+    p->contract = current->contract;
+    p->n = current->n;
+    for (int is_key = 0; is_key < 2; is_key++) {
+        p->schema[is_key] = writer[is_key] ? schema_ref(writer[is_key]) : NULL;
+        for (int dialect = 0; dialect < RULE_DIALECTS; dialect++)
+            if (current->part[dialect][is_key].types)
+                p->part[dialect][is_key].types =
+                    schema_types_of_version(current->part[dialect][is_key].types, writer[is_key],
+                                            dialect == RULE_DIALECT_CONFLUENT);
+    }
+    for (size_t i = 0; i < p->n; i++) {
+        const struct rule_program *now = &current->item[i];
+        struct rule_program rule;
+        if (!now->lacks_field)
+            continue;
+        enum rule_dialect dialect = now->entry->rule->dialect;
+        rule_program_init(&rule, now->entry, part_type(p, dialect, false),
+                          part_type(p, dialect, true), &effort, false, &p->arena);
+        if (rule.body && (reads_more(rule.body, now->body) || reads_more(rule.guard, now->guard)))
+            p->item[i] = rule;
+        else
+            rule_program_free(&rule);
+    }
+    return p;
+}
+
+struct rule_programs *rule_programs_of_version(struct rule_programs *p,
+                                               struct schema *const writer[2],
+                                               struct rule_programs **temporary)
+{
+    struct rule_programs *first = atomic_load_explicit(&p->versions, memory_order_acquire);
+    size_t n = 0;
+    for (struct rule_programs *v = first; v; v = v->next, n++)
+        if (v->schema[RULE_VALUE] == writer[RULE_VALUE] && v->schema[RULE_KEY] == writer[RULE_KEY])
+            return v;
+    struct rule_programs *made = compile_version(p, writer);
+    made->next = first;
+    if (n == RULE_CURSORS_MAX || !atomic_compare_exchange_strong(&p->versions, &first, made))
+        *temporary = made;
+    return made;
 }
 
 const struct schema_cursor *rule_types_cursor(struct rule_types *t, struct schema *writer,

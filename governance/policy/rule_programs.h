@@ -28,6 +28,7 @@ struct rule_program {
     uint32_t variables;  /* bits */
     bool is_shadow;
     bool tests_tombstone; /* it compares `value` with null */
+    bool lacks_field;     /* it is a Policy's, and tests a field that the schema lacks */
 };
 
 /* How one dialect sees values, or keys. */
@@ -42,6 +43,8 @@ struct rule_programs {
     struct schema *schema[2]; /* references, or NULL */
     struct rule_types part[RULE_DIALECTS][2];
     struct protovalidate *options;
+    _Atomic(struct rule_programs *) versions; /* of rule_programs_of_version; it only grows */
+    struct rule_programs *next;               /* in that list */
     bool has_shadow;
     size_t n;
     struct rule_program item[];
@@ -62,6 +65,12 @@ struct rule_set {
 struct rule_programs *rule_programs_new(const struct rule_set *s, struct schema *value,
                                         struct schema *key, struct document_errors *errors);
 void rule_programs_free(struct rule_programs *p); /* NULL is allowed */
+/* The rules of `p`, in the same order, compiled against other versions of its schemas. A rule has a
+ * body only if it reads a field that those versions have and the contract lacks. If no more can be
+ * kept, *temporary is also set, and the caller frees it. */
+struct rule_programs *rule_programs_of_version(struct rule_programs *p,
+                                               struct schema *const writer[2],
+                                               struct rule_programs **temporary);
 /* Those that the set keeps. */
 struct rule_programs *rule_set_programs(struct rule_set *s, struct schema *value,
                                         struct schema *key);

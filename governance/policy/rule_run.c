@@ -16,6 +16,7 @@ void rule_run_begin(struct rule_run *r, struct rule_programs *programs, const st
     r->programs = programs;
     r->in = in;
     r->cel = cel_run_for(in->rec->size_bytes, scratch, NULL);
+    r->version = r->temporary_version = NULL;
     memset(r->ready, 0, sizeof r->ready);
     memset(r->temporary, 0, sizeof r->temporary);
 }
@@ -26,6 +27,7 @@ void rule_run_end(struct rule_run *r)
         for (int is_key = 0; is_key < 2; is_key++)
             if (r->temporary[dialect][is_key])
                 schema_cursor_free(r->temporary[dialect][is_key]);
+    rule_programs_free(r->temporary_version);
 }
 
 /* ---- variables ---- */
@@ -214,14 +216,9 @@ static const struct cel_value *unreadable_part(const struct cel_program *p,
     return NULL;
 }
 
-bool rule_run_meets(struct rule_run *r, const struct rule_program *rule, struct verdict *out)
+static bool meets_expression(struct rule_run *r, const struct rule_program *rule,
+                             struct verdict *out)
 {
-    if (rule_lacks(r->in, rule))
-        return true;
-    if (rule->problem)
-        return does_not_fit(rule, out);
-    if (!rule->entry)
-        return meets_options(r, out);
     enum rule_dialect dialect = rule->entry->rule->dialect;
     struct cel_value *variable = r->variable[dialect], result;
     for (uint32_t missing = rule->variables & ~r->ready[dialect]; missing; missing &= missing - 1)
@@ -253,4 +250,42 @@ bool rule_run_meets(struct rule_run *r, const struct rule_program *rule, struct 
     if (result.kind != CEL_BOOL)
         return violated(r, rule, VERDICT_RULE_ERROR, "the result is not a bool", out);
     return violated(r, rule, VERDICT_RULE_FAILED, NULL, out);
+}
+
+/* A field that the contract has dropped is still in the records of older versions, and their
+ * consumers read it. So a Policy's rule must also hold under the record's own schemas. */
+static bool meets_as_written(struct rule_run *r, const struct rule_program *rule,
+                             struct verdict *out)
+{
+    struct rule_programs *p = r->programs;
+    struct schema *writer[2] = {p->schema[RULE_VALUE], p->schema[RULE_KEY]};
+    for (int part = RULE_VALUE; part <= RULE_KEY; part++)
+        if (writer[part] && !(r->in->unknown & 1u << part) &&
+            (part == RULE_KEY ? r->in->rec->key : r->in->rec->value).p)
+            writer[part] = r->in->payload[part].schema;
+    if (writer[RULE_VALUE] == p->schema[RULE_VALUE] && writer[RULE_KEY] == p->schema[RULE_KEY])
+        return true;
+    if (!r->version)
+        r->version = rule_programs_of_version(p, writer, &r->temporary_version);
+    const struct rule_program *as_written = &r->version->item[rule - p->item];
+    if (!as_written->body || rule_lacks(r->in, as_written))
+        return true;
+    struct rule_run run;
+    rule_run_begin(&run, r->version, r->in, r->cel.scratch);
+    run.cel = r->cel;
+    bool meets = meets_expression(&run, as_written, out);
+    r->cel = run.cel;
+    rule_run_end(&run);
+    return meets;
+}
+
+bool rule_run_meets(struct rule_run *r, const struct rule_program *rule, struct verdict *out)
+{
+    if (rule_lacks(r->in, rule))
+        return true;
+    if (rule->problem)
+        return does_not_fit(rule, out);
+    if (!rule->entry)
+        return meets_options(r, out);
+    return meets_expression(r, rule, out) && (!rule->lacks_field || meets_as_written(r, rule, out));
 }

@@ -27,6 +27,8 @@ struct rule_run {
     struct cel_run cel;
     uint32_t ready[RULE_DIALECTS]; /* variables, as bits */
     struct schema_cursor *temporary[RULE_DIALECTS][2];
+    struct rule_programs *version; /* for the record's own schemas; NULL: no rule has needed it */
+    struct rule_programs *temporary_version;
     struct cel_value variable[RULE_DIALECTS][RULE_VARIABLES];
 };
 

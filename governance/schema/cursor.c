@@ -12,6 +12,7 @@ struct schema_types {
     const struct cel_type *root;
     struct avro_types avro;
     const struct proto_types *protobuf;
+    const struct proto_message *message; /* the one that `root` describes */
     const struct json_shape *shape;
 };
 
@@ -24,7 +25,9 @@ struct schema_cursor {
     const struct json_syntax *syntax;
 };
 
-struct schema_types *schema_types_new(struct schema *s, bool standard)
+/* `like` may be NULL. Otherwise, it selects the Protobuf message by its name. */
+static struct schema_types *build_types(struct schema *s, const struct proto_message *like,
+                                        bool standard)
 {
     struct schema_types *t = MEM_NEW(struct schema_types);
     const void *compiled = schema_compiled(s);
@@ -39,8 +42,9 @@ struct schema_types *schema_types_new(struct schema *s, bool standard)
         t->root = t->avro.root;
         break;
     case SCHEMA_PROTOBUF:
-        t->protobuf = proto_types_new(compiled, standard, &t->arena);
-        t->root = proto_value_type(t->protobuf, compiled);
+        t->message = like ? proto_counterpart(like, compiled) : compiled;
+        t->protobuf = proto_types_new(t->message, standard, &t->arena);
+        t->root = proto_value_type(t->protobuf, t->message);
         break;
     case SCHEMA_JSON:
     case SCHEMA_MSGPACK:
@@ -49,6 +53,17 @@ struct schema_types *schema_types_new(struct schema *s, bool standard)
         break;
     }
     return t;
+}
+
+struct schema_types *schema_types_new(struct schema *s, bool standard)
+{
+    return build_types(s, NULL, standard);
+}
+
+struct schema_types *schema_types_of_version(const struct schema_types *current,
+                                             struct schema *version, bool standard)
+{
+    return build_types(version, current->message, standard);
 }
 
 void schema_types_free(struct schema_types *t)
@@ -118,7 +133,7 @@ struct schema_cursor *schema_cursor_new(const struct schema_types *t, struct sch
     if (format == SCHEMA_AVRO && t->avro.schema)
         c->binding = avro_bind(&t->avro, schema_compiled(writer), &c->arena);
     else if (format == SCHEMA_PROTOBUF && t->protobuf)
-        c->message = proto_counterpart(schema_compiled(t->schema), schema_compiled(writer));
+        c->message = proto_counterpart(t->message, schema_compiled(writer));
     else if ((format == SCHEMA_JSON || format == SCHEMA_MSGPACK) && t->shape)
         c->syntax = format == SCHEMA_JSON ? &json_text_syntax : &msgpack_syntax;
     return c;

@@ -15,6 +15,9 @@ struct proto_types;
 /* Takes a reference to the schema, and cannot fail. `standard` selects the types that other CEL
  * implementations use, instead of those that are the same in all formats. */
 struct schema_types *schema_types_new(struct schema *s, bool standard);
+/* Likewise for another version of the schema of `current`, with the same Protobuf message. */
+struct schema_types *schema_types_of_version(const struct schema_types *current,
+                                             struct schema *version, bool standard);
 void schema_types_free(struct schema_types *t); /* NULL is allowed */
 const struct cel_type *schema_types_root(const struct schema_types *t);
 /* For protobuf/cursor.h. NULL: the schema has another format. */

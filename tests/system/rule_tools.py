@@ -77,6 +77,23 @@ def test_check_counts_a_team_as_new() -> None:
     assert "3 to create, 0 to update, 0 unchanged" in done.stdout, done
 
 
+def test_an_older_version_does_not_avoid_a_policy(n: Any) -> None:
+    n.change("PUT", "/v1/policies/older", {"kind": "Policy", "name": "older", "prefix": "shop.older", "rules": [
+        rule("own", "value.tenant == null || value.tenant == 'ours'")]}, (201,))
+    avro = {**ORDER, "fields": [{"name": "tenant", "type": "string"}, *ORDER["fields"]]}
+    proto = 'syntax = "proto3"; message A { int32 n = 1; %s }'
+    for form, old, new, record in (("avro", avro, ORDER, b"\x08%s\x02"),
+                                   ("protobuf", proto % "string tenant = 2;", proto % "reserved 2;", b"\0\x12\x04%s")):
+        topic = f"shop.older-{form}"
+        n.make_topic(topic, value={**VALUE, "format": form, "schema": old})
+        prefix = b"\0" + n.http("GET", f"/v1/topics/{topic}")[1]["schema_id"].to_bytes(4, "big")
+        writ(n, "apply", "-f", "-", stdin=json.dumps({**contract(n, topic), "value": {**VALUE, "format": form, "schema": new}}))
+        for tenant, outcome in ((b"ours", b"pass"), (b"else", b"fail")):
+            said = subprocess.run([BINARY, "explain", topic, "-", "--data", n.data], input=prefix + record % tenant,
+                                  capture_output=True, timeout=120, check=False).stdout
+            assert outcome + b"   policy.older#own" in said, (form, tenant, said)
+
+
 def test_a_sample_counts_each_rule(n: Any) -> None:
     n.make_topic("shop.sampled", value=VALUE)
     assert [send(n, "shop.sampled", total) for total in (5, -1, 500, -2)] == [200] * 4
