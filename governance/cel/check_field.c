@@ -35,7 +35,8 @@ static bool unknown_field(struct cel_compiler *c, const struct cel_node *n)
                           SLICE_FMT(n->name), s.nearest.n ? cel_suggestion_text(c, &s) : known);
 }
 
-/* A Policy may test a field that many schemas lack, so only a near miss gets a warning. */
+/* A Policy may test a field that many schemas lack, so only a near miss gets a warning, or
+ * an operand that cannot have fields, such as bytes. */
 static void note_if_misspelt(struct cel_compiler *c, const struct cel_node *n)
 {
     enum { SEARCHES_MAX = 8 };
@@ -50,6 +51,10 @@ static void note_if_misspelt(struct cel_compiler *c, const struct cel_node *n)
     if (s.nearest.n > 0)
         cel_report(&source, CEL_WARNING_FIELD, n->offset, "the schema has no field \"%.*s\"%s",
                    SLICE_FMT(n->name), cel_suggestion_text(c, &s));
+    else if (t->kind == CEL_BYTES || t->kind == CEL_STRING || t->kind == CEL_LIST)
+        cel_report(&source, CEL_WARNING_FIELD, n->offset,
+                   "the type %s has no fields, so \"%.*s\" always counts as absent",
+                   cel_kind_name(t->kind), SLICE_FMT(n->name));
 }
 
 static bool tests_name(const struct cel_node *n, struct slice name)

@@ -203,6 +203,9 @@ static void test_misspelt_field_of_a_policy(void **state)
     assert_non_null(strstr(bytes_cstr(&out.body), "\\\"tennant\\\"; did you mean \\\"tenant"));
     assert_null(strstr(bytes_cstr(&out.body), "no field \\\"region"));
     result_free(&out);
+    out = world_apply(&w, "[" BYTES_TOPIC("a.raw", "") "]");
+    assert_non_null(strstr(bytes_cstr(&out.body), "the type bytes has no fields"));
+    result_free(&out);
     world_close(&w);
 }
 
