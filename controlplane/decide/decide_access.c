@@ -291,11 +291,12 @@ void plan_tell_opened(struct plan *p, const struct contract *k)
         bool by_signature = d->kind == DOCUMENT_GRANT && plan_is_judged(p, k);
         const char *write = by_signature ? "write signed records to" : "write";
         const char *both = by_signature ? "read it, and write signed records to" : "write and read";
+        const char *who = d->kind == DOCUMENT_GRANT  ? grantees_of(&p->arena, g)
+                          : d->producer.principals.n ? some_of(&p->arena, &d->producer.principals)
+                                                     : "the holders of its keys";
         plan_impact(p, "opened-by", DOCUMENT_TOPIC, k->name, -1,
                     "the %s %.*s lets %s %s it from the start", document_kind_name(d->kind),
-                    SLICE_FMT(d->name),
-                    d->kind == DOCUMENT_GRANT ? grantees_of(&p->arena, g)
-                                              : some_of(&p->arena, &d->producer.principals),
+                    SLICE_FMT(d->name), who,
                     !(may & READ)    ? write
                     : !(may & WRITE) ? "read"
                                      : both);

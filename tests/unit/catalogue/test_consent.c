@@ -320,6 +320,12 @@ static void test_new_topic_tells_who_has_it(void **state)
     assert_non_null(
         strstr(bytes_cstr(&out.body), "the Grant all lets app write signed records to"));
     expect(out, ERR_OK, "");
+    world_must(
+        &w, "[{\"kind\":\"Producer\",\"name\":\"signer\",\"team\":\"u\",\"topics\":[\"new.*\"]}]",
+        true);
+    out = world_apply(&w, "[" BYTES_TOPIC("new.a", "") "]");
+    assert_non_null(strstr(bytes_cstr(&out.body), "signer lets the holders of its keys write it"));
+    expect(out, ERR_OK, "");
     world_close(&w);
 }
 
