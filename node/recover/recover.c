@@ -239,6 +239,11 @@ static int search_tier(struct job *j, bool *is_unread)
                       "uploaded, and that no survivor has, would be lost: new records take their "
                       "offsets, and their objects are deleted from the store.\n",
                       err.msg);
+    if (j->tier.unknown.n > 0)
+        (void)fprintf(stderr,
+                      "Warning: the tier store has records of partitions that this catalogue does "
+                      "not know. The recovered cluster cannot read them:\n%s",
+                      bytes_cstr(&j->tier.unknown));
     return 0;
 }
 
@@ -277,6 +282,12 @@ static int recover(struct job *j)
                         "nothing was changed. To keep the uploaded records, name the store with "
                         "--tier-store, as in the node's settings, and make sure that it can be "
                         "read. To give them up, add --accept ignores-tier");
+    if (j->tier.unknown.n > 0 && !accepts(j->c, "ignores-tier"))
+        return cli_fail(CLI_REFUSED,
+                        "nothing was changed. If a node with a newer catalogue survives, recover "
+                        "with it. Otherwise move the listed directories out of the store: if such "
+                        "a partition is added again, a later recovery can take their records for "
+                        "its own. To leave them there, add --accept ignores-tier");
     if (!accepted)
         return cli_fail(CLI_REFUSED, "nothing was changed. To recover, and give up the lost nodes "
                                      "and what only they had, add --accept loses-records");

@@ -1,5 +1,6 @@
 #include "recover/tier_search.h"
 
+#include "base/codec.h"
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "os/clock.h"
@@ -10,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { TRIES_MAX = 3, TRY_PAUSE_MS = 300, ROOTS_MAX = 100000 };
+enum { TRIES_MAX = 3, TRY_PAUSE_MS = 300, ROOTS_MAX = 100000, PARTITION_PAGES_MAX = 1000000 };
 
 struct block {
     struct tier_op *op; /* owned; the GET that has read it */
@@ -62,35 +63,21 @@ static int find_marker(struct tierstore *store, const char *location, const stru
     return rc;
 }
 
-/* ---- one partition ---- */
+/* Returns the name above which the listing continues. */
+typedef struct slice name_visit(void *arg, struct slice name);
 
-static void note_name(struct roots *r, struct slice name)
+static int list_names(struct tierstore *store, const char *directory, int pages_max,
+                      name_visit *visit, void *arg, struct err *err)
 {
-    struct tier_entry own = tier_entry_of_row(&r->row), root;
-    if (!slice_take(&name, r->prefix) || !tier_name_parse(name, &root))
-        return;
-    r->has_own |= tier_name_eq(&root, &own);
-    if (root.leader_epoch < r->least_epoch || !tier_root_is_newer(&root, &own) ||
-        (r->n > 0 && tier_name_eq(&root, &r->newer[r->n - 1])))
-        return;
-    MEM_ROOM(r->newer, r->n, r->cap, 4);
-    r->newer[r->n++] = root;
-}
-
-/* The names ascend by epoch and version, so the newest root is the last. */
-static int list_roots(struct roots *r, struct err *err)
-{
-    char directory[TIER_NAME_MAX], after[TIER_NAME_MAX] = "";
-    (void)snprintf(directory, sizeof directory, "%s" TIER_ROOTS, r->prefix);
-    for (int pages = 0; pages < ROOTS_MAX / TIER_LIST_NAMES; pages++) {
+    char after[TIER_NAME_MAX] = "";
+    for (int pages = 0; pages < pages_max; pages++) {
         struct tier_op *op = tier_op_new(TIER_OP_LIST, directory);
         memcpy(op->after, after, sizeof after);
-        int rc = execute(r->store, op, err);
+        int rc = execute(store, op, err);
         struct slice rest = rc == 0 && op->body != NULL ? buf_bytes(op->body) : SLICE_NULL;
         for (const uint8_t *end; rest.n > 0 && (end = memchr(rest.p, '\n', rest.n)) != NULL;) {
-            struct slice name = slice_of(rest.p, (size_t)(end - rest.p));
-            note_name(r, name);
-            (void)snprintf(after, sizeof after, "%.*s", SLICE_FMT(name));
+            struct slice name = slice_of(rest.p, (size_t)(end - rest.p)), passed = visit(arg, name);
+            (void)snprintf(after, sizeof after, "%.*s", SLICE_FMT(passed));
             rest = slice_from(rest, name.n + 1);
         }
         bool has_more = rc == 0 && op->has_more;
@@ -98,7 +85,34 @@ static int list_roots(struct roots *r, struct err *err)
         if (!has_more)
             return rc;
     }
-    return err_set(err, ERR_LIMIT, "the tier has more than %d names in %s", ROOTS_MAX, directory);
+    return err_set(err, ERR_LIMIT, "the tier has more than %d names in %s",
+                   pages_max * TIER_LIST_NAMES, directory);
+}
+
+/* ---- one partition ---- */
+
+static struct slice note_root(void *arg, struct slice name)
+{
+    struct roots *r = arg;
+    struct slice rest = name;
+    struct tier_entry own = tier_entry_of_row(&r->row), root;
+    if (!slice_take(&rest, r->prefix) || !tier_name_parse(rest, &root))
+        return name;
+    r->has_own |= tier_name_eq(&root, &own);
+    if (root.leader_epoch < r->least_epoch || !tier_root_is_newer(&root, &own) ||
+        (r->n > 0 && tier_name_eq(&root, &r->newer[r->n - 1])))
+        return name;
+    MEM_ROOM(r->newer, r->n, r->cap, 4);
+    r->newer[r->n++] = root;
+    return name;
+}
+
+/* The names ascend by epoch and version, so the newest root is the last. */
+static int list_roots(struct roots *r, struct err *err)
+{
+    char directory[TIER_NAME_MAX];
+    (void)snprintf(directory, sizeof directory, "%s" TIER_ROOTS, r->prefix);
+    return list_names(r->store, directory, ROOTS_MAX / TIER_LIST_NAMES, note_root, r, err);
 }
 
 /* Reads a block of this file. ERR_CORRUPT: it is missing or damaged. */
@@ -282,6 +296,58 @@ static int search_all(struct tier_search *s, struct tierstore *store, const stru
     return rc;
 }
 
+/* ---- partitions that the catalogue lacks ---- */
+
+struct inventory {
+    const struct view *view;
+    struct bytes *unknown;
+    char passed[TIER_NAME_MAX]; /* sorts after all names of the last partition that was seen */
+};
+
+/* The cluster deletes the objects of a removed topic itself. */
+static bool is_being_purged(const struct view *view, const struct topic_id *id)
+{
+    for (size_t i = 0; i < view->tier_purges_n; i++)
+        if (memcmp(view->tier_purge[i].topic.bytes, id->bytes, sizeof id->bytes) == 0)
+            return true;
+    return false;
+}
+
+static struct slice note_partition(void *arg, struct slice name)
+{
+    struct inventory *v = arg;
+    struct slice rest = slice_from(name, v->view->cluster_id.n + 1);
+    struct topic_id id;
+    struct tier_entry entry;
+    char prefix[TIER_PREFIX_MAX];
+    size_t n, digits = 2 * sizeof id.bytes;
+    if (rest.n < digits || !hex_get(slice_of(rest.p, digits), id.bytes, sizeof id.bytes, &n))
+        return name;
+    rest = slice_from(rest, digits);
+    int32_t number = slice_take(&rest, "/") ? (int32_t)slice_take_int(&rest, INT32_MAX) : -1;
+    if (number < 0 || !slice_take(&rest, "/") || !tier_name_parse(rest, &entry))
+        return name;
+    tier_prefix(v->view->cluster_id, &id, number, prefix);
+    if (strncmp(v->passed, prefix, strlen(prefix)) == 0)
+        return slice_str(v->passed);
+    (void)snprintf(v->passed, sizeof v->passed, "%sz", prefix);
+    const struct view_topic *t = view_topic_by_id(v->view, &id);
+    if (t == NULL && !is_being_purged(v->view, &id))
+        bytes_printf(v->unknown, "  %s: an unknown topic\n", prefix);
+    else if (t != NULL && number >= t->partitions_n)
+        bytes_printf(v->unknown, "  %s: %.*s/%d\n", prefix, SLICE_FMT(t->name), number);
+    return slice_str(v->passed);
+}
+
+static int find_unknown(struct tier_search *s, struct tierstore *store, const struct view *view,
+                        struct err *err)
+{
+    struct inventory v = {.view = view, .unknown = &s->unknown};
+    char directory[TIER_PREFIX_MAX];
+    (void)snprintf(directory, sizeof directory, "%.*s/", SLICE_FMT(view->cluster_id));
+    return list_names(store, directory, PARTITION_PAGES_MAX, note_partition, &v, err);
+}
+
 int tier_search_run(struct tier_search *s, const struct tierstore_config *config,
                     const struct view *view, struct recovery *plan, struct err *err)
 {
@@ -291,6 +357,10 @@ int tier_search_run(struct tier_search *s, const struct tierstore_config *config
         return rc;
     rc = view->tier_store_id != 0 ? find_marker(store, config->location, view, err) : 0;
     rc = rc != 0 ? rc : search_all(s, store, view, plan, err);
+    if ((rc == 0 || rc == ERR_CORRUPT) && !plan->read_only) {
+        int failure = find_unknown(s, store, view, err);
+        rc = failure != 0 ? failure : rc;
+    }
     tierstore_free(store);
     if (s->n > 0)
         qsort(s->found, s->n, sizeof *s->found, recover_replica_compare);
@@ -302,5 +372,6 @@ int tier_search_run(struct tier_search *s, const struct tierstore_config *config
 void tier_search_free(struct tier_search *s)
 {
     mem_free(s->found);
+    bytes_free(&s->unknown);
     *s = (struct tier_search){0};
 }

@@ -9,6 +9,8 @@
 struct tier_search {
     struct recover_tier *found; /* owned; sorted */
     size_t n, cap;
+    /* A line for each directory of a partition that the catalogue lacks, unless plan->read_only. */
+    struct bytes unknown;
 };
 
 /* Sets plan->tier, which then borrows from *s, also on failure. ERR_CORRUPT: a partition's newest

@@ -77,7 +77,17 @@ def test_a_recovery_keeps_tiered_records() -> None:
         for options, why in ("", "--tier-store was not given"), (f"--tier-store {store.base}", "is not this cluster's tier store"):
             rejection = c.sh(1, f"! {command} {options} 2>&1")
             assert why in rejection and "nothing was changed" in rejection and "--accept ignores-tier" in rejection, rejection
-        report = c.sh(1, command + "".join(f" --{key} {value}" for key, value in store.settings.items()))
+        command += "".join(f" --{key} {value}" for key, value in store.settings.items())
+        cluster, topic, _, root = next(name for name in store.sizes() if "/root/" in name).split("/", 3)
+        later = {f"{cluster}/{topic}/3/": "t/3", f"{cluster}/{'ab' * 16}/0/": "an unknown topic"}
+        for directory in later:
+            store.write(directory + root, b"written by the lost nodes")
+        rejection = c.sh(1, f"! {command} 2>&1")
+        assert "nothing was changed" in rejection and rejection.count(cluster + "/") == 2, rejection
+        for directory, what in later.items():
+            assert f"{directory}: {what}" in rejection, rejection
+            store.delete(directory + root)
+        report = c.sh(1, command)
         assert report.count("it continues after its tiered records; those from offset 2 on are lost") == 2, report
         c.call("start", 1)
         c.await_ready(1)
