@@ -80,7 +80,14 @@ void loop_on_poll(uv_poll_t *h, int status, int events)
         return;
     }
     /* UV_DISCONNECT is asked for only while nothing is read: the peer has gone meanwhile. */
-    if (status < 0 || ((events & UV_DISCONNECT) && c->armed == UV_DISCONNECT)) {
+    bool has_left = (events & UV_DISCONNECT) && c->armed == UV_DISCONNECT;
+    if (has_left && status >= 0 && c->omits_acks && !c->closing) { /* it is read to its end */
+        c->hung_up = true;
+        conn_arm(c);
+        conn_mark(c);
+        return;
+    }
+    if (status < 0 || has_left) {
         conn_kill(c, NULL);
         return;
     }

@@ -1,9 +1,12 @@
 """Quotas: a producer and a consumer are held to their rates, others beside them are not."""
 import os
+import struct
 import subprocess
 import sys
 import time
 from typing import Any
+
+import raw_client
 
 import node
 
@@ -42,6 +45,26 @@ def paused_ms(n: Any) -> int:
                 if line.startswith("writ_quota_pause_milliseconds_total "))
 
 
+def close_during_pause(n: Any) -> None:
+    """What a producer with acks=0 has sent before it closes its connection is stored."""
+    n.produce("unacknowledged", ["first"])
+    apply(n, quota("test", client_id="test", produce="1KiB"))
+
+    def request(size: int) -> bytes:
+        data = raw_client.batch([(None, b"x" * size)])
+        body = raw_client.text(None) + struct.pack(">hi", 0, 60000)
+        body += raw_client.one_partition("unacknowledged", 0, struct.pack(">i", len(data)) + data)
+        frame = struct.pack(">hhi", raw_client.PRODUCE, 3, 1) + raw_client.text("test") + body
+        return struct.pack(">i", len(frame)) + frame
+
+    paused = paused_ms(n)
+    with raw_client.Client(n) as c:
+        c.socket.sendall(request(100 * KIB))
+        node.wait(lambda: paused_ms(n) > paused)
+        c.socket.sendall(request(4 * KIB) * 10)
+    node.wait(lambda: len(n.consume("unacknowledged")) == 12, 20)
+
+
 def main() -> int:
     """Pauses are what is judged: how long else it takes is the machine's affair."""
     with node.Node("--governance", "off") as n:
@@ -59,6 +82,7 @@ def main() -> int:
         paused = paused_ms(n)
         send(n, "slow", 1500)
         assert paused_ms(n) == paused
+        close_during_pause(n)
     return 0
 
 
