@@ -158,13 +158,14 @@ def test_envelope(n):
     assert send(n, "shop.keys", b"v", BYTES).problem == (422, "key.required")
     n.produce("plain", ["first"])
     records = [{"key_base64": "/w==", "value_base64": "", "time": "2026-01-31T09:30:00Z", "partition": 0,
-                "headers": [{"name": "a", "value": None}, {"name": "a", "value_base64": "/g=="}]},
+                "headers": [{"name": "a", "value": None}, {"name": "a", "value_base64": "/g=="},
+                            {"name": "b", "value": "x", "value_base64": None}]},
                {"value": [1]}, {"value": None}, {"valeu": 1}]
     assert outcomes(send(n, "plain", records, query="?envelope=true")) == [1, 2, 3, "record.invalid"]
     assert send(n, "plain", "{").problem == (422, "payload.malformed")
     first = stored(n, "plain")[1]
     assert (first.key, first.value, first.timestamp) == (b"\xff", b"", 1769851800000), first
-    assert first.headers == [("a", None), ("a", b"\xfe")]
+    assert first.headers == [("a", None), ("a", b"\xfe"), ("b", b"x")]
     make_avro_topic(n, "shop.avro-again")
     n.make_topic("shop.proto-again", value=PROTO)
     assert outcomes(send(n, "shop.avro-again", PAID, query="?key=12")) == [0]

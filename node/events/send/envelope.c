@@ -51,7 +51,7 @@ static void take_header_object(struct send_parser *p, struct send_record *r, uin
                             : send_member_base64(p, r, object, "name_base64");
     if (!text.p)
         send_fail_member(p, r, "headers", "an object, or an array of objects with name and value");
-    else if (json_get(doc, object, "value_base64") != JSON_NONE)
+    else if (json_type(doc, json_get(doc, object, "value_base64")) != JSON_NULL)
         send_add_header(p, r, text, send_member_base64(p, r, object, "value_base64"));
     else
         take_header_text(p, r, text, json_get(doc, object, "value"));
