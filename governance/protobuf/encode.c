@@ -296,6 +296,38 @@ static bool encode_list(struct encoder *e, const struct proto_field *f, uint32_t
     return true;
 }
 
+struct map_key {
+    uint64_t bits;
+    uint32_t node;
+};
+
+static int by_bits(const void *a, const void *b)
+{
+    const struct map_key *x = a, *y = b;
+    if (x->bits != y->bits)
+        return x->bits > y->bits ? 1 : -1;
+    return (x->node > y->node) - (x->node < y->node);
+}
+
+/* "1" and "01" are the same integer, and readers would keep only the last of their entries. */
+static bool has_distinct_keys(struct encoder *e, const struct proto_field *key, uint32_t map)
+{
+    if (!e->converts || key->type == PROTO_STRING || key->type == PROTO_BOOL)
+        return true;
+    struct map_key *keys = arena_zalloc(e->arena, e->doc->node[map].count + 1, sizeof *keys);
+    size_t n = 0;
+    for (uint32_t i = map + 1; i < e->doc->node[map].next; i = e->doc->node[i + 1].next) {
+        keys[n].node = i + 1;
+        if (!encode_whole(e, key, i, &keys[n++].bits))
+            return false;
+    }
+    qsort(keys, n, sizeof *keys, by_bits);
+    for (size_t i = 1; i < n; i++)
+        if (keys[i].bits == keys[i - 1].bits)
+            return fail(e, keys[i].node, "map", "has the same key as an earlier entry");
+    return true;
+}
+
 static bool encode_map(struct encoder *e, const struct proto_field *f, uint32_t node)
 {
     const struct proto_field *key = proto_field_at(f->message, 1),
@@ -314,7 +346,7 @@ static bool encode_map(struct encoder *e, const struct proto_field *f, uint32_t 
             return false;
         put_length(e->out, start);
     }
-    return true;
+    return has_distinct_keys(e, key, node);
 }
 
 static bool encode_field(struct encoder *e, const struct proto_field *f, uint32_t node)

@@ -170,6 +170,9 @@ def test_envelope(n):
     n.make_topic("shop.proto-again", value=PROTO)
     assert outcomes(send(n, "shop.avro-again", PAID, query="?key=12")) == [0]
     assert outcomes(send(n, "shop.proto-again", '{"id": 18446744073709551615}\n{}', NDJSON)) == [0, 1]
+    n.make_topic("shop.map", value={**PROTO, "schema": 'syntax = "proto3"; message M { map<int64, int32> m = 1; }'})
+    maps = '{"m": {"1": 1, "2": 2, "01": 3}}\n{"m": {"1": 1, "-1": 2, "02": 3}}\n{"m": {}}'
+    assert outcomes(send(n, "shop.map", maps, NDJSON)) == ["payload.invalid", 0, 1]
     for topic in ("plain", "shop.avro-again", "shop.proto-again"):
         before = [(r.key, r.value, r.headers, r.timestamp) for r in stored(n, topic)]
         done = writ(n, "send", topic, "--envelope", stdin=writ(n, "read", topic, "-o", "json").stdout)
