@@ -138,14 +138,28 @@ static bool begins_scalar(struct value_input *in, struct slice text)
     return in->is_json || (line.p && is_json_text(in, line));
 }
 
+/* Whether the bracket with which `line` begins cannot continue the object that `text` begins. */
+static bool interrupts_object(struct value_input *in, struct slice text, struct slice line)
+{
+    size_t at = (size_t)(line.p - text.p);
+    return in->is_json && text.p[0] == '{' && begins_with_any(line, "{[") &&
+           !is_json_text(in, slice_of(text.p, at + 1)) && in->doc.error_offset == at;
+}
+
 /* A value ends where a line that closes it is followed by one that begins another, which cannot
- * happen inside a JSON value. A malformed value therefore takes no neighbour with it. */
+ * happen inside a JSON value, or where the next begins although it was not closed. A malformed
+ * value therefore takes no neighbour with it. */
 static struct slice next_indented(struct value_input *in, struct slice text, bool is_idle)
 {
     struct slice rest = text, line = take_input_line(in, &rest);
     bool closed = !begins_with_any(line, "{[") || is_json_text(in, line);
     while (!closed || !(begins_block(rest) || begins_scalar(in, rest))) {
+        bool follows_indented = begins_with_any(line, " \t");
         line = take_input_line(in, &rest);
+        if (follows_indented && line.p && interrupts_object(in, text, line)) {
+            rest = slice_from(text, (size_t)(line.p - text.p));
+            break;
+        }
         if (!line.p && (in->ended || (is_idle && closed && is_json_text(in, text))))
             break;
         if (!line.p)

@@ -52,6 +52,9 @@ static void values_are_found_as_jq_prints_them(void **state)
     EXPECT(.is_json = true, "{}\n[\n 1\n]\n{\n2\n", "1<{}>2<[\n 1\n]>5<{>6<2>");
     EXPECT(0, "{\n}{\n}" MARK "[\n]{}", "1<{\n}>2<{\n}>3<[\n]>4<{}>");
     EXPECT(0, "{\n}\ntext\n", "1<{\n}\ntext\n>");
+    EXPECT(.is_json = true, "{\n \"a\": 1,\n{\n \"b\": 2\n{\n}",
+           "1<{\n \"a\": 1,\n>2<{\n \"b\": 2\n>3<{\n}>");
+    EXPECT(.is_json = true, "{\n \"a\":\n[\n 1,\n{}]\n}", "1<{\n \"a\":\n[\n 1,\n{}]\n}>");
     EXPECT(0, "f()\n{\n}\n", "1<f()>2<{>3<}>");
     EXPECT(.raw = true, "{\n}\n{\n}", "1<{\n}\n{\n}>");
 }
