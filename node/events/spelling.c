@@ -68,6 +68,20 @@ static bool read_time(const char *before, struct slice time, const char *after, 
     return time_parse(slice_str(text), ms);
 }
 
+/* The sign and the whole seconds of a Protobuf duration such as -1.5s; empty for other text. */
+static struct slice seconds_of(struct slice text)
+{
+    size_t at = text.n > 0 && text.p[0] == '-', whole = 0;
+    for (; at < text.n; at++) {
+        if (text.p[at] == '.' && !whole && at > 0)
+            whole = at;
+        else if (text.p[at] < '0' || text.p[at] > '9')
+            break;
+    }
+    return at + 1 == text.n && text.p[at] == 's' ? slice_of(text.p, whole ? whole : at)
+                                                 : SLICE_LIT("");
+}
+
 bool spelling_is_time(const struct schema *schema, const struct json_doc *shown, uint32_t node,
                       struct slice text)
 {
@@ -75,9 +89,11 @@ bool spelling_is_time(const struct schema *schema, const struct json_doc *shown,
     static const char *const around[][2] = {{"", ""}, {"", "Z"}, {"1970-01-01T", "Z"}};
     struct slice time = json_raw(shown, node);
     int64_t a, b;
-    if (!has_spellings(schema) || !slice_find(text, ':') ||
-        !slice_eq(fraction_of(time), fraction_of(text)))
+    if (!has_spellings(schema) || !slice_eq(fraction_of(time), fraction_of(text)))
         return false;
+    if (!slice_find(text, ':'))
+        return schema_format_of(schema) == SCHEMA_PROTOBUF && seconds_of(text).n > 0 &&
+               slice_eq(seconds_of(text), seconds_of(time));
     for (size_t i = 0; i < sizeof around / sizeof *around; i++)
         if (read_time(around[i][0], text, around[i][1], &a))
             return read_time(around[i][0], time, around[i][1], &b) && a == b;

@@ -193,6 +193,11 @@ static void test_other_spellings(void **state)
         {"\"2026-01-31T09:30:00.000001Z\"", "\"2026-01-31T09:30:00Z\"", SCHEMA_AVRO, false},
         {"\"2026-01-31T09:30:00.000\"", "\"2026-01-31T09:30:00Z\"", SCHEMA_AVRO, false},
         {"\"09:30:00.500\"", "\"09:30:00.5\"", SCHEMA_AVRO, true},
+        {"\"-1.500s\"", "\"-1.5s\"", SCHEMA_PROTOBUF, true},
+        {"\"2s\"", "\"2.0s\"", SCHEMA_PROTOBUF, true},
+        {"\"1.500s\"", "\"-1.5s\"", SCHEMA_PROTOBUF, false},
+        {"\"1.050s\"", "\"1.5s\"", SCHEMA_PROTOBUF, false},
+        {"\"1.500ms\"", "\"1.5s\"", SCHEMA_PROTOBUF, false},
     };
     struct json_doc shown = {0}, given = {0};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
