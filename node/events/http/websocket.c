@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "events/http/field_list.h"
+#include "events/send/broken_text.h"
 
 bool websocket_list_has(struct slice list, const char *element)
 {
@@ -105,10 +106,20 @@ int websocket_parse(struct slice text, struct arena *a, struct websocket_message
                                               .allow_duplicates = true};
     struct json_doc doc = {0};
     *out = (struct websocket_message){0};
-    int rc = json_parse(&doc, text, &limits, NULL)
-                 ? err_set(err, ERR_INVALID, "the message is not valid JSON: %s at byte %u",
-                           doc.error, doc.error_offset)
-                 : read_message(&doc, a, out, err);
+    struct broken_text broken = {0};
+    int rc = json_parse(&doc, text, &limits, NULL);
+    if (rc == ERR_INVALID) /* a broken string makes only its own record invalid */
+        broken = broken_text_mask(text, a);
+    if (broken.masked.p)
+        rc = json_parse(&doc, broken.masked, &limits, NULL);
+    rc = rc ? err_set(err, ERR_INVALID, "the message is not valid JSON: %s at byte %u", doc.error,
+                      doc.error_offset)
+            : read_message(&doc, a, out, err);
+    if (!rc && broken_text_count(&broken, broken.masked) > broken_text_count(&broken, out->send))
+        rc = err_set(err, ERR_INVALID, "the message has a string that is not valid in JSON");
+    if (broken_text_count(&broken, out->id))
+        out->id = SLICE_NULL;
+    out->send = broken_text_restore(&broken, out->send);
     json_free(&doc);
     return rc;
 }

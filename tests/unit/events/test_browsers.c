@@ -92,6 +92,12 @@ static void test_messages(void **state)
         assert_int_equal(websocket_parse(slice_str(invalid[i]), &a, &m, NULL), ERR_INVALID);
         assert_true(slice_eq_str(m.id, "7"));
     }
+    assert_int_equal(websocket_parse(SLICE_LIT("{\"id\":7,\"send\":[\"\\ud800\"]}"), &a, &m, NULL),
+                     0);
+    assert_true(slice_eq_str(m.id, "7") && slice_eq_str(m.send, "[\"\\ud800\"]"));
+    assert_int_equal(
+        websocket_parse(SLICE_LIT("{\"topic\":\"\\ud800\",\"send\":[]}"), &a, &m, NULL),
+        ERR_INVALID);
     assert_int_equal(websocket_parse(SLICE_LIT("[]"), &a, &m, NULL), ERR_INVALID);
     assert_int_equal(websocket_parse(SLICE_LIT("{\"id\":{},\"credit\":1}"), &a, &m, NULL),
                      ERR_INVALID);
