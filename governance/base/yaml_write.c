@@ -68,7 +68,7 @@ static void put_literal(struct bytes *out, struct slice s, unsigned depth)
 }
 
 /* JSON's quoting is YAML's double quoting, but for a few characters that YAML takes for the end of
- * a line or does not print: DEL, U+0080 to U+009F, U+2028, U+2029, U+FEFF. */
+ * a line or does not print: DEL, U+0080 to U+009F, U+2028, U+2029, U+FEFF, U+FFFE, U+FFFF. */
 static void put_quoted(struct bytes *out, struct slice s)
 {
     struct bytes json = {0};
@@ -87,6 +87,9 @@ static void put_quoted(struct bytes *out, struct slice s)
             i += 2;
         } else if (p[0] == 0xEF && p[1] == 0xBB && p[2] == 0xBF) {
             bytes_add_str(out, "\\ufeff");
+            i += 2;
+        } else if (p[0] == 0xEF && p[1] == 0xBF && p[2] >= 0xBE) {
+            bytes_add_str(out, p[2] == 0xBE ? "\\ufffe" : "\\uffff");
             i += 2;
         } else {
             bytes_add_u8(out, p[0]);

@@ -117,6 +117,7 @@ static void test_round_trips(void **state)
                                         "\\u0085",
                                         "\\u2028",
                                         "\\ufeff",
+                                        "\\ufffe\\uffff",
                                         "a\\u2028b\\nc",
                                         "shop.orders.*",
                                         "*"};
