@@ -144,7 +144,7 @@ static bool write_attempt(struct ledger_notes *n, const struct trace_note *note)
     sqlite3_bind_blob(s, 5, &note->topic->id, sizeof note->topic->id, SQLITE_STATIC);
     bind_slice(s, 6, note->group);
     for (int64_t first = note->first; ok && first <= note->last; first += ATTEMPT_OFFSETS) {
-        BIND_NUMBERS(s, 7, note->is_final, first, min_i64(first + ATTEMPT_OFFSETS - 1, note->last));
+        BIND_NUMBERS(s, 7, note->outcome, first, min_i64(first + ATTEMPT_OFFSETS - 1, note->last));
         ok = execute(s);
     }
     return ok;
@@ -308,6 +308,13 @@ bool ledger_notes_find(struct ledger_notes *n, const struct ledger_query *q, str
     return step == SQLITE_ROW || step == SQLITE_DONE;
 }
 
+static const char *attempt_outcome_name(int outcome)
+{
+    if (outcome == ATTEMPT_LOCK_EXPIRED)
+        return "lock-expired";
+    return outcome == ATTEMPT_REJECTED ? "rejected" : "released";
+}
+
 bool ledger_notes_put_attempts(struct ledger_notes *n, const struct topic_id *topic,
                                int32_t partition, int64_t offset, int64_t since_ms, size_t *room,
                                struct json_writer *w)
@@ -320,7 +327,7 @@ bool ledger_notes_put_attempts(struct ledger_notes *n, const struct topic_id *to
     for (; (step = sqlite3_step(s)) == SQLITE_ROW && most > 0; most--, --*room) {
         json_begin_object(w);
         json_member_time(w, "time", sqlite3_column_int64(s, 0));
-        json_member_cstr(w, "outcome", sqlite3_column_int(s, 1) ? "rejected" : "released");
+        json_member_cstr(w, "outcome", attempt_outcome_name(sqlite3_column_int(s, 1)));
         json_member_text(w, "group", column_slice(s, 2));
         json_member_text(w, "reason", column_slice(s, 3));
         json_member_text(w, "principal", column_slice(s, 4));

@@ -15,8 +15,11 @@ enum trace_note_kind {
     NOTE_REJECTED,   /* records of `batch` were rejected */
     NOTE_DUPLICATES, /* records of `batch` were acknowledged, and left out */
     NOTE_UNREAD,     /* a write was rejected before its records were read; only time_ms is set */
-    NOTE_ATTEMPT,    /* a holder has reported that records of a queue failed */
+    NOTE_ATTEMPT,    /* an attempt at records of a queue has failed */
 };
+
+/* These numbers are stored, in the ledger's column is_final. */
+enum attempt_outcome { ATTEMPT_RELEASED, ATTEMPT_REJECTED, ATTEMPT_LOCK_EXPIRED };
 
 struct noted_record {
     int32_t index;        /* in the batch */
@@ -40,7 +43,7 @@ struct trace_note {
 
     struct slice group;
     int64_t first, last; /* offsets */
-    bool is_final;       /* the holder wants no further attempt */
+    enum attempt_outcome outcome;
 };
 
 struct broker;

@@ -97,7 +97,11 @@ bool queue_holds(const struct queue *q, uint64_t holder, int64_t first, int64_t 
 int64_t queue_apply_ack(struct queue *q, const struct queue_policy *policy, uint64_t holder,
                         const struct queue_outcome *outcome, int64_t now_ms);
 
-void queue_tick(struct queue *q, const struct queue_policy *policy, int64_t now_ms);
+/* Receives records whose lock has expired. It must not change the queue. */
+typedef void queue_expired(void *arg, int64_t first, int64_t last, bool is_dropped);
+/* `expired` may be NULL. */
+void queue_tick(struct queue *q, const struct queue_policy *policy, int64_t now_ms,
+                queue_expired *expired, void *arg);
 int64_t queue_deadline_ms(const struct queue *q); /* INT64_MAX: none */
 
 /* ---- locks: locks.c ---- */

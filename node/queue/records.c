@@ -257,7 +257,8 @@ int64_t queue_apply_ack(struct queue *q, const struct queue_policy *policy, uint
     return a.given_up;
 }
 
-void queue_tick(struct queue *q, const struct queue_policy *policy, int64_t now_ms)
+void queue_tick(struct queue *q, const struct queue_policy *policy, int64_t now_ms,
+                queue_expired *expired, void *arg)
 {
     struct deadline *due;
     while ((due = deadlines_pop(&q->due, now_ms))) {
@@ -274,6 +275,9 @@ void queue_tick(struct queue *q, const struct queue_policy *policy, int64_t now_
                     span->deliveries--;
                 if (!counts || !span_fail(q, policy, span, QUEUE_EXPIRED))
                     span_put_back(q, span, 0, now_ms); /* it has waited for the lock already */
+                if (expired)
+                    expired(arg, page_base(page) + span->first, page_base(page) + span->last,
+                            span->state == SPAN_FINISHED);
                 queue_page_touch(q, page);
             }
         }

@@ -100,6 +100,33 @@ def test_failed_attempts(n: Any) -> None:
     wait(lambda: attempts("hard") >= failed, seen=lambda: trace(n, "hard"))
 
 
+def test_records_that_a_queue_drops(n: Any) -> None:
+    def attempts(wanted: str) -> list[tuple[str, str]]:
+        return [(a["outcome"], a["reason"] or "") for i in trace(n, wanted)["items"] for a in i.get("failed_attempts", [])]
+
+    def take(lock: str) -> str:
+        taken: list[Any] = []
+
+        def has_one() -> bool:
+            taken.extend(n.events("POST", f"{queue}/take?wait=5s&lock={lock}").json.get("items", []))
+            return bool(taken)
+        wait(has_one)
+        return str(taken[0]["receipt"])
+
+    queue = "/v1/topics/shop.drops/queues/sweeper"
+    n.make_topic("shop.drops", index=["key"])
+    send(n, "shop.drops", (b"crashes", b"{}", {}), (b"unwanted", b"{}", {}))
+    for _ in range(4):
+        assert n.events("POST", f"{queue}/release?receipt={take('1h')}").status == 200
+    take("1s")
+    expected = [("released", "")] * 4 + [("lock-expired", "the record was dropped")]
+    wait(lambda: attempts("crashes") == expected, seen=lambda: trace(n, "crashes"))
+    assert not attempts("unwanted")
+    assert n.events("POST", f"{queue}/release?delay=1h&receipt={take('1h')}").status == 200
+    writ(n, "group", "records", "sweeper", "-t", "shop.drops", "--give-up", "0:1", "--message", "obsolete")
+    wait(lambda: attempts("unwanted") == [("released", ""), ("rejected", "obsolete")], seen=lambda: trace(n, "unwanted"))
+
+
 def test_a_denied_write_is_not_covered(n: Any) -> None:
     n.make_topic("shop.denied")
     assert n.events("POST", "/v1/topics/shop.denied/records", {}, token=token(n, "onlooker", "viewer")).status == 403

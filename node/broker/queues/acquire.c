@@ -4,6 +4,7 @@
 #include "broker/partitions/retry_delay.h"
 #include "broker/partitions/stable.h"
 #include "broker/partitions/visible.h"
+#include "broker/queues/attempts.h"
 #include "broker/queues/led_queue.h"
 #include "broker/site.h"
 
@@ -247,7 +248,7 @@ void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct qu
     const struct queue_take *take = part->take;
     struct led_queue *q = part->queue;
     struct acquisition a;
-    queue_tick(q->core, led_queue_policy(b, q), b->now_ms);
+    queue_attempts_tick(b, q);
     led_queue_trim(b, q);
     part->leader_epoch = q->partition->leader_epoch;
     part->has_dead_letters = q->policy.dead_letters;

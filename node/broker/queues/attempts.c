@@ -24,7 +24,51 @@ void queue_attempts_note(struct broker *b, const struct led_queue *q,
                                                  .group = q->name.group,
                                                  .first = item->outcome.first,
                                                  .last = item->outcome.last,
-                                                 .is_final = verdict == QUEUE_REJECT});
+                                                 .outcome = verdict == QUEUE_REJECT
+                                                                ? ATTEMPT_REJECTED
+                                                                : ATTEMPT_RELEASED});
+}
+
+/* Adjacent records share a note, because a queue that orders by key reports them singly. */
+struct expired_range {
+    struct broker *broker;
+    const struct led_queue *queue;
+    int64_t first, end;
+    bool is_dropped;
+};
+
+static void note_expired_range(const struct expired_range *r)
+{
+    if (r->first == r->end)
+        return;
+    broker_trace_note(
+        r->broker, (struct trace_note){.kind = NOTE_ATTEMPT,
+                                       .topic = r->queue->partition->topic->view,
+                                       .partition = r->queue->partition->index,
+                                       .detail = r->is_dropped ? SLICE_LIT("the record was dropped")
+                                                               : SLICE_NULL,
+                                       .group = r->queue->name.group,
+                                       .first = r->first,
+                                       .last = r->end - 1,
+                                       .outcome = ATTEMPT_LOCK_EXPIRED});
+}
+
+static void extend_expired_range(void *arg, int64_t first, int64_t last, bool is_dropped)
+{
+    struct expired_range *r = arg;
+    if (first != r->end || is_dropped != r->is_dropped) {
+        note_expired_range(r);
+        r->first = first;
+        r->is_dropped = is_dropped;
+    }
+    r->end = last + 1;
+}
+
+void queue_attempts_tick(struct broker *b, struct led_queue *q)
+{
+    struct expired_range r = {.broker = b, .queue = q};
+    queue_tick(q->core, led_queue_policy(b, q), b->now_ms, extend_expired_range, &r);
+    note_expired_range(&r);
 }
 
 bool queue_attempts_put(const struct broker *b, const struct topic_id *topic, int32_t partition,

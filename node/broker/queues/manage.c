@@ -2,6 +2,7 @@
 
 #include "base/minmax.h"
 #include "broker/queue_calls.h"
+#include "broker/queues/attempts.h"
 #include "broker/queues/led_queue.h"
 #include "queue/retry.h"
 
@@ -83,6 +84,9 @@ static void manage_apply(struct broker *b, struct queue_manage *m, struct led_qu
                              req->offset)) {
         m->response.count = 1;
         queue_letters_note(q, &m->item);
+        struct queue_ack_item rejected = m->item;
+        rejected.outcome.verdict = QUEUE_REJECT;
+        queue_attempts_note(b, q, &rejected);
     }
     queue_ack_await(&m->item, q);
     queue_ack_start(b, &m->ack);

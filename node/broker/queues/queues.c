@@ -2,6 +2,7 @@
 #include "broker/queues/queues.h"
 #include "broker/partitions/visible.h"
 #include "broker/queue_calls.h"
+#include "broker/queues/attempts.h"
 #include "broker/queues/led_queue.h"
 
 #include "base/codec.h"
@@ -193,7 +194,7 @@ static void led_queue_step(struct broker *b, struct led_queue *q)
     if (q->core) {
         q->notified |= queue_deadline_ms(q->core) <= b->now_ms;
         queue_acks_complete(b, q, 0);
-        queue_tick(q->core, led_queue_policy(b, q), b->now_ms);
+        queue_attempts_tick(b, q);
         led_queue_follow_webhook(b, q);
         led_queue_trim(b, q);
         led_queue_forget_erased(b, q);

@@ -25,7 +25,7 @@ static void drain(struct queue *q, const struct queue_name *name)
                                     NULL, false,         false};
     struct queue_outcome accept = {0, queue_front(q), QUEUE_ACCEPT, 0, false, false};
     struct bytes save = {0};
-    queue_tick(q, &policy, QUEUE_DELAY_MAX_MS);
+    queue_tick(q, &policy, QUEUE_DELAY_MAX_MS, NULL, NULL);
     queue_acquire(q, &policy, &request, 0, queue_front(q));
     queue_check_invariants(q);
     (void)queue_apply_ack(q, &policy, 1, &accept, 0);

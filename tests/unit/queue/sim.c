@@ -303,7 +303,7 @@ static void leader_step(struct sim *s, struct leader *l)
     if (!l->token)
         return;
     if (l->queue) {
-        queue_tick(l->queue, &s->policy, time_of(s, l).now_ms);
+        queue_tick(l->queue, &s->policy, time_of(s, l).now_ms, NULL, NULL);
         leader_confirm(s, l);
         leader_write_letters(s, l);
         queue_check_invariants(l->queue);

@@ -128,7 +128,7 @@ static void test_a_full_queue_delivers_only_what_it_has(void **state)
     assert_int_equal(queue_next(r.q), INT64_MAX);
     answer(&r, QUEUE_UNFINISHED_MAX - 1, QUEUE_UNFINISHED_MAX - 1, QUEUE_ACCEPT);
     assert_int_equal(acquire(&r, 1), QUEUE_UNFINISHED_MAX);
-    queue_tick(r.q, &policy, HOUR_MS);
+    queue_tick(r.q, &policy, HOUR_MS, NULL, NULL);
     assert_int_equal(queue_next(r.q), 0);
     rig_free(&r);
 }

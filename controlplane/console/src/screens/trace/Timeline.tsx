@@ -59,11 +59,12 @@ function CommitRow({ commit, item, span }: { commit: Commit; item: TraceItem; sp
 }
 
 function AttemptRow({ attempt, span }: { attempt: FailedAttempt; span: Span }) {
+  const what = attempt.outcome === "lock-expired" ? "let its lock expire" : `${attempt.outcome} it`;
   return (
     <div className="step-row commit">
       <span className="step-what muted" title={localTime(attempt.time, true)}>
         <Icon name="group" size={13} /> <GroupLink name={attempt.group} />{" "}
-        <Text>{`${attempt.outcome} it${attempt.reason ? `: ${attempt.reason}` : ""}`}</Text>
+        <Text>{`${what}${attempt.reason ? `: ${attempt.reason}` : ""}`}</Text>
       </span>
       <span className="step-lane">
         <i className="step-point warning" style={{ left: `${percent(span, attempt.time)}%` }} />
