@@ -89,3 +89,24 @@ struct slice trace_id_normal(struct slice text, char room[TRACE_ID_SIZE])
     memset(room, '0', at);
     return text.n ? slice_of(room, n) : SLICE_NULL;
 }
+
+static void add_spelling(struct trace_id_spellings *s, struct slice id)
+{
+    for (size_t i = 0; i < s->n; i++)
+        if (slice_eq(s->id[i], id))
+            return;
+    if (id.n > 0)
+        s->id[s->n++] = id;
+}
+
+void trace_id_spell(struct slice id, struct trace_id_spellings *out)
+{
+    *out = (struct trace_id_spellings){0};
+    struct slice normal = trace_id_normal(id, out->lower);
+    for (size_t i = 0; i < normal.n; i++)
+        out->upper[i] = (char)(normal.p[i] >= 'a' ? normal.p[i] - 'a' + 'A' : normal.p[i]);
+    add_spelling(out, id);
+    add_spelling(out, correlation_canonical(id));
+    add_spelling(out, normal);
+    add_spelling(out, slice_of(out->upper, normal.n));
+}

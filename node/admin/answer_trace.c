@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "logstore/logstore.h"
 #include "policy/correlation.h"
+#include "policy/trace_id.h"
 #include "tracer/tracer.h"
 
 enum { PAGE_ENTRIES = 1000, PAGES_MAX = 20 /* of each kind of entry */ };
@@ -29,6 +30,7 @@ struct entry_source {
     size_t copy;         /* as in struct auditlog_query */
     struct slice topics; /* as in struct ledger_query */
     bool by_content;
+    struct slice request_id; /* of audit entries and denials */
 };
 
 /* Appends a page of entries to *out, separated by commas. *next is the cursor, before and after. */
@@ -37,12 +39,11 @@ static int find_page(struct ask *a, struct ledger *l, struct entry_source from, 
 {
     enum timeline_kind kind = from.kind;
     const struct api_trace *q = &a->question->trace;
-    struct slice id = correlation_canonical(q->id);
     struct err err;
     if (kind == TIMELINE_REJECTION || kind == TIMELINE_UNSTORED) {
         struct ledger_query query = {.topics = from.topics,
                                      .creations = q->creations,
-                                     .correlation_id = id,
+                                     .correlation_id = correlation_canonical(q->id),
                                      .by_content = from.by_content,
                                      .since_ms = q->since_ms,
                                      .until_ms = q->until_ms,
@@ -60,12 +61,16 @@ static int find_page(struct ask *a, struct ledger *l, struct entry_source from, 
         return ok ? 0 : ERR_IO;
     }
     if (kind == TIMELINE_DENIAL) {
-        struct refusals_query query = {
-            .correlation_id = id, .after = *next, .ascending = true, .limit = PAGE_ENTRIES};
+        struct refusals_query query = {.correlation_id = from.request_id,
+                                       .after = *next,
+                                       .ascending = true,
+                                       .limit = PAGE_ENTRIES};
         return refusals_find(ledger_refusals(l), &query, out, next, &err);
     }
-    struct auditlog_query query = {
-        .correlation_id = id, .after = *next, .limit = PAGE_ENTRIES, .copy = from.copy};
+    struct auditlog_query query = {.correlation_id = from.request_id,
+                                   .after = *next,
+                                   .limit = PAGE_ENTRIES,
+                                   .copy = from.copy};
     return audit_index_find_copied(l, a->config->folder->dir_fd, from.copies, &query, out, next,
                                    &err);
 }
@@ -230,21 +235,29 @@ static void add_rejections(struct ask *a, struct ledger *l, struct timeline *t)
     masked_search_free(&masked);
 }
 
+static void add_audited(struct ask *a, struct ledger *l, struct timeline *t, struct slice id)
+{
+    struct audit_copies copies;
+    view_audit_copies(a->question->view, &copies);
+    struct entry_source from = {.kind = TIMELINE_AUDIT, .copies = &copies, .request_id = id};
+    for (; a->question->trace.audit_log && from.copy <= copies.n; from.copy++)
+        add_entries(a, l, t, from);
+    if (a->question->trace.sees_audit)
+        add_entries(a, l, t, (struct entry_source){.kind = TIMELINE_DENIAL, .request_id = id});
+}
+
 static void on_ledger(void *arg, struct ledger *l)
 {
     struct trace_ask *x = arg;
     struct ask *a = x->ask;
     add_rejections(a, l, &x->timeline);
     add_ledger_gaps(&x->timeline, l);
-    struct audit_copies copies;
-    view_audit_copies(a->question->view, &copies);
-    for (size_t i = 0; a->question->trace.audit_log && i <= copies.n; i++)
-        add_entries(a, l, &x->timeline,
-                    (struct entry_source){.kind = TIMELINE_AUDIT, .copies = &copies, .copy = i});
-    if (a->question->trace.sees_audit) {
-        add_entries(a, l, &x->timeline, (struct entry_source){.kind = TIMELINE_DENIAL});
-        add_log_lines(a, &x->timeline, correlation_canonical(a->question->trace.id));
-    }
+    struct trace_id_spellings spellings;
+    trace_id_spell(a->question->trace.id, &spellings);
+    for (size_t i = 0; i < spellings.n; i++)
+        add_audited(a, l, &x->timeline, spellings.id[i]);
+    if (a->question->trace.sees_audit)
+        add_log_lines(a, &x->timeline, a->question->trace.id);
     timeline_write(&x->timeline, &a->reply->body);
     finish(x, NULL);
 }

@@ -3,12 +3,13 @@
 
 #include "base/codec.h"
 #include "base/json.h"
-#include "policy/correlation.h"
+#include "policy/trace_id.h"
 
 struct search {
     const struct logstore_query *q;
     char since[TIME_TEXT_SIZE], until[TIME_TEXT_SIZE];
-    struct bytes id, trace_id; /* as members of a line; empty: not asked for */
+    struct bytes id[TRACE_ID_SPELLINGS]; /* as members of a line */
+    size_t ids_n;                        /* 0: not asked for */
 };
 
 struct reader {
@@ -19,23 +20,24 @@ struct reader {
 static void add_member(struct bytes *out, struct slice id)
 {
     struct json_writer w;
-    if (id.n == 0)
-        return;
     bytes_add_str(out, ",\"correlation_id\":");
     json_writer_init(&w, out);
     json_put_string(&w, id);
 }
 
-static bool has(struct slice text, const struct bytes *member)
+static bool has_id(const struct search *f, struct slice text)
 {
-    return member->n > 0 && memmem(text.p, text.n, member->p, member->n) != NULL;
+    for (size_t i = 0; i < f->ids_n; i++)
+        if (memmem(text.p, text.n, f->id[i].p, f->id[i].n) != NULL)
+            return true;
+    return false;
 }
 
 static bool matches(const struct search *f, const struct line *l)
 {
     return l->level >= f->q->least && slice_cmp(l->time, slice_str(f->since)) >= 0 &&
            (f->q->until_ms == 0 || slice_cmp(l->time, slice_str(f->until)) <= 0) &&
-           (f->id.n == 0 || has(l->text, &f->id) || has(l->text, &f->trace_id));
+           (f->ids_n == 0 || has_id(f, l->text));
 }
 
 static struct slice take_last(struct slice *rest)
@@ -90,8 +92,10 @@ void logstore_find(struct logstore *s, const struct logstore_query *q, struct by
     struct json_writer w;
     time_text(q->since_ms > 0 ? q->since_ms : 0, f.since);
     time_text(q->until_ms > 0 ? q->until_ms : 0, f.until);
-    add_member(&f.id, q->correlation_id);
-    add_member(&f.trace_id, correlation_trace_id(q->correlation_id));
+    struct trace_id_spellings spellings;
+    trace_id_spell(q->correlation_id, &spellings);
+    for (; f.ids_n < spellings.n; f.ids_n++)
+        add_member(&f.id[f.ids_n], spellings.id[f.ids_n]);
     pthread_mutex_lock(&s->lock);
     streams_take_queue(s);
     size_t n = s->streams_n, end = out->n + LOGSTORE_PAGE_BYTES;
@@ -122,6 +126,6 @@ void logstore_find(struct logstore *s, const struct logstore_query *q, struct by
     json_end_array(&w);
     json_end_object(&w);
     pthread_mutex_unlock(&s->lock);
-    bytes_free(&f.id);
-    bytes_free(&f.trace_id);
+    for (size_t i = 0; i < f.ids_n; i++)
+        bytes_free(&f.id[i]);
 }

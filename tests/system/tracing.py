@@ -190,6 +190,13 @@ def test_the_case_of_a_uuid(n: Any) -> None:
         expect(n, wanted, *[("record", "t.cases")] * 2, ("rejection", "t.cases"), ("quarantined", "t.cases.quarantine"))
 
 
+def test_the_case_of_a_request_id(n: Any) -> None:
+    for name, sent in ("t.upper", "8C9E6679-7425-40DE-944B-E07FC1F90AE7"), ("t.lower", "aaf92f3577b34da6a3ce929d0e0e4736"):
+        assert n.http("POST", "/v1/apply", {"documents": [topic(name)]}, headers={"X-Request-Id": sent})[0] == 200
+        wait(lambda sent=sent: {i["kind"] for i in trace(n, sent.swapcase())["items"]} == {"audit", "log"})
+        assert "/v1/apply" in writ(n, "logs", "--request-id", sent.swapcase())
+
+
 def test_integer_keys(n: Any) -> None:
     apply(n, topic("t.numbers", index=["key"]))
     send(n, "t.numbers", *((struct.pack(form, number), b"{}", {}) for form in (">i", ">q") for number in (1042, -7, 123456789)))
