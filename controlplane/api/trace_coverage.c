@@ -328,7 +328,9 @@ static const char *node_detail(struct api_ctx *x, const struct api_part *part)
     const char *why = part->status == 404 ? "runs a release that cannot trace"
                       : part->status      ? "could not search"
                                           : "did not respond";
-    return arena_printf(x->arena, "node %d %s: the rejections that it recorded are missing",
+    return arena_printf(x->arena,
+                        "node %d %s: the rejections, duplicates, failed attempts and denied "
+                        "requests that it recorded are missing",
                         part->node, why);
 }
 

@@ -254,7 +254,7 @@ static void tell_redriven(const cJSON *item)
     bytes_free(&where);
 }
 
-static void print_table(struct trace *t)
+static void print_table(const struct cli *c, struct trace *t)
 {
     static const struct column columns[] = {
         {"TIME", "when"}, {"WHAT", "kind"}, {"WHERE", "where"}, {"DETAILS", "what"}};
@@ -271,6 +271,8 @@ static void print_table(struct trace *t)
         (void)fprintf(stderr, "Nothing was found. Keys and fields of values are searched only if "
                               "the topic's contract lists them in index. Give a binary key as a "
                               "decimal integer (4 or 8 bytes) or as a UUID (16 bytes).\n");
+    if (t->n == 0 && (cli_value(c, "since") || cli_value(c, "until")))
+        (void)fprintf(stderr, "Only the times within --since and --until were searched.\n");
     if (t->cursor.n > 0)
         (void)fprintf(
             stderr, "%lu of %.0f items are shown. Raise --limit, or continue with --cursor %s\n",
@@ -324,7 +326,7 @@ int cli_trace(struct cli *c)
         rc = fetch_page(c, &t, limit - t.n);
     while (rc == 0 && t.cursor.n > 0 && t.n < limit);
     if (rc == 0 && c->format == CLI_TABLE)
-        print_table(&t);
+        print_table(c, &t);
     else if (rc == 0)
         rc = print_object(c, &t);
     if (rc == 0)

@@ -109,7 +109,7 @@ def test_a_request_through_three_services() -> None:
         done = c.writ("trace", TRACE)
         for text in ("t.orders/0@0", "signed by web/k1", "group billing", "bank is down", "payload.invalid at /total"):
             assert text in done.stdout, done.stdout
-        assert f"node {victim} did not respond" in done.stderr, done.stderr
+        assert f"node {victim} did not respond" in done.stderr and "failed attempts" in done.stderr, done.stderr
 
 
 def node_command(*words: str, stdin: str = "") -> str:
@@ -195,6 +195,7 @@ def test_the_case_of_a_request_id(n: Any) -> None:
         assert n.http("POST", "/v1/apply", {"documents": [topic(name)]}, headers={"X-Request-Id": sent})[0] == 200
         wait(lambda sent=sent: {i["kind"] for i in trace(n, sent.swapcase())["items"]} == {"audit", "log"})
         assert "/v1/apply" in writ(n, "logs", "--request-id", sent.swapcase())
+        assert "within --since and --until" in writ(n, "trace", sent, "--until", "2020-01-01")
 
 
 def test_integer_keys(n: Any) -> None:
