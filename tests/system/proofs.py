@@ -87,7 +87,7 @@ def test_files_saved_on_windows(n: Any, _signer: Any) -> None:
 
 
 def test_what_is_refused(n: Any, _signer: Any) -> None:
-    assert "ends before offset 1" in writ(n, "prove", ORDERS, "0", "1", code=1)
+    assert "no offset 1: the partition ends before offset 1" in writ(n, "prove", ORDERS, "0", "1", code=1)
     assert "partitions 0 to 1" in writ(n, "prove", ORDERS, "2", "0", code=1)
     assert "no topic" in writ(n, "prove", "shop.none", "0", "0", code=1)
     assert "whole numbers" in writ(n, "prove", ORDERS, "0", "last", code=2)

@@ -56,8 +56,9 @@ static bool attempt(struct broker *b, const struct stored_batch_request *q, bool
         return err_set(err, ERR_NOT_FOUND, "the records before offset %lld have been deleted",
                        (long long)partition_start(p));
     if (q->offset >= p->high_watermark)
-        return err_set(err, ERR_NOT_FOUND, "the partition ends before offset %lld",
-                       (long long)p->high_watermark);
+        return err_set(err, ERR_NOT_FOUND,
+                       "there is no offset %lld: the partition ends before offset %lld",
+                       (long long)q->offset, (long long)p->high_watermark);
     if (!tier_serves(p, q->offset)) {
         (void)read_local(b, p, q->offset, q->out, err);
         return true;
