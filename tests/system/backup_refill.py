@@ -4,9 +4,12 @@ import os
 import pathlib
 import subprocess
 import sys
+from types import SimpleNamespace
+from typing import Any
 
 from backup import backup, restore, writ
 from events_node import EventsCluster
+from raw_client import Client, Transactions
 from webhook_receiver import POLICY, Receiver, apply, status_of
 
 from node import BINARY, Node, main, wait
@@ -84,6 +87,14 @@ def test_a_recovery_holds_lost_partitions_for_the_restore() -> None:
         c.call("start", "1")
         c.produce(TOPIC, lines(range(1)), "-p", str(alive))
         assert c.produce(TOPIC, lines(range(1)), "-p", str(lost), "-X", "message.timeout.ms=1000", check=False).returncode != 0
+        # A run that waited for this transaction would keep the restore waiting.
+        survivor: Any = SimpleNamespace(kafka=c.node(1)["kafka"])
+        with Client(survivor) as client:
+            left_open = Transactions(client, "left-open")
+            left_open.produce(TOPIC, b'{"n": 0}', alive)
+            told = writ("backup", where, "--data", c.node(1)["data"], check=False).stderr
+            assert "does not end" in told, told
+            left_open.end(False)
         writ("restore", where, "--beside", "--data", c.node(1)["data"])
         c.produce(TOPIC, lines(range(50, 60)), "-p", str(lost))
         assert c.consume(TOPIC, lost) == lines(range(60))
