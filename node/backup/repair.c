@@ -168,6 +168,26 @@ static void forget_origin(struct bytes *batches)
     }
 }
 
+/* A backup has committed records, but no markers. Unless it fills the whole range, markers may be
+ * lost, so its batches are stored as ones that need none. */
+static void forget_transactions(struct repair *r, const struct damaged_range *d)
+{
+    struct bytes *all = &r->batches;
+    struct wire_batch b;
+    const struct manifest_partition *p = r->source.partition;
+    int64_t next = d->first, withheld = INT64_MAX; /* from there on, some may be uncommitted */
+    for (size_t i = 0; i < p->withheld_n; i++)
+        withheld = p->withheld[i].first < withheld ? p->withheld[i].first : withheld;
+    for (size_t at = 0; wire_batch_parse(slice_from(bytes_slice(all), at), &b, NULL) == 0;
+         at += b.bytes.n)
+        next = b.base_offset <= next ? wire_batch_last_offset(&b) + 1 : next;
+    for (size_t at = 0;
+         next < d->next && wire_batch_parse(slice_from(bytes_slice(all), at), &b, NULL) == 0;
+         at += b.bytes.n)
+        if ((b.attributes & WIRE_BATCH_TRANSACTIONAL) != 0 && b.base_offset < withheld)
+            wire_batch_forget_producer(all->p + at, b.bytes.n);
+}
+
 static int send_offer(struct repair *r, int32_t node, struct err *err)
 {
     struct wire_append_request req = {.purpose = WIRE_PURPOSE_REPAIR,
@@ -194,6 +214,8 @@ static int offer_range(struct repair *r, const struct damaged_range *d, struct e
     rc = validate_source(r, d, err);
     if (rc == 0 && r->other_epoch)
         forget_origin(&r->batches);
+    else if (rc == 0 && r->source.partition != NULL)
+        forget_transactions(r, d);
     rc = rc != 0 ? rc : send_offer(r, d->node, err);
     return rc != 0 ? rc : 1;
 }

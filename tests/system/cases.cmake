@@ -10,7 +10,7 @@ set(slow_cases # too long for tests/run
     "^approvals[.](joins|nobody)" "^asyncapi[.]large"
     "^backup_(damage|faults|history|idle|outdated|refill|transactions)[.]"
     "^backup[.](no_group|what_is_wrong|.*drill)" "^backup_kept[.](an_|a_run|.*can_be_restored)"
-    "^damage[.]damage_heals" "^damage_repair[.]a_restored"
+    "^damage[.]damage_heals" "^damage_repair[.](a_restored|transactions)"
     "^disk[.](a_consumer_at_the_end|space|what_nobody)" "^durability[.].*_much"
     "^events_(faults|gateway|websocket)[.]cluster" "^events_read[.](pages|streams)" "^events_send[.]idempotency_in"
     "^events_tls[.]revoked" "^events_tools[.]a_partition"

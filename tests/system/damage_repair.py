@@ -6,6 +6,7 @@ from typing import Any
 
 from backup import backup, restore, writ
 from damage import change, segment_with
+from raw_client import Client, Transactions
 
 import node
 
@@ -74,6 +75,51 @@ def test_a_restored_topic_is_repaired_from_its_backup() -> None:
         damage(n, 50, 99)
         repair(n, f"{n.base}/b")
         assert n.consume("t") == LINES[:100]
+
+
+def test_transactions_keep_their_outcome_when_markers_are_skipped() -> None:
+    with node.Node(*FLAGS) as n:
+        n.produce("t", ["first"])
+        with Client(n) as client:
+            a, b = Transactions(client, "a"), Transactions(client, "b")
+            # A number is a record, and a Boolean the outcome.
+            steps = [(b, 1), (a, 2), (a, True), (b, True), (a, 3), (a, False), (b, 4), (b, False),
+                     (a, 5), (a, 6), (b, 7), (a, True), (b, True), (a, 8), (b, 9), (a, False), (b, False),
+                     (a, 10), (a, True), (a, 11), (a, False)]
+            for producer, step in steps:
+                if isinstance(step, bool):
+                    producer.end(step)
+                else:
+                    producer.produce("t", LINES[step].encode())
+        committed = ["first", *(LINES[i] for i in (1, 2, 5, 6, 7, 10))]
+        node.wait(lambda: n.kcat("-Q", "-t", "t:0:-1").stdout.split()[-1] == str(1 + len(steps)))
+        later = ["x" * 600_000] * 3  # the node stores the outcomes that it knows after each MiB
+        n.produce("t", later)
+        committed += later
+        backup(n, f"{n.base}/b")
+        n.kill()
+        n.start()
+        n.kill()
+        file = segment_with(n.data, LINES[1])[0]
+        data = bytearray(file.read_bytes())
+        after_second = data.index(LINES[2].encode()) + len(LINES[2]) + 1
+        data[after_second + 30] ^= 1  # a single commit marker
+        first, last = data.index(LINES[6].encode()), data.index(LINES[11].encode())
+        data[first:last] = bytes(last - first)
+        file.write_bytes(data)
+        n.start()
+        assert writ("scrub", "--data", n.data, check=False).returncode == 1
+        repair(n, f"{n.base}/b", 1)
+        writ("topic", "skip", "t", "0", "--accept", "loses-records", "--data", n.data)
+        assert n.consume("t") == committed
+
+        # A recovery derives the outcomes from the segments alone, as a new replica does.
+        n.kill()
+        for checkpoint in pathlib.Path(n.data, "journal").glob("checkpoint.*"):
+            checkpoint.unlink()
+        writ("recover", "--data", n.data, "--accept", "loses-records")
+        n.start()
+        assert n.consume("t") == committed
 
 
 if __name__ == "__main__":

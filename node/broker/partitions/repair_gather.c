@@ -64,32 +64,44 @@ static void note_abort(void *arg, int64_t producer_id, int64_t first_offset, int
     }
 }
 
-/* Rebuilds the abort markers in a skipped range. Without one, a consumer would also drop the
- * producer's later transactions. */
-static void add_skipped(struct repair_job *job, const struct partition *p, int64_t from, int64_t to)
+static void add_marker(struct repair_job *job, const struct partition *p, int64_t offset,
+                       int64_t producer_id, int16_t epoch, bool commit)
 {
     struct bytes batch = {0};
+    int64_t end;
+    struct txn_marker marker = {.producer_id = producer_id,
+                                .epoch = epoch,
+                                .commit = commit,
+                                .coordinator_epoch = -1,
+                                .number = -1,
+                                .had = true};
+    txn_marker_build(&marker, 0, &batch);
+    wire_batch_set_base_offset(batch.p, offset);
+    wire_batch_set_leader_epoch(batch.p, epoch_at(p, offset, &end));
+    repair_add(job->repair, bytes_slice(&batch));
+    bytes_free(&batch);
+}
+
+/* Rebuilds the markers in a skipped range. Without an abort marker, a consumer would also drop the
+ * producer's later transactions. Commit markers take the first offsets that are free. */
+static void add_skipped(struct broker *b, struct repair_job *job, const struct partition *p,
+                        int64_t from, int64_t to)
+{
+    struct lost_commits commits = {0};
+    job->searched_bytes += lost_commits_find(b, p, job->skipped.next, from, to, &commits);
     while (from < to) {
         struct first_abort a = {.from = from, .offset = to};
-        int64_t end;
         partition_aborted(p, from, to, note_abort, &a);
+        for (struct lost_commit c; from < a.offset && lost_commits_take(&commits, &c); from++)
+            add_marker(job, p, from, c.producer_id, c.epoch, true);
         add_empty(job, p, from, a.offset);
         from = a.offset + 1;
         if (a.offset == to)
             break;
-        struct txn_marker marker = {
-            .producer_id = a.producer_id,
-            .epoch = (int16_t)most(txn_outcomes_writer(p->outcomes, a.producer_id).last.epoch, 0),
-            .coordinator_epoch = -1,
-            .number = -1,
-            .had = true};
-        bytes_clear(&batch);
-        txn_marker_build(&marker, 0, &batch);
-        wire_batch_set_base_offset(batch.p, a.offset);
-        wire_batch_set_leader_epoch(batch.p, epoch_at(p, a.offset, &end));
-        repair_add(job->repair, bytes_slice(&batch));
+        int16_t epoch = txn_outcomes_writer(p->outcomes, a.producer_id).last.epoch;
+        add_marker(job, p, a.offset, a.producer_id, (int16_t)most(epoch, 0), false);
     }
-    bytes_free(&batch);
+    mem_free(commits.item);
 }
 
 /* ---- compaction ---- */
@@ -327,7 +339,7 @@ static bool take_offered(const struct broker *b, struct repair_job *job, struct 
 /* ---- choosing the next request ---- */
 
 /* Every replica has been asked for job->at. */
-static void leave_gap(struct repair_job *job, struct partition *p)
+static void leave_gap(struct broker *b, struct repair_job *job, struct partition *p)
 {
     enum damage_state state = job->gap_waits ? DAMAGE_WAITING : DAMAGE_LOST;
     struct repair_gap *last = job->gaps_n ? &job->gap[job->gaps_n - 1] : NULL;
@@ -336,7 +348,7 @@ static void leave_gap(struct repair_job *job, struct partition *p)
     if (job->skip == DAMAGE_SKIP_ALWAYS && !forced)
         p->repair.why = "another replica is not ready to provide them; stop its node to skip them";
     if (forced || (job->skip && state == DAMAGE_LOST)) {
-        add_skipped(job, p, job->at, job->gap_next);
+        add_skipped(b, job, p, job->at, job->gap_next);
         offset_list_add(&job->skipped, most(job->at, plog_start_offset(p->log)), job->gap_next);
     } else if (last && last->next == job->at && last->state == state) {
         last->next = job->gap_next;
@@ -389,13 +401,13 @@ void gather_continue(struct broker *b, struct repair_job *job, struct partition 
     while (!peer_call_is_pending(&job->call) && !job->gathered) {
         bool all_tried = job->tried >= (uint32_t)p->view->replicas_n;
         bool deleted = job->until <= plog_start_offset(p->log);
-        if (repair_added_bytes(job->repair) >= BROKER_REPAIR_MEMORY_BYTES ||
+        if (repair_added_bytes(job->repair) + job->searched_bytes >= BROKER_REPAIR_MEMORY_BYTES ||
             (all_tried && job->adopts))
             job->gathered = true;
         else if (job->at >= job->until || deleted)
             job->gathered = !range_begin(job, p);
         else if (all_tried)
-            leave_gap(job, p);
+            leave_gap(b, job, p);
         else if (job->tried > 0 || !take_offered(b, job, p))
             ask_next(b, job, p);
     }

@@ -47,6 +47,7 @@ struct repair_job {
     struct repair_gap *gap; /* owned */
     size_t gaps_n, gaps_cap;
     struct offset_list copied, skipped;
+    uint64_t searched_bytes; /* read by lost_commits_find */
 };
 
 struct damage_note;
@@ -109,6 +110,24 @@ void damage_hand_over(struct broker *b, struct partition *p, int32_t to);
 void damage_notes_send(struct broker *b);
 int64_t damage_notes_deadline_ms(const struct broker *b);
 void damage_notes_free(struct repairs *r);
+
+/* ---- repair_commits.c ---- */
+
+struct lost_commit {
+    int64_t producer_id, last_batch;
+    int64_t aborts_at; /* the marker must precede this offset; INT64_MAX: none is known */
+    int16_t epoch;
+};
+struct lost_commits {
+    struct lost_commit *item; /* owned */
+    size_t n, cap;
+};
+/* Lists the committed transactions that have a batch from `floor` on, and no marker before the
+ * range [from, to). Returns the number of bytes that it has read. */
+uint64_t lost_commits_find(struct broker *b, const struct partition *p, int64_t floor, int64_t from,
+                           int64_t to, struct lost_commits *out);
+/* Removes the one whose marker is needed first. False: the list is empty. */
+bool lost_commits_take(struct lost_commits *c, struct lost_commit *out);
 
 /* ---- repair_gather.c ---- */
 
