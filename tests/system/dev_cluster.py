@@ -1,4 +1,4 @@
-"""deploy/dev-cluster: a process whose first thread has ended is not gone while others have its files."""
+"""deploy/dev-cluster and deploy/quickstart: when a process is gone, and which files they may delete."""
 
 import importlib.machinery
 import importlib.util
@@ -6,6 +6,7 @@ import os
 import pathlib
 import subprocess
 import sys
+import tempfile
 import time
 
 PROGRAM = pathlib.Path(__file__).parents[2] / "deploy/dev-cluster"
@@ -35,7 +36,8 @@ def wait_for_zombie(pid):
     raise AssertionError("the first thread does not end")
 
 
-def main():
+def check_half_gone():
+    """A process whose first thread has ended is not gone while others have its files."""
     program = load()
     code = HALF_GONE.format(number=EXIT_NUMBER[os.uname().machine])
     with subprocess.Popen([sys.executable, "-c", code]) as child:
@@ -48,4 +50,32 @@ def main():
         assert program.wait_gone(node, 10)
 
 
-main()
+def run(*line, **env):
+    return subprocess.run(line, env={**os.environ, **env}, capture_output=True, text=True, timeout=200, check=False)
+
+
+def check_other_files_stay(directory):
+    own = ["log/mine", "notes"]
+    (directory / "log").mkdir()
+    for name in own:
+        (directory / name).touch()
+    try:
+        for line in ["up"], ["down", "--keep"], ["up", "--fresh"]:
+            done = run(PROGRAM, *line, "--dir", directory)
+            assert done.returncode == 0, done.stderr
+        (directory / "later").touch()
+    finally:
+        run(PROGRAM, "down", "--dir", directory)
+    left = sorted(str(p.relative_to(directory)) for p in directory.rglob("*") if p.is_file() and p.suffix != ".log")
+    assert left == ["later", *own], left
+
+    (directory / "log").rename(directory / "bundles")
+    assert "would be overwritten" in run(PROGRAM, "up", "--dir", directory).stderr
+    done = run(PROGRAM.with_name("quickstart"), WRIT_QUICKSTART=str(directory), WRIT_BINARY="/bin/false")
+    assert done.returncode == 1 and "did not create" in done.stderr, done.stderr
+    assert (directory / "bundles/mine").exists()
+
+
+check_half_gone()
+with tempfile.TemporaryDirectory() as temporary:
+    check_other_files_stay(pathlib.Path(temporary))
