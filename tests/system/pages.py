@@ -54,10 +54,11 @@ def assert_in_order(sights, told):
 
 
 def test_readme():
-    """The example is at most 15 lines, and its record is rejected for the reason that its comments give. The lines
+    """The example is at most 15 lines, and its record is rejected for the reason that the text gives. The lines
     for HTTP then send a record and show it."""
     lines = code("README.md", "## Example", "sh")
     assert lines.count("\n") <= 15, lines
+    assert " # " not in "".join(blocks("README.md", "sh"))  # an interactive zsh takes a comment for arguments
     with Node() as n, tempfile.TemporaryDirectory() as folder:
         server = f"export WRIT_SERVER={n.status['admin'][0]} WRIT_TOKEN={n.status['token']} BOOTSTRAP={n.kafka}"
         over_http = code("README.md", "## Events over HTTP", "sh")
