@@ -31,13 +31,38 @@ static const struct cli_command *find(int argc, char **argv, int *words)
     return found;
 }
 
+/* Writ's command for a word that other brokers' tools use, or NULL. */
+static const char *equivalent(const char *word)
+{
+    static const struct {
+        const char *word, *command;
+    } known[] = {
+        {"create", "apply -f FILE"},
+        {"alter", "apply -f FILE"},
+        {"list", "get KIND"},
+        {"produce", "send"},
+        {"publish", "send"},
+        {"consume", "read"},
+        {"subscribe", "read"},
+        {"start", "serve"},
+        {"run", "serve"},
+        {"cluster", "status"},
+        {"describe", "describe KIND NAME"},
+        {"delete", "delete KIND NAME"},
+    };
+    for (size_t i = 0; i < sizeof known / sizeof *known; i++)
+        if (strcmp(known[i].word, word) == 0)
+            return known[i].command;
+    return NULL;
+}
+
 /* argv[1] is no command, or the first half of one. */
 static int unknown(int argc, char **argv)
 {
     size_t n;
     const struct cli_command *list = cli_commands(&n);
-    const char *nearest = "help";
-    unsigned least = UINT32_MAX;
+    const char *nearest = NULL;
+    unsigned least = 3; /* a word that differs more is not a misspelling */
     bool half = false;
     for (size_t i = 0; i < n; i++) {
         size_t first = first_word(list[i].path);
@@ -53,11 +78,18 @@ static int unknown(int argc, char **argv)
             nearest = list[i].path;
         }
     }
-    return half
-               ? CLI_USAGE
-               : cli_fail(CLI_USAGE,
-                          "unknown command %s; did you mean writ %s? Run 'writ --help' for a list.",
-                          argv[1], nearest);
+    if (half) {
+        if (argc > 2 && strcmp(argv[1], "topic") == 0 && equivalent(argv[2]) != NULL)
+            (void)fprintf(stderr, "Did you mean writ %s?\n", equivalent(argv[2]));
+        return CLI_USAGE;
+    }
+    if (equivalent(argv[1]) != NULL)
+        nearest = equivalent(argv[1]);
+    if (nearest == NULL)
+        return cli_fail(CLI_USAGE, "unknown command %s; run 'writ --help' for a list.", argv[1]);
+    return cli_fail(CLI_USAGE,
+                    "unknown command %s; did you mean writ %s? Run 'writ --help' for a list.",
+                    argv[1], nearest);
 }
 
 static bool wants_help(int argc, char **argv)

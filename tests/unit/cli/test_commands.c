@@ -34,6 +34,10 @@ static void test_usage(void **state)
     help_expect("apply --help", 0, "Either all documents are applied or none", "");
     help_expect("get topics --help", 0, "--prefix PREFIX", "");
     help_expect("aply", 2, "", "did you mean writ apply");
+    help_expect("create topic a", 2, "", "did you mean writ apply -f FILE?");
+    help_expect("topic create a", 2, "", "Did you mean writ apply -f FILE?");
+    help_expect("produce a", 2, "", "did you mean writ send?");
+    help_expect("zookeeper", 2, "", "unknown command zookeeper; run 'writ --help'");
     help_expect("key", 2, "", "writ key revoke PRODUCER ID");
     help_expect("key nw", 2, "", "unknown subcommand: nw");
     help_expect("get", 2, "", "an argument is missing");
