@@ -127,7 +127,7 @@ static int run_check_config(int argc, char **argv)
     if (n > 1)
         fprintf(stderr, "writ check-config: %zu errors\n", n);
     if (!n)
-        printf("%s is valid", argv[0]);
+        printf("%s is valid\n", argv[0]);
     return n ? EXIT_REFUSED : 0;
 }
 

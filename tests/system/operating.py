@@ -36,7 +36,7 @@ def test_init_asks():
         assert code == 0 and "twice" in told and "without a port" in told, told
         for n, host in enumerate(["broker-1", "broker-2", "[::1]"], 1):
             path = place / f"out/node-{n}.conf"
-            writ("check-config", path)
+            assert writ("check-config", path).stdout == f"{path} is valid\n"
             text = text_of(path)
             for line in (f"node: {n}\n", f'kafka-listen: "{host}:9092"', f'replica-listen: "{host}:9392"',
                          'data: "/var/lib/writ"', "governance: optional", "cluster-id: ", "\n# ",
