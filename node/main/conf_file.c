@@ -34,6 +34,12 @@ static int bad(struct reader *r, const char *what)
     return err_set(r->err, ERR_INVALID, "%s:%zu: %s", r->path, r->event.start_mark.line + 1, what);
 }
 
+static int repeated(struct reader *r, const char *key)
+{
+    return err_set(r->err, ERR_INVALID, "%s:%zu: this key appears twice: %.60s", r->path,
+                   r->event.start_mark.line + 1, key);
+}
+
 static int next(struct reader *r)
 {
     if (r->have_event)
@@ -113,7 +119,7 @@ static int read_pair(struct reader *r, struct config *c, char **seen, size_t *se
     struct slice key = scalar(&r->event);
     int rc = 0;
     for (size_t i = 0; i < *seen_n && !rc; i++)
-        if (slice_eq_str(key, seen[i]) && (rc = note(r, bad(r, "this key appears twice"))))
+        if (slice_eq_str(key, seen[i]) && (rc = note(r, repeated(r, seen[i]))))
             return rc;
     if (*seen_n == KEYS_MAX)
         return bad(r, "too many keys");

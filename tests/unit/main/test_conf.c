@@ -89,7 +89,7 @@ static void test_bad_files(void **state)
         {"kafka-listen: ::1:9092\n", "not host:port"},
         {"kafka-listen: a:99999\n", "not host:port"},
         {"kafka-listen: \"\"\n", "empty"},
-        {"node: 1\nnode: 2\n", ":2: this key appears twice"},
+        {"node: 1\nnode: 2\n", ":2: this key appears twice: node"},
         {"node: [1]\n", "not a list"},
         {"node: {a: 1}\n", "not a list or a mapping"},
         {"- node\n", "lines of key: value"},
