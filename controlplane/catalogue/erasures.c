@@ -25,6 +25,20 @@ size_t erasures_find(const struct partition_erasures *e, int64_t offset)
     return low;
 }
 
+int64_t erasures_count(const struct partition_erasures *e, int64_t from, int64_t end)
+{
+    int64_t n = 0;
+    for (size_t i = erasures_find(e, from); e && i < e->range_n && e->range[i].first < end; i++) {
+        int64_t first = e->range[i].first > from ? e->range[i].first : from;
+        int64_t after = e->range[i].last < end ? e->range[i].last + 1 : end;
+        if (first < after) {
+            n += after - first;
+            from = after;
+        }
+    }
+    return n;
+}
+
 bool erasures_contain(const struct partition_erasures *e, int64_t offset, int32_t leader_epoch,
                       int64_t timestamp)
 {

@@ -55,12 +55,14 @@ struct partition_erasures *view_erased_by_name(const struct view *v, struct slic
                                                int32_t partition);
 
 /* Is this record erased? leader_epoch is its batch's. The timestamp is as consumers see it, and
- * matters only for ranges with ERASED_EPOCH_UNKNOWN. In all three functions `e` may be NULL. */
+ * matters only for ranges with ERASED_EPOCH_UNKNOWN. In all these functions `e` may be NULL. */
 bool erasures_contain(const struct partition_erasures *e, int64_t offset, int32_t leader_epoch,
                       int64_t timestamp);
 /* May a batch with these offsets have an erased record? */
 bool erasures_overlap(const struct partition_erasures *e, int64_t first, int64_t last,
                       int32_t leader_epoch);
+/* How many offsets of [from, end) are in a range, of whatever leader epoch. */
+int64_t erasures_count(const struct partition_erasures *e, int64_t from, int64_t end);
 /* The index of the first range that can include this offset or a higher one, or range_n. */
 size_t erasures_find(const struct partition_erasures *e, int64_t offset);
 

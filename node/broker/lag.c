@@ -150,17 +150,19 @@ bool broker_lag_look(struct broker *b, const uint8_t topic_id[16], int32_t parti
     out->first = offset > out->start ? offset : out->start;
     if (unread_is_known_empty(p, out->first, out->end))
         out->end = out->first;
-    if (out->first >= out->end || out->first == time_of || !may_look ||
+    bool is_remembered = out->first == time_of && !unread_may_be_erased(p, out->first, out->end);
+    if (out->first >= out->end || is_remembered || !may_look ||
         (offset < 0 && !may_have_no_record(b, p)))
         return false;
-    if (tier_serves(p, out->first)) {
-        if (offset >= 0 && partition_time_at(b, p, out->first, &out->time_ms) != TIER_FOUND)
-            out->first = -1;
+    bool is_tiered = tier_serves(p, out->first);
+    if (is_tiered && offset < 0)
         return true;
-    }
-    struct unread unread = unread_first(b, p, out->first, out->end);
+    struct unread unread = is_tiered ? unread_first_tiered(b, p, out->first, out->end)
+                                     : unread_first(b, p, out->first, out->end);
     if (unread.offset >= out->end)
         out->end = out->first;
+    else if (tier_serves(p, unread.offset))
+        unread.settled &= partition_time_at(b, p, unread.offset, &out->time_ms) == TIER_FOUND;
     else if (offset >= 0)
         out->time_ms = waiting_since_ms(b, p, unread.offset);
     if (!unread.settled)

@@ -1,5 +1,7 @@
 #include "broker/quarantine_report.h"
 #include "broker/partitions/partition.h"
+#include "broker/partitions/unread.h"
+#include "catalogue/erasures.h"
 
 #include <stdio.h>
 
@@ -11,6 +13,8 @@ static int64_t oldest_arrival_ms(const struct broker *b, struct partition *p)
 {
     struct partition_oldest *o = &p->oldest;
     int64_t start = plog_start_offset(p->log);
+    if (view_erased(p->topic->view, p->index))
+        start = unread_first(b, p, start, p->high_watermark).offset;
     if (o->time_ms > 0 && o->offset == start && o->leader_epoch == p->leader_epoch)
         return o->time_ms;
     *o = (struct partition_oldest){.offset = start, .time_ms = -1, .leader_epoch = p->leader_epoch};
@@ -30,10 +34,12 @@ static struct quarantine_report report_quarantine(const struct broker *b, const 
     (void)snprintf(r.topic, sizeof r.topic, "%.*s", SLICE_FMT(t->name));
     for (int32_t i = 0; i < t->partitions_n; i++) {
         struct partition *p = t->partition[i];
-        if (!p || !p->lead || p->high_watermark <= plog_start_offset(p->log))
+        int64_t records =
+            p && p->lead ? unread_count(b, p, plog_start_offset(p->log), p->high_watermark) : 0;
+        if (records == 0)
             continue;
         int64_t came_ms = oldest_arrival_ms(b, p);
-        r.records += p->high_watermark - plog_start_offset(p->log);
+        r.records += records;
         if (site_originates(&b->view->site)) /* only the primary can redrive */
             r.at_risk += (came_ms > 0 && is_mostly_used(b->time_ms - came_ms, retention_ms)) ||
                          is_mostly_used((int64_t)plog_size_bytes(p->log), t->view->retention_bytes);

@@ -260,6 +260,27 @@ def test_undecodable_records_are_listed(n: TierNode) -> None:
     assert offsets(n, "shop.c.quarantine") == [1, 2]
 
 
+def test_erased_records_are_not_counted(n: TierNode) -> None:
+    def counts() -> list[str]:
+        return sorted(line.split()[-1] for line in n.http("GET", "/metrics")[1].splitlines()
+                      if line.startswith(('writ_quarantine_records{topic="shop.counted"', 'writ_retry_dead_records{topic="shop.counted"')))
+
+    def in_status() -> list[int]:
+        return [q["records"] for q in n.http("GET", "/v1/status")[1]["quarantines"] if q["topic"] == "shop.counted.quarantine"]
+
+    n.make_topic("shop.counted", value=OBJECT, mode="quarantine", retry=["1h"], **PERSONAL)
+    for person in "n-1", "n-2", "n-1":
+        write(n, "shop.counted", {"id": person, "total": -1})
+        hand_back(n, "shop.counted.dead.g", {"id": person})
+    node.wait(lambda: counts() == ["3", "3"], seen=counts)
+    erase(n, "n-1", "shop.counted")
+    node.wait(lambda: counts() == ["1", "1"], seen=counts)
+    node.wait(lambda: in_status() == [1], seen=in_status)
+    erase(n, "n-2", "shop.counted")
+    node.wait(lambda: counts() == ["0", "0"], seen=counts)
+    node.wait(lambda: not in_status(), seen=in_status)
+
+
 def test_the_tier_and_pages(n: TierNode) -> None:
     n.make_tiered("shop.d", 2, value=OBJECT, **PERSONAL)
     for _ in range(4):

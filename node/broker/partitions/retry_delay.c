@@ -76,9 +76,7 @@ static bool count_held(const struct broker *b, const struct topic_row *t, uint64
         if (!p || !p->lead)
             continue;
         int64_t from = view_is_rung(t->view) ? first_waiting(b, p) : plog_start_offset(p->log);
-        if (p->outcomes) /* markers and aborted records are not dead letters */
-            from = unread_first(b, p, from, p->high_watermark).offset;
-        *n += from < p->high_watermark ? (uint64_t)(p->high_watermark - from) : 0;
+        *n += (uint64_t)unread_count(b, p, from, p->high_watermark);
         leads = true;
     }
     return leads;

@@ -1,10 +1,17 @@
 #include "broker/partitions/unread.h"
 #include "broker/partitions/stable.h"
+#include "broker/partitions/tier/read.h"
 
 #include "base/codec.h"
+#include "base/minmax.h"
+#include "catalogue/erasures.h"
 #include "log/tail.h"
 
-enum { BATCHES_MAX = 10000 }; /* skipped in one search */
+enum {
+    BATCHES_MAX = 10000,     /* skipped in one search */
+    TIERED_RANGES_MAX = 8,   /* read in one search */
+    NEAR_END_OFFSETS = 1000, /* not counting erased ones */
+};
 
 enum holds { HOLDS_NONE, HOLDS_RECORD, HOLDS_UNKNOWN };
 
@@ -50,18 +57,22 @@ struct search {
     int64_t at, end; /* there is no record before `at` */
     uint32_t passed;
     bool found;
+    struct slice aborted; /* of the tiered object that is being searched */
 };
 
 static bool search_batch(void *arg, int64_t base_offset, struct slice bytes)
 {
     struct search *s = arg;
-    struct wire_batch batch;
+    struct wire_batch batch = {0};
     s->at = base_offset > s->at ? base_offset : s->at;
     if (s->at >= s->end)
         return false;
     enum holds holds = wire_batch_parse(bytes, &batch, NULL)
                            ? HOLDS_RECORD
                            : header_holds(s->p, &batch, base_offset, s->at);
+    if (holds != HOLDS_NONE && batch.attributes & WIRE_BATCH_TRANSACTIONAL &&
+        tier_aborted_has(s->aborted, batch.producer_id, base_offset))
+        holds = HOLDS_NONE;
     s->found = holds == HOLDS_RECORD || (holds == HOLDS_UNKNOWN && records_reach(bytes, s->at));
     if (!s->found)
         s->at = base_offset + wire_batch_offsets(&batch);
@@ -91,4 +102,60 @@ struct unread unread_first(const struct broker *b, struct partition *p, int64_t 
     s.at = s.passed < BATCHES_MAX || s.at > end ? end : s.at;
     p->gap = (struct partition_gap){resumes ? p->gap.from : from, s.at, p->leader_epoch};
     return (struct unread){s.at, s.at == end};
+}
+
+static int64_t erased_offsets(const struct partition *p, int64_t from, int64_t end)
+{
+    return erasures_count(view_erased(p->topic->view, p->index), from, end);
+}
+
+static bool is_near_end(const struct partition *p, int64_t from, int64_t end)
+{
+    return end - from - erased_offsets(p, from, end) <= NEAR_END_OFFSETS;
+}
+
+bool unread_may_be_erased(const struct partition *p, int64_t from, int64_t end)
+{
+    return erased_offsets(p, from, end) > 0 && is_near_end(p, from, end);
+}
+
+/* Searches one range. False: it is not available yet. */
+static bool search_tiered(struct broker *b, struct partition *p, struct search *s)
+{
+    struct tier_reading reading = {.offset = s->at, .limit = INT64_MAX, .max_bytes = UINT64_MAX};
+    struct tier_range range;
+    struct log_batch batch;
+    struct slice bytes;
+    if (tier_read(b, p, reading, &range) != TIER_FOUND)
+        return false;
+    s->aborted = range.aborted;
+    for (bool more = true; more && tier_batch_take(&range.batches.bytes, &bytes, &batch);)
+        more = search_batch(s, batch.base_offset, bytes);
+    return true;
+}
+
+struct unread unread_first_tiered(struct broker *b, struct partition *p, int64_t from, int64_t end)
+{
+    bool resumes = is_in_gap(p, from);
+    struct search s = {.p = p, .at = resumes ? p->gap.to : from, .end = end};
+    if (!is_near_end(p, s.at, end))
+        return (struct unread){s.at, true};
+    for (int i = 0; i < TIERED_RANGES_MAX && !s.found && s.at < end && tier_serves(p, s.at); i++)
+        if (!search_tiered(b, p, &s))
+            break;
+    if (s.found)
+        return (struct unread){s.at, true};
+    s.at = min_i64(s.at, end);
+    if (s.at > from)
+        p->gap = (struct partition_gap){resumes ? p->gap.from : from, s.at, p->leader_epoch};
+    return s.at < end && tier_serves(p, s.at) ? (struct unread){s.at, false}
+                                              : unread_first(b, p, from, end);
+}
+
+/* Offsets can be used again after an erasure, so only the log shows whether any record is left. */
+int64_t unread_count(const struct broker *b, struct partition *p, int64_t from, int64_t end)
+{
+    if (p->outcomes || erased_offsets(p, from, end) > 0)
+        from = unread_first(b, p, from, end).offset;
+    return from < end ? max_i64(end - from - erased_offsets(p, from, end), 1) : 0;
 }

@@ -3,6 +3,7 @@
 #include "harness/sim_store.h"
 
 #include "base/mem.h"
+#include "broker/lag.h"
 #include "broker/partitions/tier/report.h"
 #include "broker/partitions/tier/skip.h"
 #include "broker/partitions/tier/tiering.h"
@@ -475,6 +476,33 @@ static void test_an_erasure_rewrites_only_the_objects_with_its_records(void **st
     expect_all_but(s, 10, 190);
 }
 
+/* The lag of a group at this offset, whose first record an earlier look has already timed. */
+static int64_t settled_lag(struct scene *s, int64_t offset)
+{
+    struct broker_lag at = {.first = -1};
+    for (int i = 0; i < 100 && at.first < 0; i++) {
+        (void)broker_lag_look(world_broker(s->w), partition_of(s)->topic->id.bytes, 0, offset,
+                              offset, true, &at);
+        world_run_ms(s->w, 100);
+    }
+    assert_int_equal(at.first, offset);
+    return at.end - offset;
+}
+
+static void test_erased_records_at_the_end_are_no_lag(void **state)
+{
+    struct scene *s = *state;
+    fill_slowly(s);
+    erase(s, 101, 101);
+    erase(s, 103, RECORDS - 1);
+    assert_true(is_confirmed_within(s, ERASURE_MS));
+    assert_true(plog_start_offset(partition_of(s)->log) > 103);
+    assert_int_equal(settled_lag(s, 103), 0);
+    assert_int_equal(settled_lag(s, 101), RECORDS - 101);
+    assert_int_equal(client_produce_text(s->w, s->conn, "t", 0, "new").error, 0);
+    assert_int_equal(settled_lag(s, 103), RECORDS + 1 - 103);
+}
+
 static void test_an_erasure_removes_deleted_records_and_orphans(void **state)
 {
     struct scene *s = *state;
@@ -594,6 +622,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         SCENE(test_an_erasure_rewrites_only_the_objects_with_its_records),
+        SCENE(test_erased_records_at_the_end_are_no_lag),
         SCENE(test_an_erasure_removes_deleted_records_and_orphans),
         SCENE(test_an_erasure_survives_a_crash_at_any_time),
         SCENE(test_uploads_that_wait_or_follow_lack_erased_records),
