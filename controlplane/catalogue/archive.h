@@ -58,6 +58,8 @@ bool archive_add_topic(struct archive *a, const struct archive_topic *t);
 void archive_hold(struct archive *a, struct slice topic);
 /* The offsets at which the saved records of the first n partitions end. */
 void archive_set_ends(struct archive *a, struct slice topic, const int64_t *end, size_t n);
+/* Sends with each topic what its mask hides in `saved`, the result of a trial of this archive. */
+void archive_set_masks(struct archive *a, const struct view *saved);
 void archive_set_governance(struct archive *a, enum governance governance);
 
 struct archive_selection {
@@ -69,6 +71,8 @@ struct archive_selection {
 };
 /* Starts, or starts again, the sequence of requests. Call it after all changes to the archive. */
 void archive_select(struct archive *a, const struct archive_selection *s);
+/* Whether the selection has a quarantine or retry topic without the topic that it belongs to. */
+bool archive_omits_parent(struct archive *a);
 
 enum archive_piece {
     ARCHIVE_END,

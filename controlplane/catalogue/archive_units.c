@@ -1,6 +1,9 @@
 #include "catalogue/archive_units.h"
 
+#include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/mask_summary.h"
+#include "catalogue/view_personal.h"
 
 static bool is_named(enum table_id id)
 {
@@ -120,11 +123,42 @@ void archive_put_unit(struct archive *a, const struct unit *u, struct bytes *lis
         bytes_add_str(list, "\"deleted\":true,");
     if (u->hold)
         bytes_add_str(list, "\"hold\":true,");
+    if (u->mask.n > 0) {
+        bytes_add_str(list, "\"mask\":\"");
+        hex_add(list, u->mask);
+        bytes_add_str(list, "\",");
+    }
     if (u->at_least > 1)
         bytes_printf(list, "\"at_least\":%d,", u->at_least);
     if (u->ends.n > 0)
         bytes_printf(list, "\"ends\":%.*s,", SLICE_FMT(u->ends));
     bytes_add(list, raw.p + 1, raw.n - 1);
+}
+
+void archive_set_masks(struct archive *a, const struct view *saved)
+{
+    struct bytes summary = {0};
+    for (size_t i = 0; i < saved->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(saved, i), *origin = view_mask_origin(saved, t);
+        struct unit *u = origin ? archive_unit(a, TABLE_TOPIC, t->name) : NULL;
+        if (!u)
+            continue;
+        bytes_clear(&summary);
+        mask_summary_write(saved, origin, &summary);
+        u->mask = arena_copy(&a->arena, bytes_slice(&summary));
+    }
+    bytes_free(&summary);
+}
+
+bool archive_omits_parent(struct archive *a)
+{
+    for (size_t i = 0; i < a->units_n; i++) {
+        const struct unit *u = a->unit[i];
+        const struct unit *parent = u->parent.n ? archive_unit(a, TABLE_TOPIC, u->parent) : NULL;
+        if (u->selected && parent && !parent->selected)
+            return true;
+    }
+    return false;
 }
 
 void archive_set_ends(struct archive *a, struct slice topic, const int64_t *end, size_t n)

@@ -16,6 +16,7 @@ struct unit {
     bool has_contract, from_definition, replaced, hold;
     int32_t at_least;  /* minimum number of partitions */
     struct slice ends; /* of a topic: a JSON array of the saved end offsets, or empty */
+    struct slice mask; /* of a topic: a summary (mask_summary.h), or empty */
     bool selected;
     size_t piece; /* for a text: the last piece that included it */
 };

@@ -52,6 +52,7 @@ static bool meta_is_copied(enum meta_key key)
     case META_KEY_SPONSORS:
     case META_KEY_RESTORED_KEY:
     case META_KEY_DELETED_PRODUCER:
+    case META_KEY_DELETED_MASK:
     case META_KEY_POLICY_RULES:
     case META_KEY_NEXT_PRODUCER_ID:
     case META_KEY_NEXT_SCHEMA_ID:

@@ -23,6 +23,7 @@ enum meta_treatment {
     X(SPONSORS, "sponsors/", META_ADDED, "who created an identity or added it to a team")          \
     X(RESTORED_KEY, "restored_key/", META_ADDED, "the time of the first backup it came from")      \
     X(DELETED_PRODUCER, "deleted_producer/", META_ADDED, "belongs to its keys: retired_keys.h")    \
+    X(DELETED_MASK, "deleted_mask/", META_LEFT_OUT, "guards restores into this cluster")           \
     X(POLICY_RULES, "policy_rules/", META_ADDED, "only into an empty cluster: rule_history.h")     \
     X(JOINS_RESERVED, "joins_reserved", META_LEFT_OUT, "follows from the nodes' setting")          \
     X(NEXT_PRODUCER_ID, "next_producer_id", META_COUNTER, "with a margin: decide_restore.c")       \

@@ -10,6 +10,7 @@
 #include "decide/plan_objects.h"
 #include "decide/plan_rules.h"
 #include "decide/restoring.h"
+#include "decide/restoring_masks.h"
 #include "decide/soft_delete.h"
 #include "decide/subject_plan.h"
 #include "policy/personal.h"
@@ -452,6 +453,11 @@ bool restore_topic(struct restoring *x, struct row *r)
         return false;
     if (rows_get(&x->p->c->rows, &now, &x->p->arena)) {
         bool related = now.cell[TOPIC_CREATED].i == r->cell[TOPIC_CREATED].i;
+        why = restoring_mask_existing(x, t.name);
+        if (why) {
+            restoring_tell(x, kind, t.name, ARCHIVE_FAILED, why);
+            return true;
+        }
         restoring_tell(x, kind, t.name, related ? ARCHIVE_RELATED : ARCHIVE_FOREIGN,
                        !related && r->cell[TOPIC_DOCUMENT].b.n && !now.cell[TOPIC_DOCUMENT].b.n
                            ? "it has no contract in this cluster, and the saved one is not applied"
@@ -464,9 +470,11 @@ bool restore_topic(struct restoring *x, struct row *r)
         t.document = read_contract(&t, r->cell[TOPIC_DOCUMENT].b, r->cell[TOPIC_SCHEMA].b,
                                    r->cell[TOPIC_EXAMPLES].b, &why);
     if (t.document || !why) {
+        const char *reveals = restoring_mask_new(x, r, t.document);
         adjust(&t, read_count(x, "at_least", CATALOGUE_TOPIC_PARTITIONS_MAX, &least) ? least : 0);
         fit_replicas(&t);
         why = obstacle(&t);
+        why = why ? why : reveals;
     }
     bool sound = why || put_topic(&t);
     const char *misfit = !why && t.document ? plan_rules_returning(x->p, t.document) : NULL;

@@ -20,6 +20,7 @@
 #include "decide/plan_retry.h"
 #include "decide/plan_rules.h"
 #include "decide/plan_waiting.h"
+#include "decide/restoring_masks.h"
 
 #include <inttypes.h>
 
@@ -52,6 +53,7 @@ static void put_tombstone(struct plan *p, const struct view_topic *t, struct sli
     r.cell[DELETED_PRINCIPAL].b = p->r->principal;
     r.cell[DELETED_TIME].i = p->r->now_ms;
     facts_put_any(&p->facts, &r);
+    deleted_mask_put(p, t);
     if (p->tombstones > 1)
         return; /* the first one has already retired the epochs and evicted old tombstones */
     history_retire_epochs(p);
@@ -62,6 +64,7 @@ static void put_tombstone(struct plan *p, const struct view_topic *t, struct sli
         struct row old;
         rows_column_row(st, TABLE_DELETED, &old);
         facts_delete_any(&p->facts, &old);
+        deleted_mask_forget(p, old.cell[DELETED_ID].b);
     }
     sqlite3_finalize(st);
 }
@@ -213,6 +216,7 @@ void soft_delete_undo(struct plan *p, const struct view_topic *t)
     facts_delete_any(&p->facts, &by);
     tombstone.cell[DELETED_ID].b = until.cell[CONFIG_TOPIC].b;
     facts_delete_any(&p->facts, &tombstone);
+    deleted_mask_forget(p, tombstone.cell[DELETED_ID].b);
     contract_versions_return(p, t);
     if (t->is_retained) { /* it has lost its settings */
         struct row mark = setting(t, TOPIC_RETAINED), retention = setting(t, "retention.ms");

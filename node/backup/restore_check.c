@@ -198,7 +198,8 @@ int restore_check(struct restore *r)
     do
         rc = kafka_metadata(&r->l.k, true, &err);
     while (kafka_again(&r->l.k, rc, &since_ms));
-    if (rc != 0 || saved_try(&r->saved, r->l.place, &r->m, &r->selection, governance, &err) != 0)
+    if (rc != 0 || saved_try(&r->saved, r->l.place, &r->m, &r->selection, governance, &err) != 0 ||
+        saved_add_masks(&r->saved, &err) != 0)
         return parts_fail(&err);
     exit = check_patterns(r);
     if (exit == 0)

@@ -109,6 +109,25 @@ int saved_try(struct saved *s, struct place *p, const struct manifest *m,
     return rc;
 }
 
+static void ignore_response(void *arg, struct slice response)
+{
+    (void)arg;
+    (void)response;
+}
+
+int saved_add_masks(struct saved *s, struct err *err)
+{
+    const struct view *whole = NULL;
+    if (archive_omits_parent(s->archive) &&
+        archive_try(s->archive, &(struct archive_selection){0}, GOVERNANCE_ON, ignore_response,
+                    NULL, &whole, err) != 0)
+        return err_wrap(err, "the catalogue of the backup cannot be restored");
+    archive_set_masks(s->archive, whole != NULL ? whole : s->view);
+    if (whole != NULL)
+        view_unref(whole);
+    return 0;
+}
+
 void saved_close(struct saved *s)
 {
     if (s->view != NULL)

@@ -24,6 +24,8 @@ struct saved {
 int saved_try(struct saved *s, struct place *p, const struct manifest *m,
               const struct archive_selection *selection, enum governance governance,
               struct err *err);
+/* After saved_try: lets the cluster check that the restored records stay masked. */
+int saved_add_masks(struct saved *s, struct err *err);
 void saved_close(struct saved *s);
 /* For a converted archive: the smallest change to `governance` under which every topic of the
  * saved cluster is writable and every contract is enforced. A deleted topic need not be writable.

@@ -1,4 +1,4 @@
-"""Links, standbys and repairs use the real records of a masked topic, or none, and say which Grant they lack."""
+"""Links, standbys and repairs use the real records of a masked topic, or none, and say which Grant they lack. Restores keep its mask."""
 import json
 import os
 import subprocess
@@ -87,6 +87,48 @@ def test_repair() -> None:
         clear(n, "eve")
         subprocess.run(words, env=env, capture_output=True, timeout=200, check=True)
         assert LINES[1] in n.command("read", "shop.json").stdout
+
+
+def test_a_restore_keeps_the_mask() -> None:
+    with LinkNode("--governance", "optional") as n:
+        def declare(*fields: str) -> None:
+            apply(n, {"kind": "Topic", "name": "shop.t", "team": "shop", "partitions": 1, "retry": ["1h"],
+                      "value": {"format": "json", "schema": {"type": "object", "properties": {"email": {}, "phone": {}}}},
+                      "personal": {"mode": "mask", "fields": list(fields)} if fields else {"mode": "none"}})
+
+        def delete() -> None:
+            n.command("delete", "topic", "shop.t", "--now", "--accept", "loses-records")
+
+        def restore(place: str, topic: str = "shop.t", rejected: str = "") -> None:
+            done = n.command("restore", f"{n.base}/{place}", "--beside", "--topic", topic, code=1 if rejected else 0)
+            assert rejected in done.stderr, done.stderr
+            for name in "shop.t", dead:
+                assert ("secret" in n.command("read", name, code=None).stdout) == (not rejected), (name, done.stderr)
+
+        dead, value = "shop.t.dead.g", '{"email": "secret", "phone": "secret"}'
+        mask(n)
+        declare()
+        n.produce("shop.t", [value])
+        n.produce(dead, [value], "-H", "writ-retry-reason=failed")
+        for place, fields in ("none", ()), ("some", ("/email",)), ("all", ("/email", "/phone", "header:user")):
+            declare(*fields)
+            n.command("backup", f"{n.base}/{place}")
+        delete()
+        restore("none", rejected="was masked when shop.t was deleted")
+        restore("some", rejected="/phone was masked when shop.t was deleted")
+        declare()
+        restore("all", rejected="is masked in the backup")
+        restore("all", dead, rejected="is masked in the backup")
+        declare("/email", "/phone")
+        restore("all", rejected="header:user is masked in the backup")
+        declare("value", "header:user")
+        delete()
+        restore("all", rejected="value was masked when shop.t was deleted")
+        declare("/email", "/phone", "header:user")
+        restore("all")
+        assert "secret" not in n.kcat("-C", "-t", "shop.t", "-e", "-q").stdout
+        delete()
+        restore("all")
 
 
 def test_long_every_node_applies_the_clearance() -> None:
