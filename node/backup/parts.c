@@ -28,14 +28,19 @@ bool parts_selected(const struct cli *c, const char *topic)
     return false;
 }
 
-bool parts_owner_selected(const struct cli *c, const char *topic)
+static bool is_owner_selected(const struct cli *c, struct slice name)
 {
     char owner[LADDER_NAME_SIZE];
-    struct slice of;
-    if (!attachment_store_name(slice_str(topic), &of))
-        return false;
-    (void)snprintf(owner, sizeof owner, "%.*s", SLICE_FMT(of));
+    (void)snprintf(owner, sizeof owner, "%.*s", SLICE_FMT(name));
     return parts_selected(c, owner);
+}
+
+bool parts_owner_selected(const struct cli *c, const char *topic)
+{
+    struct ladder_name ladder;
+    struct slice of;
+    return (attachment_store_name(slice_str(topic), &of) && is_owner_selected(c, of)) ||
+           (ladder_name_parse(slice_str(topic), &ladder) && is_owner_selected(c, ladder.topic));
 }
 
 bool parts_has_id(const struct wire_metadata_response_topic *now, const char *id)

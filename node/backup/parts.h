@@ -22,7 +22,8 @@ int parts_fail(const struct err *err);
 int64_t parts_number(const cJSON *object, const char *name);
 /* Whether the options --topic select this topic; all are selected if there is none. */
 bool parts_selected(const struct cli *c, const char *topic);
-/* Whether the topic is named like the object store of a selected topic. */
+/* Whether the topic is named like the object store, a retry topic or a dead-letter topic of a
+ * selected topic. */
 bool parts_owner_selected(const struct cli *c, const char *topic);
 /* Whether the cluster's topic has the ID given in the manifest. */
 bool parts_has_id(const struct wire_metadata_response_topic *now, const char *id);

@@ -8,8 +8,9 @@
 #include "group/group.h"
 #include "policy/attachments.h"
 
-/* A topic's records are of little use without its objects, so it selects them too. An ordinary
- * topic can also be named NAME.objects, and is left out if the cluster says that it is one. */
+/* A topic's records are of little use without its objects, and its groups' saved offsets pass the
+ * records in its retry and dead-letter topics, so it selects these too. An ordinary topic can also
+ * have such a name, and is left out if the cluster says that it is one. */
 static bool is_selected(struct save *s, const char *name)
 {
     struct answer a = {0};
@@ -23,7 +24,8 @@ static bool is_selected(struct save *s, const char *name)
         return false;
     const char *path = arena_printf(&s->arena, "/v1/topics/%s", name);
     bool ordinary = answer_any(s->c, "GET", path, NULL, &a) == 0 && a.status == 200 &&
-                    !slice_eq_str(slice_str(answer_text(a.json, "mode")), "internal");
+                    !slice_eq_str(slice_str(answer_text(a.json, "mode")), "internal") &&
+                    !cJSON_HasObjectItem(a.json, "ladder");
     answer_free(&a);
     return !ordinary;
 }

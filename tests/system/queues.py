@@ -38,7 +38,7 @@ def test_a_backup_has_the_queue_and_a_redrive_returns_its_dead_letters() -> None
             other.process(dict.fromkeys(range(4), ACCEPT))
             node.wait(lambda: dead_letters(old) == ["cut", "bad"] and old.http("GET", "/v1/groups/mail")[1].get("lag") == 1)
         directory = os.path.join(old.base, "backup")
-        writ(old, "backup", directory)
+        writ(old, "backup", directory, "--topic", JOBS)
         assert "Would add 1 offsets to the group mail" in writ(new, "restore", directory, "--dry-run")
         writ(new, "restore", directory)
 
