@@ -3,11 +3,18 @@
 #include "backup/restore.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 
 /* The partitions of one topic in the cluster. */
 struct target {
     struct bound *bound;
     size_t n;
+};
+
+/* The saved offsets of all groups, sorted. */
+struct saved_groups {
+    struct offsets all;
+    bool *is_added; /* for each item: restore_queues has added it */
 };
 
 static bool is_wanted(const struct restore *r, size_t i)
@@ -238,7 +245,27 @@ static int load_topic(struct restore *r, size_t i, const struct target *to,
     return rc;
 }
 
-static int restore_topic(struct restore *r, size_t i, const struct target *to, struct err *err)
+/* Workers may be waiting for a recreated topic, and would begin at its first record as soon as it
+ * is released. A failure is left to restore_groups, which tries again and reports it. */
+static void restore_queues(struct restore *r, const struct manifest_topic *t, const bool *filled,
+                           struct saved_groups *groups)
+{
+    struct err ignored;
+    int rc = 0;
+    for (size_t i = 0; i < groups->all.n && rc != ERR_UNAVAILABLE; i++) {
+        struct offset *o = groups->all.item[i];
+        size_t added = 0;
+        if (o->queue.n == 0 || !slice_eq_str(o->topic, t->name) ||
+            (size_t)o->partition >= t->partitions_n || !filled[o->partition])
+            continue;
+        o->offset = min_i64(o->offset, t->partition[o->partition].end);
+        rc = load_offsets(&r->l.k, &o, 1, false, &added, &ignored);
+        groups->is_added[i] = added > 0;
+    }
+}
+
+static int restore_topic(struct restore *r, size_t i, const struct target *to,
+                         struct saved_groups *groups, struct err *err)
 {
     const struct manifest_topic *t = &r->m.topic[i];
     bool imagined = r->dry_run && r->state[i] == TOPIC_CREATED;
@@ -256,6 +283,8 @@ static int restore_topic(struct restore *r, size_t i, const struct target *to, s
         rc = load_topic(r, i, to, &c, err);
     if (rc == 0 && must_refill(r, &c))
         fail_unfilled(r, t, to, &c);
+    if (r->held[i] && !r->dry_run && rc == 0 && c.accepts && r->state[i] == TOPIC_FOREIGN)
+        restore_queues(r, t, c.fits, groups);
     /* After a failure, a lost partition stays held: a client's record would take a saved offset. */
     struct err ignored;
     if (r->held[i] && !r->dry_run && rc == 0 && c.accepts)
@@ -282,39 +311,46 @@ static void fit_offset(struct restore *r, struct offset *o)
         o->offset = t->partition[o->partition].end;
 }
 
-static int restore_groups(struct restore *r, struct err *err)
+static void restore_groups(struct restore *r, const struct saved_groups *groups)
 {
-    struct offsets all;
-    offsets_init(&all);
-    int rc = parts_offsets(r->l.place, &r->m, &all, err);
-    offsets_sort(&all);
-    for (size_t from = 0, to = 0; from < all.n && rc == 0; from = to) {
-        struct slice group = all.item[from]->group;
+    const struct offsets *all = &groups->all;
+    for (size_t from = 0, to = 0; from < all->n; from = to) {
+        struct slice group = all->item[from]->group;
         struct err why;
         size_t added = 0;
-        bool any = false;
-        for (; to < all.n && slice_eq(all.item[to]->group, group); to++) {
-            fit_offset(r, all.item[to]);
-            any |= all.item[to]->offset >= 0;
+        bool any = false, has_queue_added = false;
+        for (; to < all->n && slice_eq(all->item[to]->group, group); to++) {
+            fit_offset(r, all->item[to]);
+            any |= all->item[to]->offset >= 0;
+            has_queue_added |= groups->is_added[to];
         }
         int its =
-            any ? load_offsets(&r->l.k, all.item + from, to - from, r->dry_run, &added, &why) : 0;
+            any ? load_offsets(&r->l.k, all->item + from, to - from, r->dry_run, &added, &why) : 0;
         if (its != 0)
             restore_failed(r, "the offsets of the group", group, &why);
         if (its == ERR_UNAVAILABLE) /* do not wait as long again for each other group */
             r->l.k.trouble_max_ms = BOUNDS_LEADERLESS_MS;
         if (r->dry_run && added > 0)
             (void)printf("Would add %zu offsets to the group %.*s.\n", added, SLICE_FMT(group));
-        r->groups += added > 0 && its == 0;
+        r->groups += (added > 0 || has_queue_added) && its == 0;
     }
-    offsets_free(&all);
-    return rc;
 }
 
 int restore_records(struct restore *r, struct err *err)
 {
     struct target *target = mem_zalloc(r->m.topics_n + 1, sizeof *target);
     struct bound *bounds = NULL;
+    struct saved_groups groups;
+    struct err unread;
+    offsets_init(&groups.all);
+    /* The records are restored even if the offsets cannot be read. */
+    int groups_rc = parts_offsets(r->l.place, &r->m, &groups.all, &unread);
+    if (groups_rc != 0) {
+        offsets_free(&groups.all);
+        offsets_init(&groups.all);
+    }
+    offsets_sort(&groups.all);
+    groups.is_added = mem_zalloc(groups.all.n + 1, sizeof *groups.is_added);
     for (size_t i = 0; i < r->m.topics_n; i++)
         for (size_t k = 0; k < r->m.topic[i].partitions_n && is_wanted(r, i); k++) {
             const struct manifest_partition *p = &r->m.topic[i].partition[k];
@@ -324,15 +360,19 @@ int restore_records(struct restore *r, struct err *err)
     int rc = find_targets(r, target, &bounds, err);
     for (size_t i = 0; i < r->m.topics_n && rc == 0; i++) {
         struct err why;
-        if (!is_wanted(r, i) || restore_topic(r, i, &target[i], &why) == 0)
+        if (!is_wanted(r, i) || restore_topic(r, i, &target[i], &groups, &why) == 0)
             continue;
         restore_failed(r, "the topic", slice_str(r->m.topic[i].name), &why);
         if (why.code == ERR_UNAVAILABLE)
             r->l.k.trouble_max_ms = BOUNDS_LEADERLESS_MS;
     }
     progress_end(&r->l.progress);
+    if (rc == 0 && groups_rc != 0)
+        rc = err_set(err, groups_rc, "%s", unread.msg);
     if (rc == 0)
-        rc = restore_groups(r, err);
+        restore_groups(r, &groups);
+    offsets_free(&groups.all);
+    mem_free(groups.is_added);
     mem_free(bounds);
     mem_free(target);
     return rc;

@@ -38,7 +38,7 @@ static void restore_begin(struct broker *b, struct request_row *row)
         request->error = WIRE_E_INVALID_REQUEST;
     else
         request->error = groups_find(b, state.name.group, false, &c);
-    work->added = c && !queue_store_head(c->queues, &state.name);
+    work->added = c && queue_offsets_lacks(b, c, &state);
     if (!c || req->dry_run) {
         restore_answer(b, request);
         return;

@@ -65,6 +65,24 @@ def test_a_backup_has_the_queue_and_a_redrive_returns_its_dead_letters() -> None
             assert "obsolete" in writ(new, "read", DEAD, "--from", "start")
 
 
+def test_a_recreated_topic_gets_its_saved_queue_although_a_worker_has_polled_it() -> None:
+    with node.Node(*FLAGS) as n:
+        declare(n, retry=["1d"])
+        with Worker(n, JOBS, "mail") as mail:
+            n.produce(JOBS, ["done", "later"])
+            mail.process({0: ACCEPT, 1: RELEASE})
+        n.produce(JOBS, ["new"])
+        directory = os.path.join(n.base, "backup")
+        writ(n, "backup", directory)
+        writ(n, "delete", "topic", JOBS, "--accept", "loses-records")
+        declare(n, retry=["1d"])
+        with Worker(n, JOBS, "mail") as mail:
+            node.wait(lambda: gauge(n, "waiting_records", "mail") == 0)
+            restored = writ(n, "restore", directory, "--beside", "--topic", JOBS)
+            assert mail.process({2: ACCEPT}) == {2: 1}
+            assert "the offsets of 1 groups" in restored and gauge(n, "waiting_records", "mail") == 1, restored
+
+
 def test_groups_that_differ_only_in_a_dot_keep_their_own_dead_letters() -> None:
     names = {"a.b": "jobs.dead.a.b", "a_b": "jobs.dead.a--5Fb"}
     with node.Node(*FLAGS) as old, node.Node(*FLAGS) as new:

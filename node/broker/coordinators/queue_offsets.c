@@ -112,6 +112,18 @@ void queue_offsets_forget(struct broker *b, struct coordinator *c, struct slice 
     bytes_free(&payload);
 }
 
+/* A worker that polls a recreated topic opens a queue at once. While the topic is refilled, that
+ * queue gives way to the saved one, unless it has reached a record. */
+bool queue_offsets_lacks(const struct broker *b, const struct coordinator *c,
+                         const struct queue_state *saved)
+{
+    const struct queue_head *head = queue_store_head(c->queues, &saved->name);
+    const struct topic_row *t = head ? topic_by_id_live(b, head->topic_id) : NULL;
+    return !head || (t && head->front == 0 &&
+                     memcmp(head->topic_id, saved->head.topic_id, sizeof head->topic_id) != 0 &&
+                     view_history(t->view, saved->name.partition).refilling);
+}
+
 /* ---- asking the leaders ---- */
 
 void queue_offsets_cancel(struct broker *b, struct queue_offsets *request)

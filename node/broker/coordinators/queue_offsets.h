@@ -46,4 +46,9 @@ struct queue_offsets {
 void queue_offsets_begin(struct broker *b, struct queue_offsets *request);
 void queue_offsets_cancel(struct broker *b, struct queue_offsets *request); /* pending or not */
 
+struct queue_state;
+/* Whether a restore is to give the group this saved queue. */
+bool queue_offsets_lacks(const struct broker *b, const struct coordinator *c,
+                         const struct queue_state *saved);
+
 #endif
