@@ -117,7 +117,10 @@ def test_byte_order_mark_in_a_body(n):
     n.make_topic("shop.marked")
     for kind in "json", "x-ndjson", "octet-stream":
         assert post(n, "shop.marked", b"\xef\xbb\xbf{}", {"Content-Type": "application/" + kind}).status == 200
-    assert [r["value_base64"] for r in page(n, "shop.marked", raw="true")["items"]] == ["e30=", "e30=", "77u/e30="]
+    assert post(n, "shop.marked", b"\xef\xbb\xbf{}", {"Content-Type": "text/plain"}, json="true").status == 200
+    event = {"ce-specversion": "1.0", "ce-id": "1", "ce-source": "till", "ce-type": "sold"}  # its data is not converted
+    assert post(n, "shop.marked", b"\xef\xbb\xbf{}", event).status == 200
+    assert [r["value_base64"] for r in page(n, "shop.marked", raw="true")["items"]] == ["e30=", "e30=", "77u/e30=", "e30=", "77u/e30="]
 
 
 def test_digits_as_a_string_key(n):

@@ -128,6 +128,8 @@ static bool parse_binary(struct send_parser *p)
         add_attribute(p, r, SLICE_LIT("datacontenttype"), type);
     type = header_value(r, "content-type");
     bool converts = has_value_schema(p) && (!type.p || send_is_json_type(type));
+    if (converts && p->body.n > 3) /* an empty body would be a tombstone */
+        send_skip_byte_order_mark(p);
     if (p->body.n > 0)
         r->value = (struct send_data){.bytes = p->body, .form = converts ? FORM_JSON : FORM_BYTES};
     finish_event(p, r);

@@ -41,6 +41,9 @@ void send_fail_member(struct send_parser *p, struct send_record *r, const char *
 const char *send_misplaced_data(struct send_parser *p, uint32_t object, const char *const *known);
 void send_fail_if_misplaced(struct send_parser *p, struct send_record *r, uint32_t object,
                             const char *const *known);
+/* For a body that is read as JSON. Windows programs begin a file with one, and RFC 8259 allows a
+ * parser to ignore it. */
+void send_skip_byte_order_mark(struct send_parser *p);
 void send_add_header(struct send_parser *p, struct send_record *r, struct slice name,
                      struct slice value);
 struct wire_record_header *send_find_header(const struct send_record *r, struct slice name);

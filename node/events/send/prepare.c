@@ -118,19 +118,6 @@ static bool take_body(struct send_parser *p)
     return true;
 }
 
-static bool is_lines_type(struct slice type)
-{
-    return slice_eq_str(type, "application/x-ndjson") || slice_eq_str(type, "application/jsonl");
-}
-
-/* Windows programs begin a file with one, and RFC 8259 allows a parser to ignore it. */
-static void skip_byte_order_mark(struct send_parser *p)
-{
-    struct slice mark = SLICE_LIT("\xef\xbb\xbf"), type = p->in->media_type;
-    if ((send_is_json_type(type) || is_lines_type(type)) && slice_starts(p->body, mark))
-        p->body = slice_from(p->body, mark.n);
-}
-
 static bool take_flag(struct send_parser *p, enum parameter_id id, bool *out)
 {
     struct slice text = send_query(p, parameter_of(id)->name);
@@ -244,7 +231,9 @@ static bool parse_native(struct send_parser *p)
         return send_parse_cloudevents(p);
     if (tombstone)
         return send_add_value(p, SLICE_NULL, FORM_BYTES);
-    if (is_lines_type(type))
+    if (!slice_eq_str(type, "application/octet-stream"))
+        send_skip_byte_order_mark(p);
+    if (slice_eq_str(type, "application/x-ndjson") || slice_eq_str(type, "application/jsonl"))
         return send_parse_lines(p, envelope);
     if (slice_eq_str(type, SEND_ENVELOPE_TYPE) || (envelope && send_is_json_type(type)))
         return send_parse_envelope(p);
@@ -270,10 +259,8 @@ void send_prepare(struct send_request *r, const struct send_input *in)
         .arena = &r->arena,
         .defaults = {.time_ms = in->time_ms, .partition = -1, .offset = -1, .request = r},
     };
-    bool has_body = take_body(&p);
-    skip_byte_order_mark(&p);
-    if (has_body && take_partition(&p) && parse[in->dialect](&p) && take_keys_from_values(&p) &&
-        send_convert(&p) && send_carry_headers(&p))
+    if (take_body(&p) && take_partition(&p) && parse[in->dialect](&p) &&
+        take_keys_from_values(&p) && send_convert(&p) && send_carry_headers(&p))
         assign_partitions(&p);
     json_free(&p.doc);
 }

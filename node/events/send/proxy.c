@@ -234,6 +234,7 @@ static size_t object_bytes(struct slice text)
 
 bool send_parse_proxy_v3(struct send_parser *p)
 {
+    send_skip_byte_order_mark(p);
     struct slice rest = p->body;
     if (!send_is_json_type(p->in->media_type))
         return send_reject(p->request, 415, "media-type.unsupported",
