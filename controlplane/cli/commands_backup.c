@@ -54,8 +54,8 @@ static const struct cli_command commands[] = {
      "restore a backup into an empty cluster, or add what a cluster lacks",
      "Records keep their offsets, timestamps and headers, and groups their positions.\n"
      "An empty cluster keeps clients out until the restore has ended. With --beside,\n"
-     "nothing that the cluster has is deleted or replaced. If a restore is\n"
-     "interrupted, run it again.\n\n"
+     "no record is replaced, and only those that the cluster had already deleted are\n"
+     "deleted. If a restore is interrupted, run it again.\n\n"
      "  writ restore /backup/week-51\n"
      "  writ restore /backup/week-51 --beside --dry-run\n"
      "  writ restore /backup/week-51 --beside --topic shop.orders\n"},
