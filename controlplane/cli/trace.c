@@ -169,7 +169,7 @@ static void add_group_row(cJSON *rows, const cJSON *item, const cJSON *group)
     bytes_printf(&where, "  group %s", answer_text(group, "group"));
     bool is_past = cJSON_IsTrue(member(group, "committed"));
     if (cJSON_IsTrue(member(group, "share")) && is_past) {
-        add_part(&what, "finished or skipped it no later than ", group, "time");
+        add_part(&what, "skipped or finished it no later than ", group, "time");
     } else if (cJSON_IsTrue(member(group, "share"))) {
         add_part(&what, "may not have finished it; its first unfinished offset is ", group,
                  "offset");

@@ -68,7 +68,7 @@ def use(c, url):
 
     def is_traced():
         traces[:] = [c.writ("trace", placed["trace"]).stdout]
-        return "finished or skipped it no later" in traces[0] and "committed past it at" in traces[0]
+        return "skipped or finished it no later" in traces[0] and "committed past it at" in traces[0]
     wait(is_traced, seen=traces)
     assert_in_order(("cafe.orders/", "producer cafe-api", "group cafe.pricing", "cafe.bills/", "producer cafe-pricing",
                      "group cafe.api.till"), traces[0])

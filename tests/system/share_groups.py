@@ -38,7 +38,7 @@ def check_administration(n: Node) -> None:
     n.produce(TOPIC, ['{"image": "new.png"}'], "-H", "correlation-id=job-5")
     wait(lambda: "may not have finished it; its first unfinished offset is 4" in writ("trace", "job-5"))
     writ("group", "reset", "resizers", "--to", "latest", "--execute")
-    wait(lambda: "finished or skipped it no later than" in writ("trace", "job-5"))
+    wait(lambda: "skipped or finished it no later than" in writ("trace", "job-5"))
 
     moved = json.loads(writ("group", "reset", "resizers", "--shift", "-2", "--execute", "-o", "json"))["partitions"]
     assert [(p["current"], p["new"]) for p in moved] == [(5, 3)], moved
