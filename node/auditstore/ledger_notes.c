@@ -310,9 +310,9 @@ bool ledger_notes_find(struct ledger_notes *n, const struct ledger_query *q, str
 
 static const char *attempt_outcome_name(int outcome)
 {
-    if (outcome == ATTEMPT_LOCK_EXPIRED)
+    if (outcome == NOTED_LOCK_EXPIRED)
         return "lock-expired";
-    return outcome == ATTEMPT_REJECTED ? "rejected" : "released";
+    return outcome == NOTED_REJECTED ? "rejected" : "released";
 }
 
 bool ledger_notes_put_attempts(struct ledger_notes *n, const struct topic_id *topic,

@@ -19,7 +19,7 @@ enum trace_note_kind {
 };
 
 /* These numbers are stored, in the ledger's column is_final. */
-enum attempt_outcome { ATTEMPT_RELEASED, ATTEMPT_REJECTED, ATTEMPT_LOCK_EXPIRED };
+enum noted_outcome { NOTED_RELEASED, NOTED_REJECTED, NOTED_LOCK_EXPIRED };
 
 struct noted_record {
     int32_t index;        /* in the batch */
@@ -43,7 +43,7 @@ struct trace_note {
 
     struct slice group;
     int64_t first, last; /* offsets */
-    enum attempt_outcome outcome;
+    enum noted_outcome outcome;
 };
 
 struct broker;
