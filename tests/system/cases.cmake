@@ -32,7 +32,7 @@ set(confluent_cases # need packages from PyPI
     "^webhook_libraries[.]" "^pending_offsets[.]" "^flows_services[.]" "^tier_confluent[.]"
     "^otlp(_collector)?[.]" "^events_read_clients[.]" "^flows_telemetry[.]" "^(new|share)_groups[.]" "^pages_application[.]")
 set(tool_cases # need Prometheus or Chromium, which tests/run does not install
-    "^console_tour[.]" "^alarms[.](a_healthy|disks)" "^dashboard[.]")
+    "^console_tour[.]" "^alarms[.](a_healthy|an_erasure|disks)" "^dashboard[.]")
 set(soak_cases
     # Too long for the gate.
     "^(personal|erasure)_[a-z_]+[.]long_"
