@@ -5,7 +5,6 @@
 
 #include "api/api.h"
 #include "base/check.h"
-#include "base/map.h"
 #include "cli/load.h"
 #include "main/check_history.h"
 #include "main/check_references.h"
@@ -141,20 +140,12 @@ static void put_teams(struct judge *j, struct slice request)
     struct json_limits limits = {.max_depth = 128};
     bool ok = json_parse(&doc, request, &limits, NULL) == 0;
     uint32_t list = ok ? json_get(&doc, 0, "documents") : JSON_NONE;
-    struct map defined = {0};
-    for (uint32_t i = json_first(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i)) {
-        uint32_t name = json_at(&doc, i, SLICE_LIT("/name"));
-        if (json_string_is(&doc, json_at(&doc, i, SLICE_LIT("/kind")), SLICE_LIT("Team")) &&
-            json_type(&doc, name) == JSON_STRING)
-            map_put(&defined, json_raw(&doc, name), &defined);
-    }
     for (uint32_t i = json_first(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i)) {
         uint32_t team = json_type(&doc, i) == JSON_OBJECT ? json_get(&doc, i, "team") : JSON_NONE;
         if (team == JSON_NONE)
             team = json_at(&doc, i, SLICE_LIT("/adopt/team"));
         const struct view *v = catalogue_view(j->catalogue);
         bool known = json_type(&doc, team) != JSON_STRING ||
-                     map_get(&defined, json_raw(&doc, team)) ||
                      view_document_by_name(v, DOCUMENT_TEAM, json_raw(&doc, team));
         view_unref(v);
         if (known)
@@ -167,7 +158,6 @@ static void put_teams(struct judge *j, struct slice request)
         api_response_free(&r);
         bytes_free(&body);
     }
-    map_free(&defined);
     json_free(&doc);
 }
 

@@ -70,13 +70,6 @@ def test_another_message_does_not_avoid_a_policy(n: Any) -> None:
     assert b"pass   policy.tenant#own" in first and b"own: the value is not the message" in second, (first, second)
 
 
-def test_check_counts_a_team_as_new() -> None:
-    documents = [{"kind": "Team", "name": "a"}, *({"kind": "Producer", "name": team, "team": team} for team in "ab")]
-    done = subprocess.run([BINARY, "check", "-f", "-"], input="\n---\n".join(map(json.dumps, documents)), text=True,
-                          capture_output=True, timeout=120, check=False)
-    assert "3 to create, 0 to update, 0 unchanged" in done.stdout, done
-
-
 def test_an_older_version_does_not_avoid_a_policy(n: Any) -> None:
     n.change("PUT", "/v1/policies/older", {"kind": "Policy", "name": "older", "prefix": "shop.older", "rules": [
         rule("own", "value.tenant == null || value.tenant == 'ours'")]}, (201,))
