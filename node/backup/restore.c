@@ -36,7 +36,7 @@ static void tell_given_up(const cJSON *unfinished)
     const cJSON *topic;
     size_t n = 0;
     (void)fputs(unfinished != NULL ? "Ended the restore as it is.\n"
-                                   : "The cluster reports no open restore.\n",
+                                   : "The cluster reports no unfinished topics.\n",
                 stderr);
     cJSON_ArrayForEach(topic, unfinished)
     {

@@ -209,7 +209,7 @@ def test_giving_up_names_the_unfinished_topics() -> None:
         done = restore(n, "--give-up")
         assert "may lack saved records and offsets: t.\n" in done.stderr and done.stdout == "", done
         assert metric(n, "writ_restore_open") == 0
-        assert "no open restore" in restore(n, "--give-up").stderr
+        assert "no unfinished topics" in restore(n, "--give-up").stderr
         restore(n, place / "b", "--beside")
         assert n.consume("t") == ["one"]
 
