@@ -96,7 +96,7 @@ def test_records_of_another_node_come_through_its_proxy() -> None:
                                input=f"record-{partition}", text=True, timeout=120, check=True)
             output = run("read", "t", WRIT_SERVER=f"https://127.0.0.1:{stem + 1}", WRIT_TOKEN=first.token(), WRIT_CA="root.crt")
             assert "record-0" in output and "record-1" in output, output
-            assert '"path":"/v1/kafka","status":101' in second.log()
+            wait(lambda: '"path":"/v1/kafka","status":101' in second.log(), seen=second.log)
 
 
 def test_client_addresses() -> None:
