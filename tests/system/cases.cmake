@@ -18,7 +18,7 @@ set(slow_cases # too long for tests/run
     "^link_(catalogue|copy|status)[.]"
     "^local_commands[.]other_nodes" "^modes[.]quarantine_while" "^objects[.](removal|failover)"
     "^revocation[.]readers" "^rules[.]proofs" "^salvage[.]one_changed" "^snapshots[.](an_operator|elections|records)"
-    "^standby_(audit|commands|records|roles|shop|unfinished)[.]"
+    "^standby_(audit|commands|links|records|roles|shop|unfinished)[.]"
     "^tier(_cluster|_features|_history|_offline|_readers)?[.]" "^tier_store[.](keys_are|a_web)"
     "^tokens[.](audit|marked|revoked|roles|secrets_change)" "^visibility[.]no_")
 set(quick_cases # exceptions to the above
