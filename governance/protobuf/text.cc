@@ -28,12 +28,12 @@ extern "C" {
 #include <google/protobuf/wrappers.pb.h>
 
 #include <algorithm>
+#include <cstring>
 #include <cstdio>
 #include <map>
 #include <memory>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace pb = google::protobuf;
@@ -240,8 +240,7 @@ class Reader final : public pb::io::ErrorCollector, public pb::DescriptorPool::E
         try {
             pb::io::ArrayInputStream input(text.p, static_cast<int>(text.n));
             pb::io::Tokenizer tokens(&input, this);
-            const std::string_view all(reinterpret_cast<const char *>(text.p), text.n);
-            bool has_sign = all.find("-inf") != all.npos || all.find("-nan") != all.npos;
+            bool has_sign = text.n > 0 && (memmem(text.p, text.n, "-inf", 4) || memmem(text.p, text.n, "-nan", 4));
             *edition = edition::rewrite(&tokens, has_sign, &rewritten);
         } catch (const edition::Invalid &e) {
             refuse(e, nullptr);
