@@ -152,7 +152,7 @@ def test_long_a_cluster_waits_for_its_store_and_changes_leaders() -> None:
         wait(lambda: not files_with("mail-of-ada", c.base))
         leader = str(c.leaders("shop.t")[0])
         c.call("kill", leader)
-        c.call("start", leader)
+        c.call("start", leader, "--wait")
         assert erasures(c)[0]["state"] == "removing" and b"mail-of-ada" in stored() and people(c, "shop.t") == ["bob"] * 3
 
         store.server.before = lambda request: None
