@@ -50,7 +50,11 @@ struct job {
     bool has_had_last;                            /* attempt */
     uint64_t attempts_seen;                       /* a bit for each, modulo 64 */
     uint32_t verdicts_seen;                       /* a bit for each that a leader has applied */
-    int32_t failures; /* at workers, less the releases that leaders have applied */
+    int32_t failures;    /* at workers, less the releases that leaders have applied */
+    struct job_release { /* the last one that a leader has applied */
+        int32_t acquisitions;
+        int node;
+    } release;
     struct job_lock { /* at each node: this queue must not deliver it before that time */
         uint64_t token;
         int64_t until_ms;

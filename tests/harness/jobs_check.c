@@ -199,6 +199,17 @@ WRAPPED(void, queue_acquire, struct queue *q, const struct queue_policy *policy,
     request->arg = o.request.arg;
 }
 
+/* A worker repeats a release that was not saved, and the next leader may have inherited the lock.
+ */
+static void observe_release(const struct observation *o, struct job *job)
+{
+    bool is_repeated =
+        job->release.acquisitions == job->acquisitions && job->release.node != o->node->at;
+    job->release = (struct job_release){job->acquisitions, o->node->at};
+    if (!is_repeated && job->failures-- == 0)
+        job_violation(o->c, o->jobs, job, "loses an attempt, although it has not failed");
+}
+
 static void observe_outcome(const struct observation *o, int64_t offset,
                             const struct queue_outcome *outcome)
 {
@@ -208,8 +219,8 @@ static void observe_outcome(const struct observation *o, int64_t offset,
                   o->queue->name.partition, o->node->at + 1, outcome->verdict, (long long)offset);
     if (outcome->verdict == QUEUE_ACCEPT && !job->was_accepted && !needs_no_worker(o->jobs, job))
         job_violation(o->c, o->jobs, job, "is accepted, but by no worker");
-    if (outcome->verdict == QUEUE_RELEASE && job->failures-- == 0)
-        job_violation(o->c, o->jobs, job, "loses an attempt, although it has not failed");
+    if (outcome->verdict == QUEUE_RELEASE)
+        observe_release(o, job);
     /* A renewal of everything for no time stands for a lost session. */
     if (outcome->verdict == QUEUE_RENEW && outcome->last < QUEUE_OFFSET_MAX &&
         delay_ms < o->jobs->lock_ms)
