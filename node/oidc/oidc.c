@@ -88,7 +88,6 @@ static int64_t pause_ms(const struct oidc *o)
 static bool wait_for_next(struct oidc *o)
 {
     uint64_t since_ns = thread_clock_ns(), until_ns;
-    o->wanted = false;
     do {
         int64_t ms = o->wanted ? min_i64(pause_ms(o), ASK_PAUSE_MS) : pause_ms(o);
         until_ns = since_ns + (uint64_t)ms * 1000000;
@@ -99,9 +98,10 @@ static bool wait_for_next(struct oidc *o)
 static void *run(void *arg)
 {
     struct oidc *o = arg;
-    do
+    do {
+        o->wanted = false; /* a key that is named from now on may be newer than this fetch */
         fetch(o);
-    while (wait_for_next(o));
+    } while (wait_for_next(o));
     return NULL;
 }
 

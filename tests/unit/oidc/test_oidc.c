@@ -26,7 +26,9 @@ static struct {
     const char *status;            /* of /keys */
     char name[8], public_text[64]; /* the one key that it publishes */
     uint8_t secret[crypto_sign_SECRETKEYBYTES];
-    unsigned asked; /* for keys */
+    unsigned asked;        /* for keys */
+    struct oidc *verifier; /* if set: is shown `token` before the next keys are sent */
+    struct slice token;
 } issuer;
 
 static void answer(int fd, const char *asked)
@@ -47,6 +49,12 @@ static void answer(int fd, const char *asked)
             body, sizeof body,
             "{\"keys\":[{\"kty\":\"OKP\",\"crv\":\"Ed25519\",\"kid\":\"%s\",\"x\":\"%s\"}]}",
             issuer.name, issuer.public_text);
+        if (issuer.verifier) {
+            struct jwt_who who;
+            (void)oidc_verify(issuer.verifier, issuer.token, NOW_MS, &who, NULL);
+            issuer.verifier = NULL;
+            issuer.status = "503 Busy";
+        }
     }
     pthread_mutex_unlock(&issuer.lock);
     (void)snprintf(text, sizeof text,
@@ -190,20 +198,22 @@ static void test_keys_rotate(void **state)
     make_token(&first);
     struct oidc *o = start(url, "");
     await(o, &first, NULL);
-    /* Of a key that is not known: the issuer is asked, once, however often it is shown. */
+    /* An unknown key causes one fetch, however often it is shown. A token that arrives during that
+     * fetch causes another, because its key may be newer than the response. That one fails. */
     rotate("k2");
     make_token(&second);
     unsigned before = times_asked();
-    assert_int_equal(oidc_verify(o, bytes_slice(&second), NOW_MS, &who, &err), ERR_DENIED);
-    await(o, &second, NULL);
-    assert_int_equal(times_asked(), before + 1);
-    /* The issuer has taken back the old one. */
-    assert_int_equal(oidc_verify(o, bytes_slice(&first), NOW_MS, &who, &err), ERR_DENIED);
-
-    /* While the issuer is away, its keys count. */
-    set_status("503 Busy");
-    await(o, &first, "no such key");
+    pthread_mutex_lock(&issuer.lock);
+    issuer.verifier = o;
+    issuer.token = bytes_slice(&second);
+    for (int i = 0; i < 3; i++)
+        assert_int_equal(oidc_verify(o, bytes_slice(&second), NOW_MS, &who, &err), ERR_DENIED);
+    pthread_mutex_unlock(&issuer.lock);
     await_problem(o, "/keys returned status 503");
+    assert_int_equal(times_asked(), before + 2);
+
+    /* While the issuer is away, its last keys count. They no longer include the old one. */
+    await(o, &first, "no such key");
     assert_int_equal(oidc_verify(o, bytes_slice(&second), NOW_MS, &who, &err), 0);
     assert_string_equal(who.principal, "alice");
     assert_int_equal(who.expires_ms, 2000000);
