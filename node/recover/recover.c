@@ -24,6 +24,9 @@ struct job {
     struct survivor file[CLI_OPTIONS_MAX];
     size_t files_n;
     struct recover_node node[CLI_OPTIONS_MAX + 1];
+    /* The survivor whose list of members counts, so that all survivors reject the same recoveries.
+     * NULL: the file with the newest catalogue has no list. */
+    const struct survivor *newest;
     struct recovery plan;
     struct tier_search tier;
 };
@@ -101,6 +104,15 @@ static bool is_newer(const struct survivor *a, const struct survivor *b)
     return a->last_term != b->last_term ? a->last_term > b->last_term : a->id < b->id;
 }
 
+static bool is_member(const struct survivor *newest, const struct survivor *s)
+{
+    for (const struct survivor_member *m = newest->member; m < newest->member + newest->members_n;
+         m++)
+        if (m->id == s->id)
+            return !m->raft_id || m->raft_id == s->raft_id;
+    return false;
+}
+
 static int make_plan(struct job *j)
 {
     const struct survivor *all = j->files_n ? j->file : &j->r->self, *first = all;
@@ -116,10 +128,9 @@ static int make_plan(struct job *j)
     if (!first->version && !first->damaged)
         return cli_fail(CLI_REFUSED, "no survivor has a copy of the catalogue: create a new "
                                      "cluster and restore a backup");
-    for (size_t i = 0; i < n && first->id == j->r->self.id; i++) {
-        const struct view_node *known = view_node_by_id(j->r->view, all[i].id);
-        if (!known || view_node_is_gone(known) ||
-            (known->raft_id && known->raft_id != all[i].raft_id))
+    j->newest = first->id == j->r->self.id ? &j->r->self : first->members_n ? first : NULL;
+    for (size_t i = 0; i < n && j->newest; i++) {
+        if (!is_member(j->newest, &all[i]))
             return cli_fail(CLI_REFUSED,
                             "this data directory of node %d is not a member of the cluster in the "
                             "newest surviving catalogue: it cannot take part",
@@ -184,24 +195,22 @@ static bool is_damaged(const struct job *j, int32_t node)
 
 static int check_needed(const struct job *j)
 {
-    const struct view *v = j->r->view;
+    const struct survivor *s = j->newest ? j->newest : &j->r->self;
     size_t voters = 0, left = 0, lost = 0;
     bool overridden = accepts(j->c, "split-cluster");
-    for (const struct view_node *n = v->node; n < v->node + v->nodes_n; n++) {
-        bool survives = recover_survives(&j->plan, n->id), votes = slice_eq_str(n->role, "voter");
-        if (view_node_is_gone(n))
-            continue;
-        voters += votes;
-        left += votes && survives && !is_damaged(j, n->id);
-        lost += !survives || is_damaged(j, n->id);
-        if (!survives && !overridden && answers(n->peer_address))
-            return reject_running(j, n->id, n->peer_address);
+    for (const struct survivor_member *m = s->member; m < s->member + s->members_n; m++) {
+        bool survives = recover_survives(&j->plan, m->id);
+        voters += m->is_voter;
+        left += m->is_voter && survives && !is_damaged(j, m->id);
+        lost += !survives || is_damaged(j, m->id);
+        if (!survives && !overridden && answers(slice_str(m->peer_address)))
+            return reject_running(j, m->id, slice_str(m->peer_address));
     }
     if (j->r->damage.catalogue_lost && !overridden && check_unlisted_peers(j))
         return CLI_REFUSED;
     bool newest = true; /* an older catalogue may list outdated voters */
     for (size_t i = 0; i < j->files_n; i++)
-        newest &= j->file[i].version <= j->r->self.version;
+        newest &= j->file[i].version <= s->version;
     if (!newest || left <= voters / 2 || (overridden && lost))
         return 0;
     return cli_fail(CLI_REFUSED,

@@ -105,6 +105,19 @@ static int load_catalogue(struct remains *r, int dir_fd, struct err *err)
     return 0;
 }
 
+static void list_members(struct survivor *s, const struct view *v)
+{
+    s->member = mem_zalloc(v->nodes_n + 1, sizeof *s->member);
+    for (const struct view_node *n = v->node; n < v->node + v->nodes_n; n++) {
+        if (view_node_is_gone(n))
+            continue;
+        struct survivor_member *m = &s->member[s->members_n++];
+        *m = (struct survivor_member){
+            .id = n->id, .is_voter = slice_eq_str(n->role, "voter"), .raft_id = n->raft_id};
+        (void)snprintf(m->peer_address, sizeof m->peer_address, "%.*s", SLICE_FMT(n->peer_address));
+    }
+}
+
 /* ---- the replicas ---- */
 
 static int read_store(struct survivor *s, int dir_fd, bool rejects_torn_group, struct err *err)
@@ -173,7 +186,10 @@ static int load(struct remains *r, int dir_fd, struct err *err)
     r->self.broker_epoch = epoch_file_load(dir_fd);
     rc = load_catalogue(r, dir_fd, err);
     rc = rc ? rc : load_replicas(r, dir_fd, err);
-    return rc ? rc : salvage_finish(r, err);
+    rc = rc ? rc : salvage_finish(r, err);
+    if (!rc)
+        list_members(&r->self, r->view);
+    return rc;
 }
 
 int remains_open(struct remains **out, const char *data, bool salvages, struct err *err)
@@ -204,6 +220,7 @@ void remains_tell_damage(const struct remains *r)
 void survivor_free(struct survivor *s)
 {
     mem_free(s->replica);
+    mem_free(s->member);
     *s = (struct survivor){0};
 }
 

@@ -2,9 +2,18 @@
 #ifndef RECOVER_SURVIVOR_H
 #define RECOVER_SURVIVOR_H
 
+#include "catalogue/limits.h"
 #include "decide/recover.h"
 #include "identity/cluster_file.h"
 #include "recover/temporary_copy.h"
+
+/* A node that a survivor's catalogue lists and has not removed. */
+struct survivor_member {
+    int32_t id;
+    bool is_voter;
+    uint64_t raft_id; /* 0: unknown */
+    char peer_address[CATALOGUE_ADDRESS_MAX_BYTES + 1];
+};
 
 /* The summary that survivors exchange in a file. It contains no secrets. */
 struct survivor {
@@ -17,6 +26,8 @@ struct survivor {
     bool damaged; /* its journal or its catalogue: the node cannot start without a recovery */
     struct recover_replica *replica; /* owned; sorted */
     size_t replicas_n;
+    struct survivor_member *member; /* owned; a file of release 0.3.0 has none */
+    size_t members_n;
 };
 void survivor_free(struct survivor *s);
 int survivor_save(const struct survivor *s, const char *path, struct err *err);

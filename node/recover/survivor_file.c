@@ -14,6 +14,24 @@
 
 enum { FORMAT = 1, FILE_MAX_BYTES = 64 << 20, REPLICA_NUMBERS = 5 };
 
+static void add_members(struct bytes *text, const struct survivor *s)
+{
+    struct json_writer w;
+    char raft_id[2 * sizeof s->raft_id + 1];
+    json_writer_init(&w, text);
+    json_begin_array(&w);
+    for (const struct survivor_member *m = s->member; m < s->member + s->members_n; m++) {
+        (void)snprintf(raft_id, sizeof raft_id, "%" PRIx64, m->raft_id);
+        json_begin_object(&w);
+        json_member_int(&w, "node", m->id);
+        json_member_bool(&w, "voter", m->is_voter);
+        json_member_cstr(&w, "raft_id", raft_id);
+        json_member_cstr(&w, "peer_address", m->peer_address);
+        json_end_object(&w);
+    }
+    json_end_array(&w);
+}
+
 int survivor_save(const struct survivor *s, const char *path, struct err *err)
 {
     struct bytes text = {0};
@@ -30,7 +48,9 @@ int survivor_save(const struct survivor *s, const char *path, struct err *err)
         bytes_printf(&text, "\",%d,%d,%d,%" PRId64 ",%" PRId64 ",%" PRId64 "]", x->partition,
                      x->epoch, x->last_epoch, x->start, x->end, x->unconfirmed);
     }
-    bytes_add_str(&text, "]}\n");
+    bytes_add_str(&text, "],\n\"members\":");
+    add_members(&text, s);
+    bytes_add_str(&text, "}\n");
     int rc = small_file_store(AT_FDCWD, path, 0644, bytes_slice(&text), err);
     bytes_free(&text);
     return rc;
@@ -62,6 +82,25 @@ static bool read_replica(const cJSON *item, struct recover_replica *x)
     return ok;
 }
 
+static bool read_members(const cJSON *list, struct survivor *s)
+{
+    const cJSON *item;
+    int64_t id;
+    s->member = mem_zalloc((size_t)cJSON_GetArraySize(list) + 1, sizeof *s->member);
+    cJSON_ArrayForEach(item, list)
+    {
+        if (!get_number(cJSON_GetObjectItemCaseSensitive(item, "node"), 0, INT32_MAX, &id))
+            return false;
+        struct survivor_member *m = &s->member[s->members_n++];
+        m->id = (int32_t)id;
+        m->is_voter = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(item, "voter"));
+        m->raft_id = strtoull(answer_text(item, "raft_id"), NULL, 16);
+        (void)snprintf(m->peer_address, sizeof m->peer_address, "%s",
+                       answer_text(item, "peer_address"));
+    }
+    return true;
+}
+
 static bool read_all(const cJSON *json, struct survivor *s)
 {
     static const char *const names[] = {"writ_survivor", "node", "broker_epoch", "version", "term"};
@@ -86,7 +125,7 @@ static bool read_all(const cJSON *json, struct survivor *s)
             return false;
     }
     qsort(s->replica, s->replicas_n, sizeof *s->replica, recover_replica_compare);
-    return true;
+    return read_members(cJSON_GetObjectItemCaseSensitive(json, "members"), s);
 }
 
 int survivor_read(struct survivor *s, const char *path, struct err *err)

@@ -1,6 +1,7 @@
 """writ recover when it is killed, with five voters, and on a data directory that belongs to another user."""
 import json
 import os
+import pathlib
 import shutil
 import sys
 
@@ -57,14 +58,20 @@ def test_two_of_five_voters():
         c.sh(1, "writ apply -f orders.yaml")
         c.await_in_sync(1, "shop.orders", 5)
         c.write(1, "shop.orders", ["a"])
-        c.call("kill", "1", "2", "3", "4", "5")
+        c.call("kill", "3")
+        c.sh(1, """echo '{"kind": "Team", "name": "later"}' > team.yaml && writ apply -f team.yaml""")
+        c.call("kill", "1", "2", "4", "5")
         for node in 1, 2, 3:
             c.sh(node, "writ recover --data /var/lib/writ --save $(hostname).survivor")
         version = {node: json.loads(c.sh(node, f"cat {node}.survivor"))["version"] for node in (1, 2, 3)}
-        # A majority must not be recovered. Only a node with the newest catalogue knows the voters.
-        for node in (n for n in version if version[n] == max(version.values())):
+        assert version[3] < version[1], version
+        for node in 1, 2, 3:
             c.sh(node, f"writ {RECOVER} --survivor 1.survivor --survivor 2.survivor --survivor 3.survivor", 1)
             assert "no recovery is needed" in c.said, c.said
+        # Release 0.3.0 did not save the members.
+        for node in 1, 2:
+            file = pathlib.Path(c.base, f"{node}.survivor")
+            file.write_text(json.dumps({k: v for k, v in json.loads(file.read_text()).items() if k != "members"}))
 
         is_root = os.geteuid() == 0
         if is_root:
