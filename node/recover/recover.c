@@ -6,6 +6,7 @@
 #include "recover/install.h"
 #include "recover/report.h"
 #include "recover/rewrite.h"
+#include "recover/salvage.h"
 #include "recover/tier_search.h"
 
 #include <errno.h>
@@ -222,6 +223,31 @@ static int check_needed(const struct job *j)
 
 /* ---- the tier ---- */
 
+/* Adds the partitions that only the store has to this copy of the catalogue, and searches again for
+ * their rows. A standby gets its topics from the primary instead. */
+static int search_and_adopt(struct job *j, const struct tierstore_config *store, struct err *err)
+{
+    struct bytes added = {0};
+    int rc = tier_search_run(&j->tier, store, j->r->view, &j->plan, err);
+    if ((rc && rc != ERR_CORRUPT) || j->tier.unknown_n == 0 ||
+        site_role_has_other_primary(j->r->view->site.status.role))
+        return rc;
+    rc = salvage_tiered_partitions(j->r, j->tier.unknown_key, j->tier.unknown_n, &added, err);
+    if (rc)
+        return rc;
+    if (added.n > 0)
+        (void)fprintf(
+            stderr,
+            "The tier store has records of partitions that this catalogue does not know:\n%s"
+            "If a node with a newer catalogue survives, recover with it. Otherwise the "
+            "recovery keeps these records, in:\n%s",
+            bytes_cstr(&j->tier.unknown), bytes_cstr(&added));
+    bytes_free(&added);
+    tier_search_free(&j->tier);
+    j->plan.tiers_n = 0;
+    return tier_search_run(&j->tier, store, j->r->view, &j->plan, err);
+}
+
 /* Sets *is_unread, and says why, if the store may have records that the plan lacks. */
 static int search_tier(struct job *j, bool *is_unread)
 {
@@ -237,7 +263,7 @@ static int search_tier(struct job *j, bool *is_unread)
     struct err err;
     if (j->plan.first_voter != j->r->self.id)
         return 0;
-    int rc = store.location ? tier_search_run(&j->tier, &store, j->r->view, &j->plan, &err)
+    int rc = store.location ? search_and_adopt(j, &store, &err)
                             : err_set(&err, ERR_NOT_FOUND, "--tier-store was not given");
     if (rc == ERR_INVALID)
         return cli_fail(CLI_USAGE, "%s", err.msg);

@@ -58,15 +58,16 @@ static void put_partition(struct json_writer *w, const struct view_topic *t, int
     json_end_object(w);
 }
 
-static void put_losses(struct json_writer *w, const struct view *v, const struct recovery *plan)
+static void put_losses(struct json_writer *w, const struct remains *r, const struct recovery *plan)
 {
+    const struct view *v = r->view;
     json_name(w, "lost_nodes");
     json_begin_array(w);
     for (size_t i = 0; i < v->nodes_n; i++)
         if (is_lost(&v->node[i], plan))
             json_put_int(w, v->node[i].id);
     json_end_array(w);
-    json_member_int(w, "catalogue_version", (int64_t)v->version);
+    json_member_int(w, "catalogue_version", (int64_t)r->self.version);
     json_member_int(w, "unknown_replicas", (int64_t)unknown_replicas(v, plan));
     json_name(w, "partitions");
     json_begin_array(w);
@@ -97,7 +98,7 @@ static int print_value(const struct cli *c, const struct remains *r, const struc
         json_put_int(&w, plan->survivor[i].id);
     json_end_array(&w);
     if (plan->first_voter == r->self.id)
-        put_losses(&w, r->view, plan);
+        put_losses(&w, r, plan);
     json_end_object(&w);
     int rc = output_value(c, bytes_slice(&text));
     bytes_free(&text);
@@ -152,7 +153,7 @@ static cJSON *stored_change(const struct remains *r)
     size_t cap = 0;
     cJSON *json = NULL;
     (void)snprintf(path, sizeof path, "%s/audit/audit.log", r->shadow.data);
-    (void)snprintf(prefix, sizeof prefix, "{\"seq\":%llu,", (unsigned long long)r->view->version);
+    (void)snprintf(prefix, sizeof prefix, "{\"seq\":%llu,", (unsigned long long)r->self.version);
     FILE *in = fopen(path, "re");
     while (in && !json && getline(&line, &cap, in) > 0)
         json = strncmp(line, prefix, strlen(prefix)) == 0 ? cJSON_Parse(line) : NULL;
@@ -166,11 +167,10 @@ static cJSON *stored_change(const struct remains *r)
  * to regenerate it from. */
 static void last_change(const struct remains *r, char out[TIME_TEXT_SIZE])
 {
-    size_t at = r->audit.n ? r->audit.n - 1 : 0;
+    size_t n = r->audit_own_bytes, at = n ? n - 1 : 0;
     while (at && r->audit.p[at - 1] != '\n')
         at--;
-    cJSON *json = r->audit.n ? cJSON_ParseWithLength((char *)r->audit.p + at, r->audit.n - at)
-                             : stored_change(r);
+    cJSON *json = n ? cJSON_ParseWithLength((char *)r->audit.p + at, n - at) : stored_change(r);
     (void)snprintf(out, TIME_TEXT_SIZE, "%s", answer_text(json, "time"));
     cJSON_Delete(json);
 }
@@ -185,8 +185,8 @@ static void print_losses(const struct remains *r, const struct recovery *plan)
         if (is_lost(&v->node[i], plan))
             printf(" %d", v->node[i].id);
     last_change(r, time);
-    printf("\nCatalogue: version %llu%s%s\n\nWhat may be lost:\n", (unsigned long long)v->version,
-           *time ? ", last changed at " : "", time);
+    printf("\nCatalogue: version %llu%s%s\n\nWhat may be lost:\n",
+           (unsigned long long)r->self.version, *time ? ", last changed at " : "", time);
     for (size_t i = 0; i < v->topics_all_n; i++)
         print_topic(view_topic_at(v, i), plan, &y);
     if (y.groups)

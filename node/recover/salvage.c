@@ -63,7 +63,9 @@ static struct view_node own_node(const struct remains *r)
     return n;
 }
 
-static int complete_catalogue(struct remains *r, struct err *err)
+/* Replaces r->view on success. The caller then releases the earlier one. */
+static int add_partitions(struct remains *r, const struct recover_replica *key, size_t n,
+                          struct err *err)
 {
     const struct link_bundle *b = &r->bundle;
     const struct catalogue_salvage salvage = {
@@ -76,12 +78,41 @@ static int complete_catalogue(struct remains *r, struct err *err)
         .name = r->damage.name,
         .names_n = r->damage.names_n,
         .now_ms = thread_wall_ms()};
-    const struct recover_node own = {r->self.id, r->self.replica, r->self.replicas_n};
+    const struct recover_node own = {r->self.id, key, n};
     int rc = recover_salvage(r->catalogue, &salvage, &own, &r->audit, err);
+    if (rc == 0)
+        r->view = catalogue_view(r->catalogue);
+    return rc;
+}
+
+int salvage_tiered_partitions(struct remains *r, const struct recover_replica *key, size_t n,
+                              struct bytes *added, struct err *err)
+{
+    const struct view *before = r->view;
+    int rc = add_partitions(r, key, n, err);
     if (rc)
         return rc;
+    for (size_t i = 0; i < r->view->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(r->view, i);
+        const struct view_topic *old = view_topic_by_id(before, &t->id);
+        if (!old)
+            bytes_printf(added,
+                         "  %.*s: a topic whose name, contract, masks and settings are lost\n",
+                         SLICE_FMT(t->name));
+        else if (old->partitions_n < t->partitions_n)
+            bytes_printf(added, "  %.*s: %d partitions instead of %d\n", SLICE_FMT(t->name),
+                         t->partitions_n, old->partitions_n);
+    }
+    view_unref(before);
+    return 0;
+}
+
+static int complete_catalogue(struct remains *r, struct err *err)
+{
     const struct view *before = r->view;
-    r->view = catalogue_view(r->catalogue);
+    int rc = add_partitions(r, r->self.replica, r->self.replicas_n, err);
+    if (rc)
+        return rc;
     bytes_printf(&r->damage.text,
                  "the catalogue changes after version %llu are lost: contracts, settings, users, "
                  "permissions and revocations are as they were then\n",

@@ -21,5 +21,9 @@ int salvage_finish(struct remains *r, struct err *err);
 /* For a read or a backup: adds the topics of replicas that have records but are not in the
  * catalogue. A Raft log that has lost its end looks like one that a crash has interrupted. */
 int salvage_unknown_replicas(struct remains *r, struct err *err);
+/* For a recovery: adds these partitions, which are sorted and which only the tier store has, and
+ * appends a line to *added for each topic that changes. It skips those of a deleted topic. */
+int salvage_tiered_partitions(struct remains *r, const struct recover_replica *key, size_t n,
+                              struct bytes *added, struct err *err);
 
 #endif

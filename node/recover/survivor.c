@@ -99,6 +99,7 @@ static int load_catalogue(struct remains *r, int dir_fd, struct err *err)
     if (rc)
         return rc;
     r->view = catalogue_view(r->catalogue);
+    r->audit_own_bytes = r->audit.n;
     r->term = end.term;
     r->self.version = r->view->version;
     r->self.last_term = end.last_term;

@@ -55,6 +55,7 @@ struct remains {
     /* The audit records of the entries that were applied here, from number audit_from on. */
     struct bytes audit;
     uint64_t audit_from;
+    size_t audit_own_bytes; /* the rest is from entries that this command has added */
     bool salvages;
     struct damage_found damage;
 };

@@ -300,7 +300,7 @@ static int search_all(struct tier_search *s, struct tierstore *store, const stru
 
 struct inventory {
     const struct view *view;
-    struct bytes *unknown;
+    struct tier_search *search;
     char passed[TIER_NAME_MAX]; /* sorts after all names of the last partition that was seen */
 };
 
@@ -324,7 +324,7 @@ static struct slice note_partition(void *arg, struct slice name)
     if (rest.n < digits || !hex_get(slice_of(rest.p, digits), id.bytes, sizeof id.bytes, &n))
         return name;
     rest = slice_from(rest, digits);
-    int32_t number = slice_take(&rest, "/") ? (int32_t)slice_take_int(&rest, INT32_MAX) : -1;
+    int32_t number = slice_take(&rest, "/") ? (int32_t)slice_take_int(&rest, INT32_MAX - 1) : -1;
     if (number < 0 || !slice_take(&rest, "/") || !tier_name_parse(rest, &entry))
         return name;
     tier_prefix(v->view->cluster_id, &id, number, prefix);
@@ -332,17 +332,22 @@ static struct slice note_partition(void *arg, struct slice name)
         return slice_str(v->passed);
     (void)snprintf(v->passed, sizeof v->passed, "%sz", prefix);
     const struct view_topic *t = view_topic_by_id(v->view, &id);
-    if (t == NULL && !is_being_purged(v->view, &id))
-        bytes_printf(v->unknown, "  %s: an unknown topic\n", prefix);
-    else if (t != NULL && number >= t->partitions_n)
-        bytes_printf(v->unknown, "  %s: %.*s/%d\n", prefix, SLICE_FMT(t->name), number);
+    struct tier_search *s = v->search;
+    if (t == NULL ? is_being_purged(v->view, &id) : number < t->partitions_n)
+        return slice_str(v->passed);
+    if (t == NULL)
+        bytes_printf(&s->unknown, "  %s: an unknown topic\n", prefix);
+    else
+        bytes_printf(&s->unknown, "  %s: %.*s/%d\n", prefix, SLICE_FMT(t->name), number);
+    MEM_ROOM(s->unknown_key, s->unknown_n, s->unknown_cap, 16);
+    s->unknown_key[s->unknown_n++] = (struct recover_replica){.topic = id, .partition = number};
     return slice_str(v->passed);
 }
 
 static int find_unknown(struct tier_search *s, struct tierstore *store, const struct view *view,
                         struct err *err)
 {
-    struct inventory v = {.view = view, .unknown = &s->unknown};
+    struct inventory v = {.view = view, .search = s};
     char directory[TIER_PREFIX_MAX];
     (void)snprintf(directory, sizeof directory, "%.*s/", SLICE_FMT(view->cluster_id));
     return list_names(store, directory, PARTITION_PAGES_MAX, note_partition, &v, err);
@@ -364,6 +369,8 @@ int tier_search_run(struct tier_search *s, const struct tierstore_config *config
     tierstore_free(store);
     if (s->n > 0)
         qsort(s->found, s->n, sizeof *s->found, recover_replica_compare);
+    if (s->unknown_n > 0)
+        qsort(s->unknown_key, s->unknown_n, sizeof *s->unknown_key, recover_replica_compare);
     plan->tier = s->found;
     plan->tiers_n = s->n;
     return rc;
@@ -372,6 +379,7 @@ int tier_search_run(struct tier_search *s, const struct tierstore_config *config
 void tier_search_free(struct tier_search *s)
 {
     mem_free(s->found);
+    mem_free(s->unknown_key);
     bytes_free(&s->unknown);
     *s = (struct tier_search){0};
 }

@@ -11,6 +11,8 @@ struct tier_search {
     size_t n, cap;
     /* A line for each directory of a partition that the catalogue lacks, unless plan->read_only. */
     struct bytes unknown;
+    struct recover_replica *unknown_key; /* owned; sorted; the topics and numbers of those */
+    size_t unknown_n, unknown_cap;
 };
 
 /* Sets plan->tier, which then borrows from *s, also on failure. ERR_CORRUPT: a partition's newest

@@ -1,10 +1,11 @@
 """writ read, writ backup and writ recover on the data directory of a stopped node whose older records are tiered."""
 import json
+import re
 import sys
 from pathlib import Path
 
 from backup import Place, restore, writ
-from kafka.admin import KafkaAdminClient, NewTopic
+from kafka.admin import KafkaAdminClient, NewPartitions, NewTopic
 from object_stores import SmallStore
 from rescue import Cluster, of_each
 
@@ -78,21 +79,51 @@ def test_a_recovery_keeps_tiered_records() -> None:
             rejection = c.sh(1, f"! {command} {options} 2>&1")
             assert why in rejection and "nothing was changed" in rejection and "--accept ignores-tier" in rejection, rejection
         command += "".join(f" --{key} {value}" for key, value in store.settings.items())
-        cluster, topic, _, root = next(name for name in store.sizes() if "/root/" in name).split("/", 3)
-        later = {f"{cluster}/{topic}/3/": "t/3", f"{cluster}/{'ab' * 16}/0/": "an unknown topic"}
-        for directory in later:
-            store.write(directory + root, b"written by the lost nodes")
-        rejection = c.sh(1, f"! {command} 2>&1")
-        assert "nothing was changed" in rejection and rejection.count(cluster + "/") == 2, rejection
-        for directory, what in later.items():
-            assert f"{directory}: {what}" in rejection, rejection
-            store.delete(directory + root)
         report = c.sh(1, command)
         assert report.count("it continues after its tiered records; those from offset 2 on are lost") == 2, report
         c.call("start", 1)
         c.await_ready(1)
         c.write(1, "t", ["c"])
         assert c.records(1, "t") == of_each("a", "b", "c")
+
+
+def test_a_recovery_keeps_partitions_that_only_the_store_has() -> None:
+    """The survivor had failed before a topic and two partitions were created."""
+    tiered = {"remote.storage.enable": "true"}
+    with SmallStore() as store, Cluster(3, "--governance", "off", "--set", "tier-upload-after=200ms", *store.flags) as c:
+        def ends(topic: str) -> list[int]:
+            return [p.get("tier", {}).get("end") for p in c.http("GET", f"/v1/topics/{topic}/offsets")[1].get("items", [])]
+
+        admin = KafkaAdminClient(bootstrap_servers=c.kafka)
+        admin.create_topics([NewTopic("t", 1, 3, topic_configs=tiered)])
+        admin.close()
+        c.sh(1, "writ send t early")
+        node.wait(lambda: ends("t") == [1], 120)
+        c.call("kill", 3)
+        c.await_in_sync(1, "t", 2)
+        admin = KafkaAdminClient(bootstrap_servers=c.of(1)["kafka"])
+        admin.create_partitions({"t": NewPartitions(3)})
+        admin.create_topics([NewTopic("fresh", 3, 2, topic_configs=tiered)])
+        admin.close()
+        for topic in "t", "fresh":
+            c.write(1, topic, ["a", "b"])
+        node.wait(lambda: ends("t") == [3, 2, 2] and ends("fresh") == [2, 2, 2], 120, lambda: (ends("t"), ends("fresh")))
+        c.call("kill", 1, 2)
+
+        command = "writ recover --data /var/lib/writ" + "".join(f" --{key} {value}" for key, value in store.settings.items())
+        version = json.loads(c.sh(3, "writ recover --data /var/lib/writ --save own && cat own"))["version"]
+        preview = c.sh(3, f"! {command} 2>&1")
+        assert "t: 3 partitions instead of 1" in preview and f"Catalogue: version {version}," in preview, preview
+        adopted = re.findall(r"(recovered-\w+): a topic whose name", preview)
+        assert len(adopted) == 1, preview
+        report = c.sh(3, command + " --accept loses-records")
+        assert "Kept from the tier store: 12 records" in report, report
+        c.call("start", 3)
+        c.await_ready(3)
+        for topic in "t", adopted[0]:
+            c.write(3, topic, ["c"])
+        assert c.records(3, adopted[0]) == of_each("a", "b", "c")
+        assert [r for r in c.records(3, "t") if "early" not in r] == of_each("a", "b", "c")
 
 
 if __name__ == "__main__":
