@@ -56,6 +56,8 @@ int restore_catalogue(struct restore *r);
 int refill_find_held(struct restore *r); /* sets `held` and the three members after it */
 /* Names the topics that are still held, and returns whether there are any. */
 bool refill_tell_held(const struct restore *r);
+/* For a dry run: whether topic i would be held after refill_begin. */
+bool refill_would_hold(const struct restore *r, size_t i, const struct bound *now, size_t n);
 /* Holds the partitions of topic i that are shorter than the saved ones or have no leader, elects
  * leaders for the latter, and reads the bounds again. */
 int refill_begin(struct restore *r, size_t i, struct bound *now, size_t n, struct err *err);
@@ -65,7 +67,8 @@ int refill_compare_age(struct restore *r, const struct manifest_topic *t, const 
                        enum likeness *like, struct err *err);
 /* After a partition of topic i has been loaded, deletes the records that the cluster had deleted
  * before it lost them. The log must have no other history than the saved one. `before` has its
- * earlier bounds. `may_lose`: the operator has accepted that the replica's own records go too. */
+ * earlier bounds. `may_lose`: the operator has accepted that the replica's own records go too. A
+ * dry run only prints what would be deleted. */
 int refill_delete_again(struct restore *r, size_t i, const struct bound *before, bool may_lose,
                         struct err *err);
 /* Releases all partitions of the topic. filled[k]: partition k has all saved records. `adopts`: the

@@ -245,6 +245,12 @@ static int load_topic(struct restore *r, size_t i, const struct target *to,
     return rc;
 }
 
+static bool is_queue_of(const struct offset *o, const struct manifest_topic *t, const bool *filled)
+{
+    return o->queue.n > 0 && slice_eq_str(o->topic, t->name) &&
+           (size_t)o->partition < t->partitions_n && filled[o->partition];
+}
+
 /* Workers may be waiting for a recreated topic, and would begin at its first record as soon as it
  * is released. A failure is left to restore_groups, which tries again and reports it. */
 static void restore_queues(struct restore *r, const struct manifest_topic *t, const bool *filled,
@@ -255,13 +261,37 @@ static void restore_queues(struct restore *r, const struct manifest_topic *t, co
     for (size_t i = 0; i < groups->all.n && rc != ERR_UNAVAILABLE; i++) {
         struct offset *o = groups->all.item[i];
         size_t added = 0;
-        if (o->queue.n == 0 || !slice_eq_str(o->topic, t->name) ||
-            (size_t)o->partition >= t->partitions_n || !filled[o->partition])
+        if (!is_queue_of(o, t, filled))
             continue;
         o->offset = min_i64(o->offset, t->partition[o->partition].end);
         rc = load_offsets(&r->l.k, &o, 1, false, &added, &ignored);
         groups->is_added[i] = added > 0;
     }
+}
+
+/* For a dry run: what a refill does besides adding records. */
+static int tell_refill(struct restore *r, size_t i, const struct target *to,
+                       const struct comparison *c, struct saved_groups *groups, struct err *err)
+{
+    const struct manifest_topic *t = &r->m.topic[i];
+    int rc = 0;
+    if (r->state[i] == TOPIC_CREATED || !refill_would_hold(r, i, to->bound, to->n))
+        return 0;
+    for (size_t k = 0; k < t->partitions_n && r->state[i] == TOPIC_RELATED && rc == 0; k++)
+        if ((to->bound[k].unreachable != NULL || (c->fits[k] && c->proven[k])) &&
+            t->partition[k].chunks_n > 0)
+            rc = refill_delete_again(r, i, &to->bound[k], must_refill(r, c), err);
+    for (size_t g = 0; g < groups->all.n && r->state[i] == TOPIC_FOREIGN; g++) {
+        const struct offset *o = groups->all.item[g];
+        if (!is_queue_of(o, t, c->fits) || to->bound[o->partition].offset[BOUND_END] > 0 ||
+            t->partition[o->partition].end == 0)
+            continue;
+        (void)printf("Would give the group %.*s its saved queue on %s/%d, replacing one that its "
+                     "workers have opened there.\n",
+                     SLICE_FMT(o->group), t->name, o->partition);
+        groups->is_added[g] = true;
+    }
+    return rc;
 }
 
 static int restore_topic(struct restore *r, size_t i, const struct target *to,
@@ -281,6 +311,8 @@ static int restore_topic(struct restore *r, size_t i, const struct target *to,
         count_lacking(r, t, to);
     else if (rc == 0)
         rc = load_topic(r, i, to, &c, err);
+    if (rc == 0 && c.accepts && r->dry_run)
+        rc = tell_refill(r, i, to, &c, groups, err);
     if (rc == 0 && must_refill(r, &c))
         fail_unfilled(r, t, to, &c);
     if (r->held[i] && !r->dry_run && rc == 0 && c.accepts && r->state[i] == TOPIC_FOREIGN)

@@ -120,6 +120,14 @@ static bool needs_refill(const struct manifest_topic *t, const struct bound *b)
                                       b->offset[BOUND_END] < t->partition[b->partition].end);
 }
 
+bool refill_would_hold(const struct restore *r, size_t i, const struct bound *now, size_t n)
+{
+    bool holds = r->held[i];
+    for (size_t k = 0; k < n && r->beside && !r->older_cluster; k++)
+        holds |= needs_refill(&r->m.topic[i], &now[k]);
+    return holds;
+}
+
 int refill_begin(struct restore *r, size_t i, struct bound *now, size_t n, struct err *err)
 {
     const struct manifest_topic *t = &r->m.topic[i];
@@ -240,14 +248,23 @@ int refill_delete_again(struct restore *r, size_t i, const struct bound *before,
     const struct manifest_topic *t = &r->m.topic[i];
     const struct manifest_partition *p = &t->partition[before->partition];
     const struct wire_metadata_response_topic *now = kafka_topic(&r->l.k, before->topic);
+    /* In a dry run, the replica that would be elected is unknown. */
+    bool is_unknown = before->unreachable != NULL;
+    bool has_records = is_unknown || before->offset[BOUND_END] > 0;
     /* A topic with another ID may have been put together from several backups on purpose. */
-    bool is_outdated = may_lose && now != NULL && parts_has_id(now, t->id) &&
-                       before->offset[BOUND_END] > 0 && p->start > p->cut_before;
+    bool is_outdated = may_lose && now != NULL && parts_has_id(now, t->id) && has_records &&
+                       p->start > p->cut_before;
     int64_t start = is_outdated ? p->start : 0, cut = 0;
     int rc = cli_flag(r->c, "with-cut") ? 0 : find_cut(r, t, before->partition, &cut, err);
-    start = cut > start && (cut > p->start || before->offset[BOUND_END] > 0) ? cut : start;
-    if (rc != 0 || start <= before->offset[BOUND_START])
+    start = cut > start && (cut > p->start || has_records) ? cut : start;
+    if (rc != 0 || start <= (is_unknown ? 0 : before->offset[BOUND_START]))
         return rc;
+    if (r->dry_run) {
+        (void)printf("Would delete the records of %s/%d before offset %lld, because the cluster "
+                     "had deleted them.\n",
+                     t->name, before->partition, (long long)start);
+        return 0;
+    }
     rc = load_delete_before(&r->l, before, start, err);
     if (rc == 0)
         (void)fprintf(stderr,

@@ -60,6 +60,8 @@ def test_a_refill_continues_a_log_that_was_compacted_or_trimmed_since() -> None:
         for words in (), ("--topic", "*", "--accept", "loses-records"):
             roll_back(n, place / "disk")
             snapshot(n, place / "disk")
+            told = restore(n, place / "b", "--beside", "--dry-run", *words).stdout
+            assert ("Would delete the records of trimmed/0 before offset 10" in told) == bool(words), told
             restore(n, place / "b", "--beside", *words)
             assert n.consume("keyed") == ["a1", "b1", "b3"]
             assert n.consume("trimmed") == ([] if words else lines("rec", 0, 5)) + lines("rec", 10, 15)

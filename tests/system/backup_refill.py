@@ -116,6 +116,9 @@ def test_a_refill_leaves_out_what_was_cut_after_the_backup() -> None:
         writ("recover", "--data", data, "--await-restore", "--accept", "loses-records")
         c.call("start", "1")
         wait(lambda: c.call("status") and c.node(1)["state"] == "up", 120)
+        deletion = f"Would delete the records of {TOPIC}/{lost[TOPIC]} before offset 6"
+        assert deletion in writ("restore", where, "--beside", "--dry-run", "--data", data).stdout
+        assert "Would delete" not in writ("restore", where, "--beside", "--dry-run", "--with-cut", "--data", data).stdout
         writ("restore", where, "--beside", "--topic", "shop.undone", "--with-cut", "--data", data)
         writ("restore", where, "--beside", "--data", data)
         c.produce(TOPIC, lines(range(10, 12)), "-p", str(lost[TOPIC]))

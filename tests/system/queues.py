@@ -78,6 +78,8 @@ def test_a_recreated_topic_gets_its_saved_queue_although_a_worker_has_polled_it(
         declare(n, retry=["1d"])
         with Worker(n, JOBS, "mail") as mail:
             node.wait(lambda: gauge(n, "waiting_records", "mail") == 0)
+            told = writ(n, "restore", directory, "--beside", "--topic", JOBS, "--dry-run")
+            assert f"the group mail its saved queue on {JOBS}/0, replacing" in told and "the offsets of 1 groups" in told, told
             restored = writ(n, "restore", directory, "--beside", "--topic", JOBS)
             assert mail.process({2: ACCEPT}) == {2: 1}
             assert "the offsets of 1 groups" in restored and gauge(n, "waiting_records", "mail") == 1, restored
