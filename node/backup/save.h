@@ -84,8 +84,6 @@ int save_check_partitions(struct save *s, struct err *err);
 
 /* save_changes.c */
 bool save_site_is(struct save *s, const char *role); /* false for a cluster without a standby */
-/* Whether a restore has yet to fill the topic of one of these partitions. Asks the cluster. */
-bool save_is_restoring(struct save *s, const struct bound *b, size_t n);
 void save_read_changes(struct save *s);
 /* Whether offsets of this history were used again. This is the only evidence once the log no
  * longer has them. */

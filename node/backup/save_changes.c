@@ -14,21 +14,6 @@ bool save_site_is(struct save *s, const char *role)
     return is;
 }
 
-bool save_is_restoring(struct save *s, const struct bound *b, size_t n)
-{
-    struct answer a = {0};
-    const cJSON *name;
-    bool is = false;
-    (void)answer_any(s->c, "GET", "/v1/restore/catalogue", NULL, &a);
-    cJSON_ArrayForEach(name, cJSON_GetObjectItemCaseSensitive(a.json, "restoring"))
-    {
-        for (size_t i = 0; i < n && cJSON_IsString(name); i++)
-            is |= slice_eq_str(b[i].topic, name->valuestring);
-    }
-    answer_free(&a);
-    return is;
-}
-
 void save_read_changes(struct save *s)
 {
     struct answer a = {0};

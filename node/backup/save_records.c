@@ -13,7 +13,6 @@ enum {
     OPEN_WAIT_MS = 20 * 60000, /* longer than transactions may take by default */
     OPEN_PAUSE_MS = 200,
     OPEN_TOLD_MS = 400,
-    OPEN_ASK_MS = 10000, /* between requests for the topics of an open restore */
 };
 
 struct copy {
@@ -50,7 +49,7 @@ static void tell_waiting(const struct bound *b, int64_t offset)
 int save_await_transactions(struct save *s, struct err *err)
 {
     struct bound *b = mem_zalloc(s->bounds_n + 1, sizeof *b);
-    int64_t since_ms = clock_monotonic_ms(), ask_ms = OPEN_TOLD_MS;
+    int64_t since_ms = clock_monotonic_ms();
     size_t n = s->bounds_n;
     bool told = false;
     if (n > 0)
@@ -68,10 +67,8 @@ int save_await_transactions(struct save *s, struct err *err)
             open > 0 && (waited_ms >= OPEN_WAIT_MS ||
                          (!told && waited_ms >= OPEN_TOLD_MS && save_site_is(s, "deposed")));
         /* A held partition accepts no marker before its restore, which waits for this run. */
-        if (open > 0 && waited_ms >= ask_ms) {
-            s->transaction_hung |= save_is_restoring(s, b, open);
-            ask_ms = waited_ms + OPEN_ASK_MS;
-        }
+        for (size_t i = 0; i < open && waited_ms >= OPEN_TOLD_MS; i++)
+            s->transaction_hung |= map_get(&s->restoring, b[i].topic) != NULL;
         n = !s->transaction_hung && !degraded ? open : 0;
         for (size_t i = 0; i < n && !told && waited_ms >= OPEN_TOLD_MS; i++)
             tell_waiting(&b[i], b[i].offset[BOUND_STABLE]);
