@@ -23,6 +23,7 @@ from backup_kept import (
 )
 from kafka import KafkaAdminClient
 from kafka.admin import NewPartitions
+from object_stores import SmallStore
 from raw_client import Client, Transactions
 
 import node
@@ -133,6 +134,68 @@ def test_a_refill_finds_the_outcome_of_open_transactions() -> None:
         n.start()
         assert n.consume("t") == ["committed", "repeated"]
         backup(n, place / "b")
+
+
+def test_a_refill_ends_the_transactions_of_a_compacted_topic() -> None:
+    """The backup has all, some and none of the records that the replica has of three committed transactions."""
+    with Place() as place, node.Node(*OFF) as n:
+        create_on(n, 1, "t")
+        with Client(n) as client:
+            client.configure(TOPIC, "t", "cleanup.policy", "compact")
+            whole, part, gone, bad = (Transactions(client, name) for name in ("whole", "part", "gone", "bad"))
+            for transaction, value in (gone, b"a1"), (part, b"b1"), (whole, b"c1"), (part, b"d1"), (bad, b"c2"):
+                transaction.produce("t", value, key=value[:1])
+            snapshot(n, place / "disk")
+            gone.produce("t", b"e1", key=b"e")
+            for transaction in whole, part, gone, bad:
+                transaction.end(transaction is not bad)
+            client.produce("t", 0, [(b"a", b"a2"), (b"b", b"b2")])
+            client.configure(TOPIC, "t", "max.compaction.lag.ms", "1000")
+        newest = ["c1", "d1", "e1", "a2", "b2"]
+        node.wait(lambda: n.consume("t") == newest, 120, lambda: n.consume("t"))
+        backup(n, place / "b")
+        roll_back(n, place / "disk")
+        restore(n, place / "b", "--beside")
+        assert n.consume("t") == ["b1", *newest], n.consume("t")
+        with Client(n) as client:
+            client.configure(TOPIC, "t", "max.compaction.lag.ms", "1000")
+        node.wait(lambda: n.consume("t") == newest, 120, lambda: n.consume("t"))
+
+
+def test_a_refill_ends_the_transactions_of_a_tiered_topic() -> None:
+    """The store already has the original markers, and the outcome is finally read from it."""
+    with Place() as place, SmallStore() as store, node.Node(*OFF, "--set", "tier-upload-after=200ms", *store.flags) as n:
+        def await_tiered(field: str, least: int) -> None:
+            def offsets() -> dict:
+                return n.http("GET", "/v1/topics/t/offsets")[1]["items"][0]
+            node.wait(lambda: (offsets()["tier"][field] or 0) >= least, 120, offsets)
+
+        create_on(n, 1, "t")
+        with Client(n) as client:
+            for setting, value in ("remote.storage.enable", "true"), ("segment.bytes", "1048576"), ("local.retention.ms", "1000"):
+                client.configure(TOPIC, "t", setting, value)
+            client.produce("t", 0, [(None, b"first")])
+            await_tiered("end", 1)
+            good, bad = Transactions(client, "good"), Transactions(client, "bad")
+            good.produce("t", b"committed")
+            bad.produce("t", b"aborted")
+            snapshot(n, place / "disk")
+            good.end()
+            bad.end(False)
+            bad.produce("t", b"repeated")
+            bad.end()
+        await_tiered("end", 7)
+        backup(n, place / "b")
+        roll_back(n, place / "disk")
+        restore(n, place / "b", "--beside")
+        expected = ["first", "committed", "repeated"]
+        assert n.consume("t") == expected
+        filling = ["x" * 600000] * 4
+        n.produce("t", filling)
+        await_tiered("local_start", 9)
+        assert n.consume("t") == expected + filling
+        backup(n, place / "again")
+        assert restored(place / "again", ["t"])[0] == expected + filling
 
 
 def test_a_refill_does_not_compare_with_an_unknown_epoch() -> None:

@@ -105,10 +105,10 @@ class Transactions:
         self.who = text(name) + struct.pack(">qh", *self.producer)
         self.sequence: dict[tuple[str, int], int] = {}
 
-    def produce(self, topic: str, value: bytes, partition: int = 0, time_ms: int | None = None) -> None:
+    def produce(self, topic: str, value: bytes, partition: int = 0, time_ms: int | None = None, key: bytes = b"k") -> None:
         self.client.call(ADD_PARTITIONS, 0, self.who + one_partition(topic, partition), -2)
         sequence = self.sequence.get((topic, partition), 0)
-        data = batch([(b"k", value)], time_ms, (*self.producer, sequence))
+        data = batch([(key, value)], time_ms, (*self.producer, sequence))
         self.client.call(PRODUCE, 3, produce_request(self.name, topic, partition, data), -22)
         self.sequence[topic, partition] = sequence + 1
 
