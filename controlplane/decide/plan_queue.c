@@ -155,15 +155,8 @@ void plan_tell_queues(struct plan *p, const struct contract *k, const struct vie
             "let the groups finish their records first",
             k->partitions, old->partitions_n);
     if (before && is_ordered(before) && !is_ordered(k))
-        plan_impact(
-            p, "queue.unordered", DOCUMENT_TOPIC, k->name, -1,
-            "the contract no longer makes queues deliver the records of a key in order; "
-            "those that already wait for their key still do, and new ones can overtake them");
-    if (old && !(before && is_ordered(before)) && is_ordered(k))
-        plan_impact(
-            p, "queue.ordered", DOCUMENT_TOPIC, k->name, -1,
-            "a new record can still overtake one that a queue has delivered without ordering "
-            "and not finished; to keep the order, let the groups finish their records first");
+        plan_impact(p, "queue.unordered", DOCUMENT_TOPIC, k->name, -1,
+                    "the contract no longer makes queues deliver the records of a key in order");
     if (before && contract_has_dead_letters(before) && !contract_has_dead_letters(k))
         plan_impact(p, "queue.drops", DOCUMENT_TOPIC, k->name, -1,
                     "share groups and HTTP queues will drop the records that they give up; "

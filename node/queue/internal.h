@@ -28,6 +28,7 @@ struct queue_span {
     unsigned state : 3;
     bool is_member : 1, is_alone : 1, is_inherited : 1; /* of its lock, while it is held */
     bool has_failed : 1; /* it was released or redriven; a new leader infers this from `cause` */
+    bool is_behind : 1;  /* it is held or given up, but an earlier record has its key */
 };
 
 /* The unfinished records among QUEUE_PAGE_OFFSETS offsets: the unit of searching and of saving. */

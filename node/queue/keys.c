@@ -1,6 +1,8 @@
 /* Ordering by key. Of the unfinished records with one key, only the first can be acquired. */
 #include "queue/internal.h"
 
+#include "base/minmax.h"
+
 /* The offsets that are behind the first record of a key. Some may be finished by now. */
 struct queue_line {
     int64_t *offset; /* owned */
@@ -31,11 +33,16 @@ bool queue_key_join(struct queue *q, uint64_t key, int64_t offset)
     return false;
 }
 
+static bool span_is_behind(const struct queue_span *span)
+{
+    return span->state == SPAN_BEHIND || span->is_behind;
+}
+
 void queue_span_finish(struct queue *q, struct queue_span *span)
 {
     ASSERT(span->state != SPAN_FINISHED);
     q->changes++;
-    if (span->key && span->state != SPAN_BEHIND) {
+    if (span->key && !span_is_behind(span)) {
         MEM_ROOM(q->turn, q->turns_n, q->turns_cap, 16);
         q->turn[q->turns_n++] = (struct queue_turn){span->key, q->changes};
     }
@@ -44,9 +51,11 @@ void queue_span_finish(struct queue *q, struct queue_span *span)
 
 static bool span_advance(struct queue *q, struct queue_span *span, int64_t base, void *now_ms)
 {
-    ASSERT(span->state == SPAN_BEHIND);
     (void)q;
     (void)base;
+    span->is_behind = false;
+    if (span->state != SPAN_BEHIND)
+        return false;
     span->state = span->number > *(const int64_t *)now_ms ? SPAN_WAITING : SPAN_READY;
     span->number = span->state == SPAN_WAITING ? span->number : 0;
     return false;
@@ -64,7 +73,7 @@ static void line_advance(struct queue *q, uint64_t key, int64_t now_ms)
     while (line->at < line->n) {
         int64_t offset = line->offset[line->at++];
         const struct queue_span *span = queue_span_at(q, offset);
-        if (span && span->state == SPAN_BEHIND && span->key == key) {
+        if (span && span_is_behind(span) && span->key == key) {
             queue_spans_each(q, offset, offset, span_advance, &now_ms);
             return;
         }
@@ -91,4 +100,53 @@ void queue_keys_free(struct queue *q)
         line_free(it.value);
     map_free(&q->keys);
     mem_free(q->turn);
+}
+
+/* ---- turning ordering on and off ---- */
+
+int64_t queue_next_without_key(const struct queue *q, int64_t from)
+{
+    for (size_t at = queue_page_place(q, from / QUEUE_PAGE_OFFSETS); at < q->pages_n; at++) {
+        const struct queue_page *page = q->page[at];
+        for (uint32_t i = queue_span_place(page, from); i < page->spans_n; i++)
+            if (!page->span[i].key)
+                return max_i64(from, page_base(page) + page->span[i].first);
+    }
+    return INT64_MAX;
+}
+
+static bool span_set_key(struct queue *q, struct queue_span *span, int64_t base, void *key)
+{
+    ASSERT(!span->key);
+    span->key = *(const uint64_t *)key;
+    span->is_behind = !queue_key_join(q, span->key, base + span->first);
+    q->changes++;
+    return true;
+}
+
+void queue_set_key(struct queue *q, int64_t offset, uint64_t key)
+{
+    if (key)
+        queue_spans_each(q, offset, offset, span_set_key, &key);
+}
+
+static bool span_clear_key(struct queue *q, struct queue_span *span, int64_t base, void *now_ms)
+{
+    if (!span->key)
+        return false;
+    (void)span_advance(q, span, base, now_ms);
+    span->key = 0;
+    q->changes++;
+    return true;
+}
+
+void queue_clear_keys(struct queue *q, int64_t now_ms)
+{
+    if (q->keys.n == 0)
+        return;
+    queue_spans_each(q, 0, QUEUE_OFFSET_MAX, span_clear_key, &now_ms);
+    queue_keys_free(q);
+    map_init(&q->keys, q->head.token);
+    q->turn = NULL;
+    q->turns_n = q->turns_cap = 0;
 }

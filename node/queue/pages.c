@@ -84,9 +84,13 @@ void queue_page_settle(struct queue *q, struct queue_page *page)
     int64_t due_ms = INT64_MAX, given_up = INT64_MAX;
     uint32_t n = 0;
     for (uint32_t i = 0; i < page->spans_n; i++) {
-        const struct queue_span *span = &page->span[i];
+        struct queue_span *span = &page->span[i];
         if (span->state == SPAN_FINISHED)
             continue;
+        if (span->is_behind && (span->state == SPAN_READY || span->state == SPAN_WAITING)) {
+            span->state = SPAN_BEHIND;
+            span->is_behind = false;
+        }
         count[span->state] += span_records(span);
         if ((span->state == SPAN_HELD || span->state == SPAN_WAITING) && span->number < due_ms)
             due_ms = span->number;
@@ -216,6 +220,7 @@ static void page_check(const struct queue *q, const struct queue_page *page, int
         ASSERT(span->last < QUEUE_PAGE_OFFSETS && page_base(page) + span->last < q->front);
         ASSERT(i == 0 || page->span[i - 1].last < span->first);
         ASSERT(span->key ? span->first == span->last : span->state != SPAN_BEHIND);
+        ASSERT(span->key || !span->is_behind);
         ASSERT(!span->key || map_get(&q->keys, slice_of(&span->key, sizeof span->key)));
         if (span->state == SPAN_HELD || span->state == SPAN_WAITING)
             ASSERT(page->due.place && page->due.at_ms <= span->number);

@@ -104,6 +104,15 @@ void queue_tick(struct queue *q, const struct queue_policy *policy, int64_t now_
                 queue_expired *expired, void *arg);
 int64_t queue_deadline_ms(const struct queue *q); /* INT64_MAX: none */
 
+/* ---- turning ordering on and off: keys.c ---- */
+
+/* The first unfinished record from this offset on whose key is 0; INT64_MAX: there is none. */
+int64_t queue_next_without_key(const struct queue *q, int64_t from);
+/* Puts such a record behind those that have this key already. A held record keeps its lock. */
+void queue_set_key(struct queue *q, int64_t offset, uint64_t key);
+/* No unfinished record waits for another any longer. Their own delays remain. */
+void queue_clear_keys(struct queue *q, int64_t now_ms);
+
 /* ---- locks: locks.c ---- */
 
 int64_t queue_held_by(const struct queue *q, uint64_t holder);    /* the number of records */

@@ -164,8 +164,8 @@ static void admit_records(struct led_queue *q, const struct queue_decoded *d, in
     (void)queue_skip(q->core, offset, wire_batch_last_offset(&d->batch));
 }
 
-/* Admits no more new records than are about to be acquired, so that ordering applies to all others
- * if it is turned on. With ordering it is not known how many that takes. */
+/* Admits no more new records than are about to be acquired. With ordering it is not known how many
+ * that takes. */
 static void admit_batch(struct broker *b, struct acquisition *a, int64_t offset, int64_t most)
 {
     struct led_queue *q = a->queue;
@@ -241,6 +241,16 @@ static bool acquire_batch(struct broker *b, struct acquisition *a, struct queue_
     return a->request.remaining > 0 && part->pieces_n < QUEUE_PIECES_MAX;
 }
 
+static bool has_all_keys(struct broker *b, struct acquisition *a)
+{
+    if (!a->queue->ordered || a->part->take->settings.must_exist)
+        return true;
+    enum queue_read found = led_queue_read_keys(b, &a->reader);
+    if (found == QUEUE_READ_FAILED)
+        a->part->error = WIRE_E_KAFKA_STORAGE_ERROR;
+    return found == QUEUE_READ_END;
+}
+
 void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct queue_budget *budget)
 {
     ASSERT(part->queue && part->queue->core && !part->queue->error);
@@ -269,6 +279,9 @@ void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct qu
         led_queue_wake_in(b, q, QUEUE_AGAIN_MS);
         return;
     }
+    /* Only a worker's take knows whether the group asks for ordering. */
+    if (!q->ordered && !take->settings.ordered && !take->settings.must_exist)
+        queue_clear_keys(q->core, b->now_ms);
     if (!queue_claim_admits(b, q, take, budget))
         return;
     queue_reader_init(&a.reader, q,
@@ -281,6 +294,8 @@ void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct qu
     /* Another node may lead by now, and its holders may have accepted these records. */
     q->token_unchecked = !lease_confirmed(b) && b->now_ms - q->checked_ms > QUEUE_TRUST_MS;
     if (q->token_unchecked)
+        return;
+    if (!has_all_keys(b, &a))
         return;
     struct queue_stats stats = queue_stats(q->core);
     int64_t wanted = fair_share(&a, &stats, budget->records);

@@ -25,6 +25,7 @@ enum {
     QUEUE_DECODED_MS = 60000,        /* for which an unused one is kept */
     QUEUE_LOCK_SAVE_MS = 100,        /* a short lock is saved after this; most have ended by then */
     QUEUE_MEMBERS_MS = 10000, /* between two checks of the members that have inherited locks */
+    QUEUE_ORDERED_MS = 30000, /* for which ordering outlasts the takes that have asked for it */
 };
 
 /* The batch that was decoded last. Small takes come back to it many times. */
@@ -83,7 +84,9 @@ struct led_queue {
     struct queue_settings settings;
     struct queue_policy policy;
     bool ordered;
-    uint64_t policy_version; /* of the view from which those two were computed */
+    uint64_t policy_version;  /* of the view from which those two were computed */
+    int64_t ordered_until_ms; /* it stays ordered so long, although its settings are not */
+    int64_t keys_read_until;  /* the unfinished records below this offset have their keys */
     bool marked;
     bool notified; /* a waiting take may find something */
     int16_t error; /* not 0: it is closed before the step ends */
@@ -244,6 +247,12 @@ bool led_queue_is_erased(const struct led_queue *q, const struct wire_batch *bat
 bool led_queue_has_new_erasures(const struct led_queue *q);
 /* Forgets the unfinished ones, and the copies that the queue has in memory. */
 void led_queue_forget_erased(struct broker *b, struct led_queue *q);
+
+/* ---- ordering.c ---- */
+
+/* Gives the unfinished records below the reader's limit their keys. Nothing may be acquired from an
+ * ordered queue until this returns QUEUE_READ_END. */
+enum queue_read led_queue_read_keys(struct broker *b, struct queue_reader *r);
 
 /* ---- alone.c, acquire.c ---- */
 

@@ -65,7 +65,9 @@ const struct queue_policy *led_queue_policy(const struct broker *b, struct led_q
         policy->attempts = INT32_MAX;
     policy->needs_attempt_alone = q->settings.attempts == 0;
     q->ordered = q->settings.ordered || (k && k->queue.ordering == QUEUE_ORDERING_KEY) ||
-                 (q->core && queue_head(q->core)->ordered);
+                 (q->core && queue_head(q->core)->ordered) || b->now_ms < q->ordered_until_ms;
+    if (!q->ordered)
+        q->keys_read_until = 0;
     return policy;
 }
 
@@ -360,6 +362,9 @@ struct led_queue *led_queue_get(struct broker *b, struct partition *p, struct sl
             return NULL;
         q = p->queues;
     }
+    /* Workers that disagree would otherwise have the keys read again for each take. */
+    if (q->settings.ordered && !settings->ordered)
+        q->ordered_until_ms = b->now_ms + QUEUE_ORDERED_MS;
     q->settings = *settings;
     if (!settings->must_exist)
         q->has_worker = !view_group_webhook(b->view, group, q->name.topic);

@@ -9,6 +9,8 @@
 #include "policy/dead_letters.h"
 
 #define KEEPS        ",\"queue\":{\"dead_letters\":\"keep\"}"
+#define HOURLY       ",\"retry\":[\"1h\"]"
+#define ORDERED      ",\"queue\":{\"ordering\":\"key\"}"
 #define KEEP_DELETED "[{\"kind\":\"Policy\",\"name\":\"keep\",\"deletion\":{\"grace\":\"1d\"}}]"
 
 static void request_about_jobs(struct shop *s, enum request_kind kind)
@@ -188,6 +190,67 @@ static void test_ordering_applies_to_the_rest_of_a_batch_that_was_begun(void **s
     assert_int_equal(queue_stats(LIST_FIRST(&world_broker(s.w)->queues.led)->core).unfinished, 0);
     apply_jobs(&s, ",\"queue\":{\"ordering\":\"key\"}");
     assert_string_equal(take(&a, 9), "2-2x1 4-4x1");
+    world_free(s.w);
+}
+
+static void restart(struct shop *s)
+{
+    world_crash(s->w);
+    world_start(s->w, NULL);
+    s->conn = world_connect(s->w);
+}
+
+static void test_ordering_applies_to_records_that_are_unfinished(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, HOURLY);
+    struct worker a = worker_of(s.w, "a");
+    put_jobs(&s, 0, "abbbb");
+    assert_string_equal(take(&a, 9), "0-4x1");
+    assert_int_equal(answer(&a, 0, 0, QUEUE_RELEASE), 0);
+    apply_jobs(&s, HOURLY ORDERED);
+    put_jobs(&s, 0, "abc");
+    assert_string_equal(take(&a, 9), "7-7x1");
+
+    /* Of the held records of one key, a later one ends first, and another comes back. */
+    assert_int_equal(answer(&a, 2, 2, QUEUE_ACCEPT), 0);
+    assert_int_equal(answer(&a, 4, 4, QUEUE_RETURN), 0);
+    assert_string_equal(take(&a, 9), "");
+    assert_int_equal(answer(&a, 1, 1, QUEUE_ACCEPT), 0);
+    assert_string_equal(take(&a, 9), "");
+    assert_int_equal(answer(&a, 3, 3, QUEUE_ACCEPT), 0);
+    assert_string_equal(take(&a, 9), "4-4x1");
+    assert_int_equal(answer(&a, 4, 4, QUEUE_ACCEPT), 0);
+    assert_string_equal(take(&a, 9), "6-6x1");
+
+    /* The same holds for a queue that is closed when the contract changes. */
+    apply_jobs(&s, HOURLY);
+    assert_string_equal(take(&a, 9), "5-5x1");
+    assert_int_equal(answer(&a, 5, 7, QUEUE_ACCEPT), 0);
+    restart(&s);
+    apply_jobs(&s, HOURLY ORDERED);
+    put_jobs(&s, 0, "ab");
+    assert_string_equal(take(&a, 9), "9-9x1");
+    world_free(s.w);
+}
+
+static void test_no_record_waits_for_its_key_once_ordering_has_ended(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, HOURLY ORDERED);
+    struct worker a = worker_of(s.w, "a");
+    put_jobs(&s, 0, "aaa");
+    assert_string_equal(take(&a, 9), "0-0x1");
+    assert_int_equal(answer(&a, 0, 0, QUEUE_RELEASE), 0);
+    apply_jobs(&s, HOURLY);
+    assert_string_equal(take(&a, 9), "1-2x1");
+    assert_int_equal(answer(&a, 1, 2, QUEUE_RETURN), 0);
+    a.settings.ordered = true;
+    assert_string_equal(take(&a, 9), "");
+    a.settings.ordered = false;
+    assert_string_equal(take(&a, 9), "");
+    world_run_ms(s.w, QUEUE_ORDERED_MS);
+    assert_string_equal(take(&a, 9), "1-2x1");
     world_free(s.w);
 }
 
@@ -475,6 +538,8 @@ int main(void)
         cmocka_unit_test(test_a_name_that_cannot_be_had_is_reported_before_a_record_is_given_up),
         cmocka_unit_test(test_the_lag_includes_records_that_are_held),
         cmocka_unit_test(test_ordering_applies_to_the_rest_of_a_batch_that_was_begun),
+        cmocka_unit_test(test_ordering_applies_to_records_that_are_unfinished),
+        cmocka_unit_test(test_no_record_waits_for_its_key_once_ordering_has_ended),
         cmocka_unit_test(test_a_dead_letter_has_each_of_its_headers_once),
         cmocka_unit_test(test_a_late_call_stores_no_dead_letter_twice),
         cmocka_unit_test(test_a_batch_of_letters_is_recognized_without_its_deleted_records),

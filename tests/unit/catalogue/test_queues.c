@@ -43,15 +43,12 @@ static void test_order(void **state)
     (void)state;
     open_world(&w);
     assert_false(plan_says(&w, TOPIC(ORDERED ",\"partitions\":3"), "queue.partitions"));
-    assert_false(plan_says(&w, TOPIC(ORDERED), "queue.ordered"));
     world_must(&w, TOPIC(ORDERED), true);
     assert_true(plan_says(&w, TOPIC(ORDERED ",\"partitions\":3"), "queue.partitions"));
     assert_false(plan_says(&w, TOPIC(ORDERED ",\"description\":\"x\""), "\"queue."));
     assert_true(plan_says(&w, TOPIC(""), "queue.unordered"));
-    assert_true(plan_says(&w, TOPIC(""), "already wait for their key"));
     world_must(&w, TOPIC(""), true);
     assert_false(plan_says(&w, TOPIC(",\"partitions\":3"), "\"queue."));
-    assert_true(plan_says(&w, TOPIC(ORDERED), "queue.ordered"));
     world_must(&w, ORDERED_WEBHOOK, true);
     assert_true(plan_says(&w, TOPIC(",\"partitions\":3"), "queue.partitions"));
     world_close(&w);
