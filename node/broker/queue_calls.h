@@ -23,6 +23,7 @@
 enum queue_ask {
     QUEUE_ASK_END = 0,
     QUEUE_ASK_CLOSE = 1, /* the stored state has been replaced or deleted */
+    QUEUE_ASK_OPEN = 2,  /* it has unfinished records; older releases take this for QUEUE_ASK_END */
 };
 
 enum queue_alone {

@@ -327,6 +327,7 @@ void coordinator_drop_shard(struct broker *b, struct coordinator *c)
     group_shard_stats(c->shard, &stats);
     groups_add_stats(&b->coordinators.groups_gone, &stats);
     txn_shard_drop(b, c);
+    broker_timer_stop(b, &c->reopening.timer);
     queue_store_free(c->queues);
     c->queues = NULL;
     group_shard_free(c->shard);

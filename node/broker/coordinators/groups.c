@@ -168,6 +168,8 @@ static bool groups_should_require(const struct broker *b)
 
 void groups_view_moved(struct broker *b)
 {
+    for (struct coordinator *c = b->coordinators.first; c; c = c->next)
+        queue_shard_reopen(b, c);
     if (!groups_should_require(b))
         b->coordinators.require_ms = INT64_MAX;
     else if (b->coordinators.require_ms == INT64_MAX)

@@ -25,6 +25,12 @@ struct coordinator {
     struct txn_coordinator *transactions; /* owned; while it serves (txn_shard.h) */
     struct queue_store *queues;           /* owned; while it serves (queue_shard.h) */
     TAILQ_HEAD(, queue_wait) queue_waits;
+    struct {
+        struct broker_timer timer;
+        size_t at;         /* the next stored queue */
+        bool repeats;      /* another pass follows this one */
+        bool asks_all;     /* in the first pass: a single node keeps its epochs across a restart */
+    } reopening;           /* queue_shard_reopen */
     struct broker *broker; /* for what that one asks */
     enum coordinator_state state;
     bool dirty; /* looked at before the step ends */

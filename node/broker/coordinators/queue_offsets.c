@@ -95,21 +95,12 @@ void queue_offsets_each(const struct coordinator *c, struct slice group,
 
 void queue_offsets_forget(struct broker *b, struct coordinator *c, struct slice group)
 {
-    struct bytes payload = {0};
     struct queue_progress progress;
     while (progress_at(c, first_of(c, group, SLICE_NULL), group, SLICE_NULL, &progress)) {
-        const struct view_topic *t = view_topic_by_name(b->view, progress.topic);
         struct queue_name name = {group, progress.topic, progress.partition};
-        bytes_clear(&payload);
-        bytes_add_u8(&payload, QUEUE_ASK_CLOSE);
-        queue_name_put(&payload, &name);
-        if (t && name.partition < t->partitions_n)
-            peer_send(b, &(struct peer_request){.kind = PEER_CALL_QUEUE_ASK,
-                                                .node = t->partition[name.partition].leader,
-                                                .payload = bytes_slice(&payload)});
+        queue_shard_tell_leader(b, &name, QUEUE_ASK_CLOSE);
         queue_store_delete(c->queues, &name);
     }
-    bytes_free(&payload);
 }
 
 /* A worker that polls a recreated topic opens a queue at once. While the topic is refilled, that

@@ -4,6 +4,12 @@
 
 #include "base/log.h"
 
+enum {
+    REOPEN_MS = 5000, /* before each pass over the stored queues */
+    REOPEN_STEP_MS = 100,
+    REOPEN_STEP_QUEUES = 256,
+};
+
 /* ---- waiting for the log ---- */
 
 void queue_wait_cancel(struct broker *b, struct queue_wait *wait)
@@ -48,6 +54,70 @@ void queue_shard_resign(struct broker *b, struct coordinator *c)
 {
     while (!TAILQ_EMPTY(&c->queue_waits))
         wait_end(b, TAILQ_FIRST(&c->queue_waits), WIRE_E_NOT_COORDINATOR);
+}
+
+/* ---- reopening ---- */
+
+void queue_shard_tell_leader(struct broker *b, const struct queue_name *name, enum queue_ask ask)
+{
+    const struct view_topic *t = view_topic_by_name(b->view, name->topic);
+    struct bytes payload = {0};
+    if (!t || name->partition >= t->partitions_n)
+        return;
+    bytes_add_u8(&payload, (uint8_t)ask);
+    queue_name_put(&payload, name);
+    peer_send(b, &(struct peer_request){.kind = PEER_CALL_QUEUE_ASK,
+                                        .node = t->partition[name->partition].leader,
+                                        .payload = bytes_slice(&payload)});
+    bytes_free(&payload);
+}
+
+/* Returns true if it has asked the leader. A queue whose records the partition has lost is left
+ * closed, because a restore may bring them back. */
+static bool reopen_queue(struct broker *b, const struct coordinator *c, size_t at)
+{
+    struct queue_progress progress;
+    if (!queue_store_progress(c->queues, at, &progress) || progress.unfinished == 0)
+        return false;
+    struct queue_name name = {progress.group, progress.topic, progress.partition};
+    const struct queue_head *head = queue_store_head(c->queues, &name);
+    const struct topic_row *t = topic_by_id_live(b, head->topic_id);
+    if (!t || name.partition >= t->view->partitions_n || progress.front < head->front)
+        return false;
+    const struct view_partition *p = &t->view->partition[name.partition];
+    bool was_opened = head->token && head->leader_epoch == p->leader_epoch;
+    if (p->leader < 0 || (was_opened && !c->reopening.asks_all))
+        return false;
+    queue_shard_tell_leader(b, &name, QUEUE_ASK_OPEN);
+    return true;
+}
+
+static void reopen_fire(struct broker *b, struct broker_timer *timer)
+{
+    struct coordinator *c = OWNER_OF(timer, struct coordinator, reopening.timer);
+    size_t n = queue_store_count(c->queues), end = c->reopening.at + REOPEN_STEP_QUEUES;
+    if (c->reopening.at == 0)
+        c->reopening.repeats = false;
+    for (; c->reopening.at < n && c->reopening.at < end; c->reopening.at++)
+        c->reopening.repeats |= reopen_queue(b, c, c->reopening.at);
+    if (c->reopening.at < n) {
+        broker_timer_set(b, timer, REOPEN_STEP_MS);
+        return;
+    }
+    c->reopening.at = 0;
+    c->reopening.asks_all = false;
+    if (c->reopening.repeats)
+        broker_timer_set(b, timer, REOPEN_MS);
+}
+
+void queue_shard_reopen(struct broker *b, struct coordinator *c)
+{
+    if (!c->queues || queue_store_count(c->queues) == 0)
+        return;
+    c->reopening.repeats = true;
+    c->reopening.timer.fire = reopen_fire;
+    if (!broker_timer_is_set(&c->reopening.timer))
+        broker_timer_set(b, &c->reopening.timer, REOPEN_MS);
 }
 
 /* ---- life ---- */
@@ -101,6 +171,8 @@ void queue_shard_loaded(struct broker *b, struct coordinator *c)
     queue_store_set_resume(c->queues, resume_of);
     group_entry_each(c->shard, GROUP_ENTRY_QUEUE, shard_load, c);
     queue_shard_topic_gone(c);
+    c->reopening.asks_all = queue_store_count(c->queues) > 0;
+    queue_shard_reopen(b, c);
 }
 
 int16_t queue_shard_claim(struct broker *b, struct coordinator *c, struct slice group)

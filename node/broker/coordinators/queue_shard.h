@@ -4,6 +4,7 @@
 #define BROKER_COORDINATORS_QUEUE_SHARD_H
 
 #include "broker/coordinators/groups.h"
+#include "broker/queue_calls.h"
 #include "queue/store.h"
 
 /* Waits until all that the shard has written so far is replicated. Embedded in its owner. */
@@ -23,6 +24,11 @@ void queue_shard_loaded(struct broker *b, struct coordinator *c);
 void queue_shard_stored(struct broker *b, struct coordinator *c); /* more has been replicated */
 void queue_shard_resign(struct broker *b, struct coordinator *c); /* fails those that wait */
 void queue_shard_topic_gone(struct coordinator *c);
+/* Soon asks leaders to open the queues with unfinished records that no worker has opened there.
+ * Only an open queue has metrics and alarms, and writes its dead letters. */
+void queue_shard_reopen(struct broker *b, struct coordinator *c);
+/* Sends a one-way QUEUE_ASK to the leader of the queue's partition. */
+void queue_shard_tell_leader(struct broker *b, const struct queue_name *name, enum queue_ask ask);
 /* Makes the group a share group, unless it is another kind of group. Returns Kafka's error. */
 int16_t queue_shard_claim(struct broker *b, struct coordinator *c, struct slice group);
 

@@ -103,6 +103,7 @@ struct led_queue {
     int64_t ready_ms;        /* since when some record has been ready; 0: none is */
     bool had_webhook;        /* at some time since it was opened */
     bool has_worker;         /* its last consumer was not a webhook */
+    bool is_unrequested;     /* only its coordinator has asked for it */
 
     TAILQ_HEAD(take_parts, queue_take_part) takes;
     TAILQ_HEAD(, queue_ack_item) acks;

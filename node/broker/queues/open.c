@@ -369,6 +369,7 @@ struct led_queue *led_queue_get(struct broker *b, struct partition *p, struct sl
     if (!settings->must_exist)
         q->has_worker = !view_group_webhook(b->view, group, q->name.topic);
     q->used_ms = b->now_ms;
+    q->is_unrequested = false;
     led_queue_mark(b, q);
     return q;
 }

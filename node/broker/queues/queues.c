@@ -6,6 +6,7 @@
 #include "broker/queues/led_queue.h"
 
 #include "base/codec.h"
+#include "catalogue/view_groups.h"
 
 /* ---- closing ---- */
 
@@ -119,6 +120,21 @@ static void hook_deleted(struct broker *b, struct partition *p)
 const struct queue_hooks queue_hooks = {
     .moved = hook_moved, .resign = hook_resign, .deleted = hook_deleted};
 
+/* Half of the node's limit is left for the queues that workers ask for. */
+static void reopen(struct broker *b, const struct partition *p, struct slice group)
+{
+    int16_t error;
+    struct partition *served = led_queue_partition(b, &p->topic->id, p->index, &error);
+    struct view_share share = view_group_of(b->view, group).share;
+    struct queue_settings settings = queue_settings_of(b, &share);
+    settings.must_exist = true;
+    if (!served || b->queues.n >= QUEUES_MAX / 2)
+        return;
+    struct led_queue *q = led_queue_get(b, served, group, &settings, &error);
+    if (q)
+        q->is_unrequested = true;
+}
+
 void queues_serve_ask(struct broker *b, struct peer_incoming *in)
 {
     struct slice rest = in->payload.n ? slice_of(in->payload.p + 1, in->payload.n - 1) : SLICE_NULL;
@@ -136,6 +152,8 @@ void queues_serve_ask(struct broker *b, struct peer_incoming *in)
     be64_put(end, (uint64_t)visible_offset(b, false, p, q && q->settings.committed));
     if (q && in->payload.p[0] == QUEUE_ASK_CLOSE)
         led_queue_close(b, q, WIRE_E_NOT_LEADER_OR_FOLLOWER);
+    else if (!q && in->payload.p[0] == QUEUE_ASK_OPEN)
+        reopen(b, p, name.group);
     peer_reply(b, in, 0, slice_of(end, sizeof end));
 }
 

@@ -50,7 +50,8 @@ static void gauges_of(const struct broker *b, const struct led_queue *q, uint64_
     value[OLDEST] = s.unfinished ? (uint64_t)age_ms / 1000 : 0;
     value[FULL] = s.unfinished >= QUEUE_UNFINISHED_MAX;
     value[AT_RISK] = is_at_risk(q, &s, age_ms) && !led_queue_is_abandoned(b, q);
-    value[SERVED] = s.held > 0 || !TAILQ_EMPTY(&q->takes) || b->now_ms - q->used_ms < SERVED_MS;
+    value[SERVED] = s.held > 0 || !TAILQ_EMPTY(&q->takes) ||
+                    (!q->is_unrequested && b->now_ms - q->used_ms < SERVED_MS);
 }
 
 /* ---- metrics ---- */

@@ -254,6 +254,29 @@ static void test_no_record_waits_for_its_key_once_ordering_has_ended(void **stat
     world_free(s.w);
 }
 
+static void test_a_queue_without_workers_is_reported_after_a_restart(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, HOURLY ",\"retention\":{\"time\":\"1h\"}");
+    struct worker a = worker_of(s.w, "a"), done = worker_of(s.w, "a");
+    char text[BROKER_HEALTH_ALARM_BYTES];
+    done.group = "done";
+    put_jobs(&s, 0, "a");
+    assert_string_equal(take(&a, 1), "0-0x1");
+    assert_int_equal(answer(&a, 0, 0, QUEUE_RELEASE), 0);
+    assert_string_equal(take(&done, 1), "0-0x1");
+    assert_int_equal(answer(&done, 0, 0, QUEUE_ACCEPT), 0);
+    world_set_time(s.w, INT64_C(50) * 60000);
+    restart(&s);
+    world_run_ms(s.w, 11000);
+    assert_true(metrics_have(&s, "waiting_records{topic=\"" JOBS "\",group=\"mail\"} 1\n"));
+    assert_true(metrics_have(&s, "served_partitions{topic=\"" JOBS "\",group=\"mail\"} 0\n"));
+    assert_true(metrics_have(&s, "writ_queues 1\n"));
+    assert_true(queues_alarm(world_broker(s.w), text, sizeof text));
+    assert_non_null(strstr(text, "retention will soon remove"));
+    world_free(s.w);
+}
+
 static void test_a_dead_letter_has_each_of_its_headers_once(void **state)
 {
     (void)state;
@@ -540,6 +563,7 @@ int main(void)
         cmocka_unit_test(test_ordering_applies_to_the_rest_of_a_batch_that_was_begun),
         cmocka_unit_test(test_ordering_applies_to_records_that_are_unfinished),
         cmocka_unit_test(test_no_record_waits_for_its_key_once_ordering_has_ended),
+        cmocka_unit_test(test_a_queue_without_workers_is_reported_after_a_restart),
         cmocka_unit_test(test_a_dead_letter_has_each_of_its_headers_once),
         cmocka_unit_test(test_a_late_call_stores_no_dead_letter_twice),
         cmocka_unit_test(test_a_batch_of_letters_is_recognized_without_its_deleted_records),
