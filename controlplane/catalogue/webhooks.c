@@ -9,7 +9,9 @@
 #include "catalogue/view_permits.h"
 #include "catalogue/view_personal.h"
 #include "policy/destination.h"
+#include "policy/hidden_headers.h"
 #include "policy/limits.h"
+#include "policy/webhook_condition.h"
 
 #include <stdio.h>
 
@@ -125,13 +127,19 @@ bool view_team_may_read(const struct view *v, struct slice team, struct slice to
     return view_team_would_read(v, v->access, t ? view_topic_team(v, t) : SLICE_NULL, team, topic);
 }
 
-/* A condition is NAME, NAME=TEXT or NAME:TEXT, and a name may contain a colon. */
-static bool tests_marked_header(const struct personal *marks, struct slice condition)
+/* A condition is NAME, NAME=TEXT or NAME:TEXT, and a name may contain a colon. A header that
+ * explains a failure loses only its value. */
+static bool tests_masked_header(const struct contract *k, struct slice condition)
 {
-    for (size_t n = 1; n <= condition.n; n++)
-        if ((n == condition.n || condition.p[n] == '=' || condition.p[n] == ':') &&
-            personal_marks_header(marks, slice_of(condition.p, n)))
+    for (size_t n = 1; n <= condition.n; n++) {
+        struct slice name = slice_of(condition.p, n);
+        bool has_text = n < condition.n;
+        if (has_text && condition.p[n] != '=' && condition.p[n] != ':')
+            continue;
+        if (personal_marks_header(&k->personal, name) || header_confirms_guess(k, name) ||
+            (has_text && header_may_quote_record(name)))
             return true;
+    }
     return false;
 }
 
@@ -140,12 +148,11 @@ bool webhook_filter_is_masked(const struct webhook *w, const struct contract *k,
 {
     bool is_masked = false;
     for (size_t i = 0; i < w->filter.headers.n; i++)
-        is_masked |= tests_marked_header(&k->personal, w->filter.headers.item[i]);
+        is_masked |= tests_masked_header(k, w->filter.headers.item[i]);
     for (size_t i = 0; i < w->filter.values.n; i++) {
-        struct slice condition = w->filter.values.item[i];
-        const uint8_t *equals = slice_find(condition, '=');
-        is_masked |= equals && view_mask_hides_item(
-                                   mask, slice_of(condition.p, (size_t)(equals - condition.p)));
+        struct webhook_condition c;
+        is_masked |= webhook_condition_split(w->filter.values.item[i], &c) &&
+                     view_mask_hides_item(mask, c.pointer);
     }
     return is_masked;
 }
@@ -180,7 +187,10 @@ int view_webhook_check(const struct view *v, const struct webhook *w, struct err
         return err_set(err, ERR_NOT_FOUND, "there is no topic %.*s with records to deliver",
                        SLICE_FMT(w->topic));
     if (filter_needs_clearance(v, w, t))
-        return err_set(err, ERR_DENIED, WEBHOOK_FILTER_MASKED, SLICE_FMT(w->team));
+        return err_set(err, ERR_DENIED,
+                       "the filter tests masked data; change it, or give team:%.*s a Grant with "
+                       "personal: true",
+                       SLICE_FMT(w->team));
     if (v->restore == RESTORE_ALONE || view_topic_is_restoring(v, t))
         return err_set(err, ERR_UNAVAILABLE, "the topic is being restored");
     if (!webhook_has_secret(view_webhook_by_name(v, w->name)))

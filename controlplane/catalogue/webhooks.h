@@ -9,9 +9,6 @@
 #define META_WEBHOOK "webhook/" /* followed by the name */
 #define WEBHOOK_NO_SECRET                                                                          \
     "the webhook was restored and has no secret; run writ webhook secret with --set or --rotate"
-/* A format, which takes the name of the team. */
-#define WEBHOOK_FILTER_MASKED                                                                      \
-    "the filter tests masked data; change it, or give team:%.*s a Grant with personal: true"
 
 enum {
     WEBHOOKS_MAX = 1000,
@@ -72,7 +69,7 @@ bool view_team_may_read(const struct view *v, struct slice team, struct slice to
 /* The same under other rules, and if `owner` owned the topic. */
 bool view_team_would_read(const struct view *v, const struct access_rules *rules,
                           struct slice owner, struct slice team, struct slice topic);
-/* Does the filter test something that the contract marks? `mask` is that of the contract. */
+/* Does the filter test something that a mask hides? `mask` is that of the contract. */
 struct view_mask;
 bool webhook_filter_is_masked(const struct webhook *w, const struct contract *k,
                               const struct view_mask *mask);

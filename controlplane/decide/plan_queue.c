@@ -4,6 +4,7 @@
 #include "catalogue/webhooks.h"
 #include "decide/plan_caller.h"
 #include "policy/retry.h"
+#include "policy/webhook_condition.h"
 #include "schema/field_path.h"
 
 static bool is_ordered(const struct contract *k)
@@ -74,16 +75,14 @@ static void tell_unmatched(struct plan *p, const struct webhook *w, const struct
                            const struct schema *schema)
 {
     for (size_t i = 0; schema && i < w->filter.values.n; i++) {
-        struct slice condition = w->filter.values.item[i];
-        const uint8_t *equals = slice_find(condition, '=');
-        struct slice pointer = slice_of(condition.p, equals ? (size_t)(equals - condition.p) : 0);
-        if (equals && !may_be_other_type(slice_from(condition, pointer.n + 1)) &&
-            !schema_path_may_match(schema, topic->topic.value.schema_text, pointer))
+        struct webhook_condition c;
+        if (webhook_condition_split(w->filter.values.item[i], &c) && !may_be_other_type(c.text) &&
+            !schema_path_may_match(schema, topic->topic.value.schema_text, c.pointer))
             plan_impact(
                 p, "webhook.unmatched", DOCUMENT_WEBHOOK, w->name, -1,
                 "its filter skips every valid record: the schema of %.*s allows no string or "
                 "number at %.*s",
-                SLICE_FMT(w->topic), SLICE_FMT(pointer));
+                SLICE_FMT(w->topic), SLICE_FMT(c.pointer));
     }
 }
 

@@ -2,6 +2,7 @@
 #include "policy/destination.h"
 #include "policy/parse.h"
 #include "policy/retry.h"
+#include "policy/webhook_condition.h"
 
 static bool is_header_condition(struct slice s)
 {
@@ -10,11 +11,13 @@ static bool is_header_condition(struct slice s)
 
 static bool is_value_condition(struct slice s)
 {
-    const uint8_t *equals = slice_find(s, '=');
-    for (const uint8_t *c = s.p; equals != NULL && c < equals; c++)
+    struct webhook_condition condition;
+    if (!webhook_condition_split(s, &condition))
+        return false;
+    for (const uint8_t *c = s.p; c < slice_end(condition.pointer); c++)
         if (c[0] == '~' && c[1] != '0' && c[1] != '1')
             return false;
-    return equals != NULL && s.p[0] == '/';
+    return s.p[0] == '/';
 }
 
 static bool is_network(struct slice s)

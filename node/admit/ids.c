@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "policy/attachments.h"
+#include "policy/once_headers.h"
 #include "wire/once_checksum.h"
 #include "wire/outcome.h"
 
@@ -48,8 +49,7 @@ static uint32_t checksum_if_numbered(struct slice id, const struct wire_record *
         at--;
     if (at == 0 || at == id.n || id.p[at - 1] != '/')
         return 0;
-    int64_t given =
-        slice_to_int(header_value(record, SLICE_LIT(WIRE_ONCE_CHECKSUM_HEADER)), UINT32_MAX);
+    int64_t given = slice_to_int(header_value(record, SLICE_LIT(ONCE_CHECKSUM_HEADER)), UINT32_MAX);
     return given > 0 ? (uint32_t)given : wire_once_checksum(record->key, record->value);
 }
 
@@ -94,7 +94,7 @@ static void add_attachments(const struct wire_record *record, struct admit_id *i
 void admit_idempotency_id(const struct wire_record *record, struct admit_id *out)
 {
     _Static_assert(sizeof out->bytes == WIRE_IDEMPOTENCY_BYTES, "the header holds one ID");
-    struct slice value = header_value(record, SLICE_LIT(WIRE_IDEMPOTENCY_HEADER));
+    struct slice value = header_value(record, SLICE_LIT(IDEMPOTENCY_HEADER));
     size_t n = 0;
     out->present = value.n > 0 && base64url_get(value, out->bytes, sizeof out->bytes, &n) &&
                    n == sizeof out->bytes;

@@ -4,8 +4,8 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "events/hidden_headers.h"
 #include "events/versions.h"
+#include "policy/hidden_headers.h"
 #include "policy/personal.h"
 #include "wire/batch_filter.h"
 

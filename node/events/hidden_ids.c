@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "catalogue/view_mask.h"
-#include "events/hidden_headers.h"
+#include "policy/hidden_headers.h"
 #include "policy/personal.h"
 
 /* An item of `index` may also name a header that masking always hides. */

@@ -6,7 +6,5 @@
 #include "events/filter.h"
 
 int webhook_filter(const struct webhook *w, struct arena *a, struct filter *out, struct err *err);
-/* Does it test a header that a mask removes or replaces, although the contract does not mark it? */
-bool webhook_filter_tests_hidden_header(const struct webhook *w, const struct contract *k);
 
 #endif

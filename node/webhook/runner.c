@@ -472,10 +472,6 @@ static void adopt(struct webhook_runner *r, const struct view *v, const struct v
     const struct contract *k = t != NULL ? t->contract : NULL;
     r->document = d;
     r->blocked = r->bad_filter;
-    if (r->rules.mask_version != 0 &&
-        webhook_filter_tests_hidden_header(&d->document->webhook, view_mask_origin(v, t)->contract))
-        (void)err_set(&r->blocked, ERR_DENIED, WEBHOOK_FILTER_MASKED,
-                      SLICE_FMT(d->document->webhook.team));
     (void)view_webhook_check(v, &d->document->webhook, &r->blocked);
     r->is_disabled = view_webhook_is_disabled(v, d);
     r->is_paused = keys != NULL && keys->is_paused;

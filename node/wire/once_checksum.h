@@ -7,10 +7,6 @@
 #include "base/crc32c.h"
 #include "base/slice.h"
 
-/* A converted record has the checksum of its JSON in this header, in decimal, because a new schema
- * converts the same JSON to other bytes. */
-#define WIRE_ONCE_CHECKSUM_HEADER "writ-once-checksum"
-
 /* Never 0, which stands for no checksum. */
 static inline uint32_t wire_once_checksum(struct slice key, struct slice value)
 {

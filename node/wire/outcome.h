@@ -17,9 +17,8 @@ enum wire_outcome_kind {
     WIRE_OUTCOME_LATER,       /* it duplicates an earlier record of the batch: send it afterwards */
 };
 
-/* Identifies a record of an HTTP request that has an Idempotency-Key. The value is the base64url
- * form of a hash that identifies the record, followed by a checksum of the request. */
-#define WIRE_IDEMPOTENCY_HEADER "writ-idempotency"
+/* The value of the header writ-idempotency is the base64url form of a hash that identifies the
+ * record, followed by a checksum of the request. */
 enum { WIRE_IDEMPOTENCY_ID_BYTES = 12, WIRE_IDEMPOTENCY_BYTES = 16 };
 
 /* Marks a record in which key_field has found no key, and holds that pointer. In the mode

@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "policy/correlation.h"
+#include "policy/once_headers.h"
 #include "sign/sign.h"
 #include "wire/once_checksum.h"
 
@@ -173,7 +174,7 @@ static void drop_header(struct send_record *r, struct slice name)
 /* Lets a repeat of the record be told from another one at its position (wire/once_checksum.h). */
 static void add_once_checksum(struct send_parser *p, struct send_record *r)
 {
-    const struct slice name = SLICE_LIT(WIRE_ONCE_CHECKSUM_HEADER);
+    const struct slice name = SLICE_LIT(ONCE_CHECKSUM_HEADER);
     r->once_checksum = wire_once_checksum(r->key.source.p ? r->key.source : r->key.bytes,
                                           r->value.source.p ? r->value.source : r->value.bytes);
     drop_header(r, name);
@@ -236,19 +237,19 @@ bool send_carry_headers(struct send_parser *p)
     size_t total_bytes = 0;
     if (!collect_shared(p, &shared) || !take_idempotency_key(p))
         return false;
-    drop_header(&shared, SLICE_LIT(WIRE_IDEMPOTENCY_HEADER));
+    drop_header(&shared, SLICE_LIT(IDEMPOTENCY_HEADER));
     complete_failed(p, &shared);
     for (size_t i = 0; i < q->records_n && total_bytes <= SEND_RECORDS_MAX_BYTES; i++) {
         struct send_record *r = &q->record[i];
         if (r->state == SEND_FAILED)
             continue;
-        drop_header(r, SLICE_LIT(WIRE_IDEMPOTENCY_HEADER));
+        drop_header(r, SLICE_LIT(IDEMPOTENCY_HEADER));
         add_shared(p, i, &shared, once);
         if (q->has_idempotency_key && r->state == SEND_WAITING) {
             struct slice id = idempotency_value(p, i, &scratch);
             if (once.p && !send_find_header(r, once))
                 send_add_header(p, r, once, id);
-            send_add_header(p, r, SLICE_LIT(WIRE_IDEMPOTENCY_HEADER), id);
+            send_add_header(p, r, SLICE_LIT(IDEMPOTENCY_HEADER), id);
         }
         r->size_bytes = record_size_bytes(r);
         total_bytes += r->size_bytes;

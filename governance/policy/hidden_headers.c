@@ -1,12 +1,11 @@
-#include "events/hidden_headers.h"
+#include "policy/hidden_headers.h"
 
 #include "policy/attachments.h"
+#include "policy/once_headers.h"
 #include "policy/personal.h"
 #include "policy/quarantine.h"
 #include "policy/retry.h"
 #include "sign/sign.h"
-#include "wire/once_checksum.h"
-#include "wire/outcome.h"
 
 static bool is_one_of(struct slice name, const char *const *list, size_t n)
 {
@@ -18,8 +17,7 @@ static bool is_one_of(struct slice name, const char *const *list, size_t n)
 
 bool header_confirms_guess(const struct contract *c, struct slice name)
 {
-    static const char *const names[] = {SIGN_HEADER_NAME, WIRE_IDEMPOTENCY_HEADER,
-                                        WIRE_ONCE_CHECKSUM_HEADER};
+    static const char *const names[] = {SIGN_HEADER_NAME, IDEMPOTENCY_HEADER, ONCE_CHECKSUM_HEADER};
     return is_one_of(name, names, sizeof names / sizeof *names) ||
            (slice_eq_nocase(name, SLICE_LIT(ATTACHMENT_HEADER)) &&
             personal_marks_attachments(&c->personal));

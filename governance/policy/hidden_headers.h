@@ -1,7 +1,7 @@
 /* The headers that a masked topic hides although its contract does not mark them. Case is ignored.
  */
-#ifndef EVENTS_HIDDEN_HEADERS_H
-#define EVENTS_HIDDEN_HEADERS_H
+#ifndef POLICY_HIDDEN_HEADERS_H
+#define POLICY_HIDDEN_HEADERS_H
 
 #include "policy/contract.h"
 
