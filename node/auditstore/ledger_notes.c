@@ -24,7 +24,7 @@ static const char notes_schema[] =
     "CREATE UNIQUE INDEX IF NOT EXISTS unstored_by_key ON unstored(key, batch, batch_index);"
     "CREATE TABLE IF NOT EXISTS attempt(id INTEGER PRIMARY KEY, time_ms INTEGER,"
     " partition INTEGER, principal TEXT, reason TEXT, topic_id BLOB, group_id TEXT,"
-    " is_final INTEGER, first_offset INTEGER, last_offset INTEGER);"
+    " outcome INTEGER, first_offset INTEGER, last_offset INTEGER);"
     "CREATE INDEX IF NOT EXISTS attempt_by_offset"
     " ON attempt(topic_id, partition, first_offset, last_offset);";
 
@@ -59,7 +59,7 @@ static const char *const note_sql[NOTE_STATEMENTS] = {
                    " AND batch >= coalesce((SELECT batch FROM unstored WHERE id = ?2), 0)"
                    " GROUP BY batch, batch_index HAVING min(u.id) > ?2 ORDER BY batch, "
                    "batch_index"),
-    [FIND_ATTEMPTS] = ("SELECT time_ms, is_final, group_id, reason, principal FROM attempt"
+    [FIND_ATTEMPTS] = ("SELECT time_ms, outcome, group_id, reason, principal FROM attempt"
                        " WHERE partition = ?1 AND first_offset BETWEEN ?2 AND ?3"
                        " AND last_offset >= ?3 AND time_ms >= ?4 AND topic_id = ?6"
                        " ORDER BY id DESC LIMIT ?5"),
@@ -310,9 +310,9 @@ bool ledger_notes_find(struct ledger_notes *n, const struct ledger_query *q, str
 
 static const char *attempt_outcome_name(int outcome)
 {
-    if (outcome == NOTED_LOCK_EXPIRED)
+    if (outcome == TRACE_OUTCOME_LOCK_EXPIRED)
         return "lock-expired";
-    return outcome == NOTED_REJECTED ? "rejected" : "released";
+    return outcome == TRACE_OUTCOME_REJECTED ? "rejected" : "released";
 }
 
 bool ledger_notes_put_attempts(struct ledger_notes *n, const struct topic_id *topic,

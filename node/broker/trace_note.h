@@ -18,8 +18,8 @@ enum trace_note_kind {
     NOTE_ATTEMPT,    /* an attempt at records of a queue has failed */
 };
 
-/* These numbers are stored, in the ledger's column is_final. */
-enum noted_outcome { NOTED_RELEASED, NOTED_REJECTED, NOTED_LOCK_EXPIRED };
+/* These numbers are stored in the ledger. */
+enum trace_outcome { TRACE_OUTCOME_RELEASED, TRACE_OUTCOME_REJECTED, TRACE_OUTCOME_LOCK_EXPIRED };
 
 struct noted_record {
     int32_t index;        /* in the batch */
@@ -43,7 +43,7 @@ struct trace_note {
 
     struct slice group;
     int64_t first, last; /* offsets */
-    enum noted_outcome outcome;
+    enum trace_outcome outcome;
 };
 
 struct broker;

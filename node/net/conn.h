@@ -54,7 +54,7 @@ struct conn {
     bool requested;  /* REPLICA: its first frame has arrived */
     bool connecting; /* DIALLED: connect is under way */
     bool proving;    /* the TLS handshake is under way */
-    bool omits_acks; /* CLIENT: it has sent a Produce with acks=0 */
+    bool sent_acks0; /* CLIENT: it has sent a Produce with acks=0 */
     bool again;      /* the next turn reads on: bytes have been taken from the socket already */
     struct tls_session *tls;                /* owned; NULL: plain */
     char *from;                             /* REPLICA, while proving: its address; owned */
@@ -67,7 +67,7 @@ struct conn {
 
     /* Of split connections */
     bool asks_for_lane; /* for the body of a large request */
-    bool hung_up;       /* the peer has closed its side; also set with omits_acks */
+    bool hung_up;       /* the peer has closed its side; also set with sent_acks0 */
     bool at_eof;        /* and all of its input has been read */
 
     struct buf *frame;       /* being received; owned; n bytes of frame_bytes are there */

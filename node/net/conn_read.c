@@ -82,7 +82,7 @@ void conn_deliver(struct conn *c, struct buf *frame)
         return;
     }
     if (c->kind == CONN_CLIENT && !c->login) {
-        c->omits_acks = c->omits_acks || is_produce_without_acks(buf_bytes(frame));
+        c->sent_acks0 = c->sent_acks0 || is_produce_without_acks(buf_bytes(frame));
         lane_deliver(c, frame);
         return;
     }
@@ -336,7 +336,7 @@ bool conn_overfull(struct conn *c, unsigned share)
     uint32_t max_pending = k->max_pending > share ? k->max_pending / share : 1;
     uint32_t pending = n->handler.pending(n->handler.arg, c->id);
     /* No pause for a producer that has left and counts the rest of its requests as sent. */
-    if (pending == UINT32_MAX && c->hung_up && c->omits_acks)
+    if (pending == UINT32_MAX && c->hung_up && c->sent_acks0)
         pending = 0;
     return pending >= max_pending || unsent > NET_OUT_QUEUE_BYTES / share ||
            (c->kind == CONN_CLIENT && unsent &&

@@ -81,7 +81,7 @@ void loop_on_poll(uv_poll_t *h, int status, int events)
     }
     /* UV_DISCONNECT is asked for only while nothing is read: the peer has gone meanwhile. */
     bool has_left = (events & UV_DISCONNECT) && c->armed == UV_DISCONNECT;
-    if (has_left && status >= 0 && c->omits_acks && !c->closing) { /* it is read to its end */
+    if (has_left && status >= 0 && c->sent_acks0 && !c->closing) { /* it is read to its end */
         c->hung_up = true;
         conn_arm(c);
         conn_mark(c);

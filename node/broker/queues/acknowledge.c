@@ -91,7 +91,7 @@ static void keep_filtered(const struct broker *b, struct led_queue *q,
                           const struct queue_ack_item *item)
 {
     if (item->outcome.verdict == QUEUE_ACCEPT && slice_eq_str(item->reason, TAKE_FILTERED_REASON) &&
-        led_queue_keeps_letters(b, q) &&
+        led_queue_keeps_dead_letters(b, q) &&
         queue_keep_failed(q->core, item->outcome.first, item->outcome.last))
         queue_letters_note(q, item);
 }

@@ -16,17 +16,17 @@ void queue_attempts_note(struct broker *b, const struct led_queue *q,
     /* A webhook returns a record with a reason if the failure does not use an attempt. */
     if (verdict == QUEUE_RELEASE || verdict == QUEUE_REJECT ||
         (verdict == QUEUE_RETURN && item->reason.n))
-        broker_trace_note(b,
-                          (struct trace_note){.kind = NOTE_ATTEMPT,
-                                              .topic = q->partition->topic->view,
-                                              .partition = q->partition->index,
-                                              .principal = item->ack->principal,
-                                              .detail = is_erased ? SLICE_NULL : item->reason,
-                                              .group = q->name.group,
-                                              .first = item->outcome.first,
-                                              .last = item->outcome.last,
-                                              .outcome = verdict == QUEUE_REJECT ? NOTED_REJECTED
-                                                                                 : NOTED_RELEASED});
+        broker_trace_note(b, (struct trace_note){.kind = NOTE_ATTEMPT,
+                                                 .topic = q->partition->topic->view,
+                                                 .partition = q->partition->index,
+                                                 .principal = item->ack->principal,
+                                                 .detail = is_erased ? SLICE_NULL : item->reason,
+                                                 .group = q->name.group,
+                                                 .first = item->outcome.first,
+                                                 .last = item->outcome.last,
+                                                 .outcome = verdict == QUEUE_REJECT
+                                                                ? TRACE_OUTCOME_REJECTED
+                                                                : TRACE_OUTCOME_RELEASED});
 }
 
 /* Adjacent records share a note, because a queue that orders by key reports them singly. */
@@ -50,7 +50,7 @@ static void note_expired_range(const struct expired_range *r)
                                        .group = r->queue->name.group,
                                        .first = r->first,
                                        .last = r->end - 1,
-                                       .outcome = NOTED_LOCK_EXPIRED});
+                                       .outcome = TRACE_OUTCOME_LOCK_EXPIRED});
 }
 
 static void extend_expired_range(void *arg, int64_t first, int64_t last, bool is_dropped)

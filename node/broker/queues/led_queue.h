@@ -198,7 +198,7 @@ struct led_queue *led_queue_get(struct broker *b, struct partition *p, struct sl
                                 const struct queue_settings *settings, int16_t *error);
 const struct queue_policy *led_queue_policy(const struct broker *b, struct led_queue *q);
 /* Does a record that is given up on request, not for its attempts, become a dead letter? */
-bool led_queue_keeps_letters(const struct broker *b, struct led_queue *q);
+bool led_queue_keeps_dead_letters(const struct broker *b, struct led_queue *q);
 void led_queue_call(struct broker *b, struct led_queue *q); /* opens or saves, if it is time */
 /* Before the queue of a replaced leader is closed. The save is sent at the end of the step. */
 void led_queue_save_last(struct broker *b, struct led_queue *q);

@@ -79,9 +79,10 @@ static void manage_apply(struct broker *b, struct queue_manage *m, struct led_qu
         queue_retry_now(q->core, max_i64(req->offset, 0),
                         req->offset < 0 ? QUEUE_OFFSET_MAX : req->offset);
         m->response.count = waiting - queue_stats(q->core).waiting;
-    } else if (queue_give_up(q->core,
-                             &(struct queue_policy){.dead_letters = led_queue_keeps_letters(b, q)},
-                             req->offset)) {
+    } else if (queue_give_up(
+                   q->core,
+                   &(struct queue_policy){.dead_letters = led_queue_keeps_dead_letters(b, q)},
+                   req->offset)) {
         m->response.count = 1;
         queue_letters_note(q, &m->item);
         struct queue_ack_item rejected = m->item;

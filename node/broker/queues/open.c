@@ -73,7 +73,7 @@ const struct queue_policy *led_queue_policy(const struct broker *b, struct led_q
 
 /* A webhook drops a record only if the contract says so. That also holds when its document, and
  * with it its own `retry`, is gone. */
-bool led_queue_keeps_letters(const struct broker *b, struct led_queue *q)
+bool led_queue_keeps_dead_letters(const struct broker *b, struct led_queue *q)
 {
     const struct contract *k = q->partition->topic->view->contract;
     if (k && webhook_name_of_group(q->name.group).n && ladder_topic_ok(k->name))
