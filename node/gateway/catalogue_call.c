@@ -38,6 +38,7 @@ void catalogue_call_finish(struct catalogue_call *call)
     if (call->done && call->gateway->phase != GATEWAY_STOPPED)
         report(call, call->result);
     result_free(call->result);
+    mem_free(call->result);
     mem_free(call);
 }
 
