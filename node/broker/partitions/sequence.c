@@ -116,13 +116,26 @@ static bool gap_spans_failover(const struct partition *p, const struct txn_batch
            failover_follows(failover, p, txn_last_offset(p->producers, t->producer_id));
 }
 
+/* A batch that matches an aborted one need not be its retry. When librdkafka aborts, it reuses the
+ * sequence numbers of the batches that wait for a retry, although they may be stored. If the next
+ * batch were acknowledged as a duplicate, its transaction would commit without it. */
+static enum txn_answer classify_batch(const struct broker *b, struct partition *p,
+                                      const struct txn_batch *t, struct txn_stored *stored)
+{
+    enum txn_answer answer = txn_check(p->producers, t, b->now_ms, stored);
+    bool is_aborted =
+        answer == TXN_DUPLICATE && p->outcomes &&
+        txn_aborted_has(txn_outcomes_aborted(p->outcomes), t->producer_id, stored->base_offset);
+    return is_aborted ? TXN_OUT_OF_ORDER : answer;
+}
+
 bool sequence_is_stored(const struct broker *b, struct partition *p, const struct wire_batch *batch,
                         struct txn_stored *stored)
 {
     if (batch->producer_id < 0)
         return false;
     struct txn_batch t = sequence_batch(batch);
-    return txn_check(p->producers, &t, b->now_ms, stored) == TXN_DUPLICATE;
+    return classify_batch(b, p, &t, stored) == TXN_DUPLICATE;
 }
 
 int16_t sequence_check(struct broker *b, struct partition *p, const struct wire_batch *batch,
@@ -133,7 +146,7 @@ int16_t sequence_check(struct broker *b, struct partition *p, const struct wire_
     static const char early[] =
         "earlier batches of this producer have not arrived yet; send this one again after them";
     struct txn_batch t = sequence_batch(batch);
-    enum txn_answer answer = txn_check(p->producers, &t, b->now_ms, stored);
+    enum txn_answer answer = classify_batch(b, p, &t, stored);
     if ((answer == TXN_OUT_OF_ORDER || answer == TXN_UNKNOWN_PRODUCER) &&
         txn_follows_rejected(p->producers, &t, transaction_of(p, batch)))
         return 0;

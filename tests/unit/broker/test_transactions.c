@@ -384,6 +384,28 @@ static void test_only_the_rejected_sequences_may_be_missing(void **state)
     world_free(w);
 }
 
+/* librdkafka reuses the sequence of a stored batch whose response it had not received. */
+static void test_a_batch_is_no_duplicate_of_an_aborted_one(void **state)
+{
+    (void)state;
+    struct world *w = open_world(1);
+    struct app a = producer(w, "a");
+    write_to(&a, 0, "x");
+    a.sequence[0] = 0;
+    assert_int_equal(put(&a, T, 0, "x"), 0); /* a retry */
+    assert_int_equal(end(&a, false), 0);
+    assert_int_equal(add(&a, T, 0), 0);
+    a.sequence[0] = 0;
+    assert_int_equal(put(&a, T, 0, "1"), WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER);
+    restart(&a);
+    assert_int_equal(put(&a, T, 0, "1"), WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER);
+    a = producer(w, "a");
+    write_to(&a, 0, "1");
+    assert_int_equal(end(&a, true), 0);
+    assert_string_equal(seen(w, T, 0), "1");
+    world_free(w);
+}
+
 static void test_quarantined_records_share_its_fate(void **state)
 {
     (void)state;
@@ -539,6 +561,7 @@ int main(void)
         cmocka_unit_test(test_a_refused_record_dooms),
         cmocka_unit_test(test_the_next_transaction_follows_a_rejected_batch),
         cmocka_unit_test(test_only_the_rejected_sequences_may_be_missing),
+        cmocka_unit_test(test_a_batch_is_no_duplicate_of_an_aborted_one),
         cmocka_unit_test(test_quarantined_records_share_its_fate),
         cmocka_unit_test(test_an_operator_aborts),
         cmocka_unit_test(test_list_by_pattern),
