@@ -182,7 +182,9 @@ static bool write_results(struct worker *w)
             return false;
     }
     reach(w, "writing");
-    return rd_kafka_flush(w->producer, CALL_MS) == 0;
+    /* No time limit: an abort would reuse the sequence numbers of a batch that waits for its retry
+     * and may be stored. A batch that reaches its own time-out raises the epoch instead. */
+    return rd_kafka_flush(w->producer, -1) == 0;
 }
 
 static bool transact(struct worker *w)
