@@ -515,20 +515,17 @@ static void warn_of_other_copies(const struct cli *c)
 {
     struct answer status = {0};
     struct err ignored = {0};
-    const cJSON *node, *alarm;
+    const cJSON *node;
     (void)fflush(stdout);
     (void)answer_fetch(c->target, "GET", "/v1/status", NULL, &status, &ignored);
     cJSON_ArrayForEach(node, cJSON_GetObjectItemCaseSensitive(status.json, "nodes"))
     {
-        cJSON_ArrayForEach(alarm, cJSON_GetObjectItemCaseSensitive(node, "alarms"))
-        {
-            if (cJSON_IsString(alarm) && strstr(alarm->valuestring, "writ audit verify") != NULL)
-                (void)fprintf(stderr,
-                              "writ: warning: only one node's copy was verified, and node %.0f "
-                              "reports a damaged one: run writ audit verify --server %s\n",
-                              cJSON_GetNumberValue(cJSON_GetObjectItemCaseSensitive(node, "node")),
-                              answer_text(node, "admin"));
-        }
+        if (cJSON_IsTrue(output_member(output_member(node, "catalogue"), "audit_damaged")))
+            (void)fprintf(stderr,
+                          "writ: warning: only one node's copy was verified, and node %.0f "
+                          "reports a damaged one: run writ audit verify --server %s\n",
+                          cJSON_GetNumberValue(cJSON_GetObjectItemCaseSensitive(node, "node")),
+                          answer_text(node, "admin"));
     }
     answer_free(&status);
 }

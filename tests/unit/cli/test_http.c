@@ -434,7 +434,7 @@ static void test_ledgers(void **state)
     one(reply("200 OK", "{\"ok\":false   }"), "audit verify", 1, "ALTERED", "");
     start(2, reply("200 OK", "{\"ok\":true    }"),
           reply("200 OK", "{\"nodes\":[{\"node\":1,\"alarms\":[\"fire\"]},{\"node\":2,\"admin\":"
-                          "\"http://b\",\"alarms\":[\"damage: run writ audit verify\"]}]}"));
+                          "\"http://b\",\"catalogue\":{\"audit_damaged\":true}}]}"));
     help_expect("audit verify", 0, "intact",
                 "node 2 reports a damaged one: run writ audit verify --server http://b\n");
     stop();
