@@ -1,5 +1,4 @@
 /* The local half of a copied topic: its name, its partitions and its replicas. */
-#include "base/codec.h"
 #include "base/minmax.h"
 #include "catalogue/tier_rows.h"
 #include "catalogue/view_personal.h"
@@ -196,8 +195,8 @@ static void retain(struct importing *x, const struct imported_topic *t)
     struct plan *p = x->p;
     const struct view_topic *old = t->old;
     struct slice name =
-        slice_str(arena_printf(&p->arena, "%cdeleted.%08" PRIx32 ".%.*s", TOPIC_KEPT_MARK,
-                               be32_get(t->id.p), SLICE_FMT(view_topic_name(old))));
+        slice_str(arena_printf(&p->arena, "%c%s%.*s", TOPIC_KEPT_MARK, retained_prefix(p, t->id.p),
+                               SLICE_FMT(view_topic_name(old))));
     name.n = (size_t)min_i64((int64_t)name.n, 1 + TOPIC_NAME_MAX_BYTES);
     struct row r = topic_key(name);
     if (!import_require(x, !import_get(x, &r),

@@ -238,13 +238,19 @@ static bool stays_masked(struct plan *p, const struct view_topic *t)
     return false;
 }
 
+const char *retained_prefix(struct plan *p, const uint8_t *topic_id)
+{
+    return arena_printf(&p->arena, "deleted.%08" PRIx32 ".", be32_get(topic_id));
+}
+
 /* A retained topic returns as deleted.HEX.NAME, which a deny for NAME does not cover. NAME may be
  * that of a derived topic, so each of its parts up to a dot counts too. */
 static bool stays_denied(struct plan *p, const struct view_topic *t)
 {
     if (!t->is_retained || !p->v->access)
         return true;
-    struct slice name = view_topic_name(t), former = slice_from(name, strlen("deleted.01234567."));
+    struct slice name = view_topic_name(t), former = name;
+    (void)slice_take(&former, retained_prefix(p, t->id.bytes));
     size_t from, n = view_documents_of(p->v, DOCUMENT_GRANT, &from);
     for (size_t i = from; i < from + n; i++) {
         const struct grant *g = &view_document_at(p->v, i)->document->grant;
