@@ -75,11 +75,12 @@ int16_t fetch_progress(struct broker *b, struct fetch_part *part,
         return WIRE_E_STALE_BROKER_EPOCH; /* KIP-903 */
     if (fetch_has_parted(part) || part->offset > plog_end_offset(p->log))
         return 0;
-    /* Unless the tier has what it lacks, such a follower copies the log again before it joins. */
-    bool missed_resync = in->log_start_offset > p->start_wish &&
-                         !view_ids_have(p->view->isr, p->view->isr_n, work->follower) &&
-                         standby_is_from_before_resync(b, p, part->offset, in->last_fetched_epoch);
-    if (missed_resync && in->log_start_offset > partition_tier_row(p).end)
+    const struct follower_log log = {.node = work->follower,
+                                     .start = in->log_start_offset,
+                                     .end = part->offset,
+                                     .last_epoch = in->last_fetched_epoch};
+    enum missed_resync missed = standby_missed_resync(b, p, log, p->start_wish);
+    if (missed == MISSED_RESYNC_COPY_AGAIN)
         return 0;
     struct replica_progress progress = {
         .node = work->follower,
@@ -102,7 +103,8 @@ int16_t fetch_progress(struct broker *b, struct fetch_part *part,
         isr_look(b, p); /* it may join, or has to leave; who lags is found by isr_sweep */
     /* A wish of a former leader that this one has not carried out: it is not taken back. A standby
      * hears it from the primary again. */
-    if (in->log_start_offset <= p->high_watermark && !standby_holds_copies(b) && !missed_resync)
+    if (in->log_start_offset <= p->high_watermark && !standby_holds_copies(b) &&
+        missed == MISSED_RESYNC_NONE)
         start_wish(b, p, in->log_start_offset);
     start_moved(b, p);
     return 0;

@@ -57,6 +57,15 @@ bool standby_accepts_loss(const struct broker *b, const struct partition *p, int
     return end < plog_purged_offset(p->log) || standby_surplus_is_saved(b, p, end, last_epoch);
 }
 
+enum missed_resync standby_missed_resync(const struct broker *b, const struct partition *p,
+                                         struct follower_log log, int64_t leader_start)
+{
+    if (log.start <= leader_start || view_ids_have(p->view->isr, p->view->isr_n, log.node) ||
+        !standby_is_from_before_resync(b, p, log.end, log.last_epoch))
+        return MISSED_RESYNC_NONE;
+    return log.start > partition_tier_row(p).end ? MISSED_RESYNC_COPY_AGAIN : MISSED_RESYNC_TIERED;
+}
+
 /* A replica that was down may learn of a resync only when its site is the primary again. Records
  * below the start matter most where a rewrite or the tier was to replace them. */
 bool standby_start_is_outdated(const struct broker *b, const struct partition *p,
@@ -68,9 +77,13 @@ bool standby_start_is_outdated(const struct broker *b, const struct partition *p
     bool is_in_sync = view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id);
     if (d->step != REPLICA_TRUNCATE && d->step != REPLICA_APPEND)
         return false;
-    if ((site_copies(&b->view->site) ||
-         (!is_in_sync && plog_start_wanted(p->log) > partition_tier_row(p).end)) &&
-        standby_is_from_before_resync(b, p, plog_end_offset(p->log), standby_last_epoch(p)))
+    const struct follower_log own = {.node = b->config.node_id,
+                                     .start = plog_start_wanted(p->log),
+                                     .end = plog_end_offset(p->log),
+                                     .last_epoch = standby_last_epoch(p)};
+    if (site_copies(&b->view->site)
+            ? standby_is_from_before_resync(b, p, own.end, own.last_epoch)
+            : standby_missed_resync(b, p, own, leader_start) == MISSED_RESYNC_COPY_AGAIN)
         return true;
     if (d->step == REPLICA_TRUNCATE)
         return d->loses_acknowledged && (standby_holds_copies(b) || b->view->site.status.term > 0);

@@ -33,6 +33,20 @@ int64_t standby_replaced_from(const struct partition *p);
 /* On the leader: may a follower with this log delete acknowledged records that the leader lacks? */
 bool standby_accepts_loss(const struct broker *b, const struct partition *p, int64_t end,
                           int32_t last_epoch);
+
+struct follower_log {
+    int32_t node;
+    int64_t start, end;
+    int32_t last_epoch;
+};
+enum missed_resync {
+    MISSED_RESYNC_NONE,
+    MISSED_RESYNC_TIERED,    /* the tier has the records below the follower's start */
+    MISSED_RESYNC_COPY_AGAIN /* the follower copies the log again before it joins the ISR */
+};
+/* Is the follower out of sync, with a start from before a resync that is above the leader's? */
+enum missed_resync standby_missed_resync(const struct broker *b, const struct partition *p,
+                                         struct follower_log log, int64_t leader_start);
 /* On a follower: was its log start raised in a history that the leader has abandoned? */
 bool standby_start_is_outdated(const struct broker *b, const struct partition *p,
                                const struct replica_decision *d, int64_t leader_start);
