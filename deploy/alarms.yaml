@@ -272,10 +272,10 @@ groups:
         labels: {severity: page}
         annotations: {summary: "both sites have been primaries at once: move all clients to the newer one, and resync the other"}
       - alert: WritSiteNotCopying
-        expr: max by (job) (writ_site_partner_role{role="deposed"} or (writ_site_role{role="standby"} unless on (job, instance) writ_site_term))
+        expr: max by (job) (writ_site_partner_role{role="deposed"} or (writ_site_role{role=~"primary|standby"} unless on (job, instance) writ_site_term))
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "nothing is copied between the sites: one waits for a resync or has no Link"}
+        annotations: {summary: "the sites may not be copying: one waits for a resync or has no Link"}
       - alert: WritSiteSwitchStuck
         expr: max by (job) (writ_site_role{role=~"draining|frozen|taking-over"})
         for: 1m

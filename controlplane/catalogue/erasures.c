@@ -6,7 +6,6 @@
 #include "base/minmax.h"
 #include "catalogue/erasure_view.h"
 #include "catalogue/links.h"
-#include "catalogue/tokens.h"
 
 #include <stdlib.h>
 
@@ -193,10 +192,7 @@ bool erasure_needs_node(const struct view_node *n)
 
 bool erasure_needs_standby(const struct view *v)
 {
-    bool has_token = false;
-    for (size_t i = 0; i < v->tokens_n; i++)
-        has_token |= v->token[i].bounds.role == ACCESS_ROLE_STANDBY;
-    return site_role_leads(v->site.status.role) && (has_token || view_site_link(v));
+    return site_role_leads(v->site.status.role) && (view_has_standby_token(v) || view_site_link(v));
 }
 
 int64_t view_erasure_nodes_confirmed(const struct view *v)

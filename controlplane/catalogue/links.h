@@ -20,6 +20,7 @@ bool view_link_skips(const struct view *v, struct slice name, struct slice topic
 
 /* The Link to the other site, or NULL. */
 const struct view_document *view_site_link(const struct view *v);
+bool view_has_standby_token(const struct view *v);
 const char *site_role_name(enum site_role role); /* "taking-over" */
 /* Why this site accepts no writes, and where the primary is. */
 const char *view_site_rejection(const struct view *v, struct arena *a);

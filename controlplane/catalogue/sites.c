@@ -25,12 +25,17 @@ struct view_link view_link_of(const struct view *v, struct slice name)
                               link_meta_content(v, link_pin_key(v, name), name)};
 }
 
-bool view_has_partner(const struct view *v)
+bool view_has_standby_token(const struct view *v)
 {
     for (size_t i = 0; i < v->tokens_n; i++)
         if (v->token[i].bounds.role == ACCESS_ROLE_STANDBY)
             return true;
-    return v->site.version > 0 || view_site_link(v);
+    return false;
+}
+
+bool view_has_partner(const struct view *v)
+{
+    return view_has_standby_token(v) || v->site.version > 0 || view_site_link(v);
 }
 
 const char *site_role_name(enum site_role role)

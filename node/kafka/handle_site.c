@@ -1,5 +1,6 @@
 /* Site (10004): what the sites of a pair ask each other, and their own brokers. See
  * docs/internals/standby.md. */
+#include "base/codec.h"
 #include "base/minmax.h"
 #include "broker/catalogue_wait.h"
 #include "broker/lease.h"
@@ -79,6 +80,14 @@ static void respond_with_catalogue(struct broker *b, struct request_row *row)
         site_answer(b, row, WIRE_E_REQUEST_TIMED_OUT, "the node is busy", SLICE_NULL);
 }
 
+/* Unlike copied_version, the page's version is not limited by the copy of the audit log. */
+static void respond_with_role(struct broker *b, struct request_row *row)
+{
+    uint8_t page[sizeof(uint64_t)];
+    be64_put(page, b->view->site.copied_version);
+    site_answer(b, row, 0, NULL, arena_copy(&row->arena, slice_of(page, sizeof page)));
+}
+
 static void respond_with_erasures(struct broker *b, struct request_row *row)
 {
     struct bytes page = {0};
@@ -95,7 +104,7 @@ static void respond(struct broker *b, struct request_row *row)
         respond_with_catalogue(b, row);
         break;
     case WIRE_SITE_ROLE:
-        site_answer(b, row, 0, NULL, SLICE_NULL);
+        respond_with_role(b, row);
         break;
     case WIRE_SITE_ENDS:
     case WIRE_SITE_CUTS:

@@ -16,9 +16,13 @@ void status_site_write(struct json_writer *w, const struct view *v)
 
 void status_site_alarms(struct json_writer *w, const struct view *v, int64_t now_ms)
 {
-    if (!v || site_accepts_writes(&v->site))
+    if (!v)
         return;
-    if (v->site.status.role == SITE_DEPOSED)
+    if (site_accepts_writes(&v->site)) {
+        if (view_has_standby_token(v) && !view_site_link(v))
+            json_put_cstr(w, "this site has a token for a standby but no Link to it, and cannot "
+                             "tell whether it copies: apply the Link, or revoke the token");
+    } else if (v->site.status.role == SITE_DEPOSED)
         json_put_cstr(w, "there were two primaries, and this site has stopped accepting writes: "
                          "point its clients at the other site, and run writ link resync here");
     else if (!view_site_link(v))
@@ -31,7 +35,7 @@ void status_site_alarms(struct json_writer *w, const struct view *v, int64_t now
 
 void status_site_add_role(const struct view *v, struct metric_set *out)
 {
-    if (site_is_reported(v))
+    if (site_is_reported(v) || (v && view_has_standby_token(v)))
         METRIC_ADD(out, 1, slice_str(site_role_name(v->site.status.role)));
 }
 

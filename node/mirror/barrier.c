@@ -42,7 +42,6 @@ static void begin_round(void *arg)
         ask_markers(b);
 }
 
-/* A diverged copy may be long enough, but ends in an older epoch. */
 static bool is_reached(const struct barrier *b, const site_end *target)
 {
     const struct view_topic *t = site_end_topic(b->run->view, target);
@@ -51,8 +50,7 @@ static bool is_reached(const struct barrier *b, const site_end *target)
         return true;
     if (t && barrier_guards_start(t) && target->start_offset >= target->end_offset)
         return true; /* nothing is left to copy, and emptying the copy waits for a barrier */
-    return copy && copy->high_watermark >= target->end_offset &&
-           (copy->last_epoch < 0 || copy->last_epoch >= target->last_epoch);
+    return site_end_is_reached(target, copy);
 }
 
 static void on_copies(void *arg)
@@ -85,18 +83,6 @@ static void ask_copies(void *arg)
     task_then(&b->task, on_copies);
 }
 
-/* The primary may have deleted a topic, or truncated what it had not acknowledged. */
-static void lower_targets(struct barrier *b)
-{
-    for (site_end *target = b->target; target < b->target + b->targets_n; target++) {
-        const site_end *end = site_ends_find(&b->ends, target);
-        target->end_offset = end ? min_i64(target->end_offset, end->end_offset) : 0;
-        target->start_offset = end ? end->start_offset : 0;
-        if (end && end->last_epoch < target->last_epoch)
-            target->last_epoch = end->last_epoch;
-    }
-}
-
 /* Returns false after it has arranged another attempt. */
 static bool read_primary(struct barrier *b)
 {
@@ -118,7 +104,7 @@ static void on_targets(void *arg)
     if (!read_primary(b))
         return;
     if (b->target) {
-        lower_targets(b);
+        site_ends_lower(b->target, b->targets_n, &b->ends);
     } else {
         b->targets_n = b->ends.n;
         b->target = mem_zalloc(b->targets_n + 1, sizeof *b->target);

@@ -65,6 +65,16 @@ static void update_erasures(struct running_link *l, bool supervises_site)
     }
 }
 
+static void update_progress(struct running_link *l, bool supervises_site)
+{
+    if (!supervises_site || !site_accepts_writes(&l->run.view->site)) {
+        job_free(l->progress);
+        l->progress = NULL;
+    } else if (!l->progress) {
+        l->progress = site_progress_new(&l->run);
+    }
+}
+
 static void update_jobs(struct running_link *l)
 {
     struct link_run *run = &l->run;
@@ -82,6 +92,7 @@ static void update_jobs(struct running_link *l)
     }
     job_wake(l->steps);
     update_erasures(l, supervises && is_site);
+    update_progress(l, supervises && is_site);
 }
 
 static void update_copier(struct running_link *l, const struct view *old)
@@ -101,6 +112,7 @@ static void end_link(struct running_link *l)
     end_jobs(l);
     job_free(l->poll);
     job_free(l->erasures);
+    job_free(l->progress);
     job_free(l->steps);
     copier_free(l->copier);
     source_close(l->run.source);

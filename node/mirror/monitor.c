@@ -217,7 +217,11 @@ static void alarm_progress(struct monitored_link *l, const struct mirror_report 
     if (!code)
         l->sound_ms = now_ms;
     if (code && now_ms - l->sound_ms >= MONITOR_PROBLEM_MS)
-        bytes_printf(out, "a link is failing (%s)", code);
+        bytes_printf(out, "%s (%s)",
+                     r->leads_to_standby
+                         ? "the standby may lack new records, because its link is failing"
+                         : "a link is failing",
+                     code);
     else if (l->stays_behind)
         bytes_add_str(out, "a link is more than a minute behind its source and is not catching up");
     else

@@ -62,9 +62,12 @@ static void describe_link(const struct running_link *l, struct arena *a, struct 
         add_notes(&r, l->poll);
     if (l->steps)
         add_notes(&r, l->steps);
+    if (l->progress)
+        add_notes(&r, l->progress);
     for (int i = 0; i < MIRROR_JOBS && l->job[i]; i++)
         add_notes(&r, l->job[i]);
     map_free(&r.by_name);
+    out->leads_to_standby = l->poll && site_role_leads(run->view->site.status.role);
     out->partner = run->partner.state;
     if (out->partner.is_known)
         out->partner.age_ms = gateway_now_ms(run->gateway) - run->partner.heard_ms;

@@ -32,6 +32,7 @@ struct mirror_partner {
 struct mirror_report {
     struct slice name;
     bool supervises;
+    bool leads_to_standby;         /* it is a primary's Link to the other site */
     struct mirror_problem problem; /* of the whole link */
     uint64_t copied_bytes, copied_records;
     struct mirror_topic_report *topic;

@@ -11,6 +11,11 @@ bool run_owns(const struct link_run *run, const struct view_topic *t)
     return t && t->link && !t->deleted && !t->kept_until_ms && slice_eq(t->link->link, run->name);
 }
 
+bool run_partner_is_ahead(const struct link_run *run)
+{
+    return run->partner.cursor_version > run->view->version;
+}
+
 struct request *run_request_of_kind(const struct link_run *run, enum request_kind kind)
 {
     struct request *r = request_new(kind);

@@ -10,6 +10,7 @@
 /* The other site, for a link between Writ clusters (site_poll.c). */
 struct site_partner {
     struct mirror_partner state; /* without its age */
+    uint64_t cursor_version;     /* its copy of the catalogue alone, without the audit log */
     int64_t heard_ms, wants_to_lead_until_ms;
     int32_t node[SITE_NODES_MAX];
     size_t nodes_n;
@@ -30,6 +31,10 @@ struct link_run {
 /* Is the topic, which may be NULL, alive and linked by this link? A standby's link has all
  * topics, also the deleted ones that the primary keeps. */
 bool run_owns(const struct link_run *run, const struct view_topic *t);
+
+/* At a primary: has the standby copied catalogue changes that this site has lost? It can also be
+ * true for a moment while this node's view is behind. */
+bool run_partner_is_ahead(const struct link_run *run);
 
 struct request *run_request_of_kind(const struct link_run *run, enum request_kind kind);
 struct request *run_request(const struct link_run *run, enum link_action action);

@@ -9,10 +9,10 @@ enum { MIRROR_JOBS = 5 };
 
 struct running_link {
     struct link_run run;
-    struct copier *copier;        /* NULL until the source's cluster ID is pinned */
-    struct job *erasures;         /* NULL unless this node supervises at a primary */
-    struct job *job[MIRROR_JOBS]; /* NULL unless this node supervises */
-    struct job *poll, *steps;     /* of a link between sites: site_jobs.h */
+    struct copier *copier;           /* NULL until the source's cluster ID is pinned */
+    struct job *erasures, *progress; /* NULL unless this node supervises at a primary */
+    struct job *job[MIRROR_JOBS];    /* NULL unless this node supervises */
+    struct job *poll, *steps;        /* of a link between sites: site_jobs.h */
     struct offsets_progress offsets;
     LIST_ENTRY(running_link) list;
 };

@@ -89,6 +89,25 @@ const site_end *site_ends_find(const struct site_ends *e, const site_end *like)
     return bsearch(like, e->end, e->n, sizeof *e->end, compare_partitions);
 }
 
+/* A diverged copy may be long enough, but ends in an older epoch. */
+bool site_end_is_reached(const site_end *target, const site_end *copy)
+{
+    return copy && copy->high_watermark >= target->end_offset &&
+           (copy->last_epoch < 0 || copy->last_epoch >= target->last_epoch);
+}
+
+/* The primary may have deleted a topic, or truncated what it had not acknowledged. */
+void site_ends_lower(site_end *target, size_t n, const struct site_ends *now)
+{
+    for (; n > 0; n--, target++) {
+        const site_end *end = site_ends_find(now, target);
+        target->end_offset = end ? min_i64(target->end_offset, end->end_offset) : 0;
+        target->start_offset = end ? end->start_offset : 0;
+        if (end && end->last_epoch < target->last_epoch)
+            target->last_epoch = end->last_epoch;
+    }
+}
+
 const struct view_topic *site_end_topic(const struct view *v, const site_end *end)
 {
     struct topic_id id;

@@ -26,6 +26,10 @@ void site_ends_ask_partner(struct site_ends *e, struct task *t, const struct lin
 void site_ends_read(struct site_ends *e, struct task *t); /* in the next step */
 /* The same partition in `e`, or NULL. */
 const site_end *site_ends_find(const struct site_ends *e, const site_end *like);
+/* Has `copy`, which may be NULL, replicated the log up to the end of `target`? */
+bool site_end_is_reached(const site_end *target, const site_end *copy);
+/* Limits earlier ends of the primary to what it has `now`. */
+void site_ends_lower(site_end *target, size_t n, const struct site_ends *now);
 /* NULL if the view does not have it. */
 const struct view_topic *site_end_topic(const struct view *v, const site_end *end);
 

@@ -196,7 +196,9 @@ static const char *partner_obstacle(const struct site_steps *s)
         return p->role == SITE_DEPOSED ? "needs `writ link resync`" : "is not a standby";
     if (!p->links_back)
         return "has no working Link to this one";
-    return p->term == s->job.view->site.status.term ? NULL : "does not follow this term yet";
+    if (p->term != s->job.view->site.status.term)
+        return "does not follow this term yet";
+    return run_partner_is_ahead(s->job.run) ? "has catalogue changes that this one lacks" : NULL;
 }
 
 static void step_switchover(struct site_steps *s)

@@ -26,13 +26,16 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'writ_site_role{job="healthy",instance="east",role="primary"}', values: 1x10}
+      - {series: 'writ_site_term{job="healthy",instance="east",link="site"}', values: 0x10}
       - {series: 'writ_site_partner_role{job="healthy",instance="east",role="standby"}', values: 1x10}
       - {series: 'writ_site_role{job="healthy",instance="west",role="standby"}', values: 1x10}
       - {series: 'writ_site_term{job="healthy",instance="west",link="site"}', values: 0x10}
       - {series: 'writ_site_partner_role{job="healthy",instance="west",role="primary"}', values: 1x10}
       - {series: 'writ_site_role{job="both",role="primary"}', values: 1x10}
+      - {series: 'writ_site_term{job="both",link="site"}', values: 0x10}
       - {series: 'writ_site_partner_role{job="both",role="primary"}', values: 1x10}
       - {series: 'writ_site_role{job="unlinked",role="standby"}', values: 1x10}
+      - {series: 'writ_site_role{job="one-way",role="primary"}', values: 1x10}
       - {series: 'writ_site_role{job="stuck",role="frozen"}', values: 1x10}
     promql_expr_test:
       - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
@@ -40,4 +43,5 @@ tests:
         exp_samples:
           - {labels: '{alertname="WritSiteTwoPrimaries",job="both"}', value: 1}
           - {labels: '{alertname="WritSiteNotCopying",job="unlinked"}', value: 1}
+          - {labels: '{alertname="WritSiteNotCopying",job="one-way"}', value: 1}
           - {labels: '{alertname="WritSiteSwitchStuck",job="stuck"}', value: 1}

@@ -95,6 +95,9 @@ def test_a_cluster_without_a_partner() -> None:
     with SiteNode() as alone, SiteNode("--as-standby") as unlinked:
         assert "site" not in alone.http("GET", "/v1/status")[1] and "\nwrit_site" not in alone.http("GET", "/metrics")[1]
         assert "copies nothing" in unlinked.command("status", "--check", code=1).stdout
+        alone.standby_token()
+        assert "cannot tell whether it copies" in alone.command("status", "--check", code=1).stdout
+        assert alone.metric('writ_site_role{role="primary"}') == 1
         unlinked.link_site(alone.admin_urls(), "wrong")
         assert "this site has copied none" in unlinked.command(*FAILOVER, "--dry-run").stdout
 

@@ -1,0 +1,61 @@
+"""A primary reports a standby that has stopped copying. Each case waits for the real delays."""
+import shutil
+import sys
+
+from personal_copies import clear, mask_and_fill
+from standby_commands import alarms
+from standby_node import SiteNode, pair
+
+import node
+
+
+def await_alarm(primary: SiteNode, code: str, detail: str = "", meanwhile=lambda: None) -> None:
+    node.wait(lambda: meanwhile() or f"because its link is failing ({code})" in alarms(primary), 120, primary.link_status)
+    status = primary.link_status()
+    assert status["health"]["label"] == "failing" and detail in status["problem"]["detail"], status
+    assert "the standby may lack new records" in primary.command("status", "--check", code=1).stdout
+    assert primary.metric('writ_link_problems{link="site"}') == 1
+
+
+def await_silence(primary: SiteNode) -> None:
+    primary.await_health("healthy")
+    node.wait(lambda: not alarms(primary), 60, lambda: alarms(primary))
+
+
+def test_one_topic_is_denied_and_then_the_standby_is_gone() -> None:
+    with pair(SiteNode, SiteNode, "--governance", "optional") as (east, west):
+        def write_another_topic() -> None:
+            east.produce("t", ["a"])
+
+        mask_and_fill(east)
+        await_alarm(east, "link.not-copied", "partition 0 of shop.json", write_another_topic)
+        assert west.records("t")
+        clear(east, "site")
+        await_silence(east)
+        west.kill()
+        await_alarm(east, "link.unreachable")
+
+
+def test_the_primary_went_back() -> None:
+    with pair() as (east, west):
+        east.kill()
+        shutil.copytree(east.data, f"{east.base}/snapshot", ignore=shutil.ignore_patterns("*.sock"))
+        east.start()
+        for i in range(10):
+            east.standby_token(f"lost-{i}")
+        east.produce("t", ["a"])
+        west.await_records(east, "t")
+        east.kill()
+        shutil.rmtree(east.data)
+        shutil.copytree(f"{east.base}/snapshot", east.data)
+        east.start()
+        await_alarm(east, "link.not-copied", "the catalogue")
+        assert west.link_status()["problem"]["code"] == "link.went-back"
+        east.command("link", "switchover", "site", "--timeout", "5s", code=1)
+        assert east.role() != "standby"
+        west.command("link", "resync", "site", "--save", f"{west.base}/surplus")
+        await_silence(east)
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
