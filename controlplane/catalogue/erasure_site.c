@@ -1,5 +1,6 @@
 #include "catalogue/erasure_site.h"
 
+#include "base/map.h"
 #include "base/minmax.h"
 #include "catalogue/erasure_list.h"
 #include "catalogue/erasure_progress.h"
@@ -52,7 +53,7 @@ void erasure_site_write(const struct view *v, struct bytes *out)
     struct bytes keys = {0};
     const struct view_erasure *e;
     for (size_t i = 0; (e = view_pending_erasure(v, i)) != NULL; i++)
-        if (e->sequence > confirmed)
+        if (e->sequence <= confirmed)
             bytes_add(&keys, e->key, sizeof e->key);
     pack_i64(out, v->site.status.term);
     pack_u64(out, v->site.copied_from);
@@ -77,13 +78,15 @@ struct erasure_site erasure_site_read(const struct view *v, struct slice page)
         copied_version == 0 || copied_version > v->version)
         return s;
     s.sequence = view_erasure_sequence(v);
+    /* The version alone proves nothing, because this site may have gone back and used it again. */
+    struct map confirmed;
+    map_init(&confirmed, v->version);
+    for (size_t at = 0; at < keys.n; at += ERASURE_KEY_BYTES)
+        map_put(&confirmed, slice_of(keys.p + at, ERASURE_KEY_BYTES), &s);
     for (size_t i = 0; (e = view_pending_erasure(v, i)) != NULL; i++)
-        if (erasure_body_of(e)->rev > copied_version)
+        if (erasure_body_of(e)->rev > copied_version ||
+            !map_get(&confirmed, slice_of(e->key, sizeof e->key)))
             s.sequence = min_i64(s.sequence, e->sequence - 1);
-    for (size_t at = 0; at < keys.n; at += ERASURE_KEY_BYTES) {
-        e = view_erasure_by_key(v, keys.p + at);
-        if (e && !e->done_ms)
-            s.sequence = min_i64(s.sequence, e->sequence - 1);
-    }
+    map_free(&confirmed);
     return s;
 }

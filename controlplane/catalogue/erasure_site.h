@@ -1,4 +1,4 @@
-/* What a standby tells its primary about erasures: which it has not finished, and which the primary
+/* What a standby tells its primary about erasures: which it has finished, and which the primary
  * lacks. It is the page of the request Site. */
 #ifndef CATALOGUE_ERASURE_SITE_H
 #define CATALOGUE_ERASURE_SITE_H

@@ -105,6 +105,13 @@ void sites_exchange_erasures(struct world *primary, struct world *other)
     }
 }
 
+void sites_put_back(struct world *w, struct slice snapshot)
+{
+    assert_int_equal(catalogue_restore(w->a, snapshot, NULL), 0);
+    assert_int_equal(catalogue_restore(w->b, snapshot, NULL), 0);
+    w->audit = catalogue_audit_head(w->a);
+}
+
 /* ---- comparing, independently of copied.c ---- */
 
 #define NOT_RETAINED "NOT IN (SELECT topic FROM config WHERE name='~site/retained')"

@@ -25,6 +25,7 @@ struct request *sites_page(struct world *from, struct world *to, struct bytes *c
 size_t sites_copy(struct world *from, struct world *to);
 /* What mirror/site_erasures.c does, until the sites agree. */
 void sites_exchange_erasures(struct world *primary, struct world *other);
+void sites_put_back(struct world *w, struct slice snapshot);
 void sites_compare(struct world *primary, struct world *standby);
 void sites_yield(struct world *primary, struct world *standby);
 void sites_switch(struct world *primary, struct world *standby);

@@ -617,6 +617,22 @@ static void the_primary_waits_for_the_standby(void **state)
     assert_true(state_of(b, 1) == ERASURE_DONE && state_of(b, 2) == ERASURE_REMOVING);
 }
 
+static void a_copy_of_a_lost_history_confirms_nothing(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    add_topic(a);
+    (void)sites_copy(a, b);
+    struct bytes image = {0};
+    catalogue_snapshot(a->a, &image);
+    cluster_topic(a, "lost", 1, 1, 0);
+    (void)sites_copy(a, b);
+    sites_put_back(a, bytes_slice(&image));
+    bytes_free(&image);
+    cluster_do(a, erase(a, 5, 6), true); /* in the version that the standby has */
+    sites_exchange_erasures(a, b);
+    assert_true(view_erasure_standby_confirmed(view_of(a)) < view_erasure_sequence(view_of(a)));
+}
+
 static void a_failover_loses_no_erasure_and_reuses_no_id(void **state)
 {
     struct world *a = *state, *b = a + 1;
@@ -671,6 +687,7 @@ int main(void)
         WORLD(a_restore_binds_erasures_below_the_restored_end),
         WORLD(a_list_after_a_restore_erases_again_and_needs_approval),
         PAIR(the_primary_waits_for_the_standby),
+        PAIR(a_copy_of_a_lost_history_confirms_nothing),
         PAIR(a_failover_loses_no_erasure_and_reuses_no_id),
         PAIR(a_deposed_site_offers_what_is_not_done),
     };

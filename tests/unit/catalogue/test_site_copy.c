@@ -28,18 +28,11 @@ static void change(struct world *w, unsigned requests)
     }
 }
 
-static void put_back(struct world *w, struct slice image)
-{
-    assert_int_equal(catalogue_restore(w->a, image, NULL), 0);
-    assert_int_equal(catalogue_restore(w->b, image, NULL), 0);
-    w->audit = catalogue_audit_head(w->a);
-}
-
 static void restart(struct world *w)
 {
     struct bytes image = {0};
     catalogue_snapshot(w->a, &image);
-    put_back(w, bytes_slice(&image));
+    sites_put_back(w, bytes_slice(&image));
     bytes_free(&image);
 }
 
@@ -124,7 +117,7 @@ static void damaged_pages_are_rejected(void **state)
             if (catalogue_version(b->a) == version)
                 continue;
             build_view(b->a, &(struct touched){.everything = true}, NULL);
-            put_back(b, bytes_slice(&image));
+            sites_put_back(b, bytes_slice(&image));
         }
         bytes_free(&image);
         (void)sites_copy(a, b);
@@ -201,7 +194,7 @@ static void a_primary_that_went_back_is_not_followed(void **state)
     catalogue_snapshot(a->a, &image);
     cluster_topic(a, "lost", 1, 1, 0);
     (void)sites_copy(a, b);
-    put_back(a, bytes_slice(&image));
+    sites_put_back(a, bytes_slice(&image));
     bytes_free(&image);
     expect_rejected(a, b, "link.went-back");
     cluster_do(a, cluster_register(a, 1, true), true);
