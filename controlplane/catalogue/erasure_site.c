@@ -14,6 +14,13 @@ struct offer {
     size_t steps, size_bytes;
 };
 
+static void offer_step(struct offer *o, const struct view_erasure *e, size_t i)
+{
+    erasure_list_add_step(o->list, e, i);
+    o->steps++;
+    o->size_bytes += erasure_body_of(e)->step[i].content.n;
+}
+
 /* `name` selects one step; NULL: all. */
 static void offer_steps(struct offer *o, const struct view_erasure *e, struct slice name)
 {
@@ -22,9 +29,7 @@ static void offer_steps(struct offer *o, const struct view_erasure *e, struct sl
         if (o->steps >= OFFERED_STEPS_MAX || o->size_bytes >= OFFERED_BYTES_MAX ||
             (name.p && !slice_eq(name, b->step[i].name)))
             continue;
-        erasure_list_add_step(o->list, e, i);
-        o->steps++;
-        o->size_bytes += b->step[i].content.n;
+        offer_step(o, e, i);
     }
 }
 
@@ -89,4 +94,70 @@ struct erasure_site erasure_site_read(const struct view *v, struct slice page)
             s.sequence = min_i64(s.sequence, e->sequence - 1);
     map_free(&confirmed);
     return s;
+}
+
+/* --- for a deposed site --- */
+
+/* Small, because the list is made on the data thread, and is much larger than the stored steps. */
+enum { UPDATE_STEPS_MAX = 50, UPDATE_BYTES_MAX = 16 << 10 };
+
+/* A pass sends the erasures that have a step after a sequence. One that gains a step meanwhile is
+ * sent again by the next pass. */
+struct update_cursor {
+    int64_t after_sequence, next_sequence; /* of this pass and of the next */
+    int64_t id;                            /* the next erasure; 0: the pass has not begun */
+    uint64_t step;
+};
+
+/* Returns true if the pass is complete. */
+static bool offer_updates(const struct view *v, struct update_cursor *at, struct offer *o)
+{
+    for (size_t i = view_erasure_find(v, at->id); i < view_erasures_n(v); i++, at->step = 0) {
+        const struct view_erasure *e = view_erasure_at(v, i);
+        const struct erasure_body *b = erasure_body_of(e);
+        at->id = e->id;
+        for (; e->sequence > at->after_sequence && at->step < b->steps_n; at->step++) {
+            if (o->steps >= UPDATE_STEPS_MAX || o->size_bytes >= UPDATE_BYTES_MAX)
+                return false;
+            offer_step(o, e, at->step);
+        }
+    }
+    return true;
+}
+
+void erasure_site_write_updates(const struct view *v, struct slice cursor, struct bytes *out)
+{
+    struct unpack u = unpack_of(cursor.n > 0 ? cursor : SLICE_LIT(""));
+    struct update_cursor at;
+    at.after_sequence = unpack_i64(&u);
+    at.next_sequence = unpack_i64(&u);
+    at.id = unpack_i64(&u);
+    at.step = unpack_u64(&u);
+    if (u.failed)
+        at = (struct update_cursor){0};
+    if (at.id == 0)
+        at.next_sequence = view_erasure_sequence(v);
+    struct offer o = {.list = erasure_list_new()};
+    if (offer_updates(v, &at, &o))
+        at = (struct update_cursor){.after_sequence = at.next_sequence};
+    struct bytes next = {0};
+    pack_i64(&next, at.after_sequence);
+    pack_i64(&next, at.next_sequence);
+    pack_i64(&next, at.id);
+    pack_u64(&next, at.step);
+    pack_slice(out, bytes_slice(&next));
+    pack_u64(out, at.after_sequence >= view_erasure_sequence(v));
+    if (o.steps > 0)
+        erasure_list_write(o.list, out);
+    erasure_list_free(o.list);
+    bytes_free(&next);
+}
+
+bool erasure_site_read_updates(struct slice page, struct erasure_updates *out)
+{
+    struct unpack u = unpack_of(page);
+    out->cursor = unpack_slice(&u);
+    out->is_last = unpack_bool(&u);
+    out->list = u.failed ? SLICE_NULL : slice_of(u.p, (size_t)(u.end - u.p));
+    return !u.failed;
 }

@@ -1,5 +1,6 @@
-/* What a standby tells its primary about erasures: which it has finished, and which the primary
- * lacks. It is the page of the request Site. */
+/* What two sites tell each other about erasures. A standby says which it has finished, and which
+ * the primary lacks. A primary hands its erasures to a deposed site. Each is a page of the request
+ * Site. */
 #ifndef CATALOGUE_ERASURE_SITE_H
 #define CATALOGUE_ERASURE_SITE_H
 
@@ -13,5 +14,16 @@ struct erasure_site {
 };
 /* At the primary. A malformed page says nothing. */
 struct erasure_site erasure_site_read(const struct view *v, struct slice page);
+
+/* At the primary: the erasures that follow the cursor, which is empty at first. */
+void erasure_site_write_updates(const struct view *v, struct slice cursor, struct bytes *out);
+
+struct erasure_updates { /* borrowed from the page */
+    struct slice cursor; /* for the next request, also after the last page */
+    bool is_last;
+    struct slice list; /* for ERASURE_IMPORT; may be empty */
+};
+bool erasure_site_read_updates(struct slice page,
+                               struct erasure_updates *out); /* false: malformed */
 
 #endif

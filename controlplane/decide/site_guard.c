@@ -30,6 +30,9 @@ static bool changes_copied_state(struct plan *p)
     struct fact f;
     if (request_is_about_site(r) || r->kind == REQUEST_LEVEL)
         return false;
+    if (r->kind == REQUEST_ERASURE_IMPORT && r->erasure.node_id == ERASURE_STANDBY &&
+        p->v->site.status.role == SITE_DEPOSED)
+        return false; /* they are the primary's, and its link has brought them */
     if (r->kind == REQUEST_RECOVER)
         return r->recovery->awaits_restore;
     if (r->kind == REQUEST_RESTORE)

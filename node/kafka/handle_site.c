@@ -90,8 +90,12 @@ static void respond_with_role(struct broker *b, struct request_row *row)
 
 static void respond_with_erasures(struct broker *b, struct request_row *row)
 {
+    const struct wire_site_request *req = row->request;
     struct bytes page = {0};
-    erasure_site_write(b->view, &page);
+    if (req->subject == WIRE_SITE_ERASURE_UPDATES)
+        erasure_site_write_updates(b->view, req->cursor, &page);
+    else
+        erasure_site_write(b->view, &page);
     site_answer(b, row, 0, NULL, arena_copy(&row->arena, bytes_slice(&page)));
     bytes_free(&page);
 }
@@ -118,6 +122,7 @@ static void respond(struct broker *b, struct request_row *row)
         site_serve_histories(b, row);
         break;
     case WIRE_SITE_ERASURES:
+    case WIRE_SITE_ERASURE_UPDATES:
         respond_with_erasures(b, row);
         break;
     default:

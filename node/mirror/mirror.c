@@ -51,28 +51,29 @@ static void start_standby_jobs(struct running_link *l)
     l->offsets.began_ms = -1; /* they are copied as records */
 }
 
-static void update_erasures(struct running_link *l, bool supervises_site)
+static void keep_job(struct running_link *l, struct job **job, bool is_wanted,
+                     struct job *(*create)(struct link_run *run))
 {
-    struct link_run *run = &l->run;
-    if (!supervises_site || run->state.cluster_id.n == 0 ||
-        !site_accepts_writes(&run->view->site)) {
-        job_free(l->erasures);
-        l->erasures = NULL;
-    } else if (!l->erasures) {
-        l->erasures = site_erasures_new(run);
-    } else if (view_pending_erasure(run->view, 0)) {
-        job_wake(l->erasures);
+    if (!is_wanted) {
+        job_free(*job);
+        *job = NULL;
+    } else if (!*job) {
+        *job = create(&l->run);
     }
 }
 
-static void update_progress(struct running_link *l, bool supervises_site)
+static void update_site_jobs(struct running_link *l, bool supervises_site)
 {
-    if (!supervises_site || !site_accepts_writes(&l->run.view->site)) {
-        job_free(l->progress);
-        l->progress = NULL;
-    } else if (!l->progress) {
-        l->progress = site_progress_new(&l->run);
-    }
+    const struct view *v = l->run.view;
+    bool has_partner = supervises_site && l->run.state.cluster_id.n > 0;
+    keep_job(l, &l->steps, supervises_site, site_steps_new);
+    job_wake(l->steps);
+    keep_job(l, &l->erasures, has_partner && site_accepts_writes(&v->site), site_erasures_new);
+    if (view_pending_erasure(v, 0))
+        job_wake(l->erasures);
+    keep_job(l, &l->progress, has_partner && site_accepts_writes(&v->site), site_progress_new);
+    keep_job(l, &l->deposed_erasures, has_partner && v->site.status.role == SITE_DEPOSED,
+             site_deposed_erasures_new);
 }
 
 static void update_jobs(struct running_link *l)
@@ -84,15 +85,7 @@ static void update_jobs(struct running_link *l)
         end_jobs(l);
     else if (!l->job[0])
         (is_site ? start_standby_jobs : start_kafka_jobs)(l);
-    if (!supervises) {
-        job_free(l->steps);
-        l->steps = NULL;
-    } else if (is_site && !l->steps) {
-        l->steps = site_steps_new(run);
-    }
-    job_wake(l->steps);
-    update_erasures(l, supervises && is_site);
-    update_progress(l, supervises && is_site);
+    update_site_jobs(l, supervises && is_site);
 }
 
 static void update_copier(struct running_link *l, const struct view *old)
@@ -113,6 +106,7 @@ static void end_link(struct running_link *l)
     job_free(l->poll);
     job_free(l->erasures);
     job_free(l->progress);
+    job_free(l->deposed_erasures);
     job_free(l->steps);
     copier_free(l->copier);
     source_close(l->run.source);

@@ -64,6 +64,8 @@ static void describe_link(const struct running_link *l, struct arena *a, struct 
         add_notes(&r, l->steps);
     if (l->progress)
         add_notes(&r, l->progress);
+    if (l->deposed_erasures)
+        add_notes(&r, l->deposed_erasures);
     for (int i = 0; i < MIRROR_JOBS && l->job[i]; i++)
         add_notes(&r, l->job[i]);
     map_free(&r.by_name);

@@ -11,6 +11,7 @@ struct running_link {
     struct link_run run;
     struct copier *copier;           /* NULL until the source's cluster ID is pinned */
     struct job *erasures, *progress; /* NULL unless this node supervises at a primary */
+    struct job *deposed_erasures;    /* likewise at a deposed site */
     struct job *job[MIRROR_JOBS];    /* NULL unless this node supervises */
     struct job *poll, *steps;        /* of a link between sites: site_jobs.h */
     struct offsets_progress offsets;

@@ -1,5 +1,6 @@
-/* At a primary: learns how far the standby has erased, and takes the erasures that only the other
- * site has. Failures need no report, because site_poll.c has the same ones. */
+/* A primary learns how far the standby has erased, and takes the erasures that only the other site
+ * has. A deposed site takes those of the primary. Failed requests to the other site need no report,
+ * because site_poll.c has the same ones. */
 #include "catalogue/erasure_progress.h"
 #include "catalogue/erasure_site.h"
 #include "mirror/site_call.h"
@@ -63,4 +64,77 @@ static void ask_page(void *arg)
 struct job *site_erasures_new(struct link_run *run)
 {
     return job_new(run, sizeof(struct site_erasures), ask_page);
+}
+
+/* ---- At a deposed site ---- */
+
+struct deposed_erasures {
+    struct job job;
+    const struct task_reply *reply, *import;
+    struct erasure_updates updates; /* in `reply` */
+    struct bytes cursor;
+    uint64_t complete_version; /* this site has all erasures of that version of the primary */
+};
+
+static void on_imported(void *arg)
+{
+    struct deposed_erasures *d = arg;
+    const struct wire_site_response *response = d->reply->response;
+    if (d->import && job_has_failed(&d->job, JOB_LINK, d->import)) {
+        job_end_round(&d->job, SITE_POLL_MS);
+        return;
+    }
+    bytes_clear(&d->cursor);
+    bytes_add_slice(&d->cursor, d->updates.cursor);
+    d->complete_version = d->updates.is_last ? (uint64_t)response->catalogue_version : 0;
+    job_end_round(&d->job, d->updates.is_last ? PENDING_PAUSE_MS : 0);
+}
+
+static void on_updates(void *arg)
+{
+    struct deposed_erasures *d = arg;
+    struct job *j = &d->job;
+    const struct wire_site_response *response = d->reply->response;
+    struct mirror_problem problem;
+    if (site_reply_problem(d->reply, &problem) ||
+        !erasure_site_read_updates(response->page, &d->updates)) {
+        job_end_round(j, SITE_POLL_MS);
+        return;
+    }
+    d->import = NULL;
+    if (d->updates.list.n == 0) {
+        on_imported(d);
+        return;
+    }
+    struct request *r = new_request(j, REQUEST_ERASURE_IMPORT);
+    r->erasure.list = arena_copy(&r->arena, d->updates.list);
+    d->import = task_ask_catalogue(&j->task, r);
+    task_then(&j->task, on_imported);
+}
+
+static void ask_updates(void *arg)
+{
+    struct deposed_erasures *d = arg;
+    struct job *j = &d->job;
+    const struct mirror_partner *partner = &j->run->partner.state;
+    if (!partner->is_known || partner->catalogue_version == d->complete_version) {
+        job_end_round(j, PENDING_PAUSE_MS);
+        return;
+    }
+    struct wire_site_request *body = site_request(&j->task, j->run, WIRE_SITE_ERASURE_UPDATES);
+    body->cursor = arena_copy(&j->task.arena, bytes_slice(&d->cursor));
+    d->reply = site_ask_partner(&j->task, SOURCE_ANY_BROKER, body);
+    task_then(&j->task, on_updates);
+}
+
+static void close_deposed(struct job *j)
+{
+    bytes_free(&((struct deposed_erasures *)j)->cursor);
+}
+
+struct job *site_deposed_erasures_new(struct link_run *run)
+{
+    struct job *j = job_new(run, sizeof(struct deposed_erasures), ask_updates);
+    j->close = close_deposed;
+    return j;
 }

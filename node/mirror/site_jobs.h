@@ -13,6 +13,8 @@ struct job *site_steps_new(struct link_run *run);
 struct job *site_erasures_new(struct link_run *run);
 /* Likewise: reports a standby that has stopped copying. */
 struct job *site_progress_new(struct link_run *run);
+/* On the supervising node of a deposed site: imports the primary's erasures. */
+struct job *site_deposed_erasures_new(struct link_run *run);
 
 /* Returns true, with the reason, if this site must not form a pair with the one that responded. */
 bool site_pairing_problem(const struct view *v, struct slice cluster_id,

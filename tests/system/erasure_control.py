@@ -122,6 +122,38 @@ def test_an_erasure_that_a_failover_has_missed_returns():
             assert site.records("shop.t", "%p %o") == ["0 2"]
 
 
+def test_a_deposed_site_stops_serving_erased_records():
+    with pair() as (a, b):
+        fill(a)
+        b.await_records(a, "shop.t")
+        b.fail_over()
+        a.await_role("deposed")
+        b.command(*ERASE, "--no-wait")
+        node.wait(lambda: a.records("shop.t", "%p %o") == ["0 0", "0 2"], 60, a.link_status)
+        b.command("erase", "shop.t", "--partition", "0", "--offsets", "0", "--accept", "loses-records", "--no-wait")
+        node.wait(lambda: a.records("shop.t", "%p %o") == ["0 2"], 60, a.link_status)
+        await_waiting(b, "the standby", 10001)
+        a.follow_again()
+        b.command("erase", "status", "--timeout", "120s")
+        assert not files_with(MARKER, a.base)
+
+
+def test_long_a_deposed_site_learns_of_many_erasures_in_a_compacted_topic():
+    with pair() as (a, b):
+        a.make_topic("shop.t", retention={"cleanup": "compact"}, **TOPIC)
+        a.produce("shop.t", [f"{i}={RECORDS[1]}" for i in range(61)], "-K=")
+        b.await_records(a, "shop.t")
+        a.kill()
+        b.fail_over()
+        for offset in range(60):
+            b.command("erase", "shop.t", "--partition", "0", "--offsets", str(offset), "--accept", "loses-records", "--no-wait")
+        a.start()
+        node.wait(lambda: a.records("shop.t", "%p %o") == ["0 60"], 60, a.link_status)
+        a.follow_again()
+        b.command("erase", "status", "--timeout", "120s")
+        assert a.records("shop.t", "%p %o") == ["0 60"]
+
+
 def test_long_it_waits_for_a_node_that_is_down():
     with SiteCluster("--governance", "on") as c:
         fill(c)
@@ -146,6 +178,7 @@ def test_long_a_surplus_is_cleaned_by_the_list_of_the_new_primary():
         b.command(*ERASE, "--no-wait")
         a.start()
         a.await_role("deposed")
+        node.wait(lambda: report(a, 10001).get("id"), 60, a.link_status)
         surplus, listed = f"{a.base}/surplus", pathlib.Path(a.base, "list.json")
         assert "--erasures" in a.command("link", "resync", "site", "--save", surplus).stderr and files_with(MARKER, surplus)
         listed.write_text(b.command("erase", "export").stdout)

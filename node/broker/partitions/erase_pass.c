@@ -163,6 +163,8 @@ static const char *await_sync(const struct broker *b, const struct partition *p)
     if (!b->partitions.registered || !has_heard ||
         !view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id))
         return "the replica is not in sync";
+    if (site_role_has_other_primary(b->view->site.status.role) && b->view->site.copied_version == 0)
+        return "the site may have records that the primary lacks, and does not follow it yet";
     if (standby_holds_copies(b) && standby_replaced_from(p) < plog_end_offset(log))
         return "it has records that the primary has lost; run writ link resync";
     pass->end = pass->end < 0 ? plog_end_offset(log) : min_i64(pass->end, plog_end_offset(log));
