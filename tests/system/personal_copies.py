@@ -1,6 +1,7 @@
 """Links, standbys and repairs use the real records of a masked topic, or none, and say which Grant they lack. Restores keep its mask."""
 import json
 import os
+import pathlib
 import subprocess
 import sys
 import urllib.parse
@@ -9,8 +10,8 @@ from typing import Any
 from damage_repair import LINES, damage
 from link_node import LinkCluster, LinkNode
 from markers import find, marker
-from masked_shop import contract, encode
-from standby_node import pair
+from masked_shop import SCHEMAS, VISIBLE, contract, encode
+from standby_node import SiteNode, pair
 from webhook_receiver import apply
 
 import node
@@ -129,6 +130,71 @@ def test_a_restore_keeps_the_mask() -> None:
         assert "secret" not in n.kcat("-C", "-t", "shop.t", "-e", "-q").stdout
         delete()
         restore("all")
+
+
+def test_long_a_new_primary_keeps_the_masks_of_deleted_topics() -> None:
+    """The backups are older than the masks. The topics are deleted at the first primary, and restored at the second."""
+    forms = ("json", "avro", "protobuf")
+    with pair(SiteNode, SiteNode, "--governance", "optional") as (east, west):
+        def declare(site: Any, form: str, *fields: str) -> None:
+            by_tag = form == "avro" and "/email" in fields
+            personal = {"mode": "mask", "fields": [f for f in fields if not (by_tag and f == "/email")], "tags": ["PII"] if by_tag else []}
+            apply(site, {"kind": "Topic", "name": f"shop.t-{form}", "team": "shop", "partitions": 1,
+                         "value": {"format": form, "schema": SCHEMAS[form]}, "personal": personal if fields else {"mode": "none"}})
+
+        def restore(place: str, form: str, revealed: str = "") -> None:
+            done = west.command("restore", f"{east.base}/{place}", "--beside", "--topic", f"shop.t-{form}", code=1 if revealed else 0)
+            assert not revealed or f"{revealed} was masked when shop.t-{form} was deleted" in done.stderr, done.stderr
+
+        mask(east)
+        clear(east, "site")
+        for form in forms:
+            declare(east, form)
+            value = pathlib.Path(east.base, form)
+            value.write_bytes(encode(form, "secret", "secret"))
+            east.kcat("-P", "-t", f"shop.t-{form}", str(value))
+        for place, fields in ("none", ()), ("some", ("/note",)), ("all", ("/note", "/email")):
+            for form in forms:
+                declare(east, form, *fields)
+            east.command("backup", f"{east.base}/{place}")
+        east.command("delete", "topic", "shop.t-json", "--now", "--accept", "loses-records")
+        east.command("delete", "topic", "shop.t-avro", "--now", "--accept", "loses-records")
+        east.command("delete", "topic", "shop.t-protobuf", "--accept", "loses-records")
+        east.switch_over(west)
+        for form in forms:
+            restore("none", form, revealed="/email")
+            restore("some", form, revealed="/email")
+            restore("all", form)
+            read = west.kcat("-C", "-t", f"shop.t-{form}", "-e", "-q").stdout
+            assert VISIBLE in read and "secret" not in read, read
+
+
+def test_long_a_deleted_mask_follows_changes_of_the_schema() -> None:
+    """The backups are older than the masked field, or than its name."""
+    def avro(*fields: dict[str, Any]) -> Any:
+        return {"type": "record", "name": "Order", "fields": [{"type": "string", "default": ""} | field for field in (*fields, {"name": "note"})]}
+
+    def protobuf(fields: str) -> str:
+        return f'syntax = "proto3"; message Order {{ {fields} string note = 9; }}'
+
+    cases = {  # format, record, first schema, second schema
+        "added-avro": ("avro", "\x0csecret\x02n", avro({"name": "mail"}), avro({"name": "mail"}, {"name": "email"})),
+        "renamed-avro": ("avro", "\x0csecret\x02n", avro({"name": "mail"}), avro({"name": "email", "aliases": ["mail"]})),
+        "added-protobuf": ("protobuf", "\x12\x06secret", protobuf("string mail = 2;"), protobuf("string mail = 2; string email = 3;")),
+        "renamed-protobuf": ("protobuf", "\x12\x06secret", protobuf("string mail = 2;"), protobuf("string email = 2;"))}
+    with LinkNode("--governance", "optional") as n:
+        mask(n)
+        for name, (form, record, first, second) in cases.items():
+            topic = {"kind": "Topic", "name": f"shop.{name}", "team": "shop", "partitions": 1}
+            is_same_field = name.startswith("renamed")
+            apply(n, topic | {"value": {"format": form, "schema": first}, "personal": {"mode": "mask", "fields": ["/note"]}})
+            n.produce(f"shop.{name}", [record])
+            n.command("backup", f"{n.base}/{name}")
+            apply(n, topic | {"value": {"format": form, "schema": second}, "personal": {"mode": "mask", "fields": ["/note", "/email"]}})
+            assert ("secret" in n.kcat("-C", "-t", f"shop.{name}", "-e", "-q").stdout) != is_same_field, name
+            n.command("delete", "topic", f"shop.{name}", "--now", "--accept", "loses-records")
+            done = n.command("restore", f"{n.base}/{name}", "--beside", "--topic", f"shop.{name}", code=None)
+            assert (done.returncode, "was masked when" in done.stderr) == ((1, True) if is_same_field else (0, False)), (name, done)
 
 
 def test_long_every_node_applies_the_clearance() -> None:
