@@ -46,9 +46,8 @@ static bool has_op(const struct compare *v, const struct facts *f, uint64_t clas
 
 static bool excludes(struct compare *v, const struct facts *f, struct part r)
 {
-    for (uint32_t i = 0; i < f->isnt_n; i++)
-        if (class_of(v, f->isnt[i]) == class_of(v, r))
-            return true;
+    if (facts_have_denied(v, f, r))
+        return true;
     struct facts *both = facts_new(v, f);
     facts_add(v, both, r);
     bool ok = is_impossible(v, both);

@@ -90,6 +90,7 @@ uint8_t types_of(uint8_t types); /* a rule's types; number implies integer */
 void facts_add(struct compare *v, struct facts *f, struct part p);
 void facts_deny(struct compare *v, struct facts *f, struct part p);
 bool facts_have(const struct compare *v, const struct facts *f, struct part p);
+bool facts_have_denied(const struct compare *v, const struct facts *f, struct part p);
 bool facts_require(const struct compare *v, const struct facts *f, struct slice name);
 const struct property *find_property(const struct rule *r, struct slice name);
 bool name_matches(struct compare *v, const struct pattern *pattern, struct slice name);
@@ -97,9 +98,14 @@ bool name_matches(struct compare *v, const struct pattern *pattern, struct slice
 bool facts_member(struct compare *v, const struct facts *f, struct slice name, struct facts *out);
 /* May a value have the member? A name that no rule covers counts only in strict mode. */
 bool may_have(struct compare *v, const struct facts *f, struct slice name);
+/* Does the rule's unevaluatedProperties apply to a member that no subschema names or matches? */
+bool limits_others(struct compare *v, struct part p);
 /* Computes the facts about members whose names no rule lists. */
 void facts_others(struct compare *v, const struct facts *f, struct facts *out);
 void facts_item(struct compare *v, const struct facts *f, uint32_t index, struct facts *out);
+/* The k-th subschema of `op` that can evaluate members, or RULE_NONE. False: there are no more.
+ * For OP_IF, they are `if`, `then` and `else`. */
+bool op_subschema(const struct rule_op *op, uint32_t k, uint32_t *out);
 /* May the rule, or a subschema that it applies in place, evaluate the member? */
 bool may_evaluate(struct compare *v, struct part p, struct slice name, uint32_t depth);
 bool op_may_evaluate(struct compare *v, uint32_t side, const struct rule_op *op, struct slice name,

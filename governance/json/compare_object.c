@@ -1,21 +1,65 @@
 /* Compares the object keywords: required members, allowed members and their values. */
 #include "json/compare.h"
 
-/* Do r's keywords always evaluate the member, whatever else the value contains? */
-static bool is_evaluated(struct compare *v, struct part r, struct slice name, uint32_t depth)
+enum { IN_PLACE_DEPTH_MAX = 60 };
+
+/* One member, or all members that match the pattern whose source is `name`. */
+struct members {
+    struct slice name;
+    bool is_pattern;
+};
+
+/* Like fits, for a goal that is not required to hold. `depth` counts against the nesting limit. */
+static bool is_provable(struct compare *v, const struct facts *f, struct part r, uint32_t depth)
 {
-    enum { DEPTH_MAX = 60 };
+    struct schema_conflicts *found = v->found;
+    bool must = v->must, strict = v->strict;
+    v->found = NULL;
+    v->strict = true;
+    v->must = false;
+    v->depth += depth;
+    bool ok = fits(v, f, r);
+    v->depth -= depth;
+    v->must = must;
+    v->strict = strict;
+    v->found = found;
+    return ok;
+}
+
+/* Does the k-th subschema of the operation apply to every value with these facts? */
+static bool always_applies(struct compare *v, const struct facts *f, uint32_t side,
+                           const struct rule_op *op, uint32_t k, uint32_t depth)
+{
+    struct part condition = {side, op->rule};
+    if (op->kind == OP_ANY || op->kind == OP_ONE)
+        return is_provable(v, f, (struct part){side, op->branches[k]}, depth);
+    if (op->kind == OP_IF)
+        return k < 2 ? facts_have(v, f, condition) : facts_have_denied(v, f, condition);
+    for (uint32_t i = 0; op->kind == OP_DEPENDENT && i < f->done_n; i++)
+        if (f->done[i]->kind == OP_DEPENDENT && slice_eq(f->done[i]->name, op->name))
+            return true;
+    return op->kind == OP_MUST;
+}
+
+/* Do r's keywords evaluate the members in every value with these facts? */
+static bool is_evaluated(struct compare *v, const struct facts *f, struct part r, struct members m,
+                         uint32_t depth)
+{
     const struct rule *rule = rule_at(v, r);
-    const struct property *p = find_property(rule, name);
-    if ((p && p->rule != RULE_NONE) || (rule->object && rule->object->additional != RULE_NONE))
+    const struct rule_object *o = rule->object;
+    const struct property *p = m.is_pattern ? NULL : find_property(rule, m.name);
+    if ((p && p->rule != RULE_NONE) || (o && o->additional != RULE_NONE))
         return true;
-    for (uint32_t i = 0; rule->object && i < rule->object->patterns_n; i++)
-        if (name_matches(v, rule->object->patterns[i].pattern, name))
+    for (uint32_t i = 0; o && i < o->patterns_n; i++)
+        if (m.is_pattern ? slice_eq(o->patterns[i].pattern->source, m.name)
+                         : name_matches(v, o->patterns[i].pattern, m.name))
             return true;
-    for (uint32_t i = 0; i < rule->ops_n && depth < DEPTH_MAX; i++)
-        if (rule->ops[i].kind == OP_MUST && compare_charge(v, 1) &&
-            is_evaluated(v, (struct part){r.side, rule->ops[i].rule}, name, depth + 1))
-            return true;
+    for (uint32_t i = 0; i < rule->ops_n && depth < IN_PLACE_DEPTH_MAX; i++)
+        for (uint32_t k = 0, next; op_subschema(&rule->ops[i], k, &next); k++)
+            if (next != RULE_NONE && compare_charge(v, 1) &&
+                is_evaluated(v, f, (struct part){r.side, next}, m, depth + 1) &&
+                always_applies(v, f, r.side, &rule->ops[i], k, depth))
+                return true;
     return false;
 }
 
@@ -39,7 +83,7 @@ static bool is_evaluated_alike(struct compare *v, const struct facts *f, struct 
         uint32_t side = f->is[i].side;
         if (!w->object || w->object->unevaluated == RULE_NONE ||
             class_of(v, (struct part){side, w->object->unevaluated}) != class_of(v, rest) ||
-            is_evaluated(v, f->is[i], name, 0))
+            is_evaluated(v, f, f->is[i], (struct members){name, false}, 0))
             continue;
         bool alike = true;
         for (uint32_t k = 0; k < w->ops_n && alike; k++)
@@ -69,7 +113,8 @@ static bool name_fits(struct compare *v, const struct facts *f, const struct fac
     bool unevaluated = o->additional == RULE_NONE && o->unevaluated != RULE_NONE;
     struct part rest = {r.side, unevaluated ? o->unevaluated : o->additional};
     if (matched || rest.rule == RULE_NONE ||
-        (unevaluated && (is_evaluated(v, r, name, 0) || is_evaluated_alike(v, f, r, name))))
+        (unevaluated && (is_evaluated(v, f, r, (struct members){name, false}, 0) ||
+                         is_evaluated_alike(v, f, r, name))))
         return ok;
     if (rule_at(v, rest)->never && !is_impossible(v, member))
         return conflict(v, f, r, unevaluated ? "unevaluatedProperties" : "additionalProperties",
@@ -95,59 +140,142 @@ static bool others_fit(struct compare *v, const struct facts *f, const struct fa
     return ok;
 }
 
+/* Is the value known to satisfy r's i-th entry of patternProperties? */
+static bool has_same_pattern(struct compare *v, const struct facts *f, struct part r, uint32_t i)
+{
+    const struct rule_object *o = rule_at(v, r)->object;
+    uint64_t class = class_of(v, (struct part){r.side, o->patterns[i].rule});
+    for (const struct part *is = f->is; is < f->is + f->is_n; is++) {
+        const struct rule_object *w = rule_at(v, *is)->object;
+        for (uint32_t k = 0; w && k < w->patterns_n && compare_charge(v, 1); k++)
+            if (class_of(v, (struct part){is->side, w->patterns[k].rule}) == class &&
+                slice_eq(w->patterns[k].pattern->source, o->patterns[i].pattern->source))
+                return true;
+    }
+    return false;
+}
+
 /* Checks members that match one of the writer's patterns and are not listed as properties. */
-static bool pattern_fits(struct compare *v, const struct pattern *pattern,
+static bool pattern_fits(struct compare *v, const struct facts *f, const struct pattern *pattern,
                          const struct facts *member, struct part r)
 {
     const struct rule_object *o = rule_at(v, r)->object;
     uint32_t rest = o->additional != RULE_NONE ? o->additional : o->unevaluated;
-    bool same = false, ok = true;
+    bool same = o->additional == RULE_NONE && rest != RULE_NONE &&
+                is_evaluated(v, f, r, (struct members){pattern->source, true}, 0);
+    bool ok = true;
     for (uint32_t i = 0; i < o->patterns_n; i++) {
         same |= slice_eq(o->patterns[i].pattern->source, pattern->source);
-        ok = child_fits(v, member, (struct part){r.side, o->patterns[i].rule}) && ok;
+        if (!has_same_pattern(v, f, r, i))
+            ok = child_fits(v, member, (struct part){r.side, o->patterns[i].rule}) && ok;
     }
     return same || rest == RULE_NONE ? ok
                                      : child_fits(v, member, (struct part){r.side, rest}) && ok;
 }
 
-static bool patterns_fit(struct compare *v, const struct facts *f, struct part r)
+/* Checks the patterns of w, which is a rule that the value satisfies. */
+static bool patterns_fit(struct compare *v, const struct facts *f, struct part w, struct part r)
 {
+    const struct rule_object *o = rule_at(v, w)->object;
     bool ok = true;
-    for (uint32_t i = 0; i < f->is_n; i++) {
-        const struct rule_object *w = rule_at(v, f->is[i])->object;
-        for (uint32_t k = 0; w && k < w->patterns_n && (ok || v->found); k++) {
-            struct facts *member = facts_new(v, NULL);
-            facts_add(v, member, (struct part){f->is[i].side, w->patterns[k].rule});
-            ok = pattern_fits(v, w->patterns[k].pattern, member, r) && ok;
-            facts_done(v, member);
-        }
+    for (uint32_t k = 0; o && k < o->patterns_n && (ok || v->found); k++) {
+        struct facts *member = facts_new(v, NULL);
+        facts_add(v, member, (struct part){w.side, o->patterns[k].rule});
+        ok = pattern_fits(v, f, o->patterns[k].pattern, member, r) && ok;
+        facts_done(v, member);
     }
     return ok;
 }
 
+/* Likewise for the properties of w that r does not list. */
+static bool unlisted_fit(struct compare *v, const struct facts *f, struct part w, struct part r)
+{
+    const struct rule_object *o = rule_at(v, w)->object;
+    struct facts *member = facts_new(v, NULL);
+    bool ok = true;
+    for (uint32_t k = 0; o && k < o->properties_n && (ok || v->found) && !v->over; k++) {
+        struct slice name = o->properties[k].name;
+        const struct property *p = find_property(rule_at(v, r), name);
+        if (!(p && p->rule != RULE_NONE) && (facts_member(v, f, name, member) || v->strict) &&
+            member->types != 0)
+            ok = name_fits(v, f, member, r, name) && ok;
+    }
+    facts_done(v, member);
+    return ok;
+}
+
+/* Adds what is known where the k-th subschema of the operation applies. */
+static void assume_applies(struct compare *v, struct facts *f, struct part subschema,
+                           const struct rule_op *op, uint32_t k)
+{
+    facts_add(v, f, subschema);
+    if (op->kind == OP_IF && k == 1)
+        facts_add(v, f, (struct part){subschema.side, op->rule});
+    else if (op->kind == OP_IF && k == 2)
+        facts_deny(v, f, (struct part){subschema.side, op->rule});
+    else if (op->kind == OP_DEPENDENT && f->done_n < FACTS_CASES_MAX)
+        f->done[f->done_n++] = op;
+}
+
+/* The writer's unevaluatedProperties does not restrict the members that a subschema of w evaluates,
+ * and the facts lack the subschemas that apply only to some values. So check each of them.
+ * `checked` has the rules whose members need no further check. */
+static bool branches_fit(struct compare *v, const struct facts *checked, const struct facts *f,
+                         struct part w, struct part r, uint32_t depth)
+{
+    const struct rule *rule = rule_at(v, w);
+    const struct rule_object *o = rule_at(v, r)->object;
+    bool only_unevaluated = o->additional == RULE_NONE && o->patterns_n == 0;
+    bool ok = true;
+    if (depth == IN_PLACE_DEPTH_MAX)
+        return false;
+    struct facts *in = facts_new(v, NULL);
+    v->depth++;
+    for (const struct rule_op *op = rule->ops; op < rule->ops + rule->ops_n; op++) {
+        if (only_unevaluated && has_same_op(v, r, op_class(v->side[w.side].classes, op)))
+            continue; /* it evaluates the same members for the reader */
+        for (uint32_t k = 0, next; (ok || v->found) && op_subschema(op, k, &next); k++) {
+            struct part branch = {w.side, next};
+            if (next == RULE_NONE || !compare_charge(v, 1) || facts_have_denied(v, f, branch))
+                continue;
+            *in = *f;
+            assume_applies(v, in, branch, op, k);
+            if (!(in->types & TYPE_OBJECT))
+                continue;
+            if (!facts_have(v, checked, branch)) {
+                ok = unlisted_fit(v, in, branch, r) && ok;
+                ok = patterns_fit(v, in, branch, r) && ok;
+            }
+            ok = branches_fit(v, checked, in, branch, r, depth + 1) && ok;
+        }
+    }
+    v->depth--;
+    facts_done(v, in);
+    return ok && !v->over;
+}
+
 static bool members_fit(struct compare *v, const struct facts *f, struct part r)
 {
-    const struct rule *rule = rule_at(v, r);
-    const struct rule_object *o = rule->object;
+    const struct rule_object *o = rule_at(v, r)->object;
     struct facts *member = facts_new(v, NULL);
     bool ok = true;
     bool rest = o->additional != RULE_NONE || o->patterns_n > 0 || o->unevaluated != RULE_NONE;
-    /* the names in the reader's rule, then the writer's names that the reader lacks */
-    for (uint32_t i = 0; i <= f->is_n && (i == 0 || rest); i++) {
-        const struct rule_object *names = i == 0 ? o : rule_at(v, f->is[i - 1])->object;
-        for (uint32_t k = 0; names && k < names->properties_n && (ok || v->found) && !v->over;
-             k++) {
-            struct slice name = names->properties[k].name;
-            const struct property *p = find_property(rule, name);
-            if ((i == 0) == (p && p->rule != RULE_NONE) &&
-                (facts_member(v, f, name, member) || v->strict) && member->types != 0)
-                ok = name_fits(v, f, member, r, name) && ok;
-        }
+    for (uint32_t k = 0; k < o->properties_n && (ok || v->found) && !v->over; k++) {
+        struct slice name = o->properties[k].name;
+        if (o->properties[k].rule != RULE_NONE && (facts_member(v, f, name, member) || v->strict) &&
+            member->types != 0)
+            ok = name_fits(v, f, member, r, name) && ok;
     }
+    for (uint32_t i = 0; rest && i < f->is_n && (ok || v->found); i++)
+        ok = unlisted_fit(v, f, f->is[i], r) && ok;
     if (rest && (ok || v->found)) {
         facts_others(v, f, member);
         ok = others_fit(v, f, member, r) && ok;
-        ok = (ok || v->found) && patterns_fit(v, f, r) && ok;
+    }
+    for (uint32_t i = 0; rest && i < f->is_n && (ok || v->found); i++) {
+        ok = patterns_fit(v, f, f->is[i], r) && ok;
+        if (limits_others(v, f->is[i]))
+            ok = branches_fit(v, f, f, f->is[i], r, 0) && ok;
     }
     facts_done(v, member);
     return ok;

@@ -40,6 +40,14 @@ bool facts_have(const struct compare *v, const struct facts *f, struct part p)
     return false;
 }
 
+bool facts_have_denied(const struct compare *v, const struct facts *f, struct part p)
+{
+    for (uint32_t i = 0; i < f->isnt_n; i++)
+        if (class_of(v, f->isnt[i]) == class_of(v, p))
+            return true;
+    return false;
+}
+
 void facts_add(struct compare *v, struct facts *f, struct part p)
 {
     const struct rule *r = rule_at(v, p);
@@ -125,17 +133,22 @@ bool may_evaluate(struct compare *v, struct part p, struct slice name, uint32_t 
     return false;
 }
 
-bool op_may_evaluate(struct compare *v, uint32_t side, const struct rule_op *op, struct slice name,
-                     uint32_t depth)
+bool op_subschema(const struct rule_op *op, uint32_t k, uint32_t *out)
 {
     const uint32_t list[3] = {op->rule, op->then_rule, op->else_rule};
     bool branches = op->kind == OP_ANY || op->kind == OP_ONE;
-    uint32_t n = branches ? op->branches_n : op->kind == OP_IF ? 3 : op->kind != OP_NOT;
-    for (uint32_t k = 0; k < n; k++) {
-        uint32_t next = branches ? op->branches[k] : list[k];
+    if (k >= (branches ? op->branches_n : op->kind == OP_IF ? 3 : op->kind != OP_NOT))
+        return false;
+    *out = branches ? op->branches[k] : list[k];
+    return true;
+}
+
+bool op_may_evaluate(struct compare *v, uint32_t side, const struct rule_op *op, struct slice name,
+                     uint32_t depth)
+{
+    for (uint32_t k = 0, next; op_subschema(op, k, &next); k++)
         if (next != RULE_NONE && may_evaluate(v, (struct part){side, next}, name, depth + 1))
             return true;
-    }
     return false;
 }
 
@@ -189,6 +202,14 @@ bool may_have(struct compare *v, const struct facts *f, struct slice name)
     return ok;
 }
 
+bool limits_others(struct compare *v, struct part p)
+{
+    /* a name that matches no property and no realistic pattern */
+    static const struct slice nobodys = {(const uint8_t *)"\x01", 1};
+    const struct rule_object *o = rule_at(v, p)->object;
+    return o && o->unevaluated != RULE_NONE && !may_evaluate(v, p, nobodys, 0);
+}
+
 void facts_others(struct compare *v, const struct facts *f, struct facts *out)
 {
     begin(out);
@@ -197,9 +218,7 @@ void facts_others(struct compare *v, const struct facts *f, struct facts *out)
         if (!o)
             continue;
         add_rule(v, out, f->is[i].side, o->additional);
-        /* a name that matches no property and no realistic pattern */
-        static const struct slice nobodys = {(const uint8_t *)"\x01", 1};
-        if (o->unevaluated != RULE_NONE && !may_evaluate(v, f->is[i], nobodys, 0))
+        if (limits_others(v, f->is[i]))
             add_rule(v, out, f->is[i].side, o->unevaluated);
     }
 }

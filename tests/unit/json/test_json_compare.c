@@ -23,6 +23,11 @@
 #define TREE  "{'properties':{'next':{'$ref':'#'},'v':" I "}}"
 #define TREE2 "{'properties':{'next':{'$ref':'#'},'v':{'type':['integer','null']}},'title':'t'}"
 
+#define SEALED(keywords) "{" keywords ",'unevaluatedProperties':false}"
+#define IF_A(then)       "'properties':{'a':{}},'if':{'required':['a']},'then':{" then "}"
+#define WITH_A(properties)                                                                         \
+    "'properties':{'a':{}},'dependentSchemas':{'a':{'properties':{" properties "}}}"
+
 struct change {
     const char *older, *newer;
     const char *conflict; /* "rule path: message" of the first; NULL: there is none */
@@ -123,6 +128,25 @@ static const struct change changes[] = {
      "{'properties':{'a':" S ",'d':" S "},'anyOf':[{'properties':{'b':" S "},'required':['b']},"
      "{'properties':{'c':" S "}}],'unevaluatedProperties':false}",
      NULL},
+    /* members that only a conditional subschema evaluates */
+    {SEALED("'oneOf':[{'type':'array'},{'type':'object','patternProperties':{'b':{}}}]"),
+     SEALED("'oneOf':[{'type':'array'},{'type':'object','patternProperties':{'b':" S "}}]"),
+     "false /unevaluatedProperties: accepts nothing, but the writer allows values"},
+    {SEALED("'anyOf':[{'properties':{'b':" S "}},{}]"), "{'additionalProperties':false}",
+     "additionalProperties /additionalProperties: rejects the member b, which the writer allows"},
+    {SEALED(IF_A("'properties':{'b':" S ",'c':" S "}")), SEALED(IF_A("'properties':{'b':" S "}")),
+     "unevaluatedProperties /unevaluatedProperties: rejects the member c, which the writer allows"},
+    {SEALED(IF_A("'properties':{'b':" S "}")), SEALED(IF_A("'properties':{'b':" S ",'c':" S "}")),
+     NULL},
+    {SEALED(IF_A("'patternProperties':{'b':" S "}")), SEALED(IF_A("'patternProperties':{'b':{}}")),
+     NULL},
+    {SEALED(WITH_A("'b':" S ",'c':" S)), SEALED(WITH_A("'b':" S)),
+     "unevaluatedProperties /unevaluatedProperties: rejects the member c, which the writer allows"},
+    {SEALED(WITH_A("'b':" S)), SEALED(WITH_A("'b':" S ",'c':" S)), NULL},
+    {SEALED("'anyOf':[{'properties':{'a':" S "}},{'properties':{'b':" S "}}]"),
+     SEALED("'anyOf':[{'properties':{'a':" S ",'c':" S "}},{'properties':{'b':" S "}}]"), NULL},
+    {SEALED("'patternProperties':{'a':" I "},'anyOf':[{'patternProperties':{'b':" S "}},{}]"),
+     "{'patternProperties':{'a':" I "}}", NULL},
     {"true", "false", "false : accepts nothing, but the writer allows values"},
     {"false", "{'type':'null'}", NULL},
 };
