@@ -409,10 +409,16 @@ static bool print_mask(struct printer *p, struct span all)
     return ok;
 }
 
-/* Prints the content of an Any, if the schema has its type. */
+/* Prints the content of an Any, if it is empty or the schema has its type. */
 static bool print_any(struct printer *p, const struct proto_message *any, struct span all)
 {
     struct span type = run_of(p, all, 1), value = run_of(p, all, 2);
+    if ((type.to == 0 || is_empty(p, p->item[type.from].field, type)) &&
+        (value.to == 0 || is_empty(p, p->item[value.from].field, value))) {
+        json_begin_object(&p->w); /* parsers reject any member without "@type" */
+        json_end_object(&p->w);
+        return true;
+    }
     if (type.to == 0)
         return false;
     struct slice url = p->item[type.to - 1].is.bytes, name = url;

@@ -278,6 +278,14 @@ def test_copying_readable_values(n):
     assert first == copy
 
 
+def test_an_empty_any_has_no_members(n):
+    schema = 'syntax = "proto3"; import "google/protobuf/any.proto"; message M { repeated google.protobuf.Any a = 1; }'
+    n.make_topic("shop.any", value={"format": "protobuf", "schema": schema})
+    value = {"a": [{}, {"typeUrl": "x/Unknown", "value": ""}]}
+    send(n, "shop.any", value)
+    assert n.events("GET", "/v1/topics/shop.any/records?from=earliest").json["items"][0]["value"] == value
+
+
 def test_rest_proxy_keys_and_tombstones(n):
     def v2(topic, *records):
         return n.events("POST", "/topics/" + topic, {"records": records}, {"Content-Type": "application/vnd.kafka.json.v2+json"})
