@@ -14,14 +14,6 @@ static bool has_spellings(const struct schema *s)
 
 /* ---- Names ---- */
 
-static uint32_t member_of_name(const struct json_doc *doc, uint32_t object, struct slice name)
-{
-    for (uint32_t i = object + 1; i < doc->node[object].next; i = doc->node[i + 1].next)
-        if (json_string_is(doc, i, name))
-            return i + 1;
-    return JSON_NONE;
-}
-
 static uint32_t follow_pointer(const struct json_doc *shown, struct slice pointer,
                                struct schema_place *place)
 {
@@ -31,7 +23,7 @@ static uint32_t follow_pointer(const struct json_doc *shown, struct slice pointe
         uint32_t exact = json_at(shown, at, step);
         bool is_field = json_type(shown, at) == JSON_OBJECT &&
                         schema_place_step(place, slice_from(step, 1), &name);
-        at = exact == JSON_NONE && is_field ? member_of_name(shown, at, name) : exact;
+        at = exact == JSON_NONE && is_field ? json_get_slice(shown, at, name) : exact;
         pointer = slice_from(pointer, step.n);
     }
     return at;

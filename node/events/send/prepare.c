@@ -231,12 +231,12 @@ static bool parse_native(struct send_parser *p)
         return send_parse_cloudevents(p);
     if (tombstone)
         return send_add_value(p, SLICE_NULL, FORM_BYTES);
+    if (slice_eq_str(type, SEND_ENVELOPE_TYPE) || (envelope && send_is_json_type(type)))
+        return send_parse_envelope(p);
     if (!slice_eq_str(type, "application/octet-stream"))
         send_skip_byte_order_mark(p);
     if (slice_eq_str(type, "application/x-ndjson") || slice_eq_str(type, "application/jsonl"))
         return send_parse_lines(p, envelope);
-    if (slice_eq_str(type, SEND_ENVELOPE_TYPE) || (envelope && send_is_json_type(type)))
-        return send_parse_envelope(p);
     if (send_is_json_type(type))
         return send_parse_value(p, p->body);
     if (slice_eq_str(type, "application/octet-stream") && !envelope)
