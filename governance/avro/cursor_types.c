@@ -20,6 +20,14 @@ static bool is_nullable(const struct avro_type *t)
     return t->kind == AVRO_NULL;
 }
 
+/* A decimal has no fields, so the record must not have any that a rule could look for. */
+static bool is_debezium_decimal(const struct avro_type *t)
+{
+    return readable_is_scaled_decimal(t) && slice_eq_str(t->field[0].name, "scale") &&
+           slice_eq_str(t->field[1].name, "value") && t->field[0].aliases == JSON_NONE &&
+           t->field[1].aliases == JSON_NONE;
+}
+
 static enum cel_kind value_kind(const struct avro_types *types, const struct avro_type *t)
 {
     static const enum cel_kind kinds[AVRO_KINDS] = {
@@ -33,7 +41,7 @@ static enum cel_kind value_kind(const struct avro_types *types, const struct avr
     const struct avro_clock *clock = readable_clock(types->schema, t);
     if (clock)
         return clock->shape == CLOCK_TIME ? CEL_DURATION : CEL_TIMESTAMP;
-    if (t->logical == LOGICAL_DECIMAL || readable_is_scaled_decimal(t) ||
+    if (t->logical == LOGICAL_DECIMAL || is_debezium_decimal(t) ||
         slice_eq_str(slice_str(logical_name(t)), "big-decimal"))
         return CEL_DECIMAL;
     return t->logical == LOGICAL_UUID ? CEL_STRING : kinds[t->kind];
@@ -82,6 +90,25 @@ static const struct cel_type *type_of_value(struct typer *b, const struct avro_t
     return kind == CEL_MESSAGE ? record : &cel_types[kind];
 }
 
+static void add_field_aliases(const struct avro_schema *s, struct cel_type *type, struct arena *a)
+{
+    const struct avro_type *record = type->host;
+    const struct json_doc *doc = &s->documents[record->document];
+    size_t n = 0;
+    for (uint32_t i = 0; i < record->n; i++)
+        if (record->field[i].aliases != JSON_NONE)
+            n += doc->node[record->field[i].aliases].count;
+    struct cel_alias *aliases = arena_zalloc(a, n, sizeof *aliases);
+    for (uint32_t i = 0; i < record->n; i++) {
+        uint32_t list = record->field[i].aliases;
+        for (uint32_t k = list == JSON_NONE ? JSON_NONE : json_first(doc, list); k != JSON_NONE;
+             k = json_sibling(doc, list, k))
+            aliases[type->n_aliases++] =
+                (struct cel_alias){json_string(doc, k, a), &type->fields[i]};
+    }
+    type->aliases = aliases;
+}
+
 void avro_types_init(struct avro_types *t, const struct avro_schema *s, bool standard,
                      struct arena *a)
 {
@@ -99,6 +126,7 @@ void avro_types_init(struct avro_types *t, const struct avro_schema *s, bool sta
                                            .optional = is_nullable(record->part[i])};
         type->fields = fields;
         type->n_fields = record->n;
+        add_field_aliases(s, type, a);
     }
 }
 

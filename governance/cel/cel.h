@@ -34,7 +34,8 @@ struct cel_env {
     /* CEL's own typing: a literal never adapts to the number beside it, == needs operands of one
      * type, a message cannot be indexed, and has() is true for a map's entry that is null. */
     bool standard;
-    /* has() of a field that the type lacks is false, and what it guards is not checked. */
+    /* has() of a field that the type lacks is false, and what it guards is not checked. Fields are
+     * found by cel_type_visible_field, and a hidden one is an error. */
     bool policy;
     bool unchecked; /* unknown names and wrong types are errors of the evaluation instead */
     /* May be NULL. Gives the constant for an undeclared name, such as pkg.Enum.VALUE. */
@@ -53,6 +54,7 @@ enum cel_problem_kind {
     CEL_PROBLEM_TYPE,        /* also an unknown variable or field, or an invalid constant */
     CEL_PROBLEM_UNSUPPORTED, /* an unknown function, or a part of CEL that is left out */
     CEL_PROBLEM_LIMIT,
+    CEL_PROBLEM_HIDDEN,   /* a Policy names a field that readers may see, but it cannot */
     CEL_WARNING_OPTIONAL, /* an optional field is read without has() */
     CEL_WARNING_COSTLY,   /* nested iteration */
     CEL_WARNING_SYMBOL,   /* an enum is compared with a string that is not one of its symbols */

@@ -36,7 +36,7 @@ static bool unknown_field(struct cel_compiler *c, const struct cel_node *n)
 }
 
 /* A Policy may test a field that many schemas lack, so only a near miss gets a warning, or
- * an operand that cannot have fields, such as bytes. */
+ * an operand that cannot have fields, such as a list. */
 static void note_if_misspelt(struct cel_compiler *c, const struct cel_node *n)
 {
     enum { SEARCHES_MAX = 8 };
@@ -51,7 +51,7 @@ static void note_if_misspelt(struct cel_compiler *c, const struct cel_node *n)
     if (s.nearest.n > 0)
         cel_report(&source, CEL_WARNING_FIELD, n->offset, "the schema has no field \"%.*s\"%s",
                    SLICE_FMT(n->name), cel_suggestion_text(c, &s));
-    else if (t->kind == CEL_BYTES || t->kind == CEL_STRING || t->kind == CEL_LIST)
+    else if (t->kind == CEL_STRING || t->kind == CEL_LIST)
         cel_report(&source, CEL_WARNING_FIELD, n->offset,
                    "the type %s has no fields, so \"%.*s\" always counts as absent",
                    cel_kind_name(t->kind), SLICE_FMT(n->name));
@@ -78,8 +78,14 @@ static bool reads_undeclared(struct cel_compiler *c, const struct cel_node *n)
 bool cel_check_selection(struct cel_compiler *c, struct cel_node *n)
 {
     const struct cel_type *t = n->operands[0]->type;
-    const struct cel_field *f = t->kind == CEL_MESSAGE ? cel_type_field(t, n->name) : NULL;
+    const char *hidden = NULL;
+    const struct cel_field *f =
+        c->env->policy ? cel_type_visible_field(t, n->name, &hidden) : cel_type_field(t, n->name);
     bool has = n->kind == NODE_HAS;
+    if (hidden)
+        return cel_report(&c->source, CEL_PROBLEM_HIDDEN, n->offset,
+                          "%s \"%.*s\"; change the schema, or exempt the topic with another Policy",
+                          hidden, SLICE_FMT(n->name));
     extend_path(c, n, n->operands[0], n->name);
     if (!f && c->env->policy && (has || n->lenient))
         note_if_misspelt(c, n);

@@ -6,7 +6,7 @@
 
 struct emitter {
     struct arena *arena;
-    bool standard;
+    bool standard, policy;
     struct cel_instruction *code;
     struct cel_value *constants;
     size_t n_code, code_capacity, n_constants, constants_capacity;
@@ -104,11 +104,12 @@ static void emit_operation(struct emitter *e, const struct cel_node *n, unsigned
     memcpy(in->operands, operands, sizeof operands);
     if (in->opcode == OP_EQUAL) {
         in->mode = n->kind == NODE_UNEQUAL;
-    } else if (in->opcode == OP_IN && n->operands[1]->sorted) {
-        in->opcode = OP_IN_SORTED;
-    } else if (in->opcode == OP_SELECT || in->opcode == OP_HAS) {
-        struct cel_selector s = {n->name, n->read, n->lenient};
+    } else if (in->opcode == OP_SELECT || in->opcode == OP_HAS || in->opcode == OP_INDEX ||
+               in->opcode == OP_IN) {
+        struct cel_selector s = {n->name, n->read, n->lenient, e->policy, false};
         in->selector = cel_copy_array(e->arena, &s, 1, sizeof s);
+        if (in->opcode == OP_IN && n->operands[1]->sorted)
+            in->opcode = OP_IN_SORTED;
     } else if (in->opcode == OP_CALL &&
                (slice_eq_str(n->name, "_+_") || slice_eq_str(n->name, "_-_"))) {
         in->site = n->site;
@@ -166,7 +167,7 @@ static struct cel_operand emit_node(struct emitter *e, const struct cel_node *n,
 bool cel_emit(const struct cel_compiler *c, const struct cel_node *root, struct arena *a,
               struct cel_code *out)
 {
-    struct emitter e = {.arena = a, .standard = c->env->standard};
+    struct emitter e = {.arena = a, .standard = c->env->standard, .policy = c->env->policy};
     emit(&e, OP_RETURN, 0, emit_node(&e, root, 0), 0);
     out->instructions = cel_copy_array(a, e.code, e.n_code, sizeof *e.code);
     out->constants = cel_copy_array(a, e.constants, e.n_constants, sizeof *e.constants);

@@ -18,14 +18,14 @@ struct cel_value cel_op_mismatch(const struct cel_value *v, const char *why)
 }
 
 static const struct cel_field *selected_field(struct cel_run *run, const struct cel_value *v,
-                                              const struct cel_selector *s)
+                                              const struct cel_selector *s, const char **hidden)
 {
-    if (v->kind != CEL_MESSAGE)
-        return NULL;
-    const struct cel_type *t = v->object.cls->type;
+    const struct cel_type *t = v->kind == CEL_MESSAGE ? v->object.cls->type : &cel_types[v->kind];
     if (t == s->read.message)
         return s->read.field;
-    return cel_charge(run, t->n_fields / 4) ? cel_type_field(t, s->name) : NULL;
+    if (!cel_charge(run, (t->n_fields + (s->policy ? t->n_aliases : 0)) / 4))
+        return NULL;
+    return s->policy ? cel_type_visible_field(t, s->name, hidden) : cel_type_field(t, s->name);
 }
 
 /* An entry of a map, or a member that an open message does not declare. */
@@ -49,10 +49,28 @@ struct cel_value cel_op_absent(const struct cel_selector *s)
     return s->lenient ? cel_null() : named_error("no such field", s->name);
 }
 
+static struct cel_value hidden_field(const char *why, const struct cel_selector *s)
+{
+    return named_error(why, s->is_computed ? SLICE_NULL : s->name);
+}
+
+/* For m[key] and `key in m`. */
+static struct cel_selector computed_selector(const struct cel_instruction *in,
+                                             const struct cel_value *key)
+{
+    return (struct cel_selector){
+        .name = key->s, .lenient = true, .policy = in->selector->policy, .is_computed = true};
+}
+
 static bool find_selected(struct cel_run *run, const struct cel_value *v,
                           const struct cel_selector *s, struct cel_value *out)
 {
-    const struct cel_field *f = selected_field(run, v, s);
+    const char *hidden = NULL;
+    const struct cel_field *f = selected_field(run, v, s, &hidden);
+    if (hidden) {
+        *out = hidden_field(hidden, s);
+        return true;
+    }
     return f ? v->object.cls->field(run, v, f, out) : find_entry(run, v, s->name, out);
 }
 
@@ -73,7 +91,10 @@ struct cel_value cel_op_has(struct cel_run *run, const struct cel_value *v,
     struct cel_value entry;
     if (v->kind == CEL_ERROR || (v->kind != CEL_MESSAGE && v->kind != CEL_MAP && !s->lenient))
         return without_fields(v, s->name);
-    const struct cel_field *f = selected_field(run, v, s);
+    const char *hidden = NULL;
+    const struct cel_field *f = selected_field(run, v, s, &hidden);
+    if (hidden)
+        return hidden_field(hidden, s);
     if (f)
         return cel_bool(cel_has(run, v, f));
     if (v->kind == CEL_MESSAGE && !s->lenient && !v->object.cls->type->open)
@@ -114,9 +135,13 @@ struct cel_value cel_op_index(struct cel_run *run, const struct cel_instruction 
     /* As in cel-go, dyn(message)["field"] works with standard typing too. */
     if (v->kind != CEL_MAP && (v->kind != CEL_MESSAGE || key->kind != CEL_STRING))
         return cel_op_mismatch(v, "only a list or a map can be indexed");
-    if (v->kind == CEL_MAP ? cel_find(run, v, key, &out)
-                           : find_selected(run, v, &(struct cel_selector){.name = key->s}, &out))
+    if (v->kind == CEL_MESSAGE) {
+        const struct cel_selector s = computed_selector(in, key);
+        if (find_selected(run, v, &s, &out))
+            return out;
+    } else if (cel_find(run, v, key, &out)) {
         return out;
+    }
     /* A computed key may come from the record, which an error must not quote. */
     bool written = key->kind == CEL_STRING && in->operands[1].bank == BANK_CONSTANT;
     return missing_key(v, written ? key->s : SLICE_NULL);
@@ -130,8 +155,10 @@ struct cel_value cel_op_in(struct cel_run *run, const struct cel_instruction *in
         return *item;
     if (v->kind == CEL_MAP)
         return cel_bool(cel_find(run, v, item, &element));
-    if (names_member(in, v, item))
-        return cel_op_has(run, v, &(struct cel_selector){.name = item->s, .lenient = true});
+    if (names_member(in, v, item)) {
+        const struct cel_selector s = computed_selector(in, item);
+        return cel_op_has(run, v, &s);
+    }
     if (v->kind != CEL_LIST)
         return cel_op_mismatch(v, "\"in\" needs a list or a map");
     struct cel_iterator it = {0};

@@ -44,6 +44,8 @@ struct cel_selector {
     struct slice name;
     struct cel_read read;
     bool lenient;
+    bool policy;      /* OP_INDEX and OP_IN have a selector only for this */
+    bool is_computed; /* the name may come from the record, which an error must not quote */
 };
 
 struct cel_candidate {

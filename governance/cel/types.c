@@ -86,6 +86,26 @@ const struct cel_field *cel_type_field(const struct cel_type *t, struct slice na
     return NULL;
 }
 
+const struct cel_field *cel_type_visible_field(const struct cel_type *t, struct slice name,
+                                               const char **hidden)
+{
+    const struct cel_field *f = cel_type_field(t, name);
+    for (uint32_t i = 0; i < t->n_aliases; i++) {
+        if (!slice_eq(t->aliases[i].name, name))
+            continue;
+        if (f && f != t->aliases[i].field) {
+            *hidden = "several fields have the name, JSON name or alias";
+            return NULL;
+        }
+        f = t->aliases[i].field;
+    }
+    if (t->kind == CEL_BYTES)
+        *hidden = "a rule cannot tell whether bytes contain the field";
+    else if (!f && t->packs)
+        *hidden = "a rule cannot tell whether an Any contains the field";
+    return f;
+}
+
 static const char *type_text(struct arena *a, const struct cel_type *t, int depth)
 {
     if (depth > TYPE_DEPTH_MAX)

@@ -34,6 +34,12 @@ struct cel_field {
     const void *host; /* not used by this module */
 };
 
+/* Another name under which readers see a field: a Protobuf JSON name, or an Avro alias. */
+struct cel_alias {
+    struct slice name;
+    const struct cel_field *field;
+};
+
 /* Message types are compared by address, and may be recursive. Other types must be finite. */
 struct cel_type {
     enum cel_kind kind;
@@ -42,7 +48,10 @@ struct cel_type {
     const char *name;               /* of a message; may be NULL */
     const struct cel_field *fields;
     uint32_t n_fields;
-    bool open; /* the message may have other members, which m["name"] reads through `find` */
+    bool open;  /* the message may have other members, which m["name"] reads through `find` */
+    bool packs; /* readers see the fields of another message in it, as in Protobuf's Any */
+    const struct cel_alias *aliases;
+    uint32_t n_aliases;
     const void *host;
     /* Of a string that is an enum. They serve only for warnings. */
     struct slice (*symbol)(const void *host, uint32_t i);
@@ -59,6 +68,10 @@ const struct cel_type *cel_map_type(struct arena *a, const struct cel_type *key,
 /* The symbols are not copied. */
 const struct cel_type *cel_enum_type(struct arena *a, const struct slice *symbols, uint32_t n);
 const struct cel_field *cel_type_field(const struct cel_type *t, struct slice name); /* or NULL */
+/* The field that readers see under the name, also through an alias, or NULL. If that cannot be
+ * known, *hidden is set to the reason, a static text to which the name is appended. */
+const struct cel_field *cel_type_visible_field(const struct cel_type *t, struct slice name,
+                                               const char **hidden);
 const char *cel_type_text(struct arena *a, const struct cel_type *t); /* "list(string)" */
 const char *cel_kind_name(enum cel_kind kind); /* as type() gives it: "int", "null_type" */
 

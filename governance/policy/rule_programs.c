@@ -108,6 +108,7 @@ void rule_program_init(struct rule_program *out, const struct rule_entry *e,
         out->body = cel_compile(&env, body, &problem);
     if (!out->body) {
         out->problem = rule_problem_text(&problem, a);
+        out->is_hidden = problem.kind == CEL_PROBLEM_HIDDEN;
         return;
     }
     out->path = first_place(cel_program_info(out->body), a);
@@ -268,7 +269,8 @@ static struct rule_programs *compile_version(const struct rule_programs *current
         enum rule_dialect dialect = now->entry->rule->dialect;
         rule_program_init(&rule, now->entry, part_type(p, dialect, false),
                           part_type(p, dialect, true), &effort, false, &p->arena);
-        if (rule.body && (reads_more(rule.body, now->body) || reads_more(rule.guard, now->guard)))
+        if (rule.is_hidden ||
+            (rule.body && (reads_more(rule.body, now->body) || reads_more(rule.guard, now->guard))))
             p->item[i] = rule;
         else
             rule_program_free(&rule);

@@ -268,6 +268,10 @@ static bool meets_as_written(struct rule_run *r, const struct rule_program *rule
     if (!r->version)
         r->version = rule_programs_of_version(p, writer, &r->temporary_version);
     const struct rule_program *as_written = &r->version->item[rule - p->item];
+    if (as_written->is_hidden)
+        return violated(r, rule, VERDICT_RULE_ERROR,
+                        "the record's version of the schema hides a field that the rule tests",
+                        out);
     if (!as_written->body || rule_lacks(r->in, as_written))
         return true;
     struct rule_run run;

@@ -59,25 +59,34 @@ static void choose_common_view(const struct proto_message *m, struct proto_view_
         enum cel_kind kind;
         uint32_t n;
         uint8_t types[4];
+        const char *names[4];
     } views[] = {
         {"confluent.type.Decimal",
          VIEW_SCALED_DECIMAL,
          CEL_DECIMAL,
          3,
-         {PROTO_BYTES, PROTO_UINT32, PROTO_INT32}},
-        {"google.type.Decimal", VIEW_TEXT_DECIMAL, CEL_DECIMAL, 1, {PROTO_STRING}},
-        {"google.type.Date", VIEW_DATE, CEL_TIMESTAMP, 3, {PROTO_INT32, PROTO_INT32, PROTO_INT32}},
+         {PROTO_BYTES, PROTO_UINT32, PROTO_INT32},
+         {"value", "precision", "scale"}},
+        {"google.type.Decimal", VIEW_TEXT_DECIMAL, CEL_DECIMAL, 1, {PROTO_STRING}, {"value"}},
+        {"google.type.Date",
+         VIEW_DATE,
+         CEL_TIMESTAMP,
+         3,
+         {PROTO_INT32, PROTO_INT32, PROTO_INT32},
+         {"year", "month", "day"}},
         {"google.type.TimeOfDay",
          VIEW_TIME_OF_DAY,
          CEL_DURATION,
          4,
-         {PROTO_INT32, PROTO_INT32, PROTO_INT32, PROTO_INT32}},
+         {PROTO_INT32, PROTO_INT32, PROTO_INT32, PROTO_INT32},
+         {"hours", "minutes", "seconds", "nanos"}},
     };
     for (size_t i = 0; i < sizeof views / sizeof *views; i++) {
         bool same = slice_eq_str(m->name, views[i].name) && m->n == views[i].n && !m->oneofs_n;
         for (uint32_t k = 0; same && k < m->n; k++)
             same = m->field[k].number == k + 1 && m->field[k].type == views[i].types[k] &&
-                   !m->field[k].repeated;
+                   !m->field[k].repeated && slice_eq_str(m->field[k].name, views[i].names[k]) &&
+                   slice_eq(m->field[k].json, m->field[k].name);
         if (same) {
             out->view = views[i].view;
             out->type = cel_types[views[i].kind];
@@ -222,8 +231,15 @@ const struct proto_types *proto_types_new(const struct proto_message *root, bool
         const struct proto_message *m = c->message;
         struct cel_field *fields = arena_zalloc(a, m->n, sizeof *fields);
         c->access = arena_zalloc(a, m->n, sizeof *c->access);
-        for (uint32_t k = 0; k < m->n; k++)
-            fields[k] = describe_field(t, &m->field[k], &c->access[k], a);
+        struct cel_alias *aliases = arena_zalloc(a, m->n, sizeof *aliases);
+        for (uint32_t k = 0; k < m->n; k++) {
+            const struct proto_field *f = &m->field[k];
+            fields[k] = describe_field(t, f, &c->access[k], a);
+            if (!slice_eq(f->json, f->name))
+                aliases[c->as_message.type.n_aliases++] = (struct cel_alias){f->json, &fields[k]};
+        }
+        c->as_message.type.aliases = aliases;
+        c->as_message.type.packs = m->known == KNOWN_ANY;
         c->as_message.type.fields = fields;
         c->as_message.type.n_fields = m->n;
     }

@@ -75,9 +75,12 @@ def test_an_older_version_does_not_avoid_a_policy(n: Any) -> None:
         rule("own", "value.tenant == null || value.tenant == 'ours'")]}, (201,))
     avro = {**ORDER, "fields": [{"name": "tenant", "type": "string"}, *ORDER["fields"]]}
     proto = 'syntax = "proto3"; message A { int32 n = 1; %s }'
-    for form, old, new, record in (("avro", avro, ORDER, b"\x08%s\x02"),
-                                   ("protobuf", proto % "string tenant = 2;", proto % "reserved 2;", b"\0\x12\x04%s")):
-        topic = f"shop.older-{form}"
+    renamed = "string org = 2 [json_name = 'tenant'];"
+    for i, (form, old, new, record) in enumerate((
+            ("avro", avro, ORDER, b"\x08%s\x02"),
+            ("protobuf", proto % "string tenant = 2;", proto % "reserved 2;", b"\0\x12\x04%s"),
+            ("protobuf", proto % renamed, proto % "reserved 2;", b"\0\x12\x04%s"))):
+        topic = f"shop.older-{i}"
         n.make_topic(topic, value={**VALUE, "format": form, "schema": old})
         prefix = b"\0" + n.http("GET", f"/v1/topics/{topic}")[1]["schema_id"].to_bytes(4, "big")
         writ(n, "apply", "-f", "-", stdin=json.dumps({**contract(n, topic), "value": {**VALUE, "format": form, "schema": new}}))
@@ -85,6 +88,20 @@ def test_an_older_version_does_not_avoid_a_policy(n: Any) -> None:
             said = subprocess.run([BINARY, "explain", topic, "-", "--data", n.data], input=prefix + record % tenant,
                                   capture_output=True, timeout=120, check=False).stdout
             assert outcome + b"   policy.older#own" in said, (form, tenant, said)
+
+
+def test_an_older_version_that_hides_a_field(n: Any) -> None:
+    proto = 'syntax = "proto3"; import "google/protobuf/any.proto"; message A { int32 n = 1; %s }'
+    value = {**VALUE, "format": "protobuf", "schema": proto % "google.protobuf.Any body = 2;"}
+    policy = {"kind": "Policy", "name": "packed", "prefix": "shop.packed", "rules": [rule("own", "!has(value.body.tenant)")]}
+    n.make_topic("shop.packed", value=value)
+    prefix = b"\0" + n.http("GET", "/v1/topics/shop.packed")[1]["schema_id"].to_bytes(4, "big")
+    assert "whether an Any contains the field" in json.dumps(n.http("POST", "/v1/apply", {"documents": [policy]})[1])
+    dropped = {**contract(n, "shop.packed"), "value": {**value, "schema": proto % "reserved 2;"}}
+    n.change("POST", "/v1/apply", {"documents": [dropped, policy]})
+    said = subprocess.run([BINARY, "explain", "shop.packed", "-", "--data", n.data], input=prefix + b"\0\x12\0",
+                          capture_output=True, timeout=120, check=False).stdout
+    assert b"own: the record's version of the schema hides a field" in said, said
 
 
 def test_a_sample_counts_each_rule(n: Any) -> None:

@@ -203,9 +203,11 @@ static void test_misspelt_field_of_a_policy(void **state)
     assert_non_null(strstr(bytes_cstr(&out.body), "\\\"tennant\\\"; did you mean \\\"tenant"));
     assert_null(strstr(bytes_cstr(&out.body), "no field \\\"region"));
     result_free(&out);
-    out = world_apply(&w, "[" BYTES_TOPIC("a.raw", "") "]");
-    assert_non_null(strstr(bytes_cstr(&out.body), "the type bytes has no fields"));
+    out = apply_schema(&w, "json", "{`type`:`array`}", false);
+    assert_non_null(strstr(bytes_cstr(&out.body), "the type list has no fields"));
     result_free(&out);
+    world_must(&w, "[" RULING("p", "", RULE("y", "!has(value.region)")) "]", true);
+    world_refused(&w, "[" BYTES_TOPIC("a.raw", "") "]", "rule.invalid", "/documents/0/rules");
     world_close(&w);
 }
 

@@ -72,7 +72,7 @@ static void ruling_value(struct ruling *r, const struct schema *schema, const ch
     r->rec.size_bytes = r->value.n;
 }
 
-static void ruling_open(struct ruling *r, const char *format, const char *rules)
+static void ruling_compile(struct ruling *r, const char *format, const char *rules)
 {
     struct document_errors errors = {0};
     *r = (struct ruling){.scratch = judge_scratch_new()};
@@ -88,6 +88,11 @@ static void ruling_open(struct ruling *r, const char *format, const char *rules)
                                     .rules = rule_set_new(&r->topic->topic, NULL, 0)};
     assert_int_equal(document_compile(r->topic, &r->ctx.schema, &errors), 0);
     r->rec = (struct judge_record){.key = SLICE_LIT("o-1"), .timestamp_ms = 4000};
+}
+
+static void ruling_open(struct ruling *r, const char *format, const char *rules)
+{
+    ruling_compile(r, format, rules);
     ruling_value(r, r->ctx.schema, ORDER);
 }
 
@@ -403,6 +408,75 @@ static void test_policy_reads_evaluated_members(void **state)
     }
 }
 
+#define PROTO_WITH(declarations)                                                                   \
+    "`format`:`protobuf`,`schema`:`syntax = 'proto2'; import "                                     \
+    "'google/protobuf/any.proto'; " declarations "`"
+#define AVRO_OF(schema)     "`format`:`avro`,`schema`:" schema
+#define AVRO_RECORD(fields) "{`type`:`record`,`name`:`R`,`fields`:[" fields "]}"
+#define ALIASED             "{`name`:`org`,`type`:`string`,`aliases`:[`x`,`tenant`]}"
+#define DECOY               ",{`name`:`tenant`,`type`:`null`}"
+#define OWN                 "value.tenant == null || value.tenant == 'a'"
+
+static void test_policy_sees_what_readers_see(void **state)
+{
+    static const struct {
+        const char *format, *expression;
+        const char *value; /* encoded */
+        size_t size_bytes;
+        enum verdict_code code;
+        bool fits;
+    } cases[] = {
+        {PROTO_WITH("message M { optional string org = 1 [json_name = 'tenant']; }"), OWN, "\n\1b",
+         3, VERDICT_RULE_FAILED, true},
+        {PROTO_WITH("message M { optional string org = 1 [json_name = 'tenant']; }"), OWN, "\n\1a",
+         3, VERDICT_ACCEPTED, true},
+        {PROTO_WITH("message M { optional string org_id = 1; }"), "['orgId'].all(k, !(k in value))",
+         "\n\1b", 3, VERDICT_RULE_FAILED, true},
+        {PROTO_WITH("message M { optional string org_id = 1; }"),
+         "['orgId'].all(k, value[k] == 'a')", "\n\1a", 3, VERDICT_ACCEPTED, true},
+        {PROTO_WITH("message M { optional string org = 1 [json_name = 'tenant']; optional string "
+                    "tenant = 2 [json_name = 'x']; }"),
+         OWN, "\n\1b", 3, VERDICT_RULE_ERROR, false},
+        {PROTO_WITH("message M { optional google.protobuf.Any in_any = 1; }"),
+         "!has(value.in_any.tenant)", "\n\0", 2, VERDICT_RULE_ERROR, false},
+        {PROTO_WITH("message M { optional google.protobuf.Any in_any = 1; }"),
+         OWN " || has(value.in_any.type_url)", "\n\0", 2, VERDICT_ACCEPTED, true},
+        {PROTO_WITH("package google.type; message Decimal { optional string tenant = 1; }"), OWN,
+         "\n\0011", 3, VERDICT_RULE_FAILED, true},
+        {AVRO_OF(AVRO_RECORD(ALIASED)), OWN, "\2b", 2, VERDICT_RULE_FAILED, true},
+        {AVRO_OF(AVRO_RECORD(ALIASED DECOY)), OWN, "\2b", 2, VERDICT_RULE_ERROR, false},
+        {AVRO_OF("{`type`:`record`,`name`:`io.debezium.data.VariableScaleDecimal`,`fields`:[{`name`"
+                 ":`tenant`,`type`:`int`},{`name`:`value`,`type`:`bytes`}]}"),
+         "!has(value.tenant)", "\2\2b", 3, VERDICT_RULE_FAILED, true},
+        {AVRO_OF("{`type`:`record`,`name`:`R`,`logicalType`:`big-decimal`,`fields`:[" ALIASED "]}"),
+         OWN, "\2b", 2, VERDICT_RULE_FAILED, true},
+        /* The branch of a union is known only when the rule runs. */
+        {AVRO_OF("[`bytes`," AVRO_RECORD(ALIASED) "]"), OWN, "\2\2b", 3, VERDICT_RULE_FAILED, true},
+        {AVRO_OF("[`bytes`," AVRO_RECORD(ALIASED DECOY) "]"), OWN, "\2\2b", 3, VERDICT_RULE_ERROR,
+         true},
+        {AVRO_OF("[`bytes`," AVRO_RECORD(ALIASED) "]"), "!has(value.tenant)", "\0\2b", 3,
+         VERDICT_RULE_ERROR, true},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct contract_rule rule = {.name = SLICE_LIT("r"),
+                                     .expression = slice_str(cases[i].expression),
+                                     .mode = RULE_ENFORCE};
+        const struct policy policy = {
+            .name = SLICE_LIT("p"), .prefix = SLICE_LIT("a"), .rules = {.item = &rule, .n = 1}};
+        struct document_errors errors = {0};
+        struct ruling r;
+        ruling_compile(&r, cases[i].format, "");
+        r.ctx.rules = rule_set_new(r.ctx.contract, (const struct policy *[]){&policy}, 1);
+        r.rec.value = slice_of(cases[i].value, cases[i].size_bytes);
+        bool fits = rule_set_check(r.ctx.rules, r.ctx.schema, NULL, &errors, NULL);
+        if (ruling_judge(&r) != cases[i].code || fits != cases[i].fits)
+            fail_msg("case %zu: %s", i, r.verdict.detail);
+        document_errors_free(&errors);
+        ruling_close(&r);
+    }
+}
+
 static size_t count_warnings(const char *format, const char *rule)
 {
     struct document_errors found = {0};
@@ -494,6 +568,7 @@ int main(void)
         cmocka_unit_test(test_too_many_inherited_rules_reject),
         cmocka_unit_test(test_misspelt_symbol),
         cmocka_unit_test(test_policy_reads_evaluated_members),
+        cmocka_unit_test(test_policy_sees_what_readers_see),
         cmocka_unit_test(test_alias_gets_a_warning),
         cmocka_unit_test(test_null_guards_a_confluent_condition),
         cmocka_unit_test(test_error_names_a_missing_key),
