@@ -266,8 +266,11 @@ int64_t broker_deadline_ms(const struct broker *b); /* when the next EVENT_TICK 
 void broker_check_invariants(const struct broker *b);
 
 /* Requests of a connection that are not answered yet: the shell reads no further beyond a limit.
- * UINT32_MAX: it has used up its quota and is not read from at all, until EFFECT_RESUME. */
+ * BROKER_CONN_PAUSED: it has used up its quota and is not read from at all, until EFFECT_RESUME. */
+#define BROKER_CONN_PAUSED UINT32_MAX
 uint32_t broker_conn_pending(const struct broker *b, uint64_t conn);
+/* The client has closed its side, so a pause no longer stops reading. Between steps. */
+void broker_conn_hung_up(struct broker *b, uint64_t conn);
 /* Would closing it end locks of a share consumer? Then it is not idle. */
 bool broker_conn_holds_locks(const struct broker *b, uint64_t conn);
 /* A request of it has held the thread for so long (of its quota). Between steps. */

@@ -147,7 +147,7 @@ static void note_throttling(struct conn *c, enum split_hold hold)
     const struct net_handler *h = &c->net->handler;
     struct split *s = c->split;
     uint64_t now_ms = uv_now(c->net->loop);
-    if (hold != HOLD_NONE && h->pending(h->arg, c->id) == UINT32_MAX) {
+    if (hold != HOLD_NONE && h->pending(h->arg, c->id) == BROKER_CONN_PAUSED) {
         s->throttled_ms = now_ms;
         s->was_throttled = true;
     } else if (s->was_throttled && now_ms - s->throttled_ms > NET_THROTTLED_MS) {

@@ -54,7 +54,7 @@ struct conn {
     bool requested;  /* REPLICA: its first frame has arrived */
     bool connecting; /* DIALLED: connect is under way */
     bool proving;    /* the TLS handshake is under way */
-    bool sent_acks0; /* CLIENT: it has sent a Produce with acks=0 */
+    bool hung_up;    /* the peer has closed its side */
     bool again;      /* the next turn reads on: bytes have been taken from the socket already */
     struct tls_session *tls;                /* owned; NULL: plain */
     char *from;                             /* REPLICA, while proving: its address; owned */
@@ -67,8 +67,7 @@ struct conn {
 
     /* Of split connections */
     bool asks_for_lane; /* for the body of a large request */
-    bool hung_up;       /* the peer has closed its side; also set with sent_acks0 */
-    bool at_eof;        /* and all of its input has been read */
+    bool at_eof;        /* it has hung up, and all of its input has been read */
 
     struct buf *frame;       /* being received; owned; n bytes of frame_bytes are there */
     uint32_t frame_bytes;    /* between frames, of the last one */
@@ -312,6 +311,8 @@ void timeouts_share_stalled(const struct net *n);
 struct net *loop_new(uv_loop_t *loop, const struct net_config *config, struct net_times *times);
 void loop_free(struct net *n);
 void loop_on_poll(uv_poll_t *h, int status, int events);
+/* The peer has closed its side. What it has sent is still read. */
+void loop_note_hangup(struct conn *c);
 /* Serves the marked connections that are alive, and ends the others. */
 void loop_turn(struct net *n, void (*serve)(struct conn *c));
 void loop_serve(struct conn *c); /* writes, and reads on if it had to wait */

@@ -8,8 +8,6 @@
 #include "base/mem.h"
 #include "broker/limits.h"
 #include "net/forward.h"
-#include "wire/api.h"
-#include "wire/header.h"
 
 #include <errno.h>
 #include <sys/socket.h>
@@ -42,18 +40,6 @@ static void serve_forwarded(struct conn *c, struct slice frame)
     }
 }
 
-/* The body of such a request begins with a null transactional ID and the number 0. */
-static bool is_produce_without_acks(struct slice frame)
-{
-    struct wire_request_header h;
-    struct slice body;
-    if (be16_get(frame.p) != WIRE_PRODUCE || wire_decode_request_header(frame, &h, &body, NULL))
-        return false;
-    return slice_starts(body, wire_api_is_flexible(h.api_key, h.api_version)
-                                  ? SLICE_LIT("\0\0\0")
-                                  : SLICE_LIT("\xff\xff\0\0"));
-}
-
 void conn_deliver(struct conn *c, struct buf *frame)
 {
     struct net *n = c->net;
@@ -82,7 +68,6 @@ void conn_deliver(struct conn *c, struct buf *frame)
         return;
     }
     if (c->kind == CONN_CLIENT && !c->login) {
-        c->sent_acks0 = c->sent_acks0 || is_produce_without_acks(buf_bytes(frame));
         lane_deliver(c, frame);
         return;
     }
@@ -334,11 +319,8 @@ bool conn_overfull(struct conn *c, unsigned share)
         return false;
     uint64_t unsent = split_unsent_bytes(c);
     uint32_t max_pending = k->max_pending > share ? k->max_pending / share : 1;
-    uint32_t pending = n->handler.pending(n->handler.arg, c->id);
-    /* No pause for a producer that has left and counts the rest of its requests as sent. */
-    if (pending == UINT32_MAX && c->hung_up && c->sent_acks0)
-        pending = 0;
-    return pending >= max_pending || unsent > NET_OUT_QUEUE_BYTES / share ||
+    return n->handler.pending(n->handler.arg, c->id) >= max_pending ||
+           unsent > NET_OUT_QUEUE_BYTES / share ||
            (c->kind == CONN_CLIENT && unsent &&
             split_all_unsent_bytes(n) > k->max_out_bytes / share);
 }

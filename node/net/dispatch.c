@@ -150,7 +150,7 @@ static void receive_for_conn(struct conn *c, const struct mail *m)
         break;
     case MAIL_HANGUP:
     case MAIL_EOF:
-        c->hung_up = true;
+        loop_note_hangup(c);
         c->at_eof |= m->kind == MAIL_EOF;
         break;
     default:

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/random.h"
 
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 static void finish_connect(struct conn *c)
@@ -55,6 +56,26 @@ static bool has_requests_waiting(const struct conn *c)
            (c->lane == &n->heavy && c->rest && !c->waiting);
 }
 
+/* Whether a client that has left may have sent a complete request that has not been read. */
+static bool has_requests_unread(const struct conn *c)
+{
+    int unread = 0;
+    if (c->kind != CONN_CLIENT || c->closing || c->waiting)
+        return false;
+    size_t missing = c->frame ? c->frame_bytes - c->frame->n : 1;
+    return conn_buffered(c) || (ioctl(c->fd, FIONREAD, &unread) == 0 && (size_t)unread >= missing);
+}
+
+void loop_note_hangup(struct conn *c)
+{
+    const struct net_handler *h = &c->net->handler;
+    c->hung_up = true;
+    if (c->half == HALF_SOCKET)
+        split_mail(c, MAIL_HANGUP);
+    else if (h->hung_up)
+        h->hung_up(h->arg, c->id);
+}
+
 void loop_on_poll(uv_poll_t *h, int status, int events)
 {
     struct conn *c = h->data;
@@ -73,22 +94,20 @@ void loop_on_poll(uv_poll_t *h, int status, int events)
         /* What it has asked for is done all the same: members leave their group and go at once. */
         uv_poll_stop(&c->poll);
         c->armed = 0;
-        if (c->half == HALF_SOCKET) {
-            c->hung_up = true;
-            split_mail(c, MAIL_HANGUP);
-        }
+        if (c->half == HALF_SOCKET)
+            loop_note_hangup(c);
         return;
     }
     /* UV_DISCONNECT is asked for only while nothing is read: the peer has gone meanwhile. */
     bool has_left = (events & UV_DISCONNECT) && c->armed == UV_DISCONNECT;
-    if (has_left && status >= 0 && c->sent_acks0 && !c->closing) { /* it is read to its end */
-        c->hung_up = true;
-        conn_arm(c);
-        conn_mark(c);
+    if (status < 0 || (has_left && !has_requests_unread(c))) {
+        conn_kill(c, NULL);
         return;
     }
-    if (status < 0 || has_left) {
-        conn_kill(c, NULL);
+    if (has_left) {
+        loop_note_hangup(c);
+        conn_arm(c);
+        conn_mark(c);
         return;
     }
     if (c->tls && (c->tls->read_wants_write || c->tls->write_wants_read)) {

@@ -34,7 +34,9 @@ struct net_handler {
                    const struct broker_visitor *visitor);
     void (*request)(void *arg, uint64_t conn, struct buf *frame); /* takes the reference */
     void (*closed)(void *arg, uint64_t conn);
-    uint32_t (*pending)(void *arg, uint64_t conn); /* unanswered; UINT32_MAX: throttled */
+    uint32_t (*pending)(void *arg, uint64_t conn); /* unanswered, or BROKER_CONN_PAUSED */
+    /* The peer has closed its side, and requests may still follow. May be NULL. */
+    void (*hung_up)(void *arg, uint64_t conn);
     /* A client's request has held the thread for so long. NULL: nobody wants to know. */
     void (*took)(void *arg, uint64_t conn, uint64_t took_ns);
     /* Finds bytes of a file range in memory, as store_tail_find does. May be NULL. */

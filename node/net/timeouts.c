@@ -81,7 +81,7 @@ static bool waits_for_quota(struct conn *c)
         return false;
     bool is_paused = c->half == HALF_SOCKET
                          ? c->split->hold == HOLD_FULL && c->split->was_throttled
-                         : n->handler.pending(n->handler.arg, c->id) == UINT32_MAX;
+                         : n->handler.pending(n->handler.arg, c->id) == BROKER_CONN_PAUSED;
     return is_paused && (!c->frame || c->frame->cap <= NET_FRAME_DIRECT_BYTES ||
                          budget_has_large(conn_budget(c), 0, n->config.max_frame_bytes));
 }
@@ -220,6 +220,11 @@ void timeouts_sweep(struct net *n, uint64_t now_ms)
         if (c->half == HALF_ADMISSION) {
             if (c->split->hold != HOLD_NONE) /* its turn applies NET_HANGUP_MS */
                 conn_mark(c);
+            continue;
+        }
+        if (c->half == HALF_BOTH && c->hung_up && now_ms - c->active_ms > NET_HANGUP_MS &&
+            conn_overfull(c, 2)) {
+            conn_kill(c, NULL);
             continue;
         }
         if (n->threads)

@@ -75,6 +75,12 @@ static uint32_t on_pending(void *arg, uint64_t conn)
     return broker_conn_pending(rt->broker, conn);
 }
 
+static void on_hung_up(void *arg, uint64_t conn)
+{
+    struct runtime *rt = arg;
+    broker_conn_hung_up(rt->broker, conn);
+}
+
 static void on_took(void *arg, uint64_t conn, uint64_t took_ns)
 {
     struct runtime *rt = arg;
@@ -230,6 +236,7 @@ static void init_net(struct runtime *rt)
                                   .request = on_request,
                                   .closed = on_closed,
                                   .pending = on_pending,
+                                  .hung_up = on_hung_up,
                                   .in_use = on_in_use,
                                   .took = on_took,
                                   .tail = on_tail,

@@ -1,5 +1,6 @@
 """Quotas: a producer and a consumer are held to their rates, others beside them are not."""
 import os
+import socket
 import struct
 import subprocess
 import sys
@@ -50,9 +51,9 @@ def close_during_pause(n: Any) -> None:
     n.produce("unacknowledged", ["first"])
     apply(n, quota("test", client_id="test", produce="1KiB"))
 
-    def request(size: int) -> bytes:
+    def request(size: int, acks: int = 0) -> bytes:
         data = raw_client.batch([(None, b"x" * size)])
-        body = raw_client.text(None) + struct.pack(">hi", 0, 60000)
+        body = raw_client.text(None) + struct.pack(">hi", acks, 60000)
         body += raw_client.one_partition("unacknowledged", 0, struct.pack(">i", len(data)) + data)
         frame = struct.pack(">hhi", raw_client.PRODUCE, 3, 1) + raw_client.text("test") + body
         return struct.pack(">i", len(frame)) + frame
@@ -63,6 +64,17 @@ def close_during_pause(n: Any) -> None:
         node.wait(lambda: paused_ms(n) > paused)
         c.socket.sendall(request(4 * KIB) * 10)
     node.wait(lambda: len(n.consume("unacknowledged")) == 12, 20)
+
+    # The pause begins before the first Produce, and still applies to a request that has a response.
+    apply(n, quota("test", address="*", connections=1))
+    for _ in range(40):
+        raw_client.Client(n).__exit__()
+    with raw_client.Client(n) as c:
+        c.socket.sendall(request(KIB) * 4 + request(KIB, acks=1) + request(KIB) * 4)
+        c.socket.shutdown(socket.SHUT_WR)
+        assert c.responses.read() == b""
+    apply(n, quota("test", address="*", connections=1000))
+    node.wait(lambda: len(n.consume("unacknowledged")) == 20, 20)
 
 
 def main() -> int:

@@ -582,7 +582,14 @@ void conn_expire_rows(struct broker *b)
 uint32_t broker_conn_pending(const struct broker *b, uint64_t conn)
 {
     const struct conn *c = idmap_get(&b->sessions.conns, conn);
-    return !c ? 0 : c->rest.place ? UINT32_MAX : c->pending;
+    return !c ? 0 : c->rest.place && !c->hung_up ? BROKER_CONN_PAUSED : c->pending;
+}
+
+void broker_conn_hung_up(struct broker *b, uint64_t conn)
+{
+    struct conn *c = idmap_get(&b->sessions.conns, conn);
+    if (c)
+        c->hung_up = true;
 }
 
 void broker_conn_took(struct broker *b, uint64_t conn, uint64_t took_ns)

@@ -42,6 +42,7 @@ struct conn {
     unsigned rest_kinds;               /* the quotas for which it pauses, as bits */
     struct rights *rights;             /* owned; NULL until first needed (permissions.c) */
     bool closing;                      /* EFFECT_CLOSE was emitted; nothing more is sent */
+    bool hung_up;                      /* the client has closed its side */
     bool pumping;
 };
 

@@ -105,7 +105,7 @@ bool quotas_hold_request(struct broker *b, struct conn *c, int16_t api_key)
     bool has_paused = c->rest.at_ms != 0;
     if ((api_key == WIRE_FETCH || api_key == WIRE_PRODUCE) && !has_paused && !c->by_gateway)
         rest(b, c, 1u << (api_key == WIRE_FETCH ? QUOTA_FETCH : QUOTA_PRODUCE) | HOLDS_REQUESTS);
-    return c->rest.place && (c->rest_kinds & HOLDS_REQUESTS);
+    return c->rest.place && (c->hung_up || (c->rest_kinds & HOLDS_REQUESTS));
 }
 
 void quotas_conn_opened(struct broker *b, struct conn *c)

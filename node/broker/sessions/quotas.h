@@ -19,7 +19,8 @@ void quotas_rest(struct broker *b, struct conn *c, int16_t api_key);
 /* Charges a new connection, which may begin with a pause. */
 void quotas_conn_opened(struct broker *b, struct conn *c);
 /* Returns true if a queued request of the connection must wait for the end of a pause. Pauses
- * follow responses, so a client could otherwise avoid them all by reconnecting. */
+ * follow responses, so a client could otherwise avoid them all by reconnecting, or by
+ * closing its side. Not asked for a request without a response, which its client counts as sent. */
 bool quotas_hold_request(struct broker *b, struct conn *c, int16_t api_key);
 /* Ends one pause that is due, and returns its connection; NULL: there is none. */
 struct conn *quotas_next_rested(struct broker *b);

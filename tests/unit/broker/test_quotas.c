@@ -44,9 +44,9 @@ static void test_producer_pauses(void **state)
     assert_int_equal(broker_conn_pending(world_broker(w), c), 0);
     int32_t pause_ms = produce(w, c, 70); /* 20 KiB too much, and the heads of requests */
     assert_in_range(pause_ms, 2000, 3500);
-    assert_true(broker_conn_pending(world_broker(w), c) == UINT32_MAX);
+    assert_true(broker_conn_pending(world_broker(w), c) == BROKER_CONN_PAUSED);
     world_run_ms(w, pause_ms - 200);
-    assert_true(broker_conn_pending(world_broker(w), c) == UINT32_MAX);
+    assert_true(broker_conn_pending(world_broker(w), c) == BROKER_CONN_PAUSED);
     world_run_ms(w, 300);
     assert_int_equal(broker_conn_pending(world_broker(w), c), 0);
     world_apply(w, "[{\"kind\":\"Quota\",\"name\":\"q\",\"principal\":\"*\",\"fetch\":\"1KiB\"}]");
@@ -64,7 +64,7 @@ static void test_consumer_pauses(void **state)
         assert_int_equal(produce(w, c, 30), 0);
     struct client_fetched got[200];
     assert_int_equal(client_read_all(w, c, "t", 0, 0, got, 200), 180);
-    assert_true(broker_conn_pending(world_broker(w), c) == UINT32_MAX);
+    assert_true(broker_conn_pending(world_broker(w), c) == BROKER_CONN_PAUSED);
     assert_int_equal(broker_conn_pending(world_broker(w), other), 0); /* until it asks */
     world_run_ms(w, 30000);
     assert_int_equal(broker_conn_pending(world_broker(w), c), 0);
@@ -83,7 +83,7 @@ static void test_connections_are_paced(void **state)
     }
     for (int i = 0; i < 4; i++)
         c = world_connect(w);
-    assert_true(broker_conn_pending(world_broker(w), c) == UINT32_MAX);
+    assert_true(broker_conn_pending(world_broker(w), c) == BROKER_CONN_PAUSED);
     world_run_ms(w, 3000);
     assert_int_equal(broker_conn_pending(world_broker(w), c), 0);
     world_free(w);
@@ -95,7 +95,7 @@ static void test_connections_are_paced(void **state)
 
 static bool pauses(struct world *w, uint64_t c)
 {
-    return broker_conn_pending(world_broker(w), c) == UINT32_MAX;
+    return broker_conn_pending(world_broker(w), c) == BROKER_CONN_PAUSED;
 }
 
 enum { PRODUCES, FETCHES, CREATES, BEATS, KINDS };

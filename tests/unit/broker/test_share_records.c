@@ -344,7 +344,7 @@ static void test_fetched_bytes_count_against_the_quota(void **state)
     for (int i = 0; i < 8 && pause_ms == 0; i++)
         pause_ms = fetch_all(a)->throttle_time_ms;
     assert_true(pause_ms > 0);
-    assert_true(broker_conn_pending(world_broker(w), a->c) == UINT32_MAX);
+    assert_true(broker_conn_pending(world_broker(w), a->c) == BROKER_CONN_PAUSED);
     world_free(w);
 }
 

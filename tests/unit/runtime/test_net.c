@@ -441,6 +441,29 @@ static void test_pipelining_is_bounded(void **state)
     bytes_free(&in);
 }
 
+/* The requests of a client that has left are served after a pause, unless a limit holds them. */
+static void test_requests_outlast_their_client(void **state)
+{
+    (void)state;
+    static const uint8_t produce[12] = {[3] = 8};
+    for (int is_full = 0; is_full < 2; is_full++) {
+        struct world w;
+        set_up(&w, 64 << 20, 4);
+        w.pending = is_full ? 4 : 0;
+        net_pause(w.net, !is_full);
+        spin_ms(&w, 20);
+        feed(&w, produce, sizeof produce, sizeof produce);
+        close(w.peer);
+        w.peer = -1;
+        spin_ms(&w, 20);
+        net_pause(w.net, false);
+        spin_ms(&w, PATIENT_MS / 2);
+        assert_int_equal(w.closed, 1);
+        assert_int_equal(w.requests, !is_full);
+        tear_down(&w);
+    }
+}
+
 /* Memory and file ranges mixed, more than a socket takes at once, arrive in order and whole. */
 static void test_sending(void **state)
 {
@@ -718,6 +741,7 @@ int main(void)
         cmocka_unit_test(test_too_large_request_is_logged),
         cmocka_unit_test(test_budget_stalls_and_resumes),
         cmocka_unit_test(test_pipelining_is_bounded),
+        cmocka_unit_test(test_requests_outlast_their_client),
         cmocka_unit_test(test_sending),
         cmocka_unit_test(test_cold_range),
         cmocka_unit_test(test_request_behind_a_large_answer),
