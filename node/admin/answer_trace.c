@@ -11,7 +11,6 @@
 #include "base/mem.h"
 #include "logstore/logstore.h"
 #include "policy/correlation.h"
-#include "policy/trace_id.h"
 #include "tracer/tracer.h"
 
 enum { PAGE_ENTRIES = 1000, PAGES_MAX = 20 /* of each kind of entry */ };
@@ -252,10 +251,8 @@ static void on_ledger(void *arg, struct ledger *l)
     struct ask *a = x->ask;
     add_rejections(a, l, &x->timeline);
     add_ledger_gaps(&x->timeline, l);
-    struct trace_id_spellings spellings;
-    trace_id_spell(a->question->trace.id, &spellings);
-    for (size_t i = 0; i < spellings.n; i++)
-        add_audited(a, l, &x->timeline, spellings.id[i]);
+    if (a->question->trace.id.n > 0) /* an empty ID would be no filter */
+        add_audited(a, l, &x->timeline, a->question->trace.id);
     if (a->question->trace.sees_audit)
         add_log_lines(a, &x->timeline, a->question->trace.id);
     timeline_write(&x->timeline, &a->reply->body);

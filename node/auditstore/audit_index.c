@@ -2,6 +2,7 @@
 
 #include "auditstore/ledger.h"
 #include "base/mem.h"
+#include "policy/trace_id.h"
 
 #include <fcntl.h>
 #include <sqlite3.h>
@@ -17,13 +18,22 @@ static const char index_tables[] =
     "CREATE TABLE IF NOT EXISTS audit_term@(term INTEGER, seq INTEGER, time_ms INTEGER,"
     " PRIMARY KEY(term, seq)) WITHOUT ROWID;";
 
-enum index_query { PUT_ENTRY, PUT_TERM, GET_ENTRY, LIST_UP, LIST_DOWN, INDEX_QUERIES };
+/* The entries beyond ?1 that have one of the terms ?2 to ?5. Unlike IN, UNION needs no sorting. */
+#define WITH_TERM(n, beyond)                                                                       \
+    "SELECT seq FROM audit_term@ WHERE term = ?" #n " AND seq " beyond " ?1"
+#define WITH_ANY_TERM(beyond)                                                                      \
+    WITH_TERM(2, beyond)                                                                           \
+    " UNION " WITH_TERM(3, beyond) " UNION " WITH_TERM(4, beyond) " UNION " WITH_TERM(5, beyond)
+_Static_assert(TRACE_ID_SPELLINGS == 4, "WITH_ANY_TERM has one parameter for each spelling");
+
+enum index_query { PUT_ENTRY, PUT_TERM, GET_ENTRY, LIST_UP, PAGE_UP, PAGE_DOWN, INDEX_QUERIES };
 static const char *const index_sql[INDEX_QUERIES] = {
     [PUT_ENTRY] = "INSERT INTO audit_entry@ VALUES(?,?,?)",
     [PUT_TERM] = "INSERT OR IGNORE INTO audit_term@ VALUES(?,?,?)",
     [GET_ENTRY] = "SELECT * FROM audit_entry@ WHERE seq <= ? ORDER BY seq DESC LIMIT 1",
     [LIST_UP] = "SELECT seq, time_ms FROM audit_term@ WHERE term = ? AND seq > ? ORDER BY seq",
-    [LIST_DOWN] = "SELECT seq FROM audit_term@ WHERE term = ? AND seq < ? ORDER BY seq DESC",
+    [PAGE_UP] = WITH_ANY_TERM(">") " ORDER BY seq",
+    [PAGE_DOWN] = WITH_ANY_TERM("<") " ORDER BY seq DESC",
 };
 
 /* The end of an entry, in the chain and in the file. */
@@ -240,8 +250,11 @@ void audit_index_refresh(struct ledger *l, int dir_fd, const struct view *v)
 static int64_t index_page(struct audit_index *x, const struct auditlog_query *q, struct bytes *out)
 {
     int64_t last = q->after >= 0 || q->ascending ? q->after : INT64_MAX;
-    sqlite3_stmt *s = index_bind(x, q->ascending ? LIST_UP : LIST_DOWN,
-                                 audit_term(AUDIT_BY_CORRELATION_ID, q->correlation_id), last);
+    sqlite3_stmt *s = index_bind(x, q->ascending ? PAGE_UP : PAGE_DOWN, last, 0);
+    struct trace_id_spellings spellings;
+    trace_id_spell(q->correlation_id, &spellings);
+    for (size_t i = 0; i < spellings.n; i++) /* the others are NULL, which matches nothing */
+        sqlite3_bind_int64(s, 2 + (int)i, audit_term(AUDIT_BY_CORRELATION_ID, spellings.id[i]));
     struct audit_head before;
     for (int32_t n = 0; !x->stale && index_step(x, s);) {
         if (n == q->limit || out->n > AUDITLOG_PAGE_MAX_BYTES)

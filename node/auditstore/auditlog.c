@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "policy/trace_id.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -426,9 +427,9 @@ static bool may_have(struct slice line, struct slice id)
     return !id.n || memmem(line.p, line.n, id.p, id.n) != NULL;
 }
 
-bool auditlog_matches(struct slice line, const struct auditlog_query *q)
+static bool matches_with_id(struct slice line, const struct auditlog_query *q, struct slice id)
 {
-    if (!may_have(line, q->correlation_id))
+    if (!may_have(line, id))
         return false;
     struct json_doc doc = {0};
     struct arena arena;
@@ -436,11 +437,23 @@ bool auditlog_matches(struct slice line, const struct auditlog_query *q)
     bool ok = json_parse(&doc, line, AUDIT_JSON_LIMITS, NULL) == 0 &&
               json_type(&doc, 0) == JSON_OBJECT && has_principal(&doc, q->principal) &&
               has_text(&doc, "action", q->action) && has_target(&doc, q->target, &arena) &&
-              !(q->by_people && by_cluster(&doc)) &&
-              has_text(&doc, "correlation_id", q->correlation_id) && in_time(&doc, q, &arena);
+              !(q->by_people && by_cluster(&doc)) && has_text(&doc, "correlation_id", id) &&
+              in_time(&doc, q, &arena);
     arena_free(&arena);
     json_free(&doc);
     return ok;
+}
+
+bool auditlog_matches(struct slice line, const struct auditlog_query *q)
+{
+    if (q->correlation_id.n == 0)
+        return matches_with_id(line, q, q->correlation_id);
+    struct trace_id_spellings spellings;
+    trace_id_spell(q->correlation_id, &spellings);
+    for (size_t i = 0; i < spellings.n; i++)
+        if (matches_with_id(line, q, spellings.id[i]))
+            return true;
+    return false;
 }
 
 struct found {

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "policy/trace_id.h"
 
 #include <pthread.h>
 #include <sqlite3.h>
@@ -201,9 +202,10 @@ static sqlite3_stmt *prepare_find(sqlite3 *db, const struct refusals_query *q)
     /* A target without a kind matches any kind, as in the audit log. */
     bool bare = q->target.n && !memchr(q->target.p, '/', q->target.n);
     const char *const column[] = {"principal", "action",
-                                  bare ? "substr(target, instr(target, '/') + 1)" : "target",
-                                  "correlation_id"};
-    const struct slice value[] = {q->principal, q->action, q->target, q->correlation_id};
+                                  bare ? "substr(target, instr(target, '/') + 1)" : "target"};
+    const struct slice value[] = {q->principal, q->action, q->target};
+    struct trace_id_spellings ids;
+    trace_id_spell(q->correlation_id, &ids);
     struct bytes sql = {0};
     sqlite3_stmt *s = NULL;
     bytes_printf(&sql,
@@ -211,19 +213,28 @@ static sqlite3_stmt *prepare_find(sqlite3 *db, const struct refusals_query *q)
                  "first_ms,last_ms,times FROM refusal WHERE last_ms >= ? AND first_ms < ? AND id %s"
                  " ?",
                  q->ascending ? ">" : "<");
-    for (int i = 0; i < 4; i++)
+    for (int i = 0; i < 3; i++)
         if (value[i].p)
             bytes_printf(&sql, " AND %s = ?", column[i]);
+    if (q->correlation_id.p) {
+        bytes_add_str(&sql, ids.n > 0 ? " AND correlation_id IN (?" : " AND correlation_id IN (''");
+        for (size_t i = 1; i < ids.n; i++)
+            bytes_add_str(&sql, ",?");
+        bytes_add_u8(&sql, ')');
+    }
     bytes_printf(&sql, " ORDER BY id %s LIMIT ?", q->ascending ? "ASC" : "DESC");
     if (sqlite3_prepare_v2(db, bytes_cstr(&sql), -1, &s, NULL) == SQLITE_OK) {
         int at = 1;
         sqlite3_bind_int64(s, at++, q->since_ms);
         sqlite3_bind_int64(s, at++, q->until_ms ? q->until_ms : INT64_MAX);
         sqlite3_bind_int64(s, at++, q->after >= 0 ? q->after : q->ascending ? 0 : INT64_MAX);
-        for (int i = 0; i < 4; i++)
+        for (int i = 0; i < 3; i++)
             if (value[i].p)
                 sqlite3_bind_text(s, at++, (const char *)value[i].p, (int)value[i].n,
                                   SQLITE_STATIC);
+        for (size_t i = 0; i < ids.n; i++)
+            sqlite3_bind_text(s, at++, (const char *)ids.id[i].p, (int)ids.id[i].n,
+                              SQLITE_TRANSIENT);
         sqlite3_bind_int(s, at, q->limit + 1);
     }
     bytes_free(&sql);

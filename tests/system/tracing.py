@@ -196,6 +196,20 @@ def test_the_case_of_a_request_id(n: Any) -> None:
         wait(lambda sent=sent: {i["kind"] for i in trace(n, sent.swapcase())["items"]} == {"audit", "log"})
         assert "/v1/apply" in writ(n, "logs", "--request-id", sent.swapcase())
         assert "within --since and --until" in writ(n, "trace", sent, "--until", "2020-01-01")
+        assert "apply" in writ(n, "audit", "--correlation-id", sent.swapcase())
+    # One request ID in two spellings, each with a change and a rejected request.
+    lower = "bbf92f3577b34da6a3ce929d0e0e4736"
+    whole = f"00-{lower}-00f067aa0ba902b7-01"
+    for i, sent in enumerate([lower, lower.upper(), lower]):
+        assert n.http("POST", "/v1/apply", {"documents": [topic(f"t.spelled{i}")]}, headers={"X-Request-Id": sent})[0] == 200
+        assert n.http("DELETE", f"/v1/topics/t.none{i}", headers={"X-Request-Id": sent})[0] == 404
+    wait(lambda: len(json.loads(writ(n, "audit", "--correlation-id", whole, "-o", "json"))["items"]) == 6)
+    assert [i["kind"] for i in trace(n, whole)["items"]].count("audit") == 6
+    for order in "asc", "desc":
+        path = f"/v1/audit?correlation_id={whole}&order={order}&limit=2"
+        first = n.http("GET", path)[1]
+        items = first["items"] + n.http("GET", f"{path}&cursor={first['next']}")[1]["items"]
+        assert [i["correlation_id"] for i in items] == [lower, lower.upper(), lower], items
 
 
 def test_integer_keys(n: Any) -> None:
