@@ -159,6 +159,23 @@ static int follow(struct listing *l)
     return rc;
 }
 
+/* The lines of a removed node may still be kept, so only an empty result is explained. */
+static void explain_none(const struct cli *c)
+{
+    const char *node = cli_value(c, "node");
+    ledger_warn_of_empty_span(c);
+    if (node == NULL)
+        return;
+    struct bytes path = {0};
+    struct answer a = {0};
+    bytes_add_str(&path, "/v1/nodes");
+    path_add(&path, node);
+    if (answer_any(c, "GET", bytes_cstr(&path), NULL, &a) == 0 && a.status == 404)
+        (void)fprintf(stderr, "The cluster has no node %s. Run writ node list.\n", node);
+    answer_free(&a);
+    bytes_free(&path);
+}
+
 static int show(struct listing *l, size_t limit)
 {
     int rc;
@@ -167,6 +184,8 @@ static int show(struct listing *l, size_t limit)
     } while (rc == 0 && l->next.n > 0 && l->n < limit);
     if (rc != 0)
         return rc;
+    if (l->n == 0)
+        explain_none(l->c);
     if (cli_flag(l->c, "follow"))
         return follow(l);
     if (l->c->format != CLI_TABLE)

@@ -312,8 +312,10 @@ def test_the_audit_filter_knows_every_action(n: Any) -> None:
         assert "None." in writ(n, "audit", "--action", action, "--target", "Token/none")
     assert "damage.skipped" in writ(n, "audit", "--action", "damage.skiped", code=2)
     assert "takes no pattern" in writ(n, "audit", "--target", "Topic/t.*")
-    for command in ["audit"], ["rejections"], ["trace", "x"]:
+    for command in ["audit"], ["rejections"], ["trace", "x"], ["logs"]:
         assert "later than --until" in writ(n, *command, "--since", "1h", "--until", "2h")
+    assert "has no node 9" in writ(n, "logs", "--node", "9")
+    assert "has no node" not in writ(n, "logs", "--node", "1", "--request-id", "none")
 
 
 def test_transactions(n: Any) -> None:
