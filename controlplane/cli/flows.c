@@ -209,8 +209,14 @@ int cli_flows(struct cli *c)
     query_add(&path, "team", cli_value(c, "team"));
     query_add(&path, "series", cli_flag(c, "series") ? "true" : NULL);
     query_add(&path, "services", cli_flag(c, "services") ? "true" : NULL);
+    const char *star = topic != NULL ? strchr(topic, '*') : NULL;
+    if (star != NULL && star[1] != '\0')
+        (void)fprintf(stderr, "No topic can match \"%s\": a pattern is a prefix followed by *.\n",
+                      topic);
+    if (c->arguments_n > 0 && cli_value(c, "topic") != NULL)
+        (void)fprintf(stderr, "--topic is ignored, because the argument names a topic.\n");
     int rc = answer_list(c, bytes_cstr(&path), &items);
-    if (rc == 0 && items.n <= 2 && topic != NULL && strchr(topic, '*') == NULL)
+    if (rc == 0 && items.n <= 2 && topic != NULL && star == NULL)
         rc = answer_known(c, "topics", topic);
     if (rc == 0 && items.n <= 2)
         rc = answer_known(c, "teams", cli_value(c, "team"));

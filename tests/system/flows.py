@@ -70,6 +70,9 @@ def check_differences(n: Any) -> None:
     text = writ(n, "flows")
     assert all(word in text for word in ("till/a", "billing", "UNVERIFIED", "Grant/idle", "unread_topic")), text
     assert "checkout" in writ(n, "describe", "topic", "shop.orders")
+    assert "a prefix followed by *" in writ(n, "flows", "*.orders")
+    assert "a prefix followed by *" not in writ(n, "flows", "shop.*")
+    assert "--topic is ignored" in writ(n, "flows", "other", "--topic", "shop.orders")
     page = n.http("GET", "/v1/flows?limit=1&topic=shop.*")[1]
     assert n.http("GET", f"/v1/flows?topic=shop.*&cursor={page['next']}")[1]["items"][0]["topic"] == "shop.signed"
 
