@@ -158,8 +158,10 @@ static bool equals(const struct filter_term *t, const struct schema *schema,
         return false;
     if (json_type(doc, node) == JSON_STRING)
         return json_string_is(doc, node, t->value) || spelling_is_time(schema, doc, node, t->value);
-    return t->json.n > 0 && (json_equal(doc, node, &t->json, 0) ||
-                             spelling_is_value(schema, doc, node, t->name, &t->json));
+    if (t->json.n == 0)
+        return spelling_is_number(schema, doc, node, t->value);
+    return json_equal(doc, node, &t->json, 0) ||
+           spelling_is_value(schema, doc, node, t->name, &t->json);
 }
 
 static bool term_denotes(const struct filter_term *t, struct slice bytes)

@@ -1,6 +1,7 @@
 #include "events/spelling.h"
 
 #include "base/codec.h"
+#include "base/decimal.h"
 #include "base/field_path.h"
 #include "events/read/limits.h"
 #include "schema/field_path.h"
@@ -93,6 +94,17 @@ bool spelling_is_time(const struct schema *schema, const struct json_doc *shown,
 }
 
 /* ---- Values ---- */
+
+bool spelling_is_number(const struct schema *schema, const struct json_doc *shown, uint32_t node,
+                        struct slice text)
+{
+    struct decimal given;
+    if (!has_spellings(schema) || json_type(shown, node) != JSON_NUMBER ||
+        !decimal_parse(text, &given))
+        return false;
+    struct decimal number = decimal_of(json_raw(shown, node));
+    return decimal_cmp(&number, &given) == 0;
+}
 
 struct comparison {
     const struct schema *schema;

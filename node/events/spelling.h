@@ -15,6 +15,9 @@ uint32_t spelling_find(const struct schema *schema, const struct json_doc *shown
 /* Is the string at `node` another spelling of the time in `text`? */
 bool spelling_is_time(const struct schema *schema, const struct json_doc *shown, uint32_t node,
                       struct slice text);
+/* Is the value at `node` the number in `text`, which may also be written as 007, +5 or .5? */
+bool spelling_is_number(const struct schema *schema, const struct json_doc *shown, uint32_t node,
+                        struct slice text);
 /* Is the value at `node`, which `pointer` names, another spelling of the whole document `given`? */
 bool spelling_is_value(const struct schema *schema, const struct json_doc *shown, uint32_t node,
                        struct slice pointer, const struct json_doc *given);

@@ -147,6 +147,13 @@ def test_input_that_is_not_sent(n):
     assert "only the last --key" in command(n, "read", "shop.unsent", "-k", "a", "-k", "b")[2]
 
 
+def test_numbers_are_found_as_they_were_sent(n):
+    n.make_topic("shop.padded", key={"format": "avro", "schema": '"long"'}, value={"format": "avro", "schema": '"long"'})
+    assert post(n, "shop.padded", '"+5"', key="007").status == 200
+    for query, found in ({"key": "007"}, 1), ({"where": "=+5"}, 1), ({"key": "008"}, 0), ({"key": "7x"}, 0):
+        assert len(page(n, "shop.padded", **query)["items"]) == found, query
+
+
 def test_arrays_and_keys(n):
     batch = [{"id": "a"}, {"id": "b"}]
     for topic, value in (("shop.array", OBJECT), ("shop.array-avro", AVRO)):
