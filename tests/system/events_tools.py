@@ -154,6 +154,15 @@ def test_numbers_are_found_as_they_were_sent(n):
         assert len(page(n, "shop.padded", **query)["items"]) == found, query
 
 
+def test_accept_weights(n):
+    n.make_topic("shop.weights")
+    assert post(n, "shop.weights", "1").status == 200
+    for weight, is_page in ("0.1", True), ("0.50", False), ("1", False):
+        accept = {"Accept": f"application/json;q=0.5, text/event-stream;q={weight}"}
+        reply = n.events("GET", path_of("shop.weights", limit=1, **{"from": "earliest"}), None, accept)
+        assert reply.body.startswith(b"{") == is_page, weight
+
+
 def test_arrays_and_keys(n):
     batch = [{"id": "a"}, {"id": "b"}]
     for topic, value in (("shop.array", OBJECT), ("shop.array-avro", AVRO)):

@@ -169,7 +169,8 @@ static void get_records(struct exchange *x)
                                                   .ended = on_ended};
     const struct ticket *ticket = x->state;
     struct read_problem problem;
-    if (field_list_wants(x->field, x->fields_n, "accept", "text/event-stream")) {
+    if (field_list_prefers(x->field, x->fields_n, "accept", "text/event-stream",
+                           "application/json")) {
         read_sse_serve(x, ticket);
         return;
     }
