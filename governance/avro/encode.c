@@ -347,6 +347,12 @@ static bool encode_unnamed(struct encoder *e, const struct avro_type *t, uint32_
         }
     }
     e->in_union = false;
+    /* An integer type takes 1.0 or 1e18 only if no other branch does. */
+    for (uint32_t i = 0; type == JSON_NUMBER && i < t->n && !ok && e->steps >= 0; i++) {
+        e->out->n = before;
+        ok = (t->part[i]->kind == AVRO_INT || t->part[i]->kind == AVRO_LONG) &&
+             encode_branch(e, t, i, node);
+    }
     e->problem = problem;
     return ok || fail(e, node, "union", "matches no branch of the union");
 }

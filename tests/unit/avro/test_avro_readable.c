@@ -97,6 +97,10 @@ static const struct {
     {"[\"long\",\"bytes\",\"string\"]", "\"12\"", "{\"string\":\"12\"}"},
     {"[\"float\",\"double\",\"int\"]", "0.1", "{\"double\":0.1}"},
     {"[\"long\",\"string\"]", "{\"long\":\"12\"}", "{\"long\":12}"},
+    {"[\"string\",\"int\",\"long\"]", "1.0", "{\"int\":1}"},
+    {"[\"string\",\"int\",\"long\"]", "1e18", "{\"long\":1000000000000000000}"},
+    {"[\"long\",\"double\"]", "1.0", "{\"double\":1}"},
+    {"[\"long\",\"string\"]", "1.5", "!matches no branch of the union"},
     {"[\"long\",\"string\"]", "true", "!matches no branch of the union"},
 };
 
