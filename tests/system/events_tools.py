@@ -163,6 +163,12 @@ def test_accept_weights(n):
         assert reply.body.startswith(b"{") == is_page, weight
 
 
+def test_media_types_of_lines(n):
+    n.make_topic("shop.ndjson")
+    for name in "x-ndjson", "ndjson", "jsonl":
+        assert len(post(n, "shop.ndjson", "1\n2\n", {"Content-Type": f"application/{name}"}).json["records"]) == 2, name
+
+
 def test_arrays_and_keys(n):
     batch = [{"id": "a"}, {"id": "b"}]
     for topic, value in (("shop.array", OBJECT), ("shop.array-avro", AVRO)):

@@ -235,7 +235,8 @@ static bool parse_native(struct send_parser *p)
         return send_parse_envelope(p);
     if (!slice_eq_str(type, "application/octet-stream"))
         send_skip_byte_order_mark(p);
-    if (slice_eq_str(type, "application/x-ndjson") || slice_eq_str(type, "application/jsonl"))
+    if (slice_eq_str(type, "application/x-ndjson") || slice_eq_str(type, "application/ndjson") ||
+        slice_eq_str(type, "application/jsonl"))
         return send_parse_lines(p, envelope);
     if (send_is_json_type(type))
         return send_parse_value(p, p->body);
