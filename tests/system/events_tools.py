@@ -169,6 +169,14 @@ def test_media_types_of_lines(n):
         assert len(post(n, "shop.ndjson", "1\n2\n", {"Content-Type": f"application/{name}"}).json["records"]) == 2, name
 
 
+def test_deepest_value_is_copied(n):
+    n.make_topic("shop.deep")
+    deepest = b"[" * 1024 + b"]" * 1024
+    assert post(n, "shop.deep", deepest, {"Content-Type": "application/octet-stream"}).status == 200
+    assert post(n, "shop.deep", n.events("GET", path_of("shop.deep")).body, envelope="true").status == 200
+    assert [base64.b64decode(r["value_base64"]) for r in page(n, "shop.deep", raw="true")["items"]] == [deepest] * 2
+
+
 def test_arrays_and_keys(n):
     batch = [{"id": "a"}, {"id": "b"}]
     for topic, value in (("shop.array", OBJECT), ("shop.array-avro", AVRO)):

@@ -13,7 +13,9 @@ enum {
     SEND_RECORDS_MAX = 10000,
     SEND_RECORDS_MAX_BYTES = 32 << 20, /* of a request, after conversion and with all headers */
     SEND_HEADERS_MAX = 256,            /* of a record */
-    SEND_DEPTH_MAX = 1024,             /* of JSON; a contract's format may allow less */
+    /* Of JSON: the deepest value that is shown (values_limits), in a record in the list of a page.
+     * A contract's format may allow less. */
+    SEND_DEPTH_MAX = 1024 + 3,
     SEND_JSON_VALUES_MAX = 2000000,
     SEND_IDEMPOTENCY_KEY_MAX_BYTES = 255,
 };
