@@ -53,7 +53,7 @@ def test_two_of_five_voters():
     with Cluster(5) as c:
         for node in 4, 5:
             c.sh(1, f"writ node promote {node}")
-            wait(lambda voters=node: c.sh(1, "writ node list").count("voter") == voters)
+            wait(lambda voters=node: c.sh(1, "writ node list").count("voter") >= voters)  # node 5 may follow by itself
         c.contracts(5, 3)
         c.sh(1, "writ apply -f orders.yaml")
         c.await_in_sync(1, "shop.orders", 5)
