@@ -112,7 +112,7 @@ def test_misplaced_members(n):
     body = {"records": [{"value": 1, "headers": [{"name": "a"}]}], "key": None, "note": "x"}
     assert post(n, "shop.misplaced", body, envelope="true").json["records"] == [{"partition": 0, "offset": 0}]
     v3, data = f"/v3/clusters/{n.status['cluster_id']}/topics/shop.misplaced/records", {"type": "JSON", "data": 1}
-    for members, code in ({"Key": data}, 400), ({"key": data, "old": data}, 200), ({"id": "1", "note": {"a": 1}}, 200):
+    for members, code in ({"Key": data}, 400), ({"key": data, "old": data}, 200), ({"id": "1", "note": data}, 200):
         assert n.events("POST", v3, {"value": data, **members}).json["error_code"] == code, members
 
 

@@ -199,24 +199,19 @@ static void v3_schema(struct send_parser *p, uint32_t object, bool is_key, struc
             data->version_id = s->version[i].schema->id;
 }
 
-/* Does the record lack "key", but have an object with "data" under a name other than "value"? */
+/* Does the record have its key only under "Key" or "KEY"? Other unknown members are ignored. */
 static bool has_misnamed_key(const struct json_doc *doc, uint32_t object)
 {
-    if (json_type(doc, object) != JSON_OBJECT || json_get(doc, object, "key") != JSON_NONE)
-        return false;
-    for (uint32_t name = object + 1; name < doc->node[object].next; name = doc->node[name + 1].next)
-        if (!json_string_is(doc, name, SLICE_LIT("value")) &&
-            json_type(doc, json_get(doc, name + 1, "data")) != JSON_NULL)
-            return true;
-    return false;
+    return json_get(doc, object, "key") == JSON_NONE &&
+           (json_type(doc, json_get(doc, object, "Key")) == JSON_OBJECT ||
+            json_type(doc, json_get(doc, object, "KEY")) == JSON_OBJECT);
 }
 
 static void v3_record(struct send_parser *p, struct send_record *r, uint32_t object)
 {
     send_fail_if_misplaced(p, r, object, v3_members);
     if (has_misnamed_key(&p->doc, object))
-        send_fail(p, r, "record.invalid", SLICE_NULL,
-                  "an object with \"data\" must be named \"key\" or \"value\"");
+        send_fail(p, r, "record.invalid", SLICE_NULL, "the member \"key\" must be in lower case");
     r->key = v3_data(p, r, object, "key");
     r->value = v3_data(p, r, object, "value");
     if (r->key.form == FORM_SCHEMA)
