@@ -43,10 +43,27 @@ void admin_set_view(struct admin *a, const struct view *v)
     pthread_mutex_lock(&a->lock);
     const struct view *old = a->view;
     a->view = v;
+    if (v->version > 0 && a->catches_up_until_ms == 0)
+        a->catches_up_until_ms = thread_boot_ms() + a->config.catch_up_ms;
     last_search_notice(a, v);
     pthread_mutex_unlock(&a->lock);
     if (old)
         view_unref(old);
+}
+
+void admin_set_registered(struct admin *a)
+{
+    pthread_mutex_lock(&a->lock);
+    a->catches_up_until_ms = -1;
+    pthread_mutex_unlock(&a->lock);
+}
+
+static bool is_catching_up(struct admin *a)
+{
+    pthread_mutex_lock(&a->lock);
+    int64_t until_ms = a->catches_up_until_ms;
+    pthread_mutex_unlock(&a->lock);
+    return thread_boot_ms() < until_ms;
 }
 
 const struct view *admin_view(struct admin *a)
@@ -492,7 +509,7 @@ static void on_request(void *arg, const struct http_request *req)
         return;
     struct api_call call;
     struct flight *f = receive_request(a, req, &call);
-    if (!admin_may_answer(a, req->path)) {
+    if (!admin_may_answer(a, req->path) || (is_catching_up(a) && !is_probe(req->path))) {
         struct api_response starting;
         api_refuse(503, "starting", "the node does not have the catalogue yet: see /readyz",
                    &starting);

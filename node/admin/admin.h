@@ -59,6 +59,9 @@ struct admin_config {
     const char *join_role;                     /* the setting; may be NULL */
     const char *cluster_name, *access_contact; /* borrowed; may be NULL */
     bool metrics_login;
+    /* A starting node passes through old views. Clients get 503 until admin_set_registered, but at
+     * most this long after the first view, so that a node without a majority can be read. */
+    int64_t catch_up_ms;
 };
 
 /* Binds the listener and the socket; on the caller's thread. */
@@ -75,6 +78,8 @@ void admin_call(struct admin *a, void (*call)(void *arg), void *arg);
 void admin_renew(struct admin *a, const char *ca_cert_pem, const char *cert_pem);
 /* Installs a view for later calls and takes over the reference. Callable from any thread. */
 void admin_set_view(struct admin *a, const struct view *v);
+/* Reports that the view includes this start of the node. Callable from any thread. */
+void admin_set_registered(struct admin *a);
 /* Accepts a call forwarded by another node. Called on the control thread; the response is sent
  * by control_http_answer. */
 struct link_answer;

@@ -92,8 +92,9 @@ struct admin {
     struct passwords *passwords;
     struct operations *operations; /* NULL: there are none */
     unsigned issuer_steps;         /* in progress */
-    pthread_mutex_t lock;          /* protects view */
+    pthread_mutex_t lock;          /* protects view and catches_up_until_ms */
     const struct view *view;
+    int64_t catches_up_until_ms; /* boot time; 0: no view has had a version; -1: registered */
     unsigned flights;
     LIST_HEAD(, flight) relaying;
     uint64_t relay_id;

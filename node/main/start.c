@@ -134,6 +134,7 @@ static void on_registered(void *arg, const struct view *v, uint64_t broker_epoch
     n->first_view = view_ref(v);
     n->broker_epoch = broker_epoch;
     n->data_views = true;
+    admin_set_registered(n->admin);
     tell_main(n, NODE_REGISTERED);
 }
 
@@ -617,6 +618,7 @@ static int start_admin(struct node *n, struct err *err)
         .cluster_name = n->config.cluster_name,
         .access_contact = n->config.access_contact,
         .metrics_login = n->config.metrics_login,
+        .catch_up_ms = 5000,
         .hooks = {.arg = n,
                   .status = on_status,
                   .reasons = on_reasons,

@@ -1,9 +1,13 @@
 """What probes and the package's scripts run: writ status --check, and the restart after an upgrade."""
+import contextlib
 import json
 import os
 import subprocess
 import sys
 import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
+from http.client import HTTPException
 from pathlib import Path
 
 from cluster import Cluster
@@ -36,6 +40,29 @@ def test_check_and_a_lost_majority() -> None:
         node.wait(lambda: code() == 0)
         c.call("kill", "all")
         assert code() == 3
+
+
+def test_a_restarting_node_serves_no_old_catalogue() -> None:
+    with Cluster() as c, ThreadPoolExecutor() as pool:
+        headers = {"Authorization": "Bearer " + c.writ("token", "add", "gone", "--role", "viewer").stdout.strip()}
+        for i in range(50):
+            c.change("PUT", f"/v1/teams/t{i}", {"description": "makes the replay longer"}, (201,))
+        c.writ("token", "revoke", "gone")
+        c.asked = c.node(1)
+
+        def status() -> int:
+            with contextlib.suppress(OSError, HTTPException):
+                return int(c.http("GET", "/v1/teams", token=False, headers=headers)[0])
+            return 503
+
+        node.wait(lambda: status() == 401)
+        for _ in range(3):
+            c.call("kill", "1")
+            started, end = pool.submit(c.call, "start", "1"), time.monotonic() + 60
+            while (first := status()) == 503 and time.monotonic() < end:
+                time.sleep(0.002)
+            started.result()
+            assert first == 401, first
 
 
 def test_check_with_a_nearly_full_disk() -> None:

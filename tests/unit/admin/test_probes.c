@@ -113,12 +113,17 @@ static void test_probes_do_not_wait_for_other_requests(void **state)
         .folder = &folder,
         .ca_cert_pem = cert,
         .cert_pem = cert,
+        .catch_up_ms = 3600000,
         .hooks = {.reasons = no_text, .note = no_note, .metrics = no_metrics}};
     sem_init(&has_begun, 0, 0);
     sem_init(&may_end, 0, 0);
     assert_int_equal(admin_open(&a, &config, &err), 0);
     admin_set_view(a, first_view());
     assert_int_equal(admin_run(a, &err), 0);
+
+    expect_status(send_request(a, "GET /subjects", ""), "503"); /* the view may be an old one */
+    expect_status(send_request(a, "GET /healthz", ""), "200");
+    admin_set_registered(a);
 
     int slow = send_request(a, "POST /subjects/s/unknown", "the schema");
     sem_wait(&has_begun);
