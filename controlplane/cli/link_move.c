@@ -127,6 +127,75 @@ static void select_topics(struct move *m, const cJSON *changes, const cJSON *bef
     map_free(&known);
 }
 
+static void warn_of_topics(const cJSON *plan)
+{
+    const cJSON *impact;
+    cJSON_ArrayForEach(impact, output_member(plan, "impact"))
+    {
+        if (strcmp(answer_text(impact, "code"), "link.not-reverted") == 0)
+            (void)fprintf(stderr, "writ: warning: %s is not reverted: %s\n",
+                          answer_text(impact, "name"), answer_text(impact, "detail"));
+    }
+}
+
+/* `patterns` is NULL if the Link has the default, which selects all groups. */
+static bool selects_group(const cJSON *patterns, const char *group)
+{
+    const cJSON *pattern;
+    cJSON_ArrayForEach(pattern, patterns)
+    {
+        if (access_pattern_fits(slice_str(cJSON_GetStringValue(pattern)), slice_str(group)))
+            return true;
+    }
+    return patterns == NULL;
+}
+
+static void warn_of_group(const struct move *m, const char *name)
+{
+    struct bytes path = {0};
+    struct answer group;
+    const cJSON *offset;
+    kind_path(&path, "groups", name);
+    (void)answer_get(m->c, "GET", bytes_cstr(&path), NULL, &group);
+    cJSON_ArrayForEach(offset, output_member(group.json, "offsets"))
+    {
+        const char *topic = answer_text(offset, "topic");
+        if (map_get(&m->by_name, slice_str(topic)) == NULL)
+            continue;
+        bytes_clear(&path);
+        output_cell(group.json, "name", &path);
+        (void)fprintf(stderr,
+                      "writ: warning: the group %s reads %s, but is not among the Link's groups, "
+                      "so its positions are not committed at the source\n",
+                      bytes_cstr(&path), topic);
+        break;
+    }
+    answer_free(&group);
+    bytes_free(&path);
+}
+
+/* A failure is reported, but does not end the command, whose request is already in force. */
+static void warn_of_groups(const struct move *m)
+{
+    struct answer link;
+    struct bytes list = {0};
+    cJSON *groups = NULL, *group;
+    int rc = cli_link_call(m->c, "GET", m->c->argument[0], "", NULL, &link);
+    const cJSON *patterns = output_member(link.json, "document.groups");
+    if (rc == 0 && !selects_group(patterns, "*") && answer_list(m->c, "/v1/groups", &list) == 0)
+        groups = cJSON_Parse(bytes_cstr(&list));
+    cJSON_ArrayForEach(group, groups)
+    {
+        const char *type = answer_text(group, "protocol_type");
+        if ((*type == '\0' || strcmp(type, "consumer") == 0) &&
+            !selects_group(patterns, answer_text(group, "name")))
+            warn_of_group(m, answer_text(group, "name"));
+    }
+    cJSON_Delete(groups);
+    bytes_free(&list);
+    answer_free(&link);
+}
+
 static int request_move(struct move *m)
 {
     struct answer status, plan = {0};
@@ -144,6 +213,10 @@ static int request_move(struct move *m)
         select_topics(m, output_member(plan.json, "changes"), output_member(status.json, "topics"));
     if (rc == 0 && m->topics->child == NULL)
         rc = cli_fail(CLI_REFUSED, "none of these topics has been promoted");
+    if (rc == 0 && m->is_revert) {
+        warn_of_topics(plan.json);
+        warn_of_groups(m);
+    }
     answer_free(&status);
     answer_free(&plan);
     return rc;

@@ -175,9 +175,14 @@ static void resync_deleted(struct plan *p, struct slice name)
 
 /* --- selection --- */
 
+static bool is_first_match(struct plan *p, const struct view_topic *t)
+{
+    return !map_put(&p->marks, slice_str(arena_printf(&p->arena, "~%.*s", SLICE_FMT(t->name))), p);
+}
+
 static void command_topic(struct plan *p, const struct view_topic *t, bool is_named)
 {
-    if (map_put(&p->marks, slice_str(arena_printf(&p->arena, "~%.*s", SLICE_FMT(t->name))), p))
+    if (!is_first_match(p, t))
         return;
     if (view_topic_is_restoring(p->v, t))
         reject(p, t, "wait until its restore has ended");
@@ -194,6 +199,16 @@ static bool is_name(struct slice pattern)
     return pattern.n == 0 || pattern.p[pattern.n - 1] != '*';
 }
 
+/* Applications may have created topics here since their promotion. */
+static void tell_unlinked(struct plan *p, const struct view_topic *t)
+{
+    const struct view_document *d = view_document_by_name(p->v, DOCUMENT_LINK, p->r->name);
+    if (!t->link && link_selects_topic(&d->document->link, t->name) &&
+        view_resolve(p->v, t->name).kind == TOPIC_PLAIN && is_first_match(p, t))
+        plan_impact(p, "link.not-reverted", DOCUMENT_TOPIC, t->name, -1,
+                    "it was not copied from the source, so its records stay here");
+}
+
 static void command_pattern(struct plan *p, struct slice pattern)
 {
     bool found = p->r->link.action == LINK_RESYNC && view_link_skips(p->v, p->r->name, pattern);
@@ -202,6 +217,8 @@ static void command_pattern(struct plan *p, struct slice pattern)
     for (size_t i = view_topic_find(p->v, slice_of(pattern.p, pattern.n - !is_name(pattern)));
          i < p->v->topics_n && access_pattern_fits(pattern, view_topic_at(p->v, i)->name); i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
+        if (p->r->link.action == LINK_REVERT)
+            tell_unlinked(p, t);
         if (!link_has_topic(p->r->name, t))
             continue;
         found = true;

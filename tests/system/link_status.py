@@ -106,6 +106,20 @@ def test_promotion_and_late_writes(source: LinkNode, n: LinkNode) -> None:
     wait(lambda: not alarms(n, "late") and 'link="late"' not in metrics(n))
 
 
+def test_what_a_revert_leaves_behind(source: LinkNode, n: LinkNode) -> None:
+    follow(source, n, "back", "back.t")
+    writ(n, "link", "promote", "back", "--topic", "*", "--timeout", "2m")
+    revert = ("link", "revert", "back", "--topic", "back.*", "--topic", "*")
+    for group in ("back-selected", "back-other"):
+        commit(n, group, "back.t", 1)
+    assert not n.command(*revert, "--dry-run").stderr
+    document = {"source": {"kind": "kafka", "servers": [source.kafka], "tls": "off"}, "topics": ["back.*"]}
+    n.change("PUT", "/v1/links/back", {**document, "groups": ["back-s*"]})
+    n.produce("back.new", ["a"])
+    warnings = [line for line in n.command(*revert).stderr.splitlines() if "warning" in line]
+    assert len(warnings) == 2 and "back.new is not" in warnings[0] and "back-other reads back.t" in warnings[1], warnings
+
+
 def test_a_promotion_that_waits(source: LinkNode, n: LinkNode) -> None:
     follow(source, n, "slow", "slow.t")
     commit(source, "app", "slow.t", 1)
