@@ -132,6 +132,10 @@ static void consider(struct follow_topics *f, const struct wire_metadata_respons
         if (!run_owns(j->run, local) && local->link->link.n > 0)
             mirror_problem_set(&job_note(j, m->name)->problem, "link.taken",
                                "the topic belongs to the link %.*s", SLICE_FMT(local->link->link));
+        else if (!run_owns(j->run, local) && local->link->status.state == LINK_REVERTED)
+            mirror_problem_set(&job_note(j, m->name)->problem, "link.taken",
+                               "an earlier link has reverted the topic; delete it here to have it "
+                               "copied again, or leave it out of the link");
         if (!run_owns(j->run, local) || !link_copies(local->link) || run_is_recreated(local, m))
             return;
     } else if (view_link_skips(j->view, j->run->name, m->name)) {

@@ -119,6 +119,13 @@ def test_what_a_revert_leaves_behind(source: LinkNode, n: LinkNode) -> None:
     warnings = [line for line in n.command(*revert).stderr.splitlines() if "warning" in line]
     assert len(warnings) == 2 and "back.new is not" in warnings[0] and "back-other reads back.t" in warnings[1], warnings
 
+    writ(n, "delete", "link", "back")
+    n.change("PUT", "/v1/links/back", document, (201,))
+    wait(lambda: "link.taken" in str(status(n, "back")), seen=lambda: status(n, "back"))
+    assert "earlier link" in writ(n, "link", "promote", "back", "--topic", "*", code=1)
+    writ(n, "delete", "topic", "back.t", "--now", "--accept", "loses-records")
+    wait(lambda: topic(n, "back.t")["lag_records"] == 0, seen=lambda: status(n, "back"))
+
 
 def test_a_promotion_that_waits(source: LinkNode, n: LinkNode) -> None:
     follow(source, n, "slow", "slow.t")
