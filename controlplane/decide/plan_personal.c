@@ -278,6 +278,9 @@ static const char *compare_other_marks(struct plan *p, const struct contract *wa
             (place == PERSONAL_IN_ATTACHMENTS && !personal_marks_attachments(&now->personal)))
             return arena_printf(&p->arena, "%.*s would no longer be masked", SLICE_FMT(item));
     }
+    if (was->value.format == SCHEMA_PROTOBUF && !slice_eq(was->type, now->type))
+        return "with another type, stored records may be read as another message, and their "
+               "masked fields as others";
     /* Avro has no field names, so shifted bytes can be read as other fields. */
     return was->value.format == SCHEMA_AVRO && was->value.framing != now->value.framing
                ? "with another framing, the masked fields of stored records may be read as others"

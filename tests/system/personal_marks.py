@@ -150,6 +150,11 @@ def test_revealing_is_guarded(n: Node) -> None:
         assert "reveals-data" not in plan(n, harmless)
     assert "reveals-data" in writ(n, "access", "off", check=False).stderr
 
+    messages = {"format": "protobuf", "schema": 'syntax = "proto3"; message A { string email = 1; } message B { string id = 1; string email = 2; }'}
+    apply(n, None, topic("guard.typed", value=messages, type="A"))
+    assert "another type" in plan(n, topic("guard.typed", value=messages, type="B")).get("reveals-data", "")
+    assert "reveals-data" not in plan(n, topic("guard.a", *marks, type="B"))
+
     # Owning the topic is not enough.
     change = pending(submit(n, "sam", topic("guard.a", personal=None)))
     assert accept(n, "bob", change) != "done" and accept(n, "ada", change) == "done"
