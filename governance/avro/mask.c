@@ -34,6 +34,24 @@ static struct outline *outline_of_type(struct type_walk *w, const struct avro_ty
     return type;
 }
 
+/* Does the type of a field contain a use of a named type with a tag, as in {"type": "Address",
+ * "confluent:tags": [...]}? Such a use has no avro_type of its own. */
+static bool has_tagged_reference(const struct outliner *o, const struct json_doc *d, uint32_t type)
+{
+    for (uint32_t i = type; o->tags_n && i < d->node[type].next;) {
+        bool is_object = json_type(d, i) == JSON_OBJECT;
+        bool is_record = is_object && json_get(d, i, "fields") != JSON_NONE;
+        bool is_tagged = !is_record && outline_has_tag(o, d, i);
+        for (int kind = 0; is_tagged && kind < AVRO_UNION; kind++)
+            is_tagged =
+                !json_string_is(d, json_get(d, i, "type"), slice_str(avro_kind_names[kind]));
+        if (is_tagged)
+            return true;
+        i = is_record ? d->node[i].next : i + 1;
+    }
+    return false;
+}
+
 static void outline_fields(struct type_walk *w, struct outline *type, const struct avro_type *t)
 {
     const struct json_doc *d = &w->schema->documents[t->document];
@@ -48,8 +66,10 @@ static void outline_fields(struct type_walk *w, struct outline *type, const stru
              k = json_sibling(d, list, k))
             if (json_type(d, k) == JSON_STRING)
                 name[n++] = json_string(d, k, w->o->arena);
-        type->member[i] = (struct outline_member){name, n, outline_of_type(w, t->part[i]),
-                                                  outline_has_tag(w->o, d, node), true};
+        bool is_tagged = outline_has_tag(w->o, d, node) ||
+                         has_tagged_reference(w->o, d, json_get(d, node, "type"));
+        type->member[i] =
+            (struct outline_member){name, n, outline_of_type(w, t->part[i]), is_tagged, true};
     }
 }
 

@@ -19,6 +19,7 @@ struct schema_walk {
     struct term_finder f;
     struct map types; /* by their terms */
     struct outline *open;
+    bool has_tags; /* any document of the schema has */
     pcre2_match_data *match;
     pcre2_match_context *match_context;
 };
@@ -78,13 +79,35 @@ static bool compares_parts(const struct rule *r)
            (r->array && (r->array->unique || r->array->contains != RULE_NONE));
 }
 
+static bool contains_tag(const struct outliner *o, const struct json_doc *d, uint32_t node)
+{
+    for (uint32_t i = node; o->tags_n && i < d->node[node].next; i++)
+        if (outline_has_tag(o, d, i))
+            return true;
+    return false;
+}
+
+/* A string that holds a document can only be hidden whole. Its contentSchema is not compiled, so a
+ * reference in it may lead to any tag. */
+static bool has_tagged_content(struct schema_walk *w, const struct json_doc *d, uint32_t node)
+{
+    uint32_t content = w->has_tags ? terms_annotation(&w->f, d, node, "contentSchema") : JSON_NONE;
+    if (content == JSON_NONE)
+        return false;
+    w->f.steps -= (d->node[content].next - content) / 16;
+    for (uint32_t i = content; i < d->node[content].next; i++)
+        if (json_string_is(d, i, SLICE_LIT("$ref")))
+            return true;
+    return contains_tag(w->o, d, content);
+}
+
 static void read_annotations(struct schema_walk *w, struct outline *t, struct subschemas *of)
 {
     struct terms all = expand_fully(w, &of->terms, TYPE_ANY);
     for (size_t i = 0; i < all.n; i++) {
         const struct rule *r = terms_rule(&w->f, all.item[i]);
         const struct json_doc *d = &w->f.documents[r->document];
-        t->is_tagged |= outline_has_tag(w->o, d, r->node);
+        t->is_tagged |= outline_has_tag(w->o, d, r->node) || has_tagged_content(w, d, r->node);
         if (!of->fallback.n)
             of->fallback = terms_default_at(&w->f, d, r->node);
         if (!of->neutral.n)
@@ -295,6 +318,8 @@ bool json_mask_outline(const void *program, struct outliner *o)
     for (uint32_t i = 0; i < whole->rules_n; i++)
         o->needs_validation |= relates_parts(&whole->rules[i]);
     term_finder_init(&w.f, whole, false);
+    for (uint32_t i = 0; i < whole->sources_n; i++)
+        w.has_tags |= w.f.documents[i].n > 0 && contains_tag(o, &w.f.documents[i], 0);
     w.match = pcre2_match_data_create(1, NULL);
     w.match_context = pcre2_match_context_create(NULL);
     ASSERT(w.match && w.match_context);

@@ -64,6 +64,7 @@ struct proto_enum {
     struct proto_name *by_name;
     bool closed;             /* as in proto2: other numbers are invalid */
     bool dense;              /* the numbers are consecutive from symbol[0].number */
+    struct slice options;    /* an encoded EnumOptions */
     struct proto_enum *next; /* in the schema's list */
 };
 

@@ -30,10 +30,19 @@ static bool options_have_tag(const struct outliner *o, struct slice options, boo
     return false;
 }
 
+/* Enums have no outline of their own, so their tags count for the field. */
+static bool field_has_tag(const struct outliner *o, const struct proto_field *f)
+{
+    const struct proto_field *value =
+        f->message && f->message->entry ? proto_field_at(f->message, 2) : f;
+    return options_have_tag(o, f->options, true) ||
+           (value && value->symbols && options_have_tag(o, value->symbols->options, false));
+}
+
 static bool message_has_tags(const struct outliner *o, const struct proto_message *m)
 {
     for (uint32_t i = 0; i < m->n; i++)
-        if (options_have_tag(o, m->field[i].options, true))
+        if (field_has_tag(o, &m->field[i]))
             return true;
     return options_have_tag(o, m->options, false);
 }
@@ -82,9 +91,8 @@ static void outline_message(struct message_walk *w, struct outline *t)
         name[0] = f->name;
         name[1] = f->json;
         name[2] = slice_str(arena_printf(w->o->arena, "\xff%u", f->number));
-        t->member[i] =
-            (struct outline_member){name, NAMES, outline_of_field(w, f),
-                                    options_have_tag(w->o, f->options, true), f->required};
+        t->member[i] = (struct outline_member){name, NAMES, outline_of_field(w, f),
+                                               field_has_tag(w->o, f), f->required};
     }
 }
 

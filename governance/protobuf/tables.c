@@ -134,6 +134,7 @@ static void add_enum(struct builder *b, struct slice raw, struct slice scope)
     b->schema->enums = e;
     e->name = arena_copy(b->a, slice_of(full.p + 1, full.n - 1));
     e->closed = inherit(b->features, b->edition, get(raw, 3).bytes, OF_ENUM).closed;
+    e->options = arena_copy(b->a, get(raw, 3).bytes);
     e->n = count(raw, 2);
     e->symbol = arena_zalloc(b->a, e->n + 1, sizeof *e->symbol);
     e->by_name = arena_zalloc(b->a, e->n + 1, sizeof *e->by_name);

@@ -547,6 +547,55 @@ static void test_whole_values(void **state)
 }
 
 /* Each of 20 levels can be reached with any subset of the pointers that pass through `a`. */
+static void expect_tags_to_hide(enum schema_format format, const char *schema, const char *json,
+                                const char *expected)
+{
+    struct mask_case c = {.format = format, {schema}, .tags = "PII"};
+    case_open(&c);
+    expect_masked(&c, 0, json, expected);
+    case_close(&c);
+}
+
+static void test_tags_on_avro_references(void **state)
+{
+    (void)state;
+    expect_tags_to_hide(
+        SCHEMA_AVRO,
+        "{'type':'record','name':'R','fields':["
+        "{'name':'a','type':{'type':'record','name':'A','fields':[{'name':'s','type':'string'}]}},"
+        "{'name':'b','type':{'type':'A'," PII "}},"
+        "{'name':'c','type':['null',{'type':'array','items':{'type':'A'," PII "}}]},"
+        "{'name':'d','type':{'type':'record','name':'D','fields':["
+        "{'name':'e','type':{'type':'A'}},{'name':'f','type':{'type':'A'," PII "}}]}}]}",
+        "{'a':{'s':'1'},'b':{'s':'SECRET'},'c':[{'s':'SECRET'}],"
+        "'d':{'e':{'s':'2'},'f':{'s':'SECRET'}}}",
+        "{'a':{'s':'1'},'b':{'s':''},'c':null,'d':{'e':{'s':'2'},'f':{'s':''}}}");
+}
+
+static void test_tags_in_json_content(void **state)
+{
+    (void)state;
+    expect_tags_to_hide(SCHEMA_JSON,
+                        "{'properties':{'a':{'contentSchema':{'properties':{'e':{" PII "}}}},"
+                        "'b':{'contentSchema':{'$ref':'#/$defs/P'}},"
+                        "'c':{'contentSchema':{'type':'array'}}},'$defs':{'P':{" PII "}}}",
+                        "{'a':'SECRET','b':'SECRET','c':'[]'}", "{'c':'[]'}");
+    expect_tags_to_hide(SCHEMA_JSON,
+                        "{'properties':{'b':{'contentSchema':{'$ref':'#/$defs/P'}}},"
+                        "'$defs':{'P':{}}}",
+                        "{'b':'1'}", "{'b':'1'}");
+}
+
+static void test_tags_on_protobuf_enums(void **state)
+{
+    (void)state;
+    expect_tags_to_hide(SCHEMA_PROTOBUF,
+                        PROTO3 "message R { E a = 1; repeated E b = 2; map<string, E> c = 3;"
+                               " F d = 4; } enum F { F0 = 0; F1 = 1; } enum E {"
+                               " option (confluent.enum_meta).tags = 'PII'; E0 = 0; E1 = 1; }",
+                        "{'a':'E1','b':['E1'],'c':{'k':'E1'},'d':'F1'}", "{'d':'F1'}");
+}
+
 static void test_too_complex(void **state)
 {
     (void)state;
@@ -593,6 +642,9 @@ int main(void)
         cmocka_unit_test(test_protobuf_required_fields),
         cmocka_unit_test(test_protobuf_versions),
         cmocka_unit_test(test_whole_values),
+        cmocka_unit_test(test_tags_on_avro_references),
+        cmocka_unit_test(test_tags_in_json_content),
+        cmocka_unit_test(test_tags_on_protobuf_enums),
         cmocka_unit_test(test_too_complex),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
