@@ -82,8 +82,21 @@ struct field_warnings {
     struct plan *p;
     struct slice topic;
     const struct view_mask *mask;
+    const struct schema_mask *key; /* of the key's schema, without marks; NULL: it has none */
     size_t withholding_n, visible_n;
 };
+
+/* A step that no schema declares, so it matches only where any name does. */
+#define ANY_KEY "/\x01"
+
+/* The key of a change event has the columns of a row, without `before` or `after`. */
+static bool is_also_in_key(const struct field_warnings *w, struct slice pointer, bool is_in_row)
+{
+    while (is_in_row && field_path_step(pointer).n < pointer.n)
+        pointer = slice_from(pointer, field_path_step(pointer).n);
+    return w->key && pointer.n && schema_mask_matches(w->key, pointer) &&
+           !schema_mask_matches(w->key, SLICE_LIT(ANY_KEY));
+}
 
 static void warn_of_field(void *arg, const struct schema_mask_field *f)
 {
@@ -102,6 +115,37 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
         plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
                     "%.*s is masked, but %.*s is not: add it to personal.fields", SLICE_FMT(name),
                     SLICE_FMT(other));
+    if (is_also_in_key(w, f->pointer, other.p != NULL) && w->visible_n++ < WARNINGS_MAX)
+        plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
+                    "%.*s is masked, but the key has a field of that name, and keys cannot be "
+                    "masked: use a key that is not personal data",
+                    SLICE_FMT(name));
+}
+
+/* Does `rest` lead to a declared and visible part of each value of a map at `map`? */
+static bool is_visible_in_map(const struct field_warnings *w, struct slice map, struct slice rest)
+{
+    const struct schema_mask *mask = view_mask_schema(w->mask);
+    const char *value = arena_printf(&w->p->arena, "%.*s" ANY_KEY, SLICE_FMT(map));
+    struct slice part = slice_str(arena_printf(&w->p->arena, "%s%.*s", value, SLICE_FMT(rest)));
+    return schema_mask_matches(mask, part) && !schema_mask_hides(mask, part) &&
+           !schema_mask_matches(mask, slice_str(arena_printf(&w->p->arena, "%s" ANY_KEY, value)));
+}
+
+/* A pointer passes through an array, but its step at a map is a key. That includes "value", which
+ * is the name of a field in Protobuf's encoding of an entry. */
+static void warn_of_map_keys(struct field_warnings *w, struct slice pointer, bool is_protobuf)
+{
+    for (struct slice rest = pointer; rest.n; rest = slice_from(rest, field_path_step(rest).n)) {
+        struct slice map = slice_of(pointer.p, pointer.n - rest.n), step = field_path_step(rest);
+        struct slice inside =
+            is_protobuf && slice_eq_str(step, "/value") ? slice_from(rest, step.n) : rest;
+        if (!slice_eq_str(step, "/*") && is_visible_in_map(w, map, inside) &&
+            w->visible_n++ < WARNINGS_MAX)
+            plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
+                        "%.*s hides only one entry of a map: for all entries, mark %.*s/*%.*s",
+                        SLICE_FMT(pointer), SLICE_FMT(map), SLICE_FMT(inside));
+    }
 }
 
 /* In the newest version, it is a violation. */
@@ -135,17 +179,15 @@ static bool tags_select_field(struct plan *p, const struct contract *k, struct n
     return n > 0 || !is_listed;
 }
 
-static bool has_tagged_key(struct plan *p, const struct contract *k)
+/* Returns a reference, or NULL if the contract has no valid schema for keys. */
+static struct schema *compile_key_schema(const struct contract *k)
 {
     struct document d = {.kind = DOCUMENT_TOPIC, .name = k->name, .topic = *k};
     struct document_errors reported = {0};
     struct schema *key = NULL;
-    struct contract of_key = {0};
-    bool is_tagged = k->personal.tags.n > 0 && document_compile_key(&d, &key, &reported) == 0 &&
-                     key && tags_select_field(p, &of_key, k->personal.tags, key);
-    schema_unref(key);
+    (void)document_compile_key(&d, &key, &reported);
     document_errors_free(&reported);
-    return is_tagged;
+    return key;
 }
 
 static void warn_of_marks(struct plan *p, const struct contract *k, struct schema *schema,
@@ -160,7 +202,15 @@ static void warn_of_marks(struct plan *p, const struct contract *k, struct schem
                         SLICE_FMT(tags->item[i]));
     if (!contract_masks(k))
         return;
-    struct field_warnings w = {.p = p, .topic = k->name, .mask = mask};
+    const struct contract of_key = {0};
+    struct schema *key = compile_key_schema(k);
+    struct view_mask *key_mask = key ? view_mask_proposed(p->v, NULL, &of_key, key) : NULL;
+    struct field_warnings w = {
+        .p = p, .topic = k->name, .mask = mask, .key = key ? view_mask_schema(key_mask) : NULL};
+    struct slice pointer;
+    for (size_t i = 0; i < k->personal.fields.n; i++)
+        if (personal_item_parse(k->personal.fields.item[i], &pointer) == PERSONAL_IN_VALUE)
+            warn_of_map_keys(&w, pointer, k->value.format == SCHEMA_PROTOBUF);
     schema_mask_impossible_fields(view_mask_schema(mask), warn_of_older_version, &w);
     (void)schema_mask_fields(view_mask_schema(mask), warn_of_field, &w);
     if (schema_mask_ignores_root_tag(view_mask_schema(mask)) &&
@@ -168,10 +218,12 @@ static void warn_of_marks(struct plan *p, const struct contract *k, struct schem
         plan_impact(p, "personal.visible", DOCUMENT_TOPIC, k->name, -1,
                     "the tag on the whole value hides nothing: tag its fields, or add \"value\" to "
                     "personal.fields");
-    if (has_tagged_key(p, k))
+    if (key && tags->n > 0 && tags_select_field(p, &of_key, *tags, key))
         plan_impact(p, "personal.visible", DOCUMENT_TOPIC, k->name, -1,
                     "the key's schema has a tagged field, but keys cannot be masked: use a key "
                     "that is not personal data");
+    view_mask_close(key_mask);
+    schema_unref(key);
 }
 
 static bool stores_invalid_records(const struct contract *k)

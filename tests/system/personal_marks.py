@@ -90,6 +90,18 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
     assert "/payload/after" in warnings("/payload/before", value=schema(payload=change["schema"]))["personal.visible"]
     assert not warnings("/after/email", "/before", "/after", value=change) and not warnings("/after/email", value=schema(after=row))
 
+    assert "the key has a field" in warnings("/before/email", "/after/email", value=change, key=schema(email=TEXT))["personal.visible"]
+    assert "the key has a field" in warnings(key=schema(email=TEXT))["personal.visible"]
+    assert not warnings(key=schema()) and not warnings(key={"format": "json", "schema": {"type": "object"}})
+
+    maps = schema(rows={"type": "object", "additionalProperties": row}, texts={"type": "object", "additionalProperties": TEXT},
+                  free={"type": "object"})
+    assert "mark /rows/*/email" in warnings("/rows/email", value=maps)["personal.visible"]
+    assert not warnings("/rows/*/email", "/rows/home", "/texts/email", "/free/a/email", value=maps)
+    entries = {"format": "protobuf", "schema": 'syntax = "proto3"; message A { map<string, B> rows = 1; } message B { string email = 1; }'}
+    for pointer in ("/rows/email", "/rows/value/email"):
+        assert "mark /rows/*/email" in warnings(pointer, value=entries)["personal.visible"]
+
     pii = {"confluent:tags": ["PII"]}
     tagged, by_tag = schema(email=TEXT | pii), {"mode": "mask", "tags": ["PII"]}
     assert not warnings(value=tagged, key=schema(), personal=by_tag)
