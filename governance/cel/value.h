@@ -32,6 +32,7 @@ struct cel_field {
     const struct cel_type *type;
     bool optional;    /* may be absent or null, so reading it without has() gets a warning */
     const void *host; /* not used by this module */
+    uint32_t number;  /* identifies it across versions of a schema; 0: its name does */
 };
 
 /* Another name under which readers see a field: a Protobuf JSON name, or an Avro alias. */

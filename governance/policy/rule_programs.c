@@ -115,8 +115,7 @@ void rule_program_init(struct rule_program *out, const struct rule_entry *e,
     out->tests_tombstone = (cel_program_info(out->body)->null_tested & 1u << RULE_VALUE) != 0;
     out->variables = cel_program_info(out->body)->variables |
                      (out->guard ? cel_program_info(out->guard)->variables : 0);
-    out->lacks_field = cel_program_info(out->body)->lacks_field ||
-                       (out->guard && cel_program_info(out->guard)->lacks_field);
+    out->checks_as_written = e->policy && out->variables & (1u << RULE_VALUE | 1u << RULE_KEY);
 }
 
 void rule_program_free(struct rule_program *p)
@@ -224,22 +223,23 @@ void rule_programs_free(struct rule_programs *p)
 
 /* ---- other versions of the schemas ---- */
 
-static size_t count_reads(const struct cel_program *p, struct slice name)
+static size_t count_reads(const struct cel_program *p, const struct cel_field *f)
 {
     const struct cel_info *info = p ? cel_program_info(p) : NULL;
     size_t n = 0;
     for (size_t i = 0; info && i < info->n_reads; i++)
-        n += slice_eq(info->reads[i].field->name, name);
+        n += slice_eq(info->reads[i].field->name, f->name) &&
+             info->reads[i].field->number == f->number;
     return n;
 }
 
-/* Names are counted, because different messages can have fields with the same name. */
+/* Fields are counted, because different messages can have the same name and number. */
 static bool reads_more(const struct cel_program *p, const struct cel_program *than)
 {
     const struct cel_info *info = p ? cel_program_info(p) : NULL;
     for (size_t i = 0; info && i < info->n_reads; i++) {
-        struct slice name = info->reads[i].field->name;
-        if (count_reads(p, name) > count_reads(than, name))
+        const struct cel_field *f = info->reads[i].field;
+        if (count_reads(p, f) > count_reads(than, f))
             return true;
     }
     return false;
@@ -264,7 +264,7 @@ static struct rule_programs *compile_version(const struct rule_programs *current
     for (size_t i = 0; i < p->n; i++) {
         const struct rule_program *now = &current->item[i];
         struct rule_program rule;
-        if (!now->lacks_field)
+        if (!now->checks_as_written)
             continue;
         enum rule_dialect dialect = now->entry->rule->dialect;
         rule_program_init(&rule, now->entry, part_type(p, dialect, false),

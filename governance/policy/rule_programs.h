@@ -27,9 +27,9 @@ struct rule_program {
     const char *problem; /* why it does not compile; NULL: it does */
     uint32_t variables;  /* bits */
     bool is_shadow;
-    bool tests_tombstone; /* it compares `value` with null */
-    bool lacks_field;     /* it is a Policy's, and tests a field that the schema lacks */
-    bool is_hidden;       /* the problem is CEL_PROBLEM_HIDDEN */
+    bool tests_tombstone;   /* it compares `value` with null */
+    bool checks_as_written; /* it is a Policy's, and names the value or the key */
+    bool is_hidden;         /* the problem is CEL_PROBLEM_HIDDEN */
 };
 
 /* How one dialect sees values, or keys. */
@@ -67,9 +67,9 @@ struct rule_programs *rule_programs_new(const struct rule_set *s, struct schema 
                                         struct schema *key, struct document_errors *errors);
 void rule_programs_free(struct rule_programs *p); /* NULL is allowed */
 /* The rules of `p`, in the same order, compiled against other versions of its schemas. A rule has a
- * body only if it reads a field that those versions have and the contract lacks, and a problem
- * only if they hide such a field. If no more can be kept, *temporary is also set, and the caller
- * frees it. */
+ * body only if it reads a field that those versions have and the contract lacks or numbers
+ * differently, and a problem only if they hide a field. If no more can be kept, *temporary is also
+ * set, and the caller frees it. */
 struct rule_programs *rule_programs_of_version(struct rule_programs *p,
                                                struct schema *const writer[2],
                                                struct rule_programs **temporary);

@@ -252,8 +252,8 @@ static bool meets_expression(struct rule_run *r, const struct rule_program *rule
     return violated(r, rule, VERDICT_RULE_FAILED, NULL, out);
 }
 
-/* A field that the contract has dropped is still in the records of older versions, and their
- * consumers read it. So a Policy's rule must also hold under the record's own schemas. */
+/* A field that the contract has dropped or replaced is still in the records of older versions, and
+ * their consumers read it. So a Policy's rule must also hold under the record's own schemas. */
 static bool meets_as_written(struct rule_run *r, const struct rule_program *rule,
                              struct verdict *out)
 {
@@ -291,5 +291,6 @@ bool rule_run_meets(struct rule_run *r, const struct rule_program *rule, struct 
         return does_not_fit(rule, out);
     if (!rule->entry)
         return meets_options(r, out);
-    return meets_expression(r, rule, out) && (!rule->lacks_field || meets_as_written(r, rule, out));
+    return meets_expression(r, rule, out) &&
+           (!rule->checks_as_written || meets_as_written(r, rule, out));
 }

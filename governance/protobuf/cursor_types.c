@@ -209,7 +209,8 @@ static struct cel_field describe_field(const struct proto_types *t, const struct
     }
     bool optional = t->standard ? f->presence && f->message && f->message->known == KNOWN_WRAPPER
                                 : f->presence && !f->required && !f->standard.n;
-    return (struct cel_field){.name = f->name, .type = type, .optional = optional, .host = f};
+    return (struct cel_field){
+        .name = f->name, .type = type, .optional = optional, .host = f, .number = f->number};
 }
 
 const struct proto_types *proto_types_new(const struct proto_message *root, bool standard,

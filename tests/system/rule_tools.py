@@ -75,11 +75,13 @@ def test_an_older_version_does_not_avoid_a_policy(n: Any) -> None:
         rule("own", "value.tenant == null || value.tenant == 'ours'")]}, (201,))
     avro = {**ORDER, "fields": [{"name": "tenant", "type": "string"}, *ORDER["fields"]]}
     proto = 'syntax = "proto3"; message A { int32 n = 1; %s }'
-    renamed = "string org = 2 [json_name = 'tenant'];"
+    renamed, moved = "string org = 2 [json_name = 'tenant'];", "optional string tenant = 3;"
     for i, (form, old, new, record) in enumerate((
             ("avro", avro, ORDER, b"\x08%s\x02"),
             ("protobuf", proto % "string tenant = 2;", proto % "reserved 2;", b"\0\x12\x04%s"),
-            ("protobuf", proto % renamed, proto % "reserved 2;", b"\0\x12\x04%s"))):
+            ("protobuf", proto % renamed, proto % "reserved 2;", b"\0\x12\x04%s"),
+            ("protobuf", proto % "string tenant = 2;", proto % f"string old_tenant = 2; {moved}", b"\0\x12\x04%s"),
+            ("protobuf", proto % renamed, proto % f"string org = 2; {moved}", b"\0\x12\x04%s"))):
         topic = f"shop.older-{i}"
         n.make_topic(topic, value={**VALUE, "format": form, "schema": old})
         prefix = b"\0" + n.http("GET", f"/v1/topics/{topic}")[1]["schema_id"].to_bytes(4, "big")

@@ -6,7 +6,7 @@
 
 /* clang-format off */
 #define ORDER_TEXT(s) {(const uint8_t *)(s), sizeof(s) - 1}
-#define ORDER_FIELD(name, type, optional) {ORDER_TEXT(name), type, optional, NULL}
+#define ORDER_FIELD(name, type, optional) {ORDER_TEXT(name), type, optional, NULL, 0}
 /* clang-format on */
 
 enum { ORDER_FIELDS = 11, ORDER_VARIABLES = 5 };
