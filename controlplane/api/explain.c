@@ -306,8 +306,13 @@ static void explain_record(struct api_ctx *x, const struct view_topic *t,
 {
     struct explaining e = {0};
     if (take_record(x, t, doc, &e)) {
-        struct judge_step *steps = arena_alloc(x->arena, JUDGE_STEPS_MAX * sizeof *steps);
+        struct judge_step *steps = arena_alloc(x->arena, (JUDGE_STEPS_MAX + 1) * sizeof *steps);
         size_t n = judge_explain(&e.judging.ctx, &e.rec, x->api->judge_scratch, steps);
+        if (!t->governed && t->contract->mode != MODE_OFF)
+            steps[n++] = (struct judge_step){
+                .rule = "governance",
+                .outcome = JUDGE_SKIP,
+                .note = "governance is off for this name, so the contract is not enforced"};
         answer_steps(x, &e, steps, n);
     }
     bytes_free(&e.value);
@@ -325,9 +330,16 @@ void api_explain(struct api_ctx *x)
         api_problem(x, 404, "topic.unknown", "there is no such topic");
         return;
     }
+    if (t->kind == TOPIC_RETRY) {
+        api_problem(x, 422, "topic.ungoverned",
+                    "a retry topic validates records against the contract of %.*s: explain the "
+                    "record for that topic",
+                    SLICE_FMT(t->parent.topic));
+        return;
+    }
     if (!t->contract) {
         api_problem(x, 422, "topic.ungoverned",
-                    "the topic has no contract: everything is accepted");
+                    "the topic has no contract to validate the record against");
         return;
     }
     struct json_doc doc = {0};

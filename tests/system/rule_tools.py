@@ -106,6 +106,19 @@ def test_an_older_version_that_hides_a_field(n: Any) -> None:
     assert b"own: the record's version of the schema hides a field" in said, said
 
 
+def test_explain_says_which_contract_is_enforced(n: Any) -> None:
+    def explain(topic: str) -> str:
+        return json.dumps(n.http("POST", f"/v1/topics/{topic}/explain", {"value": {"total": 1}})[1])
+
+    n.make_topic("shop.idle", value=VALUE, retry=["1s"])
+    n.kcat("-P", "-t", "shop.idle.dead.g", "-H", "writ-retry-reason=x", stdin="x\n")
+    assert "against the contract of shop.idle" in explain("shop.idle.retry-1.g")
+    assert "everything is accepted" not in explain("shop.idle.dead.g")  # it needs a reason
+    assert "governance is off" not in explain("shop.idle")
+    n.change("PUT", "/v1/policies/idle", {"kind": "Policy", "name": "idle", "prefix": "shop.idle", "governance": "off"}, (201,))
+    assert "governance is off" in explain("shop.idle")
+
+
 def test_a_sample_counts_each_rule(n: Any) -> None:
     n.make_topic("shop.sampled", value=VALUE)
     assert [send(n, "shop.sampled", total) for total in (5, -1, 500, -2)] == [200] * 4
