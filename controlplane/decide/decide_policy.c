@@ -4,12 +4,15 @@
 #include "catalogue/document_row.h"
 #include "decide/decide_adoption.h"
 #include "decide/decide_level.h"
+#include "decide/plan_caller.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_personal.h"
 #include "decide/plan_rules.h"
 #include "decide/sponsors.h"
 #include "policy/approval.h"
 #include "policy/host.h"
+#include "policy/quarantine.h"
+#include "policy/retry.h"
 
 static bool same_text(const struct document *a, const struct document *b, struct arena *arena,
                       struct slice *text)
@@ -110,6 +113,23 @@ static void note_moved(struct plan *p, const struct policy *policy)
     p->moved[p->moved_n++] = policy;
 }
 
+/* Rules apply to contracts, and a derived topic has none of its own. */
+static void tell_derived_prefix(struct plan *p, const struct policy *policy)
+{
+    struct slice prefix = policy->prefix;
+    for (size_t i = 1; policy->rules.n > 0 && i < prefix.n; i++) {
+        struct slice topic = slice_of(prefix.p, i), rest = slice_of(prefix.p + i, prefix.n - i);
+        if ((slice_starts(rest, SLICE_LIT(LADDER_RUNG_MARK)) ||
+             slice_starts(rest, SLICE_LIT(LADDER_DEAD_MARK)) ||
+             slice_eq_str(rest, QUARANTINE_SUFFIX)) &&
+            plan_shows_topic(p, topic) && plan_has(p, DOCUMENT_TOPIC, topic))
+            plan_impact(p, "contract.idle", DOCUMENT_POLICY, policy->name, -1,
+                        "its rules do not apply to the retry topics, dead letters or quarantine of "
+                        "%.*s; retry topics have the rules of that topic",
+                        SLICE_FMT(topic));
+    }
+}
+
 void plan_policy(struct plan *p, int index, const struct document *d)
 {
     for (size_t i = 0; i < p->policies_n; i++)
@@ -127,6 +147,7 @@ void plan_policy(struct plan *p, int index, const struct document *d)
         (void)plan_needs(p, FEATURE_INDEPENDENT_APPROVAL);
     p->policies_moved = true;
     plan_rules_end(p, view_document_by_name(p->v, DOCUMENT_POLICY, d->name));
+    tell_derived_prefix(p, &d->policy);
     if (d->policy.adopt.team.n)
         adoption_check_policy(p, index, &d->policy);
     if (plan_count(p, DOCUMENT_POLICY) > CATALOGUE_POLICIES_MAX)

@@ -119,6 +119,12 @@ def test_explain_says_which_contract_is_enforced(n: Any) -> None:
     assert "governance is off" in explain("shop.idle")
 
 
+def test_rules_for_derived_topics_are_reported(n: Any) -> None:
+    for rest, count in ((".retry-", 1), (".dead.g", 1), (".quarantine", 1), (".deadline", 0), ("", 0)):
+        policy = {"kind": "Policy", "name": "derived", "prefix": "shop.first" + rest, "rules": [rule("all", "true")]}
+        assert len(impacts(n, "contract.idle", policy)) == count, rest
+
+
 def test_a_sample_counts_each_rule(n: Any) -> None:
     n.make_topic("shop.sampled", value=VALUE)
     assert [send(n, "shop.sampled", total) for total in (5, -1, 500, -2)] == [200] * 4
