@@ -128,7 +128,7 @@ static bool is_visible_in_map(const struct field_warnings *w, struct slice map, 
     const struct schema_mask *mask = view_mask_schema(w->mask);
     const char *value = arena_printf(&w->p->arena, "%.*s" ANY_KEY, SLICE_FMT(map));
     struct slice part = slice_str(arena_printf(&w->p->arena, "%s%.*s", value, SLICE_FMT(rest)));
-    return schema_mask_matches(mask, part) && !schema_mask_hides(mask, part) &&
+    return schema_mask_matches(mask, part) && !schema_mask_covers(mask, part) &&
            !schema_mask_matches(mask, slice_str(arena_printf(&w->p->arena, "%s" ANY_KEY, value)));
 }
 

@@ -102,6 +102,13 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
     for pointer in ("/rows/email", "/rows/value/email"):
         assert "mark /rows/*/email" in warnings(pointer, value=entries)["personal.visible"]
 
+    def avro(rows: Document) -> Document:
+        return {"format": "avro", "schema": {"type": "record", "name": "A", "fields": [{"name": "rows", "type": rows}]}}
+
+    record = {"type": "record", "name": "B", "fields": [{"name": "email", "type": "string"}]}
+    apply(n, None, topic("warn.map", "/rows/email", value=avro(record)))
+    assert "mark /rows/*/email" in plan(n, topic("warn.map", "/rows/email", value=avro({"type": "map", "values": record})))["personal.visible"]
+
     pii = {"confluent:tags": ["PII"]}
     tagged, by_tag = schema(email=TEXT | pii), {"mode": "mask", "tags": ["PII"]}
     assert not warnings(value=tagged, key=schema(), personal=by_tag)
