@@ -44,11 +44,11 @@ make_root() {
     mkdir -p "$roots/$2"
     # In memory first: dpkg syncs each file.
     # shellcheck disable=SC2016 # for the inner shell
-    timeout 900 unshare --mount sh -ec 'mount -t tmpfs -o mode=755 tmpfs /mnt
+    timeout 1800 unshare --mount sh -ec 'mount -t tmpfs -o mode=755 tmpfs /mnt
         debootstrap --variant=minbase ${3:+--include=$3} "$1" /mnt/root ||
             { tail -n 5 /mnt/root/debootstrap/debootstrap.log; exit 1; }
         rm -f /mnt/root/var/cache/apt/archives/*.deb
         cp -a /mnt/root/. "$2"' sh "$1" "$roots/$2" "$3" >"$roots/$2.log" 2>&1 ||
-        { tail -n 8 "$roots/$2.log"; exit 1; }
+        { tail -n 8 "$roots/$2.log"; fail "debootstrap $1 failed or exceeded 30 minutes; see $roots/$2.log"; }
     echo "$3" >"$roots/$2/.whole"
 }
