@@ -1,20 +1,25 @@
 #include "trace/batch_search.h"
 
+#include "catalogue/erasures.h"
 #include "policy/trace_id.h"
 
-void batch_search(struct batch_reader *reader, struct record_ids *ids, int32_t partition,
-                  int64_t start, const struct wire_batch *b, const struct index_search *q)
+void batch_search(struct batch_reader *reader, struct record_ids *ids,
+                  const struct view_topic *topic, int32_t partition, int64_t start,
+                  const struct wire_batch *b, const struct index_search *q)
 {
     struct wire_record_iter it;
     struct wire_record record;
     const struct record_id *id;
     if (!batch_reader_records(reader, b, &it))
         return;
+    const struct partition_erasures *erased = topic ? view_erased(topic, partition) : NULL;
     char room[TRACE_ID_SIZE];
     struct slice normal = trace_id_normal(q->id, room);
     while (wire_record_next(&it, &record, NULL) == 1) {
         int64_t offset = wire_record_offset(b, &record);
-        if (offset < start || offset >= q->below)
+        if (offset < start || offset >= q->below ||
+            erasures_contain(erased, offset, b->partition_leader_epoch,
+                             wire_record_visible_time(b, &record)))
             continue;
         bool undecodable;
         size_t n = record_ids_read_stored(ids, partition, b, &record, &id, &undecodable), k = 0;

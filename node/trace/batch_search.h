@@ -15,8 +15,10 @@ struct index_search {
     bool *undecodable; /* set if the IDs of some record are not all known; may be NULL */
 };
 
-/* The topic is selected in `ids`. The reader only lends its memory, and need not be open. */
-void batch_search(struct batch_reader *reader, struct record_ids *ids, int32_t partition,
-                  int64_t start, const struct wire_batch *b, const struct index_search *q);
+/* `topic`, which may be NULL, is selected in `ids`. Its erased records are left out. The reader
+ * only lends its memory, and need not be open. */
+void batch_search(struct batch_reader *reader, struct record_ids *ids,
+                  const struct view_topic *topic, int32_t partition, int64_t start,
+                  const struct wire_batch *b, const struct index_search *q);
 
 #endif

@@ -395,7 +395,8 @@ static enum index_outcome look_up_id(struct index *x, const struct index_replica
             if (position < g->from)
                 continue;
             if (batch_reader_get(&x->reader, position, false, &b))
-                batch_search(&x->reader, x->ids, r->log->id.partition, r->log->start, &b, q);
+                batch_search(&x->reader, x->ids, r->topic, r->log->id.partition, r->log->start, &b,
+                             q);
             else
                 damaged = true;
         }
@@ -431,7 +432,7 @@ enum index_outcome index_scan(struct index *x, const struct index_replica *r, si
             return INDEX_LATE;
         if (!batch_reader_get(&x->reader, position, true, &b))
             return INDEX_DAMAGED;
-        batch_search(&x->reader, x->ids, r->log->id.partition, r->log->start, &b, q);
+        batch_search(&x->reader, x->ids, r->topic, r->log->id.partition, r->log->start, &b, q);
     }
     return INDEX_COMPLETE;
 }

@@ -344,7 +344,7 @@ static bool examine_piece(struct tiered *s, struct slot *slot, bool (*is_late)(v
         if (s->query.reader)
             pass_to_reader(s->query.reader, slot, is_parsed ? &batch : NULL);
         else if (is_parsed)
-            batch_search(&s->reader, s->ids, p->id.partition, slot->first, &batch, &q);
+            batch_search(&s->reader, s->ids, p->topic, p->id.partition, slot->first, &batch, &q);
         else
             p->has_undecodable = true;
     }
