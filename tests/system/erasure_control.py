@@ -6,7 +6,9 @@ import sys
 from deleting import writ
 from events_node import bearer
 from marker_search import files_with
+from objects import call, problem, put, send
 from standby_node import SiteCluster, SiteNode, pair
+from tracing import trace
 
 import node
 
@@ -152,6 +154,24 @@ def test_long_a_deposed_site_learns_of_many_erasures_in_a_compacted_topic():
         a.follow_again()
         b.command("erase", "status", "--timeout", "120s")
         assert a.records("shop.t", "%p %o") == ["0 60"]
+
+
+def test_long_a_deposed_site_traces_no_erased_record_and_reports_no_damage():
+    """It compacts nothing before its resync, so the record and the entry of its attachment are still stored."""
+    with pair() as (a, b):
+        a.make_topic("shop.t", retention={"cleanup": "compact"}, attachments={"max_size": "1MiB"}, **TOPIC)
+        photo, logo = (put(a, "shop.t", content) for content in (b"photo", b"logo"))
+        assert send(a, "shop.t", photo, "-K=", line=f"k={RECORDS[1]}") and send(a, "shop.t", logo, "-K=", line=f"b={RECORDS[0]}")
+        b.await_records(a, "shop.t")
+        node.wait(lambda: all(call(b, "GET", f"shop.t/objects/{name}")[0] == 200 for name in (photo, logo)), 60, b.link_status)
+        b.fail_over()
+        a.await_role("deposed")
+        node.wait(lambda: len(trace(a, PERSON)["items"]) == 1, 60, lambda: trace(a, PERSON))
+        b.command(*ERASE, "--no-wait")
+        node.wait(lambda: call(a, "GET", f"shop.t/objects/{photo}")[0] != 200, 120, lambda: report(b, 10001))
+        node.wait(lambda: not trace(a, PERSON)["items"], 30, lambda: trace(a, PERSON))
+        assert len(trace(a, "bob")["items"]) == 1 and call(a, "GET", f"shop.t/objects/{logo}")[1] == b"logo"
+        assert problem(call(a, "GET", f"shop.t/objects/{photo}")) == (404, "object.missing")
 
 
 def test_long_it_waits_for_a_node_that_is_down():

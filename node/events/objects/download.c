@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "catalogue/erasures.h"
 #include "catalogue/view_personal.h"
 #include "events/loop/limits.h"
 #include "wire/batch.h"
@@ -32,7 +33,7 @@ struct download {
     EVP_MD_CTX *digest; /* NULL for a range */
     /* The chunk that is being fetched. */
     uint32_t number, searched;
-    int64_t offset, fetched_ms;
+    int64_t listed_offset, offset, fetched_ms; /* `offset` advances during a search */
     const uint8_t *expected;
 };
 
@@ -79,6 +80,29 @@ static void fail_damaged(struct download *d, const char *why)
         exchange_cut(d->x);
     else
         exchange_problem(d->x, 500, "object.damaged", "the object cannot be read: %s", why);
+    download_free(d);
+}
+
+static void respond_unknown(struct exchange *x)
+{
+    exchange_problem(x, 404, "object.missing", "%.*s has no object %.*s", SLICE_FMT(x->param[0]),
+                     SLICE_FMT(x->param[1]));
+}
+
+/* An erasure removes the chunks before the entry, which a deposed site keeps until its resync. */
+static void fail_missing(struct download *d, const char *why)
+{
+    const struct view_topic *store =
+        view_topic_by_id(gateway_view(d->transfer.gateway), &d->transfer.store);
+    if (!store || erasures_count(view_erased(store, d->entry.partition), d->listed_offset,
+                                 d->listed_offset + 1) == 0) {
+        fail_damaged(d, why);
+        return;
+    }
+    if (d->begun)
+        exchange_cut(d->x);
+    else
+        respond_unknown(d->x);
     download_free(d);
 }
 
@@ -159,6 +183,7 @@ static void fetch_next(struct download *d)
         d->offset = (int64_t)be64_get(row);
         d->expected = row + 8;
     }
+    d->listed_offset = d->offset;
     d->searched = 0;
     d->fetched_ms = gateway_now_ms(d->transfer.gateway);
     fetch(d);
@@ -279,7 +304,7 @@ static void on_fetched(void *arg, const struct call_result *result)
     d->transfer.call = NULL;
     if (p && ((p->error_code == WIRE_E_OFFSET_OUT_OF_RANGE && !may_be_at_new_leader(d)) ||
               p->error_code == WIRE_E_KAFKA_STORAGE_ERROR)) {
-        fail_damaged(d, "a chunk is missing or damaged");
+        fail_missing(d, "a chunk is missing or damaged");
         return;
     }
     if (!p || p->error_code || should_fetch_again(d, result->response)) {
@@ -292,7 +317,7 @@ static void on_fetched(void *arg, const struct call_result *result)
     else if (d->searched < SEARCH_MAX)
         fetch(d);
     else
-        fail_damaged(d, "a chunk is missing");
+        fail_missing(d, "a chunk is missing");
 }
 
 /* ---- the request ---- */
@@ -303,12 +328,6 @@ static bool lists_etag(const struct download *d, struct slice field)
     char hex[OBJECT_HEX_BYTES];
     object_hex(d->sha256, hex);
     return slice_eq_str(field, "*") || (field.n && memmem(field.p, field.n, hex, sizeof hex - 1));
-}
-
-static void respond_unknown(struct exchange *x)
-{
-    exchange_problem(x, 404, "object.missing", "%.*s has no object %.*s", SLICE_FMT(x->param[0]),
-                     SLICE_FMT(x->param[1]));
 }
 
 /* Returns false if the response needs no content, and is finished. */
