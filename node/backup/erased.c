@@ -62,7 +62,8 @@ static int64_t take_erasure(struct erased *e, const struct view_erasure *erasure
             continue;
         const struct erasure_partition *p = erasure_partition_of(t, s->partition);
         is_listed = true;
-        if (t->subject.n > 0) /* the saved contract may be older */
+        /* The saved contract may be older. Its subject does not describe an object's chunks. */
+        if (t->subject.n > 0 && !view_is_object_store(s->topic))
             e->items = subject_items_split(t->subject);
         if (p == NULL)
             continue;

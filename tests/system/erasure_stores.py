@@ -7,6 +7,8 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any
 
+from backup import Place, backup
+from backup import writ as run
 from deleting import apply, writ
 from events_queue import report, take_exactly
 from marker_search import files_with
@@ -73,7 +75,7 @@ def test_tier() -> None:
 
 
 def test_attachments() -> None:
-    with DirectoryStore() as store, TierNode(store, *TIER_SOON) as n:
+    with Place() as place, DirectoryStore() as store, TierNode(store, *TIER_SOON) as n:
         n.make_tiered("shop.t", attachments=ATTACHMENTS, **PERSONAL)
         scan = b"".join(b"scan-of-ada" + content(i, CHUNK - 11) for i in range(3))
         large, small, common, unnamed = (put(n, "shop.t", data) for data in (scan, b"photo-of-ada", b"logo", b"unnamed"))
@@ -83,7 +85,12 @@ def test_attachments() -> None:
         n.retain("shop.t", STAYS)
         assert send(n, "shop.t", small, line=record("ada")) and send(n, "shop.t", common, line=record("ada"))
 
+        backup(n, place / "b")
         erase(n, "--subject", "ada")
+        Path(place / "list").write_text(json.dumps(n.http("GET", "/v1/erasures/export")[1]), "utf-8")
+        said = run("backup", place / "b", "--erasures", place / "list").stderr
+        assert "Removed from the backup" in said and "cannot be decoded" not in said, said
+        assert not files_with("-of-ada", place / "b")
         assert [exists(n, "shop.t", reference) for reference in (large, small, common, unnamed)] == [False, False, True, True]
         assert not files_with("-of-ada", store.path, n.base) and erasures(n)[0]["records"] == 3
         files = [path.read_bytes() for path in (*Path(n.data).rglob("*"), *store.path.rglob("*")) if path.is_file()]
