@@ -43,10 +43,13 @@ static struct queue_span span_from(struct queue *q, const struct queue_stored_sp
         span.state = SPAN_WAITING;
         span.number = time.now_ms + (wait_ms < QUEUE_DELAY_MAX_MS ? wait_ms : QUEUE_DELAY_MAX_MS);
     }
-    if (span.key && !queue_key_join(q, span.key, base + span.first))
-        span.state = SPAN_BEHIND;
-    else if (in->lock.until_ms && in->lock.until_ms > time.wall_ms)
+    bool is_behind = span.key && !queue_key_join(q, span.key, base + span.first);
+    if (in->lock.until_ms && in->lock.until_ms > time.wall_ms) {
         span_inherit(q, &span, &in->lock, time);
+        span.is_behind = is_behind;
+    } else if (is_behind) {
+        span.state = SPAN_BEHIND;
+    }
     return span;
 }
 

@@ -262,6 +262,26 @@ static void test_a_renewed_lock_is_stored_but_not_backed_up(void **state)
     rig_free(&r);
 }
 
+static void test_a_lock_is_inherited_behind_an_earlier_record_of_its_key(void **state)
+{
+    (void)state;
+    struct rig r = {0};
+    reopen(&r, 0);
+    queue_store_locks(r.q);
+    acquire(&r, 2);
+    queue_set_key(r.q, 0, 1);
+    queue_set_key(r.q, 1, 1);
+    save(&r);
+    reopen(&r, 2);
+    assert_true(queue_holds(r.q, HOLDER, 0, 1));
+    answer(&r, 1, 1, QUEUE_RETURN);
+    assert_int_equal(queue_stats(r.q).behind, 1);
+    answer(&r, 0, 0, QUEUE_ACCEPT);
+    save(&r);
+    assert_int_equal(queue_next(r.q), 1);
+    rig_free(&r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -273,6 +293,7 @@ int main(void)
         cmocka_unit_test(test_a_change_of_history_takes_effect_with_the_first_save),
         cmocka_unit_test(test_a_key_goes_on_when_its_first_records_leave_the_log),
         cmocka_unit_test(test_a_token_that_comes_back_late_cannot_save),
+        cmocka_unit_test(test_a_lock_is_inherited_behind_an_earlier_record_of_its_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
