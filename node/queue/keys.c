@@ -130,6 +130,67 @@ void queue_set_key(struct queue *q, int64_t offset, uint64_t key)
         queue_spans_each(q, offset, offset, span_set_key, &key);
 }
 
+/* Returns NULL if the record has left the line of this key. */
+static const struct queue_span *span_in_line(const struct queue *q, uint64_t key, int64_t offset)
+{
+    const struct queue_span *span = queue_span_at(q, offset);
+    return span && span->key == key && span_is_behind(span) ? span : NULL;
+}
+
+static bool span_is_newly_redriven(const struct queue_span *span)
+{
+    return span->cause == QUEUE_REJECTED && span->deliveries == 0;
+}
+
+static bool span_hold_back(struct queue *q, struct queue_span *span, int64_t base, void *arg)
+{
+    (void)q;
+    (void)base;
+    (void)arg;
+    span->state = SPAN_BEHIND;
+    return false;
+}
+
+/* Moves `first`, which is ready, and other newly redriven records behind the last attempted one. */
+static void line_defer_redriven(struct queue *q, uint64_t key, int64_t first, int64_t now_ms)
+{
+    struct queue_line *old = map_remove(&q->keys, slice_of(&key, sizeof key));
+    int64_t leading = first;
+    uint32_t end = old->at;
+    for (uint32_t i = old->at; i < old->n; i++) {
+        const struct queue_span *span = span_in_line(q, key, old->offset[i]);
+        end = span && span->deliveries > 0 ? i + 1 : end;
+    }
+    for (uint32_t i = old->at; i < end; i++) {
+        const struct queue_span *span = span_in_line(q, key, old->offset[i]);
+        if (span && !span_is_newly_redriven(span) && queue_key_join(q, key, old->offset[i]))
+            leading = old->offset[i];
+    }
+    (void)queue_key_join(q, key, first);
+    for (uint32_t i = old->at; i < old->n; i++) {
+        const struct queue_span *span = span_in_line(q, key, old->offset[i]);
+        if (span && (i >= end || span_is_newly_redriven(span)))
+            (void)queue_key_join(q, key, old->offset[i]);
+    }
+    line_free(old);
+    if (leading == first)
+        return;
+    queue_spans_each(q, first, first, span_hold_back, NULL);
+    queue_spans_each(q, leading, leading, span_advance, &now_ms);
+}
+
+void queue_defer_redriven(struct queue *q, int64_t now_ms)
+{
+    for (size_t at = 0; at < q->pages_n; at++) {
+        const struct queue_page *page = q->page[at];
+        for (uint32_t i = 0; i < page->spans_n; i++) {
+            const struct queue_span *span = &page->span[i];
+            if (span->key && span->state == SPAN_READY && span_is_newly_redriven(span))
+                line_defer_redriven(q, span->key, page_base(page) + span->first, now_ms);
+        }
+    }
+}
+
 static bool span_clear_key(struct queue *q, struct queue_span *span, int64_t base, void *now_ms)
 {
     if (!span->key)

@@ -110,6 +110,9 @@ int64_t queue_deadline_ms(const struct queue *q); /* INT64_MAX: none */
 int64_t queue_next_without_key(const struct queue *q, int64_t from);
 /* Puts such a record behind those that have this key already. A held record keeps its lock. */
 void queue_set_key(struct queue *q, int64_t offset, uint64_t key);
+/* Opening a queue and setting keys order the records of a key by offset. This then puts a redriven
+ * record that has had no attempt yet behind those of its key that have. */
+void queue_defer_redriven(struct queue *q, int64_t now_ms);
 /* No unfinished record waits for another any longer. Their own delays remain. */
 void queue_clear_keys(struct queue *q, int64_t now_ms);
 

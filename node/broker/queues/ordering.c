@@ -32,6 +32,8 @@ enum queue_read led_queue_read_keys(struct broker *b, struct queue_reader *r)
         if (found != QUEUE_READ_FOUND)
             return found;
         q->keys_read_until = offset == INT64_MAX ? offset : offset + 1;
+        if (offset == INT64_MAX)
+            queue_defer_redriven(q->core, b->now_ms);
     }
     return QUEUE_READ_END;
 }

@@ -268,9 +268,14 @@ static int16_t revive(struct broker *b, struct queue_redrive *r, struct led_queu
     if (queue_stats(q->core).unfinished >= QUEUE_UNFINISHED_MAX)
         return WIRE_E_POLICY_VIOLATION;
     (void)led_queue_policy(b, q);
+    /* With its key, a record would precede those whose keys are not read yet. */
+    bool sets_keys = q->ordered && (q->keys_read_until == INT64_MAX ||
+                                    queue_next_without_key(q->core, 0) == INT64_MAX);
+    if (!sets_keys)
+        q->keys_read_until = 0;
     for (const struct returning *one = r->record; one < end; one++)
         if (one->fate == FATE_RETURNS)
-            queue_revive(q->core, one->offset, q->ordered ? queue_key(one->letter.key) : 0);
+            queue_revive(q->core, one->offset, sets_keys ? queue_key(one->letter.key) : 0);
     queue_set_redrive(q->core, id);
     r->response.last_batch = (int64_t)id;
     return 0;

@@ -4,7 +4,9 @@
 #include "broker/lag.h"
 #include "wire/queue_take.h"
 
-#define OTHER "shop.other"
+#define OTHER   "shop.other"
+#define DELAYED ",\"retry\":[\"1m\"]"
+#define ORDERED ",\"queue\":{\"ordering\":\"key\"}"
 
 static void apply_hook(struct shop *s, const char *topic, const char *fields)
 {
@@ -220,6 +222,55 @@ static void test_a_redrive_that_is_overtaken_returns_nothing(void **state)
     world_free(s.w);
 }
 
+static void test_a_redriven_record_waits_for_the_attempted_one_of_its_key(void **state)
+{
+    (void)state;
+    enum { ORDERS_BEFORE, ORDERS_AFTER, RESTARTS, CASES };
+    for (int when = 0; when < CASES; when++) {
+        struct shop s = open_jobs(1, when == RESTARTS ? DELAYED ORDERED : DELAYED);
+        struct worker k;
+        hold_first(&s, &k, "");
+        reject(&k, 0, &s);
+        put_jobs(&s, 0, "a");
+        assert_string_equal(take(&k, 9), "1-1x1");
+        assert_int_equal(answer(&k, 1, 1, QUEUE_RELEASE), 0);
+        if (when == ORDERS_BEFORE)
+            apply_jobs(&s, DELAYED ORDERED);
+        assert_int_equal(redrive(&s, (struct wire_queue_redrive_request){0}, 0).error_code, 0);
+        put_jobs(&s, 0, "a");
+        if (when == ORDERS_AFTER)
+            apply_jobs(&s, DELAYED ORDERED);
+        if (when == RESTARTS)
+            restart_broker(&s);
+        assert_string_equal(take(&k, 9), "");
+        world_run_ms(s.w, 61000);
+        assert_string_equal(take(&k, 9), "1-1x2");
+        assert_int_equal(answer(&k, 1, 1, QUEUE_ACCEPT), 0);
+        assert_string_equal(take(&k, 9), "0-0x1");
+        assert_int_equal(answer(&k, 0, 0, QUEUE_ACCEPT), 0);
+        assert_string_equal(take(&k, 9), "2-2x1");
+        world_free(s.w);
+    }
+}
+
+static void test_a_redriven_record_does_not_overtake_one_whose_key_is_not_read_yet(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, DELAYED);
+    struct worker k;
+    hold_first(&s, &k, "");
+    put_jobs(&s, 0, "a");
+    assert_string_equal(take(&k, 9), "1-1x1");
+    assert_int_equal(answer(&k, 0, 0, QUEUE_RETURN), 0);
+    reject(&k, 1, &s);
+    apply_jobs(&s, DELAYED ORDERED);
+    assert_int_equal(redrive(&s, (struct wire_queue_redrive_request){0}, 0).error_code, 0);
+    assert_string_equal(take(&k, 9), "0-0x1");
+    assert_int_equal(answer(&k, 0, 0, QUEUE_ACCEPT), 0);
+    assert_string_equal(take(&k, 9), "1-1x1");
+    world_free(s.w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -230,6 +281,8 @@ int main(void)
         cmocka_unit_test(test_a_redrive_that_is_overtaken_returns_nothing),
         cmocka_unit_test(test_a_planned_delay_is_not_overdue),
         cmocka_unit_test(test_a_leader_waits_for_the_document),
+        cmocka_unit_test(test_a_redriven_record_waits_for_the_attempted_one_of_its_key),
+        cmocka_unit_test(test_a_redriven_record_does_not_overtake_one_whose_key_is_not_read_yet),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -282,6 +282,31 @@ static void test_a_lock_is_inherited_behind_an_earlier_record_of_its_key(void **
     rig_free(&r);
 }
 
+static void test_deferring_redriven_records_keeps_the_order_of_the_others(void **state)
+{
+    (void)state;
+    static const int64_t order[] = {2, 3, 0, 1, 4};
+    struct rig r = {0};
+    reopen(&r, 0);
+    answer(&r, acquire(&r, 5), 1, QUEUE_ACCEPT);
+    answer(&r, 2, 2, QUEUE_RETURN);
+    answer(&r, 3, 3, QUEUE_RELEASE);
+    answer(&r, 4, 4, QUEUE_RETURN);
+    queue_tick(r.q, &policy, HOUR_MS, NULL, NULL);
+    queue_revive(r.q, 0, 0);
+    queue_revive(r.q, 1, 0);
+    for (int64_t offset = 0; offset < 5; offset++)
+        queue_set_key(r.q, offset, 1);
+    queue_defer_redriven(r.q, 0);
+    for (int i = 0; i < 5; i++) {
+        assert_int_equal(queue_stats(r.q).ready, 1);
+        assert_int_equal(queue_next(r.q), order[i]);
+        assert_int_equal(queue_skip(r.q, order[i], order[i]), 1);
+        save(&r);
+    }
+    rig_free(&r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -294,6 +319,7 @@ int main(void)
         cmocka_unit_test(test_a_key_goes_on_when_its_first_records_leave_the_log),
         cmocka_unit_test(test_a_token_that_comes_back_late_cannot_save),
         cmocka_unit_test(test_a_lock_is_inherited_behind_an_earlier_record_of_its_key),
+        cmocka_unit_test(test_deferring_redriven_records_keeps_the_order_of_the_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
