@@ -254,6 +254,8 @@ void led_queue_forget_erased(struct broker *b, struct led_queue *q);
 /* Gives the unfinished records below the reader's limit their keys. Nothing may be acquired from an
  * ordered queue until this returns QUEUE_READ_END. */
 enum queue_read led_queue_read_keys(struct broker *b, struct queue_reader *r);
+/* Applies a change of ordering without a take, as far as that is possible without waiting. */
+void led_queue_update_keys(struct broker *b, struct led_queue *q);
 
 /* ---- alone.c, acquire.c ---- */
 

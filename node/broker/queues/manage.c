@@ -60,6 +60,7 @@ static void manage_apply(struct broker *b, struct queue_manage *m, struct led_qu
 {
     const struct wire_queue_manage_request *req = m->request;
     m->response.exists = true;
+    led_queue_update_keys(b, q);
     if (!req->retry && !req->give_up) {
         manage_list(b, m, q);
         manage_finish(b, m, 0);

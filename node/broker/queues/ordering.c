@@ -1,5 +1,6 @@
 /* A queue stores the keys of its records only while it is ordered. When ordering is turned on, the
  * keys of the unfinished records are therefore read from the log. */
+#include "broker/partitions/visible.h"
 #include "broker/queues/led_queue.h"
 
 #include "base/minmax.h"
@@ -36,4 +37,17 @@ enum queue_read led_queue_read_keys(struct broker *b, struct queue_reader *r)
             queue_defer_redriven(q->core, b->now_ms);
     }
     return QUEUE_READ_END;
+}
+
+void led_queue_update_keys(struct broker *b, struct led_queue *q)
+{
+    struct queue_reader reader;
+    (void)led_queue_policy(b, q);
+    if (q->ordered) {
+        queue_reader_init(&reader, q, visible_offset(b, false, q->partition, false));
+        (void)led_queue_read_keys(b, &reader);
+    } else if (q->has_worker) { /* otherwise the group's takes may still ask for ordering */
+        queue_clear_keys(q->core, b->now_ms);
+    }
+    led_queue_notify(b, q);
 }

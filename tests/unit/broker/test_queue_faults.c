@@ -442,10 +442,10 @@ static void fire_listing(struct broker *b, struct broker_timer *timer)
     queue_manage(b, &OWNER_OF(timer, struct listing, worker.timer)->manage);
 }
 
-static const struct wire_queue_manage_record *list_one(struct listing *l)
+static const struct wire_queue_manage_record *list_one(struct listing *l, int64_t from)
 {
     struct wire_queue_manage_request request = {
-        .group_id = SLICE_LIT("mail"), .offset = -1, .max_records = 9};
+        .group_id = SLICE_LIT("mail"), .offset = from, .max_records = 9};
     l->manage = (struct queue_manage){.request = &request,
                                       .topic = worker_topic(&l->worker),
                                       .arena = world_arena(l->worker.w),
@@ -465,11 +465,11 @@ static void test_a_list_has_the_reason_of_the_last_attempt(void **state)
     put_jobs(&s, 0, "a");
     take(&l.worker, 9);
     assert_int_equal(answer(&l.worker, 0, 0, QUEUE_RELEASE), 0);
-    assert_true(slice_eq_str(list_one(&l)->reason, "released: no such address"));
+    assert_true(slice_eq_str(list_one(&l, -1)->reason, "released: no such address"));
     take(&l.worker, 9);
-    assert_true(slice_eq_str(list_one(&l)->reason, "released: no such address"));
+    assert_true(slice_eq_str(list_one(&l, -1)->reason, "released: no such address"));
     world_run_ms(s.w, QUEUE_LOCK_MS + 1);
-    assert_true(slice_eq_str(list_one(&l)->reason, "lock expired"));
+    assert_true(slice_eq_str(list_one(&l, -1)->reason, "lock expired"));
     world_free(s.w);
 }
 
@@ -537,11 +537,33 @@ static void test_listing_records_does_not_lower_the_delivery_limit(void **state)
     assert_int_equal(answer(&l.worker, 0, 0, QUEUE_RELEASE), 0);
     world_crash(s.w);
     world_start(s.w, NULL);
-    assert_int_equal(list_one(&l)->attempts, 1);
+    assert_int_equal(list_one(&l, -1)->attempts, 1);
     const struct led_queue *q = LIST_FIRST(&world_broker(s.w)->queues.led);
     assert_int_equal(q->policy.attempts, 10);
     assert_string_equal(take(&l.worker, 9), "0-0x2");
     assert_int_equal(q->policy.attempts, 10);
+    world_free(s.w);
+}
+
+static void test_a_list_follows_a_change_of_ordering_without_a_take(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, HOURLY);
+    struct listing l = {.worker = worker_of(s.w, "a")};
+    put_jobs(&s, 0, "aa");
+    take(&l.worker, 9);
+    assert_int_equal(answer(&l.worker, 0, 1, QUEUE_RETURN), 0);
+    apply_jobs(&s, HOURLY ORDERED);
+    assert_true(slice_eq_str(list_one(&l, 1)->state, "blocked"));
+    apply_jobs(&s, HOURLY);
+    assert_true(slice_eq_str(list_one(&l, 1)->state, "ready"));
+
+    /* After a restart, it is unknown whether the group's takes still ask for ordering. */
+    l.worker.settings.ordered = true;
+    assert_string_equal(take(&l.worker, 9), "0-0x1");
+    assert_int_equal(answer(&l.worker, 0, 0, QUEUE_RELEASE), 0);
+    restart(&s);
+    assert_true(slice_eq_str(list_one(&l, 1)->state, "blocked"));
     world_free(s.w);
 }
 
@@ -567,6 +589,7 @@ int main(void)
         cmocka_unit_test(test_a_dead_letter_has_each_of_its_headers_once),
         cmocka_unit_test(test_a_late_call_stores_no_dead_letter_twice),
         cmocka_unit_test(test_a_batch_of_letters_is_recognized_without_its_deleted_records),
+        cmocka_unit_test(test_a_list_follows_a_change_of_ordering_without_a_take),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
