@@ -274,6 +274,13 @@ static int search_tier(struct job *j, bool *is_unread)
                       "uploaded, and that no survivor has, would be lost: new records take their "
                       "offsets, and their objects are deleted from the store.\n",
                       err.msg);
+    if (j->tier.missing.n > 0)
+        (void)fprintf(stderr,
+                      "Warning: these tiered records are lost, because the store has no manifest "
+                      "for them:\n%sThe lost nodes may have deleted them. After the recovery, "
+                      "consumers wait there until you repeat the deletion, put the files back, or "
+                      "run writ scrub --tier and then writ topic skip.\n",
+                      bytes_cstr(&j->tier.missing));
     if (j->tier.unknown.n > 0)
         (void)fprintf(stderr,
                       "Warning: the tier store has records of partitions that this catalogue does "

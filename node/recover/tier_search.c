@@ -237,6 +237,17 @@ static bool is_needed(const struct roots *r, const struct recover_replica *log,
            !recover_continues_tier(log, row);
 }
 
+/* The row's root is missing and has no successor, as when the lost nodes deleted all tiered
+ * records. The row stays, because the store may only be incomplete. */
+static void note_missing(struct tier_search *s, const struct view_topic *t, int32_t number,
+                         const struct partition_tier *row, const struct recover_replica *log)
+{
+    int64_t end = recover_continues_tier(log, row) ? min_i64(log->start, row->end) : row->end;
+    if (row->root.size_bytes > 0 && row->start < end)
+        bytes_printf(&s->missing, "  %.*s/%d: offsets %lld to %lld\n", SLICE_FMT(t->name), number,
+                     (long long)row->start, (long long)end - 1);
+}
+
 static int search_partition(struct tier_search *s, struct roots *r, const struct recovery *plan,
                             const struct view_topic *t, int32_t number, struct err *err)
 {
@@ -248,7 +259,10 @@ static int search_partition(struct tier_search *s, struct roots *r, const struct
         int failure = adopt(r, i, &row, err);
         rc = failure != 0 ? failure : rc;
     }
-    if (row.version > 0 && is_needed(r, recover_partition(plan, t, number).log, &row)) {
+    const struct recover_replica *log = recover_partition(plan, t, number).log;
+    if (rc == 0 && row.version == 0 && !r->has_own)
+        note_missing(s, t, number, &r->row, log);
+    if (row.version > 0 && is_needed(r, log, &row)) {
         MEM_ROOM(s->found, s->n, s->cap, 16);
         s->found[s->n++] = (struct recover_tier){{.topic = t->id, .partition = number}, row};
     }
@@ -381,5 +395,6 @@ void tier_search_free(struct tier_search *s)
     mem_free(s->found);
     mem_free(s->unknown_key);
     bytes_free(&s->unknown);
+    bytes_free(&s->missing);
     *s = (struct tier_search){0};
 }

@@ -48,6 +48,7 @@ set(soak_cases
     "^rescue_faults[.]killed" "^retries[.]delays_outlive" "^rule_tools[.]a_sample_gives_up"
     "^standby_(audit_losses|stalls)[.]" "^standby_records[.]three_nodes" "^standby_unfinished[.](open|writes)"
     "^tier_(backup|confluent|endurance|faults)[.]" "^tier_history[.](an_unclean|recovery_with)" "^tier_readers[.]redrive"
+    "^tier_offline[.]a_recovery_reports"
     "^tls[.]what_each_side" "^tracing_failures[.]gaps_expire"
     "^upgrading[.]upgrade_goes" "^versions[.]upgrade_replaces" "^webhooks[.]records_behind"
     # They install further programs.

@@ -126,5 +126,35 @@ def test_a_recovery_keeps_partitions_that_only_the_store_has() -> None:
         assert [r for r in c.records(3, "t") if "early" not in r] == of_each("a", "b", "c")
 
 
+def test_a_recovery_reports_records_that_the_store_has_lost() -> None:
+    """The survivor had failed before one topic was cut to its end and another one was deleted."""
+    tiered, topics = {"remote.storage.enable": "true", "local.retention.ms": "200"}, ("cut", "deleted", "kept")
+    with SmallStore() as store, Cluster(3, "--governance", "off", "--set", "tier-upload-after=200ms", *store.flags) as c:
+        def local_start(topic: str) -> int:
+            return c.http("GET", f"/v1/topics/{topic}/offsets")[1]["items"][0].get("tier", {}).get("local_start")
+
+        admin = KafkaAdminClient(bootstrap_servers=c.kafka)
+        admin.create_topics([NewTopic(topic, 1, 3, topic_configs=tiered) for topic in topics])
+        admin.close()
+        for topic in topics:
+            c.sh(1, f"writ send {topic} a b")
+        node.wait(lambda: all(local_start(topic) == 2 for topic in topics), 120)
+        Path(c.base, "team.yaml").write_text('{"kind": "Team", "name": "later"}')
+        c.sh(1, "writ apply -f team.yaml")  # returns when every node has it, and so the rows
+        c.call("kill", 3)
+        c.sh(1, "writ topic cut cut --before end --accept loses-records && writ delete topic deleted --accept loses-records")
+        node.wait(lambda: len({name.split("/")[1] for name in store.sizes() if "/root/" in name}) == 1, 180, store.sizes)
+        c.call("kill", 1, 2)
+
+        command = "writ recover --data /var/lib/writ" + "".join(f" --{key} {value}" for key, value in store.settings.items())
+        preview = c.sh(3, f"! {command} 2>&1")
+        assert sorted(re.findall(r"(\w+)/0: offsets 0 to 1\n", preview)) == ["cut", "deleted"], preview
+        c.sh(3, command + " --accept loses-records")
+        c.call("start", 3)
+        c.await_ready(3)
+        c.sh(3, "writ send cut c && ! writ scrub --tier && writ topic skip cut 0 --accept loses-records")
+        assert [json.loads(line)["value"] for line in c.sh(3, "writ read cut --from start -o json").splitlines()] == ["c"]
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])
