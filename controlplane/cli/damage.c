@@ -245,7 +245,8 @@ static int refuse(struct cli *c, const struct answer *a, const char *sentence)
         return cli_fail(CLI_REFUSED, "%s", sentence);
     return cli_fail(
         CLI_REFUSED,
-        "no damage is known in partition %s of %s; writ scrub --topic %s searches for it",
+        "no damage is known in partition %s of %s; writ scrub --topic %s searches for it, "
+        "and with --tier also in the tier store",
         c->argument[1], c->argument[0], c->argument[0]);
 }
 
