@@ -10,7 +10,7 @@ struct import {
     struct plan *p;
     const struct json_doc *doc;
     struct map next; /* name -> meta row (struct row *) with the next ID */
-    size_t work, restored, left;
+    size_t work, restored, left, missing;
     bool failed;
 };
 
@@ -186,6 +186,13 @@ static void write_schema(struct import *im, struct schema_read *s)
         keep_number(im, &s->row, s->text);
 }
 
+/* Writes the row of a schema that has an ID but no text. */
+static void put_number(struct import *im, const struct row *r)
+{
+    facts_put(&im->p->facts, r, 0);
+    note_number(im, schema_numbers_name(im->p, r->cell[SCHEMA_CONTEXT].b), r->cell[SCHEMA_ID].i);
+}
+
 static void import_number(struct import *im, uint32_t of)
 {
     struct row r = row_new(TABLE_SCHEMA);
@@ -196,10 +203,8 @@ static void import_number(struct import *im, uint32_t of)
     r.cell[SCHEMA_FORMAT].i = format_at(im, of);
     im->failed |= r.cell[SCHEMA_ID].i < 1 || r.cell[SCHEMA_ID].i >= INT32_MAX ||
                   !subject_name_ok(r.cell[SCHEMA_CONTEXT].b, SLICE_NULL);
-    if (im->failed || rows_rev(&im->p->c->rows, &r))
-        return;
-    facts_put(&im->p->facts, &r, 0);
-    note_number(im, schema_numbers_name(im->p, r.cell[SCHEMA_CONTEXT].b), r.cell[SCHEMA_ID].i);
+    if (!im->failed && !rows_rev(&im->p->c->rows, &r))
+        put_number(im, &r);
 }
 
 /* --- subjects ------------------------------------------------------------------------------------
@@ -260,6 +265,33 @@ static bool import_versions(struct import *im, uint32_t of, const struct subject
         note_legacy(im, i);
     *n = k;
     return !im->failed;
+}
+
+/* An existing subject gets no versions. The IDs of those that it lacks are reserved like those of
+ * deleted versions, so that records can be decoded once their schema is registered again. */
+static void reserve_missing(struct import *im, uint32_t of)
+{
+    struct slice context = text_at(im, of, "context");
+    if (!view_subject_by_name(im->p->v, context, text_at(im, of, "subject")))
+        return;
+    uint32_t list = json_get(im->doc, of, "versions");
+    for (uint32_t i = list_at(im, of, "versions"); i != JSON_NONE && !im->failed;
+         i = json_sibling(im->doc, list, i)) {
+        const struct leaf_schema *known =
+            schema_leaf(im->p->v, context, (int32_t)number_at(im, i, "id"));
+        struct schema_read s;
+        im->missing += !known || !known->text.n;
+        if (known || !read_schema(im, i, context, &s))
+            continue;
+        struct row r = row_new(TABLE_SCHEMA);
+        r.cell[SCHEMA_CONTEXT].b = context;
+        r.cell[SCHEMA_ID] = s.row.cell[SCHEMA_ID];
+        r.cell[SCHEMA_GUID] = s.row.cell[SCHEMA_GUID];
+        r.cell[SCHEMA_IDENTITY] = s.row.cell[SCHEMA_IDENTITY];
+        r.cell[SCHEMA_FORMAT] = s.row.cell[SCHEMA_FORMAT];
+        put_number(im, &r);
+        im->failed |= ++im->work > IMPORT_MAX;
+    }
 }
 
 static void import_subject(struct import *im, uint32_t of)
@@ -349,6 +381,10 @@ void subjects_import(struct plan *p)
     map_init(&im.next, be64_get(p->r->random));
     if (json_parse(&doc, p->r->subject->text, NULL, NULL) == 0) {
         each(&im, "schema_numbers", import_number);
+        /* First, because a new subject may then write the same schema with its text. */
+        for (uint32_t i = list_at(&im, 0, "subjects"); i != JSON_NONE && !im.failed;
+             i = json_sibling(&doc, json_get(&doc, 0, "subjects"), i))
+            reserve_missing(&im, i);
         each(&im, "subjects", import_subject);
         each(&im, "proposals", import_proposal);
     } else {
@@ -359,7 +395,8 @@ void subjects_import(struct plan *p)
                     "this is not part of a schema registry export, or it has more than %d versions",
                     IMPORT_MAX);
     put_next(&im);
-    bytes_printf(&p->body, "\"restored\":%zu,\"left\":%zu}", im.restored, im.left);
+    bytes_printf(&p->body, "\"restored\":%zu,\"left\":%zu,\"missing\":%zu}", im.restored, im.left,
+                 im.missing);
     map_free(&im.next);
     json_free(&doc);
 }

@@ -9,6 +9,7 @@
 #include "decide/decide_salvage.h"
 #include "decide/placing.h"
 #include "decide/recover.h"
+#include "decide/restoring.h"
 
 #include <stdlib.h>
 
@@ -271,6 +272,8 @@ void decide_recover(struct plan *p)
     for (size_t i = 0; i < p->v->topics_all_n; i++)
         put_topic(p, view_topic_at(p->v, i), &y);
     skip_producer_ids(p);
+    if (!r->read_only)
+        restoring_skip_schema_ids(p, RESTORING_SCHEMA_ID_GAP);
     if (r->awaits_restore)
         await_restore(p);
     bytes_printf(

@@ -86,6 +86,8 @@ static void begin_or_end(struct plan *p)
                      SLICE_FMT(begins ? r->restore.backup_id : now.cell[META_CONTENT].b)));
     if (!begins)
         restoring_release_all(p);
+    if (!begins && named && state == RESTORE_ALONE) /* the saved counters are in place by now */
+        restoring_skip_schema_ids(p, RESTORING_SCHEMA_ID_GAP);
     if (begins)
         restoring_raise_producer_ids(p, r->now_ms * PRODUCER_IDS_PER_MS);
     if (!begins || (wanted != RESTORE_ALONE && !is_empty(p->v)))

@@ -152,29 +152,12 @@ static void set_status(struct plan *p)
 
 /* --- becoming the primary --- */
 
-static void skip_schema_ids(struct plan *p, struct row r, int64_t steps)
-{
-    int64_t next = r.cell[META_NUMBER].i;
-    if (next > 0 && next < INT32_MAX) /* imported IDs may have left little room */
-        r.cell[META_NUMBER].i += min_i64(steps * SCHEMA_IDS_SKIPPED, (INT32_MAX - next) / 2);
-    facts_put_any(&p->facts, &r);
-}
-
 static void skip_ids(struct plan *p, int64_t steps)
 {
     int64_t producer_id = meta_number(p->c, meta_name(META_KEY_NEXT_PRODUCER_ID), 1);
-    int64_t schema_id = meta_number(p->c, meta_name(META_KEY_NEXT_SCHEMA_ID), 1);
     restoring_raise_producer_ids(p, producer_id + steps * PRODUCER_IDS_SKIPPED);
     erasure_raise_id(p, erasure_next_id(p) + steps * ERASURE_IDS_SKIPPED);
-    skip_schema_ids(p, meta_row(META_KEY_NEXT_SCHEMA_ID, schema_id, SLICE_LIT("")), steps);
-    sqlite3_stmt *st =
-        rows_query(&p->c->rows, "SELECT * FROM meta WHERE name GLOB 'next_schema_id:*'");
-    while (rows_step(st)) {
-        struct row r;
-        rows_column_row(st, TABLE_META, &r);
-        skip_schema_ids(p, r, steps);
-    }
-    (void)sqlite3_finalize(st);
+    restoring_skip_schema_ids(p, steps * SCHEMA_IDS_SKIPPED);
 }
 
 static struct slice end_key(const struct request_site_end *end)

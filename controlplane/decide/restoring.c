@@ -2,6 +2,7 @@
 #include "decide/restoring.h"
 
 #include "base/codec.h"
+#include "base/minmax.h"
 #include "catalogue/archive.h"
 #include "catalogue/document_row.h"
 #include "catalogue/evidence.h"
@@ -99,6 +100,28 @@ void restoring_raise_producer_ids(struct plan *p, int64_t first)
         return;
     facts_put(&p->facts, &next, found ? now.rev : 0);
     facts_put_any(&p->facts, &from);
+}
+
+static void advance_schema_counter(struct plan *p, struct row r, int64_t count)
+{
+    int64_t next = r.cell[META_NUMBER].i;
+    if (next > 0 && next < INT32_MAX) /* imported IDs may have left little room */
+        r.cell[META_NUMBER].i += min_i64(count, (INT32_MAX - next) / 2);
+    facts_put_any(&p->facts, &r);
+}
+
+void restoring_skip_schema_ids(struct plan *p, int64_t count)
+{
+    int64_t next = meta_number(p->c, meta_name(META_KEY_NEXT_SCHEMA_ID), 1);
+    advance_schema_counter(p, meta_row(META_KEY_NEXT_SCHEMA_ID, next, SLICE_LIT("")), count);
+    sqlite3_stmt *st =
+        rows_query(&p->c->rows, "SELECT * FROM meta WHERE name GLOB 'next_schema_id:*'");
+    while (rows_step(st)) {
+        struct row r;
+        rows_column_row(st, TABLE_META, &r);
+        advance_schema_counter(p, r, count);
+    }
+    (void)sqlite3_finalize(st);
 }
 
 static bool restore_counter(struct restoring *x, enum meta_key key, const struct row *r)

@@ -52,6 +52,11 @@ void restoring_release_all(struct plan *p);
 
 /* No producer gets an id below `first` from now on. */
 void restoring_raise_producer_ids(struct plan *p, int64_t first);
+/* A lost catalogue may have assigned further schema IDs, which records and clients still use. A
+ * failover skips more than this, so that it also passes the IDs of a recovered primary. */
+enum { RESTORING_SCHEMA_ID_GAP = 10000 };
+/* Leaves the next `count` schema IDs of each context unassigned. */
+void restoring_skip_schema_ids(struct plan *p, int64_t count);
 
 /* Returns the offset at *i, or INT64_MAX if there is none, and advances *i in the list. */
 int64_t restoring_take_offset(const struct json_doc *d, uint32_t list, uint32_t *i);

@@ -8,7 +8,7 @@ enum { UNAVAILABLE_MAX_MS = 120000, UNAVAILABLE_PAUSE_MS = 200 };
 /* Names, separated by commas, for the closing notes. */
 struct report_lists {
     struct bytes grants, users, tokens, revoked, others, deleted, unsaved;
-    size_t subjects_left;
+    size_t subjects_left, versions_missing;
     bool has_keys, added_producer;
 };
 
@@ -131,6 +131,8 @@ static int send_piece(struct restore *r, enum archive_piece kind, const struct b
         exit = answer_tell(&a);
     const cJSON *left = cJSON_GetObjectItemCaseSensitive(a.json, "left");
     lists->subjects_left += cJSON_IsNumber(left) ? (size_t)left->valueint : 0;
+    const cJSON *missing = cJSON_GetObjectItemCaseSensitive(a.json, "missing");
+    lists->versions_missing += cJSON_IsNumber(missing) ? (size_t)missing->valueint : 0;
     cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(a.json, "items"))
     {
         take_item(r, lists, item);
@@ -183,8 +185,15 @@ static void tell_lists(const struct restore *r, struct report_lists *l)
     if (l->subjects_left > 0)
         (void)fprintf(stderr,
                       "Left out: %zu subjects of the schema registry, whose schema ids belong to "
-                      "other schemas in this cluster.\n",
+                      "other schemas in this cluster. Consumers decode restored records that have "
+                      "these ids with the wrong schema.\n",
                       l->subjects_left);
+    if (l->versions_missing > 0)
+        (void)fprintf(stderr,
+                      "Left out: %zu versions of subjects that this cluster already has. To decode "
+                      "their records, register the schemas or apply the contracts again; they get "
+                      "their saved ids.\n",
+                      l->versions_missing);
 }
 
 int restore_catalogue(struct restore *r)

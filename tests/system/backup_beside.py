@@ -242,5 +242,37 @@ def test_a_commit_that_is_not_utf8() -> None:
         assert commit in client.call(offset_fetch, 1, group + one_partition("t", 0), -2)
 
 
+def test_a_schema_id_keeps_its_meaning() -> None:
+    def register(n: node.Node, subject: str, *fields: str) -> int:
+        schema = {"type": "record", "name": "R", "fields": [{"name": f, "type": "int", "default": 0} for f in fields]}
+        status, body, _ = n.http("POST", f"/subjects/{subject}/versions", {"schema": json.dumps(schema)})
+        assert status == 200, body
+        return int(body["id"])
+
+    def contract(*fields: str) -> dict[str, Any]:
+        return {**ORDERS, "value": {"format": "json", "schema": {"type": "object", "title": " ".join(fields)}}}
+
+    def contract_id(n: node.Node) -> int:
+        return int(n.http("GET", "/subjects/shop.orders-value/versions/latest")[1]["id"])
+
+    with Place() as place, node.Node() as old, node.Node() as new:
+        register(old, "pay", "amount")
+        apply(old, TEAM, contract("first"))
+        backup(old, place / "older")
+        debit, shared = register(old, "pay", "amount", "debit"), register(old, "pay", "amount", "tax")
+        assert register(old, "later", "amount", "tax") == shared
+        apply(old, contract("second"))
+        backup(old, place / "newer")
+
+        restore(new, place / "older")
+        assert register(new, "other", "credit") > contract_id(old)
+        assert "Left out: 3 versions" in restore(new, place / "newer", "--beside").stderr
+        assert "tax" in new.http("GET", f"/schemas/ids/{shared}")[1]["schema"]
+        assert register(new, "pay", "amount", "debit") == debit
+        apply(new, contract("second"))
+        assert contract_id(new) == contract_id(old)
+        assert "Left out" not in restore(new, place / "newer", "--beside").stderr
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])

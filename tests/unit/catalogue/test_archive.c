@@ -3,6 +3,7 @@
 #include "history.h"
 
 #include "catalogue/archive.h"
+#include "catalogue/meta.h"
 #include "catalogue/saved.h"
 #include "catalogue/tokens.h"
 #include "decide/decide_restore.h"
@@ -134,6 +135,18 @@ static bool is_compared(const struct row *r)
            !(slice_eq_str(r->cell[META_NAME].b, "access") && r->cell[META_NUMBER].i == 0);
 }
 
+/* A restore skips 10,000 schema IDs. Returns false for a counter that has assigned none. */
+static bool remove_schema_id_gap(struct row *r)
+{
+    if (r->table->id != TABLE_META)
+        return true;
+    enum meta_key key = meta_key_of(r->cell[META_NAME].b);
+    if (key != META_KEY_NEXT_SCHEMA_ID && key != META_KEY_NEXT_SCHEMA_ID_IN)
+        return true;
+    r->cell[META_NUMBER].i %= 10000;
+    return r->cell[META_NUMBER].i > 1;
+}
+
 /* Everything that is saved, without the ids of the cluster and of its topics. */
 static struct bytes contents(struct world *world)
 {
@@ -159,7 +172,7 @@ static struct bytes contents(struct world *world)
             r.cell[TOPIC_ID].b = SLICE_NULL;
             json_put_raw(&w, json_raw(&d, json_get(&d, i, "partitions")));
         }
-        if (is_compared(&r))
+        if (is_compared(&r) && remove_schema_id_gap(&r))
             saved_row_write(&w, &r);
         put_part(&d, i, TABLE_KEY, &a, &w);
         put_part(&d, i, TABLE_CONFIG, &a, &w);

@@ -3,6 +3,7 @@
 #include "cluster.h"
 
 #include "catalogue/archive.h"
+#include "catalogue/subjects.h"
 #include "decide/recover.h"
 
 #include <setjmp.h>
@@ -156,11 +157,46 @@ static void test_an_unknown_topic_is_restored_on_the_survivor(void **state)
     world_close(&w);
 }
 
+static int32_t register_schema(struct world *w, const char *context, const char *text)
+{
+    struct request *r = world_request(w, REQUEST_SUBJECT);
+    r->subject = arena_zalloc(&r->arena, 1, sizeof *r->subject);
+    *r->subject = (struct request_subject){.change = SUBJECT_REGISTER,
+                                           .context = slice_str(context),
+                                           .subject = slice_str(text),
+                                           .format = SCHEMA_JSON,
+                                           .text = slice_str(text)};
+    cluster_do(w, r, true);
+    const struct view *v = catalogue_view(w->a);
+    const struct view_subject *s = view_subject_by_name(v, slice_str(context), slice_str(text));
+    assert_non_null(s);
+    int32_t id = s->version[0].schema->id;
+    view_unref(v);
+    return id;
+}
+
+static void test_lost_schema_ids_are_not_assigned_again(void **state)
+{
+    (void)state;
+    struct world w;
+    cluster_open(&w, 3);
+    assert_int_equal(register_schema(&w, "staging", "true"), 1);
+    const struct recover_node node = {.id = 1};
+    recover(&w, &(struct recovery){.survivor = &node, .survivors_n = 1, .first_voter = 1});
+    cluster_unfence(&w, 1);
+    catalogue_allow_level(w.a, NULL, 0);
+    catalogue_allow_level(w.b, NULL, 0);
+    assert_int_equal(register_schema(&w, "", "false"), 10001);
+    assert_int_equal(register_schema(&w, "staging", "false"), 10002);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_two_of_five_survive),
         cmocka_unit_test(test_an_unknown_topic_is_restored_on_the_survivor),
+        cmocka_unit_test(test_lost_schema_ids_are_not_assigned_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
