@@ -204,8 +204,11 @@ void upstream_send(struct upstream *u, struct slice bytes)
 static void deliver_if_complete(struct upstream *u)
 {
     struct buf *frame = u->frame;
-    if (frame->n < be32_get(u->length))
+    if (frame->n < be32_get(u->length)) {
+        if (u->handler->partial)
+            u->handler->partial(u->arg);
         return;
+    }
     u->frame = NULL;
     u->length_n = 0;
     u->handler->frame(u->arg, frame);

@@ -6,11 +6,17 @@
 
 enum { FETCH_BY_NAME_VERSION = 12, FETCHES_PER_S = 4 /* under a rate limit */ };
 
+/* A response that has travelled for long describes the source as it was soon after the request. */
+static int64_t observed_ms(const struct copy_lane *l)
+{
+    return min_i64(l->received_ms, l->sent_ms + MIRROR_FETCH_SLOW_MS);
+}
+
 static void read_partition(struct copy_partition *p,
                            const struct wire_fetch_response_partition *got)
 {
     struct copier *c = p->topic->copier;
-    int64_t received_ms = p->asked_by->received_ms;
+    int64_t at_ms = observed_ms(p->asked_by);
     p->asked_by = NULL;
     if (got->error_code && got->lacks_clearance) {
         struct mirror_problem problem;
@@ -35,7 +41,7 @@ static void read_partition(struct copy_partition *p,
         copy_set_problem(p, NULL);
     }
     c->kind->take(p, got);
-    lag_observe(&p->lag, got->high_watermark, received_ms);
+    lag_observe(&p->lag, got->high_watermark, at_ms);
     lag_advance(&p->lag, p->acknowledged);
 }
 
@@ -123,7 +129,7 @@ static void observe_held(const struct copy_lane *l)
             const struct wire_fetch_response_partition *got = &r->responses[i].partitions[k];
             struct copy_partition *p = copy_find(t, got->partition_index);
             if (p && p->asked_by == l && got->records.n > 0)
-                lag_observe(&p->lag, got->high_watermark, l->received_ms);
+                lag_observe(&p->lag, got->high_watermark, observed_ms(l));
         }
     }
 }

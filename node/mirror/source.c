@@ -107,9 +107,22 @@ static void run(void *arg)
         source_close(s);
 }
 
+static int64_t call_timeout_ms(const struct source_call *c)
+{
+    return c->request.timeout_ms ? c->request.timeout_ms : DEFAULT_TIMEOUT_MS;
+}
+
+/* A response that is still arriving is awaited, because a second attempt would take as long. */
 static void on_timeout(void *arg)
 {
     struct source_call *c = arg;
+    struct gateway *g = c->source->gateway;
+    bool is_sent = c->server && c->queue == &c->server->sent;
+    int64_t left_ms = is_sent ? c->server->partial_ms + call_timeout_ms(c) - gateway_now_ms(g) : 0;
+    if (left_ms > 0) {
+        gateway_timer_start(g, &c->timeout, left_ms, on_timeout, c);
+        return;
+    }
     if (!c->server)
         route(c->source, c);
     if (c->queue != &c->source->ended)
@@ -127,9 +140,7 @@ struct source_call *source_call(struct source *s, const struct source_request *r
                               .arg = arg,
                               .began_ms = gateway_now_ms(s->gateway)};
     TAILQ_INSERT_TAIL(c->queue, c, list);
-    gateway_timer_start(s->gateway, &c->timeout,
-                        request->timeout_ms ? request->timeout_ms : DEFAULT_TIMEOUT_MS, on_timeout,
-                        c);
+    gateway_timer_start(s->gateway, &c->timeout, call_timeout_ms(c), on_timeout, c);
     source_wake(s);
     return c;
 }

@@ -20,7 +20,7 @@ struct source_request {
     int16_t api_key;
     int16_t max_version; /* 0: the highest that source_handshake.c lists */
     const void *body;    /* struct wire_..._request; borrowed until the call ends */
-    int64_t timeout_ms;  /* including the connection; 0: 10 s */
+    int64_t timeout_ms;  /* including the connection; restarts as a response arrives; 0: 10 s */
 };
 
 /* Valid during the callback. */

@@ -315,10 +315,19 @@ static void on_frame(void *arg, struct buf *frame)
     arena_free(&a);
 }
 
+static void on_partial(void *arg)
+{
+    struct source_server *v = arg;
+    v->partial_ms = gateway_now_ms(v->source->gateway);
+}
+
 bool source_server_prepare(struct source_server *v)
 {
-    static const struct upstream_handler handler = {
-        .opened = on_opened, .frame = on_frame, .failed = on_failed, .upgraded = on_upgraded};
+    static const struct upstream_handler handler = {.opened = on_opened,
+                                                    .frame = on_frame,
+                                                    .failed = on_failed,
+                                                    .upgraded = on_upgraded,
+                                                    .partial = on_partial};
     struct source *s = v->source;
     struct gateway *g = s->gateway;
     bool is_due = gateway_now_ms(g) >= v->renew_ms;

@@ -43,7 +43,8 @@ struct source_server {
     struct handshake handshake;
     struct gateway_timer timer; /* for the handshake, and then for idleness */
     int64_t dialled_ms;
-    int64_t renew_ms; /* from then on, requests wait for a new connection */
+    int64_t partial_ms; /* when a part of a response last arrived */
+    int64_t renew_ms;   /* from then on, requests wait for a new connection */
     struct source_calls sent;
 
     struct mirror_problem problem; /* of the last connection, until another one is ready */

@@ -14,6 +14,7 @@ class Balancer:
     def __init__(self, targets=()):
         self.targets = list(targets)
         self.is_stalled = False
+        self.bytes_per_s = None  # of each connection's responses
         self.stalled_topic = None  # the 16 bytes of an ID: connections that fetch it get no response
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
@@ -39,7 +40,9 @@ class Balancer:
             nonlocal last_fetch
             last_fetch = data if data[4:6] == FETCH else last_fetch
 
-        def stall(_):
+        def stall(data):
+            if rate := self.bytes_per_s:
+                time.sleep(len(data) / rate)
             while self.is_stalled or ((topic := self.stalled_topic) and topic in last_fetch):
                 time.sleep(0.02)
 

@@ -1,8 +1,10 @@
 """A primary reports a standby that has stopped copying. Each case waits for the real delays."""
 import shutil
 import sys
+import time
 
 from personal_copies import clear, mask_and_fill
+from site_proxy import Balancer
 from standby_commands import alarms
 from standby_node import SiteNode, pair
 
@@ -55,6 +57,16 @@ def test_the_primary_went_back() -> None:
         assert east.role() != "standby"
         west.command("link", "resync", "site", "--save", f"{west.base}/surplus")
         await_silence(east)
+
+
+def test_a_batch_takes_longer_than_the_timeout_of_a_fetch() -> None:
+    with SiteNode() as east, SiteNode("--as-standby") as west, Balancer(east.admin_urls()) as line:
+        east.produce("t", ["x" * 900_000])
+        line.bytes_per_s = 25_000
+        west.link_site([f"http://{line.address}"], east.standby_token())
+        node.wait(lambda: time.sleep(1) or 'writ_link_lag_records{link="site",topic="t"} 0' in west.http("GET", "/metrics")[1],
+                  120, west.link_status)
+        west.await_records(east, "t")
 
 
 if __name__ == "__main__":

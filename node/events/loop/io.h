@@ -31,6 +31,7 @@ struct upstream_handler {
     void (*data)(void *arg, struct slice data);
     void (*sent)(void *arg);                   /* nothing is left to send */
     void (*upgraded)(void *arg, int32_t node); /* this node has accepted; `opened` follows */
+    void (*partial)(void *arg);                /* more of an incomplete frame has arrived */
 };
 
 /* WebSocket framing (RFC 6455). The first two functions finish the exchange if they fail. */

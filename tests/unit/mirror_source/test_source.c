@@ -204,6 +204,21 @@ static void test_pipelines_and_cancels(void **state)
     assert_int_equal(w.version, 11);
 }
 
+static void test_awaits_a_response_while_it_arrives(void **state)
+{
+    (void)state;
+    ask(SOURCE_ANY_BROKER);
+    struct upstream *u = accept_at(1);
+    for (int i = 0; i < 5; i++) {
+        pass(9000);
+        u->handler->partial(u->arg);
+    }
+    pass(9999);
+    assert_int_equal(w.results_n, 0);
+    pass(1);
+    expect(1, "link.unreachable");
+}
+
 static void test_fails_fast_during_backoff(void **state)
 {
     (void)state;
@@ -319,6 +334,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_pipelines_and_cancels, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_awaits_a_response_while_it_arrives, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_fails_fast_during_backoff, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_passes_over_a_silent_server, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_never_sends_twice, set_up, tear_down),
