@@ -250,8 +250,8 @@ groups:
         for: 2m
         labels: {severity: ticket}
         annotations: {summary: "the link {{ $labels.link }} is failing: see writ link status"}
-      - alert: WritLinkBehind
-        expr: max by (job, link, topic) (writ_link_lag_seconds > 60 unless delta(writ_link_lag_records[5m]) < 0)
+      - alert: WritLinkBehind # while a link gains as a whole, some topics wait for others
+        expr: max by (job, link, topic) (writ_link_lag_seconds > 60 unless delta(writ_link_lag_records[5m]) < 0) unless on (job, link) sum by (job, link) (delta(writ_link_lag_records[5m]) and writ_link_lag_seconds > 60) < 0
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "the copy of {{ $labels.topic }} is more than a minute behind and is not catching up"}

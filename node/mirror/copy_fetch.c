@@ -119,7 +119,8 @@ static void on_ids(void *arg)
     copy_admit(arg);
 }
 
-/* Records that are held count as not copied. */
+/* Records that are held count as not copied. The hold can last for a whole first copy, so the other
+ * partitions learn their first end too, or the link's lag would be unknown for that long. */
 static void observe_held(const struct copy_lane *l)
 {
     const struct wire_fetch_response *r = l->reply->response;
@@ -128,7 +129,8 @@ static void observe_held(const struct copy_lane *l)
         for (int32_t k = 0; k < r->responses[i].partitions_n; k++) {
             const struct wire_fetch_response_partition *got = &r->responses[i].partitions[k];
             struct copy_partition *p = copy_find(t, got->partition_index);
-            if (p && p->asked_by == l && got->records.n > 0)
+            if (p && p->asked_by == l &&
+                (got->records.n > 0 || (!got->error_code && p->lag.source_end < 0)))
                 lag_observe(&p->lag, got->high_watermark, observed_ms(l));
         }
     }

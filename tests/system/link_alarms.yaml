@@ -10,6 +10,10 @@ tests:
       - {series: 'writ_link_lag_seconds{link="a",topic="slow"}', values: 0+30x20}
       - {series: 'writ_link_lag_records{link="a",topic="slow"}', values: 0+100x20}
       - {series: 'writ_link_lag_seconds{link="b",topic="unreachable"}', values: 0+60x20}
+      - {series: 'writ_link_lag_seconds{link="gains",topic="large"}', values: 0+60x20}
+      - {series: 'writ_link_lag_records{link="gains",topic="large"}', values: 9000-100x20}
+      - {series: 'writ_link_lag_seconds{link="gains",topic="__consumer_offsets"}', values: 0+60x20}
+      - {series: 'writ_link_lag_records{link="gains",topic="__consumer_offsets"}', values: 40x20}
       - {series: 'writ_link_problems{link="a"}', values: 0x18 1 1}
       - {series: 'writ_link_problems{link="b"}', values: 1x20}
       - {series: 'writ_link_topic_fault{link="a",topic="cut",code="link.truncated"}', values: 1x20}

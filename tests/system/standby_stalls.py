@@ -7,6 +7,7 @@ from personal_copies import clear, mask_and_fill
 from site_proxy import Balancer
 from standby_commands import alarms
 from standby_node import SiteNode, pair
+from standby_records import One
 
 import node
 
@@ -67,6 +68,17 @@ def test_a_batch_takes_longer_than_the_timeout_of_a_fetch() -> None:
         node.wait(lambda: time.sleep(1) or 'writ_link_lag_records{link="site",topic="t"} 0' in west.http("GET", "/metrics")[1],
                   120, west.link_status)
         west.await_records(east, "t")
+
+
+def test_a_first_copy_has_a_known_lag() -> None:
+    with One("--set", "groups-partitions=4") as east, One("--as-standby") as west:
+        east.produce("t", ["x" * 1000] * 500, "-X", "batch.num.messages=1")
+        east.commit("app", "t", 500)
+        source = {"kind": "writ", "servers": east.admin_urls(), "tls": "off"}
+        west.change("PUT", "/v1/links/site", {"source": source, "rate": "1KiB"}, statuses=(201,))
+        west.command("link", "secret", "site", stdin=east.standby_token())
+        node.wait(lambda: (west.link_status()["lag_records"] or 0) > 100, 60, west.link_status)
+        assert west.link_status()["site"]["uncopied"]["seconds"] is None
 
 
 if __name__ == "__main__":
