@@ -3,6 +3,7 @@ import contextlib
 import pathlib
 import struct
 import sys
+import urllib.request
 
 import objects
 from kafka.admin import ConfigResource, NewPartitions
@@ -232,6 +233,9 @@ def resync(kind):
         if kind is Three:
             a.call("start", 3, "--wait")
             a.await_logs(b, *topics, "wide", GROUPS)
+        for url in a.admin_urls():  # the surplus was saved, so this is no cause for an alarm
+            with urllib.request.urlopen(f"{url}/metrics", timeout=30) as response:
+                assert b"\nwrit_truncations_committed_total 0\n" in response.read()
         for topic in topics:
             a.await_values(topic, ["old", "new"])
         assert [a.position(group, "t") for group in ("app", "busy")] == [1, -1]

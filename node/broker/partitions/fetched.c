@@ -116,6 +116,8 @@ static void fetched_append(struct broker *b, struct partition *p, struct slice r
 static void fetched_tell_loss(struct broker *b, const struct partition *p,
                               const struct replica_decision *d)
 {
+    if (standby_surplus_is_saved(b, p, plog_end_offset(p->log), standby_last_epoch(p)))
+        return;
     b->metrics.truncated_committed++;
     log_event(LOG_ERROR, "broker", "acknowledged records are taken back",
               LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
