@@ -255,7 +255,10 @@ static void step_standby(struct site_steps *s)
     else if (status->wants_to_lead && !p->links_back)
         WAIT_FOR(s, "site.primary", "the primary %s",
                  p->is_known ? "has no working Link to this site" : "has not responded");
-    else if (status->wants_to_lead)
+    else if (status->wants_to_lead && p->role == SITE_PREPARING)
+        WAIT_FOR(s, "site.primary",
+                 "this site is not known to be close behind; see `writ link status` at both sites");
+    else if (status->wants_to_lead && p->role != SITE_PRIMARY)
         WAIT_FOR(s, "site.primary", "`writ link status` at the other site has the details");
     job_end_round(j, SITE_POLL_MS);
 }

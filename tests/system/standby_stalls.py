@@ -33,6 +33,8 @@ def test_one_topic_is_denied_and_then_the_standby_is_gone() -> None:
         mask_and_fill(east)
         await_alarm(east, "link.not-copied", "partition 0 of shop.json", write_another_topic)
         assert west.records("t")
+        given_up = west.command("link", "switchover", "site", "--timeout", "10s", code=1).stderr
+        assert "unchanged: this site is not known to be close behind" in given_up, given_up
         clear(east, "site")
         await_silence(east)
         west.kill()
