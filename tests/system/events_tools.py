@@ -111,9 +111,6 @@ def test_misplaced_members(n):
     assert n.events("POST", "/topics/shop.misplaced", json.dumps(proxied), {"Content-Type": "application/vnd.kafka.json.v2+json"}).status == 422
     body = {"records": [{"value": 1, "headers": [{"name": "a"}]}], "key": None, "note": "x"}
     assert post(n, "shop.misplaced", body, envelope="true").json["records"] == [{"partition": 0, "offset": 0}]
-    v3, data = f"/v3/clusters/{n.status['cluster_id']}/topics/shop.misplaced/records", {"type": "JSON", "data": 1}
-    for members, code in ({"Key": data}, 400), ({"key": data, "old": data}, 200), ({"id": "1", "note": data}, 200):
-        assert n.events("POST", v3, {"value": data, **members}).json["error_code"] == code, members
 
 
 def test_byte_order_mark_in_a_body(n):

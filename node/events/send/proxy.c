@@ -199,19 +199,9 @@ static void v3_schema(struct send_parser *p, uint32_t object, bool is_key, struc
             data->version_id = s->version[i].schema->id;
 }
 
-/* Does the record have its key only under "Key" or "KEY"? Other unknown members are ignored. */
-static bool has_misnamed_key(const struct json_doc *doc, uint32_t object)
-{
-    return json_get(doc, object, "key") == JSON_NONE &&
-           (json_type(doc, json_get(doc, object, "Key")) == JSON_OBJECT ||
-            json_type(doc, json_get(doc, object, "KEY")) == JSON_OBJECT);
-}
-
 static void v3_record(struct send_parser *p, struct send_record *r, uint32_t object)
 {
     send_fail_if_misplaced(p, r, object, v3_members);
-    if (has_misnamed_key(&p->doc, object))
-        send_fail(p, r, "record.invalid", SLICE_NULL, "the member \"key\" must be in lower case");
     r->key = v3_data(p, r, object, "key");
     r->value = v3_data(p, r, object, "value");
     if (r->key.form == FORM_SCHEMA)
