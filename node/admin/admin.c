@@ -428,7 +428,7 @@ bool admin_may_answer(struct admin *a, struct slice path)
     const struct view *v = admin_view(a);
     bool may = v->version > 0;
     view_unref(v);
-    return may || is_probe(path);
+    return (may && !is_catching_up(a)) || is_probe(path);
 }
 
 static struct api_field *fields_of(const struct http_request *req)
@@ -509,7 +509,7 @@ static void on_request(void *arg, const struct http_request *req)
         return;
     struct api_call call;
     struct flight *f = receive_request(a, req, &call);
-    if (!admin_may_answer(a, req->path) || (is_catching_up(a) && !is_probe(req->path))) {
+    if (!admin_may_answer(a, req->path)) {
         struct api_response starting;
         api_refuse(503, "starting", "the node does not have the catalogue yet: see /readyz",
                    &starting);

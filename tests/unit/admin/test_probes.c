@@ -123,6 +123,7 @@ static void test_probes_do_not_wait_for_other_requests(void **state)
 
     expect_status(send_request(a, "GET /subjects", ""), "503"); /* the view may be an old one */
     expect_status(send_request(a, "GET /healthz", ""), "200");
+    assert_false(admin_may_answer(a, SLICE_LIT("/subjects"))); /* nor for other nodes */
     admin_set_registered(a);
 
     int slow = send_request(a, "POST /subjects/s/unknown", "the schema");
