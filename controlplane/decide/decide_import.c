@@ -268,20 +268,22 @@ static bool import_versions(struct import *im, uint32_t of, const struct subject
 }
 
 /* An existing subject gets no versions. The IDs of those that it lacks are reserved like those of
- * deleted versions, so that records can be decoded once their schema is registered again. */
+ * deleted versions, so that records can be decoded once their schema is registered again. The
+ * subject counts as left out if one of its saved IDs belongs to another schema. */
 static void reserve_missing(struct import *im, uint32_t of)
 {
     struct slice context = text_at(im, of, "context");
     if (!view_subject_by_name(im->p->v, context, text_at(im, of, "subject")))
         return;
     uint32_t list = json_get(im->doc, of, "versions");
+    bool conflicts = false;
     for (uint32_t i = list_at(im, of, "versions"); i != JSON_NONE && !im->failed;
          i = json_sibling(im->doc, list, i)) {
-        const struct leaf_schema *known =
-            schema_leaf(im->p->v, context, (int32_t)number_at(im, i, "id"));
         struct schema_read s;
-        im->missing += !known || !known->text.n;
-        if (known || !read_schema(im, i, context, &s))
+        bool fits = read_schema(im, i, context, &s);
+        conflicts |= !fits;
+        im->missing += fits && (!s.known || !s.known->text.n);
+        if (!fits || s.known)
             continue;
         struct row r = row_new(TABLE_SCHEMA);
         r.cell[SCHEMA_CONTEXT].b = context;
@@ -292,6 +294,7 @@ static void reserve_missing(struct import *im, uint32_t of)
         put_number(im, &r);
         im->failed |= ++im->work > IMPORT_MAX;
     }
+    im->left += conflicts;
 }
 
 static void import_subject(struct import *im, uint32_t of)

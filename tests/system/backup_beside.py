@@ -273,6 +273,10 @@ def test_a_schema_id_keeps_its_meaning() -> None:
         assert contract_id(new) == contract_id(old)
         assert "Left out" not in restore(new, place / "newer", "--beside").stderr
 
+        with node.Node() as rebuilt:
+            register(rebuilt, "pay", "credit")
+            assert "Left out: 1 subjects" in restore(rebuilt, place / "older", "--beside").stderr
+
 
 if __name__ == "__main__":
     node.main(sys.modules[__name__])
