@@ -135,8 +135,8 @@ void erasure_site_write_updates(const struct view *v, struct slice cursor, struc
     at.step = unpack_u64(&u);
     if (u.failed)
         at = (struct update_cursor){0};
-    if (at.id == 0)
-        at.next_sequence = view_erasure_sequence(v);
+    /* A later page may come from a node with an older view. */
+    at.next_sequence = min_i64(at.id == 0 ? INT64_MAX : at.next_sequence, view_erasure_sequence(v));
     struct offer o = {.list = erasure_list_new()};
     if (offer_updates(v, &at, &o))
         at = (struct update_cursor){.after_sequence = at.next_sequence};

@@ -633,6 +633,28 @@ static void a_copy_of_a_lost_history_confirms_nothing(void **state)
     assert_true(view_erasure_standby_confirmed(view_of(a)) < view_erasure_sequence(view_of(a)));
 }
 
+static void a_page_from_an_older_view_skips_no_erasure(void **state)
+{
+    struct world *a = *state;
+    add_topic(a);
+    for (int i = 0; i < 55; i++)
+        cluster_do(a, erase(a, i, i), true);
+    const struct view *older = view_ref(view_of(a));
+    cluster_do(a, erase(a, 60, 60), true);
+    const struct view *asked[] = {view_of(a), older, view_of(a)};
+    struct bytes page[3] = {0};
+    struct erasure_updates got = {0};
+    for (int i = 0; i < 3; i++) {
+        erasure_site_write_updates(asked[i], got.cursor, &page[i]);
+        assert_true(erasure_site_read_updates(bytes_slice(&page[i]), &got));
+        assert_true(got.list.n > 0);
+    }
+    assert_true(got.is_last);
+    for (int i = 0; i < 3; i++)
+        bytes_free(&page[i]);
+    view_unref(older);
+}
+
 static void a_failover_loses_no_erasure_and_reuses_no_id(void **state)
 {
     struct world *a = *state, *b = a + 1;
@@ -688,6 +710,7 @@ int main(void)
         WORLD(a_list_after_a_restore_erases_again_and_needs_approval),
         PAIR(the_primary_waits_for_the_standby),
         PAIR(a_copy_of_a_lost_history_confirms_nothing),
+        PAIR(a_page_from_an_older_view_skips_no_erasure),
         PAIR(a_failover_loses_no_erasure_and_reuses_no_id),
         PAIR(a_deposed_site_offers_what_is_not_done),
     };
