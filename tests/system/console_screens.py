@@ -334,10 +334,14 @@ def reset_to_each_kind_of_position(c, page):
     for target, field, text, effect, offset in (("A time", "Time", "2020-01-01T03:30", "reads 6 again", 4),
                                                 ("An offset", "Offset", "7", "skips 3", 7),
                                                 ("A distance from the current offset", "Distance", "-2", "reads 2 again", 5),
+                                                ("A distance from the current offset", "Distance", "+1 ", "skips 1", 6),
                                                 ("An offset", "Offset", "99", "10 (nearest)", 10)):
         page.button("Reset offsets").click()
         page.field("Move to").select_option(label=target)
         page.shows("Complete the form")
+        if field != "Time":
+            page.field(field).fill("1,000")
+            page.shows("without separators")
         page.field(field).fill(text)
         page.shows(effect)
         page.button("Reset offsets").click()

@@ -69,8 +69,8 @@ const COLUMNS: Column<Move>[] = [
 /** The name and the value of the request's member that says where to go, or nothing while the form is incomplete. */
 function destination(target: string, text: string): ["to" | "shift", string] | undefined {
   if (target === "time") return parseLocalTime(text) ? ["to", parseLocalTime(text)] : undefined;
-  if (target === "offset") return /^\d+$/.test(text) ? ["to", text] : undefined;
-  if (target === "shift") return /^-?\d+$/.test(text) ? ["shift", text] : undefined;
+  if (target === "offset") return /^\d+$/.test(text.trim()) ? ["to", text.trim()] : undefined;
+  if (target === "shift") return /^[-+]?\d+$/.test(text.trim()) ? ["shift", text.trim().replace("+", "")] : undefined;
   return ["to", target];
 }
 
@@ -174,7 +174,11 @@ export function ResetDialog({ group, onReset, onClose }: { group: Group; onReset
           </Loaded>
         </>
       ) : (
-        <p className="muted">Complete the form to see a preview.</p>
+        <p className="muted">
+          {text && target !== "time"
+            ? "Enter a whole number without separators. Only a distance can have a sign."
+            : "Complete the form to see a preview."}
+        </p>
       )}
       <ErrorNotice error={reset.error} />
       {where && (
