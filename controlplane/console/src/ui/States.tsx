@@ -92,8 +92,9 @@ export function ErrorNotice({ error, retry }: { error: ApiError | undefined; ret
     <Notice
       tone="bad"
       title={
+        // A denial begins with the name of a principal or a topic, whose case matters.
         <Text multiline>
-          {error.message.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1))}
+          {error.message.replace(/^[a-z]+ (?!lacks |masks )/, (word) => word.charAt(0).toUpperCase() + word.slice(1))}
         </Text>
       }
       action={action}
