@@ -158,4 +158,8 @@ void api_put_flows(struct api_ctx *x, struct json_writer *w, const struct api_fl
                 put_flow(x, w, all, of->flow[i]);
         json_end_array(w);
     }
+    bool hidden = false;
+    for (size_t i = 0; i < of->n && !hidden; i++)
+        hidden = !api_flow_is_visible(x, of->flow[i]);
+    json_member_bool(w, "groups_hidden", hidden);
 }

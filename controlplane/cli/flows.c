@@ -153,11 +153,13 @@ static void print_tables(const cJSON *topics, const cJSON *status, bool one_topi
 {
     cJSON *rows[SECTIONS];
     const cJSON *topic;
+    bool hidden = false;
     for (size_t i = 0; i < SECTIONS; i++)
         rows[i] = cJSON_CreateArray();
     cJSON_ArrayForEach(topic, topics)
     {
         add_topic(rows, topic);
+        hidden |= cJSON_IsTrue(output_member(topic, "groups_hidden")) != 0;
         if (cJSON_GetArraySize(output_member(topic, "missing")) > 0)
             status = topic; /* a node may have failed for this page only */
     }
@@ -170,6 +172,8 @@ static void print_tables(const cJSON *topics, const cJSON *status, bool one_topi
             output_table(rows[i], sections[i].columns + one_topic, sections[i].n - one_topic);
         else if (i != TELEMETRY)
             (void)printf("none\n");
+        if (i == READERS && hidden)
+            table_note("Some readers are not listed: groups that you may not describe.");
     }
     for (size_t i = 0; i < SECTIONS; i++)
         cJSON_Delete(rows[i]);

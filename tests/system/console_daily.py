@@ -156,6 +156,17 @@ def test_a_phone_below_a_path_and_a_viewer():
         expect(page.get_by_role("tooltip")).to_contain_text('lacks the permission "delete"')
         page.check("viewer")
 
+        page.button("Sign out").click()
+        token = c.writ("token", "add", "lead", "--role", "owner", "--prefix", "sales.").stdout.strip()
+        page.get_by_label("Token", exact=True).fill(token)
+        page.button("Sign in").click()
+        expect(page.button("Sign out")).to_be_visible()
+        for path in ("map", "topics/sales.orders/usage"):
+            page.open(path)
+            page.shows("groups that you may not describe")
+        page.open("groups?name=payments-cashier")
+        expect(page.get_by_text(re.compile("^lead lacks the permission")).first).to_be_visible()
+
 
 if __name__ == "__main__":
     main(sys.modules[__name__])

@@ -125,6 +125,17 @@ def check_every_use_counts(n: Any) -> None:
     assert unused() == {"idle"}
 
 
+def check_hidden_groups(n: Any) -> None:
+    words = writ(n, "token", "add", "lead", "--role", "owner", "--prefix", "shop.").split()
+    token = next(word for word in words if word.startswith("writ_"))
+    note = "groups that you may not describe"
+    for command in (("flows",), ("describe", "topic", "shop.orders")):
+        text = writ(n, *command, by=token)
+        assert note in text and "billing" not in text, text
+    assert note not in writ(n, "flows", "shop.signed", by=token)
+    assert flows(n, "shop.orders")["groups_hidden"] is False
+
+
 def test_writers_readers_and_differences() -> None:
     with EventsNode(*FAST) as n:
         n.make_topic("shop.orders", value=OBJECTS)
@@ -150,6 +161,7 @@ def test_writers_readers_and_differences() -> None:
         node.wait(lambda: [g["lag"] for g in flows(n, "shop.orders")["groups"]] == [None])
         assert not n.http("GET", "/v1/activity/topics?search=shop.orders")[1]["items"][0]["lag"]
         check_every_use_counts(n)
+        check_hidden_groups(n)
 
 
 def test_nodes_are_merged_and_flows_survive_restarts() -> None:

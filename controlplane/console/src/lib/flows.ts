@@ -42,6 +42,7 @@ export interface TopicFlows extends Rates {
   team: string | null;
   producers: Flow[];
   groups: Flow[];
+  groups_hidden?: boolean;
   consumers: Flow[];
   http_readers: Flow[];
   declared: { producer: string; team: string | null }[];

@@ -34,7 +34,7 @@ import {
 } from "../../ui";
 import { Chain, Diagram, layOutTeams } from "./Diagram";
 import { Export } from "./Export";
-import { Differences, EdgeTable } from "./Tables";
+import { Differences, EdgeTable, HiddenGroups } from "./Tables";
 import { useMapFlows } from "./useFlows";
 
 const DEFAULT_LAYERS = "observed,declared";
@@ -205,6 +205,7 @@ export function FlowMap() {
       }
     >
       <MissingNodes nodes={flows.data?.missing} />
+      <HiddenGroups topics={items} />
       {flows.data?.next && (
         <Notice>
           These are the first {count(flows.data.items.length)} topics.{" "}

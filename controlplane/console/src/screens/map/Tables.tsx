@@ -5,7 +5,7 @@ import type { Difference, TopicFlows } from "../../lib/flows";
 import { rate, UNKNOWN } from "../../lib/format";
 import { LAYERS, type Graph, type MapEdge, type MapNode } from "../../lib/map/graph";
 import { urls } from "../../lib/urls";
-import { Badge, Card, Empty, Table, Text, type Column, type Tone } from "../../ui";
+import { Badge, Card, Empty, Notice, Table, Text, type Column, type Tone } from "../../ui";
 import { focusUrl } from "./NodeBox";
 
 interface Row {
@@ -148,6 +148,11 @@ const DIFFERENCE_COLUMNS: Column<Finding>[] = [
   },
   { id: "document", label: "Document", optional: true, cell: (row) => <Text>{row.document}</Text> },
 ];
+
+export function HiddenGroups({ topics }: { topics: readonly TopicFlows[] }) {
+  if (!topics.some((topic) => topic.groups_hidden)) return null;
+  return <Notice>Some readers are not shown: groups that you may not describe.</Notice>;
+}
 
 export function Differences({ topics }: { topics: readonly TopicFlows[] }) {
   const rows = topics.flatMap(({ topic, differences }) =>

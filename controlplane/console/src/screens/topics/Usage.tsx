@@ -8,7 +8,7 @@ import { around, buildGraph, nodeId } from "../../lib/map/graph";
 import { urls } from "../../lib/urls";
 import { Badge, Card, Empty, LinkButton, Loaded, MissingNodes, Table, Text, Time, type Column } from "../../ui";
 import { Diagram } from "../map/Diagram";
-import { Differences } from "../map/Tables";
+import { Differences, HiddenGroups } from "../map/Tables";
 import { useTopicFlows } from "../map/useFlows";
 import { Lag, ThroughputChart, useCurves } from "./activity";
 
@@ -110,6 +110,7 @@ export function Usage({ topic: { name } }: { topic: Topic }) {
         return (
           <>
             <MissingNodes nodes={missing} />
+            <HiddenGroups topics={own} />
             <Card
               flush
               title="Neighbours"
