@@ -124,6 +124,7 @@ foreach(first 9 37 65 93)
   add_test(NAME cluster_sim_from_${first} COMMAND cluster_sim --mix --seed ${first} --count 28 --all-calls --quiet)
   set_tests_properties(cluster_sim_from_${first} PROPERTIES TIMEOUT 1200 LABELS "unit;slow" COST 50)
 endforeach()
+set_property(TEST cluster_sim_from_65 cluster_sim_from_93 APPEND PROPERTY LABELS soak)
 
 # No seed chooses --link, --standby or --erase by itself.
 add_test(NAME cluster_sim_link COMMAND cluster_sim --link --mix --count 6 --quiet)

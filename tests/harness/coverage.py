@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-GATE_SEEDS = 120
+FIXED_SEEDS = 120
 LEAST_PERCENT = 70
 REQUIRED = {
     "broker/queues": r"node/broker/queues/",
@@ -70,7 +70,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, allow_abbrev=False)
     parser.add_argument("--build", type=Path, default=ROOT / "build/coverage", help="the build directory")
     parser.add_argument("--seed", type=int, default=1, help="the first seed")
-    parser.add_argument("--count", type=int, default=GATE_SEEDS, help="the number of seeds")
+    parser.add_argument("--count", type=int, default=FIXED_SEEDS, help="the number of seeds")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
     parser.add_argument("--add", action="store_true", help="add to the counts of earlier runs")
     parser.add_argument("--files", metavar="REGEX", help="list these files and their missed lines instead of the modules")

@@ -37,7 +37,8 @@ set(soak_cases
     # Too long for the gate.
     "^(personal|erasure)_[a-z_]+[.]long_"
     "^alarms[.](clocks|cluster|consumers|faults|limits|links|quarantines|queues|tier)"
-    "^backup[.]killed" "^backup_bucket[.]overlapping" "^backup_history[.]any_history" "^backup_outdated[.]a_damaged_log"
+    "^backup[.]killed" "^backup_bucket[.]overlapping" "^backup_history[.]any_history"
+    "^backup_outdated[.](a_damaged_log|a_refill_ends_the_transactions_of)"
     "^completeness[.]random"
     "^console_(daily|links|outage|provider|records|safety|screens|snippets|views|webhooks)[.]"
     "^deleting[.]comes_back_while" "^disk[.]history"
