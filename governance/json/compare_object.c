@@ -231,7 +231,8 @@ static bool branches_fit(struct compare *v, const struct facts *checked, const s
         return false;
     struct facts *in = facts_new(v, NULL);
     v->depth++;
-    for (const struct rule_op *op = rule->ops; op < rule->ops + rule->ops_n; op++) {
+    for (uint32_t i = 0; i < rule->ops_n; i++) {
+        const struct rule_op *op = &rule->ops[i];
         if (only_unevaluated && has_same_op(v, r, op_class(v->side[w.side].classes, op)))
             continue; /* it evaluates the same members for the reader */
         for (uint32_t k = 0, next; (ok || v->found) && op_subschema(op, k, &next); k++) {
