@@ -38,6 +38,13 @@ static bool span_is_behind(const struct queue_span *span)
     return span->state == SPAN_BEHIND || span->is_behind;
 }
 
+/* Returns NULL if the record has left the line of this key. */
+static const struct queue_span *span_in_line(const struct queue *q, uint64_t key, int64_t offset)
+{
+    const struct queue_span *span = queue_span_at(q, offset);
+    return span && span->key == key && span_is_behind(span) ? span : NULL;
+}
+
 void queue_span_finish(struct queue *q, struct queue_span *span)
 {
     ASSERT(span->state != SPAN_FINISHED);
@@ -72,8 +79,7 @@ static void line_advance(struct queue *q, uint64_t key, int64_t now_ms)
     struct queue_line *line = map_get(&q->keys, slice_of(&key, sizeof key));
     while (line->at < line->n) {
         int64_t offset = line->offset[line->at++];
-        const struct queue_span *span = queue_span_at(q, offset);
-        if (span && span_is_behind(span) && span->key == key) {
+        if (span_in_line(q, key, offset)) {
             queue_spans_each(q, offset, offset, span_advance, &now_ms);
             return;
         }
@@ -128,13 +134,6 @@ void queue_set_key(struct queue *q, int64_t offset, uint64_t key)
 {
     if (key)
         queue_spans_each(q, offset, offset, span_set_key, &key);
-}
-
-/* Returns NULL if the record has left the line of this key. */
-static const struct queue_span *span_in_line(const struct queue *q, uint64_t key, int64_t offset)
-{
-    const struct queue_span *span = queue_span_at(q, offset);
-    return span && span->key == key && span_is_behind(span) ? span : NULL;
 }
 
 static bool span_is_newly_redriven(const struct queue_span *span)
