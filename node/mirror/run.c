@@ -13,7 +13,7 @@ bool run_owns(const struct link_run *run, const struct view_topic *t)
 
 bool run_partner_is_ahead(const struct link_run *run)
 {
-    return run->partner.cursor_version > run->view->version;
+    return run->partner.copied_catalogue_version > run->view->version;
 }
 
 struct request *run_request_of_kind(const struct link_run *run, enum request_kind kind)

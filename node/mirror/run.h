@@ -9,8 +9,8 @@
 
 /* The other site, for a link between Writ clusters (site_poll.c). */
 struct site_partner {
-    struct mirror_partner state; /* without its age */
-    uint64_t cursor_version;     /* its copy of the catalogue alone, without the audit log */
+    struct mirror_partner state;       /* without its age */
+    uint64_t copied_catalogue_version; /* even if its copy of the audit log is behind */
     int64_t heard_ms, wants_to_lead_until_ms;
     int32_t node[SITE_NODES_MAX];
     size_t nodes_n;

@@ -72,7 +72,7 @@ static void remember(struct link_run *run, const struct wire_site_response *r)
                                        .level = r->level,
                                        .catalogue_version = (uint64_t)r->catalogue_version,
                                        .copied_version = (uint64_t)r->copied_version};
-    p->cursor_version = r->page.n == sizeof(uint64_t) ? be64_get(r->page.p) : 0;
+    p->copied_catalogue_version = r->page.n == sizeof(uint64_t) ? be64_get(r->page.p) : 0;
     p->heard_ms = gateway_now_ms(run->gateway);
     p->wants_to_lead_until_ms = p->heard_ms + r->wants_to_lead_ms;
     p->nodes_n = 0;

@@ -241,7 +241,8 @@ static bool acquire_batch(struct broker *b, struct acquisition *a, struct queue_
     return a->request.remaining > 0 && part->pieces_n < QUEUE_PIECES_MAX;
 }
 
-static bool has_all_keys(struct broker *b, struct acquisition *a)
+/* Returns true if the queue may deliver: it needs no keys, or has read them all. */
+static bool read_missing_keys(struct broker *b, struct acquisition *a)
 {
     if (!a->queue->ordered || a->part->take->settings.must_exist)
         return true;
@@ -295,7 +296,7 @@ void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct qu
     q->token_unchecked = !lease_confirmed(b) && b->now_ms - q->checked_ms > QUEUE_TRUST_MS;
     if (q->token_unchecked)
         return;
-    if (!has_all_keys(b, &a))
+    if (!read_missing_keys(b, &a))
         return;
     struct queue_stats stats = queue_stats(q->core);
     int64_t wanted = fair_share(&a, &stats, budget->records);
