@@ -67,6 +67,7 @@ void api_ask_catalogue(struct api_ctx *x, struct request *r, struct api_pending 
 {
     ASSERT(p->on_result);
     request_prepare(r); /* here, on the worker, rather than on the control thread */
+    request_parse_schemas(r, x->view);
     x->outcome->next = API_CATALOGUE;
     x->outcome->caller = x->caller;
     x->outcome->request = r;

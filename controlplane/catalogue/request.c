@@ -1,6 +1,8 @@
 #include "catalogue/subject.h"
 
+#include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/parsed_schemas.h"
 
 static const struct {
     const char *payload;
@@ -65,6 +67,30 @@ void request_prepare(struct request *r)
     }
 }
 
+void request_parse_schemas(struct request *r, const struct view *v)
+{
+    for (size_t i = 0; i < request_as_apply(r)->documents_n; i++) {
+        const struct request_document *d = &r->apply.documents[i];
+        if (!d->prepared)
+            continue;
+        const struct contract *k = &d->document->topic;
+        if (k->value.format != SCHEMA_PROTOBUF && contract_key_schema(k) != SCHEMA_PROTOBUF)
+            continue;
+        const struct view_topic *old = view_topic_live(v, d->document->name);
+        bool governed = old && old->contract;
+        if (governed && memcmp(leaf_of(old)->content, d->prepared->content, DIGEST_BYTES) == 0)
+            continue;
+        if (!r->apply.parsed)
+            r->apply.parsed = parsed_schemas_new(be64_get(r->random));
+        parsed_schemas_add(r->apply.parsed, v, k);
+        struct arena a;
+        arena_init(&a, 0);
+        if (governed)
+            parsed_schemas_add(r->apply.parsed, v, &view_topic_document(old, &a)->topic);
+        arena_free(&a);
+    }
+}
+
 bool request_free_some(struct request *r, size_t documents)
 {
     if (r->kind != REQUEST_APPLY)
@@ -84,6 +110,7 @@ void request_free(struct request *r)
         return;
     request_free_some(r, SIZE_MAX);
     mem_free(request_as_apply(r)->documents);
+    parsed_schemas_free(request_as_apply(r)->parsed);
     if (r->kind == REQUEST_SUBJECT && r->subject)
         prepared_free(r->subject->prepared);
     arena_free(&r->arena);

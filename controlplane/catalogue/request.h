@@ -103,6 +103,9 @@ bool request_is_about_erasure(const struct request *r); /* likewise */
 /* Computes the canonical texts and digests of the documents, and compresses them. The API worker
  * calls this before it sends the request, to spare the control thread that work. */
 void request_prepare(struct request *r);
+/* Follows request_prepare, for the same reason: parses the Protobuf schemas of the contracts that
+ * differ from those of the view, and the schemas that they replace. */
+void request_parse_schemas(struct request *r, const struct view *v);
 void request_free(struct request *r);
 /* Frees at most this many documents, since there may be thousands. False: none are left. */
 bool request_free_some(struct request *r, size_t documents);

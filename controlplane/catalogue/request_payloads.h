@@ -32,6 +32,7 @@ struct request_apply {
     bool keeps_versions; /* with made_of: the versions that are accepted now stay accepted */
     bool prune;          /* deletes what starts with prune_scope and is not among the documents */
     struct slice prune_scope;
+    struct parsed_schemas *parsed; /* owned; set by request_parse_schemas, or NULL */
 };
 
 struct request_deletion {

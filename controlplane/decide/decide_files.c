@@ -99,7 +99,8 @@ static void add_file(struct plan *p, struct contract_files *f, size_t i, int32_t
     of.references = arena_copy(&p->arena, bytes_slice(&packed));
     of.part = part;
     of.digest = slice_of(part->digest, DIGEST_BYTES);
-    schema_identity(of.format, of.text, refs, n, SLICE_NULL, SLICE_NULL, of.identity);
+    parsed_identity(p->apply->parsed, of.format, of.text, refs, n, SLICE_NULL, SLICE_NULL,
+                    of.identity);
     of.id = n ? number_of(p, of.identity) : contract_schema_id(p, of.format, of.text);
     f->edit[i].row.cell[SUBJECT_LAST].i = version - 1;
     contract_version_put(p, &f->edit[i], &of, 0, time_ms);

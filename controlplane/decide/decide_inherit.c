@@ -31,8 +31,8 @@ static struct slice heir_key(struct plan *p, const struct view_schema *from,
                              enum schema_format format, struct slice text, uint64_t *options)
 {
     uint8_t key[DIGEST_BYTES + sizeof *options];
-    *options = schema_custom_options(format, text, NULL, 0);
-    schema_identity(format, text, NULL, 0, from->metadata, from->rules, key);
+    *options = parsed_options(p->apply->parsed, format, text);
+    parsed_identity(p->apply->parsed, format, text, NULL, 0, from->metadata, from->rules, key);
     memcpy(key + DIGEST_BYTES, options, sizeof *options);
     return arena_copy(&p->arena, slice_of(key, sizeof key));
 }

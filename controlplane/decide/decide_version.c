@@ -71,7 +71,7 @@ static void put_schema(struct plan *p, const struct contract_schema *s)
         memcpy(guid, known->v.guid, sizeof guid);
     else
         schema_new_guid(p->v, SLICE_NULL, s->format, s->identity,
-                        schema_custom_options(s->format, s->text, NULL, 0), guid);
+                        parsed_options(p->apply->parsed, s->format, s->text), guid);
     struct row row = row_new(TABLE_SCHEMA);
     row.cell[SCHEMA_CONTEXT].b = SLICE_LIT("");
     row.cell[SCHEMA_ID].i = s->id;
@@ -165,14 +165,14 @@ int32_t contract_schema_id(struct plan *p, enum schema_format format, struct sli
         return (int32_t)given->cell[SCHEMA_ID_ID].i;
     uint64_t rev = 0;
     const struct leaf_schema *other = NULL;
-    schema_identity(format, text, NULL, 0, SLICE_NULL, SLICE_NULL, identity);
+    parsed_identity(p->apply->parsed, format, text, NULL, 0, SLICE_NULL, SLICE_NULL, identity);
     if (rows_get(&p->c->rows, &r, &p->arena)) {
         rev = r.rev;
         other = schema_leaf(p->v, SLICE_NULL, (int32_t)r.cell[SCHEMA_ID_ID].i);
         if (!other || memcmp(other->identity, identity, DIGEST_BYTES) == 0)
             return (int32_t)r.cell[SCHEMA_ID_ID].i;
     }
-    uint64_t options = schema_custom_options(format, text, NULL, 0);
+    uint64_t options = parsed_options(p->apply->parsed, format, text);
     uint8_t both[sizeof identity + sizeof options];
     memcpy(both, identity, sizeof identity);
     memcpy(both + sizeof identity, &options, sizeof options);
@@ -274,7 +274,8 @@ static int32_t add_history(struct plan *p, struct subject_edit *s, const struct 
         of.digest = arena_copy(&p->arena, r.cell[HISTORY_SCHEMA].b);
         struct packed_text packed = text_find(p->c, of.digest);
         struct slice text = contract_text(text_unpack(&packed, &p->c->scratch), &p->c->scratch);
-        schema_identity(of.format, text, NULL, 0, SLICE_NULL, SLICE_NULL, of.identity);
+        parsed_identity(p->apply->parsed, of.format, text, NULL, 0, SLICE_NULL, SLICE_NULL,
+                        of.identity);
         add_version(p, s, &of, 0, r.cell[HISTORY_TIME].i);
         ++*written;
     }
@@ -409,7 +410,8 @@ static bool add_value(struct plan *p, struct subject_edit *s, const struct reque
     struct contract_schema of = {.format = k->value.format, .is_value = true, .id = id};
     of.digest = arena_copy(&p->arena, slice_of(part->digest, DIGEST_BYTES));
     of.text = k->value.schema_text;
-    schema_identity(of.format, k->value.schema_text, NULL, 0, SLICE_NULL, SLICE_NULL, of.identity);
+    parsed_identity(p->apply->parsed, of.format, k->value.schema_text, NULL, 0, SLICE_NULL,
+                    SLICE_NULL, of.identity);
     make_room(p, s);
     settle_and_inherit(p, s, k, false, &of);
     add_version(p, s, &of, since, p->r->now_ms);
@@ -442,7 +444,8 @@ static bool add_key_version(struct plan *p, struct subject_edit *s, const struct
     text_compress(part, &p->arena);
     of.part = part;
     of.digest = slice_of(part->digest, DIGEST_BYTES);
-    schema_identity(of.format, part->text, NULL, 0, SLICE_NULL, SLICE_NULL, of.identity);
+    parsed_identity(p->apply->parsed, of.format, part->text, NULL, 0, SLICE_NULL, SLICE_NULL,
+                    of.identity);
     make_room(p, s);
     settle_and_inherit(p, s, k, true, &of);
     add_version(p, s, &of, since, p->r->now_ms);

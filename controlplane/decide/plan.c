@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/parsed_schemas.h"
 #include "catalogue/team_names.h"
 #include "decide/plan_caller.h"
 #include "policy/index.h"
@@ -246,10 +247,11 @@ static void put_difference(struct plan *p, struct json_writer *w, const struct j
     arena_init(&a, 0);
     json_name(w, "difference");
     json_begin_array(w);
-    p->difference_lines +=
-        is_rules
-            ? schema_difference(json_raw(doc, old), json_raw(doc, now), LINES_MAX, w)
-            : schema_difference(json_string(doc, old, &a), json_string(doc, now, &a), LINES_MAX, w);
+    struct slice before = is_rules ? json_raw(doc, old) : json_string(doc, old, &a);
+    struct slice after = is_rules ? json_raw(doc, now) : json_string(doc, now, &a);
+    const struct schema_parsed *parsed[] = {parsed_find(p->apply->parsed, SCHEMA_PROTOBUF, before),
+                                            parsed_find(p->apply->parsed, SCHEMA_PROTOBUF, after)};
+    p->difference_lines += schema_difference(before, after, parsed, LINES_MAX, w);
     json_end_array(w);
     arena_free(&a);
 }

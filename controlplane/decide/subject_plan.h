@@ -2,6 +2,7 @@
 #ifndef DECIDE_SUBJECT_PLAN_H
 #define DECIDE_SUBJECT_PLAN_H
 
+#include "catalogue/parsed_schemas.h"
 #include "catalogue/subject.h"
 #include "decide/plan.h"
 

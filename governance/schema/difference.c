@@ -249,35 +249,49 @@ static size_t lines_apart(struct slice old, struct slice now)
     return d.n;
 }
 
+struct schema_parsed *schema_parse_protobuf(struct slice text, struct arena *a)
+{
+    struct schema_parsed *parsed = arena_alloc(a, sizeof *parsed);
+    struct bytes normal = {0};
+    schema_normal(SCHEMA_PROTOBUF, text, NULL, 0, &normal);
+    parsed->normal = arena_copy(a, bytes_slice(&normal));
+    parsed->options = schema_custom_options(SCHEMA_PROTOBUF, text, NULL, 0);
+    bytes_free(&normal);
+    return parsed;
+}
+
 /* Compares .proto files as written, or in normal form if that gives fewer differences: a
  * generated file differs from a hand-written one in most lines. */
-static void compare_protobuf(struct difference *d, struct slice old, struct slice now)
+static void compare_protobuf(struct difference *d, struct slice old, struct slice now,
+                             const struct schema_parsed *const *parsed)
 {
-    struct bytes a = {0}, b = {0};
-    if (schema_custom_options(SCHEMA_PROTOBUF, old, NULL, 0) ==
-        schema_custom_options(SCHEMA_PROTOBUF, now, NULL, 0)) { /* normal forms omit these */
-        schema_normal(SCHEMA_PROTOBUF, old, NULL, 0, &a);
-        schema_normal(SCHEMA_PROTOBUF, now, NULL, 0, &b);
-    }
-    size_t normal_n = lines_apart(bytes_slice(&a), bytes_slice(&b));
+    struct arena arena;
+    arena_init(&arena, 0);
+    const struct schema_parsed *a =
+        parsed && parsed[0] ? parsed[0] : schema_parse_protobuf(old, &arena);
+    const struct schema_parsed *b =
+        parsed && parsed[1] ? parsed[1] : schema_parse_protobuf(now, &arena);
+    /* Normal forms omit custom options. */
+    size_t normal_n = a->options == b->options ? lines_apart(a->normal, b->normal) : 0;
     if (normal_n && normal_n < lines_apart(old, now)) {
-        old = bytes_slice(&a);
-        now = bytes_slice(&b);
+        old = a->normal;
+        now = b->normal;
     }
     put_lines(d, '-', old, now);
     put_lines(d, '+', now, old);
-    bytes_free(&a);
-    bytes_free(&b);
+    arena_free(&arena);
 }
 
-size_t schema_difference(struct slice old, struct slice now, size_t most, struct json_writer *w)
+size_t schema_difference(struct slice old, struct slice now,
+                         const struct schema_parsed *const *parsed, size_t most,
+                         struct json_writer *w)
 {
     static const struct json_limits limits = {.max_depth = 256};
     struct json_doc before = {0}, after = {0};
     struct difference d = {.old = &before, .now = &after, .w = w, .most = most};
     if (json_parse(&before, old, &limits, NULL) != 0 ||
         json_parse(&after, now, &limits, NULL) != 0) {
-        compare_protobuf(&d, old, now);
+        compare_protobuf(&d, old, now, parsed);
     } else {
         compare(&d, 0, 0);
     }

@@ -18,6 +18,8 @@ if(TARGET writ_schema)
     writ_test(NAME catalogue_${name} SOURCES test_${name}.c sites.c history.c cluster.c help.c USES decide catalogue sign base
               LIBS libsodium)
   endforeach()
+  writ_test(NAME catalogue_parsed_schemas SOURCES test_parsed_schemas.c help.c USES decide catalogue sign base
+            LIBS libsodium WRAP schema_normal schema_custom_options schema_same_text)
   target_compile_definitions(unit_catalogue PRIVATE ENCODED_0_2_0="${CMAKE_CURRENT_SOURCE_DIR}/encoded_0_2_0.txt")
   writ_test(NAME catalogue_limits SOURCES test_limits.c help.c USES decide catalogue sign base
             LIBS libsodium LABELS slow)

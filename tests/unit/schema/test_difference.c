@@ -48,7 +48,7 @@ static void lines_that_people_read(void **state)
         quoted(cases[i].lines, lines);
         json_writer_init(&w, &out);
         json_begin_array(&w);
-        schema_difference(slice_str(old), slice_str(now), 20, &w);
+        schema_difference(slice_str(old), slice_str(now), NULL, 20, &w);
         json_end_array(&w);
         assert_string_equal(bytes_cstr(&out), lines);
         bytes_free(&out);
