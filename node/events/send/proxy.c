@@ -3,6 +3,8 @@
 
 #include "catalogue/subjects.h"
 
+#include <math.h>
+
 enum proxy_type {
     PROXY_BINARY,
     PROXY_JSON,
@@ -199,6 +201,20 @@ static void v3_schema(struct send_parser *p, uint32_t object, bool is_key, struc
             data->version_id = s->version[i].schema->id;
 }
 
+/* To Confluent's proxy, a number counts seconds. One that is too large for that counts
+ * milliseconds, as in release 0.3.0. */
+static void v3_time(struct send_parser *p, struct send_record *r, uint32_t object)
+{
+    const double seconds_max = 1e10; /* the year 2286, or April 1970 in milliseconds */
+    double seconds;
+    if (json_double(&p->doc, json_get(&p->doc, object, "timestamp"), &seconds) && seconds >= 0 &&
+        seconds < seconds_max)
+        /* Rounding to microseconds first removes the error of the binary fraction. */
+        r->time_ms = (int64_t)round(seconds * 1e6) / 1000;
+    else
+        send_member_time(p, r, object, "timestamp");
+}
+
 static void v3_record(struct send_parser *p, struct send_record *r, uint32_t object)
 {
     send_fail_if_misplaced(p, r, object, v3_members);
@@ -210,7 +226,7 @@ static void v3_record(struct send_parser *p, struct send_record *r, uint32_t obj
         v3_schema(p, json_get(&p->doc, object, "value"), false, &r->value);
     take_headers(p, r, object, "name");
     send_member_partition(p, r, object, "partition_id");
-    send_member_time(p, r, object, "timestamp");
+    v3_time(p, r, object);
 }
 
 /* Returns the length of the object with which the text begins, or all of it if there is none. */

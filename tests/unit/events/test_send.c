@@ -278,6 +278,38 @@ static void a_latin1_attribute_is_told_the_remedy(void **state)
     expect_response(&s, 422, "percent-encode");
 }
 
+static void a_proxy_timestamp_counts_seconds(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        int64_t ms; /* -1 if it is rejected */
+    } cases[] = {
+        {"1612552482", 1612552482000},
+        {"1612552482.123000000", 1612552482123},
+        {"1.612552482123E9", 1612552482123},
+        {"1612552482.9999", 1612552482999},
+        {"1.001", 1001},
+        {"0", 0},
+        {"1612552482123", 1612552482123},
+        {"\"2021-02-05T19:14:42Z\"", 1612552482000},
+        {"-0.5", -1},
+        {"1e400", -1},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct bytes body = {0};
+        struct send_request r = {0};
+        bytes_printf(&body, "{\"timestamp\":%s}", cases[i].text);
+        send_prepare(&r, &(struct send_input){.dialect = SEND_PROXY_V3,
+                                              .topic = &topic,
+                                              .media_type = SLICE_LIT("application/json"),
+                                              .body = bytes_slice(&body)});
+        assert_int_equal(r.record[0].state == SEND_FAILED ? -1 : r.record[0].time_ms, cases[i].ms);
+        send_request_free(&r);
+        bytes_free(&body);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -290,6 +322,7 @@ int main(void)
         cmocka_unit_test(a_latin1_attribute_is_told_the_remedy),
         cmocka_unit_test(a_copied_page_can_be_partitioned_by_key),
         cmocka_unit_test(a_broken_string_spares_its_neighbours),
+        cmocka_unit_test(a_proxy_timestamp_counts_seconds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
