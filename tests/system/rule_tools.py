@@ -106,6 +106,14 @@ def test_an_older_version_that_hides_a_field(n: Any) -> None:
     assert b"own: the record's version of the schema hides a field" in said, said
 
 
+def test_explain_with_a_repeated_header(n: Any) -> None:
+    n.make_topic("shop.twice", value={"format": "bytes"}, rules=[rule("one", "headers.a == '1'")])
+    for second, expected in (("a=1", b"pass   rules#one"), ("a=2", b"rule.error at a")):
+        said = subprocess.run([BINARY, "explain", "shop.twice", "-", "-H", "a=1", "-H", second, "--data", n.data], input=b"x",
+                              capture_output=True, timeout=120, check=False).stdout
+        assert expected in said, said
+
+
 def test_explain_says_which_contract_is_enforced(n: Any) -> None:
     def explain(topic: str) -> str:
         return json.dumps(n.http("POST", f"/v1/topics/{topic}/explain", {"value": {"total": 1}})[1])
