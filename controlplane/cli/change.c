@@ -15,10 +15,10 @@ enum { ERRORS_TOLD = 100 }; /* by the node, at most */
 bool cli_is_warning(struct slice code)
 {
     static const char *const codes[] = {
-        "host.unmatched",   "index.unmatched",   "rule.costly",      "rule.field",
-        "rule.optional",    "rule.symbol",       "schema.warning",   "signing.trace-header",
-        "personal.filter",  "personal.untagged", "personal.visible", "personal.withholds",
-        "webhook.unmatched"};
+        "host.unmatched",    "index.unmatched",   "rule.costly",      "rule.field",
+        "rule.optional",     "rule.symbol",       "schema.warning",   "signing.trace-header",
+        "personal.filter",   "personal.untagged", "personal.visible", "personal.withholds",
+        "webhook.unmatched", "rule.type"};
     for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
         if (slice_eq_str(code, codes[i]))
             return true;

@@ -59,6 +59,7 @@ enum cel_problem_kind {
     CEL_WARNING_COSTLY,   /* nested iteration */
     CEL_WARNING_SYMBOL,   /* an enum is compared with a string that is not one of its symbols */
     CEL_WARNING_FIELD,    /* a Policy tests a field that the type lacks, and it has a similar one */
+    CEL_WARNING_DOUBLE,   /* a decimal or a dyn is tested for the type double */
 };
 
 struct cel_problem {

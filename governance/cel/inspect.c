@@ -76,6 +76,19 @@ static void check_symbols(struct inspection *in, const struct cel_type *t, const
         check_symbol(in, t, n, &item);
 }
 
+/* Only the host knows whether its data can have doubles, so it may drop this warning. */
+static void check_type_test(struct inspection *in, const struct cel_node *test,
+                            const struct cel_node *n)
+{
+    if (in->compiler->env->standard || test->kind != NODE_TYPE || n->kind != NODE_CONSTANT ||
+        n->value.kind != CEL_TYPE || !slice_eq_str(n->value.s, cel_kind_name(CEL_DOUBLE)))
+        return;
+    const struct cel_type *t = test->operands[0]->type;
+    if (t && (t->kind == CEL_DYN || t->kind == CEL_DECIMAL))
+        add_warning(in, CEL_WARNING_DOUBLE, n,
+                    "a number in the record is never a double; test for decimal or int");
+}
+
 static bool compares_operands(const struct cel_node *n)
 {
     if (n->kind == NODE_CALL)
@@ -112,8 +125,10 @@ static void visit(struct inspection *in, const struct cel_node *n, const struct 
         if (n->operands[i]->type)
             note_compared(in, n->operands[i]->type);
     if (n->kind == NODE_EQUAL || n->kind == NODE_UNEQUAL || n->kind == NODE_IN)
-        for (uint32_t i = 0; i < 2; i++)
+        for (uint32_t i = 0; i < 2; i++) {
             check_symbols(in, n->operands[i]->type, n->operands[1 - i]);
+            check_type_test(in, n->operands[i], n->operands[1 - i]);
+        }
     for (uint32_t i = 0; i < n->n; i++)
         visit(in, n->operands[i], grows && i > 0 ? n : outer);
     if (n->read.field == NULL)

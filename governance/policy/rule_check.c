@@ -15,17 +15,32 @@ static void report_rule(struct document_errors *to, const char *code,
     document_errors_add(to, code, pointer, "%s, %s", rule->id, text);
 }
 
+static bool has_doubles(enum schema_format format)
+{
+    return format == SCHEMA_AVRO || format == SCHEMA_PROTOBUF;
+}
+
+static bool warning_applies(const struct contract *c, const struct rule_program *rule,
+                            enum cel_problem_kind kind)
+{
+    if (kind == CEL_WARNING_DOUBLE)
+        return !(rule->variables & 1u << RULE_VALUE && has_doubles(c->value.format)) &&
+               !(rule->variables & 1u << RULE_KEY && has_doubles(contract_key_schema(c)));
+    return kind != CEL_WARNING_OPTIONAL || !rule->guard;
+}
+
 static void report_warnings(struct rule_programs *p, const struct rule_program *rule,
                             struct document_errors *warnings)
 {
     static const char *const codes[] = {[CEL_WARNING_OPTIONAL] = "rule.optional",
                                         [CEL_WARNING_COSTLY] = "rule.costly",
                                         [CEL_WARNING_SYMBOL] = "rule.symbol",
-                                        [CEL_WARNING_FIELD] = "rule.field"};
+                                        [CEL_WARNING_FIELD] = "rule.field",
+                                        [CEL_WARNING_DOUBLE] = "rule.type"};
     const struct cel_info *info = cel_program_info(rule->body);
     for (size_t i = 0; i < info->n_warnings; i++) {
         enum cel_problem_kind kind = info->warnings[i].kind;
-        if (kind != CEL_WARNING_OPTIONAL || !rule->guard)
+        if (warning_applies(p->contract, rule, kind))
             report_rule(warnings, codes[kind], rule, &p->contract->rules,
                         rule_problem_text(&info->warnings[i], &p->arena));
     }

@@ -348,6 +348,30 @@ static void test_misspelt_symbol(void **state)
     }
 }
 
+static void test_type_that_json_lacks(void **state)
+{
+    static const struct {
+        const char *expression;
+        size_t warnings;
+    } cases[] = {{"type(dyn(value.n)) != double || value.n > 0", 1},
+                 {"value.all.all(x, double == type(dyn(x)))", 1},
+                 {"type(dyn(value.n)) == decimal || type(double(value.n)) == double", 0}};
+    (void)state;
+    for (size_t f = 0; f < sizeof order_formats / sizeof *order_formats; f++) {
+        for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+            struct document_errors found = {0};
+            struct ruling r;
+            ruling_open(&r, order_formats[f], one_rule(cases[i].expression));
+            assert_true(rule_set_check(r.ctx.rules, r.ctx.schema, NULL, &found, &found));
+            assert_int_equal(found.n, f < 2 ? cases[i].warnings : 0);
+            if (found.n > 0)
+                assert_string_equal(found.item[0].code, "rule.type");
+            document_errors_free(&found);
+            ruling_close(&r);
+        }
+    }
+}
+
 static void test_patterns_are_limited_together(void **state)
 {
     struct document_errors found = {0};
@@ -573,6 +597,7 @@ int main(void)
         cmocka_unit_test(test_null_guards_a_confluent_condition),
         cmocka_unit_test(test_error_names_a_missing_key),
         cmocka_unit_test(test_unique_records_fit_the_budget),
+        cmocka_unit_test(test_type_that_json_lacks),
         cmocka_unit_test(test_patterns_are_limited_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
