@@ -106,6 +106,9 @@ struct cel_program *cel_compile(const struct cel_env *env, struct slice source,
 void cel_program_free(struct cel_program *p); /* NULL is allowed */
 const struct cel_info *cel_program_info(const struct cel_program *p);
 
+/* For showing an expression in one line. The result is in the arena, or is the source itself. */
+struct slice cel_without_comments(struct slice source, struct arena *a);
+
 static inline struct cel_run cel_run_for(size_t record_bytes, struct arena *scratch, void *host)
 {
     int64_t steps = CEL_STEPS_BASE + CEL_STEPS_PER_BYTE * (int64_t)record_bytes;

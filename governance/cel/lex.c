@@ -228,3 +228,29 @@ struct cel_token cel_lex(const struct cel_source *s, uint32_t offset)
     l.token.text = consumed(&l);
     return l.token;
 }
+
+struct slice cel_without_comments(struct slice source, struct arena *a)
+{
+    if (!slice_find(source, '/'))
+        return source;
+    struct arena literals;
+    struct cel_problem ignored;
+    const struct cel_source s = {source, &literals, &literals, &ignored};
+    uint8_t *out = arena_alloc(a, source.n);
+    size_t n = 0;
+    arena_init(&literals, 0);
+    for (uint32_t at = 0; at < source.n;) {
+        struct cel_token t = cel_lex(&s, at);
+        if (t.kind == TOKEN_END)
+            break;
+        /* Such as the semicolon after a guard of Confluent's. */
+        uint32_t size = t.kind == TOKEN_INVALID ? 1 : (uint32_t)t.text.n;
+        if (t.offset > at && n > 0)
+            out[n++] = ' ';
+        memcpy(out + n, source.p + t.offset, size);
+        n += size;
+        at = t.offset + size;
+    }
+    arena_free(&literals);
+    return slice_of(out, n);
+}

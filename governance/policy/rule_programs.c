@@ -111,6 +111,7 @@ void rule_program_init(struct rule_program *out, const struct rule_entry *e,
         out->is_hidden = problem.kind == CEL_PROBLEM_HIDDEN;
         return;
     }
+    out->shown = cel_without_comments(text, a);
     out->path = first_place(cel_program_info(out->body), a);
     out->tests_tombstone = (cel_program_info(out->body)->null_tested & 1u << RULE_VALUE) != 0;
     out->variables = cel_program_info(out->body)->variables |

@@ -24,6 +24,7 @@ struct rule_program {
     struct cel_program *guard;      /* may be NULL */
     struct cel_program *body;
     const char *id, *path;
+    struct slice shown;  /* the expression, as a verdict quotes it */
     const char *problem; /* why it does not compile; NULL: it does */
     uint32_t variables;  /* bits */
     bool is_shadow;

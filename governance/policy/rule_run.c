@@ -145,9 +145,9 @@ static bool violated(const struct rule_run *r, const struct rule_program *rule,
     if (text->message.n > 0) {
         add_detail(out, ": ", text->message);
     } else if (!why) {
-        bool fits = text->expression.n <= RULE_QUOTED_MAX;
+        bool fits = rule->shown.n <= RULE_QUOTED_MAX;
         add_detail(out, ": must satisfy ",
-                   fits ? text->expression : slice_of(text->expression.p, RULE_QUOTED_MAX));
+                   fits ? rule->shown : slice_of(rule->shown.p, RULE_QUOTED_MAX));
         add_detail(out, fits ? "" : "...", SLICE_LIT(""));
     }
     if (why)

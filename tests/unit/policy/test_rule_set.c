@@ -372,6 +372,22 @@ static void test_type_that_json_lacks(void **state)
     }
 }
 
+static void test_verdict_omits_comments(void **state)
+{
+    struct ruling r;
+    (void)state;
+    ruling_open(&r, AS_JSON,
+                one_rule("// why\\nvalue.n/2 > 0 // it's set\\n  && value.id == 'a://b' // last"));
+    assert_int_equal(ruling_judge(&r), VERDICT_RULE_FAILED);
+    assert_string_equal(r.verdict.detail, "r: must satisfy value.n/2 > 0 && value.id == 'a://b'");
+    ruling_close(&r);
+    ruling_open(&r, AS_JSON,
+                "{`name`:`r`,`dialect`:`confluent`,`expression`:`true ; // why\\n false`}");
+    assert_int_equal(ruling_judge(&r), VERDICT_RULE_FAILED);
+    assert_string_equal(r.verdict.detail, "r: must satisfy true ; false");
+    ruling_close(&r);
+}
+
 static void test_patterns_are_limited_together(void **state)
 {
     struct document_errors found = {0};
@@ -598,6 +614,7 @@ int main(void)
         cmocka_unit_test(test_error_names_a_missing_key),
         cmocka_unit_test(test_unique_records_fit_the_budget),
         cmocka_unit_test(test_type_that_json_lacks),
+        cmocka_unit_test(test_verdict_omits_comments),
         cmocka_unit_test(test_patterns_are_limited_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
