@@ -558,6 +558,8 @@ def test_links_between_sites() -> set[str]:
             p.fire("WritSiteSwitchStuck", by=lambda: stall_switchover(west, east))
         east.call("cont", "all")
         east.await_role("primary")
+        with Client(east) as client:
+            Transactions(client, "open")  # ends the transaction, which has continued here
         west.await_health("healthy")
         wait_until_silent(p)
         with watch(east) as old:
