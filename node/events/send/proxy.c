@@ -201,14 +201,14 @@ static void v3_schema(struct send_parser *p, uint32_t object, bool is_key, struc
             data->version_id = s->version[i].schema->id;
 }
 
-/* To Confluent's proxy, a number counts seconds. One that is too large for that counts
- * milliseconds, as in release 0.3.0. */
+/* To Confluent's proxy, a number counts seconds. An integer counts milliseconds, as in release
+ * 0.3.0, unless it has ten digits: the years 2001 to 2286, which would be early 1970. */
 static void v3_time(struct send_parser *p, struct send_record *r, uint32_t object)
 {
-    const double seconds_max = 1e10; /* the year 2286, or April 1970 in milliseconds */
-    double seconds;
-    if (json_double(&p->doc, json_get(&p->doc, object, "timestamp"), &seconds) && seconds >= 0 &&
-        seconds < seconds_max)
+    uint32_t node = json_get(&p->doc, object, "timestamp");
+    int64_t integer;
+    double seconds, seconds_min = json_int64(&p->doc, node, &integer) ? 1e9 : 0;
+    if (json_double(&p->doc, node, &seconds) && seconds >= seconds_min && seconds < 1e10)
         /* Rounding to microseconds first removes the error of the binary fraction. */
         r->time_ms = (int64_t)round(seconds * 1e6) / 1000;
     else
