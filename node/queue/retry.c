@@ -3,22 +3,24 @@
 #include "base/minmax.h"
 #include "queue/internal.h"
 
-static bool span_make_due(struct queue *q, struct queue_span *span, int64_t base, void *arg)
+static bool span_make_due(struct queue *q, struct queue_span *span, int64_t base, void *count)
 {
     (void)base;
-    (void)arg;
     if (span->state == SPAN_WAITING)
         span->state = SPAN_READY;
     else if (span->state != SPAN_BEHIND || span->number == 0)
         return false;
+    *(int64_t *)count += span_records(span);
     span->number = 0;
     q->changes++;
     return true;
 }
 
-void queue_retry_now(struct queue *q, int64_t first, int64_t last)
+int64_t queue_retry_now(struct queue *q, int64_t first, int64_t last)
 {
-    queue_spans_each(q, first, last, span_make_due, NULL);
+    int64_t count = 0;
+    queue_spans_each(q, first, last, span_make_due, &count);
+    return count;
 }
 
 bool queue_resume(struct queue *q, int64_t resumed_ms)

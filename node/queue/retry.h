@@ -4,8 +4,9 @@
 
 #include "queue/queue.h"
 
-/* Makes the waiting records of the range due. Their attempts and their order by key remain. */
-void queue_retry_now(struct queue *q, int64_t first, int64_t last);
+/* Ends the delays of the range's waiting and blocked records, and returns how many had one. Their
+ * attempts and their order by key remain. */
+int64_t queue_retry_now(struct queue *q, int64_t first, int64_t last);
 /* Makes all waiting records due, once for each time, also across leaders. Returns whether it did.
  */
 bool queue_resume(struct queue *q, int64_t resumed_ms);

@@ -111,7 +111,7 @@ WRAPPED(bool, queue_resume, struct queue *q, int64_t resumed_ms)
     return true;
 }
 
-WRAPPED(void, queue_retry_now, struct queue *q, int64_t first, int64_t last)
+WRAPPED(int64_t, queue_retry_now, struct queue *q, int64_t first, int64_t last)
 {
     struct observation o = observation_of(q);
     struct queue_record r;
@@ -119,12 +119,12 @@ WRAPPED(void, queue_retry_now, struct queue *q, int64_t first, int64_t last)
         struct job *job = end_delay(&o, &r);
         if (!o.jobs->admin.manage.request.retry || !request_names(&o, r.offset))
             job_violation(o.c, o.jobs, job, "is retried now, but nobody has asked for that");
-        if (strcmp(r.state, "waiting") != 0)
+        if (strcmp(r.state, "waiting") != 0 && (strcmp(r.state, "blocked") != 0 || r.due_ms == 0))
             continue;
         job->retried_after = job->acquisitions;
         note_change(&o, job);
     }
-    __real_queue_retry_now(q, first, last);
+    return __real_queue_retry_now(q, first, last);
 }
 
 WRAPPED(bool, queue_give_up, struct queue *q, const struct queue_policy *policy, int64_t offset)

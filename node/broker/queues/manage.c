@@ -76,10 +76,8 @@ static void manage_apply(struct broker *b, struct queue_manage *m, struct led_qu
         .outcome = {.first = req->offset, .last = req->offset},
         .reason = req->reason.n ? req->reason : SLICE_LIT("an operator gave the record up")};
     if (req->retry) {
-        int64_t waiting = queue_stats(q->core).waiting;
-        queue_retry_now(q->core, max_i64(req->offset, 0),
-                        req->offset < 0 ? QUEUE_OFFSET_MAX : req->offset);
-        m->response.count = waiting - queue_stats(q->core).waiting;
+        m->response.count = queue_retry_now(q->core, max_i64(req->offset, 0),
+                                            req->offset < 0 ? QUEUE_OFFSET_MAX : req->offset);
     } else if (queue_give_up(
                    q->core,
                    &(struct queue_policy){.dead_letters = led_queue_keeps_dead_letters(b, q)},

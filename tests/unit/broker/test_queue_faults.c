@@ -442,10 +442,11 @@ static void fire_listing(struct broker *b, struct broker_timer *timer)
     queue_manage(b, &OWNER_OF(timer, struct listing, worker.timer)->manage);
 }
 
-static const struct wire_queue_manage_record *list_one(struct listing *l, int64_t from)
+/* Returns the response's count. */
+static int64_t manage(struct listing *l, int64_t offset, bool retry)
 {
     struct wire_queue_manage_request request = {
-        .group_id = SLICE_LIT("mail"), .offset = from, .max_records = 9};
+        .group_id = SLICE_LIT("mail"), .offset = offset, .max_records = 9, .retry = retry};
     l->manage = (struct queue_manage){.request = &request,
                                       .topic = worker_topic(&l->worker),
                                       .arena = world_arena(l->worker.w),
@@ -453,6 +454,12 @@ static const struct wire_queue_manage_record *list_one(struct listing *l, int64_
     worker_start(&l->worker, fire_listing);
     worker_wait(&l->worker);
     l->manage.request = NULL;
+    return l->manage.response.count;
+}
+
+static const struct wire_queue_manage_record *list_one(struct listing *l, int64_t from)
+{
+    manage(l, from, false);
     assert_int_equal(l->manage.response.records_n, 1);
     return l->manage.response.records;
 }
@@ -470,6 +477,24 @@ static void test_a_list_has_the_reason_of_the_last_attempt(void **state)
     assert_true(slice_eq_str(list_one(&l, -1)->reason, "released: no such address"));
     world_run_ms(s.w, QUEUE_LOCK_MS + 1);
     assert_true(slice_eq_str(list_one(&l, -1)->reason, "lock expired"));
+    world_free(s.w);
+}
+
+static void test_a_retry_counts_the_blocked_records_that_had_a_delay(void **state)
+{
+    (void)state;
+    struct shop s = open_jobs(1, HOURLY);
+    struct listing l = {.worker = worker_of(s.w, "a")};
+    put_jobs(&s, 0, "aaa");
+    assert_string_equal(take(&l.worker, 9), "0-2x1");
+    assert_int_equal(answer(&l.worker, 0, 2, QUEUE_RELEASE), 0);
+    apply_jobs(&s, HOURLY ORDERED);
+    put_jobs(&s, 0, "a");
+    assert_string_equal(take(&l.worker, 9), "");
+    assert_int_equal(manage(&l, 2, true), 1);
+    assert_int_equal(manage(&l, 2, true), 0);
+    assert_int_equal(manage(&l, -1, true), 2);
+    assert_string_equal(take(&l.worker, 9), "0-0x2");
     world_free(s.w);
 }
 
@@ -573,6 +598,7 @@ int main(void)
         cmocka_unit_test(test_expired_locks_give_up_only_a_record_that_was_alone),
         cmocka_unit_test(test_a_large_compressed_batch_is_decoded_once),
         cmocka_unit_test(test_a_list_has_the_reason_of_the_last_attempt),
+        cmocka_unit_test(test_a_retry_counts_the_blocked_records_that_had_a_delay),
         cmocka_unit_test(test_batches_of_letters_are_numbered_consecutively),
         cmocka_unit_test(test_a_last_attempt_excludes_other_partitions),
         cmocka_unit_test(test_listing_records_does_not_lower_the_delivery_limit),
