@@ -6,6 +6,7 @@
 #include "broker/quarantine_report.h"
 
 enum { BROKER_HEALTH_ALARMS_MAX = 12, BROKER_HEALTH_ALARM_BYTES = 800 };
+enum { BROKER_QUEUE_RISK_PERCENT = 80 }; /* of the retention */
 
 /* Zero-initialize it, and pass it again each time. */
 struct broker_health {
@@ -21,5 +22,8 @@ struct broker_health {
 };
 /* Updates *h, at most once per second. */
 void broker_health(const struct broker *b, struct broker_health *h);
+/* The alarm for a queue whose records retention will soon remove. From any thread. */
+void broker_describe_queue_risk(struct slice group, struct slice topic, int32_t partition,
+                                char text[BROKER_HEALTH_ALARM_BYTES]);
 
 #endif

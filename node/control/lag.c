@@ -364,20 +364,37 @@ static void add_webhooks(const struct lag *l, struct metric_set *out)
     }
 }
 
+/* Is 100 only if a record has been removed, and not positive if it is unknown. */
+static int64_t retention_used_percent(const struct lag *l, const struct lag_row *r, int64_t now_ms)
+{
+    int64_t retention_ms = l->topic[r->topic].retention_ms;
+    if (!r->is_queue || !r->known || r->offset < 0 || r->had_webhook)
+        return 0;
+    if (r->start > r->offset)
+        return 100;
+    if (retention_ms <= 0)
+        return 0;
+    double used_ms = (double)min_i64(lag_ms(r, now_ms), retention_ms);
+    return min_i64((int64_t)(100.0 * used_ms / (double)retention_ms), 99);
+}
+
+const struct lag_row *lag_find_at_risk(const struct lag *l, int64_t percent, int64_t now_ms)
+{
+    for (size_t i = 0; i < l->rows_n; i++) {
+        int64_t used = retention_used_percent(l, &l->row[i], now_ms);
+        if (used >= percent && used < 100)
+            return &l->row[i];
+    }
+    return NULL;
+}
+
 /* A leader reports only the queues that a worker has opened there. This covers the others too. */
 static void add_retention_used(const struct lag *l, int64_t now_ms, struct metric_set *out)
 {
     for (size_t i = 0, series = 0; i < l->rows_n && series < LAG_SERIES_MAX; i++) {
         const struct lag_row *r = &l->row[i];
         const struct lag_topic *t = &l->topic[r->topic];
-        if (!r->is_queue || !r->known || r->offset < 0 || r->had_webhook)
-            continue;
-        int64_t percent =
-            t->retention_ms > 0
-                ? (int64_t)(100.0 * (double)min_i64(lag_ms(r, now_ms), t->retention_ms) /
-                            (double)t->retention_ms)
-                : 0;
-        percent = r->start > r->offset ? 100 : min_i64(percent, 99);
+        int64_t percent = retention_used_percent(l, r, now_ms);
         if (percent <= 0)
             continue;
         char partition[12];

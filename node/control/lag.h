@@ -121,6 +121,10 @@ struct health lag_health(const struct lag_sums *s, const char *state, size_t mem
                          bool has_controller);
 /* "lag", "lag_seconds", "behind", "uncommitted" and "uncommitted_records"; NULL: not known. */
 void lag_put_sums(struct json_writer *w, const struct lag_sums *s);
+/* The first queue whose oldest unfinished record has used this much of the retention time, or NULL.
+ * One that has lost records is skipped: a forgotten group never expires, and would be found
+ * forever. */
+const struct lag_row *lag_find_at_risk(const struct lag *l, int64_t percent, int64_t now_ms);
 /* Rows that no leader has answered for. */
 size_t lag_unknown(const struct lag *l);
 

@@ -10,11 +10,14 @@
 #include "control/internal.h"
 
 #include "base/mem.h"
+#include "broker/health.h"
 #include "broker/lag.h"
 #include "control/group_describe.h"
 #include "control/lag_flows.h"
 #include "group/share.h"
 #include "policy/webhook_group.h"
+
+#include <stdio.h>
 
 enum {
     WALK_ROWS = 2048, /* of one turn of the data thread */
@@ -59,7 +62,8 @@ struct lagging {
     int64_t next_ms;
     size_t looks, rounds;
     uint64_t unknown_total;
-    struct metric_set metrics; /* under the control's lock */
+    struct metric_set metrics;             /* under the control's lock */
+    char alarm[BROKER_HEALTH_ALARM_BYTES]; /* likewise; empty: none */
 };
 
 void lagging_open(struct control *c)
@@ -94,7 +98,13 @@ static void publish(struct control *c, struct round *r)
     struct metric_set set = {0};
     g->unknown_total += lag_unknown(r->lag);
     lag_metrics(r->lag, thread_time_ms(), thread_boot_ms() - r->began_ms, g->unknown_total, &set);
+    const struct lag_row *risk =
+        lag_find_at_risk(r->lag, BROKER_QUEUE_RISK_PERCENT, thread_time_ms());
     pthread_mutex_lock(&c->lock);
+    g->alarm[0] = '\0';
+    if (risk)
+        broker_describe_queue_risk(r->lag->group[risk->group].id, r->lag->topic[risk->topic].name,
+                                   risk->partition, g->alarm);
     struct metric_set old = g->metrics;
     g->metrics = set;
     pthread_mutex_unlock(&c->lock);
@@ -403,6 +413,14 @@ void control_lag_metrics(struct control *c, struct metric_set *out)
     pthread_mutex_lock(&c->lock);
     metric_set_append(out, &c->lagging->metrics);
     pthread_mutex_unlock(&c->lock);
+}
+
+bool control_lag_alarm(struct control *c, char *text, size_t size_bytes)
+{
+    pthread_mutex_lock(&c->lock);
+    int n = snprintf(text, size_bytes, "%s", c->lagging->alarm);
+    pthread_mutex_unlock(&c->lock);
+    return n > 0;
 }
 
 void lagging_free(struct control *c)

@@ -411,7 +411,7 @@ static void put_alarms(struct json_writer *w, const struct node *n, const struct
 {
     json_name(w, "alarms");
     json_begin_array(w);
-    status_health_alarms(n, f, free_bytes(n), w);
+    status_health_alarms(n, f, view, free_bytes(n), w);
     alarm_partitions(w, "with conflicting acknowledged records and no leader", c->conflicting,
                      &c->first_conflicting, "choose a replica: see writ topic elect --help");
     alarm_partitions(w, "without a leader", c->leaderless - c->conflicting, &c->first_leaderless,

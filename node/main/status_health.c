@@ -2,6 +2,8 @@
 
 #include "threads/thread.h"
 
+#include <string.h>
+
 enum { ELECTION_MS = 3000 }; /* a normal controller change takes less */
 
 static void alarm_majority(const struct control_facts *f, struct json_writer *w)
@@ -27,6 +29,19 @@ static void alarm_clock_guard(enum control_clock_guard guard, struct json_writer
                          "this node");
 }
 
+/* The broker has the same alarm if this node also leads the queue and has opened it. */
+static void alarm_backlog(const struct node *n, const struct broker_health *health,
+                          struct json_writer *w)
+{
+    char text[BROKER_HEALTH_ALARM_BYTES];
+    if (!control_lag_alarm(n->control, text, sizeof text))
+        return;
+    for (size_t i = 0; i < health->alarms_n; i++)
+        if (strcmp(health->alarm[i], text) == 0)
+            return;
+    json_put_cstr(w, text);
+}
+
 void status_health_quarantines(const struct node *n, struct json_writer *w)
 {
     struct broker_health health = {0};
@@ -46,8 +61,8 @@ void status_health_quarantines(const struct node *n, struct json_writer *w)
     json_end_array(w);
 }
 
-void status_health_alarms(const struct node *n, const struct control_facts *f, uint64_t free_bytes,
-                          struct json_writer *w)
+void status_health_alarms(const struct node *n, const struct control_facts *f,
+                          const struct view *view, uint64_t free_bytes, struct json_writer *w)
 {
     struct broker_health health = {0};
     alarm_majority(f, w);
@@ -60,4 +75,6 @@ void status_health_alarms(const struct node *n, const struct control_facts *f, u
         runtime_broker_health(n->runtime, &health);
     for (size_t i = 0; i < health.alarms_n; i++)
         json_put_cstr(w, health.alarm[i]);
+    if (view && !site_copies(&view->site))
+        alarm_backlog(n, &health, w);
 }

@@ -9,7 +9,7 @@
 /* The member "quarantines". */
 void status_health_quarantines(const struct node *n, struct json_writer *w);
 
-void status_health_alarms(const struct node *n, const struct control_facts *f, uint64_t free_bytes,
-                          struct json_writer *w);
+void status_health_alarms(const struct node *n, const struct control_facts *f,
+                          const struct view *view, uint64_t free_bytes, struct json_writer *w);
 
 #endif

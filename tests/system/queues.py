@@ -1,11 +1,14 @@
 """Queues with real nodes: dead letters and writ redrive, backups, and the failure of a node."""
+import contextlib
 import json
 import os
 import sys
+import time
 from typing import Any
 
 from cluster import Cluster
 from deleting import apply, writ
+from kafka import KafkaProducer
 from share_worker import ACCEPT, REJECT, RELEASE, Worker
 
 import node
@@ -83,6 +86,28 @@ def test_a_recreated_topic_gets_its_saved_queue_although_a_worker_has_polled_it(
             restored = writ(n, "restore", directory, "--beside", "--topic", JOBS)
             assert mail.process({2: ACCEPT}) == {2: 1}
             assert "the offsets of 1 groups" in restored and gauge(n, "waiting_records", "mail") == 1, restored
+
+
+def test_status_reports_an_unreached_backlog_after_a_restart() -> None:
+    def warnings() -> list[str]:
+        return [text for one in n.http("GET", "/v1/status")[1]["nodes"] for text in one["alarms"] if "will soon remove" in text]
+
+    with node.Node(*FLAGS) as n:
+        declare(n, retention={"time": "10h"})
+        writ(n, "group", "reset", "mail", "--share", "--topic", JOBS, "--to", "earliest", "--execute")
+        with contextlib.closing(KafkaProducer(bootstrap_servers=n.kafka, acks="all")) as producer:
+            producer.send(JOBS, b"old", timestamp_ms=int((time.time() - 9 * 3600) * 1000)).get(60)
+        n.kill()
+        n.start()
+        node.wait(warnings)
+        [text] = warnings()
+        assert text.startswith(f"the group mail on partition 0 of {JOBS} "), text
+        assert gauge(n, "at_risk_partitions", "mail") == -1
+        writ(n, "group", "records", "mail", "--topic", JOBS)  # opens the queue
+        node.wait(lambda: gauge(n, "at_risk_partitions", "mail") == 1)
+        assert warnings() == [text]
+        writ(n, "group", "reset", "mail", "--to", "latest", "--execute")
+        node.wait(lambda: not warnings())
 
 
 def test_groups_that_differ_only_in_a_dot_keep_their_own_dead_letters() -> None:

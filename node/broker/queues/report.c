@@ -1,5 +1,6 @@
 /* The metrics and alarms of queues. */
 #include "base/minmax.h"
+#include "broker/health.h"
 #include "broker/partitions/tier/read.h"
 #include "broker/queues/led_queue.h"
 #include "broker/queues/queues.h"
@@ -8,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { LETTERS_LATE_MS = 60000, LOST_ALARM_MS = 600000, AT_RISK_PERCENT = 80, SERVED_MS = 300000 };
+enum { LETTERS_LATE_MS = 60000, LOST_ALARM_MS = 600000, SERVED_MS = 300000 };
 
 enum gauge { HELD, WAITING, BEHIND, GIVEN_UP, OLDEST, FULL, AT_RISK, SERVED, GAUGES };
 
@@ -29,14 +30,15 @@ static bool is_at_risk(const struct led_queue *q, const struct queue_stats *s, i
     const struct plog *log = q->partition->log;
     if (!k || s->start >= q->partition->high_watermark || k->retention.cleanup == CLEANUP_COMPACT)
         return false;
-    if (k->retention.time_ms > 0 && age_ms / AT_RISK_PERCENT >= k->retention.time_ms / 100)
+    if (k->retention.time_ms > 0 &&
+        age_ms / BROKER_QUEUE_RISK_PERCENT >= k->retention.time_ms / 100)
         return true;
     int64_t end = plog_end_offset(log), offsets = end - partition_start(q->partition);
     if (k->retention.size_bytes <= 0 || offsets <= 0)
         return false;
     double behind_bytes =
         (double)partition_size_bytes(q->partition) * (double)(end - s->start) / (double)offsets;
-    return behind_bytes * 100 >= (double)k->retention.size_bytes * AT_RISK_PERCENT;
+    return behind_bytes * 100 >= (double)k->retention.size_bytes * BROKER_QUEUE_RISK_PERCENT;
 }
 
 static void gauges_of(const struct broker *b, const struct led_queue *q, uint64_t *value)
@@ -126,6 +128,9 @@ void queues_metrics(const struct broker *b, struct metric_set *out)
 
 /* ---- alarms ---- */
 
+static const char at_risk_problem[] = "has an unfinished record that retention will soon remove: "
+                                      "process it or lengthen the retention";
+
 static bool names_collide(struct slice a, struct slice b)
 {
     for (size_t i = 0; a.n == b.n && i < a.n; i++)
@@ -179,9 +184,25 @@ static const char *problem_of(const struct broker *b, const struct led_queue *q,
     if (value[FULL])
         return "has so many unfinished records that it gets no new ones: fix the consumers that "
                "release or hold them";
-    return value[AT_RISK] ? "has an unfinished record that retention will soon remove: process "
-                            "it or lengthen the retention"
-                          : NULL;
+    return value[AT_RISK] ? at_risk_problem : NULL;
+}
+
+static void describe_problem(const struct queue_name *name, const char *problem, char *text,
+                             size_t size_bytes)
+{
+    char room[LADDER_NAME_SIZE];
+    struct slice group = name->group;
+    group.n = group.n < LADDER_NAME_SIZE / 4 ? group.n : LADDER_NAME_SIZE / 4;
+    group = ladder_group_spell(group, room); /* a name may contain any bytes */
+    (void)snprintf(text, size_bytes, "the group %.*s on partition %d of %.*s %s", SLICE_FMT(group),
+                   name->partition, SLICE_FMT(name->topic), problem);
+}
+
+void broker_describe_queue_risk(struct slice group, struct slice topic, int32_t partition,
+                                char text[BROKER_HEALTH_ALARM_BYTES])
+{
+    describe_problem(&(struct queue_name){group, topic, partition}, at_risk_problem, text,
+                     BROKER_HEALTH_ALARM_BYTES);
 }
 
 bool queues_alarm(const struct broker *b, char *text, size_t size_bytes)
@@ -189,14 +210,9 @@ bool queues_alarm(const struct broker *b, char *text, size_t size_bytes)
     for (int rank = 0; rank < 2; rank++) {
         for (const struct led_queue *q = LIST_FIRST(&b->queues.led); q; q = LIST_NEXT(q, link)) {
             const char *problem = q->core ? problem_of(b, q, rank) : NULL;
-            char room[LADDER_NAME_SIZE];
             if (!problem)
                 continue;
-            struct slice group = q->name.group;
-            group.n = group.n < LADDER_NAME_SIZE / 4 ? group.n : LADDER_NAME_SIZE / 4;
-            group = ladder_group_spell(group, room); /* a name may contain any bytes */
-            (void)snprintf(text, size_bytes, "the group %.*s on partition %d of %.*s %s",
-                           SLICE_FMT(group), q->name.partition, SLICE_FMT(q->name.topic), problem);
+            describe_problem(&q->name, problem, text, size_bytes);
             return true;
         }
     }

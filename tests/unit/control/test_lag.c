@@ -301,6 +301,28 @@ static void test_a_webhook_that_has_another_topic(void **state)
     lag_free(l);
 }
 
+static void test_a_queue_is_at_risk_until_it_loses_records(void **state)
+{
+    (void)state;
+    struct lag *l = two_groups();
+    struct lag_row *r = &l->row[2];
+    l->topic[r->topic].retention_ms = 1000;
+    r->known = true;
+    r->end = r->offset + 1;
+    r->time_ms = 5000;
+    assert_null(lag_find_at_risk(l, 80, 5800));
+    r->is_queue = true;
+    assert_null(lag_find_at_risk(l, 80, 5799));
+    assert_ptr_equal(lag_find_at_risk(l, 80, 5800), r);
+    assert_ptr_equal(lag_find_at_risk(l, 80, 9000), r);
+    r->had_webhook = true;
+    assert_null(lag_find_at_risk(l, 80, 9000));
+    r->had_webhook = false;
+    r->start = r->end++;
+    assert_null(lag_find_at_risk(l, 80, 9000));
+    lag_free(l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -314,6 +336,7 @@ int main(void)
         cmocka_unit_test(test_health),
         cmocka_unit_test(test_series_are_bounded),
         cmocka_unit_test(test_a_webhook_that_has_another_topic),
+        cmocka_unit_test(test_a_queue_is_at_risk_until_it_loses_records),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
