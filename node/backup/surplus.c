@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-enum { NODE_CLOCKS_DIFFER_MS = 60000 };
+enum { NODE_CLOCKS_DIFFER_MS = 60000, RECORDS_MAX_BYTES = 128 << 20 };
 
 struct surplus_producer {
     int64_t id;
@@ -24,7 +24,7 @@ struct surplus_producer {
 };
 
 struct surplus_log {
-    int64_t shared_end, records;
+    int64_t start, shared_end, records;
     struct map producers; /* ID -> struct surplus_producer, owned */
 };
 
@@ -66,6 +66,23 @@ static void end_transaction(struct surplus_log *log, struct surplus_producer *p,
     p->open_records = 0;
 }
 
+/* A cut can leave the start of the log within a batch. */
+static int64_t count_records(const struct wire_batch *b, int64_t start)
+{
+    struct wire_record_iter it;
+    struct wire_record r;
+    struct bytes scratch = {0};
+    struct err ignored;
+    int64_t n = b->records_count;
+    if (b->base_offset >= start)
+        return n;
+    (void)wire_record_iter_open(&it, b, RECORDS_MAX_BYTES, NULL, &scratch, &ignored);
+    while (wire_record_next(&it, &r, &ignored) == 1 && wire_record_offset(b, &r) < start)
+        n--;
+    bytes_free(&scratch);
+    return n;
+}
+
 static void count_batch(struct surplus_log *log, const struct wire_batch *b)
 {
     struct txn_marker m;
@@ -77,12 +94,12 @@ static void count_batch(struct surplus_log *log, const struct wire_batch *b)
     if ((b->attributes & WIRE_BATCH_CONTROL) != 0 || is_shared(log, b))
         return;
     if ((b->attributes & WIRE_BATCH_TRANSACTIONAL) == 0) {
-        log->records += b->records_count;
+        log->records += count_records(b, log->start);
         return;
     }
     struct surplus_producer *p = writer_of(log, b->producer_id);
     p->open_from = p->open_from < 0 ? b->base_offset : p->open_from;
-    p->open_records += b->records_count;
+    p->open_records += count_records(b, log->start);
 }
 
 static void note_last_marker(struct surplus_log *log, const struct wire_batch *b)
@@ -139,7 +156,8 @@ static int settle_open(struct save *s, const struct bound *b, struct surplus_log
 static int count_log(struct save *s, const struct bound *b, struct surplus_log *log,
                      struct err *err)
 {
-    int rc = scan_log(s, b, b->offset[BOUND_START], b->offset[BOUND_END], count_batch, err);
+    log->start = b->offset[BOUND_START];
+    int rc = scan_log(s, b, log->start, b->offset[BOUND_END], count_batch, err);
     for (struct map_iter it = {0}; rc == 0 && map_next(&log->producers, &it);) {
         struct surplus_producer *p = it.value;
         if (p->open_from >= 0)

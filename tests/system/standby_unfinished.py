@@ -165,12 +165,14 @@ def test_a_resync_names_deleted_topics():
         a.balancer.is_stalled = True
         a.produce("t", ["surplus"])
         a.command("delete", "topic", "t", "--accept", "loses-records")
+        a.produce("other", ["cut", "cut", "kept"], "-X", "batch.num.messages=3", "-X", "linger.ms=5000")
+        a.command("topic", "cut", "other", "--partition", "0", "--before", "2", "--accept", "loses-records")
         b.fail_over()
         a.balancer.is_stalled = False
         a.await_role("deposed")
         resync = ("link", "resync", "site", "--save", f"{a.base}/surplus")
         assert "the deleted topic t is not saved" in a.command(*resync, code=1).stderr and a.role() == "deposed"
-        a.command(*resync, "--accept", "loses-records")
+        assert "and 1 record that" in a.command(*resync, "--accept", "loses-records").stdout
         a.await_records(b, "t")
 
 
