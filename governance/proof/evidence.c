@@ -136,10 +136,10 @@ size_t proof_evidence_lookups(struct proof_evidence *e, struct audit_lookup out[
                                  : lookup_version(e, e->version[n].catalogue_version);
     out[n++] = (struct audit_lookup){audit_term(AUDIT_BY_REDRIVE, slice_str(target)), e->since_ms};
     out[n++] = lookup_text(AUDIT_BY_ACTION, AUDIT_ACTION_ROTATE);
-    if (e->producer.n == 0)
-        return n;
     out[n++] = lookup_text(AUDIT_BY_ACTION, AUDIT_ACTION_RECOVER);
     out[n++] = lookup_text(AUDIT_BY_ACTION, AUDIT_ACTION_FAILOVER);
+    if (e->producer.n == 0)
+        return n;
     out[n++] = (struct audit_lookup){audit_term(AUDIT_BY_PRODUCER, e->producer), 0};
     out[n++] = lookup_version(e, e->key_version);
     return n;
@@ -203,11 +203,18 @@ static int64_t find_copied_version(struct proof_evidence *e, struct slice line)
     return found;
 }
 
+/* A recovery or a failover can lose changes of the key, or of the record's contract. */
+static bool is_relevant_loss(const struct proof_evidence *e, int64_t catalogue_version)
+{
+    return (has_action(e, AUDIT_ACTION_RECOVER) || has_action(e, AUDIT_ACTION_FAILOVER)) &&
+           (proof_time(&e->line, 0, "time") >= e->since_ms ||
+            (e->producer.n > 0 && (catalogue_version > e->key_version || e->site != NULL)));
+}
+
 static bool is_wanted(struct proof_evidence *e, struct slice line, int64_t catalogue_version)
 {
     if (has_version(e, catalogue_version, true) || catalogue_version == e->key_version ||
-        (e->producer.n > 0 && (catalogue_version > e->key_version || e->site != NULL) &&
-         (has_action(e, AUDIT_ACTION_RECOVER) || has_action(e, AUDIT_ACTION_FAILOVER))))
+        is_relevant_loss(e, catalogue_version))
         return true;
     if (!contains(line, e->of_producer) && !is_later_redrive(e, line))
         return false;

@@ -106,6 +106,23 @@ static bool has_applied(struct reading *x, uint32_t log, uint32_t version)
     return true;
 }
 
+/* The current entry is a recovery or a failover. It can lose the last changes of the catalogue, and
+ * keep records that were written after them. */
+static void explain_loss(struct reading *x, const char *occasion)
+{
+    const char *time = reading_entry_text(x, 0, "time");
+    int64_t loss_ms = proof_time(&x->entry, 0, "time");
+    int64_t record_ms = x->stored.arrived_ms >= 0 ? x->stored.arrived_ms : x->subject.time_ms;
+    int64_t until_ms = proof_number(&x->doc, x->contract, "until_ms");
+    if (x->subject.kid.n > 0)
+        proof_say(&x->report->unproven, "That no revocation was lost %s at %s.", occasion, time);
+    if (!x->stored.copied && record_ms <= loss_ms && (until_ms < 0 || until_ms > loss_ms))
+        proof_say(&x->report->unproven,
+                  "That no change of the contract was lost %s at %s: a lost version may have "
+                  "applied to the record.",
+                  occasion, time);
+}
+
 /* `log` is the evidence, or one of its sites. */
 static int explain_entry(struct reading *x, uint32_t log, struct slice line, struct err *err)
 {
@@ -133,12 +150,9 @@ static int explain_entry(struct reading *x, uint32_t log, struct slice line, str
                *target = reading_entry_text(x, 0, "target");
     x->topic_redriven |= strcmp(action, "redrive") == 0;
     if (strcmp(action, AUDIT_ACTION_RECOVER) == 0)
-        proof_say(&x->report->unproven,
-                  "That no revocation was lost when the catalogue was recovered at %s.",
-                  reading_entry_text(x, 0, "time"));
+        explain_loss(x, "when the catalogue was recovered");
     if (strcmp(action, AUDIT_ACTION_FAILOVER) == 0)
-        proof_say(&x->report->unproven, "That no revocation was lost in the failover at %s.",
-                  reading_entry_text(x, 0, "time"));
+        explain_loss(x, "in the failover");
     if (what == NULL)
         what = target[0] != '\0' ? target : "several documents";
     proof_say(&x->report->proven, "Audit entry %lld%s%s: %s (%s) by %s at %s.", (long long)seq,

@@ -26,6 +26,9 @@ struct variant {
     int64_t evidence_ms;     /* relative to the signature */
     bool rotated;            /* from the secrets {4} and {5} */
     const char *next_time, *next_contract; /* of version 3; NULL: it came a month later */
+    bool is_unsigned;
+    const char *loss; /* the action of an audit entry at loss_ms, relative to the record */
+    int64_t loss_ms;
 };
 
 static void seal(const char *kind, struct bytes *object, struct bytes *out)
@@ -37,7 +40,7 @@ static void seal(const char *kind, struct bytes *object, struct bytes *out)
     bytes_free(object);
 }
 
-static void make_record(uint8_t public_key[32], struct bytes *out)
+static void make_record(bool is_unsigned, uint8_t public_key[32], struct bytes *out)
 {
     uint8_t key[64], jti[SIGN_JTI_BYTES] = {0};
     struct bytes signature = {0}, text = {0};
@@ -50,7 +53,7 @@ static void make_record(uint8_t public_key[32], struct bytes *out)
     struct sign_header h[] = {{SLICE_LIT(SIGN_HEADER_NAME), bytes_slice(&signature)},
                               {SLICE_LIT("\x1b[2J\n- forged'\\"), SLICE_NULL}};
     r.headers = h;
-    r.headers_n = 2;
+    r.headers_n = is_unsigned ? 0 : 2;
     json_writer_init(&w, &text);
     json_begin_object(&w);
     json_member_cstr(&w, "topic", "t");
@@ -87,15 +90,15 @@ static void add_rotation(struct proof_evidence *e, struct audit_head *head, uint
 
 static struct bytes make_proof(struct variant v)
 {
-    const struct proof_subject subject = {SLICE_LIT("t"), SLICE_LIT("p/k"),
+    const struct proof_subject subject = {SLICE_LIT("t"), slice_str(v.is_unsigned ? "" : "p/k"),
                                           SIGNED_MS + v.evidence_ms, 0};
     struct bytes record = {0}, evidence = {0}, catalogue = {0}, text = {0}, file = {0};
     struct slice audited = slice_str(v.audited ? v.audited : CONTRACT);
     struct audit_head head = {0};
     uint8_t public_key[32], digest[32];
-    make_record(public_key, &record);
-    bytes_printf(&catalogue, "{\"key\":{%s\"producer\":\"p\",\"public_key\":\"",
-                 v.key_members ? v.key_members : "");
+    make_record(v.is_unsigned, public_key, &record);
+    bytes_printf(&catalogue, "{\"key\":{%s\"producer\":\"%s\",\"public_key\":\"",
+                 v.key_members ? v.key_members : "", v.is_unsigned ? "" : "p");
     base64url_add(&catalogue, slice_of(public_key, 32));
     bytes_printf(
         &catalogue,
@@ -125,6 +128,15 @@ static struct bytes make_proof(struct variant v)
                      7); /* a rotation by an earlier release follows, without an entry */
         add_rotation(e, &head, 4, 5);
         add_rotation(e, &head, 5, secret[0]);
+    }
+    if (v.loss != NULL) {
+        audit_append(&head,
+                     &(struct audit_entry){.time_ms = SIGNED_MS + v.loss_ms,
+                                           .action = slice_str(v.loss),
+                                           .catalogue_version = 8},
+                     &text);
+        assert_int_equal(proof_evidence_add(e, bytes_slice(&text), NULL), 0);
+        bytes_clear(&text);
     }
     assert_int_equal(proof_evidence_write(e, &head, &text, NULL), 0);
     seal("evidence", &text, &evidence);
@@ -253,6 +265,38 @@ static void test_a_version_that_rejects_the_record(void **state)
     }
 }
 
+static void test_a_lost_change_of_the_contract(void **state)
+{
+    static const struct {
+        struct variant variant;
+        bool contract_open, key_open;
+    } cases[] = {
+        {{.loss = AUDIT_ACTION_RECOVER, .loss_ms = 1000, .is_unsigned = true}, true, false},
+        {{.loss = AUDIT_ACTION_FAILOVER, .loss_ms = 1000, .is_unsigned = true}, true, false},
+        {{.loss = AUDIT_ACTION_RECOVER, .loss_ms = -1000, .is_unsigned = true}, false, false},
+        {{.loss = AUDIT_ACTION_RECOVER, .loss_ms = 1000}, true, true},
+        {{.loss = AUDIT_ACTION_RECOVER, .loss_ms = -1000}, false, true},
+        /* The next version was kept, so none before it was lost. */
+        {{.loss = AUDIT_ACTION_RECOVER,
+          .loss_ms = 9000,
+          .next_time = "2026-01-01T00:00:05Z",
+          .next_contract = CONTRACT},
+         false,
+         true},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct bytes file = make_proof(cases[i].variant);
+        struct proof_report r;
+        assert_int_equal(verify(bytes_slice(&file), secret, &r), 0);
+        const char *open = bytes_cstr(&r.unproven);
+        assert_int_equal(strstr(open, "no change of the contract") != NULL, cases[i].contract_open);
+        assert_int_equal(strstr(open, "no revocation") != NULL, cases[i].key_open);
+        proof_report_free(&r);
+        bytes_free(&file);
+    }
+}
+
 static void test_earlier_keys_vouch(void **state)
 {
     struct bytes file = make_proof((struct variant){.rotated = true});
@@ -289,6 +333,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_valid),
         cmocka_unit_test(test_a_version_that_rejects_the_record),
+        cmocka_unit_test(test_a_lost_change_of_the_contract),
         cmocka_unit_test(test_earlier_keys_vouch),
         cmocka_unit_test(test_proof_of_release_0_3_0),
         cmocka_unit_test(test_every_byte_matters),
