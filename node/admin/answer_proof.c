@@ -81,8 +81,8 @@ static int find_record(struct ask *a, struct ledger *l, struct err *err)
              !admit_cursor_at(&c, (int32_t)(offset - c.batch.base_offset)))
         rc = err_set(
             err, ERR_NOT_FOUND,
-            "there is no record at this offset: it was compacted, quarantined or erased, or is the "
-            "marker of a transaction");
+            "there is no record at this offset: it was compacted, quarantined, erased or skipped "
+            "as damaged, or is the marker of a transaction");
     else
         put_record(a, &c);
     admit_scratch_free(scratch);

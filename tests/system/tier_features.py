@@ -176,6 +176,7 @@ def test_damage_in_the_tier() -> None:
         writ(n, "topic", "skip", "t.a", "0", "--accept", "loses-records", "--reason", "a bad byte")
         assert damage(n) == [] and n.consume("t.a") == [lines[0], lines[2]]
         expect(n, "r-1", [0, 2])
+        assert "skipped as damaged" in writ(n, "prove", "t.a", "0", "1", "--out", f"{n.base}/proof", code=1)
         wait(lambda: skips(n))
         assert [(s["detail"]["reason"], s["detail"]["offsets"]) for s in skips(n)] == [("a bad byte", "1-1")], skips(n)
         assert second.name in skips(n)[0]["detail"]["file"]
