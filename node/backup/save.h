@@ -128,6 +128,8 @@ int save_records(struct save *s, struct err *err);
 /* Handles the result of reading a file of the backup. If the file is damaged, prints a warning,
  * sets *damaged and returns 0. */
 int save_tolerate(struct save *s, int rc, bool *damaged, struct err *err);
+/* Whether a directory lacks the file. False for a bucket, where each file would cost a request. */
+bool save_is_absent(struct save *s, const struct manifest_file *f);
 /* Reads a file only to see whether it is damaged. */
 int save_check_file(struct save *s, const struct manifest_file *f, bool *damaged, struct err *err);
 /* Discards the damaged files that hold no records, so that this run writes them again. */

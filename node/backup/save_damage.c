@@ -26,6 +26,16 @@ int save_check_file(struct save *s, const struct manifest_file *f, bool *damaged
     return save_tolerate(s, rc, damaged, err);
 }
 
+bool save_is_absent(struct save *s, const struct manifest_file *f)
+{
+    struct bytes none = {0};
+    struct err ignored;
+    bool is_absent = s->place->guard == NULL && f->name[0] != '\0' &&
+                     s->place->get(s->place, f->name, 0, &none, &ignored) == ERR_NOT_FOUND;
+    bytes_free(&none);
+    return is_absent;
+}
+
 /* `lost` describes the content if this run cannot write it again, and is NULL otherwise. */
 static int discard_damaged(struct save *s, struct manifest_file *f, const char *lost,
                            struct err *err)

@@ -501,6 +501,14 @@ static bool has_lost(const struct manifest_partition *p)
     return false;
 }
 
+static bool has_absent(struct save *s, const struct manifest_partition *p)
+{
+    for (size_t i = 0; i < p->chunks_n; i++)
+        if (save_is_absent(s, &p->chunk[i].file))
+            return true;
+    return false;
+}
+
 static void tell_lost(struct save *s, const struct manifest_topic *t, const struct bound *b)
 {
     const struct manifest_partition *p = kept_latest(&t->partition[b->partition]);
@@ -532,7 +540,7 @@ static int save_partition(struct save *s, const struct manifest_topic *t, struct
         s->total += (uint64_t)(p->end - b->offset[BOUND_START]);
         restart_at(&c, b->offset[BOUND_START]);
     }
-    if (cli_flag(s->c, "repair"))
+    if (cli_flag(s->c, "repair") || (reachable && has_absent(s, p)))
         rc = repair_partition(s, t, (size_t)b->partition, b, err);
     for (size_t i = p->chunks_n; i-- > 0 && reachable && rc == 0;)
         rc = p->chunk[i].lost ? repair_chunk(s, t, b, i, err) : 0;

@@ -54,6 +54,8 @@ def test_a_damaged_file_stops_no_later_run() -> None:
         told = backup(n, place / "b").stderr
         assert told.count("Warning") == 5, told
         assert " 3 records" in verified(place)
+        os.remove(files(place, "topics/t/*/0/*")[0])
+        assert "is missing" in backup(n, place / "b").stderr and " 3 records" in verified(place)
         assert "no topic matches --topic u*" in backup(n, place / "b", "--topic", "t", "--topic", "u*").stderr
 
 
