@@ -120,7 +120,7 @@ static int finish(struct restore *r, int exit)
         exit = cli_fail(r->unreachable == r->failures ? CLI_UNREACHABLE : CLI_REFUSED,
                         "the restore is incomplete: %zu %s named above %s be restored", r->failures,
                         r->failures == 1 ? "part" : "parts", r->dry_run ? "cannot" : "could not");
-    if (stays_open || ended != 0)
+    if ((stays_open || ended != 0) && !r->was_ended)
         (void)fprintf(stderr,
                       "The restore is still open%s. Run the command again to continue it, "
                       "or end it as it is with writ restore --give-up.\n",

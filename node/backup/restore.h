@@ -21,6 +21,7 @@ struct restore {
     bool older_cluster; /* it cannot hold partitions for a refill */
     bool imports_last;  /* restore_imports_last */
     bool half_loaded;   /* a topic created by this restore lacks records that a rerun can add */
+    bool was_ended;     /* by another command */
     struct load l;
     struct reach reach;
     struct manifest m;

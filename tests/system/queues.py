@@ -1,11 +1,14 @@
 """Queues with real nodes: dead letters and writ redrive, backups, and the failure of a node."""
 import contextlib
+import fcntl
 import json
 import os
+import subprocess
 import sys
 import time
 from typing import Any
 
+from backup import BINARY
 from cluster import Cluster
 from deleting import apply, writ
 from kafka import KafkaProducer
@@ -108,6 +111,28 @@ def test_status_reports_an_unreached_backlog_after_a_restart() -> None:
         assert warnings() == [text]
         writ(n, "group", "reset", "mail", "--to", "latest", "--execute")
         node.wait(lambda: not warnings())
+
+
+def test_a_restore_that_another_has_ended_says_so() -> None:
+    with node.Node(*FLAGS) as n:
+        declare(n)
+        with Worker(n, JOBS, "mail") as mail:
+            n.produce(JOBS, ["done"])
+            mail.process({0: ACCEPT})
+        directory = os.path.join(n.base, "backup")
+        writ(n, "backup", directory)
+        writ(n, "delete", "topic", JOBS, "--accept", "loses-records")
+        # A full pipe stops the first run when it reports the topic that it has added.
+        reading, writing = os.pipe()
+        os.write(writing, bytes(fcntl.fcntl(writing, fcntl.F_GETPIPE_SZ)))
+        command = [BINARY, "restore", directory, "--beside", "--data", n.data]
+        with subprocess.Popen(command, stderr=writing) as first, open(reading, encoding="utf-8") as errors:
+            os.close(writing)
+            node.wait(lambda: JOBS in n.http("GET", "/v1/restore/catalogue")[1].get("restoring", []))
+            writ(n, "restore", directory, "--beside")
+            told = errors.read().lstrip("\0")
+        assert first.returncode == 1 and "another command has ended the restore" in told and "permission" not in told, told
+        writ(n, "restore", directory, "--beside")
 
 
 def test_groups_that_differ_only_in_a_dot_keep_their_own_dead_letters() -> None:
