@@ -5,6 +5,7 @@
 #define CATALOGUE_ARCHIVE_H
 
 #include "catalogue/catalogue.h"
+#include "schema/frame.h"
 
 /* Writes the output of catalogue_export plus the member "state", the list of units. It contains
  * password verifiers and token digests. Returns ERR_UNAVAILABLE while an entry is being applied. */
@@ -71,6 +72,11 @@ struct archive_selection {
 };
 /* Starts, or starts again, the sequence of requests. Call it after all changes to the archive. */
 void archive_select(struct archive *a, const struct archive_selection *s);
+/* Whether the selection lacks subjects that are named after no topic, as those of a record type
+ * are. Only the records show which of them it needs. */
+bool archive_omits_shared_subjects(const struct archive *a);
+/* Before the first piece: adds such a subject that has this schema, with its references. */
+void archive_select_schema(struct archive *a, const struct frame_name *name);
 /* Whether the selection has a quarantine or retry topic without the topic that it belongs to. */
 bool archive_omits_parent(struct archive *a);
 

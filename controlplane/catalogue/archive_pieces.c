@@ -3,6 +3,7 @@
  * stored records carry. Access control is switched on last. */
 #include "catalogue/archive_units.h"
 
+#include "base/codec.h"
 #include "catalogue/meta.h"
 
 #include <stdlib.h>
@@ -85,12 +86,12 @@ static struct slice text_in(struct archive *a, uint32_t object, const char *name
 }
 
 /* TOPIC-value, TOPIC-key, TOPIC-value/FILE, or TOPIC-RECORD. */
-static bool is_of_selected_topic(const struct archive *a, struct slice subject)
+static bool is_of_topic(const struct archive *a, struct slice subject, bool only_selected)
 {
     for (size_t n = 1; n < subject.n; n++) {
         const struct unit *u =
             subject.p[n] == '-' ? archive_unit(a, TABLE_TOPIC, slice_of(subject.p, n)) : NULL;
-        if (u && u->selected)
+        if (u && (u->selected || !only_selected))
             return true;
     }
     return false;
@@ -115,18 +116,66 @@ static bool has_subject(struct archive *a, uint32_t node)
     return text_in(a, node, "context").n == 0 && map_get(&a->subjects, text_in(a, node, "subject"));
 }
 
-static void select_subjects(struct archive *a)
+static void select_all_references(struct archive *a)
 {
     const struct json_doc *d = a->doc[0];
     uint32_t list, first = first_in(d, 0, "subjects", &list);
-    for (uint32_t i = first; i != JSON_NONE; i = json_sibling(d, list, i))
-        if (is_of_selected_topic(a, text_in(a, i, "subject")))
-            map_put(&a->subjects, text_in(a, i, "subject"), a);
     for (bool more = true; more;) {
         more = false;
         for (uint32_t i = first; i != JSON_NONE; i = json_sibling(d, list, i))
             more |= has_subject(a, i) && select_references(a, i);
     }
+}
+
+static struct slice shared_key(const struct frame_name *name)
+{
+    return name->id != 0 ? slice_of((const uint8_t *)&name->id, sizeof name->id)
+                         : slice_of(name->guid, sizeof name->guid);
+}
+
+static void add_shared(struct archive *a, uint32_t subject)
+{
+    const struct json_doc *d = a->doc[0];
+    char *name = arena_strdup(&a->arena, text_in(a, subject, "subject"));
+    uint32_t versions;
+    for (uint32_t v = first_in(d, subject, "versions", &versions); v != JSON_NONE;
+         v = json_sibling(d, versions, v)) {
+        struct frame_name schema = {0};
+        int64_t id = 0;
+        size_t n = 0;
+        if (!hex_get(text_in(a, v, "guid"), schema.guid, sizeof schema.guid, &n) || n == 0 ||
+            !json_int64(d, json_get(d, v, "id"), &id))
+            continue;
+        map_put(&a->shared, shared_key(&schema), name);
+        schema.id = (int32_t)id;
+        map_put(&a->shared, shared_key(&schema), name);
+    }
+}
+
+static void select_subjects(struct archive *a)
+{
+    const struct json_doc *d = a->doc[0];
+    uint32_t list, first = first_in(d, 0, "subjects", &list);
+    for (uint32_t i = first; i != JSON_NONE; i = json_sibling(d, list, i))
+        if (is_of_topic(a, text_in(a, i, "subject"), true))
+            map_put(&a->subjects, text_in(a, i, "subject"), a);
+    select_all_references(a);
+    for (uint32_t i = first; i != JSON_NONE; i = json_sibling(d, list, i))
+        if (text_in(a, i, "context").n == 0 && !has_subject(a, i) &&
+            !is_of_topic(a, text_in(a, i, "subject"), false))
+            add_shared(a, i);
+}
+
+bool archive_omits_shared_subjects(const struct archive *a)
+{
+    return a->shared.n > 0;
+}
+
+void archive_select_schema(struct archive *a, const struct frame_name *name)
+{
+    const char *subject = map_remove(&a->shared, shared_key(name));
+    if (subject && !map_put(&a->subjects, slice_str(subject), a))
+        select_all_references(a);
 }
 
 void archive_select(struct archive *a, const struct archive_selection *s)
@@ -143,6 +192,8 @@ void archive_select(struct archive *a, const struct archive_selection *s)
     a->everything = s->topic == NULL;
     map_free(&a->subjects);
     map_init(&a->subjects, 0);
+    map_free(&a->shared);
+    map_init(&a->shared, 0);
     if (!a->everything)
         select_subjects(a);
     a->member = a->next_unit = 0;

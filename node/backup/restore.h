@@ -44,6 +44,9 @@ struct restore {
  * options to the archive. */
 int restore_check(struct restore *r);
 
+/* restore_schemas.c: after archive_select, adds the subjects that --topic cannot select by name. */
+int restore_select_schemas(struct restore *r);
+
 /* restore_catalogue.c */
 /* For an idempotent request, which is repeated while the controller changes. */
 int restore_post(struct restore *r, const char *path, const struct bytes *body, struct answer *a);

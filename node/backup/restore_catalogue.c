@@ -203,8 +203,8 @@ int restore_catalogue(struct restore *r)
     struct progress progress;
     enum archive_piece kind;
     uint64_t pieces = 0;
-    int exit = 0;
     archive_select(r->saved.archive, &r->selection);
+    int exit = restore_select_schemas(r);
     progress_start(&progress, "restoring the catalogue");
     while (exit == 0 && (kind = archive_next(r->saved.archive, &body)) != ARCHIVE_END) {
         bool has_keys = kind == ARCHIVE_STATE && date_keys(r, &body);

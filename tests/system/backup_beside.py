@@ -3,10 +3,12 @@ import json
 import struct
 import subprocess
 import sys
+import uuid
 from typing import Any
 
 from backup import Place, backup, json_of, restore, writ
 from backup_transactions import position
+from kafka import KafkaProducer
 from raw_client import (
     OFFSET_COMMIT,
     PRODUCE,
@@ -276,6 +278,28 @@ def test_a_schema_id_keeps_its_meaning() -> None:
         with node.Node() as rebuilt:
             register(rebuilt, "pay", "credit")
             assert "Left out: 1 subjects" in restore(rebuilt, place / "older", "--beside").stderr
+
+
+def test_a_topic_brings_the_subjects_of_its_record_types() -> None:
+    def register(n: node.Node, name: str, field: str, *references: dict[str, Any]) -> Any:
+        schema = {"type": "record", "name": name, "fields": [{"name": "f", "type": field}]}
+        return n.http("POST", f"/subjects/{name}/versions", {"schema": json.dumps(schema), "references": references})[1]
+
+    def framed(schema: Any) -> bytes:
+        return struct.pack(">bib", 0, schema["id"], 2)
+
+    with Place() as place, node.Node("--governance", "off") as old, node.Node("--governance", "off") as new:
+        key, in_header, other, _ = (register(old, name, "int") for name in ("Key", "InHeader", "Other", "Part"))
+        value = register(old, "Value", "Part", {"name": "Part", "subject": "Part", "version": 1})
+        producer = KafkaProducer(bootstrap_servers=old.kafka, compression_type="gzip")
+        producer.send("t", framed(value) + bytes(500), framed(key)).get(60)
+        producer.send("t", b"\2", headers=[("__value_schema_id", b"\1" + uuid.UUID(in_header["guid"]).bytes)]).get(60)
+        producer.send("u", framed(other)).get(60)
+        producer.close()
+        backup(old, place / "b")
+        restore(new, place / "b", "--beside", "--topic", "t")
+        assert new.http("GET", "/subjects")[1] == ["InHeader", "Key", "Part", "Value"]
+        assert "Value" in new.http("GET", f"/schemas/ids/{value['id']}")[1]["schema"]
 
 
 if __name__ == "__main__":

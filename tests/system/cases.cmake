@@ -39,7 +39,7 @@ set(soak_cases
     "^alarms[.](clocks|cluster|consumers|faults|limits|links|quarantines|queues|tier)"
     "^backup[.]killed" "^backup_bucket[.]overlapping" "^backup_history[.]any_history"
     "^backup_outdated[.](a_damaged_log|a_refill_ends_the_transactions_of)"
-    "^queues[.]a_restore_that_another"
+    "^backup_beside[.]a_topic_brings" "^queues[.]a_restore_that_another"
     "^completeness[.]random"
     "^console_(daily|links|outage|provider|records|safety|screens|snippets|views|webhooks)[.]"
     "^deleting[.]comes_back_while" "^disk[.]history"
