@@ -11,6 +11,7 @@ struct import {
     const struct json_doc *doc;
     struct map next; /* name -> meta row (struct row *) with the next ID */
     size_t work, restored, left, missing;
+    struct json_writer left_subjects; /* within the array of their names */
     bool failed;
 };
 
@@ -267,6 +268,13 @@ static bool import_versions(struct import *im, uint32_t of, const struct subject
     return !im->failed;
 }
 
+static void leave_out(struct import *im, struct slice context, struct slice name)
+{
+    json_put_string(&im->left_subjects,
+                    context.n ? subject_key(context, name, &im->p->arena) : name);
+    im->left++;
+}
+
 /* An existing subject gets no versions. The IDs of those that it lacks are reserved like those of
  * deleted versions, so that records can be decoded once their schema is registered again. The
  * subject counts as left out if one of its saved IDs belongs to another schema. */
@@ -294,7 +302,8 @@ static void reserve_missing(struct import *im, uint32_t of)
         put_number(im, &r);
         im->failed |= ++im->work > IMPORT_MAX;
     }
-    im->left += conflicts;
+    if (conflicts)
+        leave_out(im, context, text_at(im, of, "subject"));
 }
 
 static void import_subject(struct import *im, uint32_t of)
@@ -322,7 +331,7 @@ static void import_subject(struct import *im, uint32_t of)
         subject_close(im->p, &s, versions);
         im->restored++;
     } else {
-        im->left++;
+        leave_out(im, context, name);
     }
 }
 
@@ -381,6 +390,9 @@ void subjects_import(struct plan *p)
 {
     struct json_doc doc = {0};
     struct import im = {.p = p, .doc = &doc};
+    struct bytes left = {0};
+    json_writer_init(&im.left_subjects, &left);
+    json_begin_array(&im.left_subjects);
     map_init(&im.next, be64_get(p->r->random));
     if (json_parse(&doc, p->r->subject->text, NULL, NULL) == 0) {
         each(&im, "schema_numbers", import_number);
@@ -398,8 +410,10 @@ void subjects_import(struct plan *p)
                     "this is not part of a schema registry export, or it has more than %d versions",
                     IMPORT_MAX);
     put_next(&im);
-    bytes_printf(&p->body, "\"restored\":%zu,\"left\":%zu,\"missing\":%zu}", im.restored, im.left,
-                 im.missing);
+    json_end_array(&im.left_subjects);
+    bytes_printf(&p->body, "\"restored\":%zu,\"left\":%zu,\"missing\":%zu,\"left_subjects\":%s}",
+                 im.restored, im.left, im.missing, bytes_cstr(&left));
+    bytes_free(&left);
     map_free(&im.next);
     json_free(&doc);
 }

@@ -7,7 +7,7 @@ enum { UNAVAILABLE_MAX_MS = 120000, UNAVAILABLE_PAUSE_MS = 200 };
 
 /* Names, separated by commas, for the closing notes. */
 struct report_lists {
-    struct bytes grants, users, tokens, revoked, others, deleted, unsaved;
+    struct bytes grants, users, tokens, revoked, others, deleted, unsaved, subjects;
     size_t subjects_left, versions_missing;
     bool has_keys, added_producer;
 };
@@ -131,6 +131,11 @@ static int send_piece(struct restore *r, enum archive_piece kind, const struct b
         exit = answer_tell(&a);
     const cJSON *left = cJSON_GetObjectItemCaseSensitive(a.json, "left");
     lists->subjects_left += cJSON_IsNumber(left) ? (size_t)left->valueint : 0;
+    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(a.json, "left_subjects"))
+    {
+        if (cJSON_IsString(item))
+            list_add(&lists->subjects, "", item->valuestring);
+    }
     const cJSON *missing = cJSON_GetObjectItemCaseSensitive(a.json, "missing");
     lists->versions_missing += cJSON_IsNumber(missing) ? (size_t)missing->valueint : 0;
     cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(a.json, "items"))
@@ -188,6 +193,8 @@ static void tell_lists(const struct restore *r, struct report_lists *l)
                       "other schemas in this cluster. Consumers decode restored records that have "
                       "these ids with the wrong schema.\n",
                       l->subjects_left);
+    if (l->subjects.n > 0)
+        (void)fprintf(stderr, "  These subjects are: %s.\n", bytes_cstr(&l->subjects));
     if (l->versions_missing > 0)
         (void)fprintf(stderr,
                       "Left out: %zu versions of subjects that this cluster already has. To decode "
@@ -214,8 +221,9 @@ int restore_catalogue(struct restore *r)
     }
     progress_end(&progress);
     tell_lists(r, &lists);
-    struct bytes *all[] = {&body,          &lists.grants, &lists.users,   &lists.tokens,
-                           &lists.revoked, &lists.others, &lists.deleted, &lists.unsaved};
+    struct bytes *all[] = {&body,          &lists.grants,  &lists.users,
+                           &lists.tokens,  &lists.revoked, &lists.others,
+                           &lists.deleted, &lists.unsaved, &lists.subjects};
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
         bytes_free(all[i]);
     return exit;

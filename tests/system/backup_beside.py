@@ -277,7 +277,8 @@ def test_a_schema_id_keeps_its_meaning() -> None:
 
         with node.Node() as rebuilt:
             register(rebuilt, "pay", "credit")
-            assert "Left out: 1 subjects" in restore(rebuilt, place / "older", "--beside").stderr
+            told = restore(rebuilt, place / "older", "--beside").stderr
+            assert "Left out: 1 subjects" in told and "These subjects are: pay." in told, told
 
 
 def test_a_topic_brings_the_subjects_of_its_record_types() -> None:
