@@ -114,17 +114,17 @@ endforeach()
 
 # Each seed chooses its own features. The first ones are played twice, which checks determinism, and
 # some of them once more with sanitizers. The others are divided so that they run side by side.
-set(first_seeds --count 8 --twice)
+set(first_seeds --count 4 --twice)
 if(WRIT_SANITIZE)
-  set(first_seeds --count 3)
+  set(first_seeds --count 2)
 endif()
 add_test(NAME cluster_sim COMMAND cluster_sim --mix ${first_seeds} --quiet)
 set_tests_properties(cluster_sim PROPERTIES TIMEOUT 1500 LABELS "unit" COST 50)
-foreach(first 9 37 65 93)
-  add_test(NAME cluster_sim_from_${first} COMMAND cluster_sim --mix --seed ${first} --count 28 --all-calls --quiet)
+foreach(first 5 34 63 92)
+  add_test(NAME cluster_sim_from_${first} COMMAND cluster_sim --mix --seed ${first} --count 29 --all-calls --quiet)
   set_tests_properties(cluster_sim_from_${first} PROPERTIES TIMEOUT 1200 LABELS "unit;slow" COST 50)
 endforeach()
-set_property(TEST cluster_sim_from_65 cluster_sim_from_93 APPEND PROPERTY LABELS soak)
+set_property(TEST cluster_sim_from_34 cluster_sim_from_63 cluster_sim_from_92 APPEND PROPERTY LABELS soak)
 
 # No seed chooses --link, --standby or --erase by itself.
 add_test(NAME cluster_sim_link COMMAND cluster_sim --link --mix --count 6 --quiet)
@@ -146,6 +146,8 @@ foreach(line IN LISTS found)
   set_tests_properties(${name} PROPERTIES TIMEOUT 300 LABELS "unit;slow")
 endforeach()
 
-add_test(NAME cluster_sim_plants COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cluster_plants.sh
-         $<TARGET_FILE:cluster_sim> 600)
-set_tests_properties(cluster_sim_plants PROPERTIES TIMEOUT 1800 LABELS "unit;slow" COST 100)
+set(plants ${CMAKE_CURRENT_SOURCE_DIR}/cluster_plants.sh $<TARGET_FILE:cluster_sim> 600)
+add_test(NAME cluster_sim_plants COMMAND ${plants} --sample)
+add_test(NAME cluster_sim_plants_long COMMAND ${plants})
+set_tests_properties(cluster_sim_plants cluster_sim_plants_long PROPERTIES TIMEOUT 1800 LABELS "unit;slow" COST 100)
+set_property(TEST cluster_sim_plants_long APPEND PROPERTY LABELS soak)

@@ -1,9 +1,10 @@
 #!/bin/sh
-# cluster_plants.sh CLUSTER_SIM COUNT [--update]: an invariant must report each planted bug.
+# cluster_plants.sh CLUSTER_SIM COUNT [--update | --sample]: an invariant must report each planted bug.
 # The seed in plant_seeds.txt is played first. A change to the broker changes the histories, so a
 # stored seed can miss; then seeds 1 to COUNT are searched. --update stores the seeds that were found.
+# --sample plays only every fourth bug.
 set -u
-sim=${1:?usage: cluster_plants.sh CLUSTER_SIM COUNT [--update]} count=${2:?COUNT is missing}
+sim=${1:?usage: cluster_plants.sh CLUSTER_SIM COUNT [--update | --sample]} count=${2:?COUNT is missing}
 stored=$(dirname "$0")/plant_seeds.txt
 if ! plants=$("$sim" --plants) || [ -z "$plants" ]; then
     echo "FAIL: $sim lists no planted bugs"
@@ -16,10 +17,13 @@ search() { # search PLANT FIRST COUNT: sets seed and report
     [ -n "$seed" ]
 }
 
-passed=0 failed=0 stale=0 seeds=""
+passed=0 failed=0 stale=0 position=0 seeds=""
 for plant in $(echo "$plants" | cut -f1); do
     first=$(sed -n "s/^$plant //p" "$stored")
-    if [ -n "$first" ] && search "$plant" "$first" 1; then
+    position=$((position + 1))
+    if [ -n "$first" ] && [ "${3:-}" = --sample ] && [ $((position % 4)) != 1 ]; then
+        continue
+    elif [ -n "$first" ] && search "$plant" "$first" 1; then
         :
     elif [ -z "$first" ] && [ "${3:-}" != --update ]; then
         echo "FAIL plant $plant has no stored seed; run: $0 $sim $count --update"

@@ -20,6 +20,7 @@ if(TARGET writ_schema)
   endforeach()
   writ_test(NAME catalogue_parsed_schemas SOURCES test_parsed_schemas.c help.c USES decide catalogue sign base
             LIBS libsodium WRAP schema_normal schema_custom_options schema_same_text)
+  set_property(TEST catalogue_archive catalogue_staged catalogue_subject_edges APPEND PROPERTY LABELS slow)
   target_compile_definitions(unit_catalogue PRIVATE ENCODED_0_2_0="${CMAKE_CURRENT_SOURCE_DIR}/encoded_0_2_0.txt")
   writ_test(NAME catalogue_limits SOURCES test_limits.c help.c USES decide catalogue sign base
             LIBS libsodium LABELS slow)
