@@ -32,6 +32,8 @@ struct save {
     int64_t checkpoint_ms;
     /* The history that is being saved, or NULL, and a copy of its earlier list of files. */
     struct manifest_partition *current, before;
+    /* When save_copying_has_stopped last asked, and since when the link has failed; 0: never. */
+    int64_t link_asked_ms, link_failing_ms;
     bool transaction_hung;  /* a wait timed out; do not wait for other transactions */
     bool waited_for_repair; /* in vain; do not wait at other damaged ranges */
     bool storage_failed;    /* in the last save_read, the leader could not read the records */
@@ -84,6 +86,9 @@ int save_check_partitions(struct save *s, struct err *err);
 
 /* save_changes.c */
 bool save_site_is(struct save *s, const char *role); /* false for a cluster without a standby */
+/* Whether this site is a copy whose link has failed in all calls of the last BOUNDS_FAILOVER_MS.
+ * Its open transactions cannot end until the link works again. */
+bool save_copying_has_stopped(struct save *s);
 void save_read_changes(struct save *s);
 /* Whether offsets of this history were used again. This is the only evidence once the log no
  * longer has them. */

@@ -3,6 +3,9 @@
 
 #include "base/codec.h"
 #include "catalogue/partition_history.h"
+#include "cli/internal.h"
+
+enum { LINK_ASK_EVERY_MS = 2000 };
 
 bool save_site_is(struct save *s, const char *role)
 {
@@ -12,6 +15,40 @@ bool save_site_is(struct save *s, const char *role)
         strcmp(answer_text(cJSON_GetObjectItemCaseSensitive(a.json, "site"), "role"), role) == 0;
     answer_free(&a);
     return is;
+}
+
+static bool copying_fails(struct save *s)
+{
+    struct answer node = {0}, link = {0};
+    struct bytes path = {0};
+    (void)answer_any(s->c, "GET", "/v1/status?scope=node", NULL, &node);
+    const cJSON *site = output_member(node.json, "site");
+    bool fails = strcmp(answer_text(site, "role"), "deposed") == 0;
+    if (strcmp(answer_text(site, "role"), "standby") == 0) {
+        kind_path(&path, "links", answer_text(site, "link"));
+        bytes_add_str(&path, "/status");
+        (void)answer_any(s->c, "GET", bytes_cstr(&path), NULL, &link);
+        const char *health = answer_text(output_member(link.json, "health"), "label");
+        fails = link.status == 404 || strcmp(health, "failing") == 0 ||
+                strcmp(health, "needs attention") == 0;
+    }
+    bytes_free(&path);
+    answer_free(&link);
+    answer_free(&node);
+    return fails;
+}
+
+bool save_copying_has_stopped(struct save *s)
+{
+    int64_t now_ms = clock_monotonic_ms();
+    if (now_ms - s->link_asked_ms < LINK_ASK_EVERY_MS)
+        return false;
+    s->link_asked_ms = now_ms;
+    if (!copying_fails(s))
+        s->link_failing_ms = 0;
+    else if (s->link_failing_ms == 0)
+        s->link_failing_ms = now_ms;
+    return s->link_failing_ms != 0 && now_ms - s->link_failing_ms >= BOUNDS_FAILOVER_MS;
 }
 
 void save_read_changes(struct save *s)

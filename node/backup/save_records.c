@@ -64,7 +64,7 @@ int save_await_transactions(struct save *s, struct err *err)
         /* If nodes are down, the transaction's coordinator may be one of them. */
         bool degraded = s->reach.down_n > 0 || s->reach.waited_for_leaders;
         s->transaction_hung =
-            open > 0 && (waited_ms >= OPEN_WAIT_MS ||
+            open > 0 && (waited_ms >= OPEN_WAIT_MS || (told && save_copying_has_stopped(s)) ||
                          (!told && waited_ms >= OPEN_TOLD_MS && save_site_is(s, "deposed")));
         /* A held partition accepts no marker before its restore, which waits for this run. */
         for (size_t i = 0; i < open && waited_ms >= OPEN_TOLD_MS; i++)
@@ -90,7 +90,7 @@ static int await_transaction(struct copy *c, struct err *err)
         c->open_since_ms = clock_monotonic_ms();
         tell_waiting(c->bound, c->chunk.end);
     }
-    if (clock_monotonic_ms() - c->open_since_ms < patience_ms)
+    if (clock_monotonic_ms() - c->open_since_ms < patience_ms && !save_copying_has_stopped(s))
         return 0;
     s->transaction_hung = true;
     return err_set(err, ERR_UNAVAILABLE, "the transaction at offset %lld does not end",

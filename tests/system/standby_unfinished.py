@@ -51,6 +51,19 @@ def test_open_transactions_survive_switchovers():
         assert a.position("g", "t") == 1
 
 
+def test_open_transactions_do_not_hold_up_a_backup_without_the_primary():
+    with pair() as (a, b), Client(a) as client:
+        a.new_topic("t")
+        a.produce("other", ["saved"])
+        b.await_records(a, "other")
+        Transactions(client, "worker").produce("t", b"open")
+        wait(lambda: "open" in b.kcat("-C", "-t", "t", "-e", "-X", "isolation.level=read_uncommitted", check=False).stdout)
+        a.kill()
+        done = b.command("backup", f"{b.base}/backup", code=3)
+        told = done.stdout + done.stderr
+        assert "t/0 from offset 0 on: the transaction at offset 0 does not end" in told and "1 new record" in told, told
+
+
 def test_writes_resume_while_the_standby_is_silent():
     with balanced() as (a, b), Client(a) as client:
         a.new_topic("t")
