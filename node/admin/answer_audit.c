@@ -6,6 +6,7 @@
 #include "auditstore/audit_index.h"
 #include "auditstore/refusals.h"
 #include "base/check.h"
+#include "policy/trace_id.h"
 
 int answer_rejections(struct ask *a, struct ledger *l, struct err *err)
 {
@@ -39,10 +40,12 @@ int answer_rejections(struct ask *a, struct ledger *l, struct err *err)
 int answer_audit(struct ask *a, struct ledger *l, struct err *err)
 {
     const struct api_entries *q = &a->question->entries;
+    struct trace_id_spellings ids;
+    trace_id_spell(q->correlation_id, &ids);
     struct auditlog_query query = {.principal = q->principal,
                                    .action = q->action,
                                    .target = q->target,
-                                   .correlation_id = q->correlation_id,
+                                   .correlation_ids = q->correlation_id.p ? &ids : NULL,
                                    .since_ms = q->since_ms,
                                    .until_ms = q->until_ms,
                                    .after = q->after,

@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "logstore/logstore.h"
 #include "policy/correlation.h"
+#include "policy/trace_id.h"
 #include "tracer/tracer.h"
 
 enum { PAGE_ENTRIES = 1000, PAGES_MAX = 20 /* of each kind of entry */ };
@@ -66,10 +67,10 @@ static int find_page(struct ask *a, struct ledger *l, struct entry_source from, 
                                        .limit = PAGE_ENTRIES};
         return refusals_find(ledger_refusals(l), &query, out, next, &err);
     }
-    struct auditlog_query query = {.correlation_id = from.request_id,
-                                   .after = *next,
-                                   .limit = PAGE_ENTRIES,
-                                   .copy = from.copy};
+    struct trace_id_spellings ids;
+    trace_id_spell(from.request_id, &ids);
+    struct auditlog_query query = {
+        .correlation_ids = &ids, .after = *next, .limit = PAGE_ENTRIES, .copy = from.copy};
     return audit_index_find_copied(l, a->config->folder->dir_fd, from.copies, &query, out, next,
                                    &err);
 }

@@ -251,10 +251,9 @@ static int64_t index_page(struct audit_index *x, const struct auditlog_query *q,
 {
     int64_t last = q->after >= 0 || q->ascending ? q->after : INT64_MAX;
     sqlite3_stmt *s = index_bind(x, q->ascending ? PAGE_UP : PAGE_DOWN, last, 0);
-    struct trace_id_spellings spellings;
-    trace_id_spell(q->correlation_id, &spellings);
-    for (size_t i = 0; i < spellings.n; i++) /* the others are NULL, which matches nothing */
-        sqlite3_bind_int64(s, 2 + (int)i, audit_term(AUDIT_BY_CORRELATION_ID, spellings.id[i]));
+    const struct trace_id_spellings *ids = q->correlation_ids;
+    for (size_t i = 0; i < ids->n; i++) /* the others are NULL, which matches nothing */
+        sqlite3_bind_int64(s, 2 + (int)i, audit_term(AUDIT_BY_CORRELATION_ID, ids->id[i]));
     struct audit_head before;
     for (int32_t n = 0; !x->stale && index_step(x, s);) {
         if (n == q->limit || out->n > AUDITLOG_PAGE_MAX_BYTES)
@@ -272,7 +271,7 @@ static int64_t index_page(struct audit_index *x, const struct auditlog_query *q,
 int audit_index_find(struct ledger *l, int dir_fd, const struct auditlog_query *q,
                      struct bytes *out, int64_t *next, struct err *err)
 {
-    if (q->correlation_id.n > 0) {
+    if (q->correlation_ids && q->correlation_ids->n > 0) {
         struct audit_index x;
         size_t before = out->n;
         if (index_open_current(&x, l, dir_fd, q->copy))

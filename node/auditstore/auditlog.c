@@ -446,12 +446,11 @@ static bool matches_with_id(struct slice line, const struct auditlog_query *q, s
 
 bool auditlog_matches(struct slice line, const struct auditlog_query *q)
 {
-    if (q->correlation_id.n == 0)
-        return matches_with_id(line, q, q->correlation_id);
-    struct trace_id_spellings spellings;
-    trace_id_spell(q->correlation_id, &spellings);
-    for (size_t i = 0; i < spellings.n; i++)
-        if (matches_with_id(line, q, spellings.id[i]))
+    const struct trace_id_spellings *ids = q->correlation_ids;
+    if (!ids || ids->n == 0)
+        return matches_with_id(line, q, ids ? SLICE_LIT("") : SLICE_NULL);
+    for (size_t i = 0; i < ids->n; i++)
+        if (matches_with_id(line, q, ids->id[i]))
             return true;
     return false;
 }

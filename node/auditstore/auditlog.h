@@ -8,6 +8,7 @@
 
 #include "audit/audit.h"
 #include "base/bytes.h"
+#include "policy/trace_id.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -48,9 +49,11 @@ void auditlog_close(struct auditlog *a);
 
 /* For readers, with a descriptor of their own. */
 struct auditlog_query {
-    struct slice principal, action, target, correlation_id; /* NULL p: any */
-    int64_t since_ms, until_ms;                             /* 0: open */
-    int64_t after;                                          /* -1: from the end (or the start) */
+    /* NULL: any correlation ID. No spellings: the records that have none. */
+    const struct trace_id_spellings *correlation_ids;
+    struct slice principal, action, target; /* NULL p: any */
+    int64_t since_ms, until_ms;             /* 0: open */
+    int64_t after;                          /* -1: from the end (or the start) */
     bool ascending;
     bool by_people; /* not what the cluster does by itself */
     int32_t limit;

@@ -62,8 +62,10 @@ static int remove_log(void **state)
 
 static void assert_agrees_with_scan(bool ascending)
 {
+    struct trace_id_spellings ids;
+    trace_id_spell(SLICE_LIT("a\"b"), &ids);
     struct auditlog_query q = {
-        .correlation_id = SLICE_LIT("a\"b"), .after = -1, .ascending = ascending, .limit = 2};
+        .correlation_ids = &ids, .after = -1, .ascending = ascending, .limit = 2};
     struct bytes indexed = {0}, scanned = {0};
     do {
         int64_t next;
@@ -119,8 +121,9 @@ static size_t thread_bytes_read(void)
 
 static void test_cost_is_constant(void **state)
 {
-    const struct auditlog_query q = {
-        .correlation_id = SLICE_LIT("absent"), .after = -1, .limit = 1};
+    struct trace_id_spellings ids;
+    trace_id_spell(SLICE_LIT("absent"), &ids);
+    const struct auditlog_query q = {.correlation_ids = &ids, .after = -1, .limit = 1};
     struct bytes out = {0};
     int64_t next;
     (void)state;

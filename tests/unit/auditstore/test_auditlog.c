@@ -235,6 +235,11 @@ static void test_find(void **state)
             assert_int_equal(walk(q), RECORDS);
         }
         struct auditlog_query q = {.ascending = ascending, .limit = 17};
+        struct trace_id_spellings ids;
+        q.correlation_ids = &ids;
+        trace_id_spell(SLICE_LIT(""), &ids);
+        assert_int_equal(walk(q), 0);
+        trace_id_spell(SLICE_LIT("c"), &ids);
         q.principal = SLICE_LIT("bob");
         assert_int_equal(walk(q), RECORDS / 3);
         q.action = SLICE_LIT("apply");
