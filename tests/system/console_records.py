@@ -2,6 +2,7 @@
 import base64
 import csv
 import json
+import re
 import sys
 import uuid
 
@@ -121,6 +122,16 @@ def open_a_large_record(c, page):
     wait(lambda: "item-139999" in page.clipboard())
 
 
+def sign_in_without_permissions(c, page):
+    c.writ("user", "add", "bob", "--password-file", "-", stdin="a long password\n")
+    page.button("Sign out").click()
+    page.button("User and password").click()
+    page.get_by_label("User", exact=True).fill("bob")
+    page.locator("input[type=password]").fill("a long password")
+    page.button("Sign in").click()
+    expect(page.get_by_text(re.compile("^bob has no permissions"))).to_be_visible()
+
+
 def test_daily_work_with_records():
     with EventsCluster() as c, browser(c) as page:
         search_and_download(c, page)
@@ -129,6 +140,7 @@ def test_daily_work_with_records():
         choose_utc(c, page)
         open_a_large_record(c, page)
         download_tables(page)
+        sign_in_without_permissions(c, page)
 
 
 if __name__ == "__main__":

@@ -80,6 +80,12 @@ function advice(error: ApiError): string | undefined {
   return undefined;
 }
 
+/** A denial may begin with the name of a principal or a topic, whose case matters. */
+function headline({ code, message }: ApiError): string {
+  if (code.startsWith("access.")) return message;
+  return message.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1));
+}
+
 export function ErrorNotice({ error, retry }: { error: ApiError | undefined; retry?: () => void }) {
   if (!error) return null;
   const problems = Array.isArray(error.problem.errors) ? error.problem.errors.filter(isObject) : [];
@@ -89,16 +95,7 @@ export function ErrorNotice({ error, retry }: { error: ApiError | undefined; ret
     </Button>
   );
   return (
-    <Notice
-      tone="bad"
-      title={
-        // A denial begins with the name of a principal or a topic, whose case matters.
-        <Text multiline>
-          {error.message.replace(/^[a-z]+ (?!lacks |masks )/, (word) => word.charAt(0).toUpperCase() + word.slice(1))}
-        </Text>
-      }
-      action={action}
-    >
+    <Notice tone="bad" title={<Text multiline>{headline(error)}</Text>} action={action}>
       {problems.map((problem, i) => (
         <p key={i}>
           <Text mono>{String(problem.pointer ?? "")}</Text> <Text>{String(problem.detail ?? "")}</Text>
