@@ -88,6 +88,14 @@ def hold_the_live_view(c, page):
     page.shows("meanwhile")
 
 
+def open_absent_records(page):
+    page.open("records?topic=shop.plain&from=9999")
+    page.shows("offset 9999 does not exist yet: the next record gets offset 1102.")
+    page.open("records?topic=shop.plain&open=0@5")
+    page.get_by_role("link", name="Read from its offset").click()
+    page.shows("Partition 0, offset 5")
+
+
 def choose_utc(c, page):
     page.add_init_script("Date.prototype.getTimezoneOffset = () => -330")
     send(c, "shop.plain", {"value": "old", "time": "2020-01-01T12:00:00Z"})
@@ -137,6 +145,7 @@ def test_daily_work_with_records():
         search_and_download(c, page)
         correct_and_delete(c, page)
         hold_the_live_view(c, page)
+        open_absent_records(page)
         choose_utc(c, page)
         open_a_large_record(c, page)
         download_tables(page)

@@ -22,7 +22,6 @@ import { selectionPages, useRecords, type Reading } from "./useRecords";
 const GAPS: Record<string, string> = {
   retention: "were deleted by retention",
   truncated: "were lost when the log was truncated",
-  "beyond-end": "do not exist yet",
   unreadable: "are in a batch that cannot be read",
   withheld: "are withheld, because their personal data cannot be masked",
 };
@@ -38,12 +37,22 @@ function Warnings({ reading: { gaps = [], unavailable = [] } }: { reading: Readi
       )}
       {gaps.slice(0, 3).map(({ reason, partition, from, to }, i) => (
         <Notice key={i} tone="warning">
-          In partition {partition}, the records from offset {String(from)} to {String(to)}{" "}
-          {GAPS[reason] ?? "no longer exist"}.
+          In partition {partition},{" "}
+          {reason === "beyond-end"
+            ? `offset ${String(from)} does not exist yet: the next record gets offset ${String(to)}.`
+            : `the records from offset ${String(from)} to ${String(to)} ${GAPS[reason] ?? "no longer exist"}.`}
         </Notice>
       ))}
     </>
   );
+}
+
+/** The URL can name an open record that newer ones have since displaced from the first page. */
+function AbsentRecord({ topic, open }: { topic: string; open: string }) {
+  const [, partition, from] = /^(\d+)@(\d+)$/.exec(open) ?? [];
+  if (!from) return null;
+  const link = <LinkButton to={urls.records({ topic, partition, from, open })}>Read from its offset</LinkButton>;
+  return <Notice action={link}>Record {open} is not among those shown.</Notice>;
 }
 
 /** Always says how much of the topic a search has covered. */
@@ -157,6 +166,7 @@ function TopicRecords({ name }: { name: string }) {
           {(reading) => (
             <>
               <Warnings reading={reading} />
+              {!held && !selection.searching && !selection.start.from && <AbsentRecord topic={name} open={open} />}
               <RecordTable
                 records={reading.items}
                 onResend={setOriginal}
