@@ -13,7 +13,7 @@
 #include "schema/field_path.h"
 
 enum {
-    RULES_VERSION = 5, /* raise it when the same record yields other IDs: indexes are rebuilt */
+    RULES_VERSION = 6, /* raise it when the same record yields other IDs: indexes are rebuilt */
     SCHEMAS_KEPT = 8,
     UUID_BYTES = 16,
 };
@@ -486,6 +486,45 @@ struct slice record_ids_attribute(size_t i)
     return i < sizeof pointers / sizeof *pointers ? slice_str(pointers[i]) : SLICE_NULL;
 }
 
+/* JSON shows Protobuf's bytes in base64, and Avro's with one character for each byte. */
+static bool read_binary_uuid(struct slice text, uint8_t out[UUID_BYTES])
+{
+    enum { BASE64_CHARACTERS = 24 };
+    if (text.n == BASE64_CHARACTERS && slice_eq_str(slice_from(text, text.n - 2), "==")) {
+        struct bytes decoded = {0};
+        bool is_uuid = base64_get(text, &decoded) && decoded.n == UUID_BYTES;
+        if (is_uuid)
+            memcpy(out, decoded.p, UUID_BYTES);
+        bytes_free(&decoded);
+        return is_uuid;
+    }
+    size_t n = 0, at = 0;
+    for (; at < text.n && n < UUID_BYTES; at++) {
+        uint8_t lead = text.p[at];
+        if (lead < 0x80)
+            out[n++] = lead;
+        else if ((lead & 0xfe) == 0xc2 && at + 1 < text.n)
+            out[n++] = (uint8_t)(lead << 6 | (text.p[++at] & 0x3f));
+        else
+            return false;
+    }
+    return at == text.n && n == UUID_BYTES && values_kind(slice_of(out, n)) == SHOWN_BINARY;
+}
+
+/* These come last, so that they never displace another ID. */
+static void add_binary_uuids(struct record_ids *x)
+{
+    for (size_t i = 0, n = x->n; i < n; i++) {
+        struct record_id id = x->id[i];
+        uint8_t uuid[UUID_BYTES];
+        if (!id.is_content || id.is_normal || !read_binary_uuid(id.text, uuid))
+            continue;
+        id.text = uuid_text(&x->arena, uuid);
+        id.is_normal = id.is_alias = true;
+        push_id(x, id);
+    }
+}
+
 static size_t read_all_ids(struct record_ids *x, const struct wire_record *r,
                            const struct record_id **out)
 {
@@ -498,6 +537,7 @@ static size_t read_all_ids(struct record_ids *x, const struct wire_record *r,
     if (x->contract) {
         add_named(x, r, true);
         add_named(x, r, false);
+        add_binary_uuids(x);
     }
     *out = x->id;
     return x->n;

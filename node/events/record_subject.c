@@ -40,7 +40,7 @@ static void select_subjects(const struct record_ids *x, struct slice item,
                 continue;
             MEM_ROOM(out->id, out->n, out->cap, 4);
             out->id[out->n++] = id[i].text;
-            all_equal &= slice_eq(id[i].text, out->id[0]);
+            all_equal &= id[i].is_alias || slice_eq(id[i].text, out->id[0]);
         }
     }
     if (all_equal)

@@ -105,6 +105,23 @@ def test_only_the_subject_matches(n: TierNode) -> None:
     assert (erase(n, "42", "shop.a")["id"], preview(n, "--subject", "42", "--topic", "shop.a")) == (report["id"] + 1, {})
 
 
+def test_a_binary_uuid(n: TierNode) -> None:
+    ours, other = (bytes.fromhex(f"123e4567e89b12d3a45642661417400{i}") for i in "01")
+    fields = [{"name": "id", "type": {"type": "fixed", "name": "Id", "size": 16}}, {"name": "mail", "type": "string"}]
+    marked = {**PERSONAL, "index": ["/id"]}
+    n.make_topic("shop.fixed", value={"format": "avro", "schema": {"type": "record", "name": "P", "fields": fields}}, **marked)
+    write(n, "shop.fixed", other + b"\x02a", ours + b"\x02b")
+    n.make_topic("shop.bytes", value={"format": "protobuf", "schema": 'syntax = "proto3"; message P { bytes id = 1; string mail = 2; }'},
+                 **marked)
+    write(n, "shop.bytes", b"\x0a\x10" + ours, b"\x0a\x10" + other)
+    uuid = "123E4567-e89b-12d3-a456-426614174000"
+    assert preview(n, "--subject", uuid, "--topic", "shop.fixed", "--topic", "shop.bytes") == {"shop.fixed/0": "1", "shop.bytes/0": "0"}
+    assert preview(n, "--subject", "Ej5FZ+ibEtOkVkJmFBdAAA==", "--topic", "shop.bytes") == {"shop.bytes/0": "0"}
+    traced = n.command("trace", uuid).stdout
+    assert "shop.fixed" in traced and "shop.bytes" in traced, traced
+    assert erase(n, uuid, "shop.bytes")["records"] == 1 and offsets(n, "shop.bytes") == [1]
+
+
 def test_keys_headers_and_older_schemas(n: TierNode) -> None:
     def avro(*fields: dict[str, Any]) -> dict[str, Any]:
         return {"format": "avro", "schema": {"type": "record", "name": "P", "fields": list(fields)}}
