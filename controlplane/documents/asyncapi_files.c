@@ -53,7 +53,7 @@ static int read_as_json(struct asyncapi_files *f, const char *path, struct bytes
     if (!path_ends_with(path, ".avsc") && !path_ends_with(path, ".avdl"))
         return bundle_read(path, BUNDLE_JSON, text, line, err);
     int rc = bundle_read(path, BUNDLE_AVRO, text, NULL, err);
-    return rc != 0 ? rc : bundle_avro(path, text, &f->used, err);
+    return rc != 0 ? rc : bundle_avro(path, (struct bundle_contract){0}, text, &f->used, err);
 }
 
 static void read_file(struct asyncapi_files *f, struct asyncapi_file *file)

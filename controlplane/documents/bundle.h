@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "base/json.h"
 #include "documents/nearby.h"
 #include "schema/bundle.h"
 
@@ -32,9 +33,16 @@ struct nearby bundle_json_ids(const char *file);
  * `$defs`. `file` is where the text came from. A text without such references is left unchanged,
  * byte for byte. */
 int bundle_json(const char *file, struct bytes *text, struct bundles *made, struct err *err);
+/* What the contract says about its schema. */
+struct bundle_contract {
+    const struct json_doc *doc; /* NULL: there is no contract */
+    uint32_t references;        /* a node of doc, or JSON_NONE */
+};
 /* Avro: a type that the text uses but does not define is looked up in nearby *.avsc files and
- * inserted at its first use. Fails if the file that defines it is not valid JSON. */
-int bundle_avro(const char *file, struct bytes *text, struct bundles *made, struct err *err);
+ * inserted at its first use, unless the contract's references list it. Fails if the file that
+ * defines it is not valid JSON. */
+int bundle_avro(const char *file, struct bundle_contract contract, struct bytes *text,
+                struct bundles *made, struct err *err);
 /* Protobuf: appends the imported files, which are searched for next to the file and in its
  * parent directories. */
 void bundle_protobuf(const char *file, struct bytes *text);

@@ -6,6 +6,7 @@ static const struct json_limits limits = {.max_depth = 256};
 
 struct search {
     struct nearby types;
+    struct bundle_contract contract;
     struct bundles *made;
     int rc;
     struct err *err;
@@ -81,10 +82,18 @@ static void refuse_unread(struct search *s, struct slice type)
     }
 }
 
+static bool is_in_references(const struct bundle_contract *c, struct slice name)
+{
+    return c->doc != NULL && json_type(c->doc, c->references) == JSON_OBJECT &&
+           json_get_slice(c->doc, c->references, name) != JSON_NONE;
+}
+
 static bool find_type(void *arg, struct slice name, struct slice *text)
 {
     struct search *s = arg;
     struct nearby_item item = {0};
+    if (is_in_references(&s->contract, name))
+        return false; /* the node embeds it */
     if (s->rc == 0 && name.n > 0)
         s->rc = nearby_find(&s->types, name, &item, s->err);
     if (item.file == NULL)
@@ -104,11 +113,14 @@ static void note_place(void *arg, struct slice name, struct slice pointer)
     bytes_free(&where);
 }
 
-int bundle_avro(const char *file, struct bytes *text, struct bundles *made, struct err *err)
+int bundle_avro(const char *file, struct bundle_contract contract, struct bytes *text,
+                struct bundles *made, struct err *err)
 {
     static const char *const endings[] = {".avsc", NULL};
-    struct search s = {
-        .types = {.file = file, .endings = endings, .index = index_file}, .made = made, .err = err};
+    struct search s = {.types = {.file = file, .endings = endings, .index = index_file},
+                       .contract = contract,
+                       .made = made,
+                       .err = err};
     const struct avro_source source = {find_type, note_place, &s};
     struct bytes out = {0};
     if (avro_bundle(bytes_slice(text), &source, &out)) {

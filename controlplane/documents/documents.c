@@ -22,10 +22,11 @@ struct loading {
     struct documents *d;
     const char *file; /* as messages name it */
     const char *path;
-    const uint32_t *line;   /* of each node of the tape at hand */
-    bool json_values;       /* of the part at hand: schema and examples are JSON */
-    bool avro;              /* of the part at hand */
-    bool protobuf;          /* of the part at hand */
+    const uint32_t *line; /* of each node of the tape at hand */
+    bool json_values;     /* of the part at hand: schema and examples are JSON */
+    bool avro;            /* of the part at hand */
+    bool protobuf;        /* of the part at hand */
+    struct bundle_contract contract;
     struct bundles bundled; /* into schemas of the document at hand */
     struct grown {
         uint32_t node, was_n, now_n;
@@ -70,7 +71,7 @@ static int bundle(struct loading *l, const char *file, struct bytes *schema, str
         return 0;
     if (!l->avro)
         return bundle_json(file, schema, &l->bundled, err);
-    return bundle_avro(file, schema, &l->bundled, err);
+    return bundle_avro(file, l->contract, schema, &l->bundled, err);
 }
 
 /* The file that a document names -> a JSON string. */
@@ -229,6 +230,8 @@ static int put_object(struct loading *l, const struct json_doc *doc, uint32_t ob
     l->protobuf =
         inner && json_string_is(doc, json_get(doc, object, "format"), SLICE_LIT("protobuf"));
     l->json_values = inner && has_json(doc, object);
+    l->contract.doc = doc;
+    l->contract.references = json_get(doc, object, "references");
     json_begin_object(w);
     for (uint32_t i = json_first(doc, object); i != JSON_NONE;) {
         uint32_t value = json_sibling(doc, object, i);

@@ -356,6 +356,19 @@ static void test_avro_bundle(void **state)
             "[\"EUR\"]}}]}]},{\"name\":\"b\",\"type\":\"x.Money\"}]}");
 }
 
+static void test_avro_references_before_files(void **state)
+{
+    (void)state;
+    assert_int_equal(mkdir("c", 0700), 0);
+    help_file("c/a.avsc", "{\"type\":\"fixed\",\"name\":\"A\",\"size\":1}");
+    help_file("c/b.avsc", "{\"type\":\"fixed\",\"name\":\"B\",\"size\":2}");
+    help_file("c/a.yaml", "kind: Topic\n"
+                          "value: {format: avro, schema: [A, B], references: {X: B, A: a@1}}\n");
+    loaded("c/a.yaml", "{\"kind\":\"Topic\",\"value\":{\"format\":\"avro\",\"schema\":[\"A\","
+                       "{\"type\":\"fixed\",\"name\":\"B\",\"size\":2}],"
+                       "\"references\":{\"X\":\"B\",\"A\":\"a@1\"}}}");
+}
+
 /* Files as editors on Windows save them: the mark at the beginning is no part of the schema. */
 static void test_marks_in_bundles(void **state)
 {
@@ -417,6 +430,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_links, enter, leave),
         cmocka_unit_test_setup_teardown(test_json_bundle, enter, leave),
         cmocka_unit_test_setup_teardown(test_avro_bundle, enter, leave),
+        cmocka_unit_test_setup_teardown(test_avro_references_before_files, enter, leave),
         cmocka_unit_test_setup_teardown(test_marks_in_bundles, enter, leave),
         cmocka_unit_test_setup_teardown(test_comment_beside, enter, leave),
         cmocka_unit_test_setup_teardown(test_protobuf_bundle, enter, leave),
