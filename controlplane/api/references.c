@@ -54,6 +54,10 @@ bool api_put_references(struct api_ctx *x, struct document *d, struct document_e
         !schema_bundle(c->value.format, c->value.schema_text, texts, n, &out))
         document_errors_add(errors, "reference.invalid", "/value/references",
                             "the schema and those that it refers to must be JSON objects");
+    if (errors->n == before && c->personal.tags.n > 0 && c->value.format == SCHEMA_AVRO &&
+        avro_references_drop_tags(c->value.schema_text, texts, n))
+        document_errors_add(errors, "reference.invalid", "/value/references",
+                            AVRO_DROPS_TAGS_MESSAGE);
     if (errors->n == before) {
         c->value.schema_text = arena_copy(&d->arena, bytes_slice(&out));
         c->value.reference_names.n = c->value.references.n = 0;

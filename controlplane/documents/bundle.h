@@ -37,6 +37,7 @@ int bundle_json(const char *file, struct bytes *text, struct bundles *made, stru
 struct bundle_contract {
     const struct json_doc *doc; /* NULL: there is no contract */
     uint32_t references;        /* a node of doc, or JSON_NONE */
+    bool uses_tags;             /* it has personal.tags, so bundling fails if it would drop a tag */
 };
 /* Avro: a type that the text uses but does not define is looked up in nearby *.avsc files and
  * inserted at its first use, unless the contract's references list it. Fails if the file that

@@ -121,12 +121,15 @@ int bundle_avro(const char *file, struct bundle_contract contract, struct bytes 
                        .contract = contract,
                        .made = made,
                        .err = err};
-    const struct avro_source source = {find_type, note_place, &s};
+    bool drops_tags = false;
+    const struct avro_source source = {find_type, note_place, &s, &drops_tags};
     struct bytes out = {0};
     if (avro_bundle(bytes_slice(text), &source, &out)) {
         bytes_clear(text);
         bytes_add_slice(text, bytes_slice(&out));
     }
+    if (s.rc == 0 && drops_tags && contract.uses_tags)
+        s.rc = err_set(err, ERR_INVALID, "%s: " AVRO_DROPS_TAGS_MESSAGE, file);
     nearby_free(&s.types);
     bytes_free(&out);
     return s.rc;

@@ -230,6 +230,10 @@ static int put_object(struct loading *l, const struct json_doc *doc, uint32_t ob
     l->protobuf =
         inner && json_string_is(doc, json_get(doc, object, "format"), SLICE_LIT("protobuf"));
     l->json_values = inner && has_json(doc, object);
+    uint32_t personal = json_get(doc, object, "personal");
+    if (at == AT_TOP)
+        l->contract.uses_tags =
+            json_type(doc, personal) == JSON_OBJECT && json_get(doc, personal, "tags") != JSON_NONE;
     l->contract.doc = doc;
     l->contract.references = json_get(doc, object, "references");
     json_begin_object(w);

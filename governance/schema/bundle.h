@@ -22,7 +22,14 @@ struct avro_source {
     /* Called when a type is inlined; `pointer` is its location in the bundle. May be NULL. */
     void (*placed)(void *arg, struct slice name, struct slice pointer);
     void *arg;
+    /* Set if a definition replaces a use that has tags, as in {"type": "Address",
+     * "confluent:tags": [...]}. May be NULL. */
+    bool *drops_tags;
 };
+#define AVRO_DROPS_TAGS_MESSAGE                                                                    \
+    "a tag next to the name of a type is lost when that type is embedded: tag the field instead"
+/* Would schema_bundle drop such tags? */
+bool avro_references_drop_tags(struct slice text, const struct schema_reference *refs, size_t n);
 /* Appends the schema with each undefined type inlined at its first use. A second, equal
  * definition of a type is replaced by its name. Returns false and appends nothing if there is no
  * change. */

@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/outline.h"
 #include "schema/bundle.h"
 
 /* The limit on type nesting across all texts. The compilers' limits are lower, and threads have
@@ -94,6 +95,9 @@ static void take_name(struct walk *b, struct text *t, uint32_t at, uint32_t whol
         splice_apply(found, inner.edit, inner.n, &out);
         const struct json_node *node = &t->doc->node[whole];
         size_t quote = whole == at;
+        if (b->from->drops_tags && !quote &&
+            json_get(t->doc, whole, OUTLINE_TAGS_KEYWORD) != JSON_NONE)
+            *b->from->drops_tags = true;
         add_edit(t, node->start - quote, node->length + 2 * quote,
                  arena_copy(&b->arena, bytes_slice(&out)));
         mem_free(inner.edit);

@@ -369,6 +369,18 @@ static void test_avro_references_before_files(void **state)
                        "\"references\":{\"X\":\"B\",\"A\":\"a@1\"}}}");
 }
 
+static void test_avro_tag_on_embedded_type(void **state)
+{
+    (void)state;
+    assert_int_equal(mkdir("c", 0700), 0);
+    help_file("c/a.avsc", "{\"type\":\"fixed\",\"name\":\"A\",\"size\":1}");
+    help_file("c/r.avsc", "[{\"type\":\"A\",\"confluent:tags\":[\"PII\"]}]");
+    bundled("r.avsc", "[{\"type\":\"fixed\",\"name\":\"A\",\"size\":1}]");
+    help_file("c/a.yaml", "kind: Topic\nvalue: {format: avro, schema: ./r.avsc}\n"
+                          "personal: {mode: mask, tags: [PII]}\n");
+    refused("c/a.yaml", "c/r.avsc: a tag next to the name of a type is lost");
+}
+
 /* Files as editors on Windows save them: the mark at the beginning is no part of the schema. */
 static void test_marks_in_bundles(void **state)
 {
@@ -431,6 +443,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_json_bundle, enter, leave),
         cmocka_unit_test_setup_teardown(test_avro_bundle, enter, leave),
         cmocka_unit_test_setup_teardown(test_avro_references_before_files, enter, leave),
+        cmocka_unit_test_setup_teardown(test_avro_tag_on_embedded_type, enter, leave),
         cmocka_unit_test_setup_teardown(test_marks_in_bundles, enter, leave),
         cmocka_unit_test_setup_teardown(test_comment_beside, enter, leave),
         cmocka_unit_test_setup_teardown(test_protobuf_bundle, enter, leave),

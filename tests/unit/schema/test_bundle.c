@@ -58,6 +58,9 @@ static void test_avro(void **state)
     (void)state;
     expect(SCHEMA_AVRO, "{\"type\":\"array\",\"items\":\"x.Money\"}", refs, 2, "[{\"of\":\"EUR\"}]",
            "[{\"of\":\"USD\"}]");
+    assert_true(avro_references_drop_tags(
+        SLICE_LIT("{\"type\":\"x.Money\",\"confluent:tags\":[\"PII\"]}"), refs, 2));
+    assert_false(avro_references_drop_tags(SLICE_LIT("{\"type\":\"x.Money\"}"), refs, 2));
 }
 
 static void test_spelled_out(void **state)
