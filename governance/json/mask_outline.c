@@ -101,13 +101,30 @@ static bool has_tagged_content(struct schema_walk *w, const struct json_doc *d, 
     return contains_tag(w->o, d, content);
 }
 
+/* Names cannot be replaced, so their tag counts for the whole object. */
+static bool has_tagged_names(struct schema_walk *w, const struct rule *r)
+{
+    struct terms names = {0};
+    if (!w->has_tags || !r->object || r->object->names == RULE_NONE)
+        return false;
+    terms_add(&w->f, &names, r->object->names, false);
+    names = expand_fully(w, &names, TYPE_ANY);
+    for (size_t i = 0; i < names.n; i++) {
+        const struct rule *name = terms_rule(&w->f, names.item[i]);
+        if (outline_has_tag(w->o, &w->f.documents[name->document], name->node))
+            return true;
+    }
+    return false;
+}
+
 static void read_annotations(struct schema_walk *w, struct outline *t, struct subschemas *of)
 {
     struct terms all = expand_fully(w, &of->terms, TYPE_ANY);
     for (size_t i = 0; i < all.n; i++) {
         const struct rule *r = terms_rule(&w->f, all.item[i]);
         const struct json_doc *d = &w->f.documents[r->document];
-        t->is_tagged |= outline_has_tag(w->o, d, r->node) || has_tagged_content(w, d, r->node);
+        t->is_tagged |= outline_has_tag(w->o, d, r->node) || has_tagged_content(w, d, r->node) ||
+                        has_tagged_names(w, r);
         if (!of->fallback.n)
             of->fallback = terms_default_at(&w->f, d, r->node);
         if (!of->neutral.n)

@@ -586,6 +586,17 @@ static void test_tags_in_json_content(void **state)
                         "{'b':'1'}", "{'b':'1'}");
 }
 
+static void test_tags_on_json_names(void **state)
+{
+    (void)state;
+    expect_tags_to_hide(SCHEMA_JSON,
+                        "{'properties':{'a':{'propertyNames':{" PII "}},"
+                        "'b':{'propertyNames':{'$ref':'#/$defs/P'}},"
+                        "'c':{'propertyNames':{'$ref':'#/$defs/S'}}},"
+                        "'$defs':{'P':{'type':'string'," PII "},'S':{'maxLength':1}}}",
+                        "{'a':{'SECRET':1},'b':{'SECRET':1},'c':{'k':1}}", "{'c':{'k':1}}");
+}
+
 static void test_tags_on_protobuf_enums(void **state)
 {
     (void)state;
@@ -644,6 +655,7 @@ int main(void)
         cmocka_unit_test(test_whole_values),
         cmocka_unit_test(test_tags_on_avro_references),
         cmocka_unit_test(test_tags_in_json_content),
+        cmocka_unit_test(test_tags_on_json_names),
         cmocka_unit_test(test_tags_on_protobuf_enums),
         cmocka_unit_test(test_too_complex),
     };
