@@ -55,6 +55,7 @@ struct proto_range {
 struct proto_symbol {
     struct slice name;
     int32_t number;
+    bool is_redacted; /* it has the option debug_redact */
 };
 
 struct proto_enum {

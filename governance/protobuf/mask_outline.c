@@ -6,6 +6,7 @@
 
 /* Field numbers in descriptor.proto and confluent/meta.proto. */
 enum { OPTION_DEBUG_REDACT = 16, OPTION_CONFLUENT_META = 1088, META_TAGS = 3 };
+enum { OPTION_DEPTH_MAX = 32 }; /* a field with a deeper option is hidden */
 
 struct message_walk {
     struct outliner *o;
@@ -30,9 +31,40 @@ static bool options_have_tag(const struct outliner *o, struct slice options, boo
     return false;
 }
 
-/* Enums have no outline of their own, so their tags count for the field. */
-static bool field_has_tag(const struct outliner *o, const struct proto_field *f)
+static bool is_redacted_symbol(const struct proto_enum *e, uint64_t number)
 {
+    const struct proto_symbol *symbol = proto_symbol_at(e, (int32_t)number);
+    return symbol && symbol->is_redacted;
+}
+
+/* Protobuf also redacts a field if one of its custom options contains an enum value that has
+ * debug_redact. `options` is an encoded `m`, which is NULL if the schema does not have it. */
+static bool has_redacted_symbol(const struct proto_message *m, struct slice options, int depth)
+{
+    struct wire_item item;
+    bool found = depth > OPTION_DEPTH_MAX;
+    for (struct wire w = wire_of(options); m && !found && wire_next(&w, &item);) {
+        const struct proto_field *f = proto_field_at(m, item.number);
+        if (f && f->message)
+            found = has_redacted_symbol(f->message, item.bytes, depth + 1);
+        if (!f || !f->symbols)
+            continue;
+        found = item.kind == WIRE_VARINT && is_redacted_symbol(f->symbols, item.value);
+        for (struct wire packed = wire_of(item.bytes); !found && wire_varint(&packed, &item.value);)
+            found = is_redacted_symbol(f->symbols, item.value);
+    }
+    return found;
+}
+
+/* Enums have no outline of their own, so their tags count for the field. */
+static bool field_has_tag(const struct outliner *o, const struct proto_message *m,
+                          const struct proto_field *f)
+{
+    if (f->options.n && outline_wants_tag(o, SLICE_LIT(PROTO_REDACT_TAG)) &&
+        has_redacted_symbol(
+            proto_find_message(m->schema, SLICE_LIT("google.protobuf.FieldOptions")), f->options,
+            0))
+        return true;
     const struct proto_field *value =
         f->message && f->message->entry ? proto_field_at(f->message, 2) : f;
     return options_have_tag(o, f->options, true) ||
@@ -42,7 +74,7 @@ static bool field_has_tag(const struct outliner *o, const struct proto_field *f)
 static bool message_has_tags(const struct outliner *o, const struct proto_message *m)
 {
     for (uint32_t i = 0; i < m->n; i++)
-        if (field_has_tag(o, &m->field[i]))
+        if (field_has_tag(o, m, &m->field[i]))
             return true;
     return options_have_tag(o, m->options, false);
 }
@@ -92,7 +124,7 @@ static void outline_message(struct message_walk *w, struct outline *t)
         name[1] = f->json;
         name[2] = slice_str(arena_printf(w->o->arena, "\xff%u", f->number));
         t->member[i] = (struct outline_member){name, NAMES, outline_of_field(w, f),
-                                               field_has_tag(w->o, f), f->required};
+                                               field_has_tag(w->o, m, f), f->required};
     }
 }
 

@@ -146,7 +146,8 @@ static void add_enum(struct builder *b, struct slice raw, struct slice scope)
         struct slice name = get(item.bytes, 1).bytes;
         memcpy(names, name.p, name.n);
         e->symbol[i++] =
-            (struct proto_symbol){slice_of(names, name.n), (int32_t)get(item.bytes, 2).value};
+            (struct proto_symbol){slice_of(names, name.n), (int32_t)get(item.bytes, 2).value,
+                                  get(get(item.bytes, 3).bytes, 3).value != 0};
         names += name.n;
     }
     qsort(e->symbol, e->n, sizeof *e->symbol, by_value);

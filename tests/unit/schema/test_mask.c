@@ -605,6 +605,18 @@ static void test_tags_on_protobuf_enums(void **state)
                                " F d = 4; } enum F { F0 = 0; F1 = 1; } enum E {"
                                " option (confluent.enum_meta).tags = 'PII'; E0 = 0; E1 = 1; }",
                         "{'a':'E1','b':['E1'],'c':{'k':'E1'},'d':'F1'}", "{'d':'F1'}");
+    struct mask_case c = {
+        .format = SCHEMA_PROTOBUF,
+        {"syntax = 'proto3'; import 'google/protobuf/descriptor.proto';"
+         "message R { string a = 1 [(one) = HIDDEN]; string b = 2 [(one) = SHOWN];"
+         " string c = 3 [(many) = {of: [SHOWN, HIDDEN]}]; string d = 4 [(many) = {of: [SHOWN]}]; }"
+         "enum C { NONE = 0; SHOWN = 1; HIDDEN = 2 [debug_redact = true]; }"
+         "message L { repeated C of = 1; }"
+         "extend google.protobuf.FieldOptions { C one = 50001; L many = 50002; }"},
+        .tags = "debug_redact"};
+    case_open(&c);
+    expect_masked(&c, 0, "{'a':'SECRET','b':'1','c':'SECRET','d':'2'}", "{'b':'1','d':'2'}");
+    case_close(&c);
 }
 
 static void test_too_complex(void **state)
