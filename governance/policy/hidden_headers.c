@@ -28,12 +28,21 @@ static bool begins_with(struct slice name, struct slice prefix)
     return name.n >= prefix.n && slice_eq_nocase(slice_of(name.p, prefix.n), prefix);
 }
 
-/* The prefixes are those of Kafka Connect, Kafka Streams, Spring and Spring Cloud Stream. */
+/* The prefixes are those of Kafka Connect, Kafka Streams, Spring and Spring Cloud Stream. The
+ * literal names are those of SmallRye, which Quarkus uses. */
 bool header_may_quote_record(struct slice name)
 {
-    const char *const names[] = {
-        ladder_header_name[LADDER_REASON], ladder_header_name[LADDER_REFUSED],
-        quarantine_header_name[QUARANTINE_PATH], quarantine_header_name[QUARANTINE_DETAIL]};
+    const char *const names[] = {ladder_header_name[LADDER_REASON],
+                                 ladder_header_name[LADDER_REFUSED],
+                                 quarantine_header_name[QUARANTINE_PATH],
+                                 quarantine_header_name[QUARANTINE_DETAIL],
+                                 "dead-letter-reason",
+                                 "dead-letter-cause",
+                                 "deserialization-failure-reason",
+                                 "deserialization-failure-cause",
+                                 "deserialization-failure-data",
+                                 "deserialization-failure-key-data",
+                                 "deserialization-failure-value-data"};
     static const char *const prefixes[] = {"__connect.errors.exception.",
                                            "__streams.errors.exception",
                                            "__streams.errors.message",

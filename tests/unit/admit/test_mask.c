@@ -218,6 +218,9 @@ static void test_other_spellings_of_headers(void **state)
                                         "__streams.errors.offset",
                                         "kafka_exception-message",
                                         "x-exception-message",
+                                        "dead-letter-reason",
+                                        "dead-letter-offset",
+                                        "deserialization-failure-data",
                                         "springDeserializerExceptionValue"};
     enum { N = sizeof names / sizeof *names };
     struct wire_record_header h[N];
@@ -230,6 +233,8 @@ static void test_other_spellings_of_headers(void **state)
                         "40 v x.user=x __streams.errors.message=masked "
                         "__streams.errors.stacktrace=masked __streams.errors.offset=x "
                         "kafka_exception-message=masked x-exception-message=masked "
+                        "dead-letter-reason=masked dead-letter-offset=x "
+                        "deserialization-failure-data=masked "
                         "springDeserializerExceptionValue=masked" MARK);
     close_shop(&s);
 }
