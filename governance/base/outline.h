@@ -35,7 +35,8 @@ struct outline {
     bool is_tagged;
     bool is_open;                    /* the schema says nothing about it */
     bool needs_others, needs_items;  /* removing them could make the value invalid */
-    bool compares_parts;             /* so could replacing a part, as under uniqueItems */
+    bool compares_parts;             /* so could replacing a part, as under oneOf */
+    bool compares_items;             /* so could changing an item, but not removing all */
     bool has_numbers;                /* Protobuf: names are not stored, and their spelling varies */
     bool has_positions;              /* Avro: only their order identifies the members */
     const void *source;              /* the format's own type */

@@ -76,7 +76,7 @@ static bool compares_parts(const struct rule *r)
             return true;
     return (r->values && r->values->types & (TYPE_OBJECT | TYPE_ARRAY)) ||
            (r->constant && r->constant->types & (TYPE_OBJECT | TYPE_ARRAY)) ||
-           (r->array && (r->array->unique || r->array->contains != RULE_NONE));
+           (r->array && r->array->contains != RULE_NONE);
 }
 
 static bool contains_tag(const struct outliner *o, const struct json_doc *d, uint32_t node)
@@ -130,6 +130,7 @@ static void read_annotations(struct schema_walk *w, struct outline *t, struct su
         if (!of->neutral.n)
             of->neutral = neutral_of_format(d, terms_annotation(&w->f, d, r->node, "format"));
         t->compares_parts |= compares_parts(r);
+        t->compares_items |= r->array && r->array->unique;
     }
 }
 
@@ -320,7 +321,7 @@ static bool relates_parts(const struct rule *r)
             return true;
     return compares_parts(r) ||
            (o && (o->patterns_n || o->dependents_n || o->unevaluated != RULE_NONE)) ||
-           (a && (a->prefix_n || a->unevaluated != RULE_NONE));
+           (a && (a->unique || a->prefix_n || a->unevaluated != RULE_NONE));
 }
 
 bool json_mask_outline(const void *program, struct outliner *o)

@@ -204,7 +204,8 @@ static void list_place(struct field_lister *l, const struct mask_place *place)
 static bool is_compared_on_path(const struct field_lister *l)
 {
     for (int i = 0; i < l->depth; i++)
-        if (l->path[i]->type->compares_parts)
+        if (l->path[i]->type->compares_parts ||
+            (l->path[i]->type->compares_items && i + 1 < l->depth))
             return true;
     return false;
 }

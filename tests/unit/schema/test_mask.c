@@ -173,6 +173,27 @@ static void test_json_related_parts(void **state)
     }
 }
 
+static void note_compared(void *arg, const struct schema_mask_field *f)
+{
+    if (f->is_compared)
+        bytes_add_slice(arg, f->pointer);
+}
+
+static void test_json_removed_items_are_not_compared(void **state)
+{
+    (void)state;
+    struct mask_case c = {
+        .format = SCHEMA_JSON,
+        {"{'properties':{'s':{'type':'array','uniqueItems':true,'items':{'type':'string'}},"
+         "'l':{'type':'array','uniqueItems':true,'items':{'properties':{'e':{}}}}}}"},
+        "/s/* /l/*/e"};
+    case_open(&c);
+    assert_true(schema_mask_fields(c.mask, note_compared, &c.out));
+    assert_null(strstr(bytes_cstr(&c.out), "/s"));
+    assert_non_null(strstr(bytes_cstr(&c.out), "/l/*/e"));
+    case_close(&c);
+}
+
 static void test_json_versions(void **state)
 {
     (void)state;
@@ -651,6 +672,7 @@ int main(void)
         cmocka_unit_test(test_json_without_replacement),
         cmocka_unit_test(test_json_keys_of_a_map_that_cannot_be_empty),
         cmocka_unit_test(test_json_related_parts),
+        cmocka_unit_test(test_json_removed_items_are_not_compared),
         cmocka_unit_test(test_json_versions),
         cmocka_unit_test(test_json_formats),
         cmocka_unit_test(test_a_scalar_that_became_an_object),
