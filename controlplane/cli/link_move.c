@@ -138,6 +138,21 @@ static void warn_of_topics(const cJSON *plan)
     }
 }
 
+/* An instance restores from the offset in its checkpoint, and cannot tell that it has changed. */
+static void warn_of_changelogs(const struct move *m)
+{
+    const struct slice suffix = SLICE_LIT("-changelog");
+    for (const cJSON *t = m->topics->child; t != NULL; t = t->next) {
+        struct slice name = slice_str(answer_text(t, "name"));
+        if (name.n > suffix.n && slice_eq(slice_from(name, name.n - suffix.n), suffix))
+            (void)fprintf(stderr,
+                          "writ: warning: the records of %.*s can get lower offsets at the source; "
+                          "delete the state directory of every instance of its Kafka Streams "
+                          "application, or the instance can lose updates\n",
+                          SLICE_FMT(name));
+    }
+}
+
 /* `patterns` is NULL if the Link has the default, which selects all groups. */
 static bool selects_group(const cJSON *patterns, const char *group)
 {
@@ -215,6 +230,7 @@ static int request_move(struct move *m)
         rc = cli_fail(CLI_REFUSED, "none of these topics has been promoted");
     if (rc == 0 && m->is_revert) {
         warn_of_topics(plan.json);
+        warn_of_changelogs(m);
         warn_of_groups(m);
     }
     answer_free(&status);

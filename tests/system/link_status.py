@@ -107,17 +107,19 @@ def test_promotion_and_late_writes(source: LinkNode, n: LinkNode) -> None:
 
 
 def test_what_a_revert_leaves_behind(source: LinkNode, n: LinkNode) -> None:
-    follow(source, n, "back", "back.t")
+    follow(source, n, "back", "back.t", "back.app-counts-changelog")
     writ(n, "link", "promote", "back", "--topic", "*", "--timeout", "2m")
     revert = ("link", "revert", "back", "--topic", "back.*", "--topic", "*")
     for group in ("back-selected", "back-other"):
         commit(n, group, "back.t", 1)
-    assert not n.command(*revert, "--dry-run").stderr
+    assert not n.command("link", "revert", "back", "--topic", "back.t", "--dry-run").stderr
+    (warning,) = n.command(*revert, "--dry-run").stderr.splitlines()
+    assert "back.app-counts-changelog" in warning and "delete the state directory" in warning, warning
     document = {"source": {"kind": "kafka", "servers": [source.kafka], "tls": "off"}, "topics": ["back.*"]}
     n.change("PUT", "/v1/links/back", {**document, "groups": ["back-s*"]})
     n.produce("back.new", ["a"])
     warnings = [line for line in n.command(*revert).stderr.splitlines() if "warning" in line]
-    assert len(warnings) == 2 and "back.new is not" in warnings[0] and "back-other reads back.t" in warnings[1], warnings
+    assert len(warnings) == 3 and "back.new is not" in warnings[0] and "back-other reads back.t" in warnings[2], warnings
 
     writ(n, "delete", "link", "back")
     n.change("PUT", "/v1/links/back", document, (201,))
