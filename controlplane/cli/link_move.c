@@ -165,7 +165,7 @@ static bool selects_group(const cJSON *patterns, const char *group)
     return patterns == NULL;
 }
 
-static void warn_of_group(const struct move *m, const char *name)
+static void warn_of_group(const struct move *m, const char *name, bool is_share)
 {
     struct bytes path = {0};
     struct answer group;
@@ -180,9 +180,10 @@ static void warn_of_group(const struct move *m, const char *name)
         bytes_clear(&path);
         output_cell(group.json, "name", &path);
         (void)fprintf(stderr,
-                      "writ: warning: the group %s reads %s, but is not among the Link's groups, "
+                      "writ: warning: the group %s reads %s, but is %s, "
                       "so its positions are not committed at the source\n",
-                      bytes_cstr(&path), topic);
+                      bytes_cstr(&path), topic,
+                      is_share ? "a share group" : "not among the Link's groups");
         break;
     }
     answer_free(&group);
@@ -197,14 +198,16 @@ static void warn_of_groups(const struct move *m)
     cJSON *groups = NULL, *group;
     int rc = cli_link_call(m->c, "GET", m->c->argument[0], "", NULL, &link);
     const cJSON *patterns = output_member(link.json, "document.groups");
-    if (rc == 0 && !selects_group(patterns, "*") && answer_list(m->c, "/v1/groups", &list) == 0)
+    if (rc == 0 && answer_list(m->c, "/v1/groups", &list) == 0)
         groups = cJSON_Parse(bytes_cstr(&list));
     cJSON_ArrayForEach(group, groups)
     {
         const char *type = answer_text(group, "protocol_type");
-        if ((*type == '\0' || strcmp(type, "consumer") == 0) &&
-            !selects_group(patterns, answer_text(group, "name")))
-            warn_of_group(m, answer_text(group, "name"));
+        const char *name = answer_text(group, "name");
+        bool is_share = strcmp(type, "share") == 0;
+        bool is_consumer = *type == '\0' || strcmp(type, "consumer") == 0;
+        if (is_share || (is_consumer && !selects_group(patterns, name)))
+            warn_of_group(m, name, is_share);
     }
     cJSON_Delete(groups);
     bytes_free(&list);

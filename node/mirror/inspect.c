@@ -103,7 +103,14 @@ static void read_groups(struct inspection *x)
         for (int32_t k = 0; k < r->groups_n; k++) {
             if (!link_selects_group(x->link, r->groups[k].group_id))
                 continue;
-            ask_coordinator(x, r->groups[k].group_id);
+            if (slice_eq_str(r->groups[k].protocol_type, "share"))
+                FINDINGS_WARN(&x->findings, "link.share-group",
+                              "the progress of the share group %.*s is not copied, so it would "
+                              "skip its waiting records here; set its start with writ group reset "
+                              "--share before you move its members",
+                              SLICE_FMT(r->groups[k].group_id));
+            else
+                ask_coordinator(x, r->groups[k].group_id);
             for (size_t p = 0; p < patterns->n; p++)
                 matches[p] |= access_pattern_fits(patterns->item[p], r->groups[k].group_id);
         }

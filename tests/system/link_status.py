@@ -118,8 +118,14 @@ def test_what_a_revert_leaves_behind(source: LinkNode, n: LinkNode) -> None:
     document = {"source": {"kind": "kafka", "servers": [source.kafka], "tls": "off"}, "topics": ["back.*"]}
     n.change("PUT", "/v1/links/back", {**document, "groups": ["back-s*"]})
     n.produce("back.new", ["a"])
+    for cluster in (source, n):
+        writ(cluster, "group", "reset", "back-share", "--share", "--topic", "back.t", "--to", "earliest", "--execute")
+    findings = n.change("POST", "/v1/links/back/check", {})["findings"]
+    assert any(f["code"] == "link.share-group" and "back-share" in f["detail"] for f in findings), findings
     warnings = [line for line in n.command(*revert).stderr.splitlines() if "warning" in line]
-    assert len(warnings) == 3 and "back.new is not" in warnings[0] and "back-other reads back.t" in warnings[2], warnings
+    assert len(warnings) == 4 and "back.new is not" in warnings[0], warnings
+    for words in ("back-other reads back.t, but is not among", "back-share reads back.t, but is a share group"):
+        assert any(words in line for line in warnings), warnings
 
     writ(n, "delete", "link", "back")
     n.change("PUT", "/v1/links/back", document, (201,))
