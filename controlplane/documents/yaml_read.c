@@ -202,8 +202,10 @@ static int check_key(struct reader *r, const yaml_node_t *map, const yaml_node_p
     for (const yaml_node_pair_t *p = map->data.mapping.pairs.start; p < pair; p++) {
         const yaml_node_t *other = yaml_document_get_node(&r->doc, p->key);
         if (slice_eq(slice_of(other->data.scalar.value, other->data.scalar.length), name)) {
-            (void)snprintf(what, sizeof what, "%.*s appears twice",
-                           (int)(name.n < 100 ? name.n : 100), (const char *)name.p);
+            (void)snprintf(what, sizeof what, "%.*s appears twice%s",
+                           (int)(name.n < 100 ? name.n : 100), (const char *)name.p,
+                           slice_eq_str(name, "kind") ? "; separate documents with a line ---"
+                                                      : "");
             return refuse(r, key, what);
         }
     }
@@ -331,7 +333,8 @@ static int refuse_syntax(const char *name, struct slice text, const yaml_parser_
     static const struct {
         const char *problem, *hint;
     } hints[] = {
-        {"alphabetic or numeric", "; a string that begins with * or & needs quotes"},
+        {"alphabetic or numeric", "; a string that begins with *, & or ! needs quotes"},
+        {"expected comment or line break", "; a string that begins with !, | or > needs quotes"},
         {"cannot start any token",
          "; indent with spaces, and put a string that begins with %, @ or ` in quotes"},
         {"mapping values are not allowed",
@@ -372,13 +375,43 @@ static int read_all(struct reader *r, struct slice text, yaml_document each, voi
     return rc;
 }
 
+/* YAML reads `expression: ! x` as x with the tag "!", which would invert a rule. libyaml drops that
+ * tag from its nodes, so only its events show it. Syntax errors are left to read_all. */
+static int check_negations(const char *name, struct slice text, struct err *err)
+{
+    yaml_parser_t parser;
+    yaml_event_t e;
+    int rc = 0;
+    if (memchr(text.p, '!', text.n) == NULL)
+        return 0;
+    if (!yaml_parser_initialize(&parser))
+        return err_set(err, ERR_LIMIT, "%s: out of memory", name);
+    yaml_parser_set_input_string(&parser, text.p, text.n);
+    for (bool more = true, expression = false; more && rc == 0 && yaml_parser_parse(&parser, &e);) {
+        bool scalar = e.type == YAML_SCALAR_EVENT;
+        if (scalar && expression && e.data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
+            e.data.scalar.tag != NULL && strcmp((const char *)e.data.scalar.tag, "!") == 0)
+            rc = err_set(err, ERR_INVALID, "%s:%zu: an expression that begins with ! needs quotes",
+                         name, e.start_mark.line + 1);
+        expression = scalar && strcmp((const char *)e.data.scalar.value, "expression") == 0;
+        more = e.type != YAML_STREAM_END_EVENT;
+        yaml_event_delete(&e);
+    }
+    yaml_parser_delete(&parser);
+    return rc;
+}
+
 static int read_stream(struct reader r, struct slice text, yaml_document each, void *arg)
 {
     struct bytes hidden = {0};
     if (text.n == 0)
         return 0; /* libyaml insists on a pointer */
     r.pairs = yaml_pairs_hide(text, &hidden);
-    int rc = read_all(&r, r.pairs ? bytes_slice(&hidden) : text, each, arg);
+    if (r.pairs)
+        text = bytes_slice(&hidden);
+    int rc = check_negations(r.name, text, r.err);
+    if (rc == 0)
+        rc = read_all(&r, text, each, arg);
     bytes_free(&hidden);
     bytes_free(&r.text);
     mem_free(r.line);

@@ -175,6 +175,11 @@ static void test_bounds(void **state)
     refused("a: 1\na: 2\n", "t:2: a appears twice");
     refused("x:\n  <<: {a: 1}\n", "merge");
     refused("a: !ruby/object x\n", "tags");
+    refused("rules:\n- expression: ! has(value.a)\n", "t:2: an expression that begins with !");
+    refused("a: '!'\n---\n{expression: ! (a)}\n", "t:3: an expression that begins with !");
+    refused("expression: !has(a) || b\n", "begins with !, | or > needs quotes");
+    refused("expression: !has(a) && b\n", "begins with *, & or ! needs quotes");
+    refused("kind: Team\nkind: Topic\n", "t:2: kind appears twice; separate documents with");
     refused("[1]: 2\n", "a key must be a string");
     refused("a: [", "t:");
 }
