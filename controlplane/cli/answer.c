@@ -26,7 +26,8 @@ int answer_any(const struct cli *c, const char *method, const char *path, const 
         return cli_fail(
             CLI_UNREACHABLE,
             "%s\n"
-            "Is the node running? Specify it with --server http://HOST:PORT, or set WRIT_SERVER.",
+            "Is the node running? Specify its admin address, not its Kafka address, with "
+            "--server http://HOST:PORT, or set WRIT_SERVER.",
             err.msg);
     if (rc != 0)
         return cli_fail(CLI_UNREACHABLE, "%s", err.msg);

@@ -116,13 +116,16 @@ static const struct cli_option *option_lists(const struct cli_command *command, 
 static const struct cli_option *option_find(const struct cli_command *command, const char *name,
                                             size_t n, char letter, const char **nearest)
 {
-    unsigned least = UINT32_MAX;
+    unsigned least = 3; /* a name that differs more is not a misspelling */
+    struct slice given = slice_of(name, n);
     const struct cli_option *list;
     for (size_t i = 0; (list = option_lists(command, i)) != NULL; i++) {
         for (const struct cli_option *o = list; o->name != NULL; o++) {
-            if (letter != 0 ? o->letter == letter : slice_eq(slice_of(name, n), slice_str(o->name)))
+            struct slice known = slice_str(o->name);
+            if (letter != 0 ? o->letter == letter : slice_eq(given, known))
                 return o;
-            unsigned d = text_distance(slice_of(name, n), slice_str(o->name));
+            bool shortened = slice_starts(given, known) || slice_starts(known, given);
+            unsigned d = shortened ? 1 : text_distance(given, known);
             if (letter == 0 && d < least) {
                 least = d;
                 *nearest = o->name;
@@ -144,14 +147,16 @@ static int take(struct cli *c, const struct cli_option *o, const char *value)
 /* argv[*i] begins with '-'. */
 static int take_option(struct cli *c, int argc, char **argv, int *i)
 {
-    const char *word = argv[*i], *nearest = "help", *inside = NULL;
+    const char *word = argv[*i], *nearest = NULL, *inside = NULL;
     const struct cli_option *o;
     if (word[1] == '-') {
         size_t n = strcspn(word + 2, "=");
         inside = word[2 + n] == '=' ? word + 3 + n : NULL;
         o = option_find(c->command, word + 2, n, 0, &nearest);
         if (o == NULL)
-            return cli_usage(c, "unknown option %s; did you mean --%s?", word, nearest);
+            return nearest == NULL
+                       ? cli_usage(c, "unknown option %s", word)
+                       : cli_usage(c, "unknown option %s; did you mean --%s?", word, nearest);
     } else {
         inside = word[2] != '\0' ? word + 2 : NULL;
         o = option_find(c->command, "", 0, word[1], &nearest);
@@ -179,6 +184,19 @@ static int take_format(struct cli *c)
     return 0;
 }
 
+static int reject_argument(const struct cli *c, const char *word)
+{
+    const char *nearest = NULL;
+    if (c->command->most > 0)
+        return cli_usage(c, "unexpected argument: \"%s\"", word);
+    const struct cli_option *o = option_find(c->command, "file", 4, 0, &nearest);
+    if (o == NULL)
+        o = option_find(c->command, "topic", 5, 0, &nearest);
+    if (o == NULL)
+        return cli_usage(c, "this command takes no arguments, but \"%s\" was given", word);
+    return cli_usage(c, "this command takes no arguments; did you mean --%s %s?", o->name, word);
+}
+
 int cli_parse(struct cli *c, int argc, char **argv)
 {
     bool only_arguments = false;
@@ -190,10 +208,7 @@ int cli_parse(struct cli *c, int argc, char **argv)
             if (rc != 0)
                 return rc;
         } else if (c->arguments_n == c->command->most) {
-            return c->command->most == 0
-                       ? cli_usage(c, "this command takes no arguments, but \"%s\" was given",
-                                   argv[i])
-                       : cli_usage(c, "unexpected argument: \"%s\"", argv[i]);
+            return reject_argument(c, argv[i]);
         } else {
             c->argument[c->arguments_n++] = argv[i];
         }

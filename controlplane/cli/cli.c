@@ -39,7 +39,9 @@ static const char *equivalent(const char *word)
     } known[] = {
         {"create", "apply -f FILE"},
         {"alter", "apply -f FILE"},
+        {"edit", "apply -f FILE"},
         {"list", "get KIND"},
+        {"ls", "get KIND"},
         {"produce", "send"},
         {"publish", "send"},
         {"consume", "read"},
@@ -64,6 +66,10 @@ static int unknown(int argc, char **argv)
     const char *nearest = NULL;
     unsigned least = 3; /* a word that differs more is not a misspelling */
     bool half = false;
+    if (argv[1][0] == '-' && argc > 2)
+        return cli_fail(CLI_USAGE,
+                        "unknown command %s; options follow the command: writ COMMAND %s", argv[1],
+                        argv[1]);
     for (size_t i = 0; i < n; i++) {
         size_t first = first_word(list[i].path);
         unsigned d = text_distance(slice_str(argv[1]), slice_of(list[i].path, first));

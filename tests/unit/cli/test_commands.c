@@ -44,6 +44,13 @@ static void test_usage(void **state)
     help_expect("get topics a b", 2, "", "unexpected argument: \"b\"");
     help_expect("status x", 2, "", "takes no arguments");
     help_expect("get topics --prefx a", 2, "", "did you mean --prefix");
+    help_expect("get topics --bootstrap-server a", 2, "", "unknown option --bootstrap-server\n");
+    help_expect("read a --from-beginning", 2, "", "did you mean --from?");
+    help_expect("get topics --token a", 2, "", "did you mean --token-file?");
+    help_expect("apply a.yaml", 2, "", "did you mean --file a.yaml?");
+    help_expect("rejections a", 2, "", "did you mean --topic a?");
+    help_expect("--server a status", 2, "", "options follow the command");
+    help_expect("ls", 2, "", "did you mean writ get KIND?");
     help_expect("get topics --prefix", 2, "", "needs a value");
     help_expect("get topics -o xml", 2, "", "json, yaml or table");
     help_expect("get topics -x", 2, "", "unknown option -x");

@@ -201,6 +201,7 @@ static void test_broken_answers(void **state)
 {
     (void)state;
     one("", "status", 3, "", "without a response");
+    one("", "status", 3, "", "not its Kafka address");
     one("hello", "status", 3, "", "admin address");
     one("SSH-2.0-x\r\n\r\n", "status", 3, "", "admin address");
     one("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\n{}", "status", 3, "", "truncated");
