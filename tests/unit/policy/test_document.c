@@ -188,6 +188,7 @@ static void test_unknown_fields_name_the_nearest(void **state)
 {
     (void)state;
     help_refused(TOPIC(",\"retenton\":{}"), "field.unknown", "/retenton", "\"retention\"");
+    help_refused(TOPIC(",\"document\":{}"), "field.unknown", "/document", "writ export");
     help_refused(TOPIC(",\"key\":{\"requird\":true}"), "field.unknown", "/key/requird",
                  "\"required\"");
     help_refused(TOPIC(",\"schema\":\"{}\""), "field.unknown", "/schema", "\"value.schema\"");
