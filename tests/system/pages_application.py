@@ -26,7 +26,7 @@ def test_first_application() -> None:
     produced, consumed, revoked = blocks(PAGE, "text")
     assert_in_order((produced, "payload.invalid", "/total", "must be >= 0", consumed, "billing", revoked,
                      "signature.key-revoked", '"removed":true'), told)
-    assert "Traceback" not in told, told
+    assert "Traceback" not in told and "GETSUBSCRIPTIONS" not in told, told
 
 
 if __name__ == "__main__":
