@@ -19,6 +19,18 @@ void erased_free(struct erased *e)
     *e = (struct erased){0};
 }
 
+void erased_set_view(struct erased *e, const struct view *view)
+{
+    struct erased next = {.erasure = e->erasure,
+                          .is_completed = e->is_completed,
+                          .erasures_n = e->erasures_n,
+                          .view = view,
+                          .dropped = e->dropped,
+                          .unreadable = e->unreadable};
+    erased_free(e);
+    *e = next;
+}
+
 /* ---- selecting a source ---- */
 
 /* The saved batches have the epochs of the ranges only if the topic was never restored. */

@@ -53,6 +53,8 @@ struct erased {
 };
 
 void erased_free(struct erased *e);
+/* Changes to another catalogue, or to NULL before that one is freed. The counts are kept. */
+void erased_set_view(struct erased *e, const struct view *view);
 /* Selects the source of the following batches. Returns false if no erasure concerns it. */
 bool erased_select(struct erased *e, const struct erased_source *source);
 /* Does a range include one of the offsets [first, end)? */

@@ -140,7 +140,9 @@ static int save_all(struct save *s)
         warn_unmatched(s);
     save_read_changes(s);
     progress_start(&s->progress, "saving records");
-    int rc = cli_flag(s->c, "repair") ? save_check_own_files(s, &err) : 0;
+    int rc = save_erase_former_topics(s, &err);
+    if (rc == 0 && cli_flag(s->c, "repair"))
+        rc = save_check_own_files(s, &err);
     if (rc == 0 && s->surplus != NULL)
         rc = surplus_find(s, &err);
     if (rc == 0)

@@ -143,6 +143,8 @@ int save_check_own_files(struct save *s, struct err *err);
 /* save_erasures.c */
 /* Before any record is read. Returns an exit code. */
 int save_read_erasures(struct save *s);
+/* Before save_definitions: rewrites the files of topics whose ID has changed. */
+int save_erase_former_topics(struct save *s, struct err *err);
 /* After all are saved: rewrites the files that have erased records. */
 int save_apply_erasures(struct save *s, struct err *err);
 /* writ backup --erasures. Returns an exit code. */

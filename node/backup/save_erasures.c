@@ -6,6 +6,8 @@
 
 #include <fnmatch.h>
 
+static const struct archive_selection everything;
+
 struct rewrite {
     struct save *s;
     const struct manifest_topic *t;
@@ -79,6 +81,16 @@ static int rewrite_history(struct rewrite *w, struct manifest_partition *p, stru
     return rc;
 }
 
+static int rewrite_topic(struct rewrite *w, struct err *err)
+{
+    int rc = 0;
+    for (w->partition = 0; rc == 0 && (size_t)w->partition < w->t->partitions_n; w->partition++)
+        for (struct manifest_partition *p = &w->t->partition[w->partition]; rc == 0 && p != NULL;
+             p = p->next)
+            rc = rewrite_history(w, p, err);
+    return rc;
+}
+
 static void throw_listed(void *m, const char *name)
 {
     if (fnmatch("*.batches", name, 0) == 0 || fnmatch("*.batches.part", name, 0) == 0)
@@ -102,7 +114,6 @@ static int throw_unnamed(struct save *s, struct err *err)
 /* Applies the chosen erasures. *failures counts the files that may still have their records. */
 static int rewrite_all(struct save *s, bool reads_all, size_t *failures, struct err *err)
 {
-    static const struct archive_selection everything;
     struct rewrite w = {.s = s, .reads_all = reads_all};
     struct saved saved;
     int rc = saved_try(&saved, s->place, &s->m, &everything, GOVERNANCE_UNSET, err);
@@ -110,10 +121,7 @@ static int rewrite_all(struct save *s, bool reads_all, size_t *failures, struct 
     s->done = 0;
     progress_start(&s->progress, "removing erased records");
     for (w.t = s->m.topic; rc == 0 && w.t < s->m.topic + s->m.topics_n; w.t++)
-        for (w.partition = 0; rc == 0 && (size_t)w.partition < w.t->partitions_n; w.partition++)
-            for (struct manifest_partition *p = &w.t->partition[w.partition]; rc == 0 && p != NULL;
-                 p = p->next)
-                rc = rewrite_history(&w, p, err);
+        rc = rewrite_topic(&w, err);
     progress_end(&s->progress);
     saved_close(&saved);
     bytes_free(&w.data);
@@ -126,16 +134,53 @@ static int rewrite_all(struct save *s, bool reads_all, size_t *failures, struct 
 int save_read_erasures(struct save *s)
 {
     int exit = erasing_add_cluster(&s->erasing, s->c);
-    return exit != 0 || erasing_known(&s->erasing) == 0
-               ? exit
-               : erasing_add_location(&s->erasing, s->place);
+    if (exit == 0 && erasing_known(&s->erasing) > 0)
+        exit = erasing_add_location(&s->erasing, s->place);
+    (void)erasing_choose(&s->erasing, &s->m, cli_flag(s->c, "repair"));
+    return exit;
+}
+
+/* A restored topic takes over the files from which it was restored. The restore has left their
+ * erased records out, so no erasure names them under the new ID. They are removed first, as they
+ * would have been by a run while the topic was deleted. */
+int save_erase_former_topics(struct save *s, struct err *err)
+{
+    struct rewrite w = {.s = s, .reads_all = true};
+    struct saved saved = {0};
+    int rc = 0;
+    if (s->erasing.erased.erasures_n == 0 || cli_flag(s->c, "forget-deleted"))
+        return 0;
+    for (size_t i = 0; rc == 0 && i < s->topics_n; i++) {
+        const struct manifest_topic *t = manifest_topic(&s->m, s->topic[i].name);
+        if (t == NULL || t->id == NULL || strcmp(t->id, s->topic[i].id) == 0)
+            continue;
+        if (saved.view == NULL) {
+            saved_close(&saved);
+            rc = saved_try(&saved, s->place, &s->m, &everything, GOVERNANCE_UNSET, err);
+            erased_set_view(&s->erasing.erased, saved.view);
+        }
+        struct manifest_topic former = *t;
+        former.deleted = true;
+        w.t = &former;
+        if (rc == 0) {
+            rc = rewrite_topic(&w, err);
+        } else if (rc != ERR_UNAVAILABLE) { /* this run replaces the damaged catalogue */
+            save_missing(s, "the removal of erased records from %s: %s", t->name, err->msg);
+            s->refused++;
+            rc = 0;
+        }
+    }
+    erased_set_view(&s->erasing.erased, NULL);
+    saved_close(&saved);
+    bytes_free(&w.data);
+    return rc;
 }
 
 int save_apply_erasures(struct save *s, struct err *err)
 {
     bool reads_all = cli_flag(s->c, "repair");
     size_t failures;
-    if (erasing_choose(&s->erasing, &s->m, reads_all) == 0)
+    if (s->erasing.erased.erasures_n == 0)
         return 0;
     /* A partition that was not saved may begin with records that the cluster has not searched. */
     int rc = rewrite_all(s, reads_all || s->m.missing_n > 0, &failures, err);

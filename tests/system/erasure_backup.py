@@ -131,6 +131,31 @@ def test_an_older_backup_brings_nothing_back():
         assert writ("backup", place / "old", "--erasures", place / "old/manifest.json", check=False).returncode == 1
 
 
+def test_long_a_restored_topic_takes_over_no_erased_records():
+    """No run comes between the erasures and the restore, which gives the topics new IDs."""
+    names = "shop.searched", "shop.cut", "shop.deleted", "shop.offsets"
+    with Place() as place, LinkNode(*ON) as n:
+        for name in names:
+            make(n, name, **({} if name == "shop.offsets" else SUBJECT))
+            send(n, name, "bob", "ada", "cy")
+        backup(n, place / "b")
+        n.command("topic", "cut", "shop.cut", "--partition", "0", "--before", "2", *ACCEPT)
+        n.command("delete", "topic", "shop.deleted", *ACCEPT)
+        erase_ada(n)
+        n.command("erase", "shop.offsets", "--partition", "0", "--offsets", "1", *ACCEPT)
+        for name in "shop.searched", "shop.cut", "shop.offsets":
+            n.command("delete", "topic", name, *ACCEPT)
+        restore(n, place / "b", "--beside")
+        n.produce("shop.deleted", [json.dumps({"id": "ada", "mail": "she returns"})])
+        assert "Removed from the backup: 4 erased records" in backup(n, place / "b").stderr
+        assert files_with(MARKER, place / "b") == []
+        for name in names:
+            n.command("delete", "topic", name, *ACCEPT)
+        restore(n, place / "b", "--beside")
+        for name in names:
+            assert people(n, name) == [(0, "bob"), (2, "cy")] + [(3, "ada")] * (name == "shop.deleted"), name
+
+
 def test_a_repair_spares_later_records():
     with Place() as place, LinkNode(*ON) as n:
         make(n, "shop.people", **SUBJECT)
