@@ -140,6 +140,17 @@ void erasing_note_done(const struct erasing *e, struct manifest *m)
     bytes_free(&text);
 }
 
+bool erasing_is_completed(struct erasing *e, const struct manifest *m)
+{
+    struct map completed = completed_keys(m);
+    size_t i = 0;
+    while (i < erasing_known(e) &&
+           map_get(&completed, slice_str(key_text(erasure_list_at(e->list, i), &e->scratch))))
+        i++;
+    map_free(&completed);
+    return i == erasing_known(e);
+}
+
 /* ---- files ---- */
 
 static int note_keys(struct erasing *e, struct place *place, const struct manifest_partition *p,

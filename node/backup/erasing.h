@@ -35,6 +35,8 @@ void erasing_note_saved(struct erasing *e, const struct manifest *m);
 size_t erasing_choose(struct erasing *e, const struct manifest *m, bool all);
 /* Adds those of them that are done to the manifest. The others can still get more ranges. */
 void erasing_note_done(const struct erasing *e, struct manifest *m);
+/* Whether the manifest lists every known erasure as erased. */
+bool erasing_is_completed(struct erasing *e, const struct manifest *m);
 
 /* Selects one history of a partition, and reads its files if their keys are needed. *erases: its
  * batches must go through erasing_filter. */

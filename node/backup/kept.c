@@ -185,9 +185,9 @@ size_t kept_tell(const struct manifest *m, const struct cli *c)
     return changed;
 }
 
-void kept_tell_successors(struct place *place, const char *where)
+int kept_tell_successors(struct place *place, const char *where)
 {
-    int rc = 0;
+    int rc = 0, found = 0;
     for (int number = 1; number <= KEPT_SUCCESSORS_MAX && rc == 0; number++) {
         char name[FILE_NAME_BYTES];
         struct manifest m;
@@ -200,8 +200,10 @@ void kept_tell_successors(struct place *place, const char *where)
                           "Note: %s/" KEPT_SUCCESSOR " is a separate backup, as of %s, of a "
                           "recovered, restored or other cluster.\n",
                           where, number, TIME_TEXT(m.finished_ms));
+        found += rc == 0;
         manifest_free(&m);
     }
+    return found;
 }
 
 /* ---- writ restore ---- */

@@ -27,8 +27,8 @@ struct manifest_partition kept_with_cut(const struct manifest_partition *p);
 
 /* Prints what the selected topics keep. Returns the number of partitions with several histories. */
 size_t kept_tell(const struct manifest *m, const struct cli *c);
-/* Prints the backups of later clusters that the location has. */
-void kept_tell_successors(struct place *place, const char *where);
+/* Prints the backups of later clusters that the location has, and returns their number. */
+int kept_tell_successors(struct place *place, const char *where);
 /* For writ restore: applies --history and --with-cut, which leaves each partition with one list of
  * files. Returns an exit code. */
 int kept_select(struct manifest *m, const struct cli *c);

@@ -147,6 +147,8 @@ int save_read_erasures(struct save *s);
 int save_erase_former_topics(struct save *s, struct err *err);
 /* After all are saved: rewrites the files that have erased records. */
 int save_apply_erasures(struct save *s, struct err *err);
+/* Whether the finished backup at another location may have erased records. */
+bool save_lacks_erasures(struct save *s, const char *where);
 /* writ backup --erasures. Returns an exit code. */
 int save_only_erase(struct save *s, const char *where);
 

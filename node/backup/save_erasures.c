@@ -191,6 +191,23 @@ int save_apply_erasures(struct save *s, struct err *err)
     return rc;
 }
 
+bool save_lacks_erasures(struct save *s, const char *where)
+{
+    struct place *place;
+    struct manifest m;
+    struct err ignored;
+    if (erasing_known(&s->erasing) == 0)
+        return false;
+    if (place_open(where, false, &place, &ignored) != 0)
+        return true;
+    manifest_init(&m);
+    bool lacks = manifest_read(place, MANIFEST_DONE, &m, &ignored) != 0 ||
+                 !erasing_is_completed(&s->erasing, &m);
+    manifest_free(&m);
+    place->close(place);
+    return lacks;
+}
+
 int save_only_erase(struct save *s, const char *where)
 {
     struct err err = {0};
@@ -215,7 +232,9 @@ int save_only_erase(struct save *s, const char *where)
     if (rc != 0 || (n > 0 && save_commit(s, &err) != 0))
         return parts_fail(&err);
     erasing_tell(&s->erasing, "Removed from the backup");
-    kept_tell_successors(s->place, where);
+    if (kept_tell_successors(s->place, where) > 0)
+        (void)fprintf(stderr, "Warning: the list was not applied to the successors named above. "
+                              "Repeat the command for each of them.\n");
     (void)printf("Applied %zu %s to %s.\n", n, n == 1 ? "erasure" : "erasures", where);
     return failures > 0 ? cli_fail(CLI_REFUSED, "the files named above could not be rewritten")
                         : CLI_DONE;

@@ -123,6 +123,9 @@ def test_an_older_backup_brings_nothing_back():
             restore(new, place / "new", "--erasures", listed)
             assert people(new, "shop.people") == [(2, "cy"), (4, "ada")]
             assert "stay in the old backup" in backup(new, place / "marked", check=False).stderr
+            assert "not applied to the successors" in writ("backup", place / "marked", "--erasures", listed).stderr
+            said = backup(new, place / "marked", check=False).stderr
+            assert "successor-1" in said and "stay in the old backup" not in said, said
 
         before = writ("backup", place / "old", "--verify").stdout.split("as of")[1]
         assert "Applied 2 erasures" in writ("backup", place / "old", "--erasures", listed).stdout
