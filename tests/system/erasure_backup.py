@@ -1,6 +1,7 @@
 """Erased records leave a backup at its next run, and no restore brings them back."""
 import json
 import pathlib
+import re
 import shutil
 import sys
 
@@ -95,7 +96,7 @@ def test_an_older_backup_brings_nothing_back():
         send(n, "shop.people", "ada")  # she returns
         backup(n, place / "new")
         listed = place / "new/erasures.json"
-        assert "ada" not in pathlib.Path(listed).read_text()
+        assert "ada" not in re.sub("[0-9a-f]{32,}", "", pathlib.Path(listed).read_text())  # random digits can spell it
 
         def check(restored):
             assert people(restored, "shop.people") == [(1, "bob"), (2, "cy")]
