@@ -1,10 +1,9 @@
 #include "backup/erased.h"
 
+#include "backup/parts.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/erasure_list.h"
-
-enum { RECORDS_MAX_BYTES = 128 << 20 }; /* of one batch, uncompressed */
 
 void erased_free(struct erased *e)
 {

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 
-enum { SEND_BYTES = 4 << 20, TIMEOUT_MS = 30000, RECORDS_MAX_BYTES = 128 << 20 };
+enum { SEND_BYTES = 4 << 20, TIMEOUT_MS = 30000 };
 
 /* The first batches of `records` that fit into one request; at least one. */
 static struct slice next_run(const struct load *l, struct slice records, uint64_t *count,

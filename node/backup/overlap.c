@@ -1,8 +1,7 @@
 #include "backup/overlap.h"
 
+#include "backup/parts.h"
 #include "base/check.h"
-
-enum { RECORDS_MAX_BYTES = 128 << 20 }; /* of one batch, uncompressed */
 
 static bool side_open(struct overlap_side *side, const struct wire_batch *b)
 {

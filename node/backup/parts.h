@@ -10,9 +10,10 @@
 #include "kafkaclient/records.h"
 
 enum {
-    CHUNK_BYTES = 32 << 20,      /* of records in one file, and in memory */
-    CHUNK_SMALL_BYTES = 4 << 20, /* the next run rewrites a smaller file, with the new records */
-    SAVE_EVERY_MS = 10000,       /* the most work that a kill can lose */
+    CHUNK_BYTES = 32 << 20,        /* of records in one file, and in memory */
+    CHUNK_SMALL_BYTES = 4 << 20,   /* the next run rewrites a smaller file, with the new records */
+    RECORDS_MAX_BYTES = 128 << 20, /* of one batch, uncompressed */
+    SAVE_EVERY_MS = 10000,         /* the most work that a kill can lose */
 };
 
 /* parts.c */

@@ -4,8 +4,6 @@
 
 #include "schema/frame.h"
 
-enum { RECORDS_MAX_BYTES = 128 << 20 }; /* of one batch, uncompressed */
-
 static void select_named(struct archive *a, const struct wire_record *record, bool is_key)
 {
     struct slice data = is_key ? record->key : record->value, header = SLICE_NULL;

@@ -8,7 +8,6 @@
 #include "txn/marker.h"
 
 enum {
-    RECORDS_MAX_BYTES = 128 << 20, /* of one batch, uncompressed */
     RESTARTS_MAX = 5,
     OPEN_WAIT_MS = 20 * 60000, /* longer than transactions may take by default */
     OPEN_PAUSE_MS = 200,

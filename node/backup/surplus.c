@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-enum { NODE_CLOCKS_DIFFER_MS = 60000, RECORDS_MAX_BYTES = 128 << 20 };
+enum { NODE_CLOCKS_DIFFER_MS = 60000 };
 
 struct surplus_producer {
     int64_t id;
