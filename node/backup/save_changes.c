@@ -28,9 +28,7 @@ static bool copying_fails(struct save *s)
         kind_path(&path, "links", answer_text(site, "link"));
         bytes_add_str(&path, "/status");
         (void)answer_any(s->c, "GET", bytes_cstr(&path), NULL, &link);
-        const char *health = answer_text(output_member(link.json, "health"), "label");
-        fails = link.status == 404 || strcmp(health, "failing") == 0 ||
-                strcmp(health, "needs attention") == 0;
+        fails = link.status == 404 || cJSON_IsObject(output_member(link.json, "problem"));
     }
     bytes_free(&path);
     answer_free(&link);
