@@ -162,13 +162,20 @@ int save_erase_former_topics(struct save *s, struct err *err)
         struct manifest_topic former = *t;
         former.deleted = true;
         w.t = &former;
+        w.failures = 0;
         if (rc == 0) {
             rc = rewrite_topic(&w, err);
         } else if (rc != ERR_UNAVAILABLE) { /* this run replaces the damaged catalogue */
             save_missing(s, "the removal of erased records from %s: %s", t->name, err->msg);
             s->refused++;
+            w.failures++;
             rc = 0;
         }
+        if (w.failures > 0)
+            (void)fprintf(stderr,
+                          "Warning: later runs cannot remove the erased records of %s either. Back "
+                          "up to a new location, and delete this backup.\n",
+                          t->name);
     }
     erased_set_view(&s->erasing.erased, NULL);
     saved_close(&saved);
