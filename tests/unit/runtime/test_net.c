@@ -288,6 +288,9 @@ static bool is_promise_believed(uint32_t sent, uint32_t promised, unsigned pause
     uv_sleep(pause_ms);
     be32_put(b.p, promised);
     feed(&w, b.p, 5, 5);
+    /* A connection whose last request was slow to process is read later. */
+    for (int ms = 0; budget_used(&w.budget) == 0 && ms < PATIENT_MS; ms += 2)
+        spin_ms(&w, 2);
     *is_recent = (uv_hrtime() - began_ns) / 1000000 < NET_FRAME_RECENT_MS / 2;
     bool is_believed = budget_used(&w.budget) >= promised;
     tear_down(&w);
