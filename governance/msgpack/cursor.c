@@ -148,3 +148,54 @@ static __attribute__((flatten)) void packed_scan(struct cel_run *run,
 
 const struct json_syntax msgpack_syntax = {
     .value = packed_value, .next = packed_next, .scan = packed_scan};
+
+/* ---- binary keys ---- */
+
+struct key_conversion {
+    struct slice value;
+    struct arena *arena;
+    uint8_t *copy; /* NULL: no key has been converted */
+};
+
+/* The heads of bin and str differ only in their first byte. */
+static void convert_key(struct key_conversion *c, const uint8_t *p)
+{
+    enum { BIN_8 = 0xc4, STR_8 = 0xd9 };
+    struct item key = item_at(p);
+    if (key.kind != ITEM_BINARY || !utf8_valid(slice_of(key.p, key.n)))
+        return;
+    if (!c->copy)
+        c->copy = memcpy(arena_alloc(c->arena, c->value.n), c->value.p, c->value.n);
+    c->copy[p - c->value.p] = (uint8_t)(*p - BIN_8 + STR_8);
+}
+
+/* Returns the end of the value. Validation has limited the depth. */
+static const uint8_t *convert_keys(struct key_conversion *c, const uint8_t *p)
+{
+    struct item head = item_at(p);
+    p = after_item(head);
+    for (uint64_t i = 0; (head.kind == ITEM_MAP || head.kind == ITEM_ARRAY) && i < head.n; i++) {
+        if (head.kind == ITEM_MAP) {
+            convert_key(c, p);
+            p = after_item(item_at(p));
+        }
+        p = convert_keys(c, p);
+    }
+    return p;
+}
+
+bool msgpack_keys_to_strings(struct slice *value, struct arena *a)
+{
+    struct key_conversion c = {.value = *value, .arena = a};
+    (void)convert_keys(&c, value->p);
+    if (!c.copy)
+        return true;
+    struct json_doc doc = {0};
+    struct reader r = {0};
+    reader_init(&r);
+    value->p = c.copy;
+    bool valid = reader_read(&r, *value, &doc);
+    reader_free(&r);
+    json_free(&doc);
+    return valid;
+}

@@ -17,6 +17,7 @@ void rule_run_begin(struct rule_run *r, struct rule_programs *programs, const st
     r->in = in;
     r->cel = cel_run_for(in->rec->size_bytes, scratch, NULL);
     r->version = r->temporary_version = NULL;
+    r->binary_keys = BINARY_KEYS_UNKNOWN;
     memset(r->ready, 0, sizeof r->ready);
     memset(r->temporary, 0, sizeof r->temporary);
 }
@@ -252,6 +253,12 @@ static bool meets_expression(struct rule_run *r, const struct rule_program *rule
     return violated(r, rule, VERDICT_RULE_FAILED, NULL, out);
 }
 
+static bool has_payload(const struct rule_run *r, int part)
+{
+    return r->programs->schema[part] && !(r->in->unknown & 1u << part) &&
+           (part == RULE_KEY ? r->in->rec->key : r->in->rec->value).p;
+}
+
 /* A field that the contract has dropped or replaced is still in the records of older versions, and
  * their consumers read it. So a Policy's rule must also hold under the record's own schemas. */
 static bool meets_as_written(struct rule_run *r, const struct rule_program *rule,
@@ -260,8 +267,7 @@ static bool meets_as_written(struct rule_run *r, const struct rule_program *rule
     struct rule_programs *p = r->programs;
     struct schema *writer[2] = {p->schema[RULE_VALUE], p->schema[RULE_KEY]};
     for (int part = RULE_VALUE; part <= RULE_KEY; part++)
-        if (writer[part] && !(r->in->unknown & 1u << part) &&
-            (part == RULE_KEY ? r->in->rec->key : r->in->rec->value).p)
+        if (has_payload(r, part))
             writer[part] = r->in->payload[part].schema;
     if (writer[RULE_VALUE] == p->schema[RULE_VALUE] && writer[RULE_KEY] == p->schema[RULE_KEY])
         return true;
@@ -283,6 +289,46 @@ static bool meets_as_written(struct rule_run *r, const struct rule_program *rule
     return meets;
 }
 
+static void find_binary_keys(struct rule_run *r)
+{
+    r->binary_keys = BINARY_KEYS_NONE;
+    for (int part = RULE_VALUE; part <= RULE_KEY; part++) {
+        if (!has_payload(r, part))
+            continue;
+        struct rule_payload *p = &r->converted[part];
+        *p = r->in->payload[part];
+        if (!schema_keys_to_strings(p->schema, &p->frame.payload, r->cel.scratch)) {
+            r->binary_keys = BINARY_KEYS_DUPLICATE;
+            return;
+        }
+        if (p->frame.payload.p != r->in->payload[part].frame.payload.p)
+            r->binary_keys = BINARY_KEYS_FOUND;
+    }
+}
+
+/* A rule sees a binary key of MessagePack as base64, but some consumers see the string with the
+ * same bytes. So a Policy's rule must also hold for what they read. */
+static bool meets_with_string_keys(struct rule_run *r, const struct rule_program *rule,
+                                   struct verdict *out)
+{
+    if (r->binary_keys == BINARY_KEYS_UNKNOWN)
+        find_binary_keys(r);
+    if (r->binary_keys == BINARY_KEYS_NONE)
+        return true;
+    if (r->binary_keys == BINARY_KEYS_DUPLICATE)
+        return violated(r, rule, VERDICT_RULE_ERROR, "a map has the same key as str and as bin",
+                        out);
+    struct rule_input in = *r->in;
+    struct rule_run run;
+    in.payload = r->converted;
+    rule_run_begin(&run, r->programs, &in, r->cel.scratch);
+    run.cel = r->cel;
+    bool meets = meets_expression(&run, rule, out) && meets_as_written(&run, rule, out);
+    r->cel = run.cel;
+    rule_run_end(&run);
+    return meets;
+}
+
 bool rule_run_meets(struct rule_run *r, const struct rule_program *rule, struct verdict *out)
 {
     if (rule_lacks(r->in, rule))
@@ -292,5 +338,6 @@ bool rule_run_meets(struct rule_run *r, const struct rule_program *rule, struct 
     if (!rule->entry)
         return meets_options(r, out);
     return meets_expression(r, rule, out) &&
-           (!rule->checks_as_written || meets_as_written(r, rule, out));
+           (!rule->checks_as_written ||
+            (meets_as_written(r, rule, out) && meets_with_string_keys(r, rule, out)));
 }

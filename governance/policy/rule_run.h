@@ -29,6 +29,13 @@ struct rule_run {
     struct schema_cursor *temporary[RULE_DIALECTS][2];
     struct rule_programs *version; /* for the record's own schemas; NULL: no rule has needed it */
     struct rule_programs *temporary_version;
+    enum {
+        BINARY_KEYS_UNKNOWN,
+        BINARY_KEYS_NONE,
+        BINARY_KEYS_FOUND,
+        BINARY_KEYS_DUPLICATE
+    } binary_keys;
+    struct rule_payload converted[2]; /* with strings in place of those keys */
     struct cel_value variable[RULE_DIALECTS][RULE_VARIABLES];
 };
 

@@ -165,3 +165,8 @@ void schema_cursor_open(const struct schema_cursor *c, struct slice *index, stru
         proto_cursor_read(c->types->root, *payload, run, out);
     }
 }
+
+bool schema_keys_to_strings(const struct schema *s, struct slice *payload, struct arena *a)
+{
+    return schema_format_of(s) != SCHEMA_MSGPACK || msgpack_keys_to_strings(payload, a);
+}

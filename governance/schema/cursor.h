@@ -41,4 +41,8 @@ void schema_cursor_free(struct schema_cursor *c); /* NULL is allowed */
 void schema_cursor_open(const struct schema_cursor *c, struct slice *index, struct slice *payload,
                         struct cel_run *run, struct cel_value *out);
 
+/* For a payload that the schema has accepted: msgpack_keys_to_strings. In other formats, all keys
+ * are strings or numbers, so it returns true and changes nothing. */
+bool schema_keys_to_strings(const struct schema *s, struct slice *payload, struct arena *a);
+
 #endif

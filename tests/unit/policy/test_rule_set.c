@@ -451,6 +451,7 @@ static void test_policy_reads_evaluated_members(void **state)
 #define PROTO_WITH(declarations)                                                                   \
     "`format`:`protobuf`,`schema`:`syntax = 'proto2'; import "                                     \
     "'google/protobuf/any.proto'; " declarations "`"
+#define PACKED_WITH(more)   "`format`:`msgpack`,`schema`:{`type`:`object`" more "}"
 #define AVRO_OF(schema)     "`format`:`avro`,`schema`:" schema
 #define AVRO_RECORD(fields) "{`type`:`record`,`name`:`R`,`fields`:[" fields "]}"
 #define ALIASED             "{`name`:`org`,`type`:`string`,`aliases`:[`x`,`tenant`]}"
@@ -496,6 +497,15 @@ static void test_policy_sees_what_readers_see(void **state)
          true},
         {AVRO_OF("[`bytes`," AVRO_RECORD(ALIASED) "]"), "!has(value.tenant)", "\0\2b", 3,
          VERDICT_RULE_ERROR, true},
+        /* Keys that are bin (0xc4) */
+        {PACKED_WITH(""), OWN, "\x81\xc4\6tenant\xa1x", 11, VERDICT_RULE_FAILED, true},
+        {PACKED_WITH(",`properties`:{`tenant`:{}}"), OWN, "\x81\xc5\0\6tenant\xa1x", 12,
+         VERDICT_RULE_FAILED, true},
+        {PACKED_WITH(""), OWN, "\x82\xc4\6tenant\xa1\x61\xc4\1\xff\1", 15, VERDICT_ACCEPTED, true},
+        {PACKED_WITH(""), OWN, "\x82\xa6tenant\xa1\x61\xc4\6tenant\xa1x", 20, VERDICT_RULE_ERROR,
+         true},
+        {PACKED_WITH(""), "value.l.all(i, !has(i.t))", "\x81\xa1l\x92\x80\x81\xc4\1t\1", 10,
+         VERDICT_RULE_FAILED, true},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
