@@ -124,10 +124,20 @@ static void make_lenient(struct cel_node *n)
     }
 }
 
+static bool lists_null(const struct cel_node *n)
+{
+    for (uint32_t i = 0; n->kind == NODE_LIST && i < n->n; i++)
+        if (is_constant_of(n->operands[i], CEL_NULL))
+            return true;
+    return false;
+}
+
 void cel_mark_guards(struct cel_node *n)
 {
     if (n->kind == NODE_HAS)
         make_lenient(n);
+    if (n->kind == NODE_IN && lists_null(n->operands[1]))
+        make_lenient(n->operands[0]);
     for (uint32_t i = 0; i < n->n; i++) {
         if (n->kind == NODE_EQUAL && is_constant_of(n->operands[1 - i], CEL_NULL))
             make_lenient(n->operands[i]);

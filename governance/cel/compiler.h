@@ -98,8 +98,9 @@ bool cel_check_unknown_name(struct cel_compiler *c, struct cel_node *n);
 bool cel_check_selection(struct cel_compiler *c, struct cel_node *n);
 bool cel_check_index(struct cel_compiler *c, struct cel_node *n);
 bool cel_check_in(struct cel_compiler *c, struct cel_node *n);
-/* Before the check, except with standard typing: makes the paths lenient that are tested with has()
- * or `== null`. With `!= null`, a Policy demands a field, so the type must have it. */
+/* Before the check, except with standard typing: makes the paths lenient that are tested with
+ * has(), `== null` or `in [null]`. With `!= null`, a Policy demands a field, so the type must have
+ * it. */
 void cel_mark_guards(struct cel_node *n);
 bool cel_check_call(struct cel_compiler *c, struct cel_node *n);
 /* Before the operands are checked. A receiver that is a namespace becomes part of the name. */

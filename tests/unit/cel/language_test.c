@@ -121,6 +121,9 @@ static void absence(void **state)
         {"value.note == null && null == any.parent.note && key == null", "true"},
         {"value['count'] == 3 && 'count' in any && !('note' in value) && headers.a == 'b'", "true"},
         {"headers['x-y'] == null && headers['a'] != null && any['x-y'].z == null", "true"},
+        {"value.note in ['a', null] && headers['x-y'] in [null] && !(value.count in [null, 1])",
+         "true"},
+        {"value.note in ['a']", "no such field"},
         {"headers['x-y'] != null || any['x-y']['z'] != null", "false"},
         {"!has(any['x-y'].z) && !has(value['parent'].count)", "true"},
         {"value.note == ''", "no such field \"note\""},
@@ -170,6 +173,7 @@ static void policy_guards(void **state)
         {"value.parts.filter(p, has(p.price)).all(p, p.price > 0)", "true"},
         {"has(value.tenant) || value.tenant == 'a'", "1:28 value has no field"},
         {"!has(value.count) || value.count == 'a'", "1:34 \"==\" cannot"},
+        {"value.tenant in [null, 'a']", "true"},
         {"value.tenant != null", "1:7 value has no field"},
     };
     (void)state;
