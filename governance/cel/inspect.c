@@ -149,6 +149,22 @@ static bool same_path(const struct cel_node *a, const struct cel_node *b)
     return a->kind != NODE_VARIABLE || b->kind != NODE_VARIABLE || a->index == b->index;
 }
 
+/* Whether each field of a path can follow a dot. The name in a["b-c"] cannot. */
+static bool has_plain_names(const struct inspection *in, const struct cel_node *n)
+{
+    struct cel_problem ignored;
+    struct cel_source source = in->compiler->source;
+    source.kept = source.temporary;
+    source.problem = &ignored;
+    for (; n->kind == NODE_SELECT; n = n->operands[0]) {
+        source.text = n->name;
+        struct cel_token token = cel_lex(&source, 0);
+        if (token.kind != TOKEN_NAME || token.text.n != n->name.n)
+            return false;
+    }
+    return true;
+}
+
 static void warn_if_unguarded(struct inspection *in, size_t index)
 {
     const struct cel_node *n = in->selections[index];
@@ -158,12 +174,18 @@ static void warn_if_unguarded(struct inspection *in, size_t index)
         if ((i < index || guards) && same_path(n, other))
             return;
     }
-    struct slice path = cel_dotted_name(in->compiler, n), name = path.n > 0 ? path : n->name;
+    struct arena *a = in->compiler->source.temporary;
+    struct slice path = cel_dotted_name(in->compiler, n);
     add_warning(
         in, CEL_WARNING_OPTIONAL, n,
-        arena_printf(in->compiler->source.temporary,
-                     "%.*s is optional, and a record without it can fail; test has(%.*s) first",
-                     SLICE_FMT(name), (int)path.n, (const char *)name.p));
+        path.n > 0 && has_plain_names(in, n)
+            ? arena_printf(
+                  a, "%.*s is optional, and a record without it can fail; test has(%.*s) first",
+                  SLICE_FMT(path), SLICE_FMT(path))
+            : arena_printf(a,
+                           "the field \"%.*s\" is optional, and a record without it can fail; "
+                           "compare it with null first",
+                           SLICE_FMT(n->name)));
 }
 
 void cel_inspect(struct cel_compiler *c, const struct cel_node *root)

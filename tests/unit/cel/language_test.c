@@ -260,6 +260,27 @@ static void warnings(void **state)
     }
 }
 
+static void advice_for_optional_fields(void **state)
+{
+    static const struct cel_field fields[] = {ORDER_FIELD("a", CEL_T(INT), true),
+                                              ORDER_FIELD("a-b", CEL_T(INT), true),
+                                              ORDER_FIELD("in", CEL_T(INT), true)};
+    static const struct cel_type type = {.kind = CEL_MESSAGE, .fields = fields, .n_fields = 3};
+    static const char *const cases[][2] = {{"value['a'] > 0", "test has(value.a) first"},
+                                           {"value['a-b'] > 0", "compare it with null first"},
+                                           {"value['in'] > 0", "compare it with null first"},
+                                           {"0 < value['a-b']", "field \"a-b\" is"}};
+    (void)state;
+    struct order o;
+    order_init(&o, SLICE_LIT("o-1"));
+    o.variables[0].type = &type;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct cel_program *p = compiled(&o, cases[i][0]);
+        assert_non_null(strstr(cel_program_info(p)->warnings->message, cases[i][1]));
+        cel_program_free(p);
+    }
+}
+
 /* No release may raise these prices, or nodes would disagree during an upgrade. */
 static void prices(void **state)
 {
@@ -344,6 +365,7 @@ int main(void)
         cmocka_unit_test(standard_typing),
         cmocka_unit_test(what_is_read),
         cmocka_unit_test(warnings),
+        cmocka_unit_test(advice_for_optional_fields),
         cmocka_unit_test(prices),
         cmocka_unit_test(errors_do_not_quote_the_record),
         cmocka_unit_test(large_expressions),
