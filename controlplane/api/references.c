@@ -50,12 +50,14 @@ bool api_put_references(struct api_ctx *x, struct document *d, struct document_e
                "one of its own references is missing:", refs[missing].subject);
     if (errors->n == before)
         schema_make_readable(c->value.format, &c->value.schema_text, texts, n, x->arena);
-    if (errors->n == before &&
-        !schema_bundle(c->value.format, c->value.schema_text, texts, n, &out))
+    bool drops_tags = false;
+    if (errors->n == before && c->value.format == SCHEMA_AVRO)
+        avro_bundle_references(c->value.schema_text, texts, n, &out, &drops_tags);
+    else if (errors->n == before &&
+             !schema_bundle(c->value.format, c->value.schema_text, texts, n, &out))
         document_errors_add(errors, "reference.invalid", "/value/references",
                             "the schema and those that it refers to must be JSON objects");
-    if (errors->n == before && c->personal.tags.n > 0 && c->value.format == SCHEMA_AVRO &&
-        avro_references_drop_tags(c->value.schema_text, texts, n))
+    if (drops_tags && c->personal.tags.n > 0)
         document_errors_add(errors, "reference.invalid", "/value/references",
                             AVRO_DROPS_TAGS_MESSAGE);
     if (errors->n == before) {

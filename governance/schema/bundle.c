@@ -94,9 +94,8 @@ static bool find_given(void *arg, struct slice name, struct slice *text)
     return ref != NULL;
 }
 
-/* Returns whether tags were dropped. */
-static bool avro_given(struct slice text, const struct schema_reference *refs, size_t n,
-                       struct bytes *out)
+void avro_bundle_references(struct slice text, const struct schema_reference *refs, size_t n,
+                            struct bytes *out, bool *drops_tags)
 {
     struct map given = {0}; /* keyed by type name */
     struct bytes name = {0};
@@ -105,21 +104,11 @@ static bool avro_given(struct slice text, const struct schema_reference *refs, s
         if (avro_type_name(refs[i].text, &name))
             map_put(&given, bytes_slice(&name), (void *)(uintptr_t)&refs[i]);
     }
-    bool drops_tags = false;
-    const struct avro_source source = {find_given, NULL, &given, &drops_tags};
+    const struct avro_source source = {find_given, NULL, &given, drops_tags};
     if (!avro_bundle(text, &source, out))
         bytes_add_slice(out, text);
     map_free(&given);
     bytes_free(&name);
-    return drops_tags;
-}
-
-bool avro_references_drop_tags(struct slice text, const struct schema_reference *refs, size_t n)
-{
-    struct bytes whole = {0};
-    bool drops_tags = avro_given(text, refs, n, &whole);
-    bytes_free(&whole);
-    return drops_tags;
 }
 
 void schema_make_readable(enum schema_format format, struct slice *text,
@@ -149,6 +138,6 @@ bool schema_bundle(enum schema_format format, struct slice text,
         return true;
     }
     if (format == SCHEMA_AVRO)
-        avro_given(text, refs, refs_n, out);
+        avro_bundle_references(text, refs, refs_n, out, NULL);
     return format == SCHEMA_AVRO;
 }

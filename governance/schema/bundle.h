@@ -28,8 +28,9 @@ struct avro_source {
 };
 #define AVRO_DROPS_TAGS_MESSAGE                                                                    \
     "a tag next to the name of a type is lost when that type is embedded: tag the field instead"
-/* Would schema_bundle drop such tags? */
-bool avro_references_drop_tags(struct slice text, const struct schema_reference *refs, size_t n);
+/* schema_bundle for Avro. `drops_tags` is as in avro_source. */
+void avro_bundle_references(struct slice text, const struct schema_reference *refs, size_t n,
+                            struct bytes *out, bool *drops_tags);
 /* Appends the schema with each undefined type inlined at its first use. A second, equal
  * definition of a type is replaced by its name. Returns false and appends nothing if there is no
  * change. */

@@ -58,9 +58,14 @@ static void test_avro(void **state)
     (void)state;
     expect(SCHEMA_AVRO, "{\"type\":\"array\",\"items\":\"x.Money\"}", refs, 2, "[{\"of\":\"EUR\"}]",
            "[{\"of\":\"USD\"}]");
-    assert_true(avro_references_drop_tags(
-        SLICE_LIT("{\"type\":\"x.Money\",\"confluent:tags\":[\"PII\"]}"), refs, 2));
-    assert_false(avro_references_drop_tags(SLICE_LIT("{\"type\":\"x.Money\"}"), refs, 2));
+    struct bytes out = {0};
+    bool drops_tags = false;
+    avro_bundle_references(SLICE_LIT("{\"type\":\"x.Money\"}"), refs, 2, &out, &drops_tags);
+    assert_false(drops_tags);
+    avro_bundle_references(SLICE_LIT("{\"type\":\"x.Money\",\"confluent:tags\":[\"PII\"]}"), refs,
+                           2, &out, &drops_tags);
+    assert_true(drops_tags);
+    bytes_free(&out);
 }
 
 static void test_spelled_out(void **state)
