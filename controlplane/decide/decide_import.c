@@ -2,6 +2,7 @@
  * restored, so that they find their schemas. Existing data is left unchanged, so the import can
  * be repeated. */
 #include "base/codec.h"
+#include "base/mem.h"
 #include "decide/subject_plan.h"
 
 enum { IMPORT_MAX = 2000 /* versions, IDs and proposals per request */ };
@@ -10,8 +11,9 @@ struct import {
     struct plan *p;
     const struct json_doc *doc;
     struct map next; /* name -> meta row (struct row *) with the next ID */
-    size_t work, restored, left, missing;
-    struct json_writer left_subjects; /* within the array of their names */
+    size_t work, restored, missing;
+    struct slice *left; /* the subjects that are left out */
+    size_t left_n, left_capacity;
     bool failed;
 };
 
@@ -270,9 +272,8 @@ static bool import_versions(struct import *im, uint32_t of, const struct subject
 
 static void leave_out(struct import *im, struct slice context, struct slice name)
 {
-    json_put_string(&im->left_subjects,
-                    context.n ? subject_key(context, name, &im->p->arena) : name);
-    im->left++;
+    MEM_ROOM(im->left, im->left_n, im->left_capacity, 8);
+    im->left[im->left_n++] = context.n ? subject_key(context, name, &im->p->arena) : name;
 }
 
 /* An existing subject gets no versions. The IDs of those that it lacks are reserved like those of
@@ -386,13 +387,24 @@ static void put_next(struct import *im)
     }
 }
 
+static void put_counts(const struct import *im)
+{
+    struct json_writer w;
+    bytes_printf(&im->p->body,
+                 "\"restored\":%zu,\"left\":%zu,\"missing\":%zu,\"left_subjects\":", im->restored,
+                 im->left_n, im->missing);
+    json_writer_init(&w, &im->p->body);
+    json_begin_array(&w);
+    for (size_t i = 0; i < im->left_n; i++)
+        json_put_string(&w, im->left[i]);
+    json_end_array(&w);
+    bytes_add_str(&im->p->body, "}");
+}
+
 void subjects_import(struct plan *p)
 {
     struct json_doc doc = {0};
     struct import im = {.p = p, .doc = &doc};
-    struct bytes left = {0};
-    json_writer_init(&im.left_subjects, &left);
-    json_begin_array(&im.left_subjects);
     map_init(&im.next, be64_get(p->r->random));
     if (json_parse(&doc, p->r->subject->text, NULL, NULL) == 0) {
         each(&im, "schema_numbers", import_number);
@@ -410,10 +422,8 @@ void subjects_import(struct plan *p)
                     "this is not part of a schema registry export, or it has more than %d versions",
                     IMPORT_MAX);
     put_next(&im);
-    json_end_array(&im.left_subjects);
-    bytes_printf(&p->body, "\"restored\":%zu,\"left\":%zu,\"missing\":%zu,\"left_subjects\":%s}",
-                 im.restored, im.left, im.missing, bytes_cstr(&left));
-    bytes_free(&left);
+    put_counts(&im);
+    mem_free(im.left);
     map_free(&im.next);
     json_free(&doc);
 }
