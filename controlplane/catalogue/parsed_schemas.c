@@ -7,7 +7,7 @@
 
 struct parsed_schemas {
     struct arena arena;
-    struct map texts; /* schema_key to struct schema_parsed */
+    struct map texts; /* schema_key to struct protobuf_summary */
 };
 
 struct parsed_schemas *parsed_schemas_new(uint64_t seed)
@@ -33,7 +33,7 @@ static void add_text(struct parsed_schemas *p, const struct view *v, struct slic
     schema_key(SCHEMA_PROTOBUF, text, key);
     if (map_get(&p->texts, slice_of(key, sizeof key)))
         return;
-    struct schema_parsed *t = schema_parse_protobuf(text, &p->arena);
+    struct protobuf_summary *t = schema_summarize_protobuf(text, &p->arena);
     map_put(&p->texts, slice_of(key, sizeof key), t);
     /* The search parses the stored schemas that have this identity, and they keep the result. */
     uint8_t identity[DIGEST_BYTES];
@@ -59,8 +59,8 @@ void parsed_schemas_add(struct parsed_schemas *p, const struct view *v, const st
     add_schema(p, v, contract_key_schema(k), k->key.schema_text);
 }
 
-const struct schema_parsed *parsed_find(const struct parsed_schemas *p, enum schema_format format,
-                                        struct slice text)
+const struct protobuf_summary *parsed_find(const struct parsed_schemas *p,
+                                           enum schema_format format, struct slice text)
 {
     uint8_t key[DIGEST_BYTES];
     if (!p || format != SCHEMA_PROTOBUF)
@@ -73,7 +73,7 @@ void parsed_identity(const struct parsed_schemas *p, enum schema_format format, 
                      const struct view_reference *refs, size_t refs_n, struct slice metadata,
                      struct slice rules, uint8_t out[32])
 {
-    const struct schema_parsed *t = parsed_find(p, format, text);
+    const struct protobuf_summary *t = parsed_find(p, format, text);
     if (t)
         schema_identity_normal(format, t->normal.n ? t->normal : text, refs, refs_n, metadata,
                                rules, out);
@@ -84,14 +84,15 @@ void parsed_identity(const struct parsed_schemas *p, enum schema_format format, 
 uint64_t parsed_options(const struct parsed_schemas *p, enum schema_format format,
                         struct slice text)
 {
-    const struct schema_parsed *t = parsed_find(p, format, text);
+    const struct protobuf_summary *t = parsed_find(p, format, text);
     return t ? t->options : schema_custom_options(format, text, NULL, 0);
 }
 
 bool parsed_same_text(const struct parsed_schemas *p, enum schema_format format, struct slice a,
                       struct slice b)
 {
-    const struct schema_parsed *one = parsed_find(p, format, a), *other = parsed_find(p, format, b);
+    const struct protobuf_summary *one = parsed_find(p, format, a),
+                                  *other = parsed_find(p, format, b);
     if (!one || !other)
         return schema_same_text(format, a, b);
     return slice_eq(one->normal, other->normal) && one->options == other->options;

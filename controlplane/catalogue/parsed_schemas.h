@@ -15,8 +15,8 @@ void parsed_schemas_free(struct parsed_schemas *p); /* p may be NULL */
 void parsed_schemas_add(struct parsed_schemas *p, const struct view *v, const struct contract *k);
 
 /* NULL if p is NULL, or the text was not added. */
-const struct schema_parsed *parsed_find(const struct parsed_schemas *p, enum schema_format format,
-                                        struct slice text);
+const struct protobuf_summary *parsed_find(const struct parsed_schemas *p,
+                                           enum schema_format format, struct slice text);
 
 /* These return the same as schema_identity, schema_custom_options and schema_same_text. They parse
  * a text that was not added, and every text if p is NULL. */

@@ -249,8 +249,9 @@ static void put_difference(struct plan *p, struct json_writer *w, const struct j
     json_begin_array(w);
     struct slice before = is_rules ? json_raw(doc, old) : json_string(doc, old, &a);
     struct slice after = is_rules ? json_raw(doc, now) : json_string(doc, now, &a);
-    const struct schema_parsed *parsed[] = {parsed_find(p->apply->parsed, SCHEMA_PROTOBUF, before),
-                                            parsed_find(p->apply->parsed, SCHEMA_PROTOBUF, after)};
+    const struct protobuf_summary *parsed[] = {
+        parsed_find(p->apply->parsed, SCHEMA_PROTOBUF, before),
+        parsed_find(p->apply->parsed, SCHEMA_PROTOBUF, after)};
     p->difference_lines += schema_difference(before, after, parsed, LINES_MAX, w);
     json_end_array(w);
     arena_free(&a);

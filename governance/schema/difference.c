@@ -249,9 +249,9 @@ static size_t lines_apart(struct slice old, struct slice now)
     return d.n;
 }
 
-struct schema_parsed *schema_parse_protobuf(struct slice text, struct arena *a)
+struct protobuf_summary *schema_summarize_protobuf(struct slice text, struct arena *a)
 {
-    struct schema_parsed *parsed = arena_alloc(a, sizeof *parsed);
+    struct protobuf_summary *parsed = arena_alloc(a, sizeof *parsed);
     struct bytes normal = {0};
     schema_normal(SCHEMA_PROTOBUF, text, NULL, 0, &normal);
     parsed->normal = arena_copy(a, bytes_slice(&normal));
@@ -263,14 +263,14 @@ struct schema_parsed *schema_parse_protobuf(struct slice text, struct arena *a)
 /* Compares .proto files as written, or in normal form if that gives fewer differences: a
  * generated file differs from a hand-written one in most lines. */
 static void compare_protobuf(struct difference *d, struct slice old, struct slice now,
-                             const struct schema_parsed *const *parsed)
+                             const struct protobuf_summary *const *parsed)
 {
     struct arena arena;
     arena_init(&arena, 0);
-    const struct schema_parsed *a =
-        parsed && parsed[0] ? parsed[0] : schema_parse_protobuf(old, &arena);
-    const struct schema_parsed *b =
-        parsed && parsed[1] ? parsed[1] : schema_parse_protobuf(now, &arena);
+    const struct protobuf_summary *a =
+        parsed && parsed[0] ? parsed[0] : schema_summarize_protobuf(old, &arena);
+    const struct protobuf_summary *b =
+        parsed && parsed[1] ? parsed[1] : schema_summarize_protobuf(now, &arena);
     /* Normal forms omit custom options. */
     size_t normal_n = a->options == b->options ? lines_apart(a->normal, b->normal) : 0;
     if (normal_n && normal_n < lines_apart(old, now)) {
@@ -283,7 +283,7 @@ static void compare_protobuf(struct difference *d, struct slice old, struct slic
 }
 
 size_t schema_difference(struct slice old, struct slice now,
-                         const struct schema_parsed *const *parsed, size_t most,
+                         const struct protobuf_summary *const *parsed, size_t most,
                          struct json_writer *w)
 {
     static const struct json_limits limits = {.max_depth = 256};
