@@ -182,7 +182,8 @@ static int set_headers(struct cli *c)
     json_name(&w, "headers");
     json_begin_array(&w);
     while (cli_flag(c, "set") && getline(&line, &cap, stdin) > 0) {
-        line[strcspn(line, "\r\n")] = '\0';
+        for (size_t end = strlen(line); end > 0 && strchr("\r\n", line[end - 1]); end--)
+            line[end - 1] = '\0';
         if (*line == '\0')
             continue;
         json_put_cstr(&w, line);

@@ -181,8 +181,11 @@ def test_pauses_and_sends_secret_headers(n: EventsNode, r: Receiver) -> None:
         assert b"held: paused" in shown, shown
     for line in "HOST: a", "A: b\r\nC: d", "A b: c", "A:", ": b", 1:
         assert n.http("PUT", "/v1/webhooks/held/headers", {"headers": [line]})[0] == 422
+    cut = subprocess.run([BINARY, "webhook", "headers", "held", "--set", "--server", n.me["admin"], "--token-file", f"{n.data}/token"],
+                         input=b"A: b\rC: d\n", capture_output=True, check=False)
+    assert cut.returncode == 1 and b"printable ASCII" in cut.stderr, cut
     token = "Bearer " + "private" * 500
-    writ(n, "webhook", "headers", "held", "--set", stdin=f"Authorization: {token}\n")
+    writ(n, "webhook", "headers", "held", "--set", stdin=f"Authorization: {token}\r\n")
     assert token in writ(n, "webhook", "headers", "held") and not r.of("held")
     writ(n, "webhook", "resume", "held")
     writ(n, "webhook", "test", "held")
