@@ -1,26 +1,29 @@
 #include "backup/restore.h"
 
-/* Whether the cluster responds, and the response lists an open restore as given. */
-static bool reports_open(const struct restore *r, bool is_open)
+enum restore_presence { PRESENCE_UNKNOWN, PRESENCE_NONE, PRESENCE_OPEN };
+
+/* Asks the cluster whether a restore is open. */
+static enum restore_presence fetch_presence(const struct restore *r)
 {
     struct answer a = {0};
-    bool reports = answer_any(r->c, "GET", "/v1/restore/catalogue", NULL, &a) == 0 &&
-                   a.status == 200 &&
-                   (cJSON_GetObjectItemCaseSensitive(a.json, "restoring") != NULL) == is_open;
+    enum restore_presence presence = PRESENCE_UNKNOWN;
+    if (answer_any(r->c, "GET", "/v1/restore/catalogue", NULL, &a) == 0 && a.status == 200)
+        presence =
+            cJSON_GetObjectItemCaseSensitive(a.json, "restoring") ? PRESENCE_OPEN : PRESENCE_NONE;
     answer_free(&a);
-    return reports;
+    return presence;
 }
 
 void restore_note_open(struct restore *r)
 {
-    r->was_open = reports_open(r, true);
+    r->was_open = fetch_presence(r) == PRESENCE_OPEN;
 }
 
 /* Two runs with the same backup share one restore, which the first to finish ends. The other then
  * loses the permissions that the restore gave it. */
 static bool was_ended(struct restore *r)
 {
-    return r->was_ended = r->was_ended || (r->was_open && reports_open(r, false));
+    return r->was_ended = r->was_ended || (r->was_open && fetch_presence(r) == PRESENCE_NONE);
 }
 
 void restore_failed(struct restore *r, const char *kind, struct slice name, const struct err *why)
