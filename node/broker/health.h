@@ -7,6 +7,7 @@
 
 enum { BROKER_HEALTH_ALARMS_MAX = 12, BROKER_HEALTH_ALARM_BYTES = 800 };
 enum { BROKER_QUEUE_RISK_PERCENT = 80 }; /* of the retention */
+enum { BROKER_QUEUE_LOSS_ALARM_MS = 600000 };
 
 /* Zero-initialize it, and pass it again each time. */
 struct broker_health {
@@ -22,8 +23,11 @@ struct broker_health {
 };
 /* Updates *h, at most once per second. */
 void broker_health(const struct broker *b, struct broker_health *h);
-/* The alarm for a queue whose records retention will soon remove. From any thread. */
+/* The alarms for a queue whose records retention will soon remove, or has removed. From any
+ * thread. */
 void broker_describe_queue_risk(struct slice group, struct slice topic, int32_t partition,
+                                char text[BROKER_HEALTH_ALARM_BYTES]);
+void broker_describe_queue_loss(struct slice group, struct slice topic, int32_t partition,
                                 char text[BROKER_HEALTH_ALARM_BYTES]);
 
 #endif

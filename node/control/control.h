@@ -190,7 +190,7 @@ void control_groups(struct control *c, const struct control_groups_query *query,
                     control_group_done done, void *arg);
 /* Of all groups, as of the last look. From any thread. */
 void control_lag_metrics(struct control *c, struct metric_set *out);
-/* Describes a queue whose records retention will soon remove, even if its leader has not opened it.
+/* Describes a queue that has just lost records or soon will, even if its leader has not opened it.
  * Returns false if there is none. From any thread. */
 bool control_lag_alarm(struct control *c, char *text, size_t size_bytes);
 void control_metrics(struct control *c, struct metric_set *out); /* the others; from any thread */

@@ -113,6 +113,8 @@ void lag_remember(struct lag *l, const struct lag *before)
                 r->first = b->first;
                 r->time_ms = b->time_ms;
             }
+            r->was_intact = b->was_intact;
+            r->lost_ms = b->lost_ms;
             at = k + 1;
             break;
         }
@@ -364,11 +366,41 @@ static void add_webhooks(const struct lag *l, struct metric_set *out)
     }
 }
 
+static bool is_measured_queue(const struct lag_row *r)
+{
+    return r->is_queue && r->known && r->offset >= 0 && !r->had_webhook;
+}
+
+void lag_note_losses(struct lag *l, int64_t now_ms)
+{
+    for (size_t i = 0; i < l->rows_n; i++) {
+        struct lag_row *r = &l->row[i];
+        if (!is_measured_queue(r))
+            continue;
+        bool is_intact = r->start <= r->offset;
+        if (is_intact)
+            r->lost_ms = 0;
+        else if (r->was_intact)
+            r->lost_ms = now_ms;
+        r->was_intact = is_intact;
+    }
+}
+
+const struct lag_row *lag_find_loss(const struct lag *l, int64_t after_ms)
+{
+    for (size_t i = 0; i < l->rows_n; i++) {
+        const struct lag_row *r = &l->row[i];
+        if (r->lost_ms && r->lost_ms > after_ms && !r->had_webhook)
+            return r;
+    }
+    return NULL;
+}
+
 /* Is 100 only if a record has been removed, and not positive if it is unknown. */
 static int64_t retention_used_percent(const struct lag *l, const struct lag_row *r, int64_t now_ms)
 {
     int64_t retention_ms = l->topic[r->topic].retention_ms;
-    if (!r->is_queue || !r->known || r->offset < 0 || r->had_webhook)
+    if (!is_measured_queue(r))
         return 0;
     if (r->start > r->offset)
         return 100;

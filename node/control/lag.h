@@ -42,7 +42,9 @@ struct lag_row {
     int64_t finished;             /* and so many later records are finished */
     int64_t advanced_ms;          /* when a share group was last seen to finish records; 0: never */
     bool has_webhook, had_webhook; /* on this topic */
-    bool known;                    /* the leader has answered: */
+    bool was_intact; /* a queue that had lost nothing when its leader last responded */
+    int64_t lost_ms; /* when it was first seen to have lost records after that; 0: never */
+    bool known;      /* the leader has answered: */
     int64_t start, end;
     int64_t first, time_ms; /* the first record that was not read, and its time; -1: not known */
 };
@@ -68,8 +70,8 @@ const struct lag_group *lag_find_group(const struct lag *l, struct slice id); /*
 uint32_t lag_add_topic(struct lag *l, struct slice name, const uint8_t id[16]);
 bool lag_add_row(struct lag *l, uint32_t topic, int32_t partition, int32_t leader, int64_t offset,
                  int64_t committed_ms);
-/* Times that the look before has found out are not asked for again. Both walks tell rows in the
- * same order, so that one pass finds most. */
+/* Times that the look before has found out are not asked for again, and losses are kept. Both walks
+ * tell rows in the same order, so that one pass finds most. */
 void lag_remember(struct lag *l, const struct lag *before);
 /* A share group has no commits. Compares its progress with that of the previous measurement. */
 void lag_note_progress(struct lag *l, const struct lag *before, int64_t now_ms);
@@ -125,6 +127,10 @@ void lag_put_sums(struct json_writer *w, const struct lag_sums *s);
  * One that has lost records is skipped: a forgotten group never expires, and would be found
  * forever. */
 const struct lag_row *lag_find_at_risk(const struct lag *l, int64_t percent, int64_t now_ms);
+/* Notes the queues that have begun to lose records since their leaders last responded. */
+void lag_note_losses(struct lag *l, int64_t now_ms);
+/* The first queue whose loss was noted after this time, or NULL. */
+const struct lag_row *lag_find_loss(const struct lag *l, int64_t after_ms);
 /* Rows that no leader has answered for. */
 size_t lag_unknown(const struct lag *l);
 

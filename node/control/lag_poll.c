@@ -18,6 +18,7 @@
 #include "policy/webhook_group.h"
 
 #include <stdio.h>
+#include <string.h>
 
 enum {
     WALK_ROWS = 2048, /* of one turn of the data thread */
@@ -92,19 +93,31 @@ static void with_broker(struct control *c, void (*call)(void *arg, struct broker
 
 /* ---- the end of a round ---- */
 
+/* As at a leader, a loss takes precedence over a risk. */
+static void describe_alarm(const struct lag *l, char text[BROKER_HEALTH_ALARM_BYTES])
+{
+    const struct lag_row *loss = lag_find_loss(l, thread_boot_ms() - BROKER_QUEUE_LOSS_ALARM_MS);
+    const struct lag_row *risk = lag_find_at_risk(l, BROKER_QUEUE_RISK_PERCENT, thread_time_ms());
+    text[0] = '\0';
+    if (loss)
+        broker_describe_queue_loss(l->group[loss->group].id, l->topic[loss->topic].name,
+                                   loss->partition, text);
+    else if (risk)
+        broker_describe_queue_risk(l->group[risk->group].id, l->topic[risk->topic].name,
+                                   risk->partition, text);
+}
+
 static void publish(struct control *c, struct round *r)
 {
     struct lagging *g = c->lagging;
     struct metric_set set = {0};
     g->unknown_total += lag_unknown(r->lag);
     lag_metrics(r->lag, thread_time_ms(), thread_boot_ms() - r->began_ms, g->unknown_total, &set);
-    const struct lag_row *risk =
-        lag_find_at_risk(r->lag, BROKER_QUEUE_RISK_PERCENT, thread_time_ms());
+    char alarm[BROKER_HEALTH_ALARM_BYTES] = "";
+    lag_note_losses(r->lag, thread_boot_ms());
+    describe_alarm(r->lag, alarm);
     pthread_mutex_lock(&c->lock);
-    g->alarm[0] = '\0';
-    if (risk)
-        broker_describe_queue_risk(r->lag->group[risk->group].id, r->lag->topic[risk->topic].name,
-                                   risk->partition, g->alarm);
+    memcpy(g->alarm, alarm, sizeof alarm);
     struct metric_set old = g->metrics;
     g->metrics = set;
     pthread_mutex_unlock(&c->lock);

@@ -91,15 +91,39 @@ def test_a_recreated_topic_gets_its_saved_queue_although_a_worker_has_polled_it(
             assert "the offsets of 1 groups" in restored and gauge(n, "waiting_records", "mail") == 1, restored
 
 
+def backlog_alarms(n: node.Node, words: str = "retention") -> list[str]:
+    alarms = [text for one in n.http("GET", "/v1/status")[1]["nodes"] for text in one.get("alarms") or []]
+    return [text for text in alarms if text.startswith("the group ") and words in text]
+
+
+def leave_backlog(n: node.Node, groups: list[str], partitions: int = 1) -> None:
+    """Each partition gets a record that has used 90% of its retention, and that no worker has reached."""
+    declare(n, retention={"time": "10h"}, partitions=partitions)
+    for group in groups:
+        writ(n, "group", "reset", group, "--share", "--topic", JOBS, "--to", "earliest", "--execute")
+    with contextlib.closing(KafkaProducer(bootstrap_servers=n.kafka, acks="all", retries=100)) as producer:
+        for partition in range(partitions):
+            producer.send(JOBS, b"old", partition=partition, timestamp_ms=int((time.time() - 9 * 3600) * 1000)).get(60)
+
+
+def test_status_reports_the_loss_of_an_unreached_backlog() -> None:
+    with node.Node(*FLAGS) as n:
+        leave_backlog(n, ["mail"])
+        node.wait(lambda: backlog_alarms(n, "will soon remove"))
+        writ(n, "topic", "cut", JOBS, "--before", "end", "--accept", "loses-records")
+        node.wait(lambda: backlog_alarms(n, "has lost"))
+        [text] = backlog_alarms(n)
+        assert gauge(n, "at_risk_partitions", "mail") == -1
+        with Worker(n, JOBS, "mail"):
+            node.wait(lambda: gauge(n, "at_risk_partitions", "mail") == 0 and backlog_alarms(n) == [text])
+
+
 def test_status_reports_an_unreached_backlog_after_a_restart() -> None:
     def warnings() -> list[str]:
-        return [text for one in n.http("GET", "/v1/status")[1]["nodes"] for text in one["alarms"] if "will soon remove" in text]
+        return backlog_alarms(n, "will soon remove")
 
     with node.Node(*FLAGS) as n:
-        declare(n, retention={"time": "10h"})
-        writ(n, "group", "reset", "mail", "--share", "--topic", JOBS, "--to", "earliest", "--execute")
-        with contextlib.closing(KafkaProducer(bootstrap_servers=n.kafka, acks="all")) as producer:
-            producer.send(JOBS, b"old", timestamp_ms=int((time.time() - 9 * 3600) * 1000)).get(60)
+        leave_backlog(n, ["mail"])
         n.kill()
         n.start()
         node.wait(warnings)

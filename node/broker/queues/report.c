@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { LETTERS_LATE_MS = 60000, LOST_ALARM_MS = 600000, SERVED_MS = 300000 };
+enum { LETTERS_LATE_MS = 60000, SERVED_MS = 300000 };
 
 enum gauge { HELD, WAITING, BEHIND, GIVEN_UP, OLDEST, FULL, AT_RISK, SERVED, GAUGES };
 
@@ -130,6 +130,8 @@ void queues_metrics(const struct broker *b, struct metric_set *out)
 
 static const char at_risk_problem[] = "has an unfinished record that retention will soon remove: "
                                       "process it or lengthen the retention";
+static const char lost_problem[] = "has lost unfinished records to retention or a deletion: "
+                                   "lengthen the retention or shorten the retry delays";
 
 static bool names_collide(struct slice a, struct slice b)
 {
@@ -170,10 +172,8 @@ static const char *problem_of(const struct broker *b, const struct led_queue *q,
 {
     uint64_t value[GAUGES];
     if (rank == 0)
-        return q->lost_ms && b->now_ms - q->lost_ms < LOST_ALARM_MS
-                   ? "has lost unfinished records to retention or a deletion: lengthen the "
-                     "retention or shorten the retry delays"
-                   : NULL;
+        return q->lost_ms && b->now_ms - q->lost_ms < BROKER_QUEUE_LOSS_ALARM_MS ? lost_problem
+                                                                                 : NULL;
     const char *of_name =
         q->policy.dead_letters || q->writer.failing_ms ? name_problem_of(b, q) : NULL;
     if (of_name)
@@ -202,6 +202,13 @@ void broker_describe_queue_risk(struct slice group, struct slice topic, int32_t 
                                 char text[BROKER_HEALTH_ALARM_BYTES])
 {
     describe_problem(&(struct queue_name){group, topic, partition}, at_risk_problem, text,
+                     BROKER_HEALTH_ALARM_BYTES);
+}
+
+void broker_describe_queue_loss(struct slice group, struct slice topic, int32_t partition,
+                                char text[BROKER_HEALTH_ALARM_BYTES])
+{
+    describe_problem(&(struct queue_name){group, topic, partition}, lost_problem, text,
                      BROKER_HEALTH_ALARM_BYTES);
 }
 

@@ -323,6 +323,39 @@ static void test_a_queue_is_at_risk_until_it_loses_records(void **state)
     lag_free(l);
 }
 
+/* The next round, in which the log of the queue at offset 30 starts here; -1: no leader responds.
+ */
+static struct lag *measure_queue(struct lag *before, int64_t start, int64_t now_ms)
+{
+    struct lag *l = two_groups();
+    if (before)
+        lag_remember(l, before);
+    lag_free(before);
+    l->row[2].is_queue = true;
+    l->row[2].known = start >= 0;
+    l->row[2].start = start;
+    lag_note_losses(l, now_ms);
+    return l;
+}
+
+static void test_a_loss_is_noted_when_it_begins(void **state)
+{
+    (void)state;
+    struct lag *l = measure_queue(NULL, 31, 1000);
+    assert_null(lag_find_loss(l, 0)); /* it may be years old */
+    l = measure_queue(l, 30, 2000);
+    l = measure_queue(l, -1, 3000);
+    assert_null(lag_find_loss(l, 0));
+    l = measure_queue(l, 31, 4000);
+    assert_ptr_equal(lag_find_loss(l, 3999), &l->row[2]);
+    l = measure_queue(l, 40, 5000);
+    assert_ptr_equal(lag_find_loss(l, 3999), &l->row[2]);
+    assert_null(lag_find_loss(l, 4000));
+    l = measure_queue(l, 30, 6000);
+    assert_null(lag_find_loss(l, -1));
+    lag_free(l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -337,6 +370,7 @@ int main(void)
         cmocka_unit_test(test_series_are_bounded),
         cmocka_unit_test(test_a_webhook_that_has_another_topic),
         cmocka_unit_test(test_a_queue_is_at_risk_until_it_loses_records),
+        cmocka_unit_test(test_a_loss_is_noted_when_it_begins),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
