@@ -13,6 +13,7 @@ from cluster import Cluster
 from deleting import apply, writ
 from kafka import KafkaProducer
 from share_worker import ACCEPT, REJECT, RELEASE, Worker
+from standby_node import SiteNode, pair
 
 import node
 
@@ -135,6 +136,20 @@ def test_status_reports_an_unreached_backlog_after_a_restart() -> None:
         assert warnings() == [text]
         writ(n, "group", "reset", "mail", "--to", "latest", "--execute")
         node.wait(lambda: not warnings())
+
+
+def test_status_reports_a_backlog_only_at_the_primary() -> None:
+    with pair(SiteNode, SiteNode, *FLAGS) as (a, b):
+        leave_backlog(a, ["mail"])
+        node.wait(lambda: backlog_alarms(a, "will soon remove"))
+        b.await_records(a, JOBS)
+        assert not backlog_alarms(b)
+        a.switch_over(b)
+        node.wait(lambda: backlog_alarms(b, "will soon remove"))
+        assert not backlog_alarms(a)
+        writ(b, "topic", "cut", JOBS, "--before", "end", "--accept", "loses-records")
+        node.wait(lambda: backlog_alarms(b, "has lost"))
+        assert not backlog_alarms(a)
 
 
 def test_a_restore_that_another_has_ended_says_so() -> None:
