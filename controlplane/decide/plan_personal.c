@@ -3,6 +3,7 @@
 #include "decide/plan_personal.h"
 
 #include "base/field_path.h"
+#include "base/map.h"
 #include "catalogue/view_mask.h"
 #include "catalogue/view_personal.h"
 #include "decide/plan_caller.h"
@@ -250,7 +251,8 @@ struct comparison {
     const struct schema_mask *was, *now;
     const struct schema_mask *was_alone, *now_alone; /* without earlier versions */
     size_t was_newest, now_newest;
-    const char *unmarked, *dropped; /* the first of each */
+    const char *unmarked, *dropped, *with_keys; /* the first of each */
+    struct map hidden_keys; /* pointers to entries that are removed with their keys */
     size_t dropped_n, added_n;
 };
 
@@ -260,14 +262,12 @@ static void note_first(struct comparison *c, const char **first, struct slice po
         *first = arena_strdup(&c->p->arena, personal_field_name(pointer));
 }
 
-/* A field may be hidden in only some versions or messages. */
 static void compare_old_field(void *arg, const struct schema_mask_field *f)
 {
     struct comparison *c = arg;
-    bool stays_hidden = schema_mask_covers(c->was, f->pointer)
-                            ? schema_mask_covers(c->now, f->pointer)
-                            : schema_mask_hides(c->now, f->pointer);
-    if (!stays_hidden) {
+    if (f->is_entry && f->replacement != MASK_GIVEN)
+        map_put(&c->hidden_keys, f->pointer, c);
+    if (!schema_mask_hides_as(c->now, c->was, f->pointer)) {
         note_first(c, &c->unmarked, f->pointer);
     } else if (f->version == c->was_newest && schema_mask_matches(c->was_alone, f->pointer) &&
                !schema_mask_matches(c->now_alone, f->pointer)) {
@@ -279,6 +279,8 @@ static void compare_old_field(void *arg, const struct schema_mask_field *f)
 static void compare_new_field(void *arg, const struct schema_mask_field *f)
 {
     struct comparison *c = arg;
+    if (f->is_entry && f->replacement == MASK_GIVEN && map_get(&c->hidden_keys, f->pointer))
+        note_first(c, &c->with_keys, f->pointer);
     c->added_n += f->version == c->now_newest && schema_mask_matches(c->now_alone, f->pointer) &&
                   !schema_mask_matches(c->was_alone, f->pointer);
 }
@@ -290,6 +292,9 @@ static const char *conclude(const struct comparison *c)
     struct arena *a = &c->p->arena;
     if (c->unmarked)
         return arena_printf(a, "%s would no longer be masked", c->unmarked);
+    if (c->with_keys)
+        return arena_printf(a, "with a replacement, the keys of %s would no longer be masked",
+                            c->with_keys);
     if (c->dropped_n > c->added_n)
         return arena_printf(a,
                             "the new schema lacks the masked field %s: if it was renamed or "
@@ -315,6 +320,7 @@ static const char *compare_values(struct plan *p, const struct view_topic *old,
                            .now_newest = view_mask_newest(now)};
     bool is_complete = schema_mask_fields(c.was, compare_old_field, &c) &&
                        schema_mask_fields(c.now, compare_new_field, &c);
+    map_free(&c.hidden_keys);
     view_mask_close(was);
     view_mask_close(was_alone);
     return is_complete ? conclude(&c) : "a schema is too complex to tell what stays masked";

@@ -39,6 +39,10 @@ bool schema_mask_matches(const struct schema_mask *m, struct slice pointer);
 bool schema_mask_hides(const struct schema_mask *m, struct slice pointer);
 /* Is the whole field hidden in every version that has it, and does one have it? */
 bool schema_mask_covers(const struct schema_mask *m, struct slice pointer);
+/* Is a field that `other` hides hidden by `m` too? It may be so in only some versions or messages.
+ */
+bool schema_mask_hides_as(const struct schema_mask *m, const struct schema_mask *other,
+                          struct slice pointer);
 /* Does the record that is the newest version's whole value have a tag, which hides nothing? */
 bool schema_mask_ignores_root_tag(const struct schema_mask *m);
 
@@ -49,6 +53,7 @@ struct schema_mask_field {
     bool rejects_given;   /* the given replacement is not valid there */
     enum mask_replacement replacement;
     bool is_compared; /* it is inside a type with outline.compares_parts */
+    bool is_entry;    /* it is the value of any key that the schema does not list */
 };
 typedef void (*schema_mask_field_seen)(void *arg, const struct schema_mask_field *field);
 /* Visits each hidden field once, those of the newest version first. A recursive type is entered

@@ -140,6 +140,13 @@ bool schema_mask_covers(const struct schema_mask *m, struct slice pointer)
     return m->has_marks && ask_versions(m, IS_ALL_HIDDEN, pointer) == FINDS_HIDDEN;
 }
 
+bool schema_mask_hides_as(const struct schema_mask *m, const struct schema_mask *other,
+                          struct slice pointer)
+{
+    return schema_mask_covers(other, pointer) ? schema_mask_covers(m, pointer)
+                                              : schema_mask_hides(m, pointer);
+}
+
 bool schema_mask_ignores_root_tag(const struct schema_mask *m)
 {
     const struct outliner *o = &m->version[m->versions_n - 1].outline;
@@ -225,7 +232,8 @@ static void list_edge(struct field_lister *l, const struct mask_edge *e, struct 
              !map_put(&l->listed, pointer, l))
         l->seen(l->arg,
                 &(struct schema_mask_field){pointer, l->version, e->is_tagged, e->rejects_given,
-                                            e->replacement, is_compared_on_path(l)});
+                                            e->replacement, is_compared_on_path(l),
+                                            l->depth > 0 && e == &l->path[l->depth - 1]->other});
     l->pointer.n = before;
 }
 

@@ -174,6 +174,14 @@ def test_revealing_is_guarded(n: Node) -> None:
     assert "another type" in plan(n, topic("guard.typed", value=messages, type="B")).get("reveals-data", "")
     assert "reveals-data" not in plan(n, topic("guard.a", *marks, type="B"))
 
+    entries = topic("guard.map", "/rows/*", value=schema(rows={"type": "object", "additionalProperties": TEXT}))
+    apply(n, None, entries)
+    entries["personal"]["replace"] = {"/rows/*": "hidden"}
+    assert "the keys of /rows/*" in plan(n, entries).get("reveals-data", "")
+    assert submit(n, None, entries)[0] == 200
+    entries["personal"]["replace"] = {"/rows/*": "other"}
+    assert "reveals-data" not in plan(n, entries)
+
     # Owning the topic is not enough.
     change = pending(submit(n, "sam", topic("guard.a", personal=None)))
     assert accept(n, "bob", change) != "done" and accept(n, "ada", change) == "done"
