@@ -149,6 +149,40 @@ static void warn_of_map_keys(struct field_warnings *w, struct slice pointer, boo
     }
 }
 
+/* Where any name is allowed, a pattern or a trailing slash is taken for a name. */
+static void warn_of_patterns(struct field_warnings *w, struct slice pointer)
+{
+    for (struct slice rest = pointer; rest.n; rest = slice_from(rest, field_path_step(rest).n)) {
+        struct slice parent = slice_of(pointer.p, pointer.n - rest.n);
+        struct slice name = slice_from(field_path_step(rest), 1);
+        if (name.n > 0 && (name.n == 1 || !slice_find(name, '*')))
+            continue;
+        const char *any = arena_printf(&w->p->arena, "%.*s" ANY_KEY, SLICE_FMT(parent));
+        if (schema_mask_matches(view_mask_schema(w->mask), slice_str(any)) &&
+            w->visible_n++ < WARNINGS_MAX)
+            plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
+                        "%.*s applies only to a member whose name is exactly \"%.*s\": for all "
+                        "members, the step is a single *",
+                        SLICE_FMT(pointer), SLICE_FMT(name));
+    }
+}
+
+static void warn_of_item(struct field_warnings *w, struct slice item, bool is_protobuf)
+{
+    struct slice detail;
+    enum personal_place place = personal_item_parse(item, &detail);
+    if (place == PERSONAL_IN_VALUE) {
+        warn_of_map_keys(w, detail, is_protobuf);
+        warn_of_patterns(w, detail);
+    } else if (place == PERSONAL_IN_HEADER &&
+               (slice_find(detail, '*') || slice_find(detail, ' ')) &&
+               w->visible_n++ < WARNINGS_MAX) {
+        plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
+                    "%.*s hides only a header named \"%.*s\": list each name, without * or spaces",
+                    SLICE_FMT(item), SLICE_FMT(detail));
+    }
+}
+
 /* In the newest version, it is a violation. */
 static void warn_of_older_version(void *arg, const struct schema_mask_field *f)
 {
@@ -208,10 +242,8 @@ static void warn_of_marks(struct plan *p, const struct contract *k, struct schem
     struct view_mask *key_mask = key ? view_mask_proposed(p->v, NULL, &of_key, key) : NULL;
     struct field_warnings w = {
         .p = p, .topic = k->name, .mask = mask, .key = key ? view_mask_schema(key_mask) : NULL};
-    struct slice pointer;
     for (size_t i = 0; i < k->personal.fields.n; i++)
-        if (personal_item_parse(k->personal.fields.item[i], &pointer) == PERSONAL_IN_VALUE)
-            warn_of_map_keys(&w, pointer, k->value.format == SCHEMA_PROTOBUF);
+        warn_of_item(&w, k->personal.fields.item[i], k->value.format == SCHEMA_PROTOBUF);
     schema_mask_impossible_fields(view_mask_schema(mask), warn_of_older_version, &w);
     (void)schema_mask_fields(view_mask_schema(mask), warn_of_field, &w);
     if (schema_mask_ignores_root_tag(view_mask_schema(mask)) &&
