@@ -117,6 +117,28 @@ static bool has_tagged_names(struct schema_walk *w, const struct rule *r)
     return false;
 }
 
+/* Up to draft 7, the keywords beside a $ref are not compiled, so the parts that they describe are
+ * unknown. A tag among them counts for the whole. */
+static bool has_tag_beside_reference(struct schema_walk *w, const struct rule *r)
+{
+    const struct json_doc *d = &w->f.documents[r->document];
+    if (!w->has_tags || r->object || r->array || r->ops_n != 1 ||
+        json_type(d, r->node) != JSON_OBJECT || json_get(d, r->node, "$ref") == JSON_NONE)
+        return false;
+    static const char *const keywords[] = {
+        "properties", "patternProperties", "additionalProperties", "items", "allOf", "anyOf",
+        "oneOf"};
+    for (size_t i = 0; i < sizeof keywords / sizeof *keywords; i++) {
+        uint32_t node = json_get(d, r->node, keywords[i]);
+        if (node == JSON_NONE)
+            continue;
+        w->f.steps -= (d->node[node].next - node) / 16;
+        if (contains_tag(w->o, d, node))
+            return true;
+    }
+    return false;
+}
+
 static void read_annotations(struct schema_walk *w, struct outline *t, struct subschemas *of)
 {
     struct terms all = expand_fully(w, &of->terms, TYPE_ANY);
@@ -124,7 +146,7 @@ static void read_annotations(struct schema_walk *w, struct outline *t, struct su
         const struct rule *r = terms_rule(&w->f, all.item[i]);
         const struct json_doc *d = &w->f.documents[r->document];
         t->is_tagged |= outline_has_tag(w->o, d, r->node) || has_tagged_content(w, d, r->node) ||
-                        has_tagged_names(w, r);
+                        has_tagged_names(w, r) || has_tag_beside_reference(w, r);
         if (!of->fallback.n)
             of->fallback = terms_default_at(&w->f, d, r->node);
         if (!of->neutral.n)

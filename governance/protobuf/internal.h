@@ -67,6 +67,8 @@ struct proto_enum {
     bool dense;              /* the numbers are consecutive from symbol[0].number */
     struct slice options;    /* an encoded EnumOptions */
     struct proto_enum *next; /* in the schema's list */
+
+    struct slice symbol_options; /* the encoded EnumValueOptions of all symbols, concatenated */
 };
 
 struct proto_field {

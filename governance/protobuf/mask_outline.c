@@ -56,7 +56,8 @@ static bool has_redacted_symbol(const struct proto_message *m, struct slice opti
     return found;
 }
 
-/* Enums have no outline of their own, so their tags count for the field. */
+/* Enums have no outline of their own, so their tags count for the field. So do those of single
+ * symbols, because hiding only these would tell which one it was. */
 static bool field_has_tag(const struct outliner *o, const struct proto_message *m,
                           const struct proto_field *f)
 {
@@ -68,7 +69,9 @@ static bool field_has_tag(const struct outliner *o, const struct proto_message *
     const struct proto_field *value =
         f->message && f->message->entry ? proto_field_at(f->message, 2) : f;
     return options_have_tag(o, f->options, true) ||
-           (value && value->symbols && options_have_tag(o, value->symbols->options, false));
+           (value && value->symbols &&
+            (options_have_tag(o, value->symbols->options, false) ||
+             options_have_tag(o, value->symbols->symbol_options, false)));
 }
 
 static bool message_has_tags(const struct outliner *o, const struct proto_message *m)

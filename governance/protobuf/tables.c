@@ -140,6 +140,7 @@ static void add_enum(struct builder *b, struct slice raw, struct slice scope)
     e->by_name = arena_zalloc(b->a, e->n + 1, sizeof *e->by_name);
     /* Store all names in one block, so that their addresses give the declaration order. */
     uint8_t *names = arena_alloc(b->a, raw.n + 1);
+    struct bytes options = {0};
     for (uint32_t i = 0; wire_next(&w, &item);) {
         if (item.number != 2)
             continue;
@@ -149,7 +150,10 @@ static void add_enum(struct builder *b, struct slice raw, struct slice scope)
             (struct proto_symbol){slice_of(names, name.n), (int32_t)get(item.bytes, 2).value,
                                   get(get(item.bytes, 3).bytes, 3).value != 0};
         names += name.n;
+        bytes_add_slice(&options, get(item.bytes, 3).bytes);
     }
+    e->symbol_options = arena_copy(b->a, bytes_slice(&options));
+    bytes_free(&options);
     qsort(e->symbol, e->n, sizeof *e->symbol, by_value);
     e->dense = e->n > 0;
     for (uint32_t i = 0; i < e->n; i++) {

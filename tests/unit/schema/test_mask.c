@@ -623,9 +623,10 @@ static void test_tags_on_protobuf_enums(void **state)
     (void)state;
     expect_tags_to_hide(SCHEMA_PROTOBUF,
                         PROTO3 "message R { E a = 1; repeated E b = 2; map<string, E> c = 3;"
-                               " F d = 4; } enum F { F0 = 0; F1 = 1; } enum E {"
+                               " F d = 4; G e = 5; } enum F { F0 = 0; F1 = 1; } enum G { G0 = 0;"
+                               " G1 = 1 [(confluent.enum_value_meta).tags = 'PII']; } enum E {"
                                " option (confluent.enum_meta).tags = 'PII'; E0 = 0; E1 = 1; }",
-                        "{'a':'E1','b':['E1'],'c':{'k':'E1'},'d':'F1'}", "{'d':'F1'}");
+                        "{'a':'E1','b':['E1'],'c':{'k':'E1'},'d':'F1','e':'G1'}", "{'d':'F1'}");
     struct mask_case c = {
         .format = SCHEMA_PROTOBUF,
         {"syntax = 'proto3'; import 'google/protobuf/descriptor.proto';"
