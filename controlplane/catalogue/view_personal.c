@@ -2,6 +2,7 @@
 
 #include "access/rules.h"
 #include "base/check.h"
+#include "base/json.h"
 #include "catalogue/internal.h"
 #include "catalogue/view_permits.h"
 #include "policy/limits.h"
@@ -51,4 +52,30 @@ bool view_team_is_cleared(const struct view *v, struct slice team, const struct 
     const struct access_question q = {
         .principal = slice_str(principal), .rules = v->access, .view = v};
     return view_is_cleared_api(&q, origin);
+}
+
+static bool lists_personal_tag(const struct personal *p, const struct json_doc *doc, uint32_t list)
+{
+    for (uint32_t i = list; i < doc->node[list].next; i++)
+        for (size_t k = 0; k < p->tags.n; k++)
+            if (json_string_is(doc, i, p->tags.item[k]))
+                return true;
+    return false;
+}
+
+struct slice personal_path_in_metadata(const struct personal *p, struct slice metadata,
+                                       struct arena *a)
+{
+    struct json_doc doc = {0};
+    struct slice path = SLICE_NULL;
+    bool is_object = metadata.n > 0 && json_parse(&doc, metadata, NULL, NULL) == 0 &&
+                     json_type(&doc, 0) == JSON_OBJECT;
+    uint32_t tags = is_object ? json_get(&doc, 0, "tags") : JSON_NONE;
+    if (tags != JSON_NONE && json_type(&doc, tags) == JSON_OBJECT)
+        for (uint32_t i = json_first(&doc, tags); i != JSON_NONE && !path.p;
+             i = json_sibling(&doc, tags, i + 1))
+            if (lists_personal_tag(p, &doc, i + 1))
+                path = slice_str(json_cstr(&doc, i, a));
+    json_free(&doc);
+    return path;
 }

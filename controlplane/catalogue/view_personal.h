@@ -23,4 +23,9 @@ bool view_is_cleared_api(const struct access_question *q, const struct view_topi
 /* The same for a team as a whole, as its webhooks read. */
 bool view_team_is_cleared(const struct view *v, struct slice team, const struct view_topic *origin);
 
+/* A registry's metadata can give tags to paths, as in {"tags": {"Order.email": ["PII"]}}. Masks do
+ * not read them. Returns the first path that has one of `personal.tags`, or SLICE_NULL. */
+struct slice personal_path_in_metadata(const struct personal *p, struct slice metadata,
+                                       struct arena *a);
+
 #endif

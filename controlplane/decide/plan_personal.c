@@ -259,6 +259,40 @@ static void warn_of_marks(struct plan *p, const struct contract *k, struct schem
     schema_unref(key);
 }
 
+static struct slice path_in_subject_metadata(struct plan *p, const struct contract *k,
+                                             const struct view_subject *s)
+{
+    struct slice path = SLICE_NULL;
+    for (size_t i = s ? s->versions_n : 0; i-- > 0 && !path.p;)
+        if (!s->version[i].deleted)
+            path =
+                personal_path_in_metadata(&k->personal, s->version[i].schema->metadata, &p->arena);
+    return path;
+}
+
+/* The registry rejects such tags once the topic masks, but older versions and proposals have them.
+ */
+static void warn_of_metadata_tags(struct plan *p, const struct contract *k)
+{
+    if (!contract_masks(k) || k->personal.tags.n == 0)
+        return;
+    const struct view_topic named = {.name = k->name};
+    const struct view_proposal *accepted = view_proposal_by_id(p->v, p->apply->proposal);
+    struct slice path = accepted && !accepted->is_key
+                            ? personal_path_in_metadata(&k->personal, accepted->metadata, &p->arena)
+                            : SLICE_NULL;
+    if (!path.p)
+        path = path_in_subject_metadata(p, k, view_topic_subject(p->v, &named, false));
+    if (!path.p)
+        path = path_in_subject_metadata(p, k, view_topic_writers(p->v, &named, false));
+    if (path.p)
+        plan_impact(
+            p, "personal.visible", DOCUMENT_TOPIC, k->name, -1,
+            "tags in the registry's metadata, such as that of %.*s, hide nothing: make sure that "
+            "those fields are tagged in the schema's text or listed in personal.fields",
+            SLICE_FMT(path));
+}
+
 static bool stores_invalid_records(const struct contract *k)
 {
     return !k || (k->mode != MODE_ENFORCE && k->mode != MODE_QUARANTINE);
@@ -422,6 +456,7 @@ void personal_check_contract(struct plan *p, int index, const struct contract *k
         mask = view_mask_proposed(p->v, old, k, shared);
         check_marks(p, index, k, mask);
         warn_of_marks(p, k, shared, mask);
+        warn_of_metadata_tags(p, k);
         warn_of_invalid_records(p, k, old, mask);
     }
     const char *what = masked ? revealed_by(p, old, k, shared, mask) : NULL;

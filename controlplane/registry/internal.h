@@ -190,6 +190,15 @@ const struct view_version *registry_known(struct registry_ctx *x, const struct v
 /* Does the schema resolve to the contract's, so that `accept: resolvable` accepts it? */
 bool registry_resolves(const struct view_topic *t, bool is_key, const struct schema *writer);
 
+/* ---- masked_tags.c ---- */
+/* Does the client's schema tag a field that the subject's topic would show in values of this
+ * version? False unless the topic masks by tags, and if `s` or `v` is NULL. */
+bool registry_adds_tags(struct registry_ctx *x, const struct view_subject *s,
+                        const struct schema *client, const struct view_version *v);
+/* Responds with an error and returns false if the metadata has a tag by which the topic masks. */
+bool registry_check_metadata_tags(struct registry_ctx *x, struct registry_name name,
+                                  const struct registration *r);
+
 /* ---- register.c ---- */
 /* Sets out->change to a catalogue request that the caller may complete. r and s may be NULL. */
 void registry_change(struct registry_ctx *x, enum subject_change change, struct registry_name name,

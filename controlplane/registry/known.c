@@ -17,7 +17,7 @@ static const struct view_version *same_values(struct registry_ctx *x, const stru
     for (size_t i = s->versions_n, left = SAME_VALUES_MAX; !found && left && i--; left--) {
         const struct view_version *v = &s->version[i];
         struct schema *old = v->deleted ? NULL : view_schema_compile(x->view, v->schema);
-        if (old && schema_same_values(compiled, old))
+        if (old && schema_same_values(compiled, old) && !registry_adds_tags(x, s, compiled, v))
             found = v;
         schema_unref(old);
     }
@@ -61,7 +61,8 @@ static const struct view_version *similar(struct registry_ctx *x, const struct v
         if ((v->deleted && !q->deleted) || !is_candidate(q->schema, v->schema, contract))
             continue;
         struct schema *old = view_schema_compile(x->view, v->schema);
-        bool found = old && schema_likeness(q->compiled, old) >= least;
+        bool found = old && schema_likeness(q->compiled, old) >= least &&
+                     !registry_adds_tags(x, s, q->compiled, v);
         bytes +=
             view_schema_text(v->schema, x->arena).n + (old ? schema_memory_bytes(old) / 16 : 0);
         left--;
@@ -84,6 +85,16 @@ static enum schema_likeness least_likeness(const struct registry_ctx *x, const s
                                                                 : SCHEMA_ANNOTATED;
 }
 
+/* A Protobuf version that differs in custom options, unless the topic masks by one of those. */
+static const struct view_version *with_other_options(struct registry_ctx *x,
+                                                     const struct view_subject *s,
+                                                     const struct registry_search *q,
+                                                     enum options_rule rule)
+{
+    const struct view_version *v = registry_same(x, s, q->schema, q->deleted, rule);
+    return registry_adds_tags(x, s, q->compiled, v) ? NULL : v;
+}
+
 /* The version that release 0.2.0 found. A later, merely similar version would change the ID in the
  * client's keys. In a cluster that has run release 0.3.0, clients have got that one since. */
 static const struct view_version *as_before_upgrade(struct registry_ctx *x,
@@ -93,7 +104,7 @@ static const struct view_version *as_before_upgrade(struct registry_ctx *x,
     if (s->versions_n == 0 || !view_version_is_legacy(x->view, &s->version[0]))
         return NULL;
     if (q->schema->format == SCHEMA_PROTOBUF)
-        return registry_same(x, s, q->schema, q->deleted, OPTIONS_LEGACY);
+        return with_other_options(x, s, q, OPTIONS_LEGACY);
     const struct view_version *v = contract ? similar(x, s, q, true, SCHEMA_SAME) : NULL;
     return v != NULL && view_version_is_legacy(x->view, v) ? v : NULL;
 }
@@ -111,10 +122,10 @@ const struct view_version *registry_known(struct registry_ctx *x, const struct v
     if (!found)
         found = similar(x, s, q, t != NULL, least_likeness(x, t, q->registers));
     if (!found && q->schema->format == SCHEMA_PROTOBUF)
-        found =
-            registry_same(x, s, q->schema, q->deleted, q->registers ? OPTIONS_LEGACY : OPTIONS_ANY);
+        found = with_other_options(x, s, q, q->registers ? OPTIONS_LEGACY : OPTIONS_ANY);
     if (found || !t || t->contract->value.accept != ACCEPT_RESOLVABLE ||
-        !registry_resolves(t, is_key, q->compiled))
+        !registry_resolves(t, is_key, q->compiled) ||
+        registry_adds_tags(x, s, q->compiled, view_contract_version(s)))
         return found;
     const struct view_subject *writers = view_topic_writers(x->view, t, is_key);
     return writers ? registry_known(x, writers, q) : NULL;

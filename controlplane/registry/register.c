@@ -226,7 +226,10 @@ static void add_new(struct registry_ctx *x, struct registry_name name, const str
     bool is_key, import = view_subject_mode(x->view, name.context, name.name) == SUBJECT_IMPORT;
     const struct view_topic *t = view_subject_topic(x->view, name.context, name.name, &is_key);
     struct bytes reasons = {0};
-    bool resolves = t && registry_resolves(t, is_key, newer);
+    if (!registry_check_metadata_tags(x, name, r))
+        return;
+    bool resolves = t && registry_resolves(t, is_key, newer) &&
+                    !registry_adds_tags(x, s, newer, view_contract_version(s));
     if (resolves && t->contract->value.accept == ACCEPT_RESOLVABLE) {
         add_writer(x, name, r);
     } else if (t) {

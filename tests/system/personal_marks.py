@@ -214,6 +214,55 @@ def test_a_schema_that_drops_a_tag_waits_for_review(n: Node) -> None:
     assert accept(n, "ada", pending(send(n, "sam", "POST", path, {"accept": REVEAL}))) == "done"
 
 
+def person(format_name: str, *tagged: str, order: str = "ab") -> str:
+    if format_name == "avro":
+        return json.dumps({"type": "record", "name": "P", "fields": [
+            {"name": name, "type": "string", "default": "", "confluent:tags": ["PII" if name in tagged else "OTHER"]} for name in order]})
+    fields = (f'string {name} = {i + 1} [(confluent.field_meta).tags = "{"PII" if name in tagged else "OTHER"}"];' for i, name in enumerate(order))
+    return f'syntax = "proto3"; import "confluent/meta.proto"; message P {{ {" ".join(fields)} }}'
+
+
+def test_a_serializer_that_adds_a_tag_makes_a_proposal(n: Node) -> None:
+    for format_name, accepted, order in (("avro", "latest", "ab"), ("protobuf", "latest", "ab"), ("avro", "resolvable", "ba")):
+        name = f"adds.{format_name}-{accepted}"
+        lookup, register = f"/subjects/{name}-value", f"/subjects/{name}-value/versions"
+        value = {"format": format_name, "framing": "confluent", "accept": accepted, "schema": person(format_name, "a")}
+        more = {"schemaType": format_name.upper(), "schema": person(format_name, "a", "b", order=order)}
+        apply(n, None, topic(name, value=value, personal={"mode": "mask", "tags": ["PII"], "fields": ["/b"]}))
+        assert send(n, None, "POST", register, more)[0] == 200, name
+
+        assert submit(n, None, topic(name, value=value, personal={"mode": "mask", "tags": ["PII"]}))[0] == 200
+        assert send(n, None, "POST", register, more | {"schema": person(format_name, order=order)})[0] == 200, name
+        assert (send(n, None, "POST", lookup, more)[0], send(n, None, "POST", register, more)[0]) == (404, 422), name
+        (proposal,) = n.http("GET", f"/v1/proposals?topic={name}")[1]["items"]
+        writ(n, "proposal", "accept", str(proposal["id"]))
+        assert send(n, None, "POST", register, more)[0] == 200, name
+        assert {f["field"] for f in n.http("GET", f"/v1/personal?topic={name}")[1]["items"][0]["fields"]} == {"/a", "/b"}
+
+
+def test_tags_in_metadata_are_not_ignored_silently(n: Node) -> None:
+    def register(name: str, tag: str, fields: str = "ab") -> tuple[int, Any]:
+        return send(n, None, "POST", f"/subjects/{name}-value/versions",
+                    {"schema": person("avro", "a", order=fields), "metadata": {"tags": {"P.b": [tag]}}})
+
+    def masked(name: str, mode: str = "mask") -> Document:
+        return topic(name, value={"format": "avro", "framing": "confluent", "schema": person("avro", "a", order="a")},
+                     personal={"mode": mode, "tags": ["PII"]})
+
+    apply(n, None, {"kind": "Policy", "name": "meta", "prefix": "meta.auto", "proposals": "compatible"},
+          masked("meta.auto"), masked("meta.auto-label", "label"), masked("meta.pending", "label"))
+    status, body = register("meta.auto", "PII")
+    assert status == 422 and "P.b is in metadata.tags" in body["message"], body
+    assert register("meta.auto", "OTHER")[0] == 200 and register("meta.auto-label", "PII")[0] == 200
+
+    assert register("meta.earlier", "PII")[0] == 200
+    assert "P.b" in plan(n, masked("meta.earlier"))["personal.visible"]
+    assert register("meta.pending", "PII")[0] == 422
+    apply(n, None, masked("meta.pending"))
+    (proposal,) = n.http("GET", "/v1/proposals?topic=meta.pending")[1]["items"]
+    assert "P.b, hide nothing" in writ(n, "proposal", "show", str(proposal["id"])).stdout
+
+
 def test_only_an_administrator_gives_clearance(n: Node) -> None:
     apply(n, None, topic("clear.a"))
     assert is_cleared(n, "sam", "clear.a") is False and is_cleared(n, "ada", "clear.a") is False
