@@ -19,10 +19,17 @@ static void fail(const struct directory *d, struct tier_op *op, int error)
                  error == EROFS ? " (under systemd, add the directory to ReadWritePaths=)" : "");
 }
 
+/* Never 0. The device alone is not enough: it stays the same when a bind mount ends, or when the
+ * directory or a link to it is replaced. */
+static uint64_t identity_of(const struct stat *st)
+{
+    return ((uint64_t)st->st_dev << 32 ^ (uint64_t)st->st_ino) << 1 | 1;
+}
+
 /* An unmounted file system leaves an empty directory, in which objects would seem to be missing
- * and uploads would seem to succeed. Another device is therefore accepted only if it has the first
- * directory of the name, as it does after a remount. */
-static bool accept_device(struct directory *d, int root, uint64_t device, struct tier_op *op)
+ * and uploads would seem to succeed. Another directory is therefore accepted only if it has the
+ * first directory of the name, as it does after a remount. */
+static bool accept_root(struct directory *d, int root, uint64_t identity, struct tier_op *op)
 {
     char first[TIER_NAME_MAX];
     struct stat st;
@@ -30,14 +37,14 @@ static bool accept_device(struct directory *d, int root, uint64_t device, struct
     (void)snprintf(first, sizeof first, "%.*s", (int)strcspn(op->name, "/"), op->name);
     if (location_resolves_into(d->path, d->data))
         why = "it is inside the data directory, and would be lost with it";
-    else if (atomic_load(&d->device) != 0 && fstatat(root, first, &st, 0) != 0)
-        why = "it is now on another file system, without the objects; mount the store again, or "
+    else if (atomic_load(&d->identity) != 0 && fstatat(root, first, &st, 0) != 0)
+        why = "it is now another directory, without the objects; mount the store again, or "
               "restart the node if the change is intended";
     if (why != NULL)
         tier_op_fail(op, TIER_UNAVAILABLE, "%s in %s: %s", tier_op_kind_name(op->kind), d->path,
                      why);
     else
-        atomic_store(&d->device, device);
+        atomic_store(&d->identity, identity);
     return why == NULL;
 }
 
@@ -54,7 +61,8 @@ static int open_root(struct directory *d, struct tier_op *op)
     }
     if (root < 0 || fstat(root, &st) != 0)
         fail(d, op, errno);
-    else if (atomic_load(&d->device) == st.st_dev + 1 || accept_device(d, root, st.st_dev + 1, op))
+    else if (atomic_load(&d->identity) == identity_of(&st) ||
+             accept_root(d, root, identity_of(&st), op))
         return root;
     if (root >= 0)
         (void)close(root);

@@ -10,7 +10,7 @@ struct directory {
     int32_t node_id;
     uint64_t run_id;            /* random; tells this process's temporary files from earlier ones */
     _Atomic uint64_t files;     /* temporary files so far */
-    _Atomic uint64_t device;    /* of the store when it was last used, plus 1; 0: not yet */
+    _Atomic uint64_t identity;  /* of the store's directory when it was last used; 0: not yet */
     _Atomic int64_t cleaned_ms; /* the last search for stale temporary files; 0: none */
 };
 

@@ -191,7 +191,8 @@ static void test_a_root_that_is_not_the_store(void **state)
     for (enum tier_op_kind kind = 0; kind < TIER_OP_KINDS; kind++)
         assert_int_equal(run(kind, kind == TIER_OP_LIST ? "c/" : "c/x"), TIER_UNAVAILABLE);
     assert_int_equal(mkdir("store", 0700), 0);
-    device_shift = 1; /* an empty mount point */
+    assert_int_equal(run(TIER_OP_PUT, "c/y"), TIER_UNAVAILABLE); /* after a bind mount */
+    device_shift = 1;                                            /* an empty mount point */
     assert_int_equal(run(TIER_OP_GET, "c/x"), TIER_UNAVAILABLE);
     assert_int_equal(run(TIER_OP_PUT, "c/y"), TIER_UNAVAILABLE);
     assert_int_equal(rename("away", "store"), 0);
