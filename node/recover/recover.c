@@ -274,19 +274,12 @@ static int search_tier(struct job *j, bool *is_unread)
                       "uploaded, and that no survivor has, would be lost: new records take their "
                       "offsets, and their objects are deleted from the store.\n",
                       err.msg);
-    if (j->tier.deleted.n > 0)
-        (void)fprintf(stderr,
-                      "Warning: these tiered records are lost, because the store has no file of "
-                      "their partitions:\n%sThe lost nodes may have deleted them. The partitions "
-                      "will begin after them. If the store is an incomplete copy, put the files "
-                      "back before you recover: they cannot be used afterwards.\n",
-                      bytes_cstr(&j->tier.deleted));
     if (j->tier.missing.n > 0)
         (void)fprintf(stderr,
                       "Warning: these tiered records are lost, because the store has no manifest "
-                      "for them:\n%sIt has other files of these partitions, so it may be "
-                      "incomplete. After the recovery, consumers wait there until you put the "
-                      "files back, or run writ scrub --tier and then writ topic skip.\n",
+                      "for them:\n%sThe lost nodes may have deleted them. After the recovery, "
+                      "consumers wait there until you repeat the deletion, put the files back, or "
+                      "run writ scrub --tier and then writ topic skip.\n",
                       bytes_cstr(&j->tier.missing));
     if (j->tier.unknown.n > 0)
         (void)fprintf(stderr,

@@ -6,7 +6,6 @@
 #include "os/clock.h"
 #include "tier/adopt.h"
 #include "tier/find.h"
-#include "tier/manifest.h"
 #include "tier/piece.h"
 
 #include <stdio.h>
@@ -238,41 +237,15 @@ static bool is_needed(const struct roots *r, const struct recover_replica *log,
            !recover_continues_tier(log, row);
 }
 
-static int has_names(struct tierstore *store, const char *prefix, bool *out, struct err *err)
+/* The row's root is missing and has no successor, as when the lost nodes deleted all tiered
+ * records. The row stays, because the store may only be incomplete. */
+static void note_missing(struct tier_search *s, const struct view_topic *t, int32_t number,
+                         const struct partition_tier *row, const struct recover_replica *log)
 {
-    struct tier_op *op = tier_op_new(TIER_OP_LIST, prefix);
-    int rc = execute(store, op, err);
-    *out = rc == 0 && (op->has_more || (op->body != NULL && op->body->n > 0));
-    tier_op_free(op);
-    return rc;
-}
-
-/* The row's root is missing and has no successor. If the lost nodes deleted all tiered records, no
- * file is left: *out is then an empty row that ends where the log's records begin. Otherwise the
- * row stays, because the store is incomplete and a sweep would delete the remaining objects. */
-static int handle_missing(struct tier_search *s, const struct roots *r, const struct recovery *plan,
-                          const struct view_topic *t, int32_t number, struct partition_tier *out,
-                          struct err *err)
-{
-    const struct recover_replica *log = recover_partition(plan, t, number).log;
-    struct partition_tier row = r->row;
-    struct tier_manifest empty;
-    bool stays = true;
-    if (!plan->read_only && has_names(r->store, r->prefix, &stays, err) != 0)
-        return ERR_UNAVAILABLE;
-    if (recover_continues_tier(log, &row) && log->start < row.end) {
-        row.end = max_i64(log->start, row.start);
-        row.last_epoch = -1;
-    }
-    if (row.start < row.end)
-        bytes_printf(stays ? &s->missing : &s->deleted, "  %.*s/%d: offsets %lld to %lld\n",
-                     SLICE_FMT(t->name), number, (long long)row.start, (long long)row.end - 1);
-    if (!stays) {
-        tier_manifest_raise_start(&row, row.end, row.last_epoch, &empty);
-        *out = empty.row;
-        tier_manifest_free(&empty);
-    }
-    return 0;
+    int64_t end = recover_continues_tier(log, row) ? min_i64(log->start, row->end) : row->end;
+    if (row->root.size_bytes > 0 && row->start < end)
+        bytes_printf(&s->missing, "  %.*s/%d: offsets %lld to %lld\n", SLICE_FMT(t->name), number,
+                     (long long)row->start, (long long)end - 1);
 }
 
 static int search_partition(struct tier_search *s, struct roots *r, const struct recovery *plan,
@@ -287,8 +260,8 @@ static int search_partition(struct tier_search *s, struct roots *r, const struct
         rc = failure != 0 ? failure : rc;
     }
     const struct recover_replica *log = recover_partition(plan, t, number).log;
-    if (rc == 0 && row.version == 0 && !r->has_own && r->row.root.size_bytes > 0)
-        rc = handle_missing(s, r, plan, t, number, &row, err);
+    if (rc == 0 && row.version == 0 && !r->has_own)
+        note_missing(s, t, number, &r->row, log);
     if (row.version > 0 && is_needed(r, log, &row)) {
         MEM_ROOM(s->found, s->n, s->cap, 16);
         s->found[s->n++] = (struct recover_tier){{.topic = t->id, .partition = number}, row};
@@ -307,7 +280,11 @@ static int find_use(struct tierstore *store, const struct view *view, const stru
     if (*is_used || t->internal || t->kind != TOPIC_PLAIN || t->cleanup != CLEANUP_DELETE)
         return 0;
     tier_prefix(view->cluster_id, &t->id, -1, prefix);
-    return has_names(store, prefix, is_used, err);
+    struct tier_op *op = tier_op_new(TIER_OP_LIST, prefix);
+    int rc = execute(store, op, err);
+    *is_used = rc == 0 && op->body != NULL && op->body->n > 0;
+    tier_op_free(op);
+    return rc;
 }
 
 static int search_all(struct tier_search *s, struct tierstore *store, const struct view *view,
@@ -419,6 +396,5 @@ void tier_search_free(struct tier_search *s)
     mem_free(s->unknown_key);
     bytes_free(&s->unknown);
     bytes_free(&s->missing);
-    bytes_free(&s->deleted);
     *s = (struct tier_search){0};
 }

@@ -13,9 +13,8 @@ struct tier_search {
     struct bytes unknown;
     struct recover_replica *unknown_key; /* owned; sorted; the topics and numbers of those */
     size_t unknown_n, unknown_cap;
-    /* A line for each partition with tiered records that neither the store nor its log has. It
-     * is in `deleted` if the store has no file of the partition, which then begins after them. */
-    struct bytes missing, deleted;
+    /* A line for each partition with tiered records that neither the store nor its log has. */
+    struct bytes missing;
 };
 
 /* Sets plan->tier, which then borrows from *s, also on failure. ERR_CORRUPT: a partition's newest

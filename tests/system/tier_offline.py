@@ -127,52 +127,34 @@ def test_a_recovery_keeps_partitions_that_only_the_store_has() -> None:
 
 
 def test_a_recovery_reports_records_that_the_store_has_lost() -> None:
-    """The survivor had failed before topics were cut to their end or deleted. It still has the records of `local`."""
-    topics = {"cut": 200, "deleted": 200, "local": 3600000, "kept": 200, "rootless": 200}
+    """The survivor had failed before one topic was cut to its end and another one was deleted."""
+    tiered, topics = {"remote.storage.enable": "true", "local.retention.ms": "200"}, ("cut", "deleted", "kept")
     with SmallStore() as store, Cluster(3, "--governance", "off", "--set", "tier-upload-after=200ms", *store.flags) as c:
-        def tier(topic: str, number: int = 1) -> dict:
-            offsets = c.sh(number, f'curl -s -H "Authorization: Bearer $WRIT_TOKEN" $WRIT_SERVER/v1/topics/{topic}/offsets')
-            return json.loads(offsets)["items"][0].get("tier", {})
-
-        def values(topic: str) -> list[str]:
-            return [json.loads(line)["value"] for line in c.sh(3, f"writ read {topic} --from start -o json").splitlines()]
+        def local_start(topic: str) -> int:
+            return c.http("GET", f"/v1/topics/{topic}/offsets")[1]["items"][0].get("tier", {}).get("local_start")
 
         admin = KafkaAdminClient(bootstrap_servers=c.kafka)
-        admin.create_topics([NewTopic(topic, 1, 3, topic_configs={"remote.storage.enable": "true", "local.retention.ms": str(ms)})
-                             for topic, ms in topics.items()])
+        admin.create_topics([NewTopic(topic, 1, 3, topic_configs=tiered) for topic in topics])
         admin.close()
-        c.sh(1, "writ send rootless a b")
-        node.wait(lambda: tier("rootless").get("local_start") == 2, 120)
-        roots = [name for name in store.sizes() if "/root/" in name]
-        for topic in ("cut", "deleted", "local", "kept"):
+        for topic in topics:
             c.sh(1, f"writ send {topic} a b")
-        node.wait(lambda: all(tier(topic).get("local_start") == 2 for topic in ("cut", "deleted", "kept")), 120)
-        node.wait(lambda: tier("local").get("end") == 2, 120)
+        node.wait(lambda: all(local_start(topic) == 2 for topic in topics), 120)
         Path(c.base, "team.yaml").write_text('{"kind": "Team", "name": "later"}')
         c.sh(1, "writ apply -f team.yaml")  # returns when every node has it, and so the rows
         c.call("kill", 3)
         c.sh(1, "writ topic cut cut --before end --accept loses-records && writ delete topic deleted --accept loses-records")
-        c.sh(1, "writ topic cut local --before end --accept loses-records")
-        node.wait(lambda: len({name.split("/")[1] for name in store.sizes() if name.count("/") == 4}) == 2, 180, store.sizes)
+        node.wait(lambda: len({name.split("/")[1] for name in store.sizes() if "/root/" in name}) == 1, 180, store.sizes)
         c.call("kill", 1, 2)
-        for name in roots:
-            store.delete(name)
 
         command = "writ recover --data /var/lib/writ" + "".join(f" --{key} {value}" for key, value in store.settings.items())
         preview = c.sh(3, f"! {command} 2>&1")
-        lost = [sorted(re.findall(r"(\w+)/0: offsets 0 to 1\n", part)) for part in preview.split("has no manifest")]
-        assert lost == [["cut", "deleted"], ["rootless"]], preview
+        assert sorted(re.findall(r"(\w+)/0: offsets 0 to 1\n", preview)) == ["cut", "deleted"], preview
         c.sh(3, command + " --accept loses-records")
         c.call("start", 3)
         c.await_ready(3)
-        for topic in topics:
-            c.sh(3, f"writ send {topic} c")
-        assert values("cut") == values("deleted") == ["c"]
-        assert values("local") == values("kept") == ["a", "b", "c"]
-        c.sh(3, "! writ scrub --tier && writ topic skip rootless 0 --accept loses-records")
-        assert values("rootless") == ["c"]
-        node.wait(lambda: all(tier(topic, 3).get("end") == 3 for topic in topics), 180)
-        c.sh(3, "writ scrub --tier")
+        assert "with --tier" in c.sh(3, "! writ topic skip cut 0 2>&1")
+        c.sh(3, "writ send cut c && ! writ scrub --tier && writ topic skip cut 0 --accept loses-records")
+        assert [json.loads(line)["value"] for line in c.sh(3, "writ read cut --from start -o json").splitlines()] == ["c"]
 
 
 if __name__ == "__main__":
