@@ -55,6 +55,7 @@ static void take_header_object(struct send_parser *p, struct send_record *r, uin
         send_add_header(p, r, text, send_member_base64(p, r, object, "value_base64"));
     else
         take_header_text(p, r, text, json_get(doc, object, "value"));
+    send_fail_if_ambiguous(p, r, object);
     if (json_get(doc, object, "value_base64") == JSON_NONE)
         send_fail_if_misplaced(p, r, object, known);
 }

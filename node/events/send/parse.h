@@ -41,6 +41,9 @@ void send_fail_member(struct send_parser *p, struct send_record *r, const char *
 const char *send_misplaced_data(struct send_parser *p, uint32_t object, const char *const *known);
 void send_fail_if_misplaced(struct send_parser *p, struct send_record *r, uint32_t object,
                             const char *const *known);
+/* Whether the node is an object that gives one member two different values. */
+bool send_is_ambiguous(const struct json_doc *doc, uint32_t object);
+void send_fail_if_ambiguous(struct send_parser *p, struct send_record *r, uint32_t object);
 /* For a body that is read as JSON. Windows programs begin a file with one, and RFC 8259 allows a
  * parser to ignore it. */
 void send_skip_byte_order_mark(struct send_parser *p);

@@ -80,6 +80,7 @@ static void take_headers(struct send_parser *p, struct send_record *r, uint32_t 
     for (uint32_t i = json_first(doc, list); i != JSON_NONE && r->state == SEND_WAITING;
          i = json_sibling(doc, list, i)) {
         uint32_t name = json_get(doc, i, name_member);
+        send_fail_if_ambiguous(p, r, i);
         send_fail_if_misplaced(p, r, i, (const char *const[]){"value", name_member, NULL});
         if (json_type(doc, name) == JSON_STRING)
             send_add_header(p, r, json_string(doc, name, p->arena),
@@ -137,6 +138,8 @@ bool send_parse_proxy_v2(struct send_parser *p)
     if (json_type(&p->doc, 0) != JSON_OBJECT || p->doc.node[0].count > BODY_MEMBERS_MAX)
         return send_reject(p->request, 422, "body.invalid",
                            "the body must be an object with \"records\"");
+    if (send_is_ambiguous(&p->doc, 0))
+        return send_reject(p->request, 422, "body.invalid", "the body has the same member twice");
     if (!is_schema_id(&p->doc, json_get(&p->doc, 0, "key_schema_id")) ||
         !is_schema_id(&p->doc, json_get(&p->doc, 0, "value_schema_id")))
         return send_reject(p->request, 422, "body.invalid",
@@ -163,6 +166,7 @@ static struct send_data v3_data(struct send_parser *p, struct send_record *r, ui
             send_fail_member(p, r, member, "an object with type and data");
         return (struct send_data){0};
     }
+    send_fail_if_ambiguous(p, r, object);
     send_fail_if_misplaced(p, r, object, v3_data_members);
     uint32_t name = json_get(doc, object, "type"), id = json_get(doc, object, "schema_id");
     if (!is_schema_id(doc, id)) {

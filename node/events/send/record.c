@@ -274,16 +274,29 @@ void send_member_time(struct send_parser *p, struct send_record *r, uint32_t obj
 }
 
 /* Only one of two members with the same name would count. Large objects are not examined. */
-static bool has_repeated_name(const struct json_doc *doc, uint32_t object)
+static bool has_repeated_name(const struct json_doc *doc, uint32_t object, bool allows_equal)
 {
     enum { MEMBERS_MAX = 32 };
     uint32_t end = doc->node[object].count <= MEMBERS_MAX ? doc->node[object].next : 0;
     for (uint32_t i = object + 1; i < end; i = doc->node[i + 1].next)
         for (uint32_t k = object + 1; k < i; k = doc->node[k + 1].next)
             if (doc->node[i].count == doc->node[k].count &&
-                slice_eq(json_raw(doc, i), json_raw(doc, k)))
+                slice_eq(json_raw(doc, i), json_raw(doc, k)) &&
+                !(allows_equal && slice_eq(send_json_text(doc, i + 1), send_json_text(doc, k + 1))))
                 return true;
     return false;
+}
+
+bool send_is_ambiguous(const struct json_doc *doc, uint32_t object)
+{
+    return json_type(doc, object) == JSON_OBJECT && has_repeated_name(doc, object, true);
+}
+
+void send_fail_if_ambiguous(struct send_parser *p, struct send_record *r, uint32_t object)
+{
+    if (send_is_ambiguous(&p->doc, object))
+        send_fail(p, r, "record.invalid", SLICE_NULL,
+                  "an object in the record has the same member twice");
 }
 
 /* Gives a key or value in JSON its broken strings back, and returns the number of such bytes. */
@@ -311,7 +324,7 @@ bool send_read_record(struct send_parser *p, uint32_t node, send_record_reader *
         return false;
     if (json_type(&p->doc, node) != JSON_OBJECT)
         send_fail(p, r, "record.invalid", SLICE_NULL, "a record must be a JSON object");
-    else if (has_repeated_name(&p->doc, node))
+    else if (has_repeated_name(&p->doc, node, false))
         send_fail(p, r, "record.invalid", SLICE_NULL, "the record has the same member twice");
     else
         read(p, r, node);

@@ -207,6 +207,38 @@ static void invalid_records_fail_alone(void **state)
     }
 }
 
+static void a_member_has_one_value(void **state)
+{
+    (void)state;
+    static const char v2[] = "application/vnd.kafka.json.v2+json", v3[] = "application/json";
+    static const struct {
+        enum send_dialect dialect;
+        const char *type, *before, *after;
+    } forms[] = {
+        {SEND_NATIVE, SEND_ENVELOPE_TYPE,
+         "{\"value\":1,\"headers\":[{\"name\":\"a\",\"value\":\"YQ==\",\"value\":", "}]}"},
+        {SEND_PROXY_V2, v2, "{\"records\":[{\"value\":\"YQ==\"}],\"records\":[{\"value\":", "}]}"},
+        {SEND_PROXY_V2, v2,
+         "{\"records\":[{\"headers\":[{\"key\":\"a\",\"value\":\"YQ==\",\"value\":", "}]}]}"},
+        {SEND_PROXY_V3, v3, "{\"value\":{\"type\":\"STRING\",\"data\":\"YQ==\",\"data\":", "}}"},
+    };
+    for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
+        for (size_t is_equal = 0; is_equal < 2; is_equal++) {
+            struct bytes body = {0};
+            struct send_request r = {0};
+            bytes_printf(&body, "%s\"%s\"%s", forms[i].before,
+                         is_equal ? "YQ==" : "Yg==", forms[i].after);
+            send_prepare(&r, &(struct send_input){.dialect = forms[i].dialect,
+                                                  .topic = &topic,
+                                                  .media_type = slice_str(forms[i].type),
+                                                  .body = bytes_slice(&body)});
+            assert_int_equal(r.open_n, is_equal);
+            send_request_free(&r);
+            bytes_free(&body);
+        }
+    }
+}
+
 static void a_broken_string_spares_its_neighbours(void **state)
 {
     (void)state;
@@ -320,6 +352,7 @@ int main(void)
         cmocka_unit_test(requests_with_one_idempotency_key_never_share_a_batch),
         cmocka_unit_test(a_late_response_does_not_touch_abandoned_records),
         cmocka_unit_test(invalid_records_fail_alone),
+        cmocka_unit_test(a_member_has_one_value),
         cmocka_unit_test(a_latin1_attribute_is_told_the_remedy),
         cmocka_unit_test(a_copied_page_can_be_partitioned_by_key),
         cmocka_unit_test(a_broken_string_spares_its_neighbours),
