@@ -93,6 +93,8 @@ def test_form_upload(n: EventsNode) -> None:
     form = b'--b\r\nContent-Disposition: form-data; name="f"\r\n\r\ndata\r\n--b--\r\n'
     reply = n.events("PUT", "/v1/topics/shop.files/objects", form, {"Content-Type": "Multipart/Form-Data; boundary=b"})
     assert reply.problem == (415, "media-type.unsupported"), reply
+    reply = n.events("PUT", "/v1/topics/shop.files/objects", form, {"content-encoding": "identity", "Content-Encoding": "gzip"})
+    assert reply.problem == (415, "encoding.unsupported"), reply
 
 
 def test_removed_quota(n: EventsNode) -> None:

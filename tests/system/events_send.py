@@ -310,6 +310,8 @@ def test_limits(n):
     assert send(n, "limits", gzip.compress(bytes(20 << 20)), BYTES, headers=gzipped).problem == (413, "body.too-large")
     assert send(n, "limits", b"no gzip", BYTES, headers=gzipped).problem == (400, "body.malformed")
     assert send(n, "limits", "1", headers={"Content-Encoding": "br"}).problem == (415, "encoding.unsupported")
+    for first, problem in ("identity", (400, "body.malformed")), ("deflate", (415, "encoding.unsupported")):
+        assert send(n, "limits", b"no gzip", BYTES, headers={"content-encoding": first, **gzipped}).problem == problem
     assert send(n, "limits", "a=1", "application/x-www-form-urlencoded").problem == (415, "media-type.unsupported")
     assert send(n, "limits", None, "").problem == (415, "media-type.unsupported")
     assert send(n, "limits", "1\n" * 10001, NDJSON).problem == (413, "records.too-many")

@@ -289,10 +289,18 @@ static bool is_form(struct slice type)
     return type.n >= form.n && slice_eq_nocase(slice_of(type.p, form.n), form);
 }
 
+static bool is_encoded(const struct exchange *x)
+{
+    for (size_t i = 0; i < x->fields_n; i++)
+        if (slice_eq_str(x->field[i].name, "content-encoding") && x->field[i].value.n > 0 &&
+            !slice_eq_nocase(x->field[i].value, SLICE_LIT("identity")))
+            return true;
+    return false;
+}
+
 static bool check_request(struct exchange *x, const struct view_topic *t, struct upload *u)
 {
     struct slice expected = exchange_query(x, "sha256");
-    struct slice coding = exchange_field(x, "content-encoding");
     u->has_expected = expected.p != NULL;
     if (!attachments_are_stored(t->contract) || !view_object_store(gateway_view(x->gateway), t))
         exchange_problem(x, 409, "attachments.off",
@@ -300,7 +308,7 @@ static bool check_request(struct exchange *x, const struct view_topic *t, struct
                          SLICE_FMT(t->name));
     else if (expected.p && (!attachment_parse(expected, &u->expected) || u->expected.url.p))
         exchange_problem(x, 400, "query.invalid", "sha256 must have 64 hexadecimal digits");
-    else if (coding.n > 0 && !slice_eq_nocase(coding, SLICE_LIT("identity")))
+    else if (is_encoded(x))
         exchange_problem(x, 415, "encoding.unsupported",
                          "an object is stored as it is sent; omit Content-Encoding");
     else if (is_form(exchange_field(x, "content-type")))

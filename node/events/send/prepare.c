@@ -93,12 +93,28 @@ static void assign_partitions(struct send_parser *p)
 
 /* ---- The request ---- */
 
+/* Returns nothing for "identity", and a name that is not supported if the fields disagree. */
+static struct slice content_coding(const struct send_input *in)
+{
+    struct slice coding = SLICE_NULL;
+    for (size_t i = 0; i < in->fields_n; i++) {
+        struct slice value = in->field[i].value;
+        if (!slice_eq_str(in->field[i].key, "content-encoding") || value.n == 0 ||
+            slice_eq_nocase(value, SLICE_LIT("identity")))
+            continue;
+        if (coding.n > 0 && !slice_eq_nocase(coding, value))
+            return SLICE_LIT("several");
+        coding = value;
+    }
+    return coding;
+}
+
 static bool take_body(struct send_parser *p)
 {
-    struct slice coding = send_field(p, "content-encoding");
+    struct slice coding = content_coding(p->in);
     struct err err = {0};
     p->body = p->in->body.p ? p->in->body : SLICE_LIT("");
-    if (coding.n == 0 || slice_eq_nocase(coding, SLICE_LIT("identity")))
+    if (coding.n == 0)
         return true;
     bool deflated = slice_eq_nocase(coding, SLICE_LIT("deflate"));
     if (!deflated && !slice_eq_nocase(coding, SLICE_LIT("gzip")) &&
