@@ -18,6 +18,7 @@ struct frames {
     void (*on_failure)(struct exchange *x);
     struct slice input;
     bool in_control_frame;
+    bool discards_output;
     struct gateway_timer message_timer;
 };
 
@@ -77,7 +78,8 @@ static ssize_t on_send(wslay_event_context_ptr context, const uint8_t *data, siz
 {
     const struct frames *f = arg;
     (void)context, (void)flags;
-    exchange_write(f->exchange, slice_of(data, n));
+    if (!f->discards_output)
+        exchange_write(f->exchange, slice_of(data, n));
     return (ssize_t)n;
 }
 
@@ -175,11 +177,22 @@ static void on_message_timeout(void *arg)
     f->on_failure(f->exchange);
 }
 
+/* wslay has queued a close frame without a code, which clients take for a normal close. */
+static void close_after_malformed_frame(struct frames *f)
+{
+    static const uint8_t frame[] = {0x80 | WSLAY_CONNECTION_CLOSE, 2,
+                                    WSLAY_CODE_PROTOCOL_ERROR >> 8,
+                                    WSLAY_CODE_PROTOCOL_ERROR & 0xff};
+    exchange_write(f->exchange, slice_of(frame, sizeof frame));
+    f->discards_output = true;
+    frames_close(f, WSLAY_CODE_PROTOCOL_ERROR, "");
+}
+
 static void frames_receive(struct frames *f, struct slice input)
 {
     f->input = input;
     if (f->wslay->recv(f->context) != 0)
-        frames_close(f, WSLAY_CODE_PROTOCOL_ERROR, "");
+        close_after_malformed_frame(f);
     (void)f->wslay->send(f->context); /* pongs, and close frames that wslay has queued */
     if (message_of(f)->n && !gateway_timer_is_running(&f->message_timer))
         gateway_timer_start(f->exchange->gateway, &f->message_timer, MESSAGE_TIMEOUT_MS,

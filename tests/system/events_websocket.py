@@ -96,7 +96,8 @@ async def bad_input(n):
     # As Firefox sends it, and with a frame behind it.
     head = (f"GET {RECORDS}?receive=false HTTP/1.1\r\nHost: x\r\nUpgrade: WebSocket\r\nConnection: keep-alive, Upgrade\r\n"
             "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n\r\n").encode()
-    for frame, code in ((b"\x81\x01a", 1002), (b"\x81\x81\0\0\0\0\xff", 1007), (b"\x88\x82\0\0\0\0\x03\xe8", 1000)):
+    for frame, code in ((b"\x81\x01a", 1002), (b"\x09\x81\0\0\0\0a", 1002),
+                        (b"\x81\x81\0\0\0\0\xff", 1007), (b"\x88\x82\0\0\0\0\x03\xe8", 1000)):
         with raw(n.url()) as s:
             s.sendall(head + frame)
             response, _, frames = until_closed(s).partition(b"\r\n\r\n")
