@@ -30,7 +30,8 @@ def subscribe(url, arguments):
     try:
         for line in connection.getresponse():
             if line.startswith(b"data: {"):
-                yield json.loads(line[6:])["data"]["bills"]
+                result = json.loads(line[6:])
+                yield result["errors"][0]["extensions"] if "errors" in result else result["data"]["bills"]
     finally:
         connection.close()
 
@@ -112,8 +113,28 @@ def example(cluster):
             process.terminate()
 
 
+def pass_a_gap(c, url):
+    """A named subscriber is told once of the bill that it has lost."""
+    def bills():
+        return c.events("GET", "/v1/topics/cafe.bills/records?limit=10").json
+
+    c.events("POST", "/v1/topics/cafe.bills/commits", {"group": "cafe.api.late", "cursor": bills()["next"]})
+    order(url, "tea", 1)
+    wait(lambda: bills()["items"])
+    c.writ("topic", "cut", "cafe.bills", "--before", "end", "--accept", "loses-records")
+    [error] = subscribe(url, 'name: "late"')
+    assert error["code"] == "gap", error
+    wait(lambda: c.metric("writ_events_streams") == 0, 10)
+    placed = order(url, "tea", 1)["data"]["placeOrder"]["order"]
+    for arguments in 'name: "late"', f'after: "{error["cursor"]}"':
+        with closing(subscribe(url, arguments)) as later:
+            assert next(later)["order"] == placed
+    c.writ("topic", "cut", "cafe.bills", "--before", "end", "--accept", "loses-records")
+
+
 def test_from_the_mutation_to_the_subscription():
     with EventsCluster() as c, example(c.dir) as url:
+        pass_a_gap(c, url)
         use(c, url)
 
 

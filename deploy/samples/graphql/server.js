@@ -25,8 +25,8 @@ const typeDefs = /* GraphQL */ `
 /** Yoga hides other errors from callers. @param {unknown} error */
 function forCaller(error) {
   if (!(error instanceof Rejected)) return error;
-  const { code, path, rule } = error.problem;
-  return new GraphQLError(error.message, { extensions: { code, path, rule } });
+  const { code, path, rule, cursor } = error.problem;
+  return new GraphQLError(error.message, { extensions: { code, path, rule, cursor } });
 }
 
 /** @param {unknown} _ @param {Omit<Order, "id">} input @param {Context} context */
@@ -52,7 +52,10 @@ async function* bills(_, { after, name }, { request }) {
       if (group) await commit("cafe.bills", group, cursor);
     }
   } catch (error) {
-    if (!request.signal.aborted) throw forCaller(error);
+    if (request.signal.aborted) return;
+    const afterGap = error instanceof Rejected && error.problem.cursor;
+    if (group && afterGap) await commit("cafe.bills", group, afterGap); // or every later subscription would end there
+    throw forCaller(error);
   }
 }
 

@@ -10,9 +10,12 @@ const SILENCE_MS = 20_000; // A node that is silent for this long has failed. St
 const dispatcher = new Agent({ headersTimeout: SILENCE_MS, bodyTimeout: SILENCE_MS });
 let current = 0;
 
-/** A response that no retry will change. `problem` has its code, and for a rejection the path and the rule. */
+/**
+ * A response that no retry will change. `problem` has its code, for a rejection the path and the rule, and for a gap the
+ * cursor after it.
+ */
 export class Rejected extends Error {
-  /** @param {{code: string, detail: string, path?: string, rule?: string}} problem */
+  /** @param {{code: string, detail: string, path?: string, rule?: string, cursor?: string}} problem */
   constructor(problem) {
     super(problem.detail);
     this.problem = problem;
@@ -69,12 +72,16 @@ export async function* stream(topic, start, signal) {
     const { body } = await request(`/v1/topics/${topic}/records?${new URLSearchParams(start)}`, { headers, signal });
     const bytes = /** @type {ReadableStream} */ (/** @type {unknown} */ (body)); // undici declares its own stream type
     const events = bytes.pipeThrough(new TextDecoderStream()).pipeThrough(new EventSourceParserStream()).getReader();
-    for (let event; (event = (await events.read().catch(() => null))?.value); ) {
-      const data = JSON.parse(event.data);
-      if (event.event === "end" && data.status < 500) throw new Rejected(data);
-      if (event.event === "gap") throw new Rejected({ code: "gap", detail: `events were lost (${data.reason})` });
-      if (event.id) headers["Last-Event-ID"] = event.id;
-      if (event.id && !event.event) yield { cursor: event.id, value: data.value };
+    try {
+      for (let event; (event = (await events.read().catch(() => null))?.value); ) {
+        const data = JSON.parse(event.data);
+        if (event.event === "end" && data.status < 500) throw new Rejected(data);
+        if (event.event === "gap") throw new Rejected({ code: "gap", detail: `events were lost (${data.reason})`, cursor: event.id });
+        if (event.id) headers["Last-Event-ID"] = event.id;
+        if (event.id && !event.event) yield { cursor: event.id, value: data.value };
+      }
+    } finally {
+      await events.cancel().catch(() => null); // closes the connection
     }
     await sleep(500);
   }
