@@ -423,12 +423,34 @@ static void call_itself(struct admin *a, const struct api_call *call,
     flight_begin(f, call);
 }
 
-bool admin_may_answer(struct admin *a, struct slice path)
+static bool has_catalogue(struct admin *a)
 {
     const struct view *v = admin_view(a);
-    bool may = v->version > 0;
+    bool has_version = v->version > 0;
     view_unref(v);
-    return (may && !is_catching_up(a)) || is_probe(path);
+    return has_version && !is_catching_up(a);
+}
+
+bool admin_may_answer(struct admin *a, struct slice path)
+{
+    return has_catalogue(a) || is_probe(path);
+}
+
+/* An old view may accept a credential that has been revoked since. The admin token is exempt, so
+ * that an operator can see why a node does not start. */
+static bool login_must_wait(struct admin *a, const struct http_request *req, struct caller c)
+{
+    bool needs_login = slice_eq_str(req->path, "/v1/status") ||
+                       (a->config.metrics_login && slice_eq_str(req->path, "/metrics"));
+    if (!needs_login || has_catalogue(a))
+        return false;
+    struct slice authorization = http_field_get(req, "authorization");
+    bool has_credential =
+        authorization.n > 0 || http_field_get(req, "cookie").n > 0 || caller_has_entered(&c);
+    const struct view *v = admin_view(a);
+    (void)api_identify(a->api, v, authorization, thread_time_ms(), &c);
+    view_unref(v);
+    return has_credential && !caller_is_root(&c);
 }
 
 static struct api_field *fields_of(const struct http_request *req)
@@ -509,7 +531,7 @@ static void on_request(void *arg, const struct http_request *req)
         return;
     struct api_call call;
     struct flight *f = receive_request(a, req, &call);
-    if (!admin_may_answer(a, req->path)) {
+    if (!admin_may_answer(a, req->path) || login_must_wait(a, req, call.caller)) {
         struct api_response starting;
         api_refuse(503, "starting", "the node does not have the catalogue yet: see /readyz",
                    &starting);

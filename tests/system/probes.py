@@ -50,9 +50,9 @@ def test_a_restarting_node_serves_no_old_catalogue() -> None:
         c.writ("token", "revoke", "gone")
         c.asked = c.node(1)
 
-        def status() -> int:
+        def status(path: str = "/v1/teams") -> int:
             with contextlib.suppress(OSError, HTTPException):
-                return int(c.http("GET", "/v1/teams", token=False, headers=headers)[0])
+                return int(c.http("GET", path, token=False, headers=headers)[0])
             return 503
 
         node.wait(lambda: status() == 401)
@@ -60,6 +60,7 @@ def test_a_restarting_node_serves_no_old_catalogue() -> None:
             c.call("kill", "1")
             started, end = pool.submit(c.call, "start", "1"), time.monotonic() + 60
             while (first := status()) == 503 and time.monotonic() < end:
+                assert status("/v1/status?scope=node") in (401, 503)
                 time.sleep(0.002)
             started.result()
             assert first == 401, first

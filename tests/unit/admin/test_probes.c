@@ -76,7 +76,8 @@ static const struct view *first_view(void)
     return view;
 }
 
-static int send_request(const struct admin *a, const char *line, const char *body)
+static int send_with_fields(const struct admin *a, const char *line, const char *fields,
+                            const char *body)
 {
     struct sockaddr_in to = {.sin_family = AF_INET,
                              .sin_port = htons((uint16_t)admin_port(a)),
@@ -85,9 +86,14 @@ static int send_request(const struct admin *a, const char *line, const char *bod
     int fd = socket(AF_INET, SOCK_STREAM, 0);
     assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit), 0);
     assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof to), 0);
-    assert_true(dprintf(fd, "%s HTTP/1.1\r\nHost: n\r\nContent-Length: %zu\r\n\r\n%s", line,
-                        strlen(body), body) > 0);
+    assert_true(dprintf(fd, "%s HTTP/1.1\r\nHost: n\r\n%sContent-Length: %zu\r\n\r\n%s", line,
+                        fields, strlen(body), body) > 0);
     return fd;
+}
+
+static int send_request(const struct admin *a, const char *line, const char *body)
+{
+    return send_with_fields(a, line, "", body);
 }
 
 static void expect_status(int fd, const char *status)
@@ -123,6 +129,8 @@ static void test_probes_do_not_wait_for_other_requests(void **state)
 
     expect_status(send_request(a, "GET /subjects", ""), "503"); /* the view may be an old one */
     expect_status(send_request(a, "GET /healthz", ""), "200");
+    const char *const login = "Authorization: Bearer revoked\r\n";
+    expect_status(send_with_fields(a, "GET /v1/status", login, ""), "503");
     assert_false(admin_may_answer(a, SLICE_LIT("/subjects"))); /* nor for other nodes */
     admin_set_registered(a);
 
