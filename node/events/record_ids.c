@@ -13,9 +13,10 @@
 #include "schema/field_path.h"
 
 enum {
-    RULES_VERSION = 6, /* raise it when the same record yields other IDs: indexes are rebuilt */
+    RULES_VERSION = 7, /* raise it when the same record yields other IDs: indexes are rebuilt */
     SCHEMAS_KEPT = 8,
     UUID_BYTES = 16,
+    BINARY_SEARCH_MAX_BYTES = 64 << 20, /* a record's IDs times the size of its key or value */
 };
 
 struct record_ids {
@@ -24,7 +25,7 @@ struct record_ids {
     struct contract narrowed;        /* of record_ids_select_items, as is: */
     struct subject_items only_items;
     enum topic_kind kind;
-    bool expects_json, undecodable;
+    bool expects_json, undecodable, has_too_many;
     bool is_unread[2]; /* the value, the key */
     struct values values;
     struct json_doc doc;
@@ -155,9 +156,12 @@ static struct slice uuid_text(struct arena *a, const uint8_t *p)
 
 static void push_id(struct record_ids *x, struct record_id id)
 {
-    x->undecodable |= x->n == RECORD_IDS_MAX;
-    if (!id.text.n || x->n == RECORD_IDS_MAX)
+    if (!id.text.n)
         return;
+    if (!id.is_alias && x->n == RECORD_IDS_MAX) {
+        x->undecodable = x->has_too_many = true;
+        return;
+    }
     MEM_ROOM(x->id, x->n, x->cap, 8);
     x->id[x->n++] = id;
 }
@@ -511,13 +515,33 @@ static bool read_binary_uuid(struct slice text, uint8_t out[UUID_BYTES])
     return at == text.n && n == UUID_BYTES && values_kind(slice_of(out, n)) == SHOWN_BINARY;
 }
 
-/* These come last, so that they never displace another ID. */
-static void add_binary_uuids(struct record_ids *x)
+/* A string can look like the JSON form of bytes, but only a binary field is stored as those bytes.
+ * This holds for every schema version and union branch, and for MessagePack, whose schema has no
+ * binary type. Where it cannot be checked, the format decides, so that an erasure misses nothing.
+ */
+static bool is_binary_field(const struct record_ids *x, const struct wire_record *r,
+                            struct slice item, const uint8_t uuid[UUID_BYTES], size_t ids_n)
+{
+    struct slice detail;
+    enum index_source source = index_item_parse(item, &detail);
+    bool is_key = source == INDEX_KEY;
+    struct slice stored = is_key ? r->key : r->value;
+    if (source == INDEX_HEADER || stored.n < UUID_BYTES)
+        return false;
+    if (x->expects_json || stored.n > BINARY_SEARCH_MAX_BYTES / ids_n)
+        return (is_key ? contract_key_schema(x->contract) : x->contract->value.format) >
+               SCHEMA_JSON;
+    return memmem(stored.p, stored.n, uuid, UUID_BYTES) != NULL;
+}
+
+/* These come last, and do not count toward RECORD_IDS_MAX. */
+static void add_binary_uuids(struct record_ids *x, const struct wire_record *r)
 {
     for (size_t i = 0, n = x->n; i < n; i++) {
         struct record_id id = x->id[i];
         uint8_t uuid[UUID_BYTES];
-        if (!id.is_content || id.is_normal || !read_binary_uuid(id.text, uuid))
+        if (!id.is_content || id.is_normal || !read_binary_uuid(id.text, uuid) ||
+            !is_binary_field(x, r, id.source, uuid, n))
             continue;
         id.text = uuid_text(&x->arena, uuid);
         id.is_normal = id.is_alias = true;
@@ -531,13 +555,13 @@ static size_t read_all_ids(struct record_ids *x, const struct wire_record *r,
     if (x->arena.used_bytes)
         arena_reset(&x->arena);
     x->n = 0;
-    x->undecodable = x->is_unread[0] = x->is_unread[1] = false;
+    x->undecodable = x->has_too_many = x->is_unread[0] = x->is_unread[1] = false;
     if (add_header_ids(x, r))
         add_attributes(x, r->value);
     if (x->contract) {
         add_named(x, r, true);
         add_named(x, r, false);
-        add_binary_uuids(x);
+        add_binary_uuids(x, r);
     }
     *out = x->id;
     return x->n;
@@ -566,7 +590,7 @@ size_t record_ids_read_stored(struct record_ids *x, int32_t partition, const str
 
 bool record_ids_lacks(const struct record_ids *x, enum index_source part)
 {
-    return x->n == RECORD_IDS_MAX || (part != INDEX_HEADER && x->is_unread[part == INDEX_KEY]);
+    return x->has_too_many || (part != INDEX_HEADER && x->is_unread[part == INDEX_KEY]);
 }
 
 uint32_t record_ids_rehash(uint32_t index_hash, uint64_t key)

@@ -7,7 +7,7 @@
 #include "policy/index.h"
 #include "wire/batch.h"
 
-enum { RECORD_IDS_MAX = 1000 }; /* of one record */
+enum { RECORD_IDS_MAX = 1000 }; /* of one record, without their aliases */
 
 struct record_id {
     struct slice text;

@@ -121,6 +121,16 @@ def test_a_binary_uuid(n: TierNode) -> None:
     assert "shop.fixed" in traced and "shop.bytes" in traced, traced
     assert erase(n, uuid, "shop.bytes")["records"] == 1 and offsets(n, "shop.bytes") == [1]
 
+    fields = [{"name": "id", "type": ["string", "bytes", {"type": "array", "items": "bytes"}]}, fields[1]]
+    n.make_topic("shop.union", value={"format": "avro", "schema": {"type": "record", "name": "P", "fields": fields}}, **marked)
+    texts = b"Ej5FZ+ibEtOkVkJmFBdAAA==", ours.decode("latin-1").encode()
+    write(n, "shop.union", *(bytes([0, 2 * len(text)]) + text + b"\0" for text in texts), b"\x02\x20" + ours + b"\0")
+    assert preview(n, "--subject", uuid, "--topic", "shop.union") == {"shop.union/0": "2"}
+    thousand = b"\x04\xd0\x0f" + (b"\x20" + other) * 999 + b"\x20" + ours + b"\0\0"
+    write(n, "shop.union", thousand)
+    told = json.loads(n.command("trace", uuid, "-o", "json").stdout)
+    assert ([i["offset"] for i in told["items"] if i["topic"] == "shop.union"], told["not_covered"]) == ([2, 3], []), told
+
 
 def test_keys_headers_and_older_schemas(n: TierNode) -> None:
     def avro(*fields: dict[str, Any]) -> dict[str, Any]:
