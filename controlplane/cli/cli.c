@@ -89,6 +89,12 @@ static int unknown(int argc, char **argv)
             (void)fprintf(stderr, "Did you mean writ %s?\n", equivalent(argv[2]));
         return CLI_USAGE;
     }
+    if (strcmp(argv[1], "login") == 0 || strcmp(argv[1], "logout") == 0)
+        return cli_fail(CLI_USAGE,
+                        "unknown command %s; each command takes a token or user:password from "
+                        "--token-file FILE or WRIT_TOKEN. A node's admin token is in the file "
+                        "\"token\" of its data directory.",
+                        argv[1]);
     if (equivalent(argv[1]) != NULL)
         nearest = equivalent(argv[1]);
     if (nearest == NULL)

@@ -37,6 +37,7 @@ static void test_usage(void **state)
     help_expect("create topic a", 2, "", "did you mean writ apply -f FILE?");
     help_expect("topic create a", 2, "", "Did you mean writ apply -f FILE?");
     help_expect("produce a", 2, "", "did you mean writ send?");
+    help_expect("login", 2, "", "--token-file FILE or WRIT_TOKEN");
     help_expect("zookeeper", 2, "", "unknown command zookeeper; run 'writ --help'");
     help_expect("key", 2, "", "writ key revoke PRODUCER ID");
     help_expect("key nw", 2, "", "unknown subcommand: nw");
