@@ -30,6 +30,29 @@ static void print_queues(const cJSON *list)
     output_table(list, queues, sizeof queues / sizeof queues[0]);
 }
 
+static void warn_of_offsets_out_of_range(const cJSON *offsets)
+{
+    const cJSON *row;
+    size_t before = 0, beyond = 0;
+    cJSON_ArrayForEach(row, offsets)
+    {
+        /* An unknown offset is NaN, which compares as false. */
+        double committed = cJSON_GetNumberValue(output_member(row, "committed"));
+        before += committed < cJSON_GetNumberValue(output_member(row, "start"));
+        beyond += committed > cJSON_GetNumberValue(output_member(row, "end"));
+    }
+    (void)fflush(stdout);
+    if (before > 0)
+        (void)fprintf(stderr,
+                      "writ: in %zu of the partitions, offsets were deleted before the group "
+                      "committed them; they still count as lag\n",
+                      before);
+    if (beyond > 0)
+        (void)fprintf(stderr,
+                      "writ: in %zu of the partitions, the committed offset is beyond the end\n",
+                      beyond);
+}
+
 int group_print(const cJSON *group)
 {
     static const struct column members[] = {{"CLIENT", "client_id"},
@@ -91,5 +114,7 @@ int group_print(const cJSON *group)
                      "Nothing is committed for %.0f partitions that have records, so their lag is "
                      "unknown.\n",
                      uncommitted->valuedouble);
+    if (!is_share)
+        warn_of_offsets_out_of_range(list);
     return CLI_DONE;
 }

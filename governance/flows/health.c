@@ -40,7 +40,7 @@ static struct health health_without_members(const struct health_group *g)
                            "that long. A consumer over HTTP may be waiting for records."};
 }
 
-struct health health_of_group(const struct health_group *g)
+static struct health health_of_progress(const struct health_group *g)
 {
     if (!g->has_controller)
         return (struct health){HEALTH_UNKNOWN, "unknown",
@@ -68,4 +68,14 @@ struct health health_of_group(const struct health_group *g)
                                "Its partitions are being assigned. If this lasts, members are slow "
                                "or keep joining and leaving."};
     return (struct health){HEALTH_OK, "active", NULL};
+}
+
+/* This is no warning, because what was deleted may have been only a transaction marker. */
+struct health health_of_group(const struct health_group *g)
+{
+    struct health h = health_of_progress(g);
+    if (g->is_out_of_range && !health_is_problem(h.state))
+        h.detail = "A committed offset is outside its partition's records. Unread records may have "
+                   "been deleted, or the offset is beyond the end.";
+    return h;
 }

@@ -253,6 +253,8 @@ struct lag_sums lag_sum(const struct lag *l, const struct lag_group *g, int64_t 
         int64_t n = lag_records(r), ms = lag_ms(r, now_ms);
         s.unknown += !r->known;
         s.has_webhook |= r->has_webhook;
+        s.is_out_of_range |= r->known && !r->is_queue && r->offset >= 0 &&
+                             (r->offset < r->start || r->offset > r->end);
         int64_t active_ms = r->is_queue ? r->advanced_ms : r->committed_ms;
         s.has_recent_commit |= active_ms > 0 && now_ms - active_ms < HEALTH_RECENT_COMMIT_MS;
         s.uncommitted += lag_uncommitted(r) > 0;
@@ -277,6 +279,7 @@ struct health lag_health(const struct lag_sums *s, const char *state, size_t mem
                                                   .is_measured = s != NULL,
                                                   .has_webhook = sums.has_webhook,
                                                   .has_recent_commit = sums.has_recent_commit,
+                                                  .is_out_of_range = sums.is_out_of_range,
                                                   .unknown = sums.unknown,
                                                   .uncommitted = sums.uncommitted,
                                                   .lag_ms = sums.ms});

@@ -115,7 +115,7 @@ struct lag_sums {
     uint64_t unknown;     /* partitions left out, because their leader has not answered */
     uint64_t uncommitted; /* the same, because of lag_uncommitted */
     int64_t uncommitted_records;
-    bool has_recent_commit, has_webhook;
+    bool has_recent_commit, has_webhook, is_out_of_range;
 };
 struct lag_sums lag_sum(const struct lag *l, const struct lag_group *g, int64_t now_ms);
 /* `s` is NULL if the group has not been measured. */

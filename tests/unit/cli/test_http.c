@@ -181,6 +181,15 @@ static void test_group(void **state)
     assert_non_null(strstr(server.asked[0], "GET /v1/groups/-?group=.. HTTP/1.1\r\n"));
     one(reply("200 OK", stuck), "describe group g", 0, "\nNothing is committed for 1 partitions",
         "");
+    static const char outside[] =
+        "{\"offsets\":[{\"committed\":1,\"start\":6,\"end\":10},"
+        "{\"committed\":500,\"start\":0,\"end\":10},{\"committed\":10,\"start\":10,\"end\":10},"
+        "{\"committed\":null,\"start\":6,\"end\":10},{\"committed\":3,\"start\":null,\"end\":null}]"
+        "}";
+    one(reply("200 OK", outside), "describe group g", 0, "",
+        "in 1 of the partitions, offsets were deleted");
+    one(reply("200 OK", outside), "describe group g", 0, "",
+        "in 1 of the partitions, the committed offset is beyond");
 }
 
 static void test_problems(void **state)

@@ -75,6 +75,14 @@ static void test_health(void **state)
     assert_string_equal(label_at(l, 99000, 1), "behind");
     l->row[0].offset = 8;
     assert_string_equal(label_at(l, 99000, 0), "idle");
+    l->row[0].start = 8;
+    for (int64_t offset = 7; offset <= 9; offset++) {
+        l->row[0].offset = offset;
+        struct lag_sums sums = lag_sum(l, l->group, 99000);
+        assert_non_null(strstr(lag_health(&sums, "Empty", 0, true).detail,
+                               offset == 8 ? "no record has waited" : "outside"));
+    }
+    l->row[0].offset = 8;
 
     struct lag *next = lag_new();
     lag_add_group(next, SLICE_LIT("g"), SLICE_LIT("share"), "Empty", 0);
