@@ -368,6 +368,19 @@ static void restore_groups(struct restore *r, const struct saved_groups *groups)
     }
 }
 
+/* Without --skip-damaged, the restore stops, so that an intact copy can complete it. */
+static int fail_unread_offsets(struct restore *r, int rc, const struct err *why, struct err *err)
+{
+    if (rc != ERR_CORRUPT)
+        return err_set(err, rc, "%s", why->msg);
+    if (!cli_flag(r->c, "skip-damaged"))
+        return err_set(err, rc, "%s; --skip-damaged continues without the offsets of the groups",
+                       why->msg);
+    restore_failed(r, "the offsets of", SLICE_LIT("all groups"), why);
+    r->tolerable++;
+    return 0;
+}
+
 int restore_records(struct restore *r, struct err *err)
 {
     struct target *target = mem_zalloc(r->m.topics_n + 1, sizeof *target);
@@ -400,7 +413,7 @@ int restore_records(struct restore *r, struct err *err)
     }
     progress_end(&r->l.progress);
     if (rc == 0 && groups_rc != 0)
-        rc = err_set(err, groups_rc, "%s", unread.msg);
+        rc = fail_unread_offsets(r, groups_rc, &unread, err);
     if (rc == 0)
         restore_groups(r, &groups);
     offsets_free(&groups.all);

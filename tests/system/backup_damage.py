@@ -118,6 +118,21 @@ def test_a_restore_can_skip_damage() -> None:
             assert b.consume("gone") == ["kept"]
 
 
+def test_a_restore_can_skip_damaged_offsets() -> None:
+    with Place() as place:
+        with node.Node("--governance", "off") as a, Client(a) as client:
+            a.produce("t", ["one"])
+            client.commit("g", "t", 0, 1)
+            backup(a, place / "b")
+        damage(files(place, "groups-*")[0])
+        with node.Node("--governance", "off") as b:
+            done = restore(b, place / "b", check=False)
+            assert done.returncode == 1 and "--skip-damaged" in done.stderr and "still open" in done.stderr, done
+            done = restore(b, place / "b", "--skip-damaged", check=False)
+            assert done.returncode == 1 and "the offsets of all groups" in done.stderr and "still open" not in done.stderr, done
+            assert b.consume("t") == ["one"]
+
+
 def test_a_failed_write_leaves_no_partial_file() -> None:
     def limit() -> None:
         signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
