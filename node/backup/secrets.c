@@ -53,6 +53,13 @@ static void first_line(struct bytes *text, char out[PASSPHRASE_BYTES])
     (void)snprintf(out, PASSPHRASE_BYTES, "%.*s", (int)strcspn(line, "\r\n"), line);
 }
 
+static bool has_more_lines(struct bytes *text)
+{
+    const char *rest = bytes_cstr(text);
+    rest += strcspn(rest, "\r\n");
+    return rest[strspn(rest, " \t\r\n")] != '\0';
+}
+
 /* undecoded receives the file's first line as releases before 0.3.0 read it, with any byte order
  * mark. */
 static int passphrase(const struct cli *c, bool twice, char out[PASSPHRASE_BYTES],
@@ -70,6 +77,8 @@ static int passphrase(const struct cli *c, bool twice, char out[PASSPHRASE_BYTES
         if (rc != 0 || text_decode_secret(path, &text, &err) != 0)
             rc = cli_fail(CLI_USAGE, "%s", err.msg);
         first_line(&text, out);
+        if (rc == 0 && has_more_lines(&text))
+            (void)fprintf(stderr, "Warning: only the first line of %s is the passphrase.\n", path);
         if (text.p != NULL)
             sodium_memzero(text.p, text.n);
         bytes_free(&text);

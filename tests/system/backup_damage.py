@@ -146,6 +146,13 @@ def test_a_failed_write_leaves_no_partial_file() -> None:
         assert not glob.glob(place / "b/**/*.part", recursive=True)
 
 
+def test_further_lines_of_a_passphrase_file_are_reported() -> None:
+    with Place() as place, node.Node() as n:
+        for text, warns in ("# a comment\nsecret\n", True), ("secret\r\n\n", False):
+            told = backup(n, place / "b", "--secrets", "--passphrase-file", "/dev/stdin", stdin=text).stderr
+            assert ("only the first line" in told) == warns, told
+
+
 def test_secrets_need_the_admin_token() -> None:
     """An administrator's token from an identity provider is neither that token, nor as short."""
     with Place() as place, Issuer() as issuer, WithIssuer(issuer) as n:
