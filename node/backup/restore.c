@@ -88,7 +88,7 @@ static bool may_lack_records(struct restore *r, const struct manifest_topic *t)
     return false;
 }
 
-/* Names the topics that an interrupted run has left partly loaded, and that this one has not tried.
+/* Names the topics that another run has only partly loaded, and that this one has not tried.
  * Returns whether there are any. */
 static bool tell_unfinished(struct restore *r)
 {
@@ -97,8 +97,9 @@ static bool tell_unfinished(struct restore *r)
         if (!r->added[i] || r->state[i] == TOPIC_LOADED || r->state[i] == TOPIC_FAILED ||
             !may_lack_records(r, &r->m.topic[i]))
             continue;
-        (void)fprintf(stderr, "An earlier run was interrupted: continue it with --topic %s.\n",
-                      r->m.topic[i].name);
+        (void)fprintf(
+            stderr, "A run has not finished. If it was interrupted, continue it with --topic %s.\n",
+            r->m.topic[i].name);
         any = true;
     }
     return any;
@@ -108,10 +109,14 @@ static bool tell_unfinished(struct restore *r)
  * partly loaded topic. A cluster that was empty keeps clients out until everything is restored. */
 static int finish(struct restore *r, int exit)
 {
-    bool stays_open =
-        !r->dry_run && (r->beside ? refill_tell_held(r) || tell_unfinished(r) || r->half_loaded
-                                  : exit != 0 || r->failures > r->tolerable);
-    int ended = r->dry_run || stays_open ? 0 : end(r->c);
+    /* Runs with the same backup share the restore, and another may have added or held a topic since
+     * this one began. */
+    int ended = r->beside && !r->dry_run ? refill_find_held(r) : 0;
+    bool stays_open = !r->dry_run && ended == 0 &&
+                      (r->beside ? refill_tell_held(r) || tell_unfinished(r) || r->half_loaded
+                                 : exit != 0 || r->failures > r->tolerable);
+    if (!r->dry_run && ended == 0 && !stays_open)
+        ended = end(r->c);
     if (exit == 0 && ended == 0 && r->imports_last && !r->dry_run && !stays_open)
         exit = restore_import_erasures(r);
     if (exit == 0 && ended == 0)

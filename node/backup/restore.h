@@ -32,7 +32,7 @@ struct restore {
     bool *held;                /* of each topic of m: the cluster holds partitions for a refill */
     struct bytes held_others;  /* names of such topics that m lacks, separated by commas */
     bool holds_unsaved;        /* one of those is in the saved catalogue */
-    bool *added;               /* of each topic of m: an earlier run of this restore created it */
+    bool *added;               /* of each topic of m: a run of this restore has created it */
     size_t documents, topics, groups;
     size_t failures;    /* things that could not be restored; each has been reported */
     size_t unreachable; /* failures because a node or the backup was unreachable */

@@ -36,6 +36,10 @@ int refill_find_held(struct restore *r)
 {
     struct answer a = {0};
     const cJSON *item;
+    memset(r->held, 0, r->m.topics_n * sizeof *r->held);
+    memset(r->added, 0, r->m.topics_n * sizeof *r->added);
+    bytes_clear(&r->held_others);
+    r->holds_unsaved = false;
     int exit = restore_send_units(r, SLICE_LIT("[{\"refill\":\"list\"}]"), true, &a);
     if (exit == 0 && strcmp(answer_text(a.json, "code"), "units.invalid") == 0)
         r->older_cluster = true;

@@ -1,5 +1,7 @@
 """writ restore --beside adds what a cluster in use lacks, and touches nothing else."""
+import fcntl
 import json
+import os
 import struct
 import subprocess
 import sys
@@ -201,6 +203,27 @@ def test_another_topic_does_not_end_an_interrupted_restore() -> None:
         interrupt_restore(n, place)
         done = restore(n, place / "b", "--beside", "--topic", "u")
         assert metric(n, "writ_restore_open") == 1 and "--topic t." in done.stderr, done
+        restore(n, place / "b", "--beside", "--topic", "t")
+        assert metric(n, "writ_restore_open") == 0 and n.consume("t") + n.consume("u") == ["one", "two"]
+
+
+def test_a_simultaneous_restore_does_not_release_a_topic() -> None:
+    with Place() as place, node.Node("--governance", "off") as n:
+        n.produce("t", ["one"])
+        unit = next(u for u in n.http("GET", "/v1/restore/catalogue")[1]["state"] if u["table"] == "topic")
+        n.produce("u", ["two"])
+        backup(n, place / "b")
+        delete(n, "t", "u")
+        # A full pipe stops the run when it reports the topic that it has added.
+        reading, writing = os.pipe()
+        os.write(writing, bytes(fcntl.fcntl(writing, fcntl.F_GETPIPE_SZ)))
+        command = [node.BINARY, "restore", place / "b", "--beside", "--topic", "u", "--data", n.data]
+        with subprocess.Popen(command, stderr=writing) as first, open(reading, encoding="utf-8") as errors:
+            os.close(writing)
+            node.wait(lambda: "u" in n.http("GET", "/v1/restore/catalogue")[1].get("restoring", []))
+            n.http("POST", "/v1/restore/catalogue", {"units": [unit]})
+            told = errors.read().lstrip("\0")
+        assert first.returncode == 0 and metric(n, "writ_restore_open") == 1 and "--topic t." in told, told
         restore(n, place / "b", "--beside", "--topic", "t")
         assert metric(n, "writ_restore_open") == 0 and n.consume("t") + n.consume("u") == ["one", "two"]
 
