@@ -321,7 +321,7 @@ int archive_open(struct slice text, int64_t time_ms, struct archive **out, struc
         map_init(&a->by_name[i], 0);
     map_init(&a->plain, 0);
     map_init(&a->subjects, 0);
-    map_init(&a->shared, 0);
+    map_init(&a->omitted, 0);
     a->time_ms = time_ms;
     a->next_erasures = JSON_NONE;
     int rc = archive_add_units(a, text, SLICE_NULL, err);
@@ -343,7 +343,7 @@ void archive_free(struct archive *a)
         map_free(&a->by_name[i]);
     map_free(&a->plain);
     map_free(&a->subjects);
-    map_free(&a->shared);
+    map_free(&a->omitted);
     mem_free(a->doc);
     mem_free(a->unit);
     arena_free(&a->arena);

@@ -74,7 +74,7 @@ struct archive_selection {
 void archive_select(struct archive *a, const struct archive_selection *s);
 /* Whether the selection lacks subjects that are named after no topic, as those of a record type
  * are. Only the records show which of them it needs. */
-bool archive_omits_shared_subjects(const struct archive *a);
+bool archive_omits_subjects_without_topic(const struct archive *a);
 /* Before the first piece: adds such a subject that has this schema, with its references. */
 void archive_select_schema(struct archive *a, const struct frame_name *name);
 /* Whether the selection has a quarantine or retry topic without the topic that it belongs to. */

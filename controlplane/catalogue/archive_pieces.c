@@ -127,13 +127,13 @@ static void select_all_references(struct archive *a)
     }
 }
 
-static struct slice shared_key(const struct frame_name *name)
+static struct slice schema_key(const struct frame_name *name)
 {
     return name->id != 0 ? slice_of((const uint8_t *)&name->id, sizeof name->id)
                          : slice_of(name->guid, sizeof name->guid);
 }
 
-static void add_shared(struct archive *a, uint32_t subject)
+static void note_omitted(struct archive *a, uint32_t subject)
 {
     const struct json_doc *d = a->doc[0];
     char *name = arena_strdup(&a->arena, text_in(a, subject, "subject"));
@@ -146,9 +146,9 @@ static void add_shared(struct archive *a, uint32_t subject)
         if (!hex_get(text_in(a, v, "guid"), schema.guid, sizeof schema.guid, &n) || n == 0 ||
             !json_int64(d, json_get(d, v, "id"), &id))
             continue;
-        map_put(&a->shared, shared_key(&schema), name);
+        map_put(&a->omitted, schema_key(&schema), name);
         schema.id = (int32_t)id;
-        map_put(&a->shared, shared_key(&schema), name);
+        map_put(&a->omitted, schema_key(&schema), name);
     }
 }
 
@@ -163,17 +163,20 @@ static void select_subjects(struct archive *a)
     for (uint32_t i = first; i != JSON_NONE; i = json_sibling(d, list, i))
         if (text_in(a, i, "context").n == 0 && !has_subject(a, i) &&
             !is_of_topic(a, text_in(a, i, "subject"), false))
-            add_shared(a, i);
+            note_omitted(a, i);
 }
 
-bool archive_omits_shared_subjects(const struct archive *a)
+bool archive_omits_subjects_without_topic(const struct archive *a)
 {
-    return a->shared.n > 0;
+    for (struct map_iter it = {0}; map_next(&a->omitted, &it);)
+        if (!map_get(&a->subjects, slice_str(it.value)))
+            return true;
+    return false;
 }
 
 void archive_select_schema(struct archive *a, const struct frame_name *name)
 {
-    const char *subject = map_remove(&a->shared, shared_key(name));
+    const char *subject = map_remove(&a->omitted, schema_key(name));
     if (subject && !map_put(&a->subjects, slice_str(subject), a))
         select_all_references(a);
 }
@@ -192,8 +195,8 @@ void archive_select(struct archive *a, const struct archive_selection *s)
     a->everything = s->topic == NULL;
     map_free(&a->subjects);
     map_init(&a->subjects, 0);
-    map_free(&a->shared);
-    map_init(&a->shared, 0);
+    map_free(&a->omitted);
+    map_init(&a->omitted, 0);
     if (!a->everything)
         select_subjects(a);
     a->member = a->next_unit = 0;

@@ -34,7 +34,7 @@ struct archive {
     /* The sequence of requests: */
     bool everything;     /* everything is selected */
     struct map subjects; /* otherwise, the set of selected subjects */
-    struct map shared;   /* schema ID or GUID -> name of an omitted subject without a topic */
+    struct map omitted;  /* schema ID or GUID -> name of an omitted subject without a topic */
     size_t member;       /* current member of the registry */
     uint32_t next_node;  /* position within that member; 0: its start */
     size_t next_unit, pieces;

@@ -1,5 +1,5 @@
-/* Finds the schemas that the saved records of the selected topics name. All files are read, also
- * those that an interrupted restore has loaded already. */
+/* Finds the schemas that the saved records of the selected topics name. Files are read until no
+ * subject is left to find, also those that an interrupted restore has loaded already. */
 #include "backup/restore.h"
 
 #include "schema/frame.h"
@@ -42,7 +42,8 @@ int restore_select_schemas(struct restore *r)
     struct err err;
     uint64_t files = 0;
     int rc = 0;
-    if (r->dry_run || !archive_omits_shared_subjects(r->saved.archive))
+    bool searches = !r->dry_run && archive_omits_subjects_without_topic(r->saved.archive);
+    if (!searches)
         return 0;
     progress_start(&progress, "finding the schemas of the records");
     for (size_t i = 0; i < r->m.topics_n; i++) {
@@ -50,13 +51,14 @@ int restore_select_schemas(struct restore *r)
         bool is_selected = view_topic_by_name(r->saved.view, slice_str(t->name)) != NULL;
         for (size_t k = 0; k < t->partitions_n && is_selected; k++) {
             const struct manifest_partition *p = &t->partition[k];
-            for (size_t c = 0; c < p->chunks_n && rc == 0; c++) {
+            for (size_t c = 0; c < p->chunks_n && searches && rc == 0; c++) {
                 bytes_clear(&r->l.data);
                 /* A damaged file is reported when its topic is restored. */
                 rc = parts_batches(r->l.place, p, &p->chunk[c], &(struct salvage){0}, &r->l.data,
                                    &err);
                 if (rc == 0)
                     select_in_batches(r->saved.archive, bytes_slice(&r->l.data));
+                searches = archive_omits_subjects_without_topic(r->saved.archive);
                 progress_step(&progress, ++files, 0);
             }
         }
