@@ -275,7 +275,7 @@ static int finish(struct save *s, const char *given, const char *where, const ch
     if (foreign != NULL ? !save_was_ever_complete(s) : changed == 0)
         note_complete(s); /* a cluster's first report starts the time for the alarm */
     int exit = tell_done(s, where);
-    if (foreign != NULL && save_lacks_erasures(s, given))
+    if (foreign != NULL && save_may_have_erased_records(s, given))
         (void)fprintf(stderr,
                       "Warning: erased records stay in the old backup until you run writ backup %s "
                       "--erasures %s/" ERASING_FILE ".\n",

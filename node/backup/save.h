@@ -86,8 +86,8 @@ int save_check_partitions(struct save *s, struct err *err);
 
 /* save_changes.c */
 bool save_site_is(struct save *s, const char *role); /* false for a cluster without a standby */
-/* Whether this site is a copy whose link has failed in all calls of the last BOUNDS_FAILOVER_MS.
- * Its open transactions cannot end until the link works again. */
+/* Whether this site is deposed, or a standby whose link has failed in all calls of the last
+ * BOUNDS_FAILOVER_MS. Its open transactions cannot end until the link works again. */
 bool save_copying_has_stopped(struct save *s);
 void save_read_changes(struct save *s);
 /* Whether offsets of this history were used again. This is the only evidence once the log no
@@ -148,7 +148,7 @@ int save_erase_former_topics(struct save *s, struct err *err);
 /* After all are saved: rewrites the files that have erased records. */
 int save_apply_erasures(struct save *s, struct err *err);
 /* Whether the finished backup at another location may have erased records. */
-bool save_lacks_erasures(struct save *s, const char *where);
+bool save_may_have_erased_records(struct save *s, const char *where);
 /* writ backup --erasures. Returns an exit code. */
 int save_only_erase(struct save *s, const char *where);
 

@@ -7,32 +7,31 @@
 
 enum { LINK_ASK_EVERY_MS = 2000 };
 
+/* The result belongs to *a, which the caller frees. NULL without a standby or a response. */
+static const cJSON *get_site(struct save *s, struct answer *a)
+{
+    (void)answer_any(s->c, "GET", "/v1/status?scope=node", NULL, a);
+    return output_member(a->json, "site");
+}
+
 bool save_site_is(struct save *s, const char *role)
 {
     struct answer a = {0};
-    bool is =
-        answer_any(s->c, "GET", "/v1/status?scope=node", NULL, &a) == 0 &&
-        strcmp(answer_text(cJSON_GetObjectItemCaseSensitive(a.json, "site"), "role"), role) == 0;
+    bool is = strcmp(answer_text(get_site(s, &a), "role"), role) == 0;
     answer_free(&a);
     return is;
 }
 
-static bool copying_fails(struct save *s)
+static bool link_fails(struct save *s, const char *name)
 {
-    struct answer node = {0}, link = {0};
+    struct answer a = {0};
     struct bytes path = {0};
-    (void)answer_any(s->c, "GET", "/v1/status?scope=node", NULL, &node);
-    const cJSON *site = output_member(node.json, "site");
-    bool fails = strcmp(answer_text(site, "role"), "deposed") == 0;
-    if (strcmp(answer_text(site, "role"), "standby") == 0) {
-        kind_path(&path, "links", answer_text(site, "link"));
-        bytes_add_str(&path, "/status");
-        (void)answer_any(s->c, "GET", bytes_cstr(&path), NULL, &link);
-        fails = link.status == 404 || cJSON_IsObject(output_member(link.json, "problem"));
-    }
+    kind_path(&path, "links", name);
+    bytes_add_str(&path, "/status");
+    (void)answer_any(s->c, "GET", bytes_cstr(&path), NULL, &a);
+    bool fails = a.status == 404 || cJSON_IsObject(output_member(a.json, "problem"));
     bytes_free(&path);
-    answer_free(&link);
-    answer_free(&node);
+    answer_free(&a);
     return fails;
 }
 
@@ -42,11 +41,17 @@ bool save_copying_has_stopped(struct save *s)
     if (now_ms - s->link_asked_ms < LINK_ASK_EVERY_MS)
         return false;
     s->link_asked_ms = now_ms;
-    if (!copying_fails(s))
+    struct answer a = {0};
+    const cJSON *site = get_site(s, &a);
+    const char *role = answer_text(site, "role");
+    bool is_deposed = strcmp(role, "deposed") == 0;
+    if (strcmp(role, "standby") != 0 || !link_fails(s, answer_text(site, "link")))
         s->link_failing_ms = 0;
     else if (s->link_failing_ms == 0)
         s->link_failing_ms = now_ms;
-    return s->link_failing_ms != 0 && now_ms - s->link_failing_ms >= BOUNDS_FAILOVER_MS;
+    answer_free(&a);
+    return is_deposed ||
+           (s->link_failing_ms != 0 && now_ms - s->link_failing_ms >= BOUNDS_FAILOVER_MS);
 }
 
 void save_read_changes(struct save *s)

@@ -198,7 +198,7 @@ int save_apply_erasures(struct save *s, struct err *err)
     return rc;
 }
 
-bool save_lacks_erasures(struct save *s, const char *where)
+bool save_may_have_erased_records(struct save *s, const char *where)
 {
     struct place *place;
     struct manifest m;

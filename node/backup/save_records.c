@@ -63,8 +63,8 @@ int save_await_transactions(struct save *s, struct err *err)
         /* If nodes are down, the transaction's coordinator may be one of them. */
         bool degraded = s->reach.down_n > 0 || s->reach.waited_for_leaders;
         s->transaction_hung =
-            open > 0 && (waited_ms >= OPEN_WAIT_MS || (told && save_copying_has_stopped(s)) ||
-                         (!told && waited_ms >= OPEN_TOLD_MS && save_site_is(s, "deposed")));
+            open > 0 && (waited_ms >= OPEN_WAIT_MS ||
+                         (waited_ms >= OPEN_TOLD_MS && save_copying_has_stopped(s)));
         /* A held partition accepts no marker before its restore, which waits for this run. */
         for (size_t i = 0; i < open && waited_ms >= OPEN_TOLD_MS; i++)
             s->transaction_hung |= map_get(&s->restoring, b[i].topic) != NULL;
