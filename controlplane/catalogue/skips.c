@@ -25,6 +25,16 @@ bool skips_take(struct slice *rest, struct topic_skip *out)
     return true;
 }
 
+bool skips_take_range(struct slice *offsets, int64_t *first, int64_t *end)
+{
+    if (offsets->n == 0)
+        return false;
+    struct slice range = take_until(offsets, ' ');
+    *first = slice_to_int(take_until(&range, '-'), INT64_MAX - 1);
+    *end = slice_to_int(take_until(&range, ','), INT64_MAX - 1) + 1;
+    return *first >= 0 && *first < *end;
+}
+
 const char *skips_with(struct slice text, struct topic_skip skip, struct arena *a)
 {
     struct topic_skip old;

@@ -18,6 +18,8 @@ struct topic_skip {
 struct slice view_skips(const struct view_topic *t); /* the row's text; may be empty */
 /* Removes the first line. False: there is none. */
 bool skips_take(struct slice *rest, struct topic_skip *out);
+/* Removes the first range of a skip's offsets; *end is exclusive. False: there is none. */
+bool skips_take_range(struct slice *offsets, int64_t *first, int64_t *end);
 /* The text with one more line. NULL: it has that range, which each replica reports. */
 const char *skips_with(struct slice text, struct topic_skip skip, struct arena *a);
 

@@ -45,17 +45,24 @@ static void put_detail(struct plan *p, const struct request_partition *asked)
     }
 }
 
-static void note_skip(struct plan *p, const struct request_damage *d)
+void damage_note_skip(struct plan *p, const struct view_topic *t, int32_t partition,
+                      struct slice offsets)
 {
-    const struct view_topic *t = view_topic_by_id(p->v, &d->partition->topic);
-    if (!t || t->deleted || d->values_n == 0 || !view_allows(p->v, FEATURE_LOST_HISTORY))
+    if (!view_allows(p->v, FEATURE_LOST_HISTORY))
         return;
-    struct topic_skip skip = {d->partition->partition, p->r->now_ms, d->value[0].value};
+    struct topic_skip skip = {partition, p->r->now_ms, offsets};
     const char *text = skips_with(view_skips(t), skip, &p->arena);
     if (!text)
         return;
     placing_state(p, t, TOPIC_SKIPS, text);
     placing_touch(p, t);
+}
+
+static void note_skip(struct plan *p, const struct request_damage *d)
+{
+    const struct view_topic *t = view_topic_by_id(p->v, &d->partition->topic);
+    if (t && !t->deleted && d->values_n > 0)
+        damage_note_skip(p, t, d->partition->partition, d->value[0].value);
 }
 
 void decide_damage(struct plan *p)

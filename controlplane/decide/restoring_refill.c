@@ -5,12 +5,18 @@
  *   {"refill": "hold", "topic": NAME, "partitions": [NUMBER, ...]}
  *   {"refill": "cut", "topic": NAME, "partitions": [NUMBER]}
  *   {"refill": "release", "topic": NAME, "partitions": [[END, LAST EPOCH], ...], "origin": ID}
+ *   {"refill": "skip", "topic": NAME, "partitions": [NUMBER], "first": OFFSET, "last": OFFSET}
+ *   {"refill": "skips"}
  *
  * The list has the topics with a held partition, and as "added" those that the restore has created.
  * "cut" changes nothing, and has an item for the partition's last writ topic cut, if there was one.
  * A release has one pair for each partition, as history_release takes them. It has an origin if the
- * topic has never had other records than the saved ones; END is then where offsets are reused. */
+ * topic has never had other records than the saved ones; END is then where offsets are reused.
+ * "skip" notes a gap that --skip-damaged has left, in any restore. "skips" changes nothing, and has
+ * an item for each topic with such gaps, whose note is the text of catalogue/skips.h. */
 #include "catalogue/archive.h"
+#include "catalogue/skips.h"
+#include "decide/decide_damage.h"
 #include "decide/decide_history.h"
 #include "decide/placing.h"
 #include "decide/restoring.h"
@@ -99,6 +105,34 @@ static void list_topics(struct restoring *x)
     }
 }
 
+static void list_skips(struct restoring *x)
+{
+    for (size_t i = 0; i < x->p->v->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(x->p->v, i);
+        if (view_skips(t).n > 0)
+            restoring_tell(x, "Skips", t->name, ARCHIVE_RELATED,
+                           arena_strdup(&x->p->arena, view_skips(t)));
+    }
+}
+
+static bool add_skip(struct restoring *x, uint32_t name, uint32_t list)
+{
+    const struct json_doc *d = x->doc;
+    int64_t k, first, last;
+    if (json_type(d, name) != JSON_STRING || json_type(d, list) != JSON_ARRAY ||
+        d->node[list].count != 1 || !json_int64(d, json_first(d, list), &k) ||
+        !json_int64(d, json_get(d, x->unit, "first"), &first) ||
+        !json_int64(d, json_get(d, x->unit, "last"), &last))
+        return false;
+    const struct view_topic *t = view_topic_live(x->p->v, json_raw(d, name));
+    if (!t || t->internal || k < 0 || k >= t->partitions_n || first < 0 || last < first)
+        return false;
+    const char *offsets =
+        arena_printf(&x->p->arena, "%lld-%lld", (long long)first, (long long)last);
+    damage_note_skip(x->p, t, (int32_t)k, slice_str(offsets));
+    return true;
+}
+
 bool restore_refill_step(struct restoring *x)
 {
     const struct json_doc *d = x->doc;
@@ -111,6 +145,12 @@ bool restore_refill_step(struct restoring *x)
         list_topics(x);
         return true;
     }
+    if (slice_eq_str(json_raw(d, step), "skips")) {
+        list_skips(x);
+        return true;
+    }
+    if (slice_eq_str(json_raw(d, step), "skip"))
+        return add_skip(x, name, list);
     bool holds = slice_eq_str(json_raw(d, step), "hold");
     bool asks = slice_eq_str(json_raw(d, step), "cut");
     if (json_type(d, name) != JSON_STRING || json_type(d, list) != JSON_ARRAY ||

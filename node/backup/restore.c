@@ -196,8 +196,10 @@ static int restore_all(struct restore *r)
     if (exit == 0 && restore_records(r, &err) != 0)
         exit = parts_fail(&err);
     erasing_tell(&r->l.erasing, "Left out");
-    if (exit == 0 && r->beside)
+    if (exit == 0 && r->beside) {
         restore_tell_lost_tier(r);
+        restore_tell_skips(r);
+    }
     return finish(r, exit);
 }
 

@@ -106,6 +106,12 @@ int restore_compare(struct restore *r, const struct manifest_partition *p, const
 /* Reports the saved records that the cluster lists as lost in the tier. */
 void restore_tell_lost_tier(struct restore *r);
 
+/* restore_skips.c */
+/* Lists the gap that --skip-damaged has left among the skips of the topic. */
+void restore_note_skip(struct restore *r, const struct bound *at, const struct salvage *s);
+/* After restore_records: reports the saved records that the cluster has skipped. */
+void restore_tell_skips(struct restore *r);
+
 /* restore_records.c */
 /* Restores the records of the CREATED, RELATED and FOREIGN topics, then the offsets of their
  * groups. Fails only if the whole restore must stop. */

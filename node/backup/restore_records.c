@@ -156,6 +156,7 @@ static int restore_partition(struct restore *r, const struct manifest_topic *t,
             "%lld offsets between %lld and %lld of partition %d are damaged in the backup",
             (long long)s.lost, (long long)s.first, (long long)s.last, now->partition);
         restore_failed(r, "some records of", now->topic, &why);
+        restore_note_skip(r, now, &s);
         r->tolerable++;
     }
     return rc;

@@ -2,6 +2,7 @@
 import glob
 import os
 import resource
+import shutil
 import signal
 import subprocess
 import sys
@@ -102,6 +103,7 @@ def test_a_restore_can_skip_damage() -> None:
             backup(a, place / "b")
             delete(a, "gone")
             backup(a, place / "b")
+        shutil.copytree(place / "b", place / "intact")
         damage(files(place, "topics/t/*/0/*")[0], b"two")
         os.remove(files(place, "topics/t/*/1/*")[0])
         damage(files(place, "deleted/*")[0])
@@ -116,6 +118,10 @@ def test_a_restore_can_skip_damage() -> None:
             shown = b.kcat("-C", "-t", "t", "-e", "-q", "-f", "%p/%o=%s\n").stdout.split()
             assert sorted(shown) == ["0/0=one", "0/2=three", "1/3=new", "2/0=one", "2/1=two", "2/2=three"], shown
             assert b.consume("gone") == ["kept"]
+            done = restore(b, place / "intact", "--beside", check=False)
+            assert done.returncode == 1 and "offsets 1-1 of partition 0 were skipped" in done.stderr, done
+            backup(b, place / "with-gaps")
+            restore(b, place / "with-gaps", "--beside")
 
 
 def test_a_restore_can_skip_damaged_offsets() -> None:

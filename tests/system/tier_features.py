@@ -188,6 +188,7 @@ def test_a_lost_manifest() -> None:
         apply(n, topic("t.a"))
         n.produce("t.a", ["{}"])
         wait_tiered(n, "t.a", 1)
+        writ(n, "backup", f"{n.base}/backup")
         n.call("term", "1")
         for path in store.path.glob("*/*/*/root/*"):
             path.unlink()
@@ -197,6 +198,7 @@ def test_a_lost_manifest() -> None:
         n.produce("t.a", ['{"n": 1}'])
         wait_tiered(n, "t.a", 2)
         assert n.consume("t.a") == ['{"n": 1}'] and len(skips(n)) == 1
+        assert "offsets 0-0 of partition 0 were skipped" in writ(n, "restore", f"{n.base}/backup", "--beside", code=1)
 
 
 def test_local_damage_that_the_tier_covers() -> None:
