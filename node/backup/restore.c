@@ -185,8 +185,6 @@ static int restore_all(struct restore *r)
         exit = begin(r);
     if (exit != 0)
         return exit;
-    if (!r->dry_run)
-        restore_note_open(r);
     exit = restore_catalogue(r);
     r->imports_last = restore_imports_last(r);
     if (exit == 0 && !r->dry_run && !r->imports_last)

@@ -21,7 +21,6 @@ struct restore {
     bool older_cluster; /* it cannot hold partitions for a refill */
     bool imports_last;  /* restore_imports_last */
     bool half_loaded;   /* a topic created by this restore lacks records that a rerun can add */
-    bool was_open;      /* the cluster has reported that; release 0.3.0 never does */
     bool was_ended;     /* by another command */
     struct load l;
     struct reach reach;
@@ -95,7 +94,6 @@ bool restore_imports_last(const struct restore *r);
 int restore_import_erasures(struct restore *r);
 
 /* restore_failure.c */
-void restore_note_open(struct restore *r); /* after the restore has begun */
 /* Reports something that could not be restored. The run continues, and ends with an error. */
 void restore_failed(struct restore *r, const char *kind, struct slice name, const struct err *why);
 

@@ -1,29 +1,18 @@
 #include "backup/restore.h"
 
-enum restore_presence { PRESENCE_UNKNOWN, PRESENCE_NONE, PRESENCE_OPEN };
-
-/* Asks the cluster whether a restore is open. */
-static enum restore_presence fetch_presence(const struct restore *r)
-{
-    struct answer a = {0};
-    enum restore_presence presence = PRESENCE_UNKNOWN;
-    if (answer_any(r->c, "GET", "/v1/restore/catalogue", NULL, &a) == 0 && a.status == 200)
-        presence =
-            cJSON_GetObjectItemCaseSensitive(a.json, "restoring") ? PRESENCE_OPEN : PRESENCE_NONE;
-    answer_free(&a);
-    return presence;
-}
-
-void restore_note_open(struct restore *r)
-{
-    r->was_open = fetch_presence(r) == PRESENCE_OPEN;
-}
-
-/* Two runs with the same backup share one restore, which the first to finish ends. The other then
- * loses the permissions that the restore gave it. */
+/* Two runs with the same backup share one restore. If one ends it, the other loses the permissions
+ * that the restore gave it. An empty list of units changes nothing, but needs an open restore. */
 static bool was_ended(struct restore *r)
 {
-    return r->was_ended = r->was_ended || (r->was_open && fetch_presence(r) == PRESENCE_NONE);
+    struct bytes body = {0};
+    struct answer a = {0};
+    bytes_add_str(&body, "{\"units\":[]}");
+    if (!r->was_ended && !r->dry_run)
+        r->was_ended = answer_any(r->c, "POST", "/v1/restore/catalogue", &body, &a) == 0 &&
+                       strcmp(answer_text(a.json, "code"), "restore.none") == 0;
+    answer_free(&a);
+    bytes_free(&body);
+    return r->was_ended;
 }
 
 void restore_failed(struct restore *r, const char *kind, struct slice name, const struct err *why)
