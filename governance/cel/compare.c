@@ -15,19 +15,16 @@ static bool holds_exact_number(const struct cel_value *v)
     return v->kind != CEL_DOUBLE || v->exact != NULL;
 }
 
-/* As in CEL, the number beside a double is rounded to a double. */
+/* As in CEL, the number beside a double is rounded to a double, unless the double is a literal. */
 static int order_of_numbers(struct cel_run *run, const struct cel_value *a,
                             const struct cel_value *b)
 {
-    bool decimal = a->kind == CEL_DECIMAL || b->kind == CEL_DECIMAL;
-    bool exact = decimal ? holds_exact_number(a) && holds_exact_number(b)
-                         : a->kind != CEL_DOUBLE && b->kind != CEL_DOUBLE;
-    if (exact) {
+    if (holds_exact_number(a) && holds_exact_number(b)) {
         struct cel_value x = cel_decimal_of_number(a), y = cel_decimal_of_number(b);
         int sign = cel_decimal_compare(&x.decimal, &y.decimal);
         return ORDER_OF(sign, 0);
     }
-    if (decimal)
+    if (a->kind == CEL_DECIMAL || b->kind == CEL_DECIMAL)
         cel_charge(run, DECIMAL_TO_DOUBLE_STEPS);
     double x = cel_number_to_double(a), y = cel_number_to_double(b);
     return ORDER_OF(x, y);

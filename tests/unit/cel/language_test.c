@@ -98,6 +98,8 @@ static void numbers(void **state)
 {
     static const struct example examples[] = {
         {"value.total == 0.1 + 0.2 && any.total == 0.1 + 0.2 && value.total in [0.3]", "true"},
+        {"value.count != 3.0000000000000000001 && any.count < 3.0000000000000000001", "true"},
+        {"value.count == 0.1 * 30.0 && !(9007199254740993u in [9007199254740992.0])", "true"},
         {"value.total < 0.30000000000000000001 && any.total < 0.30000000000000000001", "true"},
         {"value.total * (1 + 0.1) == 0.33 && any.total * -(1.1) == -0.33", "true"},
         {"value.total * (value.count > 1 ? 0.1 : 1) == 0.03", "true"},
