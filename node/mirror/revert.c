@@ -19,7 +19,8 @@ struct revert {
     const struct bound *next_start; /* of the next partition to work on */
     struct revert_partition working[MIRROR_RETURNS_MAX];
     int working_n;
-    int32_t written; /* a partition that another producer has written to, or -1 */
+    int32_t written;        /* a partition that another producer has written to, or -1 */
+    int64_t written_offset; /* of that producer's first record; -1: the first after the copy */
 };
 
 static const struct view_topic *topic_of(const struct revert *r)
@@ -96,7 +97,10 @@ static bool must_wait(struct revert *r)
     enum link_state state = has_produced(t) ? LINK_REVERTING : LINK_PROMOTED;
     if (r->written < 0 && !obstacle(r)->code)
         return false;
-    if (r->written >= 0)
+    if (r->written_offset >= 0)
+        set_status_with_rows(
+            j, t, run_status_with(t, state, LINK_CAUSE_WRITTEN, r->written, r->written_offset));
+    else if (r->written >= 0)
         set_status_with_rows(j, t, survey_written_status(r->survey.topic, state, r->written));
     else if (is_late && state == LINK_PROMOTED)
         set_status_with_rows(j, t, run_status(t, state));
@@ -143,8 +147,10 @@ static void on_returned(struct revert_partition *p)
     struct revert *r = p->owner;
     if (p->problem.code)
         *obstacle(r) = p->problem;
-    if (p->is_written)
+    if (p->is_written) {
         r->written = p->source_end->partition;
+        r->written_offset = p->source_offset;
+    }
     revert_partition_end(p);
     r->working_n--;
     return_next(r, p);
@@ -348,6 +354,7 @@ static void on_surveyed(void *arg)
     struct revert *r = arg;
     struct task *t = &r->survey.job.task;
     r->written = -1;
+    r->written_offset = -1;
     *obstacle(r) = r->survey.topic->problem;
     if (!obstacle(r)->code)
         check_source(r, r->survey.topic);

@@ -33,7 +33,7 @@ struct revert_partition {
     void *owner;
 
     struct mirror_problem problem; /* when it is done; none: everything is at the source */
-    bool is_written;               /* another producer has written to the source */
+    bool is_written;               /* another producer has written there, at source_offset */
 
     struct task task;
     struct task_reply *reply;

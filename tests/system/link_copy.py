@@ -3,6 +3,7 @@ import contextlib
 import itertools
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from kafka.admin import ConfigResource, NewPartitions
@@ -111,6 +112,29 @@ def test_a_write_after_the_promotion_is_reported(source, n):
     assert n.command("link", "revert", "old", "--topic", "shop.late", code=None).returncode
     n.produce("shop.late", ["b"])
     assert n.consume("shop.late") == ["a", "b"]
+
+
+def promoted_topic(source, n, topic, settings=None):
+    """It has ten copied records."""
+    source.new_topic(topic, 1, settings)
+    source.produce(topic, [str(i) for i in range(10)])
+    n.await_state(topic, "following")
+    n.command("link", "promote", "old", "--topic", topic)
+
+
+def test_a_write_during_a_revert_is_reported(source, n):
+    promoted_topic(source, n, "shop.early", {"max.message.bytes": "600"})
+    with Client(n) as here:
+        here.configure(TOPIC_RESOURCE, "shop.early", "max.message.bytes", "2000")
+        node.wait(lambda: setting(n, "shop.early", "max.message.bytes") == "2000")
+        here.produce("shop.early", 0, numbered(10, 13))
+        here.produce("shop.early", 0, [(b"large", b"x" * 1000)])
+    with ThreadPoolExecutor() as pool:
+        revert = pool.submit(n.command, "link", "revert", "old", "--topic", "shop.early", "--timeout", "1m", code=1)
+        node.wait(lambda: "raise its max.message.bytes" in str(n.topic_status("shop.early")), 60, n.link_status)
+        source.produce("shop.early", ["too early"])
+        error = revert.result().stderr.splitlines()[-1]
+    assert "(partition 0, offset 13)" in error, error
 
 
 def test_offsets_of_a_recreated_topic_are_ignored(source, n):
