@@ -54,6 +54,13 @@ const char *link_cause_code(enum link_cause cause)
 const char *link_cause_text(const struct link_status *s, struct arena *a)
 {
     const char *text = causes[s->cause].text;
+    if (s->state == LINK_REVERTING && s->cause == LINK_CAUSE_WRITTEN)
+        return arena_printf(
+            a,
+            "the source has received other records during the revert (partition %d, offset %" PRId64
+            "), so the revert cannot finish; open the topic here again with writ link promote "
+            "--accept loses-records",
+            s->partition, s->offset);
     if (s->partition < 0)
         return text;
     if (s->offset < 0)

@@ -75,9 +75,14 @@ static int take_options(struct move *m)
     return cli_link_timeout(m->c, &m->timeout_ms);
 }
 
+static bool is_written_at_source(const cJSON *t)
+{
+    return strcmp(answer_text(output_member(t, "problem"), "code"), "link.written") == 0;
+}
+
 static bool is_under_way(const struct move *m, const cJSON *t)
 {
-    return m->is_revert ? cli_link_topic_is(t, "reverting")
+    return m->is_revert ? cli_link_topic_is(t, "reverting") && !is_written_at_source(t)
                         : cli_link_topic_is(t, "promoting") || cli_link_topic_is(t, "sealed");
 }
 
@@ -361,6 +366,8 @@ static int tell_failure(const struct move *m, const cJSON *t)
     if (is_pending(m, t))
         return cli_fail(CLI_REFUSED, "%s is still %s, and the request remains in force%s%s", name,
                         state, *why ? ": " : "", why);
+    if (m->is_revert && cli_link_topic_is(t, "reverting"))
+        return cli_fail(CLI_REFUSED, "%s is not reverted: %s", name, cli_link_topic_note(t));
     return cli_fail(CLI_REFUSED, "the request was given up, and %s is %s: %s", name, state,
                     *why ? why : "the timeout has passed");
 }

@@ -86,7 +86,7 @@ static void revert(struct plan *p, const struct view_topic *t, bool is_named)
         reject(p, t,
                "the promotion was forced or copied records were lost here, so the source may have "
                "other records");
-    else if (s->state == LINK_PROMOTED && s->cause == LINK_CAUSE_WRITTEN)
+    else if (s->cause == LINK_CAUSE_WRITTEN)
         reject(p, t, link_cause_text(s, &p->arena));
     else
         start(p, t, LINK_REVERTING);

@@ -135,6 +135,10 @@ def test_a_write_during_a_revert_is_reported(source, n):
         source.produce("shop.early", ["too early"])
         error = revert.result().stderr.splitlines()[-1]
     assert "(partition 0, offset 13)" in error, error
+    assert "is not reverted" in error and "--accept loses-records" in error, error
+    assert "cannot finish" in n.command("link", "revert", "old", "--topic", "shop.early", "--dry-run", code=1).stderr
+    n.command("link", "promote", "old", "--topic", "shop.early", "--accept", "loses-records")
+    n.produce("shop.early", ["open again"])
 
 
 def test_offsets_of_a_recreated_topic_are_ignored(source, n):
