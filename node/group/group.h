@@ -247,6 +247,9 @@ void group_transaction_end(struct group_shard *s, int64_t producer_id, int64_t n
 /* May a transaction still change what is shown of it (KIP-447)? */
 bool group_offset_is_unstable(struct group_shard *s, struct slice group, struct slice topic,
                               int32_t partition);
+/* The ID of a group with such an offset in the topic; empty: there is none. The group need not
+ * exist yet. The ID is valid until the next call for the shard. */
+struct slice group_find_unstable(struct group_shard *s, struct slice topic);
 
 /* ---- entries: values by key, of others, in the same log ---- */
 

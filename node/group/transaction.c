@@ -243,6 +243,26 @@ bool group_offset_is_unstable(struct group_shard *s, struct slice group, struct 
     return place_is_pending(s->store, group, topic, partition);
 }
 
+static struct slice waiting_find_group(const struct waiting *w, struct slice topic)
+{
+    for (size_t k = 0; k < w->n; k++)
+        if (w->item[k].group.n > 0 && slice_eq(w->item[k].topic, topic))
+            return w->item[k].group;
+    return SLICE_LIT("");
+}
+
+struct slice group_find_unstable(struct group_shard *s, struct slice topic)
+{
+    const struct waiting_offsets *all = &s->store->waiting_offsets;
+    struct slice group = SLICE_LIT("");
+    shown_release(s->store, s->store->committed_seq);
+    for (const struct waiting *w = all->shown_first; w && group.n == 0; w = w->next)
+        group = waiting_find_group(w, topic);
+    for (struct map_iter it = {0}; group.n == 0 && map_next(&all->by_producer, &it);)
+        group = waiting_find_group(it.value, topic);
+    return group;
+}
+
 /* ---- loading and freeing ---- */
 
 static void pending_load(void *arg, struct slice name, struct slice value)

@@ -54,6 +54,15 @@ static bool list_serves(const struct broker *b, int32_t shard)
     return false;
 }
 
+static struct slice list_unstable(const struct broker *b, struct slice topic)
+{
+    struct slice group = SLICE_LIT("");
+    for (const struct coordinator *c = b->coordinators.first; c && group.n == 0; c = c->next)
+        if (c->state == COORDINATOR_SERVES)
+            group = group_find_unstable(c->shard, topic);
+    return group;
+}
+
 static void list_begin(struct broker *b, struct request_row *row)
 {
     struct list_work w = {
@@ -71,6 +80,8 @@ static void list_begin(struct broker *b, struct request_row *row)
     for (int32_t i = 0; i < w.req->shards_n && access_is_gateway(row); i++)
         if (!list_serves(b, w.req->shards[i]))
             w.resp.error_code = WIRE_E_COORDINATOR_NOT_AVAILABLE;
+    if (w.req->stable_topic.n > 0 && access_is_gateway(row))
+        w.resp.unstable_group = list_unstable(b, w.req->stable_topic);
     if (!site_originates(&b->view->site))
         w.resp.error_code = WIRE_E_COORDINATOR_NOT_AVAILABLE;
     row_answer(b, row, &w.resp);

@@ -284,6 +284,12 @@ static void on_local_groups(void *arg)
     for (size_t i = 0; i < j->view->nodes_n; i++) {
         const struct wire_list_groups_response *list = response_or_wait(r, r->lists[i]);
         wait_for_groups(r, list ? list->error_code : 0);
+        if (list && list->unstable_group.n > 0) {
+            mirror_problem_set(obstacle(r), "link.offsets",
+                               "the group %.*s has offsets of %.*s in an open transaction here",
+                               SLICE_FMT(list->unstable_group), SLICE_FMT(topic_of(r)->name));
+            continue;
+        }
         for (int32_t k = 0; list && k < list->groups_n; k++)
             if (mirror_selects_group(j->run, &list->groups[k]))
                 ask_positions(r, j->view->node[i].id, &list->groups[k]);
@@ -301,6 +307,7 @@ static void list_local_groups(struct revert *r)
     for (size_t i = 0; i < j->view->nodes_n; i++) {
         struct wire_list_groups_request *body =
             TASK_NEW(&j->task, struct wire_list_groups_request, 1);
+        body->stable_topic = topic_of(r)->name;
         body->shards = TASK_NEW(&j->task, int32_t, n);
         for (int32_t k = 0; k < n; k++)
             if (log->partition[k].leader == j->view->node[i].id)

@@ -141,6 +141,22 @@ def test_a_write_during_a_revert_is_reported(source, n):
     n.produce("shop.early", ["open again"])
 
 
+def await_waiting(n, topic, words):
+    node.wait(lambda: words in str(n.topic_status(topic)["waiting"]), 60, n.link_status)
+
+
+def test_a_revert_waits_for_offsets_in_a_transaction(source, n):
+    promoted_topic(source, n, "shop.staged")
+    with Client(n) as here:
+        unfinished = Transactions(here, "staged")
+        unfinished.offset("first-commit", "shop.staged", 7)
+        n.change("POST", "/v1/links/old/revert", {"topics": ["shop.staged"]})
+        await_waiting(n, "shop.staged", "the group first-commit has offsets")
+        unfinished.end()
+    n.await_state("shop.staged", "reverted")
+    assert source.position("first-commit", "shop.staged") == 7
+
+
 def test_offsets_of_a_recreated_topic_are_ignored(source, n):
     with Client(source) as there:
         for topic in ("shop.again", "shop.witness"):
