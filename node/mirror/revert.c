@@ -193,16 +193,53 @@ static void commit_old_positions(struct revert *r, const struct revert_group *g)
     }
 }
 
-static void on_coordinators(void *arg)
+/* Is it the group's own position, and has it yet to read some of the copied records? */
+static bool is_among_copies(const struct revert *r,
+                            const struct wire_offset_fetch_response_partition *p)
+{
+    return p->committed_offset >= 0 &&
+           p->committed_offset < link_partition(topic_of(r)->link, p->partition_index).end_offset;
+}
+
+/* The group has either continued at the source, or was rewound here on purpose. Kafka does not tell
+ * when an offset was committed, so only the operator knows which position is right. */
+static void check_position(struct revert *r, const struct revert_group *g,
+                           const struct wire_offset_fetch_response_partition *there)
+{
+    for (int32_t i = 0; i < g->positions->partitions_n; i++) {
+        const struct wire_offset_fetch_response_partition *here = &g->positions->partitions[i];
+        if (here->partition_index != there->partition_index || !is_among_copies(r, here))
+            continue;
+        if (there->error_code)
+            mirror_problem_of_error(obstacle(r), there->error_code, "Describe", "group", g->id);
+        else if (there->committed_offset > here->committed_offset)
+            mirror_problem_set(
+                obstacle(r), "link.rewinds",
+                "the group %.*s would move back from offset %lld at the source to %lld, its offset "
+                "here (partition %d); reset the one that is wrong to the other",
+                SLICE_FMT(g->id), (long long)there->committed_offset,
+                (long long)here->committed_offset, here->partition_index);
+    }
+}
+
+static void check_positions(struct revert *r, const struct revert_group *g)
+{
+    const struct wire_offset_fetch_response *found = response_or_wait(r, g->reply);
+    if (found && found->error_code && found->error_code != WIRE_E_GROUP_ID_NOT_FOUND)
+        mirror_problem_of_error(obstacle(r), found->error_code, "Describe", "group", g->id);
+    for (int32_t i = 0; found && i < found->topics_n; i++) {
+        const struct wire_offset_fetch_response_topic *t = &found->topics[i];
+        for (int32_t k = 0; slice_eq(t->name, topic_of(r)->name) && k < t->partitions_n; k++)
+            check_position(r, g, &t->partitions[k]);
+    }
+}
+
+static void on_source_positions(void *arg)
 {
     struct revert *r = arg;
     struct task *t = &r->survey.job.task;
-    for (struct revert_group *g = r->groups; g; g = g->next) {
-        const struct wire_find_coordinator_response *found = response_or_wait(r, g->reply);
-        if (found && found->error_code)
-            mirror_problem_of_error(obstacle(r), found->error_code, "Read", "group", g->id);
-        g->coordinator = found ? found->node_id : -1;
-    }
+    for (const struct revert_group *g = r->groups; g; g = g->next)
+        check_positions(r, g);
     if (must_wait(r))
         return;
     r->commits = NULL;
@@ -216,6 +253,33 @@ static void on_coordinators(void *arg)
     body->resources[body->resources_n++].resource_name = topic_of(r)->name;
     r->reply = task_ask_source(t, SOURCE_ANY_BROKER, WIRE_DESCRIBE_CONFIGS, body);
     task_then(t, return_partitions);
+}
+
+static bool may_rewind(const struct revert *r, const struct revert_group *g)
+{
+    for (int32_t i = 0; i < g->positions->partitions_n; i++)
+        if (is_among_copies(r, &g->positions->partitions[i]))
+            return true;
+    return false;
+}
+
+static void on_coordinators(void *arg)
+{
+    struct revert *r = arg;
+    struct task *t = &r->survey.job.task;
+    for (struct revert_group *g = r->groups; g; g = g->next) {
+        const struct wire_find_coordinator_response *found = response_or_wait(r, g->reply);
+        if (found && found->error_code)
+            mirror_problem_of_error(obstacle(r), found->error_code, "Read", "group", g->id);
+        g->coordinator = found ? found->node_id : -1;
+    }
+    if (must_wait(r))
+        return;
+    for (struct revert_group *g = r->groups; g; g = g->next)
+        g->reply = may_rewind(r, g) ? task_ask_source(t, g->coordinator, WIRE_OFFSET_FETCH,
+                                                      mirror_offsets_request(t, g->id))
+                                    : NULL;
+    task_then(t, on_source_positions);
 }
 
 static void wait_for_groups(struct revert *r, int16_t error)

@@ -191,6 +191,8 @@ static void play_operator(struct cluster *c, struct moving_topic *t)
     enum link_action action = next_action(c, t);
     int64_t due_us = t->copy.entered_us[t->copy.status.state] +
                      (action == LINK_REVERT ? t->stay_us : COMMAND_US);
+    if (t->copy.status.state == LINK_REVERTING && c->now_us >= due_us)
+        moving_reset_source(moving, t);
     if (action == LINK_ACTIONS || c->now_us < max_i64(due_us, t->command_us) || !controller(c))
         return;
     struct request *r = request_new(REQUEST_LINK_COMMAND);

@@ -70,6 +70,8 @@ const struct topic_row *moving_row_at(const struct sim_node *n, const struct mov
 void moving_check_states(struct moving *m); /* also updates the views */
 void moving_check_logs(struct moving *m, const struct sim_node *n);
 void moving_check_offsets(struct moving *m, struct moving_topic *t);
+/* As an operator does for whom a revert waits: no group stays further ahead at the source. */
+void moving_reset_source(struct moving *m, const struct moving_topic *t);
 void moving_check_produced(struct kafka_model *source, int topic, int32_t partition, int32_t tag);
 void moving_check_committed(struct kafka_model *source, int topic, int32_t partition, int group);
 bool moving_is_prefix(const struct moving_topic *t, int32_t partition, struct model_log *l);

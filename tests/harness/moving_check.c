@@ -209,6 +209,18 @@ void moving_check_offsets(struct moving *m, struct moving_topic *t)
 
 /* ---- Reverts (100) ---- */
 
+void moving_reset_source(struct moving *m, const struct moving_topic *t)
+{
+    for (int32_t i = 0; i < t->view->partitions_n; i++) {
+        for (int g = 0; g < MODEL_GROUPS; g++) {
+            struct model_offset *theirs = &m->source.offset[g][t->index][i];
+            struct group_offset_fact o;
+            if (find_offset(m, t, i, g, &o) && !o.is_copied && o.offset < copied_end(t, i))
+                theirs->offset = theirs->previous = min_i64(theirs->offset, o.offset);
+        }
+    }
+}
+
 static bool is_committed(const struct moving_record *r)
 {
     return r->tag != 0 && r->fate == MODEL_COMMITTED;

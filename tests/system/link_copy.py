@@ -157,6 +157,23 @@ def test_a_revert_waits_for_offsets_in_a_transaction(source, n):
     assert source.position("first-commit", "shop.staged") == 7
 
 
+def test_a_revert_does_not_rewind_a_group_at_the_source(source, n):
+    promoted_topic(source, n, "shop.tried")
+    with Client(source) as there, Client(n) as here:
+        for group in ("continued", "rewound"):
+            here.commit(group, "shop.tried", 0, 4)
+        there.commit("continued", "shop.tried", 0, 9)
+        n.change("POST", "/v1/links/old/revert", {"topics": ["shop.tried"]})
+        await_waiting(n, "shop.tried", "continued would move back from offset 9 at the source to 4")
+        assert source.position("continued", "shop.tried") == 9
+        there.commit("rewound", "shop.tried", 0, 10)
+        n.command("group", "reset", "continued", "--topic", "shop.tried:0", "--to", "9", "--execute")
+        await_waiting(n, "shop.tried", "rewound would move back")
+        there.commit("rewound", "shop.tried", 0, 4)
+    n.await_state("shop.tried", "reverted")
+    assert [source.position(group, "shop.tried") for group in ("continued", "rewound")] == [9, 4]
+
+
 def test_offsets_of_a_recreated_topic_are_ignored(source, n):
     with Client(source) as there:
         for topic in ("shop.again", "shop.witness"):
