@@ -1,5 +1,6 @@
 #include "catalogue/skips.h"
 
+#include "base/minmax.h"
 #include "catalogue/internal.h"
 
 struct slice view_skips(const struct view_topic *t)
@@ -33,6 +34,26 @@ bool skips_take_range(struct slice *offsets, int64_t *first, int64_t *end)
     *first = slice_to_int(take_until(&range, '-'), INT64_MAX - 1);
     *end = slice_to_int(take_until(&range, ','), INT64_MAX - 1) + 1;
     return *first >= 0 && *first < *end;
+}
+
+bool skips_narrow(struct slice text, int32_t partition, bool last, int64_t *from, int64_t *to)
+{
+    const int64_t low = *from, high = *to;
+    struct topic_skip skip;
+    int64_t first, end;
+    bool found = false;
+    while (low < high && skips_take(&text, &skip)) {
+        while (skip.partition == partition && skips_take_range(&skip.offsets, &first, &end)) {
+            first = max_i64(low, first);
+            end = min_i64(high, end);
+            if (first >= end || (found && (last ? end <= *to : first >= *from)))
+                continue;
+            *from = first;
+            *to = end;
+            found = true;
+        }
+    }
+    return found;
 }
 
 const char *skips_with(struct slice text, struct topic_skip skip, struct arena *a)

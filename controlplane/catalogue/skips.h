@@ -20,6 +20,9 @@ struct slice view_skips(const struct view_topic *t); /* the row's text; may be e
 bool skips_take(struct slice *rest, struct topic_skip *out);
 /* Removes the first range of a skip's offsets; *end is exclusive. False: there is none. */
 bool skips_take_range(struct slice *offsets, int64_t *first, int64_t *end);
+/* Narrows the offsets from *from up to *to to their first, or else their last, skipped range.
+ * False: there is none, and they are unchanged. */
+bool skips_narrow(struct slice text, int32_t partition, bool last, int64_t *from, int64_t *to);
 /* The text with one more line. NULL: it has that range, which each replica reports. */
 const char *skips_with(struct slice text, struct topic_skip skip, struct arena *a);
 

@@ -180,6 +180,9 @@ def test_damage_in_the_tier() -> None:
         wait(lambda: skips(n))
         assert [(s["detail"]["reason"], s["detail"]["offsets"]) for s in skips(n)] == [("a bad byte", "1-1")], skips(n)
         assert second.name in skips(n)[0]["detail"]["file"]
+        gap = {"topic": "t.a", "reason": "skipped", "partition": 0, "from": 1, "to": 2}
+        wait(lambda: all(n.http("GET", f"/v1/topics/t.a/records?order={order}")[1].get("gaps") == [gap]
+                         for order in ("oldest", "newest")))
         writ(n, "scrub", "--tier")
 
 

@@ -64,6 +64,7 @@ struct feed {
     int32_t partition;
     int64_t start;            /* of the log, as last reported */
     int64_t tiered_end;       /* earlier records may be only in the tier; set by the shell */
+    struct slice skips;       /* the topic's (catalogue/skips.h); borrowed; set by the shell */
     uint64_t serial;          /* of the latest fetch that succeeded */
     struct chunk_list chunks; /* newest first */
     size_t chunks_n;

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "catalogue/skips.h"
 #include "events/read/limits.h"
 
 enum { WINDOW_FIRST = 128 }; /* offsets that a backward lane fetches at first */
@@ -19,10 +20,10 @@ struct scan_lane {
     uint32_t topic;
     enum gap_reason gap; /* not yet reported */
     struct position gap_to;
-    int64_t withheld_edge; /* of such a gap, on the side of the position */
-    int64_t window;        /* backward: how far before the position a fetch begins */
-    bool pending;          /* the merge waits for it */
-    bool held;             /* its position is deferred */
+    int64_t gap_edge; /* of withheld or skipped records, on the side of the position */
+    int64_t window;   /* backward: how far before the position a fetch begins */
+    bool pending;     /* the merge waits for it */
+    bool held;        /* its position is deferred */
     bool at_end, failed;
 };
 
@@ -121,7 +122,6 @@ static void pass_chunk(struct scan_lane *l, const struct chunk *c)
     l->at_end = c->is_last && c->serial > l->scan->serial;
 }
 
-/* Looks between the position and the next record in the lane's direction, and sets the gap. */
 static bool find_withheld(struct scan_lane *l, const struct chunk *c, int64_t from, int64_t to)
 {
     bool backward = l->scan->cursor.backward;
@@ -131,8 +131,32 @@ static bool find_withheld(struct scan_lane *l, const struct chunk *c, int64_t fr
     from = max_i64(from, w->from);
     l->gap = GAP_WITHHELD;
     l->gap_to = backward ? (struct position){from, position_of(l)->epoch} : w->next;
-    l->withheld_edge = backward ? min_i64(to, w->next.offset) : from;
+    l->gap_edge = backward ? min_i64(to, w->next.offset) : from;
     return true;
+}
+
+/* Looks between the position and the next record in the lane's direction, and sets the gap. */
+static bool find_gap(struct scan_lane *l, const struct chunk *c, int64_t from, int64_t to)
+{
+    bool backward = l->scan->cursor.backward;
+    int64_t first = from, next = to;
+    if (!skips_narrow(l->feed->skips, l->feed->partition, backward, &first, &next))
+        return find_withheld(l, c, from, to);
+    if (backward ? next < to && find_withheld(l, c, next, to)
+                 : from < first && find_withheld(l, c, from, first))
+        return true;
+    l->gap = GAP_SKIPPED;
+    l->gap_to =
+        backward ? (struct position){first, position_of(l)->epoch} : (struct position){next, -1};
+    l->gap_edge = backward ? next : first;
+    return true;
+}
+
+static bool ends_with_gap(const struct scan_lane *l, const struct chunk *c)
+{
+    int64_t from = c->record[c->n - 1].offset + 1, to = c->next.offset;
+    return chunk_find_withheld(c, from - 1, to, false) != NULL ||
+           skips_narrow(l->feed->skips, l->feed->partition, false, &from, &to);
 }
 
 /* These two set out->record, or the lane's gap, or else wait for what is missing. */
@@ -160,7 +184,7 @@ static void find_forward(struct scan_lane *l, struct scan_result *out)
             l->gap_to = (struct position){c->next.offset, -1};
             return;
         }
-        if (find_withheld(l, c, at.offset, i < c->n ? c->record[i].offset : c->next.offset))
+        if (find_gap(l, c, at.offset, i < c->n ? c->record[i].offset : c->next.offset))
             return;
         if (i < c->n) {
             if (at.offset > 0 && at.epoch < 0)
@@ -209,7 +233,7 @@ static void find_backward(struct scan_lane *l, struct scan_result *out)
             return;
         }
         int64_t after = i > 0 ? c->record[i - 1].offset + 1 : c->from.offset;
-        if (find_withheld(l, c, max_i64(after, l->feed->start), offset))
+        if (find_gap(l, c, max_i64(after, l->feed->start), offset))
             return;
         if (i > 0 && c->record[i - 1].offset >= l->feed->start) {
             out->chunk = c;
@@ -238,9 +262,9 @@ static enum scan_step take_gap(struct scan_lane *l, struct scan_result *out)
     out->reason = l->gap;
     out->from = position_of(l)->offset;
     out->to = l->gap_to.offset;
-    if (l->gap == GAP_WITHHELD) { /* ascending in both directions */
-        out->from = min_i64(l->withheld_edge, l->gap_to.offset);
-        out->to = max_i64(l->withheld_edge, l->gap_to.offset);
+    if (l->gap == GAP_WITHHELD || l->gap == GAP_SKIPPED) { /* ascending in both directions */
+        out->from = min_i64(l->gap_edge, l->gap_to.offset);
+        out->to = max_i64(l->gap_edge, l->gap_to.offset);
     }
     l->gap = GAP_NONE;
     move(l, l->gap_to);
@@ -252,8 +276,7 @@ static enum scan_step take_record(struct scan_lane *l, const struct scan_result 
 {
     const struct chunk *c = found->chunk;
     const struct chunk_record *r = found->record;
-    if (!l->scan->cursor.backward && r == &c->record[c->n - 1] &&
-        !chunk_find_withheld(c, r->offset, c->next.offset, false)) {
+    if (!l->scan->cursor.backward && r == &c->record[c->n - 1] && !ends_with_gap(l, c)) {
         pass_chunk(l, c); /* including the markers that follow, so that a group's lag is zero */
     } else if (!l->scan->cursor.backward) {
         move(l, (struct position){r->offset + 1, r->epoch});

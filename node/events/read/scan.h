@@ -14,7 +14,7 @@ enum scan_step {
     SCAN_END,     /* each partition is at its end or unavailable; `wake` reports a change */
 };
 
-enum gap_reason { GAP_NONE, GAP_DELETED, GAP_TRUNCATED, GAP_UNREADABLE, GAP_WITHHELD };
+enum gap_reason { GAP_NONE, GAP_DELETED, GAP_TRUNCATED, GAP_UNREADABLE, GAP_WITHHELD, GAP_SKIPPED };
 
 struct scan_result {
     size_t topic; /* index in the cursor */

@@ -202,11 +202,9 @@ static bool began_beyond_end(const struct subscription *s, const struct scan_res
 /* A result without a reason stands for a topic that was deleted and created again. */
 static void send_gap(struct subscription *s, const struct scan_result *gap)
 {
-    static const char *const reasons[] = {[GAP_NONE] = "recreated",
-                                          [GAP_DELETED] = "retention",
-                                          [GAP_TRUNCATED] = "truncated",
-                                          [GAP_UNREADABLE] = "unreadable",
-                                          [GAP_WITHHELD] = "withheld"};
+    static const char *const reasons[] = {
+        [GAP_NONE] = "recreated",        [GAP_DELETED] = "retention", [GAP_TRUNCATED] = "truncated",
+        [GAP_UNREADABLE] = "unreadable", [GAP_WITHHELD] = "withheld", [GAP_SKIPPED] = "skipped"};
     struct json_writer w;
     begin_event(s, &w);
     json_member_text(&w, "topic", s->request.name[gap->topic]);

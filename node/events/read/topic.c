@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/retired_keys.h"
+#include "catalogue/skips.h"
 #include "catalogue/view_personal.h"
 #include "events/topic_schema.h"
 
@@ -86,6 +87,8 @@ void read_topic_update(struct read_topic *t, struct feeds *all, const struct vie
     t->topic = now != NULL && !now->deleted && now->kept_until_ms == 0 ? now : NULL;
     if (old != NULL)
         view_unref(old);
+    for (int32_t i = 0; i < t->feeds_n; i++)
+        t->feed[i]->skips = SLICE_NULL; /* they were part of the old view */
     if (t->topic == NULL)
         return;
     take_contract(t);
@@ -97,8 +100,10 @@ void read_topic_update(struct read_topic *t, struct feeds *all, const struct vie
         t->feed[t->feeds_n] = MEM_NEW(struct feed);
         feed_init(t->feed[t->feeds_n], all, t->feeds_n, t);
     }
-    for (int32_t i = 0; i < t->feeds_n; i++)
+    for (int32_t i = 0; i < t->feeds_n; i++) {
         t->feed[i]->tiered_end = view_tier(now, i).end;
+        t->feed[i]->skips = view_skips(now);
+    }
 }
 
 struct read_topic *read_topic_new(struct feeds *all, const struct view *v,

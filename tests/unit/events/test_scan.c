@@ -255,6 +255,40 @@ static void test_each_committed_record_once_in_order(void **state)
     }
 }
 
+/* Offsets 2, 3, 5, 7, 10 and 11 of the first partition have no record. */
+static void read_skipped_once(uint64_t seed, bool backward)
+{
+    struct world *w = world_new(seed);
+    struct scan s;
+    struct scan_result r;
+    char seen[] = "............";
+    append(w, &w->log[0], 8, 0, 0xac);
+    append(w, &w->log[0], 4, 0, 0xc);
+    w->fetch_batches = 1 + seed % 2;
+    w->feed[0].skips = SLICE_LIT("1:1:5-5\n0:1:7-8, 11-11 and 2 more ranges\n0:2:2-3\n0:3:3-3\n");
+    open_scan(w, &s, backward);
+    for (enum scan_step step; (step = next(w, &s, &r)) != SCAN_END; reopen(w, &s)) {
+        assert_true(step == SCAN_RECORD || r.reason == GAP_SKIPPED);
+        int64_t from = step == SCAN_GAP ? r.from : r.record->offset;
+        for (int64_t i = from; i < (step == SCAN_GAP ? r.to : from + 1); i++) {
+            assert_int_equal(seen[i], '.');
+            seen[i] = step == SCAN_GAP ? 'g' : 'r';
+        }
+    }
+    assert_string_equal(seen, "rrggr.rgrr.g");
+    scan_free(&s);
+    world_free(w);
+}
+
+static void test_skipped_records_are_a_gap(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 4; seed++) {
+        read_skipped_once(seed, false);
+        read_skipped_once(seed, true);
+    }
+}
+
 static void test_readers_at_the_tail_share_a_fetch(void **state)
 {
     (void)state;
@@ -481,6 +515,7 @@ int main(void)
         cmocka_unit_test(test_each_committed_record_once_in_order),
         cmocka_unit_test(test_readers_at_the_tail_share_a_fetch),
         cmocka_unit_test(test_gaps_are_reported),
+        cmocka_unit_test(test_skipped_records_are_a_gap),
         cmocka_unit_test(test_the_catalogue_says_where_histories_diverge),
         cmocka_unit_test(test_an_unavailable_partition_delays_no_other),
         cmocka_unit_test(test_a_download_is_awaited_and_then_reported),
