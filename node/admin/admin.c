@@ -423,7 +423,7 @@ static void call_itself(struct admin *a, const struct api_call *call,
     flight_begin(f, call);
 }
 
-static bool has_catalogue(struct admin *a)
+bool admin_has_catalogue(struct admin *a)
 {
     const struct view *v = admin_view(a);
     bool has_version = v->version > 0;
@@ -433,24 +433,7 @@ static bool has_catalogue(struct admin *a)
 
 bool admin_may_answer(struct admin *a, struct slice path)
 {
-    return has_catalogue(a) || is_probe(path);
-}
-
-/* An old view may accept a credential that has been revoked since. The admin token is exempt, so
- * that an operator can see why a node does not start. */
-static bool login_must_wait(struct admin *a, const struct http_request *req, struct caller c)
-{
-    bool needs_login = slice_eq_str(req->path, "/v1/status") ||
-                       (a->config.metrics_login && slice_eq_str(req->path, "/metrics"));
-    if (!needs_login || has_catalogue(a))
-        return false;
-    struct slice authorization = http_field_get(req, "authorization");
-    bool has_credential =
-        authorization.n > 0 || http_field_get(req, "cookie").n > 0 || caller_has_entered(&c);
-    const struct view *v = admin_view(a);
-    (void)api_identify(a->api, v, authorization, thread_time_ms(), &c);
-    view_unref(v);
-    return has_credential && !caller_is_root(&c);
+    return admin_has_catalogue(a) || is_probe(path);
 }
 
 static struct api_field *fields_of(const struct http_request *req)
@@ -531,7 +514,7 @@ static void on_request(void *arg, const struct http_request *req)
         return;
     struct api_call call;
     struct flight *f = receive_request(a, req, &call);
-    if (!admin_may_answer(a, req->path) || login_must_wait(a, req, call.caller)) {
+    if (!admin_may_answer(a, req->path) || admin_login_must_wait(a, req, call.caller)) {
         struct api_response starting;
         api_refuse(503, "starting", "the node does not have the catalogue yet: see /readyz",
                    &starting);

@@ -1,8 +1,10 @@
-/* Holds a call of the admin API while its password is checked (passwords.h). */
+/* Logins that cannot be decided at once: holds a call of the admin API while its password is
+ * checked (passwords.h), and finds those that need a newer view. */
 #include "admin/internal.h"
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "threads/thread.h"
 
 struct waiting_call {
     struct flight *flight;
@@ -79,4 +81,19 @@ bool basic_check(struct flight *f, struct api_call *call, const struct view *v)
     else if (result == PASSWORD_THROTTLED)
         refuse(f, &claimed, 429, "password.often", PASSWORD_THROTTLED_TEXT);
     return result == PASSWORD_BUSY || result == PASSWORD_THROTTLED;
+}
+
+bool admin_login_must_wait(struct admin *a, const struct http_request *req, struct caller c)
+{
+    bool needs_login = slice_eq_str(req->path, "/v1/status") ||
+                       (a->config.metrics_login && slice_eq_str(req->path, "/metrics"));
+    if (!needs_login || admin_has_catalogue(a))
+        return false;
+    struct slice authorization = http_field_get(req, "authorization");
+    bool has_credential =
+        authorization.n > 0 || http_field_get(req, "cookie").n > 0 || caller_has_entered(&c);
+    const struct view *v = admin_view(a);
+    (void)api_identify(a->api, v, authorization, thread_time_ms(), &c);
+    view_unref(v);
+    return has_credential && !caller_is_root(&c);
 }

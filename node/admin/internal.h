@@ -119,6 +119,7 @@ enum admin_message {
 /* admin.c */
 /* Until the node has the catalogue, only probes are served. */
 bool admin_may_answer(struct admin *a, struct slice path);
+bool admin_has_catalogue(struct admin *a); /* the view is no longer one of the startup */
 /* Sends the response and frees the flight. Takes ownership of the response. */
 void flight_finish(struct flight *f, struct api_response *r);
 /* Ends a flight that is head_only, and lets the HTTP server read the body. */
@@ -152,6 +153,9 @@ void flight_ask(struct flight *f);
  * taken over the flight: the call either continues after the password check or has been
  * rejected. */
 bool basic_check(struct flight *f, struct api_call *call, const struct view *v);
+/* An old view may accept a credential that has been revoked since. The admin token is exempt, so
+ * that an operator can see why a node does not start. */
+bool admin_login_must_wait(struct admin *a, const struct http_request *req, struct caller c);
 
 /* console_files.c: returns true if the request was for the console and has been responded to. */
 bool admin_serve_console(struct admin *a, const struct http_request *req);
