@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-enum { NODE_CLOCKS_DIFFER_MS = 60000 };
+enum { NODE_CLOCKS_DIFFER_MS = 60000, SEARCH_FIRST_OFFSETS = 1024 };
 
 struct surplus_producer {
     int64_t id;
@@ -17,6 +17,9 @@ struct surplus_producer {
     int64_t open_from;    /* of its transaction that has no marker yet; -1: none */
     int64_t open_records; /* in that transaction */
     int64_t last_number;  /* of its last marker; -1: none */
+    bool is_seen;         /* after the shared end */
+    bool is_sought;       /* it may have been within a transaction at the shared end */
+    bool is_found;        /* the search has reached the start of that transaction */
     struct aborted_range {
         int64_t first, end;
     } * aborted;
@@ -192,10 +195,9 @@ static int find_shared_end(struct save *s, const cJSON *local, const cJSON *part
     return rc;
 }
 
-/* The primary has aborted these records, which this site may have committed. Returns the first. */
-static int64_t add_cuts(const struct surplus *u, const struct bound *b, struct surplus_log *log)
+/* The primary has aborted these records, which this site may have committed. */
+static void add_cuts(const struct surplus *u, const struct bound *b, struct surplus_log *log)
 {
-    int64_t first = log->shared_end;
     const cJSON *cut;
     cJSON_ArrayForEach(cut, output_member(u->sites, "cuts"))
     {
@@ -204,8 +206,59 @@ static int64_t add_cuts(const struct surplus *u, const struct bound *b, struct s
             continue;
         writer_of(log, parts_number(cut, "producer_id"))->cut_from =
             parts_number(cut, "first_offset");
-        first = min_i64(first, parts_number(cut, "first_offset"));
     }
+}
+
+static void note_first_batch(struct surplus_log *log, const struct wire_batch *b)
+{
+    struct txn_marker m;
+    if ((b->attributes & WIRE_BATCH_TRANSACTIONAL) == 0)
+        return;
+    struct surplus_producer *p = writer_of(log, b->producer_id);
+    if (!p->is_seen && p->cut_from == INT64_MAX)
+        p->is_sought = txn_marker_read(b, &m) ? m.commit : b->base_sequence != 0;
+    p->is_seen = true;
+}
+
+static void note_earlier_batch(struct surplus_log *log, const struct wire_batch *b)
+{
+    struct surplus_producer *p = find_writer(log, b->producer_id);
+    if (p == NULL || !p->is_sought || (b->attributes & WIRE_BATCH_TRANSACTIONAL) == 0)
+        return;
+    bool is_marker = (b->attributes & WIRE_BATCH_CONTROL) != 0;
+    p->cut_from = is_marker ? INT64_MAX : min_i64(p->cut_from, b->base_offset);
+    p->is_found |= is_marker || b->base_sequence == 0;
+}
+
+static bool has_unfound(const struct surplus_log *log)
+{
+    for (struct map_iter it = {0}; map_next(&log->producers, &it);) {
+        const struct surplus_producer *p = it.value;
+        if (p->is_sought && !p->is_found)
+            return true;
+    }
+    return false;
+}
+
+/* The primary forgets an abort whose marker has left its disks. This log shows the same
+ * transactions: read ever longer ranges before the shared end, until each has its start. */
+static int search_cuts(struct save *s, const struct bound *b, struct surplus_log *log,
+                       struct err *err)
+{
+    int64_t start = b->offset[BOUND_START], from = log->shared_end;
+    int rc = from > start ? scan_log(s, b, from, b->offset[BOUND_END], note_first_batch, err) : 0;
+    while (rc == 0 && from > start && has_unfound(log)) {
+        from -= min_i64(from - start, max_i64(log->shared_end - from, SEARCH_FIRST_OFFSETS));
+        rc = scan_log(s, b, from, log->shared_end, note_earlier_batch, err);
+    }
+    return rc;
+}
+
+static int64_t first_unshared(const struct surplus_log *log)
+{
+    int64_t first = log->shared_end;
+    for (struct map_iter it = {0}; map_next(&log->producers, &it);)
+        first = min_i64(first, ((const struct surplus_producer *)it.value)->cut_from);
     return first;
 }
 
@@ -247,7 +300,10 @@ static int find_in_topic(struct save *s, const struct save_topic *t, const cJSON
         int rc = find_shared_end(s, local, partner, b, &log->shared_end, err);
         if (rc != 0)
             return rc;
-        int64_t start = max_i64(b->offset[BOUND_START], add_cuts(s->surplus, b, log));
+        add_cuts(s->surplus, b, log);
+        if (s->surplus->is_deposed && (rc = search_cuts(s, b, log, err)) != 0)
+            return rc;
+        int64_t start = max_i64(b->offset[BOUND_START], first_unshared(log));
         b->offset[BOUND_START] = agree_with_saved(s, t, k, start);
         if ((rc = count_log(s, b, log, err)) != 0)
             return rc;

@@ -6,6 +6,7 @@ import raw_client
 from events_queue import numbers_of, report, send, take_exactly
 from raw_client import Client, Transactions, text
 from standby_node import SiteNode, pair
+from standby_records import TIERED, One, standby_of
 from standby_roles import (
     JSON,
     NO_COORDINATOR,
@@ -187,6 +188,37 @@ def test_a_resync_names_deleted_topics():
         assert "the deleted topic t is not saved" in a.command(*resync, code=1).stderr and a.role() == "deposed"
         assert "and 1 record that" in a.command(*resync, "--accept", "loses-records").stdout
         a.await_records(b, "t")
+
+
+def test_tiered_transactions_that_a_failover_cuts_are_in_the_surplus():
+    with One("--tier") as a, standby_of(a, "--tier") as b:
+        a.new_topic("t", 1, TIERED)
+        with Client(a) as client:
+            old, new, later = (Transactions(client, name) for name in ("old", "new", "later"))
+            for one in old, later:
+                one.produce("t", b"shared")
+                one.end()
+            wait(lambda: values(b, "t") == ["shared"] * 2)
+            old.produce("t", b"cut")
+            a.produce("t", ["shared"] * 3000, "-X", "batch.num.messages=500")
+            new.produce("t", b"cut")
+            wait(lambda: b.bounds("t") == a.bounds("t"))
+            b.kill()
+            for one in old, later:
+                one.produce("t", b"surplus")
+            for one in old, new, later:
+                one.end()
+            wait(lambda: values(a, "t").count("cut") == 2 and values(a, "t").count("surplus") == 2)
+        a.drain("t")
+        a.kill()
+        b.start()
+        b.fail_over()
+        wait(lambda: len(values(b, "t")) == 3002)
+        b.drain("t")
+        a.start()
+        a.await_role("deposed")
+        told = a.command("link", "resync", "site", "--save", f"{a.base}/surplus").stdout
+        assert "and 4 records that" in told, told
 
 
 if __name__ == "__main__":
