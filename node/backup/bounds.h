@@ -23,7 +23,7 @@ struct bound {
     struct slice topic;
     int32_t partition;
     int64_t offset[BOUND_KINDS];
-    const char *unreachable; /* static reason, or NULL; once set, never retried */
+    const char *unreachable; /* borrowed reason, or NULL; once set, never retried */
     bool gone;               /* its topic was deleted; `unreachable` is set too */
 };
 

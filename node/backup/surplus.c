@@ -289,6 +289,22 @@ static void list_partition(struct surplus *u, const char *topic, const struct bo
     u->records += records;
 }
 
+static int find_in_partition(struct save *s, const struct save_topic *t, size_t k,
+                             struct surplus_log *log, struct err *err)
+{
+    struct bound *b = &t->bound[k];
+    add_cuts(s->surplus, b, log);
+    int rc = s->surplus->is_deposed ? search_cuts(s, b, log, err) : 0;
+    if (rc != 0 && rc != ERR_UNAVAILABLE)
+        return rc;
+    if (rc != 0) /* the later records may still be readable */
+        save_missing(s, "%s/%d, transactions that were open at offset %lld: %s", t->name,
+                     b->partition, (long long)log->shared_end, err->msg);
+    int64_t start = max_i64(b->offset[BOUND_START], first_unshared(log));
+    b->offset[BOUND_START] = agree_with_saved(s, t, k, start);
+    return count_log(s, b, log, err);
+}
+
 static int find_in_topic(struct save *s, const struct save_topic *t, const cJSON *local,
                          const cJSON *partner, struct err *err)
 {
@@ -298,16 +314,13 @@ static int find_in_topic(struct save *s, const struct save_topic *t, const cJSON
         if (b->unreachable != NULL) /* save_records reports it */
             continue;
         int rc = find_shared_end(s, local, partner, b, &log->shared_end, err);
-        if (rc != 0)
-            return rc;
-        add_cuts(s->surplus, b, log);
-        if (s->surplus->is_deposed && (rc = search_cuts(s, b, log, err)) != 0)
-            return rc;
-        int64_t start = max_i64(b->offset[BOUND_START], first_unshared(log));
-        b->offset[BOUND_START] = agree_with_saved(s, t, k, start);
-        if ((rc = count_log(s, b, log, err)) != 0)
-            return rc;
-        if (log->records > 0)
+        if (rc == 0)
+            rc = find_in_partition(s, t, k, log, err);
+        if (rc == ERR_UNAVAILABLE)
+            b->unreachable = arena_strdup(&s->notes, slice_str(err->msg));
+        else if (rc != 0)
+            return err_wrap(err, "%s/%d", t->name, b->partition);
+        else if (log->records > 0)
             list_partition(s->surplus, t->name, b, log->records);
     }
     return 0;

@@ -1,4 +1,5 @@
 """Work that is unfinished or not yet copied when the sites change roles, and what a standby cannot know."""
+import shutil
 import struct
 import sys
 
@@ -219,6 +220,27 @@ def test_tiered_transactions_that_a_failover_cuts_are_in_the_surplus():
         a.await_role("deposed")
         told = a.command("link", "resync", "site", "--save", f"{a.base}/surplus").stdout
         assert "and 4 records that" in told, told
+
+
+def test_tiered_records_that_are_lost_do_not_prevent_a_resync():
+    with One("--tier") as a, standby_of(a) as b:
+        a.new_topic("t", 1, TIERED)
+        a.produce("t", ["shared"])
+        b.await_logs(a, "t")
+        b.kill()
+        for topic in "t", "local":
+            a.produce(topic, ["surplus"])
+        a.drain("t")
+        a.kill()
+        shutil.rmtree(f"{a.status['dir']}/tier")
+        b.start()
+        b.fail_over()
+        a.start()
+        a.await_role("deposed")
+        resync = ("link", "resync", "site", "--save", f"{a.base}/surplus")
+        assert "t/0 from offset" in a.command(*resync, code=3).stderr and a.role() == "deposed"
+        assert "and 1 record that" in a.command(*resync, "--accept", "loses-records").stdout
+        a.await_role("standby")
 
 
 if __name__ == "__main__":
