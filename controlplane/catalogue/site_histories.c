@@ -8,11 +8,12 @@ void view_put_site_histories(const struct view *v, struct json_writer *w)
 {
     struct bytes text = {0};
     json_begin_object(w);
-    for (size_t i = 0; i < v->topics_n; i++) {
+    for (size_t i = 0; i < v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
-        if (t->deleted || t->kept_until_ms)
+        if (t->kept_until_ms ? t->is_retained : t->deleted)
             continue;
         bytes_clear(&text);
+        bytes_add_str(&text, t->kept_until_ms ? SITE_HISTORIES_DELETED : "");
         base64url_add(&text, slice_of(t->id.bytes, sizeof t->id.bytes));
         json_name_slice(w, bytes_slice(&text));
         json_begin_array(w);

@@ -8,8 +8,11 @@
 
 struct view;
 
+#define SITE_HISTORIES_DELETED "~"
+
 /* Writes an object. For the ID of each topic, in Base64url, it has an array with the stored history
- * of each partition. Deleted topics are left out. */
+ * of each partition. The ID of a topic in its grace period has the prefix SITE_HISTORIES_DELETED.
+ * Other deleted topics are left out. */
 void view_put_site_histories(const struct view *v, struct json_writer *w);
 
 struct local_log {

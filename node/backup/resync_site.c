@@ -118,22 +118,6 @@ static void warn_of_erasures(const struct cli *c, const char *where)
     answer_free(&a);
 }
 
-/* A backup cannot read a topic that is in its grace period. */
-static int check_deleted_topics(const struct cli *c, const cJSON *local)
-{
-    const cJSON *names = output_member(local, "deleted_topics"), *name;
-    cJSON_ArrayForEach(name, names)
-    {
-        if (cJSON_IsString(name))
-            (void)fprintf(stderr, "warning: the deleted topic %s is not saved\n",
-                          name->valuestring);
-    }
-    if (cJSON_GetArraySize(names) == 0 || cli_value(c, "accept") != NULL)
-        return 0;
-    return cli_fail(CLI_REFUSED, "the deleted topics named above may have records that the primary "
-                                 "lacks: give them up with --accept loses-records");
-}
-
 static int save_and_follow(struct cli *c, const char *where, const cJSON *sites, int64_t saved_ms,
                            cJSON *result)
 {
@@ -152,8 +136,9 @@ static int save_and_follow(struct cli *c, const char *where, const cJSON *sites,
     u.partitions = cJSON_AddArrayToObject(result, "partitions");
     int exit = surplus_save(c, where, &u);
     surplus_free(&u);
-    if (exit == 0)
-        exit = check_deleted_topics(c, local);
+    if (exit == 0 && u.deleted_n > 0 && cli_value(c, "accept") == NULL)
+        exit = cli_fail(CLI_REFUSED, "the deleted topics named above may have records that the "
+                                     "primary lacks: give them up with --accept loses-records");
     if (exit != 0) {
         (void)fprintf(stderr, "The site is unchanged.\n");
         return exit;

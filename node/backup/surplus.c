@@ -2,10 +2,12 @@
  * A first pass therefore finds the outcome of each transaction from the markers. */
 #include "backup/surplus.h"
 
+#include "base/codec.h"
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "cli/internal.h"
 #include "txn/marker.h"
+#include "wire/site.h"
 
 #include <stdlib.h>
 
@@ -326,6 +328,68 @@ static int find_in_topic(struct save *s, const struct save_topic *t, const cJSON
     return 0;
 }
 
+/* ---- topics in their grace period, which a backup cannot read ---- */
+
+static const cJSON *find_deleted(struct save *s, const struct map *histories, const char *id)
+{
+    return map_get(histories, slice_str(arena_printf(&s->notes, SITE_HISTORIES_DELETED "%s", id)));
+}
+
+/* Adds "ID/PARTITION" to `shared` if the topic is deleted here and the log has no surplus. */
+static void note_shared(struct save *s, const struct map *local, const struct map *partner,
+                        const struct wire_site_response_end *e, struct map *shared)
+{
+    struct history_list here, there;
+    struct bytes text = {0};
+    base64url_add(&text, slice_of(e->topic_id, sizeof e->topic_id));
+    const char *id = arena_strdup(&s->notes, bytes_slice(&text));
+    bytes_free(&text);
+    if (!read_history(find_deleted(s, local, id), e->partition, &here))
+        return;
+    struct local_log log = {history_of(&here), e->end_offset, e->last_epoch,
+                            s->surplus->is_deposed};
+    bool is_there = read_history(find_deleted(s, partner, id), e->partition, &there) ||
+                    read_history(map_get(partner, slice_str(id)), e->partition, &there);
+    if (e->start_offset == e->end_offset ||
+        (is_there && history_shared_end(&log, history_of(&there)) >= e->end_offset))
+        map_put(shared, slice_str(arena_printf(&s->notes, "%s/%d", id, e->partition)), s);
+}
+
+/* A partition whose leader does not respond may have a surplus. */
+static void find_in_deleted(struct save *s, const struct map *local, const struct map *partner)
+{
+    const cJSON *names = output_member(s->surplus->sites, "local.deleted_topics"), *name;
+    struct wire_site_request request = wire_site_request_default;
+    struct map shared;
+    struct err ignored;
+    if (!cJSON_IsObject(names) || names->child == NULL)
+        return;
+    request.subject = WIRE_SITE_CUTS;
+    map_init(&shared, 0);
+    for (int32_t i = 0; s->k.metadata != NULL && i < s->k.metadata->brokers_n; i++) {
+        void *response = NULL;
+        int rc = kafka_call(&s->k, s->k.metadata->brokers[i].node_id, WIRE_SITE, 0, &request,
+                            &response, &ignored);
+        const struct wire_site_response *r = response;
+        for (int32_t k = 0; rc == 0 && k < r->ends_n; k++)
+            note_shared(s, local, partner, &r->ends[k], &shared);
+    }
+    cJSON_ArrayForEach(name, names)
+    {
+        int32_t k = 0, n = cJSON_GetArraySize(find_deleted(s, local, name->string));
+        while (map_get(&shared, slice_str(arena_printf(&s->notes, "%s/%d", name->string, k))))
+            k++;
+        if (n > 0 && k == n)
+            continue;
+        (void)fprintf(stderr, "warning: the deleted topic %s is not saved\n",
+                      answer_text(names, name->string));
+        s->surplus->deleted_n++;
+    }
+    map_free(&shared);
+}
+
+/* ---- all topics ---- */
+
 static void index_topics(const cJSON *histories, struct map *out)
 {
     cJSON *topic;
@@ -349,6 +413,8 @@ int surplus_find(struct save *s, struct err *err)
     for (const struct save_topic *t = s->topic; t < s->topic + s->topics_n && rc == 0; t++)
         rc = find_in_topic(s, t, map_get(&local, slice_str(t->id)),
                            map_get(&partner, slice_str(t->id)), err);
+    if (rc == 0)
+        find_in_deleted(s, &local, &partner);
     map_free(&local);
     map_free(&partner);
     return rc;

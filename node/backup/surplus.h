@@ -12,6 +12,7 @@ struct surplus {
     const char *source; /* for the manifest: names the state of both sites */
     /* Results: */
     cJSON *partitions; /* an array; receives an object for each partition with a surplus */
+    size_t deleted_n; /* topics in their grace period that may have a surplus, which is not saved */
     int64_t records, uncommitted;
 
     struct surplus_log *log; /* for each of the run's bounds */

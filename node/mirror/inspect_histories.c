@@ -1,4 +1,5 @@
 /* What writ link resync must know of the other site, for which only the nodes have a token. */
+#include "base/codec.h"
 #include "catalogue/site_histories.h"
 #include "mirror/inspection.h"
 #include "mirror/site_ends.h"
@@ -78,12 +79,19 @@ static void put_cuts(const struct inspection *x, struct json_writer *w)
 /* A retained topic is left out, because a resync does not change it. */
 static void put_deleted_topics(const struct view *v, struct json_writer *w)
 {
+    struct bytes id = {0};
     json_name(w, "deleted_topics");
-    json_begin_array(w);
-    for (size_t i = v->topics_n; i < v->topics_all_n; i++)
-        if (!view_topic_at(v, i)->is_retained)
-            json_put_string(w, view_topic_name(view_topic_at(v, i)));
-    json_end_array(w);
+    json_begin_object(w);
+    for (size_t i = v->topics_n; i < v->topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(v, i);
+        if (t->is_retained)
+            continue;
+        bytes_clear(&id);
+        base64url_add(&id, slice_of(t->id.bytes, sizeof t->id.bytes));
+        json_member_text(w, bytes_cstr(&id), view_topic_name(t));
+    }
+    json_end_object(w);
+    bytes_free(&id);
 }
 
 static void begin_site(struct json_writer *w, const char *name, enum site_role role, int64_t term)

@@ -175,18 +175,23 @@ def test_a_split_transaction_is_listed():
 def test_a_resync_names_deleted_topics():
     with balanced() as (a, b):
         apply(a, {"kind": "Policy", "name": "t", "prefix": "t", "governance": "optional", "deletion": {"grace": "1h"}})
-        a.produce("t", ["copied"])
-        b.await_records(a, "t")
+        for topic in "t", "t-both", "t-here":
+            a.produce(topic, ["copied"])
+            b.await_records(a, topic)
+        a.command("delete", "topic", "t-both", "--accept", "loses-records")
+        wait(lambda: "t-both" in b.command("topic", "list", "--deleted").stdout)
         a.balancer.is_stalled = True
         a.produce("t", ["surplus"])
-        a.command("delete", "topic", "t", "--accept", "loses-records")
+        for topic in "t", "t-here":
+            a.command("delete", "topic", topic, "--accept", "loses-records")
         a.produce("other", ["cut", "cut", "kept"], "-X", "batch.num.messages=3", "-X", "linger.ms=5000")
         a.command("topic", "cut", "other", "--partition", "0", "--before", "2", "--accept", "loses-records")
         b.fail_over()
         a.balancer.is_stalled = False
         a.await_role("deposed")
         resync = ("link", "resync", "site", "--save", f"{a.base}/surplus")
-        assert "the deleted topic t is not saved" in a.command(*resync, code=1).stderr and a.role() == "deposed"
+        told = a.command(*resync, code=1).stderr
+        assert "the deleted topic t is not saved" in told and "topic t-" not in told and a.role() == "deposed", told
         assert "and 1 record that" in a.command(*resync, "--accept", "loses-records").stdout
         a.await_records(b, "t")
 
