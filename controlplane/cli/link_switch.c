@@ -1,6 +1,7 @@
 /* writ link switchover and failover. The nodes do the work; a command requests it and watches. */
 #include "cli/link_site.h"
 
+#include "cli/status.h"
 #include "cli/table.h"
 
 enum {
@@ -221,6 +222,10 @@ int cli_link_switchover(struct cli *c)
         table_note("%s site would become the primary. Nothing was changed.",
                    s.comes_here ? "This" : "The other");
         cli_site_print_pair(s.before.json);
+        if (s.comes_here)
+            status_tell_node_alarms(c);
+        else
+            table_note("Repeat this at the other site to see its alarms.");
     }
     end_change(&s);
     return rc;
@@ -268,6 +273,8 @@ static int tell_failover(const struct role_change *s, cli_cut_lister *list_cut)
     int rc = list_cut(s->c, cut);
     if (rc == 0 && is_table)
         print_cut(cut, is_done ? "were" : "would be");
+    if (is_table && !is_done)
+        status_tell_node_alarms(s->c);
     cJSON_ReplaceItemInObject(result, "uncopied",
                               cJSON_Duplicate(output_member(before, "uncopied"), true));
     cJSON_AddItemToObject(result, "cut_transactions",

@@ -1,4 +1,6 @@
 /* status: every node at a glance. */
+#include "cli/status.h"
+
 #include "cli/display.h"
 #include "cli/erasure.h"
 #include "cli/link_site.h"
@@ -65,6 +67,16 @@ static void tell_alarms(const cJSON *nodes, const cJSON *node)
     if (cJSON_HasObjectItem(node, "note"))
         table_note("Node %s: %s", bytes_cstr(&id), text_of(node, "note"));
     bytes_free(&id);
+}
+
+void status_tell_node_alarms(const struct cli *c)
+{
+    struct answer a = {0};
+    const cJSON *nodes = NULL, *node;
+    if (answer_any(c, "GET", "/v1/status", NULL, &a) == 0)
+        nodes = output_member(a.json, "nodes");
+    cJSON_ArrayForEach(node, nodes) tell_alarms(nodes, node);
+    answer_free(&a);
 }
 
 /* Every node that was asked reports a topic: the first report is enough. */

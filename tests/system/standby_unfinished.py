@@ -246,6 +246,9 @@ def test_tiered_records_that_are_lost_do_not_prevent_a_resync():
         assert "t/0 from offset" in a.command(*resync, code=3).stderr and a.role() == "deposed"
         assert "and 1 record that" in a.command(*resync, "--accept", "loses-records").stdout
         a.await_role("standby")
+        wait(lambda: "tier store" in a.command("status").stdout, 60)
+        for command in "switchover", "failover":
+            wait(lambda c=command: "tier store" in a.command("link", c, "site", "--dry-run").stdout)
 
 
 if __name__ == "__main__":
