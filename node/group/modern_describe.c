@@ -70,7 +70,9 @@ void group_consumer_describe(const struct group_shard *s, struct slice group_id,
     resp->group_id = group_id;
     if (g == NULL || g->modern == NULL) {
         resp->error_code = WIRE_E_GROUP_ID_NOT_FOUND;
-        resp->error_message = slice_str(g ? "it is a classic group" : "there is no such group");
+        resp->error_message = slice_str(g == NULL     ? "there is no such group"
+                                        : g->share.is ? "it is a share group"
+                                                      : "it is a classic group");
         return;
     }
     resp->group_state = slice_str(modern_state_name(g));

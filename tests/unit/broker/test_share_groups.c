@@ -190,6 +190,11 @@ static void assert_closed_to_consumers(struct world *w, uint64_t c)
     const struct wire_consumer_group_heartbeat_response *beaten =
         world_call(w, c, WIRE_CONSUMER_GROUP_HEARTBEAT, 1, &modern);
     assert_int_equal(beaten->error_code, WIRE_E_GROUP_ID_NOT_FOUND);
+    struct wire_consumer_group_describe_request about = {&join.group_id, 1, false};
+    const struct wire_consumer_group_describe_response *described =
+        world_call(w, c, WIRE_CONSUMER_GROUP_DESCRIBE, 1, &about);
+    assert_int_equal(described->groups[0].error_code, WIRE_E_GROUP_ID_NOT_FOUND);
+    assert_true(slice_eq_str(described->groups[0].error_message, "it is a share group"));
     struct wire_leave_group_request leave = {.group_id = GROUP, .member_id = SLICE_LIT("a")};
     const struct wire_leave_group_response *left = world_call(w, c, WIRE_LEAVE_GROUP, 1, &leave);
     assert_int_equal(left->error_code, WIRE_E_UNKNOWN_MEMBER_ID);
