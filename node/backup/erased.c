@@ -25,6 +25,7 @@ void erased_set_view(struct erased *e, const struct view *view)
                           .erasures_n = e->erasures_n,
                           .view = view,
                           .dropped = e->dropped,
+                          .dropped_again = e->dropped_again,
                           .unreadable = e->unreadable};
     erased_free(e);
     *e = next;
@@ -116,6 +117,7 @@ bool erased_select(struct erased *e, const struct erased_source *source)
     e->range_n = 0;
     e->is_searched = true;
     e->is_covered = false;
+    e->dropped_end = e->unreadable_end = 0;
     map_free(&e->last_by_key);
     map_init(&e->last_by_key, (uint64_t)(uintptr_t)e);
     for (size_t i = 0; i < e->erasures_n; i++) {
@@ -185,18 +187,27 @@ static int note_key(void *ctx, const struct wire_batch *b, const struct wire_rec
     return WIRE_FILTER_KEEP;
 }
 
+static bool is_uncounted(int64_t offset, int64_t *counted_end)
+{
+    if (offset < *counted_end)
+        return false;
+    *counted_end = offset + 1;
+    return true;
+}
+
 static int decide(void *ctx, const struct wire_batch *b, const struct wire_record *r,
                   struct wire_replacement *unused)
 {
     (void)unused;
     struct erased *e = ctx;
+    int64_t offset = wire_record_offset(b, r);
     if (is_erased(e, b, r) ||
-        (r->key.p != NULL &&
-         (uintptr_t)wire_record_offset(b, r) < (uintptr_t)map_get(&e->last_by_key, r->key))) {
+        (r->key.p != NULL && (uintptr_t)offset < (uintptr_t)map_get(&e->last_by_key, r->key))) {
         e->dropped++;
+        e->dropped_again += !is_uncounted(offset, &e->dropped_end);
         return WIRE_FILTER_DROP;
     }
-    e->unreadable += e->found.is_unreadable;
+    e->unreadable += e->found.is_unreadable && is_uncounted(offset, &e->unreadable_end);
     return WIRE_FILTER_KEEP;
 }
 

@@ -32,6 +32,7 @@ struct erased {
     const struct view *view; /* the backup's catalogue */
 
     uint64_t dropped, unreadable; /* records, in all calls of erased_filter */
+    uint64_t dropped_again; /* of `dropped`, second copies: the files of a cut overlap others */
     /* Of the selected source: */
     bool has_subjects;   /* a record can match by digest */
     bool is_searched;    /* each such erasure has searched all of this partition in the cluster */
@@ -39,6 +40,7 @@ struct erased {
 
     struct erased_source source;
     bool is_covered;
+    int64_t dropped_end, unreadable_end; /* the offsets below these have been counted */
     struct subject_items items;
     int64_t *subject_end; /* for each erasure, the offset below which its digest matches */
     struct erased_range *range;

@@ -244,7 +244,8 @@ int erasing_filter(struct erasing *e, struct bytes *batches, bool matches_subjec
 
 void erasing_tell(const struct erasing *e, const char *outcome)
 {
-    unsigned long long dropped = e->erased.dropped, unreadable = e->erased.unreadable;
+    unsigned long long dropped = e->erased.dropped - e->erased.dropped_again;
+    unsigned long long unreadable = e->erased.unreadable;
     if (dropped > 0)
         (void)fprintf(stderr, "%s: %llu erased %s.\n", outcome, dropped,
                       dropped == 1 ? "record" : "records");

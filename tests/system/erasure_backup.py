@@ -43,11 +43,11 @@ def chunks(where):
 def test_a_run_reaches_what_only_the_backup_has():
     """Records that were cut, a deleted topic, a key's earlier value, and the files of a killed run."""
     with Place() as place, LinkNode(*ON) as n:
-        for name in "live", "cut", "deleted", "untouched":
+        for name in "live", "cut", "part", "deleted", "untouched":
             make(n, f"shop.{name}", **SUBJECT)
         make(n, "shop.keyed", retention={"cleanup": "compact"}, **SUBJECT)
         make(n, "shop.other")
-        for name in "live", "cut", "deleted":
+        for name in "live", "cut", "part", "deleted":
             send(n, f"shop.{name}", "bob", "ada", "cy")
         send(n, "shop.untouched", "bob")
         send(n, "shop.keyed", "nobody", key="k")
@@ -55,21 +55,22 @@ def test_a_run_reaches_what_only_the_backup_has():
         send(n, "shop.keyed", "bob")
         backup(n, place / "b")
         n.command("topic", "cut", "shop.cut", "--partition", "0", "--before", "3", *ACCEPT)
+        n.command("topic", "cut", "shop.part", "--partition", "0", "--before", "2", *ACCEPT)  # its file is then listed twice
         n.command("delete", "topic", "shop.deleted", *ACCEPT)
         backup(n, place / "b")
         stray = next(name for name in chunks(place / "b") if "shop.live" in name)
         shutil.copy(stray, stray + ".part")
-        assert len(files_with(MARKER, place / "b")) == 5
+        assert len(files_with(MARKER, place / "b")) == 6
         untouched = {name for name in chunks(place / "b") if "shop.untouched" in name}
 
         erase_ada(n)
-        assert "Removed from the backup" in backup(n, place / "b").stderr
+        assert "Removed from the backup: 6 erased records" in backup(n, place / "b").stderr
         assert files_with(MARKER, place / "b") == [] and untouched <= chunks(place / "b")
         assert "erased" not in backup(n, place / "b").stderr
         assert "Whole" in writ("backup", place / "b", "--verify").stdout
         with LinkNode(*ON) as new:
             restore(new, place / "b", "--with-cut")
-            for name in "live", "cut", "deleted":
+            for name in "live", "cut", "part", "deleted":
                 assert people(new, f"shop.{name}") == [(0, "bob"), (2, "cy")], name
             assert people(new, "shop.keyed") == [(2, "bob")]
             assert files_with(MARKER, new.data) == []
