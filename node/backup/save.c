@@ -320,7 +320,11 @@ static int save_run(struct save *s, const char *where)
 static int save_begin(struct save *s, const char *where, bool writes)
 {
     struct err err;
-    if (place_open(where, writes, &s->place, &err) != 0)
+    int rc = 0;
+    /* Opening a directory for writing would create it. */
+    if (s->only_erases && (rc = place_open(where, false, &s->place, &err)) == 0)
+        s->place->close(s->place);
+    if (rc != 0 || place_open(where, writes, &s->place, &err) != 0)
         return cli_fail(err.code == ERR_INVALID ? CLI_USAGE : CLI_REFUSED, "%s", err.msg);
     manifest_init(&s->m);
     arena_init(&s->arena, 0);

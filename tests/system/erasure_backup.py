@@ -134,6 +134,8 @@ def test_an_older_backup_brings_nothing_back():
         assert files_with(MARKER, place / "old") == []
         assert writ("backup", place / "old", "--verify").stdout.split("as of")[1] == before
         assert writ("backup", place / "old", "--erasures", place / "old/manifest.json", check=False).returncode == 1
+        assert writ("backup", place / "typo", "--erasures", listed, check=False).returncode == 1
+        assert not pathlib.Path(place / "typo").exists()
 
 
 def test_long_a_restored_topic_takes_over_no_erased_records():
