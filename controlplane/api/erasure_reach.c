@@ -4,6 +4,7 @@
 
 #include "api/visible.h"
 #include "base/codec.h"
+#include "catalogue/erasure_progress.h"
 #include "catalogue/lost_history.h"
 #include "policy/personal.h"
 
@@ -75,6 +76,26 @@ static void put_topics(struct api_ctx *x, struct json_writer *w, const struct vi
     put_named(x, w, "object-versions",
               "Earlier objects that a versioned or locked bucket keeps of these tiered topics",
               &tiered);
+}
+
+bool api_erasure_has_unread_records(const struct view_erasure *e)
+{
+    for (size_t i = 0; i < e->gaps_n; i++)
+        if (slice_eq_str(e->gap[i].reason, "skipped") ||
+            slice_eq_str(e->gap[i].reason, "damaged") ||
+            slice_eq_str(e->gap[i].reason, "tier-store"))
+            return true;
+    return false;
+}
+
+/* Only the primary searches, and a standby may have copied records before they were damaged. */
+static void put_standby(const struct view *v, struct json_writer *w, const struct view_erasure *e)
+{
+    bool is_paired = erasure_needs_standby(v) || !site_role_leads(v->site.status.role);
+    if (is_paired && api_erasure_has_unread_records(e))
+        put_item(w, "standby-copies",
+                 "The standby's copies of records that the primary has skipped or could not read, "
+                 "unless their topics were since replaced from a backup of the standby");
 }
 
 static void put_backups(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e)
@@ -167,6 +188,7 @@ void api_put_out_of_reach(struct api_ctx *x, struct json_writer *w, const struct
         put_unsearched(x, w, e);
     put_webhooks(x, w, e);
     put_topics(x, w, e);
+    put_standby(x->view, w, e);
     put_backups(x, w, e);
     put_nodes(x, w);
     put_item(w, "names",

@@ -51,20 +51,25 @@ static void put_node(struct json_writer *w, const struct view *v, const struct v
     json_end_object(w);
 }
 
+static const char *standby_state(const struct view *v, const struct view_erasure *e)
+{
+    if (!erasure_needs_standby(v))
+        return NULL;
+    if (!e->done_ms && view_erasure_standby_confirmed(v) < e->sequence)
+        return "waiting";
+    return api_erasure_has_unread_records(e) ? "incomplete" : "confirmed";
+}
+
 static void put_progress(struct json_writer *w, const struct view *v, const struct view_erasure *e)
 {
     struct bytes waiting = {0};
-    bool is_confirmed = e->done_ms || view_erasure_standby_confirmed(v) >= e->sequence;
     json_name(w, "nodes");
     json_begin_array(w);
     for (size_t i = 0; i < v->nodes_n; i++)
         if (erasure_needs_node(&v->node[i]))
             put_node(w, v, e, &v->node[i]);
     json_end_array(w);
-    json_member_cstr(w, "standby",
-                     !erasure_needs_standby(v) ? NULL
-                     : is_confirmed            ? "confirmed"
-                                               : "waiting");
+    json_member_cstr(w, "standby", standby_state(v, e));
     json_member_cstr(w, "last_search", e->is_checked ? "clean" : "waiting");
     erasure_describe_waiting(v, e, &waiting);
     json_member_text(w, "waiting_for", bytes_slice(&waiting));

@@ -13,5 +13,7 @@ void api_import_erasures(struct api_ctx *x);
 void api_put_out_of_reach(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e);
 /* The same for a search: only the topics in which no person can be found. */
 void api_put_unsearchable(struct api_ctx *x, struct json_writer *w);
+/* Whether the search has met records that were skipped or could not be read. */
+bool api_erasure_has_unread_records(const struct view_erasure *e);
 
 #endif

@@ -3,6 +3,7 @@ import json
 import pathlib
 import sys
 
+from backup import Place, backup, restore
 from deleting import writ
 from events_node import bearer
 from marker_search import files_with
@@ -101,6 +102,35 @@ def test_it_is_not_done_before_the_standby():
         assert not files_with(MARKER, b.data) and len(b.records("shop.t")) == 2
         assert "erasure" not in writ(a, "status")
         node.wait(lambda: report(b)["state"] == "done", 60, lambda: report(b))
+
+
+def test_long_the_standby_has_what_the_primary_has_skipped():
+    accept = "--accept", "loses-records"
+    with Place() as place, pair(SiteNode, SiteNode, "--set", "scrub-rate=0") as (a, b):
+        fill(a)
+        a.produce("shop.t", [json.dumps({"id": "dee", "mail": "d"})])
+        b.await_records(a, "shop.t")
+        node.wait(lambda: a.metric("writ_journal_used_bytes") == 0)
+        path = pathlib.Path(next(p for p in files_with(MARKER, a.data) if p.endswith(".log")))
+        with path.open("r+b") as f:
+            f.seek(path.read_bytes().index(MARKER.encode()))
+            f.write(b"X")
+        a.command("scrub", code=1)
+        a.command("topic", "skip", "shop.t", "0", *accept)
+        a.command(*ERASE)
+        assert report(a)["standby"] == "incomplete" and files_with(MARKER, b.data)
+        for site in a, b:
+            assert "standby-copies" in [item["code"] for item in report(site)["out_of_reach"]]
+
+        backup(b, place / "b", "--topic", "shop.t")
+        a.command("delete", "topic", "shop.t", "--now", *accept)
+        restore(a, place / "b", "--beside", "--topic", "shop.t")
+        a.command(*ERASE)
+        assert report(a, 2)["standby"] == "confirmed"
+        assert "standby-copies" not in [item["code"] for item in report(a, 2)["out_of_reach"]]
+        assert a.records("shop.t", "%p %o") == ["0 0", "0 2", "0 3"]
+        b.await_records(a, "shop.t")
+        assert not any(files_with(MARKER, where) for where in (a.data, b.data, place / "b"))
 
 
 def test_an_erasure_that_a_failover_has_missed_returns():

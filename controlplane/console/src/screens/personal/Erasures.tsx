@@ -21,7 +21,7 @@ interface Report extends Erasure {
   topics: { name: string; records: Num }[];
   not_covered: { topic: string | null; partition: number | null; reason: string }[];
   nodes: { node: number; parts: Record<string, boolean> }[];
-  standby: "confirmed" | "waiting" | null;
+  standby: "confirmed" | "incomplete" | "waiting" | null;
   last_search: "clean" | "waiting";
   waiting_for: string | null;
   out_of_reach: { detail: string }[];
@@ -36,7 +36,7 @@ function Pending({ erasure }: { erasure: Erasure }) {
   if (!data) return <Badge tone="warning">{erasure.state}</Badge>;
   const steps = [
     ...data.nodes.flatMap(({ parts }) => Object.values(parts)),
-    ...(data.standby ? [data.standby === "confirmed"] : []),
+    ...(data.standby ? [data.standby !== "waiting"] : []),
     data.last_search === "clean",
   ];
   const confirmed = steps.filter(Boolean).length;
