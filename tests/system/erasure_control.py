@@ -4,7 +4,9 @@ import pathlib
 import sys
 
 from backup import Place, backup, restore
+from backup import writ as offline
 from deleting import writ
+from erasure_subjects import write
 from events_node import bearer
 from marker_search import files_with
 from objects import call, problem, put, send
@@ -131,6 +133,23 @@ def test_long_the_standby_has_what_the_primary_has_skipped():
         assert a.records("shop.t", "%p %o") == ["0 0", "0 2", "0 3"]
         b.await_records(a, "shop.t")
         assert not any(files_with(MARKER, where) for where in (a.data, b.data, place / "b"))
+
+
+def test_long_a_binary_uuid_at_the_standby_and_in_backups():
+    ours, other = (bytes.fromhex(f"f23e4567e89b12d3a45642661417400{i}") for i in "01")
+    fields = [{"name": "id", "type": {"type": "fixed", "name": "Id", "size": 16}}, {"name": "mail", "type": "string"}]
+    with Place() as place, pair() as (a, b):
+        a.make_topic("shop.t", **{**TOPIC, "value": {"format": "avro", "schema": {"type": "record", "name": "P", "fields": fields}}})
+        write(a, "shop.t", *[ours + bytes([2 * len(MARKER)]) + MARKER.encode(), other + b"\x02a"] * 2)
+        node.wait(lambda: len(b.records("shop.t", "%p %o") or []) == 4)
+        for name in "next", "older":
+            backup(a, place / name)
+        a.command("topic", "cut", "shop.t", "--partition", "0", "--before", "1", "--accept", "loses-records")  # so only its digest finds offset 0
+        a.command("erase", "--subject", "F23E4567-e89b-12d3-a456-426614174000", *ERASE[3:])
+        assert b.records("shop.t", "%p %o") == ["0 1", "0 3"]
+        assert "2 erased records" in backup(a, place / "next").stderr
+        assert "2 erased records" in offline("backup", place / "older", "--erasures", place / "next/erasures.json").stderr
+        assert not any(files_with(MARKER, where) for where in (a.data, b.data, place / "next", place / "older"))
 
 
 def test_an_erasure_that_a_failover_has_missed_returns():
