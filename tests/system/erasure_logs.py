@@ -97,6 +97,7 @@ def test_a_transaction_and_a_queue_carry_on():
         assert report(n, "workers", "acknowledge", held[:1]).status < 300
         report(n, "workers", "release", held[1:])
         assert [item["offset"] for item in take_exactly(n, "workers", 2)] == [2, 4]
+        assert "\nwrit_queue_lost_records_total 0\n" in n.http("GET", "/metrics")[1]
         n.kill()
         n.start()
         assert n.consume("open") == ["other"] * 5000 + ["last"]

@@ -3,9 +3,11 @@ import contextlib
 import json
 import sys
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
+from backup_beside import metric
 from cluster import Cluster
 from deleting import apply, writ
 from object_stores import DirectoryStore
@@ -186,18 +188,29 @@ def test_damage_in_the_tier() -> None:
         writ(n, "scrub", "--tier")
 
 
+def release(n: Node, group: str) -> bool:
+    """Takes a record and releases it. False: there was none."""
+    queue = f"/v1/topics/t.a/queues/{group}"
+    receipts = [item["receipt"] for item in n.http("POST", f"{queue}/take?lock=1h")[1].get("items", [])]
+    return bool(receipts) and n.http("POST", f"{queue}/release", {"receipts": receipts})[0] == 200
+
+
 def test_a_lost_manifest() -> None:
     with tiered() as (n, store):
-        apply(n, topic("t.a"))
+        apply(n, topic("t.a", queue={"dead_letters": "keep"}))
         n.produce("t.a", ["{}"])
         wait_tiered(n, "t.a", 1)
         writ(n, "backup", f"{n.base}/backup")
+        for group in "retries", "rejects":
+            wait(partial(release, n, group))
         n.call("term", "1")
         for path in store.path.glob("*/*/*/root/*"):
             path.unlink()
         n.start()
         wait(lambda: n.http("POST", "/v1/scrub?tier=true") and damage(n) == [(0, 0, "lost")])
+        writ(n, "group", "records", "rejects", "--topic", "t.a", "--give-up", "0:0")
         writ(n, "topic", "skip", "t.a", "0", "--accept", "loses-records")
+        wait(lambda: not release(n, "retries") and metric(n, "writ_queue_lost_records_total") == 2)
         n.produce("t.a", ['{"n": 1}'])
         wait_tiered(n, "t.a", 2)
         assert n.consume("t.a") == ['{"n": 1}'] and len(skips(n)) == 1

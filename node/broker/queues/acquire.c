@@ -141,7 +141,7 @@ static bool send_cut(struct broker *b, struct acquisition *a, int64_t max_bytes)
 
 static bool has_nothing(const struct acquisition *a, const struct wire_batch *batch)
 {
-    return batch->records_count == 0 || batch->attributes & WIRE_BATCH_CONTROL ||
+    return batch->attributes & WIRE_BATCH_CONTROL ||
            (a->part->take->settings.committed && queue_reader_is_aborted(&a->reader));
 }
 
@@ -171,6 +171,10 @@ static void admit_batch(struct broker *b, struct acquisition *a, int64_t offset,
     struct led_queue *q = a->queue;
     const struct wire_batch *batch = &a->reader.batch;
     int64_t last = wire_batch_last_offset(batch), front = queue_front(q->core);
+    if (batch->records_count == 0) {
+        led_queue_pass_empty(b, q, offset, last);
+        return;
+    }
     if (has_nothing(a, batch)) {
         (void)queue_skip(q->core, offset, last);
         return;

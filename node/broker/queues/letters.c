@@ -150,6 +150,11 @@ static enum queue_read letter_read(struct broker *b, struct queue_reader *r,
     enum queue_read found = queue_reader_seek(b, r, letter->offset);
     if (found != QUEUE_READ_FOUND)
         return found;
+    if (r->batch.records_count == 0) {
+        led_queue_pass_empty(b, q, letter->offset,
+                             min_i64(wire_batch_last_offset(&r->batch), queue_front(q->core) - 1));
+        return QUEUE_READ_FOUND;
+    }
     const struct queue_decoded *d = queue_reader_decode(b, r);
     size_t most = (size_t)min_i64(QUEUE_LETTER_BYTES, (int64_t)store_room_max(b->store) / 4);
     if (!d && !queue_decoded_is_malformed(&q->decoded))

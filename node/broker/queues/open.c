@@ -11,6 +11,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/minmax.h"
+#include "catalogue/erasures.h"
 #include "catalogue/view_groups.h"
 #include "policy/webhook_group.h"
 
@@ -81,6 +82,17 @@ bool led_queue_keeps_dead_letters(const struct broker *b, struct led_queue *q)
     return led_queue_policy(b, q)->dead_letters;
 }
 
+static void report_loss(struct broker *b, struct led_queue *q, int64_t lost)
+{
+    if (lost == 0 || led_queue_is_abandoned(b, q))
+        return;
+    b->queues.lost += (uint64_t)lost;
+    q->lost_ms = b->now_ms;
+    log_event(LOG_WARN, "queues", "unfinished records were removed from the log",
+              LOG_S("group", q->name.group), LOG_S("topic", q->name.topic),
+              LOG_I("partition", q->name.partition), LOG_I("records", lost));
+}
+
 void led_queue_trim(struct broker *b, struct led_queue *q)
 {
     ASSERT(q->core);
@@ -89,14 +101,18 @@ void led_queue_trim(struct broker *b, struct led_queue *q)
     if (queue_stats(q->core).start >= start) /* a held record stays until its attempt ends */
         return;
     int64_t unreached = max_i64(0, start - queue_front(q->core));
-    int64_t lost = unreached + queue_skip(q->core, 0, start - 1);
-    if (lost == 0 || led_queue_is_abandoned(b, q))
+    report_loss(b, q, unreached + queue_skip(q->core, 0, start - 1));
+}
+
+/* Unless compaction or an erasure has emptied the batch, its records were skipped as damaged. */
+void led_queue_pass_empty(struct broker *b, struct led_queue *q, int64_t first, int64_t last)
+{
+    const struct view_topic *topic = q->partition->topic->view;
+    int64_t forgotten = queue_skip(q->core, first, last);
+    if (forgotten == 0 || topic->compaction.on)
         return;
-    b->queues.lost += (uint64_t)lost;
-    q->lost_ms = b->now_ms;
-    log_event(LOG_WARN, "queues", "unfinished records were removed from the log",
-              LOG_S("group", q->name.group), LOG_S("topic", q->name.topic),
-              LOG_I("partition", q->name.partition), LOG_I("records", lost));
+    int64_t erased = erasures_count(view_erased(topic, q->partition->index), first, last + 1);
+    report_loss(b, q, max_i64(0, forgotten - erased));
 }
 
 /* ---- calls ---- */
