@@ -10,6 +10,7 @@ import itertools
 import json
 import os
 import random
+import statistics
 import tempfile
 import threading
 import time
@@ -26,8 +27,10 @@ QUEUE = f"/v1/topics/{ORDERS}/queues/packers"
 RETENTION = {"time": "5m"}  # the shortest that takes effect
 PADDING = "x" * 1000
 FAULT_EVERY_S, SAMPLE_EVERY_S = 40, 10
-# The peak of the last third may exceed that of the second by this share and this amount.
-TOLERANCE = {"memory": (0.1, 4 * MIB), "descriptors": (0.1, 20), "disk": (0.1, 40 * MIB)}
+# How each third of the run is summarized. Connections pile up for moments during a fault, whereas a leak raises every sample.
+LEVEL = {"memory": max, "descriptors": statistics.median_high, "disk": max}
+# The level of the last third may exceed that of the second by this share and this amount.
+TOLERANCE = {"memory": (0.1, 4 * MIB), "descriptors": (0.1, 10), "disk": (0.1, 40 * MIB)}
 ORDER_SCHEMA = {"type": "object", "required": ["n", "customer"],
                 "properties": {"n": {"type": "integer"}, "customer": {"type": "string"}, "mail": {"type": "string"}}}
 
@@ -168,13 +171,13 @@ def resources(primary, standby):
 
 
 def growing(samples):
-    """Prints the peak of each third, and returns the resources that still grow."""
+    """Prints the level of each third, and returns the resources that still grow."""
     third, names = len(samples) // 3, []
     for kind, name in sorted(samples[0]):
-        peaks = [max(sample[kind, name] for sample in samples[at:at + third]) for at in (0, third, len(samples) - third)]
-        print(f"{kind} of {name}: " + ", ".join(str(p) if kind == "descriptors" else f"{p / MIB:.0f} MiB" for p in peaks))
+        levels = [LEVEL[kind](sample[kind, name] for sample in samples[at:at + third]) for at in (0, third, len(samples) - third)]
+        print(f"{kind} of {name}: " + ", ".join(str(p) if kind == "descriptors" else f"{p / MIB:.0f} MiB" for p in levels))
         share, amount = TOLERANCE[kind]
-        if peaks[2] > peaks[1] * (1 + share) + amount:
+        if levels[2] > levels[1] * (1 + share) + amount:
             names.append(f"{kind} of {name}")
     return names
 
