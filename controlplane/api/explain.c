@@ -26,7 +26,10 @@ static bool take_bytes(struct api_ctx *x, const struct json_doc *doc, uint32_t o
     snprintf(base64_name, sizeof base64_name, "%s_base64", name);
     uint32_t plain = json_get(doc, object, name), encoded = json_get(doc, object, base64_name);
     *out = SLICE_NULL;
-    if (encoded != JSON_NONE) {
+    /* As in an envelope, an empty string does not replace the other member. */
+    bool is_unused = json_type(doc, plain) != JSON_NULL && json_type(doc, encoded) == JSON_STRING &&
+                     json_raw(doc, encoded).n == 0;
+    if (json_type(doc, encoded) != JSON_NULL && !is_unused) {
         if (json_type(doc, encoded) != JSON_STRING ||
             !base64_get(json_string(doc, encoded, x->arena), buf)) {
             api_problem(x, 422, "value.invalid", "%s is not base64", base64_name);

@@ -166,6 +166,14 @@ def test_envelope(n):
     first = stored(n, "plain")[1]
     assert (first.key, first.value, first.timestamp) == (b"\xff", b"", 1769851800000), first
     assert first.headers == [("a", None), ("a", b"\xfe"), ("b", b"x")]
+    unused = {"key": "k", "key_base64": "", "value": "v", "value_base64": "",
+              "headers": [{"name": "a", "value": "x", "value_base64": ""}]}
+    assert outcomes(send(n, "plain", unused, ENVELOPE)) == [4]
+    last = stored(n, "plain")[4]
+    assert (last.key, last.value, last.headers) == (b"k", b"v", [("a", b"x")]), last
+    explained = [n.http("POST", "/v1/topics/shop.keys/explain", {"key": "k", "value": "v", **beside})[1]
+                 for beside in ({}, {"key_base64": "", "value_base64": None})]
+    assert explained[0] == explained[1], explained
     make_avro_topic(n, "shop.avro-again")
     n.make_topic("shop.proto-again", value=PROTO)
     assert outcomes(send(n, "shop.avro-again", PAID, query="?key=12")) == [0]

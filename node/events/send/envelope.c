@@ -41,6 +41,14 @@ static void take_header_text(struct send_parser *p, struct send_record *r, struc
                   "the value of a header must be a string or null");
 }
 
+/* Some serializers write an unused member as null, others as an empty string. */
+static bool uses_base64(const struct json_doc *doc, uint32_t plain, uint32_t encoded)
+{
+    if (json_type(doc, encoded) == JSON_STRING && json_raw(doc, encoded).n == 0)
+        return json_type(doc, plain) == JSON_NULL;
+    return json_type(doc, encoded) != JSON_NULL;
+}
+
 static void take_header_object(struct send_parser *p, struct send_record *r, uint32_t object)
 {
     static const char *const known[] = {"value", "value_base64", "name", "name_base64", NULL};
@@ -51,7 +59,8 @@ static void take_header_object(struct send_parser *p, struct send_record *r, uin
                             : send_member_base64(p, r, object, "name_base64");
     if (!text.p)
         send_fail_member(p, r, "headers", "an object, or an array of objects with name and value");
-    else if (json_type(doc, json_get(doc, object, "value_base64")) != JSON_NULL)
+    else if (uses_base64(doc, json_get(doc, object, "value"),
+                         json_get(doc, object, "value_base64")))
         send_add_header(p, r, text, send_member_base64(p, r, object, "value_base64"));
     else
         take_header_text(p, r, text, json_get(doc, object, "value"));
@@ -88,7 +97,7 @@ static bool take_data(struct send_parser *p, struct send_record *r, uint32_t obj
     struct send_data *data = is_key ? &r->key : &r->value;
     const char *encoded = is_key ? "key_base64" : "value_base64";
     uint32_t node = json_get(&p->doc, object, is_key ? "key" : "value");
-    if (json_type(&p->doc, json_get(&p->doc, object, encoded)) != JSON_NULL)
+    if (uses_base64(&p->doc, node, json_get(&p->doc, object, encoded)))
         *data = (struct send_data){.bytes = send_member_base64(p, r, object, encoded)};
     else if (json_type(&p->doc, node) != JSON_NULL)
         *data = (struct send_data){.bytes = send_json_text(&p->doc, node), .form = form};
