@@ -136,6 +136,7 @@ def test_errors(n):
     assert take(n, "braces", "from=latest", body="{ }") == []
     assert "take, acknowledge, release, reject or renew" in post(n, "a", "ack").json["detail"]
     assert "delay must be a string with a unit" in post(n, "a", "release", {"receipts": [], "delay": 5000}).json["detail"]
+    assert post(n, "a", "release", {"receipts": [], "delay": None, "reason": None}).status == 200
     assert '"requeue" does not apply' in post(n, "a", "reject", {"receipts": [], "requeue": True}).json["detail"]
     assert post(n, "a", "take", topic="__consumer_offsets").problem == (403, "topic.internal")
     assert post(n, "g" * 256, "take").problem == (400, "group.invalid")

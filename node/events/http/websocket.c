@@ -37,7 +37,7 @@ bool websocket_key_is_valid(struct slice key)
 static int read_id(const struct json_doc *doc, struct websocket_message *out, struct err *err)
 {
     uint32_t id = json_get(doc, 0, "id");
-    if (id == JSON_NONE)
+    if (json_type(doc, id) == JSON_NULL)
         return 0;
     struct slice raw = json_raw(doc, id);
     bool is_string = json_type(doc, id) == JSON_STRING;
@@ -52,15 +52,16 @@ static int read_member(const struct json_doc *doc, struct slice name, uint32_t v
                        struct arena *a, struct websocket_message *out, struct err *err)
 {
     enum json_type type = json_type(doc, value);
-    if (slice_eq_str(name, "id"))
+    bool is_credit = slice_eq_str(name, "credit"), is_send = slice_eq_str(name, "send");
+    if (slice_eq_str(name, "id") || (type == JSON_NULL && (is_credit || is_send)))
         return 0;
-    if (slice_eq_str(name, "credit"))
+    if (is_credit)
         return json_int64(doc, value, &out->credit) && out->credit > 0 &&
                        out->credit <= WEBSOCKET_CREDIT_MAX
                    ? 0
                    : err_set(err, ERR_INVALID, "\"credit\" must be a number from 1 to %d",
                              WEBSOCKET_CREDIT_MAX);
-    if (slice_eq_str(name, "send")) {
+    if (is_send) {
         if (out->send.p || (type != JSON_OBJECT && type != JSON_ARRAY))
             return err_set(err, ERR_INVALID,
                            "\"send\" must occur once, with a record such as {\"value\":1} or an "
@@ -76,6 +77,8 @@ static int read_member(const struct json_doc *doc, struct slice name, uint32_t v
                        "unknown member \"%.*s\"; the members are credit, send, id, topic and "
                        "idempotency_key",
                        SLICE_FMT(name));
+    if (type == JSON_NULL)
+        return 0;
     if (type != JSON_STRING)
         return err_set(err, ERR_INVALID, "\"%.*s\" must be a string", SLICE_FMT(name));
     *text = json_string(doc, value, a);

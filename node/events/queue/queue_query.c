@@ -97,7 +97,10 @@ static int add_member(struct outcome_query *q, const struct json_doc *doc, struc
                       uint32_t value, struct arena *a, struct err *err)
 {
     bool is_text = json_type(doc, value) == JSON_STRING;
-    if (!is_text && (slice_eq_str(name, "delay") || slice_eq_str(name, "lock")))
+    bool is_duration = slice_eq_str(name, "delay") || slice_eq_str(name, "lock");
+    if (json_type(doc, value) == JSON_NULL && (is_duration || slice_eq_str(name, "reason")))
+        return 0;
+    if (!is_text && is_duration)
         return err_set(err, ERR_INVALID, "%.*s must be a string with a unit, such as \"10s\"",
                        SLICE_FMT(name));
     if (!is_text && slice_eq_str(name, "reason"))

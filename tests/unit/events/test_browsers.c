@@ -76,6 +76,7 @@ static void test_messages(void **state)
         "{\"id\":7,\"send\":{},\"send\":{}}",
         "{\"id\":7,\"send\":{},\"topic\":1}",
         "{\"sned\":{},\"id\":7}",
+        "{\"id\":7,\"send\":null,\"credit\":null}",
     };
     struct websocket_message m;
     struct arena a;
@@ -98,6 +99,11 @@ static void test_messages(void **state)
     assert_int_equal(
         websocket_parse(SLICE_LIT("{\"topic\":\"\\ud800\",\"send\":[]}"), &a, &m, NULL),
         ERR_INVALID);
+    assert_int_equal(websocket_parse(SLICE_LIT("{\"id\":null,\"credit\":null,\"topic\":null,"
+                                               "\"idempotency_key\":null,\"send\":{}}"),
+                                     &a, &m, NULL),
+                     0);
+    assert_true(m.send.p && !m.id.p && !m.topic.p && !m.idempotency_key.p && !m.credit);
     assert_int_equal(websocket_parse(SLICE_LIT("[]"), &a, &m, NULL), ERR_INVALID);
     assert_int_equal(websocket_parse(SLICE_LIT("{\"id\":{},\"credit\":1}"), &a, &m, NULL),
                      ERR_INVALID);
