@@ -84,34 +84,38 @@ int days_in_month(int year, int month)
     return days[month - 1] + (month == 2 && leap);
 }
 
-static bool time_offset(struct slice s, size_t *at, int *minutes)
+static bool time_offset(struct slice s, size_t *at, bool lenient, int *minutes)
 {
     *minutes = 0;
     if (literal(s, at, 'Z'))
         return true;
     bool west = *at < s.n && s.p[*at] == '-';
-    int hour, minute;
-    if (!literal(s, at, west ? '-' : '+') || !digits(s, at, 2, &hour) || !literal(s, at, ':') ||
-        !digits(s, at, 2, &minute) || hour > 23 || minute > 59)
+    int hour, minute = 0;
+    if (!literal(s, at, west ? '-' : '+') || !digits(s, at, 2, &hour) || hour > 23)
+        return false;
+    if ((!lenient || *at < s.n) &&
+        ((!literal(s, at, ':') && !lenient) || !digits(s, at, 2, &minute) || minute > 59))
         return false;
     *minutes = (hour * 60 + minute) * (west ? -1 : 1);
     return true;
 }
 
-bool time_parse(struct slice s, int64_t *ms)
+static bool parse_time(struct slice s, bool lenient, int64_t *ms)
 {
     size_t at = 0;
-    int year, month, day, hour, minute, second, offset;
+    int year, month, day, hour, minute, second = 0, offset;
     if (!digits(s, &at, 4, &year) || !literal(s, &at, '-') || !digits(s, &at, 2, &month) ||
         !literal(s, &at, '-') || !digits(s, &at, 2, &day) || month < 1 || month > 12 || day < 1 ||
         day > days_in_month(year, month))
         return false;
-    if (!literal(s, &at, 'T') || !digits(s, &at, 2, &hour) || !literal(s, &at, ':') ||
-        !digits(s, &at, 2, &minute) || !literal(s, &at, ':') || !digits(s, &at, 2, &second) ||
-        hour > 23 || minute > 59 || second > 60)
+    if (!(literal(s, &at, 'T') || (lenient && literal(s, &at, ' '))) || !digits(s, &at, 2, &hour) ||
+        !literal(s, &at, ':') || !digits(s, &at, 2, &minute) || hour > 23 || minute > 59)
+        return false;
+    bool has_seconds = literal(s, &at, ':');
+    if (has_seconds ? !digits(s, &at, 2, &second) || second > 60 : !lenient)
         return false;
     int fraction = 0;
-    if (literal(s, &at, '.')) {
+    if (has_seconds && literal(s, &at, '.')) {
         int scale = 100;
         size_t first = at;
         for (; at < s.n && s.p[at] >= '0' && s.p[at] <= '9'; at++) {
@@ -121,7 +125,7 @@ bool time_parse(struct slice s, int64_t *ms)
         if (at == first)
             return false;
     }
-    if (!time_offset(s, &at, &offset) || at != s.n)
+    if (!time_offset(s, &at, lenient, &offset) || at != s.n)
         return false;
     int64_t t = days_from_civil(year, month, day) * MS_DAY + hour * (int64_t)MS_HOUR +
                 minute * (int64_t)MS_MINUTE - offset * (int64_t)MS_MINUTE;
@@ -132,13 +136,23 @@ bool time_parse(struct slice s, int64_t *ms)
     return true;
 }
 
+bool time_parse(struct slice s, int64_t *ms)
+{
+    return parse_time(s, false, ms);
+}
+
+bool time_parse_lenient(struct slice s, int64_t *ms)
+{
+    return parse_time(s, true, ms);
+}
+
 bool time_read(const char *text, int64_t now_ms, bool end, int64_t *ms)
 {
     struct slice s = slice_str(text);
     int64_t today = now_ms - (now_ms % MS_DAY + MS_DAY) % MS_DAY, ago;
     size_t at = 0;
     int year, month, day;
-    if (time_parse(s, ms))
+    if (time_parse_lenient(s, ms))
         return true;
     if (slice_eq_str(s, "now")) {
         *ms = now_ms;

@@ -171,6 +171,8 @@ def test_envelope(n):
     assert outcomes(send(n, "plain", unused, ENVELOPE)) == [4]
     last = stored(n, "plain")[4]
     assert (last.key, last.value, last.headers) == (b"k", b"v", [("a", b"x")]), last
+    assert outcomes(send(n, "plain", {"value": 1, "time": "2026-01-31 10:30+0100"}, ENVELOPE)) == [5]
+    assert stored(n, "plain")[5].timestamp == first.timestamp
     explained = [n.http("POST", "/v1/topics/shop.keys/explain", {"key": "k", "value": "v", **beside})[1]
                  for beside in ({}, {"key_base64": "", "value_base64": None})]
     assert explained[0] == explained[1], explained

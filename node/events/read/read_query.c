@@ -1,5 +1,6 @@
 #include "events/read/read_query.h"
 
+#include "base/calendar.h"
 #include "base/check.h"
 #include "base/codec.h"
 
@@ -16,7 +17,7 @@ static bool read_time(struct slice s, int64_t now_ms, int64_t *ms)
     char *sign = strrchr(text, ' '); /* the + of a time zone that was not percent-encoded */
     if (sign != NULL)
         *sign = '+';
-    return time_parse(slice_str(text), ms);
+    return time_parse_lenient(slice_str(text), ms);
 }
 
 static int take_from(struct read_query *q, struct slice text, int64_t now_ms, struct err *err)

@@ -1,6 +1,7 @@
 /* Building blocks that the parsers of all forms share. */
 #include "events/send/parse.h"
 
+#include "base/calendar.h"
 #include "base/codec.h"
 #include "base/mem.h"
 
@@ -264,7 +265,7 @@ void send_member_time(struct send_parser *p, struct send_record *r, uint32_t obj
     uint32_t node = json_get(&p->doc, object, name);
     enum json_type type = json_type(&p->doc, node);
     int64_t ms = -1;
-    bool ok = type == JSON_STRING ? time_parse(json_string(&p->doc, node, p->arena), &ms)
+    bool ok = type == JSON_STRING ? time_parse_lenient(json_string(&p->doc, node, p->arena), &ms)
                                   : json_int64(&p->doc, node, &ms);
     if (ok && ms >= 0)
         r->time_ms = ms;
