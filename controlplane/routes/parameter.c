@@ -89,6 +89,8 @@ int parameter_parse(enum parameter_id id, struct slice text, int64_t *out, struc
 {
     const struct parameter *p = parameter_of(id);
     int64_t v = -1;
+    if (slice_eq_str(text, "True") || slice_eq_str(text, "False")) /* from Python and .NET */
+        text = slice_str(text.p[0] == 'T' ? "true" : "false");
     switch (p->type) {
     case PARAMETER_TEXT:
     case PARAMETER_TEXTS:

@@ -173,6 +173,7 @@ def test_envelope(n):
     assert (last.key, last.value, last.headers) == (b"k", b"v", [("a", b"x")]), last
     assert outcomes(send(n, "plain", {"value": 1, "time": "2026-01-31 10:30+0100"}, ENVELOPE)) == [5]
     assert stored(n, "plain")[5].timestamp == first.timestamp
+    assert outcomes(send(n, "plain", [1, 2], query="?split=True&envelope=False")) == [6, 7]
     explained = [n.http("POST", "/v1/topics/shop.keys/explain", {"key": "k", "value": "v", **beside})[1]
                  for beside in ({}, {"key_base64": "", "value_base64": None})]
     assert explained[0] == explained[1], explained
