@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "kafkaclient/records.h"
 #include "policy/frameworks.h"
 #include "policy/quarantine.h"
 #include "policy/retry.h"
@@ -11,14 +12,17 @@
 
 enum { DELETE_RETENTION_MS = 24 * 60 * 60 * 1000 }; /* default if the contract sets none */
 enum { OPEN_PAUSE_MS = 100, OPEN_WAIT_MS = 3000 };  /* for a transaction to end */
+enum { ANY_PARTITION = -1 };
 
 struct write {
     bool present;
     bool stamped; /* time_ms is the broker's append time */
     bool early;   /* written before this redrive began */
+    int32_t partition;
     int64_t offset, time_ms;
 };
 
+/* Under ANY_PARTITION, `produced` is the write with the latest timestamp. */
 struct writes {
     struct write produced, redriven; /* the last of each */
     uint64_t old;                    /* quarantined records whose successors may be gone */
@@ -156,6 +160,44 @@ static struct slice key_of(struct superseded *s, int32_t partition, struct slice
     return bytes_slice(&s->key);
 }
 
+static struct writes *track_key(struct superseded *s, int32_t partition, struct slice key)
+{
+    struct writes *w = map_get(&s->keys, key_of(s, partition, key));
+    if (w == NULL) {
+        w = arena_zalloc(&s->arena, 1, sizeof *w);
+        map_put(&s->keys, bytes_slice(&s->key), w);
+    }
+    return w;
+}
+
+/* Keys move when partitions are added. Only changes are compared across partitions, because they
+ * are kept if superseded, whereas a compacted topic's records would be discarded. */
+static bool compares_partitions(const struct superseded *s)
+{
+    return s->of_changes && !s->of_queue && s->topic.partitions_n > 1;
+}
+
+static void note_write(struct superseded *s, const struct reader_record *r, bool early)
+{
+    const struct wire_batch *b = &s->topic.partition[r->partition].batch;
+    bool redriven = b->producer_id >= QUARANTINE_PRODUCER_ID;
+    struct write write = {.present = true,
+                          .stamped = (b->attributes & WIRE_BATCH_LOG_APPEND_TIME) != 0,
+                          .early = early,
+                          .partition = r->partition,
+                          .offset = r->offset,
+                          .time_ms = r->time_ms};
+    struct writes *w = map_get(&s->keys, key_of(s, r->partition, r->wire.key));
+    if (w != NULL)
+        *(redriven ? &w->redriven : &w->produced) = write;
+    /* The time of a redrive does not tell when its record was sent. */
+    if (!compares_partitions(s) || (redriven && write.stamped))
+        return;
+    w = map_get(&s->keys, key_of(s, ANY_PARTITION, r->wire.key));
+    if (w != NULL && (!w->produced.present || write.time_ms >= w->produced.time_ms))
+        w->produced = write;
+}
+
 /* Reads up to the reader's end offsets. `progress` is NULL after the first scan. */
 static int read_topic(struct superseded *s, struct progress *progress, struct err *err)
 {
@@ -163,16 +205,8 @@ static int read_topic(struct superseded *s, struct progress *progress, struct er
     uint64_t seen = 0;
     int rc;
     while ((rc = reader_next(&s->topic, 0, &r, err)) == 1) {
-        struct writes *w =
-            r->wire.key.p ? map_get(&s->keys, key_of(s, r->partition, r->wire.key)) : NULL;
-        const struct wire_batch *b = &s->topic.partition[r->partition].batch;
-        if (w != NULL)
-            *(b->producer_id >= QUARANTINE_PRODUCER_ID ? &w->redriven : &w->produced) =
-                (struct write){.present = true,
-                               .stamped = (b->attributes & WIRE_BATCH_LOG_APPEND_TIME) != 0,
-                               .early = progress != NULL,
-                               .offset = r->offset,
-                               .time_ms = r->time_ms};
+        if (r->wire.key.p != NULL)
+            note_write(s, r, progress != NULL);
         if (progress != NULL)
             progress_step(progress, ++seen, 0);
     }
@@ -187,29 +221,44 @@ static bool may_be_forgotten(const struct superseded *s, const struct origin *o,
     return s->topic.partition[o->partition].next > o->offset + 1;
 }
 
+/* Lowers each from[i] to the partition's first offset at or after that time. */
+static int lower_to_time(struct superseded *s, int64_t time_ms, int64_t *from, struct err *err)
+{
+    int rc = 0;
+    for (int32_t i = 0; i < s->topic.partitions_n && rc == 0; i++) {
+        int64_t offset = 0, since_ms = 0;
+        do
+            rc = records_offset_at(s->topic.k, slice_str(s->topic.topic), i, time_ms, &offset, err);
+        while (kafka_again(s->topic.k, rc, &since_ms));
+        if (rc == 0 && offset < from[i])
+            from[i] = offset;
+    }
+    return rc;
+}
+
 /* Lowers from[i] to the offset from which partition i of the topic must be read. */
 static int read_quarantine(struct superseded *s, struct slice quarantine, int64_t *from,
                            struct err *err)
 {
     const struct reader_record *r;
     struct reader reader = {0};
-    int64_t now_ms = clock_now_ms();
+    int64_t now_ms = clock_now_ms(), oldest_ms = INT64_MAX;
     int rc = reader_open(&reader, s->topic.k, quarantine, err);
     while (rc >= 0 && (rc = reader_next(&reader, 0, &r, err)) == 1) {
         struct origin o = origin_of(s, &r->wire);
         if (r->wire.key.p == NULL || o.partition < 0 || o.partition >= s->topic.partitions_n)
             continue;
-        struct writes *w = map_get(&s->keys, key_of(s, o.partition, r->wire.key));
-        if (w == NULL) {
-            w = arena_zalloc(&s->arena, 1, sizeof *w);
-            map_put(&s->keys, bytes_slice(&s->key), w);
+        track_key(s, o.partition, r->wire.key)->old += may_be_forgotten(s, &o, now_ms);
+        if (compares_partitions(s)) {
+            int64_t time_ms = r->time_ms < o.came_ms ? r->time_ms : o.came_ms;
+            oldest_ms = time_ms < oldest_ms ? time_ms : oldest_ms;
+            (void)track_key(s, ANY_PARTITION, r->wire.key);
         }
-        w->old += may_be_forgotten(s, &o, now_ms);
         if (s->compacted || o.offset < from[o.partition])
             from[o.partition] = s->compacted ? 0 : o.offset;
     }
     reader_close(&reader);
-    return rc;
+    return rc == 0 && oldest_ms < INT64_MAX ? lower_to_time(s, oldest_ms, from, err) : rc;
 }
 
 int superseded_scan(struct superseded *s, struct kafka *k, struct slice topic,
@@ -288,6 +337,16 @@ static bool has_overtaken(const struct write *w, const struct origin *o, int64_t
     return w->stamped || w->time_ms == time_ms ? w->early : w->time_ms > time_ms;
 }
 
+/* The offsets of two partitions cannot be compared. */
+static bool is_later_elsewhere(struct superseded *s, struct slice key, struct origin o,
+                               int64_t time_ms)
+{
+    const struct writes *w = map_get(&s->keys, key_of(s, ANY_PARTITION, key));
+    o.offset = -1;
+    return w != NULL && w->produced.present && w->produced.partition != o.partition &&
+           is_later(&w->produced, &o, time_ms);
+}
+
 bool superseded_has(struct superseded *s, const struct wire_batch *b,
                     const struct wire_record *record)
 {
@@ -300,7 +359,8 @@ bool superseded_has(struct superseded *s, const struct wire_batch *b,
     bool rejected_again = b->producer_id >= QUARANTINE_PRODUCER_ID;
     return w != NULL &&
            ((w->produced.present && is_later(&w->produced, &o, time_ms)) ||
-            (w->redriven.present && rejected_again && has_overtaken(&w->redriven, &o, time_ms)));
+            (w->redriven.present && rejected_again && has_overtaken(&w->redriven, &o, time_ms)) ||
+            is_later_elsewhere(s, record->key, o, time_ms));
 }
 
 int superseded_filter(struct superseded *s, const struct wire_batch *b, bool marks,

@@ -35,7 +35,7 @@ static inline bool superseded_applies(const struct superseded *s)
 /* Reads the topic's contract and history. Returns 0, or an exit code after printing a message. Call
  * superseded_free in either case. */
 int superseded_init(struct superseded *s, const struct cli *c, const char *topic);
-/* Reads the quarantine and the partitions of the topic that its records are for. */
+/* Reads the quarantine and the partitions of the topic that may have its records' keys. */
 int superseded_scan(struct superseded *s, struct kafka *k, struct slice topic,
                     struct slice quarantine, struct err *err);
 /* Reads what has been written to the partition since the last read. Sets *undecided if an open

@@ -98,6 +98,19 @@ def test_superseded_changes_stay_in_the_quarantine() -> None:
         assert redrive(n, "--overwrite") == {"accepted": 3} and quarantined() == []
 
 
+def test_changes_in_added_partitions() -> None:
+    with node.Node() as n:
+        contract(n, 0, event="change")
+        send(n, [(key, -1, NOW - 2) for key in "abcdef"] + [(key, 1, NOW - 1) for key in "gh"])
+        contract(n, 0, event="change", partitions=3)
+        send(n, [(key, 1, NOW - 1) for key in "abcd"] + [(key, -1) for key in "gh"])
+        records = [json.loads(line) for line in writ(n, "read", "state", "--from", "start", "-o", "json").splitlines()]
+        assert any(r["partition"] > 0 for r in records), records
+        contract(n, -1, event="change", partitions=3)
+        assert redrive(n) == {"accepted": 4, "superseded": 4, "kept": 4}
+        assert state(n) == {**dict.fromkeys("abcd", 1), **dict.fromkeys("efgh", -1)}
+
+
 def test_batches_in_flight() -> None:
     """A record's place is known although the batches before it were not stored yet when it was validated."""
     with node.Node() as n:
