@@ -33,15 +33,26 @@ void erased_set_view(struct erased *e, const struct view *view)
 
 /* ---- selecting a source ---- */
 
+/* In compacted and derived topics, an erasure also takes records that do not name its subject. */
+static bool ranges_have_only_subject(const struct erased *e, size_t index,
+                                     const struct erasure_topic *t)
+{
+    const struct view_topic *saved = e->source.topic;
+    return e->erasure[index]->has_digest && t->subject.n > 0 && !saved->compaction.on &&
+           !view_is_object_store(saved) && !view_is_derived(saved);
+}
+
 /* The saved batches have the epochs of the ranges only if the topic was never restored. */
-static void add_ranges(struct erased *e, const struct erasure_topic *t,
+static void add_ranges(struct erased *e, size_t index, const struct erasure_topic *t,
                        const struct erasure_partition *p)
 {
-    bool same_epochs = memcmp(&t->id, &e->source.saved_id, sizeof t->id) == 0 &&
-                       memcmp(&t->id, &t->origin, sizeof t->id) == 0;
+    bool same_id = memcmp(&t->id, &e->source.saved_id, sizeof t->id) == 0;
+    bool same_epochs = same_id && memcmp(&t->id, &t->origin, sizeof t->id) == 0;
+    bool checks_subject = !same_id && ranges_have_only_subject(e, index, t);
     for (size_t i = 0; i < p->range_n; i++) {
         MEM_ROOM(e->range, e->range_n, e->range_cap, 16);
         e->range[e->range_n] = p->range[i];
+        e->range[e->range_n].sequence = checks_subject ? (int64_t)index : -1;
         if (!same_epochs)
             e->range[e->range_n].leader_epoch = ERASED_EPOCH_UNKNOWN;
         e->range_n++;
@@ -58,8 +69,9 @@ static bool has_gap(const struct view_erasure *erasure, struct slice topic)
 
 /* Adds what the erasure says about the source, and returns the offset below which its subject's
  * records are erased. A restored topic has an entry for each of its IDs. */
-static int64_t take_erasure(struct erased *e, const struct view_erasure *erasure, bool is_completed)
+static int64_t take_erasure(struct erased *e, size_t index)
 {
+    const struct view_erasure *erasure = e->erasure[index];
     const struct erased_source *s = &e->source;
     const struct erasure_topic *own = erasure_topic_by_id(erasure, &s->saved_id);
     struct erasure_topic saved = {.id = s->saved_id,
@@ -75,18 +87,22 @@ static int64_t take_erasure(struct erased *e, const struct view_erasure *erasure
         const struct erasure_partition *p = erasure_partition_of(t, s->partition);
         is_listed = true;
         /* The saved contract may be older. Its subject does not describe an object's chunks. */
-        if (t->subject.n > 0 && !view_is_object_store(s->topic))
+        if (t->subject.n > 0 && !view_is_object_store(s->topic)) {
+            e->subjects_differ |= e->subject.n > 0 && !slice_eq(e->subject, t->subject);
+            e->subject = t->subject;
             e->items = subject_items_split(t->subject);
+        }
         if (p == NULL)
             continue;
-        add_ranges(e, t, p);
+        add_ranges(e, index, t, p);
         end = p->end > end ? p->end : end;
         is_covered = true;
     }
     e->is_covered |= is_covered;
     if (!erasure->has_digest || (!is_listed && !erasure->all_topics))
         return 0;
-    if (is_completed) /* a history may have been replaced, or a topic deleted, much later */
+    if (e->is_completed[index]) /* a history may have been replaced, or a topic deleted, much later
+                                 */
         return end;
     if ((s->saved_ms > 0 && s->saved_ms <= erasure->created_ms) ||
         (is_listed ? s->is_replaced : s->is_deleted && saved.created_ms <= erasure->created_ms))
@@ -116,12 +132,13 @@ bool erased_select(struct erased *e, const struct erased_source *source)
     e->items = record_subject_items(e->view, source->topic);
     e->range_n = 0;
     e->is_searched = true;
-    e->is_covered = false;
+    e->is_covered = e->subjects_differ = false;
+    e->subject = SLICE_NULL;
     e->dropped_end = e->unreadable_end = 0;
     map_free(&e->last_by_key);
     map_init(&e->last_by_key, (uint64_t)(uintptr_t)e);
     for (size_t i = 0; i < e->erasures_n; i++) {
-        e->subject_end[i] = take_erasure(e, e->erasure[i], e->is_completed[i]);
+        e->subject_end[i] = take_erasure(e, i);
         has_ends |= e->subject_end[i] > 0;
     }
     e->reach = mem_realloc(e->reach, (e->range_n + 1) * sizeof *e->reach);
@@ -164,13 +181,42 @@ static bool has_erased_subject(struct erased *e, const struct wire_batch *b,
     return false;
 }
 
-static bool is_erased(struct erased *e, const struct wire_batch *b, const struct wire_record *r)
+/* Does the record certainly name someone other than the subject of this erasure? */
+static bool has_other_subject(struct erased *e, size_t index, const struct wire_batch *b,
+                              const struct wire_record *r)
+{
+    if (!e->has_subjects || e->subjects_differ)
+        return false;
+    record_subjects_read(e->ids, &e->items, e->source.partition, b, r, &e->found);
+    for (size_t i = 0; i < e->found.n; i++) {
+        const struct subject_digest *d;
+        for (size_t at = 0; (d = subject_set_next(&e->subjects, e->found.id[i], &at)) != NULL;)
+            if (d->tag == index)
+                return false;
+    }
+    return e->found.certain_n > 0 && !e->found.is_unreadable;
+}
+
+/* A topic and its restored copy can have different records with the same offset and timestamp. */
+static bool is_in_range(struct erased *e, const struct wire_batch *b, const struct wire_record *r)
 {
     struct partition_erasures ranges = selected_ranges(e);
+    int64_t offset = wire_record_offset(b, r), time_ms = wire_record_visible_time(b, r);
+    size_t i = erasures_find(&ranges, offset);
+    for (; i < e->range_n && e->range[i].first <= offset; i++) {
+        const struct erased_range *range = &e->range[i];
+        struct partition_erasures one = {.range = range, .range_n = 1, .reach = &range->last};
+        if (erasures_contain(&one, offset, b->partition_leader_epoch, time_ms) &&
+            (range->sequence < 0 || !has_other_subject(e, (size_t)range->sequence, b, r)))
+            return true;
+    }
+    return false;
+}
+
+static bool is_erased(struct erased *e, const struct wire_batch *b, const struct wire_record *r)
+{
     e->found.is_unreadable = false;
-    return erasures_contain(&ranges, wire_record_offset(b, r), b->partition_leader_epoch,
-                            wire_record_visible_time(b, r)) ||
-           (e->matches_subjects && has_erased_subject(e, b, r));
+    return is_in_range(e, b, r) || (e->matches_subjects && has_erased_subject(e, b, r));
 }
 
 /* A tombstone in an object store stands for an attachment that the cluster has removed. */

@@ -42,7 +42,10 @@ struct erased {
     bool is_covered;
     int64_t dropped_end, unreadable_end; /* the offsets below these have been counted */
     struct subject_items items;
+    struct slice subject; /* from which `items` come, if an erasure has recorded it */
+    bool subjects_differ; /* another erasure has searched by other items */
     int64_t *subject_end; /* for each erasure, the offset below which its digest matches */
+    /* Here `sequence` is the index of the erasure whose subject the records must have, or -1. */
     struct erased_range *range;
     size_t range_n, range_cap;
     int64_t *reach;

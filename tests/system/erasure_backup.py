@@ -4,8 +4,10 @@ import pathlib
 import re
 import shutil
 import sys
+import time
 
 from backup import Place, backup, restore, writ
+from kafka import KafkaProducer
 from link_node import LinkNode
 from marker_search import count_in, files_with
 from object_stores import SmallStore
@@ -161,6 +163,34 @@ def test_long_a_restored_topic_takes_over_no_erased_records():
         restore(n, place / "b", "--beside")
         for name in names:
             assert people(n, name) == [(0, "bob"), (2, "cy")] + [(3, "ada")] * (name == "shop.deleted"), name
+
+
+def test_long_an_offset_and_timestamp_that_were_used_again():
+    def send_dated(*names):
+        producer = KafkaProducer(bootstrap_servers=n.kafka, acks="all", retries=100, api_version=(2, 1))
+        for who in names:
+            producer.send("shop.people", json.dumps({"id": who, "mail": MARKER if who == "ada" else who}).encode(), timestamp_ms=time_ms).get(120)
+        producer.close()
+
+    def go_back(where):
+        n.command("delete", "topic", "shop.people", *ACCEPT)
+        restore(n, place / where, "--beside")
+
+    time_ms = int(time.time() * 1000)
+    with Place() as place, LinkNode(*ON) as n:
+        make(n, "shop.people", **SUBJECT)
+        send_dated("ada")
+        backup(n, place / "early")
+        send_dated("bob", "cy")
+        backup(n, place / "late")
+        go_back("early")
+        send_dated("ada", "dee")
+        erase_ada(n)
+        backup(n, place / "new")
+        writ("backup", place / "late", "--erasures", place / "new/erasures.json")
+        assert files_with(MARKER, place / "late") == []
+        go_back("late")
+        assert people(n, "shop.people") == [(1, "bob"), (2, "cy")]
 
 
 def test_a_repair_spares_later_records():
