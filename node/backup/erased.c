@@ -67,6 +67,15 @@ static bool has_gap(const struct view_erasure *erasure, struct slice topic)
     return false;
 }
 
+/* A request for a name also concerns the saved records of an earlier topic with that name. */
+static bool is_requested_for(const struct view_erasure *erasure, struct slice topic)
+{
+    for (size_t i = 0; !erasure->all_topics && i < erasure->topics_n; i++)
+        if (slice_eq(erasure->topic[i].name, topic))
+            return true;
+    return erasure->all_topics;
+}
+
 /* Adds what the erasure says about the source, and returns the offset below which its subject's
  * records are erased. A restored topic has an entry for each of its IDs. */
 static int64_t take_erasure(struct erased *e, size_t index)
@@ -99,7 +108,7 @@ static int64_t take_erasure(struct erased *e, size_t index)
         is_covered = true;
     }
     e->is_covered |= is_covered;
-    if (!erasure->has_digest || (!is_listed && !erasure->all_topics))
+    if (!erasure->has_digest || (!is_listed && !is_requested_for(erasure, saved.name)))
         return 0;
     if (e->is_completed[index]) /* a history may have been replaced, or a topic deleted, much later
                                  */

@@ -193,6 +193,24 @@ def test_long_an_offset_and_timestamp_that_were_used_again():
         assert people(n, "shop.people") == [(1, "bob"), (2, "cy")]
 
 
+def test_long_an_earlier_topic_of_the_name():
+    with Place() as place, LinkNode(*ON) as n:
+        for name in "shop.people", "shop.other":
+            make(n, name, **SUBJECT)
+            send(n, name, "ada", "bob")
+        backup(n, place / "b")
+        shutil.copytree(place / "b", place / "old")
+        n.command("delete", "topic", "shop.people", *ACCEPT)
+        make(n, "shop.people", **SUBJECT)
+        n.command("erase", "--subject", "ada", "--topic", "shop.people", "--reference", "DSR-1", *ACCEPT)
+        backup(n, place / "b", check=False)  # it keeps the old topic
+        assert ["shop.other" in str(path) for path in files_with(MARKER, place / "b")] == [True]
+        n.command("delete", "topic", "shop.people", *ACCEPT)
+        restore(n, place / "old", "--beside")
+        assert people(n, "shop.people") == [(1, "bob")]
+        assert people(n, "shop.other") == [(0, "ada"), (1, "bob")]
+
+
 def test_a_repair_spares_later_records():
     with Place() as place, LinkNode(*ON) as n:
         make(n, "shop.people", **SUBJECT)
