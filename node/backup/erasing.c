@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "documents/text.h"
 #include "os/files.h"
 
 enum { LIST_MAX_BYTES = 1 << 30 };
@@ -54,8 +55,10 @@ int erasing_add_options(struct erasing *e, const struct cli *c)
     for (size_t i = 0; exit == 0 && (path = cli_value_at(c, "erasures", i)) != NULL; i++) {
         struct err err;
         bytes_clear(&e->scratch);
-        exit = file_read(path, LIST_MAX_BYTES, &e->scratch, &err) != 0
-                   ? cli_fail(CLI_USAGE, "%s", err.msg)
+        if (file_read(path, LIST_MAX_BYTES, &e->scratch, &err) != 0)
+            return cli_fail(CLI_USAGE, "%s", err.msg);
+        exit = text_decode(path, &e->scratch, &err) != 0
+                   ? cli_fail(CLI_REFUSED, "%s", err.msg)
                    : add_text(e, bytes_slice(&e->scratch), path);
     }
     return exit;

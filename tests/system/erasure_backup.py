@@ -135,6 +135,9 @@ def test_an_older_backup_brings_nothing_back():
         assert "Applied 2 erasures" in writ("backup", place / "old", "--erasures", listed).stdout
         assert files_with(MARKER, place / "old") == []
         assert writ("backup", place / "old", "--verify").stdout.split("as of")[1] == before
+        for encoding in "utf-8-sig", "utf-16":
+            pathlib.Path(place / "saved.json").write_text(pathlib.Path(listed).read_text(), encoding=encoding)
+            assert "Applied 2 erasures" in writ("backup", place / "old", "--erasures", place / "saved.json").stdout
         assert writ("backup", place / "old", "--erasures", place / "old/manifest.json", check=False).returncode == 1
         assert writ("backup", place / "typo", "--erasures", listed, check=False).returncode == 1
         assert not pathlib.Path(place / "typo").exists()
