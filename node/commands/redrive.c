@@ -5,8 +5,8 @@
  * only once. Submitted batches are deleted from the quarantine, so its log start is the only
  * progress state.
  *
- * A group's dead letters are handled in the same way, and go to its first retry topic or, if a
- * queue wrote them, back to that queue. */
+ * A group's dead letters are handled in the same way, and go to its first retry topic or
+ * back to its queue. */
 #include "commands/read.h"
 
 #include "base/codec.h"
@@ -41,7 +41,8 @@ struct redrive {
     char *quarantine;   /* owned; source: quarantine or dead-letter topic */
     const char *group;  /* NULL: redrive the topic's quarantine */
     char rung[LADDER_NAME_SIZE];
-    bool to_queue; /* the group has no retry topics, or a queue wrote some of the letters */
+    enum redrive_route route;
+    bool to_queue; /* the group reads no retry topics, or a queue got some of the letters */
     bool asks;     /* --dry-run */
     uint64_t seen, refused, total;
     uint64_t left_out, repeats; /* among `seen`: superseded; dropped by `once` */
@@ -230,8 +231,9 @@ static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b
     int64_t since_ms = 0;
     int32_t partition = from, left_out = 0;
     bool keeps = r->superseded.of_changes && !r->asks;
-    if (r->group != NULL &&
-        redrive_is_of_queue(b, slice_str(r->c->argument[0]), slice_str(r->group)))
+    if (r->route == REDRIVE_TO_QUEUE ||
+        (r->route == REDRIVE_BY_WRITER && r->group != NULL &&
+         redrive_is_of_queue(b, slice_str(r->c->argument[0]), slice_str(r->group))))
         return hand_to_queue(r, from, b, waits, err);
     if (r->group != NULL && kafka_topic(&r->k, r->topic) == NULL)
         return hand_on_foreign(r, from, b, waits, err);
@@ -447,10 +449,13 @@ static int redrive_all(struct redrive *r, struct err *err)
                        "letters of a group, use --group GROUP",
                        SLICE_FMT(r->topic));
     int32_t n = t->partitions_n;
+    int rc = 0;
     r->to_queue = r->group != NULL && kafka_topic(&r->k, r->topic) == NULL;
+    if (r->group != NULL)
+        rc = redrive_find_route(r->c, r->group, r->topic, &r->route, err);
+    r->to_queue |= r->route == REDRIVE_TO_QUEUE;
     int64_t *start = mem_zalloc((size_t)n, sizeof *start),
             *end = mem_zalloc((size_t)n, sizeof *end);
-    int rc = 0;
     for (int32_t i = 0; i < n && rc == 0; i++) {
         int64_t since_ms = 0;
         do

@@ -2,6 +2,8 @@
 
 #include "policy/retry.h"
 
+#include <string.h>
+
 enum { OVERTAKEN_MAX = 10 };
 
 static bool has_header(const struct wire_record *record, const char *name, struct slice value)
@@ -20,6 +22,36 @@ bool redrive_is_of_queue(const struct wire_batch *b, struct slice topic, struct 
     return wire_record_next(&it, &first, NULL) == 1 &&
            has_header(&first, DEAD_LETTER_PREFIX "topic", topic) &&
            has_header(&first, DEAD_LETTER_PREFIX "group", group);
+}
+
+static bool has_position_in(const cJSON *group, struct slice topic)
+{
+    const cJSON *row;
+    cJSON_ArrayForEach(row, output_member(group, "offsets"))
+    {
+        if (slice_eq_str(topic, answer_text(row, "topic")))
+            return true;
+    }
+    return false;
+}
+
+int redrive_find_route(const struct cli *c, const char *group, struct slice retry_topic,
+                       enum redrive_route *out, struct err *err)
+{
+    struct bytes path = {0};
+    struct answer a;
+    kind_path(&path, "groups", group);
+    int rc = answer_any(c, "GET", bytes_cstr(&path), NULL, &a);
+    const char *protocol = answer_text(a.json, "group_protocol");
+    *out = REDRIVE_BY_WRITER;
+    if (strcmp(protocol, "classic") == 0 || strcmp(protocol, "consumer") == 0)
+        *out = REDRIVE_TO_RETRY_TOPIC;
+    else if (has_position_in(a.json, slice_str(c->argument[0])) &&
+             !has_position_in(a.json, retry_topic))
+        *out = REDRIVE_TO_QUEUE;
+    answer_free(&a);
+    bytes_free(&path);
+    return rc == 0 ? 0 : err_set(err, ERR_UNAVAILABLE, "the group %s cannot be described", group);
 }
 
 static int send_once(struct queue_return *q, struct err *err)

@@ -229,6 +229,19 @@ def test_a_redrive_keeps_the_dead_letters_that_cannot_return() -> None:
             assert dead_letters(n) == ["old", "foreign" * 20, "corrected"]
             assert redrive("--overwrite")["accepted"] == 1 and mail.process({0: ACCEPT}) == {0: 1}
 
+            retries = "jobs.retry-1.mail"  # naming it creates it, but no worker reads it yet
+            node.wait(lambda: n.kcat("-L", "-t", retries, check=False) and n.http("GET", "/v1/topics/" + retries)[0] == 200)
+            assert redrive()["accepted"] == 0 and dead_letters(n) == ["foreign" * 20, "corrected"]
+            n.produce(JOBS, ["d:late"], "-K:")
+            mail.process({4: REJECT})
+            node.wait(lambda: len(dead_letters(n)) == 3)
+
+        # A consumer group of the same name gets the dead letters of the former queue as retries.
+        writ(n, "delete", "group", "mail")
+        writ(n, "group", "reset", "mail", "--topic", JOBS, "--to", "latest", "--execute")
+        told = redrive()
+        assert (told["topic"], told["accepted"], dead_letters(n)) == (retries, 3, []), told
+
 
 def test_group_records_reports_its_effect_while_a_partition_has_no_leader() -> None:
     with Cluster(*FLAGS) as c:
