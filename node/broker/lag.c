@@ -147,6 +147,8 @@ bool broker_lag_look(struct broker *b, const uint8_t topic_id[16], int32_t parti
     out->known = true;
     out->start = partition_start(p);
     out->end = ladder_bound(b, p, false, p->high_watermark);
+    if (offset > out->end && offset <= p->high_watermark) /* a reset has skipped waiting retries */
+        out->end = offset;
     out->first = offset > out->start ? offset : out->start;
     if (unread_is_known_empty(p, out->first, out->end))
         out->end = out->first;

@@ -137,6 +137,9 @@ def test_a_backup_has_what_waits() -> None:
             old.produce(topic, ['{"total": 1}'], "-H", "writ-retry-reason=later")
         apply(old, ["1h"])  # the second rung is left over
         assert old.consume(RUNG[1]) == []
+        writ(old, "group", "reset", "billing", "--topic", RUNG[1], "--to", "latest", "--execute")
+        [position] = old.http("GET", "/v1/groups/billing")[1]["offsets"]
+        assert (position["committed"], position["end"], position["lag"]) == (1, 1, 0), position
         folder = os.path.join(old.base, "backup")
         writ(old, "backup", folder)
         writ(new, "restore", folder)
