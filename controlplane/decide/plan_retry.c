@@ -163,8 +163,9 @@ static void tell_rungs(struct plan *p, const struct contract *k, size_t before,
     char room[LADDER_NAME_SIZE];
     if ((size_t)l->rung > k->retry.n && (size_t)l->rung <= before)
         plan_impact(p, "retry.rung-left", DOCUMENT_TOPIC, t->name, -1,
-                    "the contract no longer has this delay: no new records are sent to this topic, "
-                    "and pending ones wait as before; delete it once it has been read");
+                    "the contract no longer has this delay, but this topic keeps it and still "
+                    "accepts records; delete it once the records that now wait in it or in earlier "
+                    "retry topics have been read");
     struct ladder_name usual; /* a queue, which alone can have another name, needs no topics */
     if (l->rung == LADDER_DEAD && k->retry.n > before && ladder_name_parse(t->name, &usual) &&
         !view_ladder_topic(p->v, l, (int)before + 1))

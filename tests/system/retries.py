@@ -135,7 +135,7 @@ def test_a_backup_has_what_waits() -> None:
         apply(old, ["1h", "1h"])
         for topic in (RUNG[1], DEAD):
             old.produce(topic, ['{"total": 1}'], "-H", "writ-retry-reason=later")
-        apply(old, ["1h"])  # the second rung is left over
+        assert "still accepts records" in json.dumps(apply(old, ["1h"]))  # the second rung is left over
         assert old.consume(RUNG[1]) == []
         writ(old, "group", "reset", "billing", "--topic", RUNG[1], "--to", "latest", "--execute")
         [position] = old.http("GET", "/v1/groups/billing")[1]["offsets"]
