@@ -1,6 +1,7 @@
 /* ConsumerGroupHeartbeat (68), the new consumer group protocol (KIP-848). The response is sent
  * once the state that it reports is on all in-sync replicas. */
 #include "kafka/group_requests.h"
+#include "kafka/metadata.h"
 
 struct beat_work {
     const struct broker *b;
@@ -51,6 +52,9 @@ static void beat_begin(struct broker *b, struct request_row *row)
         beat_refuse(b, row, error, why);
         return;
     }
+    /* With this protocol, librdkafka asks only for the metadata of its assignment. */
+    metadata_create_retry_topics(b, row, req->subscribed_topic_names,
+                                 req->subscribed_topic_names_n);
     struct beat_work *work = row->work = arena_zalloc(&row->arena, 1, sizeof *work);
     struct group_call call = row_group_call(row, 0);
     work->b = b;

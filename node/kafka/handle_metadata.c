@@ -4,6 +4,7 @@
 #include "broker/sessions/misdirected.h"
 #include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
+#include "kafka/metadata.h"
 #include "kafka/permits.h"
 #include "kafka/restoring.h"
 #include "kafka/unknown_topics.h"
@@ -173,6 +174,13 @@ static void metadata_created(struct broker *b, struct request_row *row, uint32_t
         metadata_answer(b, row);
 }
 
+static bool may_create_ladder(const struct broker *b, const struct request_row *row,
+                              struct slice name)
+{
+    return view_ladder_is_wanted(b->view, name) && topic_name_valid(name) &&
+           access_may_hand_back(b, row, name);
+}
+
 static bool metadata_may_create(const struct broker *b, const struct request_row *row,
                                 struct slice name)
 {
@@ -181,9 +189,8 @@ static bool metadata_may_create(const struct broker *b, const struct request_row
     /* Consumers do not ask for creation, and must find their retry topics before anything is handed
      * back: they would look again only minutes later. */
     if (named.hands_back)
-        return view_ladder_is_wanted(b->view, name) && topic_name_valid(name) &&
-               (named.kind == TOPIC_RETRY || req->allow_auto_topic_creation) &&
-               access_may_hand_back(b, row, name);
+        return (named.kind == TOPIC_RETRY || req->allow_auto_topic_creation) &&
+               may_create_ladder(b, row, name);
     return b->config.auto_create_topics && req->allow_auto_topic_creation && name.p &&
            !topic_by_name(b, name) && topic_name_valid(name) && !view_name_internal(name) &&
            topic_may_be_created(b, name) && !metadata_refused(b, row, name);
@@ -196,6 +203,28 @@ static struct request *metadata_create_request(const struct broker *b, struct sl
     r->topic.partitions = b->config.default_partitions;
     r->topic.replicas = default_replicas(b);
     return r;
+}
+
+static void retry_topic_created(struct broker *b, struct request_row *row, uint32_t part,
+                                const struct result *r)
+{
+    (void)b, (void)row, (void)part;
+    if (r->code != ERR_OK && !slice_eq_str(slice_str(r->reason), "topic.exists"))
+        log_event(LOG_WARN, "broker", "a subscribed retry topic was not created",
+                  LOG_T("why", r->message));
+}
+
+void metadata_create_retry_topics(struct broker *b, const struct request_row *row,
+                                  const struct slice *names, int32_t n)
+{
+    int32_t asked = 0;
+    if (!site_accepts_writes(&b->view->site))
+        return;
+    for (int32_t i = 0; i < n && asked < BROKER_ADMIN_TOPICS_MAX; i++)
+        if (view_resolve(b->view, names[i]).kind == TOPIC_RETRY &&
+            may_create_ladder(b, row, names[i]))
+            asked += catalogue_tell(b, metadata_create_request(b, names[i]), row->conn, 0,
+                                    retry_topic_created);
 }
 
 /* Java's consumer asks for what a pattern has brought it by id, and with an empty name. */

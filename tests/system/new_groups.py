@@ -17,8 +17,9 @@ from confluent_kafka import (
     TopicPartition,
 )
 from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
+from deleting import apply
 
-from node import main
+from node import Node, main, wait
 
 FLAGS = ("--governance", "off", "--set", "group-initial-rebalance-delay=0ms",
          "--set", "group-consumer-heartbeat-interval=500ms")
@@ -163,6 +164,19 @@ def test_coordinator_is_killed_and_topics_come() -> None:
         g.admin.delete_topics(["orders.us"])["orders.us"].result(60)
         g.share(6)
         g.end()
+
+
+def test_a_subscription_creates_its_retry_topics() -> None:
+    """Also that of a delay which the contract has gained, and which no write would create."""
+    with Node(*FLAGS[2:]) as n:
+        for delays in 1, 2:
+            apply(n, {"kind": "Team", "name": "shop"},
+                  {"kind": "Topic", "name": "orders", "team": "shop", "value": {"format": "bytes"}, "retry": ["1s"] * delays})
+            topics = ["orders", *(f"orders.retry-{i + 1}.g" for i in range(delays))]
+            consumer = Consumer({"bootstrap.servers": n.kafka, "group.id": "g", "log_level": 0, **NEW})
+            consumer.subscribe(topics)
+            wait(lambda c=consumer, t=topics: not c.poll(0.1) and sorted({p.topic for p in c.assignment()}) == t)
+            consumer.close()
 
 
 def test_the_protocol_changes_while_the_group_reads() -> None:
