@@ -277,7 +277,10 @@ static void fetch_begin_part(struct broker *b, struct fetch_part *part, struct t
     part->epoch = conn_leader_epoch(b, fetch_row(part)->conn, in->current_leader_epoch);
     part->last_epoch = in->last_fetched_epoch;
     part->has_readers = in->has_readers && work->follower >= 0;
-    part->partition = restore_find_partition(b, fetch_row(part), t, in->partition, &part->error);
+    /* A restore hides nothing from a follower, whose progress report has no row->conn. */
+    part->partition = work->follower >= 0 ? partition_find(b, t, in->partition, &part->error)
+                                          : restore_find_partition(b, fetch_row(part), t,
+                                                                   in->partition, &part->error);
     if (part->partition)
         part->error = partition_check_epoch(part->partition, part->epoch);
     else if (!t && fetch_row(part)->header.api_version >= FETCH_BY_ID)

@@ -144,6 +144,27 @@ static void test_ack_takes_no_second_round(void **state)
     trio_free(t);
 }
 
+/* The followers' progress in a partition that is hidden from clients counts at once, and not only
+ * when their long polls end. */
+static void test_a_restore_does_not_delay_acks(void **state)
+{
+    (void)state;
+    struct trio *t = trio_new(24, 3, 1, 2);
+    struct wire_produce_response_partition *r = NULL;
+    uint64_t c = trio_connect(t, 1, PEER_CLIENT);
+    assert_int_equal(trio_put(t, c, 0, -1, -1, -1, "a")->error_code, 0);
+    trio_run_ms(t, 100);
+    trio_produce(t, c, 0, -1, 30000, -1, -1, "b");
+    while (plog_end_offset(trio_part(t, 1, 0)->log) < 2)
+        assert_true(trio_step(t));
+    t->refilling = true;
+    trio_publish(t);
+    TRIO_UNTIL(t, 20, (r = trio_produced(t, c)) != NULL);
+    assert_int_equal(r->error_code, 0);
+    assert_int_equal(trio_fetch(t, c, 0, 0)->error_code, WIRE_E_NOT_LEADER_OR_FOLLOWER);
+    trio_free(t);
+}
+
 /* A follower that does not keep up leaves the ISR after the lag time; writes that waited for it are
  * acknowledged then. It joins again when it has caught up. */
 static void test_isr_shrinks_and_grows(void **state)
@@ -384,6 +405,7 @@ int main(void)
         cmocka_unit_test(test_followers_hear_of_it),
         cmocka_unit_test(test_fetches_while_it_syncs),
         cmocka_unit_test(test_ack_takes_no_second_round),
+        cmocka_unit_test(test_a_restore_does_not_delay_acks),
         cmocka_unit_test(test_isr_shrinks_and_grows),
         cmocka_unit_test(test_a_full_follower_leaves_at_once),
         cmocka_unit_test(test_min_insync),

@@ -118,10 +118,12 @@ static const struct view *make_view(struct trio *t)
     struct view_node *vn = arena_zalloc(&t->arena, (size_t)t->nodes_n, sizeof *vn);
     struct part_topics *topics = arena_zalloc(&t->arena, 1, sizeof *topics);
     struct part_topics *none = arena_zalloc(&t->arena, 1, sizeof *none);
+    struct partition_history *history = arena_zalloc(&t->arena, TRIO_PARTITIONS, sizeof *history);
     const struct view_topic *list[2];
     size_t topics_n = t->groups ? 2 : 1;
     for (int i = 0; i < t->parts_n; i++) {
         const struct trio_part *p = &t->part[i];
+        history[i].refilling = t->refilling;
         vp[i] = (struct view_partition){.leader = p->leader,
                                         .leader_epoch = p->leader_epoch,
                                         .partition_epoch = p->partition_epoch,
@@ -148,6 +150,7 @@ static const struct view *make_view(struct trio *t)
                               .version = t->version,
                               .partition = vp,
                               .partitions_n = t->parts_n,
+                              .history = t->refilling ? history : NULL,
                               .retention_ms = t->retention_ms,
                               .log_append_time = t->log_append_time,
                               .retention_bytes = -1,
@@ -168,6 +171,7 @@ static const struct view *make_view(struct trio *t)
                             .level = t->older ? 0 : VIEW_LEVEL_LAST,
                             .cluster_id = SLICE_LIT("trio"),
                             .governance = GOVERNANCE_OFF,
+                            .restore = t->refilling ? RESTORE_BESIDE : RESTORE_NONE,
                             .topics_n = topics_n,
                             .topics_all_n = topics_n,
                             .node = vn,

@@ -95,6 +95,7 @@ struct trio {
     int32_t min_insync;
     int64_t retention_ms; /* -1: everything is kept */
     bool log_append_time;
+    bool refilling;    /* a restore holds every partition back from clients */
     bool refuse_alter; /* the catalogue answers that it is away */
     bool silent_alter; /* ... although it has done it */
     uint64_t alters;
