@@ -16,16 +16,11 @@ static bool take_member(const cJSON *json, const char *name, uint8_t out[32])
     return text != NULL && base64url_get(slice_str(text), out, 32, &n) && n == 32;
 }
 
-int key_file_read(const char *path, struct key_file *k, struct err *err)
+int key_file_parse(const char *path, struct slice text, struct key_file *k, struct err *err)
 {
-    struct bytes text = {0};
     uint8_t seed[32];
     *k = (struct key_file){0};
-    int rc = text_read_secret(path, CLI_KEY_FILE_MAX_BYTES, &text, err);
-    if (rc != 0) {
-        bytes_free(&text);
-        return rc;
-    }
+    int rc = 0;
     cJSON *json = cJSON_ParseWithLength((const char *)text.p, text.n);
     const char *type = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(json, "kty"));
     const char *curve = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(json, "crv"));
@@ -46,20 +41,33 @@ int key_file_read(const char *path, struct key_file *k, struct err *err)
     if (kid != NULL && strlen(kid) < sizeof k->kid)
         (void)snprintf(k->kid, sizeof k->kid, "%s", kid);
     sodium_memzero(seed, sizeof seed);
+    cJSON_Delete(json);
+    return rc;
+}
+
+int key_file_read(const char *path, struct key_file *k, struct err *err)
+{
+    struct bytes text = {0};
+    *k = (struct key_file){0};
+    int rc = text_read_secret(path, CLI_KEY_FILE_MAX_BYTES, &text, err);
+    if (rc == 0)
+        rc = key_file_parse(path, bytes_slice(&text), k, err);
     if (text.n > 0)
         sodium_memzero(text.p, text.n);
-    cJSON_Delete(json);
     bytes_free(&text);
     return rc;
 }
 
-int public_key_read(const char *text, struct key_file *k, struct err *err)
+bool public_key_parse(struct slice text, struct key_file *k)
 {
     size_t n;
     *k = (struct key_file){0};
-    if (base64url_get(slice_str(text), k->public_key, sizeof k->public_key, &n) && n == 32)
-        return 0;
-    return key_file_read(text, k, err);
+    return base64url_get(text, k->public_key, sizeof k->public_key, &n) && n == 32;
+}
+
+int public_key_read(const char *text, struct key_file *k, struct err *err)
+{
+    return public_key_parse(slice_str(text), k) ? 0 : key_file_read(text, k, err);
 }
 
 static void put_jwk(struct bytes *out, const char *kid, const uint8_t seed[32],

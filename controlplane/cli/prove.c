@@ -209,32 +209,40 @@ static int print_report(const struct cli *c, const struct proof_report *r)
     return rc;
 }
 
-enum { KEY_TEXT_BYTES = 43, CLUSTER_KEYS_MAX = 64 };
+enum { CLUSTER_KEYS_MAX = 64 };
 
 struct cluster_keys {
     struct key_file key[CLUSTER_KEYS_MAX];
     size_t n;
 };
 
-/* Also accepts a file with the output of writ audit key, of one site or of several. */
+/* The output of writ audit key, of one site or of several. */
+static bool parse_key_lines(const char *text, struct cluster_keys *keys)
+{
+    keys->n = 0;
+    for (const char *at = text; *at != '\0'; at += strspn(at, "\r\n")) {
+        size_t n = strcspn(at, "\r\n");
+        if (keys->n == CLUSTER_KEYS_MAX ||
+            !public_key_parse(slice_of(at, n), &keys->key[keys->n++]))
+            return false;
+        at += n;
+    }
+    return keys->n > 0;
+}
+
+/* Reads the file only once, because it may be a pipe. */
 static int read_cluster_keys(const char *given, struct cluster_keys *keys, struct err *err)
 {
     struct bytes text = {0};
-    keys->n = public_key_read(given, keys->key, err) == 0;
-    if (keys->n > 0)
+    keys->n = 1;
+    if (public_key_parse(slice_str(given), keys->key))
         return 0;
     int rc = text_read_secret(given, CLI_KEY_FILE_MAX_BYTES, &text, err);
-    for (const char *at = bytes_cstr(&text); rc == 0 && *at != '\0'; at += strspn(at, "\r\n")) {
-        char line[KEY_TEXT_BYTES + 1];
-        size_t n = strcspn(at, "\r\n");
-        (void)snprintf(line, sizeof line, "%.*s", KEY_TEXT_BYTES, at);
-        rc = n == KEY_TEXT_BYTES && keys->n < CLUSTER_KEYS_MAX
-                 ? public_key_read(line, &keys->key[keys->n++], err)
-                 : ERR_INVALID;
-        at += n;
-    }
+    if (rc == 0 && key_file_parse(given, bytes_slice(&text), keys->key, NULL) != 0 &&
+        !parse_key_lines(bytes_cstr(&text), keys))
+        rc = err_set(err, ERR_INVALID, "%s has other contents", given);
     bytes_free(&text);
-    return keys->n > 0 ? rc : ERR_INVALID;
+    return rc;
 }
 
 static int verify_with_any(struct slice file, const struct cluster_keys *keys,
@@ -260,7 +268,8 @@ int cli_verify_proof(struct cli *c)
         return cli_usage(c, "--public KEY is required; writ audit key prints the cluster's key");
     if (read_cluster_keys(public_text, &keys, &err) != 0)
         return cli_usage(
-            c, "--public must be the output of writ audit key, or a file that contains it");
+            c, "--public must be the output of writ audit key, or a file that contains it: %s",
+            err.msg);
     if (file_read(c->argument[0], PROOF_FILE_MAX_BYTES, &file, &err) != 0)
         rc = cli_fail(CLI_USAGE, "%s", err.msg);
     else if (text_decode_secret(c->argument[0], &file, &err) != 0 ||

@@ -21,6 +21,10 @@ struct key_file {
     char kid[129]; /* "" when the file has none */
 };
 int key_file_read(const char *path, struct key_file *k, struct err *err);
+/* The same for a file that has been read. The path is only for messages. */
+int key_file_parse(const char *path, struct slice text, struct key_file *k, struct err *err);
+/* Takes a public key in base64url. */
+bool public_key_parse(struct slice text, struct key_file *k);
 /* 43 characters of base64url, or the path of a JWK. */
 int public_key_read(const char *text, struct key_file *k, struct err *err);
 

@@ -86,6 +86,14 @@ def test_files_saved_on_windows(n: Any, _signer: Any) -> None:
         assert "proves nothing" in verify(str(proof), str(key), 1)
 
 
+def test_the_key_from_a_pipe(n: Any, _signer: Any) -> None:
+    path, key = prove(n, ORDERS, 0)["path"], writ(n, "audit", "key")
+    for text in key, json.dumps({"kty": "OKP", "crv": "Ed25519", "x": key.strip()}):
+        subprocess.run([node.BINARY, "verify-proof", path, "--public=/dev/stdin"], input=text.encode(),
+                       capture_output=True, timeout=120, check=True)
+    assert "No such file" in verify(path, f"{n.base}/none.pub", 2)
+
+
 def test_what_is_refused(n: Any, _signer: Any) -> None:
     assert "no offset 1: the partition ends before offset 1" in writ(n, "prove", ORDERS, "0", "1", code=1)
     assert "partitions 0 to 1" in writ(n, "prove", ORDERS, "2", "0", code=1)
