@@ -133,6 +133,7 @@ def test_after_compaction(n: Any, signer: Any) -> None:
     compacted = contract(table, partitions=1, retention={"cleanup": "compact"}, compaction={"max_lag": "1s"})
     apply(n, compacted)
     records = [(table, (b"own-%d" % i, b"a", b"a", b"b")[i % 4], b'{"n":%d}' % i, []) for i in range(13)]
+    assert "compaction may have removed" in writ(n, "key", "signed", "shop", "k1", "--topic", table)
     producer = KafkaProducer(bootstrap_servers=n.kafka, acks="all", compression_type="gzip", linger_ms=60000, retries=100)
     try:
         sent = [producer.send(table, value, key, [(writ_sign.SIGNATURE_HEADER, signature)])
