@@ -18,7 +18,7 @@ from node import BINARY, main, wait
 
 PATIENCE_MS = 15_000  # a view that still loads then is saved as it is
 WITHOUT_MAJORITY = {"cluster": "Node 2 does not respond", "cluster/partitions": "unavailable", "groups": "may be missing",
-                    "webhooks": "unknown", "trace?id=unused": ": only followers"}
+                    "webhooks": "unknown", "trace?id=unused": re.compile(r", partitions? [0-9, ]+: only followers")}
 
 
 def save(page, name):

@@ -75,13 +75,21 @@ function gapsOf(page: TracePage): TracePage["not_covered"] {
   return [...page.not_covered, ...(page.earlier_gaps ?? [])];
 }
 
+function gapText({ detail, topic, partitions }: TracePage["not_covered"][number]): string {
+  if (!topic) return detail;
+  if (!partitions?.length) return `${topic}: ${detail}`;
+  const more = partitions.length > GAPS_MAX ? ` and ${count(partitions.length - GAPS_MAX)} more` : "";
+  const noun = partitions.length === 1 ? "partition" : "partitions";
+  return `${topic}, ${noun} ${partitions.slice(0, GAPS_MAX).join(", ")}${more}: ${detail}`;
+}
+
 function NotCovered({ gaps }: { gaps: TracePage["not_covered"] }) {
   if (!gaps.length) return null;
   return (
     <Notice tone="warning" title="Not everything could be searched.">
-      {gaps.slice(0, GAPS_MAX).map(({ detail, topic }, i) => (
+      {gaps.slice(0, GAPS_MAX).map((gap, i) => (
         <p key={i}>
-          <Text>{topic ? `${topic}: ${detail}` : detail}</Text>
+          <Text>{gapText(gap)}</Text>
         </p>
       ))}
       {gaps.length > GAPS_MAX && <p>and {count(gaps.length - GAPS_MAX)} more</p>}

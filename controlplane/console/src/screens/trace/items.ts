@@ -57,7 +57,7 @@ export interface TracePage {
   items: TraceItem[];
   next: string | null;
   total: number;
-  not_covered: { reason: string; detail: string; topic?: string }[];
+  not_covered: { reason: string; detail: string; topic?: string; partitions?: number[] }[];
   earlier_gaps?: { reason: string; detail: string }[];
 }
 
