@@ -33,7 +33,7 @@ static void put_key(struct catalogue *c, struct json_writer *w, const struct row
     bytes_free(&text);
 }
 
-void catalogue_evidence(struct catalogue *c, struct slice topic, struct slice kid,
+void catalogue_evidence(struct catalogue *c, struct slice topic, struct slice kid, bool is_current,
                         struct bytes *out)
 {
     struct bytes history = {0};
@@ -49,6 +49,8 @@ void catalogue_evidence(struct catalogue *c, struct slice topic, struct slice ki
         json_put_null(&w);
     if (!site_role_leads(cat_view(c)->site.status.role))
         json_member_bool(&w, "standby", true);
+    if (!is_current)
+        json_member_bool(&w, "unconfirmed", true);
     rule_history_write(c, topic, &w);
     arena_reset(&c->scratch);
     json_name(&w, "history");

@@ -5,8 +5,9 @@
 #include "catalogue/catalogue.h"
 
 /* Appends {"key":...,"history":[...]}. The key is null if it never existed, and is found even if
- * its producer was deleted. The history is empty if the topic does not exist. */
-void catalogue_evidence(struct catalogue *c, struct slice topic, struct slice kid,
+ * its producer was deleted. The history is empty if the topic does not exist. Without
+ * `is_current`, the evidence is marked as unconfirmed. */
+void catalogue_evidence(struct catalogue *c, struct slice topic, struct slice kid, bool is_current,
                         struct bytes *out);
 
 /* The row of `meta` whose number is the time of the backup from which the key was restored. */

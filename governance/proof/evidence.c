@@ -379,6 +379,8 @@ int proof_evidence_write(struct proof_evidence *e, const struct audit_head *head
     put_policies(e, &w);
     put_entries(e, NULL, &w);
     put_sites(e, &w);
+    if (json_get(&e->catalogue, 0, "unconfirmed") != JSON_NONE)
+        json_member_bool(&w, "unconfirmed", true);
     json_name(&w, "successors");
     json_begin_array(&w);
     if (e->successors.n > 0)

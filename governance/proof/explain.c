@@ -247,6 +247,10 @@ static int explain(struct reading *x, struct err *err)
         proof_say(&x->report->unproven,
                   "That it arrived before the revocation: the broker may not have checked the key, "
                   "and a signer can choose an earlier time.");
+    if (json_get(&x->doc, x->evidence, "unconfirmed") != JSON_NONE)
+        proof_say(&x->report->unproven,
+                  "That the file has every revocation and contract version: no majority had "
+                  "confirmed the catalogue of the node that made it. Ask for a new proof.");
     return explain_audit(x, err);
 }
 

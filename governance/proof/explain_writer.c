@@ -92,6 +92,7 @@ static void explain_revocation(struct reading *x, uint32_t key)
     int64_t saved_ms = proof_time(&x->doc, key, "saved_at");
     bool revoked = proof_time(&x->doc, key, "revoked_at") >= 0;
     bool is_standby = json_get(&x->doc, x->evidence, "standby") != JSON_NONE;
+    bool is_confirmed = json_get(&x->doc, x->evidence, "unconfirmed") == JSON_NONE;
     const char *in_period = period_fault(x, key, 0) == NULL
                                 ? "That time is in the key's period of validity"
                                 : "The producer's clock differed from the cluster's, by which the "
@@ -100,7 +101,7 @@ static void explain_revocation(struct reading *x, uint32_t key)
         proof_say(&r->proven, "%s. The key was revoked later, at %s, with the reason \"%s\".",
                   in_period, reading_text(x, key, "revoked_at"), reading_text(x, key, "reason"));
         proof_say(&r->unproven, "That only the producer had the key before it was revoked.");
-    } else if (saved_ms >= 0 || (!x->key_restored && !is_standby)) {
+    } else if (saved_ms >= 0 || (!x->key_restored && !is_standby && is_confirmed)) {
         proof_say(&r->proven, "%s, and the key had not been revoked by %s.", in_period,
                   saved_ms >= 0 ? reading_time(x, saved_ms) : reading_text(x, x->evidence, "made"));
     } else {

@@ -216,7 +216,8 @@ static void with_catalogue(void *arg, struct catalogue *c)
     struct evidence_heads heads = {.own = catalogue_audit_head(c)};
     catalogue_audit_copies(c, &heads.copies);
     bytes_add(&a->reply->body, &heads, sizeof heads);
-    catalogue_evidence(c, a->question->evidence.topic, a->question->evidence.kid, &a->reply->body);
+    catalogue_evidence(c, a->question->evidence.topic, a->question->evidence.kid,
+                       control_catalogue_is_current(a->control), &a->reply->body);
     ask_ledger(a, select_evidence);
 }
 

@@ -112,6 +112,8 @@ void control_report(struct control *c, const struct report *r); /* copied */
 /* Runs `call` on the control thread with the catalogue. */
 void control_call(struct control *c, void (*call)(void *arg, struct catalogue *catalogue),
                   void *arg);
+/* Only within such a call. False if the other nodes may have made changes that this one lacks. */
+bool control_catalogue_is_current(const struct control *c);
 
 /* ---- The cluster: for the API. All from any thread; done() comes on the control thread, exactly
  * once, also when the thread ends; what it is given is borrowed for the call. ---- */

@@ -100,6 +100,17 @@ static void show_raft(struct control *c, struct control_facts *f)
     f->majority_lost = f->voter && reached <= voters / 2;
 }
 
+/* The lease is read anew, because c->shown is outdated when a frozen process resumes. */
+bool control_catalogue_is_current(const struct control *c)
+{
+    struct member_facts m;
+    size_t voters = 0;
+    member_facts(c->member, &m);
+    for (size_t i = 0; i < c->shown.members_n; i++)
+        voters += c->shown.member[i].role == RAFT_NODE_VOTER;
+    return (c->shown.voter && voters == 1) || m.lease_until_ms >= thread_boot_ms();
+}
+
 void control_show(struct control *c)
 {
     struct catalogue *catalogue = member_catalogue(c->member);

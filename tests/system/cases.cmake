@@ -47,6 +47,7 @@ set(soak_cases
     "^events_(crowd|openapi|read_browser|tutorial|websocket_browser)[.]" "^events_descriptors[.]tls" "^events_gateway[.]a_busy"
     "^importing[.]too_many" "^key_files[.]an_unreadable_key" "^large[.]the_controller_dies"
     "^link_copy[.]nodes_fail" "^link_status[.]cluster" "^logs[.]unread" "^openapi[.]requests" "^new_groups[.]a_subscription"
+    "^proofs[.]without_a_majority"
     "^queues[.]status_reports" "^rescue_faults[.]killed" "^retries[.]delays_outlive" "^rule_tools[.]a_sample_gives_up"
     "^standby_(audit_losses|stalls)[.]" "^standby_records[.]three_nodes" "^standby_unfinished[.](open|tiered|writes)"
     "^tier_(backup|confluent|endurance|faults)[.]" "^tier_history[.](an_unclean|recovery_with)" "^tier_readers[.]redrive"

@@ -365,5 +365,25 @@ def test_from_every_node() -> None:
             node.wait(lambda: says("5", "ends before offset 1"))
 
 
+def test_without_a_majority() -> None:
+    """The remaining node cannot know whether the others have revoked the key."""
+    with Cluster() as c:
+        node.wait(lambda: c.http("POST", "/v1/apply", {"documents": [TEAM, PRODUCER, contract(replicas=1)]})[0] == 200)
+        record = signed(new_key(c), ORDERS, 2)[1]
+        node.wait(lambda: "offset" in post(c, record))
+        key, path, leader = writ(c, "audit", "key").strip(), f"{c.base}/proof", c.partition(ORDERS)["leader"]
+        server = c.node(leader)["admin"]
+
+        def told() -> str:
+            subprocess.run([node.BINARY, "prove", ORDERS, "0", "0", "--out", path, "--server", server],
+                           env=dict(os.environ, WRIT_TOKEN=c.status["token"]), capture_output=True, timeout=120, check=False)
+            return json.dumps(verify(path, key)) if os.path.exists(path) else ""
+
+        node.wait(lambda: "had not been revoked" in told())
+        c.call("kill", *(str(other) for other in (1, 2, 3) if other != leader))
+        node.wait(lambda: "no majority" in told())
+        assert "had not been revoked" not in told()
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])

@@ -243,7 +243,7 @@ static void test_rule_limits(void **state)
     for (int i = 0; i < VERSIONS; i++, w.now_ms++)
         world_must(&w, full_policy(&text, "z", i, POLICY_RULE_EXPRESSION_MAX), true);
     bytes_clear(&text);
-    catalogue_evidence(w.b, SLICE_LIT("zoo"), SLICE_NULL, &text);
+    catalogue_evidence(w.b, SLICE_LIT("zoo"), SLICE_NULL, true, &text);
     assert_null(strstr(bytes_cstr(&text), "\"policies_from_ms\":0"));
     assert_null(strstr(bytes_cstr(&text), "v0-0"));
     assert_non_null(strstr(bytes_cstr(&text), "v1-0"));

@@ -26,7 +26,7 @@ struct variant {
     int64_t evidence_ms;     /* relative to the signature */
     bool rotated;            /* from the secrets {4} and {5} */
     const char *next_time, *next_contract; /* of version 3; NULL: it came a month later */
-    bool is_unsigned;
+    bool is_unsigned, is_unconfirmed;
     const char *loss; /* the action of an audit entry at loss_ms, relative to the record */
     int64_t loss_ms;
 };
@@ -107,9 +107,9 @@ static struct bytes make_proof(struct variant v)
         "{\"version\":2,\"catalogue_version\":1,\"time\":\"2025-12-01T00:00:00Z\","
         "\"contract\":" CONTRACT "},"
         "{\"version\":1,\"catalogue_version\":0,\"time\":\"2025-11-01T00:00:00Z\",\"contract\":{}}]"
-        "}",
+        "%s}",
         v.next_time ? v.next_time : "2026-02-01T00:00:00Z",
-        v.next_contract ? v.next_contract : "{}");
+        v.next_contract ? v.next_contract : "{}", v.is_unconfirmed ? ",\"unconfirmed\":true" : "");
     struct proof_evidence *e = proof_evidence_new(&subject, bytes_slice(&catalogue));
     crypto_generichash(digest, sizeof digest, audited.p, audited.n, NULL, 0);
     bytes_add_str(&text, "{\"contracts\":{\"t\":\"");
@@ -171,6 +171,22 @@ static void test_valid(void **state)
     assert_int_equal(verify(bytes_slice(&file), (uint8_t[32]){3}, &r), ERR_CORRUPT);
     proof_report_free(&r);
     bytes_free(&file);
+}
+
+static void test_an_unconfirmed_catalogue(void **state)
+{
+    (void)state;
+    for (int unconfirmed = 0; unconfirmed <= 1; unconfirmed++) {
+        struct bytes file = make_proof((struct variant){.is_unconfirmed = unconfirmed});
+        struct proof_report r;
+        assert_int_equal(verify(bytes_slice(&file), secret, &r), 0);
+        assert_true(r.holds);
+        assert_int_equal(strstr(bytes_cstr(&r.proven), "had not been revoked") == NULL,
+                         unconfirmed);
+        assert_int_equal(strstr(bytes_cstr(&r.unproven), "no majority") != NULL, unconfirmed);
+        proof_report_free(&r);
+        bytes_free(&file);
+    }
 }
 
 static void test_every_byte_matters(void **state)
@@ -332,6 +348,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_valid),
+        cmocka_unit_test(test_an_unconfirmed_catalogue),
         cmocka_unit_test(test_a_version_that_rejects_the_record),
         cmocka_unit_test(test_a_lost_change_of_the_contract),
         cmocka_unit_test(test_earlier_keys_vouch),
