@@ -249,8 +249,6 @@ static const char *measure_pattern(struct slice s, struct pattern_size *total)
             total->unicode_classes += last.unicode_classes * (copies - 1);
             last = (struct pattern_size){last.items * copies, last.unicode_classes * copies};
         } else if (slice_take(&s, "(")) {
-            if (slice_take(&s, "?<")) /* only newer versions of RE2 accept such a name */
-                return "RE2 has no lookbehind, and a named group is written (?P<name>...)";
             if (depth == PATTERN_DEPTH_MAX)
                 return "its groups are nested too deeply";
             slice_take(&s, "?:");
@@ -277,18 +275,37 @@ static const char *measure_pattern(struct slice s, struct pattern_size *total)
     return NULL;
 }
 
+/* Copies the pattern with (?P<name> for each (?<name>, which only newer versions of RE2 accept. */
+static struct slice rewrite_named_groups(struct slice s, struct arena *a)
+{
+    uint8_t *out = arena_zalloc(a, s.n + s.n / 3 + 1, 1);
+    size_t n = 0;
+    while (s.n > 0) {
+        struct slice piece = s;
+        bool is_named = slice_take(&s, "(?<");
+        if (!is_named && !slice_take(&s, "\\Q"))
+            take_pattern_item(&s);
+        else if (!is_named && !skip_through(&s, "\\E"))
+            s = slice_from(s, s.n);
+        piece = is_named ? SLICE_LIT("(?P<") : slice_of(piece.p, piece.n - s.n);
+        memcpy(out + n, piece.p, piece.n);
+        n += piece.n;
+    }
+    return slice_of(out, n);
+}
+
 static const char *prepare_pattern(const struct cel_value *const *constants, struct arena *a,
                                    void **out)
 {
     if (constants[1] == NULL)
         return "the pattern of matches() must be a constant";
-    struct slice text = constants[1]->s;
+    struct slice text = rewrite_named_groups(constants[1]->s, a);
     struct pattern_size size = {0};
     struct prepared_pattern *p = arena_zalloc(a, 1, sizeof *p);
     const char *why = measure_pattern(text, &size);
     if (why != NULL)
         return arena_printf(a, "invalid pattern: %s", why);
-    p->text = arena_copy(a, text);
+    p->text = text;
     p->weight = (size_t)(PATTERN_WEIGHT_BASE + size.items +
                          size.unicode_classes * PATTERN_WEIGHT_PER_UNICODE_CLASS);
     p->visits_per_byte = (size_t)size.items + PATTERN_VISITS_PER_STEP / CEL_BYTES_PER_STEP;

@@ -200,7 +200,10 @@ static void patterns_are_bounded(void **state)
     holds("'{'.matches(r'^[](\\x{1000}{]{1,1000}$') && 'é'.matches(r'^[\\pL\\pN]{1,256}$')");
     evaluates_to("key.matches(key)", "constant");
     evaluates_to("key.matches('(?=a)')", "lookahead");
-    evaluates_to("key.matches('(?<name>a)')", "(?P<name>");
+    holds("'ab'.matches('^(?<x>a)(?P<y>b)$') && '(?<a'.matches(r'^\\Q(?<\\E(?<x>a)$')");
+    holds("!'P'.matches('[(?<]') && '<'.matches(r'^\\(?<$') && '(?<'.matches(r'\\Q(?<')");
+    evaluates_to("key.matches('(?<=a)b>')", "lookbehind");
+    evaluates_to("key.matches('(?<!a)b')", "lookbehind");
     evaluates_to("key.matches(r'\\pL{257}')", "too large");
     evaluates_to("key.matches('(a[)]cdefghijk){1000}')", "too large");
     evaluates_to("key.matches('(abcdefghijk)(?i){1000}')", "too large");
