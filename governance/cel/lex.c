@@ -181,6 +181,18 @@ static bool lex_quoted_name(struct lexer *l)
     return true;
 }
 
+/* Such a character is often invisible, or looks like one that is valid. */
+static bool report_non_ascii(const struct lexer *l)
+{
+    struct slice s = remaining(l);
+    size_t n = utf8_sequence(s.p, slice_end(s));
+    unsigned code = s.p[0] & (0x7fU >> n);
+    for (size_t i = 1; i < n; i++)
+        code = code << 6 | (s.p[i] & 0x3fU);
+    return cel_report(l->source, CEL_PROBLEM_SYNTAX, l->at,
+                      "unexpected character U+%04X; outside a string, use only ASCII", code);
+}
+
 static bool lex_symbol(struct lexer *l)
 {
     uint8_t c = peek(l, 0);
@@ -190,6 +202,8 @@ static bool lex_symbol(struct lexer *l)
     else if (one_of(c, "=&|"))
         return cel_report(l->source, CEL_PROBLEM_SYNTAX, l->at,
                           "unexpected \"%c\"; did you mean \"%c%c\"?", c, c, c);
+    else if (c >= 0x80)
+        return report_non_ascii(l);
     else if (!one_of(c, "()[]{}.,?:+-*/%<>!"))
         return bad_token(l, "unexpected character");
     l->at++;
