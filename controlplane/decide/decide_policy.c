@@ -147,6 +147,7 @@ void plan_policy(struct plan *p, int index, const struct document *d)
         (void)plan_needs(p, FEATURE_INDEPENDENT_APPROVAL);
     p->policies_moved = true;
     plan_rules_end(p, view_document_by_name(p->v, DOCUMENT_POLICY, d->name));
+    plan_rules_policy(p, &d->policy, view_document_by_name(p->v, DOCUMENT_POLICY, d->name));
     tell_derived_prefix(p, &d->policy);
     if (d->policy.adopt.team.n)
         adoption_check_policy(p, index, &d->policy);

@@ -274,6 +274,48 @@ const char *plan_rules_obstacle(struct plan *p, const struct policy *policy)
     return why;
 }
 
+static const struct contract_rule *rules_find(const struct policy *policy, struct slice name)
+{
+    for (size_t i = 0; i < policy->rules.n; i++)
+        if (slice_eq(policy->rules.item[i].name, name))
+            return &policy->rules.item[i];
+    return NULL;
+}
+
+static void rules_tell_replaced(struct plan *p, struct rule_entry a, struct rule_entry b)
+{
+    bool is_longer = a.policy->prefix.n > b.policy->prefix.n;
+    const struct rule_entry *by = is_longer ? &a : &b, *replaced = is_longer ? &b : &a;
+    char by_id[RULE_ID_SIZE], id[RULE_ID_SIZE];
+    if (replaced->rule->mode != RULE_ENFORCE)
+        return;
+    const char *text = arena_printf(
+        &p->arena, "%s replaces %s, which is not enforced under the prefix \"%.*s\"",
+        rule_entry_id(by, by_id), rule_entry_id(replaced, id), SLICE_FMT(by->policy->prefix));
+    if (rules_mark(p, slice_str(text)))
+        plan_impact(p, "rule.replaced", DOCUMENT_POLICY, by->policy->name, -1, "%s", text);
+}
+
+void plan_rules_policy(struct plan *p, const struct policy *policy, const struct view_document *old)
+{
+    const struct policy *was = old ? &old->document->policy : NULL;
+    bool stays = was && slice_eq(was->prefix, policy->prefix);
+    for (size_t i = 0; i < policy->rules.n; i++) {
+        struct rule_entry own = {&policy->rules.item[i], policy};
+        const struct contract_rule *had = stays ? rules_find(was, own.rule->name) : NULL;
+        if (had && had->mode == own.rule->mode)
+            continue;
+        for (size_t j = 0; j < p->policies_n; j++) {
+            const struct policy *other = p->policy[j];
+            bool nests = slice_starts(other->prefix, policy->prefix) !=
+                         slice_starts(policy->prefix, other->prefix);
+            const struct contract_rule *same = nests ? rules_find(other, own.rule->name) : NULL;
+            if (same)
+                rules_tell_replaced(p, own, (struct rule_entry){same, other});
+        }
+    }
+}
+
 void plan_rules_end(struct plan *p, const struct view_document *policy)
 {
     if (!policy || policy->document->policy.rules.n == 0)

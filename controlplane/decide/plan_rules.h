@@ -18,6 +18,10 @@ void plan_rules_topic(struct plan *p, const struct view_topic *t);
 const char *plan_rules_returning(struct plan *p, const struct document *d);
 /* A Policy from a backup must not stop the topics in use. Returns why it would, or NULL. */
 const char *plan_rules_obstacle(struct plan *p, const struct policy *policy);
+/* A new or changed Policy: reports where one of its rules and another Policy's have the same name,
+ * so that an enforced rule is replaced. `old` may be NULL. */
+void plan_rules_policy(struct plan *p, const struct policy *policy,
+                       const struct view_document *old);
 /* This version of a Policy, which may be NULL, is replaced or deleted. */
 void plan_rules_end(struct plan *p, const struct view_document *policy);
 

@@ -82,6 +82,38 @@ static void test_longer_prefix_replaces(void **state)
     world_close(&w);
 }
 
+static void assert_replacements(struct world *w, const char *documents, int expected)
+{
+    struct result out = world_apply(w, documents);
+    const char *body = bytes_cstr(&out.body);
+    int n = 0;
+    assert_int_equal(out.violations.n, 0);
+    for (const char *at = body; (at = strstr(at, "rule.replaced")) != NULL; at++)
+        n++;
+    assert_int_equal(n, expected);
+    assert_true(n == 0 || strstr(body, "policy.near#x replaces policy.root#x"));
+    result_free(&out);
+}
+
+#define ROOT(rules)         RULING("root", "a", rules)
+#define NEAR(prefix, rules) RULING("near", prefix, rules)
+
+static void test_replacement_is_reported(void **state)
+{
+    struct world w;
+    (void)state;
+    open_for_rules(&w);
+    assert_replacements(
+        &w, "[" ROOT(RULE("x", "key != null")) "," NEAR("a.", RULE("x", "true")) "]", 1);
+    assert_replacements(&w, "[" NEAR("a.", RULE("x", "true") "," RULE("y", "true")) "]", 0);
+    assert_replacements(&w, "[" NEAR("b.", RULE("x", "true")) "]", 0);
+    assert_replacements(&w, "[" NEAR("a.", RULE("x", "true")) "]", 1);
+    assert_replacements(
+        &w, "[" ROOT("{\"name\":\"x\",\"expression\":\"false\",\"mode\":\"shadow\"}") "]", 0);
+    assert_replacements(&w, "[" ROOT(RULE("x", "false")) "]", 1);
+    world_close(&w);
+}
+
 /* In a schema, a backtick stands for a double quote. */
 static struct result apply_schema(struct world *w, const char *format, const char *schema,
                                   bool by_policy)
@@ -259,6 +291,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_either_side_changes),
         cmocka_unit_test(test_longer_prefix_replaces),
+        cmocka_unit_test(test_replacement_is_reported),
         cmocka_unit_test(test_schema_changes_what_a_rule_reads),
         cmocka_unit_test(test_schema_changes_compared_messages),
         cmocka_unit_test(test_rule_that_always_holds_rejects_nothing),
