@@ -112,7 +112,8 @@ void outbox_share(struct outbox *o, size_t node_requests_n, size_t outboxes_n)
 static bool may_send(const struct outbox *o, int64_t now_ms)
 {
     const struct endpoint *e = &o->endpoint;
-    if (o->suspended || e->state == ENDPOINT_GONE || o->requests_n >= o->requests_max)
+    if (o->suspended || e->state == ENDPOINT_GONE ||
+        o->requests_n + o->inherited_n >= o->requests_max)
         return false;
     return e->state == ENDPOINT_ACTIVE || (o->requests_n == 0 && now_ms >= e->probe_ms);
 }

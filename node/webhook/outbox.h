@@ -57,6 +57,7 @@ struct outbox {
     struct outbox_records waiting;
     LIST_HEAD(, outbox_request) requests;
     int32_t waiting_n, held_n, requests_n;
+    int32_t inherited_n; /* requests of earlier outboxes, in flight; the caller keeps it current */
     size_t held_bytes;
     struct acknowledgement *ack; /* the caller sends them, and calls outbox_clear_acks */
     size_t acks_n, acks_cap;

@@ -38,7 +38,7 @@ struct webhook_runner {
     LIST_ENTRY(webhook_runner) link;
     struct gateway *gateway;
     const struct view_document *document; /* of the current view; NULL: it has retired */
-    uint64_t version;
+    uint64_t version, url_hash;
     struct topic_id topic;
     struct redaction_rules rules; /* under which its records were taken */
     char group[sizeof WEBHOOK_GROUP_PREFIX + POLICY_NAME_MAX];
@@ -115,7 +115,7 @@ void webhook_runners_describe(const struct webhook_runners *all, struct slice na
     int64_t wait_ms = r->outbox.endpoint.probe_ms - gateway_now_ms(r->gateway);
     json_member_time_if(w, "next_attempt", strcmp(state, "paused") == 0 && !r->is_paused,
                         gateway_time_ms(r->gateway) + (wait_ms > 0 ? wait_ms : 0));
-    json_member_int(w, "in_flight", r->outbox.requests_n);
+    json_member_int(w, "in_flight", r->outbox.requests_n + r->outbox.inherited_n);
     webhook_history_write(&r->outbox.history, w);
 }
 
@@ -205,13 +205,37 @@ static void send_acks(void *arg)
 
 /* ---- Delivering ---- */
 
+static void on_due(void *arg)
+{
+    advance(arg);
+}
+
+static bool shares_limits(const struct webhook_runner *a, const struct webhook_runner *b)
+{
+    return a->url_hash == b->url_hash && strcmp(a->group, b->group) == 0;
+}
+
+/* The request of a retired runner makes room for one of its successor. */
+static void count_ended_request(struct webhook_runner *r)
+{
+    struct webhook_runner *successor =
+        r->document == NULL ? map_get(&r->all->current, name_of(r)) : NULL;
+    ASSERT(r->all->requests_n > 0);
+    r->all->requests_n--;
+    if (successor == NULL || !shares_limits(r, successor))
+        return;
+    ASSERT(successor->outbox.inherited_n > 0);
+    successor->outbox.inherited_n--;
+    gateway_timer_start(r->gateway, &successor->due, 0, on_due, successor);
+}
+
 static void on_posted(void *arg, struct endpoint_response response, const char *error)
 {
     struct outbox_request *request = arg;
     struct webhook_runner *r = request->owner;
     int records_n = request->records_n;
     bool was_gone = r->outbox.endpoint.state == ENDPOINT_GONE;
-    r->all->requests_n--;
+    count_ended_request(r);
     if (outbox_finish(&r->outbox, request, response, error, gateway_now_ms(r->gateway),
                       gateway_time_ms(r->gateway)) == ATTEMPT_DELIVERED)
         gateway_count(r->gateway, GATEWAY_WEBHOOK_DELIVERED, records_n);
@@ -226,9 +250,8 @@ static void on_posted(void *arg, struct endpoint_response response, const char *
 
 static void abandon(struct webhook_runner *r, struct outbox_request *request)
 {
-    ASSERT(r->all->requests_n > 0);
     outbox_abandon(&r->outbox, request);
-    r->all->requests_n--;
+    count_ended_request(r);
 }
 
 /* Without a lease, the view may lack a change that forbids the delivery. */
@@ -343,11 +366,6 @@ static void runner_free(struct webhook_runner *r)
     mem_free(r);
 }
 
-static void on_due(void *arg)
-{
-    advance(arg);
-}
-
 static void on_tick(void *arg)
 {
     struct webhook_runner *r = arg;
@@ -447,12 +465,24 @@ static bool is_outdated(const struct webhook_runner *r, const struct view *v,
            memcmp(&r->rules, &rules, sizeof rules) != 0;
 }
 
+/* `concurrency` and `rate` hold across a change. Another URL need not wait for the previous one. */
+static void inherit_limits(struct webhook_runner *r)
+{
+    for (struct webhook_runner *x = LIST_FIRST(&r->all->list); x != NULL; x = LIST_NEXT(x, link)) {
+        if (!shares_limits(r, x))
+            continue;
+        r->outbox.inherited_n += x->outbox.requests_n;
+        r->outbox.pace.started_us = max_i64(r->outbox.pace.started_us, x->outbox.pace.started_us);
+    }
+}
+
 static struct webhook_runner *runner_new(struct webhook_runners *all, const struct view_document *d)
 {
     struct webhook_runner *r = MEM_NEW(struct webhook_runner);
     r->all = all;
     r->gateway = all->gateway;
     r->version = d->version;
+    r->url_hash = hash_bytes(d->document->webhook.url, 0);
     r->topic = topic_id_of(gateway_view(r->gateway), d);
     r->rules = rules_of(gateway_view(r->gateway), d);
     (void)snprintf(r->group, sizeof r->group, WEBHOOK_GROUP_PREFIX "%.*s", SLICE_FMT(d->name));
@@ -461,6 +491,7 @@ static struct webhook_runner *runner_new(struct webhook_runners *all, const stru
     arena_init(&r->arena, 0);
     (void)webhook_filter(&d->document->webhook, &r->arena, &r->filter, &r->bad_filter);
     outbox_init(&r->outbox, &d->document->webhook);
+    inherit_limits(r);
     LIST_INSERT_HEAD(&all->list, r, link);
     return r;
 }

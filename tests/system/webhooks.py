@@ -1,7 +1,9 @@
 """Webhooks, against receivers on loopback. tests/unit/webhook has the timing, and tests/unit/policy the address guard."""
 import base64
 import contextlib
+import datetime
 import hmac
+import itertools
 import json
 import subprocess
 import sys
@@ -115,6 +117,40 @@ def test_changes_while_it_signs(n: EventsNode, r: Receiver) -> None:
     assert all(sum(is_signed(d, secret) for secret in secrets) == 1 for d in r.of("many"))
     first = list(dict.fromkeys(d.json["n"] for d in r.of("many")))
     assert all([i for i in first if i % 50 == key] == list(range(key, 1500, 50)) for key in range(50)), first
+
+
+def test_its_limits_hold_across_changes(n: EventsNode, r: Receiver) -> None:
+    started, may_end = [], threading.Event()
+
+    def respond(d: Delivery) -> int:
+        started.append(d)
+        may_end.wait(120)
+        return 200
+
+    n.make_topic("shop.few", partitions=1)
+    produce(n, "shop.few", range(8))
+    r.respond["/few"] = respond
+    for concurrency in 1, 2, 3:
+        apply(n, POLICY, r.hook("few", "shop.few", start="earliest", concurrency=concurrency))
+        wait(lambda least=concurrency: len(started) >= least)
+        assert status_of(n, "few")["in_flight"] == len(started) == concurrency, len(started)
+    apply(n, r.hook("few", "shop.few", url=f"http://127.0.0.1:{r.server_port}/other", concurrency=1))
+    wait(lambda: len(r.numbers("other")) == 5)
+    apply(n, r.hook("few", "shop.few", concurrency=1))
+    wait(lambda: status_of(n, "few")["in_flight"] == 3)
+    produce(n, "shop.few", [8])
+    assert len(started) == 3
+    may_end.set()
+    wait(lambda: 8 in r.numbers("few"))
+
+    n.make_topic("shop.paced", partitions=1)
+    produce(n, "shop.paced", range(2))
+    apply(n, r.hook("paced", "shop.paced", start="earliest", rate=1))
+    wait(lambda: status_of(n, "paced").get("delivered"))
+    apply(n, r.hook("paced", "shop.paced", start="earliest", rate=1, description="changed"))
+    wait(lambda: status_of(n, "paced")["lag"] == 0)
+    times = [datetime.datetime.fromisoformat(a["time"]).timestamp() for a in status_of(n, "paced")["attempts"]]
+    assert all(later - earlier > 0.9 for later, earlier in itertools.pairwise(times)), times
 
 
 def test_retries_into_dead_letters(n: EventsNode, r: Receiver) -> None:
