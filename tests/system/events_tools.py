@@ -311,11 +311,17 @@ def test_a_partition_is_down():
         assert first.data["unavailable"] == unavailable, first
         node.wait(lambda: store((down + 1) % 3, "during"))
         assert stream.value() == "during"
+
+        def commit():
+            return c.events("POST", "/v1/topics/shop.t/commits", {"group": "g", "cursor": first.id})
+        assert commit().status == 503  # the offset in one partition is not known yet
         c.call("start", "3", "--wait")
         node.wait(lambda: store(down, "late", time=1000))  # as from a producer that has been retrying
         assert stream.value() == "late"
         for cursor in (first.id, newest["newer"]):
             assert sorted(values(c, "shop.t", cursor=cursor, at=3)) == ["during", "late"]
+        node.wait(lambda: commit().status == 200)
+        assert sorted(values(c, "shop.t", group="g", from_="latest")) == ["during", "late"]
         assert values(c, "shop.t", cursor=newest["next"]) == ["old"]
         assert sorted(values(c, "shop.t", cursor=recent["next"])) == ["during", "late", "old"]
 

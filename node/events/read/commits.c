@@ -1,5 +1,6 @@
 /* POST /v1/topics/{topic}/commits stores a cursor as the offsets of a consumer group. */
 #include "events/read/group.h"
+#include "events/read/start.h"
 
 enum { BODY_MAX_BYTES = 32 << 10 };
 
@@ -8,6 +9,7 @@ struct commit {
     struct cursor given;
     struct cursor_topic topic; /* the part of `given` that is committed */
     struct cursor part;
+    struct read_start *lookup; /* of its deferred positions; NULL: not under way */
 };
 
 static void put_offsets(const struct commit *c, struct bytes *body)
@@ -36,6 +38,13 @@ static void on_done(struct group_request *r, const struct read_problem *problem)
 {
     struct commit *c = (struct commit *)r;
     struct bytes body = {0};
+    struct read_problem partial;
+    if (problem == NULL && cursor_count(&c->part, POSITION_DEFERRED) > 0) {
+        read_problem_set(&partial, 503, "partition.unavailable",
+                         "the cursor's offset in an unavailable partition is not known yet; only "
+                         "the other offsets were stored, so repeat the commit");
+        problem = &partial;
+    }
     if (problem == NULL)
         put_offsets(c, &body);
     cursor_free(&c->given);
@@ -47,10 +56,34 @@ static void on_done(struct group_request *r, const struct read_problem *problem)
 
 static void on_interrupt(struct exchange *x, enum exchange_interrupt why)
 {
+    struct commit *c = x->state;
     struct read_problem problem;
     read_problem_interrupted(&problem, why);
-    group_request_cancel(x->state);
-    on_done(x->state, &problem);
+    if (c->lookup != NULL)
+        read_start_cancel(c->lookup);
+    group_request_cancel(&c->request);
+    on_done(&c->request, &problem);
+}
+
+static void on_looked_up(void *arg, const struct read_problem *problem)
+{
+    struct commit *c = arg;
+    c->lookup = NULL;
+    if (problem != NULL)
+        on_done(&c->request, problem);
+    else
+        group_request_start(&c->request);
+}
+
+/* A group stores only offsets, and without one its next read would start at `from` again. */
+static void look_up_deferred(struct commit *c, const struct view_topic *t)
+{
+    struct exchange *x = c->request.exchange;
+    struct read_request *read = arena_zalloc(&x->arena, 1, sizeof *read);
+    read->topics_n = 1;
+    read->id[0] = t->id;
+    read->name[0] = x->param[0];
+    c->lookup = read_start_find(x, read, &c->part, 0, on_looked_up, c);
 }
 
 static bool parse_body(struct exchange *x, struct slice *group, struct slice *cursor)
@@ -108,7 +141,10 @@ static void commit(struct exchange *x)
     }
     x->state = c;
     x->on_interrupt = on_interrupt;
-    group_request_start(&c->request);
+    if (cursor_count(&c->part, POSITION_DEFERRED) > 0)
+        look_up_deferred(c, t);
+    else
+        group_request_start(&c->request);
 }
 
 const struct gateway_route gateway_read_commits_routes[] = {
