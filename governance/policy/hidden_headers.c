@@ -28,6 +28,12 @@ static bool begins_with(struct slice name, struct slice prefix)
     return name.n >= prefix.n && slice_eq_nocase(slice_of(name.p, prefix.n), prefix);
 }
 
+bool header_marks_structured_event(struct slice name, struct slice value)
+{
+    return slice_eq_nocase(name, SLICE_LIT("content-type")) &&
+           begins_with(value, SLICE_LIT("application/cloudevents+json"));
+}
+
 /* The prefixes are those of Kafka Connect, Kafka Streams, Spring and Spring Cloud Stream. The
  * literal names are those of SmallRye, which Quarkus uses. */
 bool header_may_quote_record(struct slice name)

@@ -9,5 +9,8 @@
 bool header_confirms_guess(const struct contract *c, struct slice name);
 /* Does it explain a failure? */
 bool header_may_quote_record(struct slice name);
+/* Does it say that the value is a whole CloudEvent, with the attributes that are otherwise headers?
+ */
+bool header_marks_structured_event(struct slice name, struct slice value);
 
 #endif

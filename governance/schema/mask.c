@@ -111,6 +111,7 @@ const char *mask_outcome_text(enum mask_outcome outcome)
         [MASK_UNREADABLE] = "is not valid under any schema version of the topic",
         [MASK_AMBIGUOUS] = "is read differently by several schema versions",
         [MASK_NO_REPLACEMENT] = "would not be valid with its fields hidden",
+        [MASK_ENVELOPE] = "is a CloudEvent in structured mode, but the marks are for binary mode",
         [MASK_TOO_COMPLEX] = "has a schema that is too complex to be masked",
     };
     ASSERT((unsigned)outcome <= MASK_TOO_COMPLEX);

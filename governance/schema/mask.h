@@ -73,6 +73,7 @@ enum mask_outcome {
     MASK_UNREADABLE,     /* it is valid under no version that it may have */
     MASK_AMBIGUOUS,      /* versions disagree on which of its bytes are hidden */
     MASK_NO_REPLACEMENT, /* the result would not be valid */
+    MASK_ENVELOPE,       /* it is a whole CloudEvent, and the marks are meant for its parts */
     MASK_TOO_COMPLEX,    /* the schema is */
 };
 /* A fragment of a sentence about a record, without any of its data. */

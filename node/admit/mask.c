@@ -3,6 +3,7 @@
 #include "admit/scratch.h"
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/field_path.h"
 #include "base/mem.h"
 #include "events/versions.h"
 #include "policy/hidden_headers.h"
@@ -16,6 +17,7 @@ struct batch_masker {
     struct admit_scratch *scratch;
     struct view_mask *mask; /* NULL: records are only dropped */
     bool withholds_all;
+    bool has_seen_event, masks_events; /* CloudEvents in structured mode */
     struct bytes value;
     struct wire_record_header *header; /* owned */
     size_t headers_cap;
@@ -70,6 +72,42 @@ static struct slice mask_headers(struct batch_masker *k, const struct wire_recor
     return frame;
 }
 
+/* ---- CloudEvents in structured mode ---- */
+
+/* Such a value has the attributes that are otherwise ce_ headers, and the usual value in `data`.
+ * An open schema for that data accepts it too, and the marks would then match nothing. */
+static bool marks_fit_events(const struct view_mask *mask, const struct personal *p)
+{
+    const struct schema_mask *m = view_mask_schema(mask);
+    struct arena a = {0};
+    bool fits = !schema_mask_has_marks(m) || schema_mask_hides(m, SLICE_LIT("/data")) ||
+                schema_mask_matches(m, SLICE_LIT("/specversion"));
+    for (size_t i = 0; i < p->fields.n && fits; i++) {
+        struct slice name, prefix = SLICE_LIT("ce_");
+        if (personal_item_parse(p->fields.item[i], &name) == PERSONAL_IN_HEADER &&
+            name.n > prefix.n && field_names_alike(slice_of(name.p, prefix.n), prefix)) {
+            struct slice attribute = slice_from(name, prefix.n);
+            fits = schema_mask_hides(m, slice_str(arena_printf(&a, "/%.*s", SLICE_FMT(attribute))));
+        }
+    }
+    arena_free(&a);
+    return fits;
+}
+
+static bool is_unmaskable_event(struct batch_masker *k, const struct wire_record *record)
+{
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    bool is_event = false;
+    for (wire_header_iter_init(&it, record); !is_event && wire_header_next(&it, &h);)
+        is_event = header_marks_structured_event(h.key, h.value);
+    if (is_event && !k->has_seen_event) {
+        k->has_seen_event = true;
+        k->masks_events = marks_fit_events(k->mask, &k->m->origin->contract->personal);
+    }
+    return is_event && !k->masks_events;
+}
+
 /* ---- records ---- */
 
 static int withhold_record(struct admit_masking *m, int64_t offset, enum mask_outcome why)
@@ -110,6 +148,8 @@ static int decide_record(void *ctx, const struct wire_batch *b, const struct wir
     enum mask_outcome outcome = MASK_DONE;
     if (to->headers_n > WIRE_RECORD_HEADERS_MAX)
         outcome = MASK_NO_REPLACEMENT;
+    else if (record->value.p && is_unmaskable_event(k, record))
+        outcome = MASK_ENVELOPE;
     else if (record->value.p)
         outcome = mask_record_value(k, record,
                                     record_place_of(m->topic->kind, view_topic_name(m->origin),

@@ -8,6 +8,7 @@
 #include "events/value.h"
 #include "policy/correlation.h"
 #include "policy/erasure_digest.h"
+#include "policy/hidden_headers.h"
 #include "policy/personal.h"
 #include "policy/trace_id.h"
 #include "schema/field_path.h"
@@ -310,8 +311,7 @@ static bool add_header_ids(struct record_ids *x, const struct wire_record *r)
             datadog = h;
         else if (kind == HEADER_DATADOG_TAGS)
             tags = h.value;
-        structured |= slice_starts(h.value, SLICE_LIT("application/cloudevents+json")) &&
-                      slice_eq_nocase(h.key, SLICE_LIT("content-type"));
+        structured |= header_marks_structured_event(h.key, h.value);
     }
     if (datadog.value.n)
         add_datadog(x, &datadog, tags);

@@ -206,6 +206,41 @@ static void test_headers(void **state)
     close_shop(&s);
 }
 
+static void test_structured_cloudevents(void **state)
+{
+    (void)state;
+    const struct wire_record_header type = {SLICE_LIT("Content-Type"),
+                                            SLICE_LIT("application/CloudEvents+JSON; a=b")};
+    const struct client_record r[] = {
+        {NULL, SLICE_LIT("{\"subject\":1,\"data\":{\"email\":2}}"), &type, 1, 0},
+        {.value = SLICE_LIT("{}")}};
+    static const char *const cases[][3] = {
+        /* the schema's members, the marks, and what remains of the event */
+        {"'email':{}", "'/email'", NULL},
+        {"'email':{}", "'header:ce-subject'", NULL},
+        {"'email':{}", "'header:user'", "{\"subject\":1,\"data\":{\"email\":2}}"},
+        {"'data':{}", "'/data/email'", "{\"subject\":1,\"data\":{}}"},
+        {"'data':{}", "'/data/email','header:ce_subject'", NULL},
+        {"'specversion':{},'subject':{}", "'/subject','header:ce_subject'",
+         "{\"data\":{\"email\":2}}"}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct masked_shop s = {0};
+        struct arena a = {0};
+        apply_people(&s,
+                     arena_printf(&a, "'format':'json','schema':{'properties':{%s}}", cases[i][0]),
+                     arena_printf(&a, "'fields':[%s]", cases[i][1]), "");
+        store_batch(&s, 0, r, 2);
+        assert_string_equal(masked_text(&s),
+                            cases[i][2]
+                                ? arena_printf(&a, "40 %s Content-Type=%.*s" MARK "41 {}" MARK,
+                                               cases[i][2], SLICE_FMT(type.value))
+                                : "41 {}" MARK);
+        assert_int_equal(s.withheld.n > 0, !cases[i][2]);
+        arena_free(&a);
+        close_shop(&s);
+    }
+}
+
 static void test_other_spellings_of_headers(void **state)
 {
     (void)state;
@@ -300,6 +335,7 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_batches_in_all_codecs),
                                        cmocka_unit_test(test_damaged_and_partial_batches),
                                        cmocka_unit_test(test_headers),
+                                       cmocka_unit_test(test_structured_cloudevents),
                                        cmocka_unit_test(test_other_spellings_of_headers),
                                        cmocka_unit_test(test_frames_of_older_versions)};
     return cmocka_run_group_tests(tests, NULL, NULL);
