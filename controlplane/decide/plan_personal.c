@@ -232,8 +232,7 @@ static void warn_of_marks(struct plan *p, const struct contract *k, struct schem
     for (size_t i = 0; i < tags->n; i++)
         if (!tags_select_field(p, k, (struct name_list){&tags->item[i], 1}, schema))
             plan_impact(p, "personal.untagged", DOCUMENT_TOPIC, k->name, -1,
-                        "the tag %.*s selects no field of the schema yet: check its spelling and "
-                        "case",
+                        "the tag %.*s selects no field of the schema yet: check its spelling",
                         SLICE_FMT(tags->item[i]));
     if (!contract_masks(k))
         return;

@@ -76,10 +76,11 @@ static inline void outline_set_root(struct outliner *o, struct outline *root)
     o->roots_n = o->main_roots_n = 1;
 }
 
+/* Case is ignored, because a schema that spells a tag in two ways means the same by both. */
 static inline bool outline_wants_tag(const struct outliner *o, struct slice tag)
 {
     for (size_t i = 0; i < o->tags_n; i++)
-        if (slice_eq(o->tag[i], tag))
+        if (slice_eq_nocase(o->tag[i], tag))
             return true;
     return false;
 }
@@ -91,11 +92,12 @@ static inline bool outline_has_tag(const struct outliner *o, const struct json_d
     uint32_t list = o->tags_n && json_type(d, node) == JSON_OBJECT
                         ? json_get(d, node, OUTLINE_TAGS_KEYWORD)
                         : JSON_NONE;
+    struct arena a = {0};
+    bool has_tag = false;
     for (uint32_t i = list; list != JSON_NONE && i < d->node[list].next; i++)
-        for (size_t k = 0; k < o->tags_n; k++)
-            if (json_string_is(d, i, o->tag[k]))
-                return true;
-    return false;
+        has_tag |= json_type(d, i) == JSON_STRING && outline_wants_tag(o, json_string(d, i, &a));
+    arena_free(&a);
+    return has_tag;
 }
 
 #endif
