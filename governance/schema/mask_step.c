@@ -350,7 +350,8 @@ struct mask_state mask_state_of_member(struct mask_stepper *k, const struct mask
 }
 
 /* A pointer passes through an array, with or without a step for its items. A version that has no
- * array there describes each of the items. */
+ * array there describes each of the items. So does an object that allows one only by omitting
+ * `type`. */
 struct mask_state mask_state_of_item(struct mask_stepper *k, const struct mask_state *from)
 {
     struct mask_state s = {.own = from->own->item};
@@ -358,7 +359,8 @@ struct mask_state mask_state_of_item(struct mask_stepper *k, const struct mask_s
     for (size_t i = 0; i < from->types_n; i++) {
         const struct outline *t = from->type[i];
         add_counterpart(k, &list, (struct counterpart){t, NULL, t->item});
-        if (!t->item && t->kind != OUTLINE_UNION)
+        if (t->item ? t->item->is_open && t->kind == OUTLINE_RECORD && !t->is_open
+                    : t->kind != OUTLINE_UNION)
             add_state_type(k, &s, t);
     }
     for (size_t c = 0; c < from->cursors_n; c++)

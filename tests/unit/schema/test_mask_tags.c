@@ -22,10 +22,24 @@ static void test_tags_in_another_case(void **state)
     }
 }
 
+static void test_lists_where_no_type_is_stated(void **state)
+{
+    (void)state;
+    struct mask_case c = {.format = SCHEMA_JSON,
+                          {"{'properties':{'a':{'properties':{'e':" TAGGED("PII") "}}}}"},
+                          .tags = "PII"};
+    case_open(&c);
+    expect_masked(&c, 0, "{'a':[{'e':'SECRET','k':1},[{'e':'SECRET'}],2],'b':[{'e':3}]}",
+                  "{'a':[{'k':1},[{}],2],'b':[{'e':3}]}");
+    expect_masked(&c, 0, "[{'a':{'e':'SECRET'},'e':1}]", "[{'a':{},'e':1}]");
+    case_close(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_tags_in_another_case),
+        cmocka_unit_test(test_lists_where_no_type_is_stated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
