@@ -116,6 +116,12 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
         plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
                     "%.*s is masked, but %.*s is not: add it to personal.fields", SLICE_FMT(name),
                     SLICE_FMT(other));
+    struct slice link = w->visible_n < WARNINGS_MAX ? schema_mask_recursion(f) : SLICE_NULL;
+    if (link.p && w->visible_n++ < WARNINGS_MAX)
+        plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
+                    "%.*s is masked, but its type appears again in \"%.*s\", where it is not: tag "
+                    "the field, or mark that member",
+                    SLICE_FMT(name), SLICE_FMT(link));
     if (is_also_in_key(w, f->pointer, other.p != NULL) && w->visible_n++ < WARNINGS_MAX)
         plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
                     "%.*s is masked, but the key has a field of that name, and keys cannot be "

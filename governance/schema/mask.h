@@ -52,8 +52,10 @@ struct schema_mask_field {
     bool is_tagged;       /* a tag selects it */
     bool rejects_given;   /* the given replacement is not valid there */
     enum mask_replacement replacement;
-    bool is_compared; /* it is inside a type with outline.compares_parts */
-    bool is_entry;    /* it is the value of any key that the schema does not list */
+    bool is_compared;                /* it is inside a type with outline.compares_parts */
+    bool is_entry;                   /* it is the value of any key that the schema does not list */
+    const struct mask_place *parent; /* NULL: it is the whole value */
+    const struct mask_edge *edge;
 };
 typedef void (*schema_mask_field_seen)(void *arg, const struct schema_mask_field *field);
 /* Visits each hidden field once, those of the newest version first. A recursive type is entered
@@ -61,7 +63,11 @@ typedef void (*schema_mask_field_seen)(void *arg, const struct schema_mask_field
  * complex to be masked, and its values are withheld. */
 enum { MASK_LISTED_MAX = 10000 };
 bool schema_mask_fields(const struct schema_mask *m, schema_mask_field_seen seen, void *arg);
-/* Likewise for the fields that have no replacement in some version, with the newest such one. */
+/* If the field's record is recursive, and the nested one shows the field, returns the name of the
+ * member that holds it, and otherwise SLICE_NULL. Only direct recursion is found. */
+struct slice schema_mask_recursion(const struct schema_mask_field *f);
+/* Like schema_mask_fields, for the fields that have no replacement in some version, with
+ * the newest such one. */
 void schema_mask_impossible_fields(const struct schema_mask *m, schema_mask_field_seen seen,
                                    void *arg);
 

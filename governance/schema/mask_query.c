@@ -233,7 +233,8 @@ static void list_edge(struct field_lister *l, const struct mask_edge *e, struct 
         l->seen(l->arg,
                 &(struct schema_mask_field){pointer, l->version, e->is_tagged, e->rejects_given,
                                             e->replacement, is_compared_on_path(l),
-                                            l->depth > 0 && e == &l->path[l->depth - 1]->other});
+                                            l->depth > 0 && e == &l->path[l->depth - 1]->other,
+                                            l->depth > 0 ? l->path[l->depth - 1] : NULL, e});
     l->pointer.n = before;
 }
 
@@ -265,4 +266,45 @@ void schema_mask_impossible_fields(const struct schema_mask *m, schema_mask_fiel
                                    void *arg)
 {
     (void)list_fields(m, true, seen, arg);
+}
+
+/* ---- recursive types ---- */
+
+/* A reference in a JSON Schema is a type of its own, so records are compared by their members. */
+static bool shows_field_again(struct walk_position at, struct slice field, struct slice link)
+{
+    const struct outline *t = at.type;
+    const struct mask_place *place = at.edge ? at.edge->into : NULL;
+    return t && t->kind == OUTLINE_RECORD && !(at.edge && at.edge->is_hidden) &&
+           mask_find_key(t, field) < t->links->keys_n &&
+           mask_find_key(t, link) < t->links->keys_n &&
+           !(place && mask_edge_named(place, field)->is_hidden);
+}
+
+/* The record may be the member itself, a branch of it, an item or a map's value. */
+static bool holds_record_again(const struct mask_edge *e, struct slice field)
+{
+    const struct outline *t = e->type;
+    const struct mask_place *in = e->into;
+    if (!t || e->is_hidden)
+        return false;
+    struct walk_position item = {t->item, in ? &in->item : NULL};
+    struct walk_position value = {t->other, in ? &in->other : NULL};
+    bool holds = shows_field_again((struct walk_position){t, e}, field, e->name) ||
+                 shows_field_again(item, field, e->name) ||
+                 shows_field_again(value, field, e->name);
+    for (uint32_t i = 0; t->kind == OUTLINE_UNION && i < t->n && !holds; i++) {
+        struct walk_position branch = {t->member[i].type, in ? &in->member[i] : NULL};
+        holds = shows_field_again(branch, field, e->name);
+    }
+    return holds;
+}
+
+struct slice schema_mask_recursion(const struct schema_mask_field *f)
+{
+    const struct mask_place *place = f->parent;
+    for (uint32_t i = 0; place && !f->is_tagged && f->edge->name.p && i < place->type->n; i++)
+        if (holds_record_again(&place->member[i], f->edge->name))
+            return place->member[i].name;
+    return SLICE_NULL;
 }

@@ -112,6 +112,13 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
     apply(n, None, topic("warn.map", "/rows/email", value=avro(record)))
     assert "mark /rows/*/email" in plan(n, topic("warn.map", "/rows/email", value=avro({"type": "map", "values": record})))["personal.visible"]
 
+    linked = {"format": "avro", "schema": record | {"fields": [*record["fields"], {"name": "previous", "type": ["null", "B"]}]}}
+    nested = {"format": "protobuf", "schema": 'syntax = "proto3"; message A { string email = 1; repeated A previous = 2; }'}
+    for value in (linked, nested, schema(email=TEXT, previous={"type": "array", "items": {"$ref": "#"}})):
+        assert 'again in "previous"' in warnings("/email", value=value)["personal.visible"], value
+        assert not warnings("/email", "/previous", value=value)
+    assert not warnings("/email", value=schema(email=TEXT, shop=row))
+
     pii = {"confluent:tags": ["PII"]}
     tagged, by_tag = schema(email=TEXT | pii), {"mode": "mask", "tags": ["PII"]}
     assert not warnings(value=tagged, key=schema(), personal=by_tag)
