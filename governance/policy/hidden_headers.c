@@ -35,7 +35,8 @@ bool header_marks_structured_event(struct slice name, struct slice value)
 }
 
 /* The prefixes are those of Kafka Connect, Kafka Streams, Spring and Spring Cloud Stream. The
- * literal names are those of SmallRye, which Quarkus uses. */
+ * literal names are those of SmallRye, which Quarkus uses, Watermill, MassTransit and
+ * laravel-kafka. */
 bool header_may_quote_record(struct slice name)
 {
     const char *const names[] = {ladder_header_name[LADDER_REASON],
@@ -48,7 +49,11 @@ bool header_may_quote_record(struct slice name)
                                  "deserialization-failure-cause",
                                  "deserialization-failure-data",
                                  "deserialization-failure-key-data",
-                                 "deserialization-failure-value-data"};
+                                 "deserialization-failure-value-data",
+                                 "reason_poisoned",
+                                 "MT-Fault-Message",
+                                 "MT-Fault-StackTrace",
+                                 "kafka_throwable_message"};
     static const char *const prefixes[] = {"__connect.errors.exception.",
                                            "__streams.errors.exception",
                                            "__streams.errors.message",

@@ -256,6 +256,9 @@ static void test_other_spellings_of_headers(void **state)
                                         "dead-letter-reason",
                                         "dead-letter-offset",
                                         "deserialization-failure-data",
+                                        "reason_poisoned",
+                                        "MT-Fault-Message",
+                                        "kafka_throwable_message",
                                         "springDeserializerExceptionValue"};
     enum { N = sizeof names / sizeof *names };
     struct wire_record_header h[N];
@@ -269,7 +272,8 @@ static void test_other_spellings_of_headers(void **state)
                         "__streams.errors.stacktrace=masked __streams.errors.offset=x "
                         "kafka_exception-message=masked x-exception-message=masked "
                         "dead-letter-reason=masked dead-letter-offset=x "
-                        "deserialization-failure-data=masked "
+                        "deserialization-failure-data=masked reason_poisoned=masked "
+                        "MT-Fault-Message=masked kafka_throwable_message=masked "
                         "springDeserializerExceptionValue=masked" MARK);
     close_shop(&s);
 }
