@@ -12,11 +12,27 @@ static bool hides_header(const struct contract *c, struct slice name)
            header_may_quote_record(name);
 }
 
+/* An attribute of a CloudEvent is a header in binary mode, and a member of the value otherwise. */
+static bool is_marked_attribute(const struct contract *c, struct slice item)
+{
+    struct arena a = {0};
+    struct slice pointer;
+    bool is_marked = false;
+    for (size_t i = 0; (pointer = record_ids_attribute(i)).p; i++)
+        if (slice_eq(item, pointer)) {
+            struct slice name = slice_from(pointer, 1);
+            is_marked = hides_header(c, slice_str(arena_printf(&a, "ce_%.*s", SLICE_FMT(name))));
+        }
+    arena_free(&a);
+    return is_marked;
+}
+
 static bool hides_item(const struct view_mask *m, const struct contract *c, struct slice item)
 {
     struct slice name;
-    return personal_item_parse(item, &name) == PERSONAL_IN_HEADER ? hides_header(c, name)
-                                                                  : view_mask_hides_item(m, item);
+    if (personal_item_parse(item, &name) == PERSONAL_IN_HEADER)
+        return hides_header(c, name);
+    return view_mask_hides_item(m, item) || is_marked_attribute(c, item);
 }
 
 bool hidden_ids_contain(const struct view *v, const struct view_topic *origin,
@@ -42,7 +58,7 @@ unsigned hidden_ids_kinds(const struct view *v, const struct view_topic *origin)
         if (hides_item(m, c, c->index.item[i]))
             kinds |= HIDDEN_IDS_IN_CONTENT;
     for (size_t i = 0; (name = record_ids_attribute(i)).p; i++)
-        if (view_mask_hides_item(m, name))
+        if (hides_item(m, c, name))
             kinds |= HIDDEN_IDS_IN_CONTENT;
     for (size_t i = 0; i < c->personal.fields.n; i++)
         if (personal_item_parse(c->personal.fields.item[i], &name) == PERSONAL_IN_HEADER &&

@@ -308,6 +308,17 @@ def test_a_masked_record_cannot_replace_a_real_one(n: Node) -> None:
     wait(lambda: "back.enforce" in writ(n, "rejections", "--code", "record.masked").stdout)
 
 
+def test_a_trace_does_not_match_a_marked_attribute(n: Node) -> None:
+    def found(who: str | None) -> set[str]:
+        return {item["topic"] for item in send(n, who, "GET", "/v1/trace/event-4711")[1]["items"] if item["kind"] == "record"}
+
+    apply(n, None, topic("back.hidden", "header:ce_id"), topic("back.shown", "header:ce_subject"))
+    for name in ("back.hidden", "back.shown"):
+        n.produce(name, ['{"id":"event-4711"}'], "-H", "content-type=application/cloudevents+json")
+    wait(lambda: found(None) == {"back.hidden", "back.shown"})
+    assert found("ada") == {"back.shown"}
+
+
 def test_retry_topics_accept_masked_records(n: Node) -> None:
     apply(n, None, topic("back.retried", "/email", "header:user", retry=["100ms"], signing={"required": True},
                          headers={"required": ["user", "kind"]}, rules=[{"name": "mail", "expression": "has(value.email)"}]))
