@@ -121,6 +121,19 @@ static bool cuts(int64_t old, int64_t now)
     return now >= 0 && (old < 0 || now < old);
 }
 
+const char *topic_keeps_less(const struct view_topic *t, const struct view_topic *other)
+{
+    bool is_unlimited = other->cleanup == CLEANUP_COMPACT;
+    if (t->cleanup != CLEANUP_DELETE && other->cleanup == CLEANUP_DELETE)
+        return "retention.cleanup";
+    if (t->cleanup == CLEANUP_COMPACT)
+        return NULL;
+    if (cuts(is_unlimited ? -1 : other->retention_ms, t->retention_ms))
+        return "retention.time";
+    return cuts(is_unlimited ? -1 : other->retention_bytes, t->retention_bytes) ? "retention.bytes"
+                                                                                : NULL;
+}
+
 static void check_retention(struct plan *p, int index, const struct contract *k,
                             const struct view_topic *old)
 {

@@ -1,5 +1,6 @@
 /* LINK_FOLLOW: a topic here is created, linked or changed to match the source's. */
 #include "base/minmax.h"
+#include "catalogue/config.h"
 #include "decide/assign.h"
 #include "decide/decide_kafka.h"
 #include "decide/decide_link.h"
@@ -45,6 +46,25 @@ static bool may_follow(struct plan *p, const struct link_document *l, const stru
                     "the source's topic has %d partitions; at most %d are possible",
                     asked->partitions, CATALOGUE_TOPIC_PARTITIONS_MAX);
     return out->code == ERR_OK;
+}
+
+/* The guard loses-records could not protect the source's records from a contract that was applied
+ * while the topic was empty. */
+static bool may_link_contract(struct plan *p, const struct view_topic *t)
+{
+    const struct request_link *asked = &p->r->link;
+    struct view_topic source = {0};
+    config_defaults(&source);
+    for (size_t i = 0; i < asked->config_n; i++)
+        if (asked->config[i].value.p)
+            config_apply(&asked->config[i], &source);
+    const char *field = topic_keeps_less(t, &source);
+    if (field)
+        outcome_set(p->out, ERR_CONFLICT, "link.retention",
+                    "the contract's %s would delete records that the source keeps: give it the "
+                    "source's retention, which you can reduce after the copy",
+                    field);
+    return field == NULL;
 }
 
 /* The contract gets a new version, so that exports and derived topics have the same count. */
@@ -105,7 +125,7 @@ void decide_link_follow(struct plan *p, const struct link_document *l)
     const struct topic_link *old = t ? t->link : NULL;
     bool grows = t && asked->partitions > t->partitions_n;
     p->action = "link.follow";
-    if (!may_follow(p, l, t))
+    if (!may_follow(p, l, t) || (t && t->contract && !old && !may_link_contract(p, t)))
         return;
     if (!t || !t->contract)
         follow_without_contract(p, t);

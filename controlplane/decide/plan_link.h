@@ -30,6 +30,9 @@ void link_tell_state(struct plan *p, struct slice topic, const struct topic_link
 void link_history_changed(struct plan *p, const struct view_topic *t, int32_t partition,
                           int64_t offset);
 
+/* The field of a contract by which `t` deletes records that `other` keeps, or NULL. */
+const char *topic_keeps_less(const struct view_topic *t, const struct view_topic *other);
+
 /* These accept any topic. */
 void link_topic_deleted(struct plan *p, const struct view_topic *t); /* also softly */
 void link_topic_removed(struct plan *p, const struct view_topic *t); /* with its rows */

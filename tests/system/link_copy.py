@@ -1,6 +1,7 @@
 """A link copies, stops, promotes and reverts."""
 import contextlib
 import itertools
+import json
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -200,6 +201,35 @@ def test_a_revert_finishes_each_topic_before_the_next(source, n):
     entries = Path(n.data, "audit/audit.log").read_text().split('"link.revert"')[-1].splitlines()[1:]
     steps = [topic for entry in entries for topic in topics if topic in entry]
     assert sorted(topic for topic, _ in itertools.groupby(steps)) == topics, steps
+
+
+def apply(n, *documents):
+    return n.command("apply", "-f", "-", stdin="\n---\n".join(map(json.dumps, ({"kind": "Team", "name": "shop"}, *documents)))).stdout
+
+
+def contract(name, **more):
+    return {"kind": "Topic", "name": name, "team": "shop", "value": {"format": "bytes"}, **more}
+
+
+def test_an_earlier_contract_must_keep_what_the_source_keeps(source, n):
+    cases = (("shop.time", {"retention.ms": "-1"}, {}, "time"),
+             ("shop.table", {"cleanup.policy": "compact"}, {}, "time"),
+             ("shop.bytes", {}, {"bytes": "1MiB"}, "bytes"),
+             ("shop.log", {}, {"cleanup": "compact"}, "cleanup"))
+    apply(n, contract("shop.same"), contract("shop.tables", retention={"cleanup": "compact"}),
+          *(contract(name, retention=retention) for name, _, retention, _ in cases))
+    source.new_topic("shop.same")
+    source.new_topic("shop.tables", 1, {"cleanup.policy": "compact", "retention.ms": "-1"})
+    for name, settings, _, _ in cases:
+        source.new_topic(name, 1, settings)
+    for name, _, _, field in cases:
+        node.wait(lambda name=name: n.topic_status(name).get("problem") or n.topic_status(name).get("state") == "following", 60)
+        found = n.topic_status(name)
+        assert found["state"] == "absent" and f"retention.{field} would delete" in found["problem"]["detail"], found
+    assert "would delete" in n.command("link", "promote", "old", "--topic", "shop.time", code=1).stderr
+    apply(n, *(contract(name, retention={"time": "forever"}) for name, _, _, _ in cases))
+    for name in ("shop.same", "shop.tables", *(case[0] for case in cases)):
+        n.await_state(name, "following")
 
 
 def test_a_topic_in_use_is_left_alone(source, n):
