@@ -1,5 +1,6 @@
 /* Promote, revert and resync. A command changes all the topics that it names, or none. */
 #include "base/minmax.h"
+#include "catalogue/webhooks.h"
 #include "decide/assign.h"
 #include "decide/decide_link.h"
 #include "decide/placing.h"
@@ -25,6 +26,17 @@ static void start(struct plan *p, const struct view_topic *t, enum link_state st
         t->link->status.state == state ? t->link->status : link_status_of(state);
     now.until_ms = max_i64(now.until_ms, p->r->now_ms + p->r->link.timeout_ms);
     link_put_status(p, t, now);
+}
+
+static void visit_webhooks(struct plan *p, const struct view_topic *t,
+                           void (*visit)(struct plan *, const struct webhook *))
+{
+    size_t first = 0, n = view_documents_of(p->v, DOCUMENT_WEBHOOK, &first);
+    for (size_t i = first; i < first + n; i++) {
+        const struct webhook *w = &view_document_at(p->v, i)->document->webhook;
+        if (slice_eq(w->topic, t->name))
+            visit(p, w);
+    }
 }
 
 /* --- promote and revert --- */
@@ -140,6 +152,17 @@ static void replace_topic(struct plan *p, const struct view_topic *t, int32_t re
     link_tell_state(p, t->name, t->link, &link.status);
 }
 
+/* It would deliver the new copy, with new IDs, before its position is committed again. */
+static void require_paused(struct plan *p, const struct webhook *w)
+{
+    const struct view_webhook *state = view_webhook_by_name(p->v, w->name);
+    if (!state || !state->is_paused)
+        plan_violation(p, -1, "link.state", "",
+                       "the webhook %.*s would deliver the records of %.*s again: run writ webhook "
+                       "pause %.*s, and resume it after the resync",
+                       SLICE_FMT(w->name), SLICE_FMT(w->topic), SLICE_FMT(w->name));
+}
+
 static void resync(struct plan *p, const struct view_topic *t, bool is_named)
 {
     enum link_state state = t->link->status.state;
@@ -153,6 +176,7 @@ static void resync(struct plan *p, const struct view_topic *t, bool is_named)
     } else if (!topic_replicas_ok(p, replicas, why)) {
         plan_violation(p, -1, "replicas.too-many", "", "%.*s: %s", SLICE_FMT(t->name), why);
     } else {
+        visit_webhooks(p, t, require_paused);
         plan_impact(p, "records-lost", DOCUMENT_TOPIC, t->name, -1,
                     "its records here are deleted, and those that the source has are copied again");
         plan_guard(p, -1, "loses-records", "", "%.*s may have records that the source lacks",

@@ -232,6 +232,23 @@ def test_an_earlier_contract_must_keep_what_the_source_keeps(source, n):
         n.await_state(name, "following")
 
 
+def apply_webhook(source, n, name, topic):
+    """Its filter selects no record, so it sends no request."""
+    policy = {"kind": "Policy", "name": "webhooks", "prefix": "shop.", "webhooks": {"networks": ["127.0.0.1/32"]}}
+    return apply(n, policy, {"kind": "Webhook", "name": name, "team": "shop", "topic": topic, "url": f"http://{source.kafka}/",
+                             "filter": {"key": ["none"]}})
+
+
+def test_a_resync_needs_paused_webhooks(source, n):
+    source.new_topic("shop.hooked")
+    n.await_state("shop.hooked", "following")
+    apply_webhook(source, n, "receipts", "shop.hooked")
+    resync = ("link", "resync", "old", "--topic", "shop.hooked", "--save", str(Path(n.base, "hooked")))
+    assert "writ webhook pause receipts" in n.command(*resync, code=1).stderr
+    n.command("webhook", "pause", "receipts")
+    n.command(*resync)
+
+
 def test_a_topic_in_use_is_left_alone(source, n):
     n.produce("shop.own", ["mine"])
     source.produce("shop.own", ["theirs"])
