@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "base/map.h"
 #include "policy/access.h"
+#include "policy/webhook_group.h"
 
 enum {
     MOVE_TIMEOUT_MS = 300000,
@@ -211,6 +212,8 @@ static void warn_of_groups(const struct move *m)
         const char *name = answer_text(group, "name");
         bool is_share = strcmp(type, "share") == 0;
         bool is_consumer = *type == '\0' || strcmp(type, "consumer") == 0;
+        if (is_share && webhook_name_of_group(slice_str(name)).n > 0)
+            continue; /* the plan names the webhook */
         if (is_share || (is_consumer && !selects_group(patterns, name)))
             warn_of_group(m, name, is_share);
     }

@@ -86,6 +86,41 @@ static void promote(struct plan *p, const struct view_topic *t)
                "\"loses-records\"");
 }
 
+static void tell_not_reverted(struct plan *p, const struct view_topic *t)
+{
+    plan_impact(p, "link.not-reverted", DOCUMENT_TOPIC, t->name, -1,
+                "it was not copied from the source, so its records stay here");
+}
+
+static void tell_idle_webhook(struct plan *p, const struct webhook *w)
+{
+    plan_impact(p, "link.not-reverted", DOCUMENT_WEBHOOK, w->name, -1,
+                "this webhook gets none of the records that are written to %.*s at the source",
+                SLICE_FMT(w->topic));
+}
+
+/* The name of a derived topic begins with its parent's. */
+static void tell_derived(struct plan *p, const struct view_topic *t)
+{
+    struct slice prefix = slice_str(arena_printf(&p->arena, "%.*s.", SLICE_FMT(t->name)));
+    for (size_t i = view_topic_find(p->v, prefix);
+         i < p->v->topics_n && slice_starts(view_topic_at(p->v, i)->name, prefix); i++) {
+        const struct view_topic *derived = view_topic_at(p->v, i);
+        if (view_parent(p->v, derived) != t)
+            continue;
+        struct record_facts f = plan_records(p, derived);
+        if (!f.known || f.records > 0)
+            tell_not_reverted(p, derived);
+    }
+}
+
+static void start_revert(struct plan *p, const struct view_topic *t)
+{
+    tell_derived(p, t);
+    visit_webhooks(p, t, tell_idle_webhook);
+    start(p, t, LINK_REVERTING);
+}
+
 static void revert(struct plan *p, const struct view_topic *t, bool is_named)
 {
     const struct link_status *s = &t->link->status;
@@ -101,7 +136,7 @@ static void revert(struct plan *p, const struct view_topic *t, bool is_named)
     else if (s->cause == LINK_CAUSE_WRITTEN)
         reject(p, t, link_cause_text(s, &p->arena));
     else
-        start(p, t, LINK_REVERTING);
+        start_revert(p, t);
 }
 
 /* --- resync --- */
@@ -229,8 +264,7 @@ static void tell_unlinked(struct plan *p, const struct view_topic *t)
     const struct view_document *d = view_document_by_name(p->v, DOCUMENT_LINK, p->r->name);
     if (!t->link && link_selects_topic(&d->document->link, t->name) &&
         view_resolve(p->v, t->name).kind == TOPIC_PLAIN && is_first_match(p, t))
-        plan_impact(p, "link.not-reverted", DOCUMENT_TOPIC, t->name, -1,
-                    "it was not copied from the source, so its records stay here");
+        tell_not_reverted(p, t);
 }
 
 static void command_pattern(struct plan *p, struct slice pattern)

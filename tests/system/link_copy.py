@@ -249,6 +249,19 @@ def test_a_resync_needs_paused_webhooks(source, n):
     n.command(*resync)
 
 
+def test_a_revert_names_quarantines_and_webhooks(source, n):
+    promoted_topic(source, n, "shop.checked")
+    apply(n, contract("shop.checked", mode="quarantine", value={"format": "json", "schema": {"type": "object"}}),
+          {"kind": "Policy", "name": "checked", "prefix": "shop.checked", "governance": "optional"},
+          {"kind": "Producer", "name": "checked", "team": "shop", "topics": ["shop.checked"], "principals": ["anonymous"]})
+    apply_webhook(source, n, "invoices", "shop.checked")
+    n.produce("shop.checked", ["invalid"])
+    revert = ("link", "revert", "old", "--topic", "shop.checked", "--dry-run")
+    node.wait(lambda: "shop.checked.quarantine is not reverted" in n.command(*revert).stderr, 30)
+    warnings = n.command(*revert).stderr
+    assert "invoices is not reverted: this webhook gets none" in warnings and "share group" not in warnings, warnings
+
+
 def test_a_topic_in_use_is_left_alone(source, n):
     n.produce("shop.own", ["mine"])
     source.produce("shop.own", ["theirs"])
