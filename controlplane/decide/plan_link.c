@@ -170,6 +170,20 @@ void plan_link_delete(struct plan *p, int index, struct slice name)
 
 /* --- other changes of linked topics --- */
 
+bool link_will_copy(const struct view *v, struct slice topic)
+{
+    const struct view_topic *t = view_topic_live(v, topic);
+    if (t && t->link)
+        return link_copies(t->link);
+    size_t first = 0, n = view_documents_of(v, DOCUMENT_LINK, &first);
+    for (size_t i = first; i < first + n; i++) {
+        const struct document *d = view_document_at(v, i)->document;
+        if (!is_site_link(d) && link_selects_topic(&d->link, topic))
+            return true;
+    }
+    return false;
+}
+
 void link_topic_deleted(struct plan *p, const struct view_topic *t)
 {
     if (!t->link || !t->link->link.n || !plan_has(p, DOCUMENT_LINK, t->link->link))

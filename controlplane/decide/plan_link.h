@@ -30,6 +30,8 @@ void link_tell_state(struct plan *p, struct slice topic, const struct topic_link
 void link_history_changed(struct plan *p, const struct view_topic *t, int32_t partition,
                           int64_t offset);
 
+/* Is the topic being copied from Kafka, or selected by such a Link and not linked yet? */
+bool link_will_copy(const struct view *v, struct slice topic);
 /* The field of a contract by which `t` deletes records that `other` keeps, or NULL. */
 const char *topic_keeps_less(const struct view_topic *t, const struct view_topic *other);
 

@@ -3,6 +3,7 @@
 #include "catalogue/webhooks.h"
 #include "decide/decide_webhook.h"
 #include "decide/plan_caller.h"
+#include "decide/plan_link.h"
 #include "decide/plan_personal.h"
 #include "decide/plan_queue.h"
 
@@ -70,6 +71,16 @@ static void tell_former_topic(struct plan *p, const struct webhook *old, const s
             SLICE_FMT(old->topic));
 }
 
+/* The start is the end of the log here, which can be far below the source's. */
+static void tell_start(struct plan *p, const struct webhook *w)
+{
+    if (!w->from_earliest && link_will_copy(p->v, w->topic))
+        plan_impact(p, "link.webhook", DOCUMENT_WEBHOOK, w->name, -1,
+                    "it also delivers old records of %.*s that the link has not copied yet; to "
+                    "skip them, create it when writ link status shows no lag",
+                    SLICE_FMT(w->topic));
+}
+
 void plan_webhook(struct plan *p, int index, const struct document *d)
 {
     const struct webhook *w = &d->webhook;
@@ -84,6 +95,8 @@ void plan_webhook(struct plan *p, int index, const struct document *d)
     check_topic(p, index, w);
     clearance_check_webhook(p, w);
     plan_tell_webhook_filter(p, w);
+    if (!old || !slice_eq(old->document->webhook.topic, w->topic))
+        tell_start(p, w);
     if (old)
         tell_former_topic(p, &old->document->webhook, w);
     if (old && old->document->webhook.ordered && !w->ordered &&

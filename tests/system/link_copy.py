@@ -242,7 +242,7 @@ def apply_webhook(source, n, name, topic):
 def test_a_resync_needs_paused_webhooks(source, n):
     source.new_topic("shop.hooked")
     n.await_state("shop.hooked", "following")
-    apply_webhook(source, n, "receipts", "shop.hooked")
+    assert "also delivers old records" in apply_webhook(source, n, "receipts", "shop.hooked")
     resync = ("link", "resync", "old", "--topic", "shop.hooked", "--save", str(Path(n.base, "hooked")))
     assert "writ webhook pause receipts" in n.command(*resync, code=1).stderr
     n.command("webhook", "pause", "receipts")
@@ -254,7 +254,7 @@ def test_a_revert_names_quarantines_and_webhooks(source, n):
     apply(n, contract("shop.checked", mode="quarantine", value={"format": "json", "schema": {"type": "object"}}),
           {"kind": "Policy", "name": "checked", "prefix": "shop.checked", "governance": "optional"},
           {"kind": "Producer", "name": "checked", "team": "shop", "topics": ["shop.checked"], "principals": ["anonymous"]})
-    apply_webhook(source, n, "invoices", "shop.checked")
+    assert "old records" not in apply_webhook(source, n, "invoices", "shop.checked")
     n.produce("shop.checked", ["invalid"])
     revert = ("link", "revert", "old", "--topic", "shop.checked", "--dry-run")
     node.wait(lambda: "shop.checked.quarantine is not reverted" in n.command(*revert).stderr, 30)
