@@ -80,6 +80,9 @@ def test_plans(n: Any) -> None:
     apply(n, topic(name, "enforce", schema("this.isEmail()")))
     assert "producers.rejected" not in plan(n, topic(name, "enforce", schema("this.isEmail()", "bool b = 2;")))
     assert_in_order(["producers.rejected", "rule.options"], plan(n, topic(name, "enforce", schema("this.isUri()"))))
+    changed = pathlib.Path(n.dir, "changed.json")
+    changed.write_text(json.dumps(topic(name, "enforce", schema("this.isUri()"))))
+    assert f"warning: Topic {name}: " in writ(n, "plan", "-f", str(changed))
 
 
 def test_proposals_and_older_schemas(n: Any) -> None:
