@@ -80,6 +80,7 @@ static void merge_report(const struct view *v, const struct record_search *s, in
             unite_ranges(to, &r->found);
         if (!is_current)
             continue;
+        to->start = erasure_start_later(to->start, r->found.start);
         to->end = max_i64(to->end, r->found.end);
         if (r->found.coverage < to->coverage ||
             (r->found.coverage == to->coverage && node == p->leader))
@@ -156,6 +157,7 @@ void gathered_fold(struct gathered *g, struct record_search *s)
     for (size_t i = 0; i < s->places_n; i++) {
         struct search_finding *to = &s->place[i].found, *from = &g->found[i];
         enum search_coverage worst = to->coverage > from->coverage ? to->coverage : from->coverage;
+        to->start = erasure_start_later(to->start, from->start);
         to->end = max_i64(to->end, from->end);
         if (!s->place[i].wants)
             continue;
@@ -209,6 +211,7 @@ void record_gather_topics(const struct search_place **place, size_t n, struct re
             range[k] = found->item[k];
         partition[i] = (struct erasure_partition){
             .partition = place[i]->partition,
+            .start = place[i]->found.start,
             .end = place[i]->below < INT64_MAX ? place[i]->below : place[i]->found.end,
             .records = search_ranges_count(found),
             .range = range,

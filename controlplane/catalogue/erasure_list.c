@@ -191,10 +191,23 @@ static struct erased_range read_range(struct reading *r, uint32_t array)
     return (struct erased_range){v[0], v[1], (int32_t)v[2], v[3], v[4], 0};
 }
 
+static struct erasure_start read_start(struct reading *r, uint32_t object)
+{
+    if (object == JSON_NONE)
+        return (struct erasure_start){0};
+    struct erasure_start start = {.term = read_int(r, object, "term")};
+    int64_t epoch = read_int(r, object, "leader_epoch");
+    require(r, epoch >= 0 && epoch <= INT32_MAX, "leader_epoch");
+    start.leader_epoch = (int32_t)epoch;
+    start.offset = read_int(r, object, "offset");
+    return start;
+}
+
 static struct erasure_partition read_partition(struct reading *r, uint32_t object)
 {
     struct erasure_partition p = {0};
     p.partition = read_partition_number(r, object);
+    p.start = read_start(r, member(r, object, "start"));
     p.end = read_int(r, object, "end");
     p.records = read_int(r, object, "records");
     uint32_t at = read_array(r, object, "ranges", &p.range_n);
@@ -319,6 +332,14 @@ static void put_partition(struct json_writer *w, const struct erasure_partition 
 {
     json_begin_object(w);
     json_member_int(w, "partition", p->partition);
+    if (p->start.term || p->start.leader_epoch || p->start.offset) {
+        json_name(w, "start");
+        json_begin_object(w);
+        json_member_int(w, "term", p->start.term);
+        json_member_int(w, "leader_epoch", p->start.leader_epoch);
+        json_member_int(w, "offset", p->start.offset);
+        json_end_object(w);
+    }
     json_member_int(w, "end", p->end);
     json_member_int(w, "records", p->records);
     json_name(w, "ranges");

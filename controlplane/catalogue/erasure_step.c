@@ -47,6 +47,8 @@ static const char *partition_problem(const struct erasure_partition *p)
     if (p->partition < 0 || p->partition >= CATALOGUE_TOPIC_PARTITIONS_MAX || p->end < 0 ||
         p->end > offset_max || p->records < 0 || p->records > records_max)
         return "a partition's number, end or count is out of range";
+    if (p->start.term < 0 || p->start.leader_epoch < 0 || p->start.offset < 0)
+        return "a partition's log start is out of range";
     for (size_t i = 0; i < p->range_n; i++) {
         const struct erased_range *r = &p->range[i];
         if (r->first < 0 || r->last < r->first || r->last > offset_max ||
@@ -83,10 +85,26 @@ const char *erasure_step_problem(const struct erasure_step *s)
 
 /* --- encoding. Each number of a range is stored as a difference. --- */
 
+void erasure_start_pack(struct bytes *out, struct erasure_start start)
+{
+    pack_i64(out, start.term);
+    pack_i64(out, start.leader_epoch);
+    pack_i64(out, start.offset);
+}
+
+struct erasure_start erasure_start_unpack(struct unpack *u)
+{
+    struct erasure_start start = {.term = unpack_i64(u)};
+    start.leader_epoch = unpack_i32(u);
+    start.offset = unpack_i64(u);
+    return start;
+}
+
 static void pack_partition(struct bytes *out, const struct erasure_partition *p)
 {
     struct erased_range before = {0};
     pack_i64(out, p->partition);
+    erasure_start_pack(out, p->start);
     pack_i64(out, p->end);
     pack_i64(out, p->records);
     pack_u64(out, p->range_n);
@@ -105,6 +123,7 @@ static void unpack_partition(struct unpack *u, struct arena *a, struct erasure_p
 {
     struct erased_range before = {0};
     p->partition = unpack_i32(u);
+    p->start = erasure_start_unpack(u);
     p->end = unpack_i64(u);
     p->records = unpack_i64(u);
     p->range_n = unpack_count(u, SIZE_MAX);
@@ -268,6 +287,7 @@ static struct erasure_partition merge_partition(const struct mention *m, size_t 
     struct erased_range *range = total ? arena_alloc(a, total * sizeof *range) : NULL;
     for (size_t i = 0; i < n; i++) {
         const struct erasure_partition *from = m[i].partition;
+        p.start = erasure_start_later(p.start, from->start);
         p.end = min_i64(p.end, from->end);
         p.records = min_i64(p.records + from->records, records_max);
         p.sequence = max_i64(p.sequence, m[i].sequence);

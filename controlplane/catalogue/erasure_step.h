@@ -34,6 +34,9 @@ struct erasure_step erasure_steps_merge(const struct erasure_step *step, size_t 
 /* Sets the members of an erasure that follow from its merged steps, which it then borrows. */
 void erasure_take_steps(struct view_erasure *e, const struct erasure_step *merged, size_t steps);
 
+void erasure_start_pack(struct bytes *out, struct erasure_start start);
+struct erasure_start erasure_start_unpack(struct unpack *u);
+
 /* Is each range of `some` also one of `all`? Both are merged. */
 bool erased_ranges_include(const struct erasure_partition *all,
                            const struct erasure_partition *some);

@@ -95,7 +95,7 @@ static void merge_ranges(struct partition_erasures *to, const struct partition_e
             range[copied + k] = fresh[k];
     }
     erased_ranges_index(range, kept + added, reach);
-    *to = (struct partition_erasures){to->sequence, range, kept + added, reach};
+    *to = (struct partition_erasures){to->sequence, range, kept + added, reach, to->start};
 }
 
 static const struct partition_erasures *merge_partition(const struct partition_erasures *old,
@@ -112,6 +112,7 @@ static const struct partition_erasures *merge_partition(const struct partition_e
     for (size_t i = 0; i < n; i++) {
         const struct erasure_partition *from = add[i].partition;
         p->v.sequence = max_i64(p->v.sequence, from->sequence);
+        p->v.start = erasure_start_later(p->v.start, from->start);
         for (size_t k = 0; k < from->range_n; k++)
             if (from->range[k].sequence > add[i].known)
                 fresh[added++] = from->range[k];

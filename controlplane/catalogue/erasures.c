@@ -171,7 +171,7 @@ struct partition_erasures *view_erased_by_name(const struct view *v, struct slic
     ranges_by_name(v, name, partition, range);
     erased_ranges_sort(range, n);
     erased_ranges_index(range, n, reach);
-    *e = (struct partition_erasures){view_erasure_sequence(v), range, n, reach};
+    *e = (struct partition_erasures){view_erasure_sequence(v), range, n, reach, {0}};
     return e;
 }
 

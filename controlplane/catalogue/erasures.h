@@ -26,6 +26,24 @@ struct erased_range {
     int64_t sequence;                     /* of the step that added it; unused in requests */
 };
 
+/* The log start that a partition's leader reported after a search. No range names the records below
+ * it, which a standby may still have. All zero: unknown. */
+struct erasure_start {
+    int64_t term; /* of the site */
+    int32_t leader_epoch;
+    int64_t offset;
+};
+
+static inline struct erasure_start erasure_start_later(struct erasure_start a,
+                                                       struct erasure_start b)
+{
+    if (a.term != b.term)
+        return a.term > b.term ? a : b;
+    if (a.leader_epoch != b.leader_epoch)
+        return a.leader_epoch > b.leader_epoch ? a : b;
+    return a.offset > b.offset ? a : b;
+}
+
 /* The ranges of all erasures in one partition, sorted by `first`. They may overlap. */
 struct partition_erasures {
     /* That of the newest step that covers the partition. A step may do so without a range: then
@@ -33,7 +51,8 @@ struct partition_erasures {
     int64_t sequence;
     const struct erased_range *range;
     size_t range_n;
-    const int64_t *reach; /* for each range, the highest `last` up to it */
+    const int64_t *reach;       /* for each range, the highest `last` up to it */
+    struct erasure_start start; /* the latest of all steps */
 };
 
 struct topic_erasures {
@@ -76,6 +95,7 @@ struct erasure_partition {
     const struct erased_range *range; /* in a view or list: sorted by `first` */
     size_t range_n;
     int64_t sequence; /* of the newest step that covers it; unused in requests */
+    struct erasure_start start;
 };
 
 struct erasure_topic {

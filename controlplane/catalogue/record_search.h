@@ -48,7 +48,8 @@ struct search_text {
 /* What one replica has, or all of them together. */
 struct search_finding {
     enum search_coverage coverage;
-    int64_t end; /* of the log */
+    struct erasure_start start; /* only the leader reports it */
+    int64_t end;                /* of the log */
     struct search_ranges ranges;
     int64_t more_records; /* above those ranges */
     struct search_ranges unreadable;

@@ -1,4 +1,5 @@
 /* Searches and reports as bytes. A search that waits for approval is stored in this form. */
+#include "catalogue/erasure_step.h"
 #include "catalogue/record_search.h"
 
 #include "base/mem.h"
@@ -50,6 +51,7 @@ static void unpack_search_ranges(struct unpack *u, struct search_ranges *out)
 static void pack_finding(struct bytes *out, const struct search_finding *f)
 {
     pack_u64(out, f->coverage);
+    erasure_start_pack(out, f->start);
     pack_i64(out, f->end);
     pack_search_ranges(out, &f->ranges);
     pack_i64(out, f->more_records);
@@ -68,6 +70,7 @@ static void pack_finding(struct bytes *out, const struct search_finding *f)
 static void unpack_finding(struct unpack *u, struct search_finding *f)
 {
     f->coverage = (enum search_coverage)unpack_at_most(u, SEARCH_COVERAGES - 1);
+    f->start = erasure_start_unpack(u);
     f->end = unpack_i64(u);
     unpack_search_ranges(u, &f->ranges);
     f->more_records = unpack_i64(u);

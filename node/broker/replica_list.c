@@ -1,9 +1,11 @@
 #include "broker/replica_list.h"
 
 #include "broker/partitions/stable.h"
+#include "broker/partitions/start.h"
 #include "broker/queues/attempts.h"
 
-static struct listed_replica replica_of(const struct partition *p, struct arena *a)
+static struct listed_replica replica_of(const struct broker *b, const struct partition *p,
+                                        struct arena *a)
 {
     struct listed_replica r = {.topic = p->topic->view,
                                .log = plog_list_segments(p->log, a),
@@ -14,6 +16,9 @@ static struct listed_replica replica_of(const struct partition *p, struct arena 
                                .has_tiered = partition_start(p) < plog_start_offset(p->log)};
     if (r.log.start < partition_start(p)) /* the catalogue deletes records before the log does */
         r.log.start = partition_start(p);
+    int64_t told = p->lead ? start_for_clients(p) : -1;
+    if (told >= 0)
+        r.start = (struct erasure_start){b->view->site.status.term, p->leader_epoch, told};
     return r;
 }
 
@@ -30,7 +35,7 @@ struct replica_list broker_list_replicas(struct broker *b, struct arena *a)
     for (struct plog *log = NULL; (log = store_next(b->store, log));) {
         const struct partition *p = plog_user(log);
         if (p)
-            list.replica[list.n++] = replica_of(p, a);
+            list.replica[list.n++] = replica_of(b, p, a);
     }
     return list;
 }

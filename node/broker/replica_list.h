@@ -4,13 +4,15 @@
 
 #include "base/json.h"
 #include "broker/broker.h"
+#include "catalogue/erasures.h"
 #include "log/segment_list.h"
 
 struct listed_replica {
     const struct view_topic *topic;
     struct plog_segments log;
     int64_t high_watermark;
-    int64_t stable, end; /* the log's offsets; `log` has no batch from `stable` on */
+    int64_t stable, end;        /* the log's offsets; `log` has no batch from `stable` on */
+    struct erasure_start start; /* as clients and a standby are told it; only on the leader */
     bool leads;
     bool has_tiered; /* only the tier has the records below log.start */
 };

@@ -29,6 +29,7 @@ struct walk {
     enum search_coverage coverage;
     int64_t first, next, until; /* of the segments' offsets, those below `next` have been read */
     int64_t high_watermark;
+    struct erasure_start start; /* it can rise during the walk */
     struct spot resume, failed;
     unsigned failures;
     bool is_in_tier;
@@ -300,6 +301,7 @@ static void walk_end(struct finder *f)
     for (size_t i = report->n - w->places_n; i < report->n; i++) {
         struct search_finding *found = &report->item[i].found;
         found->coverage = w->coverage;
+        found->start = w->start;
         found->end = w->until;
         search_finding_limit(found, &f->ranges_room);
         for (size_t k = 0; k < found->texts_n; k++)
@@ -347,6 +349,7 @@ static enum finder_state partition_step(struct finder *f, const struct finder_ho
             walk_begin(f, &r, places_of_partition(&f->search, f->place));
         f->walk.host = host;
         f->walk.high_watermark = r.high_watermark;
+        f->walk.start = erasure_start_later(f->walk.start, r.start);
         return walk_step(f, &r);
     }
     if (f->walk.matcher) {

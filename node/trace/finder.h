@@ -12,6 +12,7 @@ struct finder_replica {
     struct index_replica indexed;
     int64_t high_watermark, stable, end; /* of the log */
     bool leads, has_tiered;
+    struct erasure_start start;
 };
 
 struct finder_host {

@@ -45,7 +45,8 @@ static bool find_replica(void *arg, const struct topic_id *topic, int32_t partit
                                    r->stable,
                                    r->end,
                                    r->leads,
-                                   r->has_tiered};
+                                   r->has_tiered,
+                                   r->start};
     return true;
 }
 

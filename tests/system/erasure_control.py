@@ -223,6 +223,60 @@ def test_long_a_deposed_site_traces_no_erased_record_and_reports_no_damage():
         assert problem(call(a, "GET", f"shop.t/objects/{photo}")) == (404, "object.missing")
 
 
+def cut(site, topic, before):
+    site.command("topic", "cut", topic, "--partition", "0", "--before", str(before), "--accept", "loses-records")
+
+
+def test_long_a_standby_erases_what_the_primary_had_just_cut():
+    cuts = {"shop.t": 2, "shop.all": 3, "shop.beyond": 5, "shop.tiered": 2}
+    with pair(SiteNode, SiteNode, "--tier") as (a, b):
+        for topic in cuts:
+            a.make_topic(topic, **TOPIC, **({"retention": {"time": "7y", "local": "1s"}} if "tiered" in topic else {}))
+            a.produce(topic, RECORDS)
+            b.await_records(a, topic)
+        node.wait(lambda: all(files_with(MARKER, f"{site.dir}/tier") for site in (a, b)), 120)
+        b.kill()
+        a.produce("shop.beyond", RECORDS)
+        for topic, before in cuts.items():
+            cut(a, topic, before)
+            node.wait(lambda t=topic: PERSON not in str(a.records(t, "%s")), 60)
+        a.command(*ERASE, "--no-wait")
+        await_waiting(a, "the standby")
+        b.start()
+        a.command("erase", "status", "--timeout", "120s")
+        assert not files_with(MARKER, b.base)
+        assert all(b.records(topic, "%o") == ["5" if "beyond" in topic else "2"] for topic in cuts if topic != "shop.all")
+
+
+def test_long_no_site_waits_for_a_log_start_that_a_failover_has_lost():
+    with pair() as (a, b):
+        fill(a)
+        b.await_records(a, "shop.t")
+        b.kill()
+        cut(a, "shop.t", 1)
+        node.wait(lambda: a.records("shop.t", "%o") == ["1", "2"], 60)
+        a.command(*ERASE, "--no-wait")
+        await_waiting(a, "the standby")
+        a.kill()
+        b.start()
+        b.fail_over()
+        a.start()
+        a.follow_again()
+        node.wait(lambda: report(b).get("state") == "done", 120, lambda: report(b))
+        for site in (a, b):
+            assert site.records("shop.t", "%o") == ["0", "2"]
+        # Both sites had finished that step. These are new, and of an earlier history and another term.
+        listed = json.loads(b.command("erase", "export").stdout)
+        erasure = listed["erasures"][0]
+        partition = erasure["steps"][0]["topics"][0]["partitions"][0]
+        assert partition["start"]["offset"] == 1
+        for term, epoch in (1, 0), (7, 1 << 30):
+            erasure["done_ms"], partition["start"] = 0, {"term": term, "leader_epoch": epoch, "offset": 2}
+            assert b.http("POST", "/v1/erasures/import", listed)[0] == 200
+            b.command("erase", "status", "--timeout", "60s")
+        assert len(json.loads(b.command("erase", "export").stdout)["erasures"][0]["steps"]) == 3
+
+
 def test_long_it_waits_for_a_node_that_is_down():
     with SiteCluster("--governance", "on") as c:
         fill(c)

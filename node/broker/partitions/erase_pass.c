@@ -23,6 +23,7 @@ enum {
 
 static const char is_rewriting[] = "segments are being rewritten";
 static const char is_compacting[] = "it is being compacted";
+static const char lacks_start[] = "it has not followed the primary's log start yet";
 static const char is_damaged[] =
     "damaged records may hold erased data; they must be repaired or skipped (see writ status)";
 
@@ -167,6 +168,8 @@ static const char *await_sync(const struct broker *b, const struct partition *p)
         return "the site may have records that the primary lacks, and does not follow it yet";
     if (standby_holds_copies(b) && standby_replaced_from(p) < plog_end_offset(log))
         return "it has records that the primary has lost; run writ link resync";
+    if (standby_lacks_erasure_start(b, p, pass->erasures))
+        return lacks_start;
     pass->end = pass->end < 0 ? plog_end_offset(log) : min_i64(pass->end, plog_end_offset(log));
     if (p->high_watermark < pass->end)
         return "its last records are not replicated yet";
@@ -245,6 +248,8 @@ const char *erase_pass_continue(struct broker *b, struct partition *p)
         return is_rewriting;
     if (!plog_size_bytes(p->log)) {
         erase_pass_drop(p);
+        if (standby_lacks_erasure_start(b, p, view_erased(p->topic->view, p->index)))
+            return lacks_start;
         plog_set_erased(b->store, p->log, (struct plog_erased){newest, newest});
         return NULL;
     }

@@ -66,6 +66,17 @@ enum missed_resync standby_missed_resync(const struct broker *b, const struct pa
     return log.start > partition_tier_row(p).end ? MISSED_RESYNC_COPY_AGAIN : MISSED_RESYNC_TIERED;
 }
 
+/* A start that a leader has reported never falls within a term and a history, so the copy reaches
+ * it. Any other start may be above the primary's for ever. */
+bool standby_lacks_erasure_start(const struct broker *b, const struct partition *p,
+                                 const struct partition_erasures *e)
+{
+    const struct view_topic *t = p->topic->view;
+    return e && site_copies(&b->view->site) && !t->deleted && !t->is_retained &&
+           partition_start(p) < e->start.offset && e->start.term == b->view->site.status.term &&
+           !history_changed_since(view_history(t, p->index), e->start.leader_epoch);
+}
+
 /* A replica that was down may learn of a resync only when its site is the primary again. Records
  * below the start matter most where a rewrite or the tier was to replace them. */
 bool standby_start_is_outdated(const struct broker *b, const struct partition *p,

@@ -4,6 +4,7 @@
 #define BROKER_PARTITIONS_STANDBY_H
 
 #include "broker/partitions/partition.h"
+#include "catalogue/erasures.h"
 #include "replica/follower.h"
 
 static inline bool standby_holds_copies(const struct broker *b)
@@ -54,5 +55,10 @@ bool standby_start_is_outdated(const struct broker *b, const struct partition *p
 /* Does a replica's log end before a change of history for which the site was resynced? */
 bool standby_is_from_before_resync(const struct broker *b, const struct partition *p, int64_t end,
                                    int32_t last_epoch);
+
+/* May the replica have or still receive records that the primary had deleted before an erasure
+ * searched it? `e` may be NULL. */
+bool standby_lacks_erasure_start(const struct broker *b, const struct partition *p,
+                                 const struct partition_erasures *e);
 
 #endif

@@ -371,7 +371,7 @@ static void test_erasures_replace_only_stale_objects(void **state)
             change(m, plain_change(m), 1 + (size_t)below(m, 7));
             struct erased_range r = {.first = below(m, m->row.end), .sequence = sequence};
             r.last = min_i64(r.first + below(m, 20), m->row.end - 1);
-            struct partition_erasures erasures = {sequence, &r, 1, &r.last};
+            struct partition_erasures erasures = {sequence, &r, 1, &r.last, {0}};
             assert_int_equal(replace_stale(m, &erasures),
                              r.last / (2 * BATCHES) - r.first / (2 * BATCHES) + 1);
             assert_int_equal(replace_stale(m, &erasures), 0);

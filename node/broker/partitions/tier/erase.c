@@ -1,4 +1,5 @@
 #include "broker/partitions/tier/erase.h"
+#include "broker/partitions/standby.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/reupload.h"
 #include "broker/partitions/tier/rewrite.h"
@@ -115,7 +116,8 @@ void tier_erase_look(struct broker *b, struct tier_leader *l)
         tier_erase_reset(b, l);
         return;
     }
-    if (l->row.erased < erasures->sequence && tier_is_usable(b))
+    if (l->row.erased < erasures->sequence && tier_is_usable(b) &&
+        !standby_lacks_erasure_start(b, l->partition, erasures))
         pass_look(b, l, erasures);
     if (l->row.swept < l->row.erased)
         sweep_look(b, l);

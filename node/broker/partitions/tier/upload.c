@@ -1,5 +1,6 @@
 #include "broker/partitions/tier/upload.h"
 #include "broker/partitions/stable.h"
+#include "broker/partitions/standby.h"
 #include "broker/partitions/tier/build.h"
 #include "broker/partitions/tier/call.h"
 
@@ -196,6 +197,9 @@ static bool is_due(struct broker *b, struct tier_leader *l)
 static bool may_begin(const struct broker *b, const struct tier_leader *l)
 {
     const struct partition *p = l->partition;
+    /* The object would have deleted records, and a version that says it is erased. */
+    if (standby_lacks_erasure_start(b, p, view_erased(p->topic->view, p->index)))
+        return false;
     return tier_is_usable(b) && l->row.version > 0 && !l->is_detached && !p->incomplete &&
            l->uploads_n < TIER_STAGED_MAX && b->now_ms >= l->upload_again_ms &&
            l->start_wish <= next_offset(l) && next_offset(l) >= plog_start_wanted(p->log);
