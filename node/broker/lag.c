@@ -108,6 +108,41 @@ void broker_groups_in_order(const struct broker *b, struct slice from, bool incl
     mem_free(head);
 }
 
+struct uncommitted_walk {
+    struct broker *broker;
+    size_t rows, rows_max;
+    void (*visit)(void *arg, struct slice group, struct slice topic, int32_t partition);
+    void *arg;
+};
+
+static void visit_uncommitted(void *arg, const struct group_offset_fact *o)
+{
+    struct uncommitted_walk *w = arg;
+    w->rows++;
+    w->visit(w->arg, o->group, o->topic, o->partition);
+}
+
+static bool walk_uncommitted(void *arg, const struct group_fact *g)
+{
+    struct uncommitted_walk *w = arg;
+    const struct group_shard *shard;
+    if (g->members_n > 0 && !group_fact_is_share(g) && !broker_group(w->broker, g->id, &shard)) {
+        w->rows += g->offsets_n;
+        group_each_uncommitted(shard, g->id, visit_uncommitted, w);
+    }
+    return w->rows <= w->rows_max;
+}
+
+bool broker_each_uncommitted(struct broker *b, size_t rows_max,
+                             void (*visit)(void *arg, struct slice group, struct slice topic,
+                                           int32_t partition),
+                             void *arg)
+{
+    struct uncommitted_walk w = {.broker = b, .rows_max = rows_max, .visit = visit, .arg = arg};
+    broker_groups_in_order(b, SLICE_LIT(""), true, walk_uncommitted, &w);
+    return w.rows <= rows_max;
+}
+
 bool broker_lag_place(const struct broker *b, struct slice topic, int32_t partition,
                       uint8_t topic_id[16], int32_t *leader)
 {

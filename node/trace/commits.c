@@ -397,6 +397,28 @@ static void put_time(struct json_writer *w, const char *name, const struct point
     json_member_time_if(w, name, p != NULL, p ? p->time_ms : 0);
 }
 
+/* Point i is the first one past the record, if the series has so many. */
+static void put_group(struct slice group, const struct series *s, uint32_t i, struct json_writer *w)
+{
+    const struct point *p = s && i < s->n ? &s->point[i] : NULL;
+    json_begin_object(w);
+    json_name(w, "group");
+    json_put_string(w, group);
+    json_member_bool(w, "committed", p != NULL);
+    put_time(w, "time", p);
+    json_member_bool(w, "exact", !p || p->follows);
+    put_time(w, "after", p && !p->follows && i > 0 && !s->is_share ? p - 1 : NULL);
+    json_member_known(w, "offset", s && s->n ? s->offset : -1);
+    if (s && s->is_share)
+        json_member_bool(w, "share", true);
+    json_end_object(w);
+}
+
+void commits_put_none(struct slice group, struct json_writer *w)
+{
+    put_group(group, NULL, 0, w);
+}
+
 bool commits_put(const struct commits *c, struct slice topic, int32_t partition, int64_t offset,
                  size_t *room, struct json_writer *w)
 {
@@ -409,18 +431,7 @@ bool commits_put(const struct commits *c, struct slice topic, int32_t partition,
             return false;
         while (s && i < s->n && reach_of(h, &s->point[i]) <= offset)
             i++;
-        const struct point *p = s && i < s->n ? &s->point[i] : NULL;
-        json_begin_object(w);
-        json_name(w, "group");
-        json_put_string(w, it.key);
-        json_member_bool(w, "committed", p != NULL);
-        put_time(w, "time", p);
-        json_member_bool(w, "exact", !p || p->follows);
-        put_time(w, "after", p && !p->follows && i > 0 && !s->is_share ? p - 1 : NULL);
-        json_member_known(w, "offset", s && s->n ? s->offset : -1);
-        if (s && s->is_share)
-            json_member_bool(w, "share", true);
-        json_end_object(w);
+        put_group(it.key, s, i, w);
     }
     return true;
 }

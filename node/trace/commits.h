@@ -35,6 +35,8 @@ bool commits_are_partial(const struct commits *c);
  * committed past the offset. *room limits their number. Returns false if it was exceeded. */
 bool commits_put(const struct commits *c, struct slice topic, int32_t partition, int64_t offset,
                  size_t *room, struct json_writer *w);
+/* Writes such an object for a group that has no commit in the partition. */
+void commits_put_none(struct slice group, struct json_writer *w);
 
 void commits_encode(const struct commits *c, struct bytes *out);
 /* Returns NULL if the bytes are damaged or were written with another seed. */

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "broker/lag.h"
 #include "policy/correlation.h"
 #include "threads/thread.h"
 #include "trace/record_item.h"
@@ -329,6 +330,64 @@ static void read_unfinished(void *arg, struct broker *b)
     json_end_array(w);
 }
 
+struct assigned_group {
+    struct slice id;
+    int32_t partition;
+    const struct assigned_group *next;
+};
+
+/* The groups that read a partition without having committed in it, so that no history has them. */
+struct assigned_groups {
+    struct arena arena;
+    struct map topics; /* of the places: name -> head of a list of struct assigned_group */
+    bool all;
+};
+
+static void note_assigned(void *arg, struct slice group, struct slice topic, int32_t partition)
+{
+    struct assigned_groups *q = arg;
+    struct assigned_group *head = map_get(&q->topics, topic);
+    if (!head)
+        return;
+    struct assigned_group *g = arena_zalloc(&q->arena, 1, sizeof *g);
+    *g = (struct assigned_group){arena_copy(&q->arena, group), partition, head->next};
+    head->next = g;
+}
+
+static void read_assigned(void *arg, struct broker *b)
+{
+    struct assigned_groups *q = arg;
+    q->all = broker_each_uncommitted(b, COMMITS_SERIES_MAX, note_assigned, q);
+}
+
+static void find_assigned(struct search_state *s, struct slice places, struct assigned_groups *q)
+{
+    arena_init(&q->arena, 0);
+    map_init(&q->topics, s->list.store_id);
+    while (places.n) {
+        struct slice place = next_field(&places, ',');
+        map_put(&q->topics, next_field(&place, ':'),
+                arena_zalloc(&q->arena, 1, sizeof(struct assigned_group)));
+    }
+    call_broker(s->runtime, read_assigned, q);
+}
+
+/* A group that commits_put has written too is listed twice. The merge keeps one of them. */
+static bool put_assigned(const struct assigned_groups *q, struct slice topic, int32_t partition,
+                         size_t *room, struct json_writer *w)
+{
+    const struct assigned_group *head = map_get(&q->topics, topic);
+    for (const struct assigned_group *g = head->next; g; g = g->next) {
+        if (g->partition != partition)
+            continue;
+        if (*room == 0)
+            return false;
+        --*room;
+        commits_put_none(g->id, w);
+    }
+    return true;
+}
+
 static void search_commits(struct search_state *s, struct tracer_job *job)
 {
     ASSERT(s->list.view && job->out);
@@ -337,6 +396,8 @@ static void search_commits(struct search_state *s, struct tracer_job *job)
     bool all = search_state_read_commits(s);
     while (!all && !job_is_late(job))
         all = search_state_read_commits(s);
+    struct assigned_groups assigned = {0};
+    find_assigned(s, job->places, &assigned);
     json_name(w, "places");
     json_begin_array(w);
     for (struct slice rest = job->places; rest.n;) {
@@ -346,13 +407,16 @@ static void search_commits(struct search_state *s, struct tracer_job *job)
         bool is_valid = partition >= 0 && offset >= 0;
         json_begin_array(w);
         if (is_valid)
-            all &= commits_put(s->commits, topic, partition, offset, &room, w);
+            all &= commits_put(s->commits, topic, partition, offset, &room, w) &&
+                   put_assigned(&assigned, topic, partition, &room, w);
         json_end_array(w);
         add_place(job, is_valid ? view_topic_by_name(s->list.view, topic) : NULL, partition,
                   offset);
     }
     json_end_array(w);
-    struct unfinished_search unfinished = {job, all};
+    map_free(&assigned.topics);
+    arena_free(&assigned.arena);
+    struct unfinished_search unfinished = {job, all && assigned.all};
     call_broker(s->runtime, read_unfinished, &unfinished);
     json_member_bool(w, "partial", !unfinished.all || commits_are_partial(s->commits));
 }

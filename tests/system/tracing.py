@@ -14,7 +14,7 @@ from typing import Any
 
 from cluster import Cluster
 from deleting import apply, token, writ
-from kafka import KafkaProducer
+from kafka import KafkaConsumer, KafkaProducer
 from raw_client import PRODUCE, Client, Transactions, batch, produce_request
 
 from node import BINARY, Node, main, wait
@@ -133,7 +133,7 @@ def test_a_new_producer_does_not_inherit_flows() -> None:
 
 @contextlib.contextmanager
 def shared() -> Iterator[Node]:
-    with Node("--governance", "on") as n:
+    with Node("--governance", "on", "--set", "group-initial-rebalance-delay=0s") as n:
         apply(n, TEAM, ANYBODY)
         yield n
 
@@ -242,6 +242,22 @@ def test_a_group_that_moved_back(n: Any) -> None:
         wait(lambda: re.search(r"committed past it at \S+\n", writ(n, "trace", "a-1")))
         client.commit("t.replay", "t.again", 0, 0)
         wait(lambda: "but has moved back to offset 0" in writ(n, "trace", "a-1"))
+
+
+def test_a_group_that_never_commits(n: Any) -> None:
+    apply(n, topic("t.stuck"))
+    send(n, "t.stuck", (None, b"{}", {"ce_id": b"s-1"}))
+    consumer = KafkaConsumer("t.stuck", bootstrap_servers=n.kafka, group_id="t.stuck-reader", enable_auto_commit=False,
+                             auto_offset_reset="earliest", api_version=(2, 1))
+
+    def groups() -> list[tuple[str, bool]]:
+        return [(g["group"], g["committed"]) for i in trace(n, "s-1")["items"] for g in i["groups"]]
+
+    with contextlib.closing(consumer):
+        wait(lambda: consumer.poll(100))
+        wait(lambda: groups() == [("t.stuck-reader", False)], seen=groups)
+        consumer.commit()
+        wait(lambda: groups() == [("t.stuck-reader", True)], seen=groups)
 
 
 def test_a_later_producer_is_not_inferred(n: Any) -> None:
