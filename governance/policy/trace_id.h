@@ -13,7 +13,7 @@ struct trace_id_spellings {
     char lower[TRACE_ID_SIZE], upper[TRACE_ID_SIZE];
 };
 
-/* Removes surrounding spaces and one pair of quotes, as a JSON header mapper adds them. */
+/* Removes surrounding white space and one pair of quotes, as a JSON header mapper adds them. */
 struct slice trace_id_unquote(struct slice text);
 /* The normal form of a header's value or of an ID that is searched for, in `room`: 32 lower-case
  * hexadecimal digits, or a lower-case UUID. SLICE_NULL: the text is neither. */

@@ -182,6 +182,14 @@ def test_spellings(n: Any) -> None:
     assert "producer app (inferred)" in writ(n, "trace", "e-9")
 
 
+def test_white_space_around_an_id(n: Any) -> None:
+    wanted = "ccf92f3577b34da6a3ce929d0e0e4736"
+    apply(n, topic("t.spaced"))
+    send(n, "t.spaced", *((None, b"{}", {"traceparent": f"00-{wanted}-00f067aa0ba902b7-01{end}".encode()}) for end in ("", "\t", "\r\n")))
+    for spelling in wanted, wanted + "\r":
+        expect(n, spelling, *[("record", "t.spaced")] * 3)
+
+
 def test_the_case_of_a_uuid(n: Any) -> None:
     lower = str(uuid.UUID(int=0xABCDEF << 100))
     apply(n, topic("t.cases", index=["key", "/id"], mode="quarantine"))
