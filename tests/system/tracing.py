@@ -353,6 +353,8 @@ def test_transactions(n: Any) -> None:
         wait(lambda: [i["transaction"] for i in trace(n, "k")["items"]] == ["committed", "aborted", "open"],
              seen=lambda: trace(n, "k"))
     assert "aborted transaction" in writ(n, "trace", "k")
+    for offset, reason in ("1", "marker"), ("2", "was aborted"), ("3", "marker"):
+        assert reason in writ(n, "prove", "t.txn", "0", offset, "--out", f"{n.base}/none.proof", code=1)
 
 
 def test_pages_and_permissions(n: Any) -> None:

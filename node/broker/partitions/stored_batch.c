@@ -13,12 +13,16 @@ static int read_local(struct broker *b, struct partition *p, int64_t offset, str
 {
     struct txn_outcome_asker asker = {.producer_id = -1};
     struct plog_range range;
+    struct wire_batch header;
     if (plog_read(b->store, p->log, offset, 1, INT64_MAX, &range, NULL) != 0)
         return err_set(err, ERR_CORRUPT, "the record cannot be read: see writ status");
     if (range.size_bytes == 0)
         return err_set(err, ERR_NOT_FOUND, "there is no record at this offset");
     enum txn_outcome outcome = txn_outcome_of(b, p, offset, &asker);
-    if (outcome != TXN_OUTCOME_COUNTS)
+    bool is_marker = outcome == TXN_OUTCOME_ABORTED &&
+                     txn_outcome_read_header(b, p, offset, &header) &&
+                     (header.attributes & WIRE_BATCH_CONTROL);
+    if (outcome != TXN_OUTCOME_COUNTS && !is_marker)
         return err_set(err, ERR_NOT_FOUND, "the record's transaction %s",
                        outcome == TXN_OUTCOME_ABORTED ? "was aborted" : "is not committed yet");
     size_t n = (size_t)range.first_batch_bytes;
@@ -36,7 +40,7 @@ static int read_tiered(const struct tier_range *range, int64_t offset, struct by
     struct wire_batch batch;
     if (wire_batch_parse(bytes, &batch, err))
         return err_set(err, ERR_CORRUPT, "the record cannot be read: see writ status");
-    if ((batch.attributes & WIRE_BATCH_TRANSACTIONAL) &&
+    if ((batch.attributes & WIRE_BATCH_TRANSACTIONAL) && !(batch.attributes & WIRE_BATCH_CONTROL) &&
         tier_aborted_has(range->aborted, batch.producer_id, offset))
         return err_set(err, ERR_NOT_FOUND, "the record's transaction was aborted");
     bytes_add_slice(out, bytes);
