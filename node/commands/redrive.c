@@ -77,6 +77,16 @@ static void count_reason(struct redrive *r, struct slice text, uint64_t n)
     r->reason[i].n += n;
 }
 
+/* Like kafka_again, but fails at once if a switchover or a failover has overtaken the redrive. */
+static bool write_again(struct redrive *r, int *rc, int64_t *since_ms, struct err *err)
+{
+    if (*rc == ERR_UNAVAILABLE && !r->asks && kafka_has_other_primary(&r->k))
+        *rc = err_set(err, ERR_CONFLICT,
+                      "this site is no longer the primary: run the same command at the other site "
+                      "to resume");
+    return kafka_again(&r->k, *rc, since_ms);
+}
+
 /* ---- one batch ---- */
 
 static int64_t producer_of(const struct redrive *r, int32_t partition)
@@ -257,7 +267,7 @@ static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b
             rc =
                 records_append(&r->k, r->asks ? WIRE_PURPOSE_REDRIVE_DRY_RUN : WIRE_PURPOSE_REDRIVE,
                                r->topic, partition, bytes_slice(&r->batch), &answer, err);
-        while (kafka_again(&r->k, rc, &since_ms));
+        while (write_again(r, &rc, &since_ms, err));
     }
     /* An interrupted redrive already stored this batch, at a time when fewer of its records were
      * superseded. */
@@ -310,7 +320,7 @@ static int forget(struct redrive *r, int32_t partition, int64_t offset, struct e
         if (rc == 0)
             rc = kafka_error_of("delete", got->topics[0].partitions[0].error_code, "topic", t.name,
                                 partition, err);
-    } while (kafka_again(&r->k, rc, &since_ms));
+    } while (write_again(r, &rc, &since_ms, err));
     return rc;
 }
 

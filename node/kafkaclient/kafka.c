@@ -299,24 +299,40 @@ int kafka_error(int16_t code, const char *what, struct slice name, int32_t parti
     return kafka_error_of("describe", code, what, name, partition, err);
 }
 
+/* The caller owns the result. NULL: the node did not provide its status. */
+static cJSON *target_status(const struct kafka *k)
+{
+    struct client_target target = *k->cluster.target;
+    struct bytes body = {0};
+    struct err err;
+    int status = 0;
+    (void)client_call(&target, "GET", "/v1/status?scope=node", NULL, &status, &body, &err);
+    cJSON *json = status == 200 ? cJSON_ParseWithLength((const char *)body.p, body.n) : NULL;
+    bytes_free(&body);
+    return json;
+}
+
+bool kafka_has_other_primary(const struct kafka *k)
+{
+    cJSON *json = target_status(k);
+    const char *role = answer_text(cJSON_GetObjectItemCaseSensitive(json, "site"), "role");
+    bool has = strcmp(role, "standby") == 0 || strcmp(role, "deposed") == 0;
+    cJSON_Delete(json);
+    return has;
+}
+
 bool kafka_lacks_controller(struct kafka *k)
 {
     enum { ELECTION_MS = 3000, ASK_EVERY_MS = 500 };
     int64_t now_ms = clock_monotonic_ms();
     if (now_ms - k->controller_asked_ms >= ASK_EVERY_MS) {
-        struct client_target target = *k->cluster.target;
-        struct bytes body = {0};
-        struct err err;
-        int status = 0;
-        (void)client_call(&target, "GET", "/v1/status?scope=node", NULL, &status, &body, &err);
-        cJSON *json = status == 200 ? cJSON_ParseWithLength((const char *)body.p, body.n) : NULL;
+        cJSON *json = target_status(k);
         const cJSON *lease = cJSON_GetObjectItemCaseSensitive(json, "lease_left_ms");
         bool lacks = *answer_text(json, "peer") && cJSON_IsNumber(lease) && lease->valuedouble <= 0;
         if (!lacks || k->no_controller_since_ms == 0)
             k->no_controller_since_ms = lacks ? now_ms : 0;
         k->controller_asked_ms = now_ms;
         cJSON_Delete(json);
-        bytes_free(&body);
     }
     return k->no_controller_since_ms != 0 &&
            k->controller_asked_ms - k->no_controller_since_ms >= ELECTION_MS;

@@ -86,6 +86,8 @@ int kafka_error(int16_t code, const char *what, struct slice name, int32_t parti
 /* Like kafka_error, but names the required permission, e.g. "read". */
 int kafka_error_of(const char *right, int16_t code, const char *what, struct slice name,
                    int32_t partition, struct err *err);
+/* Is the target's site a standby or deposed? If so, its retriable errors of writes do not end. */
+bool kafka_has_other_primary(const struct kafka *k);
 /* Has the target node been without a controller for longer than an election takes? If so, no
  * leader can be replaced and waiting for one is pointless. Must be called repeatedly. */
 bool kafka_lacks_controller(struct kafka *k);

@@ -49,7 +49,7 @@ set(soak_cases
     "^link_copy[.]nodes_fail" "^link_status[.]cluster" "^logs[.]unread" "^openapi[.]requests" "^new_groups[.]a_subscription"
     "^proofs[.]without_a_majority"
     "^queues[.]status_reports" "^rescue_faults[.]killed" "^retries[.]delays_outlive" "^rule_tools[.]a_sample_gives_up"
-    "^standby_(audit_losses|stalls)[.]" "^standby_records[.]three_nodes" "^standby_unfinished[.](open|tiered|writes)"
+    "^standby_(audit_losses|stalls)[.]" "^standby_commands[.]a_switchover_" "^standby_records[.]three_nodes" "^standby_unfinished[.](open|tiered|writes)"
     "^tier_(backup|confluent|endurance|faults)[.]" "^tier_history[.](an_unclean|recovery_with)" "^tier_readers[.]redrive"
     "^tier_offline[.]a_recovery_reports"
     "^tls[.]what_each_side" "^tracing_failures[.]gaps_expire"

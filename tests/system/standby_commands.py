@@ -1,13 +1,15 @@
 """What the commands and the status tell the operator of a pair of sites."""
 import contextlib
 import json
+import signal
 import struct
+import subprocess
 import sys
 
 from raw_client import OFFSET_COMMIT, Client, Transactions, one_partition, text
 from standby_node import SiteNode, pair
 
-from node import main, wait
+from node import BINARY, main, wait
 
 SWITCHOVER, FAILOVER = ("link", "switchover", "site"), ("link", "failover", "site")
 
@@ -81,6 +83,27 @@ def test_a_dry_run_of_a_redrive_at_a_standby() -> None:
         wait(lambda: west.records("shop.t.quarantine") and west.records("shop.t.dead.q"), seen=west.link_status)
         assert "1 would still be refused" in west.command("redrive", "shop.t", "--dry-run").stdout
         assert "only by the primary" in west.command("redrive", "shop.t", "--group", "q", "--dry-run", code=1).stderr
+
+
+def test_a_switchover_overtakes_a_redrive() -> None:
+    values = [f"[{i}]" for i in range(2000)]
+    with pair(SiteNode, SiteNode, "--governance", "optional") as (east, west):
+        east.make_topic("shop.t", value={"format": "json", "schema": {"type": "object"}}, mode="quarantine")
+        subprocess.run(["kcat", "-P", "-b", east.status["bootstrap"], "-t", "shop.t", "-X", "batch.num.messages=1"],
+                       input="\n".join(values), text=True, timeout=120, check=True)
+        east.make_topic("shop.t", value={"format": "json", "schema": {}}, mode="quarantine")
+        with subprocess.Popen([BINARY, "redrive", "shop.t", "--data", east.data], stderr=subprocess.PIPE, text=True) as redrive:
+            try:
+                wait(lambda: east.http("GET", "/v1/topics/shop.t.quarantine/partitions")[1]["items"][0]["start"])
+                redrive.send_signal(signal.SIGSTOP)
+                east.switch_over(west)
+                redrive.send_signal(signal.SIGCONT)
+                errors = redrive.communicate(timeout=30)[1]
+                assert "no longer the primary" in errors, errors
+            finally:
+                redrive.kill()
+        west.command("redrive", "shop.t")
+        assert len(west.records("shop.t")) == len(values)
 
 
 def test_a_member_that_only_commits_is_disconnected() -> None:
