@@ -120,13 +120,22 @@ static bool was_given_up(const struct role_change *s, int64_t overdue_ms)
                cJSON_GetNumberValue(output_member(s->before.json, "site.version"));
 }
 
+static const char *cause_of_delay(struct role_change *s)
+{
+    if (s->waited.n > 0)
+        return bytes_cstr(&s->waited);
+    if (!s->is_failover && !site_has(s, "partner.responds"))
+        return "the other site does not respond";
+    if (!s->is_failover && s->comes_here)
+        return "the primary did not begin, for example because a restore is open there; see writ "
+               "status at that site";
+    return "the timeout has passed";
+}
+
 static int judge_progress(struct role_change *s)
 {
     int64_t overdue_ms = clock_monotonic_ms() - s->began_ms - s->timeout_ms;
-    const char *why = s->waited.n > 0 ? bytes_cstr(&s->waited)
-                      : !s->is_failover && !site_has(s, "partner.responds")
-                          ? "the other site does not respond"
-                          : "the timeout has passed";
+    const char *why = cause_of_delay(s);
     if (!s->is_failover && cli_site_is(s->site, "deposed"))
         return cli_fail(CLI_REFUSED, "the other site has made a failover: run writ link resync");
     if (was_given_up(s, overdue_ms))

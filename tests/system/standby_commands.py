@@ -106,6 +106,13 @@ def test_a_switchover_overtakes_a_redrive() -> None:
         assert len(west.records("shop.t")) == len(values)
 
 
+def test_a_switchover_while_a_restore_is_open() -> None:
+    with pair() as (east, west):
+        east.change("POST", "/v1/restore", {"backup": "b", "clients_stay": True}, statuses=(200, 201, 204))
+        assert "a restore is open there" in west.command(*SWITCHOVER, "--timeout", "2s", code=1).stderr
+        assert "a restore is open" in east.command("status").stdout
+
+
 def test_a_member_that_only_commits_is_disconnected() -> None:
     with SiteNode("--as-standby") as west, Client(west) as client:
         member = text("g") + struct.pack(">i", 1) + text("member") + struct.pack(">q", -1)
