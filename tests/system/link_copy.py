@@ -216,6 +216,9 @@ def test_an_earlier_contract_must_keep_what_the_source_keeps(source, n):
              ("shop.table", {"cleanup.policy": "compact"}, {}, "time"),
              ("shop.bytes", {}, {"bytes": "1MiB"}, "bytes"),
              ("shop.log", {}, {"cleanup": "compact"}, "cleanup"))
+    n.new_topic("shop.day", 1, {"retention.ms": "86400000"})
+    apply(n, contract("shop.day", retention={"time": "1d"}, partitions=1))
+    source.new_topic("shop.day", 1, {"retention.ms": "86400000"})
     apply(n, contract("shop.same"), contract("shop.tables", retention={"cleanup": "compact"}),
           *(contract(name, retention=retention) for name, _, retention, _ in cases))
     source.new_topic("shop.same")
@@ -228,7 +231,7 @@ def test_an_earlier_contract_must_keep_what_the_source_keeps(source, n):
         assert found["state"] == "absent" and f"retention.{field} would delete" in found["problem"]["detail"], found
     assert "would delete" in n.command("link", "promote", "old", "--topic", "shop.time", code=1).stderr
     apply(n, *(contract(name, retention={"time": "forever"}) for name, _, _, _ in cases))
-    for name in ("shop.same", "shop.tables", *(case[0] for case in cases)):
+    for name in ("shop.day", "shop.same", "shop.tables", *(case[0] for case in cases)):
         n.await_state(name, "following")
 
 
