@@ -112,8 +112,6 @@ void queue_keys_free(struct queue *q)
 
 int64_t queue_next_without_key(const struct queue *q, int64_t from)
 {
-    if (q->head.ordered)
-        return INT64_MAX;
     for (size_t at = queue_page_place(q, from / QUEUE_PAGE_OFFSETS); at < q->pages_n; at++) {
         const struct queue_page *page = q->page[at];
         for (uint32_t i = queue_span_place(page, from); i < page->spans_n; i++)

@@ -106,8 +106,7 @@ int64_t queue_deadline_ms(const struct queue *q); /* INT64_MAX: none */
 
 /* ---- turning ordering on and off: keys.c ---- */
 
-/* The first unfinished record from this offset on whose key may be unknown; INT64_MAX: there is
- * none. A queue that was created with ordering knows all keys, so there a key of 0 is null. */
+/* The first unfinished record from this offset on whose key is 0; INT64_MAX: there is none. */
 int64_t queue_next_without_key(const struct queue *q, int64_t from);
 /* Puts such a record behind those that have this key already. A held record keeps its lock. */
 void queue_set_key(struct queue *q, int64_t offset, uint64_t key);

@@ -20,7 +20,6 @@ struct rig {
     struct queue_time time;
     size_t written_bytes;
     struct queue_acquired range; /* the last one */
-    bool is_ordered;
     int32_t leader_epoch;
     int64_t history_offset; /* at which epoch 1 begins */
 };
@@ -32,10 +31,8 @@ static void count_put(void *arg, struct slice key, struct slice value)
 
 static void reopen(struct rig *r, int64_t log_end)
 {
-    struct queue_state state = {.name = name,
-                                .head.token = r->written_bytes + 1,
-                                .head.leader_epoch = r->leader_epoch,
-                                .head.ordered = r->is_ordered};
+    struct queue_state state = {
+        .name = name, .head.token = r->written_bytes + 1, .head.leader_epoch = r->leader_epoch};
     struct bytes bytes = {0};
     if (!r->store)
         r->store = queue_store_new(count_put, r);
@@ -310,22 +307,6 @@ static void test_deferring_redriven_records_keeps_the_order_of_the_others(void *
     rig_free(&r);
 }
 
-static void test_null_keys_are_unknown_only_if_the_queue_began_without_ordering(void **state)
-{
-    (void)state;
-    for (int ordered = 0; ordered < 2; ordered++) {
-        struct rig r = {.is_ordered = ordered};
-        reopen(&r, 0);
-        acquire(&r, 1);
-        answer(&r, 0, 0, QUEUE_RELEASE);
-        save(&r);
-        reopen(&r, 1);
-        assert_int_equal(queue_stats(r.q).unfinished, 1);
-        assert_int_equal(queue_next_without_key(r.q, 0), ordered ? INT64_MAX : 0);
-        rig_free(&r);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -339,7 +320,6 @@ int main(void)
         cmocka_unit_test(test_a_token_that_comes_back_late_cannot_save),
         cmocka_unit_test(test_a_lock_is_inherited_behind_an_earlier_record_of_its_key),
         cmocka_unit_test(test_deferring_redriven_records_keeps_the_order_of_the_others),
-        cmocka_unit_test(test_null_keys_are_unknown_only_if_the_queue_began_without_ordering),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
