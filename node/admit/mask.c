@@ -80,8 +80,12 @@ static bool marks_fit_events(const struct view_mask *mask, const struct personal
 {
     const struct schema_mask *m = view_mask_schema(mask);
     struct arena a = {0};
-    bool fits = !schema_mask_has_marks(m) || schema_mask_hides(m, SLICE_LIT("/data")) ||
-                schema_mask_matches(m, SLICE_LIT("/specversion"));
+    /* An object that lists no members matches every name, so there only the marks can tell. */
+    bool is_for_events =
+        schema_mask_matches(m, SLICE_LIT("/specversion")) &&
+        (schema_mask_hides(m, SLICE_LIT("/data")) || !schema_mask_matches(m, SLICE_LIT("/\x01")));
+    bool fits =
+        !schema_mask_has_marks(m) || is_for_events || schema_mask_covers(m, SLICE_LIT("/data"));
     for (size_t i = 0; i < p->fields.n && fits; i++) {
         struct slice name, prefix = SLICE_LIT("ce_");
         if (personal_item_parse(p->fields.item[i], &name) == PERSONAL_IN_HEADER &&

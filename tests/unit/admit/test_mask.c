@@ -219,8 +219,11 @@ static void test_structured_cloudevents(void **state)
         {"'email':{}", "'/email'", NULL},
         {"'email':{}", "'header:ce-subject'", NULL},
         {"'email':{}", "'header:user'", "{\"subject\":1,\"data\":{\"email\":2}}"},
-        {"'data':{}", "'/data/email'", "{\"subject\":1,\"data\":{}}"},
-        {"'data':{}", "'/data/email','header:ce_subject'", NULL},
+        {"", "'/email'", NULL},
+        {"'email':{},'data':{}", "'/email','/data/phone'", NULL},
+        {"", "'/data/email'", "{\"subject\":1,\"data\":{}}"},
+        {"'specversion':{},'data':{}", "'/data/email'", "{\"subject\":1,\"data\":{}}"},
+        {"'specversion':{},'data':{}", "'/data/email','header:ce_subject'", NULL},
         {"'specversion':{},'subject':{}", "'/subject','header:ce_subject'",
          "{\"data\":{\"email\":2}}"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
