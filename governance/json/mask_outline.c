@@ -87,18 +87,22 @@ static bool contains_tag(const struct outliner *o, const struct json_doc *d, uin
     return false;
 }
 
-/* A string that holds a document can only be hidden whole. Its contentSchema is not compiled, so a
- * reference in it may lead to any tag. */
-static bool has_tagged_content(struct schema_walk *w, const struct json_doc *d, uint32_t node)
+/* For a part of the schema that is not compiled, where a reference may lead to any tag. */
+static bool may_reach_tag(struct schema_walk *w, const struct json_doc *d, uint32_t node)
 {
-    uint32_t content = w->has_tags ? terms_annotation(&w->f, d, node, "contentSchema") : JSON_NONE;
-    if (content == JSON_NONE)
+    if (node == JSON_NONE)
         return false;
-    w->f.steps -= (d->node[content].next - content) / 16;
-    for (uint32_t i = content; i < d->node[content].next; i++)
+    w->f.steps -= (d->node[node].next - node) / 16;
+    for (uint32_t i = node; i < d->node[node].next; i++)
         if (json_string_is(d, i, SLICE_LIT("$ref")))
             return true;
-    return contains_tag(w->o, d, content);
+    return contains_tag(w->o, d, node);
+}
+
+/* A string that holds a document can only be hidden whole. */
+static bool has_tagged_content(struct schema_walk *w, const struct json_doc *d, uint32_t node)
+{
+    return w->has_tags && may_reach_tag(w, d, terms_annotation(&w->f, d, node, "contentSchema"));
 }
 
 /* Names cannot be replaced, so their tag counts for the whole object. */
@@ -125,17 +129,22 @@ static bool has_tag_beside_reference(struct schema_walk *w, const struct rule *r
     if (!w->has_tags || r->object || r->array || r->ops_n != 1 ||
         json_type(d, r->node) != JSON_OBJECT || json_get(d, r->node, "$ref") == JSON_NONE)
         return false;
-    static const char *const keywords[] = {
-        "properties", "patternProperties", "additionalProperties", "items", "allOf", "anyOf",
-        "oneOf"};
-    for (size_t i = 0; i < sizeof keywords / sizeof *keywords; i++) {
-        uint32_t node = json_get(d, r->node, keywords[i]);
-        if (node == JSON_NONE)
-            continue;
-        w->f.steps -= (d->node[node].next - node) / 16;
-        if (contains_tag(w->o, d, node))
+    static const char *const keywords[] = {"properties",
+                                           "patternProperties",
+                                           "additionalProperties",
+                                           "propertyNames",
+                                           "dependencies",
+                                           "items",
+                                           "additionalItems",
+                                           "contains",
+                                           "allOf",
+                                           "anyOf",
+                                           "oneOf",
+                                           "then",
+                                           "else"};
+    for (size_t i = 0; i < sizeof keywords / sizeof *keywords; i++)
+        if (may_reach_tag(w, d, json_get(d, r->node, keywords[i])))
             return true;
-    }
     return false;
 }
 

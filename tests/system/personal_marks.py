@@ -127,6 +127,9 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
     beside = schema(user={"$ref": "#/definitions/A", "properties": {"email": TEXT | pii}})
     beside["schema"] |= {"$schema": "http://json-schema.org/draft-07/schema#", "definitions": {"A": {"type": "object"}}}
     assert not warnings(value=beside, personal=by_tag | {"replace": {"/user": {}}})
+    beside["schema"]["definitions"]["Email"] = TEXT | pii
+    beside["schema"]["properties"]["user"]["properties"]["email"] = {"$ref": "#/definitions/Email"}
+    assert not warnings(value=beside, personal=by_tag | {"replace": {"/user": {}}})
     assert "whole value" in warnings(value=tagged | {"schema": tagged["schema"] | pii}, personal=by_tag)["personal.visible"]
 
     strict = schema(email={**TEXT, "minLength": 3})
