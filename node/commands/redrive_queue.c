@@ -49,9 +49,10 @@ int redrive_find_route(const struct cli *c, const char *group, struct slice retr
     else if (has_position_in(a.json, slice_str(c->argument[0])) &&
              !has_position_in(a.json, retry_topic))
         *out = REDRIVE_TO_QUEUE;
+    bool is_known = rc == 0 && a.status < 500;
     answer_free(&a);
     bytes_free(&path);
-    return rc == 0 ? 0 : err_set(err, ERR_UNAVAILABLE, "the group %s cannot be described", group);
+    return is_known ? 0 : err_set(err, ERR_UNAVAILABLE, "the group %s cannot be described", group);
 }
 
 static int send_once(struct queue_return *q, struct err *err)

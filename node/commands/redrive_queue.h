@@ -16,7 +16,8 @@ enum redrive_route {
     REDRIVE_TO_RETRY_TOPIC
 };
 
-/* The route is not known if the group does not exist, or the caller may not describe it. */
+/* The route is not known if the group does not exist, or the caller may not describe it.
+ * ERR_UNAVAILABLE: its coordinator does not respond. */
 int redrive_find_route(const struct cli *c, const char *group, struct slice retry_topic,
                        enum redrive_route *out, struct err *err);
 
