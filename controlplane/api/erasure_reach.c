@@ -83,7 +83,8 @@ bool api_erasure_has_unread_records(const struct view_erasure *e)
     for (size_t i = 0; i < e->gaps_n; i++)
         if (slice_eq_str(e->gap[i].reason, "skipped") ||
             slice_eq_str(e->gap[i].reason, "damaged") ||
-            slice_eq_str(e->gap[i].reason, "tier-store"))
+            slice_eq_str(e->gap[i].reason, "tier-store") ||
+            slice_eq_str(e->gap[i].reason, "more")) /* it stands for gaps of any kind */
             return true;
     return false;
 }
