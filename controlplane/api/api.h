@@ -169,6 +169,8 @@ bool api_knows_caller(const struct api *a, const struct view *view, const struct
 /* Logs *c in if this value of an Authorization field has the admin token or a named token. */
 bool api_identify(const struct api *a, const struct view *view, struct slice authorization,
                   int64_t now_ms, struct caller *c);
+/* Does the value of a Cookie field name a session, valid or not, of any cluster? */
+bool api_has_session_cookie(struct slice cookies);
 /* Logs *c in if the call has the cookie of a valid session and comes from the console's origin. */
 bool api_identify_session(const struct api *a, const struct view *view, const struct api_call *call,
                           struct caller *c);

@@ -1,6 +1,7 @@
 #include "api/cookie.h"
 
 #include <stdio.h>
+#include <string.h>
 
 enum { NAME_BYTES = 48, CLUSTER_ID_CHARS = 8 };
 
@@ -80,4 +81,9 @@ void cookie_reject_origin(struct api_ctx *x)
     api_problem(x, 403, "origin.denied",
                 "a session works only for pages from this node's own address, and requests other "
                 "than GET must have the header X-Writ-Console");
+}
+
+bool api_has_session_cookie(struct slice cookies)
+{
+    return cookies.n > 0 && memmem(cookies.p, cookies.n, COOKIE_SESSION, strlen(COOKIE_SESSION));
 }

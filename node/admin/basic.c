@@ -90,8 +90,8 @@ bool admin_login_must_wait(struct admin *a, const struct http_request *req, stru
     if (!needs_login || admin_has_catalogue(a))
         return false;
     struct slice authorization = http_field_get(req, "authorization");
-    bool has_credential =
-        authorization.n > 0 || http_field_get(req, "cookie").n > 0 || caller_has_entered(&c);
+    bool has_credential = authorization.n > 0 || caller_has_entered(&c) ||
+                          api_has_session_cookie(http_field_get(req, "cookie"));
     const struct view *v = admin_view(a);
     (void)api_identify(a->api, v, authorization, thread_time_ms(), &c);
     view_unref(v);

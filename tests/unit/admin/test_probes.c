@@ -131,6 +131,8 @@ static void test_probes_do_not_wait_for_other_requests(void **state)
     expect_status(send_request(a, "GET /healthz", ""), "200");
     const char *const login = "Authorization: Bearer revoked\r\n";
     expect_status(send_with_fields(a, "GET /v1/status", login, ""), "503");
+    expect_status(send_with_fields(a, "GET /v1/status", "Cookie: writ_session_c=1\r\n", ""), "503");
+    expect_status(send_with_fields(a, "GET /v1/status", "Cookie: balancer=1\r\n", ""), "401");
     assert_false(admin_may_answer(a, SLICE_LIT("/subjects"))); /* nor for other nodes */
     admin_set_registered(a);
 
