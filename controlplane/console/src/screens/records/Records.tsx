@@ -23,6 +23,7 @@ const GAPS: Record<string, string> = {
   retention: "were deleted by retention",
   truncated: "were lost when the log was truncated",
   unreadable: "are in a batch that cannot be read",
+  skipped: "were damaged, and have been skipped",
   withheld: "are withheld, because their personal data cannot be masked",
 };
 
