@@ -1,4 +1,5 @@
 """kafka-python: each step as an application does it with this client (../README.md)."""
+import contextlib
 import functools
 import threading
 
@@ -171,8 +172,14 @@ class Client:
         return {tp.partition: o.offset for tp, o in got.items() if tp.topic == topic}
 
     def delete_group(self, group):
-        said = self.admin.delete_groups([group])[group]
-        check(said == "OK", said)
+        def is_deleted():
+            # A client remembers the coordinator for ever, but that moves back to a node that has restarted.
+            with contextlib.closing(KafkaAdminClient(**SERVERS)) as admin:
+                said = admin.delete_groups([group])[group]
+            check(said in ("OK", "NotCoordinatorError", "CoordinatorLoadInProgressError"), said)
+            return said == "OK"
+
+        steps.until(is_deleted, "the coordinator deletes the group", 20)
 
 
 if steps.WANTED == ["rights"]:
