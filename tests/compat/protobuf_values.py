@@ -224,14 +224,17 @@ def damaged(rng: random.Random, value: bytes) -> bytes:
 
 
 def has_unknown(message: Any) -> bool:
-    """Fields that the schema does not know, anywhere."""
+    """Fields that the schema does not know, or that cannot be read, anywhere."""
     if len(unknown_fields.UnknownFieldSet(message)) > 0:
         return True
     for field, value in message.ListFields():
         if field.message_type is None:
             continue
         if field.message_type.GetOptions().map_entry:
-            value = value.values() if field.message_type.fields_by_name["value"].message_type else []
+            try:
+                value = list(value.values()) if field.message_type.fields_by_name["value"].message_type else []
+            except UnicodeDecodeError:  # proto2 parses a key that is not UTF-8, but Python cannot read that entry
+                return True
         elif not field.is_repeated:
             value = [value]
         if any(has_unknown(v) for v in value):
