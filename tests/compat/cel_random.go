@@ -195,6 +195,11 @@ func compareExpressions(w *writ, count int) {
 				values[name] = must(evaluate(env, variables[name], nil))
 			}
 		}
+		// The checker can give an operation on dyn the wrong one of several result types.
+		if _, issues := env.Compile(source); issues.Err() != nil && strings.Contains(source, "dyn(") {
+			w.counts["rejected by cel-go's checker"]++
+			continue
+		}
 		value, err := evaluate(env, source, values)
 		switch {
 		case err == nil:
