@@ -87,16 +87,13 @@ struct field_warnings {
     size_t withholding_n, visible_n;
 };
 
-/* A step that no schema declares, so it matches only where any name does. */
-#define ANY_KEY "/\x01"
-
 /* The key of a change event has the columns of a row, without `before` or `after`. */
 static bool is_also_in_key(const struct field_warnings *w, struct slice pointer, bool is_in_row)
 {
     while (is_in_row && field_path_step(pointer).n < pointer.n)
         pointer = slice_from(pointer, field_path_step(pointer).n);
     return w->key && pointer.n && schema_mask_matches(w->key, pointer) &&
-           !schema_mask_matches(w->key, SLICE_LIT(ANY_KEY));
+           !schema_mask_matches(w->key, SLICE_LIT(MASK_ANY_KEY));
 }
 
 static void warn_of_field(void *arg, const struct schema_mask_field *f)
@@ -133,10 +130,11 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
 static bool is_visible_in_map(const struct field_warnings *w, struct slice map, struct slice rest)
 {
     const struct schema_mask *mask = view_mask_schema(w->mask);
-    const char *value = arena_printf(&w->p->arena, "%.*s" ANY_KEY, SLICE_FMT(map));
+    const char *value = arena_printf(&w->p->arena, "%.*s" MASK_ANY_KEY, SLICE_FMT(map));
     struct slice part = slice_str(arena_printf(&w->p->arena, "%s%.*s", value, SLICE_FMT(rest)));
     return schema_mask_matches(mask, part) && !schema_mask_covers(mask, part) &&
-           !schema_mask_matches(mask, slice_str(arena_printf(&w->p->arena, "%s" ANY_KEY, value)));
+           !schema_mask_matches(mask,
+                                slice_str(arena_printf(&w->p->arena, "%s" MASK_ANY_KEY, value)));
 }
 
 /* A pointer passes through an array, but its step at a map is a key. That includes "value", which
@@ -163,7 +161,7 @@ static void warn_of_patterns(struct field_warnings *w, struct slice pointer)
         struct slice name = slice_from(field_path_step(rest), 1);
         if (name.n > 0 && (name.n == 1 || !slice_find(name, '*')))
             continue;
-        const char *any = arena_printf(&w->p->arena, "%.*s" ANY_KEY, SLICE_FMT(parent));
+        const char *any = arena_printf(&w->p->arena, "%.*s" MASK_ANY_KEY, SLICE_FMT(parent));
         if (schema_mask_matches(view_mask_schema(w->mask), slice_str(any)) &&
             w->visible_n++ < WARNINGS_MAX)
             plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,

@@ -34,6 +34,8 @@ void schema_mask_free(struct schema_mask *m); /* NULL is allowed */
 bool schema_mask_has_marks(const struct schema_mask *m);
 /* Does any version describe a field at this pointer, which need not be marked? */
 bool schema_mask_matches(const struct schema_mask *m, struct slice pointer);
+/* A step that no schema lists. It matches only where members can have any name. */
+#define MASK_ANY_KEY "/\x01"
 /* In any version, is the field at this pointer hidden, inside a hidden field, or a container of
  * one? The pointer is read as those of `index` are. True if the schema is too complex to tell. */
 bool schema_mask_hides(const struct schema_mask *m, struct slice pointer);

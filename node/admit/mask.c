@@ -81,9 +81,9 @@ static bool marks_fit_events(const struct view_mask *mask, const struct personal
     const struct schema_mask *m = view_mask_schema(mask);
     struct arena a = {0};
     /* An object that lists no members matches every name, so there only the marks can tell. */
-    bool is_for_events =
-        schema_mask_matches(m, SLICE_LIT("/specversion")) &&
-        (schema_mask_hides(m, SLICE_LIT("/data")) || !schema_mask_matches(m, SLICE_LIT("/\x01")));
+    bool is_for_events = schema_mask_matches(m, SLICE_LIT("/specversion")) &&
+                         (schema_mask_hides(m, SLICE_LIT("/data")) ||
+                          !schema_mask_matches(m, SLICE_LIT(MASK_ANY_KEY)));
     bool fits =
         !schema_mask_has_marks(m) || is_for_events || schema_mask_covers(m, SLICE_LIT("/data"));
     for (size_t i = 0; i < p->fields.n && fits; i++) {
