@@ -146,8 +146,9 @@ void plan_policy(struct plan *p, int index, const struct document *d)
     if (d->policy.deletion_approval == APPROVAL_INDEPENDENT)
         (void)plan_needs(p, FEATURE_INDEPENDENT_APPROVAL);
     p->policies_moved = true;
-    plan_rules_end(p, view_document_by_name(p->v, DOCUMENT_POLICY, d->name));
-    plan_rules_policy(p, &d->policy, view_document_by_name(p->v, DOCUMENT_POLICY, d->name));
+    const struct view_document *previous = view_document_by_name(p->v, DOCUMENT_POLICY, d->name);
+    plan_rules_end(p, previous);
+    plan_rules_policy(p, &d->policy, previous);
     tell_derived_prefix(p, &d->policy);
     if (d->policy.adopt.team.n)
         adoption_check_policy(p, index, &d->policy);
