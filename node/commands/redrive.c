@@ -461,10 +461,11 @@ static int redrive_all(struct redrive *r, struct err *err)
     int32_t n = t->partitions_n;
     int rc = 0;
     r->to_queue = r->group != NULL && kafka_topic(&r->k, r->topic) == NULL;
-    for (int64_t since_ms = 0; r->group != NULL;) {
-        rc = redrive_find_route(r->c, r->group, r->topic, &r->route, err);
-        if (!kafka_again(&r->k, rc, &since_ms))
-            break;
+    if (r->group != NULL) {
+        int64_t since_ms = 0;
+        do
+            rc = redrive_find_route(r->c, r->group, r->topic, &r->route, err);
+        while (kafka_again(&r->k, rc, &since_ms));
     }
     r->to_queue |= r->route == REDRIVE_TO_QUEUE;
     int64_t *start = mem_zalloc((size_t)n, sizeof *start),
