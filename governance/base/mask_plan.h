@@ -27,6 +27,7 @@ struct mask_edge {
     const struct outline *type;    /* NULL: valid values have no such part */
     const struct mask_place *into; /* something inside the part is hidden */
     bool is_hidden, is_tagged, rejects_given;
+    bool hides_variants; /* an unlisted name that differs only in case gets `variant` */
     enum mask_replacement replacement;
     struct slice bytes; /* the encoded replacement */
     uint32_t ordinal;   /* among the members of its place that have a given replacement */
@@ -37,32 +38,50 @@ struct mask_place {
     const struct outline *type;
     struct mask_edge *member; /* parallel to the type's; then come keys that it does not list */
     uint32_t n;
-    const struct mask_edge **sorted; /* those that differ from `other`, by mask_name_compare */
+    const struct mask_edge **sorted; /* those that `other` does not describe, by their names */
     uint32_t sorted_n;
     struct mask_edge other, item;
+    struct mask_edge variant; /* is always hidden */
 };
 
+static inline int mask_lower(uint8_t c)
+{
+    return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
+}
+
+static inline int mask_name_compare_nocase(struct slice a, struct slice b)
+{
+    int order = (a.n > b.n) - (a.n < b.n);
+    for (size_t i = 0; order == 0 && i < a.n; i++)
+        order = mask_lower(a.p[i]) - mask_lower(b.p[i]);
+    return order;
+}
+
+/* Names that differ only in case are neighbours in this order. */
 static inline int mask_name_compare(struct slice a, struct slice b)
 {
-    if (a.n != b.n || a.n == 0)
-        return (a.n > b.n) - (a.n < b.n);
-    return a.p[0] != b.p[0] ? a.p[0] - b.p[0] : memcmp(a.p, b.p, a.n);
+    int order = mask_name_compare_nocase(a, b);
+    return order != 0 || a.n == 0 ? order : memcmp(a.p, b.p, a.n);
 }
 
 static inline const struct mask_edge *mask_edge_named(const struct mask_place *place,
                                                       struct slice name)
 {
+    const struct mask_edge *unlisted = &place->other;
     for (uint32_t low = 0, high = place->sorted_n; low < high;) {
         uint32_t middle = (low + high) / 2;
-        int order = mask_name_compare(name, place->sorted[middle]->name);
-        if (order == 0)
-            return place->sorted[middle];
+        const struct mask_edge *e = place->sorted[middle];
+        int order = mask_name_compare_nocase(name, e->name);
+        if (order == 0 && (name.n == 0 || (order = memcmp(name.p, e->name.p, name.n)) == 0))
+            return e;
+        if (e->hides_variants && name.n == e->name.n && slice_eq_nocase(name, e->name))
+            unlisted = &place->variant;
         if (order < 0)
             high = middle;
         else
             low = middle + 1;
     }
-    return &place->other;
+    return unlisted;
 }
 
 /* Copies a payload with edits, which come in the order of their positions. The bytes between two

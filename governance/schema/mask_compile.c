@@ -197,17 +197,39 @@ static int compare_edges(const void *a, const void *b)
                              (*(const struct mask_edge *const *)b)->name);
 }
 
+/* Some serializers write `Email` for `email`, which an open schema accepts as another member. */
+static void plan_variants(struct mask_place *place, struct mask_edge **sorted)
+{
+    const struct outline *t = place->type;
+    place->variant =
+        (struct mask_edge){.type = t->other,
+                           .is_hidden = true,
+                           .replacement = t->needs_others ? MASK_IMPOSSIBLE : MASK_ABSENT};
+    for (uint32_t first = 0, end = 0; first < place->n; first = end) {
+        bool hides = false;
+        for (; end < place->n && slice_eq_nocase(sorted[first]->name, sorted[end]->name); end++)
+            hides |= edge_hides(sorted[end]);
+        for (uint32_t i = first; i < end; i++)
+            sorted[i]->hides_variants = hides;
+    }
+}
+
 static void finish_place(struct planner *p, struct mask_place *place)
 {
-    place->sorted = arena_zalloc(p->arena, place->n + 1, sizeof(struct mask_edge *));
+    struct mask_edge **sorted = arena_zalloc(p->arena, place->n + 1, sizeof(struct mask_edge *));
     prune_edge(&place->other);
     prune_edge(&place->item);
     for (uint32_t i = 0; i < place->n; i++) {
-        prune_edge(&place->member[i]);
-        if (edge_hides(&place->member[i]) || edge_hides(&place->other))
-            place->sorted[place->sorted_n++] = &place->member[i];
+        sorted[i] = &place->member[i];
+        prune_edge(sorted[i]);
     }
-    qsort(place->sorted, place->sorted_n, sizeof(struct mask_edge *), compare_edges);
+    qsort(sorted, place->n, sizeof(struct mask_edge *), compare_edges);
+    if (place->type->other && !place->other.is_hidden)
+        plan_variants(place, sorted);
+    for (uint32_t i = 0; i < place->n; i++)
+        if (edge_hides(sorted[i]) || sorted[i]->hides_variants || edge_hides(&place->other))
+            sorted[place->sorted_n++] = sorted[i];
+    place->sorted = (const struct mask_edge **)sorted;
 }
 
 /* ---- plans ---- */

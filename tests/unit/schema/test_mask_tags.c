@@ -22,6 +22,46 @@ static void test_tags_in_another_case(void **state)
     }
 }
 
+static void test_members_in_another_case(void **state)
+{
+    (void)state;
+    static const enum schema_format formats[] = {SCHEMA_JSON, SCHEMA_MSGPACK};
+    for (size_t i = 0; i < sizeof formats / sizeof *formats; i++) {
+        struct mask_case c = {.format = formats[i],
+                              {"{'properties':{'email':{},'EMAIL':{},'id':{},'zip':" TAGGED(
+                                  "PII") ",'m':{'minProperties':1}}}"},
+                              "/email /home/street /m/k",
+                              "PII"};
+        case_open(&c);
+        expect_masked(&c, 0,
+                      "{'Email':'SECRET','eMail':'SECRET','EMAIL':1,'Id':2,'Emails':3,'Zip':"
+                      "'SECRET','Home':{'Street':'SECRET'},'home':{'STREET':'SECRET','City':4}}",
+                      "{'EMAIL':1,'Id':2,'Emails':3,'home':{'City':4}}");
+        assert_int_equal(case_mask(&c, 0, case_encode(&c, 0, "{'m':{'K':'SECRET'}}")),
+                         MASK_NO_REPLACEMENT);
+        assert_true(schema_mask_hides(c.mask, SLICE_LIT("/Email")));
+        assert_false(schema_mask_hides(c.mask, SLICE_LIT("/Id")));
+        case_close(&c);
+    }
+}
+
+static void test_map_keys_in_another_case(void **state)
+{
+    (void)state;
+    struct mask_case cases[] = {
+        {.format = SCHEMA_AVRO,
+         {"{'type':'record','name':'R','fields':[{'name':'m','type':{'type':'map','values':"
+          "'string'}}]}"}},
+        {.format = SCHEMA_PROTOBUF,
+         {"syntax = 'proto3'; message R { map<string, string> m = 1; }"}}};
+    for (struct mask_case *c = cases; c < cases + sizeof cases / sizeof *cases; c++) {
+        c->fields = "/m/email";
+        case_open(c);
+        expect_masked(c, 0, "{'m':{'Email':'SECRET','K':'k'}}", "{'m':{'K':'k'}}");
+        case_close(c);
+    }
+}
+
 static void test_lists_where_no_type_is_stated(void **state)
 {
     (void)state;
@@ -39,6 +79,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_tags_in_another_case),
+        cmocka_unit_test(test_members_in_another_case),
+        cmocka_unit_test(test_map_keys_in_another_case),
         cmocka_unit_test(test_lists_where_no_type_is_stated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
