@@ -1,26 +1,14 @@
 /* What libcurl calls during a transfer. */
 #include "httpclient/transfer.h"
 
+#include "base/ascii_space.h"
+
 #include <netdb.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-
-static bool is_space(uint8_t c)
-{
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
-static struct slice trim(struct slice s)
-{
-    while (s.n > 0 && is_space(s.p[0]))
-        s = slice_of(s.p + 1, s.n - 1);
-    while (s.n > 0 && is_space(s.p[s.n - 1]))
-        s.n--;
-    return s;
-}
 
 struct slice outgoing_field(struct slice fields, const char *name)
 {
@@ -30,7 +18,7 @@ struct slice outgoing_field(struct slice fields, const char *name)
         size_t n = end != NULL ? (size_t)(end - fields.p) + 1 : fields.n;
         if (n > name_n && fields.p[name_n] == ':' &&
             slice_eq_nocase(slice_of(fields.p, name_n), slice_str(name)))
-            return trim(slice_of(fields.p + name_n + 1, n - name_n - 1));
+            return ascii_trim(slice_of(fields.p + name_n + 1, n - name_n - 1));
         fields = slice_of(fields.p + n, fields.n - n);
     }
     return SLICE_NULL;
@@ -47,7 +35,7 @@ size_t transfer_on_header(const char *p, size_t size, size_t n, void *arg)
     if (slice_starts(line, SLICE_LIT("HTTP/"))) { /* also after a 1xx or a redirect */
         bytes_clear(&t->fields);
         t->head_ended = false;
-    } else if (trim(line).n == 0) {
+    } else if (ascii_trim(line).n == 0) {
         (void)t->curl->easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
         t->head_ended = status >= 200;
         t->fills = t->r.into != NULL && status / 100 == 2;

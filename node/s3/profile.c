@@ -1,23 +1,11 @@
 #include "s3/profile.h"
 
+#include "base/ascii_space.h"
+
 enum { ACCESS_KEY, SECRET_KEY, SESSION_TOKEN, FIELDS };
 
 static const char *const field_names[FIELDS] = {"aws_access_key_id", "aws_secret_access_key",
                                                 "aws_session_token"};
-
-static bool is_space(uint8_t c)
-{
-    return c == ' ' || c == '\t' || c == '\r';
-}
-
-static struct slice trim(struct slice s)
-{
-    while (s.n > 0 && is_space(s.p[0]))
-        s = slice_from(s, 1);
-    while (s.n > 0 && is_space(s.p[s.n - 1]))
-        s.n--;
-    return s;
-}
 
 /* Takes what precedes the separator, and the separator. */
 static struct slice take_until(struct slice *rest, char separator)
@@ -25,15 +13,15 @@ static struct slice take_until(struct slice *rest, char separator)
     const uint8_t *end = slice_find(*rest, separator);
     struct slice taken = end != NULL ? slice_of(rest->p, (size_t)(end - rest->p)) : *rest;
     *rest = slice_from(*rest, taken.n + (end != NULL));
-    return trim(taken);
+    return ascii_trim(taken);
 }
 
 /* After white space, '#' and ';' begin a comment. */
 static struct slice without_comment(struct slice line)
 {
     for (size_t i = 0; i < line.n; i++)
-        if ((line.p[i] == '#' || line.p[i] == ';') && (i == 0 || is_space(line.p[i - 1])))
-            return trim(slice_of(line.p, i));
+        if ((line.p[i] == '#' || line.p[i] == ';') && (i == 0 || ascii_is_space(line.p[i - 1])))
+            return ascii_trim(slice_of(line.p, i));
     return line;
 }
 
@@ -51,7 +39,7 @@ int s3_profile_parse(struct slice text, const char *profile, struct s3_keys *key
             struct slice name = take_until(&line, '=');
             for (size_t i = 0; i < FIELDS; i++)
                 if (slice_eq_nocase(name, slice_str(field_names[i])))
-                    value[i] = trim(line);
+                    value[i] = ascii_trim(line);
         }
     }
     if (!is_found)
