@@ -3,6 +3,7 @@
 #include "access/rules.h"
 #include "base/check.h"
 #include "base/json.h"
+#include "base/outline.h"
 #include "catalogue/internal.h"
 #include "catalogue/view_permits.h"
 #include "policy/limits.h"
@@ -54,20 +55,10 @@ bool view_team_is_cleared(const struct view *v, struct slice team, const struct 
     return view_is_cleared_api(&q, origin);
 }
 
-static bool lists_personal_tag(const struct personal *p, const struct json_doc *doc, uint32_t list,
-                               struct arena *a)
-{
-    for (uint32_t i = list; i < doc->node[list].next; i++)
-        for (size_t k = 0; k < p->tags.n; k++)
-            if (json_type(doc, i) == JSON_STRING &&
-                slice_eq_nocase(json_string(doc, i, a), p->tags.item[k]))
-                return true;
-    return false;
-}
-
 struct slice personal_path_in_metadata(const struct personal *p, struct slice metadata,
                                        struct arena *a)
 {
+    const struct outliner wanted = {.tag = p->tags.item, .tags_n = p->tags.n};
     struct json_doc doc = {0};
     struct slice path = SLICE_NULL;
     bool is_object = metadata.n > 0 && json_parse(&doc, metadata, NULL, NULL) == 0 &&
@@ -76,7 +67,7 @@ struct slice personal_path_in_metadata(const struct personal *p, struct slice me
     if (tags != JSON_NONE && json_type(&doc, tags) == JSON_OBJECT)
         for (uint32_t i = json_first(&doc, tags); i != JSON_NONE && !path.p;
              i = json_sibling(&doc, tags, i + 1))
-            if (lists_personal_tag(p, &doc, i + 1, a))
+            if (outline_lists_tag(&wanted, &doc, i + 1))
                 path = slice_str(json_cstr(&doc, i, a));
     json_free(&doc);
     return path;

@@ -3,6 +3,7 @@
 #ifndef BASE_OUTLINE_H
 #define BASE_OUTLINE_H
 
+#include "base/ascii_space.h"
 #include "base/json.h"
 
 #define OUTLINE_TAGS_KEYWORD "confluent:tags"
@@ -76,28 +77,46 @@ static inline void outline_set_root(struct outliner *o, struct outline *root)
     o->roots_n = o->main_roots_n = 1;
 }
 
-/* Case is ignored, because a schema that spells a tag in two ways means the same by both. */
+/* Case is ignored, because a schema that spells a tag in two ways means the same by both. For the
+ * same reason, "PII, PHI" also counts as each of its parts. */
+static inline bool outline_tag_matches(struct slice wanted, struct slice tag)
+{
+    for (struct slice rest = tag; rest.n > 0;) {
+        const uint8_t *comma = slice_find(rest, ',');
+        struct slice part = slice_of(rest.p, comma ? (size_t)(comma - rest.p) : rest.n);
+        if (slice_eq_nocase(wanted, ascii_trim(part)))
+            return true;
+        rest = slice_from(rest, part.n + (comma != NULL));
+    }
+    return slice_eq_nocase(wanted, tag);
+}
+
 static inline bool outline_wants_tag(const struct outliner *o, struct slice tag)
 {
     for (size_t i = 0; i < o->tags_n; i++)
-        if (slice_eq_nocase(o->tag[i], tag))
+        if (outline_tag_matches(o->tag[i], tag))
             return true;
     return false;
 }
 
-/* Does this node of a schema text have a wanted tag? A single string counts as a list of one. */
-static inline bool outline_has_tag(const struct outliner *o, const struct json_doc *d,
-                                   uint32_t node)
+/* Does this list have a wanted tag? A single string counts as a list of one. */
+static inline bool outline_lists_tag(const struct outliner *o, const struct json_doc *d,
+                                     uint32_t list)
 {
-    uint32_t list = o->tags_n && json_type(d, node) == JSON_OBJECT
-                        ? json_get(d, node, OUTLINE_TAGS_KEYWORD)
-                        : JSON_NONE;
     struct arena a = {0};
     bool has_tag = false;
     for (uint32_t i = list; list != JSON_NONE && i < d->node[list].next; i++)
         has_tag |= json_type(d, i) == JSON_STRING && outline_wants_tag(o, json_string(d, i, &a));
     arena_free(&a);
     return has_tag;
+}
+
+/* Does this node of a schema text have a wanted tag? */
+static inline bool outline_has_tag(const struct outliner *o, const struct json_doc *d,
+                                   uint32_t node)
+{
+    return o->tags_n && json_type(d, node) == JSON_OBJECT &&
+           outline_lists_tag(o, d, json_get(d, node, OUTLINE_TAGS_KEYWORD));
 }
 
 #endif

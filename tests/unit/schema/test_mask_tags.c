@@ -22,6 +22,18 @@ static void test_tags_in_another_case(void **state)
     }
 }
 
+static void test_tags_in_one_string(void **state)
+{
+    (void)state;
+    struct mask_case c = {.format = SCHEMA_JSON,
+                          {"{'properties':{'a':" TAGGED("PII, PHI") ",'b':" TAGGED(
+                              "PHI , pii") ",'c':" TAGGED("NO PII,,") "}}"},
+                          .tags = "PII"};
+    case_open(&c);
+    expect_masked(&c, 0, "{'a':'SECRET','b':'SECRET','c':'k'}", "{'c':'k'}");
+    case_close(&c);
+}
+
 static void test_members_in_another_case(void **state)
 {
     (void)state;
@@ -79,6 +91,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_tags_in_another_case),
+        cmocka_unit_test(test_tags_in_one_string),
         cmocka_unit_test(test_members_in_another_case),
         cmocka_unit_test(test_map_keys_in_another_case),
         cmocka_unit_test(test_lists_where_no_type_is_stated),
