@@ -138,9 +138,23 @@ static int retry_after_s(const struct transfer *t)
     return (int)seconds + (has_fraction && seconds < INT32_MAX);
 }
 
+/* In TLS 1.3 the client finishes the handshake first (RFC 8446, 4.4.2.4). A server that requires a
+ * client certificate thus sends its alert in place of the response, and never reads the request. */
+static bool is_handshake_rejected(const struct transfer *t, CURLcode code)
+{
+    return code == CURLE_RECV_ERROR && t->head_bytes == 0 &&
+           (strstr(t->detail, "alert certificate required") != NULL ||
+            strstr(t->detail, "alert bad certificate") != NULL ||
+            strstr(t->detail, "alert handshake failure") != NULL);
+}
+
 void transfer_finish(struct transfer *t, CURLcode code)
 {
     struct err err = {0};
+    if (is_handshake_rejected(t, code)) {
+        t->connected = false;
+        code = CURLE_SSL_CONNECT_ERROR;
+    }
     struct outgoing_response response = {
         .error = classify(t, code, &err),
         .message = err.msg,

@@ -119,6 +119,11 @@ static void test_authorities_of_a_request(void **state)
     EXPECT(o, "is not accepted", .url = by_address, .authorities_pem = pem);
     EXPECT(o, "is not accepted", .url = by_address, .authorities_pem = pem, .max_redirects = 1);
     finish(o);
+    /* In TLS 1.3, the client learns of this only after it has sent the request. */
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+    o = outgoing_new(&(struct outgoing_config){.loop = uv_default_loop()});
+    EXPECT(o, "no TLS connection", .url = url, .authorities_pem = pem);
+    finish(o);
     o = outgoing_new(&(struct outgoing_config){uv_default_loop(), "/nonexistent", 0});
     EXPECT(o, "/nonexistent contains no CA certificates", .url = url);
     finish(o);
