@@ -387,8 +387,12 @@ static const char *compare_values(struct plan *p, const struct view_topic *old,
                            .now_alone = view_mask_schema(alone),
                            .was_newest = view_mask_newest(was),
                            .now_newest = view_mask_newest(now)};
+    struct slice shown = SLICE_NULL;
     bool is_complete = schema_mask_fields(c.was, compare_old_field, &c) &&
-                       schema_mask_fields(c.now, compare_new_field, &c);
+                       schema_mask_fields(c.now, compare_new_field, &c) &&
+                       schema_mask_find_shown(c.was, c.now, &p->arena, &shown);
+    if (shown.p)
+        note_first(&c, &c.unmarked, shown);
     map_free(&c.hidden_keys);
     view_mask_close(was);
     view_mask_close(was_alone);

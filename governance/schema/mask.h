@@ -45,6 +45,11 @@ bool schema_mask_covers(const struct schema_mask *m, struct slice pointer);
  */
 bool schema_mask_hides_as(const struct schema_mask *m, const struct schema_mask *other,
                           struct slice pointer);
+/* Finds a field that the newest version of `now` declares and shows, and that `was` hid. The fields
+ * of `was` may not list it: it can be an entry of a map there, or deep in a recursive type.
+ * `*pointer` is in `a`, or SLICE_NULL if there is none. False: it is too complex to tell. */
+bool schema_mask_find_shown(const struct schema_mask *was, const struct schema_mask *now,
+                            struct arena *a, struct slice *pointer);
 /* Does the record that is the newest version's whole value have a tag, which hides nothing? */
 bool schema_mask_ignores_root_tag(const struct schema_mask *m);
 

@@ -1,6 +1,7 @@
 /* Answers questions about a mask from its plans, so that the answers are what masking does. */
 #include "base/field_path.h"
 #include "base/map.h"
+#include "base/mem.h"
 #include "schema/mask_internal.h"
 
 /* ---- following a pointer ---- */
@@ -266,6 +267,86 @@ void schema_mask_impossible_fields(const struct schema_mask *m, schema_mask_fiel
                                    void *arg)
 {
     (void)list_fields(m, true, seen, arg);
+}
+
+/* ---- fields that a new version declares ---- */
+
+/* One part of a value, under the newest versions of two masks. */
+struct compared_part {
+    const struct mask_edge *was;
+    struct walk_position now;
+    struct slice pointer;
+};
+
+struct part_queue {
+    struct arena arena; /* owns the pointers */
+    struct map seen;    /* pairs of places */
+    struct compared_part *item;
+    size_t n, cap;
+};
+
+/* Only a declared part in which something was hidden can show more. */
+static void queue_part(struct part_queue *q, struct compared_part part, struct slice step)
+{
+    const struct mask_edge *now = part.now.edge;
+    if ((!part.was->is_hidden && !part.was->into) || !part.now.type || part.now.type->is_open ||
+        (now && now->is_hidden))
+        return;
+    const void *pair[] = {part.was->into, part.now.type, now ? now->into : NULL};
+    if (part.was->into && map_put(&q->seen, slice_of(pair, sizeof pair), q))
+        return;
+    if (step.p) {
+        struct bytes pointer = {0};
+        bytes_add_slice(&pointer, part.pointer);
+        add_escaped_step(&pointer, step);
+        part.pointer = arena_copy(&q->arena, bytes_slice(&pointer));
+        bytes_free(&pointer);
+    }
+    MEM_ROOM(q->item, q->n, q->cap, 16);
+    q->item[q->n++] = part;
+}
+
+static void queue_parts_of(struct part_queue *q, struct compared_part of)
+{
+    const struct outline *t = of.now.type;
+    const struct mask_place *was = of.was->into, *now = of.now.edge ? of.now.edge->into : NULL;
+    for (uint32_t i = 0; t->kind == OUTLINE_RECORD && i < t->n; i++) {
+        struct slice name = t->member[i].name[0];
+        struct walk_position member = {t->member[i].type, now ? &now->member[i] : NULL};
+        queue_part(q, (struct compared_part){mask_edge_named(was, name), member, of.pointer}, name);
+    }
+    struct walk_position other = {t->other, now ? &now->other : NULL};
+    struct walk_position item = {t->item, now ? &now->item : NULL};
+    queue_part(q, (struct compared_part){&was->other, other, of.pointer}, SLICE_LIT("*"));
+    queue_part(q, (struct compared_part){&was->item, item, of.pointer}, SLICE_LIT("*"));
+}
+
+static const struct mask_edge *newest_root(const struct schema_mask *m)
+{
+    return &mask_plan_of(m, &m->version[m->versions_n - 1], 0)->root;
+}
+
+bool schema_mask_find_shown(const struct schema_mask *was, const struct schema_mask *now,
+                            struct arena *a, struct slice *pointer)
+{
+    struct part_queue q = {0};
+    const struct mask_edge *root = newest_root(now);
+    int64_t steps = MASK_QUERY_STEPS;
+    *pointer = SLICE_NULL;
+    queue_part(&q, (struct compared_part){newest_root(was), {root->type, root}, SLICE_LIT("")},
+               SLICE_NULL);
+    for (size_t i = 0; i < q.n && !pointer->p && steps >= 0; i++) {
+        struct compared_part part = q.item[i];
+        steps -= 1 + (int64_t)part.now.type->n;
+        if (part.was->into)
+            queue_parts_of(&q, part);
+        else if (part.pointer.n > 0 && !schema_mask_hides_as(now, was, part.pointer))
+            *pointer = arena_copy(a, part.pointer);
+    }
+    arena_free(&q.arena);
+    map_free(&q.seen);
+    mem_free(q.item);
+    return steps >= 0;
 }
 
 /* ---- recursive types ---- */

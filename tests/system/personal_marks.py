@@ -198,6 +198,24 @@ def test_revealing_is_guarded(n: Node) -> None:
     entries["personal"]["replace"] = {"/rows/*": "other"}
     assert "reveals-data" not in plan(n, entries)
 
+    # A new declaration lifts the tag that a field had as part of a map's value or of a recursive type.
+    pii, by_tag = TEXT | {"confluent:tags": ["PII"]}, {"mode": "mask", "tags": ["PII"]}
+    shown, hidden = schema(email=TEXT)["schema"], schema(email=pii)["schema"]
+
+    def people(home: Document | None = None, **more: Document) -> Document:
+        rows = {"additionalProperties": hidden, "properties": {"home": home} if home else {}}
+        return topic("guard.tags", value=schema(email=pii, rows=rows, **more), personal=by_tag)
+
+    def bosses(second: Document | None = None) -> Document:
+        first = schema(email=pii, boss=second)["schema"] if second else {"$ref": "#"}
+        return topic("guard.tree", value=schema(email=pii, boss=first), personal=by_tag)
+
+    apply(n, None, people(), bosses())
+    for pointer, document in (("/rows/home/email", people(shown)), ("/boss/boss/email", bosses(shown)), ("/Email", people(Email=TEXT))):
+        assert f"{pointer} would no longer" in plan(n, document).get("reveals-data", ""), plan(n, document)
+    for harmless in (people(hidden), people(schema()["schema"]), people(Email=pii), bosses(hidden)):
+        assert "reveals-data" not in plan(n, harmless), plan(n, harmless)
+
     # Owning the topic is not enough.
     change = pending(submit(n, "sam", topic("guard.a", personal=None)))
     assert accept(n, "bob", change) != "done" and accept(n, "ada", change) == "done"
