@@ -96,10 +96,39 @@ static bool is_also_in_key(const struct field_warnings *w, struct slice pointer,
            !schema_mask_matches(w->key, SLICE_LIT(MASK_ANY_KEY));
 }
 
+/* `copy` may be SLICE_NULL. */
+static void warn_of_copy(struct field_warnings *w, struct slice pointer, struct slice copy)
+{
+    const struct schema_mask *mask = view_mask_schema(w->mask);
+    if (copy.p && schema_mask_matches(mask, copy) && !schema_mask_hides(mask, copy) &&
+        w->visible_n++ < WARNINGS_MAX)
+        plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
+                    "%.*s is masked, but %.*s is not: add it to personal.fields",
+                    SLICE_FMT(pointer), SLICE_FMT(copy));
+}
+
+/* The rows of change events that are not Debezium's. Names such as "data" have other uses, so they
+ * do not count where the schema allows any name. */
+static void warn_of_other_rows(struct field_warnings *w, struct slice pointer)
+{
+    static const char *const rows[][2] = {{"/data", "/old"},
+                                          {"/new", "/old"},
+                                          {"/NewImage", "/OldImage"},
+                                          {"/fullDocument", "/fullDocumentBeforeChange"}};
+    struct arena *a = &w->p->arena;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        for (int side = 0; side < 2; side++) {
+            const char *from = rows[i][side], *to = rows[i][1 - side];
+            struct slice any = personal_pointer_with_step(a, pointer, from, MASK_ANY_KEY);
+            if (any.p && !schema_mask_matches(view_mask_schema(w->mask), any))
+                warn_of_copy(w, pointer, personal_pointer_with_step(a, pointer, from, to));
+        }
+    }
+}
+
 static void warn_of_field(void *arg, const struct schema_mask_field *f)
 {
     struct field_warnings *w = arg;
-    const struct schema_mask *mask = view_mask_schema(w->mask);
     struct slice name = personal_field_name(f->pointer);
     struct slice other = personal_pointer_in_other_row(&w->p->arena, f->pointer);
     if (f->is_compared && w->withholding_n++ < WARNINGS_MAX)
@@ -108,11 +137,8 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
             "valid records are withheld if hiding %.*s violates uniqueItems, contains, oneOf, not, "
             "if, enum or const around it: mark what has that keyword, or remove the keyword",
             SLICE_FMT(name));
-    if (other.p && schema_mask_matches(mask, other) && !schema_mask_hides(mask, other) &&
-        w->visible_n++ < WARNINGS_MAX)
-        plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
-                    "%.*s is masked, but %.*s is not: add it to personal.fields", SLICE_FMT(name),
-                    SLICE_FMT(other));
+    warn_of_copy(w, f->pointer, other);
+    warn_of_other_rows(w, f->pointer);
     struct slice link = w->visible_n < WARNINGS_MAX ? schema_mask_recursion(f) : SLICE_NULL;
     if (link.p && w->visible_n++ < WARNINGS_MAX)
         plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
@@ -258,6 +284,10 @@ static void warn_of_marks(struct plan *p, const struct contract *k, struct schem
         plan_impact(p, "personal.visible", DOCUMENT_TOPIC, k->name, -1,
                     "the key's schema has a tagged field, but keys cannot be masked: use a key "
                     "that is not personal data");
+    if (personal_marks_header(&k->personal, SLICE_LIT("ce_partitionkey")))
+        plan_impact(p, "personal.visible", DOCUMENT_TOPIC, k->name, -1,
+                    "a CloudEvent's partitionkey is also its key, and keys cannot be masked: use a "
+                    "key that is not personal data");
     view_mask_close(key_mask);
     schema_unref(key);
 }

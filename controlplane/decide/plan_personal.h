@@ -18,6 +18,9 @@ void personal_check_access_off(struct plan *p);
 /* As personal_check_contract. Without a schema, only the two contracts are compared. */
 void subject_check_contract(struct plan *p, int index, const struct contract *k,
                             struct schema *schema, const struct view_topic *old);
+/* Replaces the first step that is `from`; SLICE_NULL: there is none. Steps have their slash. */
+struct slice personal_pointer_with_step(struct arena *a, struct slice pointer, const char *from,
+                                        const char *to);
 /* The same column in the other row of a change event; SLICE_NULL: it is in neither. */
 struct slice personal_pointer_in_other_row(struct arena *a, struct slice pointer);
 

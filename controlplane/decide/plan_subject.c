@@ -9,17 +9,22 @@
 
 static const char subject_guard[] = "loses-subject";
 
-struct slice personal_pointer_in_other_row(struct arena *a, struct slice pointer)
+struct slice personal_pointer_with_step(struct arena *a, struct slice pointer, const char *from,
+                                        const char *to)
 {
     for (struct slice rest = pointer; rest.n > 0;) {
         struct slice step = field_path_step(rest), head = slice_of(pointer.p, pointer.n - rest.n);
-        bool is_after = slice_eq_str(step, "/after");
         rest = slice_from(rest, step.n);
-        if (is_after || slice_eq_str(step, "/before"))
-            return slice_str(arena_printf(a, "%.*s/%s%.*s", SLICE_FMT(head),
-                                          is_after ? "before" : "after", SLICE_FMT(rest)));
+        if (slice_eq_str(step, from))
+            return slice_str(arena_printf(a, "%.*s%s%.*s", SLICE_FMT(head), to, SLICE_FMT(rest)));
     }
     return SLICE_NULL;
+}
+
+struct slice personal_pointer_in_other_row(struct arena *a, struct slice pointer)
+{
+    struct slice other = personal_pointer_with_step(a, pointer, "/after", "/before");
+    return other.p ? other : personal_pointer_with_step(a, pointer, "/before", "/after");
 }
 
 /* Unlike an item of `index`, a pointer does not match a member that the schema merely allows. */

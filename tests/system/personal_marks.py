@@ -90,6 +90,12 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
     assert "/payload/after" in warnings("/payload/before", value=schema(payload=change["schema"]))["personal.visible"]
     assert not warnings("/after/email", "/before", "/after", value=change) and not warnings("/after/email", value=schema(after=row))
 
+    for marked, shown in (("data", "old"), ("old", "new"), ("NewImage", "OldImage")):
+        assert f"/{shown}/email is not" in warnings(f"/{marked}/email", value=schema(**{marked: row, shown: row}))["personal.visible"]
+    assert "/data/before/email" in warnings("/data/after/email", value=schema(data=change["schema"]))["personal.visible"]
+    assert not warnings("/data/email", value=schema(data=row)) and not warnings("/a/data/email", value=schema(a={"type": "object"}))
+
+    assert "also its key" in warnings("header:ce-partitionkey")["personal.visible"]
     assert "the key has a field" in warnings("/before/email", "/after/email", value=change, key=schema(email=TEXT))["personal.visible"]
     assert "the key has a field" in warnings(key=schema(email=TEXT))["personal.visible"]
     assert not warnings(key=schema()) and not warnings(key={"format": "json", "schema": {"type": "object"}})
