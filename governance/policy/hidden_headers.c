@@ -35,8 +35,8 @@ bool header_marks_structured_event(struct slice name, struct slice value)
 }
 
 /* The prefixes are those of Kafka Connect, Kafka Streams, Spring and Spring Cloud Stream. The
- * literal names are those of SmallRye, which Quarkus uses, Watermill, MassTransit and
- * laravel-kafka. */
+ * literal names are those of SmallRye, which Quarkus uses, Watermill, MassTransit,
+ * laravel-kafka and Wolverine. */
 bool header_may_quote_record(struct slice name)
 {
     const char *const names[] = {ladder_header_name[LADDER_REASON],
@@ -53,7 +53,9 @@ bool header_may_quote_record(struct slice name)
                                  "reason_poisoned",
                                  "MT-Fault-Message",
                                  "MT-Fault-StackTrace",
-                                 "kafka_throwable_message"};
+                                 "kafka_throwable_message",
+                                 "exception-message",
+                                 "exception-stack"};
     static const char *const prefixes[] = {"__connect.errors.exception.",
                                            "__streams.errors.exception",
                                            "__streams.errors.message",

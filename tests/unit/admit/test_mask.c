@@ -262,6 +262,7 @@ static void test_other_spellings_of_headers(void **state)
                                         "reason_poisoned",
                                         "MT-Fault-Message",
                                         "kafka_throwable_message",
+                                        "exception-stack",
                                         "springDeserializerExceptionValue"};
     enum { N = sizeof names / sizeof *names };
     struct wire_record_header h[N];
@@ -277,7 +278,7 @@ static void test_other_spellings_of_headers(void **state)
                         "dead-letter-reason=masked dead-letter-offset=x "
                         "deserialization-failure-data=masked reason_poisoned=masked "
                         "MT-Fault-Message=masked kafka_throwable_message=masked "
-                        "springDeserializerExceptionValue=masked" MARK);
+                        "exception-stack=masked springDeserializerExceptionValue=masked" MARK);
     close_shop(&s);
 }
 
