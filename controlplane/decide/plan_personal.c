@@ -135,7 +135,8 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
         plan_impact(
             w->p, "personal.withholds", DOCUMENT_TOPIC, w->topic, -1,
             "valid records are withheld if hiding %.*s violates uniqueItems, contains, oneOf, not, "
-            "if, enum or const around it: mark what has that keyword, or remove the keyword",
+            "if, enum, const or a tuple's types around it: mark what has that keyword, or remove "
+            "the keyword",
             SLICE_FMT(name));
     warn_of_copy(w, f->pointer, other);
     warn_of_other_rows(w, f->pointer);

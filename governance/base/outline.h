@@ -38,6 +38,7 @@ struct outline {
     bool needs_others, needs_items;  /* removing them could make the value invalid */
     bool compares_parts;             /* so could replacing a part, as under oneOf */
     bool compares_items;             /* so could changing an item, but not removing all */
+    bool has_mixed_items;            /* a tuple, whose positions may need different replacements */
     bool has_numbers;                /* Protobuf: names are not stored, and their spelling varies */
     bool has_positions;              /* Avro: only their order identifies the members */
     const void *source;              /* the format's own type */

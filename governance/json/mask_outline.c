@@ -293,6 +293,7 @@ static void outline_array(struct schema_walk *w, struct outline *t, struct subsc
 {
     struct terms arrays = expand_fully(w, &of->terms, TYPE_ARRAY);
     struct terms items = terms_of_items(&w->f, &arrays);
+    bool is_tuple = false;
     for (size_t i = 0; i < arrays.n; i++) {
         const struct rule_array *a = terms_rule(&w->f, arrays.item[i])->array;
         if (!a)
@@ -301,7 +302,12 @@ static void outline_array(struct schema_walk *w, struct outline *t, struct subsc
         terms_add(&w->f, &items, a->unevaluated, false);
         t->needs_items |= a->min > 0 || (a->contains != RULE_NONE && a->min_contains > 0);
         of->has_unique_items |= a->unique;
+        is_tuple |= a->prefix_n > 0;
     }
+    unsigned types = is_tuple ? terms_summarize(&w->f, &items).types : 0;
+    if (types & TYPE_NUMBER)
+        types &= ~(unsigned)TYPE_INTEGER;
+    t->has_mixed_items = (types & (types - 1)) != 0;
     t->item = type_of_terms(w, items);
 }
 

@@ -59,7 +59,7 @@ struct schema_mask_field {
     bool is_tagged;       /* a tag selects it */
     bool rejects_given;   /* the given replacement is not valid there */
     enum mask_replacement replacement;
-    bool is_compared;                /* it is inside a type with outline.compares_parts */
+    bool is_compared;                /* what is around it may reject the replacement */
     bool is_entry;                   /* it is the value of any key that the schema does not list */
     const struct mask_place *parent; /* NULL: it is the whole value */
     const struct mask_edge *edge;

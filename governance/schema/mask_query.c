@@ -209,8 +209,12 @@ static void list_place(struct field_lister *l, const struct mask_place *place)
     l->depth--;
 }
 
-static bool is_compared_on_path(const struct field_lister *l)
+static bool is_compared_on_path(const struct field_lister *l, const struct mask_edge *e)
 {
+    const struct mask_place *parent = l->depth > 0 ? l->path[l->depth - 1] : NULL;
+    if (parent && e == &parent->item && parent->type->has_mixed_items &&
+        e->replacement != MASK_ABSENT)
+        return true;
     for (int i = 0; i < l->depth; i++)
         if (l->path[i]->type->compares_parts ||
             (l->path[i]->type->compares_items && i + 1 < l->depth))
@@ -233,7 +237,7 @@ static void list_edge(struct field_lister *l, const struct mask_edge *e, struct 
              !map_put(&l->listed, pointer, l))
         l->seen(l->arg,
                 &(struct schema_mask_field){pointer, l->version, e->is_tagged, e->rejects_given,
-                                            e->replacement, is_compared_on_path(l),
+                                            e->replacement, is_compared_on_path(l, e),
                                             l->depth > 0 && e == &l->path[l->depth - 1]->other,
                                             l->depth > 0 ? l->path[l->depth - 1] : NULL, e});
     l->pointer.n = before;

@@ -81,6 +81,14 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
     assert "/rows/*/email" in warnings("/rows/*/email", value=unique)["personal.withholds"]
     assert not warnings("/rows", "/email", value=unique)
 
+    def pair(first: Document, second: Document, least: int = 2) -> Document:
+        return schema(pair={"type": "array", "prefixItems": [first, second], "minItems": least})
+
+    number = {"type": "number"}
+    assert "/pair/*" in warnings("/pair/1", value=pair(number, TEXT))["personal.withholds"]
+    assert not warnings("/pair/1", value=pair(number, number)) and not warnings("/pair/1", value=pair(number, TEXT, 0))
+    assert not warnings("/pair/1/email", value=pair(number, row))
+
     change = schema(before=row, after=row)
     assert "/before/email" in warnings("/after/email", value=change)["personal.visible"]
     with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
