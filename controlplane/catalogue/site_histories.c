@@ -2,7 +2,17 @@
 
 #include "base/codec.h"
 #include "base/minmax.h"
+#include "catalogue/skips.h"
 #include "catalogue/view.h"
+
+static void put_topic_name(struct json_writer *w, const char *prefix, const struct view_topic *t,
+                           struct bytes *scratch)
+{
+    bytes_clear(scratch);
+    bytes_add_str(scratch, prefix);
+    base64url_add(scratch, slice_of(t->id.bytes, sizeof t->id.bytes));
+    json_name_slice(w, bytes_slice(scratch));
+}
 
 void view_put_site_histories(const struct view *v, struct json_writer *w)
 {
@@ -12,10 +22,11 @@ void view_put_site_histories(const struct view *v, struct json_writer *w)
         const struct view_topic *t = view_topic_at(v, i);
         if (t->kept_until_ms ? t->is_retained : t->deleted)
             continue;
-        bytes_clear(&text);
-        bytes_add_str(&text, t->kept_until_ms ? SITE_HISTORIES_DELETED : "");
-        base64url_add(&text, slice_of(t->id.bytes, sizeof t->id.bytes));
-        json_name_slice(w, bytes_slice(&text));
+        if (view_skips(t).n > 0) {
+            put_topic_name(w, SITE_HISTORIES_SKIPS, t, &text);
+            json_put_string(w, view_skips(t));
+        }
+        put_topic_name(w, t->kept_until_ms ? SITE_HISTORIES_DELETED : "", t, &text);
         json_begin_array(w);
         for (int32_t k = 0; k < t->partitions_n; k++) {
             bytes_clear(&text);

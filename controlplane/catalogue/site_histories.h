@@ -9,10 +9,12 @@
 struct view;
 
 #define SITE_HISTORIES_DELETED "~"
+#define SITE_HISTORIES_SKIPS   "!"
 
 /* Writes an object. For the ID of each topic, in Base64url, it has an array with the stored history
  * of each partition. The ID of a topic in its grace period has the prefix SITE_HISTORIES_DELETED.
- * Other deleted topics are left out. */
+ * Other deleted topics are left out. After the prefix SITE_HISTORIES_SKIPS, an ID has the topic's
+ * skipped ranges (skips.h) as a string, if there are any. */
 void view_put_site_histories(const struct view *v, struct json_writer *w);
 
 struct local_log {

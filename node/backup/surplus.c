@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "catalogue/skips.h"
 #include "cli/internal.h"
 #include "txn/marker.h"
 #include "wire/site.h"
@@ -31,6 +32,9 @@ struct surplus_producer {
 struct surplus_log {
     int64_t start, shared_end, records;
     struct map producers; /* ID -> struct surplus_producer, owned */
+    int32_t partition;
+    struct slice skips;    /* the primary's, if the resync may replace this log; borrowed */
+    int64_t first_skipped; /* of this log's records in those ranges; INT64_MAX: none */
 };
 
 static struct surplus_producer *find_writer(const struct surplus_log *log, int64_t id)
@@ -50,11 +54,17 @@ static struct surplus_producer *writer_of(struct surplus_log *log, int64_t id)
     return p;
 }
 
+static bool is_skipped(const struct surplus_log *log, const struct wire_batch *b)
+{
+    int64_t from = b->base_offset, to = wire_batch_last_offset(b) + 1;
+    return skips_narrow(log->skips, log->partition, false, &from, &to);
+}
+
 static bool is_shared(const struct surplus_log *log, const struct wire_batch *b)
 {
     const struct surplus_producer *p = find_writer(log, b->producer_id);
     return wire_batch_last_offset(b) < log->shared_end &&
-           (p == NULL || b->base_offset < p->cut_from);
+           (p == NULL || b->base_offset < p->cut_from) && !is_skipped(log, b);
 }
 
 /* ---- the first pass ---- */
@@ -181,8 +191,9 @@ static bool read_history(const cJSON *topic, int32_t partition, struct history_l
     return text != NULL;
 }
 
+/* Sets out->shared_end, and clears out->skips if the primary continues this log. */
 static int find_shared_end(struct save *s, const cJSON *local, const cJSON *partner,
-                           const struct bound *b, int64_t *out, struct err *err)
+                           const struct bound *b, struct surplus_log *out, struct err *err)
 {
     struct history_list here, there;
     struct manifest_tip tip = {0};
@@ -191,9 +202,11 @@ static int find_shared_end(struct save *s, const cJSON *local, const cJSON *part
     (void)read_history(local, b->partition, &here);
     struct local_log log = {history_of(&here), end, tip.end > 0 ? tip.epoch : -1,
                             s->surplus->is_deposed};
-    *out = read_history(partner, b->partition, &there)
-               ? history_shared_end(&log, history_of(&there))
-               : 0;
+    out->shared_end = read_history(partner, b->partition, &there)
+                          ? history_shared_end(&log, history_of(&there))
+                          : 0;
+    if (out->shared_end >= end && !history_changed_since(history_of(&there), log.last_epoch))
+        out->skips = SLICE_NULL;
     return rc;
 }
 
@@ -256,9 +269,33 @@ static int search_cuts(struct save *s, const struct bound *b, struct surplus_log
     return rc;
 }
 
+static void note_skipped_batch(struct surplus_log *log, const struct wire_batch *b)
+{
+    if (b->records_count > 0 && (b->attributes & WIRE_BATCH_CONTROL) == 0)
+        log->first_skipped = min_i64(log->first_skipped, b->base_offset);
+}
+
+/* A refill counts its gaps as shared, but this log is copied again and would get them too. */
+static int search_skips(struct save *s, const struct bound *b, struct surplus_log *log,
+                        struct err *err)
+{
+    int64_t end = min_i64(log->shared_end, b->offset[BOUND_END]);
+    int rc = 0;
+    for (int64_t from = b->offset[BOUND_START], to = end;
+         rc == 0 && log->first_skipped == INT64_MAX &&
+         skips_narrow(log->skips, log->partition, false, &from, &to);
+         from = to, to = end)
+        rc = scan_log(s, b, from, to, note_skipped_batch, err);
+    if (rc != ERR_UNAVAILABLE)
+        return rc;
+    save_missing(s, "%.*s/%d, records that the primary has skipped: %s", SLICE_FMT(b->topic),
+                 b->partition, err->msg);
+    return 0;
+}
+
 static int64_t first_unshared(const struct surplus_log *log)
 {
-    int64_t first = log->shared_end;
+    int64_t first = min_i64(log->shared_end, log->first_skipped);
     for (struct map_iter it = {0}; map_next(&log->producers, &it);)
         first = min_i64(first, ((const struct surplus_producer *)it.value)->cut_from);
     return first;
@@ -296,7 +333,9 @@ static int find_in_partition(struct save *s, const struct save_topic *t, size_t 
 {
     struct bound *b = &t->bound[k];
     add_cuts(s->surplus, b, log);
-    int rc = s->surplus->is_deposed ? search_cuts(s, b, log, err) : 0;
+    int rc = search_skips(s, b, log, err);
+    if (rc == 0 && s->surplus->is_deposed)
+        rc = search_cuts(s, b, log, err);
     if (rc != 0 && rc != ERR_UNAVAILABLE)
         return rc;
     if (rc != 0) /* the later records may still be readable */
@@ -307,15 +346,25 @@ static int find_in_partition(struct save *s, const struct save_topic *t, size_t 
     return count_log(s, b, log, err);
 }
 
+static struct slice find_skips(struct save *s, const struct map *histories, const char *id)
+{
+    const char *name = arena_printf(&s->notes, SITE_HISTORIES_SKIPS "%s", id);
+    const char *text = cJSON_GetStringValue(map_get(histories, slice_str(name)));
+    return text != NULL ? slice_str(text) : SLICE_NULL;
+}
+
 static int find_in_topic(struct save *s, const struct save_topic *t, const cJSON *local,
-                         const cJSON *partner, struct err *err)
+                         const cJSON *partner, struct slice skips, struct err *err)
 {
     for (size_t k = 0; k < t->partitions_n; k++) {
         struct bound *b = &t->bound[k];
         struct surplus_log *log = &s->surplus->log[b - s->bound];
         if (b->unreachable != NULL) /* save_records reports it */
             continue;
-        int rc = find_shared_end(s, local, partner, b, &log->shared_end, err);
+        log->partition = b->partition;
+        log->skips = skips;
+        log->first_skipped = INT64_MAX;
+        int rc = find_shared_end(s, local, partner, b, log, err);
         if (rc == 0)
             rc = find_in_partition(s, t, k, log, err);
         if (rc == ERR_UNAVAILABLE)
@@ -411,8 +460,9 @@ int surplus_find(struct save *s, struct err *err)
     u->log = mem_zalloc(s->bounds_n + 1, sizeof *u->log);
     u->logs_n = s->bounds_n;
     for (const struct save_topic *t = s->topic; t < s->topic + s->topics_n && rc == 0; t++)
-        rc = find_in_topic(s, t, map_get(&local, slice_str(t->id)),
-                           map_get(&partner, slice_str(t->id)), err);
+        rc =
+            find_in_topic(s, t, map_get(&local, slice_str(t->id)),
+                          map_get(&partner, slice_str(t->id)), find_skips(s, &partner, t->id), err);
     if (rc == 0)
         find_in_deleted(s, &local, &partner);
     map_free(&local);

@@ -117,6 +117,33 @@ def test_primary_is_recovered():
         assert output(b, "audit", "verify")["ok"]
 
 
+def test_a_resync_saves_what_a_refill_has_skipped():
+    with pair(SiteCluster, SiteNode) as (a, b):
+        a.make_topic("shop.t", replicas=1, min_insync_replicas=1)
+        for value in "before", "only-copy", "after":
+            a.produce("shop.t", [value])
+        b.await_records(a, "shop.t")
+        backup = Path(a.base, "backup")
+        a.command("backup", str(backup))
+        path, = backup.glob("topics/shop.t/*/0/*.batches")
+        path.write_bytes(path.read_bytes().replace(b"only-copy", b"only-c0py"))
+        a.produce("shop.t", ["unsaved"])
+        b.await_records(a, "shop.t")
+        holder, = a.partition("shop.t")["replicas"]
+        a.call("kill", holder)
+        a.call("wipe", holder)
+        a.call("start", holder)
+        node.wait(lambda: a.call("status") and a.node(holder)["state"] == "up", 120)
+        a.command("restore", str(backup), "--beside", "--topic", "shop.t", "--accept", "loses-records", "--skip-damaged", code=1)
+        assert a.consume("shop.t") == ["before", "after"]
+        node.wait(lambda: (b.topic_status("shop.t")["problem"] or {}).get("code") == "link.diverged", 60, b.link_status)
+        assert resync(b)["records"] == 2
+        b.await_records(a, "shop.t")
+        with SiteNode() as c:
+            c.command("restore", f"{b.base}/surplus")
+            assert c.consume("shop.t") == ["only-copy", "unsaved"]
+
+
 def test_a_topic_of_the_smaller_site_has_the_usual_replicas():
     with pair(SiteCluster, SiteNode) as (a, b):
         a.produce("old", ["x"])
