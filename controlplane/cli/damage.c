@@ -263,6 +263,17 @@ static void print_skipped(const cJSON *ranges)
     }
 }
 
+static void mention_other_site(struct cli *c)
+{
+    struct answer a = {0};
+    struct err ignored;
+    (void)answer_fetch(c->target, "GET", "/v1/status", NULL, &a, &ignored);
+    if (*answer_text(member(a.json, "site"), "link") != '\0')
+        (void)fprintf(stderr, "warning: the other site may have an intact copy, and does not fill "
+                              "a gap. Run writ backup there, and writ topic repair here.\n");
+    answer_free(&a);
+}
+
 static int wait_for_skip(struct cli *c, struct answer *a)
 {
     struct bytes why = {0};
@@ -303,6 +314,7 @@ int cli_topic_skip(struct cli *c)
     query_add(&path, "accept", cli_value(c, "accept"));
     int rc = answer_any(c, "DELETE", bytes_cstr(&path), NULL, &a);
     if (rc == 0 && a.status == 422) {
+        mention_other_site(c);
         rc = ask_again(c, &a);
         rc = rc != 0 ? rc
                      : refuse(c, &a,

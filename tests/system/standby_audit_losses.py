@@ -4,6 +4,7 @@ import shutil
 import sys
 from pathlib import Path
 
+from damage import change
 from governing import TEAM
 from proofs import next_millisecond
 from signed_groups import ORDERS, PRODUCER, apply, contract, new_key, post, signed
@@ -63,6 +64,19 @@ def test_a_switchover_waits_for_an_intact_log():
         path.write_bytes(path.read_bytes().replace(b"altered", b"genuine"))
         a.switch_over(b)
         assert "genuine" in b.command("audit").stdout
+
+
+def test_damage_is_repaired_from_the_other_site():
+    with pair() as (a, b):
+        for number in range(3):
+            a.produce("t", [f"pay 100 to {number:04d}"])
+        b.await_records(a, "t")
+        change(b.data, 1)
+        b.command("scrub", "--topic", "t", code=1)
+        assert "the other site may have an intact copy" in b.command("topic", "skip", "t", "0", code=1).stderr
+        a.command("backup", f"{a.base}/backup")
+        b.command("topic", "repair", "t", "0", "--from", f"{a.base}/backup")
+        b.await_records(a, "t")
 
 
 def test_a_resync_needs_every_leader_of_the_primary():
