@@ -69,6 +69,8 @@ def correct_and_delete(c, page):
     page.check("correction")
     page.button("Send").click()
     page.shows("Stored in partition 2")
+    page.button("Send").dispatch_event("click", {"detail": 2})  # the second half of a double click
+    page.shows("Stored in partition 2")
     assert [(r["key_base64"], r["headers"], r["value"]) for r in stored(c, "shop.orders")] == [(KEY, HEADERS, {"n": 1})]
     page.field("Tombstone").check()
     page.get_by_role("dialog").get_by_label("Partition").select_option("1")

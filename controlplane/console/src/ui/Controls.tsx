@@ -20,15 +20,19 @@ function buttonClass({ kind, small }: Appearance, children: ReactNode): string {
   return ["button", kind, small && "small", !children && "icon-only"].filter(Boolean).join(" ");
 }
 
-/** A button without children needs an aria-label. */
+/**
+ * A button without children needs an aria-label. One that has `busy` starts a request, and ignores the second click
+ * of a double click, because the request may have ended by then.
+ */
 export function Button(props: Appearance & { busy?: boolean } & ButtonHTMLAttributes<HTMLButtonElement>) {
-  const { kind, icon, small, busy, disabled, children, ...rest } = props;
+  const { kind, icon, small, busy, disabled, onClick, children, ...rest } = props;
   return (
     <button
       type="button"
       className={buttonClass({ kind, small }, children)}
       disabled={disabled || busy}
       title={rest["aria-label"]}
+      onClick={(event) => (busy !== undefined && event.detail > 1 ? event.preventDefault() : onClick?.(event))}
       {...rest}
     >
       {busy ? <span className="spinner" /> : icon && <Icon name={icon} />}
