@@ -81,6 +81,16 @@ def correct_and_delete(c, page):
     expect(page.field("Description")).to_have_value("One.\nTwo.")
 
 
+def plan_after_another_change(c, page):
+    c.make_topic("shop.shared")
+    page.open("changes/edit?topic=shop.shared")
+    page.field("Description").fill("Mine.")
+    page.evaluate("Object.defineProperty(document, 'hidden', {value: true})")  # stops polling
+    c.make_topic("shop.shared", tags={"domain": "shop"})
+    page.button("Plan").click()
+    page.shows("Someone else has changed this contract meanwhile.")
+
+
 def hold_the_live_view(c, page):
     page.open("records?topic=shop.plain&live=1&open=0@1100")
     send(c, "shop.plain", {"value": "meanwhile"})
@@ -146,6 +156,7 @@ def test_daily_work_with_records():
     with EventsCluster() as c, browser(c) as page:
         search_and_download(c, page)
         correct_and_delete(c, page)
+        plan_after_another_change(c, page)
         hold_the_live_view(c, page)
         open_absent_records(page)
         choose_utc(c, page)

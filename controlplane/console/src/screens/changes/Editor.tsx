@@ -87,10 +87,11 @@ function Workbench({ name, current, reload }: { name: string; current: JsonObjec
   const { base, text } = draft.value;
   const [applied, setApplied] = useState(false);
   const document = contractOf(text);
-  const planning = useAction(async (planned: JsonObject) => ({
-    planned,
-    plan: await post<Plan>("/v1/plan", { documents: [planned] }),
-  }));
+  const planning = useAction(async (planned: JsonObject) => {
+    const plan = await post<Plan>("/v1/plan", { documents: [planned] });
+    reload(); // The plan may undo a change that the last poll has not seen.
+    return { planned, plan };
+  });
   const { result } = planning;
   const upToDate = result && stringifyJson(result.planned) === stringifyJson(document);
   const startOver = () => {
