@@ -90,6 +90,15 @@ static bool take_pair(const char **list, struct arena *a, struct slice *name, st
     return n > 0;
 }
 
+static bool has_pair(const char *list, struct arena *a, struct slice wanted)
+{
+    struct slice name, value;
+    while (take_pair(&list, a, &name, &value))
+        if (slice_eq(name, wanted))
+            return true;
+    return false;
+}
+
 static bool is_printable(struct slice s)
 {
     for (size_t i = 0; i < s.n; i++)
@@ -178,9 +187,10 @@ void otlp_read_resource(int32_t node_id, const char *cluster_id, struct bytes *o
         size_t i = 0;
         while (i < n && !slice_eq_str(name, own[i].name))
             i++;
+        /* Keys must be unique, so the last value of a repeated one applies. */
         if (i < n)
             own[i].value = value;
-        else if (name.n > 0)
+        else if (name.n > 0 && !slice_eq_str(name, "writ.node.id") && !has_pair(list, &a, name))
             encode_pair(out, 1, name, value);
     }
     own[0].value = service != NULL ? slice_str(service) : own[0].value;

@@ -128,6 +128,7 @@ def check_metrics_and_logs(n: node.Node, c: Collector) -> None:
                        if r.trace_id == (77).to_bytes(16, "big") and r.body.string_value == "api call" and r.severity_number == 9])
     resource = attributes(c.resources("logs")[0].resource)
     assert resource.items() >= {"service.name": "writ", "writ.node.id": 1, "site": "a,b"}.items(), resource
+    assert len(c.resources("logs")[0].resource.attributes) == len(resource), "a key is repeated"
     for signal, headers, body in c.got:
         assert headers["Authorization"] == "Basic a==" and headers["Content-Type"] == "application/x-protobuf" and b"SECRET" not in body
         assert (headers["Content-Encoding"] == "gzip") == (signal == "traces")
@@ -166,7 +167,7 @@ def test_export() -> None:
     c = Collector()
     env = {"OTEL_EXPORTER_OTLP_ENDPOINT": f"http://127.0.0.1:{c.server_port}/base/", "OTEL_EXPORTER_OTLP_HEADERS": "Authorization=Basic%20a==,key=0123456789ab",
            "OTEL_EXPORTER_OTLP_TRACES_COMPRESSION": "gzip", "OTEL_EXPORTER_OTLP_TIMEOUT": "600000", "OTEL_BSP_SCHEDULE_DELAY": "50",
-           "OTEL_METRIC_EXPORT_INTERVAL": "500", "OTEL_RESOURCE_ATTRIBUTES": "site = a%2Cb"}
+           "OTEL_METRIC_EXPORT_INTERVAL": "500", "OTEL_RESOURCE_ATTRIBUTES": "site=old,writ.node.id=7,site = a%2Cb"}
     with node.Node(env=env) as n:
         apply_contracts(n)
         check_spans(n, c)
