@@ -100,6 +100,8 @@ def test_attachments() -> None:
 
 def test_attachments_of_a_deleted_topic() -> None:
     with TierNode(None) as n:
+        n.make_topic("shop.live", attachments=ATTACHMENTS, **PERSONAL)  # one erasure has a round in each of two stores
+        assert send(n, "shop.live", put(n, "shop.live", b"scan-of-ada"), line=record("ada"))
         apply(n, {"kind": "Policy", "name": "keep", "deletion": {"grace": "1h"}})
         n.make_topic("shop.t", attachments=ATTACHMENTS, **PERSONAL)
         photos = [put(n, "shop.t", f"photo-of-{person}".encode()) for person in ("ada", "bob")]

@@ -32,13 +32,23 @@ static int64_t store_sequence(const struct view_topic *store)
     return erasures ? erasures->sequence : 0;
 }
 
+/* Only the steps that cover the source count. Those of another store's round must not call for a
+ * new round here, or two stores would extend the erasure in turn for ever. */
+static bool lacks_round(const struct view_topic *store, const struct erasure_topic *source)
+{
+    for (size_t i = 0; i < source->partitions_n; i++)
+        if (store_sequence(store) < source->partition[i].sequence)
+            return true;
+    return false;
+}
+
 const struct view_erasure *object_erase_awaited(const struct view *v,
                                                 const struct view_topic *store)
 {
     const struct view_erasure *e;
     for (size_t i = 0; (e = view_pending_erasure(v, i)); i++)
-        for (size_t k = 0; k < e->topics_n && store_sequence(store) < e->sequence; k++)
-            if (store_of_source(v, &e->topic[k].id) == store)
+        for (size_t k = 0; k < e->topics_n; k++)
+            if (store_of_source(v, &e->topic[k].id) == store && lacks_round(store, &e->topic[k]))
                 return e;
     return NULL;
 }
@@ -54,7 +64,7 @@ int64_t object_erase_progress(const struct broker *b)
     for (size_t i = 0; !site_copies(&v->site) && (e = view_pending_erasure(v, i)); i++) {
         for (size_t k = 0; k < e->topics_n; k++) {
             const struct view_topic *store = store_of_source(v, &e->topic[k].id);
-            if (store && (store_sequence(store) < e->sequence || applied < store_sequence(store)))
+            if (store && (lacks_round(store, &e->topic[k]) || applied < store_sequence(store)))
                 most = min_i64(most, e->sequence - 1);
         }
     }
