@@ -297,6 +297,62 @@ static bool is_here(struct import *m, const struct found *f)
     return here;
 }
 
+/* Whether a schema of the source refers to a version of this subject. */
+static bool is_referenced(const struct import *m, const char *subject)
+{
+    const char *plain = subject + context_of(subject).n;
+    for (size_t i = 0; i < m->n; i++) {
+        const cJSON *r;
+        cJSON_ArrayForEach(r, cJSON_GetObjectItemCaseSensitive(m->item[i].schema, "references"))
+        {
+            const char *name = answer_text(r, "subject");
+            if (strcmp(name + context_of(name).n, plain) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Whether any version of the subject has this ID in the target. */
+static bool has_id_here(struct import *m, const struct found *f)
+{
+    struct bytes path = {0};
+    struct answer a = {0};
+    const char *name = subject_name(m, f->subject);
+    const cJSON *v;
+    bool has = false;
+    bytes_printf(&path, "/schemas/ids/%d/versions?deleted=true", f->id);
+    query_add(&path, "subject", name);
+    if (tell(m, "GET", bytes_cstr(&path), "", "", NULL, &a) == 200)
+        cJSON_ArrayForEach(v, a.json) has |= strcmp(answer_text(v, "subject"), name) == 0;
+    answer_free(&a);
+    bytes_free(&path);
+    return has;
+}
+
+/* Both registries of a link accept new schemas, so both may have used a version number. Copied
+ * records need only the ID, and the schema becomes the subject's next version. */
+static int write_renumbered(struct import *m, struct found *f)
+{
+    if (has_id_here(m, f))
+        return 0;
+    struct answer a = {0};
+    const char *name = subject_name(m, f->subject);
+    cJSON_DeleteItemFromObjectCaseSensitive(f->schema, "version");
+    int rc =
+        must(tell(m, "POST", "/subjects", name, "/versions", f->schema, &a), &a, "a version", name);
+    if (rc == 0) {
+        (void)fprintf(stderr,
+                      "warning: %s: version %d is another schema here, so the source's, with the "
+                      "id %d, becomes version %d\n",
+                      name, f->version, f->id, number_of(a.json, "version"));
+        f->version = number_of(a.json, "version");
+        f->written = true;
+    }
+    answer_free(&a);
+    return rc;
+}
+
 /* Leaves f->done false if the version refers to one that is not imported yet, unless `last` is
  * set. */
 static int write_version(struct import *m, struct found *f, bool last)
@@ -312,8 +368,11 @@ static int write_version(struct import *m, struct found *f, bool last)
     const char *why = answer_text(a.json, "message");
     f->done = last || status != 422 || strstr(why, "no schema reference found") == NULL;
     f->written = status == 200;
-    if (f->done && !f->written && !(status && is_here(m, f)))
-        rc = must(status, &a, "a version", name);
+    if (f->done && !f->written && !(status && is_here(m, f))) {
+        bool renumbers = m->spare_ids > 0 && strstr(why, "is a different schema") != NULL &&
+                         !is_referenced(m, name);
+        rc = renumbers ? write_renumbered(m, f) : must(status, &a, "a version", name);
+    }
     m->made += f->done && rc == 0;
     answer_free(&a);
     return rc;

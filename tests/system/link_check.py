@@ -213,6 +213,22 @@ def test_import() -> None:
         assert grants() == ["bob"]
         assert (register(m.new, "long"), register(m.new, "float")) == (later, first + 100002)
 
+        for n, kinds in ((m.new, ("double",)), (m.old, ("bytes", "boolean"))):  # both use version 2
+            n.change("PUT", "/config/string", {"compatibility": "NONE"})
+            ids = [n.change("POST", "/subjects/string/versions", {"schema": json.dumps(kind)})["id"] for kind in kinds]
+        m.old.change("DELETE", "/subjects/string/versions/3", None)
+        assert f"with the id {ids[0]}, becomes version 3" in writ(m.new, *command)
+        assert "becomes version" not in writ(m.new, *command)
+        assert [m.new.http("GET", f"/schemas/ids/{number}")[1]["schema"] for number in ids] == ['"bytes"', '"boolean"']
+        assert [m.new.http("GET", f"/subjects/string/versions{query}")[1] for query in ("", "?deleted=true")] == [[1, 2, 3], [1, 2, 3, 4]]
+
+        for n, kind in ((m.new, "double"), (m.old, "bytes")):
+            n.change("PUT", "/config/long", {"compatibility": "NONE"})
+            n.change("POST", "/subjects/long/versions", {"schema": json.dumps(kind)})
+        reference = {"name": "long", "subject": "long", "version": 1}
+        m.old.change("POST", "/subjects/outer/versions", {"schema": '["null", "long"]', "references": [reference]})
+        assert "version 2 of long is a different schema" in writ(m.new, *command, code=1)
+
 
 if __name__ == "__main__":
     node.main(sys.modules[__name__])
