@@ -269,6 +269,17 @@ static void on_groups(void *arg)
     task_then(t, on_unlisted_found);
 }
 
+/* No broker lists the groups of a partition without a leader, and none reports an error. The
+ * response has no partitions if the link's user may not describe the topic. */
+static void check_coordinators(struct follow_offsets *f, const struct wire_metadata_response *m)
+{
+    for (int32_t i = 0; i < m->topics_n; i++)
+        for (int32_t k = 0; k < m->topics[i].partitions_n; k++)
+            if (m->topics[i].partitions[k].leader_id < 0)
+                mirror_problem_of_error(miss(f), WIRE_E_LEADER_NOT_AVAILABLE, "Describe", "topic",
+                                        m->topics[i].name);
+}
+
 static void on_brokers(void *arg)
 {
     struct follow_offsets *f = arg;
@@ -278,6 +289,7 @@ static void on_brokers(void *arg)
         end_offsets(f);
         return;
     }
+    check_coordinators(f, m);
     f->lists = TASK_NEW(t, struct task_reply *, m->brokers_n);
     for (int32_t i = 0; i < m->brokers_n; i++)
         f->lists[i] = task_ask_source(t, m->brokers[i].node_id, WIRE_LIST_GROUPS,
@@ -304,7 +316,10 @@ static void begin_offsets(void *arg)
         end_offsets(f);
         return;
     }
-    f->brokers = task_ask_source(t, SOURCE_ANY_BROKER, WIRE_METADATA, run_metadata(t, 0));
+    struct wire_metadata_request *body = run_metadata(t, 1);
+    if (f->needs_stable)
+        body->topics[body->topics_n++].name = SLICE_LIT(VIEW_GROUPS_TOPIC);
+    f->brokers = task_ask_source(t, SOURCE_ANY_BROKER, WIRE_METADATA, body);
     task_then(t, on_brokers);
 }
 

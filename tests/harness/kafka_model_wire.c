@@ -74,6 +74,11 @@ static void *serve_metadata(struct model_call *x, const void *request)
         r->brokers[i] = (struct wire_metadata_response_broker){i, HOST, MODEL_PORT + i, SLICE_NULL};
     NEW_LIST(r->topics, metadata_response_topic, q->topics_n < 0 ? MODEL_TOPICS : q->topics_n);
     for (int i = 0; i < r->topics_n; i++) {
+        if (q->topics_n >= 0 && slice_eq_str(q->topics[i].name, "__consumer_offsets")) {
+            r->topics[i].name = q->topics[i].name;
+            r->topics[i].error_code = WIRE_E_TOPIC_AUTHORIZATION_FAILED; /* the ACL is optional */
+            continue;
+        }
         int topic = q->topics_n < 0 ? i : topic_named(q->topics[i].name);
         const struct model_topic *t = &x->known->topic[topic];
         struct wire_metadata_response_topic *out = &r->topics[i];

@@ -2,9 +2,12 @@
 import json
 import os
 import shutil
+import subprocess
 import time
 
 from scene import PASSWORD, documented_acls
+
+import node
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 
@@ -314,6 +317,29 @@ def kills(s):
     s.writ.await_state(topic, "promoted", "link.written")
 
 
+def unlisted_group(s):
+    """No broker lists a group whose coordinator is down, and a restarted link has not seen it. The offsets stay on one broker."""
+    topic, offsets = "shop.unlisted", "__consumer_offsets"
+    s.old("create", topic)
+    s.old("send", topic=topic, records=varied(10))
+    s.await_copy(topic)
+    s.old("allow", offsets, type="topic", user="mover", operation="Describe")
+    s.writ.call("kill", "all")
+    s.old("start", "unlisted", topic=topic, settings={"group.id": topic})
+    node.wait(lambda: s.old("positions", topic))
+    s.old("stop", "unlisted")
+    for partition in (0, 1):
+        s.old("assign", offsets, partition=partition, broker=2)
+    node.wait(lambda: subprocess.check_output(["kcat", "-L", "-b", s.kafka.bootstrap, "-t", offsets], text=True).count("replicas: 2, isrs") == 2)
+    s.kafka.kill(2)
+    node.wait(lambda: s.kafka.listed(1) == 1)
+    s.writ.call("start", "all", "--wait")
+    assert offsets in s.link("promote", "--topic", topic, "--timeout", "30s", code=1)
+    s.kafka.start(2)
+    s.link("promote", "--topic", topic)
+    assert s.new("positions", topic) == s.old("positions", topic)
+
+
 ALL = (codecs, transactions, compaction, changes, recreation, expiry, old_format, plan, acl_import, move, move_after_outage, truncation,
-       kills)
-ONLY_WITH = {old_format: "2.8.2", move_after_outage: "3.9.1", truncation: "3.9.1"}
+       kills, unlisted_group)
+ONLY_WITH = {old_format: "2.8.2", move_after_outage: "3.9.1", truncation: "3.9.1", unlisted_group: "4.3.1"}

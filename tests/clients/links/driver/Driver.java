@@ -166,6 +166,11 @@ public class Driver {
       case "delete" -> admin.deleteTopics(List.of(name)).all();
       case "grow" ->
           admin.createPartitions(Map.of(name, NewPartitions.increaseTo(partitions))).all();
+      case "assign" -> {
+        var to = new NewPartitionReassignment(List.of(request.get("broker").asInt()));
+        var partition = new TopicPartition(name, request.get("partition").asInt());
+        yield admin.alterPartitionReassignments(Map.of(partition, Optional.of(to))).all();
+      }
       case "trim" -> {
         var before = RecordsToDelete.beforeOffset(request.get("offset").asLong());
         yield admin.deleteRecords(Map.of(new TopicPartition(name, 0), before)).all();
