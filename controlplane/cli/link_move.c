@@ -196,15 +196,11 @@ static void warn_of_group(const struct move *m, const char *name, bool is_share)
     bytes_free(&path);
 }
 
-/* A failure is reported, but does not end the command, whose request is already in force. */
-static void warn_of_groups(const struct move *m)
+static void warn_of_groups(const struct move *m, const cJSON *patterns)
 {
-    struct answer link;
     struct bytes list = {0};
     cJSON *groups = NULL, *group;
-    int rc = cli_link_call(m->c, "GET", m->c->argument[0], "", NULL, &link);
-    const cJSON *patterns = output_member(link.json, "document.groups");
-    if (rc == 0 && answer_list(m->c, "/v1/groups", &list) == 0)
+    if (answer_list(m->c, "/v1/groups", &list) == 0)
         groups = cJSON_Parse(bytes_cstr(&list));
     cJSON_ArrayForEach(group, groups)
     {
@@ -219,6 +215,19 @@ static void warn_of_groups(const struct move *m)
     }
     cJSON_Delete(groups);
     bytes_free(&list);
+}
+
+/* A failure is reported, but does not end the command, whose request is already in force. */
+static void warn_of_groups_and_schemas(const struct move *m)
+{
+    struct answer link;
+    if (cli_link_call(m->c, "GET", m->c->argument[0], "", NULL, &link) == 0)
+        warn_of_groups(m, output_member(link.json, "document.groups"));
+    if (*answer_text(output_member(link.json, "document"), "registry") != '\0')
+        (void)fprintf(stderr,
+                      "writ: warning: schemas are not copied back; if records use one that was "
+                      "registered here, their applications must keep this cluster as their "
+                      "schema registry\n");
     answer_free(&link);
 }
 
@@ -242,7 +251,7 @@ static int request_move(struct move *m)
     if (rc == 0 && m->is_revert) {
         warn_of_topics(plan.json);
         warn_of_changelogs(m);
-        warn_of_groups(m);
+        warn_of_groups_and_schemas(m);
     }
     answer_free(&status);
     answer_free(&plan);

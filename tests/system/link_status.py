@@ -227,6 +227,7 @@ def test_the_manual() -> None:
         assert n.http("GET", f"/schemas/ids/{schema}")[0] == 200
         n.produce("orders.paid", ["b"])
         commit(n, "billing", "orders.paid", 1)
+        assert "schemas are not copied back" in n.command("link", "revert", "old", "--topic", "orders.*", "--dry-run").stderr
         step("Go back")
         commit(source, "billing", "orders.paid", 2)
         wait(lambda: n.position("billing", "orders.paid") == 2)  # it has moved back, so it follows the source again
