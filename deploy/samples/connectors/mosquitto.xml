@@ -42,14 +42,26 @@
   </int:service-activator>
   <int:outbound-channel-adapter channel="keyed" order="2" expression="headers.acknowledgmentCallback.acknowledge()"/>
 
-  <!-- Out. The record's key is the last level of the MQTT topic. Sending returns when PUBACK has arrived. This client
-       keeps no session, because it would repeat messages with the topic aliases of a closed connection. -->
-  <int:outbound-channel-adapter channel="fromWrit" ref="publisher"/>
-  <bean id="publisher" class="org.springframework.integration.mqtt.outbound.Mqttv5PahoMessageHandler" p:defaultQos="1"
-        p:headerMapper-ref="userProperties"
-        p:topicExpressionString="'${mosquitto.out}/' + (headers['kafka_receivedMessageKey'] ?: '_')
-                                 .replaceAll('[^\w.:-]', '_').replaceFirst('^(.{65000}).+', '$1')">
-    <constructor-arg index="0" ref="mqtt"/>
+  <!-- Out. The record's key is the last level of the MQTT topic. The client is called directly, because Spring's adapter takes
+       a PUBACK with an error for success. It keeps no session, because it would repeat messages with the topic aliases of a
+       closed connection. -->
+  <bean id="publisher" class="org.eclipse.paho.mqttv5.client.MqttAsyncClient" destroy-method="">
+    <constructor-arg index="0" value="#{@mqtt.serverURIs[0]}"/>
     <constructor-arg index="1" value="${instance}-out"/>
+    <constructor-arg index="2"><bean class="org.eclipse.paho.mqttv5.client.persist.MemoryPersistence"/></constructor-arg>
   </bean>
+  <int:chain input-channel="fromWrit">
+    <int:header-enricher>
+      <int:header name="topic" expression="'${mosquitto.out}/' + (headers['kafka_receivedMessageKey'] ?: '_')
+                                           .replaceAll('[^\w.:-]', '_').replaceFirst('^(.{65000}).+', '$1')"/>
+      <int:header name="properties" expression="new org.eclipse.paho.mqttv5.common.packet.MqttProperties()"/>
+    </int:header-enricher>
+    <!-- A method without a result yields null, so that "?:" goes on to its right side. -->
+    <int:transformer expression="@publisher.connected ? payload : (@publisher.connect(@mqtt).waitForCompletion(30000) ?: payload)"/>
+    <int:transformer expression="@userProperties.fromHeaders(headers, headers.properties) ?: @publisher.publish(headers.topic,
+                                 new org.eclipse.paho.mqttv5.common.MqttMessage(payload, 1, false, headers.properties))"/>
+    <int:transformer expression="payload.waitForCompletion(30000) ?: (payload.response.reasonCodes ?: {0})[0]"/>
+    <int:outbound-channel-adapter expression="T(org.springframework.util.Assert).state(payload lt 128,
+        'the server rejected ' + headers.record + ' for ' + headers.topic + ' with reason code ' + payload)"/>
+  </int:chain>
 </beans>

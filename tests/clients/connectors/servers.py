@@ -334,6 +334,9 @@ class Mosquitto(Server):
     def start(self) -> None:
         self.mqtt = need(self.program, "paho.mqtt.client")
         own = f"listener {self.port} {HOST}\nallow_anonymous true\nlog_type error\nlog_type notice\nlog_type subscribe\n"
+        own += "acl_file acl\nuser root\n"  # If root starts it, it must still be able to read this directory.
+        (self.directory / "acl").write_text("topic readwrite orders/#\ntopic read invoices/#\n")
+        self.permitted = False
         (self.directory / "mosquitto.conf").write_text((SAMPLES / "mosquitto.conf").read_text() + own)
         self.serve()
         session = self.subscriber("orders/#", "writ-1-in")  # as if the connector had run before
@@ -356,6 +359,15 @@ class Mosquitto(Server):
         self.client = self.subscriber("invoices/+", "test", self.mqtt.MQTTv5)
         self.client.on_message = self.receive
         self.stack.callback(self.client.disconnect)
+
+    def delivered(self) -> list[bytes]:
+        if not self.permitted:  # The first records are rejected, and must not be lost.
+            self.scene.until("a rejected record is reported", lambda: "reason code 135" in self.scene.log.read_text())
+            (self.directory / "acl").write_text("topic readwrite #\n")
+            assert self.process
+            self.process.send_signal(signal.SIGHUP)
+            self.permitted = True
+        return super().delivered()
 
     def receive(self, _client: Any, _data: Any, message: Any) -> None:
         self.traces.add(dict(getattr(message.properties, "UserProperty", ())).get("traceparent"))
