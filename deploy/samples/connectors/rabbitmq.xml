@@ -14,13 +14,20 @@
   <bean id="rabbit" class="org.springframework.amqp.rabbit.connection.CachingConnectionFactory" p:uri="${rabbitmq.url}"
         p:publisherConfirmType="CORRELATED" p:publisherReturns="true"/>
 
-  <!-- In. A message is acknowledged after Writ has stored it. The gateway passes its body on without decoding it. -->
+  <!-- In. A message is acknowledged after Writ has stored it. The gateway passes its body on without decoding it,
+       in a list of one message, or of those that Spring's BatchingRabbitTemplate has packed into it. -->
   <bean class="org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer" p:connectionFactory-ref="rabbit"
-        p:queueNames="${rabbitmq.in}" p:missingQueuesFatal="false" p:prefetchCount="100" p:messageListener-ref="listener"/>
-  <int:gateway id="listener" service-interface="org.springframework.amqp.core.MessageListener" default-request-channel="messages"/>
+        p:queueNames="${rabbitmq.in}" p:missingQueuesFatal="false" p:prefetchCount="100" p:messageListener-ref="listener"
+        p:consumerBatchEnabled="true" p:batchSize="1"/>
+  <int:gateway id="listener" service-interface="org.springframework.amqp.core.BatchMessageListener" default-request-channel="messages"/>
   <int:chain input-channel="messages" output-channel="toWrit">
+    <int:splitter/>
     <int:header-enricher>
-      <int:header name="message-id" expression="payload.messageProperties.messageId"/>
+      <!-- The parts of a batch share its ID. The client turns bytes that are not UTF-8 into U+FFFD, so such IDs are ambiguous. -->
+      <int:header name="message-id" expression="(payload.messageProperties.messageId ?: '') == '' ? null :
+          payload.messageProperties.messageId + (headers.sequenceNumber gt 1 ? '/' + headers.sequenceNumber : '') +
+          (payload.messageProperties.messageId.contains('&#xFFFD;') ?
+           '/' + T(org.springframework.util.DigestUtils).md5DigestAsHex(payload.body) : '')"/>
       <int:header name="key" expression="payload.messageProperties.receivedRoutingKey"/>
       <int:header name="traceparent" expression="payload.messageProperties.headers['traceparent']"/>
     </int:header-enricher>
@@ -35,6 +42,6 @@
     <int:header name="contentType" value="application/json"/>
   </int:header-enricher>
   <int-amqp:outbound-channel-adapter id="publish" amqp-template="publisher" routing-key="${rabbitmq.out}"
-      default-delivery-mode="PERSISTENT" mapped-request-headers="amqp_messageId, contentType, traceparent"
+      default-delivery-mode="PERSISTENT" mapped-request-headers="amqp_messageId, contentType, traceparent" headers-last="true"
       confirm-correlation-expression="headers.record" wait-for-confirm="true" confirm-timeout="60000"/>
 </beans>

@@ -135,6 +135,13 @@ class Server:
     def reuse_id(self) -> None:
         """Gives the next message the ID of an earlier one, if the server can legitimately do that."""
 
+    def publish_alike(self, bodies: list[bytes]) -> None:
+        """Publishes different messages whose IDs a connector could confuse, if the server has such IDs."""
+        self.publish(bodies)
+
+    def fall_silent(self) -> None:
+        """Leaves a request of the connector without a response, if the protocol has no heartbeat."""
+
     def serve(self) -> None:
         """Starts the process and connects the client."""
         raise NotImplementedError
@@ -280,12 +287,19 @@ class RabbitMQ(Server):
             self.channel.basic_publish("", "orders", body, self.pika.BasicProperties(
                 content_type=kind, delivery_mode=2, message_id=str(uuid.uuid4()) if body else None, headers=trace_of(body)))
 
+    def publish_alike(self, bodies: list[bytes]) -> None:
+        """Two IDs that are not UTF-8, and a batch as Spring's BatchingRabbitTemplate writes it."""
+        batch = b"".join(len(body).to_bytes(4, "big") + body for body in bodies[2:])
+        for name, body, headers in (b"\x80", bodies[0], {}), (b"\x81", bodies[1], {}), ("b", batch, {"springBatchFormat": "lengthHeader4"}):
+            self.channel.basic_publish("", "orders", body, self.pika.BasicProperties(delivery_mode=2, message_id=name, headers=headers))
+
     def delivered(self) -> list[bytes]:
         if not self.declared:  # The first records find no queue, and must not be lost.
             self.scene.until("a missing queue is reported", lambda: "returned by the broker" in self.scene.log.read_text())
             self.declared = self.channel.queue_declare("invoices", durable=True)
         while (message := self.channel.basic_get("invoices", auto_ack=True))[0]:
             assert message[1].message_id.startswith("rabbitmq.invoices/") and message[1].delivery_mode == 2, message
+            assert message[1].content_type == "application/json", message
             self.traces.add((message[1].headers or {}).get("traceparent"))
             self.arrived.append(message[2])
         return super().delivered()
