@@ -11,12 +11,15 @@
 
   <import resource="writ.xml"/>
 
+  <!-- A statement that waits is cancelled after 50 seconds, and a connection that is silent is replaced after 60. -->
+  <bean id="statements" class="org.springframework.jdbc.core.JdbcTemplate" p:dataSource-ref="database" p:queryTimeout="50"/>
   <bean id="database" class="com.zaxxer.hikari.HikariDataSource" p:jdbcUrl="${postgresql.url}"
-        p:username="${postgresql.user}" p:password="${postgresql.password}" p:maximumPoolSize="2"/>
+        p:username="${postgresql.user}" p:password="${postgresql.password}" p:maximumPoolSize="2"
+        p:dataSourceProperties="socketTimeout=60"/>
   <bean id="transactionManager" class="org.springframework.jdbc.support.JdbcTransactionManager" p:dataSource-ref="database"/>
 
   <!-- In. The deletion is committed after Writ has stored the rows. The column traceparent need not exist. -->
-  <int-jdbc:inbound-channel-adapter data-source="database" channel="rows"
+  <int-jdbc:inbound-channel-adapter jdbc-operations="statements" channel="rows"
       query="SELECT position, id::text, key, payload::text, to_jsonb(outbox) ->> 'traceparent' AS traceparent
              FROM outbox ORDER BY position LIMIT 100 FOR UPDATE"
       update="DELETE FROM outbox WHERE position IN (:position)">
@@ -33,6 +36,6 @@
   </int:chain>
 
   <!-- Out. The procedure is in postgresql.sql. -->
-  <int-jdbc:outbound-channel-adapter channel="fromWrit" data-source="database"
+  <int-jdbc:outbound-channel-adapter channel="fromWrit" jdbc-operations="statements"
       query="CALL upsert_invoice(convert_from(:payload, 'UTF8')::jsonb, CAST(:headers[traceparent] AS text))"/>
 </beans>

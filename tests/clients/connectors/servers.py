@@ -164,7 +164,13 @@ class PostgreSQL(Server):
             ALTER note SET DEFAULT 'none'""")
         assert self.sql("""BEGIN; CALL upsert_invoice('{"id": "a", "total": 1, "note": null}', NULL); SELECT note FROM invoices;
             CALL upsert_invoice('{"id": "a", "total": 2}', NULL); SELECT note, number, twice FROM invoices; ROLLBACK""") == "\nnone|1|4\n"
-        self.url = f"jdbc:postgresql://{HOST}:{self.port}/shop"
+        self.relay = Relay(self.port)
+        self.url = f"jdbc:postgresql://{HOST}:{self.relay.port}/shop"
+
+    def fall_silent(self) -> None:
+        self.relay.mute = True
+        time.sleep(3)  # many polls
+        self.relay.mute = False
 
     def publish(self, bodies: list[bytes]) -> None:
         self.sql("INSERT INTO outbox (key, payload, traceparent) VALUES " + ", ".join(
