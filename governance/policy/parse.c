@@ -65,12 +65,17 @@ static void unknown_field(struct parse *p, const struct field_table *t, const ch
             least = 0;
         }
     }
+    bool is_at_top = group[0] != '\0' && slice_eq(name, slice_of(best, best_n));
     int shown = (int)(name.n < 60 ? name.n : 60);
     if (group[0] == '\0' && slice_eq_str(name, "document"))
         document_errors_add(p->errors, "field.unknown", pointer,
                             "%s has no field \"document\"; of the output of writ get, apply only "
                             "that part, or use writ export",
                             t->title);
+    else if (is_at_top)
+        document_errors_add(p->errors, "field.unknown", pointer,
+                            "%s has no field \"%.*s\" here; it belongs at the top level", t->title,
+                            shown, (const char *)name.p);
     else if (are_alike(name, slice_of(best, best_n), least))
         document_errors_add(p->errors, "field.unknown", pointer,
                             "%s has no field \"%.*s\"; did you mean \"%.*s\"?", t->title, shown,

@@ -192,6 +192,8 @@ static void test_unknown_fields_name_the_nearest(void **state)
     help_refused(TOPIC(",\"key\":{\"requird\":true}"), "field.unknown", "/key/requird",
                  "\"required\"");
     help_refused(TOPIC(",\"schema\":\"{}\""), "field.unknown", "/schema", "\"value.schema\"");
+    help_refused(TOPIC(",\"key\":{\"partitions\":1}"), "field.unknown", "/key/partitions",
+                 "top level");
     help_refused(TOPIC(",\"Mode\":\"enforce\""), "field.unknown", "/Mode", "\"mode\"");
     help_refused(TOPIC(",\"a/b~c\":1"), "field.unknown", "/a~1b~0c", "has no field");
     help_refused(TOPIC(",\"\":1"), "field.unknown", "/", "has no field");
