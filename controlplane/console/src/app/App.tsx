@@ -10,16 +10,23 @@ import { SignIn } from "./SignIn";
 
 const SESSION_POLL_MS = 30_000;
 const RENEW_RETRY_MS = 3000;
+/** Tabs share the cookie, so the others must stop showing records too. */
+const signOuts = new BroadcastChannel("writ-sign-out");
 
 export function App() {
   const { data, error, reload } = useLoad("session", loadSession, { pollMs: SESSION_POLL_MS });
   const [wasSignedIn, setWasSignedIn] = useState(false);
   const signOut = useAction(async () => {
     await request("DELETE", "/v1/session");
+    signOuts.postMessage(null);
     discardDrafts();
     setWasSignedIn(false);
     reload();
   });
+  useEffect(() => {
+    signOuts.addEventListener("message", reload);
+    return () => signOuts.removeEventListener("message", reload);
+  }, [reload]);
   const signedIn = data?.session.signed_in;
   useEffect(() => {
     if (!signedIn) return undefined;
