@@ -104,20 +104,24 @@ static void put_text(struct archive *a, const struct json_doc *d, uint32_t diges
     bytes_add_slice(list, json_raw(text->doc, text->node));
 }
 
-void archive_put_unit(struct archive *a, const struct unit *u, struct bytes *list)
+static void put_contract_texts(struct archive *a, const struct unit *u, struct bytes *list)
 {
     const struct json_doc *d = u->doc;
-    struct slice raw = json_raw(d, u->node);
-    if (u->table == TABLE_TOPIC) {
-        uint32_t cells = json_get(d, u->node, "row");
-        uint32_t history = json_get(d, u->node, table_of(TABLE_HISTORY)->name);
-        put_text(a, d, cell_at(d, cells, TOPIC_SCHEMA), list);
-        put_text(a, d, cell_at(d, cells, TOPIC_EXAMPLES), list);
-        for (uint32_t i = cell_at(d, history, 0); i != JSON_NONE; i = json_sibling(d, history, i)) {
-            put_text(a, d, cell_at(d, i, HISTORY_SCHEMA), list);
-            put_text(a, d, cell_at(d, i, HISTORY_EXAMPLES), list);
-        }
+    uint32_t cells = json_get(d, u->node, "row");
+    uint32_t history = json_get(d, u->node, table_of(TABLE_HISTORY)->name);
+    put_text(a, d, cell_at(d, cells, TOPIC_SCHEMA), list);
+    put_text(a, d, cell_at(d, cells, TOPIC_EXAMPLES), list);
+    for (uint32_t i = cell_at(d, history, 0); i != JSON_NONE; i = json_sibling(d, history, i)) {
+        put_text(a, d, cell_at(d, i, HISTORY_SCHEMA), list);
+        put_text(a, d, cell_at(d, i, HISTORY_EXAMPLES), list);
     }
+}
+
+void archive_put_unit(struct archive *a, const struct unit *u, struct bytes *list)
+{
+    struct slice raw = json_raw(u->doc, u->node);
+    if (u->table == TABLE_TOPIC)
+        put_contract_texts(a, u->masked_by ? u->masked_by : u, list);
     bytes_add_str(list, list->n > 1 ? ",{" : "{");
     if (u->from_definition && u->table == TABLE_TOPIC)
         bytes_add_str(list, "\"deleted\":true,");
@@ -127,6 +131,11 @@ void archive_put_unit(struct archive *a, const struct unit *u, struct bytes *lis
         bytes_add_str(list, "\"mask\":\"");
         hex_add(list, u->mask);
         bytes_add_str(list, "\",");
+    }
+    if (u->masked_by) {
+        bytes_add_str(list, "\"masked_by\":");
+        bytes_add_slice(list, json_raw(u->masked_by->doc, u->masked_by->node));
+        bytes_add_u8(list, ',');
     }
     if (u->at_least > 1)
         bytes_printf(list, "\"at_least\":%d,", u->at_least);
@@ -146,6 +155,7 @@ void archive_set_masks(struct archive *a, const struct view *saved)
         bytes_clear(&summary);
         mask_summary_write(saved, origin, &summary);
         u->mask = arena_copy(&a->arena, bytes_slice(&summary));
+        u->masked_by = origin != t ? archive_unit(a, TABLE_TOPIC, origin->name) : NULL;
     }
     bytes_free(&summary);
 }

@@ -14,9 +14,10 @@ struct unit {
     struct slice team;   /* of a topic */
     struct slice parent; /* of a quarantine or retry topic */
     bool has_contract, from_definition, replaced, hold;
-    int32_t at_least;  /* minimum number of partitions */
-    struct slice ends; /* of a topic: a JSON array of the saved end offsets, or empty */
-    struct slice mask; /* of a topic: a summary (mask_summary.h), or empty */
+    int32_t at_least;             /* minimum number of partitions */
+    struct slice ends;            /* of a topic: a JSON array of the saved end offsets, or empty */
+    struct slice mask;            /* of a topic: a summary (mask_summary.h), or empty */
+    const struct unit *masked_by; /* of a derived topic with a summary: its parent, or NULL */
     bool selected;
     size_t piece; /* for a text: the last piece that included it */
 };

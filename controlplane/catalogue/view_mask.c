@@ -99,6 +99,16 @@ struct view_mask *view_mask_proposed(const struct view *v, const struct view_top
     return mask_make(v, topic, c, schema, NULL);
 }
 
+struct schema_mask *view_mask_of_versions(const struct contract *c, struct schema *const *version,
+                                          size_t n)
+{
+    struct arena a = {0};
+    struct schema_marks marks = marks_of_contract(c, &a);
+    struct schema_mask *m = schema_mask_new(version, n, &marks);
+    arena_free(&a);
+    return m;
+}
+
 static struct view_mask *mask_of_topic(const struct view *v, const struct view_topic *t)
 {
     struct schema *schema;

@@ -16,6 +16,9 @@ struct view_mask *view_mask_open(const struct view *v, const struct view_topic *
  * `topic` supplies the earlier versions, and is NULL for a new one. Borrows the contract. */
 struct view_mask *view_mask_proposed(const struct view *v, const struct view_topic *topic,
                                      const struct contract *c, struct schema *schema);
+/* The mask of a topic that the view lacks. The arguments are those of schema_mask_new. */
+struct schema_mask *view_mask_of_versions(const struct contract *c, struct schema *const *version,
+                                          size_t n);
 void view_mask_close(struct view_mask *m); /* NULL is allowed */
 
 /* For the questions of schema/mask.h. It lives as long as `m`. */

@@ -3,7 +3,6 @@
 #include "decide/plan_personal.h"
 
 #include "base/field_path.h"
-#include "base/map.h"
 #include "catalogue/view_mask.h"
 #include "catalogue/view_personal.h"
 #include "decide/plan_caller.h"
@@ -352,7 +351,6 @@ struct comparison {
     const struct schema_mask *was_alone, *now_alone; /* without earlier versions */
     size_t was_newest, now_newest;
     const char *unmarked, *dropped, *with_keys; /* the first of each */
-    struct map hidden_keys; /* pointers to entries that are removed with their keys */
     size_t dropped_n, added_n;
 };
 
@@ -365,8 +363,6 @@ static void note_first(struct comparison *c, const char **first, struct slice po
 static void compare_old_field(void *arg, const struct schema_mask_field *f)
 {
     struct comparison *c = arg;
-    if (f->is_entry && f->replacement != MASK_GIVEN)
-        map_put(&c->hidden_keys, f->pointer, c);
     if (!schema_mask_hides_as(c->now, c->was, f->pointer)) {
         note_first(c, &c->unmarked, f->pointer);
     } else if (f->version == c->was_newest && schema_mask_matches(c->was_alone, f->pointer) &&
@@ -379,8 +375,6 @@ static void compare_old_field(void *arg, const struct schema_mask_field *f)
 static void compare_new_field(void *arg, const struct schema_mask_field *f)
 {
     struct comparison *c = arg;
-    if (f->is_entry && f->replacement == MASK_GIVEN && map_get(&c->hidden_keys, f->pointer))
-        note_first(c, &c->with_keys, f->pointer);
     c->added_n += f->version == c->now_newest && schema_mask_matches(c->now_alone, f->pointer) &&
                   !schema_mask_matches(c->was_alone, f->pointer);
 }
@@ -418,13 +412,15 @@ static const char *compare_values(struct plan *p, const struct view_topic *old,
                            .now_alone = view_mask_schema(alone),
                            .was_newest = view_mask_newest(was),
                            .now_newest = view_mask_newest(now)};
-    struct slice shown = SLICE_NULL;
+    struct slice shown = SLICE_NULL, keys = SLICE_NULL;
     bool is_complete = schema_mask_fields(c.was, compare_old_field, &c) &&
                        schema_mask_fields(c.now, compare_new_field, &c) &&
-                       schema_mask_find_shown(c.was, c.now, &p->arena, &shown);
+                       schema_mask_find_shown(c.was, c.now, &p->arena, &shown) &&
+                       schema_mask_find_shown_keys(c.was, c.now, &p->arena, &keys);
     if (shown.p)
         note_first(&c, &c.unmarked, shown);
-    map_free(&c.hidden_keys);
+    if (keys.p)
+        note_first(&c, &c.with_keys, keys);
     view_mask_close(was);
     view_mask_close(was_alone);
     return is_complete ? conclude(&c) : "a schema is too complex to tell what stays masked";

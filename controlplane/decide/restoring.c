@@ -72,23 +72,6 @@ bool restoring_has_team(struct restoring *x, struct slice team)
     return x->p->r->dry_run || restoring_has(x, &r);
 }
 
-struct document *restoring_parse(struct restoring *x, struct slice text, enum document_kind kind,
-                                 struct slice name, const char **why)
-{
-    struct document_errors errors = {0};
-    struct json_doc *json = &x->p->c->json;
-    struct document *d =
-        json_parse(json, text, NULL, NULL) == 0 ? document_parse(json, 0, &errors) : NULL;
-    *why = errors.n ? arena_printf(&x->p->arena, "its document is not valid at %s: %s",
-                                   errors.item[0].pointer, errors.item[0].detail)
-                    : "its document is damaged";
-    document_errors_free(&errors);
-    if (d && d->kind == kind && slice_eq(d->name, name))
-        return d;
-    document_free(d);
-    return NULL;
-}
-
 /* --- single values --- */
 
 void restoring_raise_producer_ids(struct plan *p, int64_t first)

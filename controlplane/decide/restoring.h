@@ -29,9 +29,15 @@ void restoring_put(struct restoring *x, const struct row *r);
 /* Whether the team exists. Always true in a dry run, in which earlier requests have written
  * nothing. */
 bool restoring_has_team(struct restoring *x, struct slice team);
-/* Parses a document. Returns NULL and sets *why unless it is valid and has this kind and name. */
+
+/* restoring_documents.c: parses a document. Returns NULL and sets *why unless it is valid and has
+ * this kind and name. */
 struct document *restoring_parse(struct restoring *x, struct slice text, enum document_kind kind,
                                  struct slice name, const char **why);
+/* The same for a contract whose row stores its schema and examples separately. */
+struct document *restoring_read_contract(struct restoring *x, struct slice name,
+                                         struct slice skeleton, struct slice schema_digest,
+                                         struct slice examples_digest, const char **why);
 
 /* The functions that saved.h names. False: the unit is malformed, and the request is rejected. */
 #define RESTORING_DECLARE(table, restore) bool restore(struct restoring *x, struct row *r);

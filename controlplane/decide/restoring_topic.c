@@ -57,23 +57,6 @@ bool restore_text(struct restoring *x, struct row *r)
     return slice_eq(r->cell[TEXT_DIGEST].b, slice_of(digest, sizeof digest));
 }
 
-/* Rebuilds a contract from a row that stores its schema and examples separately. Returns NULL
- * and sets *why if it is invalid. */
-static struct document *read_contract(struct returning *t, struct slice skeleton,
-                                      struct slice schema_digest, struct slice examples_digest,
-                                      const char **why)
-{
-    static const struct slice none;
-    const struct slice *schema = schema_digest.n ? map_get(&t->x->texts, schema_digest) : &none;
-    const struct slice *examples =
-        examples_digest.n ? map_get(&t->x->texts, examples_digest) : &none;
-    *why = "the backup lacks its schema";
-    if (!schema || !examples)
-        return NULL;
-    return restoring_parse(t->x, text_splice(skeleton, *schema, *examples, &t->x->p->arena),
-                           DOCUMENT_TOPIC, t->name, why);
-}
-
 static struct slice digest_cell(const struct text_part *part)
 {
     return part->text.p ? slice_of(part->digest, DIGEST_BYTES) : SLICE_LIT("");
@@ -95,8 +78,9 @@ static void put_version(struct returning *t, struct row *r, struct request_prepa
 static void put_earlier(struct returning *t, struct row *r)
 {
     const char *why;
-    struct document *d = read_contract(t, r->cell[HISTORY_DOCUMENT].b, r->cell[HISTORY_SCHEMA].b,
-                                       r->cell[HISTORY_EXAMPLES].b, &why);
+    struct document *d =
+        restoring_read_contract(t->x, t->name, r->cell[HISTORY_DOCUMENT].b,
+                                r->cell[HISTORY_SCHEMA].b, r->cell[HISTORY_EXAMPLES].b, &why);
     if (!d) {
         t->note = "an earlier version of its contract cannot be read, and was omitted";
         return;
@@ -467,8 +451,9 @@ bool restore_topic(struct restoring *x, struct row *r)
     t.deleted = json_type(x->doc, json_get(x->doc, x->unit, "deleted")) == JSON_TRUE;
     t.hold = json_type(x->doc, json_get(x->doc, x->unit, "hold")) == JSON_TRUE;
     if (r->cell[TOPIC_DOCUMENT].b.n)
-        t.document = read_contract(&t, r->cell[TOPIC_DOCUMENT].b, r->cell[TOPIC_SCHEMA].b,
-                                   r->cell[TOPIC_EXAMPLES].b, &why);
+        t.document =
+            restoring_read_contract(x, t.name, r->cell[TOPIC_DOCUMENT].b, r->cell[TOPIC_SCHEMA].b,
+                                    r->cell[TOPIC_EXAMPLES].b, &why);
     if (t.document || !why) {
         const char *reveals = restoring_mask_new(x, r, t.document);
         adjust(&t, read_count(x, "at_least", CATALOGUE_TOPIC_PARTITIONS_MAX, &least) ? least : 0);

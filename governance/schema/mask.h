@@ -50,6 +50,13 @@ bool schema_mask_hides_as(const struct schema_mask *m, const struct schema_mask 
  * `*pointer` is in `a`, or SLICE_NULL if there is none. False: it is too complex to tell. */
 bool schema_mask_find_shown(const struct schema_mask *was, const struct schema_mask *now,
                             struct arena *a, struct slice *pointer);
+/* The same for Avro and Protobuf values of any version of `was` that are read without a frame
+ * under the newest version of `now`, so that positions or numbers identify their fields. */
+bool schema_mask_find_moved(const struct schema_mask *was, const struct schema_mask *now,
+                            struct arena *a, struct slice *pointer);
+/* The same for entries that `was` removes with their keys, and whose values `now` replaces. */
+bool schema_mask_find_shown_keys(const struct schema_mask *was, const struct schema_mask *now,
+                                 struct arena *a, struct slice *pointer);
 /* Does the record that is the newest version's whole value have a tag, which hides nothing? */
 bool schema_mask_ignores_root_tag(const struct schema_mask *m);
 

@@ -197,6 +197,54 @@ def test_long_a_deleted_mask_follows_changes_of_the_schema() -> None:
             assert (done.returncode, "was masked when" in done.stderr) == ((1, True) if is_same_field else (0, False)), (name, done)
 
 
+def test_long_a_restore_compares_the_schemas() -> None:
+    """Each topic is deleted and created again, with marks that have the same names as the saved ones."""
+    text, tagged = {"type": "string"}, {"type": "string", "confluent:tags": ["PII"]}
+
+    def avro(*names: str) -> Any:
+        return {"type": "record", "name": "R", "fields": [{"name": name, "type": "string", "default": ""} for name in names]}
+
+    def protobuf(fields: str) -> str:
+        return f'syntax = "proto3"; message R {{ {fields} }}'
+
+    def entries(**declared: Any) -> Any:
+        return {"type": "object", "properties": {"m": {"type": "object", "additionalProperties": tagged, "properties": declared}}}
+
+    by_name, by_tag, entry, pair_of_strings = {"fields": ["/e"]}, {"tags": ["PII"]}, '{"m": {"k": "secret"}}', "\x0csecret\x02n"
+    cases: dict[str, Any] = {  # format, record, marks, saved schemas, new schema, further marks, field that would show it
+        "declared": ("json", entry, by_tag, [entries()], entries(k=text), {}, "/m/k"),
+        "tagged": ("json", entry, by_tag, [entries()], entries(k=tagged), {}, None),
+        "keys": ("json", '{"m": {"secret": "v"}}', by_tag, [entries()], entries(), {"replace": {"/m/*": "x"}}, "/m/*"),
+        "reordered": ("avro", pair_of_strings, by_name, [avro("e", "n")], avro("n", "e"), {}, "/n"),
+        "earlier": ("avro", pair_of_strings, by_name, [avro("e", "n"), avro("n", "e")], avro("n", "e"), {}, "/n"),
+        "same": ("avro", pair_of_strings, by_name, [avro("e", "n")], avro("e", "n"), {}, None),
+        "renumbered": ("protobuf", "\x12\x06secret", by_name, [protobuf("string e = 2;")], protobuf("string e = 1; string n = 2;"), {}, "/n"),
+        "extended": ("protobuf", "\x12\x06secret", by_name, [protobuf("string e = 2;")], protobuf("string n = 1; string e = 2;"), {}, None)}
+    with LinkNode("--governance", "optional") as n:
+        def declare(topic: str, form: str, schema: Any, marks: Any) -> None:
+            apply(n, {"kind": "Topic", "name": topic, "team": "shop", "partitions": 1, "retry": ["1h"],
+                      "value": {"format": form, "schema": schema}, "personal": {"mode": "mask"} | marks})
+
+        mask(n)
+        for name, (form, record, marks, saved, new, further, shown) in cases.items():
+            topic, dead, place = f"shop.{name}", f"shop.{name}.dead.g", f"{n.base}/{name}"
+            declare(topic, form, saved[0], marks)
+            n.produce(topic, [record])
+            n.produce(dead, [record], "-H", "writ-retry-reason=failed")
+            declare(topic, form, saved[-1], marks)
+            n.command("backup", place, "--topic", topic)
+            n.command("delete", "topic", topic, "--now", "--accept", "loses-records")
+            declare(topic, form, new, marks | further)
+            for restored in dead, topic:
+                done = n.command("restore", place, "--beside", "--topic", restored, code=1 if shown else 0)
+                assert not shown or f"{shown} could show data that is masked in the backup" in done.stderr, (name, done.stderr)
+                assert ("secret" in n.command("read", restored, code=None).stdout) == (not shown), name
+            if shown:
+                n.command("delete", "topic", topic, "--now", "--accept", "loses-records")
+                n.command("restore", place, "--beside", "--topic", topic)
+            assert "secret" not in n.kcat("-C", "-t", topic, "-e", "-q").stdout, name
+
+
 def test_long_every_node_applies_the_clearance() -> None:
     """Traces and statements are passed on to other nodes."""
     with LinkCluster("--governance", "on") as c:
