@@ -20,7 +20,7 @@ struct flows {
     struct flow **flow;
     size_t n, cap, max;
     struct flows_summary summary;
-    int64_t created_ms, evicted_ms, round_ms;
+    int64_t created_ms, evicted_ms;
     bool has_merged_summary;
 };
 
@@ -296,10 +296,9 @@ void flows_measure(struct flows *f, const struct flow_id *id, const struct flow_
 
 void flows_end_round(struct flows *f, int64_t measured_ms)
 {
-    for (size_t i = 0; f->round_ms && f->round_ms != measured_ms && i < f->n; i++)
-        if (f->flow[i]->lag.measured_ms == f->round_ms)
+    for (size_t i = 0; i < f->n; i++)
+        if (f->flow[i]->lag.measured_ms != measured_ms)
             f->flow[i]->lag = (struct flow_lag){0};
-    f->round_ms = measured_ms;
 }
 
 void flows_merge(struct flows *f, const struct flow *other)

@@ -93,8 +93,8 @@ void flows_count(struct flows *f, const struct flow_id *id, struct flow_counts c
 /* Records a group's lag, and counts the advance of its offsets since the previous measurement. */
 void flows_measure(struct flows *f, const struct flow_id *id, const struct flow_lag *lag,
                    int64_t committed_ms);
-/* Ends a round, whose measurements all had this time. A group that only the round before has
- * measured was deleted or has moved to another node, so its lag is dropped. */
+/* Ends a round, whose measurements all had this time. Any other group was deleted or has moved
+ * to another node, so its lag is dropped. */
 void flows_end_round(struct flows *f, int64_t measured_ms);
 /* Adds a flow of another table. */
 void flows_merge(struct flows *f, const struct flow *other);

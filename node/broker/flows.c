@@ -29,6 +29,7 @@ static void load(struct broker *b)
     uint64_t generation[2] = {read_file(b, paths[0], &file[0]), read_file(b, paths[1], &file[1])};
     size_t newer = generation[1] > generation[0];
     (void)flows_decode(bytes_slice(&file[newer]), b->flows.table, NULL);
+    flows_end_round(b->flows.table, 0); /* groups may have moved or ended since they were saved */
     b->flows.generation = generation[newer];
     bytes_free(&file[0]);
     bytes_free(&file[1]);

@@ -193,4 +193,23 @@ def test_nodes_are_merged_and_flows_survive_restarts() -> None:
         node.wait(lambda: "earlier use is not known" in flows(c, "shop.t")["differences"][0]["detail"])
 
 
+def test_a_restarted_node_forgets_saved_lag() -> None:
+    with EventsCluster(*FAST) as c:
+        c.make_topic("shop.t", partitions=1)
+        c.produce("shop.t", ["x"] * 5)
+        commit(c, "billing", "shop.t", 2)
+        node.wait(lambda: [g["lag"] for g in flows(c, "shop.t")["groups"]] == [3])
+        coordinator = c.http("GET", "/v1/groups/billing")[1]["coordinator"]
+        other = next(n["id"] for n in c.status["nodes"] if n["id"] != coordinator)
+        c.make_topic("shop.other", partitions=3)
+        for partition in range(3):  # a new flow makes each node save its table soon
+            c.produce("shop.other", ["x"], "-p", str(partition))
+        node.wait(lambda: any(b"shop.other" in f.read_bytes() for f in Path(c.node(coordinator)["data"]).glob("flows.*")))
+        c.call("kill", str(coordinator))
+        node.wait(lambda: c.writ("delete", "group", "billing", at=other, check=False).returncode == 0)
+        c.call("start", str(coordinator), "--wait")
+        node.wait(lambda: flows(c, "shop.t")["missing"] == [])
+        node.wait(lambda: [g["lag"] for g in flows(c, "shop.t")["groups"]] == [None], 30)
+
+
 node.main(sys.modules[__name__])
