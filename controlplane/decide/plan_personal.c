@@ -363,7 +363,7 @@ static void note_first(struct comparison *c, const char **first, struct slice po
 static void compare_old_field(void *arg, const struct schema_mask_field *f)
 {
     struct comparison *c = arg;
-    if (!schema_mask_hides_as(c->now, c->was, f->pointer)) {
+    if (!schema_mask_also_hides(c->now, c->was, f->pointer)) {
         note_first(c, &c->unmarked, f->pointer);
     } else if (f->version == c->was_newest && schema_mask_matches(c->was_alone, f->pointer) &&
                !schema_mask_matches(c->now_alone, f->pointer)) {

@@ -22,8 +22,8 @@ struct tag_comparison {
 static void compare_tagged_field(void *arg, const struct schema_mask_field *f)
 {
     struct tag_comparison *c = arg;
-    c->adds_tag |= f->is_tagged && !schema_mask_hides_as(c->version, c->client, f->pointer) &&
-                   !schema_mask_hides_as(c->topic, c->client, f->pointer);
+    c->adds_tag |= f->is_tagged && !schema_mask_also_hides(c->version, c->client, f->pointer) &&
+                   !schema_mask_also_hides(c->topic, c->client, f->pointer);
 }
 
 bool registry_adds_tags(struct registry_ctx *x, const struct view_subject *s,

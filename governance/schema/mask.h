@@ -41,10 +41,9 @@ bool schema_mask_matches(const struct schema_mask *m, struct slice pointer);
 bool schema_mask_hides(const struct schema_mask *m, struct slice pointer);
 /* Is the whole field hidden in every version that has it, and does one have it? */
 bool schema_mask_covers(const struct schema_mask *m, struct slice pointer);
-/* Is a field that `other` hides hidden by `m` too? It may be so in only some versions or messages.
- */
-bool schema_mask_hides_as(const struct schema_mask *m, const struct schema_mask *other,
-                          struct slice pointer);
+/* Does `m` hide the field as far as `other` does, in all versions or in at least one? */
+bool schema_mask_also_hides(const struct schema_mask *m, const struct schema_mask *other,
+                            struct slice pointer);
 /* Finds a field that the newest version of `now` declares and shows, and that `was` hid. The fields
  * of `was` may not list it: it can be an entry of a map there, or deep in a recursive type.
  * `*pointer` is in `a`, or SLICE_NULL if there is none. False: it is too complex to tell. */

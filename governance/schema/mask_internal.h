@@ -106,6 +106,16 @@ struct mask_state mask_state_of_branch(struct mask_stepper *k, const struct mask
 /* Might something inside be hidden? */
 bool mask_state_is_live(const struct schema_mask *m, const struct mask_state *s);
 
+/* mask_query.c: a type with its edge, or without one if nothing in it is hidden. */
+struct walk_position {
+    const struct outline *type;
+    const struct mask_edge *edge;
+};
+/* Appends a slash and the escaped name. */
+void mask_add_step(struct bytes *pointer, struct slice name);
+/* A union's branch is named only where that tells it from another one that has parts. */
+bool mask_names_branches(const struct outline *t);
+
 /* mask_compile.c: never NULL. It lives as long as the mask. */
 const struct mask_plan *mask_plan_of(const struct schema_mask *m, const struct mask_version *v,
                                      uint32_t root);
