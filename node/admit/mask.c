@@ -17,7 +17,7 @@ struct batch_masker {
     struct admit_scratch *scratch;
     struct view_mask *mask; /* NULL: records are only dropped */
     bool withholds_all;
-    bool has_seen_event, masks_events; /* CloudEvents in structured mode */
+    bool has_seen_event, can_mask_events; /* CloudEvents in structured mode */
     struct bytes value;
     struct wire_record_header *header; /* owned */
     size_t headers_cap;
@@ -107,9 +107,9 @@ static bool is_unmaskable_event(struct batch_masker *k, const struct wire_record
         is_event = header_marks_structured_event(h.key, h.value);
     if (is_event && !k->has_seen_event) {
         k->has_seen_event = true;
-        k->masks_events = marks_fit_events(k->mask, &k->m->origin->contract->personal);
+        k->can_mask_events = marks_fit_events(k->mask, &k->m->origin->contract->personal);
     }
-    return is_event && !k->masks_events;
+    return is_event && !k->can_mask_events;
 }
 
 /* ---- records ---- */

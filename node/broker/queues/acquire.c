@@ -172,7 +172,7 @@ static void admit_batch(struct broker *b, struct acquisition *a, int64_t offset,
     const struct wire_batch *batch = &a->reader.batch;
     int64_t last = wire_batch_last_offset(batch), front = queue_front(q->core);
     if (batch->records_count == 0) {
-        led_queue_pass_empty(b, q, offset, last);
+        led_queue_skip_empty_batch(b, q, offset, last);
         return;
     }
     if (has_nothing(a, batch)) {

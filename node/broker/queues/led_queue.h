@@ -206,7 +206,7 @@ void led_queues_send_last_saves(struct broker *b);
 /* Forgets the records that retention has removed. */
 void led_queue_trim(struct broker *b, struct led_queue *q);
 /* Forgets the offsets of an empty batch, and reports the loss of unfinished records. */
-void led_queue_pass_empty(struct broker *b, struct led_queue *q, int64_t first, int64_t last);
+void led_queue_skip_empty_batch(struct broker *b, struct led_queue *q, int64_t first, int64_t last);
 
 /* ---- reader.c: the batches of the partition ---- */
 

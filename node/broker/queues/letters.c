@@ -151,8 +151,9 @@ static enum queue_read letter_read(struct broker *b, struct queue_reader *r,
     if (found != QUEUE_READ_FOUND)
         return found;
     if (r->batch.records_count == 0) {
-        led_queue_pass_empty(b, q, letter->offset,
-                             min_i64(wire_batch_last_offset(&r->batch), queue_front(q->core) - 1));
+        led_queue_skip_empty_batch(
+            b, q, letter->offset,
+            min_i64(wire_batch_last_offset(&r->batch), queue_front(q->core) - 1));
         return QUEUE_READ_FOUND;
     }
     const struct queue_decoded *d = queue_reader_decode(b, r);

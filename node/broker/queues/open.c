@@ -105,7 +105,7 @@ void led_queue_trim(struct broker *b, struct led_queue *q)
 }
 
 /* Unless compaction or an erasure has emptied the batch, its records were skipped as damaged. */
-void led_queue_pass_empty(struct broker *b, struct led_queue *q, int64_t first, int64_t last)
+void led_queue_skip_empty_batch(struct broker *b, struct led_queue *q, int64_t first, int64_t last)
 {
     const struct view_topic *topic = q->partition->topic->view;
     int64_t forgotten = queue_skip(q->core, first, last);
