@@ -75,6 +75,8 @@ static int unfinished_ask(struct unfinished *u, struct err *err)
         return nodes_are_older(err);
     if (got->error_code == WIRE_E_GROUP_AUTHORIZATION_FAILED)
         return err_set(err, ERR_DENIED, "you need the read permission on the group");
+    if (got->error_code == WIRE_E_NOT_LEADER_OR_FOLLOWER && kafka_has_other_primary(&u->k))
+        return err_set(err, ERR_CONFLICT, "queues are served only by the primary site");
     if (got->error_code != 0)
         return kafka_error_of("read", got->error_code, "topic", req->topic, req->partition, err);
     u->exists |= got->exists;

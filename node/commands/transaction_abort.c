@@ -107,6 +107,8 @@ static int abort_at(struct transactions *t, const struct cli *c, struct transact
     struct wire_write_txn_markers_request_topic where = {.name = slice_str(cli_value(c, "topic")),
                                                          .partition_indexes = &partition,
                                                          .partition_indexes_n = 1};
+    if (kafka_has_other_primary(&t->k))
+        return err_set(err, ERR_CONFLICT, "transactions can be aborted only by the primary site");
     int rc =
         find_at(t, where.name, partition, strtoll(cli_value(c, "start-offset"), NULL, 10), x, err);
     if (rc == 0)

@@ -140,7 +140,8 @@ def test_a_standby_says_what_it_does_not_know():
         worker.produce("t", b"open")
         client.commit("g", "t", 0, 0)
         await_ends(b, a, "t")
-        for words in "transaction list", "transaction abort worker", "get groups", "describe group g":
+        for words in ("transaction list", "transaction abort worker", "get groups", "describe group g", "group records q -t t",
+                      "transaction abort --topic t --partition 0 --start-offset 0"):
             assert "only by the primary" in b.command(*words.split(), code=1).stderr, words
         assert b.http("GET", "/v1/activity/groups")[0] == 409
         assert error_of(b, LIST_GROUPS, 0, b"", 0) == NO_COORDINATOR
