@@ -25,7 +25,7 @@ static inline struct slice field_path_in_array(struct slice pointer)
 }
 
 /* Compares names without regard to case, hyphens and underscores. */
-static inline bool field_names_alike(struct slice a, struct slice b)
+static inline int field_name_compare(struct slice a, struct slice b)
 {
     for (size_t i = 0, k = 0;; i++, k++) {
         while (i < a.n && (a.p[i] == '-' || a.p[i] == '_'))
@@ -33,10 +33,15 @@ static inline bool field_names_alike(struct slice a, struct slice b)
         while (k < b.n && (b.p[k] == '-' || b.p[k] == '_'))
             k++;
         if (i == a.n || k == b.n)
-            return i == a.n && k == b.n;
+            return (i < a.n) - (k < b.n);
         if ((a.p[i] | 0x20) != (b.p[k] | 0x20))
-            return false;
+            return (a.p[i] | 0x20) - (b.p[k] | 0x20);
     }
+}
+
+static inline bool field_names_alike(struct slice a, struct slice b)
+{
+    return field_name_compare(a, b) == 0;
 }
 
 #endif

@@ -3,6 +3,7 @@
 #ifndef BASE_MASK_PLAN_H
 #define BASE_MASK_PLAN_H
 
+#include "base/field_path.h"
 #include "base/json_text.h"
 #include "base/outline.h"
 
@@ -27,7 +28,7 @@ struct mask_edge {
     const struct outline *type;    /* NULL: valid values have no such part */
     const struct mask_place *into; /* something inside the part is hidden */
     bool is_hidden, is_tagged, rejects_given;
-    bool hides_variants; /* an unlisted name that differs only in case gets `variant` */
+    bool hides_variants; /* an unlisted variant of the name gets `variant` */
     enum mask_replacement replacement;
     struct slice bytes; /* the encoded replacement */
     uint32_t ordinal;   /* among the members of its place that have a given replacement */
@@ -44,24 +45,20 @@ struct mask_place {
     struct mask_edge variant; /* is always hidden */
 };
 
-static inline int mask_lower(uint8_t c)
+/* Variants of a name differ only in case, hyphens and underscores. But -3 is none of 3, nor _id of
+ * id. */
+static inline int mask_variant_compare(struct slice a, struct slice b)
 {
-    return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
+    int order = (a.n > 0 && (a.p[0] == '-' || a.p[0] == '_')) -
+                (b.n > 0 && (b.p[0] == '-' || b.p[0] == '_'));
+    return order != 0 ? order : field_name_compare(a, b);
 }
 
-static inline int mask_name_compare_nocase(struct slice a, struct slice b)
-{
-    int order = (a.n > b.n) - (a.n < b.n);
-    for (size_t i = 0; order == 0 && i < a.n; i++)
-        order = mask_lower(a.p[i]) - mask_lower(b.p[i]);
-    return order;
-}
-
-/* Names that differ only in case are neighbours in this order. */
+/* The variants of a name are neighbours in this order. */
 static inline int mask_name_compare(struct slice a, struct slice b)
 {
-    int order = mask_name_compare_nocase(a, b);
-    return order != 0 || a.n == 0 ? order : memcmp(a.p, b.p, a.n);
+    int order = mask_variant_compare(a, b);
+    return order != 0 ? order : slice_cmp(a, b);
 }
 
 static inline const struct mask_edge *mask_edge_named(const struct mask_place *place,
@@ -71,11 +68,11 @@ static inline const struct mask_edge *mask_edge_named(const struct mask_place *p
     for (uint32_t low = 0, high = place->sorted_n; low < high;) {
         uint32_t middle = (low + high) / 2;
         const struct mask_edge *e = place->sorted[middle];
-        int order = mask_name_compare_nocase(name, e->name);
-        if (order == 0 && (name.n == 0 || (order = memcmp(name.p, e->name.p, name.n)) == 0))
-            return e;
-        if (e->hides_variants && name.n == e->name.n && slice_eq_nocase(name, e->name))
+        int order = mask_variant_compare(name, e->name);
+        if (order == 0 && e->hides_variants)
             unlisted = &place->variant;
+        if (order == 0 && (order = slice_cmp(name, e->name)) == 0)
+            return e;
         if (order < 0)
             high = middle;
         else

@@ -197,7 +197,7 @@ static int compare_edges(const void *a, const void *b)
                              (*(const struct mask_edge *const *)b)->name);
 }
 
-/* Some serializers write `Email` for `email`, which an open schema accepts as another member. */
+/* Serializers may write `FirstName` for `first_name`, which an open schema takes for another. */
 static void plan_variants(struct mask_place *place, struct mask_edge **sorted)
 {
     const struct outline *t = place->type;
@@ -207,8 +207,8 @@ static void plan_variants(struct mask_place *place, struct mask_edge **sorted)
                            .replacement = t->needs_others ? MASK_IMPOSSIBLE : MASK_ABSENT};
     for (uint32_t first = 0, end = 0; first < place->n; first = end) {
         bool hides = false;
-        for (; end < place->n && slice_eq_nocase(sorted[first]->name, sorted[end]->name); end++)
-            hides |= edge_hides(sorted[end]);
+        while (end < place->n && mask_variant_compare(sorted[first]->name, sorted[end]->name) == 0)
+            hides |= edge_hides(sorted[end++]);
         for (uint32_t i = first; i < end; i++)
             sorted[i]->hides_variants = hides;
     }

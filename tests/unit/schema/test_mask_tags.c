@@ -57,6 +57,20 @@ static void test_members_in_another_case(void **state)
     }
 }
 
+static void test_members_with_other_separators(void **state)
+{
+    (void)state;
+    struct mask_case c = {.format = SCHEMA_JSON,
+                          {"{'properties':{'first_name':{},'firstname':{},'a_b':{}}}"},
+                          "/first_name /zipCode"};
+    case_open(&c);
+    expect_masked(&c, 0,
+                  "{'firstName':'SECRET','First-Name':'SECRET','zip_code':'SECRET','firstname':1,"
+                  "'first':2,'first_names':3,'aB':4,'_zipCode':5,'':6}",
+                  "{'firstname':1,'first':2,'first_names':3,'aB':4,'_zipCode':5,'':6}");
+    case_close(&c);
+}
+
 static void test_map_keys_in_another_case(void **state)
 {
     (void)state;
@@ -93,6 +107,7 @@ int main(void)
         cmocka_unit_test(test_tags_in_another_case),
         cmocka_unit_test(test_tags_in_one_string),
         cmocka_unit_test(test_members_in_another_case),
+        cmocka_unit_test(test_members_with_other_separators),
         cmocka_unit_test(test_map_keys_in_another_case),
         cmocka_unit_test(test_lists_where_no_type_is_stated),
     };
