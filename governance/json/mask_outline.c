@@ -243,6 +243,53 @@ static bool add_member_terms(struct schema_walk *w, uint32_t term, struct slice 
     return (p && p->required) || o->min > o->required_n || is_dependent(o, name);
 }
 
+static struct terms expand_for_objects(struct schema_walk *w, uint32_t rule)
+{
+    struct terms one = {0};
+    terms_add(&w->f, &one, rule, true);
+    return terms_expand(&w->f, &one, TYPE_OBJECT);
+}
+
+/* Does the subschema, or one that always applies with it, describe the member? */
+static bool always_describes(struct schema_walk *w, uint32_t rule, struct slice name)
+{
+    struct terms all = expand_for_objects(w, rule), found = {0};
+    for (size_t i = 0; i < all.n; i++)
+        if (all.item[i] % 2)
+            (void)add_member_terms(w, all.item[i], name, &found);
+    return found.n > 0;
+}
+
+static bool all_branches_describe(struct schema_walk *w, const struct rule_op *op,
+                                  struct slice name)
+{
+    if (op->kind == OP_IF)
+        return always_describes(w, op->then_rule, name) && always_describes(w, op->else_rule, name);
+    bool do_all = op->kind == OP_ANY || op->kind == OP_ONE;
+    for (uint32_t i = 0; do_all && i < op->branches_n; i++)
+        do_all = always_describes(w, op->branches[i], name);
+    return do_all;
+}
+
+/* A member that only some branches describe is unevaluated where none of them applies. */
+static bool may_be_tagged_as_unevaluated(struct schema_walk *w, uint32_t rule, struct slice name)
+{
+    const struct rule *r = &w->f.program->rules[rule];
+    const struct json_doc *d = &w->f.documents[r->document];
+    if (!w->has_tags || r->object->unevaluated == RULE_NONE ||
+        !may_reach_tag(w, d, json_get(d, r->node, "unevaluatedProperties")) ||
+        always_describes(w, rule, name))
+        return false;
+    struct terms all = expand_for_objects(w, rule);
+    for (size_t i = 0; i < all.n && w->f.steps >= 0; i++) {
+        const struct rule *applied = terms_rule(&w->f, all.item[i]);
+        for (uint32_t k = 0; all.item[i] % 2 && k < applied->ops_n; k++)
+            if (all_branches_describe(w, &applied->ops[k], name))
+                return false;
+    }
+    return true;
+}
+
 static void outline_member(struct schema_walk *w, struct outline *t, const struct terms *objects,
                            struct slice name)
 {
@@ -252,10 +299,11 @@ static void outline_member(struct schema_walk *w, struct outline *t, const struc
     *own = name;
     for (size_t i = 0; i < objects->n; i++)
         m.is_required |= add_member_terms(w, objects->item[i], name, &terms);
-    for (size_t i = 0, described = terms.n; i < objects->n && !described; i++)
-        if (terms_rule(&w->f, objects->item[i])->object)
-            terms_add(&w->f, &terms, terms_rule(&w->f, objects->item[i])->object->unevaluated,
-                      false);
+    for (size_t i = 0, described = terms.n; i < objects->n; i++) {
+        const struct rule_object *o = terms_rule(&w->f, objects->item[i])->object;
+        if (o && (!described || may_be_tagged_as_unevaluated(w, objects->item[i] / 2, name)))
+            terms_add(&w->f, &terms, o->unevaluated, false);
+    }
     m.type = type_of_terms(w, terms);
     if (m.type)
         t->member[t->n++] = m;

@@ -71,6 +71,21 @@ static void test_members_with_other_separators(void **state)
     case_close(&c);
 }
 
+static void test_members_that_may_be_unevaluated(void **state)
+{
+    (void)state;
+    struct mask_case c = {
+        .format = SCHEMA_JSON,
+        {"{'allOf':[{'properties':{'id':{}}}],'anyOf':[{'properties':{'kind':{'const':1},'name':{}}"
+         "},{'properties':{'kind':{'const':2}}}],'if':{'required':['x']},'then':{'properties':{'a':"
+         "{},'b':{}}},'else':{'properties':{'a':{}}},'unevaluatedProperties':" TAGGED("PII") "}"},
+        .tags = "PII"};
+    case_open(&c);
+    expect_masked(&c, 0, "{'name':'SECRET','b':'SECRET','c':'SECRET','id':1,'kind':2,'a':3}",
+                  "{'id':1,'kind':2,'a':3}");
+    case_close(&c);
+}
+
 static void test_map_keys_in_another_case(void **state)
 {
     (void)state;
@@ -108,6 +123,7 @@ int main(void)
         cmocka_unit_test(test_tags_in_one_string),
         cmocka_unit_test(test_members_in_another_case),
         cmocka_unit_test(test_members_with_other_separators),
+        cmocka_unit_test(test_members_that_may_be_unevaluated),
         cmocka_unit_test(test_map_keys_in_another_case),
         cmocka_unit_test(test_lists_where_no_type_is_stated),
     };
