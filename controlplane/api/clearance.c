@@ -9,8 +9,8 @@ static const struct view_topic *masking_topic(const struct api_ctx *x, struct sl
 
 bool api_lacks_clearance(const struct api_ctx *x, struct slice topic)
 {
-    const struct view_topic *origin = masking_topic(x, topic);
-    return origin && !view_is_cleared(x->view, &x->caller, origin);
+    const struct view_topic *t = view_topic_by_name(x->view, topic);
+    return view_mask_origin(x->view, t) && !view_is_cleared(x->view, &x->caller, t);
 }
 
 const char *api_clearance_denial(struct api_ctx *x, struct slice topic)

@@ -189,12 +189,10 @@ static const char *put_clearance(struct api_ctx *x, struct json_writer *w, struc
 {
     struct access_answer a;
     bool reads = q.need.resource == ACCESS_TOPIC && q.need.operation == ACCESS_READ && q.name.p;
-    const struct view_topic *origin =
-        reads ? view_mask_origin(x->view, view_topic_by_name(x->view, q.name)) : NULL;
-    if (!origin)
+    const struct view_topic *t = reads ? view_topic_by_name(x->view, q.name) : NULL;
+    if (!view_mask_origin(x->view, t))
         return "";
-    q.name = view_topic_name(origin);
-    access_decide_clearance(&q, &a);
+    view_decide_clearance(&q, t, &a);
     json_member_bool(w, "cleared", a.allowed);
     const char *grant = is_rule_hidden(s, &a)
                             ? "a grant that you may not view"

@@ -163,8 +163,10 @@ static void put_webhooks(struct api_ctx *x, struct json_writer *w, struct viewer
     json_begin_array(w);
     for (size_t i = from; i < from + n; i++) {
         const struct document *d = view_document_at(v, i)->document;
-        if (!slice_starts(d->webhook.topic, t->name) ||
-            view_contract_origin(v, view_topic_by_name(v, d->webhook.topic)) != t)
+        const struct view_topic *read = slice_starts(d->webhook.topic, t->name)
+                                            ? view_topic_by_name(v, d->webhook.topic)
+                                            : NULL;
+        if (view_contract_origin(v, read) != t)
             continue;
         bool is_visible = sees && viewer_sees_document(s, d) != VISIBLE_NOT;
         json_begin_object(w);
@@ -172,7 +174,7 @@ static void put_webhooks(struct api_ctx *x, struct json_writer *w, struct viewer
         json_member_text(w, "team", is_visible ? d->webhook.team : SLICE_NULL);
         json_member_bool(w, "masked",
                          contract_masks(t->contract) &&
-                             !view_team_is_cleared(v, d->webhook.team, t));
+                             !view_team_is_cleared(v, d->webhook.team, read));
         json_end_object(w);
     }
     json_end_array(w);

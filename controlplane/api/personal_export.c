@@ -13,7 +13,7 @@ static const char *export_denial(struct api_ctx *x, const struct view_topic *t)
     struct access_question q = api_access_question(x, need, SLICE_NULL);
     if (!api_sees(x, need, view_topic_name(t)))
         return api_lacks(x, need, view_topic_name(t));
-    if (view_is_cleared_api(&q, origin))
+    if (view_is_cleared_api(&q, t))
         return NULL;
     return arena_printf(x->arena, "%.*s needs a Grant with \"personal: true\" for %.*s",
                         SLICE_FMT(x->principal), SLICE_FMT(view_topic_name(origin)));

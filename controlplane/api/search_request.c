@@ -220,8 +220,7 @@ const struct view_topic *search_origin(const struct view *v, const struct view_t
 bool search_lacks_clearance(const struct api_ctx *x, const struct view_topic *t)
 {
     struct access_question q = api_access_question(x, x->route->need, SLICE_NULL);
-    const struct view_topic *origin = view_mask_origin(x->view, t);
-    return origin && !view_is_cleared_api(&q, origin);
+    return view_mask_origin(x->view, t) && !view_is_cleared_api(&q, t);
 }
 
 static bool has_subject(const struct view *v, const struct view_topic *t)

@@ -27,32 +27,46 @@ const struct view_topic *view_mask_origin(const struct view *v, const struct vie
     return t && contract_masks(t->contract) ? t : NULL;
 }
 
-bool view_is_cleared_api(const struct access_question *q, const struct view_topic *origin)
+void view_decide_clearance(const struct access_question *q, const struct view_topic *t,
+                           struct access_answer *out)
 {
-    ASSERT(origin);
     struct access_question about = *q;
+    struct access_answer own;
+    about.name = view_is_derived(t) ? t->parent.topic : view_topic_name(t);
+    access_decide_clearance(&about, out);
+    if (!out->allowed || !view_is_derived(t))
+        return;
+    about.name = view_topic_name(t);
+    about.bounds = NULL;
+    access_decide_clearance(&about, &own);
+    if (!own.allowed && own.why == ACCESS_BY_GRANT)
+        *out = own;
+}
+
+bool view_is_cleared_api(const struct access_question *q, const struct view_topic *t)
+{
+    ASSERT(t);
     struct access_answer answer;
     if (!q->rules)
         return true;
-    about.name = view_topic_name(origin);
-    access_decide_clearance(&about, &answer);
+    view_decide_clearance(q, t, &answer);
     return answer.allowed;
 }
 
-bool view_is_cleared(const struct view *v, const struct caller *c, const struct view_topic *origin)
+bool view_is_cleared(const struct view *v, const struct caller *c, const struct view_topic *t)
 {
     struct access_question q;
-    return view_question_of(v, c, &q) && view_is_cleared_api(&q, origin);
+    return view_question_of(v, c, &q) && view_is_cleared_api(&q, t);
 }
 
-bool view_team_is_cleared(const struct view *v, struct slice team, const struct view_topic *origin)
+bool view_team_is_cleared(const struct view *v, struct slice team, const struct view_topic *t)
 {
     char principal[sizeof "team:" + POLICY_NAME_MAX];
     ASSERT(team.n <= POLICY_NAME_MAX);
     (void)snprintf(principal, sizeof principal, "team:%.*s", SLICE_FMT(team));
     const struct access_question q = {
         .principal = slice_str(principal), .rules = v->access, .view = v};
-    return view_is_cleared_api(&q, origin);
+    return view_is_cleared_api(&q, t);
 }
 
 struct slice personal_path_in_metadata(const struct personal *p, struct slice metadata,

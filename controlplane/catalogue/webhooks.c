@@ -163,7 +163,7 @@ static bool filter_needs_clearance(const struct view *v, const struct webhook *w
 {
     const struct view_topic *origin = view_mask_origin(v, t);
     if (!origin || w->filter.headers.n + w->filter.values.n == 0 ||
-        view_team_is_cleared(v, w->team, origin))
+        view_team_is_cleared(v, w->team, t))
         return false;
     struct view_mask *mask = view_mask_open(v, origin);
     bool is_masked = webhook_filter_is_masked(w, origin->contract, mask);

@@ -81,14 +81,15 @@ void clearance_tell_filter(struct plan *p, const struct webhook *w, const struct
 
 void clearance_tell_lost(struct plan *p, const struct access_rules *rules, const struct webhook *w)
 {
-    const struct view_topic *origin = view_mask_origin(p->v, view_topic_live(p->v, w->topic));
-    if (!origin || !view_team_is_cleared(p->v, w->team, origin))
+    const struct view_topic *t = view_topic_live(p->v, w->topic);
+    const struct view_topic *origin = view_mask_origin(p->v, t);
+    if (!origin || !view_team_is_cleared(p->v, w->team, t))
         return;
     const struct access_question q = {
         .principal = slice_str(arena_printf(&p->arena, "team:%.*s", SLICE_FMT(w->team))),
         .rules = rules,
         .view = p->v};
-    if (view_is_cleared_api(&q, origin))
+    if (view_is_cleared_api(&q, t))
         return;
     struct view_mask *mask = view_mask_open(p->v, origin);
     clearance_tell_filter(p, w, origin->contract, mask);
@@ -98,10 +99,11 @@ void clearance_tell_lost(struct plan *p, const struct access_rules *rules, const
 /* A member can lack the team's clearance because of a deny, or the bounds of a token. */
 void clearance_check_webhook(struct plan *p, const struct webhook *w)
 {
-    const struct view_topic *origin = view_mask_origin(p->v, view_topic_live(p->v, w->topic));
+    const struct view_topic *t = view_topic_live(p->v, w->topic);
+    const struct view_topic *origin = view_mask_origin(p->v, t);
     if (!origin || !p->v->access)
         return;
-    if (!view_team_is_cleared(p->v, w->team, origin)) {
+    if (!view_team_is_cleared(p->v, w->team, t)) {
         struct view_mask *mask = view_mask_open(p->v, origin);
         plan_impact(p, "personal.masks", DOCUMENT_WEBHOOK, w->name, -1,
                     "it delivers masked records, unless a Grant with personal: true names "
@@ -109,7 +111,7 @@ void clearance_check_webhook(struct plan *p, const struct webhook *w)
                     SLICE_FMT(w->team));
         clearance_tell_filter(p, w, origin->contract, mask);
         view_mask_close(mask);
-    } else if (!view_is_cleared_api(&plan_viewer(p)->caller, origin)) {
+    } else if (!view_is_cleared_api(&plan_viewer(p)->caller, t)) {
         clearance_ask(p, DOCUMENT_WEBHOOK, w->name,
                       arena_printf(&p->arena, "Webhook %.*s delivers the personal data of %.*s",
                                    SLICE_FMT(w->name), SLICE_FMT(w->topic)));

@@ -119,7 +119,7 @@ static void put_retry(struct json_writer *w, const struct record_hit *hit, bool 
 struct timeline_item *record_item_add(struct timeline *t, const struct record_hit *hit)
 {
     const struct view_topic *masked = t->caller ? view_mask_origin(hit->view, hit->topic) : NULL;
-    bool is_cleared = !masked || view_is_cleared(hit->view, t->caller, masked);
+    bool is_cleared = !masked || view_is_cleared(hit->view, t->caller, hit->topic);
     if (!is_cleared &&
         (view_is_quarantine(hit->topic) || hidden_ids_contain(hit->view, masked, hit->id)))
         return NULL;

@@ -305,6 +305,23 @@ def test_tags_in_metadata_are_not_ignored_silently(n: Node) -> None:
     assert "P.b, hide nothing" in writ(n, "proposal", "show", str(proposal["id"])).stdout
 
 
+def test_clearance_can_be_denied_for_derived_topics(n: Node) -> None:
+    def read(name: str) -> Any:
+        return send(n, "ada", "GET", f"/v1/topics/{name}/records")
+
+    value = {"id": "c-1", "email": "hidden"}
+    dead = {"value": value, "headers": {"writ-retry-reason": "late"}}
+    apply(n, None, topic("part.a", retry=["1s"], mode="quarantine"), grant("part", "ada", "part.a", personal=True),
+          {"kind": "Producer", "name": "part", "team": "shop", "topics": ["part.a"], "principals": ["ada"]})
+    for name, record in (("part.a", {"value": value}), ("part.a.dead.g", dead), ("part.a.dead.h", dead)):
+        assert send(n, "ada", "POST", f"/v1/topics/{name}/records?envelope=true", record)[0] == 200
+    apply(n, None, {**grant("not-part", "ada", "", personal=True, effect="deny"), "topics": ["part.a.dead.g", "part.a.q*"]})
+    for name, sees in (("part.a", True), ("part.a.dead.g", False), ("part.a.dead.h", True)):
+        assert read(name)[1]["items"][0]["value"] == (value if sees else {"id": "c-1"}), name
+        assert is_cleared(n, "ada", name) is sees
+    assert read("part.a.quarantine")[0] == 403
+
+
 def test_only_an_administrator_gives_clearance(n: Node) -> None:
     apply(n, None, topic("clear.a"))
     assert is_cleared(n, "sam", "clear.a") is False and is_cleared(n, "ada", "clear.a") is False

@@ -39,8 +39,7 @@ static bool fail(struct read_problem *p, int status, const char *code, const cha
 bool read_is_masked(const struct exchange *x, const struct view_topic *t)
 {
     const struct view *v = gateway_view(x->gateway);
-    const struct view_topic *origin = view_mask_origin(v, t);
-    return origin != NULL && !view_is_cleared(v, &x->caller, origin);
+    return view_mask_origin(v, t) != NULL && !view_is_cleared(v, &x->caller, t);
 }
 
 bool read_is_allowed(struct exchange *x, struct slice name, const struct view_topic *t,
