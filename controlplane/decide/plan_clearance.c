@@ -2,6 +2,7 @@
  * have clearance by ownership. */
 #include "decide/plan_personal.h"
 
+#include "access/rules.h"
 #include "catalogue/team_names.h"
 #include "catalogue/view_mask.h"
 #include "catalogue/view_personal.h"
@@ -18,6 +19,35 @@ void clearance_ask(struct plan *p, enum document_kind kind, struct slice name, c
     waiting_need(p, &(struct need){.kind = kind, .name = name, .what = what});
 }
 
+static bool grant_names_team(struct plan *p, const struct grant *g, struct slice team)
+{
+    const char *principal = arena_printf(&p->arena, "team:%.*s", SLICE_FMT(team));
+    for (size_t i = 0; i < g->principals.n; i++)
+        if (slice_eq_str(g->principals.item[i], principal) ||
+            slice_eq_str(g->principals.item[i], "*"))
+            return true;
+    return false;
+}
+
+/* Clearing a team also sends the data to whoever receives its webhooks. */
+static void tell_cleared_webhooks(struct plan *p, const struct grant *g)
+{
+    size_t from, n = view_documents_of(p->v, DOCUMENT_WEBHOOK, &from);
+    for (size_t i = from; i < from + n && g->hosts.n == 0; i++) {
+        const struct document *d = view_document_at(p->v, i)->document;
+        const struct webhook *w = &d->webhook;
+        const struct view_topic *t = view_topic_live(p->v, w->topic);
+        const struct view_topic *origin = view_mask_origin(p->v, t);
+        if (origin && access_grants_clearance(g, view_topic_name(origin)) &&
+            grant_names_team(p, g, w->team) && !view_team_is_cleared(p->v, w->team, t) &&
+            viewer_sees_document(plan_viewer(p), d) != VISIBLE_NOT)
+            plan_impact(p, "personal.clears", DOCUMENT_GRANT, g->name, -1,
+                        "the webhook %.*s begins to deliver the personal data of %.*s unmasked, "
+                        "unless another Grant denies that",
+                        SLICE_FMT(w->name), SLICE_FMT(w->topic));
+    }
+}
+
 void clearance_check_grant(struct plan *p, const struct grant *was, const struct grant *now)
 {
     bool cleared = was && was->personal && !was->deny, clears = now && now->personal && !now->deny;
@@ -30,6 +60,8 @@ void clearance_check_grant(struct plan *p, const struct grant *was, const struct
         plan_impact(p, "personal.masks", DOCUMENT_GRANT, name, -1,
                     "its principals get masked records%s",
                     denies ? "" : ", unless another Grant clears them");
+    if (clears)
+        tell_cleared_webhooks(p, now);
     if (clears || denied)
         clearance_ask(p, DOCUMENT_GRANT, name,
                       arena_printf(&p->arena, "Grant %.*s %s", SLICE_FMT(name),

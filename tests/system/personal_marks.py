@@ -169,6 +169,9 @@ def test_the_plan_warns_of_records_that_readers_will_miss(n: Node) -> None:
     assert "personal.filter" in plan(n, hook(header=["writ-retry-reason=late"]))
     assert "personal.filter" in plan(n, hook(header=["x-jws-signature"]))
     assert "personal.filter" not in plan(n, hook(header=["users", "writ-retry-reason"], where=["/id=1"]))
+    assert "the webhook miss " in plan(n, grant("sees", "team:billing", "miss.a", personal=True))["personal.clears"]
+    for principal, topics in (("bob", "miss.a"), ("team:billing", "miss.b")):
+        assert "webhook" not in plan(n, grant("sees", principal, topics, personal=True))["personal.clears"]
     apply(n, None, grant("sees", "team:billing", "miss.a", personal=True))
     assert "personal.filter" in plan(n, grant("sees", "team:billing", "miss.b", personal=True))
     writ(n, "delete", "grant", "sees")
