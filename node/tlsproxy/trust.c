@@ -3,12 +3,73 @@
 #include "base/log.h"
 
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 #include <time.h>
 
 int64_t trust_time_ms(const ASN1_TIME *t)
 {
     struct tm tm;
     return t && ASN1_TIME_to_tm(t, &tm) ? (int64_t)timegm(&tm) * 1000 : INT64_MAX;
+}
+
+static bool has_same_extension(const X509_CRL *a, const X509_CRL *b, int nid)
+{
+    int in_a = X509_CRL_get_ext_by_NID(a, nid, -1), in_b = X509_CRL_get_ext_by_NID(b, nid, -1);
+    if (in_a < 0 || in_b < 0)
+        return in_a < 0 && in_b < 0;
+    return ASN1_OCTET_STRING_cmp(X509_EXTENSION_get_data(X509_CRL_get_ext(a, in_a)),
+                                 X509_EXTENSION_get_data(X509_CRL_get_ext(b, in_b))) == 0;
+}
+
+/* True if `later` replaces `list`: it has the same issuer and scope, and is either complete or a
+ * delta for the same base (RFC 5280, 5.2.4). */
+static bool replaces(const X509_CRL *later, const X509_CRL *list)
+{
+    return X509_NAME_cmp(X509_CRL_get_issuer(later), X509_CRL_get_issuer(list)) == 0 &&
+           ASN1_TIME_compare(X509_CRL_get0_lastUpdate(later), X509_CRL_get0_lastUpdate(list)) > 0 &&
+           has_same_extension(later, list, NID_authority_key_identifier) &&
+           has_same_extension(later, list, NID_issuing_distribution_point) &&
+           (X509_CRL_get_ext_by_NID(later, NID_delta_crl, -1) < 0 ||
+            has_same_extension(later, list, NID_delta_crl));
+}
+
+/* With a key, only a list that it has signed can replace this one. */
+static bool is_replaced(const X509_CRL *list, STACK_OF(X509_CRL) * lists, EVP_PKEY *key)
+{
+    for (int i = 0; i < sk_X509_CRL_num(lists); i++) {
+        X509_CRL *other = sk_X509_CRL_value(lists, i);
+        if (replaces(other, list) && (key == NULL || X509_CRL_verify(other, key) == 1))
+            return true;
+    }
+    return false;
+}
+
+/* OpenSSL consults only one list of an issuer, even if that is a delta. This consults all, for the
+ * certificate at the context's present depth. */
+static bool is_revoked(X509_STORE_CTX *ctx)
+{
+    enum { LISTED = 1, REMOVED = 2 }; /* results of X509_CRL_get0_by_cert */
+    STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(ctx);
+    int depth = X509_STORE_CTX_get_error_depth(ctx);
+    if (depth + 1 >= sk_X509_num(chain))
+        return false;
+    X509 *own = sk_X509_value(chain, depth);
+    EVP_PKEY *key = X509_get0_pubkey(sk_X509_value(chain, depth + 1));
+    STACK_OF(X509_CRL) *lists = X509_STORE_CTX_get1_crls(ctx, X509_get_issuer_name(own));
+    bool listed = false, removed = false;
+    (void)ERR_set_mark();
+    for (int i = 0; i < sk_X509_CRL_num(lists); i++) {
+        X509_CRL *list = sk_X509_CRL_value(lists, i);
+        X509_REVOKED *entry = NULL;
+        int found = X509_CRL_get0_by_cert(list, &entry, own);
+        if (found == 0 || X509_CRL_verify(list, key) != 1 || is_replaced(list, lists, key))
+            continue;
+        listed |= found == LISTED;
+        removed |= found == REMOVED; /* a delta has ended its suspension */
+    }
+    (void)ERR_pop_to_mark();
+    sk_X509_CRL_pop_free(lists, X509_CRL_free);
+    return listed && !removed;
 }
 
 /* Keeps the earliest expiry of all lists. Renewal is due when a tenth of a list's validity
@@ -59,6 +120,10 @@ int trust_verify(int ok, X509_STORE_CTX *ctx)
 {
     if (!ok)
         return forgives(ctx);
+    if (is_revoked(ctx)) {
+        X509_STORE_CTX_set_error(ctx, X509_V_ERR_CERT_REVOKED);
+        return 0;
+    }
     /* OpenSSL checks the expiry of an anchor only if it is self-signed. */
     STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(ctx);
     const X509 *anchor = sk_X509_value(chain, sk_X509_num(chain) - 1);

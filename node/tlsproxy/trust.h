@@ -1,7 +1,8 @@
 /* Client certificate trust: a certificate must come from a client CA and must not be revoked.
  * Revocation lists are checked at every level of the chain that has one, and the CA that signed
  * the client's own certificate must have one. An expired list still applies, so the certificates
- * on it stay rejected. Internal to the module. */
+ * on it stay rejected. All lists of a CA apply, except those that a later one replaces. Internal
+ * to the module. */
 #ifndef TLSPROXY_TRUST_H
 #define TLSPROXY_TRUST_H
 

@@ -10,6 +10,7 @@ import struct
 import subprocess
 import sys
 import tempfile
+import time
 import urllib.request
 from collections.abc import Iterator
 
@@ -113,6 +114,49 @@ def test_an_intermediate_authority_alone() -> None:
         revoke("root", "ours")
         shell("cat ours.crl root.crl >all.crl")
         assert accepted(tls_client_ca="ours.chain", tls_client_crl="all.crl") == {"direct"}
+
+
+LISTS = """[ca]
+default_ca=it
+[it]
+database=index
+default_md=sha256
+[complete]
+authorityKeyIdentifier=keyid
+[delta]
+authorityKeyIdentifier=keyid
+2.5.29.27=critical,ASN1:INTEGER:1
+"""
+
+
+def add_list(authority: str, kind: str, hours: int, *revocations: str) -> None:
+    """Appends a list to all.crl. It is valid for 100 hours, from the given number of hours after its CA was created."""
+    pathlib.Path("ca.conf").write_text(LISTS)
+    tool = f"openssl ca -config ca.conf -cert {authority}.crt -keyfile {authority}.key"
+    created = os.stat(f"{authority}.crt").st_mtime
+    begin, end = (time.strftime("%Y%m%d%H%M%SZ", time.gmtime(created + h * 3600)) for h in (hours, hours + 100))
+    shell(": >index;" + "".join(f"{tool} -revoke {words};" for words in revocations) +
+          f"{tool} -gencrl -crlexts {kind} -crl_lastupdate {begin} -crl_nextupdate {end} >>all.crl")
+
+
+def test_several_lists_of_one_authority() -> None:
+    with company():
+        issue("twice", "root", CA)
+        clients = {"ours": ("valid", "in_base", "in_delta", "resumed", "in_old_list"), "twice": ("first", "second", "early")}
+        for authority, names in clients.items():
+            for name in names:
+                issue(name, authority)
+        add_list("ours", "complete", -200, "in_old_list.crt")
+        add_list("ours", "complete", -2, "in_base.crt", "resumed.crt -crl_reason certificateHold")
+        add_list("ours", "delta", -1, "in_delta.crt", "resumed.crt -crl_reason removeFromCRL")
+        add_list("twice", "complete", -1, "first.crt")
+        add_list("twice", "complete", -1, "second.crt")
+        add_list("twice", "delta", 1, "early.crt")  # the CA's clock is ahead
+        with Served(listener=MUTUAL, tls_certificate="node.chain", tls_key="node.key", tls_client_ca="root.crt",
+                    tls_client_crl="all.crl") as n:
+            at = n.listener()
+            accepted = {name for names in clients.values() for name in names if gets_in(at, name)}
+            assert accepted == {"valid", "resumed", "in_old_list"}, accepted
 
 
 def test_larger_curves() -> None:
