@@ -88,7 +88,8 @@ void trust_add_lists(X509_STORE *store, STACK_OF(X509_CRL) * lists, int64_t *end
 {
     for (int i = 0; i < sk_X509_CRL_num(lists); i++) {
         (void)X509_STORE_add_crl(store, sk_X509_CRL_value(lists, i));
-        note(sk_X509_CRL_value(lists, i), end_ms, due_ms);
+        if (!is_replaced(sk_X509_CRL_value(lists, i), lists, NULL))
+            note(sk_X509_CRL_value(lists, i), end_ms, due_ms);
     }
     (void)X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
 }

@@ -157,6 +157,7 @@ def test_several_lists_of_one_authority() -> None:
             at = n.listener()
             accepted = {name for names in clients.values() for name in names if gets_in(at, name)}
             assert accepted == {"valid", "resumed", "in_old_list"}, accepted
+            assert "revocation list" not in str(n.status()["alarms"])  # the one that has expired is replaced
 
 
 def test_larger_curves() -> None:
