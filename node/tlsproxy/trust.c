@@ -109,7 +109,9 @@ static bool is_list_above_anchor(X509_STORE_CTX *ctx, int error)
 static bool forgives(X509_STORE_CTX *ctx)
 {
     int error = X509_STORE_CTX_get_error(ctx);
-    bool no_list = error == X509_V_ERR_UNABLE_TO_GET_CRL && X509_STORE_CTX_get_error_depth(ctx) > 0;
+    bool no_list =
+        (error == X509_V_ERR_UNABLE_TO_GET_CRL || error == X509_V_ERR_DIFFERENT_CRL_SCOPE) &&
+        X509_STORE_CTX_get_error_depth(ctx) > 0;
     if (!no_list && !is_list_above_anchor(ctx, error) && error != X509_V_ERR_CRL_HAS_EXPIRED &&
         error != X509_V_ERR_CRL_NOT_YET_VALID)
         return false;

@@ -126,6 +126,10 @@ authorityKeyIdentifier=keyid
 [delta]
 authorityKeyIdentifier=keyid
 2.5.29.27=critical,ASN1:INTEGER:1
+[clients_only]
+issuingDistributionPoint=critical,@scope
+[scope]
+onlyuser=TRUE
 """
 
 
@@ -142,7 +146,8 @@ def add_list(authority: str, kind: str, hours: int, *revocations: str) -> None:
 def test_several_lists_of_one_authority() -> None:
     with company():
         issue("twice", "root", CA)
-        clients = {"ours": ("valid", "in_base", "in_delta", "resumed", "in_old_list"), "twice": ("first", "second", "early")}
+        clients = {"ours": ("valid", "in_base", "in_delta", "resumed", "in_old_list"), "twice": ("first", "second", "early"),
+                   "root": ("direct", "in_scope")}
         for authority, names in clients.items():
             for name in names:
                 issue(name, authority)
@@ -152,11 +157,12 @@ def test_several_lists_of_one_authority() -> None:
         add_list("twice", "complete", -1, "first.crt")
         add_list("twice", "complete", -1, "second.crt")
         add_list("twice", "delta", 1, "early.crt")  # the CA's clock is ahead
+        add_list("root", "clients_only", -1, "in_scope.crt")
         with Served(listener=MUTUAL, tls_certificate="node.chain", tls_key="node.key", tls_client_ca="root.crt",
                     tls_client_crl="all.crl") as n:
             at = n.listener()
             accepted = {name for names in clients.values() for name in names if gets_in(at, name)}
-            assert accepted == {"valid", "resumed", "in_old_list"}, accepted
+            assert accepted == {"valid", "resumed", "in_old_list", "direct"}, accepted
             assert "revocation list" not in str(n.status()["alarms"])  # the one that has expired is replaced
 
 
