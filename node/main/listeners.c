@@ -362,6 +362,18 @@ static void alarm_end(const char *what, int64_t end_ms, int64_t due_ms, const ch
     json_put_cstr(w, text);
 }
 
+static void alarm_not_yet_valid(int64_t begin_ms, const char *file, struct json_writer *w)
+{
+    char text[2 * CONFIG_TEXT_MAX];
+    if (thread_wall_ms() >= begin_ms)
+        return;
+    (void)snprintf(text, sizeof text,
+                   "the certificate for clients is not valid before %s: replace %s, or correct "
+                   "this node's clock",
+                   TIME_TEXT(begin_ms), file);
+    json_put_cstr(w, text);
+}
+
 static void alarm_not_loaded(const struct tlsproxy *proxy, struct json_writer *w)
 {
     char problem[TLSPROXY_PROBLEM_BYTES], text[TLSPROXY_PROBLEM_BYTES + 200];
@@ -383,6 +395,7 @@ void doors_alarm(const struct node *n, struct json_writer *w)
     if (!n->doors->proxy)
         return;
     alarm_not_loaded(n->doors->proxy, w);
+    alarm_not_yet_valid(tlsproxy_begin_ms(n->doors->proxy), c->tls_certificate, w);
     tlsproxy_certificate(n->doors->proxy, &end_ms, &due_ms);
     alarm_end("the certificate for clients", end_ms, due_ms, c->tls_certificate, w);
     tlsproxy_lists(n->doors->proxy, &end_ms, &due_ms);

@@ -36,7 +36,8 @@ struct keys {
     SSL_CTX *ctx;
     uint64_t edition; /* incremented for each new ctx */
     struct term certificate, lists;
-    pthread_mutex_t lock; /* for writing the fields below, or reading them from other threads */
+    _Atomic int64_t begin_ms; /* of the certificate's validity */
+    pthread_mutex_t lock;     /* for writing the fields below, or reading them from other threads */
     char problem[TLSPROXY_PROBLEM_BYTES];  /* why the last reload failed, or "" */
     uint8_t sha256[TLSPROXY_DIGEST_BYTES]; /* of the certificate in use */
 };
@@ -171,6 +172,7 @@ static int reload(struct keys *k, struct err *err)
     k->ctx = ctx;
     k->edition++;
     note_end(k, ctx);
+    atomic_store(&k->begin_ms, trust_time_ms(X509_get0_notBefore(SSL_CTX_get0_certificate(ctx))));
     pthread_mutex_lock(&k->lock);
     (void)X509_digest(SSL_CTX_get0_certificate(ctx), EVP_sha256(), k->sha256, NULL);
     pthread_mutex_unlock(&k->lock);
@@ -260,6 +262,11 @@ void keys_certificate(const struct keys *k, int64_t *end_ms, int64_t *due_ms)
 {
     *end_ms = atomic_load(&k->certificate.end_ms);
     *due_ms = atomic_load(&k->certificate.due_ms);
+}
+
+int64_t keys_begin_ms(const struct keys *k)
+{
+    return atomic_load(&k->begin_ms);
 }
 
 void keys_lists(const struct keys *k, int64_t *end_ms, int64_t *due_ms)

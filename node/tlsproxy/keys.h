@@ -27,5 +27,7 @@ void keys_digest(struct keys *k, uint8_t out[TLSPROXY_DIGEST_BYTES]);
 void keys_certificate(const struct keys *k, int64_t *end_ms, int64_t *due_ms);
 /* The same for the revocation list that expires first; INT64_MAX if none expires. */
 void keys_lists(const struct keys *k, int64_t *end_ms, int64_t *due_ms);
+/* See tlsproxy_begin_ms. Callable from any thread. */
+int64_t keys_begin_ms(const struct keys *k);
 
 #endif

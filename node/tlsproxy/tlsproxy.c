@@ -311,6 +311,11 @@ void tlsproxy_certificate(const struct tlsproxy *f, int64_t *end_ms, int64_t *du
     keys_certificate(f->keys, end_ms, due_ms);
 }
 
+int64_t tlsproxy_begin_ms(const struct tlsproxy *f)
+{
+    return keys_begin_ms(f->keys);
+}
+
 void tlsproxy_lists(const struct tlsproxy *f, int64_t *end_ms, int64_t *due_ms)
 {
     keys_lists(f->keys, end_ms, due_ms);

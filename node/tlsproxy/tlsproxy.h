@@ -76,6 +76,8 @@ void tlsproxy_free(struct tlsproxy *f); /* NULL is allowed */
 void tlsproxy_certificate(const struct tlsproxy *f, int64_t *end_ms, int64_t *due_ms);
 /* The same for the revocation lists; INT64_MAX if there are none. */
 void tlsproxy_lists(const struct tlsproxy *f, int64_t *end_ms, int64_t *due_ms);
+/* When the server certificate becomes valid. */
+int64_t tlsproxy_begin_ms(const struct tlsproxy *f);
 /* Gets the reason why the current files cannot be loaded. Returns false if they are in use. */
 enum { TLSPROXY_PROBLEM_BYTES = 512 };
 bool tlsproxy_problem(const struct tlsproxy *f, char out[TLSPROXY_PROBLEM_BYTES]);

@@ -166,6 +166,17 @@ def test_several_lists_of_one_authority() -> None:
             assert "revocation list" not in str(n.status()["alarms"])  # the one that has expired is replaced
 
 
+def test_a_certificate_that_is_not_valid_yet() -> None:
+    with company():
+        pathlib.Path("ca.conf").write_text("[ca]\ndefault_ca=it\n[it]\ndatabase=index\nserial=serial\npolicy=any\n"
+                                           "[any]\ncommonName=supplied\n")
+        shell(""": >index; openssl req -new -key node.key -subj /CN=node -out node.csr
+            openssl ca -config ca.conf -batch -cert ours.crt -keyfile ours.key -md sha256 -rand_serial -outdir . -notext \
+                -startdate 20900101000000Z -enddate 20910101000000Z -in node.csr -out future.crt""")
+        with Served(listener=TLS, tls_certificate="future.crt", tls_key="node.key") as n:
+            assert "is not valid before 2090-01-01" in str(n.status()["alarms"]), n.status()["alarms"]
+
+
 def test_larger_curves() -> None:
     with company():
         for curve in ("P-384", "P-521"):
