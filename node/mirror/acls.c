@@ -49,6 +49,15 @@ static const char *why_cluster_differs(int8_t operation)
     }
 }
 
+/* Kafka compares an ACL's host with the client's address as Java prints it: IPv6 in full, and an
+ * IPv4-mapped address as IPv4. */
+static bool is_other_spelling(struct slice host)
+{
+    char room[HOST_TEXT_BYTES];
+    return slice_find(host, ':') && (!slice_eq(host_normalize(host, room), host) ||
+                                     slice_starts(host, SLICE_LIT("0:0:0:0:0:ffff:")));
+}
+
 static const char *why_it_differs(const struct acl *acl)
 {
     if (!is_user(acl))
@@ -60,6 +69,8 @@ static const char *why_it_differs(const struct acl *acl)
         return why;
     if (slice_find(acl->host, '/'))
         return "its host would be a range of addresses here, which the source may not support";
+    if (is_other_spelling(acl->host))
+        return "Kafka matches no client with this spelling of an address";
     return acl->resource == ACCESS_CLUSTER ? why_cluster_differs(acl->operation) : NULL;
 }
 

@@ -44,6 +44,12 @@ static void test_wider_allows_are_left_out(void **state)
     assert_int_equal(grants_with(acl), 2);
     acl.host = SLICE_LIT("192.0.2.0/24");
     assert_int_equal(grants_with(acl), 1);
+    const char *const hosts[] = {"192.0.2.1", "2001:db8:0:0:0:0:0:1", "2001:db8::1",
+                                 "::ffff:192.0.2.1", "0:0:0:0:0:ffff:c000:201"};
+    for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++) {
+        acl.host = slice_str(hosts[i]);
+        assert_int_equal(grants_with(acl), i < 2 ? 2 : 1);
+    }
     assert_int_equal(grants_with(on_topic(ACL_ALLOW, "User:anonymous", ACCESS_READ, "a")), 1);
     assert_int_equal(grants_with(on_topic(ACL_ALLOW, "Team:shop", ACCESS_READ, "a")), 1);
     acl = on_topic(ACL_ALLOW, "User:bob", ACCESS_DESCRIBE, ACL_CLUSTER_NAME);
