@@ -29,9 +29,11 @@ struct follow_offsets {
     bool needs_stable, is_complete;
 };
 
+/* A write to the source after the promotion leaves the offsets of the copied records valid. */
 static bool takes_offsets(const struct link_status *s)
 {
-    return s->state <= LINK_PROMOTED && s->cause == LINK_CAUSE_NONE && !s->is_forced;
+    return s->state <= LINK_PROMOTED && !s->is_forced &&
+           (s->cause == LINK_CAUSE_NONE || s->cause == LINK_CAUSE_WRITTEN);
 }
 
 static const struct view_topic *followed_topic(const struct follow_offsets *f, struct slice name)

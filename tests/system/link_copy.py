@@ -113,6 +113,9 @@ def test_a_write_after_the_promotion_is_reported(source, n):
     assert n.command("link", "revert", "old", "--topic", "shop.late", code=None).returncode
     n.produce("shop.late", ["b"])
     assert n.consume("shop.late") == ["a", "b"]
+    with Client(source) as there:
+        there.commit("straggler", "shop.late", 0, 2)
+    node.wait(lambda: n.position("straggler", "shop.late") == 1)
 
 
 def promoted_topic(source, n, topic, settings=None):
