@@ -133,14 +133,15 @@ static void select_topics(struct move *m, const cJSON *changes, const cJSON *bef
     map_free(&known);
 }
 
-static void warn_of_topics(const cJSON *plan)
+static void warn_of_topics(const struct move *m, const cJSON *plan)
 {
+    const char *code = m->is_revert ? "link.not-reverted" : "link.skipped";
     const cJSON *impact;
     cJSON_ArrayForEach(impact, output_member(plan, "impact"))
     {
-        if (strcmp(answer_text(impact, "code"), "link.not-reverted") == 0)
-            (void)fprintf(stderr, "writ: warning: %s is not reverted: %s\n",
-                          answer_text(impact, "name"), answer_text(impact, "detail"));
+        if (strcmp(answer_text(impact, "code"), code) == 0)
+            (void)fprintf(stderr, "writ: warning: %s is not %s: %s\n", answer_text(impact, "name"),
+                          m->goal, answer_text(impact, "detail"));
     }
 }
 
@@ -248,8 +249,9 @@ static int request_move(struct move *m)
         select_topics(m, output_member(plan.json, "changes"), output_member(status.json, "topics"));
     if (rc == 0 && m->topics->child == NULL)
         rc = cli_fail(CLI_REFUSED, "none of these topics has been promoted");
+    if (rc == 0)
+        warn_of_topics(m, plan.json);
     if (rc == 0 && m->is_revert) {
-        warn_of_topics(plan.json);
         warn_of_changelogs(m);
         warn_of_groups_and_schemas(m);
     }

@@ -267,11 +267,24 @@ static void tell_unlinked(struct plan *p, const struct view_topic *t)
         tell_not_reverted(p, t);
 }
 
+/* The source may still have such a topic, and its producers would find nothing here. */
+static void tell_skipped(struct plan *p, struct slice pattern)
+{
+    struct name_list skipped = link_skipped(p->v, p->r->name, &p->arena);
+    for (size_t i = 0; i < skipped.n; i++)
+        if (access_pattern_fits(pattern, skipped.item[i]) &&
+            view_link_skips(p->v, p->r->name, skipped.item[i]))
+            plan_impact(p, "link.skipped", DOCUMENT_TOPIC, skipped.item[i], -1,
+                        "it was deleted here, and is copied again only after writ link resync");
+}
+
 static void command_pattern(struct plan *p, struct slice pattern)
 {
     bool found = p->r->link.action == LINK_RESYNC && view_link_skips(p->v, p->r->name, pattern);
     if (found)
         resync_deleted(p, pattern);
+    if (p->r->link.action == LINK_PROMOTE)
+        tell_skipped(p, pattern);
     for (size_t i = view_topic_find(p->v, slice_of(pattern.p, pattern.n - !is_name(pattern)));
          i < p->v->topics_n && access_pattern_fits(pattern, view_topic_at(p->v, i)->name); i++) {
         const struct view_topic *t = view_topic_at(p->v, i);

@@ -106,8 +106,12 @@ def test_there_and_back(source, n):
 
 def test_a_write_after_the_promotion_is_reported(source, n):
     source.produce("shop.late", ["a"])
+    source.produce("shop.late-deleted", ["a"])
     n.await_copy(source, "shop.late")
-    n.command("link", "promote", "old", "--topic", "shop.late")
+    n.await_copy(source, "shop.late-deleted")
+    n.admin("delete_topics", ["shop.late-deleted"])
+    warnings = n.command("link", "promote", "old", "--topic", "shop.late*").stderr
+    assert "shop.late-deleted is not promoted: it was deleted here" in warnings, warnings
     source.produce("shop.late", ["forgotten"])
     n.await_state("shop.late", "promoted", "link.written")
     assert n.command("link", "revert", "old", "--topic", "shop.late", code=None).returncode
