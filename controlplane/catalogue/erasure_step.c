@@ -280,7 +280,9 @@ static int compare_mentions(const void *a, const void *b)
 
 static struct erasure_partition merge_partition(const struct mention *m, size_t n, struct arena *a)
 {
-    struct erasure_partition p = {.partition = m->partition->partition, .end = m->partition->end};
+    struct erasure_partition p = {.partition = m->partition->partition,
+                                  .end = m->partition->end,
+                                  .first_start = m->partition->start};
     size_t total = 0;
     for (size_t i = 0; i < n; i++)
         total += m[i].partition->range_n;
@@ -288,6 +290,10 @@ static struct erasure_partition merge_partition(const struct mention *m, size_t 
     for (size_t i = 0; i < n; i++) {
         const struct erasure_partition *from = m[i].partition;
         p.start = erasure_start_later(p.start, from->start);
+        if (from->start.term != p.first_start.term
+                ? from->start.term < p.first_start.term
+                : from->start.leader_epoch < p.first_start.leader_epoch)
+            p.first_start = from->start;
         p.end = min_i64(p.end, from->end);
         p.records = min_i64(p.records + from->records, records_max);
         p.sequence = max_i64(p.sequence, m[i].sequence);

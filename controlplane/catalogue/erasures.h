@@ -96,6 +96,7 @@ struct erasure_partition {
     size_t range_n;
     int64_t sequence; /* of the newest step that covers it; unused in requests */
     struct erasure_start start;
+    struct erasure_start first_start; /* in a view: the earliest of all steps */
 };
 
 struct erasure_topic {

@@ -274,6 +274,20 @@ static bool is_late_copy(const struct matcher *m, const struct term *t, const st
     return p && of.offset < p->end;
 }
 
+/* A replica that was down during the first search can return with a longer log and take over. Its
+ * last records are above the end, but of an earlier leader epoch than that of the search. */
+static bool precedes_erasure(const struct matcher *m, const struct term *t,
+                             const struct candidate *c)
+{
+    const struct erasure_partition *p =
+        erasure_partition_of(erasure_topic_by_id(t->erasure, &m->topic->id), m->partition);
+    return p && c->at.leader_epoch < p->first_start.leader_epoch &&
+           p->first_start.leader_epoch <= m->topic->partition[m->partition].leader_epoch &&
+           p->first_start.term == m->view->site.status.term &&
+           !history_changed_since(view_history(m->topic, m->partition),
+                                  p->first_start.leader_epoch);
+}
+
 static bool is_wanted(const struct matcher *m, const struct term *t, const struct candidate *c)
 {
     const struct search_place *p = t->place;
@@ -285,7 +299,7 @@ static bool is_wanted(const struct matcher *m, const struct term *t, const struc
     if (p->wants & SEARCH_OFFSETS)
         return search_ranges_overlap(&p->asked, offset, offset);
     if ((p->wants & SEARCH_SUBJECT) && t->names && offset >= p->from &&
-        (offset < p->below || (t->erasure && is_late_copy(m, t, c))))
+        (offset < p->below || (t->erasure && (precedes_erasure(m, t, c) || is_late_copy(m, t, c)))))
         return true;
     return t->origins && is_copy(m, t, c);
 }

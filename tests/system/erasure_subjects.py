@@ -409,5 +409,33 @@ def test_a_node_is_down_and_the_controller_changes() -> None:
         assert (offsets(c, "shop.a"), offsets(c, retry)) == ([1, 2], [0, 2])
 
 
+def test_long_a_longer_log_returns() -> None:
+    """Only the dead leader has the record of c-5. All nodes have restarted, so it takes over when it returns."""
+    with TierCluster(None, "--governance", "on") as c:
+        c.make_topic("shop.a", value=OBJECT, **PERSONAL)
+        c.produce("shop.a", [json.dumps({"id": "other"})])
+        leader = c.leaders("shop.a")[0]
+        others = [str(i) for i in (1, 2, 3) if i != leader]
+        address = c.node(leader)["kafka"]
+        c.call("stop", *others)
+        with subprocess.Popen(["kcat", "-P", "-b", address, "-t", "shop.a"], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as p:
+            try:
+                assert p.stdin
+                p.stdin.write(json.dumps({"id": "c-5", "mail": "never-acknowledged"}) + "\n")
+                p.stdin.close()
+                node.wait(lambda: any("journal" in str(path) for path in files_with("never-acknowledged", c.base)))
+            finally:
+                p.kill()
+        c.call("kill", "all")
+        c.call("start", *others)
+        words = ("erase", "--subject", "c-5", "--reference", "DSR-3", *LOSES, "--no-wait")
+        node.wait(lambda: c.call("status") and all(c.node(int(i))["state"] == "up" for i in others), 120)
+        node.wait(lambda: c.leaders("shop.a")[0] not in (-1, leader))
+        node.wait(lambda: c.command(*words, code=None).returncode == 0)
+        c.call("start", str(leader), "--wait")
+        c.command("erase", "status", "1", "--wait")
+        assert offsets(c, "shop.a") == [0] and not files_with("never-acknowledged", c.base)
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])

@@ -293,8 +293,8 @@ static struct request *random_erasure(struct world *w)
     struct erasure_topic *t = arena_zalloc(&r->arena, 1, sizeof *t);
     range->first = pick(w, 50);
     range->last = range->first + pick(w, 3);
-    *p = (struct erasure_partition){(int32_t)pick(w, 2), 60, 1, range, pick(w, 4) > 0, 0,
-                                    {1, 2, range->first}};
+    *p = (struct erasure_partition){(int32_t)pick(w, 2),          60, 1, range, pick(w, 4) > 0,
+                                    .start = {1, 2, range->first}};
     *t = (struct erasure_topic){.partition = p, .partitions_n = 1};
     if (v->topics_all_n)
         t->id = view_topic_at(v, pick(w, (unsigned)v->topics_all_n))->id;
