@@ -64,18 +64,24 @@ static void put_webhooks(struct api_ctx *x, struct json_writer *w, const struct 
 
 static void put_topics(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e)
 {
-    struct names linked = {0}, tiered = {0};
+    struct names linked = {0}, tiered = {0}, uploading = {0};
     for (size_t i = 0; i < e->topics_n; i++) {
         const struct view_topic *t = view_topic_by_id(x->view, &e->topic[i].id);
         if (t && t->link)
             add_name(x, &linked, e->topic[i].name, true);
         if (t && (t->tier || t->tiering.on))
             add_name(x, &tiered, e->topic[i].name, true);
+        if (t && e->has_digest && t->contract && t->contract->attachments.max_bytes >= 0)
+            add_name(x, &uploading, e->topic[i].name, true);
     }
     put_named(x, w, "link-source", "The source cluster of these linked topics", &linked);
     put_named(x, w, "object-versions",
               "Earlier objects that a versioned or locked bucket keeps of these tiered topics",
               &tiered);
+    put_named(x, w, "unused-uploads",
+              "Until attachments.unused has passed, uploads to these topics that no stored record "
+              "has named",
+              &uploading);
 }
 
 bool api_erasure_has_unread_records(const struct view_erasure *e)

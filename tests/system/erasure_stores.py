@@ -92,6 +92,8 @@ def test_attachments() -> None:
         assert "Removed from the backup" in said and "cannot be decoded" not in said, said
         assert not files_with("-of-ada", place / "b")
         assert [exists(n, "shop.t", reference) for reference in (large, small, common, unnamed)] == [False, False, True, True]
+        reach = {item["code"]: item["detail"] for item in n.http("GET", "/v1/erasures/1")[1]["out_of_reach"]}
+        assert reach["unused-uploads"].endswith(": shop.t"), reach
         assert not files_with("-of-ada", store.path, n.base) and erasures(n)[0]["records"] == 3
         files = [path.read_bytes() for path in (*Path(n.data).rglob("*"), *store.path.rglob("*")) if path.is_file()]
         assert not any(hashlib.sha256(data).digest() in file for data in (scan, b"photo-of-ada") for file in files)
