@@ -13,6 +13,9 @@ enum {
     /* An erasure that a node holds up is searched once anyway, so that readers lose sight of the
      * records that arrived between its search and its approval. */
     EARLY_AFTER_MS = 10000,
+    /* An erasure reaches its last search as soon as a failed tier store is back. A download that
+     * failed before still counts as failed until its next attempt. */
+    TIER_PATIENCE_MS = 15000,
 };
 
 /* ---- planning ---- */
@@ -88,6 +91,16 @@ static bool needs_search(const struct view *v, const struct view_erasure *e, int
                                now_ms - e->updated_ms >= EARLY_AFTER_MS));
 }
 
+static void note_tier_gaps(const struct view_erasure *e, int64_t now_ms,
+                           struct last_search_memory *memory)
+{
+    for (size_t i = 0; i < e->gaps_n && e->sequence > memory->tier_sequence; i++)
+        if (slice_eq_str(e->gap[i].reason, "tier-store")) {
+            memory->tier_sequence = e->sequence;
+            memory->tier_until_ms = now_ms + TIER_PATIENCE_MS;
+        }
+}
+
 bool last_search_plan(const struct view *v, int64_t now_ms, const uint8_t random[16],
                       struct last_search_memory *memory, struct bytes *body)
 {
@@ -103,11 +116,16 @@ bool last_search_plan(const struct view *v, int64_t now_ms, const uint8_t random
         if (!s->queries_n)
             ladders = list_ladders(v);
         add_erasure(s, v, e, &ladders);
-        if (!s->query[s->queries_n - 1].sequence && e->sequence > memory->early_sequence)
+        if (s->query[s->queries_n - 1].sequence)
+            note_tier_gaps(e, now_ms, memory);
+        else if (e->sequence > memory->early_sequence)
             memory->early_sequence = e->sequence;
         if (s->queries_n == PASS_ERASURES_MAX || s->places_n >= PASS_PLACES_MAX)
             memory->after_id = e->id;
     }
+    struct slice incomplete = SLICE_LIT("incomplete");
+    if (now_ms >= memory->tier_until_ms)
+        c.accept = (struct name_list){.item = &incomplete, .n = 1};
     bool is_needed = s->queries_n > 0;
     memcpy(s->key, random, sizeof s->key);
     if (s->places_n)
@@ -141,12 +159,13 @@ static bool has_gap(const struct view_erasure *e, const struct view_topic *t, in
 
 /* Damage is added to the report. Any other gap must close, unless the requester has accepted it. */
 static void weigh_place(struct api_ctx *x, const struct view_erasure *e, struct search_place *p,
-                        struct last_result *r)
+                        bool accepts_tier_gaps, struct last_result *r)
 {
     const struct view_topic *t = view_topic_by_id(x->view, &p->topic);
     if (!t)
         return;
     bool lacks = p->found.coverage != SEARCH_COVERED && !has_gap(e, t, p->partition);
+    lacks |= p->found.coverage == SEARCH_TIER_FAILED && !accepts_tier_gaps;
     bool is_damaged = lacks && p->found.coverage == SEARCH_DAMAGED;
     search_finding_limit(&p->found, &r->room);
     r->is_unfinished |= lacks || p->found.more_records;
@@ -181,7 +200,7 @@ static void add_extension(const struct search_query *q, const struct last_result
     request_free(r);
 }
 
-static void put_extensions(struct api_ctx *x, struct record_search *s)
+static void put_extensions(struct api_ctx *x, struct record_search *s, bool accepts_tier_gaps)
 {
     struct last_result *result = arena_zalloc(x->arena, s->queries_n, sizeof *result);
     struct bytes out = {0};
@@ -191,7 +210,7 @@ static void put_extensions(struct api_ctx *x, struct record_search *s)
     for (struct search_place *p = s->place; p < s->place + s->places_n; p++) {
         const struct view_erasure *e = view_erasure_by_id(x->view, s->query[p->query].erasure);
         if (e)
-            weigh_place(x, e, p, &result[p->query]);
+            weigh_place(x, e, p, accepts_tier_gaps, &result[p->query]);
     }
     for (size_t i = 0; i < s->queries_n; i++) {
         is_stuck |= result[i].is_unfinished && s->query[i].sequence;
@@ -221,7 +240,7 @@ static void on_last_searched(struct api_ctx *x, struct api_pending *p, const str
         (void)gathered_respond(x, &g, SLICE_NULL);
     } else {
         gathered_fold(&g, &c.search);
-        put_extensions(x, &c.search);
+        put_extensions(x, &c.search, c.accept.n > 0);
     }
     gathered_free(&g);
     record_search_free(&c.search);

@@ -10,6 +10,8 @@
 struct last_search_memory {
     int64_t early_sequence; /* erasures up to this step were searched while they were `removing` */
     int64_t after_id;       /* the next search begins with the erasures after this one */
+    int64_t tier_sequence;  /* the newest step of an erasure that has a gap in the tier */
+    int64_t tier_until_ms;  /* until then, such a gap postpones the search */
 };
 
 /* Appends the body of a POST to LAST_SEARCH_PATH, which must be made as root and as a call that was

@@ -148,6 +148,29 @@ def reject_uploads(request: Any) -> None:
         raise RejectionError(500, "InternalError")
 
 
+def reject_downloads(request: Any) -> None:
+    if request.command == "GET" and "/data/" in request.path:
+        raise RejectionError(500, "InternalError")
+
+
+def test_long_the_last_search_retries_an_accepted_gap() -> None:
+    with SmallStore() as store, TierNode(store, *TIER_SOON) as n:
+        for topic in "shop.back", "shop.lost":
+            n.make_tiered(topic, **PERSONAL)
+            n.produce(topic, [record("ada"), record("bob")])
+            n.drain(topic)
+        store.server.before = reject_downloads
+        begin(n, "--subject", "ada", "--topic", "shop.back", "--accept", "incomplete")
+        wait(lambda: erasures(n)[0]["state"] != "removing")
+        store.server.before = lambda request: None
+        await_done(n)
+        assert people(n, "shop.back") == ["bob"]
+
+        store.server.before = reject_downloads
+        erase(n, "--subject", "ada", "--topic", "shop.lost", "--accept", "incomplete")
+        assert erasures(n)[1]["records"] == 0
+
+
 def test_long_a_cluster_waits_for_its_store_and_changes_leaders() -> None:
     with SmallStore() as store, TierCluster(store, *TIER_SOON) as c:
         def stored() -> bytes:
