@@ -24,7 +24,12 @@ static inline struct slice field_path_in_array(struct slice pointer)
     return selects ? slice_from(pointer, step.n) : pointer;
 }
 
-/* Compares names without regard to case, hyphens and underscores. */
+static inline int field_name_fold(uint8_t c)
+{
+    return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
+}
+
+/* Compares names without regard to ASCII case, hyphens and underscores. */
 static inline int field_name_compare(struct slice a, struct slice b)
 {
     for (size_t i = 0, k = 0;; i++, k++) {
@@ -34,8 +39,9 @@ static inline int field_name_compare(struct slice a, struct slice b)
             k++;
         if (i == a.n || k == b.n)
             return (i < a.n) - (k < b.n);
-        if ((a.p[i] | 0x20) != (b.p[k] | 0x20))
-            return (a.p[i] | 0x20) - (b.p[k] | 0x20);
+        int order = field_name_fold(a.p[i]) - field_name_fold(b.p[k]);
+        if (order != 0)
+            return order;
     }
 }
 

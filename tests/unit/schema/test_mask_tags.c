@@ -71,6 +71,17 @@ static void test_members_with_other_separators(void **state)
     case_close(&c);
 }
 
+/* In UTF-8, these differ only in the bit that tells the case of an ASCII letter. */
+static void test_only_letters_have_a_case(void **state)
+{
+    (void)state;
+    struct mask_case c = {.format = SCHEMA_JSON, {"{'type':'object'}"}, "/\u540d /a[0]"};
+    case_open(&c);
+    expect_masked(&c, 0, "{'\u540d':'SECRET','\u5c0d':1,'A[0]':'SECRET','a{0}':2}",
+                  "{'\u5c0d':1,'a{0}':2}");
+    case_close(&c);
+}
+
 static void test_members_that_may_be_unevaluated(void **state)
 {
     (void)state;
@@ -123,6 +134,7 @@ int main(void)
         cmocka_unit_test(test_tags_in_one_string),
         cmocka_unit_test(test_members_in_another_case),
         cmocka_unit_test(test_members_with_other_separators),
+        cmocka_unit_test(test_only_letters_have_a_case),
         cmocka_unit_test(test_members_that_may_be_unevaluated),
         cmocka_unit_test(test_map_keys_in_another_case),
         cmocka_unit_test(test_lists_where_no_type_is_stated),
