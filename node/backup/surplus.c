@@ -2,11 +2,13 @@
  * A first pass therefore finds the outcome of each transaction from the markers. */
 #include "backup/surplus.h"
 
+#include "backup/surplus_objects.h"
 #include "base/codec.h"
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "catalogue/skips.h"
 #include "cli/internal.h"
+#include "policy/attachments.h"
 #include "txn/marker.h"
 #include "wire/site.h"
 
@@ -35,6 +37,9 @@ struct surplus_log {
     int32_t partition;
     struct slice skips;    /* the primary's, if the resync may replace this log; borrowed */
     int64_t first_skipped; /* of this log's records in those ranges; INT64_MAX: none */
+    struct surplus_objects *objects; /* that of struct surplus */
+    bool has_uploads;                /* it belongs to an object store with selected uploads */
+    int64_t first_part;              /* of those, before the shared end; INT64_MAX: none */
 };
 
 static struct surplus_producer *find_writer(const struct surplus_log *log, int64_t id)
@@ -64,7 +69,8 @@ static bool is_shared(const struct surplus_log *log, const struct wire_batch *b)
 {
     const struct surplus_producer *p = find_writer(log, b->producer_id);
     return wire_batch_last_offset(b) < log->shared_end &&
-           (p == NULL || b->base_offset < p->cut_from) && !is_skipped(log, b);
+           (p == NULL || b->base_offset < p->cut_from) && !is_skipped(log, b) &&
+           !(log->has_uploads && surplus_objects_need(log->objects, b));
 }
 
 /* ---- the first pass ---- */
@@ -108,6 +114,8 @@ static void count_batch(struct surplus_log *log, const struct wire_batch *b)
     }
     if ((b->attributes & WIRE_BATCH_CONTROL) != 0 || is_shared(log, b))
         return;
+    if (log->objects != NULL)
+        surplus_objects_note_records(log->objects, b);
     if ((b->attributes & WIRE_BATCH_TRANSACTIONAL) == 0) {
         log->records += count_records(b, log->start);
         return;
@@ -293,9 +301,24 @@ static int search_skips(struct save *s, const struct bound *b, struct surplus_lo
     return 0;
 }
 
+static void note_needed_part(struct surplus_log *log, const struct wire_batch *b)
+{
+    if (log->first_part == INT64_MAX && surplus_objects_need(log->objects, b))
+        log->first_part = b->base_offset;
+}
+
+static int search_parts(struct save *s, const struct bound *b, struct surplus_log *log,
+                        struct err *err)
+{
+    int64_t end = min_i64(log->shared_end, b->offset[BOUND_END]);
+    log->first_part = INT64_MAX;
+    return log->has_uploads ? scan_log(s, b, b->offset[BOUND_START], end, note_needed_part, err)
+                            : 0;
+}
+
 static int64_t first_unshared(const struct surplus_log *log)
 {
-    int64_t first = min_i64(log->shared_end, log->first_skipped);
+    int64_t first = min_i64(min_i64(log->shared_end, log->first_skipped), log->first_part);
     for (struct map_iter it = {0}; map_next(&log->producers, &it);)
         first = min_i64(first, ((const struct surplus_producer *)it.value)->cut_from);
     return first;
@@ -333,7 +356,10 @@ static int find_in_partition(struct save *s, const struct save_topic *t, size_t 
 {
     struct bound *b = &t->bound[k];
     add_cuts(s->surplus, b, log);
-    int rc = search_skips(s, b, log, err);
+    int rc = search_parts(s, b, log, err);
+    if (rc != 0)
+        return rc;
+    rc = search_skips(s, b, log, err);
     if (rc == 0 && s->surplus->is_deposed)
         rc = search_cuts(s, b, log, err);
     if (rc != 0 && rc != ERR_UNAVAILABLE)
@@ -351,6 +377,47 @@ static struct slice find_skips(struct save *s, const struct map *histories, cons
     const char *name = arena_printf(&s->notes, SITE_HISTORIES_SKIPS "%s", id);
     const char *text = cJSON_GetStringValue(map_get(histories, slice_str(name)));
     return text != NULL ? slice_str(text) : SLICE_NULL;
+}
+
+static void note_unshared_part(struct surplus_log *log, const struct wire_batch *b)
+{
+    surplus_objects_note_parts(log->objects, b);
+}
+
+static void note_index_batch(struct surplus_log *log, const struct wire_batch *b)
+{
+    log->has_uploads |= surplus_objects_select(log->objects, b);
+}
+
+static bool is_store(const struct save_topic *t)
+{
+    struct slice owner;
+    return attachment_store_name(slice_str(t->name), &owner);
+}
+
+/* The index is partition 0, and is read last. */
+static int select_uploads(struct save *s, const struct save_topic *t, const cJSON *local,
+                          const cJSON *partner, struct err *err)
+{
+    struct surplus_log *log = &s->surplus->log[t->bound - s->bound];
+    for (size_t k = t->partitions_n; k-- > 0;) {
+        struct bound *b = &t->bound[k];
+        int64_t start = b->offset[BOUND_START], end = b->offset[BOUND_END];
+        if (b->unreachable != NULL)
+            continue;
+        int rc = find_shared_end(s, local, partner, b, &log[k], err);
+        if (rc == 0)
+            rc = scan_log(s, b, max_i64(start, log[k].shared_end), end, note_unshared_part, err);
+        if (rc == 0 && k == OBJECT_INDEX_PARTITION)
+            rc = scan_log(s, b, start, end, note_index_batch, err);
+        if (rc == ERR_UNAVAILABLE)
+            b->unreachable = arena_strdup(&s->notes, slice_str(err->msg));
+        else if (rc != 0)
+            return err_wrap(err, "%s/%d", t->name, b->partition);
+    }
+    for (size_t k = 0; k < t->partitions_n; k++)
+        log[k].has_uploads = log[OBJECT_INDEX_PARTITION].has_uploads;
+    return 0;
 }
 
 static int find_in_topic(struct save *s, const struct save_topic *t, const cJSON *local,
@@ -450,19 +517,39 @@ static void index_topics(const cJSON *histories, struct map *out)
     }
 }
 
+static int find_in_topics(struct save *s, bool stores, const struct map *local,
+                          const struct map *partner, struct err *err)
+{
+    int rc = 0;
+    for (const struct save_topic *t = s->topic; t < s->topic + s->topics_n && rc == 0; t++) {
+        const cJSON *here = map_get(local, slice_str(t->id));
+        const cJSON *there = map_get(partner, slice_str(t->id));
+        if (is_store(t) != stores)
+            continue;
+        if (stores)
+            rc = select_uploads(s, t, here, there, err);
+        if (rc == 0)
+            rc = find_in_topic(s, t, here, there, find_skips(s, partner, t->id), err);
+    }
+    return rc;
+}
+
 int surplus_find(struct save *s, struct err *err)
 {
     struct surplus *u = s->surplus;
     struct map local, partner;
-    int rc = 0;
     index_topics(output_member(u->sites, "local.histories"), &local);
     index_topics(output_member(u->sites, "partner.histories"), &partner);
     u->log = mem_zalloc(s->bounds_n + 1, sizeof *u->log);
     u->logs_n = s->bounds_n;
-    for (const struct save_topic *t = s->topic; t < s->topic + s->topics_n && rc == 0; t++)
-        rc =
-            find_in_topic(s, t, map_get(&local, slice_str(t->id)),
-                          map_get(&partner, slice_str(t->id)), find_skips(s, &partner, t->id), err);
+    for (size_t i = 0; i < s->topics_n && u->objects == NULL; i++)
+        u->objects = is_store(&s->topic[i]) ? surplus_objects_new() : NULL;
+    for (size_t i = 0; i < u->logs_n; i++)
+        u->log[i].objects = u->objects;
+    /* The object stores come last, when the objects that records name are known. */
+    int rc = find_in_topics(s, false, &local, &partner, err);
+    if (rc == 0)
+        rc = find_in_topics(s, true, &local, &partner, err);
     if (rc == 0)
         find_in_deleted(s, &local, &partner);
     map_free(&local);
@@ -519,4 +606,5 @@ void surplus_free(struct surplus *u)
         map_free(&u->log[i].producers);
     }
     mem_free(u->log);
+    surplus_objects_free(u->objects);
 }

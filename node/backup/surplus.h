@@ -17,6 +17,7 @@ struct surplus {
 
     struct surplus_log *log; /* for each of the run's bounds */
     size_t logs_n;
+    struct surplus_objects *objects; /* NULL if no topic stores attachments */
 };
 
 /* surplus.c */

@@ -1,9 +1,12 @@
 """The copied audit logs of a pair survive the loss of nodes and sites, and recoveries."""
+import contextlib
+import hashlib
 import json
 import shutil
 import sys
 from pathlib import Path
 
+import objects
 from damage import change
 from governing import TEAM
 from proofs import next_millisecond
@@ -12,6 +15,7 @@ from standby_audit import (
     GOVERNED,
     assert_proved,
     await_log,
+    depose,
     id_of,
     output,
     own_log,
@@ -186,6 +190,37 @@ def test_standby_is_recovered():
         await_log(b.data, id_of(a), own_log(a))
         a.switch_over(b)
         assert output(b, "audit", "verify")["ok"]
+
+
+def begin_upload(site, data):
+    """Sends all but the last byte."""
+    upload = objects.connect(site)
+    upload.request("PUT", "/v1/topics/shop.files/objects", data[:-1],
+                   {"Authorization": "Bearer " + site.status["token"], "Content-Length": str(len(data))})
+    node.wait(lambda: any(data[:64] in path.read_bytes() for path in Path(site.data, "topics").rglob("*.log")))
+    return contextlib.closing(upload)
+
+
+def test_a_surplus_has_whole_attachments():
+    with pair(SiteNode, SiteNode, *GOVERNED) as (a, b):
+        a.make_topic("shop.files", attachments={"max_size": "4MiB"})
+        other, named, cut = (objects.content(seed, 2 << 20) for seed in range(3))
+        references = [objects.put(a, "shop.files", data) for data in (other, named)]
+        with begin_upload(a, cut) as upload:
+            node.wait(lambda: any(cut[:64] in path.read_bytes() for path in Path(b.data, "topics").rglob("*.log")))
+            node.wait(lambda: all(objects.call(b, "HEAD", f"shop.files/objects/{r}")[0] == 200 for r in references))
+            b.kill()
+            upload.send(cut[-1:])
+            assert upload.getresponse().status == 201
+        a.produce("shop.files", ["late"], "-H", f"writ-object={references[1]}")
+        depose(a, b)
+        resync(a)
+        with SiteNode(*GOVERNED) as scratch:
+            scratch.command("restore", f"{a.base}/surplus", "--hold-retention")
+            for data in cut, named:
+                status, body, _ = objects.call(scratch, "GET", f"shop.files/objects/{hashlib.sha256(data).hexdigest()}")
+                assert body == data, (status, body[:200])
+            assert not objects.exists(scratch, "shop.files", references[0])
 
 
 if __name__ == "__main__":
