@@ -182,6 +182,14 @@ static bool sees_policy(const struct viewer *s, const struct policy *p)
     return !has_prefixes(s) || begins_token_prefix(s, p->prefix) || viewer_sees_topic(s, p->prefix);
 }
 
+/* A Link names topics, groups and servers of its source, so it is for those who view the whole
+ * cluster. */
+static bool sees_links(const struct viewer *s)
+{
+    return !has_prefixes(s) && viewer_sees_topic(s, SLICE_LIT("")) &&
+           viewer_may(s, (struct access_need){ACCESS_DESCRIBE_CONFIGS, ACCESS_CLUSTER}, SLICE_NULL);
+}
+
 enum visibility viewer_sees_document(struct viewer *s, const struct document *d)
 {
     if (s->all_documents)
@@ -197,7 +205,7 @@ enum visibility viewer_sees_document(struct viewer *s, const struct document *d)
                    ? VISIBLE_WHOLLY
                    : VISIBLE_NOT;
     case DOCUMENT_LINK:
-        return VISIBLE_NOT;
+        return sees_links(s) ? VISIBLE_WHOLLY : VISIBLE_NOT;
     case DOCUMENT_POLICY:
         return sees_policy(s, &d->policy) ? VISIBLE_WHOLLY : VISIBLE_NOT;
     default:

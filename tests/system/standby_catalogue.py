@@ -80,6 +80,10 @@ def test_the_token_is_only_for_the_link():
                 assert a.http("POST", "/v1/tokens", {"name": "x", "role": "standby"}, token=False, headers=bearer(token))[0] == 403
             await_team(a, b, access)
             a.command("access", "on", "--accept", "no-administrator")
+        owner = a.command("token", "add", "team", "--role", "owner").stdout.strip()
+        for token, statuses in (others[0], [200, 200]), (others[1], [403, 404]), (owner, [403, 404]):
+            paths = "/v1/catalogue", "/v1/links/site/status"  # a backup needs the first
+            assert [a.http("GET", path, token=False, headers=bearer(token))[0] for path in paths] == statuses, statuses
 
 
 def test_many_pages_pass_through_both_controllers():
