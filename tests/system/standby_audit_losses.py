@@ -223,5 +223,16 @@ def test_a_surplus_has_whole_attachments():
             assert not objects.exists(scratch, "shop.files", references[0])
 
 
+def test_a_switchover_overtakes_an_upload():
+    with pair(SiteNode, SiteNode, *GOVERNED) as (a, b):
+        a.make_topic("shop.files", attachments={"max_size": "4MiB"})
+        data = objects.content(0, 2 << 20)
+        with begin_upload(a, data) as upload:
+            a.switch_over(b)
+            upload.send(data[-1:])
+            response = upload.getresponse()
+            assert (response.status, json.load(response)["code"]) == (503, "site.standby")
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/links.h"
 #include "wire/append.h"
 #include "wire/batch.h"
 
@@ -48,11 +49,15 @@ static void upload_free(struct upload *u)
 
 /* ---- requests ---- */
 
+static bool is_overtaken(const struct upload *u)
+{
+    return site_role_has_other_primary(gateway_view(u->transfer.gateway)->site.status.role);
+}
+
 static bool should_send_again(void *arg, const void *response)
 {
     const struct wire_append_response *p = response;
-    (void)arg;
-    return p && call_error_is_temporary(p->error_code);
+    return p && call_error_is_temporary(p->error_code) && !is_overtaken(arg);
 }
 
 /* Chunks count against the caller's quota. Writes to the index are the gateway's own, so that an
@@ -235,7 +240,10 @@ static void respond(struct upload *u)
 static void fail(struct upload *u, const struct call_result *result)
 {
     const struct wire_append_response *p = result->response;
-    if (p)
+    if (is_overtaken(u))
+        exchange_problem(u->x, 503, "site.standby", "%s",
+                         view_site_rejection(gateway_view(u->transfer.gateway), &u->x->arena));
+    else if (p)
         object_problem(u->x, p->error_code, p->error_message);
     else if (result->status == CALL_OK)
         object_problem(u->x, WIRE_E_UNKNOWN_SERVER_ERROR, SLICE_NULL);
