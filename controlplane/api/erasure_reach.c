@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "catalogue/erasure_progress.h"
 #include "catalogue/lost_history.h"
+#include "policy/attachments.h"
 #include "policy/personal.h"
 
 enum { NAMES_MAX = 20 };
@@ -71,7 +72,7 @@ static void put_topics(struct api_ctx *x, struct json_writer *w, const struct vi
             add_name(x, &linked, e->topic[i].name, true);
         if (t && (t->tier || t->tiering.on))
             add_name(x, &tiered, e->topic[i].name, true);
-        if (t && e->has_digest && t->contract && t->contract->attachments.max_bytes >= 0)
+        if (t && e->has_digest && attachments_are_stored(t->contract))
             add_name(x, &uploading, e->topic[i].name, true);
     }
     put_named(x, w, "link-source", "The source cluster of these linked topics", &linked);
