@@ -11,7 +11,9 @@
 
   <import resource="writ.xml"/>
 
-  <bean id="redisConnectionFactory" class="org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory">
+  <!-- Each command follows a PING. If that has no response within 60 seconds, the connection is replaced. -->
+  <bean id="redisConnectionFactory" class="org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory"
+        p:validateConnection="true">
     <constructor-arg value="#{T(org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory)
                               .createRedisConfiguration('${redis.url}')}"/>
   </bean>
@@ -22,26 +24,24 @@
   <bean id="redis" class="org.springframework.data.redis.core.StringRedisTemplate" p:connectionFactory-ref="redisConnectionFactory"
         p:hashKeySerializer-ref="latin1" p:hashValueSerializer-ref="latin1"/>
 
-  <!-- In: new entries. The reader's network thread waits for Writ, so it has its own client, without a practical timeout. -->
-  <bean id="readerConnections" parent="redisConnectionFactory" p:timeout="2147483647"/>
-  <bean id="reader" class="org.springframework.integration.redis.inbound.ReactiveRedisStreamMessageProducer"
-        p:consumerGroup="${redis.group}" p:consumerName="${instance}" p:autoAck="false" p:extractPayload="false"
-        p:batchSize="100" p:pollTimeout="PT2S" p:outputChannel-ref="arrived"
-        p:serializer="#{T(org.springframework.data.redis.serializer.RedisSerializationContext.SerializationPair).fromSerializer(@latin1)}">
-    <constructor-arg ref="readerConnections"/>
-    <constructor-arg value="${redis.in}"/>
-  </bean>
-  <bean id="arrived" class="org.springframework.integration.channel.FluxMessageChannel"/>
-  <int:bridge input-channel="arrived" output-channel="entries"/>
+  <!-- In: new entries. Spring's stream adapter is not used, because it cannot have a timeout while it waits for Writ.
+       The selection at the end yields null in place of an empty list, which makes the poller pause. -->
+  <int:inbound-channel-adapter channel="batches" expression="{@redis.opsForStream().read(
+      T(org.springframework.data.redis.connection.stream.Consumer).from('${redis.group}', '${instance}'),
+      T(org.springframework.data.redis.connection.stream.StreamReadOptions).empty().count(100),
+      T(org.springframework.data.redis.connection.stream.StreamOffset).create('${redis.in}',
+          T(org.springframework.data.redis.connection.stream.ReadOffset).lastConsumed()))}.^[size() gt 0]">
+    <int:poller fixed-delay="200" max-messages-per-poll="-1"/>
+  </int:inbound-channel-adapter>
 
   <!-- In: entries that were read but not acknowledged, which the adapter above does not read again. -->
-  <int:inbound-channel-adapter channel="pending" expression="@redis.opsForStream().read(
+  <int:inbound-channel-adapter channel="batches" expression="@redis.opsForStream().read(
       T(org.springframework.data.redis.connection.stream.Consumer).from('${redis.group}', '${instance}'),
       T(org.springframework.data.redis.connection.stream.StreamReadOptions).empty().count(1000),
       T(org.springframework.data.redis.connection.stream.StreamOffset).fromStart('${redis.in}'))">
     <int:poller fixed-delay="5000"/>
   </int:inbound-channel-adapter>
-  <int:splitter input-channel="pending" output-channel="each"/>
+  <int:splitter input-channel="batches" output-channel="each"/>
   <!-- An entry that fails is logged and stays pending, and the next one is tried. -->
   <int:publish-subscribe-channel id="each" ignore-failures="true"/>
   <int:bridge input-channel="each" output-channel="entries"/>

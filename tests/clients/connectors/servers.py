@@ -48,6 +48,7 @@ class Relay:
     def __init__(self, port: int) -> None:
         self.mute = False
         self.connections: list[socket.socket] = []
+        self.silent: set[socket.socket] = set()  # connections to the server that are mute for good
         self.listener = socket.create_server((HOST, 0))
         self.port = self.listener.getsockname()[1]
         threading.Thread(target=self.accept, args=(port,), daemon=True).start()
@@ -72,7 +73,7 @@ class Relay:
     def copy(self, source: socket.socket, target: socket.socket, from_connector: bool) -> None:
         with contextlib.suppress(OSError):
             while data := source.recv(65536):
-                if not (from_connector and self.mute):
+                if not (from_connector and self.mute) and target not in self.silent:
                     target.sendall(data)
         with contextlib.suppress(OSError):
             target.shutdown(socket.SHUT_RDWR)
@@ -211,7 +212,10 @@ class Redis(Server):
         self.module = need("redis-server", "redis")
         self.serve()
         self.client.xgroup_create("orders", "writ", "0", mkstream=True)
-        self.url = f"redis://{HOST}:{self.port}"
+        self.url = f"redis://{HOST}:{self.relay.port}"
+
+    def fall_silent(self) -> None:
+        self.relay.silent.update(self.relay.connections)
 
     def serve(self) -> None:
         self.spawn(self.port, "redis-server", "--bind", HOST, "--port", str(self.port), "--appendonly", "yes",
@@ -249,7 +253,7 @@ class Redis(Server):
         self.scene.until("Redis has loaded its data", lambda: not self.client.info()["loading"])
         known = len(self.scene.log.read_text())
         self.client.execute_command("ACL SETUSER default -xreadgroup")
-        self.scene.until("the reader gets an error", lambda: "Cannot deserialize" in self.scene.log.read_text()[known:])
+        self.scene.until("the reader gets an error", lambda: "NOPERM" in self.scene.log.read_text()[known:])
         self.client.execute_command("ACL SETUSER default +xreadgroup")
 
 
