@@ -78,18 +78,25 @@ static inline void outline_set_root(struct outliner *o, struct outline *root)
     o->roots_n = o->main_roots_n = 1;
 }
 
+static inline bool outline_tag_has_part(struct slice tag, struct slice separators,
+                                        struct slice wanted)
+{
+    for (size_t from = 0, to = 0; from < tag.n; from = ++to) {
+        while (to < tag.n && !slice_find(separators, (char)tag.p[to]))
+            to++;
+        if (slice_eq_nocase(wanted, ascii_trim(slice_of(tag.p + from, to - from))))
+            return true;
+    }
+    return false;
+}
+
 /* Case is ignored, because a schema that spells a tag in two ways means the same by both. For the
- * same reason, "PII, PHI" also counts as each of its parts. */
+ * same reason, a list that is written as text, such as "PII, PHI" or "[\"PII\"]", also counts as
+ * each of its parts. Commas are tried alone, because a part may contain the other separators. */
 static inline bool outline_tag_matches(struct slice wanted, struct slice tag)
 {
-    for (struct slice rest = tag; rest.n > 0;) {
-        const uint8_t *comma = slice_find(rest, ',');
-        struct slice part = slice_of(rest.p, comma ? (size_t)(comma - rest.p) : rest.n);
-        if (slice_eq_nocase(wanted, ascii_trim(part)))
-            return true;
-        rest = slice_from(rest, part.n + (comma != NULL));
-    }
-    return slice_eq_nocase(wanted, tag);
+    return slice_eq_nocase(wanted, tag) || outline_tag_has_part(tag, SLICE_LIT(","), wanted) ||
+           outline_tag_has_part(tag, SLICE_LIT(",;|[]\"'"), wanted);
 }
 
 static inline bool outline_wants_tag(const struct outliner *o, struct slice tag)

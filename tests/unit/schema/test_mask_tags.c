@@ -34,6 +34,20 @@ static void test_tags_in_one_string(void **state)
     case_close(&c);
 }
 
+static void test_lists_of_tags_as_text(void **state)
+{
+    (void)state;
+    struct mask_case c = {.format = SCHEMA_JSON,
+                          {"{'properties':{'a':{'confluent:tags':'[\\'X\\', \\'PII\\']'},"
+                           "'b':{'confluent:tags':'[PII]'},'c':{'confluent:tags':'PII;PHI'},"
+                           "'d':{'confluent:tags':'X, id[0]'},'e':{'confluent:tags':'[NO PII]'}}}"},
+                          .tags = "PII id[0]"};
+    case_open(&c);
+    expect_masked(&c, 0, "{'a':'SECRET','b':'SECRET','c':'SECRET','d':'SECRET','e':'k'}",
+                  "{'e':'k'}");
+    case_close(&c);
+}
+
 static void test_members_in_another_case(void **state)
 {
     (void)state;
@@ -132,6 +146,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_tags_in_another_case),
         cmocka_unit_test(test_tags_in_one_string),
+        cmocka_unit_test(test_lists_of_tags_as_text),
         cmocka_unit_test(test_members_in_another_case),
         cmocka_unit_test(test_members_with_other_separators),
         cmocka_unit_test(test_only_letters_have_a_case),
