@@ -84,6 +84,7 @@ struct field_warnings {
     const struct view_mask *mask;
     const struct schema_mask *key; /* of the key's schema, without marks; NULL: it has none */
     size_t withholding_n, visible_n;
+    bool has_visible_update;
 };
 
 /* The key of a change event has the columns of a row, without `before` or `after`. */
@@ -125,6 +126,34 @@ static void warn_of_other_rows(struct field_warnings *w, struct slice pointer)
     }
 }
 
+/* MongoDB's change events repeat the new values of an update beside the document. They are in a
+ * string or under dotted names, so only the whole member can be masked. */
+static void warn_of_update(struct field_warnings *w, struct slice pointer)
+{
+    static const char *const updates[] = {"/updateDescription/updatedFields", "/patch"};
+    const struct schema_mask *mask = view_mask_schema(w->mask);
+    struct slice rest = pointer;
+    while (rest.n > 0 && !slice_eq_str(field_path_step(rest), "/after") &&
+           !slice_eq_str(field_path_step(rest), "/fullDocument"))
+        rest = slice_from(rest, field_path_step(rest).n);
+    if (rest.n == 0 || w->has_visible_update)
+        return;
+    struct arena *a = &w->p->arena;
+    struct slice event = slice_of(pointer.p, pointer.n - rest.n);
+    if (schema_mask_matches(mask,
+                            slice_str(arena_printf(a, "%.*s" MASK_ANY_KEY, SLICE_FMT(event)))))
+        return;
+    for (size_t i = 0; i < sizeof updates / sizeof *updates; i++) {
+        struct slice copy = slice_str(arena_printf(a, "%.*s%s", SLICE_FMT(event), updates[i]));
+        if (!schema_mask_matches(mask, copy) || schema_mask_covers(mask, copy))
+            continue;
+        w->has_visible_update = true;
+        plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
+                    "%.*s is masked, but an update repeats it in %.*s: add that to personal.fields",
+                    SLICE_FMT(pointer), SLICE_FMT(copy));
+    }
+}
+
 static void warn_of_field(void *arg, const struct schema_mask_field *f)
 {
     struct field_warnings *w = arg;
@@ -139,6 +168,7 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
             SLICE_FMT(name));
     warn_of_copy(w, f->pointer, other);
     warn_of_other_rows(w, f->pointer);
+    warn_of_update(w, f->pointer);
     struct slice link = w->visible_n < WARNINGS_MAX ? schema_mask_recursion(f) : SLICE_NULL;
     if (link.p && w->visible_n++ < WARNINGS_MAX)
         plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,

@@ -103,6 +103,13 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
     assert "/data/before/email" in warnings("/data/after/email", value=schema(data=change["schema"]))["personal.visible"]
     assert not warnings("/data/email", value=schema(data=row)) and not warnings("/a/data/email", value=schema(a={"type": "object"}))
 
+    update = {"type": ["object", "null"], "properties": {"updatedFields": {"type": "object"}}}
+    mongo, updated = schema(fullDocument=row, updateDescription=update), "/updateDescription/updatedFields"
+    assert f"in {updated}:" in warnings("/fullDocument/email", value=mongo)["personal.visible"]
+    assert f"in {updated}:" in warnings("/fullDocument/email", f"{updated}/email", value=mongo)["personal.visible"]
+    assert not warnings("/fullDocument/email", updated, value=mongo) and not warnings("/fullDocument", "/updateDescription", value=mongo)
+    assert "in /payload/patch:" in warnings("/payload/after", value=schema(payload=schema(after=TEXT, patch=TEXT)["schema"]))["personal.visible"]
+
     assert "also its key" in warnings("header:ce-partitionkey")["personal.visible"]
     assert "the key has a field" in warnings("/before/email", "/after/email", value=change, key=schema(email=TEXT))["personal.visible"]
     assert "the key has a field" in warnings(key=schema(email=TEXT))["personal.visible"]
