@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-enum { EXPLAIN_HEADERS_MAX = 64, EXPLAIN_HEADER_LIST_MAX = 256 };
+enum { EXPLAIN_HEADERS_MAX = 256 }; /* as many as the send routes accept */
 
 /* One record on its way through the judge. */
 struct explaining {
@@ -86,15 +86,15 @@ static bool take_headers(struct api_ctx *x, const struct json_doc *doc, struct e
 {
     struct judge_record *rec = &e->rec;
     uint32_t headers = json_get(doc, 0, "headers");
-    if (json_type(doc, headers) == JSON_ARRAY &&
-        doc->node[headers].count <= EXPLAIN_HEADER_LIST_MAX)
+    if (json_type(doc, headers) == JSON_ARRAY && doc->node[headers].count <= EXPLAIN_HEADERS_MAX)
         return take_header_list(x, doc, headers, e);
     struct sign_header *h = arena_zalloc(x->arena, EXPLAIN_HEADERS_MAX + 2, sizeof *h);
     rec->headers = e->header = h;
     if (headers == JSON_NONE)
         return true;
     if (json_type(doc, headers) != JSON_OBJECT || doc->node[headers].count > EXPLAIN_HEADERS_MAX) {
-        api_problem(x, 422, "value.invalid", "\"headers\" must be an object of at most %d strings",
+        api_problem(x, 422, "value.invalid",
+                    "\"headers\" must be an object or an array of at most %d headers",
                     EXPLAIN_HEADERS_MAX);
         return false;
     }

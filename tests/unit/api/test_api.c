@@ -442,6 +442,16 @@ static void test_explain(void **state)
     expect(a, 200, "tombstone.forbidden");
     call(w, a, "POST", "/v1/topics/shop.orders/explain", "{\"headers\":[1]}");
     expect(a, 422, "a name");
+    char many[4096];
+    int n = snprintf(many, sizeof many, "{\"value\":{\"total\":3},\"headers\":{");
+    for (int i = 1; i < 256; i++)
+        n += snprintf(many + n, sizeof many - (size_t)n, "\"h%d\":\"v\",", i);
+    snprintf(many + n, sizeof many - (size_t)n, "\"a\":\"v\"}}");
+    call(w, a, "POST", "/v1/topics/shop.orders/explain", many);
+    expect(a, 200, "\"accepted\":true");
+    snprintf(many + n, sizeof many - (size_t)n, "\"a\":\"v\",\"b\":\"v\"}}");
+    call(w, a, "POST", "/v1/topics/shop.orders/explain", many);
+    expect(a, 422, "at most 256 headers");
     call(w, a, "POST", "/v1/topics/none/explain", "{}");
     expect(a, 404, NULL);
     json_free(&a->doc);
