@@ -4,6 +4,7 @@
 #include "base/field_path.h"
 #include "catalogue/view_mask.h"
 #include "policy/personal.h"
+#include "schema/field_path.h"
 
 #define SUBJECT_POINTER "/personal/subject"
 
@@ -39,6 +40,20 @@ static bool declares_field(struct plan *p, const struct contract *k, struct sche
     return matches;
 }
 
+/* The first `json_name` that the pointer should have in place of a declared name, or SLICE_NULL. A
+ * mask accepts both names, but the index has only the former. */
+static struct slice missed_json_name(const struct schema *schema, struct slice pointer)
+{
+    struct schema_place place = schema_place_root(schema);
+    while (pointer.n > 0 && pointer.p[0] == '/') {
+        struct slice step = field_path_step(pointer), name = slice_from(step, 1), shown;
+        if (schema_place_step(&place, name, &shown) && !field_names_alike(name, shown))
+            return shown;
+        pointer = field_path_in_array(slice_from(pointer, step.n));
+    }
+    return SLICE_NULL;
+}
+
 /* Returns false after a violation. */
 static bool check_subject_field(struct plan *p, int index, const struct contract *k,
                                 struct schema *schema)
@@ -49,9 +64,15 @@ static bool check_subject_field(struct plan *p, int index, const struct contract
     struct subject_items subjects = personal_subjects(&k->personal);
     struct document only = {.kind = DOCUMENT_TOPIC, .name = k->name, .topic = *k};
     only.topic.index = (struct name_list){&subject, 1};
+    bool is_unmatched = index_items_unmatched(&only, schema) != 0;
+    struct slice json_name = is_unmatched ? missed_json_name(schema, subject) : SLICE_NULL;
+    if (json_name.p)
+        plan_violation(p, index, "personal.subject", SUBJECT_POINTER,
+                       "%.*s finds no records: name the field by its json_name, %.*s",
+                       SLICE_FMT(subject), SLICE_FMT(json_name));
     /* A frame may select another Protobuf message than the first, which alone is examined here. */
-    if (index_items_unmatched(&only, schema) &&
-        !(k->value.format == SCHEMA_PROTOBUF && declares_field(p, k, schema, subject)))
+    else if (is_unmatched &&
+             !(k->value.format == SCHEMA_PROTOBUF && declares_field(p, k, schema, subject)))
         plan_violation(p, index, "personal.subject", SUBJECT_POINTER,
                        "the schema allows no string or number at %.*s: if the field was renamed, "
                        "name the new one, and list this one in personal.former_subjects",

@@ -75,6 +75,15 @@ def exported(done: "subprocess.CompletedProcess[str]") -> list[Any]:
     return [json.loads(line) for line in done.stdout.splitlines()]
 
 
+def test_subject_with_a_json_name(n: TierNode) -> None:
+    value = {"format": "protobuf", "schema": 'syntax = "proto3"; message M { string user_id = 1 [json_name = "uid"]; repeated M more = 2; }'}
+    for subject, is_rejected in ("/user_id", True), ("/more/*/user_id", True), ("/uid", False):
+        topic = {"kind": "Topic", "name": "shop.named", "team": "named", "value": value, "index": [subject],
+                 "personal": {"mode": "label", "subject": subject}}
+        plan = send(n, None, "POST", "/v1/plan", {"documents": [{"kind": "Team", "name": "named"}, topic]})[1]
+        assert ["json_name, uid" in item["detail"] for item in plan["violations"]] == [True] * is_rejected, plan
+
+
 def test_only_the_subject_matches(n: TierNode) -> None:
     uuid = "0F8FAD5B-D9CB-469F-A165-70867728950E"
     n.make_topic("shop.a", 2, value=OBJECT, **PERSONAL)
