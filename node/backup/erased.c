@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/erasure_list.h"
+#include "policy/attachments.h"
 
 void erased_free(struct erased *e)
 {
@@ -26,6 +27,7 @@ void erased_set_view(struct erased *e, const struct view *view)
                           .view = view,
                           .dropped = e->dropped,
                           .dropped_again = e->dropped_again,
+                          .leaves_attachments = e->leaves_attachments,
                           .unreadable = e->unreadable};
     erased_free(e);
     *e = next;
@@ -250,6 +252,17 @@ static bool is_uncounted(int64_t offset, int64_t *counted_end)
     return true;
 }
 
+static bool has_attachments(const struct erased *e, const struct wire_record *r)
+{
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    wire_header_iter_init(&it, r);
+    while (wire_header_next(&it, &h))
+        if (h.value.p != NULL && slice_eq_nocase(h.key, SLICE_LIT(ATTACHMENT_HEADER)))
+            return view_attachments_of(e->view, e->source.topic) != NULL;
+    return false;
+}
+
 static int decide(void *ctx, const struct wire_batch *b, const struct wire_record *r,
                   struct wire_replacement *unused)
 {
@@ -260,6 +273,7 @@ static int decide(void *ctx, const struct wire_batch *b, const struct wire_recor
         (r->key.p != NULL && (uintptr_t)offset < (uintptr_t)map_get(&e->last_by_key, r->key))) {
         e->dropped++;
         e->dropped_again += !is_uncounted(offset, &e->dropped_end);
+        e->leaves_attachments |= has_attachments(e, r) && !is_in_range(e, b, r);
         return WIRE_FILTER_DROP;
     }
     e->unreadable += e->found.is_unreadable && is_uncounted(offset, &e->unreadable_end);

@@ -32,7 +32,8 @@ struct erased {
     const struct view *view; /* the backup's catalogue */
 
     uint64_t dropped, unreadable; /* records, in all calls of erased_filter */
-    uint64_t dropped_again; /* of `dropped`, second copies: the files of a cut overlap others */
+    uint64_t dropped_again;  /* of `dropped`, second copies: the files of a cut overlap others */
+    bool leaves_attachments; /* a dropped record has some, and no range includes it */
     /* Of the selected source: */
     bool has_subjects;   /* a record can match by digest */
     bool is_searched;    /* each such erasure has searched all of this partition in the cluster */

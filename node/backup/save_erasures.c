@@ -239,6 +239,9 @@ int save_only_erase(struct save *s, const char *where)
     if (rc != 0 || (n > 0 && save_commit(s, &err) != 0))
         return parts_fail(&err);
     erasing_tell(&s->erasing, "Removed from the backup");
+    if (s->erasing.erased.leaves_attachments)
+        (void)fprintf(stderr, "Warning: some removed records were only in this backup. Their "
+                              "attachments may remain in it until you delete it.\n");
     if (kept_tell_successors(s->place, where) > 0)
         (void)fprintf(stderr, "Warning: the list was not applied to the successors named above. "
                               "Repeat the command for each of them.\n");

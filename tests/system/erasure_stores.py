@@ -89,7 +89,7 @@ def test_attachments() -> None:
         erase(n, "--subject", "ada")
         Path(place / "list").write_text(json.dumps(n.http("GET", "/v1/erasures/export")[1]), "utf-8")
         said = run("backup", place / "b", "--erasures", place / "list").stderr
-        assert "Removed from the backup" in said and "cannot be decoded" not in said, said
+        assert "Removed from the backup" in said and "Warning" not in said, said
         assert not files_with("-of-ada", place / "b")
         assert [exists(n, "shop.t", reference) for reference in (large, small, common, unnamed)] == [False, False, True, True]
         reach = {item["code"]: item["detail"] for item in n.http("GET", "/v1/erasures/1")[1]["out_of_reach"]}
@@ -98,6 +98,14 @@ def test_attachments() -> None:
         files = [path.read_bytes() for path in (*Path(n.data).rglob("*"), *store.path.rglob("*")) if path.is_file()]
         assert not any(hashlib.sha256(data).digest() in file for data in (scan, b"photo-of-ada") for file in files)
         assert put(n, "shop.t", scan) == large and n.events("GET", f"/v1/topics/shop.t/objects/{large}").body == scan
+
+        n.make_topic("shop.cut", attachments=ATTACHMENTS, **PERSONAL)
+        assert send(n, "shop.cut", put(n, "shop.cut", b"photo-of-eve"), line=record("eve"))
+        backup(n, place / "b")
+        writ(n, "topic", "cut", "shop.cut", "--partition", "0", "--before", "1", "--accept", "loses-records")
+        erase(n, "--subject", "eve", "--topic", "shop.cut")
+        Path(place / "list").write_text(json.dumps(n.http("GET", "/v1/erasures/export")[1]), "utf-8")
+        assert "attachments may remain" in run("backup", place / "b", "--erasures", place / "list").stderr
 
 
 def test_attachments_of_a_deleted_topic() -> None:
