@@ -16,6 +16,7 @@ DECLARE
     -- An update resets these columns if the record lacks them. It leaves others alone, such as a time of creation.
     optional CONSTANT name[] := '{note, traceparent}';
     inserted text;
+    typed text;
     updated text;
     unknown text;
 BEGIN
@@ -27,11 +28,12 @@ BEGIN
     END IF;
     fields := jsonb_strip_nulls(jsonb_build_object('traceparent', traceparent)) || fields;
     SELECT string_agg(quote_ident(attname), ', ') FILTER (WHERE fields ? attname),
+           string_agg(format('%I %s', attname, format_type(atttypid, atttypmod)), ', ') FILTER (WHERE fields ? attname),
            string_agg(format('%1$I = excluded.%1$I', attname), ', ')
-      INTO inserted, updated
+      INTO inserted, typed, updated
       FROM pg_attribute
      WHERE attrelid = 'invoices'::regclass AND attnum > 0 AND NOT attisdropped AND attgenerated = ''
        AND (fields ? attname OR attname = ANY (optional));
-    EXECUTE format('INSERT INTO invoices (%1$s) SELECT %1$s FROM jsonb_populate_record(NULL::invoices, $1)
-                    ON CONFLICT (id) DO UPDATE SET %2$s', inserted, updated) USING fields;
+    EXECUTE format('INSERT INTO invoices (%1$s) SELECT %1$s FROM jsonb_to_record($1) AS given (%3$s)
+                    ON CONFLICT (id) DO UPDATE SET %2$s', inserted, updated, typed) USING fields;
 END $$;

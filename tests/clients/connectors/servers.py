@@ -160,9 +160,10 @@ class PostgreSQL(Server):
     def start(self) -> None:
         self.port, self.sql = self.stack.enter_context(postgres("shop"))
         self.sql((SAMPLES / "postgresql.sql").read_text())
-        self.sql("""ALTER TABLE invoices ADD traceparent text, ADD created timestamptz NOT NULL DEFAULT now(),
+        self.sql("""CREATE DOMAIN currency AS char(3) NOT NULL DEFAULT 'EUR';
+            ALTER TABLE invoices ADD traceparent text, ADD created timestamptz NOT NULL DEFAULT now(),
             ADD number int GENERATED ALWAYS AS IDENTITY, ADD twice numeric GENERATED ALWAYS AS (2 * total) STORED,
-            ALTER note SET DEFAULT 'none'""")
+            ADD currency currency, ALTER note SET DEFAULT 'none'""")
         assert self.sql("""BEGIN; CALL upsert_invoice('{"id": "a", "total": 1, "note": null}', NULL); SELECT note FROM invoices;
             CALL upsert_invoice('{"id": "a", "total": 2}', NULL); SELECT note, number, twice FROM invoices; ROLLBACK""") == "\nnone|1|4\n"
         log = self.sql("""BEGIN; ALTER TABLE invoices ADD customerId text;
