@@ -22,9 +22,10 @@ DECLARE
 BEGIN
     SELECT string_agg(quote_ident(field), ', ') INTO unknown
       FROM jsonb_object_keys(fields) field
-     WHERE NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'invoices'::regclass AND attnum > 0 AND attname = field);
+     WHERE NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'invoices'::regclass AND attnum > 0 AND attname = field
+                          AND attgenerated = '');
     IF unknown IS NOT NULL THEN
-        RAISE WARNING 'invoices has no column for these fields, which are not stored: %', unknown;
+        RAISE WARNING 'invoices has no writable column for these fields, which are not stored: %', unknown;
     END IF;
     fields := jsonb_strip_nulls(jsonb_build_object('traceparent', traceparent)) || fields;
     SELECT string_agg(quote_ident(attname), ', ') FILTER (WHERE fields ? attname),

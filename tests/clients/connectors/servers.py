@@ -167,8 +167,8 @@ class PostgreSQL(Server):
         assert self.sql("""BEGIN; CALL upsert_invoice('{"id": "a", "total": 1, "note": null}', NULL); SELECT note FROM invoices;
             CALL upsert_invoice('{"id": "a", "total": 2}', NULL); SELECT note, number, twice FROM invoices; ROLLBACK""") == "\nnone|1|4\n"
         log = self.sql("""BEGIN; ALTER TABLE invoices ADD customerId text;
-            CALL upsert_invoice('{"id": "a", "total": 1, "customerId": "c"}', NULL); ROLLBACK; SELECT pg_read_file('log')""")
-        assert log.count("are not stored") == 1 and 'are not stored: "customerId"\n' in log, log
+            CALL upsert_invoice('{"id": "a", "total": 1, "twice": 7, "customerId": "c"}', NULL); ROLLBACK; SELECT pg_read_file('log')""")
+        assert log.count("are not stored") == 1 and 'are not stored: twice, "customerId"\n' in log, log
         self.relay = Relay(self.port)
         self.url = f"jdbc:postgresql://{HOST}:{self.relay.port}/shop"
 
