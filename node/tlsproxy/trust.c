@@ -72,6 +72,25 @@ static bool is_revoked(X509_STORE_CTX *ctx)
     return listed && !removed;
 }
 
+/* OpenSSL chooses a list by its issuer's name and, if present, key identifier. Two CAs have the
+ * same name while a key is being replaced, so offer only the lists that this chain's CA has signed.
+ * If there are none, one other list remains, and OpenSSL rejects its signature. */
+static STACK_OF(X509_CRL) * find_lists(const X509_STORE_CTX *ctx, const X509_NAME *issuer)
+{
+    STACK_OF(X509_CRL) *lists = X509_STORE_CTX_get1_crls(ctx, issuer);
+    if (sk_X509_CRL_num(lists) < 2)
+        return lists;
+    STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(ctx);
+    int above = X509_STORE_CTX_get_error_depth(ctx) + 1, top = sk_X509_num(chain) - 1;
+    EVP_PKEY *key = X509_get0_pubkey(sk_X509_value(chain, above < top ? above : top));
+    (void)ERR_set_mark();
+    for (int i = sk_X509_CRL_num(lists) - 1; i >= 0 && sk_X509_CRL_num(lists) > 1; i--)
+        if (X509_CRL_verify(sk_X509_CRL_value(lists, i), key) != 1)
+            X509_CRL_free(sk_X509_CRL_delete(lists, i));
+    (void)ERR_pop_to_mark();
+    return lists;
+}
+
 /* Keeps the earliest expiry of all lists. Renewal is due when a tenth of a list's validity
  * period is left. */
 static void note(const X509_CRL *list, int64_t *end_ms, int64_t *due_ms)
@@ -91,6 +110,7 @@ void trust_add_lists(X509_STORE *store, STACK_OF(X509_CRL) * lists, int64_t *end
         if (!is_replaced(sk_X509_CRL_value(lists, i), lists, NULL))
             note(sk_X509_CRL_value(lists, i), end_ms, due_ms);
     }
+    X509_STORE_set_lookup_crls(store, find_lists);
     (void)X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
 }
 

@@ -166,6 +166,23 @@ def test_several_lists_of_one_authority() -> None:
             assert "revocation list" not in str(n.status()["alarms"])  # the one that has expired is replaced
 
 
+def test_several_lists_of_authorities_with_one_name() -> None:
+    with company():
+        for authority in ("old", "new", "unlisted"):
+            issue(authority, "root", CA, subject="/CN=clients")
+            for name in ("valid", "revoked"):
+                issue(f"{authority}-{name}", authority)
+        for authority in ("old", "new"):
+            revoke(authority, f"{authority}-revoked")  # without a key identifier
+        shell("cat old.crl new.crl >all.crl")
+        with Served(listener=MUTUAL, tls_certificate="node.chain", tls_key="node.key", tls_client_ca="root.crt",
+                    tls_client_crl="all.crl") as n:
+            at = n.listener()
+            names = ("old-valid", "old-revoked", "new-valid", "new-revoked", "unlisted-valid")
+            accepted = {name for name in names if gets_in(at, name)}
+            assert accepted == {"old-valid", "new-valid"}, accepted
+
+
 def test_a_certificate_that_is_not_valid_yet() -> None:
     with company():
         pathlib.Path("ca.conf").write_text("[ca]\ndefault_ca=it\n[it]\ndatabase=index\nserial=serial\npolicy=any\n"
