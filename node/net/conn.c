@@ -8,6 +8,7 @@
 #include "base/mem.h"
 
 #include <netinet/tcp.h>
+#include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -114,6 +115,8 @@ void conn_greet(struct conn *c, struct slice peer, const struct broker_visitor *
     struct net *n = c->net;
     ++*(c->kind == CONN_CLIENT ? &n->stats.accepted : &n->stats.replica_accepted);
     c->greeted = true;
+    (void)snprintf(c->address, sizeof c->address, "%.*s", (int)peer.n,
+                   peer.n ? (const char *)peer.p : "");
     c->login = visitor->login_needed;
     n->handler.opened(n->handler.arg, c->id, c->node, peer, visitor);
     if (n->threads) /* the turn splits it */
@@ -312,12 +315,11 @@ void conn_refuse_frame(struct conn *c, uint32_t size, const char *why)
     uint64_t logged_ms = n->times->refused_logged_ms;
     if ((!logged_ms || now_ms >= logged_ms + NET_REFUSED_LOG_MS) &&
         atomic_compare_exchange_strong(&n->times->refused_logged_ms, &logged_ms, now_ms)) {
-        char from[ADDRESS_TEXT_BYTES];
         struct address peer = {.size = sizeof peer.at};
-        getpeername(c->fd, (struct sockaddr *)&peer.at, &peer.size);
-        address_text(&peer, from);
+        if (c->kind == CONN_DIALLED && !getpeername(c->fd, (struct sockaddr *)&peer.at, &peer.size))
+            address_text(&peer, c->address);
         log_event(LOG_WARN, "runtime", "request refused and its connection closed",
-                  LOG_T("from", from), LOG_I("bytes", size), LOG_T("why", why));
+                  LOG_T("from", c->address), LOG_I("bytes", size), LOG_T("why", why));
     }
     conn_kill(c, why);
 }

@@ -85,6 +85,9 @@ struct conn {
     uint64_t active_ms;   /* last read, or last write progress */
     uint64_t progress_ms; /* last write progress while something is queued */
     uint64_t cold_ns;     /* since when what is queued has waited for the disk; 0: it has not */
+
+    /* Of the other end, for the log. Behind the TLS proxy, fd is only one of a socket pair. */
+    char address[ADDRESS_TEXT_BYTES];
 };
 
 /* Connections that wait for their turn. */

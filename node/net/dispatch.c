@@ -92,6 +92,7 @@ static struct conn *new_socket_half(struct conn *c)
                        .active_ms = c->active_ms,
                        .cold_ns = c->cold_ns};
     memcpy(s->head, c->head, sizeof s->head);
+    memcpy(s->address, c->address, sizeof s->address);
     c->frame = c->rest = NULL;
     c->head_n = 0;
     return s;

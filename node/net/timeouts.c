@@ -54,6 +54,12 @@ static uint64_t write_patience_ms(const struct conn *c)
                                                              : k->idle_timeout_ms;
 }
 
+static const char *write_limit_name(const struct conn *c)
+{
+    return write_patience_ms(c) > c->net->config.write_timeout_ms ? "idle-timeout"
+                                                                  : "write-timeout";
+}
+
 static bool is_idle(struct conn *c, uint64_t now_ms)
 {
     const struct net_handler *h = &c->net->handler;
@@ -129,13 +135,8 @@ static bool stands_still(const struct conn *c, uint64_t now_ms)
 static void close_at_limit(struct conn *c, const char *limit, const char *why)
 {
     c->net->stats.closed_by_limit++;
-    if (c->kind == CONN_CLIENT && limit) {
-        char from[ADDRESS_TEXT_BYTES];
-        struct address peer = {.size = sizeof peer.at};
-        getpeername(c->fd, (struct sockaddr *)&peer.at, &peer.size);
-        address_text(&peer, from);
-        log_limit("runtime", limit, why, LOG_T("from", from));
-    }
+    if (c->kind == CONN_CLIENT && limit)
+        log_limit("runtime", limit, why, LOG_T("from", c->address));
     conn_kill(c, why);
 }
 
@@ -232,6 +233,6 @@ void timeouts_sweep(struct net *n, uint64_t now_ms)
         const char *why = overdue(c, now_ms);
         const char *limit = c->frame || c->head_n ? "request-timeout" : NULL;
         if (why)
-            close_at_limit(c, c->out_n ? "write-timeout" : limit, why);
+            close_at_limit(c, c->out_n ? write_limit_name(c) : limit, why);
     }
 }

@@ -194,6 +194,24 @@ def test_a_certificate_that_is_not_valid_yet() -> None:
             assert "is not valid before 2090-01-01" in str(n.status()["alarms"]), n.status()["alarms"]
 
 
+def test_limits_name_the_client() -> None:
+    with company(), Served(listener=TLS, tls_certificate="node.chain", tls_key="node.key", cores=4, idle_timeout="3s",
+                           write_timeout="1s") as n:
+        at = n.listener()
+        shell(f"yes $(printf %01000d 0) | head -n 12000 | kcat -P -b {at} -t t -p 0 -X security.protocol=ssl "
+              "-X ssl.ca.location=root.crt")
+        host, port = at.split(":")
+        fetch = struct.pack(">hhihiiiibih1siiqi", 1, 4, 1, -1, -1, 0, 1, 1 << 25, 0, 1, 1, b"t", 1, 0, 0, 1 << 25)
+        for sent, told in ((struct.pack(">i", 1 << 30), "request refused"),
+                           (struct.pack(">i", len(fetch)) + fetch, '"limit":"idle-timeout"')):
+            context = ssl.create_default_context(cafile="root.crt")
+            with context.wrap_socket(socket.create_connection((host, int(port)), 60), server_hostname=host) as s:
+                address = f'"from":"{host}:{s.getsockname()[1]}"'
+                s.sendall(sent)
+                wait(lambda address=address: address in n.log(), seen=n.log)
+                assert any(address in line and told in line for line in n.log().splitlines()), n.log()
+
+
 def test_larger_curves() -> None:
     with company():
         for curve in ("P-384", "P-521"):
