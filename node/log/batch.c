@@ -75,6 +75,11 @@ static bool find_record(const struct wire_batch *b, struct bytes *scratch, int64
     struct wire_record_iter it;
     struct wire_record r;
     wire_record_iter_open(&it, b, LOG_DECOMPRESS_MAX_BYTES, NULL, scratch, NULL);
+    if (it.open_error == ERR_LIMIT && b->max_timestamp >= ms && wire_batch_last_offset(b) >= from) {
+        *offset = b->base_offset > from ? b->base_offset : from;
+        *timestamp_ms = b->max_timestamp;
+        return true;
+    }
     while (wire_record_next(&it, &r, NULL) == 1) {
         int64_t time = wire_record_timestamp(b, &r), at = wire_record_offset(b, &r);
         if (time >= ms && at >= from) {

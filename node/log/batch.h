@@ -36,7 +36,8 @@ int64_t log_batch_newest(struct slice batch);
 bool log_batch_is_mistimed(const struct log_batch *b);
 
 /* The first record of a batch at or above `from` whose timestamp is >= ms. False: none, or the
- * records cannot be read. Compressed records are decompressed. */
+ * records cannot be read. Compressed records are decompressed. If they are too large for that, the
+ * header decides and the result is the batch's start, so that a reader skips nothing. */
 bool log_batch_find_time(struct slice batch, int64_t from, int64_t ms, int64_t *offset,
                          int64_t *timestamp_ms);
 

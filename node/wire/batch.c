@@ -225,9 +225,9 @@ bool wire_batch_rest(const struct wire_batch *b, int64_t offset, size_t max_byte
     return more == 0;
 }
 
-int wire_batch_records(const struct wire_batch *b, size_t max_bytes,
-                       struct wire_codec_scratch *codec, struct bytes *scratch, struct slice *out,
-                       struct err *err)
+static int unpack_records(const struct wire_batch *b, bool is_stored, size_t max_bytes,
+                          struct wire_codec_scratch *codec, struct bytes *scratch,
+                          struct slice *out, struct err *err)
 {
     if (wire_batch_codec(b) == WIRE_CODEC_NONE) {
         if (b->records.n > max_bytes)
@@ -236,10 +236,30 @@ int wire_batch_records(const struct wire_batch *b, size_t max_bytes,
         return 0;
     }
     bytes_clear(scratch);
-    int rv = wire_decompress(wire_batch_codec(b), b->records, max_bytes, codec, scratch, err);
+    int rv = (is_stored ? wire_decompress_stored : wire_decompress)(wire_batch_codec(b), b->records,
+                                                                    max_bytes, codec, scratch, err);
     if (rv == 0)
         rv = check_room(b, bytes_slice(scratch), err);
     if (rv == 0)
         *out = bytes_slice(scratch);
+    return rv;
+}
+
+int wire_batch_records(const struct wire_batch *b, size_t max_bytes,
+                       struct wire_codec_scratch *codec, struct bytes *scratch, struct slice *out,
+                       struct err *err)
+{
+    return unpack_records(b, false, max_bytes, codec, scratch, out, err);
+}
+
+int wire_record_iter_open(struct wire_record_iter *it, const struct wire_batch *b, size_t max_bytes,
+                          struct wire_codec_scratch *codec, struct bytes *scratch, struct err *err)
+{
+    struct slice records;
+    int rv = unpack_records(b, true, max_bytes, codec, scratch, &records, err);
+    if (rv == 0)
+        wire_record_iter_init(it, records, b, false);
+    else
+        *it = (struct wire_record_iter){.open_error = rv};
     return rv;
 }

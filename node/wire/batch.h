@@ -179,7 +179,8 @@ struct wire_record_iter {
 
 void wire_record_iter_init(struct wire_record_iter *it, struct slice records,
                            const struct wire_batch *b, bool consecutive);
-/* wire_batch_records and wire_record_iter_init in one, for a stored batch, which may have gaps.
+/* wire_batch_records and wire_record_iter_init in one, for a stored batch, which may have gaps
+ * and any compression ratio.
  * wire_record_next repeats an error and leaves *err as it is, so checking there is enough. */
 int wire_record_iter_open(struct wire_record_iter *it, const struct wire_batch *b, size_t max_bytes,
                           struct wire_codec_scratch *codec, struct bytes *scratch, struct err *err);

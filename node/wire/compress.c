@@ -318,16 +318,13 @@ static int decompress(int codec, struct slice in, struct wire_codec_scratch *c, 
     }
 }
 
-int wire_decompress(int codec, struct slice in, size_t max_bytes,
-                    struct wire_codec_scratch *scratch, struct bytes *out, struct err *err)
+int wire_decompress_stored(int codec, struct slice in, size_t max_bytes,
+                           struct wire_codec_scratch *scratch, struct bytes *out, struct err *err)
 {
     struct wire_codec_scratch own = {0};
     struct sink s = {.out = out, .start = out->n, .limit_bytes = max_bytes};
     if (in.n > INT32_MAX)
         return err_set(err, ERR_LIMIT, "%zu bytes to decompress", in.n);
-    size_t ratio_limit = in.n * WIRE_RATIO_MAX + WIRE_RATIO_SLACK_BYTES;
-    if (ratio_limit < s.limit_bytes)
-        s.limit_bytes = ratio_limit;
     if (codec != WIRE_CODEC_NONE && in.n == 0)
         return invalid(err, codec, "no bytes at all");
     int rv = decompress(codec, in, scratch ? scratch : &own, &s, err);
@@ -336,6 +333,14 @@ int wire_decompress(int codec, struct slice in, size_t max_bytes,
     if (rv != 0)
         out->n = s.start;
     return rv;
+}
+
+int wire_decompress(int codec, struct slice in, size_t max_bytes,
+                    struct wire_codec_scratch *scratch, struct bytes *out, struct err *err)
+{
+    size_t ratio_limit = in.n * WIRE_RATIO_MAX + WIRE_RATIO_SLACK_BYTES;
+    return wire_decompress_stored(codec, in, ratio_limit < max_bytes ? ratio_limit : max_bytes,
+                                  scratch, out, err);
 }
 
 int wire_inflate(struct slice in, size_t max_bytes, struct bytes *out, struct err *err)

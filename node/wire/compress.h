@@ -41,6 +41,9 @@ void wire_codec_scratch_free(struct wire_codec_scratch *s); /* NULL is allowed *
  * On an error *out has its former length. */
 int wire_decompress(int codec, struct slice in, size_t max_bytes,
                     struct wire_codec_scratch *scratch, struct bytes *out, struct err *err);
+/* The same without the limit on the ratio, which a batch that a link has copied may exceed. */
+int wire_decompress_stored(int codec, struct slice in, size_t max_bytes,
+                           struct wire_codec_scratch *scratch, struct bytes *out, struct err *err);
 
 /* Appends the compressed `in` to *out, for clients and tests; the broker stores bytes as they came.
  * Snappy is written in xerial's framing, as Java clients do. */

@@ -72,18 +72,6 @@ void wire_record_iter_init(struct wire_record_iter *it, struct slice records,
     };
 }
 
-int wire_record_iter_open(struct wire_record_iter *it, const struct wire_batch *b, size_t max_bytes,
-                          struct wire_codec_scratch *codec, struct bytes *scratch, struct err *err)
-{
-    struct slice records;
-    int rv = wire_batch_records(b, max_bytes, codec, scratch, &records, err);
-    if (rv == 0)
-        wire_record_iter_init(it, records, b, false);
-    else
-        *it = (struct wire_record_iter){.open_error = rv};
-    return rv;
-}
-
 static int bad(struct err *err, const struct wire_record_iter *it, const char *what)
 {
     return err_set(err, ERR_INVALID, "record %d of %d: %s", (int)it->index, (int)it->count, what);

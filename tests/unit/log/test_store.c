@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "log/batch.h"
 #include "wire/batch.h"
 
 #include <errno.h>
@@ -865,6 +866,37 @@ static void test_scan(void **state)
     fx_free(&fx);
 }
 
+/* A link copies batches that a producer could not write here. */
+static void test_time_in_a_highly_compressed_batch(void **state)
+{
+    (void)state;
+    enum { VALUE_BYTES = 1 << 20, RECORDS = 8, AT_RECORDS = WIRE_BATCH_HEADER_BYTES };
+    uint8_t *zeros = mem_zalloc(1, VALUE_BYTES);
+    struct wire_batch_builder bb;
+    struct bytes batch = {0};
+    int64_t offset, ms;
+    wire_batch_builder_init(&bb, WIRE_CODEC_ZSTD);
+    for (int i = 0; i < RECORDS; i++)
+        wire_batch_builder_add(&bb, 1000 + i, SLICE_NULL, slice_of(zeros, VALUE_BYTES), NULL, 0);
+    assert_int_equal(wire_batch_builder_finish(&bb, &batch, NULL), 0);
+    assert_true(batch.n * WIRE_RATIO_MAX + WIRE_RATIO_SLACK_BYTES < (size_t)RECORDS * VALUE_BYTES);
+    assert_true(log_batch_find_time(bytes_slice(&batch), 0, 1003, &offset, &ms));
+    assert_int_equal(offset, 3);
+
+    /* A frame that declares 1 GiB is not decompressed. */
+    static const uint8_t frame[] = {0x28, 0xb5, 0x2f, 0xfd, 0xa0, 0, 0, 0, 0x40, 1, 0, 0};
+    batch.n = AT_RECORDS;
+    bytes_add(&batch, frame, sizeof frame);
+    be32_put(batch.p + 8, (uint32_t)(batch.n - WIRE_BATCH_PREFIX_BYTES));
+    assert_true(log_batch_find_time(bytes_slice(&batch), 1, 1003, &offset, &ms));
+    assert_int_equal(offset, 1);
+    assert_false(log_batch_find_time(bytes_slice(&batch), RECORDS, 1003, &offset, &ms));
+    assert_false(log_batch_find_time(bytes_slice(&batch), 0, 1000 + RECORDS, &offset, &ms));
+    wire_batch_builder_free(&bb);
+    bytes_free(&batch);
+    mem_free(zeros);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -896,6 +928,7 @@ int main(void)
         cmocka_unit_test(test_thousands_of_replicas_are_cheap),
         cmocka_unit_test(test_a_restart_syncs_little),
         cmocka_unit_test(test_scan),
+        cmocka_unit_test(test_time_in_a_highly_compressed_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
