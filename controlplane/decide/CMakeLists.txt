@@ -6,7 +6,7 @@ writ_room(NAME decide PURE
           decide_restart.c decide_restore.c decide_schema.c decide_secrets.c decide_subject.c decide_token.c
           decide_topic.c decide_sessions.c decide_user.c decide_version.c decide_webhook.c document_features.c placing.c
           plan.c plan_finish.c plan_caller.c plan_compaction.c plan_queue.c
-          plan_clearance.c plan_consent.c plan_masked_readers.c plan_personal.c plan_subject.c plan_objects.c plan_producers.c plan_quarantine.c plan_retry.c plan_subjects.c plan_waiting.c plan_webhook.c recover.c
+          plan_clearance.c plan_consent.c plan_mask_warnings.c plan_masked_readers.c plan_personal.c plan_subject.c plan_objects.c plan_producers.c plan_quarantine.c plan_retry.c plan_subjects.c plan_waiting.c plan_webhook.c recover.c
           restoring.c restoring_topic.c same_text.c soft_delete.c sponsors.c subject_plan.c topic.c
           decide_salvage.c restoring_documents.c restoring_masks.c restoring_refill.c schema_starts.c plan_rules.c decide_tier.c plan_tiering.c
           decide_link.c link_commands.c link_follow.c plan_link.c restoring_link.c

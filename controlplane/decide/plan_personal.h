@@ -4,6 +4,8 @@
 
 #include "decide/plan.h"
 
+struct view_mask;
+
 /* ---- plan_personal.c: marks, and the guard reveals-data ---- */
 
 /* A contract is new or changes. `schema` is its compiled schema, or NULL; so may `old` be. */
@@ -12,6 +14,12 @@ void personal_check_contract(struct plan *p, int index, const struct contract *k
 /* A derived topic must not outlive the contract that masks it. */
 void personal_check_delete(struct plan *p, int index, const struct view_topic *t);
 void personal_check_access_off(struct plan *p);
+
+/* ---- plan_mask_warnings.c ---- */
+
+/* `mask` is that of the contract `k` with this schema. `schema` and `old` may be NULL. */
+void personal_warn(struct plan *p, const struct contract *k, struct schema *schema,
+                   const struct view_topic *old, const struct view_mask *mask);
 
 /* ---- plan_subject.c: personal.subject, and the guard loses-subject ---- */
 
@@ -33,7 +41,6 @@ void clearance_check_grant(struct plan *p, const struct grant *was, const struct
 void clearance_check_team(struct plan *p, const struct team *was, const struct team *now);
 void clearance_check_webhook(struct plan *p, const struct webhook *w);
 /* Warns if the filter of a webhook without clearance tests what the contract's mask hides. */
-struct view_mask;
 void clearance_tell_filter(struct plan *p, const struct webhook *w, const struct contract *k,
                            const struct view_mask *mask);
 /* The same if the webhook's team has clearance now, but not under these rules. */
