@@ -14,7 +14,7 @@ struct field_warnings {
     const struct view_mask *mask;
     const struct schema_mask *key; /* of the key's schema, without marks; NULL: it has none */
     size_t withholding_n, visible_n;
-    bool has_visible_update;
+    bool has_visible_update, has_open_object;
 };
 
 /* The key of a change event has the columns of a row, without `before` or `after`. */
@@ -84,6 +84,17 @@ static void warn_of_update(struct field_warnings *w, struct slice pointer)
     }
 }
 
+static void warn_of_open_object(struct field_warnings *w, const struct schema_mask_field *f)
+{
+    if (w->has_open_object || !f->has_open_ancestor || f->version != view_mask_newest(w->mask))
+        return;
+    w->has_open_object = true;
+    plan_impact(w->p, "personal.open", DOCUMENT_TOPIC, w->topic, -1,
+                "an object around %.*s accepts members that the schema does not declare, and they "
+                "are not masked: set additionalProperties to false",
+                SLICE_FMT(f->pointer));
+}
+
 static void warn_of_field(void *arg, const struct schema_mask_field *f)
 {
     struct field_warnings *w = arg;
@@ -99,6 +110,7 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
     warn_of_copy(w, f->pointer, other);
     warn_of_other_rows(w, f->pointer);
     warn_of_update(w, f->pointer);
+    warn_of_open_object(w, f);
     struct slice link = w->visible_n < WARNINGS_MAX ? schema_mask_recursion(f) : SLICE_NULL;
     if (link.p && w->visible_n++ < WARNINGS_MAX)
         plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,

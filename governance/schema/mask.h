@@ -66,6 +66,7 @@ struct schema_mask_field {
     bool rejects_given;   /* the given replacement is not valid there */
     enum mask_replacement replacement;
     bool is_compared;                /* what is around it may reject the replacement */
+    bool has_open_ancestor;          /* an object around it shows members that are not declared */
     bool is_entry;                   /* it is the value of any key that the schema does not list */
     const struct mask_place *parent; /* NULL: it is the whole value */
     const struct mask_edge *edge;

@@ -207,6 +207,16 @@ static bool is_compared_on_path(const struct field_lister *l, const struct mask_
     return false;
 }
 
+static bool is_open_on_path(const struct field_lister *l)
+{
+    for (int i = 0; i < l->depth; i++) {
+        const struct outline *other = l->path[i]->type->other;
+        if (other && other->is_open && !l->path[i]->other.is_hidden)
+            return true;
+    }
+    return false;
+}
+
 /* A NULL step adds nothing to the pointer. */
 static void list_edge(struct field_lister *l, const struct mask_edge *e, struct slice step)
 {
@@ -220,11 +230,11 @@ static void list_edge(struct field_lister *l, const struct mask_edge *e, struct 
         list_place(l, e->into);
     else if ((!l->only_impossible || e->replacement == MASK_IMPOSSIBLE) &&
              !map_put(&l->listed, pointer, l))
-        l->seen(l->arg,
-                &(struct schema_mask_field){pointer, l->version, e->is_tagged, e->rejects_given,
-                                            e->replacement, is_compared_on_path(l, e),
-                                            l->depth > 0 && e == &l->path[l->depth - 1]->other,
-                                            l->depth > 0 ? l->path[l->depth - 1] : NULL, e});
+        l->seen(l->arg, &(struct schema_mask_field){
+                            pointer, l->version, e->is_tagged, e->rejects_given, e->replacement,
+                            is_compared_on_path(l, e), is_open_on_path(l),
+                            l->depth > 0 && e == &l->path[l->depth - 1]->other,
+                            l->depth > 0 ? l->path[l->depth - 1] : NULL, e});
     l->pointer.n = before;
 }
 

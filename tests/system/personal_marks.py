@@ -74,7 +74,15 @@ def test_marks_must_fit_the_schema(n: Node) -> None:
 def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
     def warnings(*fields: str, **more: Any) -> dict[str, str]:
         found = plan(n, topic("warn.a", *fields, **more))
-        return {code: detail for code, detail in found.items() if code.startswith("personal.") and code != "personal.masks"}
+        return {code: detail for code, detail in found.items() if code.startswith("personal.") and code not in usual}
+
+    usual = "personal.masks", "personal.open"
+    closed = {"additionalProperties": False}
+    for outer, inner, mark, is_open in (({}, closed, "/a/email", True), (closed, {}, "/a/email", True), (closed, closed, "/a/email", False),
+                                        (closed, {}, "/a", False), (closed, {}, "/a/*", False), ({}, {}, "header:user", False)):
+        value = schema(a=schema(email=TEXT)["schema"] | inner)
+        value["schema"] |= outer
+        assert ("personal.open" in plan(n, topic("warn.a", mark, value=value))) == is_open, (outer, inner, mark)
 
     row = {"type": "object", "properties": {"email": TEXT}}
     unique = schema(rows={"type": "array", "uniqueItems": True, "items": row}, email=TEXT)
