@@ -58,8 +58,14 @@ int64_t log_batch_newest(struct slice batch)
     }
     struct wire_record_iter it;
     struct wire_record r;
-    int more;
-    wire_record_iter_open(&it, &b, LOG_DECOMPRESS_MAX_BYTES, NULL, &scratch, NULL);
+    struct slice records;
+    /* A producer can cause this in an append, so the limit on the compression ratio applies. */
+    int more = wire_batch_records(&b, LOG_DECOMPRESS_MAX_BYTES, NULL, &scratch, &records, NULL);
+    if (more != 0) {
+        bytes_free(&scratch);
+        return b.max_timestamp;
+    }
+    wire_record_iter_init(&it, records, &b, false);
     while ((more = wire_record_next(&it, &r, NULL)) == 1) {
         int64_t time = wire_record_timestamp(&b, &r);
         newest = time > newest ? time : newest;

@@ -883,6 +883,11 @@ static void test_time_in_a_highly_compressed_batch(void **state)
     assert_true(log_batch_find_time(bytes_slice(&batch), 0, 1003, &offset, &ms));
     assert_int_equal(offset, 3);
 
+    /* An append does not decompress it, and so believes its header. */
+    enum { AT_MAX_TIMESTAMP = 35 };
+    be64_put(batch.p + AT_MAX_TIMESTAMP, 1005);
+    assert_int_equal(log_batch_newest(bytes_slice(&batch)), 1005);
+
     /* A frame that declares 1 GiB is not decompressed. */
     static const uint8_t frame[] = {0x28, 0xb5, 0x2f, 0xfd, 0xa0, 0, 0, 0, 0x40, 1, 0, 0};
     batch.n = AT_RECORDS;
