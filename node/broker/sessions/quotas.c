@@ -103,8 +103,11 @@ void quotas_rest(struct broker *b, struct conn *c, int16_t api_key)
 bool quotas_hold_request(struct broker *b, struct conn *c, int16_t api_key)
 {
     bool has_paused = c->rest.at_ms != 0;
-    if ((api_key == WIRE_FETCH || api_key == WIRE_PRODUCE) && !has_paused && !c->by_gateway)
-        rest(b, c, 1u << (api_key == WIRE_FETCH ? QUOTA_FETCH : QUOTA_PRODUCE) | HOLDS_REQUESTS);
+    unsigned kinds = kinds_of(api_key) & ~(1u << QUOTA_REQUESTS);
+    bool may_wait =
+        api_key == WIRE_FETCH || api_key == WIRE_PRODUCE || kinds == 1u << QUOTA_MUTATIONS;
+    if (may_wait && !has_paused && !c->by_gateway)
+        rest(b, c, kinds | HOLDS_REQUESTS);
     return c->rest.place && (c->hung_up || (c->rest_kinds & HOLDS_REQUESTS));
 }
 

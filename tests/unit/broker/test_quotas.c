@@ -205,6 +205,21 @@ static void test_reconnecting_producer_keeps_to_its_rate(void **state)
     world_free(w);
 }
 
+static void test_reconnecting_admin_keeps_to_its_rate(void **state)
+{
+    (void)state;
+    struct world *w = open_world(QUOTA("q", "principal", "*", "mutations", "1"));
+    static const char *const topics[] = {"a", "b", "c", "d"};
+    int64_t began_ms = world_now_ms(w);
+    for (int i = 0; i < 4; i++) { /* the last waits for 24 partitions, less the burst */
+        uint64_t c = world_connect(w);
+        client_create_topic(w, c, topics[i], 8);
+        world_disconnect(w, c);
+    }
+    assert_in_range(world_now_ms(w) - began_ms, 13000, 20000);
+    world_free(w);
+}
+
 static void test_raised_quota_ends_a_long_debt(void **state)
 {
     (void)state;
@@ -297,6 +312,7 @@ int main(void)
         cmocka_unit_test(test_reconnecting_producer_keeps_to_its_rate),
         cmocka_unit_test(test_raised_quota_ends_a_long_debt),
         cmocka_unit_test(test_kafka_changes_them),
+        cmocka_unit_test(test_reconnecting_admin_keeps_to_its_rate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
