@@ -105,13 +105,18 @@ static const char *quota_entity(const struct wire_alter_client_quotas_request_en
     return in->entity_n > 0 ? NULL : "the quota has no entity";
 }
 
+static bool quota_same_entity(const struct quota *x, const struct quota *y)
+{
+    return slice_eq(x->principal, y->principal) && slice_eq(x->client_id, y->client_id) &&
+           slice_eq(x->address, y->address);
+}
+
 /* Returns the existing quota for exactly these entity names, or NULL. */
 static const struct quota *quota_there(const struct broker *b, const struct quota *q)
 {
     for (size_t i = b->view->documents_n - b->sessions.quotas_n; i < b->view->documents_n; i++) {
         const struct quota *old = &view_document_at(b->view, i)->document->quota;
-        if (slice_eq(old->principal, q->principal) && slice_eq(old->client_id, q->client_id) &&
-            slice_eq(old->address, q->address))
+        if (quota_same_entity(old, q))
             return old;
     }
     return NULL;
@@ -129,23 +134,46 @@ static const char *quota_change(const struct wire_alter_client_quotas_request_op
                : "there is no limit of this name, or it is too large";
 }
 
-/* Converts the entry into a catalogue request. Returns NULL or an error message. */
-static const char *quota_request(const struct broker *b, const struct request_row *row,
-                                 const struct wire_alter_client_quotas_request_entry *in,
-                                 struct request *r)
+/* The quotas that a request changes, one for each entity. */
+struct quotas_altered {
+    struct quota *quota;
+    size_t n;
+};
+
+/* Applies the entry to its quota in altered, and sets *out to that quota. Returns NULL or an error
+ * message. */
+static const char *quota_alter(const struct broker *b, struct arena *a,
+                               const struct wire_alter_client_quotas_request_entry *in,
+                               struct quotas_altered *altered, const struct quota **out)
 {
-    struct arena *a = &r->arena;
-    struct document d = {.kind = DOCUMENT_QUOTA, .quota = client_quotas_none()};
-    const char *wrong = quota_entity(in, &d.quota);
-    const struct quota *old = wrong ? NULL : quota_there(b, &d.quota);
-    if (old)
-        d.quota = *old;
-    else
-        d.quota.name = slice_str(client_quotas_document(&d.quota, a));
-    for (int32_t i = 0; i < in->ops_n && !wrong; i++)
-        wrong = quota_change(&in->ops[i], &d.quota);
+    struct quota q = client_quotas_none();
+    const char *wrong = quota_entity(in, &q);
     if (wrong)
         return wrong;
+    size_t at = 0;
+    while (at < altered->n && !quota_same_entity(&altered->quota[at], &q))
+        at++;
+    const struct quota *old = at < altered->n ? &altered->quota[at] : quota_there(b, &q);
+    if (old)
+        q = *old;
+    else
+        q.name = slice_str(client_quotas_document(&q, a));
+    for (int32_t i = 0; i < in->ops_n && !wrong; i++)
+        wrong = quota_change(&in->ops[i], &q);
+    if (wrong)
+        return wrong;
+    altered->quota[at] = q;
+    altered->n += at == altered->n;
+    *out = &altered->quota[at];
+    return NULL;
+}
+
+/* Fills in the catalogue request that stores the quota, or deletes it if it has no limit. */
+static void quota_request(const struct broker *b, const struct request_row *row,
+                          const struct quota *q, struct request *r)
+{
+    struct arena *a = &r->arena;
+    struct document d = {.kind = DOCUMENT_QUOTA, .quota = *q};
     bool limits = false;
     for (size_t i = 0; i < CLIENT_QUOTAS_LIMITS; i++)
         limits |= client_quotas_get(&d.quota, i) >= 0;
@@ -158,10 +186,9 @@ static const char *quota_request(const struct broker *b, const struct request_ro
     bytes_free(&text);
     r->grants.kind = DOCUMENT_QUOTA;
     r->grants.item = item;
-    r->grants.n = limits || old;
+    r->grants.n = limits || quota_there(b, q);
     r->principal = arena_copy(a, conn_principal(row->conn));
     r->dry_run = ((const struct wire_alter_client_quotas_request *)row->request)->validate_only;
-    return NULL;
 }
 
 static void alter_client_quotas_finish(struct broker *b, struct request_row *row)
@@ -198,19 +225,28 @@ static void alter_client_quotas_begin(struct broker *b, struct request_row *row)
     struct admin_work *work =
         admin_begin(row, (uint32_t)req->entries_n, alter_client_quotas_finish);
     work->not_audited = req->validate_only;
-    for (uint32_t i = 0; i < (uint32_t)req->entries_n; i++) {
+    size_t room = refused ? 1 : work->n + 1;
+    struct quotas_altered altered = {.quota =
+                                         arena_alloc(&row->arena, room * sizeof(struct quota))};
+    const struct quota **quota = arena_zalloc(&row->arena, room, sizeof(struct quota *));
+    for (uint32_t i = 0; i < work->n; i++) {
+        const char *wrong =
+            refused ? message : quota_alter(b, &row->arena, &req->entries[i], &altered, &quota[i]);
+        if (wrong)
+            admin_settle(row, i, refused ? refused : WIRE_E_INVALID_REQUEST, wrong);
+    }
+    /* Entries for one entity all request the final quota, so their order does not matter. */
+    for (uint32_t i = 0; i < work->n && !refused; i++) {
+        if (!quota[i])
+            continue;
         struct request *r = request_new(REQUEST_GRANTS);
-        const char *wrong = refused ? message : quota_request(b, row, &req->entries[i], r);
-        if (!wrong && r->grants.n) {
+        quota_request(b, row, quota[i], r);
+        if (r->grants.n) {
             admin_ask(b, row, i, r);
             continue;
         }
         request_free(r);
-        admin_settle(row, i,
-                     refused ? refused
-                     : wrong ? WIRE_E_INVALID_REQUEST
-                             : (int16_t)0,
-                     wrong);
+        admin_settle(row, i, 0, NULL);
     }
     admin_wait(b, row, 0);
 }

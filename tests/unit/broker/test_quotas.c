@@ -300,6 +300,31 @@ static void test_kafka_changes_them(void **state)
     world_free(w);
 }
 
+static void test_entries_for_one_entity_add_up(void **state)
+{
+    (void)state;
+    struct world *w = open_world(QUOTA("q", "principal", "web", "fetch", "1024"));
+    uint64_t c = world_connect(w);
+    struct wire_alter_client_quotas_request_entity who = {.entity_type = SLICE_LIT("user"),
+                                                          .entity_name = SLICE_LIT("web")};
+    struct wire_alter_client_quotas_request_op op[] = {{.key = SLICE_LIT("producer_byte_rate")},
+                                                       {.key = SLICE_LIT("request_percentage")},
+                                                       {.key = SLICE_LIT("consumer_byte_rate")}};
+    struct wire_alter_client_quotas_request_entry entry[3];
+    for (int i = 0; i < 3; i++) {
+        memcpy(&op[i].value, &(double){50}, sizeof(double));
+        entry[i] = (struct wire_alter_client_quotas_request_entry){
+            .entity = &who, .entity_n = 1, .ops = &op[i], .ops_n = 1};
+    }
+    struct wire_alter_client_quotas_request req = {.entries = entry, .entries_n = 3};
+    world_call(w, c, WIRE_ALTER_CLIENT_QUOTAS, 1, &req);
+    assert_int_equal(describe(w, c, 0, "web")->entries[0].values_n, 3);
+    op[0].remove = op[1].remove = op[2].remove = true;
+    world_call(w, c, WIRE_ALTER_CLIENT_QUOTAS, 1, &req);
+    assert_int_equal(describe(w, c, 0, "web")->entries_n, 0);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -313,6 +338,7 @@ int main(void)
         cmocka_unit_test(test_raised_quota_ends_a_long_debt),
         cmocka_unit_test(test_kafka_changes_them),
         cmocka_unit_test(test_reconnecting_admin_keeps_to_its_rate),
+        cmocka_unit_test(test_entries_for_one_entity_add_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
