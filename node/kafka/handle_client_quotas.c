@@ -10,7 +10,7 @@ static bool quota_matches(const struct wire_describe_client_quotas_request_compo
                           struct slice own)
 {
     enum { EXACT, DEFAULT, ANY };
-    if (f->match_type == ANY)
+    if (f->match_type == ANY || !own.n)
         return own.n > 0;
     return slice_eq(own, f->match_type == DEFAULT ? SLICE_LIT("*")
                                                   : client_quotas_own(f->entity_type, f->match));
@@ -98,6 +98,8 @@ static const char *quota_entity(const struct wire_alter_client_quotas_request_en
             return "quotas apply only to user, client-id and ip";
         if (own->n)
             return "the same entity type appears twice";
+        if (in->entity[i].entity_name.p && !in->entity[i].entity_name.n)
+            return "an entity name cannot be empty";
         client_quotas_name_set(
             q, in->entity[i].entity_type,
             client_quotas_own(in->entity[i].entity_type, in->entity[i].entity_name));

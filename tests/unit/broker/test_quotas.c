@@ -325,6 +325,26 @@ static void test_entries_for_one_entity_add_up(void **state)
     world_free(w);
 }
 
+static void test_empty_name_is_not_an_absent_name(void **state)
+{
+    (void)state;
+    struct world *w = open_world(QUOTA("q", "client_id", "app", "fetch", "1024"));
+    uint64_t c = world_connect(w);
+    struct wire_alter_client_quotas_request_entity who[] = {
+        {.entity_type = SLICE_LIT("user"), .entity_name = SLICE_LIT("")},
+        {.entity_type = SLICE_LIT("client-id"), .entity_name = SLICE_LIT("app")}};
+    struct wire_alter_client_quotas_request_op op = {.key = SLICE_LIT("consumer_byte_rate"),
+                                                     .remove = true};
+    struct wire_alter_client_quotas_request_entry entry = {
+        .entity = who, .entity_n = 2, .ops = &op, .ops_n = 1};
+    struct wire_alter_client_quotas_request req = {.entries = &entry, .entries_n = 1};
+    struct wire_alter_client_quotas_response *r =
+        world_call(w, c, WIRE_ALTER_CLIENT_QUOTAS, 1, &req);
+    assert_int_equal(r->entries[0].error_code, WIRE_E_INVALID_REQUEST);
+    assert_int_equal(describe(w, c, 0, "")->entries_n, 0);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -339,6 +359,7 @@ int main(void)
         cmocka_unit_test(test_kafka_changes_them),
         cmocka_unit_test(test_reconnecting_admin_keeps_to_its_rate),
         cmocka_unit_test(test_entries_for_one_entity_add_up),
+        cmocka_unit_test(test_empty_name_is_not_an_absent_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
