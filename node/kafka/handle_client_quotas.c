@@ -129,7 +129,9 @@ static const char *quota_change(const struct wire_alter_client_quotas_request_op
 {
     double value;
     memcpy(&value, &op->value, sizeof value);
-    if (!op->remove && !(value >= 1 && value < 9e15 && value == (double)(int64_t)value))
+    if (!op->remove && value >= 9e15)
+        return "the limit is too large; remove it instead";
+    if (!op->remove && !(value >= 1 && value == (double)(int64_t)value))
         return "a limit must be a whole number of at least 1";
     return client_quotas_set(q, op->key, op->remove ? -1 : (int64_t)value)
                ? NULL

@@ -293,6 +293,8 @@ static void test_kafka_changes_them(void **state)
     assert_int_equal(alter(w, c, "web", "no_such_rate", 1).error_code, WIRE_E_INVALID_REQUEST);
     assert_int_equal(alter(w, c, "web", "producer_byte_rate", 0.5).error_code,
                      WIRE_E_INVALID_REQUEST);
+    assert_true(slice_eq_str(alter(w, c, "web", "producer_byte_rate", 0x1p63).error_message,
+                             "the limit is too large; remove it instead"));
     assert_int_equal(alter(w, c, "web", "producer_byte_rate", -1).error_code, 0);
     assert_int_equal(alter(w, c, "web", "consumer_byte_rate", -1).error_code, 0);
     assert_int_equal(alter(w, c, "web", "consumer_byte_rate", -1).error_code, 0); /* again */
