@@ -87,26 +87,41 @@ static bool is_under_way(const struct move *m, const cJSON *t)
                         : cli_link_topic_is(t, "promoting") || cli_link_topic_is(t, "sealed");
 }
 
-/* Must the topic be promoted for the command to succeed? */
-static bool must_arrive(const struct move *m, const cJSON *t)
+static bool matches_option(const struct move *m, const cJSON *t)
 {
     const char *pattern;
-    if (m->is_revert || m->is_forced)
-        return false;
     for (size_t i = 0; (pattern = cli_value_at(m->c, "topic", i)) != NULL; i++)
         if (access_pattern_fits(slice_str(pattern), slice_str(answer_text(t, "name"))))
             return true;
     return false;
 }
 
-/* The catalogue does not know the topics that the link has failed to create. */
-static int reject_absent(const struct move *m, const cJSON *topics)
+/* Must the topic be promoted for the command to succeed? */
+static bool must_arrive(const struct move *m, const cJSON *t)
+{
+    return !m->is_revert && !m->is_forced && matches_option(m, t);
+}
+
+/* A real revert waits for partitions, which may have been added since the status was taken. */
+static bool cannot_return(const struct move *m, const cJSON *t)
+{
+    const char *code = answer_text(output_member(t, "waiting"), "code");
+    return m->is_revert && cli_link_topic_is(t, "promoted") && matches_option(m, t) &&
+           (strcmp(code, "link.missing") == 0 || strcmp(code, "link.recreated") == 0 ||
+            (strcmp(code, "link.partitions") == 0 && cli_flag(m->c, "dry-run")));
+}
+
+/* The catalogue knows neither the topics that the link has failed to create nor the source's. */
+static int reject_by_status(const struct move *m, const cJSON *topics)
 {
     const cJSON *t;
     cJSON_ArrayForEach(t, topics)
     {
         if (cli_link_topic_is(t, "absent") && must_arrive(m, t))
             return cli_fail(CLI_REFUSED, "%s is not being copied: %s", answer_text(t, "name"),
+                            cli_link_topic_note(t));
+        if (cannot_return(m, t))
+            return cli_fail(CLI_REFUSED, "%s cannot be reverted: %s", answer_text(t, "name"),
                             cli_link_topic_note(t));
     }
     return 0;
@@ -238,7 +253,7 @@ static int request_move(struct move *m)
     char timeout[32];
     int rc = cli_link_call(m->c, "GET", m->c->argument[0], "/status", NULL, &status);
     if (rc == 0)
-        rc = reject_absent(m, output_member(status.json, "topics"));
+        rc = reject_by_status(m, output_member(status.json, "topics"));
     if (rc == 0) {
         cJSON *body = cli_link_new_request(m->is_forced, cli_flag(m->c, "dry-run"));
         (void)snprintf(timeout, sizeof timeout, "%lldms", (long long)m->timeout_ms);

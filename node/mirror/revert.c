@@ -403,13 +403,8 @@ static void check_source(struct revert *r, const struct surveyed *t)
 {
     int32_t allowed = t->source->topic_authorized_operations; /* negative: not reported */
     r->written = survey_find_written(t);
-    if (run_is_recreated(t->view, t->source))
-        mirror_problem_set(obstacle(r), "link.recreated", "the source has created the topic again");
-    else if (t->source->partitions_n < t->view->partitions_n)
-        mirror_problem_set(obstacle(r), "link.missing",
-                           "the topic has %d partitions here; add as many at the source",
-                           t->view->partitions_n);
-    else if (allowed >= 0 && !(allowed & OPERATION_WRITE_BIT))
+    *obstacle(r) = survey_find_mismatch(t);
+    if (!obstacle(r)->code && allowed >= 0 && !(allowed & OPERATION_WRITE_BIT))
         mirror_problem_of_error(obstacle(r), WIRE_E_TOPIC_AUTHORIZATION_FAILED, "Write", "topic",
                                 t->view->name);
     for (int32_t i = 0; !obstacle(r)->code && i < t->view->partitions_n; i++) {

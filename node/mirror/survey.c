@@ -125,6 +125,18 @@ struct link_status survey_written_status(const struct surveyed *t, enum link_sta
     return run_status_with(t->view, state, LINK_CAUSE_WRITTEN, partition, copied_end(t, partition));
 }
 
+struct mirror_problem survey_find_mismatch(const struct surveyed *t)
+{
+    struct mirror_problem p = {0};
+    if (run_is_recreated(t->view, t->source))
+        mirror_problem_set(&p, "link.recreated", "the source has created the topic again");
+    else if (t->source->partitions_n < t->view->partitions_n)
+        mirror_problem_set(&p, "link.partitions",
+                           "the topic has %d partitions here; add as many at the source",
+                           t->view->partitions_n);
+    return p;
+}
+
 int32_t survey_find_written(const struct surveyed *t)
 {
     for (int32_t i = 0; i < t->source->partitions_n; i++) {

@@ -29,6 +29,8 @@ struct survey {
 
 /* The topics are those of the job's view, in its order. */
 void survey_begin(struct survey *s, const struct view_topic **topic, size_t n, task_step *done);
+/* Why the source's topic cannot take the records of this one back; it has no code if it can. */
+struct mirror_problem survey_find_mismatch(const struct surveyed *t);
 /* The first partition that the source has written to since the promotion, of those to which no
  * revert has produced; -1: there is none. */
 int32_t survey_find_written(const struct surveyed *t);

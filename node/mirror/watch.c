@@ -11,7 +11,18 @@ static void end_watch(void *arg)
     job_end_round(arg, MIRROR_WATCH_MS);
 }
 
-/* Deleting the topic at the source is the last step of a move, and no problem. */
+/* Deleting the topic at the source is the last step of a move, and no problem. Like a mismatch, it
+ * only prevents a revert, which would close the topic while it waits. */
+static void note_finding(struct job *j, const struct surveyed *t)
+{
+    struct mirror_problem found =
+        t->problem.code || !t->source ? t->problem : survey_find_mismatch(t);
+    if (t->problem.code && strcmp(t->problem.code, "link.missing") != 0)
+        job_note(j, t->view->name)->problem = found;
+    else if (found.code)
+        job_note(j, t->view->name)->waiting = found;
+}
+
 static void on_watched(void *arg)
 {
     struct survey *s = arg;
@@ -19,8 +30,8 @@ static void on_watched(void *arg)
         int32_t written = t->source ? survey_find_written(t) : -1;
         if (written >= 0)
             job_set_status(&s->job, t->view, survey_written_status(t, LINK_PROMOTED, written));
-        else if (t->problem.code && strcmp(t->problem.code, "link.missing") != 0)
-            job_note(&s->job, t->view->name)->problem = t->problem;
+        else
+            note_finding(&s->job, t);
     }
     task_then(&s->job.task, end_watch);
 }

@@ -197,6 +197,22 @@ def test_offsets_of_a_recreated_topic_are_ignored(source, n):
     assert n.position("idle", "shop.again") == 3
 
 
+def test_a_revert_needs_the_same_topic_at_the_source():
+    revert = ("link", "revert", "old", "--topic", "shop.gone", "--timeout", "1s")
+    with shared() as (source, n):
+        promoted_topic(source, n, "shop.gone")
+        n.admin("create_partitions", {"shop.gone": NewPartitions(2)})
+        await_waiting(n, "shop.gone", "link.partitions")
+        assert "add as many at the source" in n.command(*revert, "--dry-run", code=1).stderr
+        source.admin("delete_topics", ["shop.gone"])
+        await_waiting(n, "shop.gone", "link.missing")
+        assert "cannot be reverted: the source no longer has" in n.command(*revert, code=1).stderr
+        source.new_topic("shop.gone", 2)
+        await_waiting(n, "shop.gone", "link.recreated")
+        assert "cannot be reverted: the source has created" in n.command(*revert, code=1).stderr
+        assert n.topic_status("shop.gone")["problem"] is None
+
+
 def test_a_revert_finishes_each_topic_before_the_next(source, n):
     topics = [f"shop.many.{i}" for i in range(8)]
     for topic in topics:
