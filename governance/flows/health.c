@@ -35,6 +35,10 @@ static struct health health_without_members(const struct health_group *g)
         return (struct health){HEALTH_OK, "recently active",
                                "It has committed within the last minute. Consumers that use HTTP "
                                "or assign partitions themselves do not join as members."};
+    if (g->lag_ms < 0)
+        return (struct health){HEALTH_IDLE, "idle",
+                               "Nothing was committed in the last minute, and records of unknown "
+                               "age are waiting. They may have no timestamp."};
     return (struct health){HEALTH_IDLE, "idle",
                            "Nothing was committed in the last minute, and no record has waited "
                            "that long. A consumer over HTTP may be waiting for records."};

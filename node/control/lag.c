@@ -248,6 +248,7 @@ size_t lag_unknown(const struct lag *l)
 struct lag_sums lag_sum(const struct lag *l, const struct lag_group *g, int64_t now_ms)
 {
     struct lag_sums s = {0};
+    bool has_untimed = false;
     for (size_t i = 0; i < g->rows_n; i++) {
         const struct lag_row *r = &l->row[g->first_row + i];
         int64_t n = lag_records(r), ms = lag_ms(r, now_ms);
@@ -261,7 +262,10 @@ struct lag_sums lag_sum(const struct lag *l, const struct lag_group *g, int64_t 
         s.uncommitted_records += lag_uncommitted(r);
         s.records += n > 0 ? n : 0;
         s.ms = ms > s.ms ? ms : s.ms;
+        has_untimed |= n > 0 && ms < 0;
     }
+    if (has_untimed && s.ms == 0)
+        s.ms = -1;
     if (s.unknown + s.uncommitted > 0) { /* a 0 would say that all is read */
         s.records = s.records ? s.records : -1;
         s.ms = s.ms ? s.ms : -1;

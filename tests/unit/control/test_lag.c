@@ -73,6 +73,11 @@ static void test_health(void **state)
     assert_string_equal(label_at(l, 1000, 1), "active");
     assert_string_equal(label_at(l, 1000, 0), "recently active");
     assert_string_equal(label_at(l, 99000, 1), "behind");
+    l->row[0].time_ms = -1; /* the unread record has no timestamp */
+    struct lag_sums untimed = lag_sum(l, l->group, 99000);
+    assert_int_equal(untimed.records, 1);
+    assert_int_equal(untimed.ms, -1);
+    assert_non_null(strstr(lag_health(&untimed, "Empty", 0, true).detail, "unknown age"));
     l->row[0].offset = 8;
     assert_string_equal(label_at(l, 99000, 0), "idle");
     l->row[0].start = 8;
