@@ -3,10 +3,12 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
+#define TIME_MIN_MS INT64_C(-62167219200000) /* the start of the year 0 */
 #define TIME_MAX_MS INT64_C(253402300799999) /* the end of the year 9999 */
 
 static void drop_from(struct timeline *t, size_t kept)
@@ -46,7 +48,8 @@ struct timeline_item *timeline_add(struct timeline *t, enum timeline_kind kind, 
 {
     ASSERT(t->n <= 2 * t->limit);
     char position[TIMELINE_POSITION_BYTES];
-    time_ms = time_ms < 0 ? 0 : time_ms > TIME_MAX_MS ? TIME_MAX_MS : time_ms;
+    int64_t shown_ms = min_i64(max_i64(time_ms, TIME_MIN_MS), TIME_MAX_MS);
+    time_ms = max_i64(shown_ms, 0); /* a position has no sign */
     if (time_ms < t->since_ms || (t->until_ms && time_ms >= t->until_ms))
         return NULL;
     t->count[kind]++;
@@ -65,7 +68,7 @@ struct timeline_item *timeline_add(struct timeline *t, enum timeline_kind kind, 
     json_writer_init(w, &item->json);
     json_begin_object(w);
     json_member_cstr(w, "position", position);
-    json_member_time(w, "time", time_ms);
+    json_member_time(w, "time", shown_ms);
     return item;
 }
 

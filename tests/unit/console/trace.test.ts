@@ -2,13 +2,18 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { outcomeBadge } from "../../../controlplane/console/src/lib/causes";
 import { commandLine, withOperand } from "../../../controlplane/console/src/lib/text";
-import { hasMovedBack, type TraceItem } from "../../../controlplane/console/src/screens/trace/items";
+import { hasMovedBack, spanOf, type TraceItem } from "../../../controlplane/console/src/screens/trace/items";
 
 test("a group that was reset is before the record again", () => {
   const record: TraceItem = { position: "", time: "", kind: "record", offset: 9 };
   const isBack = (offset: number | null) =>
     hasMovedBack({ group: "g", committed: true, time: "", exact: true, offset }, record);
   assert.deepEqual([0, 9, 10, null].map(isBack), [true, true, false, false]);
+});
+
+test("the time line begins at the earliest time, although times before 1970 are not sorted", () => {
+  const at = (ms: number): TraceItem => ({ position: "", time: new Date(ms).toISOString(), kind: "record" });
+  assert.deepEqual(spanOf([-1, -5000, 1000].map(at)), { start: -5000, length: 6000 });
 });
 
 test("a record that was kept is not called rejected", () => {

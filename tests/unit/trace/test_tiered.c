@@ -307,10 +307,23 @@ static void test_a_lost_object_is_a_gap_only_within_the_times(void **state)
     world_free(w);
 }
 
+static void test_a_time_before_1970_is_shown(void **state)
+{
+    struct timeline t = {.limit = 1};
+    struct json_writer w;
+    (void)state;
+    struct timeline_item *item =
+        timeline_add(&t, TIMELINE_RECORD, -86400000, SLICE_LIT("t"), 0, 0, &w);
+    assert_non_null(strstr(bytes_cstr(&item->json), "1969-12-31T00:00:00.000Z"));
+    assert_memory_equal(item->position, "000000000000.", 13);
+    timeline_clear(&t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_record_is_found_once),
+        cmocka_unit_test(test_a_time_before_1970_is_shown),
         cmocka_unit_test(test_a_limited_search_can_be_continued),
         cmocka_unit_test(test_only_pieces_with_the_id_are_read),
         cmocka_unit_test(test_a_lost_object_is_a_gap_only_within_the_times)};

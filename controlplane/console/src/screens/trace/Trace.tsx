@@ -5,7 +5,7 @@ import { count, duration, localTime } from "../../lib/format";
 import { withOperand } from "../../lib/text";
 import { urls, withQuery } from "../../lib/urls";
 import { Button, Card, Empty, LinkButton, Loaded, Notice, Pager, SearchInput, Stat, Text, View } from "../../ui";
-import { hasMovedBack, isProblem, spanOf, type TracePage } from "./items";
+import { hasMovedBack, isProblem, itemTimes, spanOf, type TracePage } from "./items";
 import { Timeline } from "./Timeline";
 import "./trace.css";
 
@@ -37,7 +37,8 @@ function IdForm({ id, again }: { id: string; again: () => void }) {
 }
 
 function Figures({ page: { items, total } }: { page: TracePage }) {
-  const [first, last] = [items[0]?.time ?? "", items[items.length - 1]?.time ?? ""];
+  const times = itemTimes(items);
+  const [first, last] = [times[0] ?? "", times[times.length - 1] ?? ""];
   const topics = new Set(items.flatMap((item) => item.topic ?? item.rejection?.topic ?? []));
   const problems = items.filter(isProblem).length;
   const waiting = new Set(

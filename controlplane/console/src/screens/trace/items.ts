@@ -67,12 +67,17 @@ export interface Span {
   length: number;
 }
 
+/** In ascending order. The server does not sort times before 1970. */
+export function itemTimes(items: readonly TraceItem[]): string[] {
+  return items.map(({ time }) => time).sort();
+}
+
 export function spanOf(items: readonly TraceItem[]): Span {
   const times = items
     .flatMap((item) => [item, ...(item.groups ?? []), ...(item.failed_attempts ?? [])])
     .flatMap(({ time }) => time ?? [])
     .map(Date.parse);
-  const start = Date.parse(items[0]?.time ?? "");
+  const start = Date.parse(itemTimes(items)[0] ?? "");
   return { start, length: times.reduce((latest, time) => Math.max(latest, time), start) - start };
 }
 
