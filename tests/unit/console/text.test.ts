@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { diffLines } from "../../../controlplane/console/src/lib/diff";
 import { digest } from "../../../controlplane/console/src/lib/digest";
-import { ago, bytes, count, duration, short } from "../../../controlplane/console/src/lib/format";
+import { ago, bytes, count, duration, short, sizeSetting } from "../../../controlplane/console/src/lib/format";
 import { Exact } from "../../../controlplane/console/src/lib/json";
 import { shellCommand, shorten, splitHidden, visible, webUrl } from "../../../controlplane/console/src/lib/text";
 import { withQuery } from "../../../controlplane/console/src/lib/urls";
@@ -48,4 +48,9 @@ test("figures", () => {
 test("a difference shows the changed lines with their context", () => {
   const shown = diffLines("a\nb\nc\nd\ne\nf", "a\nb\nc\nX\ne\nf\ng", 1).map(({ kind, text }) => `${kind} ${text}`);
   assert.deepEqual(shown, ["skipped ", "same c", "removed d", "added X", "same e", "same f", "added g"]);
+});
+
+test("a size in a contract has a unit", () => {
+  const sizes = ["1000000000", "1MiB", "unlimited", undefined];
+  assert.deepEqual(sizes.map(sizeSetting), ["1,000,000,000 bytes", "1MiB", "unlimited", undefined]);
 });

@@ -1,5 +1,5 @@
 // Numbers, sizes and times as people read them. An unknown value is a dash.
-import type { Num } from "./json";
+import { Exact, type Num } from "./json";
 
 type Value = Num | null | undefined;
 export const UNKNOWN = "–";
@@ -35,6 +35,11 @@ export function rate(perSecond: Value): string {
 export function bytes(value: Value): string {
   if (value == null) return UNKNOWN;
   return scaled(Math.round(Number(value)), 1024, [" B", " KiB", " MiB", " GiB", " TiB", " PiB", " EiB"]);
+}
+
+/** A size as a document states it, where a number of bytes has no unit. */
+export function sizeSetting(text: string | undefined): string | undefined {
+  return text && /^\d+$/.test(text) ? `${count(new Exact(text))} bytes` : text;
 }
 
 /** At most two units: 3 min 20 s. */

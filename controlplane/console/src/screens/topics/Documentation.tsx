@@ -3,7 +3,7 @@ import { useState } from "react";
 import { useApi } from "../../app/hooks";
 import { Link } from "../../app/router";
 import { FORMAT_NAMES, readable, type Contract, type Payload, type Topic } from "../../lib/contract";
-import { plural } from "../../lib/format";
+import { plural, sizeSetting } from "../../lib/format";
 import { webUrl } from "../../lib/text";
 import { urls } from "../../lib/urls";
 import { Badge, Card, Code, Command, Empty, Facts, LinkButton, SchemaTable, Segmented, Text, Time } from "../../ui";
@@ -128,12 +128,12 @@ function Terms({ topic, contract }: { topic: Topic; contract: Contract }) {
             "Retention",
             join(
               cleanup.includes("delete") && retention?.time,
-              retention?.bytes !== "unlimited" && retention?.bytes,
+              retention?.bytes !== "unlimited" && sizeSetting(retention?.bytes),
               cleanup.includes("compact") && "the latest record of each key",
             ),
           ],
-          ["Kept on disk", join(retention?.local, retention?.local_bytes)],
-          ["Record size", limits?.record && `at most ${limits.record}`],
+          ["Kept on disk", join(retention?.local, sizeSetting(retention?.local_bytes))],
+          ["Record size", limits?.record && `at most ${sizeSetting(limits.record)}`],
           [
             "Storage",
             join(plural(topic.partitions, "partition"), contract.replicas && plural(contract.replicas, "replica")),
