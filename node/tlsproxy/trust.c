@@ -1,6 +1,7 @@
 #include "tlsproxy/trust.h"
 
 #include "base/log.h"
+#include "base/minmax.h"
 
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
@@ -44,11 +45,19 @@ static bool is_replaced(const X509_CRL *list, STACK_OF(X509_CRL) * lists, EVP_PK
     return false;
 }
 
+static bool is_suspension(const X509_REVOKED *entry)
+{
+    ASN1_ENUMERATED *reason = X509_REVOKED_get_ext_d2i(entry, NID_crl_reason, NULL, NULL);
+    bool is = reason && ASN1_ENUMERATED_get(reason) == CRL_REASON_CERTIFICATE_HOLD;
+    ASN1_ENUMERATED_free(reason);
+    return is;
+}
+
 /* OpenSSL consults only one list of an issuer, even if that is a delta. This consults all, for the
  * certificate at the context's present depth. */
 static bool is_revoked(X509_STORE_CTX *ctx)
 {
-    enum { LISTED = 1, REMOVED = 2 }; /* results of X509_CRL_get0_by_cert */
+    enum { REMOVED = 2 }; /* a result of X509_CRL_get0_by_cert */
     STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(ctx);
     int depth = X509_STORE_CTX_get_error_depth(ctx);
     if (depth + 1 >= sk_X509_num(chain))
@@ -56,7 +65,7 @@ static bool is_revoked(X509_STORE_CTX *ctx)
     X509 *own = sk_X509_value(chain, depth);
     EVP_PKEY *key = X509_get0_pubkey(sk_X509_value(chain, depth + 1));
     STACK_OF(X509_CRL) *lists = X509_STORE_CTX_get1_crls(ctx, X509_get_issuer_name(own));
-    bool listed = false, removed = false;
+    int64_t listed_ms = INT64_MIN, removed_ms = INT64_MIN; /* the latest list that does so */
     (void)ERR_set_mark();
     for (int i = 0; i < sk_X509_CRL_num(lists); i++) {
         X509_CRL *list = sk_X509_CRL_value(lists, i);
@@ -64,12 +73,24 @@ static bool is_revoked(X509_STORE_CTX *ctx)
         int found = X509_CRL_get0_by_cert(list, &entry, own);
         if (found == 0 || X509_CRL_verify(list, key) != 1 || is_replaced(list, lists, key))
             continue;
-        listed |= found == LISTED;
-        removed |= found == REMOVED; /* a delta has ended its suspension */
+        int64_t issued_ms = trust_time_ms(X509_CRL_get0_lastUpdate(list));
+        if (found == REMOVED) /* a delta can end a suspension, but no other revocation */
+            removed_ms = max_i64(removed_ms, min_i64(issued_ms, INT64_MAX - 1));
+        else
+            listed_ms = max_i64(listed_ms, is_suspension(entry) ? issued_ms : INT64_MAX);
     }
     (void)ERR_pop_to_mark();
     sk_X509_CRL_pop_free(lists, X509_CRL_free);
-    return listed && !removed;
+    return listed_ms > removed_ms;
+}
+
+/* Is the present certificate the last of the chain, and signed by a CA that is not known? */
+static bool is_at_intermediate_anchor(const X509_STORE_CTX *ctx)
+{
+    int depth = X509_STORE_CTX_get_error_depth(ctx);
+    STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(ctx);
+    return depth > 0 && depth == sk_X509_num(chain) - 1 &&
+           X509_self_signed(sk_X509_value(chain, depth), 0) != 1;
 }
 
 /* OpenSSL chooses a list by its issuer's name and, if present, key identifier. Two CAs have the
@@ -78,7 +99,7 @@ static bool is_revoked(X509_STORE_CTX *ctx)
 static STACK_OF(X509_CRL) * find_lists(const X509_STORE_CTX *ctx, const X509_NAME *issuer)
 {
     STACK_OF(X509_CRL) *lists = X509_STORE_CTX_get1_crls(ctx, issuer);
-    if (sk_X509_CRL_num(lists) < 2)
+    if (sk_X509_CRL_num(lists) < 2 || is_at_intermediate_anchor(ctx))
         return lists;
     STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(ctx);
     int above = X509_STORE_CTX_get_error_depth(ctx) + 1, top = sk_X509_num(chain) - 1;
@@ -117,13 +138,10 @@ void trust_add_lists(X509_STORE *store, STACK_OF(X509_CRL) * lists, int64_t *end
 /* The list of an intermediate anchor's issuer cannot be verified, because the issuer is unknown. */
 static bool is_list_above_anchor(X509_STORE_CTX *ctx, int error)
 {
-    int depth = X509_STORE_CTX_get_error_depth(ctx);
-    STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(ctx);
     return (error == X509_V_ERR_CRL_SIGNATURE_FAILURE ||
             error == X509_V_ERR_UNABLE_TO_GET_CRL_ISSUER ||
             error == X509_V_ERR_KEYUSAGE_NO_CRL_SIGN) &&
-           depth > 0 && depth == sk_X509_num(chain) - 1 &&
-           X509_self_signed(sk_X509_value(chain, depth), 0) != 1;
+           is_at_intermediate_anchor(ctx);
 }
 
 static bool forgives(X509_STORE_CTX *ctx)

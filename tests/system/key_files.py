@@ -126,6 +126,11 @@ authorityKeyIdentifier=keyid
 [delta]
 authorityKeyIdentifier=keyid
 2.5.29.27=critical,ASN1:INTEGER:1
+[next_delta]
+authorityKeyIdentifier=keyid
+2.5.29.27=critical,ASN1:INTEGER:2
+[without_key_id]
+2.5.29.20=ASN1:INTEGER:2
 [clients_only]
 issuingDistributionPoint=critical,@scope
 [scope]
@@ -181,6 +186,34 @@ def test_several_lists_of_authorities_with_one_name() -> None:
             names = ("old-valid", "old-revoked", "new-valid", "new-revoked", "unlisted-valid")
             accepted = {name for name in names if gets_in(at, name)}
             assert accepted == {"old-valid", "new-valid"}, accepted
+
+
+def test_several_lists_above_an_intermediate_anchor() -> None:
+    with company():
+        issue("alice", "ours")
+        revoke("ours")
+        shell("cp ours.crl all.crl")
+        add_list("root", "without_key_id", -2)
+        node = {"listener": MUTUAL, "tls_certificate": "node.chain", "tls_key": "node.key", "tls_client_ca": "ours.crt",
+                "tls_client_crl": "all.crl"}
+        with Served(**node) as n:
+            assert gets_in(n.listener(), "alice")
+        add_list("root", "without_key_id", -1, "ours.crt")
+        with Served(**node) as n:
+            assert not gets_in(n.listener(), "alice")
+
+
+def test_several_lists_end_only_an_earlier_suspension() -> None:
+    with company():
+        names = "resumed", "stolen", "held_again"
+        for name in names:
+            issue(name, "ours")
+        add_list("ours", "delta", -3, *(f"{name}.crt -crl_reason removeFromCRL" for name in names))
+        add_list("ours", "without_key_id", -2, "stolen.crt -crl_reason keyCompromise", "held_again.crt -crl_reason certificateHold")
+        add_list("ours", "next_delta", -1)
+        with Served(listener=MUTUAL, tls_certificate="node.chain", tls_key="node.key", tls_client_ca="root.crt",
+                    tls_client_crl="all.crl") as n:
+            assert [name for name in names if gets_in(n.listener(), name)] == ["resumed"]
 
 
 def test_a_certificate_that_is_not_valid_yet() -> None:
