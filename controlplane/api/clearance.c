@@ -19,9 +19,9 @@ const char *api_clearance_denial(struct api_ctx *x, struct slice topic)
         return NULL;
     return arena_printf(x->arena,
                         "%.*s masks personal data, and this needs its real records: %.*s needs a "
-                        "Grant with personal: true for the topic",
+                        "Grant with personal: true for the topic, and no deny for %.*s",
                         SLICE_FMT(view_topic_name(masking_topic(x, topic))),
-                        SLICE_FMT(x->principal));
+                        SLICE_FMT(x->principal), SLICE_FMT(topic));
 }
 
 bool api_cleared_or_403(struct api_ctx *x, struct slice topic)

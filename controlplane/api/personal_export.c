@@ -15,8 +15,9 @@ static const char *export_denial(struct api_ctx *x, const struct view_topic *t)
         return api_lacks(x, need, view_topic_name(t));
     if (view_is_cleared_api(&q, t))
         return NULL;
-    return arena_printf(x->arena, "%.*s needs a Grant with \"personal: true\" for %.*s",
-                        SLICE_FMT(x->principal), SLICE_FMT(view_topic_name(origin)));
+    return arena_printf(
+        x->arena, "%.*s needs a Grant with \"personal: true\" for %.*s, and no deny for %.*s",
+        SLICE_FMT(x->principal), SLICE_FMT(view_topic_name(origin)), SLICE_FMT(view_topic_name(t)));
 }
 
 /* Places are in the order of view_topic_at, in which the names, with their marks, ascend. */

@@ -10,10 +10,10 @@
 #define NO_DIGEST "0000000000000000000000000000000000000000000000000000000000000000"
 
 /* Entries outlive their topic, so a deleted one counts while it is kept. */
-static const struct view_topic *mask_of_name(const struct view *v, struct slice name)
+static const struct view_topic *topic_of_entries(const struct view *v, struct slice name)
 {
     const struct view_topic *t = view_topic_by_name(v, name);
-    return view_mask_origin(v, t && !t->deleted ? t : view_topic_kept(v, name));
+    return t && !t->deleted ? t : view_topic_kept(v, name);
 }
 
 /* ---- entries ---- */
@@ -88,7 +88,8 @@ bool masked_entries_redact(const struct view *v, struct bytes *entries)
     for (uint32_t i = parsed ? json_first(&doc, 0) : JSON_NONE; i != JSON_NONE;
          i = json_sibling(&doc, 0, i)) {
         const struct entry e = {&doc, i, &arena};
-        const struct view_topic *origin = mask_of_name(v, member_text(&e, "topic"));
+        const struct view_topic *origin =
+            view_mask_origin(v, topic_of_entries(v, member_text(&e, "topic")));
         if (entries->n)
             bytes_add_u8(entries, ',');
         if (origin)
@@ -107,8 +108,8 @@ bool masked_entries_redact(const struct view *v, struct bytes *entries)
 static void sort_topic(struct masked_search *s, const struct view *v, const struct caller *c,
                        struct slice name)
 {
-    const struct view_topic *origin = mask_of_name(v, name);
-    bool is_hidden = origin && !view_is_cleared(v, c, origin);
+    const struct view_topic *t = topic_of_entries(v, name), *origin = view_mask_origin(v, t);
+    bool is_hidden = origin && !view_is_cleared(v, c, t);
     unsigned kinds = is_hidden ? hidden_ids_kinds(v, origin) : 0;
     s->hides_a_quarantine |= is_hidden && view_resolve(v, name).kind == TOPIC_QUARANTINE;
     s->hides_some |= kinds != 0;

@@ -338,6 +338,7 @@ def test_clearance_can_be_denied_for_derived_topics(n: Node) -> None:
         assert read(name)[1]["items"][0]["value"] == (value if sees else {"id": "c-1"}), name
         assert is_cleared(n, "ada", name) is sees
     assert read("part.a.quarantine")[0] == 403
+    assert "personal: true" in str(send(n, "ada", "GET", "/v1/trace/c-1?topic=part.a.quarantine")[1]["not_covered"])
 
 
 def test_only_an_administrator_gives_clearance(n: Node) -> None:
