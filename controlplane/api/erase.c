@@ -23,7 +23,8 @@ static bool take_offset_range(struct slice *rest, struct erased_range *out)
            (!rest->n || (slice_take(rest, ",") && rest->n));
 }
 
-/* A range may include offsets without a record, as markers and compaction leave them. */
+/* A range may include offsets without a record, as markers and compaction leave them. Below
+ * the log start, the disks may still have records that no search sees. */
 static bool offsets_exist(struct api_ctx *x, const struct erase_call *c)
 {
     const struct search_finding *f = &c->search.place[0].found;
@@ -34,8 +35,9 @@ static bool offsets_exist(struct api_ctx *x, const struct erase_call *c)
     }
     for (struct slice rest = c->offsets; rest.n && take_offset_range(&rest, &r);) {
         struct bytes text = {0};
-        if (r.last < f->end && (f->coverage != SEARCH_COVERED || f->more_records ||
-                                search_ranges_overlap(&f->ranges, r.first, r.last)))
+        if (r.last < f->end &&
+            (f->coverage != SEARCH_COVERED || f->more_records || r.first < f->start.offset ||
+             search_ranges_overlap(&f->ranges, r.first, r.last)))
             continue;
         search_ranges_print(&(struct search_ranges){.item = &r, .n = 1}, &text);
         if (r.last >= f->end)
@@ -44,8 +46,8 @@ static bool offsets_exist(struct api_ctx *x, const struct erase_call *c)
                         (long long)r.last, (long long)f->end);
         else
             api_problem(x, 422, "offset.unknown",
-                        "there is no record at %s: it has expired, was compacted or erased, or is "
-                        "the marker of a transaction",
+                        "there is no record at %s: it was compacted or erased, or is the "
+                        "marker of a transaction",
                         bytes_cstr(&text));
         bytes_free(&text);
         return false;
@@ -95,6 +97,10 @@ static void conclude(struct api_ctx *x, struct erase_call *c)
             search_gaps_add(&c->gaps, x->arena,
                             (struct search_gap){
                                 .gap = {view_topic_name(t), p->partition, SLICE_LIT("copies"), 0}});
+        if (t && p->asked.n && p->asked.item[0].first < p->found.start.offset)
+            search_gaps_add(&c->gaps, x->arena,
+                            (struct search_gap){.gap = {view_topic_name(t), p->partition,
+                                                        SLICE_LIT("deleted"), 0}});
         p->wants = 0;
         p->asked.n = p->found.contents_n = p->found.unreadable.n = 0;
     }

@@ -152,7 +152,7 @@ static bool has_gap(const struct view_erasure *e, const struct view_topic *t, in
     for (const struct erasure_gap *g = e->gap; g < e->gap + e->gaps_n; g++)
         if (slice_eq_str(g->reason, "more") ||
             (slice_eq(g->topic, view_topic_name(t)) && g->partition == partition &&
-             !slice_eq_str(g->reason, "undecodable")))
+             !slice_eq_str(g->reason, "undecodable") && !slice_eq_str(g->reason, "deleted")))
             return true;
     return false;
 }

@@ -136,6 +136,8 @@ static const struct {
     {"permission", "the caller lacks a permission or the membership of its team"},
     {"restoring", "it is being restored"},
     {"copies", "there are too many records to find their copies by content"},
+    {"deleted", "some offsets were cut or have expired; the erasure removes their bytes from the "
+                "nodes, but not their copies in backups, retry or dead-letter topics"},
     {"more", "there are more gaps than can be listed"},
 };
 

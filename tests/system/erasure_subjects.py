@@ -262,6 +262,19 @@ def test_offsets_and_their_copies(n: TierNode) -> None:
     assert len(offsets(n, "shop.b")) == 596
 
 
+def test_offsets_that_were_cut(n: TierNode) -> None:
+    n.make_topic("shop.leak", value=OBJECT)
+    write(n, "shop.leak", {"mail": "cut-secret"}, {"n": 1})
+    n.command("topic", "cut", "shop.leak", "--partition", "0", "--before", "1", *LOSES)
+    words = ("shop.leak", "--partition", "0", "--offsets")
+    assert preview(n, *words, "1") == {"shop.leak/0": "1"}
+    assert "were cut or have expired" in n.command("erase", *words, "0-1", *LOSES, code=1).stderr
+    assert files_with("cut-secret", n.data)
+    report = json.loads(n.command("erase", *words, "0", *LOSES, "--accept", "incomplete", "-o", "json").stdout)
+    assert [g["reason"] for g in report["not_covered"]] == ["deleted"], report
+    assert not files_with("cut-secret", n.data) and offsets(n, "shop.leak") == [1]
+
+
 def test_copies_of_an_offset_that_was_used_again(n: TierNode) -> None:
     """A backup has dead letters of records that it lacks, so others get their offset after a restore."""
     dead, masked = "shop.reused.dead.g", ("-H", "writ-masked=shop.reused", "-H", "writ-retry-reason=failed")
