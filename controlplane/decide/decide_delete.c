@@ -24,8 +24,9 @@ static void guard_records(struct plan *p, int index, const struct view_topic *t)
         plan_impact(p, "records-lost", DOCUMENT_TOPIC, t->name, f.records,
                     "its records are deleted with it");
         plan_guard(p, index, "loses-records", "",
-                   "%.*s holds %" PRId64 " records (as reported %" PRId64 " ms ago)",
-                   SLICE_FMT(t->name), f.records, plan_report_age_ms(p));
+                   "%.*s holds %s%" PRId64 " records (as reported %" PRId64 " ms ago)",
+                   SLICE_FMT(t->name), t->cleanup == CLEANUP_DELETE ? "" : "up to ", f.records,
+                   plan_report_age_ms(p));
     }
     if (!f.known || f.records > 0)
         consent_ask_second(

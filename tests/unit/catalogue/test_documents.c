@@ -382,6 +382,22 @@ static void test_plan_writes_nothing(void **state)
     world_close(&w);
 }
 
+static void test_a_compacted_topic_has_no_exact_count(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    world_must(&w,
+               "[" TEAM("t") "," BYTES_TOPIC("a", ",\"retention\":{\"cleanup\":\"compact\"}") "]",
+               true);
+    world_report(&w, "a", 5);
+    struct result r = world_delete(&w, DOCUMENT_TOPIC, "a", NULL);
+    assert_int_equal(r.violations.n, 1);
+    assert_non_null(strstr(r.violations.item[0].detail, "holds up to 5 records"));
+    result_free(&r);
+    world_close(&w);
+}
+
 static void test_guards(void **state)
 {
     (void)state;
@@ -395,7 +411,7 @@ static void test_guards(void **state)
     world_report(&w, "a", 5);
     r = world_delete(&w, DOCUMENT_TOPIC, "a", NULL);
     assert_string_equal(r.violations.item[0].code, "loses-records");
-    assert_non_null(strstr(r.violations.item[0].detail, "5 records"));
+    assert_non_null(strstr(r.violations.item[0].detail, "holds 5 records"));
     result_free(&r);
     world_refused(&w, "[" BYTES_TOPIC("a", ",\"retention\":{\"time\":\"1h\"}") "]", "loses-records",
                   "/documents/0/retention/time");
@@ -583,6 +599,7 @@ int main(void)
         cmocka_unit_test(test_condition_until_the_entry),
         cmocka_unit_test(test_plan_writes_nothing),
         cmocka_unit_test(test_guards),
+        cmocka_unit_test(test_a_compacted_topic_has_no_exact_count),
         cmocka_unit_test(test_prune),
         cmocka_unit_test(test_owner),
         cmocka_unit_test(test_idempotency),

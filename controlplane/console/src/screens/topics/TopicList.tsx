@@ -93,7 +93,7 @@ function columns(stale: boolean, activity?: Activity): Column<Row>[] {
     },
     {
       id: "stored_records",
-      label: "Record count",
+      label: "Records (estimate)",
       sort: true,
       numeric: true,
       cell: (row) => count(row.stored_records),
