@@ -77,7 +77,7 @@ def test_topics_and_groups():
         c.produce("shop.orders", ["a", "b", "c"])
         page.open("topics")
         expect(page.row("shop.orders").get_by_role("cell", name="3", exact=True)).to_be_visible()
-        expect(page.get_by_role("columnheader", name="Records (estimate)")).to_be_visible()
+        expect(page.get_by_role("columnheader", name="Record count (estimate)")).to_be_visible()
         page.check("topics")
         page.link("tier: gold").click()
         expect(page.link("shop.new")).to_have_count(0)

@@ -93,7 +93,7 @@ function columns(stale: boolean, activity?: Activity): Column<Row>[] {
     },
     {
       id: "stored_records",
-      label: "Records (estimate)",
+      label: "Record count (estimate)",
       sort: true,
       numeric: true,
       cell: (row) => count(row.stored_records),
