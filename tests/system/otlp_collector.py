@@ -78,7 +78,7 @@ def test_real_collector() -> None:
         with open(config, "w", encoding="utf-8") as f:
             f.write(CONFIG.replace("PORT", port))
         with open(output, "w", encoding="utf-8") as f, \
-                subprocess.Popen([os.environ.get("WRIT_COLLECTOR") or build(work), "file:" + config], stdout=f, stderr=f) as collector:
+                subprocess.Popen([os.environ.get("WRIT_COLLECTOR") or build(work), "--config", config], stdout=f, stderr=f) as collector:
             try:
                 check(f"http://127.0.0.1:{port}", output)
             finally:
