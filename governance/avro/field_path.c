@@ -13,7 +13,7 @@ static bool type_may_match(const struct avro_type *t, struct slice pointer, int 
     if (t->kind == AVRO_ARRAY)
         return type_may_match(t->part[0], field_path_in_array(pointer), work);
     if (t->kind == AVRO_MAP)
-        return type_may_match(t->part[0], rest, work);
+        return !slice_eq_str(name, "*") && type_may_match(t->part[0], rest, work);
     if (t->kind != AVRO_RECORD && t->kind != AVRO_UNION)
         return !pointer.n && t->kind > AVRO_BOOLEAN;
     for (uint32_t i = 0; i < t->n; i++) {

@@ -77,6 +77,9 @@ static bool node_may_match(struct path_walk *w, uint32_t node, struct slice poin
         return allows_type(d, node, "string") || allows_type(d, node, "integer") ||
                allows_type(d, node, "number");
     struct slice step = field_path_step(pointer);
+    if (slice_eq_str(step, "/*") && (!has_keyword(d, node, "properties") ||
+                                     !has_keyword(d, json_get(d, node, "properties"), "*")))
+        return false;
     return allows_type(d, node, "object") &&
            node_may_match(w, schema_of_member(d, node, step), slice_from(pointer, step.n));
 }

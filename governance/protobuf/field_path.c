@@ -6,7 +6,7 @@
 static const struct proto_field *field_of_step(const struct proto_message *m, struct slice step)
 {
     if (m->entry) /* the step is a key of the map */
-        return proto_field_at(m, 2);
+        return slice_eq_str(step, "/*") ? NULL : proto_field_at(m, 2);
     for (uint32_t i = 0; i < m->n; i++)
         if (field_names_alike(m->field[i].json, slice_from(step, 1)))
             return &m->field[i];

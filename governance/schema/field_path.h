@@ -4,7 +4,8 @@
 
 #include "schema/schema.h"
 
-/* False only if no valid value has a string or a number there. `text` is the schema's. */
+/* False only if no valid value has a string or a number there. `text` is the schema's. An asterisk
+ * selects only in arrays, so it is taken to match no key of a map. */
 bool schema_path_may_match(const struct schema *s, struct slice text, struct slice pointer);
 /* The i-th alias of the Avro fields with this name, borrowed, or SLICE_NULL. */
 struct slice schema_field_alias(const struct schema *s, struct slice name, size_t i);

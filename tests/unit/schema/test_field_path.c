@@ -36,17 +36,19 @@ static void test_paths(void **state)
                 "'paid':{'type':'boolean'},'open':{'type':'object'},"
                 "'items':{'anyOf':[{'type':'null'},{'type':'array','items':{'$ref':'#'}}]}}}",
                 "+/id -/Id -/id/x -/paid -/open +/open/x -/items +/items/id +/items/*/id "
-                "+/items/0/id -/items/x -");
+                "+/items/0/id -/items/x -/open/* -");
     check_paths(SCHEMA_AVRO,
                 "{'type':'record','name':'R','fields':[{'name':'id','type':['null','string']},"
                 "{'name':'items','type':{'type':'array','items':'R'}},"
                 "{'name':'tags','type':{'type':'map','values':'long'}}]}",
-                "+/id -/Id -/id/x -/items +/items/id +/items/1/id -/items/x +/tags/a -/tags/a/b -");
+                "+/id -/Id -/id/x -/items +/items/id +/items/1/id -/items/x +/tags/a -/tags/a/b "
+                "-/tags/* +/items/*/id -");
     check_paths(
         SCHEMA_PROTOBUF,
         "syntax = 'proto3'; message R { string order_id = 1; repeated R items = 2; map<string, R> "
         "tags = 3; bool paid = 4; }",
-        "+/order_id +/orderId -/id -/items +/items/order_id +/tags/7/order_id -/tags/a -/paid -");
+        "+/order_id +/orderId -/id -/items +/items/order_id +/tags/7/order_id -/tags/a -/paid "
+        "-/tags/*/order_id +/items/*/order_id -");
 }
 
 int main(void)
