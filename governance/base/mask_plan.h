@@ -41,16 +41,27 @@ struct mask_place {
     uint32_t n;
     const struct mask_edge **sorted; /* those that `other` does not describe, by their names */
     uint32_t sorted_n;
+    uint64_t initials; /* mask_initial_bit of their names, which spares most members the search */
     struct mask_edge other, item;
     struct mask_edge variant; /* is always hidden */
 };
+
+/* The first byte that all variants of a name share, or 0. */
+static inline int mask_initial(struct slice name)
+{
+    return name.n == 0 ? 0 : name.p[0] == '-' ? '_' : field_name_fold(name.p[0]);
+}
+
+static inline uint64_t mask_initial_bit(struct slice name)
+{
+    return UINT64_C(1) << (mask_initial(name) % 64);
+}
 
 /* Variants of a name differ only in case, hyphens and underscores. But -3 is none of 3, nor _id of
  * id. */
 static inline int mask_variant_compare(struct slice a, struct slice b)
 {
-    int order = (a.n > 0 && (a.p[0] == '-' || a.p[0] == '_')) -
-                (b.n > 0 && (b.p[0] == '-' || b.p[0] == '_'));
+    int order = mask_initial(a) - mask_initial(b);
     return order != 0 ? order : field_name_compare(a, b);
 }
 
@@ -65,15 +76,17 @@ static inline const struct mask_edge *mask_edge_named(const struct mask_place *p
                                                       struct slice name)
 {
     const struct mask_edge *unlisted = &place->other;
+    if (!(place->initials & mask_initial_bit(name)))
+        return unlisted;
     for (uint32_t low = 0, high = place->sorted_n; low < high;) {
         uint32_t middle = (low + high) / 2;
         const struct mask_edge *e = place->sorted[middle];
+        if (slice_eq(name, e->name))
+            return e;
         int order = mask_variant_compare(name, e->name);
         if (order == 0 && e->hides_variants)
             unlisted = &place->variant;
-        if (order == 0 && (order = slice_cmp(name, e->name)) == 0)
-            return e;
-        if (order < 0)
+        if ((order != 0 ? order : slice_cmp(name, e->name)) < 0)
             high = middle;
         else
             low = middle + 1;

@@ -229,6 +229,8 @@ static void finish_place(struct planner *p, struct mask_place *place)
     for (uint32_t i = 0; i < place->n; i++)
         if (edge_hides(sorted[i]) || sorted[i]->hides_variants || edge_hides(&place->other))
             sorted[place->sorted_n++] = sorted[i];
+    for (uint32_t i = 0; i < place->sorted_n; i++)
+        place->initials |= mask_initial_bit(sorted[i]->name);
     place->sorted = (const struct mask_edge **)sorted;
 }
 
