@@ -57,8 +57,8 @@ static inline uint64_t mask_initial_bit(struct slice name)
     return UINT64_C(1) << (mask_initial(name) % 64);
 }
 
-/* Variants of a name differ only in case, hyphens and underscores. But -3 is none of 3, nor _id of
- * id. */
+/* Variants of a name differ only in case, hyphens and underscores. A leading separator counts, so
+ * `-3` is not a variant of `3`, and `_id` is not one of `id`. */
 static inline int mask_variant_compare(struct slice a, struct slice b)
 {
     int order = mask_initial(a) - mask_initial(b);

@@ -65,7 +65,9 @@ static bool is_revoked(X509_STORE_CTX *ctx)
     X509 *own = sk_X509_value(chain, depth);
     EVP_PKEY *key = X509_get0_pubkey(sk_X509_value(chain, depth + 1));
     STACK_OF(X509_CRL) *lists = X509_STORE_CTX_get1_crls(ctx, X509_get_issuer_name(own));
-    int64_t listed_ms = INT64_MIN, removed_ms = INT64_MIN; /* the latest list that does so */
+    /* When the certificate was last suspended, and last released. A final revocation counts as a
+     * suspension at INT64_MAX, which no release can follow. */
+    int64_t listed_ms = INT64_MIN, removed_ms = INT64_MIN;
     (void)ERR_set_mark();
     for (int i = 0; i < sk_X509_CRL_num(lists); i++) {
         X509_CRL *list = sk_X509_CRL_value(lists, i);
