@@ -267,7 +267,7 @@ static void mention_other_site(struct cli *c)
 {
     struct answer a = {0};
     struct err ignored;
-    (void)answer_fetch(c->target, "GET", "/v1/status", NULL, &a, &ignored);
+    (void)answer_fetch(c->target, "GET", "/v1/status?scope=node", NULL, &a, &ignored);
     if (*answer_text(member(a.json, "site"), "link") != '\0')
         (void)fprintf(stderr, "warning: the other site may have an intact copy, and does not fill "
                               "a gap. Run writ backup there, and writ topic repair here.\n");
