@@ -89,7 +89,7 @@ def test_attachments() -> None:
         erase(n, "--subject", "ada")
         Path(place / "list").write_text(json.dumps(n.http("GET", "/v1/erasures/export")[1]), "utf-8")
         said = run("backup", place / "b", "--erasures", place / "list").stderr
-        assert "Removed from the backup" in said and "Warning" not in said, said
+        assert "Removed from the backup" in said and "cannot be decoded" not in said and "Warning" not in said, said
         assert not files_with("-of-ada", place / "b")
         assert [exists(n, "shop.t", reference) for reference in (large, small, common, unnamed)] == [False, False, True, True]
         reach = {item["code"]: item["detail"] for item in n.http("GET", "/v1/erasures/1")[1]["out_of_reach"]}
