@@ -341,6 +341,18 @@ def test_clearance_can_be_denied_for_derived_topics(n: Node) -> None:
     assert "personal: true" in str(send(n, "ada", "GET", "/v1/trace/c-1?topic=part.a.quarantine")[1]["not_covered"])
 
 
+def test_clearance_can_be_denied_for_attachments(n: Node) -> None:
+    apply(n, None, topic("files.a", "attachments", attachments={"max_size": "1MiB"}), grant("files", "ada", "files.a", personal=True))
+    stored = send(n, None, "PUT", "/v1/topics/files.a/objects", "content")[1]["path"]
+
+    def statuses() -> list[int]:
+        return [send(n, "ada", method, path)[0] for method in ("GET", "HEAD") for path in (stored, stored[:-64] + "0" * 64)]
+
+    assert statuses() == [200, 404, 200, 404]
+    apply(n, None, grant("not-files", "ada", "files.a.objects", personal=True, effect="deny"))
+    assert statuses() == [403] * 4, statuses()
+
+
 def test_only_an_administrator_gives_clearance(n: Node) -> None:
     apply(n, None, topic("clear.a"))
     assert is_cleared(n, "sam", "clear.a") is False and is_cleared(n, "ada", "clear.a") is False

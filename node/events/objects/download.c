@@ -440,7 +440,8 @@ static bool may_download(struct exchange *x, const struct view_topic *t)
 {
     const struct view *v = gateway_view(x->gateway);
     const struct view_topic *masked = masking_topic(v, t);
-    if (!masked || view_is_cleared(v, &x->caller, masked))
+    const struct view_topic *store = view_object_store(v, t); /* a deny can name it alone */
+    if (!masked || view_is_cleared(v, &x->caller, store ? store : t))
         return true;
     exchange_problem(x, 403, "access.denied",
                      "the attachments of %.*s are personal data: reading them needs a Grant with "
