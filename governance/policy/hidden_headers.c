@@ -20,7 +20,8 @@ bool header_confirms_guess(const struct contract *c, struct slice name)
     static const char *const names[] = {SIGN_HEADER_NAME, IDEMPOTENCY_HEADER, ONCE_CHECKSUM_HEADER};
     return is_one_of(name, names, sizeof names / sizeof *names) ||
            (slice_eq_nocase(name, SLICE_LIT(ATTACHMENT_HEADER)) &&
-            personal_marks_attachments(&c->personal));
+            (personal_marks_attachments(&c->personal) ||
+             personal_marks_header(&c->personal, name)));
 }
 
 static bool begins_with(struct slice name, struct slice prefix)

@@ -1,6 +1,7 @@
 /* Records that a reader has received masked, and sends back (docs/internals/admit.md). */
 #include "admit/written_back.h"
 
+#include "policy/hidden_headers.h"
 #include "policy/personal.h"
 
 bool admit_is_masked_by(const struct view_topic *t, const struct wire_record *record)
@@ -24,7 +25,8 @@ void admit_masked_terms(const struct judge_context *of, struct masked_terms *out
     out->contract.record_limit_bytes = INT64_MAX; /* a mask can enlarge it; the batch is limited */
     out->contract.headers_required = (struct name_list){out->header, 0};
     for (size_t i = 0; i < c->headers_required.n; i++)
-        if (!personal_marks_header(&c->personal, c->headers_required.item[i]))
+        if (!personal_marks_header(&c->personal, c->headers_required.item[i]) &&
+            !header_confirms_guess(c, c->headers_required.item[i]))
             out->header[out->contract.headers_required.n++] = c->headers_required.item[i];
     out->ctx = *of;
     out->ctx.contract = &out->contract;

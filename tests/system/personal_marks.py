@@ -417,6 +417,18 @@ def test_retry_topics_accept_masked_records(n: Node) -> None:
     wait(lambda: "writ-masked" in writ(n, "read", "back.retried.retry-1.g", "-o", "json").stdout)
 
 
+def test_a_masked_record_is_retried_without_its_required_attachment(n: Node) -> None:
+    for name, mark in (("back.files", "attachments"), ("back.references", "header:writ-object")):
+        apply(n, None, topic(name, mark, retry=["100ms"], attachments={"prefixes": ["s3://b/"]}, headers={"required": ["writ-object"]}))
+        n.produce(name, [RECORD], "-H", f"writ-object=s3://b/a#sha256={'0' * 64}")
+        headers = n.kcat("-C", "-t", name, "-c", "1", "-f", "%h").stdout
+        assert headers == f"writ-masked={name}", headers
+        retry = (f"{name}.retry-1.g", [RECORD], "-H", "writ-retry-reason=busy")
+        n.produce(*retry, "-H", headers)
+        assert n.produce(*retry, check=False).returncode
+        assert n.produce(*retry, "-H", headers, "-H", f"writ-object=s3://other/a#sha256={'0' * 64}", check=False).returncode
+
+
 def test_a_derived_topic_does_not_outlive_its_mask(n: Node) -> None:
     apply(n, None, {"kind": "Policy", "name": "grace", "prefix": "kept.", "deletion": {"grace": "1h"}}, topic("kept.a", mode="quarantine"))
     apply(n, None, topic("kept.a"))
