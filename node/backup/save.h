@@ -100,10 +100,11 @@ void save_rewind_offset(struct save *s, struct offset *o);
 /* save_cut.c */
 /* Takes note of an entry of the audit log if it concerns cuts. */
 void save_note_cut(struct save *s, const struct json_doc *d, uint32_t entry);
-/* Whether the log starts before the cut again, as after writ restore --with-cut. */
-bool save_cut_is_undone(const struct manifest_partition *p, const struct bound *b);
+/* Whether the log starts before the saved start again, as after writ restore --with-cut or a
+ * restore from an older backup. */
+bool save_cut_is_undone(const struct manifest_topic *t, const struct bound *b);
 /* Moves the saved start to that of the log, unless a cut is undone. */
-void save_follow_start(struct save *s, struct manifest_partition *p, const struct bound *b);
+void save_follow_start(struct save *s, const struct manifest_topic *t, const struct bound *b);
 
 /* save_read.c */
 enum save_fetch { FETCH_COMMITTED, FETCH_ANY, FETCH_ONE_BATCH };

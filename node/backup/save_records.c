@@ -530,7 +530,7 @@ static int save_partition(struct save *s, const struct manifest_topic *t, struct
     struct err failure = {0};
     bool reachable = !reach_is_lost(&s->reach, b->topic, b->partition);
     int rc = 0;
-    bool undone = save_cut_is_undone(p, b);
+    bool undone = save_cut_is_undone(t, b);
     s->current = p;
     s->before = (struct manifest_partition){.start = p->start, .end = p->end, .tip = p->tip};
     for (size_t i = 0; i < p->chunks_n; i++)
@@ -550,7 +550,7 @@ static int save_partition(struct save *s, const struct manifest_topic *t, struct
     if (rc == 0)
         keep_better(&c, &failure);
     /* An outdated replica starts before the cut too, but may have only some of its records. */
-    if (undone && rc == 0 &&
+    if (undone && rc == 0 && p->cut != NULL && b->offset[BOUND_START] <= p->cut->start &&
         (cli_flag(s->c, "forget-deleted") ||
          (t->restored && failure.code == ERR_OK && !has_lost(p))))
         manifest_drop_part(&s->m, &p->cut);
@@ -593,7 +593,7 @@ static void prepare(struct save *s, const struct manifest_topic *t, const struct
         s->c->unreadable(s->c->unreadable_arg, t->name, b->partition, &sentence))
         save_missing(s, "%s", bytes_cstr(&sentence));
     bytes_free(&sentence);
-    save_follow_start(s, p, b);
+    save_follow_start(s, t, b);
     p->withheld_n = 0; /* committed by the last run's time, so in this cut */
     s->total += (uint64_t)(end > p->end ? end - p->end : 0);
 }

@@ -238,6 +238,20 @@ def test_records_that_were_cut_can_be_restored() -> None:
         assert "30 records" in writ("backup", place / "b", "--verify").stdout
 
 
+def test_cut_records_that_an_older_backup_has_returned_can_be_restored() -> None:
+    with Place() as place, node.Node(*OFF) as n:
+        n.produce("t", lines("rec", 0, 4))
+        n.produce("t", lines("rec", 4, 10))
+        backup(n, place / "old")
+        cut(n, "t", "6")
+        backup(n, place / "new")
+        for source in "old", "new":
+            delete(n, "t")
+            restore(n, place / source, "--beside")
+            assert n.consume("t") == lines("rec", 0, 10)
+            backup(n, place / "new")
+
+
 def test_records_that_were_cut_leave_the_backup() -> None:
     topics = ["expired", "deleted", "forgotten"]
     with Place() as place, node.Node(*OFF) as n, Client(n) as client:
