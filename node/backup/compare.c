@@ -20,11 +20,9 @@ static bool find_last(struct slice records, int64_t start, int64_t end, struct w
     return found;
 }
 
-/* Ignores the leader epoch and the producer, which are specific to a cluster. Compaction may
- * have removed records from either batch. */
-static bool are_same(const struct wire_batch *a, const struct wire_batch *b)
+bool records_are_same(const struct wire_batch *a, const struct wire_batch *b, int64_t saved_start)
 {
-    struct overlap o = {0};
+    struct overlap o = {.start = saved_start};
     if (a->base_offset != b->base_offset)
         return false;
     if (a->records_count == b->records_count && a->base_timestamp == b->base_timestamp &&
@@ -41,7 +39,7 @@ static bool are_same(const struct wire_batch *a, const struct wire_batch *b)
 
 /* A batch that an erasure has emptied proves nothing. */
 static int compare_batch(struct kafka *k, const struct bound *now, const struct wire_batch *ours,
-                         enum likeness *out, bool *is_emptied, struct err *err)
+                         int64_t saved_start, enum likeness *out, bool *is_emptied, struct err *err)
 {
     int64_t start = now->offset[BOUND_START], since_ms = 0;
     struct slice found = SLICE_NULL;
@@ -55,7 +53,7 @@ static int compare_batch(struct kafka *k, const struct bound *now, const struct 
     *is_emptied = parsed && theirs.records_count == 0 && theirs.base_offset == ours->base_offset &&
                   theirs.last_offset_delta == ours->last_offset_delta;
     if (rc == 0 && !*is_emptied)
-        *out = parsed && are_same(ours, &theirs) ? LIKE_SAME : LIKE_OTHER;
+        *out = parsed && records_are_same(ours, &theirs, saved_start) ? LIKE_SAME : LIKE_OTHER;
     return rc == ERR_LIMIT ? 0 : rc; /* retention has just deleted it */
 }
 
@@ -74,7 +72,7 @@ int records_compare(struct kafka *k, struct place *place, const struct manifest_
         bytes_clear(&data);
         rc = parts_batches(place, p, &p->chunk[i], &(struct salvage){0}, &data, err);
         while (rc == 0 && goes_on && find_last(bytes_slice(&data), start, end, &ours)) {
-            rc = compare_batch(k, now, &ours, out, &goes_on, err);
+            rc = compare_batch(k, now, &ours, p->start, out, &goes_on, err);
             end = ours.base_offset;
         }
     }

@@ -71,7 +71,7 @@ void overlap_take(struct overlap *o, const struct wire_batch *live)
         bool other_epoch = o->batch.partition_leader_epoch != live->partition_leader_epoch;
         bool saved = seek_record(o, offset), same = saved && is_same(o, live, &r);
         /* Within its epoch, a record that was not saved is aborted or was compacted away. */
-        o->conflict = saved ? !same : other_epoch;
+        o->conflict = saved ? !same : other_epoch && offset >= o->start;
         o->matched |= same;
         o->rewritten |= same && other_epoch;
     }

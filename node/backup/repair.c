@@ -97,8 +97,11 @@ static enum likeness compare_at(struct repair *r, int64_t offset, bool *other_ep
     /* Compaction may have removed records of the cluster's batch since the copy was made. */
     if (rc == 0 && found.n > 0 && wire_batch_parse(bytes_slice(&own), &ours, NULL) == 0 &&
         wire_batch_parse(found, &theirs, NULL) == 0) {
-        if (ours.base_offset == theirs.base_offset &&
-            ours.base_timestamp == theirs.base_timestamp && slice_eq(ours.records, theirs.records))
+        int64_t start = r->source.partition != NULL ? r->source.partition->start : 0;
+        if (ours.base_offset < start ? records_are_same(&ours, &theirs, start)
+                                     : ours.base_offset == theirs.base_offset &&
+                                           ours.base_timestamp == theirs.base_timestamp &&
+                                           slice_eq(ours.records, theirs.records))
             like = LIKE_SAME;
         else if (theirs.records_count == wire_batch_offsets(&theirs))
             like = LIKE_OTHER;

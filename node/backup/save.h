@@ -105,6 +105,12 @@ void save_note_cut(struct save *s, const struct json_doc *d, uint32_t entry);
 bool save_cut_is_undone(const struct manifest_topic *t, const struct bound *b);
 /* Moves the saved start to that of the log, unless a cut is undone. */
 void save_follow_start(struct save *s, const struct manifest_topic *t, const struct bound *b);
+/* Appends the batch without its records before `start`. It keeps its offsets. A batch that has
+ * `start` but cannot be decoded is appended as it is. */
+void save_trim_batch(const struct wire_batch *b, int64_t start, struct bytes *out);
+/* Rewrites the partition's first file if it has records before the saved start. */
+int save_trim_first_file(struct save *s, const struct manifest_topic *t, int32_t partition,
+                         struct err *err);
 
 /* save_read.c */
 enum save_fetch { FETCH_COMMITTED, FETCH_ANY, FETCH_ONE_BATCH };

@@ -3,6 +3,8 @@
  * tells the two apart. */
 #include "backup/save.h"
 
+#include "wire/batch_filter.h"
+
 #include <stdlib.h>
 
 void save_note_cut(struct save *s, const struct json_doc *d, uint32_t entry)
@@ -88,4 +90,51 @@ void save_follow_start(struct save *s, const struct manifest_topic *t, const str
         return;
     read_retention(s, b->topic, &time_ms, &bytes);
     kept_expire_cut(&s->m, p, time_ms < 0 ? -1 : now_ms - time_ms, bytes);
+}
+
+static int keep_from(void *start, const struct wire_batch *b, const struct wire_record *r,
+                     struct wire_replacement *unused)
+{
+    (void)unused;
+    return wire_record_offset(b, r) < *(int64_t *)start ? WIRE_FILTER_DROP : WIRE_FILTER_KEEP;
+}
+
+void save_trim_batch(const struct wire_batch *b, int64_t start, struct bytes *out)
+{
+    struct wire_filter filter = {
+        .decide = keep_from, .ctx = &start, .max_bytes = RECORDS_MAX_BYTES};
+    struct err ignored;
+    if (b->records_count > 0 && wire_batch_last_offset(b) < start)
+        wire_batch_add_emptied(b, out);
+    else if (b->base_offset >= start || wire_batch_filter(&filter, b, out, &ignored) != 0)
+        bytes_add_slice(out, b->bytes);
+    wire_filter_free(&filter);
+}
+
+int save_trim_first_file(struct save *s, const struct manifest_topic *t, int32_t partition,
+                         struct err *err)
+{
+    struct manifest_partition *p = kept_latest(&t->partition[partition]);
+    if (p->chunks_n == 0 || p->chunk[0].first >= p->start)
+        return 0;
+    struct manifest_chunk trimmed = p->chunk[0];
+    struct bytes old = {0}, now = {0};
+    struct wire_batch b;
+    bool damaged;
+    int rc = save_tolerate(s, manifest_get(s->place, &trimmed.file, &old, err), &damaged, err);
+    for (struct slice left = rc == 0 && !damaged ? bytes_slice(&old) : SLICE_NULL;
+         left.n > 0 && (rc = wire_batch_parse(left, &b, err)) == 0;
+         left = slice_from(left, b.bytes.n))
+        save_trim_batch(&b, p->start, &now);
+    bool changed = rc == 0 && !damaged && !slice_eq(bytes_slice(&old), bytes_slice(&now));
+    if (changed)
+        rc = manifest_put_chunk(s->place, t, partition, &trimmed, bytes_slice(&now), err);
+    if (changed && rc == 0) {
+        manifest_throw(&s->m, p->chunk[0].file.name);
+        p->chunk[0] = trimmed;
+        s->bytes += now.n;
+    }
+    bytes_free(&old);
+    bytes_free(&now);
+    return rc;
 }

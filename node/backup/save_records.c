@@ -189,6 +189,18 @@ static void add_batch(struct copy *c, const struct wire_batch *b)
     c->s->saved += (uint64_t)b->records_count;
 }
 
+/* The log starts within this batch. */
+static void add_trimmed(struct copy *c, const struct wire_batch *b)
+{
+    struct bytes data = {0};
+    struct wire_batch trimmed;
+    save_trim_batch(b, c->p->start, &data);
+    int rc = wire_batch_parse(bytes_slice(&data), &trimmed, NULL);
+    ASSERT(rc == 0);
+    add_batch(c, &trimmed);
+    bytes_free(&data);
+}
+
 static int history_changed(struct err *err)
 {
     return err_set(err, ERR_CONFLICT, "its history has changed during this run; run it again");
@@ -224,7 +236,10 @@ static int take_batches(struct copy *c, const struct wire_fetch_response_partiti
             wire_batch_parse(slice_of(rest, sizeof rest), &b, NULL);
         if (follows && b.base_offset != next)
             return history_changed(err);
-        add_batch(c, &b);
+        if (b.base_offset < c->p->start)
+            add_trimmed(c, &b);
+        else
+            add_batch(c, &b);
         c->tip = tip;
     }
     return 0;
@@ -613,6 +628,8 @@ int save_records(struct save *s, struct err *err)
         for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n && rc == 0; k++) {
             if (now->bound[k].unreachable == NULL)
                 rc = save_partition(s, t, &now->bound[k], err);
+            if (rc == 0 && cli_flag(s->c, "forget-deleted"))
+                rc = save_trim_first_file(s, t, (int32_t)k, err);
             tell_lost(s, t, &now->bound[k]);
         }
     }

@@ -77,6 +77,27 @@ def test_a_restored_topic_is_repaired_from_its_backup() -> None:
         assert n.consume("t") == LINES[:100]
 
 
+def test_a_restored_topic_is_repaired_from_a_backup_without_its_cut_records() -> None:
+    with node.Node(*FLAGS) as n:
+        produce(n, "t", LINES[:100])
+        backup(n, f"{n.base}/forgotten")
+        writ("delete", "topic", "t", "--accept", "loses-records", "--data", n.data)
+        restore(n, f"{n.base}/forgotten", "--beside")
+        backup(n, f"{n.base}/forgotten")
+        node.wait(lambda: len(list(pathlib.Path(n.data, "topics").glob("*/*.log"))) == 1)
+        writ("topic", "cut", "t", "--before", "12", "--accept", "loses-records", "--data", n.data)
+        node.wait(lambda: n.consume("t") == LINES[12:100])
+        backup(n, f"{n.base}/forgotten", "--forget-deleted")
+        backup(n, f"{n.base}/new")
+        # One range follows the batch that has the start, and the other is that batch.
+        for source, number in (pathlib.Path(n.base, "forgotten"), 15), (pathlib.Path(n.base, "new"), 13):
+            saved = b"".join(file.read_bytes() for file in source.rglob("*.batches"))
+            assert [line for line in LINES if line.encode() in saved] == LINES[12:100]
+            damage(n, number)
+            repair(n, source)
+            assert n.consume("t") == LINES[12:100]
+
+
 def test_transactions_keep_their_outcome_when_markers_are_skipped() -> None:
     with node.Node(*FLAGS) as n:
         n.produce("t", ["first"])
