@@ -3,7 +3,7 @@
 bool mirror_selects_group(const struct link_run *run,
                           const struct wire_list_groups_response_group *g)
 {
-    return g->group_id.n > 0 && !slice_eq_str(g->protocol_type, "share") &&
+    return !slice_eq_str(g->protocol_type, "share") &&
            link_selects_group(run->document, g->group_id);
 }
 

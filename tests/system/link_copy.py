@@ -81,7 +81,9 @@ def test_there_and_back(source, n):
         n.command("link", "promote", "old", "--topic", "shop.move", "--timeout", "1s", code=1)
         unfinished.offset("app", "shop.move", 7)
         unfinished.end()
+        there.commit("", "shop.move", 0, 4)
         n.command("link", "promote", "old", "--topic", "shop.move")
+        assert n.position("", "shop.move") == 4
         assert n.position("app", "shop.move") == 7 and n.records("shop.move") == source.records("shop.move")
 
         writer = Transactions(here, "new")
@@ -90,7 +92,7 @@ def test_there_and_back(source, n):
             writer.end(commits)
         for first in range(16, 116, 20):
             here.produce("shop.move", 0, numbered(first, first + 20))
-        for group, offset in (("app", 50), ("early", 2), ("gap", 13), ("done", 116)):
+        for group, offset in (("app", 50), ("early", 2), ("gap", 13), ("done", 116), ("", 6)):
             here.commit(group, "shop.move", 0, offset)
         here.configure(TOPIC_RESOURCE, "shop.move", "max.message.bytes", "2000")
         node.wait(lambda: setting(n, "shop.move", "max.message.bytes") == "2000")
@@ -100,7 +102,7 @@ def test_there_and_back(source, n):
         there.configure(TOPIC_RESOURCE, "shop.move", "max.message.bytes", "2000")
     n.command("link", "revert", "old", "--topic", "shop.move")
     assert source.records("shop.move", "%p %T %k %s") == n.records("shop.move", "%p %T %k %s")
-    assert [source.position(group, "shop.move") for group in ("app", "early", "gap", "done")] == [47, 2, 12, 113]
+    assert [source.position(group, "shop.move") for group in ("app", "early", "gap", "done", "")] == [47, 2, 12, 113, 6]
     assert n.produce("shop.move", ["x"], check=False).returncode
 
 
