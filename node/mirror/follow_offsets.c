@@ -6,6 +6,8 @@
 #include "mirror/groups.h"
 #include "mirror/jobs.h"
 
+enum { GROUP_NAME_SHOWN_BYTES = 200 }; /* leaves room for the reason in a problem's detail */
+
 struct followed_group {
     struct slice id;
     struct task_reply *coordinator; /* at the source, and later here */
@@ -26,6 +28,7 @@ struct follow_offsets {
     struct map ends_by_topic;       /* arrays of struct bound * */
     struct map source_topics;       /* by name, from `topics` */
     struct mirror_problem unstable; /* of a sealed topic */
+    struct mirror_problem rejection;
     bool needs_stable, is_complete;
 };
 
@@ -55,18 +58,47 @@ static const void *response_of(struct follow_offsets *f, const struct task_reply
     return reply ? reply->response : NULL;
 }
 
-static void miss_here(struct follow_offsets *f, struct slice group, int16_t error)
+static bool is_sealed(const struct follow_offsets *f, struct slice topic)
 {
-    mirror_problem_set(miss(f), "link.local", "the offsets of the group %.*s cannot be stored: %s",
-                       SLICE_FMT(group), wire_error_name(error));
+    const struct view_topic *t = followed_topic(f, topic);
+    return t && t->link->status.state == LINK_SEALED;
+}
+
+/* Returns NULL unless the error recurs until the group or its offset is changed. */
+static const char *rejection_reason(int16_t error)
+{
+    switch (error) {
+    case WIRE_E_OFFSET_METADATA_TOO_LARGE:
+        return "their metadata is too large";
+    case WIRE_E_INVALID_GROUP_ID:
+        return "its name is too long";
+    case WIRE_E_GROUP_ID_NOT_FOUND:
+        return "a share group here has its name";
+    default:
+        return NULL;
+    }
+}
+
+/* A rejection holds up only its own topic, so the round stays complete. */
+static void miss_here(struct follow_offsets *f, struct slice group, struct slice topic,
+                      int16_t error)
+{
+    const char *reason = rejection_reason(error);
+    int name_bytes = (int)min_i64((int64_t)group.n, GROUP_NAME_SHOWN_BYTES);
+    struct mirror_problem *problem = reason ? &f->rejection : miss(f);
+    mirror_problem_set(problem, "link.local",
+                       "the offsets of the group %.*s in %.*s cannot be stored: %s", name_bytes,
+                       (const char *)group.p, SLICE_FMT(topic),
+                       reason ? reason : wire_error_name(error));
+    if (reason && is_sealed(f, topic))
+        job_note(&f->job, topic)->waiting = *problem;
 }
 
 /* A transient failure matters only to a promotion, which waits for a complete round. */
 static void miss_partition(struct follow_offsets *f, struct slice group, struct slice topic,
                            int16_t error)
 {
-    const struct view_topic *t = followed_topic(f, topic);
-    if (!t || t->link->status.state != LINK_SEALED)
+    if (!is_sealed(f, topic))
         return;
     f->is_complete = false;
     if (error == WIRE_E_UNSTABLE_OFFSET_COMMIT)
@@ -75,14 +107,28 @@ static void miss_partition(struct follow_offsets *f, struct slice group, struct 
                            SLICE_FMT(group), SLICE_FMT(topic));
 }
 
+/* Only a complete round shows that a rejection has ended. */
+static void keep_rejections(struct follow_offsets *f)
+{
+    for (struct map_iter it = {0}; map_next(&f->job.last_notes.by_topic, &it);) {
+        const struct job_note *last = it.value;
+        if (last->waiting.code && is_sealed(f, it.key))
+            job_note(&f->job, it.key)->waiting = last->waiting;
+    }
+}
+
 static void end_offsets(struct follow_offsets *f)
 {
     const struct job_note *note = map_get(&f->job.notes.by_topic, JOB_LINK);
-    if (f->is_complete)
+    if (f->is_complete) {
         *f->progress =
             (struct offsets_progress){.began_ms = f->job.began_ms, .groups_n = (int32_t)f->known.n};
-    else
+    } else {
         f->progress->obstacle = note ? note->problem : f->unstable;
+        keep_rejections(f);
+    }
+    if (!note && f->rejection.code)
+        job_note(&f->job, JOB_LINK)->problem = f->rejection;
     map_free(&f->groups_by_id);
     map_free(&f->ends_by_topic);
     map_free(&f->source_topics);
@@ -100,7 +146,7 @@ static void on_committed(void *arg)
                 if (error == WIRE_E_UNSTABLE_OFFSET_COMMIT)
                     miss_partition(f, g->id, r->topics[i].name, error);
                 else if (error && error != WIRE_E_OPERATION_NOT_ATTEMPTED)
-                    miss_here(f, g->id, error);
+                    miss_here(f, g->id, r->topics[i].name, error);
             }
         }
     }
@@ -145,11 +191,14 @@ static void commit_here(void *arg)
     bounds_read(&f->ends);
     for (struct followed_group *g = f->groups; g; g = g->next) {
         const struct wire_find_coordinator_response *found = response_of(f, g->coordinator);
-        if (found && found->error_code)
-            miss_here(f, g->id, found->error_code);
-        if (!found || found->error_code)
+        if (!found)
             continue;
         const struct wire_offset_fetch_response *r = g->offsets->response;
+        for (int32_t i = 0; found->error_code && i < r->topics_n; i++)
+            if (followed_topic(f, r->topics[i].name))
+                miss_here(f, g->id, r->topics[i].name, found->error_code);
+        if (found->error_code)
+            continue;
         struct wire_offset_commit_request *body = mirror_commit_request(t, g->id, r->topics_n);
         body->link_version = (int64_t)f->job.view->version;
         for (int32_t i = 0; i < r->topics_n; i++)
@@ -308,6 +357,7 @@ static void begin_offsets(void *arg)
     f->groups = NULL;
     f->is_complete = true;
     f->unstable.code = NULL;
+    f->rejection.code = NULL;
     f->needs_stable = false;
     map_init(&f->groups_by_id, gateway_seed(t->gateway));
     map_init(&f->source_topics, gateway_seed(t->gateway));

@@ -8,17 +8,18 @@
  * promoting topic says whether that succeeded. */
 struct job *follow_topics_new(struct link_run *run);
 
-/* The last round in which no offset of a sealed topic was missed. */
+/* The last round in which each offset of a sealed topic was either stored or rejected. */
 struct offsets_progress {
     int64_t began_ms; /* -1: there was none */
     int32_t groups_n;
     struct mirror_problem obstacle; /* of a later round; it has no code if the cause is transient */
 };
-/* Copies the committed offsets of groups, and updates *progress, which must outlive the job. */
+/* Copies the committed offsets of groups, and updates *progress, which must outlive the job.
+ * A sealed topic has a note while one of its offsets is rejected. */
 struct job *follow_offsets_new(struct link_run *run, struct offsets_progress *progress);
 
-/* `topics` is the job of follow_topics_new. */
-struct job *promote_new(struct link_run *run, const struct job *topics,
+/* `topics` and `groups` are the jobs of follow_topics_new and follow_offsets_new. */
+struct job *promote_new(struct link_run *run, const struct job *topics, const struct job *groups,
                         const struct offsets_progress *offsets);
 /* Notices writes at the source after a promotion. */
 struct job *watch_new(struct link_run *run);

@@ -39,7 +39,7 @@ static void start_kafka_jobs(struct running_link *l)
     struct job **job = l->job;
     *job++ = follow_topics_new(run);
     *job++ = follow_offsets_new(run, &l->offsets);
-    *job++ = promote_new(run, l->job[0], &l->offsets);
+    *job++ = promote_new(run, l->job[0], l->job[1], &l->offsets);
     *job++ = watch_new(run);
     *job = revert_new(run);
 }

@@ -14,7 +14,7 @@ struct standstill {
 
 struct promote {
     struct survey survey;
-    const struct job *topics;
+    const struct job *topics, *groups;
     const struct offsets_progress *offsets;
     int64_t offsets_ms;       /* its began_ms before this round's survey */
     int64_t first_offsets_ms; /* the first such time; -1: there has been none */
@@ -106,6 +106,7 @@ static void advance(struct promote *p, const struct surveyed *t)
     struct job *j = &p->survey.job;
     const struct link_status *s = &t->view->link->status;
     struct mirror_problem *waiting = &job_note(j, t->view->name)->waiting;
+    const struct job_note *rejected = map_get(&p->groups->last_notes.by_topic, t->view->name);
     bool is_sealed = s->state == LINK_SEALED;
     if (!s->is_forced && gateway_time_ms(j->run->gateway) > s->until_ms) {
         job_set_status(j, t->view, run_status(t->view, LINK_FOLLOWING));
@@ -114,8 +115,10 @@ static void advance(struct promote *p, const struct surveyed *t)
     } else if (!s->is_forced && !is_complete(t, waiting)) {
         if (is_sealed)
             job_set_status(j, t->view, run_status(t->view, LINK_PROMOTING));
-    } else if (s->is_forced || (is_sealed && has_offsets(p, t))) {
+    } else if (s->is_forced || (is_sealed && !rejected && has_offsets(p, t))) {
         finish_promotion(j, t);
+    } else if (is_sealed && rejected) {
+        *waiting = rejected->waiting;
     } else if (is_sealed && p->offsets->obstacle.code) {
         *waiting = p->offsets->obstacle;
     } else if (is_sealed) {
@@ -158,12 +161,13 @@ static void begin_promoting(void *arg)
     end_promoting(arg);
 }
 
-struct job *promote_new(struct link_run *run, const struct job *topics,
+struct job *promote_new(struct link_run *run, const struct job *topics, const struct job *groups,
                         const struct offsets_progress *offsets)
 {
     struct promote *p = job_new(run, sizeof *p, begin_promoting);
     p->survey.job.close = forget_standstills;
     p->topics = topics;
+    p->groups = groups;
     p->offsets = offsets;
     p->first_offsets_ms = -1;
     map_init(&p->standstills, gateway_seed(run->gateway));

@@ -155,6 +155,22 @@ def await_waiting(n, topic, words):
     node.wait(lambda: words in str(n.topic_status(topic)["waiting"]), 60, n.link_status)
 
 
+def test_a_rejected_offset_holds_up_only_its_topic(source, n):
+    for topic in ("shop.held", "shop.free"):
+        source.new_topic(topic)
+        source.produce(topic, ["a", "b"])
+        n.await_copy(source, topic)
+    n.command("group", "reset", "workers", "--share", "--topic", "shop.held:0", "--to", "0", "--execute")
+    with Client(source) as there:
+        there.commit("workers", "shop.held", 0, 1)
+    n.change("POST", "/v1/links/old/promote", {"topics": ["shop.held", "shop.free"]})
+    n.await_state("shop.free", "promoted")
+    await_waiting(n, "shop.held", "a share group here has its name")
+    n.command("delete", "group", "workers")
+    n.await_state("shop.held", "promoted")
+    assert n.position("workers", "shop.held") == 1
+
+
 def test_a_revert_waits_for_offsets_in_a_transaction(source, n):
     promoted_topic(source, n, "shop.staged")
     with Client(n) as here:
