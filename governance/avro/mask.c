@@ -136,11 +136,48 @@ static bool keep_value(const struct zero_writer *z, const struct avro_type *t, s
     return is_valid;
 }
 
-/* A schema that was compiled leniently may have invalid defaults. */
+/* The zero of a string or bytes. It is not empty for types that readers convert to a number or a
+ * time, because they would fail. */
+static struct slice zero_content(const struct avro_schema *s, const struct avro_type *t)
+{
+    static const char nil_uuid[] = "00000000-0000-0000-0000-000000000000";
+    static const char *const strings[][3] = {
+        {"connect.name", "io.debezium.data.Json", "null"},
+        {"connect.name", "io.debezium.data.Uuid", nil_uuid},
+        {"connect.name", "io.debezium.time.Interval", "P0Y0M0DT0H0M0S"},
+        {"connect.name", "io.debezium.time.IsoDate", "1970-01-01Z"},
+        {"connect.name", "io.debezium.time.IsoTime", "00:00:00Z"},
+        {"connect.name", "io.debezium.time.IsoTimestamp", "1970-01-01T00:00:00Z"},
+        {"connect.name", "io.debezium.time.ZonedTime", "00:00:00Z"},
+        {"connect.name", "io.debezium.time.ZonedTimestamp", "1970-01-01T00:00:00Z"},
+        {"java-class", "java.math.BigDecimal", "0"},
+        {"java-class", "java.math.BigInteger", "0"},
+        {"java-class", "java.net.URL", "https://example.invalid/"},
+    };
+    const struct json_doc *d = &s->documents[t->document];
+    if (t->kind == AVRO_STRING) {
+        for (size_t i = 0; !t->meaning && i < sizeof strings / sizeof *strings; i++)
+            if (json_string_is(d, json_get(d, t->node, strings[i][0]), slice_str(strings[i][1])))
+                return slice_str(strings[i][2]);
+        return slice_str(t->logical == LOGICAL_UUID ? nil_uuid : "");
+    }
+    if (slice_eq_str(slice_str(logical_name(t)), "big-decimal"))
+        return SLICE_LIT("\2\0\0"); /* one zero byte, and the scale */
+    bool is_decimal = t->logical == LOGICAL_DECIMAL ||
+                      json_string_is(d, json_get(d, t->node, "connect.name"),
+                                     SLICE_LIT("org.apache.kafka.connect.data.Decimal"));
+    return is_decimal ? SLICE_LIT("\0") : SLICE_LIT("");
+}
+
+/* A schema that was compiled leniently may have invalid defaults. An empty one may be valid but
+ * unreadable. */
 static bool put_default(struct zero_writer *z, const struct avro_type *t, uint32_t document,
                         uint32_t node)
 {
     if (node == JSON_NONE)
+        return false;
+    if ((t->kind == AVRO_BYTES || t->kind == AVRO_STRING) && zero_content(z->schema, t).n &&
+        json_string_is(&z->schema->documents[document], node, SLICE_LIT("")))
         return false;
     size_t start = z->out->n;
     struct arena a = {0};
@@ -178,19 +215,20 @@ static bool put_zero(struct zero_writer *z, const struct avro_type *t, int depth
         return put_zero_bytes(z->out, t->kind == AVRO_FLOAT ? sizeof(float) : sizeof(double));
     case AVRO_FIXED:
         return put_zero_bytes(z->out, t->n);
-    case AVRO_BYTES: /* some readers reject a decimal without bytes */
-        encode_sized(z->out, t->logical == LOGICAL_DECIMAL ? SLICE_LIT("\0") : SLICE_LIT(""));
-        return true;
+    case AVRO_BYTES:
     case AVRO_STRING:
-        encode_sized(z->out, t->logical == LOGICAL_UUID
-                                 ? SLICE_LIT("00000000-0000-0000-0000-000000000000")
-                                 : SLICE_LIT(""));
+        encode_sized(z->out, zero_content(z->schema, t));
         return true;
     case AVRO_ENUM:
         return put_default(z, t, t->document,
                            json_get(&z->schema->documents[t->document], t->node, "default")) ||
                put_zero_bytes(z->out, 1);
     case AVRO_RECORD:
+        if (readable_is_scaled_decimal(t)) {
+            encode_long(z->out, 0);
+            encode_sized(z->out, SLICE_LIT("\0"));
+            return true;
+        }
         for (uint32_t i = 0; i < t->n; i++)
             if (put_replacement(z, t->part[i], t, i, depth + 1) == MASK_IMPOSSIBLE)
                 return false;

@@ -141,6 +141,35 @@ static void test_lists_where_no_type_is_stated(void **state)
     case_close(&c);
 }
 
+static void test_tagged_avro_types_stay_readable(void **state)
+{
+    static const char *const cases[][2] = {
+        {"{'type':'bytes','logicalType':'big-decimal'}", "'\\u0002\\u0000\\u0000'"},
+        {"{'type':'bytes','logicalType':'decimal','precision':20},'default':''", "'\\u0000'"},
+        {"{'type':'bytes','connect.name':'org.apache.kafka.connect.data.Decimal'}", "'\\u0000'"},
+        {"{'type':'string','connect.name':'io.debezium.time.ZonedTime'}", "'00:00:00Z'"},
+        {"{'type':'string','java-class':'java.math.BigDecimal'}", "'0'"},
+        {"{'type':'string','java-class':'java.math.BigDecimal'},'default':'1'", "'1'"},
+        {"'bytes'", "''"},
+        {"{'type':'record','name':'io.debezium.data.VariableScaleDecimal','fields':["
+         "{'name':'scale','type':'int'},{'name':'value','type':'bytes'}]}",
+         "{'scale':0,'value':'\\u0000'}"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct mask_case c = {.format = SCHEMA_AVRO, .tags = "PII"};
+        c.version[0] = arena_printf(&c.arena,
+                                    "{'type':'record','name':'R','fields':[{'name':'x',"
+                                    "'confluent:tags':['PII'],'type':%s}]}",
+                                    cases[i][0]);
+        case_open(&c);
+        expect_masked(
+            &c, 0, cases[i][1][0] == '{' ? "{'x':{'scale':2,'value':'SECRET'}}" : "{'x':'SECRET'}",
+            arena_printf(&c.arena, "{'x':%s}", cases[i][1]));
+        case_close(&c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -153,6 +182,7 @@ int main(void)
         cmocka_unit_test(test_members_that_may_be_unevaluated),
         cmocka_unit_test(test_map_keys_in_another_case),
         cmocka_unit_test(test_lists_where_no_type_is_stated),
+        cmocka_unit_test(test_tagged_avro_types_stay_readable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
