@@ -30,6 +30,7 @@ struct entry_source {
     size_t copy;         /* as in struct auditlog_query */
     struct slice topics; /* as in struct ledger_query */
     bool by_content;
+    enum { ENTRIES_ALL, ENTRIES_CURRENT, ENTRIES_OUTDATED } keeps; /* masked_entry_is_outdated */
     struct slice request_id; /* of audit entries and denials */
 };
 
@@ -81,7 +82,8 @@ static bool read_time(const struct json_doc *doc, uint32_t entry, int64_t *ms)
     return json_type(doc, time) == JSON_STRING && time_parse(json_raw(doc, time), ms);
 }
 
-static bool add_page(struct timeline *t, struct entry_source from, int32_t node, struct slice array)
+static bool add_page(const struct ask *a, struct timeline *t, struct entry_source from,
+                     int32_t node, struct slice array)
 {
     enum timeline_kind kind = from.kind;
     struct bytes copied = {0};
@@ -90,6 +92,10 @@ static bool add_page(struct timeline *t, struct entry_source from, int32_t node,
     for (uint32_t i = parsed ? json_first(&doc, 0) : JSON_NONE; i != JSON_NONE;
          i = json_sibling(&doc, 0, i)) {
         int64_t time_ms, number;
+        if (from.keeps != ENTRIES_ALL &&
+            masked_entry_is_outdated(a->question->view, a->question->caller, &doc, i) !=
+                (from.keeps == ENTRIES_OUTDATED))
+            continue;
         bytes_clear(&copied);
         if (from.copy > 0)
             audit_add_with_site(&copied, from.copies->copy[from.copy - 1].name, json_raw(&doc, i));
@@ -116,7 +122,7 @@ static void add_entries(struct ask *a, struct ledger *l, struct timeline *t,
         bytes_add_u8(&page, '[');
         ok = find_page(a, l, from, &next, &page) == 0;
         bytes_add_u8(&page, ']');
-        ok = ok && add_page(t, from, node, bytes_slice(&page));
+        ok = ok && add_page(a, t, from, node, bytes_slice(&page));
     }
     if (!ok || next >= 0)
         timeline_add_gap(t, kind == TIMELINE_AUDIT || kind == TIMELINE_DENIAL ? "audit" : "ledger",
@@ -214,7 +220,8 @@ static void on_ledger_for_attempts(void *arg, struct ledger *l)
 }
 
 /* The ledger does not know which field an ID came from. If the caller must not search for some IDs
- * of a topic, its entries are found only by well-known headers, unless those are marked too. */
+ * of a topic, its entries are found only by well-known headers, unless those are marked too.
+ * The same applies to the entries of its earlier contracts. */
 static void add_rejections(struct ask *a, struct ledger *l, struct timeline *t)
 {
     struct entry_source from = {.topics = a->question->trace.topics, .by_content = true};
@@ -222,6 +229,7 @@ static void add_rejections(struct ask *a, struct ledger *l, struct timeline *t)
     masked_search_init(&masked, a->question->view, a->question->caller, from.topics);
     if (masked.hides_some)
         from.topics = bytes_slice(&masked.by_any_id);
+    from.keeps = masked.has_changed_topics ? ENTRIES_CURRENT : ENTRIES_ALL;
     from.kind = TIMELINE_REJECTION;
     add_entries(a, l, t, from);
     from.kind = TIMELINE_UNSTORED;
@@ -230,7 +238,12 @@ static void add_rejections(struct ask *a, struct ledger *l, struct timeline *t)
         add_entries(a, l, t,
                     (struct entry_source){.kind = TIMELINE_REJECTION,
                                           .topics = bytes_slice(&masked.by_header)});
-    if (masked.hides_some || masked.hides_a_quarantine)
+    if (masked.has_changed_topics)
+        add_entries(a, l, t,
+                    (struct entry_source){.kind = TIMELINE_REJECTION,
+                                          .topics = bytes_slice(&masked.changed),
+                                          .keeps = ENTRIES_OUTDATED});
+    if (masked.hides_some || masked.has_changed_topics || masked.hides_a_quarantine)
         timeline_add_gap(t, "clearance", SLICE_NULL, -1);
     masked_search_free(&masked);
 }

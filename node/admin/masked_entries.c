@@ -1,6 +1,7 @@
 #include "admin/masked_entries.h"
 
 #include "audit/lines.h"
+#include "base/codec.h"
 #include "broker/trace_note.h"
 #include "catalogue/view_redact.h"
 #include "events/hidden_ids.h"
@@ -112,6 +113,10 @@ static void sort_topic(struct masked_search *s, const struct view *v, const stru
     bool is_hidden = origin && !view_is_cleared(v, c, t);
     unsigned kinds = is_hidden ? hidden_ids_kinds(v, origin) : 0;
     s->hides_a_quarantine |= is_hidden && view_resolve(v, name).kind == TOPIC_QUARANTINE;
+    if (is_hidden && !kinds && origin->version > 1) {
+        s->has_changed_topics = true;
+        bytes_printf(&s->changed, "%.*s\n", SLICE_FMT(name));
+    }
     s->hides_some |= kinds != 0;
     s->hides_headers |= (kinds & HIDDEN_IDS_IN_HEADERS) != 0;
     s->has_header_topics |= kinds == HIDDEN_IDS_IN_CONTENT;
@@ -127,6 +132,7 @@ void masked_search_init(struct masked_search *s, const struct view *v, const str
         return;
     bytes_add_u8(&s->by_any_id, '\n');
     bytes_add_u8(&s->by_header, '\n');
+    bytes_add_u8(&s->changed, '\n');
     for (size_t i = 0; !topics.p && i < v->topics_all_n; i++)
         sort_topic(s, v, c, view_topic_name(view_topic_at(v, i)));
     for (const uint8_t *end; topics.n && (end = slice_find(topics, '\n'));) {
@@ -141,4 +147,21 @@ void masked_search_free(struct masked_search *s)
 {
     bytes_free(&s->by_any_id);
     bytes_free(&s->by_header);
+    bytes_free(&s->changed);
+}
+
+bool masked_entry_is_outdated(const struct view *v, const struct caller *c,
+                              const struct json_doc *doc, uint32_t entry)
+{
+    const struct view_topic *t = topic_of_entries(v, json_raw(doc, json_get(doc, entry, "topic")));
+    const struct view_topic *origin = view_mask_origin(v, t);
+    int64_t version, time_ms;
+    if (!origin || origin->version == 1 || view_is_cleared(v, c, t))
+        return false;
+    if (t == origin)
+        return !json_int64(doc, json_get(doc, entry, "contract_version"), &version) ||
+               (uint64_t)version != origin->version;
+    /* A derived topic follows its parent's `index`, but has versions of its own. */
+    return !time_parse(json_raw(doc, json_get(doc, entry, "time")), &time_ms) ||
+           time_ms < origin->updated_ms;
 }

@@ -402,6 +402,28 @@ def test_a_trace_does_not_match_a_marked_attribute(n: Node) -> None:
     assert found("ada") == {"back.shown"}
 
 
+def test_a_trace_does_not_match_a_marked_field_of_an_earlier_index(n: Node) -> None:
+    def found(who: str | None, wanted: str) -> list[str]:
+        trace = send(n, who, "GET", f"/v1/trace/{wanted}")[1]
+        assert trace["total"] == len(trace["items"]), trace
+        return sorted(item["rejection"]["code"] for item in trace["items"] if item["kind"] == "rejection")
+
+    def reject(name: str) -> None:
+        records = [{"id": f"{name}-id", "email": f"{name}-mail", "phone": phone} for phone in ("1", 2)]
+        assert n.produce("back.reindexed", [json.dumps(records[1])], "-H", f"request-id={name}-request", check=False).returncode
+        for _ in range(2):
+            n.produce("back.reindexed", [json.dumps(records[0])], "-H", f"request={name}")
+
+    both = ["payload.invalid", "record.duplicate"]
+    apply(n, None, topic("back.reindexed", index=["/email"], once={"header": "request"}, partitions=1, personal=None))
+    reject("old")
+    apply(n, None, topic("back.reindexed", index=["/id"], once={"header": "request"}, partitions=1))
+    reject("new")
+    wait(lambda: found(None, "old-mail") == both and found("ada", "new-id") == both)
+    assert not found("ada", "old-mail")
+    assert found("ada", "old-request") == found("ada", "new-request") == ["payload.invalid"]
+
+
 def test_retry_topics_accept_masked_records(n: Node) -> None:
     apply(n, None, topic("back.retried", "/email", "header:user", retry=["100ms"], signing={"required": True},
                          headers={"required": ["user", "kind"]}, rules=[{"name": "mail", "expression": "has(value.email)"}]))
