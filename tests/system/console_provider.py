@@ -63,6 +63,8 @@ def lose_the_session(page):
     page.check("draft")
     page.button("Sign out").click()
     page.button("Sign in with single sign-on").click()
+    expect(page.button("Sign out")).to_be_visible()
+    page.open("changes/edit?topic=shop.t")
     expect(page.get_by_label("Description")).to_have_value("")
 
 

@@ -34,12 +34,14 @@ def sign_in_with_a_link(c, page):
     assert "link=" not in page.url and not page.evaluate("document.cookie")
     other_tab = page.context.new_page()
     other_tab.add_init_script('Object.defineProperty(document, "hidden", {value: true})')  # so that it does not poll
-    other_tab.goto(page.origin + "/console/records")
+    other_tab.goto(page.origin + "/console/records?q=private")
     expect(heading(other_tab)).to_have_text("Records")
     other_tab.wait_for_load_state("networkidle")
+    page.open("trace?id=private")
     page.button("Sign out").click()
     expect(heading(page)).to_have_text("Sign in")
     expect(heading(other_tab)).to_have_text("Sign in")
+    assert "private" not in page.url + other_tab.url
     other_tab.close()
     page.goto(link)
     expect(page.get_by_role("alert")).to_contain_text("link")

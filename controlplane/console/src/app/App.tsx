@@ -5,6 +5,7 @@ import { apiEvents, request } from "./api";
 import { discardDrafts } from "./drafts";
 import { Frame } from "./Frame";
 import { useAction, useLoad } from "./hooks";
+import { navigate } from "./router";
 import { loadSession, SessionContext } from "./session";
 import { SignIn } from "./SignIn";
 
@@ -13,6 +14,11 @@ const RENEW_RETRY_MS = 3000;
 /** Tabs share the cookie, so the others must stop showing records too. */
 const signOuts = new BroadcastChannel("writ-sign-out");
 
+/** The query may hold personal data that was searched for, which the next user must not see. */
+function forgetQuery() {
+  navigate(location.pathname, true);
+}
+
 export function App() {
   const { data, error, reload } = useLoad("session", loadSession, { pollMs: SESSION_POLL_MS });
   const [wasSignedIn, setWasSignedIn] = useState(false);
@@ -20,12 +26,17 @@ export function App() {
     await request("DELETE", "/v1/session");
     signOuts.postMessage(null);
     discardDrafts();
+    forgetQuery();
     setWasSignedIn(false);
     reload();
   });
   useEffect(() => {
-    signOuts.addEventListener("message", reload);
-    return () => signOuts.removeEventListener("message", reload);
+    const follow = () => {
+      forgetQuery();
+      reload();
+    };
+    signOuts.addEventListener("message", follow);
+    return () => signOuts.removeEventListener("message", follow);
   }, [reload]);
   const signedIn = data?.session.signed_in;
   useEffect(() => {
