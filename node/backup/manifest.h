@@ -57,6 +57,8 @@ struct manifest_partition {
     size_t withheld_n, withheld_cap;
     struct manifest_tip tip;
     int64_t cut_before; /* the highest offset that writ topic cut was given */
+    /* The topic was restored, and no run has saved this partition from the log's start since. */
+    bool restored;
     /* Owned, or NULL: the files with records that a cut removed. They may overlap or leave gaps. */
     struct manifest_partition *cut;
     struct manifest_partition *next; /* owned, or NULL: the history that replaced this one */

@@ -86,6 +86,8 @@ static void put_history(struct json_writer *w, const struct manifest_partition *
     }
     if (p->cut_before > 0)
         json_member_int(w, "cut_before", p->cut_before);
+    if (p->restored)
+        json_member_bool(w, "restored", true);
     if (p->cut != NULL) {
         json_name(w, "cut");
         json_begin_object(w);
@@ -320,6 +322,7 @@ static void get_history(struct reader *r, uint32_t object, struct manifest_parti
         p->tip = (struct manifest_tip){p->end, (int32_t)get_int(r, tip, "epoch"),
                                        (uint32_t)get_int(r, tip, "crc")};
     p->cut_before = get_optional_int(r, object, "cut_before");
+    p->restored = json_type(d, member(r, object, "restored")) == JSON_TRUE;
     if (member(r, object, "cut") != JSON_NONE) {
         p->cut = MEM_NEW(struct manifest_partition);
         get_chunks(r, member(r, object, "cut"), false, p->cut);

@@ -69,7 +69,7 @@ bool save_cut_is_undone(const struct manifest_topic *t, const struct bound *b)
     const struct manifest_partition *p = kept_latest(&t->partition[b->partition]);
     int64_t start = b->offset[BOUND_START];
     return start < p->start &&
-           ((p->cut != NULL && start <= p->cut->start) || (t->restored && p->chunks_n > 0));
+           ((p->cut != NULL && start <= p->cut->start) || (p->restored && p->chunks_n > 0));
 }
 
 void save_follow_start(struct save *s, const struct manifest_topic *t, const struct bound *b)

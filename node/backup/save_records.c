@@ -567,8 +567,10 @@ static int save_partition(struct save *s, const struct manifest_topic *t, struct
     /* An outdated replica starts before the cut too, but may have only some of its records. */
     if (undone && rc == 0 && p->cut != NULL && b->offset[BOUND_START] <= p->cut->start &&
         (cli_flag(s->c, "forget-deleted") ||
-         (t->restored && failure.code == ERR_OK && !has_lost(p))))
+         (p->restored && failure.code == ERR_OK && !has_lost(p))))
         manifest_drop_part(&s->m, &p->cut);
+    if (rc == 0 && p->start <= b->offset[BOUND_START])
+        p->restored = false;
     if (failure.code == ERR_NOT_FOUND) {
         (void)fprintf(stderr, "%s was deleted while it was being saved.\n", t->name);
     } else if (failure.code != ERR_OK && rc == 0) {

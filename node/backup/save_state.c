@@ -111,6 +111,7 @@ static int write_with_earlier_files(struct save *s, struct err *err)
     *s->current = s->before;
     s->current->cut = partial.cut;
     s->current->cut_before = partial.cut_before;
+    s->current->restored = partial.restored;
     int rc = manifest_write(s->place, MANIFEST_WORK, &s->m, err);
     *s->current = partial;
     return rc;

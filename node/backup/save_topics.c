@@ -82,7 +82,8 @@ static bool has_records(const struct manifest_topic *t)
     return false;
 }
 
-/* Whether the cluster's topic was restored from this history of the saved one. */
+/* Whether the cluster's topic was restored from this history of the saved one. If so, notes it in
+ * each partition, because this run may fail to save what the restore has returned. */
 static int is_restored(struct save *s, const struct manifest_topic *t, int history,
                        const struct save_topic *now, bool *yes, struct err *err)
 {
@@ -91,8 +92,10 @@ static int is_restored(struct save *s, const struct manifest_topic *t, int histo
     for (size_t k = 0; k < t->partitions_n; k++)
         as.partition[k] = kept_with_cut(kept_history(&t->partition[k], history));
     int rc = records_go_on(&s->k, s->place, &as, now->bound, now->partitions_n, yes, err);
-    for (size_t k = 0; k < t->partitions_n; k++)
+    for (size_t k = 0; k < t->partitions_n; k++) {
+        kept_history(&t->partition[k], history)->restored |= rc == 0 && *yes;
         mem_free(as.partition[k].chunk);
+    }
     mem_free(as.partition);
     return rc;
 }

@@ -252,6 +252,29 @@ def test_cut_records_that_an_older_backup_has_returned_can_be_restored() -> None
             backup(n, place / "new")
 
 
+def test_cut_records_that_a_failed_run_has_missed_can_be_restored() -> None:
+    with Place() as place:
+        with node.Node(*OFF) as n:
+            for first in 0, 5, 10:
+                n.produce("t", lines("rec", first, first + 5), "-X", "linger.ms=200")
+            backup(n, place / "old")
+            cut(n, "t", "6")
+            backup(n, place / "new")
+            former, _ = segment_with(n.data, "rec-007")
+            run(n, "delete", "topic", "t", "--now", "--accept", "loses-records")
+            node.wait(lambda: not former.exists())
+            restore(n, place / "old", "--beside")
+            n.kill()
+            n.start()  # writes a checkpoint, so that the journal has no copy
+            overwrite(n, "rec-007", "bad-007")
+            done = backup(n, place / "new", check=False)
+            assert done.returncode == 1 and "must be saved anew" in done.stderr, done
+            overwrite(n, "bad-007", "rec-007")
+            assert "15 new records" in backup(n, place / "new").stdout
+            assert '"restored"' not in pathlib.Path(place / "new", "manifest.json").read_text()
+        assert restored(place / "new", ["t"]) == [lines("rec", 0, 15)]
+
+
 def test_records_that_were_cut_leave_the_backup() -> None:
     topics = ["expired", "deleted", "forgotten"]
     with Place() as place, node.Node(*OFF) as n, Client(n) as client:

@@ -66,6 +66,7 @@ static void make(struct fixture *f, struct manifest *m)
     assert_int_equal(manifest_put(f->place, &c->file, SLICE_LIT("records"), &err), 0);
     struct manifest_partition *later = t->partition->next = MEM_NEW(struct manifest_partition);
     later->start = later->end = later->cut_before = 7;
+    later->restored = true;
     later->tip = (struct manifest_tip){7, 3, UINT32_MAX};
     later->cut = MEM_NEW(struct manifest_partition);
     *manifest_add_chunk(later->cut) =
@@ -94,6 +95,7 @@ static void reads_what_it_wrote(void **state)
     assert_true(later->tip.end == 7 && later->tip.epoch == 3 && later->tip.crc == UINT32_MAX);
     assert_true(later->cut_before == 7 && later->cut->chunk->lost && later->next == NULL);
     assert_int_equal(later->cut->chunk->newest_ms, 9);
+    assert_true(later->restored && !t->partition->restored);
     assert_int_equal(back.garbage_n, 1);
     assert_int_equal(manifest_get(f->place, &t->partition->chunk[0].file, &data, &err), 0);
     assert_true(slice_eq_str(bytes_slice(&data), "records"));
