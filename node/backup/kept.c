@@ -158,6 +158,14 @@ static void tell_histories(const char *topic, size_t index, const struct manifes
     (void)fprintf(stderr, ".\n");
 }
 
+static void tell_cut(const char *topic, size_t index, const struct manifest_partition *p)
+{
+    /* A restore from another backup may have returned the last of these offsets. */
+    int64_t end = p->cut->start < p->start && p->start < p->cut->end ? p->start : p->cut->end;
+    (void)fprintf(stderr, "Cut in the cluster, kept here: %s/%zu, offsets %lld-%lld.\n", topic,
+                  index, (long long)p->cut->start, (long long)end - 1);
+}
+
 size_t kept_tell(const struct manifest *m, const struct cli *c)
 {
     size_t changed = 0, cuts = 0;
@@ -169,8 +177,7 @@ size_t kept_tell(const struct manifest *m, const struct cli *c)
             if (p != &t->partition[k] && changed++ < TOLD_MAX)
                 tell_histories(t->name, k, &t->partition[k]);
             if (p->cut != NULL && p->cut->end <= p->cut_before && cuts++ < TOLD_MAX)
-                (void)fprintf(stderr, "Cut in the cluster, kept here: %s/%zu, offsets %lld-%lld.\n",
-                              t->name, k, (long long)p->cut->start, (long long)p->cut->end - 1);
+                tell_cut(t->name, k, p);
         }
     }
     if (changed > TOLD_MAX || cuts > TOLD_MAX)

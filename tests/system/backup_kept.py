@@ -275,6 +275,18 @@ def test_cut_records_that_a_failed_run_has_missed_can_be_restored() -> None:
         assert restored(place / "new", ["t"]) == [lines("rec", 0, 15)]
 
 
+def test_cut_records_that_have_returned_are_not_reported_as_cut() -> None:
+    with Place() as place, node.Node(*OFF) as n:
+        n.produce("t", lines("rec", 0, 10))
+        backup(n, place / "all")
+        for before, where in ("3", "part"), ("6", "all"):
+            cut(n, "t", before)
+            backup(n, place / where)
+        delete(n, "t")
+        restore(n, place / "part", "--beside")
+        assert "kept here: t/0, offsets 0-2." in backup(n, place / "all").stderr
+
+
 def test_records_that_were_cut_leave_the_backup() -> None:
     topics = ["expired", "deleted", "forgotten"]
     with Place() as place, node.Node(*OFF) as n, Client(n) as client:
