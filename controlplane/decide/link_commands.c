@@ -1,5 +1,6 @@
 /* Promote, revert and resync. A command changes all the topics that it names, or none. */
 #include "base/minmax.h"
+#include "catalogue/erasures.h"
 #include "catalogue/webhooks.h"
 #include "decide/assign.h"
 #include "decide/decide_link.h"
@@ -198,6 +199,23 @@ static void require_paused(struct plan *p, const struct webhook *w)
                        SLICE_FMT(w->name), SLICE_FMT(w->topic), SLICE_FMT(w->name));
 }
 
+/* The new copy applies erasures by offset and timestamp (erase_arrival.c). Above the copied
+ * records, a revert may have given an erased offset to another record. */
+static void tell_erased_offsets(struct plan *p, const struct view_topic *t)
+{
+    for (int32_t i = 0; i < t->partitions_n; i++) {
+        const struct partition_erasures *e = view_erased(t, i);
+        int64_t end = link_partition(t->link, i).end_offset;
+        if (!e || erasures_find(e, end) == e->range_n)
+            continue;
+        plan_impact(p, "link.erased", DOCUMENT_TOPIC, t->name, -1,
+                    "records that were written after the promotion have been erased, so the new "
+                    "copy may lack others with the same offsets and timestamps: compare partition "
+                    "%d with the source from offset %lld on",
+                    i, (long long)end);
+    }
+}
+
 static void resync(struct plan *p, const struct view_topic *t, bool is_named)
 {
     enum link_state state = t->link->status.state;
@@ -212,6 +230,8 @@ static void resync(struct plan *p, const struct view_topic *t, bool is_named)
         plan_violation(p, -1, "replicas.too-many", "", "%.*s: %s", SLICE_FMT(t->name), why);
     } else {
         visit_webhooks(p, t, require_paused);
+        if (state == LINK_REVERTED)
+            tell_erased_offsets(p, t);
         plan_impact(p, "records-lost", DOCUMENT_TOPIC, t->name, -1,
                     "its records here are deleted, and those that the source has are copied again");
         plan_guard(p, -1, "loses-records", "", "%.*s may have records that the source lacks",

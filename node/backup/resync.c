@@ -6,6 +6,17 @@
 #include "cli/link.h"
 #include "policy/access.h"
 
+static void warn_of_erased_offsets(const cJSON *impacts)
+{
+    const cJSON *impact;
+    cJSON_ArrayForEach(impact, impacts)
+    {
+        if (strcmp(answer_text(impact, "code"), "link.erased") == 0)
+            (void)fprintf(stderr, "writ: warning: %s: %s\n", answer_text(impact, "name"),
+                          answer_text(impact, "detail"));
+    }
+}
+
 /* The request names exactly the saved topics, because more may have stopped meanwhile. */
 static int replace_topics(struct resync *r, cJSON *names)
 {
@@ -16,6 +27,8 @@ static int replace_topics(struct resync *r, cJSON *names)
     for (const cJSON *t = names->child; t && exit == 0 && r->c->format == CLI_TABLE; t = t->next)
         (void)printf("%s is being copied afresh.\n", t->valuestring);
     (void)fflush(stdout);
+    if (exit == 0)
+        warn_of_erased_offsets(output_member(a.json, "impact"));
     answer_free(&a);
     cJSON_Delete(body);
     return exit;
