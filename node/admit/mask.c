@@ -44,7 +44,7 @@ static bool mask_header(const struct contract *c, struct wire_record_header *h)
     return true;
 }
 
-/* Sets the replacement's headers, and returns the value of the one that names the schema. */
+/* Sets the replacement's headers, and returns the value of the first that names the schema. */
 static struct slice mask_headers(struct batch_masker *k, const struct wire_record *record,
                                  struct wire_replacement *to)
 {
@@ -121,6 +121,22 @@ static int withhold_record(struct admit_masking *m, int64_t offset, enum mask_ou
     return WIRE_FILTER_DROP;
 }
 
+/* Of several headers that name the schema, validation and some deserializers read the first, and
+ * others the last. Both must therefore give the masked value that k->value has. */
+static bool last_frame_agrees(struct batch_masker *k, const struct wire_record *record,
+                              struct view_mask_position at, struct slice first)
+{
+    struct slice last;
+    if (!wire_record_header_find(record, FRAME_VALUE_HEADER, &last) || slice_eq(last, first))
+        return true;
+    struct bytes other = {0};
+    bool agrees = view_mask_value(k->mask, at, last, record->value, k->scratch->masking, &other) ==
+                      MASK_DONE &&
+                  slice_eq(bytes_slice(&other), bytes_slice(&k->value));
+    bytes_free(&other);
+    return agrees;
+}
+
 static enum mask_outcome mask_record_value(struct batch_masker *k, const struct wire_record *record,
                                            struct record_place place, struct slice frame,
                                            struct wire_replacement *to)
@@ -130,6 +146,8 @@ static enum mask_outcome mask_record_value(struct batch_masker *k, const struct 
     bytes_clear(&k->value);
     enum mask_outcome outcome =
         view_mask_value(k->mask, at, frame, record->value, k->scratch->masking, &k->value);
+    if (outcome == MASK_DONE && frame.p && !last_frame_agrees(k, record, at, frame))
+        return MASK_AMBIGUOUS;
     to->value = k->value.n ? bytes_slice(&k->value) : SLICE_LIT(""); /* null is a tombstone */
     return outcome;
 }

@@ -338,6 +338,35 @@ static void test_frames_of_older_versions(void **state)
     close_shop(&s);
 }
 
+static void test_repeated_schema_headers(void **state)
+{
+    (void)state;
+#define MAIL_FIELD "{'name':'mail','type':'string','confluent:tags':['PII']}"
+    static const char *const values[] = {
+        AVRO_OF(ID_FIELD "," MAIL_FIELD) ",'framing':'header'",
+        AVRO_OF(MAIL_FIELD "," ID_FIELD) ",'framing':'header'",
+        AVRO_OF(MAIL_FIELD ",{'name':'id','type':'bytes'}") ",'framing':'header'"};
+    struct masked_shop s = {0};
+    struct bytes frame[3] = {0};
+    struct wire_record_header h[3];
+    for (size_t i = 0; i < 3; i++) {
+        apply_people(&s, values[i], "'tags':['PII']", "");
+        struct frame_name name = name_of_schema(&s);
+        frame_write(FRAMING_HEADER, &name, &frame[i]);
+        h[i] = (struct wire_record_header){SLICE_LIT(FRAME_VALUE_HEADER), bytes_slice(&frame[i])};
+    }
+    struct slice payload = SLICE_LIT("\x0cSECRET\x02i");
+    const struct client_record r[] = {{.value = payload, .header = h, .headers_n = 2},
+                                      {.value = payload, .header = h + 1, .headers_n = 2}};
+    store_batch(&s, 0, r, 2);
+    const char *text = masked_text(&s);
+    assert_null(strstr(text, "SECRET"));
+    assert_true(slice_starts(slice_str(text), SLICE_LIT("41 <0><2>i ")));
+    for (size_t i = 0; i < 3; i++)
+        bytes_free(&frame[i]);
+    close_shop(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_batches_in_all_codecs),
@@ -345,6 +374,7 @@ int main(void)
                                        cmocka_unit_test(test_headers),
                                        cmocka_unit_test(test_structured_cloudevents),
                                        cmocka_unit_test(test_other_spellings_of_headers),
-                                       cmocka_unit_test(test_frames_of_older_versions)};
+                                       cmocka_unit_test(test_frames_of_older_versions),
+                                       cmocka_unit_test(test_repeated_schema_headers)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
