@@ -45,7 +45,8 @@ static struct terms expand_fully(struct schema_walk *w, const struct terms *from
     return all;
 }
 
-/* Readers parse strings by their format, even where the contract does not assert it. */
+/* Readers parse strings by their format, even where the contract does not assert it. Validators of
+ * email addresses reject the domain .invalid. */
 static struct slice neutral_of_format(const struct json_doc *d, uint32_t format)
 {
     static const char *const neutral[][2] = {{"date", "\"1970-01-01\""},
@@ -53,15 +54,32 @@ static struct slice neutral_of_format(const struct json_doc *d, uint32_t format)
                                              {"date-time", "\"1970-01-01T00:00:00Z\""},
                                              {"duration", "\"PT0S\""},
                                              {"uuid", "\"00000000-0000-0000-0000-000000000000\""},
-                                             {"email", "\"masked@example.invalid\""},
-                                             {"idn-email", "\"masked@example.invalid\""},
+                                             {"email", "\"masked@example.com\""},
+                                             {"idn-email", "\"masked@example.com\""},
                                              {"hostname", "\"example.invalid\""},
                                              {"idn-hostname", "\"example.invalid\""},
                                              {"uri", "\"https://example.invalid/\""},
                                              {"iri", "\"https://example.invalid/\""},
                                              {"ipv4", "\"0.0.0.0\""},
                                              {"ipv6", "\"::\""},
-                                             {"relative-json-pointer", "\"0\""}};
+                                             {"relative-json-pointer", "\"0\""},
+                                             /* Those of pydantic and msgspec. */
+                                             {"name-email", "\"masked@example.com\""},
+                                             {"decimal", "\"0\""},
+                                             {"uuid1", "\"00000000-0000-1000-8000-000000000000\""},
+                                             {"uuid3", "\"00000000-0000-3000-8000-000000000000\""},
+                                             {"uuid4", "\"00000000-0000-4000-8000-000000000000\""},
+                                             {"uuid5", "\"00000000-0000-5000-8000-000000000000\""},
+                                             {"uuid6", "\"00000000-0000-6000-8000-000000000000\""},
+                                             {"uuid7", "\"00000000-0000-7000-8000-000000000000\""},
+                                             {"uuid8", "\"00000000-0000-8000-8000-000000000000\""},
+                                             {"ipvanyaddress", "\"0.0.0.0\""},
+                                             {"ipvanynetwork", "\"0.0.0.0/0\""},
+                                             {"ipvanyinterface", "\"0.0.0.0/0\""},
+                                             {"ipv4network", "\"0.0.0.0/0\""},
+                                             {"ipv4interface", "\"0.0.0.0/0\""},
+                                             {"ipv6network", "\"::/0\""},
+                                             {"ipv6interface", "\"::/0\""}};
     for (size_t i = 0; i < sizeof neutral / sizeof *neutral; i++)
         if (json_string_is(d, format, slice_str(neutral[i][0])))
             return slice_str(neutral[i][1]);
@@ -516,10 +534,11 @@ static enum mask_replacement put_first_valid(struct replacer *r, const struct ou
     static const struct {
         uint8_t types;
         char json[6];
-    } zeros[] = {{TYPE_STRING, "\"\""},
-                 {TYPE_INTEGER | TYPE_NUMBER, "0"},
-                 {TYPE_BOOLEAN, "false"},
-                 {TYPE_ARRAY, "[]"}};
+    } zeros[] = {
+        {TYPE_INTEGER | TYPE_NUMBER, "0"}, /* first: a string may then have to be numeric */
+        {TYPE_STRING, "\"\""},
+        {TYPE_BOOLEAN, "false"},
+        {TYPE_ARRAY, "[]"}};
     const struct subschemas *of = t->source;
     if (depth > MASK_ZERO_DEPTH_MAX || --r->steps < 0)
         return MASK_IMPOSSIBLE;

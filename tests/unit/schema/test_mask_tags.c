@@ -170,9 +170,23 @@ static void test_tagged_avro_types_stay_readable(void **state)
     }
 }
 
+/* As pydantic describes a Decimal, which an empty string is not. */
+static void test_a_tagged_number_that_may_be_text(void **state)
+{
+    (void)state;
+    struct mask_case c = {.format = SCHEMA_JSON,
+                          {"{'required':['a'],'properties':{'a':{'anyOf':[{'type':'number'},"
+                           "{'type':'string'}],'confluent:tags':['PII']}}}"}};
+    c.tags = "PII";
+    case_open(&c);
+    expect_masked(&c, 0, "{'a':'1.5'}", "{'a':0}");
+    case_close(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_tagged_number_that_may_be_text),
         cmocka_unit_test(test_tags_in_another_case),
         cmocka_unit_test(test_tags_in_one_string),
         cmocka_unit_test(test_lists_of_tags_as_text),
