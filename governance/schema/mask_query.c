@@ -211,7 +211,8 @@ static bool is_open_on_path(const struct field_lister *l)
 {
     for (int i = 0; i < l->depth; i++) {
         const struct outline *other = l->path[i]->type->other;
-        if (other && other->is_open && !l->path[i]->other.is_hidden)
+        if (other && other->is_open && !l->path[i]->type->rejects_others &&
+            !l->path[i]->other.is_hidden)
             return true;
     }
     return false;

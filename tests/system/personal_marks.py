@@ -83,6 +83,11 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
         value = schema(a=schema(email=TEXT)["schema"] | inner)
         value["schema"] |= outer
         assert ("personal.open" in plan(n, topic("warn.a", mark, value=value))) == is_open, (outer, inner, mark)
+    by_mail, by_phone = schema(email=TEXT)["schema"] | closed, schema(phone=TEXT)["schema"]
+    for other, is_open in ((by_phone | closed, False), (by_phone, True), ({"type": "object"}, True),
+                           (by_phone | closed | {"patternProperties": {"^x": True}}, True)):
+        value = {"format": "json", "schema": {"anyOf": [by_mail, other, {"type": "null"}]}}
+        assert ("personal.open" in plan(n, topic("warn.a", "/email", value=value))) == is_open, other
 
     row = {"type": "object", "properties": {"email": TEXT}}
     unique = schema(rows={"type": "array", "uniqueItems": True, "items": row}, email=TEXT)
