@@ -7,10 +7,10 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any
 
-from backup import Place, backup
+from backup import Place, backup, restore
 from backup import writ as run
 from deleting import apply, writ
-from events_queue import report, take_exactly
+from events_queue import report, take, take_exactly
 from marker_search import files_with
 from object_stores import DirectoryStore, SmallStore
 from objects import CHUNK, content, exists, put, send
@@ -72,6 +72,48 @@ def test_tier() -> None:
         assert len(before - n.files()) == 2 and people(n, "shop.t") == ["bob", "cyd", "bob", "dan"]
         wait(lambda: [item["offset"] for item in trace(n, "bob")["items"]] == [1, 3])
         assert not trace(n, "ada")["items"] and not n.alarms()
+
+
+def delay_ada_and_bob(n: Any) -> None:
+    """In an ordered queue, offsets 0 and 1 then wait for a day, and 2 and 3 wait for their keys."""
+    for key, person in (("a", "ada"), ("b", "bob"), ("a", "cyd"), ("b", "dan")):
+        n.produce("shop.jobs", [f"{key}|{record(person)}"], "-K", "|")
+    for item in take_exactly(n, "mail", 2, "ordering=key"):
+        assert report(n, "mail", f"release?reason=bounce-of-{item['value']['id']}&delay=1d", [item]).status == 200
+
+
+def check_only_ada_is_passed(n: Any) -> None:
+    assert [item["offset"] for item in take_exactly(n, "mail", 1)] == [2]
+    assert take(n, "mail", "max=10") == []
+    assert "\nwrit_queue_lost_records_total 0\n" in n.http("GET", "/metrics")[1]
+
+
+def test_long_an_erased_tiered_record_does_not_block_its_key() -> None:
+    with DirectoryStore() as store, TierNode(store, *TIER_SOON) as n:
+        n.make_tiered("shop.jobs", **PERSONAL)
+        delay_ada_and_bob(n)
+        n.drain("shop.jobs")
+        erase(n, "--subject", "ada")
+        listed = n.command("group", "records", "mail", "--topic", "shop.jobs").stdout
+        assert "bounce-of-bob" in listed and "bounce-of-ada" not in listed, listed
+        check_only_ada_is_passed(n)
+
+
+def test_long_a_restored_queue_does_not_wait_for_an_erased_record() -> None:
+    with Place() as place, TierNode(None) as n:
+        n.make_topic("shop.jobs", **PERSONAL)
+        delay_ada_and_bob(n)
+        backup(n, place / "b")
+        erase(n, "--subject", "ada")
+        writ(n, "delete", "topic", "shop.jobs", "--now", "--accept", "loses-records")
+        restore(n, place / "b", "--beside")
+        check_only_ada_is_passed(n)
+
+        Path(place / "list").write_text(json.dumps(n.http("GET", "/v1/erasures/export")[1]), "utf-8")
+        run("backup", place / "b", "--erasures", place / "list")
+        with TierNode(None) as other:
+            restore(other, place / "b")
+            check_only_ada_is_passed(other)
 
 
 def test_attachments() -> None:

@@ -247,6 +247,9 @@ void queue_decoded_free(struct broker *b, struct led_queue *q);
 
 bool led_queue_is_erased(const struct led_queue *q, const struct wire_batch *batch,
                          const struct wire_record *record);
+/* An upper bound, which includes the records that a restore has left out. */
+int64_t led_queue_count_erased(const struct broker *b, const struct led_queue *q, int64_t first,
+                               int64_t last);
 bool led_queue_has_new_erasures(const struct led_queue *q);
 /* Forgets the unfinished ones, and the copies that the queue has in memory. */
 void led_queue_forget_erased(struct broker *b, struct led_queue *q);

@@ -4,6 +4,7 @@
 #include "broker/queue_calls.h"
 #include "broker/queues/attempts.h"
 #include "broker/queues/led_queue.h"
+#include "catalogue/erasures.h"
 #include "queue/retry.h"
 
 enum { LISTED_MAX = 10000 };
@@ -33,7 +34,9 @@ static const char *manage_reason(const struct led_queue *q, const struct queue_r
     static const char *const causes[] = {"", "released", "lock expired", "rejected"};
     if (r->cause == QUEUE_REJECTED && strcmp(r->state, "given-up") != 0)
         return "redriven";
-    const char *text = r->cause == QUEUE_RELEASED && !m->hides_reasons
+    bool is_erased = erasures_count(view_erased(q->partition->topic->view, q->partition->index),
+                                    r->offset, r->offset + 1) > 0;
+    const char *text = r->cause == QUEUE_RELEASED && !m->hides_reasons && !is_erased
                            ? queue_releases_find(&q->releases, r->offset)
                            : "";
     return *text ? arena_printf(m->arena, "%s: %s", causes[r->cause], text) : causes[r->cause];

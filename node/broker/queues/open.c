@@ -11,7 +11,6 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/minmax.h"
-#include "catalogue/erasures.h"
 #include "catalogue/view_groups.h"
 #include "policy/webhook_group.h"
 
@@ -111,8 +110,7 @@ void led_queue_skip_empty_batch(struct broker *b, struct led_queue *q, int64_t f
     int64_t forgotten = queue_skip(q->core, first, last);
     if (forgotten == 0 || topic->compaction.on)
         return;
-    int64_t erased = erasures_count(view_erased(topic, q->partition->index), first, last + 1);
-    report_loss(b, q, max_i64(0, forgotten - erased));
+    report_loss(b, q, max_i64(0, forgotten - led_queue_count_erased(b, q, first, last)));
 }
 
 /* ---- calls ---- */
