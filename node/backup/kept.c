@@ -227,7 +227,8 @@ static void select_partition(struct manifest *m, struct manifest_partition *p, i
         mem_free(p->chunk);
         *p = all;
     }
-    manifest_drop_part(m, &p->cut);
+    if (with_cut || p->chunks_n > 0)
+        manifest_drop_part(m, &p->cut);
 }
 
 int kept_select(struct manifest *m, const struct cli *c)

@@ -185,7 +185,7 @@ int load_partition(struct load *l, const struct manifest_topic *t, const struct 
     int64_t end = now->offset[BOUND_END];
     bool erases = false;
     int rc = p->chunks_n == 0 ? load_empty(l, p, now, err) : 0;
-    if (rc == 0 && (end < p->end || now->offset[BOUND_START] < p->start))
+    if (rc == 0 && p->chunks_n > 0 && (end < p->end || now->offset[BOUND_START] < p->start))
         rc = erasing_select(&l->erasing, l->place, t, now->partition, p, &erases, err);
     for (size_t i = 0; i < p->chunks_n && rc == 0; i++) {
         const struct manifest_chunk *c = &p->chunk[i];

@@ -239,8 +239,7 @@ static int load_topic(struct restore *r, size_t i, const struct target *to,
             rc = restore_partition(r, t, &now, err);
         if (rc == 0 && r->held[i])
             rc = restore_end_transactions(r, &t->partition[k], &to->bound[k], err);
-        if (rc == 0 && r->held[i] && r->state[i] == TOPIC_RELATED && c->proven[k] &&
-            t->partition[k].chunks_n > 0)
+        if (rc == 0 && r->held[i] && r->state[i] == TOPIC_RELATED && c->proven[k])
             rc = refill_delete_again(r, i, &to->bound[k], must_refill(r, c), err);
     }
     return rc;
@@ -279,8 +278,7 @@ static int tell_refill(struct restore *r, size_t i, const struct target *to,
     if (r->state[i] == TOPIC_CREATED || !refill_would_hold(r, i, to->bound, to->n))
         return 0;
     for (size_t k = 0; k < t->partitions_n && r->state[i] == TOPIC_RELATED && rc == 0; k++)
-        if ((to->bound[k].unreachable != NULL || (c->fits[k] && c->proven[k])) &&
-            t->partition[k].chunks_n > 0)
+        if (to->bound[k].unreachable != NULL || (c->fits[k] && c->proven[k]))
             rc = refill_delete_again(r, i, &to->bound[k], must_refill(r, c), err);
     for (size_t g = 0; g < groups->all.n && r->state[i] == TOPIC_FOREIGN; g++) {
         const struct offset *o = groups->all.item[g];

@@ -1,7 +1,9 @@
 /* The client's side of decide/restoring_refill.c, and the election of a lost partition's leader. */
 #include "backup/restore.h"
 
+#include "backup/kept.h"
 #include "base/codec.h"
+#include "base/mem.h"
 
 enum { LEADER_WAIT_MS = 60000 };
 
@@ -246,6 +248,23 @@ static int find_cut(struct restore *r, const struct manifest_topic *t, int32_t p
     return rc == ERR_CORRUPT ? 0 : rc; /* the load has reported it */
 }
 
+/* Whether the backup shows that the log has the saved history. The caller has checked that if the
+ * backup has any records after its start; otherwise the records that were cut must prove it. */
+static int check_saved(struct restore *r, const struct manifest_partition *p,
+                       const struct bound *before, bool *yes, struct err *err)
+{
+    enum likeness like = LIKE_UNKNOWN;
+    *yes = p->chunks_n > 0;
+    if (*yes || p->cut == NULL || before->unreachable != NULL ||
+        before->offset[BOUND_END] > p->cut->end)
+        return 0;
+    struct manifest_partition all = kept_with_cut(p);
+    int rc = restore_compare(r, &all, before, &like, err);
+    mem_free(all.chunk);
+    *yes = like == LIKE_SAME;
+    return rc == ERR_CORRUPT ? 0 : rc; /* a damaged file proves nothing */
+}
+
 int refill_delete_again(struct restore *r, size_t i, const struct bound *before, bool may_lose,
                         struct err *err)
 {
@@ -255,11 +274,16 @@ int refill_delete_again(struct restore *r, size_t i, const struct bound *before,
     /* In a dry run, the replica that would be elected is unknown. */
     bool is_unknown = before->unreachable != NULL;
     bool has_records = is_unknown || before->offset[BOUND_END] > 0;
-    /* A topic with another ID may have been put together from several backups on purpose. */
+    bool with_cut = cli_flag(r->c, "with-cut"), is_saved;
+    /* A topic with another ID may have been put together from several backups on purpose. The
+     * saved start counts after a cut too, because an outdated catalogue does not have that cut. */
     bool is_outdated = may_lose && now != NULL && parts_has_id(now, t->id) && has_records &&
-                       p->start > p->cut_before;
+                       (!with_cut || p->start > p->cut_before);
     int64_t start = is_outdated ? p->start : 0, cut = 0;
-    int rc = cli_flag(r->c, "with-cut") ? 0 : find_cut(r, t, before->partition, &cut, err);
+    int rc = check_saved(r, p, before, &is_saved, err);
+    if (rc != 0 || !is_saved)
+        return rc;
+    rc = with_cut ? 0 : find_cut(r, t, before->partition, &cut, err);
     start = cut > start && (cut > p->start || has_records) ? cut : start;
     if (rc != 0 || start <= (is_unknown ? 0 : before->offset[BOUND_START]))
         return rc;

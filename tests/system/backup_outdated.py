@@ -68,6 +68,31 @@ def test_a_refill_continues_a_log_that_was_compacted_or_trimmed_since() -> None:
             assert n.consume("trimmed") == ([] if words else lines("rec", 0, 5)) + lines("rec", 10, 15)
 
 
+def test_a_refill_repeats_the_cuts_that_the_catalogue_has_missed() -> None:
+    """The last topic gets other records after the loss, which must stay."""
+    cuts = {"within": "7", "emptied": "end", "undone": "7", "reused": "end"}
+    with Place() as place, node.Node(*OFF) as n:
+        create_on(n, 1, *cuts)
+        with Client(n) as client:
+            for topic in "within", "emptied", "undone":
+                produce(client, topic, 0, 5)
+            snapshot(n, place / "disk")
+            produce(client, "reused", 0, 5)
+            for topic in cuts:
+                produce(client, topic, 5, 10)
+        backup(n, place / "b")
+        for topic, before in cuts.items():
+            cut(n, topic, before)
+        backup(n, place / "b")
+        roll_back(n, place / "disk")
+        n.produce("reused", ["new"])
+        for topic in cuts:
+            words = ("--with-cut",) if topic == "undone" else ()
+            restore(n, place / "b", "--beside", "--topic", topic, "--accept", "loses-records", *words)
+        found = [n.consume(topic) for topic in cuts]
+        assert found == [lines("rec", 7, 10), [], lines("rec", 0, 10), ["new"]], found
+
+
 def test_a_refill_that_cannot_add_the_records_fails() -> None:
     with Place() as place, node.Node(*OFF) as n:
         n.produce("t", ["first"])

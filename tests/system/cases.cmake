@@ -38,7 +38,7 @@ set(soak_cases
     "^(personal|erasure)_[a-z_]+[.]long_"
     "^alarms[.](clocks|cluster|consumers|faults|limits|links|quarantines|queues|tier)"
     "^backup[.]killed" "^backup_bucket[.]overlapping" "^backup_history[.]any_history"
-    "^backup_outdated[.](a_damaged_log|a_refill_ends_the_transactions_of)"
+    "^backup_outdated[.](a_damaged_log|a_refill_repeats|a_refill_ends_the_transactions_of)"
     "^backup_beside[.]a_topic_brings" "^queues[.]a_restore_that_another"
     "^backup_kept[.]cut_records_that" "^damage_repair[.].*without_its_cut"
     "^completeness[.]random"
