@@ -162,6 +162,24 @@ int load_gap(struct load *l, const struct manifest_partition *p, struct bound *n
     return send_batches(l, now, bytes_slice(&l->data), err);
 }
 
+/* The records before `start` in the first batch, if the log lacks that batch. */
+static uint64_t count_deleted(struct slice records, int64_t start, const struct bound *now)
+{
+    struct wire_batch b;
+    struct wire_record_iter iter;
+    struct wire_record r;
+    struct bytes scratch = {0};
+    struct err ignored;
+    uint64_t n = 0;
+    if (records.n > 0 && wire_batch_parse(records, &b, NULL) == 0 && b.records_count > 0 &&
+        b.base_offset < start && b.base_offset >= now->offset[BOUND_END] &&
+        wire_record_iter_open(&iter, &b, RECORDS_MAX_BYTES, NULL, &scratch, NULL) == 0)
+        while (wire_record_next(&iter, &r, &ignored) == 1 && wire_record_offset(&b, &r) < start)
+            n++;
+    bytes_free(&scratch);
+    return n;
+}
+
 /* Sends what the log lacks. Compaction may have extended a saved batch over the end of the log. */
 static int send_rest(struct load *l, const struct bound *now, struct slice records, struct err *err)
 {
@@ -202,6 +220,8 @@ int load_partition(struct load *l, const struct manifest_topic *t, const struct 
         struct slice records = skip_before(bytes_slice(&l->data), p->start);
         if (rc == 0)
             rc = send_rest(l, now, records, err);
+        if (rc == 0)
+            l->sent -= count_deleted(records, p->start, now);
         if (rc == 0 && has_start)
             rc = set_start(l, now, records, p->start, err);
         l->done += (uint64_t)(c->end - c->first);

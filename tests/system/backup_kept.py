@@ -231,6 +231,8 @@ def test_records_that_were_cut_can_be_restored() -> None:
         done = restore(n, place / "b", "--beside", "--with-cut", check=False)
         assert done.returncode == 1 and "delete the topic" in done.stderr, done
         delete(n, "within", "beyond")
+        assert "with 11 new records" in restore(n, place / "b", "--beside", "--topic", "within").stdout
+        delete(n, "within")
         backup(n, place / "b")
         restore(n, place / "b", "--beside", "--with-cut")
         assert n.consume("within") == n.consume("beyond") == lines("rec", 0, 10) + lines("rec", 15, 20)
