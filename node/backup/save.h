@@ -90,6 +90,8 @@ bool save_site_is(struct save *s, const char *role); /* false for a cluster with
  * BOUNDS_FAILOVER_MS. Its open transactions cannot end until the link works again. */
 bool save_copying_has_stopped(struct save *s);
 void save_read_changes(struct save *s);
+/* Whether any change is recorded for the partition. A restore records one. */
+bool save_has_changes(struct save *s, const struct bound *b);
 /* Whether offsets of this history were used again. This is the only evidence once the log no
  * longer has them. */
 bool save_change_is_recorded(struct save *s, const struct bound *b,

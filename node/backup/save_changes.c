@@ -90,6 +90,13 @@ static void find_changes(struct save *s, struct slice name, int32_t index, struc
     }
 }
 
+bool save_has_changes(struct save *s, const struct bound *b)
+{
+    struct history_list list;
+    find_changes(s, b->topic, b->partition, &list);
+    return list.n > 0;
+}
+
 bool save_change_is_recorded(struct save *s, const struct bound *b,
                              const struct manifest_partition *p)
 {

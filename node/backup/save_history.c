@@ -33,7 +33,7 @@ static int compare_files(struct save *s, const struct bound *b, const struct man
     struct manifest_partition all = kept_with_cut(p);
     struct bytes data = {0};
     int rc = 0;
-    o->start = all.start;
+    o->start = p->start;
     for (size_t i = all.chunks_n; i-- > 0 && rc == 0 && !o->conflict;) {
         const struct manifest_chunk *c = &all.chunk[i];
         if (c->lost || c->file.name[0] == '\0' || c->end <= b->offset[BOUND_START])

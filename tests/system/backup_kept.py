@@ -289,6 +289,38 @@ def test_cut_records_that_have_returned_are_not_reported_as_cut() -> None:
         assert "kept here: t/0, offsets 0-2." in backup(n, place / "all").stderr
 
 
+def test_cut_records_that_cannot_be_compared_do_not_stop_later_runs() -> None:
+    """One topic has only cut records, and one returns with records that its backup never had. The third is no restore."""
+    with Place() as place, node.Node(*OFF) as n, Client(n) as client:
+        def produce(topic: str, word: str, first: int, end: int) -> None:
+            client.produce(topic, 0, [(None, line.encode()) for line in lines(word, first, end)])
+
+        create_on(n, 1, "emptied", "gap", "other")
+        for topic in "emptied", "gap", "other":
+            produce(topic, "rec", 0, 3)
+        backup(n, place / "b")
+        produce("gap", "rec", 3, 10)
+        cut(n, "gap", "4")
+        backup(n, place / "between")
+        for topic, before in ("emptied", "end"), ("gap", "6"), ("other", "end"):
+            cut(n, topic, before)
+        backup(n, place / "b")
+        delete(n, "emptied", "gap", "other")
+        restore(n, place / "b", "--beside", "--topic", "emptied")
+        restore(n, place / "between", "--beside", "--topic", "gap")
+        create_on(n, 1, "other")
+        produce("other", "new", 0, 3)
+        cut(n, "other", "end")
+        produce("emptied", "rec", 3, 5)
+        for _ in range(2):
+            done = backup(n, place / "b", check=False)
+            assert done.stderr.count("Not saved") == 1 and "Not saved: other" in done.stderr, done
+        delete(n, "emptied", "gap")
+        restore(n, place / "b", "--beside", "--topic", "emptied", "--topic", "gap", "--with-cut")
+        found = n.consume("emptied"), n.consume("gap")
+        assert found == (lines("rec", 0, 5), lines("rec", 0, 3) + lines("rec", 4, 10)), found
+
+
 def test_records_that_were_cut_leave_the_backup() -> None:
     topics = ["expired", "deleted", "forgotten"]
     with Place() as place, node.Node(*OFF) as n, Client(n) as client:
