@@ -293,6 +293,30 @@ def test_a_resync_needs_paused_webhooks(source, n):
     n.command(*resync)
 
 
+def test_attachments_survive_a_resync():
+    def contracts(unused):
+        apply(n, *(contract(name, partitions=1, attachments={"max_size": "1MiB", "unused": unused}) for name in ("shop.files", "own")))
+
+    def upload(topic):
+        return n.http("PUT", f"/v1/topics/{topic}/objects", "content")[1]
+
+    with shared() as (source, n):
+        promoted_topic(source, n, "shop.files")
+        contracts("1d")
+        named = upload("shop.files")
+        n.produce("shop.files", ["invoice"], "-H", "writ-object=" + named["reference"])
+        n.command("link", "revert", "old", "--topic", "shop.files")
+        source.kill()
+        n.command("link", "resync", "old", "--save", str(Path(n.base, "saved")))
+        contracts("1s")
+        for _ in range(2):  # long enough for the sweeps that remove an object
+            path = upload("own")["path"]
+            node.wait(lambda path=path: n.http("GET", path)[0] == 404, 60)
+        source.start()
+        n.await_copy(source, "shop.files")
+        assert n.http("GET", named["path"])[:2] == (200, "content")
+
+
 def test_a_revert_names_quarantines_and_webhooks(source, n):
     promoted_topic(source, n, "shop.checked")
     apply(n, contract("shop.checked", mode="quarantine", value={"format": "json", "schema": {"type": "object"}}),

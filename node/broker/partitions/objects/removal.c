@@ -287,6 +287,14 @@ static int64_t sweep_step(struct broker *b, struct object_keeper *k, const struc
     return OBJECT_STEP_MS;
 }
 
+static int64_t suspend_sweeps(struct broker *b, struct object_keeper *k)
+{
+    peer_call_cancel(b, &k->scan);
+    k->sweeping = false;
+    k->swept_ms = b->now_ms;
+    return OBJECT_RETRY_MS;
+}
+
 /* Begins a round for erasures, and another whenever a source has a new step. */
 static void erasing_look(struct broker *b, struct object_keeper *k, const struct view_topic *owner,
                          const struct view_erasure *erasure)
@@ -323,12 +331,8 @@ int64_t object_removal_step(struct broker *b, struct object_keeper *k)
     /* A soft-deleted topic keeps everything that is not erased. A restore may not have loaded the
      * records yet, and needs the store's offsets for itself. */
     if (!owner || b->view->restore != RESTORE_NONE || b->config.borrowed ||
-        !site_accepts_writes(&b->view->site)) {
-        peer_call_cancel(b, &k->scan);
-        k->sweeping = false;
-        k->swept_ms = b->now_ms;
-        return OBJECT_RETRY_MS;
-    }
+        !site_accepts_writes(&b->view->site))
+        return suspend_sweeps(b, k);
     struct object_host host = object_keeper_host(k);
     if (can_append(b, k))
         object_index_expire(k->index, &host);
@@ -337,5 +341,8 @@ int64_t object_removal_step(struct broker *b, struct object_keeper *k)
     if (erasure && (k->erasing.phase != OBJECT_ERASING_SWEEPS ||
                     (!k->sweeping && object_sweep_is_settled(k->index))))
         return object_erase_step(b, k, erasure);
+    /* After a resync, the link has yet to copy the records that name the objects. */
+    if (!erasure && link_suspends_retention(owner->link))
+        return suspend_sweeps(b, k);
     return sweep_step(b, k, owner);
 }
