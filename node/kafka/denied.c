@@ -29,6 +29,25 @@ static uint32_t denied_count(struct broker *b, uint64_t principal, uint64_t what
     return n;
 }
 
+/* The caller adds the code and the detail. */
+static struct rejection rejection_of(struct broker *b, const struct request_row *row,
+                                     struct slice principal, struct slice topic, uint32_t count)
+{
+    struct arena *a = &b->fx->arena;
+    const struct view_topic *t = view_topic_by_name(b->view, topic);
+    return (struct rejection){
+        .time_ms = b->time_ms,
+        .topic = topic.n ? arena_copy(a, topic) : SLICE_LIT(""),
+        .topic_created_ms = t ? t->created_ms : 0,
+        .partition = -1,
+        .batch_index = -1,
+        .principal = arena_copy(a, principal),
+        .client_id = arena_copy(a, row->header.client_id),
+        .contract_version = t && t->contract ? t->version : 0,
+        .count = count,
+    };
+}
+
 void denied_tell(struct broker *b, const struct request_row *row, enum access_operation operation,
                  enum access_resource resource, struct slice name)
 {
@@ -45,27 +64,32 @@ void denied_tell(struct broker *b, const struct request_row *row, enum access_op
     uint32_t count = denied_count(b, hash_bytes(principal, 0), what);
     if (!count)
         return;
-    struct slice topic = resource == ACCESS_TOPIC && name.n ? arena_copy(a, name) : SLICE_LIT("");
-    const struct view_topic *t = view_topic_by_name(b->view, topic);
-    struct rejection j = {
-        .time_ms = b->time_ms,
-        .topic = topic,
-        .topic_created_ms = t ? t->created_ms : 0,
-        .partition = -1,
-        .batch_index = -1,
-        .code = VERDICT_ACCESS_DENIED,
-        .principal = arena_copy(a, principal),
-        .client_id = arena_copy(a, row->header.client_id),
-        .contract_version = t && t->contract ? t->version : 0,
-        .count = count,
-        .detail = slice_str(arena_printf(
-            a, "%.*s lacks the permission \"%s\" on %s%s%s%.*s (%s request from %.*s)%s",
-            SLICE_FMT(principal), access_operation_name(operation), name.n ? "" : "any ",
-            access_resource_name(resource), name.n ? " " : "", SLICE_FMT(name),
-            wire_api_find(row->header.api_key)->name, SLICE_FMT(access_host(c->peer)),
-            row->header.api_key == WIRE_METADATA
-                ? "; the request does not show whether the client wanted to write or to read"
-                : "")),
-    };
+    struct slice topic = resource == ACCESS_TOPIC && name.n ? name : SLICE_LIT("");
+    struct rejection j = rejection_of(b, row, principal, topic, count);
+    j.code = VERDICT_ACCESS_DENIED;
+    j.detail = slice_str(arena_printf(
+        a, "%.*s lacks the permission \"%s\" on %s%s%s%.*s (%s request from %.*s)%s",
+        SLICE_FMT(principal), access_operation_name(operation), name.n ? "" : "any ",
+        access_resource_name(resource), name.n ? " " : "", SLICE_FMT(name),
+        wire_api_find(row->header.api_key)->name, SLICE_FMT(access_host(c->peer)),
+        row->header.api_key == WIRE_METADATA
+            ? "; the request does not show whether the client wanted to write or to read"
+            : ""));
+    broker_effect(b, EFFECT_REJECTION)->rejection = j;
+}
+
+void denied_tell_linked(struct broker *b, const struct request_row *row, struct slice topic)
+{
+    const struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);
+    if (!c)
+        return;
+    struct slice principal = conn_principal(c);
+    uint64_t what = hash_bytes(topic, hash_bytes(row->header.client_id, UINT64_MAX));
+    uint32_t count = denied_count(b, hash_bytes(principal, 0), what);
+    if (!count)
+        return;
+    struct rejection j = rejection_of(b, row, principal, topic, count);
+    j.code = VERDICT_TOPIC_LINKED;
+    j.detail = slice_str(verdict_cause(j.code));
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
 }

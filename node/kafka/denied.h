@@ -9,5 +9,7 @@
  * Repeats are aggregated so that one client cannot fill the ledger; see BROKER_DENIALS. */
 void denied_tell(struct broker *b, const struct request_row *row, enum access_operation operation,
                  enum access_resource resource, struct slice name);
+/* Likewise for a topic that a link has closed. */
+void denied_tell_linked(struct broker *b, const struct request_row *row, struct slice topic);
 
 #endif

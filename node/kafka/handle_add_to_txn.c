@@ -32,9 +32,12 @@ static int16_t topic_refused(struct broker *b, const struct request_row *row, st
     if (refused || !t)
         return refused ? refused : WIRE_E_UNKNOWN_TOPIC_OR_PARTITION;
     /* The marker would take an offset of the link's source. While it is sealed, clients retry. */
-    if (link_forbids_writes(t->view->link))
-        return t->view->link->status.state == LINK_SEALED ? WIRE_E_UNKNOWN_TOPIC_OR_PARTITION
-                                                          : WIRE_E_POLICY_VIOLATION;
+    if (link_forbids_writes(t->view->link)) {
+        if (t->view->link->status.state == LINK_SEALED)
+            return WIRE_E_UNKNOWN_TOPIC_OR_PARTITION;
+        denied_tell_linked(b, row, name); /* the response has no message */
+        return WIRE_E_POLICY_VIOLATION;
+    }
     return t->view->internal ? WIRE_E_TOPIC_AUTHORIZATION_FAILED : 0;
 }
 

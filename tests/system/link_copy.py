@@ -9,7 +9,13 @@ from pathlib import Path
 
 from kafka.admin import ConfigResource, NewPartitions
 from link_node import LinkCluster, LinkNode
-from raw_client import TOPIC_RESOURCE, Client, Transactions
+from raw_client import (
+    ADD_PARTITIONS,
+    TOPIC_RESOURCE,
+    Client,
+    Transactions,
+    one_partition,
+)
 
 import node
 
@@ -315,6 +321,15 @@ def test_attachments_survive_a_resync():
         source.start()
         n.await_copy(source, "shop.files")
         assert n.http("GET", named["path"])[:2] == (200, "content")
+
+
+def test_a_transaction_on_a_closed_topic_is_listed(source, n):
+    source.new_topic("shop.early")
+    n.await_state("shop.early", "following")
+    with Client(n) as here:
+        request = Transactions(here, "early").who + one_partition("shop.early", 0)
+        node.wait(lambda: here.send(ADD_PARTITIONS, 0, request)[-2:] == b"\0\x2c")  # POLICY_VIOLATION
+    node.wait(lambda: "topic.linked" in n.command("rejections", "--topic", "shop.early").stdout, 30)
 
 
 def test_a_revert_names_quarantines_and_webhooks(source, n):
