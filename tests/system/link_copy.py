@@ -332,6 +332,13 @@ def test_a_transaction_on_a_closed_topic_is_listed(source, n):
     node.wait(lambda: "topic.linked" in n.command("rejections", "--topic", "shop.early").stdout, 30)
 
 
+def test_the_rest_proxy_names_the_code_once(source, n):
+    source.new_topic("shop.posted")
+    n.await_state("shop.posted", "following")
+    response = n.events("POST", "/topics/shop.posted", {"records": [{"value": 1}]}, {"Content-Type": "application/vnd.kafka.json.v2+json"})
+    assert response.json["message"].startswith("topic.linked: A link"), response
+
+
 def test_a_revert_names_quarantines_and_webhooks(source, n):
     promoted_topic(source, n, "shop.checked")
     apply(n, contract("shop.checked", mode="quarantine", value={"format": "json", "schema": {"type": "object"}}),

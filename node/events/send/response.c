@@ -163,8 +163,14 @@ static void put_message(struct json_writer *w, const char *name, const struct se
     bytes_add_slice(&text, problem ? problem->code : SLICE_LIT("quarantined"));
     if (problem && problem->path.n > 0)
         bytes_printf(&text, " at %.*s", SLICE_FMT(problem->path));
-    if (problem)
-        bytes_printf(&text, ": %.*s", SLICE_FMT(problem->detail));
+    if (problem) {
+        /* The message for a whole batch already begins with the code. */
+        struct slice detail = problem->detail;
+        bytes_add_slice(&text, SLICE_LIT(": "));
+        if (slice_starts(detail, bytes_slice(&text)))
+            detail = slice_from(detail, text.n);
+        bytes_add_slice(&text, detail);
+    }
     put_text(w, name, bytes_slice(&text));
     bytes_free(&text);
 }
