@@ -423,6 +423,11 @@ static void outline_parts(struct schema_walk *w, struct outline *t)
         t->kind = OUTLINE_RECORD;
         outline_object(w, t, &objects);
     }
+    /* A subschema without `type` allows everything, so it must describe both members and items. */
+    t->may_be_one_item =
+        t->item && (of->types == TYPE_ANY
+                        ? t->n > 0 && !t->item->is_open
+                        : (of->types & TYPE_ARRAY) && (of->types & ~(TYPE_ARRAY | TYPE_NULL)));
 }
 
 /* A program has no rule for a subschema that only refers to another, but that one may have tags. */

@@ -153,6 +153,18 @@ static void enter_foreign_arrays(struct mask_stepper *k, struct mask_state *s)
     enter_unions(k, s, n);
 }
 
+/* Where a value is either an array or a single one, a step for the items also stands for that one.
+ * A last step is excepted at an object, where it selects the members. */
+static void enter_single_item(struct mask_stepper *k, struct mask_state *s)
+{
+    bool is_object = s->own->kind == OUTLINE_RECORD || s->own->kind == OUTLINE_MAP;
+    for (size_t c = 0, cursors_n = s->cursors_n; c < cursors_n; c++) {
+        const struct mask_step *step = &k->mask->step[s->cursor[c]];
+        if (step->selects_items && !(is_object && step[1].is_end))
+            add_cursor(k, s, s->cursor[c] + 1);
+    }
+}
+
 /* The other versions of a named type may stand in other places, or may have gained a tag. */
 static void join_namesakes(struct mask_stepper *k, struct mask_state *s, bool is_root)
 {
@@ -224,6 +236,8 @@ static struct mask_state complete_state(struct mask_stepper *k, struct mask_stat
     join_namesakes(k, &s, is_root);
     enter_unions(k, &s, 0);
     enter_foreign_arrays(k, &s);
+    if (s.own->may_be_one_item)
+        enter_single_item(k, &s);
     s.types_n = sort_unique(s.type, s.types_n, sizeof(struct outline *), compare_type_ids);
     s.cursors_n = sort_unique(s.cursor, s.cursors_n, sizeof *s.cursor, compare_cursors);
     for (size_t c = 0; c < s.cursors_n; c++) {
@@ -393,5 +407,7 @@ struct mask_state mask_state_of_branch(struct mask_stepper *k, const struct mask
     }
     for (size_t c = 0; c < from->cursors_n; c++)
         add_cursor(k, &s, from->cursor[c]);
+    if (!s.is_null_branch && !s.own->item && has_branch(from->own, SLICE_LIT("array")))
+        enter_single_item(k, &s);
     return complete_state(k, s, &(struct counterparts){0}, false);
 }

@@ -75,8 +75,18 @@ class AvroCase:
         return {"union": None, "array": [], "map": {}, "string": "", "bytes": b"", "boolean": False, "int": 0,
                 "long": 0, "float": 0.0, "double": 0.0}[kind]
 
+    def branches(self, schema: Any) -> set[str]:
+        return {self.resolve(branch)[0] for branch in schema} if isinstance(schema, list) else set()
+
+    def is_hidden(self, schema: Any, pointers: Pointers) -> bool:
+        kinds = self.branches(schema)
+        has_scalar = bool(kinds - {"null", "array", "map", "record"})
+        return [] in pointers or (["*"] in pointers and "array" in kinds and has_scalar)
+
     def mask(self, schema: Any, value: Any, pointers: Pointers) -> Any:
         kind, schema = self.resolve(schema)
+        if "array" in self.branches(schema) and not isinstance(value, list):  # it counts as an item
+            pointers = pointers + [steps[1:] for steps in pointers if steps[0] == "*" and steps[1:]]
         if kind == "union" and isinstance(value, tuple):
             return value[0], self.mask(value[0], value[1], pointers)
         if kind == "union" and isinstance(value, list | dict):
@@ -84,17 +94,18 @@ class AvroCase:
             return self.mask(next(b for b in schema if self.resolve(b)[0] == wanted), value, pointers)
         if kind == "array":
             inner = into_item(pointers)
-            return [] if [] in inner else [self.mask(schema["items"], item, inner) for item in value]
+            return [] if self.is_hidden(schema["items"], inner) else [self.mask(schema["items"], item, inner) for item in value]
         if kind == "map":
             inners = {key: into_member(pointers, key) for key in value}
-            return {k: self.mask(schema["values"], value[k], inner) for k, inner in inners.items() if [] not in inner}
+            return {k: self.mask(schema["values"], value[k], inner) for k, inner in inners.items()
+                    if not self.is_hidden(schema["values"], inner)}
         if kind == "record":
             return {field["name"]: self.mask_field(field, value, pointers) for field in schema["fields"]}
         return value
 
     def mask_field(self, field: Any, record: Any, pointers: Pointers) -> Any:
         inner = into_member(pointers, field["name"])
-        if [] in inner or TAGS in field:
+        if self.is_hidden(field["type"], inner) or TAGS in field:
             return self.zero(field["type"])
         return self.mask(field["type"], record[field["name"]], inner)
 

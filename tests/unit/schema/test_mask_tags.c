@@ -183,6 +183,40 @@ static void test_a_tagged_number_that_may_be_text(void **state)
     case_close(&c);
 }
 
+#define PERSON "{'type':'object','properties':{'e':{'type':'string'}}}"
+#define PEOPLE "{'type':'array','items':" PERSON "}"
+
+static void test_one_item_or_a_list(void **state)
+{
+    (void)state;
+    struct mask_case c = {.format = SCHEMA_JSON,
+                          {"{'properties':{'a':{'anyOf':[" PERSON "," PEOPLE "]},"
+                           "'b':{'anyOf':[{'properties':{'e':{}}}," PEOPLE "]},"
+                           "'s':{'type':['string','array']},'n':{'type':['null','array']},"
+                           "'m':{'type':['object','array']},'o':{'properties':{'e':{}}}}}"},
+                          "/a/*/e /b/0/e /s/* /n/* /m/* /o/*/e"};
+    case_open(&c);
+    expect_masked(&c, 0,
+                  "{'a':{'e':'SECRET','k':1},'b':{'e':'SECRET'},'s':'SECRET','n':['SECRET'],"
+                  "'m':{'k':'SECRET'},'o':{'e':2}}",
+                  "{'a':{'k':1},'b':{},'n':[],'m':{},'o':{'e':2}}");
+    expect_masked(&c, 0, "{'a':[{'e':'SECRET','k':1}]}", "{'a':[{'k':1}]}");
+    case_close(&c);
+
+    c = (struct mask_case){
+        .format = SCHEMA_AVRO,
+        {"{'type':'record','name':'R','fields':[{'name':'a','type':[{'type':'record','name':'P',"
+         "'fields':[{'name':'e','type':'string'}]},{'type':'array','items':'P'}]},"
+         "{'name':'s','type':['string',{'type':'array','items':'string'}]},"
+         "{'name':'n','type':['null',{'type':'array','items':'string'}]}]}"},
+        "/a/*/e /s/* /n/*"};
+    case_open(&c);
+    expect_masked(&c, 0,
+                  "{'a':{'P':{'e':'SECRET'}},'s':{'string':'SECRET'},'n':{'array':['SECRET']}}",
+                  "{'a':{'P':{'e':''}},'s':{'string':''},'n':{'array':[]}}");
+    case_close(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -197,6 +231,7 @@ int main(void)
         cmocka_unit_test(test_map_keys_in_another_case),
         cmocka_unit_test(test_lists_where_no_type_is_stated),
         cmocka_unit_test(test_tagged_avro_types_stay_readable),
+        cmocka_unit_test(test_one_item_or_a_list),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
