@@ -56,7 +56,7 @@ bool schema_mask_find_moved(const struct schema_mask *was, const struct schema_m
 /* The same for entries that `was` removes with their keys, and whose values `now` replaces. */
 bool schema_mask_find_shown_keys(const struct schema_mask *was, const struct schema_mask *now,
                                  struct arena *a, struct slice *pointer);
-/* Does the record that is the newest version's whole value have a tag, which hides nothing? */
+/* Does a record that can be the newest version's whole value have a tag that hides nothing? */
 bool schema_mask_ignores_root_tag(const struct schema_mask *m);
 
 struct schema_mask_field {

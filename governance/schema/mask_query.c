@@ -106,8 +106,14 @@ static unsigned ask_versions(const struct schema_mask *m, enum question question
             const struct mask_plan *plan =
                 question == DOES_IT_MATCH ? NULL : mask_plan_of(m, v, root);
             struct walk_position at = {v->outline.root[root], plan ? &plan->root : NULL};
-            found |=
-                plan && plan->is_too_complex ? FINDS_NO_ANSWER : follow_pointer(&w, at, pointer);
+            /* A message that is hidden whole says nothing about the fields of the others. */
+            if (plan && plan->root.is_hidden && root >= v->outline.main_roots_n)
+                found |= follow_pointer(&w, (struct walk_position){at.type, NULL}, pointer)
+                             ? FINDS_HIDDEN
+                             : 0;
+            else
+                found |= plan && plan->is_too_complex ? FINDS_NO_ANSWER
+                                                      : follow_pointer(&w, at, pointer);
             arena_free(&w.arena);
         }
     }
@@ -137,8 +143,10 @@ bool schema_mask_covers(const struct schema_mask *m, struct slice pointer)
 bool schema_mask_ignores_root_tag(const struct schema_mask *m)
 {
     const struct outliner *o = &m->version[m->versions_n - 1].outline;
-    const struct outline *root = m->is_too_complex || !o->roots_n ? NULL : o->root[0];
-    return root && root->is_tagged && root->kind == OUTLINE_RECORD;
+    for (uint32_t i = 0; i < o->main_roots_n && !m->is_too_complex; i++)
+        if (o->root[i] && o->root[i]->is_tagged && o->root[i]->kind == OUTLINE_RECORD)
+            return true;
+    return false;
 }
 
 /* ---- listing ---- */

@@ -257,7 +257,8 @@ static struct mask_state complete_state(struct mask_stepper *k, struct mask_stat
 
 /* ---- steps ---- */
 
-/* Another message than the default is related only to its namesakes. */
+/* Another message than the default is related only to its namesakes. If it is also the type of a
+ * field, its tag hides it here as it does there. */
 struct mask_state mask_state_of_root(struct mask_stepper *k, const struct mask_version *v,
                                      uint32_t root)
 {
@@ -270,7 +271,7 @@ struct mask_state mask_state_of_root(struct mask_stepper *k, const struct mask_v
     for (uint32_t i = 0; i < m->steps_n; i++)
         if (i == 0 || m->step[i - 1].is_end)
             add_cursor(k, &s, i);
-    return complete_state(k, s, &list, true);
+    return complete_state(k, s, &list, root < v->outline.main_roots_n);
 }
 
 /* The names of a member in all versions. */

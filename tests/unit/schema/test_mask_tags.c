@@ -217,6 +217,31 @@ static void test_one_item_or_a_list(void **state)
     case_close(&c);
 }
 
+#define TAGGED_SECOND(first)                                                                       \
+    "syntax = 'proto3'; import 'confluent/meta.proto'; message A { string id = 1; " first " }"     \
+    " message B { option (confluent.message_meta).tags = 'PII'; string e = 1; }"
+
+static void test_tagged_messages_that_are_not_the_first(void **state)
+{
+    (void)state;
+    struct mask_case c = {
+        .format = SCHEMA_PROTOBUF, {TAGGED_SECOND("B b = 2;")}, .tags = "PII", .is_framed = true};
+    struct slice index = SLICE_LIT("\2\2"), payload = SLICE_LIT("\12\6SECRET");
+    case_open(&c);
+    assert_int_equal(schema_mask_framed(c.mask, 0, &index, &payload, c.scratch, &c.out), MASK_DONE);
+    assert_int_equal(c.out.n, 0);
+    assert_true(schema_mask_hides(c.mask, SLICE_LIT("/e")));
+    assert_false(schema_mask_hides(c.mask, SLICE_LIT("/id")));
+    assert_false(schema_mask_ignores_root_tag(c.mask));
+    case_close(&c);
+
+    c = (struct mask_case){
+        .format = SCHEMA_PROTOBUF, {TAGGED_SECOND("")}, .tags = "PII", .is_framed = true};
+    case_open(&c);
+    assert_true(schema_mask_ignores_root_tag(c.mask));
+    case_close(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -232,6 +257,7 @@ int main(void)
         cmocka_unit_test(test_lists_where_no_type_is_stated),
         cmocka_unit_test(test_tagged_avro_types_stay_readable),
         cmocka_unit_test(test_one_item_or_a_list),
+        cmocka_unit_test(test_tagged_messages_that_are_not_the_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
