@@ -1,6 +1,7 @@
 /* Warns of marks that hide less, or more, than they seem to. */
 #include "decide/plan_personal.h"
 
+#include "base/ascii_space.h"
 #include "base/field_path.h"
 #include "catalogue/view_mask.h"
 #include "catalogue/view_personal.h"
@@ -151,13 +152,22 @@ static void warn_of_map_keys(struct field_warnings *w, struct slice pointer, boo
     }
 }
 
+/* The notations of other path languages, and lists that are written as one item. */
+static bool resembles_pattern(struct slice name)
+{
+    for (const char *c = "*[{`,"; *c && name.n > 1; c++)
+        if (slice_find(name, *c))
+            return true;
+    return name.n == 0 || ascii_trim(name).n < name.n;
+}
+
 /* Where any name is allowed, a pattern or a trailing slash is taken for a name. */
 static void warn_of_patterns(struct field_warnings *w, struct slice pointer)
 {
     for (struct slice rest = pointer; rest.n; rest = slice_from(rest, field_path_step(rest).n)) {
         struct slice parent = slice_of(pointer.p, pointer.n - rest.n);
         struct slice name = slice_from(field_path_step(rest), 1);
-        if (name.n > 0 && (name.n == 1 || !slice_find(name, '*')))
+        if (!resembles_pattern(name))
             continue;
         const char *any = arena_printf(&w->p->arena, "%.*s" MASK_ANY_KEY, SLICE_FMT(parent));
         if (schema_mask_matches(view_mask_schema(w->mask), slice_str(any)) &&
