@@ -236,8 +236,10 @@ static struct mask_state complete_state(struct mask_stepper *k, struct mask_stat
     join_namesakes(k, &s, is_root);
     enter_unions(k, &s, 0);
     enter_foreign_arrays(k, &s);
-    if (s.own->may_be_one_item)
+    if (s.own->may_be_one_item) {
         enter_single_item(k, &s);
+        s.is_tagged |= s.own->item->is_tagged;
+    }
     s.types_n = sort_unique(s.type, s.types_n, sizeof(struct outline *), compare_type_ids);
     s.cursors_n = sort_unique(s.cursor, s.cursors_n, sizeof *s.cursor, compare_cursors);
     for (size_t c = 0; c < s.cursors_n; c++) {

@@ -204,6 +204,14 @@ static void test_one_item_or_a_list(void **state)
     case_close(&c);
 
     c = (struct mask_case){
+        .format = SCHEMA_JSON,
+        {"{'properties':{'s':{'type':['string','array'],'items':" TAGGED("PII") "}}}"},
+        .tags = "PII"};
+    case_open(&c);
+    expect_masked(&c, 0, "{'s':'SECRET','k':1}", "{'k':1}");
+    case_close(&c);
+
+    c = (struct mask_case){
         .format = SCHEMA_AVRO,
         {"{'type':'record','name':'R','fields':[{'name':'a','type':[{'type':'record','name':'P',"
          "'fields':[{'name':'e','type':'string'}]},{'type':'array','items':'P'}]},"
