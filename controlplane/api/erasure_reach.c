@@ -117,7 +117,7 @@ static void put_backups(struct api_ctx *x, struct json_writer *w, const struct v
     put_item(w, "backups",
              arena_printf(x->arena,
                           "Each backup location until writ backup runs there again, or with "
-                          "--erasures; %s",
+                          "--erasures, and its earlier objects in a versioned or locked bucket; %s",
                           since));
     if (x->view->site.status.term > 0)
         put_item(w, "resync-surplus",

@@ -63,6 +63,7 @@ def test_a_second_person_approves_and_nothing_names_the_person():
 
         shown = n.command("erase", "status", "1", "--timeout", "120s").stdout
         assert all(text in shown for text in ("done", "DSR-17", "ann", "bob", "no complete backup has run since")), shown
+        assert "versioned or locked bucket" in shown, shown
         assert [e["id"] for e in call("bob", "GET", "/v1/erasures")[1]["items"]] == [1]
         assert call("eve", "GET", "/v1/erasures")[1]["items"] == []
         assert [call(who, "GET", "/v1/erasures/1")[0] for who in ("ann", "bob", "eve")] == [200, 200, 404]
