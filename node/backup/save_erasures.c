@@ -106,7 +106,7 @@ static int throw_unnamed(struct save *s, struct err *err)
         return rc;
     (void)fprintf(stderr,
                   "Warning: files that a killed run has left behind may still have erased records. "
-                  "Finding them needs s3:ListBucket: %s.\n",
+                  "To remove them, allow s3:ListBucket and run once with --repair: %s.\n",
                   err->msg);
     return 0;
 }

@@ -270,8 +270,17 @@ def test_a_bucket():
         saved = next(name for name in store.sizes() if name.endswith(".batches"))
         store.write("topics/shop.people/stray.batches", store.read(saved))
         assert count_in(store.read(saved), MARKER) == 1
+        unnamed = store.read(saved)
         erase_ada(n)
         backup(n, store.settings["tier-store"], env=store.env)
+        assert not any(count_in(store.read(name), MARKER) for name in store.sizes())
+
+        store.write("topics/shop.people/stray.batches", unnamed)
+        erase_ada(n)
+        store.server.denied = {"list"}
+        assert "once with --repair" in backup(n, store.settings["tier-store"], env=store.env).stderr
+        store.server.denied = set()
+        backup(n, store.settings["tier-store"], "--repair", env=store.env)
         assert not any(count_in(store.read(name), MARKER) for name in store.sizes())
 
 
