@@ -1,9 +1,11 @@
 #include "admit/mask.h"
 
 #include "admit/scratch.h"
+#include "base/ascii_space.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/field_path.h"
+#include "base/json.h"
 #include "base/mem.h"
 #include "events/versions.h"
 #include "policy/hidden_headers.h"
@@ -98,6 +100,26 @@ static bool marks_fit_events(const struct view_mask *mask, const struct personal
     return fits;
 }
 
+/* Spares other values the parser. */
+static bool may_be_event(struct slice value)
+{
+    struct slice name = SLICE_LIT("\"specversion\""), text = ascii_trim(value);
+    return text.n > 0 && text.p[0] == '{' && memmem(text.p, text.n, name.p, name.n);
+}
+
+static bool has_event_attributes(struct slice value)
+{
+    static const char *const required[] = {"specversion", "id", "source", "type"};
+    static const struct json_limits limits = {.allow_duplicates = true};
+    struct json_doc d = {0};
+    bool has_all = json_parse(&d, value, &limits, NULL) == 0;
+    for (size_t i = 0; has_all && i < sizeof required / sizeof *required; i++)
+        has_all = json_get(&d, 0, required[i]) != JSON_NONE;
+    json_free(&d);
+    return has_all;
+}
+
+/* The content type is not enough to tell: the Python SDK sends that of the data, or none. */
 static bool is_unmaskable_event(struct batch_masker *k, const struct wire_record *record)
 {
     struct wire_header_iter it;
@@ -105,11 +127,13 @@ static bool is_unmaskable_event(struct batch_masker *k, const struct wire_record
     bool is_event = false;
     for (wire_header_iter_init(&it, record); !is_event && wire_header_next(&it, &h);)
         is_event = header_marks_structured_event(h.key, h.value);
-    if (is_event && !k->has_seen_event) {
+    if (!is_event && !may_be_event(record->value))
+        return false;
+    if (!k->has_seen_event) {
         k->has_seen_event = true;
         k->can_mask_events = marks_fit_events(k->mask, &k->m->origin->contract->personal);
     }
-    return is_event && !k->can_mask_events;
+    return !k->can_mask_events && (is_event || has_event_attributes(record->value));
 }
 
 /* ---- records ---- */

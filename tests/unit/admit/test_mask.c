@@ -206,6 +206,32 @@ static void test_headers(void **state)
     close_shop(&s);
 }
 
+#define EVENT_START "{\"specversion\":\"1.0\",\"id\":\"i\",\"source\":\"s\",\"type\":\"t\""
+
+/* The Python SDK sends the content type of the data, or none. */
+static void test_structured_cloudevents_without_their_content_type(void **state)
+{
+    (void)state;
+    const struct client_record r[] = {
+        {.value = SLICE_LIT(" " EVENT_START ",\"data\":{\"email\":2}}")},
+        {.value = SLICE_LIT("{\"specversion\":\"1.0\",\"email\":2}")},
+        {.value = SLICE_LIT("{\"a\":" EVENT_START "}}")}};
+    struct masked_shop s = {0};
+    apply_people(&s, "'format':'json','schema':{'properties':{'email':{}}}", "'fields':['/email']",
+                 "");
+    store_batch(&s, 0, r, 3);
+    assert_string_equal(masked_text(&s),
+                        "41 {\"specversion\":\"1.0\"}" MARK "42 {\"a\":" EVENT_START "}}" MARK);
+    close_shop(&s);
+
+    s = (struct masked_shop){0};
+    apply_people(&s, "'format':'json','schema':{'properties':{'specversion':{},'data':{}}}",
+                 "'fields':['/data/email']", "");
+    store_batch(&s, 0, r, 1);
+    assert_string_equal(masked_text(&s), "40  " EVENT_START ",\"data\":{}}" MARK);
+    close_shop(&s);
+}
+
 static void test_structured_cloudevents(void **state)
 {
     (void)state;
@@ -369,12 +395,14 @@ static void test_repeated_schema_headers(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_batches_in_all_codecs),
-                                       cmocka_unit_test(test_damaged_and_partial_batches),
-                                       cmocka_unit_test(test_headers),
-                                       cmocka_unit_test(test_structured_cloudevents),
-                                       cmocka_unit_test(test_other_spellings_of_headers),
-                                       cmocka_unit_test(test_frames_of_older_versions),
-                                       cmocka_unit_test(test_repeated_schema_headers)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_batches_in_all_codecs),
+        cmocka_unit_test(test_damaged_and_partial_batches),
+        cmocka_unit_test(test_headers),
+        cmocka_unit_test(test_structured_cloudevents),
+        cmocka_unit_test(test_structured_cloudevents_without_their_content_type),
+        cmocka_unit_test(test_other_spellings_of_headers),
+        cmocka_unit_test(test_frames_of_older_versions),
+        cmocka_unit_test(test_repeated_schema_headers)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
