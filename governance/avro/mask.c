@@ -85,6 +85,19 @@ static void outline_branches(struct type_walk *w, struct outline *type, const st
     }
 }
 
+/* A single value that a union allows in place of an array is as personal as the array's items. */
+static bool may_be_one_tagged_item(const struct outline *type)
+{
+    bool has_tagged_items = false, has_single = false;
+    for (uint32_t i = 0; type->kind == OUTLINE_UNION && i < type->n; i++) {
+        const struct outline *branch = type->member[i].type;
+        const struct avro_type *t = branch->source;
+        has_tagged_items |= branch->item && branch->item->is_tagged;
+        has_single |= !branch->item && t->kind != AVRO_NULL;
+    }
+    return has_tagged_items && has_single;
+}
+
 static bool outline_schema(const void *compiled, struct outliner *o)
 {
     struct type_walk w = {.o = o, .schema = compiled};
@@ -102,6 +115,8 @@ static bool outline_schema(const void *compiled, struct outliner *o)
             type->other = outline_of_type(&w, t->part[0]);
         }
     }
+    for (struct outline *type = o->last; type; type = type->older)
+        type->is_tagged |= may_be_one_tagged_item(type);
     map_free(&w.types);
     return true;
 }

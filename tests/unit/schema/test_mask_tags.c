@@ -225,6 +225,26 @@ static void test_one_item_or_a_list(void **state)
     case_close(&c);
 }
 
+static void test_one_tagged_item_or_a_list_in_avro(void **state)
+{
+    (void)state;
+    struct mask_case c = {
+        .format = SCHEMA_AVRO,
+        {"{'type':'record','name':'R','fields':["
+         "{'name':'s','type':['string',{'type':'array','items':" TAGGED(
+             "PII") "}]},"
+                    "{'name':'u','type':['string',{'type':'array','items':['null'," TAGGED(
+                        "PII") "]}]},"
+                               "{'name':'n','type':['null',{'type':'array','items':" TAGGED(
+                                   "PII") "}]}]}"},
+        .tags = "PII"};
+    case_open(&c);
+    expect_masked(&c, 0,
+                  "{'s':{'string':'SECRET'},'u':{'string':'SECRET'},'n':{'array':['SECRET']}}",
+                  "{'s':{'string':''},'u':{'string':''},'n':{'array':[]}}");
+    case_close(&c);
+}
+
 #define TAGGED_SECOND(first)                                                                       \
     "syntax = 'proto3'; import 'confluent/meta.proto'; message A { string id = 1; " first " }"     \
     " message B { option (confluent.message_meta).tags = 'PII'; string e = 1; }"
@@ -265,6 +285,7 @@ int main(void)
         cmocka_unit_test(test_lists_where_no_type_is_stated),
         cmocka_unit_test(test_tagged_avro_types_stay_readable),
         cmocka_unit_test(test_one_item_or_a_list),
+        cmocka_unit_test(test_one_tagged_item_or_a_list_in_avro),
         cmocka_unit_test(test_tagged_messages_that_are_not_the_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
