@@ -6,8 +6,6 @@
 #include "base/ascii_space.h"
 #include "base/json.h"
 
-#define OUTLINE_TAGS_KEYWORD "confluent:tags"
-
 enum outline_kind {
     OUTLINE_SCALAR,
     OUTLINE_RECORD, /* in a JSON Schema, it may also allow other members, or an array */
@@ -121,12 +119,37 @@ static inline bool outline_lists_tag(const struct outliner *o, const struct json
     return has_tag;
 }
 
+/* The keyword is confluent:tags, in any case and with any separator or none, because a colon
+ * cannot be part of an identifier in the languages from which schemas are generated. */
+static inline bool outline_is_tags_keyword(struct slice name)
+{
+    struct slice first = SLICE_LIT("confluent"), last = SLICE_LIT("tags");
+    size_t n = first.n + last.n;
+    return (name.n == n || name.n == n + 1) && slice_eq_nocase(slice_of(name.p, first.n), first) &&
+           slice_eq_nocase(slice_from(name, name.n - last.n), last);
+}
+
+/* The first value of that keyword in an object after the value `after`, which may be JSON_NONE. */
+static inline uint32_t outline_next_tags(const struct json_doc *d, uint32_t object, uint32_t after)
+{
+    struct arena a = {0};
+    uint32_t name = after == JSON_NONE ? json_first(d, object) : json_sibling(d, object, after);
+    while (name != JSON_NONE && !outline_is_tags_keyword(json_string(d, name, &a)))
+        name = json_sibling(d, object, name + 1);
+    arena_free(&a);
+    return name == JSON_NONE ? JSON_NONE : name + 1;
+}
+
 /* Does this node of a schema text have a wanted tag? */
 static inline bool outline_has_tag(const struct outliner *o, const struct json_doc *d,
                                    uint32_t node)
 {
-    return o->tags_n && json_type(d, node) == JSON_OBJECT &&
-           outline_lists_tag(o, d, json_get(d, node, OUTLINE_TAGS_KEYWORD));
+    if (!o->tags_n || json_type(d, node) != JSON_OBJECT)
+        return false;
+    uint32_t list = outline_next_tags(d, node, JSON_NONE);
+    while (list != JSON_NONE && !outline_lists_tag(o, d, list))
+        list = outline_next_tags(d, node, list);
+    return list != JSON_NONE;
 }
 
 #endif

@@ -96,7 +96,7 @@ static void take_name(struct walk *b, struct text *t, uint32_t at, uint32_t whol
         const struct json_node *node = &t->doc->node[whole];
         size_t quote = whole == at;
         if (b->from->drops_tags && !quote &&
-            json_get(t->doc, whole, OUTLINE_TAGS_KEYWORD) != JSON_NONE)
+            outline_next_tags(t->doc, whole, JSON_NONE) != JSON_NONE)
             *b->from->drops_tags = true;
         add_edit(t, node->start - quote, node->length + 2 * quote,
                  arena_copy(&b->arena, bytes_slice(&out)));

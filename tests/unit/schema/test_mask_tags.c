@@ -48,6 +48,21 @@ static void test_lists_of_tags_as_text(void **state)
     case_close(&c);
 }
 
+static void test_other_spellings_of_the_keyword(void **state)
+{
+    (void)state;
+    struct mask_case c = {
+        .format = SCHEMA_JSON,
+        {"{'properties':{'a':{'Confluent:Tags':['PII']},'b':{'confluent_tags':['PII']},"
+         "'c':{'confluent:tags':['X'],'confluent.tags':['PII']},'d':{'confluentTags':['PII']},"
+         "'e':{'confluent':['PII'],'confluent:tagset':['PII'],'title':'confluent:tags','PII':1}}}"},
+        .tags = "PII"};
+    case_open(&c);
+    expect_masked(&c, 0, "{'a':'SECRET','b':'SECRET','c':'SECRET','d':'SECRET','e':'k'}",
+                  "{'e':'k'}");
+    case_close(&c);
+}
+
 static void test_members_in_another_case(void **state)
 {
     (void)state;
@@ -277,6 +292,7 @@ int main(void)
         cmocka_unit_test(test_tags_in_another_case),
         cmocka_unit_test(test_tags_in_one_string),
         cmocka_unit_test(test_lists_of_tags_as_text),
+        cmocka_unit_test(test_other_spellings_of_the_keyword),
         cmocka_unit_test(test_members_in_another_case),
         cmocka_unit_test(test_members_with_other_separators),
         cmocka_unit_test(test_only_letters_have_a_case),
