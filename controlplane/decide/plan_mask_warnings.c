@@ -152,13 +152,14 @@ static void warn_of_map_keys(struct field_warnings *w, struct slice pointer, boo
     }
 }
 
-/* The notations of other path languages, and lists that are written as one item. */
+/* The notations of other path languages, such as JSON Patch's "-", and lists that are written as
+ * one item. */
 static bool resembles_pattern(struct slice name)
 {
-    for (const char *c = "*[{`,"; *c && name.n > 1; c++)
+    for (const char *c = "*[{`\","; *c && name.n > 1; c++)
         if (slice_find(name, *c))
             return true;
-    return name.n == 0 || ascii_trim(name).n < name.n;
+    return name.n == 0 || slice_eq_str(name, "-") || ascii_trim(name).n < name.n;
 }
 
 /* Where any name is allowed, a pattern or a trailing slash is taken for a name. */
@@ -187,10 +188,11 @@ static void warn_of_item(struct field_warnings *w, struct slice item, bool is_pr
         warn_of_map_keys(w, detail, is_protobuf);
         warn_of_patterns(w, detail);
     } else if (place == PERSONAL_IN_HEADER &&
-               (slice_find(detail, '*') || slice_find(detail, ' ')) &&
+               (resembles_pattern(detail) || slice_find(detail, '*') || slice_find(detail, ' ')) &&
                w->visible_n++ < WARNINGS_MAX) {
         plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
-                    "%.*s hides only a header named \"%.*s\": list each name, without * or spaces",
+                    "%.*s hides only a header named \"%.*s\": list each name, without *, quotes, "
+                    "commas or spaces",
                     SLICE_FMT(item), SLICE_FMT(detail));
     }
 }

@@ -133,7 +133,8 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
     assert "mark /rows/*/email" in warnings("/rows/email", value=maps)["personal.visible"]
     assert not warnings("/rows/*/email", "/rows/home", "/texts/email", "/free/a/email", value=maps)
     for item in ("/texts/x-*", "/texts/", "/free/**/email", "header:x-user-*", "header: user",
-                 "/texts/{key}", "/free/list[0]/email", "/texts/a,b", "/texts/`a b`", "/texts/email "):
+                 "/texts/{key}", "/free/list[0]/email", "/texts/a,b", "/texts/`a b`", "/texts/email ",
+                 "/free/list/-/email", '/texts/"a.b"', "header:user,header:ip", 'header:"user"'):
         assert f"{item} " in warnings(item, value=maps)["personal.visible"], item
     assert not warnings("/texts/user.email", "/a*b", "header:x-user", value=schema(**maps["schema"]["properties"], **{"a*b": TEXT}))
     entries = {"format": "protobuf", "schema": 'syntax = "proto3"; message A { map<string, B> rows = 1; } message B { string email = 1; }'}
