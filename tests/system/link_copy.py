@@ -324,12 +324,12 @@ def test_attachments_survive_a_resync():
 
 
 def test_a_transaction_on_a_closed_topic_is_listed(source, n):
-    source.new_topic("shop.early")
-    n.await_state("shop.early", "following")
+    source.new_topic("shop.closed")
+    n.await_state("shop.closed", "following")
     with Client(n) as here:
-        request = Transactions(here, "early").who + one_partition("shop.early", 0)
+        request = Transactions(here, "early").who + one_partition("shop.closed", 0)
         node.wait(lambda: here.send(ADD_PARTITIONS, 0, request)[-2:] == b"\0\x2c")  # POLICY_VIOLATION
-    node.wait(lambda: "topic.linked" in n.command("rejections", "--topic", "shop.early").stdout, 30)
+    node.wait(lambda: "topic.linked" in n.command("rejections", "--topic", "shop.closed").stdout, 30)
 
 
 def test_the_rest_proxy_names_the_code_once(source, n):
