@@ -111,6 +111,41 @@ static void offsets_hold_back(struct coordinator *c, told_group *out)
     }
 }
 
+struct uncommitted {
+    struct arena *arena;
+    told_group *out;
+    int32_t cap;
+};
+
+/* The partitions of a topic are visited in a row. */
+static void add_uncommitted(void *arg, const struct group_offset_fact *o)
+{
+    struct uncommitted *u = arg;
+    told_group *out = u->out;
+    if (out->topics_n > 0 && slice_eq(out->topics[out->topics_n - 1].name, o->topic))
+        return;
+    if (out->topics_n == u->cap) {
+        const struct wire_offset_fetch_response_group_topic *old = out->topics;
+        u->cap = 2 * u->cap + 1;
+        out->topics = arena_alloc(u->arena, (size_t)u->cap * sizeof *old);
+        for (int32_t i = 0; i < out->topics_n; i++)
+            out->topics[i] = old[i];
+    }
+    out->topics[out->topics_n++] =
+        (struct wire_offset_fetch_response_group_topic){.name = arena_copy(u->arena, o->topic)};
+}
+
+/* A revert must also wait for members that have not committed yet. Their topics are listed without
+ * partitions, possibly in addition to an entry with offsets. */
+static void offsets_add_assigned(struct request_row *row, const struct coordinator *c,
+                                 told_group *out)
+{
+    const struct wire_offset_fetch_request *req = row->request;
+    struct uncommitted u = {.arena = &row->arena, .out = out, .cap = out->topics_n};
+    if (req->omits_copied && req->topics_n < 0 && !out->error_code)
+        group_each_uncommitted(c->shard, out->group_id, add_uncommitted, &u);
+}
+
 static void offsets_of(struct broker *b, struct request_row *row, const asked_group *in,
                        told_group *out)
 {
@@ -122,8 +157,10 @@ static void offsets_of(struct broker *b, struct request_row *row, const asked_gr
         out->error_code = WIRE_E_NOT_COORDINATOR; /* the client asks another node who it is */
     else if (c && (out->error_code = group_may_fetch(c->shard, in)) == 0)
         group_offset_fetch(c->shard, in, &row->arena, out);
-    if (c)
+    if (c) {
         offsets_follow_history(b, row, c, out);
+        offsets_add_assigned(row, c, out);
+    }
     if (c && ((const struct wire_offset_fetch_request *)row->request)->require_stable)
         offsets_hold_back(c, out);
     offsets_hide(b, row, in->topics_n >= 0, out);

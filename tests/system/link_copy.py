@@ -7,6 +7,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from kafka import KafkaConsumer, TopicPartition
 from kafka.admin import ConfigResource, NewPartitions
 from link_node import LinkCluster, LinkNode
 from raw_client import (
@@ -187,6 +188,20 @@ def test_a_revert_waits_for_offsets_in_a_transaction(source, n):
         unfinished.end()
     n.await_state("shop.staged", "reverted")
     assert source.position("first-commit", "shop.staged") == 7
+
+
+def test_a_revert_waits_for_a_first_commit(source, n):
+    promoted_topic(source, n, "shop.fresh")
+    consumer = KafkaConsumer("shop.fresh", bootstrap_servers=n.kafka, group_id="fresh", enable_auto_commit=False,
+                             auto_offset_reset="earliest")
+    with contextlib.closing(consumer):
+        node.wait(lambda: consumer.poll(200, max_records=4), 60)
+        n.change("POST", "/v1/links/old/revert", {"topics": ["shop.fresh"]})
+        await_waiting(n, "shop.fresh", "the group fresh has members here")
+        consumer.commit()
+        position = consumer.committed(TopicPartition("shop.fresh", 0))
+    n.await_state("shop.fresh", "reverted")
+    assert source.position("fresh", "shop.fresh") == position == 4
 
 
 def test_a_revert_does_not_rewind_a_group_at_the_source(source, n):
