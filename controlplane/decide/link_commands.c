@@ -278,13 +278,19 @@ static bool is_name(struct slice pattern)
     return pattern.n == 0 || pattern.p[pattern.n - 1] != '*';
 }
 
-/* Applications may have created topics here since their promotion. */
+/* Applications may have created topics here since their promotion. A promoted topic that has left
+ * its Link does not return when it is selected again. */
 static void tell_unlinked(struct plan *p, const struct view_topic *t)
 {
     const struct view_document *d = view_document_by_name(p->v, DOCUMENT_LINK, p->r->name);
-    if (!t->link && link_selects_topic(&d->document->link, t->name) &&
-        view_resolve(p->v, t->name).kind == TOPIC_PLAIN && is_first_match(p, t))
+    if (!link_selects_topic(&d->document->link, t->name))
+        return;
+    if (!t->link && view_resolve(p->v, t->name).kind == TOPIC_PLAIN && is_first_match(p, t))
         tell_not_reverted(p, t);
+    else if (t->link && t->link->link.n == 0 && !link_forbids_writes(t->link) &&
+             is_first_match(p, t))
+        plan_impact(p, "link.not-reverted", DOCUMENT_TOPIC, t->name, -1,
+                    "it has left its Link since the promotion, so its new records stay here");
 }
 
 /* The source may still have such a topic, and its producers would find nothing here. */

@@ -367,6 +367,16 @@ def test_a_revert_names_quarantines_and_webhooks(source, n):
     assert "invoices is not reverted: this webhook gets none" in warnings and "share group" not in warnings, warnings
 
 
+def test_a_revert_names_a_topic_that_has_left_the_link():
+    with shared() as (source, n):
+        for topic in ("shop.kept", "shop.left"):
+            promoted_topic(source, n, topic)
+        n.link(source, ["shop.kept"])
+        n.link(source, ["shop.*"])
+        warnings = n.command("link", "revert", "old", "--topic", "shop.*").stderr
+        assert "shop.left is not reverted: it has left its Link" in warnings and "shop.kept is not" not in warnings, warnings
+
+
 def test_a_topic_in_use_is_left_alone(source, n):
     n.produce("shop.own", ["mine"])
     source.produce("shop.own", ["theirs"])
