@@ -276,13 +276,28 @@ static void leave_out(struct import *im, struct slice context, struct slice name
     im->left[im->left_n++] = context.n ? subject_key(context, name, &im->p->arena) : name;
 }
 
-/* An existing subject gets no versions. The IDs of those that it lacks are reserved like those of
- * deleted versions, so that records can be decoded once their schema is registered again. The
- * subject counts as left out if one of its saved IDs belongs to another schema. */
+/* Whether the cluster has only settings for a subject that the backup has versions of, as after a
+ * permanent deletion. Versions would end the effect of an alias, so that is left as it is. */
+static bool has_only_settings(struct import *im, uint32_t of, const struct view_subject *is)
+{
+    struct json_doc config = {0};
+    if (is->versions_n > 0 || list_at(im, of, "versions") == JSON_NONE)
+        return false;
+    bool is_alias = is->config.n > 0 && json_parse(&config, is->config, NULL, NULL) == 0 &&
+                    json_type(&config, json_get(&config, 0, "alias")) == JSON_STRING;
+    json_free(&config);
+    return !is_alias;
+}
+
+/* Any other existing subject gets no versions. The IDs of those that it lacks are reserved like
+ * those of deleted versions, so that records can be decoded once their schema is registered again.
+ * The subject counts as left out if one of its saved IDs belongs to another schema. */
 static void reserve_missing(struct import *im, uint32_t of)
 {
     struct slice context = text_at(im, of, "context");
-    if (!view_subject_by_name(im->p->v, context, text_at(im, of, "subject")))
+    const struct view_subject *is =
+        view_subject_by_name(im->p->v, context, text_at(im, of, "subject"));
+    if (!is || has_only_settings(im, of, is))
         return;
     uint32_t list = json_get(im->doc, of, "versions");
     bool conflicts = false;
@@ -315,19 +330,22 @@ static void import_subject(struct import *im, uint32_t of)
     int64_t last = number_at(im, of, "last");
     enum schema_level l = LEVEL_NONE;
     size_t versions = 0;
-    if (s.is)
+    if (s.is && !has_only_settings(im, of, s.is))
         return; /* already imported, or the name has been reused */
     if (!subject_name_ok(context, name) || last < 0 || last > INT32_MAX ||
         (level.n && !schema_level_parse(level, &l))) {
         im->failed = true;
         return;
     }
-    s.row.cell[SUBJECT_LAST].i = last;
-    s.row.cell[SUBJECT_LEVEL].i = level.n ? (int64_t)l : -1;
-    s.row.cell[SUBJECT_SETTINGS].b = object_at(im, of, "config");
-    for (int i = SUBJECT_READWRITE; i <= SUBJECT_FORWARD; i++)
-        if (slice_eq_str(mode, subject_modes[i]))
-            s.row.cell[SUBJECT_MODE_CELL].i = i;
+    if (last > s.row.cell[SUBJECT_LAST].i)
+        s.row.cell[SUBJECT_LAST].i = last;
+    if (!s.is) {
+        s.row.cell[SUBJECT_LEVEL].i = level.n ? (int64_t)l : -1;
+        s.row.cell[SUBJECT_SETTINGS].b = object_at(im, of, "config");
+        for (int i = SUBJECT_READWRITE; i <= SUBJECT_FORWARD; i++)
+            if (slice_eq_str(mode, subject_modes[i]))
+                s.row.cell[SUBJECT_MODE_CELL].i = i;
+    }
     if (import_versions(im, of, &s, context, &versions)) {
         subject_close(im->p, &s, versions);
         im->restored++;

@@ -611,6 +611,24 @@ static void test_backup(void **state)
     assert_string_equal(bytes_cstr(&again), bytes_cstr(&text));
     must_register(&x, "gone", "{\"title\":\"gone\"}", 2, 1);
     must_register(&x, "gone", "{\"title\":\"new\"}", 7, 2);
+    /* A permanent deletion leaves the settings. The versions return, unless it is an alias now. */
+    for (int is_alias = 0; is_alias < 2; is_alias++) {
+        must(&x, mode(&x, "c", SUBJECT_READWRITE), NULL, NULL);
+        must(&x, gone(&x, "c", 0, false), NULL, NULL);
+        must(&x, gone(&x, "c", 0, true), NULL, NULL);
+        r = ask(&x, SUBJECT_CONFIG, "c");
+        r->subject->level = LEVEL_NONE;
+        r->subject->config = request_text(r, is_alias ? "{\"alias\":\"b\"}" : "{}");
+        must(&x, r, NULL, NULL);
+        r = ask(&x, SUBJECT_RESTORE, "");
+        r->subject->text = bytes_slice(&text);
+        must(&x, r, NULL, is_alias ? "\"missing\":1" : "\"restored\":1,\"left\":0,\"missing\":0");
+        v = catalogue_view(x.b);
+        const struct view_subject *c = view_subject_by_name(v, SLICE_LIT(""), SLICE_LIT("c"));
+        assert_int_equal(c->living_n, !is_alias);
+        assert_true(c->mode == SUBJECT_READWRITE && c->level == LEVEL_NONE);
+        view_unref(v);
+    }
     /* Into a cluster whose numbers are others by now: what does not fit is left out, whole. */
     struct world y;
     world_open(&y);
