@@ -103,10 +103,12 @@ static int compare_topic(struct restore *r, size_t i, const struct target *to, s
             return reject_leaderless(r, b, err);
         c->used |= b->offset[BOUND_END] > 0;
         /* Nothing is added to a longer partition. Only a difference is worth reporting there, and
-         * compaction makes differences too. */
+         * compaction makes differences too. A refill needs a match to repeat deletions. */
         bool longer = k < t->partitions_n && related && b->offset[BOUND_END] >= t->partition[k].end;
-        if (k < t->partitions_n && (!longer || (r->beside && saved && !saved->compaction.on)))
+        bool is_strict = !longer || (r->beside && saved && !saved->compaction.on);
+        if (k < t->partitions_n && (is_strict || (r->beside && must_refill(r, c))))
             rc = restore_compare(r, &t->partition[k], b, &like, err);
+        like = like == LIKE_OTHER && !is_strict ? LIKE_UNKNOWN : like;
         if (rc == 0 && k < t->partitions_n && !longer && like == LIKE_UNKNOWN && must_refill(r, c))
             rc = refill_compare_age(r, t, b, &like, err);
         rc = longer ? 0 : rc;

@@ -7,7 +7,7 @@ import sys
 from types import SimpleNamespace
 from typing import Any
 
-from backup import backup, restore, writ
+from backup import backup, json_of, restore, writ
 from events_node import EventsCluster
 from raw_client import Client, Transactions
 from webhook_receiver import POLICY, Receiver, apply, status_of
@@ -165,6 +165,27 @@ def test_after_a_recovery_from_an_outdated_survivor() -> None:
         assert f"Left as it is: {TOPIC}/0" in done.stderr, done
         wait(lambda: writ("backup", new, "--data", data, check=False).returncode == 0)
         writ("backup", new, "--verify")
+
+
+def test_a_refill_repeats_the_cut_of_a_compacted_topic() -> None:
+    """The survivor has all the records, and has missed only the cut."""
+    with EventsCluster() as c:
+        c.make_topic(TOPIC, partitions=1, replicas=3, min_insync_replicas=2, retention={"cleanup": "compact,delete"})
+        where, data = f"{c.base}/b", c.node(1)["data"]
+        wait(lambda: len(c.partition(TOPIC, number=0)["isr"]) == 3)
+        for first in 0, 5:
+            c.produce(TOPIC, [f"{i}|{line}" for i, line in enumerate(lines(range(first, first + 5)), first)], "-K", "|")
+        c.call("term", "1")
+        writ("topic", "cut", TOPIC, "--before", "7", "--accept", "loses-records", "--data", c.node(2)["data"])
+        wait(lambda: writ("backup", where, "--data", c.node(2)["data"], check=False).returncode == 0
+             and json_of(where)["topics"][0]["partitions"][0]["start"] == 7)
+        c.call("kill", "2", "3")
+        writ("recover", "--data", data, "--accept", "loses-records", "--await-restore")
+        c.call("start", "1")
+        wait(lambda: f"Would delete the records of {TOPIC}/0 before offset 7"
+             in writ("restore", where, "--beside", "--dry-run", "--data", data, check=False).stdout)
+        writ("restore", where, "--beside", "--data", data)
+        assert c.consume(TOPIC, 0) == lines(range(7, 10))
 
 
 def test_a_restore_waits_for_a_backup_run() -> None:
