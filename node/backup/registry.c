@@ -331,7 +331,8 @@ static bool has_id_here(struct import *m, const struct found *f)
 }
 
 /* Both registries of a link accept new schemas, so both may have used a version number. Copied
- * records need only the ID, and the schema becomes the subject's next version. */
+ * records need only the ID, and the schema becomes the subject's next version. If the subject
+ * already has it under another ID, that version is soft-deleted so that the latest stays. */
 static int write_renumbered(struct import *m, struct found *f)
 {
     if (has_id_here(m, f))
@@ -339,14 +340,24 @@ static int write_renumbered(struct import *m, struct found *f)
     struct answer a = {0};
     const char *name = subject_name(m, f->subject);
     cJSON_DeleteItemFromObjectCaseSensitive(f->schema, "version");
+    bool is_known = tell(m, "POST", "/subjects", name, "", f->schema, &a) == 200;
+    int known = number_of(a.json, "version");
+    answer_free(&a);
     int rc =
         must(tell(m, "POST", "/subjects", name, "/versions", f->schema, &a), &a, "a version", name);
-    if (rc == 0) {
+    if (rc == 0 && is_known)
+        (void)fprintf(stderr,
+                      "warning: %s: the source's version %d is version %d here, with another id; "
+                      "the id %d is kept as a soft-deleted version\n",
+                      name, f->version, known, f->id);
+    else if (rc == 0)
         (void)fprintf(stderr,
                       "warning: %s: version %d is another schema here, so the source's, with the "
                       "id %d, becomes version %d\n",
                       name, f->version, f->id, number_of(a.json, "version"));
+    if (rc == 0) {
         f->version = number_of(a.json, "version");
+        f->deleted |= is_known;
         f->written = true;
     }
     answer_free(&a);

@@ -222,6 +222,16 @@ def test_import() -> None:
         assert [m.new.http("GET", f"/schemas/ids/{number}")[1]["schema"] for number in ids] == ['"bytes"', '"boolean"']
         assert [m.new.http("GET", f"/subjects/string/versions{query}")[1] for query in ("", "?deleted=true")] == [[1, 2, 3], [1, 2, 3, 4]]
 
+        shared = register(m.old, "null")
+        writ(m.new, *command)
+        for n, kinds in ((m.new, ('["null"]', '["null", "int"]')), (m.old, ('["null"]',))):  # the same version 2
+            ids = [n.change("POST", "/subjects/null/versions", {"schema": kind})["id"] for kind in kinds]
+        for is_first in True, False:
+            assert (f"the id {ids[0]} is kept" in writ(m.new, *command)) == is_first
+            assert m.new.http("GET", "/subjects/null/versions")[1] == [1, 2, 3]
+        assert [json.loads(m.new.http("GET", f"/schemas/ids/{number}")[1]["schema"]) for number in (shared, ids[0])] == ["null", ["null"]]
+        assert m.new.change("POST", "/subjects/null/versions", {"schema": '["null"]'})["version"] == 2
+
         for n, kind in ((m.new, "double"), (m.old, "bytes")):
             n.change("PUT", "/config/long", {"compatibility": "NONE"})
             n.change("POST", "/subjects/long/versions", {"schema": json.dumps(kind)})
