@@ -371,6 +371,11 @@ static int write_version(struct import *m, struct found *f, bool last)
     struct answer a = {0};
     const char *name = subject_name(m, f->subject);
     if (f->deleted && is_here(m, f)) { /* keep its state in the target */
+        if (tell_version(m, "GET", f, "", &a) == 200)
+            (void)fprintf(stderr,
+                          "warning: %s: version %d is deleted at the source, but not here\n", name,
+                          f->version);
+        answer_free(&a);
         f->done = true;
         m->made++;
         return 0;
@@ -469,6 +474,23 @@ static void tell_rules(const struct import *m)
                       n, first);
 }
 
+/* Warns if the target has another compatibility level. It may come from an earlier import or have
+ * been set here. level: the one that will be written, or "" if the source sets none. */
+static void tell_level(struct import *m, const char *name, const char *level)
+{
+    struct answer a = {0};
+    bool has = tell(m, "GET", "/config", name, "", NULL, &a) == 200;
+    const char *here = has ? answer_text(a.json, "compatibilityLevel") : "";
+    bool is_default = !name[0] && strcmp(here, "BACKWARD") == 0;
+    if (here[0] && !is_default && strcmp(here, level) != 0)
+        (void)fprintf(stderr, "warning: %s: the compatibility %s %s%s\n",
+                      name[0] ? name : "all subjects", here,
+                      level[0] ? "is replaced by the source's "
+                               : "stays here, but is not set at the source",
+                      level);
+    answer_free(&a);
+}
+
 /* Copies the explicit settings, if any, of a subject, a context (":.dev:") or the registry (""). */
 static int copy_config(struct import *m, const char *name)
 {
@@ -483,6 +505,8 @@ static int copy_config(struct import *m, const char *name)
     /* Every registry has a global level. If it is just the default, keep the target's. */
     if (cJSON_IsString(level) && (name[0] || strcmp(level->valuestring, "BACKWARD") != 0))
         cJSON_AddStringToObject(config, "compatibility", level->valuestring);
+    if (status != 0)
+        tell_level(m, name, answer_text(config, "compatibility"));
     if (cJSON_IsObject(config) && config->child != NULL) {
         const char *whose = name[0] ? name : "all subjects";
         rc = must(tell(m, "PUT", "/config", name, "", config, &a), &a, "the settings", whose);

@@ -154,6 +154,15 @@ def test_move_with_what_is_deleted() -> None:
         assert ask(here, "GET", "/subjects/:.dev:s/versions")[1] == [1]
         assert ask(here, "GET", "/config")[1]["compatibilityLevel"] == "FORWARD"
         assert ask(here, "GET", "/subjects/later/versions/1") == ask(there, "GET", "/subjects/later/versions/1")
+        assert new.http("PUT", "/config/later", {"compatibility": "NONE"})[0] == 200
+        assert new.http("PUT", "/config/:.dev:", {"compatibility": "NONE"})[0] == 200
+        said = subprocess.run([node.BINARY, "registry", "import", there, "--data", new.data], check=False,
+                              capture_output=True, text=True, timeout=60).stderr
+        assert [line for line in said.splitlines() if line.startswith("warning: ")] == [
+            "warning: :.dev:s: version 1 is deleted at the source, but not here",
+            "warning: all subjects: the compatibility FORWARD stays here, but is not set at the source",
+            "warning: :.dev:: the compatibility NONE is replaced by the source's FULL",
+            "warning: later: the compatibility NONE stays here, but is not set at the source"], said
 
 
 if __name__ == "__main__":
