@@ -224,6 +224,11 @@ static void select_partition(struct manifest *m, struct manifest_partition *p, i
     manifest_drop_part(m, &p->next);
     if (with_cut && p->cut != NULL) {
         struct manifest_partition all = kept_with_cut(p);
+        all.sources = MEM_NEW(struct manifest_partition);
+        for (size_t i = 0; i < p->cut->chunks_n; i++)
+            *manifest_add_chunk(all.sources) = p->cut->chunk[i];
+        for (size_t i = 0; i < p->chunks_n; i++)
+            *manifest_add_chunk(all.sources) = p->chunk[i];
         mem_free(p->chunk);
         *p = all;
     }

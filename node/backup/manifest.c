@@ -27,6 +27,9 @@ static void free_partition(struct manifest_partition *first)
         if (p->cut != NULL)
             free_lists(p->cut);
         mem_free(p->cut);
+        if (p->sources != NULL)
+            free_lists(p->sources);
+        mem_free(p->sources);
         free_lists(p);
         if (p != first)
             mem_free(p);

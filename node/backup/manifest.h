@@ -64,6 +64,9 @@ struct manifest_partition {
     struct manifest_partition *next; /* owned, or NULL: the history that replaced this one */
     struct manifest_file groups;     /* the offsets of the groups when it was replaced */
     bool was_replaced;               /* not stored: a restore has dropped `next` */
+    /* Owned, or NULL; not stored: all files from which a restore has joined `chunk`, with their own
+     * offsets. One may have what is damaged in another. */
+    struct manifest_partition *sources;
 };
 
 #define MANIFEST_COMPACTION "writ.compaction" /* without it `compact` keeps every value */

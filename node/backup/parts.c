@@ -106,6 +106,34 @@ static bool is_withheld(const struct manifest_partition *p, const struct wire_ba
     return false;
 }
 
+/* Collects the batches that intact files have for the offsets of a damaged one. */
+static int read_spare(struct place *place, const struct manifest_partition *sources,
+                      const struct manifest_chunk *damaged, struct bytes *out, struct err *err)
+{
+    struct bytes file = {0};
+    struct wire_batch b;
+    int64_t next = damaged->first;
+    int rc = 0;
+    for (size_t i = 0; sources != NULL && i < sources->chunks_n && rc == 0; i++) {
+        const struct manifest_chunk *c = &sources->chunk[i];
+        if (next >= damaged->end || c->first >= damaged->end || c->end <= next || c->lost)
+            continue;
+        bytes_clear(&file);
+        rc = manifest_get(place, &c->file, &file, err);
+        for (struct slice left = rc == 0 ? bytes_slice(&file) : SLICE_NULL;
+             left.n > 0 && wire_batch_parse(left, &b, NULL) == 0;
+             left = slice_from(left, b.bytes.n)) {
+            if (b.base_offset < next || b.records_count == 0)
+                continue;
+            bytes_add_slice(out, b.bytes);
+            next = wire_batch_last_offset(&b) + 1;
+        }
+        rc = rc == ERR_CORRUPT ? 0 : rc;
+    }
+    bytes_free(&file);
+    return rc;
+}
+
 int parts_batches(struct place *place, const struct manifest_partition *p,
                   const struct manifest_chunk *c, struct salvage *salvage, struct bytes *out,
                   struct err *err)
@@ -117,13 +145,17 @@ int parts_batches(struct place *place, const struct manifest_partition *p,
     }
     int rc = manifest_get(place, &c->file, out, err);
     if (rc == ERR_CORRUPT && salvage != NULL) {
-        struct bytes file = {0};
+        struct bytes file = {0}, spare = {0};
         if (out->n > from)
             bytes_add_slice(&file, slice_of(out->p + from, out->n - from));
         out->n = from;
-        salvage_batches(bytes_slice(&file), c->first, c->end, out, salvage);
+        rc = read_spare(place, p->sources, c, &spare, err);
+        salvage->spare = bytes_slice(&spare);
+        if (rc == 0)
+            salvage_batches(bytes_slice(&file), c->first, c->end, out, salvage);
+        salvage->spare = SLICE_NULL;
+        bytes_free(&spare);
         bytes_free(&file);
-        rc = 0;
     }
     while (rc == 0 && from < out->n) {
         struct wire_batch b;

@@ -4,13 +4,18 @@
 
 enum { EMPTY_OFFSETS_MAX = 1 << 30 }; /* of one batch */
 
-static void add_gap(int64_t first, int64_t end, struct bytes *out, struct salvage *s)
+static void count_lost(int64_t first, int64_t end, int64_t lost, struct salvage *s)
 {
-    if (first >= end)
+    if (lost <= 0)
         return;
     s->first = s->lost == 0 ? first : s->first;
     s->last = end - 1;
-    s->lost += end - first;
+    s->lost += lost;
+}
+
+static void add_gap(int64_t first, int64_t end, struct bytes *out, struct salvage *s)
+{
+    count_lost(first, end, end - first, s);
     while (first < end) {
         uint8_t empty[WIRE_BATCH_HEADER_BYTES] = {0};
         int64_t n = end - first < EMPTY_OFFSETS_MAX ? end - first : EMPTY_OFFSETS_MAX;
@@ -18,6 +23,24 @@ static void add_gap(int64_t first, int64_t end, struct bytes *out, struct salvag
         bytes_add_slice(out, slice_of(empty, sizeof empty));
         first += n;
     }
+}
+
+/* A spare batch may have been saved without its cut records, so what it lacks counts as lost. */
+static void fill_gap(int64_t first, int64_t end, struct bytes *out, struct salvage *s)
+{
+    struct wire_batch b;
+    for (struct slice left = s->spare;
+         first < end && left.n > 0 && wire_batch_parse(left, &b, NULL) == 0;
+         left = slice_from(left, b.bytes.n)) {
+        int64_t after = wire_batch_last_offset(&b) + 1;
+        if (b.base_offset < first || after > end)
+            continue;
+        add_gap(first, b.base_offset, out, s);
+        count_lost(b.base_offset, after, after - b.base_offset - b.records_count, s);
+        bytes_add_slice(out, b.bytes);
+        first = after;
+    }
+    add_gap(first, end, out, s);
 }
 
 /* A batch's checksum does not cover its first offset, so a neighbour must confirm it. `next` is the
@@ -47,9 +70,9 @@ void salvage_batches(struct slice file, int64_t first, int64_t end, struct bytes
                     is_in_place(&b, next, end, file));
         if (!adjacent)
             continue;
-        add_gap(next, b.base_offset, out, s);
+        fill_gap(next, b.base_offset, out, s);
         bytes_add_slice(out, b.bytes);
         next = wire_batch_last_offset(&b) + 1;
     }
-    add_gap(next, end, out, s);
+    fill_gap(next, end, out, s);
 }

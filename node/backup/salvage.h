@@ -7,11 +7,12 @@
 struct salvage {
     int64_t lost;        /* number of lost offsets */
     int64_t first, last; /* range of the lost offsets, if any */
+    struct slice spare;  /* intact batches of other files, in order, with which to fill the gaps */
 };
 
 /* Appends batches that cover exactly the offsets [first, end): the batches of `file` that are
- * intact and whose offsets are certain, and empty batches for the gaps. The gaps are added to
- * *s. */
+ * intact and whose offsets are certain, then those of s->spare, and empty batches for the
+ * remaining gaps. The gaps are added to *s. */
 void salvage_batches(struct slice file, int64_t first, int64_t end, struct bytes *out,
                      struct salvage *s);
 

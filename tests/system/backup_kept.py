@@ -11,6 +11,7 @@ from typing import Any
 from backup import Place, backup, json_of, restore, writ
 from backup_beside import delete, metric, run
 from backup_bucket import WHERE, Handler, Store
+from backup_damage import damage, files
 from backup_transactions import position
 from cluster import Cluster
 from damage import segment_with
@@ -319,6 +320,26 @@ def test_cut_records_that_cannot_be_compared_do_not_stop_later_runs() -> None:
         restore(n, place / "b", "--beside", "--topic", "emptied", "--topic", "gap", "--with-cut")
         found = n.consume("emptied"), n.consume("gap")
         assert found == (lines("rec", 0, 5), lines("rec", 0, 3) + lines("rec", 4, 10)), found
+
+
+def test_cut_records_that_are_damaged_hide_no_others() -> None:
+    with Place() as place, node.Node(*OFF) as n, Client(n) as client:
+        create_on(n, 1, "kept", "forgotten")
+        for topic in "kept", "forgotten":
+            for first in range(0, 12, 3):
+                client.produce(topic, 0, [(None, line.encode()) for line in lines("rec", first, first + 3)])
+        backup(n, place / "b")
+        for topic in "kept", "forgotten":
+            for record in b"rec-003", b"rec-009":
+                damage(files(place, f"topics/{topic}/*/0/*")[0], record)
+            cut(n, topic, "4")
+
+        done = backup(n, place / "b", "--topic", "kept", "--repair", check=False)
+        assert done.returncode == 1, done
+        delete(n, "kept")
+        done = restore(n, place / "b", "--beside", "--topic", "kept", "--with-cut", "--skip-damaged", check=False)
+        assert n.consume("kept") == lines("rec", 0, 3) + lines("rec", 4, 12)
+        assert done.returncode == 1 and "1 offsets between 3 and 5" in done.stderr, done
 
 
 def test_records_that_were_cut_leave_the_backup() -> None:
