@@ -122,6 +122,12 @@ int save_trim_first_file(struct save *s, const struct manifest_topic *t, int32_t
     struct wire_batch b;
     bool damaged;
     int rc = save_tolerate(s, manifest_get(s->place, &trimmed.file, &old, err), &damaged, err);
+    if (damaged) {
+        save_missing(s,
+                     "%s/%d without its deleted records: its first file is damaged; add --repair",
+                     t->name, partition);
+        s->refused++;
+    }
     for (struct slice left = rc == 0 && !damaged ? bytes_slice(&old) : SLICE_NULL;
          left.n > 0 && (rc = wire_batch_parse(left, &b, err)) == 0;
          left = slice_from(left, b.bytes.n))

@@ -341,6 +341,11 @@ def test_cut_records_that_are_damaged_hide_no_others() -> None:
         assert n.consume("kept") == lines("rec", 0, 3) + lines("rec", 4, 12)
         assert done.returncode == 1 and "1 offsets between 3 and 5" in done.stderr, done
 
+        done = backup(n, place / "b", "--topic", "forgotten", "--forget-deleted", check=False)
+        assert done.returncode == 1 and "forgotten/0 without its deleted records" in done.stderr, done
+        backup(n, place / "b", "--topic", "forgotten", "--forget-deleted", "--repair")
+        assert b"rec-000" not in pathlib.Path(files(place, "topics/forgotten/*/0/*")[0]).read_bytes()
+
 
 def test_records_that_were_cut_leave_the_backup() -> None:
     topics = ["expired", "deleted", "forgotten"]
