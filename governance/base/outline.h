@@ -39,6 +39,7 @@ struct outline {
     bool compares_items;             /* so could changing an item, but not removing all */
     bool has_mixed_items;            /* a tuple, whose positions may need different replacements */
     bool may_be_one_item;            /* it is declared as an array or as a single value */
+    bool may_be_scalar;              /* a scalar other than null is among its declared types */
     bool has_numbers;                /* Protobuf: names are not stored, and their spelling varies */
     bool has_positions;              /* Avro: only their order identifies the members */
     const void *source;              /* the format's own type */

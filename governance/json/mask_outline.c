@@ -428,6 +428,8 @@ static void outline_parts(struct schema_walk *w, struct outline *t)
         t->item && (of->types == TYPE_ANY
                         ? t->n > 0 && !t->item->is_open
                         : (of->types & TYPE_ARRAY) && (of->types & ~(TYPE_ARRAY | TYPE_NULL)));
+    t->may_be_scalar =
+        of->types != TYPE_ANY && (of->types & ~(TYPE_ARRAY | TYPE_OBJECT | TYPE_NULL));
 }
 
 /* A program has no rule for a subschema that only refers to another, but that one may have tags. */

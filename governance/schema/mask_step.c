@@ -154,13 +154,14 @@ static void enter_foreign_arrays(struct mask_stepper *k, struct mask_state *s)
 }
 
 /* Where a value is either an array or a single one, a step for the items also stands for that one.
- * A last step is excepted at an object, where it selects the members. */
+ * A last `*` is excepted if the single one is an object, whose members it selects. */
 static void enter_single_item(struct mask_stepper *k, struct mask_state *s)
 {
-    bool is_object = s->own->kind == OUTLINE_RECORD || s->own->kind == OUTLINE_MAP;
+    bool is_object =
+        (s->own->kind == OUTLINE_RECORD || s->own->kind == OUTLINE_MAP) && !s->own->may_be_scalar;
     for (size_t c = 0, cursors_n = s->cursors_n; c < cursors_n; c++) {
         const struct mask_step *step = &k->mask->step[s->cursor[c]];
-        if (step->selects_items && !(is_object && step[1].is_end))
+        if (step->selects_items && !(is_object && step->is_wildcard && step[1].is_end))
             add_cursor(k, s, s->cursor[c] + 1);
     }
 }

@@ -218,6 +218,14 @@ static void test_one_item_or_a_list(void **state)
     expect_masked(&c, 0, "{'a':[{'e':'SECRET','k':1}]}", "{'a':[{'k':1}]}");
     case_close(&c);
 
+    c = (struct mask_case){.format = SCHEMA_JSON,
+                           {"{'properties':{'a':{'anyOf':[" PERSON "," PEOPLE "]},"
+                            "'s':{'type':['string','object','array']}}}"},
+                           "/a/0 /s/*"};
+    case_open(&c);
+    expect_masked(&c, 0, "{'a':{'e':'SECRET'},'s':'SECRET','k':1}", "{'k':1}");
+    case_close(&c);
+
     c = (struct mask_case){
         .format = SCHEMA_JSON,
         {"{'properties':{'s':{'type':['string','array'],'items':" TAGGED("PII") "}}}"},
