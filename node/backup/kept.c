@@ -232,7 +232,7 @@ static void select_partition(struct manifest *m, struct manifest_partition *p, i
         mem_free(p->chunk);
         *p = all;
     }
-    if (with_cut || p->chunks_n > 0)
+    if (with_cut)
         manifest_drop_part(m, &p->cut);
 }
 

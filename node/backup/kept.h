@@ -30,7 +30,7 @@ size_t kept_tell(const struct manifest *m, const struct cli *c);
 /* Prints the backups of later clusters that the location has, and returns their number. */
 int kept_tell_successors(struct place *place, const char *where);
 /* For writ restore: applies --history and --with-cut, which leaves each partition with one list of
- * files. If that is empty, `cut` stays, for comparisons only. Returns an exit code. */
+ * files. Without --with-cut, `cut` stays, for comparisons only. Returns an exit code. */
 int kept_select(struct manifest *m, const struct cli *c);
 
 #endif

@@ -65,7 +65,9 @@ struct comparison {
     bool lost;     /* a partition has no leader, or an earlier run has begun to refill one */
     bool unproven; /* a shorter partition has had records, but none that can be compared */
     bool *fits;    /* of each partition: it has no other records than the backup */
-    bool *proven;  /* of each partition: it is empty, or its records were checked against those */
+    /* Of each partition: it is empty, or its records were checked against those. Records that were
+     * cut are left to refill_delete_again. */
+    bool *proven;
 };
 
 /* Whether the operator has asked for a refill, so that leaving saved records out is a failure. */
@@ -116,7 +118,8 @@ static int compare_topic(struct restore *r, size_t i, const struct target *to, s
         proven |= like == LIKE_SAME && !longer;
         other |= like == LIKE_OTHER && !longer;
         c->fits[k] = like != LIKE_OTHER;
-        c->proven[k] = like == LIKE_SAME || b->offset[BOUND_END] == 0 ||
+        bool is_all_cut = k < t->partitions_n && t->partition[k].chunks_n == 0;
+        c->proven[k] = like == LIKE_SAME || b->offset[BOUND_END] == 0 || is_all_cut ||
                        (like == LIKE_UNKNOWN && !longer && must_refill(r, c));
     }
     c->accepts = (related && c->lost) || (!other && (related || proven || !c->used));

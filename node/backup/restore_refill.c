@@ -248,20 +248,22 @@ static int find_cut(struct restore *r, const struct manifest_topic *t, int32_t p
     return rc == ERR_CORRUPT ? 0 : rc; /* the load has reported it */
 }
 
-/* Whether the backup shows that the log has the saved history. The caller has checked that if the
- * backup has any records after its start; otherwise the records that were cut must prove it. */
+/* Whether the log may have the saved history. The caller has compared it with the files after the
+ * saved start. A log that ends before those must not differ from the records that were cut, and
+ * must match them if the backup has no others. */
 static int check_saved(struct restore *r, const struct manifest_partition *p,
                        const struct bound *before, bool *yes, struct err *err)
 {
     enum likeness like = LIKE_UNKNOWN;
-    *yes = p->chunks_n > 0;
-    if (*yes || p->cut == NULL || before->unreachable != NULL ||
-        before->offset[BOUND_END] > p->cut->end)
+    bool has_files = p->chunks_n > 0;
+    *yes = has_files || (p->cut != NULL && before->unreachable != NULL);
+    if (p->cut == NULL || before->unreachable != NULL ||
+        before->offset[BOUND_END] > (has_files ? p->chunk[0].first : p->cut->end))
         return 0;
     struct manifest_partition all = kept_with_cut(p);
     int rc = restore_compare(r, &all, before, &like, err);
     mem_free(all.chunk);
-    *yes = like == LIKE_SAME;
+    *yes = like == LIKE_SAME || (like == LIKE_UNKNOWN && has_files);
     return rc == ERR_CORRUPT ? 0 : rc; /* a damaged file proves nothing */
 }
 

@@ -69,15 +69,19 @@ def test_a_refill_continues_a_log_that_was_compacted_or_trimmed_since() -> None:
 
 
 def test_a_refill_repeats_the_cuts_that_the_catalogue_has_missed() -> None:
-    """The last topic gets other records after the loss, which must stay."""
-    cuts = {"within": "7", "emptied": "end", "undone": "7", "reused": "end"}
+    """The last two topics get other records after the loss, which must stay."""
+    cuts = {"within": "7", "emptied": "end", "undone": "7", "reused": "end", "early": "7"}
     with Place() as place, node.Node(*OFF) as n:
         create_on(n, 1, *cuts)
         with Client(n) as client:
             for topic in "within", "emptied", "undone":
                 produce(client, topic, 0, 5)
             snapshot(n, place / "disk")
-            produce(client, "reused", 0, 5)
+            for topic in "reused", "early":
+                produce(client, topic, 0, 5)
+            backup(n, place / "b")
+            cut(n, "early", "end")  # so that its later records get a file of their own
+            backup(n, place / "b")
             for topic in cuts:
                 produce(client, topic, 5, 10)
         backup(n, place / "b")
@@ -86,11 +90,14 @@ def test_a_refill_repeats_the_cuts_that_the_catalogue_has_missed() -> None:
         backup(n, place / "b")
         roll_back(n, place / "disk")
         n.produce("reused", ["new"])
+        with Client(n) as client:
+            client.produce("early", 0, [(None, b"new")], int(time.time() - 3600) * 1000)  # older than the saved ones
         for topic in cuts:
             words = ("--with-cut",) if topic == "undone" else ()
             restore(n, place / "b", "--beside", "--topic", topic, "--accept", "loses-records", *words)
         found = [n.consume(topic) for topic in cuts]
-        assert found == [lines("rec", 7, 10), [], lines("rec", 0, 10), ["new"]], found
+        assert found[:-1] == [lines("rec", 7, 10), [], lines("rec", 0, 10), ["new"]], found
+        assert found[-1][0] == "new", found
 
 
 def test_a_refill_that_cannot_add_the_records_fails() -> None:

@@ -167,25 +167,34 @@ def test_after_a_recovery_from_an_outdated_survivor() -> None:
         writ("backup", new, "--verify")
 
 
-def test_a_refill_repeats_the_cut_of_a_compacted_topic() -> None:
+def refill_after_a_missed_cut(cleanup: str, before: int) -> None:
     """The survivor has all the records, and has missed only the cut."""
     with EventsCluster() as c:
-        c.make_topic(TOPIC, partitions=1, replicas=3, min_insync_replicas=2, retention={"cleanup": "compact,delete"})
+        c.make_topic(TOPIC, partitions=1, replicas=3, min_insync_replicas=2, retention={"cleanup": cleanup})
         where, data = f"{c.base}/b", c.node(1)["data"]
         wait(lambda: len(c.partition(TOPIC, number=0)["isr"]) == 3)
         for first in 0, 5:
             c.produce(TOPIC, [f"{i}|{line}" for i, line in enumerate(lines(range(first, first + 5)), first)], "-K", "|")
+        wait(lambda: writ("backup", where, "--data", c.node(2)["data"], check=False).returncode == 0)
         c.call("term", "1")
-        writ("topic", "cut", TOPIC, "--before", "7", "--accept", "loses-records", "--data", c.node(2)["data"])
+        writ("topic", "cut", TOPIC, "--before", str(before), "--accept", "loses-records", "--data", c.node(2)["data"])
         wait(lambda: writ("backup", where, "--data", c.node(2)["data"], check=False).returncode == 0
-             and json_of(where)["topics"][0]["partitions"][0]["start"] == 7)
+             and json_of(where)["topics"][0]["partitions"][0]["start"] == before)
         c.call("kill", "2", "3")
         writ("recover", "--data", data, "--accept", "loses-records", "--await-restore")
         c.call("start", "1")
-        wait(lambda: f"Would delete the records of {TOPIC}/0 before offset 7"
+        wait(lambda: f"Would delete the records of {TOPIC}/0 before offset {before}"
              in writ("restore", where, "--beside", "--dry-run", "--data", data, check=False).stdout)
         writ("restore", where, "--beside", "--data", data)
-        assert c.consume(TOPIC, 0) == lines(range(7, 10))
+        assert c.consume(TOPIC, 0) == lines(range(before, 10))
+
+
+def test_a_refill_repeats_the_cut_of_a_compacted_topic() -> None:
+    refill_after_a_missed_cut("compact,delete", 7)
+
+
+def test_a_refill_repeats_the_cut_of_all_records() -> None:
+    refill_after_a_missed_cut("delete", 10)
 
 
 def test_a_restore_waits_for_a_backup_run() -> None:
