@@ -28,6 +28,7 @@ static bool compile_schema(struct compiler *c, const struct work *w)
         return compile_fail(c, ERR_INVALID, w->document, w->node, "$ref", "is not a schema");
     at.resource = c->resources[resource];
     r.resource = resource;
+    r.dialect = (uint8_t)at.resource->dialect;
     enum json_type type = json_type(&d->doc, w->node);
     if (type == JSON_FALSE) {
         r.never = true;

@@ -2,6 +2,7 @@
  * for a set of subschemas, so all alternatives of a place share one type. */
 #include "base/check.h"
 #include "base/map.h"
+#include "json/compile.h"
 #include "json/mask.h"
 #include "json/terms.h"
 
@@ -166,6 +167,23 @@ static bool has_tag_beside_reference(struct schema_walk *w, const struct rule *r
     return false;
 }
 
+/* The keywords of newer drafts are not compiled either. */
+static bool has_tag_under_newer_keyword(struct schema_walk *w, const struct rule *r)
+{
+    const struct json_doc *d = &w->f.documents[r->document];
+    if (!w->has_tags || r->dialect == JSON_DRAFT_2020 || json_type(d, r->node) != JSON_OBJECT)
+        return false;
+    for (uint32_t i = json_first(d, r->node); i != JSON_NONE; i = json_sibling(d, r->node, i + 1)) {
+        struct slice name = json_string(d, i, &w->f.temporary);
+        enum json_dialect newer = JSON_DIALECT_DEFAULT;
+        if (keyword_known(name, (enum json_dialect)r->dialect, &newer) &&
+            newer != JSON_DIALECT_DEFAULT && !slice_eq_str(name, "if") &&
+            may_reach_tag(w, d, i + 1))
+            return true;
+    }
+    return false;
+}
+
 static void read_annotations(struct schema_walk *w, struct outline *t, struct subschemas *of)
 {
     struct terms all = expand_fully(w, &of->terms, TYPE_ANY);
@@ -173,7 +191,8 @@ static void read_annotations(struct schema_walk *w, struct outline *t, struct su
         const struct rule *r = terms_rule(&w->f, all.item[i]);
         const struct json_doc *d = &w->f.documents[r->document];
         t->is_tagged |= outline_has_tag(w->o, d, r->node) || has_tagged_content(w, d, r->node) ||
-                        has_tagged_names(w, r) || has_tag_beside_reference(w, r);
+                        has_tagged_names(w, r) || has_tag_beside_reference(w, r) ||
+                        has_tag_under_newer_keyword(w, r);
         if (!of->fallback.n)
             of->fallback = terms_default_at(&w->f, d, r->node);
         if (!of->neutral.n)

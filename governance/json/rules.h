@@ -140,6 +140,7 @@ struct rule {
     bool in_range;       /* only low and high constrain numbers (plain.h) */
     uint32_t resource;
     uint32_t document, node; /* its location in the program's sources */
+    uint8_t dialect;         /* enum json_dialect */
     int64_t low, high;
     uint32_t ops_n;
     const struct rule_op *ops;

@@ -293,6 +293,23 @@ static void test_tagged_messages_that_are_not_the_first(void **state)
     case_close(&c);
 }
 
+static void test_tags_under_keywords_of_newer_drafts(void **state)
+{
+    (void)state;
+    struct mask_case c = {
+        .format = SCHEMA_JSON,
+        {"{'$schema':'http://json-schema.org/draft-07/schema#','definitions':{'A':{}},"
+         "'properties':{'a':{'prefixItems':[{'confluent:tags':['PII']}]},"
+         "'b':{'unevaluatedProperties':{'confluent:tags':['PII']}},"
+         "'c':{'$ref':'#/definitions/A','prefixItems':[{'confluent:tags':['PII']}]},"
+         "'d':{'prefixItems':[{}],'$defs':{'P':{'confluent:tags':['PII']}}}}}"},
+        .tags = "PII"};
+    case_open(&c);
+    expect_masked(&c, 0, "{'a':['SECRET'],'b':{'e':'SECRET'},'c':['SECRET'],'d':['k']}",
+                  "{'d':['k']}");
+    case_close(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -311,6 +328,7 @@ int main(void)
         cmocka_unit_test(test_one_item_or_a_list),
         cmocka_unit_test(test_one_tagged_item_or_a_list_in_avro),
         cmocka_unit_test(test_tagged_messages_that_are_not_the_first),
+        cmocka_unit_test(test_tags_under_keywords_of_newer_drafts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
