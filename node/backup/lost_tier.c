@@ -2,14 +2,16 @@
 
 #include "backup/parts.h"
 
-bool lost_tier_at(const struct answer *damage, size_t i, struct lost_range *out)
+static bool range_at(const struct answer *damage, bool in_tier, size_t i, struct lost_range *out)
 {
     const cJSON *node, *range;
     cJSON_ArrayForEach(node, cJSON_GetObjectItemCaseSensitive(damage->json, "nodes"))
     {
         cJSON_ArrayForEach(range, cJSON_GetObjectItemCaseSensitive(node, "ranges"))
         {
-            if (!cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(range, "tier")) || i-- > 0)
+            bool is_tiered = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(range, "tier"));
+            bool is_lost = is_tiered || strcmp(answer_text(range, "state"), "lost") == 0;
+            if (is_tiered != in_tier || !is_lost || i-- > 0)
                 continue;
             *out = (struct lost_range){
                 answer_text(range, "topic"), (int32_t)parts_number(range, "partition"),
@@ -18,6 +20,16 @@ bool lost_tier_at(const struct answer *damage, size_t i, struct lost_range *out)
         }
     }
     return false;
+}
+
+bool lost_tier_at(const struct answer *damage, size_t i, struct lost_range *out)
+{
+    return range_at(damage, true, i, out);
+}
+
+bool lost_local_at(const struct answer *damage, size_t i, struct lost_range *out)
+{
+    return range_at(damage, false, i, out);
 }
 
 void lost_tier_tell_remedy(const char *topic, const char *backup)

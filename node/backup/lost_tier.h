@@ -14,6 +14,8 @@ struct lost_range {
 
 /* Sets the i-th such range in a response of GET /v1/damage. False: there is none. */
 bool lost_tier_at(const struct answer *damage, size_t i, struct lost_range *out);
+/* The same for the ranges on the nodes' disks that have no intact copy. A repair can fill those. */
+bool lost_local_at(const struct answer *damage, size_t i, struct lost_range *out);
 /* Prints how to get the topic's records back. `backup` is a backup's location. */
 void lost_tier_tell_remedy(const char *topic, const char *backup);
 

@@ -98,7 +98,7 @@ int restore_import_erasures(struct restore *r);
 void restore_failed(struct restore *r, const char *kind, struct slice name, const struct err *why);
 
 /* restore_lost_tier.c */
-/* As records_compare, but says that it waits, and does not wait for what is lost in the tier. */
+/* As records_compare, but says that it waits, and does not wait for records that are lost. */
 int restore_compare(struct restore *r, const struct manifest_partition *p, const struct bound *now,
                     enum likeness *out, struct err *err);
 /* Reports the saved records that the cluster lists as lost in the tier. */

@@ -1,4 +1,4 @@
-/* A restore into a topic whose tiered records cannot be read. */
+/* A restore into a topic whose records cannot be read. */
 #include "backup/restore.h"
 
 #include "backup/lost_tier.h"
@@ -6,20 +6,36 @@
 
 enum { LOOK_MS = 2000 };
 
-/* Is the last offset that the partition and the backup have in common lost in the tier? */
-static bool is_lost(const struct restore *r, const struct manifest_partition *p,
-                    const struct bound *now)
+static bool ends_in(const struct lost_range *d, const struct bound *now, int64_t end)
+{
+    return slice_eq_str(now->topic, d->topic) && d->partition == now->partition && d->first < end &&
+           end <= d->end;
+}
+
+/* ERR_CONFLICT if the last offset that the partition and the backup have in common is lost, so that
+ * waiting is useless. Otherwise ERR_UNAVAILABLE, with *err unchanged. */
+static int reject_lost(const struct restore *r, const struct manifest_partition *p,
+                       const struct bound *now, struct err *err)
 {
     struct answer a = {0};
     struct lost_range d;
     int64_t end = min_i64(p->end, now->offset[BOUND_END]);
-    bool found = false;
+    int rc = ERR_UNAVAILABLE;
     (void)answer_any(r->c, "GET", "/v1/damage", NULL, &a);
-    for (size_t i = 0; !found && lost_tier_at(&a, i, &d); i++)
-        found = slice_eq_str(now->topic, d.topic) && d.partition == now->partition &&
-                d.first < end && end <= d.end;
+    for (size_t i = 0; rc == ERR_UNAVAILABLE && lost_tier_at(&a, i, &d); i++)
+        if (ends_in(&d, now, end))
+            rc = err_set(err, ERR_CONFLICT,
+                         "partition %d cannot be compared with the backup, because its records "
+                         "are lost in the tier store",
+                         now->partition);
+    for (size_t i = 0; rc == ERR_UNAVAILABLE && lost_local_at(&a, i, &d); i++)
+        if (ends_in(&d, now, end))
+            rc = err_set(err, ERR_CONFLICT,
+                         "partition %d cannot be compared with the backup, because offsets "
+                         "%lld-%lld are damaged; see writ topic repair",
+                         d.partition, (long long)d.first, (long long)d.end - 1);
     answer_free(&a);
-    return found;
+    return rc;
 }
 
 int restore_compare(struct restore *r, const struct manifest_partition *p, const struct bound *now,
@@ -31,11 +47,8 @@ int restore_compare(struct restore *r, const struct manifest_partition *p, const
     k->trouble_max_ms = min_i64(usual_ms, LOOK_MS);
     for (bool has_told = false;; has_told = true) {
         rc = records_compare(k, r->l.place, p, now, out, err);
-        if (rc == ERR_UNAVAILABLE && is_lost(r, p, now))
-            rc = err_set(err, ERR_CONFLICT,
-                         "partition %d cannot be compared with the backup, because its records "
-                         "are lost in the tier store",
-                         now->partition);
+        if (rc == ERR_UNAVAILABLE)
+            rc = reject_lost(r, p, now, err);
         if (rc != ERR_UNAVAILABLE || clock_monotonic_ms() >= until_ms)
             break;
         if (!has_told)

@@ -98,6 +98,25 @@ def test_a_restored_topic_is_repaired_from_a_backup_without_its_cut_records() ->
             assert n.consume("t") == LINES[12:100]
 
 
+def test_a_restore_does_not_wait_for_lost_records() -> None:
+    with node.Node(*FLAGS) as n:
+        where = f"{n.base}/b"
+        produce(n, "t", LINES[:50])
+        backup(n, f"{n.base}/early")
+        produce(n, "t", LINES[50:100])
+        backup(n, where)
+        writ("delete", "topic", "t", "--accept", "loses-records", "--data", n.data)
+        restore(n, f"{n.base}/early", "--beside")
+        node.wait(lambda: len(list(pathlib.Path(n.data, "topics").glob("*/*.log"))) == 1)
+        damage(n, 49)
+        done = restore(n, where, "--beside", check=False)
+        assert done.returncode == 1 and "45-49 are damaged; see writ topic repair" in done.stderr, done
+        restore(n, f"{n.base}/early", "--beside")  # lacks nothing
+        repair(n, f"{n.base}/early")
+        restore(n, where, "--beside")
+        assert n.consume("t") == LINES[:100]
+
+
 def test_transactions_keep_their_outcome_when_markers_are_skipped() -> None:
     with node.Node(*FLAGS) as n:
         n.produce("t", ["first"])
