@@ -15,6 +15,12 @@ static const char *deleted_mask_name(struct plan *p, struct slice topic_id)
     return copy;
 }
 
+struct row deleted_mask_key(struct plan *p, const struct view_topic *t)
+{
+    return meta_row_named(deleted_mask_name(p, slice_of(t->id.bytes, sizeof t->id.bytes)), 0,
+                          SLICE_NULL);
+}
+
 void deleted_mask_put(struct plan *p, const struct view_topic *t)
 {
     if (!contract_masks(t->contract))

@@ -8,6 +8,8 @@
 /* The summary of a deleted topic's mask is kept as long as its tombstone. */
 void deleted_mask_put(struct plan *p, const struct view_topic *t);
 void deleted_mask_forget(struct plan *p, struct slice topic_id);
+/* The key of the row that has the summary. Its name is in the plan's arena. */
+struct row deleted_mask_key(struct plan *p, const struct view_topic *t);
 
 /* These return why the unit's topic must not be restored, or NULL. */
 

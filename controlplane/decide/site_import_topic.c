@@ -5,6 +5,7 @@
 #include "decide/assign.h"
 #include "decide/decide_tier.h"
 #include "decide/placing.h"
+#include "decide/restoring_masks.h"
 #include "decide/site_abandoned.h"
 #include "decide/site_import.h"
 #include "decide/soft_delete.h"
@@ -217,11 +218,15 @@ static void retain(struct importing *x, const struct imported_topic *t)
 }
 
 /* The internal topic is replaced only if each site has created its own. Personal data is not
- * retained, because without its contract it could be neither masked nor erased. */
+ * retained, because without its contract it could be neither masked nor erased. A mask
+ * that was added since the last copy shows only in the summary that the deletion has left. */
 static void remove_topic(struct importing *x, const struct imported_topic *t)
 {
     const struct view_topic *origin = view_contract_origin(x->p->v, t->old);
-    bool is_dropped = t->old->internal || (origin && contract_has_personal_data(origin->contract));
+    struct row mask = deleted_mask_key(x->p, origin ? origin : t->old);
+    bool is_dropped = t->old->internal ||
+                      (origin && contract_has_personal_data(origin->contract)) ||
+                      import_get(x, &mask);
     delete_parts(x, t, TABLE_CONFIG, is_dropped);
     delete_parts(x, t, TABLE_HISTORY, is_dropped);
     if (!is_dropped) {

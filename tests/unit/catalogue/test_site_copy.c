@@ -277,6 +277,23 @@ static void a_retained_topic_does_not_escape_a_deny(void **state)
         cluster_do(b, named(b, REQUEST_UNDELETE, name[i], NULL, NULL), true);
 }
 
+static void a_mask_that_was_never_copied_prevents_retention(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    struct request *r = accepting(world_request(a, REQUEST_ACCESS));
+    r->access.enforce = true;
+    cluster_do(a, r, true);
+    world_must(a, "[" TEAM("t") "," BYTES_TOPIC("x", ",\"mode\":\"quarantine\"") "]", true);
+    (void)sites_copy(a, b);
+    assert_int_equal(cat_view(b->a)->topics_all_n, 2);
+    world_must(a,
+               "[" BYTES_TOPIC("x", ",\"personal\":{\"mode\":\"mask\",\"fields\":[\"value\"]}") "]",
+               true);
+    cluster_do(a, named(a, REQUEST_DELETE, "x", NULL, NULL), true);
+    (void)sites_copy(a, b);
+    assert_int_equal(cat_view(b->a)->topics_all_n, 0);
+}
+
 static void replicas_survive_a_round_trip(void **state)
 {
     struct world *a = *state, *b = a + 1;
@@ -343,6 +360,7 @@ int main(void)
         PAIR(only_its_own_primary_is_followed),
         PAIR(a_removed_topic_is_retained_for_a_day),
         PAIR(a_retained_topic_does_not_escape_a_deny),
+        PAIR(a_mask_that_was_never_copied_prevents_retention),
         PAIR(undeleting_returns_the_same_versions),
         PAIR(replicas_survive_a_round_trip),
         cmocka_unit_test(random_histories_arrive_through_changes_of_roles),
