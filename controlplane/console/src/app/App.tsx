@@ -5,7 +5,7 @@ import { apiEvents, request } from "./api";
 import { discardDrafts } from "./drafts";
 import { Frame } from "./Frame";
 import { useAction, useLoad } from "./hooks";
-import { navigate } from "./router";
+import { navigate, noteSignOut } from "./router";
 import { loadSession, SessionContext } from "./session";
 import { SignIn } from "./SignIn";
 
@@ -24,6 +24,7 @@ export function App() {
   const [wasSignedIn, setWasSignedIn] = useState(false);
   const signOut = useAction(async () => {
     await request("DELETE", "/v1/session");
+    noteSignOut();
     signOuts.postMessage(null);
     discardDrafts();
     forgetQuery();

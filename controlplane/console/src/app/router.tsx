@@ -8,10 +8,40 @@ export interface Location {
   query: URLSearchParams;
 }
 
+const SIGN_OUT_KEY = "writ-signed-out";
+
+/** Identifies the latest sign-out in this browser. Each entry of the history has it as its state. */
+function lastSignOut(): string {
+  try {
+    return localStorage.getItem(SIGN_OUT_KEY) ?? "";
+  } catch {
+    return "";
+  }
+}
+
+/** Outdates the queries in the history of all tabs. */
+export function noteSignOut(): void {
+  try {
+    localStorage.setItem(SIGN_OUT_KEY, String(Date.now()));
+  } catch {
+    // The browser blocks storage, so earlier entries keep their queries.
+  }
+}
+
+/** A page cannot delete entries of the history, so an outdated query is removed on returning to it. */
+function enterHistoryEntry(): void {
+  const current = lastSignOut();
+  if (history.state === null) history.replaceState(current, "");
+  else if (history.state !== current) history.replaceState(current, "", location.pathname + location.hash);
+}
+
+enterHistoryEntry();
+addEventListener("popstate", enterHistoryEntry);
+
 export function navigate(url: string, replace = false): void {
   const before = location.pathname;
-  if (replace) history.replaceState(null, "", url);
-  else history.pushState(null, "", url);
+  if (replace) history.replaceState(lastSignOut(), "", url);
+  else history.pushState(lastSignOut(), "", url);
   if (location.pathname !== before) scrollTo(0, 0);
   dispatchEvent(new PopStateEvent("popstate"));
 }
