@@ -463,7 +463,8 @@ def run(args, folder, net, disks):
         wrong += more
         wrong += check_orders(cluster.facts["bootstrap"], orders)
         if outcome["failed"] or outcome["unknown"]:
-            wrong.append(f"the idempotent producer gave up: {outcome}; {first_lines(folder, 'writer.log')}")
+            wrong.append(f"the idempotent producer gave up: {outcome}; {first_lines(folder, 'writer.log', 200)}")
+            print(cluster.writ("describe", "topic", "chaos.data").stdout, flush=True)
         time.sleep(2)
         n_replicas, _ = check_replicas(cluster)
         wrong += until_same(lambda: check_replicas(cluster)[1])

@@ -96,6 +96,8 @@ int main(int argc, char **argv)
     }
     rd_kafka_flush(rk, FLUSH_MS);
     int left = rd_kafka_outq_len(rk);
+    if (left) /* shows at which node, and in which queue, they wait */
+        rd_kafka_dump(stderr, rk);
     fclose(acked);
     printf("{\"delivered\": %llu, \"failed\": %llu, \"unknown\": %d}\n", delivered, failed, left);
     return failed || left ? 1 : 0;
