@@ -6,7 +6,7 @@ writ_room(NAME backup
           resync.c resync_positions.c resync_site.c surplus.c surplus_objects.c
           save_records.c save_state.c save_topics.c secrets.c verify.c
           repair.c repair_source.c restore_refill.c restore_transactions.c
-          lost_tier.c restore_failure.c restore_lost_tier.c restore_schemas.c restore_skips.c
+          lost_ranges.c restore_failure.c restore_lost_tier.c restore_schemas.c restore_skips.c
           erased.c erasing.c restore_erasures.c save_erasures.c
   USES kafkaclient admit objects events decide catalogue group queue txn wire cli s3 httpclient audit base LIBS libcjson libsodium libcrypto)
 target_link_libraries(writ PRIVATE writ_backup)

@@ -157,7 +157,7 @@ int load_gap(struct load *l, const struct manifest_partition *p, struct bound *n
     if (rc != 0 || end >= first)
         return rc;
     bytes_clear(&l->data);
-    salvage_batches(SLICE_NULL, end, first, &l->data, &(struct salvage){0});
+    salvage_add_empty(end, first, &l->data);
     now->offset[BOUND_END] = first;
     return send_batches(l, now, bytes_slice(&l->data), err);
 }

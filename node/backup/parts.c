@@ -140,7 +140,7 @@ int parts_batches(struct place *place, const struct manifest_partition *p,
 {
     size_t from = out->n, to = from;
     if (c->file.name[0] == '\0') {
-        salvage_batches(SLICE_NULL, c->first, c->end, out, &(struct salvage){0});
+        salvage_add_empty(c->first, c->end, out);
         return 0;
     }
     int rc = manifest_get(place, &c->file, out, err);
@@ -150,10 +150,9 @@ int parts_batches(struct place *place, const struct manifest_partition *p,
             bytes_add_slice(&file, slice_of(out->p + from, out->n - from));
         out->n = from;
         rc = read_spare(place, p->sources, c, &spare, err);
-        salvage->spare = bytes_slice(&spare);
         if (rc == 0)
-            salvage_batches(bytes_slice(&file), c->first, c->end, out, salvage);
-        salvage->spare = SLICE_NULL;
+            salvage_batches(bytes_slice(&file), bytes_slice(&spare), c->first, c->end, out,
+                            salvage);
         bytes_free(&spare);
         bytes_free(&file);
     }

@@ -3,7 +3,7 @@
  * That is established here, by comparing the batches beside the damage. */
 #include "backup/backup.h"
 
-#include "backup/lost_tier.h"
+#include "backup/lost_ranges.h"
 #include "backup/repair_source.h"
 #include "base/check.h"
 

@@ -1,7 +1,7 @@
 /* A restore into a topic whose records cannot be read. */
 #include "backup/restore.h"
 
-#include "backup/lost_tier.h"
+#include "backup/lost_ranges.h"
 #include "base/minmax.h"
 
 enum { LOOK_MS = 2000 };

@@ -65,9 +65,9 @@ struct comparison {
     bool lost;     /* a partition has no leader, or an earlier run has begun to refill one */
     bool unproven; /* a shorter partition has had records, but none that can be compared */
     bool *fits;    /* of each partition: it has no other records than the backup */
-    /* Of each partition: it is empty, or its records were checked against those. Records that were
-     * cut are left to refill_delete_again. */
-    bool *proven;
+    /* Of each partition: its records match the saved ones, or it has none to compare. Records that
+     * were cut are left to refill_delete_again. */
+    bool *settled;
 };
 
 /* Whether the operator has asked for a refill, so that leaving saved records out is a failure. */
@@ -119,8 +119,8 @@ static int compare_topic(struct restore *r, size_t i, const struct target *to, s
         other |= like == LIKE_OTHER && !longer;
         c->fits[k] = like != LIKE_OTHER;
         bool is_all_cut = k < t->partitions_n && t->partition[k].chunks_n == 0;
-        c->proven[k] = like == LIKE_SAME || b->offset[BOUND_END] == 0 || is_all_cut ||
-                       (like == LIKE_UNKNOWN && !longer && must_refill(r, c));
+        c->settled[k] = like == LIKE_SAME || b->offset[BOUND_END] == 0 || is_all_cut ||
+                        (like == LIKE_UNKNOWN && !longer && must_refill(r, c));
     }
     c->accepts = (related && c->lost) || (!other && (related || proven || !c->used));
     return rc;
@@ -244,7 +244,7 @@ static int load_topic(struct restore *r, size_t i, const struct target *to,
             rc = restore_partition(r, t, &now, err);
         if (rc == 0 && r->held[i])
             rc = restore_end_transactions(r, &t->partition[k], &to->bound[k], err);
-        if (rc == 0 && r->held[i] && r->state[i] == TOPIC_RELATED && c->proven[k])
+        if (rc == 0 && r->held[i] && r->state[i] == TOPIC_RELATED && c->settled[k])
             rc = refill_delete_again(r, i, &to->bound[k], must_refill(r, c), err);
     }
     return rc;
@@ -283,7 +283,7 @@ static int tell_refill(struct restore *r, size_t i, const struct target *to,
     if (r->state[i] == TOPIC_CREATED || !refill_would_hold(r, i, to->bound, to->n))
         return 0;
     for (size_t k = 0; k < t->partitions_n && r->state[i] == TOPIC_RELATED && rc == 0; k++)
-        if (to->bound[k].unreachable != NULL || (c->fits[k] && c->proven[k]))
+        if (to->bound[k].unreachable != NULL || (c->fits[k] && c->settled[k]))
             rc = refill_delete_again(r, i, &to->bound[k], must_refill(r, c), err);
     for (size_t g = 0; g < groups->all.n && r->state[i] == TOPIC_FOREIGN; g++) {
         const struct offset *o = groups->all.item[g];
@@ -306,7 +306,7 @@ static int restore_topic(struct restore *r, size_t i, const struct target *to,
     struct comparison c = {.accepts = imagined,
                            .lost = r->held[i],
                            .fits = mem_zalloc(to->n + t->partitions_n + 1, sizeof *c.fits),
-                           .proven = mem_zalloc(to->n + t->partitions_n + 1, sizeof *c.proven)};
+                           .settled = mem_zalloc(to->n + t->partitions_n + 1, sizeof *c.settled)};
     int rc = imagined ? 0 : prepare_topic(r, i, to, &c, err);
     if (rc == 0 && !c.accepts)
         (void)fprintf(stderr, "Left as it is: %s, which has other records than the backup.\n",
@@ -331,7 +331,7 @@ static int restore_topic(struct restore *r, size_t i, const struct target *to,
     r->state[i] = rc != 0 ? TOPIC_FAILED : c.accepts ? TOPIC_LOADED : TOPIC_SKIPPED;
     r->topics += r->state[i] == TOPIC_LOADED;
     mem_free(c.fits);
-    mem_free(c.proven);
+    mem_free(c.settled);
     return rc;
 }
 

@@ -251,8 +251,8 @@ static int find_cut(struct restore *r, const struct manifest_topic *t, int32_t p
 /* Whether the log may have the saved history. The caller has compared it with the files after the
  * saved start. A log that ends before those must not differ from the records that were cut, and
  * must match them if the backup has no others. */
-static int check_saved(struct restore *r, const struct manifest_partition *p,
-                       const struct bound *before, bool *yes, struct err *err)
+static int may_have_saved_history(struct restore *r, const struct manifest_partition *p,
+                                  const struct bound *before, bool *yes, struct err *err)
 {
     enum likeness like = LIKE_UNKNOWN;
     bool has_files = p->chunks_n > 0;
@@ -276,14 +276,14 @@ int refill_delete_again(struct restore *r, size_t i, const struct bound *before,
     /* In a dry run, the replica that would be elected is unknown. */
     bool is_unknown = before->unreachable != NULL;
     bool has_records = is_unknown || before->offset[BOUND_END] > 0;
-    bool with_cut = cli_flag(r->c, "with-cut"), is_saved;
+    bool with_cut = cli_flag(r->c, "with-cut"), may_match;
     /* A topic with another ID may have been put together from several backups on purpose. The
      * saved start counts after a cut too, because an outdated catalogue does not have that cut. */
     bool is_outdated = may_lose && now != NULL && parts_has_id(now, t->id) && has_records &&
                        (!with_cut || p->start > p->cut_before);
     int64_t start = is_outdated ? p->start : 0, cut = 0;
-    int rc = check_saved(r, p, before, &is_saved, err);
-    if (rc != 0 || !is_saved)
+    int rc = may_have_saved_history(r, p, before, &may_match, err);
+    if (rc != 0 || !may_match)
         return rc;
     rc = with_cut ? 0 : find_cut(r, t, before->partition, &cut, err);
     start = cut > start && (cut > p->start || has_records) ? cut : start;

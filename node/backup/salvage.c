@@ -13,9 +13,8 @@ static void count_lost(int64_t first, int64_t end, int64_t lost, struct salvage 
     s->lost += lost;
 }
 
-static void add_gap(int64_t first, int64_t end, struct bytes *out, struct salvage *s)
+void salvage_add_empty(int64_t first, int64_t end, struct bytes *out)
 {
-    count_lost(first, end, end - first, s);
     while (first < end) {
         uint8_t empty[WIRE_BATCH_HEADER_BYTES] = {0};
         int64_t n = end - first < EMPTY_OFFSETS_MAX ? end - first : EMPTY_OFFSETS_MAX;
@@ -25,11 +24,18 @@ static void add_gap(int64_t first, int64_t end, struct bytes *out, struct salvag
     }
 }
 
+static void add_gap(int64_t first, int64_t end, struct bytes *out, struct salvage *s)
+{
+    count_lost(first, end, end - first, s);
+    salvage_add_empty(first, end, out);
+}
+
 /* A spare batch may have been saved without its cut records, so what it lacks counts as lost. */
-static void fill_gap(int64_t first, int64_t end, struct bytes *out, struct salvage *s)
+static void fill_gap(struct slice spare, int64_t first, int64_t end, struct bytes *out,
+                     struct salvage *s)
 {
     struct wire_batch b;
-    for (struct slice left = s->spare;
+    for (struct slice left = spare;
          first < end && left.n > 0 && wire_batch_parse(left, &b, NULL) == 0;
          left = slice_from(left, b.bytes.n)) {
         int64_t after = wire_batch_last_offset(&b) + 1;
@@ -57,8 +63,8 @@ static bool is_in_place(const struct wire_batch *b, int64_t next, int64_t end, s
                : wire_batch_parse(rest, &following, NULL) == 0 && following.base_offset == after;
 }
 
-void salvage_batches(struct slice file, int64_t first, int64_t end, struct bytes *out,
-                     struct salvage *s)
+void salvage_batches(struct slice file, struct slice spare, int64_t first, int64_t end,
+                     struct bytes *out, struct salvage *s)
 {
     struct wire_batch b;
     int64_t next = first;
@@ -70,9 +76,9 @@ void salvage_batches(struct slice file, int64_t first, int64_t end, struct bytes
                     is_in_place(&b, next, end, file));
         if (!adjacent)
             continue;
-        fill_gap(next, b.base_offset, out, s);
+        fill_gap(spare, next, b.base_offset, out, s);
         bytes_add_slice(out, b.bytes);
         next = wire_batch_last_offset(&b) + 1;
     }
-    fill_gap(next, end, out, s);
+    fill_gap(spare, next, end, out, s);
 }

@@ -7,13 +7,14 @@
 struct salvage {
     int64_t lost;        /* number of lost offsets */
     int64_t first, last; /* range of the lost offsets, if any */
-    struct slice spare;  /* intact batches of other files, in order, with which to fill the gaps */
 };
 
 /* Appends batches that cover exactly the offsets [first, end): the batches of `file` that are
- * intact and whose offsets are certain, then those of s->spare, and empty batches for the
- * remaining gaps. The gaps are added to *s. */
-void salvage_batches(struct slice file, int64_t first, int64_t end, struct bytes *out,
-                     struct salvage *s);
+ * intact and whose offsets are certain, then those of `spare`, and empty batches for the remaining
+ * gaps. `spare` has intact batches of other files, in order. The gaps are added to *s. */
+void salvage_batches(struct slice file, struct slice spare, int64_t first, int64_t end,
+                     struct bytes *out, struct salvage *s);
+/* Appends empty batches that cover the offsets [first, end). */
+void salvage_add_empty(int64_t first, int64_t end, struct bytes *out);
 
 #endif

@@ -104,9 +104,9 @@ void save_rewind_offset(struct save *s, struct offset *o);
 void save_note_cut(struct save *s, const struct json_doc *d, uint32_t entry);
 /* Whether the log starts before the saved start again, as after writ restore --with-cut or a
  * restore from an older backup. */
-bool save_cut_is_undone(const struct manifest_topic *t, const struct bound *b);
+bool save_cut_is_undone(const struct manifest_partition *p, const struct bound *b);
 /* Moves the saved start to that of the log, unless a cut is undone. */
-void save_follow_start(struct save *s, const struct manifest_topic *t, const struct bound *b);
+void save_follow_start(struct save *s, struct manifest_partition *p, const struct bound *b);
 /* Appends the batch without its records before `start`. It keeps its offsets. A batch that has
  * `start` but cannot be decoded is appended as it is. */
 void save_trim_batch(const struct wire_batch *b, int64_t start, struct bytes *out);

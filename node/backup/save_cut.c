@@ -64,20 +64,18 @@ static void read_retention(struct save *s, struct slice topic, int64_t *time_ms,
         *time_ms = *bytes = -1;
 }
 
-bool save_cut_is_undone(const struct manifest_topic *t, const struct bound *b)
+bool save_cut_is_undone(const struct manifest_partition *p, const struct bound *b)
 {
-    const struct manifest_partition *p = kept_latest(&t->partition[b->partition]);
     int64_t start = b->offset[BOUND_START];
     return start < p->start &&
            ((p->cut != NULL && start <= p->cut->start) || (p->restored && p->chunks_n > 0));
 }
 
-void save_follow_start(struct save *s, const struct manifest_topic *t, const struct bound *b)
+void save_follow_start(struct save *s, struct manifest_partition *p, const struct bound *b)
 {
-    struct manifest_partition *p = kept_latest(&t->partition[b->partition]);
     int64_t start = b->offset[BOUND_START], now_ms = clock_now_ms(), time_ms = -1, bytes = -1;
     bool by_cut = start <= p->cut_before || s->audit_incomplete;
-    if (save_cut_is_undone(t, b))
+    if (save_cut_is_undone(p, b))
         return;
     if (!by_cut || cli_flag(s->c, "forget-deleted"))
         manifest_drop_part(&s->m, &p->cut);

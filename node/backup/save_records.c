@@ -330,7 +330,7 @@ static int skip_damaged(struct copy *c, struct err *err)
     int64_t first = c->chunk.end, most = c->bound->offset[BOUND_END];
     int64_t end = c->damaged_end < most ? c->damaged_end : most;
     c->chunk = (struct manifest_chunk){.first = first, .end = end, .lost = true};
-    salvage_batches(SLICE_NULL, first, end, &c->records, &(struct salvage){0});
+    salvage_add_empty(first, end, &c->records);
     c->s->done += (uint64_t)(end - first);
     return write_chunk(c, err);
 }
@@ -545,7 +545,7 @@ static int save_partition(struct save *s, const struct manifest_topic *t, struct
     struct err failure = {0};
     bool reachable = !reach_is_lost(&s->reach, b->topic, b->partition);
     int rc = 0;
-    bool undone = save_cut_is_undone(t, b);
+    bool undone = save_cut_is_undone(p, b);
     s->current = p;
     s->before = (struct manifest_partition){.start = p->start, .end = p->end, .tip = p->tip};
     for (size_t i = 0; i < p->chunks_n; i++)
@@ -610,7 +610,7 @@ static void prepare(struct save *s, const struct manifest_topic *t, const struct
         s->c->unreadable(s->c->unreadable_arg, t->name, b->partition, &sentence))
         save_missing(s, "%s", bytes_cstr(&sentence));
     bytes_free(&sentence);
-    save_follow_start(s, t, b);
+    save_follow_start(s, p, b);
     p->withheld_n = 0; /* committed by the last run's time, so in this cut */
     s->total += (uint64_t)(end > p->end ? end - p->end : 0);
 }

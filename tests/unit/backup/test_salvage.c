@@ -24,7 +24,7 @@ static int64_t salvaged(struct slice file, int64_t end)
     struct bytes out = {0};
     struct wire_batch b;
     int64_t next = FIRST, kept = 0;
-    salvage_batches(file, FIRST, end, &out, &s);
+    salvage_batches(file, SLICE_NULL, FIRST, end, &out, &s);
     for (size_t at = 0; at < out.n; at += b.bytes.n) {
         assert_int_equal(wire_batch_parse(slice_of(out.p + at, out.n - at), &b, NULL), 0);
         assert_int_equal(wire_batch_check(&b, NULL), 0);

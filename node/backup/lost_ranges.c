@@ -1,4 +1,4 @@
-#include "backup/lost_tier.h"
+#include "backup/lost_ranges.h"
 
 #include "backup/parts.h"
 
