@@ -100,7 +100,7 @@ static bool marks_fit_events(const struct view_mask *mask, const struct personal
     return fits;
 }
 
-/* Spares other values the parser. */
+/* A quick test, so that most values need not be parsed. */
 static bool may_be_event(struct slice value)
 {
     struct slice name = SLICE_LIT("\"specversion\""), text = ascii_trim(value);
