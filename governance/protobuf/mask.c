@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { KEY_TEXT_SIZE = 24 };
+enum { KEY_TEXT_SIZE = 24, SETTLED_ONEOFS_MAX = 64 };
 
 struct field_masker {
     struct mask_splice *s;
@@ -72,6 +72,30 @@ static const struct mask_edge *edge_of_item(const struct mask_place *place,
                              : &e->into->other;
 }
 
+static uint64_t oneof_bit(const struct proto_field *f)
+{
+    return f && f->oneof > 0 && f->oneof <= SETTLED_ONEOFS_MAX ? UINT64_C(1) << (f->oneof - 1) : 0;
+}
+
+/* The oneofs whose last member is hidden. Removing it must not bring back an earlier one. */
+static uint64_t find_hidden_oneofs(struct open_message in, struct wire w)
+{
+    struct wire_item item;
+    uint64_t hidden = 0;
+    if (!in.place || in.type->oneofs_n == 0)
+        return 0;
+    while (wire_next(&w, &item) && item.kind != WIRE_END) {
+        const struct proto_field *f = proto_field_at(in.type, item.number);
+        uint64_t bit = oneof_bit(f);
+        hidden &= ~bit;
+        if (bit && in.place->member[f - in.type->field].is_hidden)
+            hidden |= bit;
+        if (item.kind == WIRE_BEGIN)
+            skip_group(&w);
+    }
+    return hidden;
+}
+
 static void mask_fields(struct field_masker *k, struct open_message in, struct wire *w);
 
 /* `at` is the field's tag. */
@@ -102,13 +126,14 @@ static __attribute__((flatten)) void mask_fields(struct field_masker *k, struct 
 {
     const struct proto_message *m = in.type;
     struct wire_item item;
-    uint64_t written = 0;
+    uint64_t written = 0, hidden_oneofs = find_hidden_oneofs(in, *w);
     for (const uint8_t *at = w->p; wire_next(w, &item) && item.kind != WIRE_END; at = w->p) {
         const struct proto_field *f = proto_field_at(m, item.number);
         const struct mask_edge *e = f && !m->entry ? edge_of_item(in.place, m, f, &item) : NULL;
         const struct mask_place *into = m->entry ? in.place : e ? e->into : NULL;
         bool is_hidden = e && e->is_hidden;
-        if (f && !is_hidden && f->message && (into || k->seeks_unknown)) {
+        bool is_dropped = !f || (!is_hidden && hidden_oneofs & oneof_bit(f));
+        if (!is_dropped && !is_hidden && f->message && (into || k->seeks_unknown)) {
             if (item.kind == WIRE_SIZED)
                 mask_sized(k, (struct open_message){f->message, into}, at, item.bytes);
             else
@@ -118,7 +143,7 @@ static __attribute__((flatten)) void mask_fields(struct field_masker *k, struct 
         if (item.kind == WIRE_BEGIN)
             skip_group(w);
         uint64_t bit = is_hidden && e->replacement == MASK_GIVEN ? UINT64_C(1) << e->ordinal : 0;
-        if (!f || written & bit)
+        if (is_dropped || written & bit)
             mask_drop(k->s, at, w->p);
         else if (is_hidden)
             mask_hide(k->s, e, at, w->p);

@@ -310,6 +310,24 @@ static void test_tags_under_keywords_of_newer_drafts(void **state)
     case_close(&c);
 }
 
+/* protobuf.js writes every member of a oneof that was assigned. */
+static void test_a_tagged_member_that_supersedes_another(void **state)
+{
+    (void)state;
+    struct mask_case c = {.format = SCHEMA_PROTOBUF,
+                          {"syntax = 'proto3'; message R {"
+                           " oneof a { string t = 1; string e = 2 [debug_redact = true]; R r = 3; }"
+                           " oneof b { string u = 4; } string n = 5; }"},
+                          .tags = "debug_redact"};
+    case_open(&c);
+    expect_payload(&c, 0, SLICE_LIT("\x0a\x01t\x22\x01u\x12\x06SECRET\x2a\x01n"),
+                   "{'u':'u','n':'n'}");
+    expect_payload(&c, 0, SLICE_LIT("\x1a\x03\x2a\x01n\x12\x06SECRET"), "{}");
+    expect_payload(&c, 0, SLICE_LIT("\x1a\x0b\x0a\x01t\x12\x06SECRET"), "{'r':{}}");
+    expect_payload(&c, 0, SLICE_LIT("\x12\x06SECRET\x0a\x01t"), "{'t':'t'}");
+    case_close(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -329,6 +347,7 @@ int main(void)
         cmocka_unit_test(test_one_tagged_item_or_a_list_in_avro),
         cmocka_unit_test(test_tagged_messages_that_are_not_the_first),
         cmocka_unit_test(test_tags_under_keywords_of_newer_drafts),
+        cmocka_unit_test(test_a_tagged_member_that_supersedes_another),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
