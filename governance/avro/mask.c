@@ -260,6 +260,14 @@ static bool put_zero(struct zero_writer *z, const struct avro_type *t, int depth
     }
 }
 
+static bool is_geometry_bytes(const struct avro_type *record, uint32_t field)
+{
+    return record->part[field]->kind == AVRO_BYTES &&
+           slice_eq_str(record->field[field].name, "wkb") &&
+           (slice_eq_str(record->name, "io.debezium.data.geometry.Geometry") ||
+            slice_eq_str(record->name, "io.debezium.data.geometry.Geography"));
+}
+
 /* `record` is NULL unless the value is that field of it. */
 static enum mask_replacement put_replacement(struct zero_writer *z, const struct avro_type *t,
                                              const struct avro_type *record, uint32_t field,
@@ -274,6 +282,11 @@ static enum mask_replacement put_replacement(struct zero_writer *z, const struct
             encode_long(z->out, i);
             return MASK_NULL;
         }
+    }
+    if (record && is_geometry_bytes(record, field)) {
+        static const uint8_t origin[21] = {1, 1}; /* POINT(0 0) in little-endian WKB */
+        encode_sized(z->out, slice_of(origin, sizeof origin));
+        return MASK_ZERO;
     }
     if (record && put_default(z, t, record->document, record->field[field].standard))
         return MASK_DEFAULT;

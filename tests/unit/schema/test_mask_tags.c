@@ -328,6 +328,27 @@ static void test_a_tagged_member_that_supersedes_another(void **state)
     case_close(&c);
 }
 
+static void test_tagged_geometries_stay_readable(void **state)
+{
+    static const char *const names[] = {"Geometry", "Geography"};
+    (void)state;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        struct mask_case c = {.format = SCHEMA_AVRO, .tags = "PII"};
+        c.version[0] = arena_printf(
+            &c.arena,
+            "{'type':'record','name':'R','fields':[{'name':'g','confluent:tags':['PII'],'type':"
+            "{'type':'record','name':'%s','namespace':'io.debezium.data.geometry','fields':["
+            "{'name':'wkb','type':'bytes'},{'name':'srid','type':['null','int']}]}}]}",
+            names[i]);
+        case_open(&c);
+        assert_int_equal(case_mask(&c, 0, case_encode(&c, 0, "{'g':{'wkb':'SECRET','srid':4326}}")),
+                         MASK_DONE);
+        static const uint8_t origin[1 + 21 + 1] = {2 * 21, 1, 1}; /* length, point, null */
+        assert_true(slice_eq(case_output(&c), slice_of(origin, sizeof origin)));
+        case_close(&c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -348,6 +369,7 @@ int main(void)
         cmocka_unit_test(test_tagged_messages_that_are_not_the_first),
         cmocka_unit_test(test_tags_under_keywords_of_newer_drafts),
         cmocka_unit_test(test_a_tagged_member_that_supersedes_another),
+        cmocka_unit_test(test_tagged_geometries_stay_readable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
