@@ -16,14 +16,35 @@ struct marks_check {
     struct plan *p;
     int index;
     const struct personal *personal;
+    const struct schema_mask *mask;
     size_t newest, impossible_n;
 };
+
+/* A replacement for a part of a hidden field would never be used. */
+static void check_inner_replacements(struct marks_check *c, const struct schema_mask_field *f)
+{
+    char at[POINTER_MAX];
+    if (f->version != c->newest || f->replacement == MASK_GIVEN || f->rejects_given)
+        return;
+    for (size_t i = 0; i < c->personal->replace_pointers.n; i++) {
+        struct slice inner = c->personal->replace_pointers.item[i];
+        if (inner.n <= f->pointer.n || inner.p[f->pointer.n] != '/' ||
+            !slice_eq(slice_of(inner.p, f->pointer.n), f->pointer) ||
+            !schema_mask_covers(c->mask, f->pointer))
+            continue;
+        pointer_child(at, "/personal/replace", inner);
+        plan_violation(c->p, c->index, "personal.unknown", at,
+                       "%.*s is replaced whole, so give a value for it, not for %.*s",
+                       SLICE_FMT(personal_field_name(f->pointer)), SLICE_FMT(inner));
+    }
+}
 
 static void check_replacement(void *arg, const struct schema_mask_field *f)
 {
     enum { REPORTED_MAX = 10 };
     struct marks_check *c = arg;
     struct slice name = personal_field_name(f->pointer);
+    check_inner_replacements(c, f);
     if (c->personal->mode != PERSONAL_MASK || f->version != c->newest ||
         (f->replacement != MASK_IMPOSSIBLE && !f->rejects_given) ||
         c->impossible_n++ >= REPORTED_MAX)
@@ -65,7 +86,8 @@ static void check_pointers(struct plan *p, int index, const struct contract *k,
 static void check_marks(struct plan *p, int index, const struct contract *k,
                         const struct view_mask *mask)
 {
-    struct marks_check c = {p, index, &k->personal, .newest = view_mask_newest(mask)};
+    struct marks_check c = {p, index, &k->personal, view_mask_schema(mask),
+                            .newest = view_mask_newest(mask)};
     check_pointers(p, index, k, view_mask_schema(mask));
     bool is_listed = schema_mask_fields(view_mask_schema(mask), check_replacement, &c);
     if (!is_listed && contract_masks(k))

@@ -68,6 +68,11 @@ def test_marks_must_fit_the_schema(n: Node) -> None:
     assert "/id is not a marked field" in plan(n, strict)["personal.unknown"]
     strict["personal"]["replace"] = {"/email": "hidden"}
     apply(n, None, strict)
+    nested = topic("fit.c", "/user", value=schema(user=schema(email=TEXT)["schema"]))
+    nested["personal"]["replace"] = {"/user/email": "hidden"}
+    assert "/user is replaced whole" in plan(n, nested)["personal.unknown"]
+    nested["personal"]["fields"] = ["/user/email"]
+    assert "personal.unknown" not in plan(n, nested)
     assert "personal.untagged" in plan(n, topic("fit.b", personal={"mode": "label", "tags": ["PII"]}))
 
 
