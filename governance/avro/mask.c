@@ -151,6 +151,24 @@ static bool keep_value(const struct zero_writer *z, const struct avro_type *t, s
     return is_valid;
 }
 
+/* Debezium lists the symbols of an Enum with commas. Returns the first that has no escape. */
+static struct slice first_allowed_symbol(const struct json_doc *d, uint32_t type)
+{
+    uint32_t allowed = json_get(d, json_get(d, type, "connect.parameters"), "allowed");
+    if (json_type(d, allowed) != JSON_STRING)
+        return SLICE_LIT("");
+    struct slice list = json_raw(d, allowed);
+    for (size_t start = 0, i = 0; i <= list.n; i++) {
+        if (i < list.n && (list.p[i] != ',' || (i > 0 && list.p[i - 1] == '\\')))
+            continue;
+        struct slice symbol = slice_of(list.p + start, i - start);
+        if (!slice_find(symbol, '\\'))
+            return symbol;
+        start = i + 1;
+    }
+    return SLICE_LIT("");
+}
+
 /* The zero of a string or bytes. It is not empty for types that readers convert to a number or a
  * time, because they would fail. */
 static struct slice zero_content(const struct avro_schema *s, const struct avro_type *t)
@@ -174,6 +192,9 @@ static struct slice zero_content(const struct avro_schema *s, const struct avro_
         for (size_t i = 0; !t->meaning && i < sizeof strings / sizeof *strings; i++)
             if (json_string_is(d, json_get(d, t->node, strings[i][0]), slice_str(strings[i][1])))
                 return slice_str(strings[i][2]);
+        if (json_string_is(d, json_get(d, t->node, "connect.name"),
+                           SLICE_LIT("io.debezium.data.Enum")))
+            return first_allowed_symbol(d, t->node);
         return slice_str(t->logical == LOGICAL_UUID ? nil_uuid : "");
     }
     if (slice_eq_str(slice_str(logical_name(t)), "big-decimal"))

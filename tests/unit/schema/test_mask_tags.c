@@ -349,6 +349,28 @@ static void test_tagged_geometries_stay_readable(void **state)
     }
 }
 
+static void test_a_tagged_debezium_enum_has_an_allowed_value(void **state)
+{
+    static const char *const cases[][2] = {
+        {",'connect.parameters':{'allowed':'low,high'}", "{'e':'low'}"},
+        {",'connect.parameters':{'allowed':'a\\\\,b,c'}", "{'e':'c'}"},
+        {",'connect.parameters':[]", "{'e':''}"},
+        {"", "{'e':''}"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct mask_case c = {.format = SCHEMA_AVRO, .tags = "PII"};
+        c.version[0] = arena_printf(
+            &c.arena,
+            "{'type':'record','name':'R','fields':[{'name':'e','confluent:tags':['PII'],'type':"
+            "{'type':'string','connect.name':'io.debezium.data.Enum'%s}}]}",
+            cases[i][0]);
+        case_open(&c);
+        expect_payload(&c, 0, case_encode(&c, 0, "{'e':'SECRET'}"), cases[i][1]);
+        case_close(&c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -364,12 +386,14 @@ int main(void)
         cmocka_unit_test(test_map_keys_in_another_case),
         cmocka_unit_test(test_lists_where_no_type_is_stated),
         cmocka_unit_test(test_tagged_avro_types_stay_readable),
+        cmocka_unit_test(test_a_tagged_debezium_enum_has_an_allowed_value),
         cmocka_unit_test(test_one_item_or_a_list),
         cmocka_unit_test(test_one_tagged_item_or_a_list_in_avro),
         cmocka_unit_test(test_tagged_messages_that_are_not_the_first),
         cmocka_unit_test(test_tags_under_keywords_of_newer_drafts),
         cmocka_unit_test(test_a_tagged_member_that_supersedes_another),
         cmocka_unit_test(test_tagged_geometries_stay_readable),
+        cmocka_unit_test(test_a_tagged_debezium_enum_has_an_allowed_value),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
