@@ -39,10 +39,12 @@ string(REPLACE /etc/writ/ ${CMAKE_INSTALL_FULL_SYSCONFDIR}/writ/ unit "${unit}")
 string(REPLACE /usr/share/doc/writ/ ${CMAKE_INSTALL_FULL_DOCDIR}/ unit "${unit}")
 file(CONFIGURE OUTPUT ${made}/writ.service CONTENT "${unit}" @ONLY)
 install(FILES ${made}/writ.service DESTINATION ${WRIT_SYSTEMD_DIR} COMPONENT server)
-install(FILES CHANGELOG.md deploy/alarms.yaml deploy/grafana-dashboard.json deploy/writ.conf.sample
+install(FILES deploy/alarms.yaml deploy/grafana-dashboard.json deploy/writ.conf.sample
         DESTINATION ${docs} COMPONENT server)
-install(DIRECTORY docs/ DESTINATION ${docs} COMPONENT server
-        PATTERN internals EXCLUDE PATTERN decisions EXCLUDE)
+install(CODE "execute_process(COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUT=${made}/manual
+                              -P ${CMAKE_SOURCE_DIR}/deploy/cmake/WritManual.cmake
+                              COMMAND_ERROR_IS_FATAL ANY)" COMPONENT server)
+install(DIRECTORY ${made}/manual/ DESTINATION ${docs} COMPONENT server)
 install(DIRECTORY deploy/samples/connectors deploy/samples/contracts deploy/samples/frameworks
         DESTINATION ${docs}/examples COMPONENT server)
 

@@ -1,4 +1,5 @@
 """What the pages tell a stranger to type works, and their links lead somewhere."""
+import glob
 import os
 import re
 import subprocess
@@ -189,6 +190,17 @@ def test_links():
     broken = [f"{page}: {to}#{anchor}" for page, text in pages.items() for to, anchor in links(page, text)
               if not os.path.exists(os.path.join(ROOT, to)) or (anchor and anchor not in anchors(pages.get(to, "")))]
     assert not broken and len(pages) > 100, "\n".join(broken)
+
+
+def test_installed_links():
+    """The installed manual has another layout and fewer pages, but no broken link."""
+    with tempfile.TemporaryDirectory() as folder:
+        subprocess.run(["cmake", f"-DSOURCE={ROOT}", f"-DOUT={folder}", "-P", f"{ROOT}/deploy/cmake/WritManual.cmake"],
+                       check=True, timeout=120)
+        pages = glob.glob(folder + "/**/*.md", recursive=True)
+        found = [(page, to) for page in pages for to, _ in links(page, text_of(page))]
+        broken = [(page, to) for page, to in found if not os.path.exists(to)]
+        assert not broken and (f"{folder}/how-to/upgrade.md", f"{folder}/CHANGELOG.md") in found, broken
 
 
 def test_index():
