@@ -51,6 +51,7 @@ set(soak_cases
     "^importing[.]too_many" "^key_files[.](a_certificate_that|an_unreadable_key|limits_name|several_lists)" "^large[.]the_controller_dies"
     "^link_copy[.](a_revert_needs|a_revert_names_a_topic|nodes_fail)" "^link_status[.]cluster" "^logs[.]unread" "^openapi[.]requests" "^new_groups[.]a_subscription"
     "^proofs[.]without_a_majority"
+    "^quickstart[.]"
     "^queues[.]status_reports" "^rescue_faults[.]killed" "^retries[.]delays_outlive" "^rule_tools[.]a_sample_gives_up"
     "^standby_(audit_losses|stalls)[.]" "^standby_commands[.]a_switchover_" "^standby_records[.]three_nodes" "^standby_unfinished[.](open|tiered|writes)"
     "^tier_(backup|confluent|endurance|faults)[.]" "^tier_history[.](an_unclean|recovery_with)" "^tier_readers[.]redrive"

@@ -1,0 +1,38 @@
+"""deploy/quickstart stops at Ctrl-C. tests/packages/first-command runs it to its end."""
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+
+from node import BINARY, ROOT, main
+
+# Presses Ctrl-C at the first call. Like kcat, it handles the signal and exits normally.
+KCAT = """#!/bin/sh
+trap : INT
+if mkdir "$0.interrupted" 2>/dev/null; then kill -INT 0; fi
+exec {kcat} "$@"
+"""
+
+
+def test_interrupt():
+    with tempfile.TemporaryDirectory() as directory:
+        kcat = pathlib.Path(directory, "kcat")
+        kcat.write_text(KCAT.format(kcat=shutil.which("kcat")), encoding="utf-8")
+        kcat.chmod(0o755)
+        env = dict(os.environ, PATH=f"{directory}:{os.environ['PATH']}", WRIT_BINARY=BINARY,
+                   WRIT_QUICKSTART=f"{directory}/run", WRIT_QUICKSTART_RECORDS="30")
+        try:
+            # A background job inherits an ignored SIGINT, which a shell cannot trap.
+            done = subprocess.run(["env", "--default-signal=INT", f"{ROOT}/deploy/quickstart"], env=env, text=True,
+                                  capture_output=True, start_new_session=True, timeout=900, check=False)
+        finally:
+            subprocess.run([f"{ROOT}/deploy/dev-cluster", "down", "--dir", f"{directory}/run/cluster"],
+                           capture_output=True, timeout=120, check=False)
+        assert done.returncode == 130 and "\n4. " in done.stdout and "\n5. " not in done.stdout, done
+        assert f"dev-cluster down --dir {directory}/run/cluster" in done.stderr, done.stderr
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
