@@ -1,4 +1,5 @@
-"""deploy/dev-cluster and deploy/quickstart: when a process is gone, and which files they may delete."""
+"""deploy/dev-cluster and deploy/quickstart: when a process is gone, and which files they may delete.
+Also a script of deploy/ under CDPATH."""
 
 import importlib.machinery
 import importlib.util
@@ -76,6 +77,14 @@ def check_other_files_stay(directory):
     assert (directory / "bundles/mine").exists()
 
 
+def check_cdpath():
+    """With CDPATH set, cd prints the directory, which must not become part of a script's result."""
+    root = PROGRAM.parents[1]
+    done = run("env", "-C", root, "deploy/build-id", CDPATH=".")
+    assert done.returncode == 0 and "/" not in done.stdout, done
+
+
 check_half_gone()
+check_cdpath()
 with tempfile.TemporaryDirectory() as temporary:
     check_other_files_stay(pathlib.Path(temporary))
