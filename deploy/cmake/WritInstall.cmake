@@ -41,8 +41,8 @@ file(CONFIGURE OUTPUT ${made}/writ.service CONTENT "${unit}" @ONLY)
 install(FILES ${made}/writ.service DESTINATION ${WRIT_SYSTEMD_DIR} COMPONENT server)
 install(FILES deploy/alarms.yaml deploy/grafana-dashboard.json deploy/writ.conf.sample
         DESTINATION ${docs} COMPONENT server)
-install(CODE "execute_process(COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUT=${made}/manual
-                              -P ${CMAKE_SOURCE_DIR}/deploy/cmake/WritManual.cmake
+install(CODE "execute_process(COMMAND [[${CMAKE_COMMAND}]] [[-DSOURCE=${CMAKE_SOURCE_DIR}]] [[-DOUT=${made}/manual]]
+                              -P [[${CMAKE_SOURCE_DIR}/deploy/cmake/WritManual.cmake]]
                               COMMAND_ERROR_IS_FATAL ANY)" COMPONENT server)
 install(DIRECTORY ${made}/manual/ DESTINATION ${docs} COMPONENT server)
 install(DIRECTORY deploy/samples/connectors deploy/samples/contracts deploy/samples/frameworks
