@@ -2,12 +2,14 @@
 #include "backup/restore.h"
 
 #include "base/codec.h"
+#include "policy/personal.h"
 
 enum { UNAVAILABLE_MAX_MS = 120000, UNAVAILABLE_PAUSE_MS = 200 };
 
 /* Names, separated by commas, for the closing notes. */
 struct report_lists {
-    struct bytes grants, users, tokens, revoked, others, deleted, unsaved, subjects;
+    struct bytes grants, users, tokens, revoked, others, deleted, unsaved, subjects, outdated,
+        unmasked;
     size_t subjects_left, versions_missing;
     bool has_keys, added_producer;
 };
@@ -61,6 +63,21 @@ static void note_added(struct restore *r, struct report_lists *lists, const char
         list_add(&lists->others, strcmp(kind, ARCHIVE_PLAIN_TOPIC) == 0 ? "Topic" : kind, name);
 }
 
+/* A new cluster knows no later masks of a deleted topic, and gets access control last, so its
+ * controller cannot report either case. */
+static void note_masks(const struct restore *r, struct report_lists *lists,
+                       const struct manifest_topic *saved)
+{
+    const struct view *v = r->saved.view;
+    const struct view_topic *t = view_topic_by_name(v, slice_str(saved->name));
+    if (t == NULL || t->deleted || t->contract == NULL)
+        return;
+    if (v->access && saved->deleted)
+        list_add(&lists->outdated, "", saved->name);
+    if (!v->access && contract_masks(t->contract))
+        list_add(&lists->unmasked, "", saved->name);
+}
+
 static void take_item(struct restore *r, struct report_lists *lists, const cJSON *item)
 {
     const char *kind = answer_text(item, "kind"), *name = answer_text(item, "name");
@@ -79,6 +96,8 @@ static void take_item(struct restore *r, struct report_lists *lists, const cJSON
         list_add(&lists->unsaved, "", name);
     if (added && t != NULL && t->deleted && !r->beside)
         list_add(&lists->deleted, "", name);
+    if (added && t != NULL && !r->beside)
+        note_masks(r, lists, t);
     if (failed) {
         struct err why;
         (void)err_set(&why, ERR_CONFLICT, "%s", note);
@@ -157,6 +176,16 @@ static void tell_lists(const struct restore *r, struct report_lists *l)
         (void)fprintf(stderr,
                       "Topics that had been deleted, and that the backup kept, are back: %s.\n",
                       bytes_cstr(&l->deleted));
+    if (l->outdated.n > 0)
+        (void)fprintf(stderr,
+                      "Warning: these deleted topics have their contracts as last saved: %s. If "
+                      "one got a mask after that, apply it again or delete the topic.\n",
+                      bytes_cstr(&l->outdated));
+    if (l->unmasked.n > 0)
+        (void)fprintf(stderr,
+                      "Warning: the backup has access control off, and these topics are not "
+                      "masked until it is on: %s.\n",
+                      bytes_cstr(&l->unmasked));
     if (l->unsaved.n > 0)
         (void)fprintf(stderr,
                       "Warning: no run of this backup has saved the records of these topics, so "
@@ -221,9 +250,9 @@ int restore_catalogue(struct restore *r)
     }
     progress_end(&progress);
     tell_lists(r, &lists);
-    struct bytes *all[] = {&body,          &lists.grants,  &lists.users,
-                           &lists.tokens,  &lists.revoked, &lists.others,
-                           &lists.deleted, &lists.unsaved, &lists.subjects};
+    struct bytes *all[] = {&body,           &lists.grants,   &lists.users,   &lists.tokens,
+                           &lists.revoked,  &lists.others,   &lists.deleted, &lists.unsaved,
+                           &lists.subjects, &lists.outdated, &lists.unmasked};
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
         bytes_free(all[i]);
     return exit;

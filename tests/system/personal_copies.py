@@ -132,6 +132,21 @@ def test_a_restore_keeps_the_mask() -> None:
         restore("all")
 
 
+def test_long_a_full_restore_warns_of_missing_masks() -> None:
+    with LinkNode("--governance", "optional") as n:
+        def restore() -> str:
+            n.command("backup", f"{n.base}/b")
+            with LinkNode("--governance", "optional") as new:
+                return str(new.command("restore", f"{n.base}/b").stderr)
+
+        mask_and_fill(n)
+        assert "mask" not in restore().replace(str(n.base), "")
+        n.command("delete", "topic", "shop.json", "--accept", "loses-records")
+        assert "their contracts as last saved: shop.json. If one got a mask" in restore()
+        n.command("access", "off")
+        assert "not masked until it is on: shop.json." in restore()
+
+
 def test_long_a_new_primary_keeps_the_masks_of_deleted_topics() -> None:
     """The backups are older than the masks. The topics are deleted at the first primary, and restored at the second."""
     forms = ("json", "avro", "protobuf")
