@@ -269,6 +269,26 @@ static void put_document(struct restoring *x, struct row *r, struct document *d)
     x->p->created_of[d->kind]++;
 }
 
+/* Grants outlive the teams that they name. Returns NULL unless the team revives one. */
+static const char *team_note(struct restoring *x, const struct team *team)
+{
+    const char *principal = arena_printf(&x->p->arena, "team:%.*s", SLICE_FMT(team->name));
+    size_t from, n = view_documents_of(x->p->v, DOCUMENT_GRANT, &from);
+    const struct grant *found = NULL;
+    for (size_t i = from; i < from + n && team->members.n > 0; i++) {
+        const struct grant *g = &view_document_at(x->p->v, i)->document->grant;
+        for (size_t k = 0; !g->deny && k < g->principals.n; k++)
+            if (slice_eq_str(g->principals.item[k], principal) && (!found || g->personal))
+                found = g;
+    }
+    return found ? arena_printf(&x->p->arena,
+                                "its saved members get %s from Grants that name the team, such as "
+                                "%.*s; remove those who should not",
+                                found->personal ? "clearance for personal data" : "permissions",
+                                SLICE_FMT(found->name))
+                 : NULL;
+}
+
 bool restore_document(struct restoring *x, struct row *r)
 {
     enum document_kind kind;
@@ -293,6 +313,8 @@ bool restore_document(struct restoring *x, struct row *r)
     const char *note = d && kind == DOCUMENT_LINK && link_needs_secret(&d->link.source)
                            ? "a backup does not contain its secret: set it with writ link secret"
                            : NULL;
+    if (d && kind == DOCUMENT_TEAM)
+        note = team_note(x, &d->team);
     restoring_tell(x, document_kind_name(kind), name, why ? ARCHIVE_FAILED : ARCHIVE_ADDED,
                    why ? why : note);
     document_free(d);
