@@ -104,7 +104,8 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
     if (f->is_compared && w->withholding_n++ < WARNINGS_MAX)
         plan_impact(
             w->p, "personal.withholds", DOCUMENT_TOPIC, w->topic, -1,
-            "valid records are withheld if hiding %.*s violates uniqueItems, contains, oneOf, not, "
+            "valid records are withheld if hiding %.*s violates uniqueItems, contains, anyOf, "
+            "oneOf, not, "
             "if, enum, const or a tuple's types around it: mark what has that keyword, or remove "
             "the keyword",
             SLICE_FMT(name));

@@ -28,6 +28,7 @@ struct mask_edge {
     const struct outline *type;    /* NULL: valid values have no such part */
     const struct mask_place *into; /* something inside the part is hidden */
     bool is_hidden, is_tagged, rejects_given;
+    bool is_partial;     /* some alternative, or position of a tuple, rejects the replacement */
     bool hides_variants; /* an unlisted variant of the name gets `variant` */
     enum mask_replacement replacement;
     struct slice bytes; /* the encoded replacement */
@@ -166,6 +167,7 @@ struct mask_target {
     bool is_item;
     struct slice given; /* JSON; if p is not NULL, nothing else is tried */
     uint32_t ordinal;   /* as in mask_edge */
+    bool *is_partial;   /* a result, as in mask_edge; formats without alternatives leave it false */
 };
 
 /* `context` is outliner.context. Only `outline` and `release` may change it. */

@@ -37,7 +37,6 @@ struct outline {
     bool needs_others, needs_items;  /* removing them could make the value invalid */
     bool compares_parts;             /* so could replacing a part, as under oneOf */
     bool compares_items;             /* so could changing an item, but not removing all */
-    bool has_mixed_items;            /* a tuple, whose positions may need different replacements */
     bool may_be_one_item;            /* it is declared as an array or as a single value */
     bool may_be_scalar;              /* a scalar other than null is among its declared types */
     bool has_numbers;                /* Protobuf: names are not stored, and their spelling varies */

@@ -404,7 +404,6 @@ static void outline_array(struct schema_walk *w, struct outline *t, struct subsc
 {
     struct terms arrays = expand_fully(w, &of->terms, TYPE_ARRAY);
     struct terms items = terms_of_items(&w->f, &arrays);
-    bool is_tuple = false;
     for (size_t i = 0; i < arrays.n; i++) {
         const struct rule_array *a = terms_rule(&w->f, arrays.item[i])->array;
         if (!a)
@@ -413,12 +412,7 @@ static void outline_array(struct schema_walk *w, struct outline *t, struct subsc
         terms_add(&w->f, &items, a->unevaluated, false);
         t->needs_items |= a->min > 0 || (a->contains != RULE_NONE && a->min_contains > 0);
         of->has_unique_items |= a->unique;
-        is_tuple |= a->prefix_n > 0;
     }
-    unsigned types = is_tuple ? terms_summarize(&w->f, &items).types : 0;
-    if (types & TYPE_NUMBER)
-        types &= ~(unsigned)TYPE_INTEGER;
-    t->has_mixed_items = (types & (types - 1)) != 0;
     t->item = type_of_terms(w, items);
 }
 
@@ -524,6 +518,7 @@ struct replacer {
     struct json_scratch_run *scratch;
     struct bytes *out;
     int steps;
+    bool is_partial; /* an alternative rejects what was kept last */
 };
 
 /* Keeps what was appended since `start` if it is valid under everything that is certain to apply,
@@ -543,6 +538,7 @@ static bool keep_if_valid(struct replacer *r, const struct subschemas *of, size_
         accepting += of->terms.item[i] % 2 == 0 && accepts;
     }
     is_valid &= alternatives == 0 || accepting > 0;
+    r->is_partial = is_valid && accepting < alternatives;
     if (!is_valid)
         r->out->n = start;
     return is_valid;
@@ -615,13 +611,16 @@ enum mask_replacement json_mask_replace(const void *context, const struct mask_t
 {
     if (target->is_item && ((const struct subschemas *)target->parent->source)->has_unique_items)
         return MASK_IMPOSSIBLE; /* all items would be equal */
-    struct replacer r = {*(const struct json_program *)context, json_scratch_new(), out,
-                         MASK_ZERO_STEPS};
+    struct replacer r = {.program = *(const struct json_program *)context,
+                         .scratch = json_scratch_new(),
+                         .out = out,
+                         .steps = MASK_ZERO_STEPS};
     enum mask_replacement found = MASK_IMPOSSIBLE;
     if (!target->given.p)
         found = put_first_valid(&r, target->type, 0);
     else if (try_text(&r, target->type->source, target->given, false))
         found = MASK_GIVEN;
+    *target->is_partial = found != MASK_IMPOSSIBLE && r.is_partial;
     json_scratch_free(r.scratch);
     return found;
 }

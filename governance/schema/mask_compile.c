@@ -65,6 +65,7 @@ static bool may_be_absent(const struct mask_target *t)
 static void choose_replacement(struct planner *p, struct mask_edge *e, struct mask_target t)
 {
     const struct mask_version *v = p->version;
+    t.is_partial = &e->is_partial;
     bytes_clear(&p->text);
     e->replacement = t.given.p ? v->format->replace(v->outline.context, &t, &p->text) : MASK_ABSENT;
     e->rejects_given = e->replacement == MASK_IMPOSSIBLE;

@@ -204,9 +204,7 @@ static void list_place(struct field_lister *l, const struct mask_place *place)
 
 static bool is_compared_on_path(const struct field_lister *l, const struct mask_edge *e)
 {
-    const struct mask_place *parent = l->depth > 0 ? l->path[l->depth - 1] : NULL;
-    if (parent && e == &parent->item && parent->type->has_mixed_items &&
-        e->replacement != MASK_ABSENT)
+    if (e->is_partial)
         return true;
     for (int i = 0; i < l->depth; i++)
         if (l->path[i]->type->compares_parts ||

@@ -107,6 +107,13 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
     assert not warnings("/pair/1", value=pair(number, number)) and not warnings("/pair/1", value=pair(number, TEXT, 0))
     assert not warnings("/pair/1/email", value=pair(number, row))
 
+    def either(first: Document, second: Document) -> Document:
+        return {"format": "json", "schema": {"anyOf": [{"properties": {"to": to}, "required": ["to"]} for to in (first, second)]}}
+
+    for other in (number, TEXT | {"minLength": 3}):
+        assert "/to" in warnings("/to", value=either(TEXT, other))["personal.withholds"]
+    assert not warnings("/to", value=either(TEXT, {"type": ["string", "null"]}))
+
     change = schema(before=row, after=row)
     assert "/before/email" in warnings("/after/email", value=change)["personal.visible"]
     with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
