@@ -18,7 +18,8 @@ bool cli_is_warning(struct slice code)
         "host.unmatched",    "index.unmatched",   "rule.costly",      "rule.field",
         "rule.optional",     "rule.symbol",       "schema.warning",   "signing.trace-header",
         "personal.filter",   "personal.untagged", "personal.visible", "personal.withholds",
-        "webhook.unmatched", "rule.type",         "rule.options",     "personal.open"};
+        "webhook.unmatched", "rule.type",         "rule.options",     "personal.open",
+        "personal.union"};
     for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
         if (slice_eq_str(code, codes[i]))
             return true;

@@ -16,6 +16,7 @@ struct field_warnings {
     const struct schema_mask *key; /* of the key's schema, without marks; NULL: it has none */
     size_t withholding_n, visible_n;
     bool has_visible_update, has_open_object;
+    bool has_tagged_branch;
 };
 
 /* The key of a change event has the columns of a row, without `before` or `after`. */
@@ -96,6 +97,26 @@ static void warn_of_open_object(struct field_warnings *w, const struct schema_ma
                 SLICE_FMT(f->pointer));
 }
 
+/* A union is replaced whole, so its other records arrive as null or as its first branch. */
+static void warn_of_tagged_branch(struct field_warnings *w, const struct schema_mask_field *f)
+{
+    const struct outline *t = f->edge->type;
+    const struct outline *tagged = NULL, *untagged = NULL;
+    if (!t || t->kind != OUTLINE_UNION || w->has_tagged_branch ||
+        f->version != view_mask_newest(w->mask))
+        return;
+    for (uint32_t i = 0; i < t->n; i++)
+        if (t->member[i].type->kind == OUTLINE_RECORD)
+            *(t->member[i].type->is_tagged ? &tagged : &untagged) = t->member[i].type;
+    w->has_tagged_branch = tagged && untagged;
+    if (tagged && untagged)
+        plan_impact(w->p, "personal.union", DOCUMENT_TOPIC, w->topic, -1,
+                    "the tag on the record %.*s hides the whole union at %.*s, so %.*s is replaced "
+                    "too: tag the record's fields instead",
+                    SLICE_FMT(tagged->name), SLICE_FMT(personal_field_name(f->pointer)),
+                    SLICE_FMT(untagged->name));
+}
+
 static void warn_of_field(void *arg, const struct schema_mask_field *f)
 {
     struct field_warnings *w = arg;
@@ -113,6 +134,7 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
     warn_of_other_rows(w, f->pointer);
     warn_of_update(w, f->pointer);
     warn_of_open_object(w, f);
+    warn_of_tagged_branch(w, f);
     struct slice link = w->visible_n < WARNINGS_MAX ? schema_mask_recursion(f) : SLICE_NULL;
     if (link.p && w->visible_n++ < WARNINGS_MAX)
         plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,

@@ -114,6 +114,14 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
         assert "/to" in warnings("/to", value=either(TEXT, other))["personal.withholds"]
     assert not warnings("/to", value=either(TEXT, {"type": ["string", "null"]}))
 
+    def events(*branches: Any) -> dict[str, str]:
+        return warnings(value={"format": "avro", "schema": list(branches)}, personal={"mode": "mask", "tags": ["PII"]})
+
+    pii, name = {"confluent:tags": ["PII"]}, {"name": "name", "type": "string"}
+    placed, customer = ({"type": "record", "name": record, "fields": [name]} for record in ("Placed", "Customer"))
+    assert "so Placed is replaced too" in events(placed, customer | pii)["personal.union"]
+    assert not events(placed, customer | {"fields": [name | pii]}) and not events("null", customer | pii)
+
     change = schema(before=row, after=row)
     assert "/before/email" in warnings("/after/email", value=change)["personal.visible"]
     with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
