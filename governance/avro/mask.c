@@ -186,11 +186,23 @@ static struct slice zero_content(const struct avro_schema *s, const struct avro_
         {"java-class", "java.math.BigDecimal", "0"},
         {"java-class", "java.math.BigInteger", "0"},
         {"java-class", "java.net.URL", "https://example.invalid/"},
+        {"pydantic-class", "EmailStr", "masked@example.com"},
+        {"pydantic-class", "NameEmail", "masked@example.com"},
+        {"pydantic-class", "UUID1", "00000000-0000-1000-8000-000000000000"},
+        {"pydantic-class", "UUID3", "00000000-0000-3000-8000-000000000000"},
+        {"pydantic-class", "UUID4", "00000000-0000-4000-8000-000000000000"},
+        {"pydantic-class", "UUID5", "00000000-0000-5000-8000-000000000000"},
+        {"pydantic-class", "AnyUrl", "https://example.invalid/"},
+        {"pydantic-class", "AnyHttpUrl", "https://example.invalid/"},
+        {"pydantic-class", "HttpUrl", "https://example.invalid/"},
+        {"pydantic-class", "IPvAnyAddress", "0.0.0.0"},
     };
     const struct json_doc *d = &s->documents[t->document];
     if (t->kind == AVRO_STRING) {
-        for (size_t i = 0; !t->meaning && i < sizeof strings / sizeof *strings; i++)
-            if (json_string_is(d, json_get(d, t->node, strings[i][0]), slice_str(strings[i][1])))
+        /* A string's only logical type is uuid, and then only the rows with a UUID apply. */
+        for (size_t i = 0; i < sizeof strings / sizeof *strings; i++)
+            if ((!t->meaning || strlen(strings[i][2]) == strlen(nil_uuid)) &&
+                json_string_is(d, json_get(d, t->node, strings[i][0]), slice_str(strings[i][1])))
                 return slice_str(strings[i][2]);
         if (json_string_is(d, json_get(d, t->node, "connect.name"),
                            SLICE_LIT("io.debezium.data.Enum")))

@@ -165,6 +165,7 @@ static void test_tagged_avro_types_stay_readable(void **state)
         {"{'type':'string','connect.name':'io.debezium.time.ZonedTime'}", "'00:00:00Z'"},
         {"{'type':'string','java-class':'java.math.BigDecimal'}", "'0'"},
         {"{'type':'string','java-class':'java.math.BigDecimal'},'default':'1'", "'1'"},
+        {"{'type':'string','pydantic-class':'EmailStr'}", "'masked@example.com'"},
         {"'bytes'", "''"},
         {"{'type':'record','name':'io.debezium.data.VariableScaleDecimal','fields':["
          "{'name':'scale','type':'int'},{'name':'value','type':'bytes'}]}",
@@ -183,6 +184,18 @@ static void test_tagged_avro_types_stay_readable(void **state)
             arena_printf(&c.arena, "{'x':%s}", cases[i][1]));
         case_close(&c);
     }
+}
+
+static void test_an_avro_uuid_keeps_its_version(void **state)
+{
+    (void)state;
+    struct mask_case c = {.format = SCHEMA_AVRO,
+                          {"{'type':'string','logicalType':'uuid','pydantic-class':'UUID4'}"},
+                          "value"};
+    case_open(&c);
+    expect_masked(&c, 0, "'9a70215f-229f-432b-9824-41e4c4a97ec3'",
+                  "'00000000-0000-4000-8000-000000000000'");
+    case_close(&c);
 }
 
 /* As pydantic describes a Decimal, which an empty string is not. */
@@ -386,6 +399,7 @@ int main(void)
         cmocka_unit_test(test_map_keys_in_another_case),
         cmocka_unit_test(test_lists_where_no_type_is_stated),
         cmocka_unit_test(test_tagged_avro_types_stay_readable),
+        cmocka_unit_test(test_an_avro_uuid_keeps_its_version),
         cmocka_unit_test(test_a_tagged_debezium_enum_has_an_allowed_value),
         cmocka_unit_test(test_one_item_or_a_list),
         cmocka_unit_test(test_one_tagged_item_or_a_list_in_avro),
