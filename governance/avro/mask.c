@@ -169,14 +169,32 @@ static struct slice first_allowed_symbol(const struct json_doc *d, uint32_t type
     return SLICE_LIT("");
 }
 
-/* The zero of a string or bytes. It is not empty for types that readers convert to a number or a
- * time, because they would fail. */
-static struct slice zero_content(const struct avro_schema *s, const struct avro_type *t)
+struct named_zero {
+    const char *attribute, *name, *zero;
+};
+
+/* Returns NULL if the type has none of the names. */
+static const char *find_zero(const struct json_doc *d, uint32_t type, const struct named_zero *row,
+                             size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (json_string_is(d, json_get(d, type, row[i].attribute), slice_str(row[i].name)))
+            return row[i].zero;
+    return NULL;
+}
+
+static struct slice zero_string(const struct json_doc *d, const struct avro_type *t)
 {
     static const char nil_uuid[] = "00000000-0000-0000-0000-000000000000";
-    static const char *const strings[][3] = {
-        {"connect.name", "io.debezium.data.Json", "null"},
+    static const struct named_zero uuids[] = {
         {"connect.name", "io.debezium.data.Uuid", nil_uuid},
+        {"pydantic-class", "UUID1", "00000000-0000-1000-8000-000000000000"},
+        {"pydantic-class", "UUID3", "00000000-0000-3000-8000-000000000000"},
+        {"pydantic-class", "UUID4", "00000000-0000-4000-8000-000000000000"},
+        {"pydantic-class", "UUID5", "00000000-0000-5000-8000-000000000000"},
+    };
+    static const struct named_zero others[] = {
+        {"connect.name", "io.debezium.data.Json", "null"},
         {"connect.name", "io.debezium.time.Interval", "P0Y0M0DT0H0M0S"},
         {"connect.name", "io.debezium.time.IsoDate", "1970-01-01Z"},
         {"connect.name", "io.debezium.time.IsoTime", "00:00:00Z"},
@@ -188,27 +206,31 @@ static struct slice zero_content(const struct avro_schema *s, const struct avro_
         {"java-class", "java.net.URL", "https://example.invalid/"},
         {"pydantic-class", "EmailStr", "masked@example.com"},
         {"pydantic-class", "NameEmail", "masked@example.com"},
-        {"pydantic-class", "UUID1", "00000000-0000-1000-8000-000000000000"},
-        {"pydantic-class", "UUID3", "00000000-0000-3000-8000-000000000000"},
-        {"pydantic-class", "UUID4", "00000000-0000-4000-8000-000000000000"},
-        {"pydantic-class", "UUID5", "00000000-0000-5000-8000-000000000000"},
         {"pydantic-class", "AnyUrl", "https://example.invalid/"},
         {"pydantic-class", "AnyHttpUrl", "https://example.invalid/"},
         {"pydantic-class", "HttpUrl", "https://example.invalid/"},
         {"pydantic-class", "IPvAnyAddress", "0.0.0.0"},
     };
+    const char *zero = find_zero(d, t->node, uuids, sizeof uuids / sizeof *uuids);
+    if (!zero && !t->meaning)
+        zero = find_zero(d, t->node, others, sizeof others / sizeof *others);
+    if (zero)
+        return slice_str(zero);
+    if (t->logical == LOGICAL_UUID)
+        return slice_str(nil_uuid);
+    return json_string_is(d, json_get(d, t->node, "connect.name"),
+                          SLICE_LIT("io.debezium.data.Enum"))
+               ? first_allowed_symbol(d, t->node)
+               : SLICE_LIT("");
+}
+
+/* The zero of a string or bytes. It is not empty for types that readers convert to a number or a
+ * time, because they would fail. */
+static struct slice zero_content(const struct avro_schema *s, const struct avro_type *t)
+{
     const struct json_doc *d = &s->documents[t->document];
-    if (t->kind == AVRO_STRING) {
-        /* A string's only logical type is uuid, and then only the rows with a UUID apply. */
-        for (size_t i = 0; i < sizeof strings / sizeof *strings; i++)
-            if ((!t->meaning || strlen(strings[i][2]) == strlen(nil_uuid)) &&
-                json_string_is(d, json_get(d, t->node, strings[i][0]), slice_str(strings[i][1])))
-                return slice_str(strings[i][2]);
-        if (json_string_is(d, json_get(d, t->node, "connect.name"),
-                           SLICE_LIT("io.debezium.data.Enum")))
-            return first_allowed_symbol(d, t->node);
-        return slice_str(t->logical == LOGICAL_UUID ? nil_uuid : "");
-    }
+    if (t->kind == AVRO_STRING)
+        return zero_string(d, t);
     if (slice_eq_str(slice_str(logical_name(t)), "big-decimal"))
         return SLICE_LIT("\2\0\0"); /* one zero byte, and the scale */
     bool is_decimal = t->logical == LOGICAL_DECIMAL ||
