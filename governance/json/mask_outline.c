@@ -80,7 +80,12 @@ static struct slice neutral_of_format(const struct json_doc *d, uint32_t format)
                                              {"ipv4network", "\"0.0.0.0/0\""},
                                              {"ipv4interface", "\"0.0.0.0/0\""},
                                              {"ipv6network", "\"::/0\""},
-                                             {"ipv6interface", "\"::/0\""}};
+                                             {"ipv6interface", "\"::/0\""},
+                                             /* Those of NJsonSchema and mashumaro. */
+                                             {"guid", "\"00000000-0000-0000-0000-000000000000\""},
+                                             {"time-span", "\"00:00:00\""},
+                                             {"time-zone", "\"UTC\""},
+                                             {"fraction", "\"0\""}};
     for (size_t i = 0; i < sizeof neutral / sizeof *neutral; i++)
         if (json_string_is(d, format, slice_str(neutral[i][0])))
             return slice_str(neutral[i][1]);

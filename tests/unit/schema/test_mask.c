@@ -226,6 +226,10 @@ static void test_json_formats(void **state)
                                              {"ipv4", "0.0.0.0"},
                                              {"ipv6", "::"},
                                              {"relative-json-pointer", "0"},
+                                             {"guid", "00000000-0000-0000-0000-000000000000"},
+                                             {"time-span", "00:00:00"},
+                                             {"time-zone", "UTC"},
+                                             {"fraction", "0"},
                                              {"phone", ""}};
     for (size_t i = 0; i < 2 * sizeof neutral / sizeof *neutral; i++) {
         struct mask_case c = {.format = i % 2 ? SCHEMA_JSON : SCHEMA_MSGPACK, .fields = "/a"};
