@@ -151,7 +151,7 @@ static void canonical_keys_have_one_spelling(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         assert_int_equal(converter_json(&c, with_quotes(rows[i][0], &a), DIALECT_NATIVE, &problem),
                          SCHEMA_VALID);
-        assert_string_equal(arena_strdup(&a, c.data), with_quotes(rows[i][1], &a).p);
+        assert_string_equal(arena_strdup(&a, c.data), (const char *)with_quotes(rows[i][1], &a).p);
     }
     converter_free(&c);
     arena_free(&a);
