@@ -1,6 +1,7 @@
 /* Resources that only the running node can fill: the ledger, the audit log, status, metrics. */
 #include "api/visible.h"
 
+#include "api/clearance.h"
 #include "base/version.h"
 #include "catalogue/audit_copies.h"
 #include "catalogue/team_names.h"
@@ -90,7 +91,8 @@ void api_list_rejections(struct api_ctx *x)
         check_and_gather(x);
         return;
     }
-    ask_list(x, "listRejections", api_query(x, "topic"));
+    if (api_may_quote_records_or_503(x))
+        ask_list(x, "listRejections", api_query(x, "topic"));
 }
 
 void api_get_topic_rejections(struct api_ctx *x)
@@ -99,7 +101,8 @@ void api_get_topic_rejections(struct api_ctx *x)
         check_and_gather(x);
         return;
     }
-    ask_list(x, "listRejections", x->param[0]);
+    if (api_may_quote_records_or_503(x))
+        ask_list(x, "listRejections", x->param[0]);
 }
 
 /* Voters write the audit log; other nodes ask the controller. */

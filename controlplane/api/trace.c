@@ -268,7 +268,7 @@ void api_get_trace(struct api_ctx *x)
 {
     struct api_pending *p = api_pending_new(x);
     struct bytes query = {0};
-    if (!take_query(x, p)) {
+    if (!take_query(x, p) || (api_scope_node(x) && !api_may_quote_records_or_503(x))) {
         api_pending_free(p);
     } else if (api_scope_node(x)) {
         ask_own(x, p);

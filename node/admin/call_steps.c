@@ -261,6 +261,8 @@ void flight_begin(struct flight *f, const struct api_call *call)
     s->flight = f;
     arena_init(&s->arena, 0);
     copy_call(s, call);
+    const struct admin_hooks *hooks = &a->config.hooks;
+    s->call.lacks_lease = hooks->lacks_lease && hooks->lacks_lease(hooks->arg);
     a->waiting_bytes += call->body.n;
     flight_work(f, begin_work, begin_done, s);
 }

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "gateway/thread.h"
 #include "threads/cores.h"
+#include "threads/thread.h"
 
 #include <openssl/crypto.h>
 #include <stdatomic.h>
@@ -109,6 +110,11 @@ void gateway_inspect_source(struct gateway_threads *g, const struct inspect_requ
 void gateway_set_lease(struct gateway_threads *g, int64_t until_boot_ms)
 {
     atomic_store(&g->lease_until_ms, until_boot_ms);
+}
+
+bool gateway_has_lease(const struct gateway_threads *g)
+{
+    return thread_boot_ms() <= atomic_load(&g->lease_until_ms);
 }
 
 static void forget_certificate(struct gateway_threads *g)

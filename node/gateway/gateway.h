@@ -64,6 +64,7 @@ void gateway_inspect_source(struct gateway_threads *g, const struct inspect_requ
 void gateway_ask_webhook(struct gateway_threads *g, const struct webhook_question *q);
 void gateway_set_view(struct gateway_threads *g, const struct view *v); /* takes the reference */
 void gateway_set_lease(struct gateway_threads *g, int64_t until_boot_ms);
+bool gateway_has_lease(const struct gateway_threads *g);
 void gateway_renew(struct gateway_threads *g, const struct runtime_tls *tls); /* copies */
 void gateway_metrics(const struct gateway_threads *g, struct metric_set *out);
 void gateway_ask_link_report(struct gateway_threads *g, const struct link_report_question *q);

@@ -80,7 +80,7 @@ static void start_job(struct gateway *g, void (*work)(void *arg), void (*done)(v
 
 static bool has_lease(const struct gateway *g)
 {
-    return thread_boot_ms() <= atomic_load(&thread_of(g)->all->lease_until_ms);
+    return gateway_has_lease(thread_of(g)->all);
 }
 
 static bool broker_runs(const struct gateway *g)

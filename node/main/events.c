@@ -142,6 +142,12 @@ void events_relay(void *node, const struct relayed_client *client)
     gateway_relay(n->events_http.gateway, client);
 }
 
+bool events_lacks_lease(void *node)
+{
+    const struct node *n = node;
+    return n->linked && !gateway_has_lease(n->events_http.gateway);
+}
+
 void events_status(const struct node *n, struct json_writer *w)
 {
     const struct events *e = &n->events_http;

@@ -31,6 +31,7 @@ uint32_t events_prepare(struct node *n, uint64_t available, uint32_t kafka_wants
 /* After the runtime and the TLS listeners. */
 int events_open(struct node *n, unsigned cores, struct err *err);
 void events_relay(void *node, const struct relayed_client *client); /* admin_hooks.relay_kafka */
+bool events_lacks_lease(void *node);                                /* admin_hooks.lacks_lease */
 void events_status(const struct node *n, struct json_writer *w);
 
 #endif

@@ -12,7 +12,7 @@ from typing import Any
 
 import websockets
 from events_node import EventsCluster, EventsNode, bearer
-from events_queue import report, take, take_exactly
+from events_queue import report, served, take, take_exactly
 from events_reader import Stream, all_pages, page, path_of, writ
 from events_websocket import receive
 from kafka import KafkaConsumer, TopicPartition
@@ -250,6 +250,31 @@ def test_long_followers_and_other_gateways_mask() -> None:
             assert [item["value"] for item in all_pages(c, "shop.near", at=number)] == [{"n": i} for i in range(10)]
             assert all(MARKER in item["value"]["email"] for item in all_pages(c, "shop.near", at=number, token=c.status["token"]))
         assert sum(c.metric("writ_fetch_follower_bytes_total", at=number) for number in (1, 2, 3)) > 0
+
+
+def test_long_a_node_without_a_lease_shows_nothing_of_records() -> None:
+    """It cannot know whether the other nodes have added a mask or revoked a clearance."""
+    with EventsCluster() as c:
+        set_up(c)
+        declare(c, "shop.cut", replicas=1, index=["/email"], retry=["1h"])
+        clear(c, "shop.cut", "ada")
+        ada = writ(c, "token", "add", "ada", "--role", "administrator").strip()
+        c.produce("shop.cut", [person(0), '{"n": "invalid"}'])
+        job = take_exactly(c, "mail", 1, topic="shop.cut")
+        wait(lambda: served(c, "mail", f"release?receipt={job[0]['receipt']}&reason={MARKER}", topic="shop.cut").status == 200)
+        leader = c.partition("shop.cut")["leader"]
+        ways = {"prove shop.cut 0 0 --out -": MARKER, f"trace {MARKER}-0@example.com": "shop.cut/0@0",
+                "rejections": "payload.invalid", "group records mail -t shop.cut": MARKER}
+
+        def shown(token: str) -> list[bool]:
+            env = dict(os.environ, WRIT_SERVER=c.node(leader)["admin"], WRIT_TOKEN=token)
+            return [text in subprocess.run([BINARY, *words.split()], env=env, text=True, capture_output=True, timeout=100, check=False).stdout
+                    for words, text in ways.items()]
+
+        wait(lambda: all(shown(ada)))
+        c.call("kill", *(other for other in (1, 2, 3) if other != leader))
+        wait(lambda: not any(shown(ada)))
+        wait(lambda: all(shown(c.status["token"])))
 
 
 if __name__ == "__main__":
