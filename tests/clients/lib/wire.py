@@ -62,23 +62,33 @@ def anyone(bootstrap, key, version, body, timeout_s=5):
     raise NotThere(f"no node of {bootstrap} answers: {last}")
 
 
-def metadata(bootstrap, topic):
-    """({node id: address}, {partition: leader's id}) by Metadata 1."""
-    r = anyone(bootstrap, 3, 1, struct.pack(">i", 1) + text(topic))
+def placement(bootstrap, topic=None):
+    """({node id: address}, [(partition, leader's id, replicas)]) by Metadata 1, for one topic or all."""
+    r = anyone(bootstrap, 3, 1, struct.pack(">i", 1) + text(topic) if topic else struct.pack(">i", -1))
     nodes = {}
     for _ in range(r.take("i")):
         node, host, port = r.take("i"), r.text(), r.take("i")
         r.text()  # rack
         nodes[node] = f"{host}:{port}"
     r.take("i")  # controller
-    leaders = {}
+    partitions = []
     for _ in range(r.take("i")):
         r.take("h"), r.text(), r.take("b")
         for _ in range(r.take("i")):
             _, number, leader = r.take("hii")
-            r.many(lambda: r.take("i")), r.many(lambda: r.take("i"))
-            leaders[number] = leader
-    return nodes, leaders
+            replicas, _ = r.many(lambda: r.take("i")), r.many(lambda: r.take("i"))
+            partitions.append((number, leader, replicas))
+    return nodes, partitions
+
+
+def metadata(bootstrap, topic):
+    """({node id: address}, {partition: leader's id})"""
+    nodes, partitions = placement(bootstrap, topic)
+    return nodes, {number: leader for number, leader, _ in partitions}
+
+
+def has_preferred_leaders(bootstrap):
+    return all(leader == replicas[0] for _, leader, replicas in placement(bootstrap)[1])
 
 
 def coordinator(bootstrap, group):
