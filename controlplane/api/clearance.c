@@ -32,19 +32,12 @@ bool api_cleared_or_403(struct api_ctx *x, struct slice topic)
     return why == NULL;
 }
 
-bool api_may_show_record_or_503(struct api_ctx *x)
+bool api_may_quote_records_or_503(struct api_ctx *x)
 {
-    if (!x->call->lacks_lease || !x->view->access || caller_is_root(&x->caller))
+    if (!x->call->lacks_lease || !x->view->access || caller_is_root(&x->caller) ||
+        !view_has_masks(x->view))
         return true;
     api_problem(x, 503, "unavailable",
                 "this node has lost contact with the controller and cannot confirm permissions");
     return false;
-}
-
-bool api_may_quote_records_or_503(struct api_ctx *x)
-{
-    for (size_t i = 0; x->call->lacks_lease && i < x->view->topics_all_n; i++)
-        if (view_mask_origin(x->view, view_topic_at(x->view, i)))
-            return api_may_show_record_or_503(x);
-    return true;
 }

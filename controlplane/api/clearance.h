@@ -12,10 +12,8 @@ const char *api_clearance_denial(struct api_ctx *x, struct slice topic);
 /* Returns false after responding with that sentence. */
 bool api_cleared_or_403(struct api_ctx *x, struct slice topic);
 
-/* A node without a lease may lack a mask or a revocation. These return false after responding with
- * 503 to a caller other than root: the first if access control is on, and the second, which is for
- * routes that only quote records, if some topic is masked too. */
-bool api_may_show_record_or_503(struct api_ctx *x);
+/* A node without a lease may lack a mask or a revocation. If it has masked topics, this returns
+ * false after responding with 503 to a caller other than root. */
 bool api_may_quote_records_or_503(struct api_ctx *x);
 
 #endif

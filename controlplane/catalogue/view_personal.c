@@ -27,6 +27,14 @@ const struct view_topic *view_mask_origin(const struct view *v, const struct vie
     return t && contract_masks(t->contract) ? t : NULL;
 }
 
+bool view_has_masks(const struct view *v)
+{
+    for (size_t i = 0; i < v->topics_all_n; i++)
+        if (view_mask_origin(v, view_topic_at(v, i)))
+            return true;
+    return false;
+}
+
 void view_decide_clearance(const struct access_question *q, const struct view_topic *t,
                            struct access_answer *out)
 {

@@ -13,6 +13,8 @@
 const struct view_topic *view_contract_origin(const struct view *v, const struct view_topic *t);
 /* The same if that contract has `personal.mode: mask`, whether or not it is enforced; else NULL. */
 const struct view_topic *view_mask_origin(const struct view *v, const struct view_topic *t);
+/* Does any topic have such a contract? Examines them all. */
+bool view_has_masks(const struct view *v);
 
 /* Is the caller root, or does a Grant with `personal: true` cover the topic? A derived topic has
  * the clearance of its parent, unless a deny covers its own name. A named token has that of its

@@ -1,6 +1,7 @@
 /* QueueManage (10008): `writ group records` lists, retries or gives up unfinished records. */
 #include "broker/lease.h"
 #include "broker/queues/manage.h"
+#include "catalogue/view_personal.h"
 #include "kafka/audit.h"
 #include "kafka/clearance.h"
 #include "kafka/handlers.h"
@@ -50,7 +51,8 @@ static void manage_begin(struct broker *b, struct request_row *row)
         return;
     }
     m->topic = t->id;
-    m->hides_reasons = clearance_is_lacking(b, row, t->view) || !lease_lets_read(b, row->conn);
+    m->hides_reasons = clearance_is_lacking(b, row, t->view) ||
+                       (!lease_lets_read(b, row->conn) && view_has_masks(b->view));
     m->principal = arena_copy(&row->arena, conn_principal(row->conn));
     queue_manage(b, m);
 }
