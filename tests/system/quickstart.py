@@ -1,4 +1,4 @@
-"""deploy/quickstart stops at Ctrl-C. tests/packages/first-command runs it to its end."""
+"""deploy/quickstart stops at Ctrl-C and ignores personal settings. tests/packages/first-command runs it on bare Debian."""
 import os
 import pathlib
 import shutil
@@ -16,20 +16,32 @@ exec {kcat} "$@"
 """
 
 
+def quickstart(directory, **variables):
+    env = dict(os.environ, WRIT_BINARY=BINARY, WRIT_QUICKSTART=f"{directory}/run", WRIT_QUICKSTART_RECORDS="30", **variables)
+    try:
+        # A background job inherits an ignored SIGINT, which a shell cannot trap.
+        return subprocess.run(["env", "--default-signal=INT", f"{ROOT}/deploy/quickstart"], env=env, text=True,
+                              capture_output=True, start_new_session=True, timeout=900, check=False)
+    finally:
+        subprocess.run([f"{ROOT}/deploy/dev-cluster", "down", "--dir", f"{directory}/run/cluster"],
+                       capture_output=True, timeout=120, check=False)
+
+
+def test_personal_settings():
+    with tempfile.TemporaryDirectory() as home:
+        os.mkdir(f"{home}/.config")
+        pathlib.Path(home, ".config/kcat.conf").write_text("security.protocol=ssl\n", encoding="utf-8")
+        pathlib.Path(home, ".curlrc").write_text("--fail\n", encoding="utf-8")
+        done = quickstart(home, HOME=home, PIP_NO_INDEX="1")
+        assert done.returncode == 0 and "\n12. " in done.stdout, done
+
+
 def test_interrupt():
     with tempfile.TemporaryDirectory() as directory:
         kcat = pathlib.Path(directory, "kcat")
         kcat.write_text(KCAT.format(kcat=shutil.which("kcat")), encoding="utf-8")
         kcat.chmod(0o755)
-        env = dict(os.environ, PATH=f"{directory}:{os.environ['PATH']}", WRIT_BINARY=BINARY,
-                   WRIT_QUICKSTART=f"{directory}/run", WRIT_QUICKSTART_RECORDS="30")
-        try:
-            # A background job inherits an ignored SIGINT, which a shell cannot trap.
-            done = subprocess.run(["env", "--default-signal=INT", f"{ROOT}/deploy/quickstart"], env=env, text=True,
-                                  capture_output=True, start_new_session=True, timeout=900, check=False)
-        finally:
-            subprocess.run([f"{ROOT}/deploy/dev-cluster", "down", "--dir", f"{directory}/run/cluster"],
-                           capture_output=True, timeout=120, check=False)
+        done = quickstart(directory, PATH=f"{directory}:{os.environ['PATH']}")
         assert done.returncode == 130 and "\n4. " in done.stdout and "\n5. " not in done.stdout, done
         assert f"dev-cluster down --dir {directory}/run/cluster" in done.stderr, done.stderr
 
