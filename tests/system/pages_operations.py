@@ -55,8 +55,9 @@ def test_three_nodes():
         lines = re.sub(rf"(?<=:){stem}(?=[1-3]\b|\$[i1])", str(port_stem()), lines)
     lines = lines.replace("wait ${pid[1]}", "wait ${pid[1]} || true")  # it reports the signal
     with tempfile.TemporaryDirectory() as directory:
+        os.mkdir(f"{directory}/three")  # as an abandoned attempt may have left it
         output = typed(lines.replace("/tmp/", directory + "/"), directory)
-        assert not os.listdir(directory)
+        assert os.listdir(directory) == ["three"], output
     for expected in ("3 created", "min_insync_replicas: 2", '\n{"total": 9.8}\n', '\n{"total": 25}\n'):
         assert expected in output, (expected, output)
 
