@@ -37,6 +37,7 @@ def sign_in_with_a_link(c, page):
     other_tab.goto(page.origin + "/console/records?q=private")
     expect(heading(other_tab)).to_have_text("Records")
     other_tab.wait_for_load_state("networkidle")
+    other_tab.evaluate("sessionStorage.setItem('writ-draft record', 'private')")
     page.open("records?q=private")
     page.open("trace?id=private-earlier")
     page.link("Topics").click()
@@ -44,7 +45,7 @@ def sign_in_with_a_link(c, page):
     page.button("Sign out").click()
     expect(heading(page)).to_have_text("Sign in")
     expect(heading(other_tab)).to_have_text("Sign in")
-    assert "private" not in page.url + other_tab.url
+    assert "private" not in page.url + other_tab.url + other_tab.evaluate("JSON.stringify(sessionStorage)")
     other_tab.close()
     for view in ("topics", "trace", "records"):  # the last one loads the page again
         page.go_back()

@@ -33,6 +33,7 @@ export function App() {
   });
   useEffect(() => {
     const follow = () => {
+      discardDrafts();
       forgetQuery();
       reload();
     };
