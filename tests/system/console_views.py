@@ -64,8 +64,17 @@ def sign_in_with_a_token(c, page):
     page.field("Token").fill(token + " ")
     page.keyboard.press("Enter")
     expect(page.field("Search topics")).to_have_value("x")
+    page.open("records?q=private")
+    page.open("topics?search=private")
     c.writ("token", "revoke", "visitor")
     expect(heading(page)).to_have_text("Sign in")
+    page.field("Token").fill(c.status["token"])
+    page.keyboard.press("Enter")
+    expect(heading(page)).to_have_text("Topics")
+    assert "private" not in page.url + page.field("Search topics").input_value()
+    page.go_back()
+    page.wait_for_url(f"{page.origin}/console/records")
+    page.context.clear_cookies()
 
 
 def sign_in_with_a_password(c, page):
@@ -114,6 +123,13 @@ def test_single_sign_on():
             page.button("Sign in with single sign-on").click()
             expect(page.get_by_role("banner")).to_contain_text(re.compile("<b>staging</b>.*alice"))
             assert page.url.endswith("/console/map?as=table"), page.url
+            for user, view in ("alice", "map?as=table"), ("bob", "map"):  # after the session has ended
+                page.context.clear_cookies()
+                page.reload()
+                responses.append(lambda url, user=user: issuer.authorize(url, access_token=issuer.token(user)))
+                page.button("Sign in with single sign-on").click()
+                expect(page.get_by_role("banner")).to_contain_text(user)
+                assert page.url.endswith("/console/" + view), page.url
 
 
 def read_the_overview(page):

@@ -10,7 +10,16 @@ export interface Location {
 
 const SIGN_OUT_KEY = "writ-signed-out";
 
-/** Identifies the latest sign-out in this browser. Each entry of the history has it as its state. */
+/** The state of an entry of the history. Its query may hold personal data that only its viewer may see. */
+interface Entry {
+  signOut: string;
+  viewer: string | null;
+}
+
+/** The principal that is signed in, if that is known. */
+let viewer: string | null = null;
+
+/** Identifies the latest sign-out in this browser. */
 function lastSignOut(): string {
   try {
     return localStorage.getItem(SIGN_OUT_KEY) ?? "";
@@ -30,18 +39,32 @@ export function noteSignOut(): void {
 
 /** A page cannot delete entries of the history, so an outdated query is removed on returning to it. */
 function enterHistoryEntry(): void {
-  const current = lastSignOut();
-  if (history.state === null) history.replaceState(current, "");
-  else if (history.state !== current) history.replaceState(current, "", location.pathname + location.hash);
+  const entry = history.state as Entry | null;
+  const current: Entry = { signOut: lastSignOut(), viewer: viewer ?? entryViewer() };
+  const outdated = entry && (entry.signOut !== current.signOut || (entry.viewer && entry.viewer !== current.viewer));
+  history.replaceState(current, "", outdated ? location.pathname + location.hash : null);
+}
+
+/** The principal that has last seen the current entry of the history. */
+export function entryViewer(): string | null {
+  return (history.state as Entry | null)?.viewer ?? null;
+}
+
+/** Outdates the queries that other principals have seen. */
+export function noteViewer(principal: string | null): void {
+  if (principal === viewer) return;
+  viewer = principal;
+  dispatchEvent(new PopStateEvent("popstate"));
 }
 
 enterHistoryEntry();
 addEventListener("popstate", enterHistoryEntry);
 
-export function navigate(url: string, replace = false): void {
+export function navigate(url: string, replace = false, seenBy = viewer): void {
   const before = location.pathname;
-  if (replace) history.replaceState(lastSignOut(), "", url);
-  else history.pushState(lastSignOut(), "", url);
+  const entry: Entry = { signOut: lastSignOut(), viewer: seenBy };
+  if (replace) history.replaceState(entry, "", url);
+  else history.pushState(entry, "", url);
   if (location.pathname !== before) scrollTo(0, 0);
   dispatchEvent(new PopStateEvent("popstate"));
 }

@@ -2,7 +2,7 @@
 import { createContext, useContext } from "react";
 import { ROOT, withQuery } from "../lib/urls";
 import { ApiError, asApiError, get, post, sessionHooks } from "./api";
-import { navigate } from "./router";
+import { entryViewer, navigate, noteViewer } from "./router";
 
 export interface Session {
   signed_in: boolean;
@@ -29,6 +29,7 @@ export function useSession(): Session | undefined {
 }
 
 const RETURN_KEY = "writ-return";
+const RETURN_VIEWER_KEY = "writ-return-viewer";
 
 export function signInWithToken(token: string): Promise<Session> {
   if (!/^[!-~]+$/.test(token.trim()))
@@ -45,6 +46,7 @@ export async function signInAtIssuer(): Promise<void> {
   const base = ROOT.slice(0, -"/console".length);
   const { url } = await post<{ url: string }>(withQuery("/v1/session/oidc", { base }));
   sessionStorage.setItem(RETURN_KEY, location.pathname + location.search);
+  sessionStorage.setItem(RETURN_VIEWER_KEY, entryViewer() ?? "");
   location.assign(url);
 }
 
@@ -56,7 +58,7 @@ async function redeemUrl(): Promise<void> {
     await post("/v1/session", { link });
   } else if (location.pathname === `${ROOT}/signin`) {
     const query = new URLSearchParams(location.search);
-    navigate(sessionStorage.getItem(RETURN_KEY) ?? ROOT, true);
+    navigate(sessionStorage.getItem(RETURN_KEY) ?? ROOT, true, sessionStorage.getItem(RETURN_VIEWER_KEY));
     const error = query.get("error");
     if (error) throw new ApiError(401, error, query.get("error_description") ?? "The issuer did not sign you in.");
     if (query.has("code")) await post("/v1/session", { code: query.get("code"), state: query.get("state") });
@@ -99,5 +101,6 @@ export async function loadSession(): Promise<{ session: Session; failure?: ApiEr
   await loading?.catch(() => undefined); // it may have begun before a sign-in or sign-out
   const session = await currentSession();
   if (session.signed_in) failure = undefined;
+  noteViewer(session.signed_in ? session.principal : null);
   return { session, failure };
 }
