@@ -364,15 +364,6 @@ static bool is_closed(struct schema_walk *w, uint32_t rule)
     return all.n == 0;
 }
 
-/* A member that only some alternatives list has no subschema that is certain to apply. */
-static bool are_all_closed(struct schema_walk *w, const struct terms *terms)
-{
-    for (size_t i = 0; i < terms->n; i++)
-        if (!is_closed(w, terms->item[i] / 2))
-            return false;
-    return true;
-}
-
 static bool has_closed_alternatives(struct schema_walk *w, const struct rule *r)
 {
     bool are_closed = false;
@@ -449,8 +440,6 @@ static void outline_parts(struct schema_walk *w, struct outline *t)
         struct terms objects = expand_fully(w, &of->terms, TYPE_OBJECT);
         t->kind = OUTLINE_RECORD;
         outline_object(w, t, &objects);
-        if (certain.n == 0)
-            t->rejects_others |= are_all_closed(w, &of->terms);
     }
     /* A subschema without `type` allows everything, so it must describe both members and items. */
     t->may_be_one_item =

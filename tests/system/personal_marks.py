@@ -93,10 +93,8 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
                            (by_phone | closed | {"patternProperties": {"^x": True}}, True)):
         value = {"format": "json", "schema": {"anyOf": [by_mail, other, {"type": "null"}]}}
         assert ("personal.open" in plan(n, topic("warn.a", "/email", value=value))) == is_open, other
-    for inner, other, is_open in ((closed, closed, False), ({}, closed, True), (closed, {}, True)):
-        with_card = schema(card=schema(email=TEXT)["schema"] | inner)["schema"] | closed
-        value = {"format": "json", "schema": {"anyOf": [with_card, by_phone | other]}}
-        assert ("personal.open" in plan(n, topic("warn.a", "/card/email", value=value))) == is_open, (inner, other)
+    cards = [schema(card=card)["schema"] | closed for card in (schema(email=TEXT)["schema"] | closed, True)]
+    assert "personal.open" in plan(n, topic("warn.a", "/card/email", value={"format": "json", "schema": {"anyOf": cards}}))
 
     row = {"type": "object", "properties": {"email": TEXT}}
     unique = schema(rows={"type": "array", "uniqueItems": True, "items": row}, email=TEXT)
