@@ -24,7 +24,7 @@ struct marks_check {
 static void check_inner_replacements(struct marks_check *c, const struct schema_mask_field *f)
 {
     char at[POINTER_MAX];
-    if (f->version != c->newest || f->replacement == MASK_GIVEN || f->rejects_given)
+    if (f->version != c->newest)
         return;
     for (size_t i = 0; i < c->personal->replace_pointers.n; i++) {
         struct slice inner = c->personal->replace_pointers.item[i];

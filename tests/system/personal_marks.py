@@ -71,6 +71,9 @@ def test_marks_must_fit_the_schema(n: Node) -> None:
     nested = topic("fit.c", "/user", value=schema(user=schema(email=TEXT)["schema"]))
     nested["personal"]["replace"] = {"/user/email": "hidden"}
     assert "/user is replaced whole" in plan(n, nested)["personal.unknown"]
+    nested["personal"]["replace"]["/user"] = {"email": "none"}
+    assert "/user is replaced whole" in plan(n, nested)["personal.unknown"]
+    del nested["personal"]["replace"]["/user"]
     nested["personal"]["fields"] = ["/user/email"]
     assert "personal.unknown" not in plan(n, nested)
     assert "personal.untagged" in plan(n, topic("fit.b", personal={"mode": "label", "tags": ["PII"]}))
