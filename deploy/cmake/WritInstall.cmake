@@ -45,6 +45,8 @@ install(CODE "execute_process(COMMAND [[${CMAKE_COMMAND}]] [[-DSOURCE=${CMAKE_SO
                               -P [[${CMAKE_SOURCE_DIR}/deploy/cmake/WritManual.cmake]]
                               COMMAND_ERROR_IS_FATAL ANY)" COMPONENT server)
 install(DIRECTORY ${made}/manual/ DESTINATION ${docs} COMPONENT server)
+# After an installation by root, the owner of the build directory could not remove the copy.
+install(CODE "file(REMOVE_RECURSE [[${made}/manual]])" COMPONENT server)
 install(DIRECTORY deploy/samples/connectors deploy/samples/contracts deploy/samples/frameworks
         DESTINATION ${docs}/examples COMPONENT server)
 
