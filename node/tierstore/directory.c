@@ -33,11 +33,12 @@ static bool accept_root(struct directory *d, int root, uint64_t identity, struct
 {
     char first[TIER_NAME_MAX];
     struct stat st;
+    uint64_t known = atomic_load(&d->identity); /* another thread may have just accepted it */
     const char *why = NULL;
     (void)snprintf(first, sizeof first, "%.*s", (int)strcspn(op->name, "/"), op->name);
     if (location_resolves_into(d->path, d->data))
         why = "it is inside the data directory, and would be lost with it";
-    else if (atomic_load(&d->identity) != 0 && fstatat(root, first, &st, 0) != 0)
+    else if (known != 0 && known != identity && fstatat(root, first, &st, 0) != 0)
         why = "it is now another directory, without the objects; mount the store again, or "
               "restart the node if the change is intended";
     if (why != NULL)

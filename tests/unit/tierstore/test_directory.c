@@ -25,7 +25,7 @@ enum { PATIENT_MS = 300000 };
 static char base[64];
 static struct tierstore *store;
 /* A store whose threads hang is never freed. This keeps LeakSanitizer from reporting it. */
-static struct tierstore *volatile opened[32];
+static struct tierstore *volatile opened[64];
 static size_t opened_n;
 static char message[TIER_MESSAGE_MAX];
 
@@ -254,11 +254,37 @@ static void count(void *arg, struct tier_op *op)
     sem_post(&returned);
 }
 
-static void start_hanging_puts(int n)
+static void start_counting(void)
 {
     for (size_t i = 0; i < TIER_STATUSES; i++)
         statuses[i] = 0;
     sem_init(&returned, 0, 0);
+}
+
+/* The path takes long to resolve, so that the threads examine the directory at the same time. */
+static void test_concurrent_first_operations(void **state)
+{
+    enum { ROUNDS = 10, GETS = 8, DETOURS = 300 };
+    struct bytes path = {0};
+    (void)state;
+    for (int i = 0; i < DETOURS; i++)
+        bytes_add_str(&path, "store/../");
+    bytes_add_str(&path, "store");
+    for (int round = 0; round < ROUNDS; round++) {
+        open_store((struct tierstore_config){.location = bytes_cstr(&path)});
+        start_counting();
+        for (int i = 0; i < GETS; i++)
+            tierstore_submit(store, new_op(TIER_OP_GET, "c/x"), count, NULL);
+        for (int i = 0; i < GETS; i++)
+            sem_wait(&returned);
+        assert_int_equal(statuses[TIER_MISSING], GETS);
+    }
+    bytes_free(&path);
+}
+
+static void start_hanging_puts(int n)
+{
+    start_counting();
     hangs = true;
     for (int i = 0; i < n; i++)
         tierstore_submit(store, new_op(TIER_OP_PUT, "c/late"), count, NULL);
@@ -307,6 +333,7 @@ int main(void)
                                        CASE(test_what_is_cleaned_up),
                                        CASE(test_a_root_that_is_not_the_store),
                                        CASE(test_a_long_listing),
+                                       CASE(test_concurrent_first_operations),
                                        CASE(test_a_hanging_mount_has_a_deadline),
                                        CASE(test_hanging_uploads_hold_up_nothing)};
     return cmocka_run_group_tests(tests, NULL, NULL);
