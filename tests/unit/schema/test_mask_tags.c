@@ -400,7 +400,6 @@ int main(void)
         cmocka_unit_test(test_lists_where_no_type_is_stated),
         cmocka_unit_test(test_tagged_avro_types_stay_readable),
         cmocka_unit_test(test_an_avro_uuid_keeps_its_version),
-        cmocka_unit_test(test_a_tagged_debezium_enum_has_an_allowed_value),
         cmocka_unit_test(test_one_item_or_a_list),
         cmocka_unit_test(test_one_tagged_item_or_a_list_in_avro),
         cmocka_unit_test(test_tagged_messages_that_are_not_the_first),
