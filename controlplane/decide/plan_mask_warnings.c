@@ -105,9 +105,15 @@ static void warn_of_tagged_branch(struct field_warnings *w, const struct schema_
     if (!t || t->kind != OUTLINE_UNION || w->has_tagged_branch ||
         f->version != view_mask_newest(w->mask))
         return;
-    for (uint32_t i = 0; i < t->n; i++)
-        if (t->member[i].type->kind == OUTLINE_RECORD)
-            *(t->member[i].type->is_tagged ? &tagged : &untagged) = t->member[i].type;
+    for (uint32_t i = 0; i < t->n; i++) {
+        const struct outline *branch = t->member[i].type;
+        if (branch->kind != OUTLINE_RECORD)
+            continue;
+        if (branch->is_tagged)
+            tagged = branch;
+        else
+            untagged = branch;
+    }
     w->has_tagged_branch = tagged && untagged;
     if (tagged && untagged)
         plan_impact(w->p, "personal.union", DOCUMENT_TOPIC, w->topic, -1,
@@ -126,9 +132,8 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
         plan_impact(
             w->p, "personal.withholds", DOCUMENT_TOPIC, w->topic, -1,
             "valid records are withheld if hiding %.*s violates uniqueItems, contains, anyOf, "
-            "oneOf, not, "
-            "if, enum, const or a tuple's types around it: mark what has that keyword, or remove "
-            "the keyword",
+            "oneOf, not, if, enum, const or a tuple's types around it: mark what has that "
+            "keyword, or remove the keyword",
             SLICE_FMT(name));
     warn_of_copy(w, f->pointer, other);
     warn_of_other_rows(w, f->pointer);

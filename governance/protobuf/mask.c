@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { KEY_TEXT_SIZE = 24, SETTLED_ONEOFS_MAX = 64 };
+enum { KEY_TEXT_SIZE = 24, TRACKED_ONEOFS_MAX = 64 };
 
 struct field_masker {
     struct mask_splice *s;
@@ -74,7 +74,7 @@ static const struct mask_edge *edge_of_item(const struct mask_place *place,
 
 static uint64_t oneof_bit(const struct proto_field *f)
 {
-    return f && f->oneof > 0 && f->oneof <= SETTLED_ONEOFS_MAX ? UINT64_C(1) << (f->oneof - 1) : 0;
+    return f && f->oneof > 0 && f->oneof <= TRACKED_ONEOFS_MAX ? UINT64_C(1) << (f->oneof - 1) : 0;
 }
 
 /* The oneofs whose last member is hidden. Removing it must not bring back an earlier one. */
