@@ -11,7 +11,8 @@ enum view_level {
     VIEW_LEVEL_ONCE,   /* release 0.2.0 */
     VIEW_LEVEL_THIRD,  /* release 0.3.0 */
     VIEW_LEVEL_FOURTH, /* release 0.4.0 */
-    VIEW_LEVEL_LAST = VIEW_LEVEL_FOURTH,
+    VIEW_LEVEL_FIFTH,  /* release 0.5.0 */
+    VIEW_LEVEL_LAST = VIEW_LEVEL_FIFTH,
 };
 
 enum feature {

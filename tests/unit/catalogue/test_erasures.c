@@ -293,7 +293,7 @@ static void older_nodes_prevent_an_erasure(void **state)
     (void)state;
     world_open(&w);
     add_topic(&w);
-    catalogue_allow_levels_to(w.a, VIEW_LEVEL_LAST - 1, (const int32_t[]){1}, 1);
+    catalogue_allow_levels_to(w.a, VIEW_LEVEL_THIRD, (const int32_t[]){1}, 1);
     struct result out = world_do(&w, erase(&w, 5, 6));
     assert_string_equal(out.reason, "nodes.older");
     result_free(&out);
