@@ -130,7 +130,7 @@ def test_from_0_2_0_through_the_next_release() -> None:
         moved = register(c, "Moved", "a", "?normalize=true")
         c.restart(1)
         assert register(c, "Moved", "a", "?normalize=true") == moved != first
-        node.wait(lambda: c.levels() == [1, 2, 3])
+        node.wait(lambda: c.levels() == [1, 2, 4])
         c.restart(1)
         check(c)
         check_asyncapi(c)

@@ -441,7 +441,7 @@ def test_the_level_rises_with_the_last_node_of_0_2_0() -> None:
         for documents in newer:  # a controller of 0.2.0 does not know the fields
             assert c.http("POST", "/v1/apply", {"documents": documents})[0] in (409, 422)
         c.restart(3)
-        node.wait(lambda: c.levels() == [1, 3])
+        node.wait(lambda: c.levels() == [1, 4])
         for documents in newer:
             assert c.http("POST", "/v1/apply", {"documents": documents})[0] == 200
 
@@ -453,7 +453,7 @@ def test_the_level_rises_with_the_last_node_of_0_3_0() -> None:
         c.restart(2)
         assert c.levels() == [2]
         c.restart(3)
-        node.wait(lambda: c.levels() == [2, 3])
+        node.wait(lambda: c.levels() == [2, 4])
 
 
 if __name__ == "__main__":
