@@ -1,9 +1,9 @@
 #include "api/actions.h"
 
-#include "api/clearance.h"
+#include "api/masks/clearance.h"
 #include "base/check.h"
+#include "catalogue/access/view_permits.h"
 #include "catalogue/team_names.h"
-#include "catalogue/view_permits.h"
 
 struct check {
     struct api_ctx *x;

@@ -1,7 +1,7 @@
 /* GET /v1/activity/groups. Each node sends those of its groups that can be on the page or before
  * it, with the number that match, and the node that responds merges them. */
 #include "api/activity.h"
-#include "api/site_status.h"
+#include "api/standby/site_status.h"
 
 #include "base/map.h"
 #include "base/mem.h"

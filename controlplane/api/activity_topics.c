@@ -1,7 +1,7 @@
 /* GET /v1/activity/topics. Each node sends one row for each of its active flows, and the node that
  * responds adds them to the topics that match. */
 #include "api/activity.h"
-#include "api/health.h"
+#include "api/health/health.h"
 
 #include "base/codec.h"
 #include "base/map.h"

@@ -1,11 +1,11 @@
 /* The way in and out: which handler a call gets, and how one that waited is continued. */
+#include "api/access/cookie.h"
 #include "api/attempt.h"
-#include "api/cookie.h"
 
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/view_permits.h"
+#include "catalogue/access/view_permits.h"
 #include "policy/judge.h"
 #include "registry/registry.h"
 

@@ -1,7 +1,7 @@
 /* The catalogue as an AsyncAPI document. It is generated on a thread that can run slow work,
  * from the same view as the ETag. The flows are gathered first, and the call then begins again with
  * them as its body. */
-#include "api/flows.h"
+#include "api/flows/flows.h"
 
 #include "asyncapi/write.h"
 #include "base/check.h"

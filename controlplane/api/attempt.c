@@ -2,7 +2,7 @@
  * changes, so that one query finds both. */
 #include "api/attempt.h"
 
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 
 #include <stdio.h>
 #include <stdlib.h>

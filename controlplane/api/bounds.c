@@ -1,6 +1,6 @@
 /* The limits of the caller's named token, and what the caller may see. */
 #include "api/visible.h"
-#include "catalogue/view_permits.h"
+#include "catalogue/access/view_permits.h"
 
 const struct access_bounds *api_bounds(const struct api_ctx *x)
 {

@@ -2,7 +2,7 @@
 #include "api/visible.h"
 #include "api/webhooks.h"
 
-#include "api/link_commands.h"
+#include "api/links/link_commands.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"

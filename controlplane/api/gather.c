@@ -1,11 +1,11 @@
 /* Questions to several nodes, and how their answers become one. Each node is sent a GET with
  * scope=node; who does not answer is named in "missing", and the answer is made of the rest. */
-#include "api/health.h"
+#include "api/health/health.h"
 #include "api/visible.h"
 
 #include "base/check.h"
-#include "catalogue/erasure_progress.h"
-#include "catalogue/webhooks.h"
+#include "catalogue/erasure/erasure_progress.h"
+#include "catalogue/webhooks/webhooks.h"
 
 #include <stdio.h>
 

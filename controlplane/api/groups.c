@@ -1,5 +1,5 @@
 /* Consumer groups. Each node knows those that it coordinates: all nodes are asked. */
-#include "api/site_status.h"
+#include "api/standby/site_status.h"
 #include "api/visible.h"
 
 #include "api/group_unknown.h"

@@ -6,7 +6,7 @@
 #include "api/question.h"
 
 #include "base/json.h"
-#include "catalogue/tokens.h"
+#include "catalogue/access/tokens.h"
 #include "routes/parameter.h"
 
 enum {

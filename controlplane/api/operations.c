@@ -2,10 +2,10 @@
  * appear only as "--option=VALUE" or after "--", so none can be taken for another option. */
 #include "api/operations.h"
 
-#include "api/clearance.h"
-#include "api/seal.h"
+#include "api/access/seal.h"
+#include "api/masks/clearance.h"
 #include "base/codec.h"
-#include "catalogue/sessions.h"
+#include "catalogue/access/sessions.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /* Partitions and offsets of a topic: leaders, replicas, ISR and ELR as the catalogue has them, and
  * how far each replica is, as its leader says. */
-#include "api/health.h"
+#include "api/health/health.h"
 
 #include "base/codec.h"
 

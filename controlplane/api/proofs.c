@@ -2,7 +2,7 @@
  * a caller cannot obtain a signature for anything else. */
 #include "api/proofs.h"
 
-#include "api/clearance.h"
+#include "api/masks/clearance.h"
 #include "base/codec.h"
 #include "catalogue/ticket_key.h"
 #include "policy/quarantine.h"

@@ -4,7 +4,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 #include "registry/registry.h"
 
 static const struct view_proposal *asked_for(struct api_ctx *x)

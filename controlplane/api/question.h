@@ -64,7 +64,7 @@ struct api_logs {
 };
 
 struct api_trace {
-    struct slice id, topics, cursor, places; /* see tracer/tracer.h */
+    struct slice id, topics, cursor, places; /* see trace/thread/tracer.h */
     struct slice creations;                  /* see auditstore/ledger.h */
     int64_t since_ms, until_ms;
     int32_t limit;
@@ -110,7 +110,7 @@ struct api_scan {
 };
 
 struct api_source {
-    struct slice document, secret; /* as in mirror/inspect.h */
+    struct slice document, secret; /* as in mirror/migrate/inspect.h */
 };
 
 struct api_question {

@@ -1,9 +1,9 @@
 /* Resources that only the running node can fill: the ledger, the audit log, status, metrics. */
 #include "api/visible.h"
 
-#include "api/clearance.h"
+#include "api/masks/clearance.h"
 #include "base/version.h"
-#include "catalogue/audit_copies.h"
+#include "catalogue/standby/audit_copies.h"
 #include "catalogue/team_names.h"
 
 static void put_sites(const struct view *v, struct json_writer *w)

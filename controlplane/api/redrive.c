@@ -1,6 +1,6 @@
 /* writ redrive sends the records to the brokers itself. This endpoint only writes an audit log
  * entry before it starts. */
-#include "api/clearance.h"
+#include "api/masks/clearance.h"
 
 static void on_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {

@@ -2,7 +2,7 @@
  * contract's schema when the contract is planned or applied, so that no node has to look them
  * up. */
 #include "api/internal.h"
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 #include "schema/bundle.h"
 
 static void refuse(struct document_errors *errors, struct slice name, const char *what,

@@ -2,8 +2,8 @@
 #include "api/visible.h"
 
 #include "base/codec.h"
-#include "catalogue/links.h"
-#include "catalogue/schema_history.h"
+#include "catalogue/links/links.h"
+#include "catalogue/schemas/schema_history.h"
 #include "policy/dead_letters.h"
 
 void api_put_topic_id(struct json_writer *w, const struct topic_id *id)

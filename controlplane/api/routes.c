@@ -1,21 +1,21 @@
 /* The route table, from which requests are dispatched and /openapi.json is generated. */
+#include "api/access/sessions.h"
 #include "api/actions.h"
 #include "api/activity.h"
 #include "api/cut.h"
-#include "api/erase.h"
-#include "api/erasures.h"
-#include "api/health.h"
+#include "api/erasure/erase.h"
+#include "api/erasure/erasures.h"
+#include "api/health/health.h"
 #include "api/internal.h"
-#include "api/link_check.h"
-#include "api/link_commands.h"
-#include "api/link_status.h"
+#include "api/links/link_check.h"
+#include "api/links/link_commands.h"
+#include "api/links/link_status.h"
 #include "api/logs.h"
+#include "api/masks/personal.h"
 #include "api/operations.h"
-#include "api/personal.h"
 #include "api/proofs.h"
-#include "api/sessions.h"
 #include "api/topic_rules.h"
-#include "api/trace.h"
+#include "api/trace/trace.h"
 #include "api/webhooks.h"
 
 #define LIST_QUERY PARAM_LIMIT, PARAM_CURSOR
@@ -326,7 +326,7 @@ static const struct api_route routes[] = {
           .operation = "deleteQuota", .tag = "access", .status = 204, .where = API_CONTROLLER,
           .conditional = true, .query = PARAMS(PARAM_ACCEPT), .summary = "Delete a quota"),
 
-#include "api/link_routes.def"
+#include "api/links/link_routes.def"
 #include "api/personal_routes.def"
 
     ROUTE("GET", "/v1/webhooks", api_list_webhooks, DESCRIBE, WEBHOOK,

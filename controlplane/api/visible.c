@@ -1,6 +1,6 @@
 #include "api/visible.h"
 
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 
 static bool names_nothing(const struct document *d)
 {

@@ -5,7 +5,7 @@
 #include "api/visible.h"
 #include "base/codec.h"
 #include "catalogue/team_names.h"
-#include "catalogue/webhooks.h"
+#include "catalogue/webhooks/webhooks.h"
 
 #include <sodium.h>
 

@@ -4,7 +4,7 @@
 #ifndef CATALOGUE_ADOPTION_H
 #define CATALOGUE_ADOPTION_H
 
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 
 /* The tag that names the policy that created a contract. */
 #define ADOPTION_TAG "writ.policy"

@@ -5,9 +5,9 @@
 #include "base/mem.h"
 #include "catalogue/internal.h"
 #include "catalogue/outcome.h"
-#include "catalogue/site_copy.h"
-#include "catalogue/site_journal.h"
-#include "catalogue/site_rows.h"
+#include "catalogue/standby/site_copy.h"
+#include "catalogue/standby/site_journal.h"
+#include "catalogue/standby/site_rows.h"
 
 #include <stdio.h>
 

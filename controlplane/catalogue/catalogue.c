@@ -5,10 +5,10 @@
 #include "base/mem.h"
 #include "catalogue/internal.h"
 #include "catalogue/schema.sql.h"
-#include "catalogue/schema_history.h"
-#include "catalogue/site_copy.h"
-#include "catalogue/site_journal.h"
-#include "catalogue/site_rows.h"
+#include "catalogue/schemas/schema_history.h"
+#include "catalogue/standby/site_copy.h"
+#include "catalogue/standby/site_journal.h"
+#include "catalogue/standby/site_rows.h"
 
 /* The state without any change applied. */
 static void reset(struct catalogue *c)

@@ -1,10 +1,10 @@
 /* What must hold after every entry; for tests. */
 #include "base/check.h"
-#include "catalogue/erasure_topics.h"
+#include "catalogue/erasure/erasure_topics.h"
 #include "catalogue/leaf.h"
 #include "catalogue/partition.h"
-#include "catalogue/subject.h"
-#include "catalogue/tier_rows.h"
+#include "catalogue/schemas/subject.h"
+#include "catalogue/tier/tier_rows.h"
 
 static int64_t number(struct catalogue *c, const char *sql)
 {

@@ -3,7 +3,7 @@
 #ifndef CATALOGUE_CONDITIONS_H
 #define CATALOGUE_CONDITIONS_H
 
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 
 struct condition {
     struct contract_rule rule;

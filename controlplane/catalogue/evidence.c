@@ -3,7 +3,7 @@
 #include "base/codec.h"
 #include "catalogue/internal.h"
 #include "catalogue/rule_history.h"
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 
 enum { EVIDENCE_SCHEMAS_TRIED_MAX = 64 };
 

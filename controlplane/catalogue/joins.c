@@ -3,8 +3,8 @@
 
 #include "base/codec.h"
 #include "base/json.h"
+#include "catalogue/access/tokens.h"
 #include "catalogue/internal.h"
-#include "catalogue/tokens.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 #include "catalogue/meta.h"
-#include "catalogue/subject.h"
+#include "catalogue/schemas/subject.h"
 
 enum { CONFLICTS_MAX = 256 };
 

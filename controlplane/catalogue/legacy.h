@@ -5,7 +5,7 @@
 #ifndef CATALOGUE_LEGACY_H
 #define CATALOGUE_LEGACY_H
 
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 
 struct catalogue;
 

@@ -2,10 +2,10 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/link_rows.h"
+#include "catalogue/links/link_rows.h"
 #include "catalogue/pack.h"
-#include "catalogue/site_rows.h"
-#include "catalogue/subject.h"
+#include "catalogue/schemas/subject.h"
+#include "catalogue/standby/site_rows.h"
 
 #include <stdio.h>
 

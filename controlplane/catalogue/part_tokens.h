@@ -2,7 +2,7 @@
 #ifndef CATALOGUE_PART_TOKENS_H
 #define CATALOGUE_PART_TOKENS_H
 
-#include "catalogue/tokens.h"
+#include "catalogue/access/tokens.h"
 
 struct catalogue;
 struct part_tokens;

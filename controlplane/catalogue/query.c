@@ -1,7 +1,7 @@
 /* What the view does not answer: the export and the history. */
 #include "base/check.h"
 #include "base/codec.h"
-#include "catalogue/subject.h"
+#include "catalogue/schemas/subject.h"
 
 #include <stdio.h>
 

@@ -1,8 +1,8 @@
-#include "catalogue/subject.h"
+#include "catalogue/schemas/subject.h"
 
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/parsed_schemas.h"
+#include "catalogue/schemas/parsed_schemas.h"
 
 static const struct {
     const char *payload;

@@ -2,15 +2,15 @@
 #include "base/mem.h"
 
 #include "base/check.h"
-#include "catalogue/erasure_rows.h"
+#include "catalogue/erasure/erasure_rows.h"
 #include "catalogue/limits.h"
-#include "catalogue/link_rows.h"
+#include "catalogue/links/link_rows.h"
 #include "catalogue/outcome.h"
 #include "catalogue/pack.h"
 #include "catalogue/partition.h"
 #include "catalogue/request_wire.h"
-#include "catalogue/site_rows.h"
-#include "catalogue/tier_rows.h"
+#include "catalogue/standby/site_rows.h"
+#include "catalogue/tier/tier_rows.h"
 
 enum { REQUEST_FORMAT = 1, RESULT_FORMAT = 1, NAMES_MAX = 1000, CONFIGS_MAX = 1000 };
 

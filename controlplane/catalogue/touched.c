@@ -2,14 +2,14 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/document_row.h"
-#include "catalogue/erasure_view.h"
+#include "catalogue/erasure/erasure_view.h"
 #include "catalogue/group_settings.h"
 #include "catalogue/leaf.h"
-#include "catalogue/link_rows.h"
+#include "catalogue/links/link_rows.h"
 #include "catalogue/retired_keys.h"
-#include "catalogue/subject.h"
-#include "catalogue/tier_rows.h"
-#include "catalogue/webhooks.h"
+#include "catalogue/schemas/subject.h"
+#include "catalogue/tier/tier_rows.h"
+#include "catalogue/webhooks/webhooks.h"
 
 #include <stdlib.h>
 

@@ -1,14 +1,14 @@
 #include "access/rules.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "catalogue/erasure_view.h"
+#include "catalogue/erasure/erasure_view.h"
 #include "catalogue/group_settings.h"
 #include "catalogue/limits.h"
-#include "catalogue/link_rows.h"
+#include "catalogue/links/link_rows.h"
 #include "catalogue/part_tokens.h"
-#include "catalogue/subject.h"
-#include "catalogue/tier_rows.h"
-#include "catalogue/webhooks.h"
+#include "catalogue/schemas/subject.h"
+#include "catalogue/tier/tier_rows.h"
+#include "catalogue/webhooks/webhooks.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* The pending changes, as a part of views. */
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/access/tokens.h"
 #include "catalogue/internal.h"
-#include "catalogue/tokens.h"
 
 #include <stdatomic.h>
 

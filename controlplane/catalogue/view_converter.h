@@ -2,7 +2,7 @@
 #ifndef CATALOGUE_VIEW_CONVERTER_H
 #define CATALOGUE_VIEW_CONVERTER_H
 
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 #include "policy/conversion.h"
 
 /* It must not move once it is open. */

@@ -1,4 +1,4 @@
-/* The commands `writ link`. Those that need more than the admin API are in node/backup. */
+/* The commands `writ link`. Those that need more than the admin API are in node/commands/backup. */
 #ifndef CLI_LINK_H
 #define CLI_LINK_H
 

@@ -1,6 +1,6 @@
 /* The cluster itself: its id and authority, and the ids that it gives to producers. */
 #include "base/codec.h"
-#include "catalogue/site_rows.h"
+#include "catalogue/standby/site_rows.h"
 #include "decide/plan.h"
 
 static struct slice number(struct plan *p, int64_t v)

@@ -1,16 +1,16 @@
 #include "access/rules.h"
 #include "catalogue/document_row.h"
-#include "decide/decide_webhook.h"
+#include "decide/links/plan_link.h"
+#include "decide/masks/plan_personal.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_consent.h"
-#include "decide/plan_link.h"
 #include "decide/plan_objects.h"
-#include "decide/plan_personal.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
 #include "decide/plan_rules.h"
 #include "decide/soft_delete.h"
 #include "decide/sponsors.h"
+#include "decide/webhooks/decide_webhook.h"
 
 #include <inttypes.h>
 

@@ -2,14 +2,14 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "decide/decide_level.h"
-#include "decide/decide_webhook.h"
+#include "decide/links/plan_link.h"
+#include "decide/masks/plan_personal.h"
 #include "decide/plan_caller.h"
-#include "decide/plan_link.h"
 #include "decide/plan_objects.h"
-#include "decide/plan_personal.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
 #include "decide/plan_rules.h"
+#include "decide/webhooks/decide_webhook.h"
 
 static void index_documents(struct plan *p)
 {

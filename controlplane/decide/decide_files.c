@@ -2,7 +2,7 @@
  * else. Registry clients expect separate files, so version N of the subject
  * `orders-value/common/money.proto` is the file that version N of `orders-value` imports under
  * that name. Topic names cannot contain '/', so these subjects never collide with a topic's. */
-#include "decide/subject_plan.h"
+#include "decide/schemas/subject_plan.h"
 #include "schema/files.h"
 
 struct contract_files {

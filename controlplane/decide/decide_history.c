@@ -1,8 +1,8 @@
 #include "decide/decide_history.h"
 
+#include "decide/links/plan_link.h"
 #include "decide/placing.h"
-#include "decide/plan_link.h"
-#include "decide/site_abandoned.h"
+#include "decide/standby/site_abandoned.h"
 
 static struct row row_of(struct plan *p, struct slice topic_id, int32_t partition)
 {

@@ -2,7 +2,7 @@
  * before it, as a registered one does. Otherwise serializers that use the latest version would stop
  * masking and encrypting. The metadata comes with it, because it can hold the tags that rules
  * select by. */
-#include "decide/subject_plan.h"
+#include "decide/schemas/subject_plan.h"
 
 #define DROPS_RULE_SET "drops-rule-set"
 

@@ -6,15 +6,15 @@
 #include "catalogue/config.h"
 #include "decide/assign.h"
 #include "decide/decide_adoption.h"
+#include "decide/links/plan_link.h"
 #include "decide/placing.h"
 #include "decide/plan_compaction.h"
 #include "decide/plan_consent.h"
-#include "decide/plan_link.h"
 #include "decide/plan_objects.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
-#include "decide/plan_tiering.h"
 #include "decide/soft_delete.h"
+#include "decide/tier/plan_tiering.h"
 #include "policy/quarantine.h"
 
 #include <stdio.h>

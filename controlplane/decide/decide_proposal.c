@@ -1,6 +1,6 @@
 /* Schemas proposed for a contract's subject. Anyone may propose, so proposals are limited in
  * number and size, and a repeated proposal is counted instead of being written each time. */
-#include "decide/subject_plan.h"
+#include "decide/schemas/subject_plan.h"
 
 enum { COUNT_AGAIN_MS = 60 * 1000 };
 

@@ -3,7 +3,7 @@
 #include "base/log.h"
 #include "decide/decide_level.h"
 #include "decide/plan_producers.h"
-#include "decide/subject_plan.h"
+#include "decide/schemas/subject_plan.h"
 #include "schema/from_json.h"
 #include "schema/numbers.h"
 

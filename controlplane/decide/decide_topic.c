@@ -5,15 +5,15 @@
 #include "decide/assign.h"
 #include "decide/decide_level.h"
 #include "decide/decide_once.h"
+#include "decide/links/plan_link.h"
+#include "decide/masks/plan_personal.h"
 #include "decide/placing.h"
 #include "decide/plan_compaction.h"
 #include "decide/plan_consent.h"
-#include "decide/plan_link.h"
-#include "decide/plan_personal.h"
 #include "decide/plan_queue.h"
 #include "decide/plan_rules.h"
-#include "decide/plan_tiering.h"
 #include "decide/soft_delete.h"
+#include "decide/tier/plan_tiering.h"
 
 #include <inttypes.h>
 #include <sodium.h>

@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/parsed_schemas.h"
+#include "catalogue/schemas/parsed_schemas.h"
 #include "catalogue/team_names.h"
 #include "decide/plan_caller.h"
 #include "policy/index.h"

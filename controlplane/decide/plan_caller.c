@@ -1,7 +1,7 @@
 #include "decide/plan_caller.h"
 
 #include "access/rules.h"
-#include "catalogue/view_permits.h"
+#include "catalogue/access/view_permits.h"
 
 const struct view_token *plan_token(const struct plan *p)
 {

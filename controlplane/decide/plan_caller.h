@@ -2,7 +2,7 @@
 #ifndef DECIDE_PLAN_CALLER_H
 #define DECIDE_PLAN_CALLER_H
 
-#include "catalogue/tokens.h"
+#include "catalogue/access/tokens.h"
 #include "catalogue/viewer.h"
 #include "decide/plan.h"
 

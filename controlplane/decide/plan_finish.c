@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/tier_rows.h"
+#include "catalogue/tier/tier_rows.h"
 #include "decide/plan_caller.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #include "decide/plan_queue.h"
 
 #include "base/codec.h"
-#include "catalogue/webhooks.h"
+#include "catalogue/webhooks/webhooks.h"
 #include "decide/plan_caller.h"
 #include "policy/retry.h"
 #include "policy/webhook_condition.h"

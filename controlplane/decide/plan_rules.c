@@ -3,7 +3,7 @@
 #include "catalogue/rule_history.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_producers.h"
-#include "decide/subject_plan.h"
+#include "decide/schemas/subject_plan.h"
 #include "policy/rule_effect.h"
 #include "protovalidate/protovalidate.h"
 

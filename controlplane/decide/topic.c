@@ -4,9 +4,9 @@
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "decide/assign.h"
-#include "decide/decide_site.h"
 #include "decide/placing.h"
 #include "decide/soft_delete.h"
+#include "decide/standby/decide_site.h"
 #include "policy/quarantine.h"
 
 #include <sodium.h>

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/audit_copies.h"
+#include "catalogue/standby/audit_copies.h"
 
 enum { IMAGE_HEAD_BYTES = 16 };
 /* An image consists of "WRITCAT1", the applied index and the catalogue's snapshot. */

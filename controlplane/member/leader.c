@@ -8,7 +8,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "catalogue/erasure_progress.h"
+#include "catalogue/erasure/erasure_progress.h"
 
 enum {
     ADOPT_LOOK_MS = 1000,

@@ -1,8 +1,8 @@
 /* A topic that masks by tags must not lose a tag that a client's schema has. */
 #include "registry/internal.h"
 
-#include "catalogue/view_mask.h"
-#include "catalogue/view_personal.h"
+#include "catalogue/masks/view_mask.h"
+#include "catalogue/masks/view_personal.h"
 
 /* The topic whose values the subject describes, if it masks by tags; else NULL. */
 static const struct view_topic *topic_masking_by_tags(const struct registry_ctx *x,

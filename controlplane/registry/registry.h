@@ -8,7 +8,7 @@
 #include "base/arena.h"
 #include "base/bytes.h"
 #include "catalogue/request.h"
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 
 enum registry_operation {
 #define REGISTRY_ROUTE(operation, ...) REGISTRY_##operation,

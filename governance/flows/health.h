@@ -1,5 +1,5 @@
 /* The health that the API reports for a node, partition, topic or group, and the rules for
- * consumers. api/health.h has the rules that need the catalogue. */
+ * consumers. api/health/health.h has the rules that need the catalogue. */
 #ifndef FLOWS_HEALTH_H
 #define FLOWS_HEALTH_H
 

@@ -38,7 +38,8 @@ struct caller_credential {
     uint64_t rev;       /* of a password: view_credential.rev */
     int hash;           /* of a password: enum scram_hash */
     int64_t expires_ms; /* of an issuer's token or a session, as Unix time; 0: never */
-    uint64_t session;   /* the browser session that stands for it (catalogue/sessions.h), or 0 */
+    uint64_t
+        session; /* the browser session that stands for it (catalogue/access/sessions.h), or 0 */
 };
 
 /* A zeroed struct is an anonymous caller with an unknown address. */

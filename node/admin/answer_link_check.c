@@ -1,6 +1,6 @@
 /* Inspections of a link's source, which the gateway carries out. */
 #include "admin/ask.h"
-#include "mirror/inspect.h"
+#include "mirror/migrate/inspect.h"
 
 static void on_done(void *arg, const struct err *err)
 {

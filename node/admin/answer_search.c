@@ -2,7 +2,7 @@
 #include "admin/ask.h"
 
 #include "base/mem.h"
-#include "tracer/tracer.h"
+#include "trace/thread/tracer.h"
 
 struct search_ask {
     struct tracer_job job; /* must be the first member */

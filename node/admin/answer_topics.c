@@ -1,6 +1,6 @@
 /* This node's topic offsets, the history of contracts, and exports of the whole catalogue. */
 #include "admin/ask.h"
-#include "catalogue/archive.h"
+#include "catalogue/restore/archive.h"
 
 #include "base/codec.h"
 #include "broker/broker.h"

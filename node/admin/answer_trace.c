@@ -12,7 +12,7 @@
 #include "logstore/logstore.h"
 #include "policy/correlation.h"
 #include "policy/trace_id.h"
-#include "tracer/tracer.h"
+#include "trace/thread/tracer.h"
 
 enum { PAGE_ENTRIES = 1000, PAGES_MAX = 20 /* of each kind of entry */ };
 enum { ATTEMPTS_MAX = 5000 }; /* in one response */

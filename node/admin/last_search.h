@@ -1,9 +1,9 @@
-/* Runs the last search of erasures while this node is the controller (api/last_search.h). It keeps
- * nothing that another controller would need. Internal to the API thread. */
+/* Runs the last search of erasures while this node is the controller (api/erasure/last_search.h).
+ * It keeps nothing that another controller would need. Internal to the API thread. */
 #ifndef ADMIN_LAST_SEARCH_H
 #define ADMIN_LAST_SEARCH_H
 
-#include "api/last_search.h"
+#include "api/erasure/last_search.h"
 
 #include <uv.h>
 

@@ -3,7 +3,7 @@
 #include "audit/lines.h"
 #include "base/codec.h"
 #include "broker/trace_note.h"
-#include "catalogue/view_redact.h"
+#include "catalogue/masks/view_redact.h"
 #include "events/hidden_ids.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
-/* Runs each operation as a child process, `writ run-operation` (commands/operation.h). The command
- * line and the API therefore share one implementation, which blocks freely, has only the caller's
- * permissions, and returns its memory when it ends. The child's input, output, errors and progress
- * are files in memory, so the node never waits for it. */
+/* Runs each operation as a child process, `writ run-operation` (commands/records/operation.h). The
+ * command line and the API therefore share one implementation, which blocks freely, has only the
+ * caller's permissions, and returns its memory when it ends. The child's input, output, errors and
+ * progress are files in memory, so the node never waits for it. */
 #include "admin/internal.h"
 
 #include "base/codec.h"

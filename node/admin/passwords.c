@@ -4,7 +4,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "broker/sessions/login_guard.h"
-#include "catalogue/users.h"
+#include "catalogue/access/users.h"
 #include "threads/thread.h"
 
 #include <openssl/crypto.h>

@@ -9,7 +9,7 @@
 #define ADMIT_MASK_H
 
 #include "admit/admit.h"
-#include "catalogue/view_mask.h"
+#include "catalogue/masks/view_mask.h"
 
 /* Everything is borrowed during a call. */
 struct admit_masking {

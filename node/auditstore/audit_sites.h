@@ -4,7 +4,7 @@
 #define AUDITSTORE_AUDIT_SITES_H
 
 #include "auditstore/auditlog.h"
-#include "catalogue/audit_copies.h"
+#include "catalogue/standby/audit_copies.h"
 
 #define AUDIT_SITES_PATH "sites"
 

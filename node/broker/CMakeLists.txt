@@ -2,6 +2,6 @@
 set(shared broker.c catalogue_wait.c effects.c flows.c health.c idmap.c lag.c lease.c metrics.c old_forms.c
            peer_call.c peer_serve.c pending.c quarantine_report.c replica_list.c report.c site.c transactions.c)
 # A new file of a part needs no edit here.
-file(GLOB parts CONFIGURE_DEPENDS sessions/*.c partitions/*.c partitions/objects/*.c partitions/tier/*.c coordinators/*.c queues/*.c)
+file(GLOB_RECURSE parts CONFIGURE_DEPENDS sessions/*.c partitions/*.c coordinators/*.c queues/*.c)
 writ_room(NAME broker PURE SOURCES ${shared} ${parts}
           USES access base flows policy sasl sign catalogue wire log tier txn admit replica timer quota objects group queue)

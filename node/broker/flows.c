@@ -2,7 +2,7 @@
  * leaves the previous table intact. */
 #include "broker/state.h"
 
-#include "catalogue/view_permits.h"
+#include "catalogue/access/view_permits.h"
 #include "flows/encoding.h"
 
 enum {

@@ -1,7 +1,7 @@
 #include "broker/health.h"
 #include "broker/partitions/cleaner.h"
-#include "broker/partitions/once_memory.h"
-#include "broker/partitions/redact.h"
+#include "broker/partitions/masks/redact.h"
+#include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/tier/report.h"
 #include "broker/queues/queues.h"
 

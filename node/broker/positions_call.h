@@ -1,4 +1,4 @@
-/* The peer call from a node that starts to a coordinator (partitions/positions_ask.h).
+/* The peer call from a node that starts to a coordinator (partitions/standby/positions_ask.h).
  *
  *   POSITIONS  The node (4 bytes), its broker epoch (8) and a partition of the groups' topic (4).
  *              The response has an entry for each partition that only this node holds and that has

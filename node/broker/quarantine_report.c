@@ -1,7 +1,7 @@
 #include "broker/quarantine_report.h"
 #include "broker/partitions/partition.h"
 #include "broker/partitions/unread.h"
-#include "catalogue/erasures.h"
+#include "catalogue/erasure/erasures.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 #include "broker/replica_list.h"
 
-#include "broker/partitions/stable.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/transactions/stable.h"
 #include "broker/queues/attempts.h"
 
 static struct listed_replica replica_of(const struct broker *b, const struct partition *p,

@@ -4,7 +4,7 @@
 
 #include "base/json.h"
 #include "broker/broker.h"
-#include "catalogue/erasures.h"
+#include "catalogue/erasure/erasures.h"
 #include "log/segment_list.h"
 
 struct listed_replica {

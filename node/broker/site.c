@@ -2,13 +2,13 @@
 #include "broker/catalogue_wait.h"
 #include "broker/coordinators/coordinators.h"
 #include "broker/lease.h"
-#include "broker/partitions/txn_cuts.h"
+#include "broker/partitions/transactions/txn_cuts.h"
 #include "broker/queues/queues.h"
 #include "broker/sessions/misdirected.h"
 
 #include "base/log.h"
 #include "base/minmax.h"
-#include "catalogue/links.h"
+#include "catalogue/links/links.h"
 
 enum {
     SITE_HOLD_MS = 5000,

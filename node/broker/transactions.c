@@ -1,7 +1,7 @@
 #include "broker/transactions.h"
 #include "broker/coordinators/txn_shard.h"
-#include "broker/partitions/txn_gate.h"
-#include "broker/partitions/txn_markers.h"
+#include "broker/partitions/transactions/txn_gate.h"
+#include "broker/partitions/transactions/txn_markers.h"
 #include "broker/sessions/conn.h"
 
 /* ---- incoming messages ---- */

@@ -1,7 +1,7 @@
 #include "events/hidden_ids.h"
 
 #include "base/check.h"
-#include "catalogue/view_mask.h"
+#include "catalogue/masks/view_mask.h"
 #include "policy/hidden_headers.h"
 #include "policy/personal.h"
 

@@ -2,7 +2,7 @@
 #ifndef EVENTS_TOPIC_SCHEMA_H
 #define EVENTS_TOPIC_SCHEMA_H
 
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 
 /* Decoded values and conversion errors reveal a schema's names, so with access control only the
  * schemas of the topic's own subjects may be used. `t` may be NULL. */

@@ -3,7 +3,7 @@
 #ifndef EVENTS_VERSIONS_H
 #define EVENTS_VERSIONS_H
 
-#include "catalogue/schema_history.h"
+#include "catalogue/schemas/schema_history.h"
 #include "wire/batch.h"
 
 enum { VERSIONS_TRIED_MAX = 64 }; /* for one record */

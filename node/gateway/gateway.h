@@ -12,7 +12,7 @@
 #include "events/loop/config.h"
 #include "events/loop/limits.h"
 #include "http/http.h"
-#include "mirror/inspect.h"
+#include "mirror/migrate/inspect.h"
 #include "runtime/runtime.h"
 #include "webhook/question.h"
 

@@ -4,7 +4,7 @@
 #include "address/sockets.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "catalogue/tokens.h"
+#include "catalogue/access/tokens.h"
 #include "gateway/thread.h"
 #include "gateway/upstream.h"
 #include "net/forward.h"

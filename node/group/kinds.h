@@ -1,7 +1,7 @@
 /* Every kind of record in __consumer_offsets, and how a backup treats it. The number that begins
  * a record's key is defined only here, so no kind can be added without that decision.
  *
- *   SAVED(name, number, reader)     backup/cut_log.c must define the function `reader`
+ *   SAVED(name, number, reader)     commands/backup/cut_log.c must define the function `reader`
  *   LEFT_OUT(name, number, reason)
  *
  * A partition's other state is derived from its records and rebuilt as they are restored: the

@@ -5,7 +5,7 @@
 #include "broker/coordinators/groups.h"
 #include "broker/old_forms.h"
 #include "broker/sessions/permissions.h"
-#include "catalogue/view_permits.h"
+#include "catalogue/access/view_permits.h"
 #include "kafka/reader_flows.h"
 #include "kafka/restoring.h"
 #include "wire/append.h"

@@ -1,6 +1,6 @@
 #include "kafka/clearance.h"
 
-#include "catalogue/view_personal.h"
+#include "catalogue/masks/view_personal.h"
 
 /* Only the listener decides whether a connection is a node's, never a field of the request. */
 static bool is_cleared(const struct broker *b, const struct conn *c, const struct view_topic *t)

@@ -2,7 +2,7 @@
  * far it is. */
 #include "broker/partitions/isr.h"
 #include "broker/partitions/offsets.h"
-#include "broker/partitions/standby.h"
+#include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
 #include "kafka/fetch.h"
 

@@ -1,7 +1,7 @@
 /* Builds the Fetch response. Records are sent as segment file ranges between the encoded fields. */
-#include "broker/partitions/stable.h"
-#include "broker/partitions/standby.h"
+#include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/transactions/stable.h"
 #include "broker/partitions/visible.h"
 #include "broker/sessions/fetch_session.h"
 #include "broker/sessions/misdirected.h"

@@ -1,8 +1,8 @@
 /* Append (10001): a redrive, a restore, a link, or a write of the HTTP gateway's own. The request
  * states its purpose, and each purpose is open to one kind of connection. */
 #include "broker/damage.h"
-#include "broker/partitions/standby.h"
-#include "broker/partitions/standby_align.h"
+#include "broker/partitions/standby/standby.h"
+#include "broker/partitions/standby/standby_align.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 #include "kafka/writes.h"

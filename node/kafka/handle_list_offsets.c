@@ -2,7 +2,7 @@
  * time. For read_committed the log ends at its last stable offset. */
 #include "broker/partitions/objects/store.h"
 #include "broker/partitions/record_time.h"
-#include "broker/partitions/standby.h"
+#include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/read.h"
 #include "broker/partitions/visible.h"

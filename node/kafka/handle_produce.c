@@ -3,7 +3,7 @@
 #include "broker/old_forms.h"
 #include "broker/sessions/misdirected.h"
 #include "broker/sessions/nodes.h"
-#include "catalogue/view_permits.h"
+#include "catalogue/access/view_permits.h"
 #include "kafka/clearance.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"

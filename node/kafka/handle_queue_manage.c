@@ -1,7 +1,7 @@
 /* QueueManage (10008): `writ group records` lists, retries or gives up unfinished records. */
 #include "broker/lease.h"
 #include "broker/queues/manage.h"
-#include "catalogue/view_personal.h"
+#include "catalogue/masks/view_personal.h"
 #include "kafka/audit.h"
 #include "kafka/clearance.h"
 #include "kafka/handlers.h"

@@ -1,5 +1,5 @@
 /* TxnOffsetCommit (28): the group holds the offsets until the transaction's marker arrives. */
-#include "broker/partitions/txn_gate.h"
+#include "broker/partitions/transactions/txn_gate.h"
 #include "kafka/handlers.h"
 #include "kafka/reader_flows.h"
 #include "kafka/transaction.h"

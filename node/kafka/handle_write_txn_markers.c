@@ -5,7 +5,7 @@
  * transaction abort) is for this node's coordinators, and its result is one partition of an
  * unnamed topic. */
 #include "broker/coordinators/groups.h"
-#include "broker/partitions/txn_markers.h"
+#include "broker/partitions/transactions/txn_markers.h"
 #include "kafka/audit.h"
 #include "kafka/handlers.h"
 #include "kafka/transaction.h"

@@ -4,7 +4,7 @@
 #ifndef KAFKA_SHARE_H
 #define KAFKA_SHARE_H
 
-#include "broker/partitions/redact.h"
+#include "broker/partitions/masks/redact.h"
 #include "broker/queues/acknowledge.h"
 #include "broker/queues/forward.h"
 #include "broker/queues/take.h"

@@ -1,7 +1,7 @@
 /* Takes from topics that are masked or have erased records. The acquired records are rebuilt by one
  * job. The holder is told only of those that it receives, and the others are settled here. */
 #include "base/minmax.h"
-#include "catalogue/erasures.h"
+#include "catalogue/erasure/erasures.h"
 #include "kafka/clearance.h"
 #include "kafka/share.h"
 #include "log/clean.h"

@@ -1,7 +1,7 @@
 #include "kafka/site_audit.h"
 
 #include "broker/catalogue_wait.h"
-#include "catalogue/site_histories.h"
+#include "catalogue/standby/site_histories.h"
 
 static void on_audit_read(struct broker *b, struct request_row *row, uint32_t part,
                           const struct result *r)

@@ -5,7 +5,7 @@
 #include "kafka/site.h"
 
 void site_serve_audit(struct broker *b, struct request_row *row);
-/* The page is that of catalogue/site_histories.h. */
+/* The page is that of catalogue/standby/site_histories.h. */
 void site_serve_histories(struct broker *b, struct request_row *row);
 
 #endif

@@ -2,9 +2,9 @@
 
 #include "base/minmax.h"
 #include "broker/coordinators/txn_shard.h"
-#include "broker/partitions/standby.h"
-#include "broker/partitions/standby_align.h"
-#include "broker/partitions/txn_cuts.h"
+#include "broker/partitions/standby/standby.h"
+#include "broker/partitions/standby/standby_align.h"
+#include "broker/partitions/transactions/txn_cuts.h"
 #include "broker/queues/queues.h"
 #include "txn/drain.h"
 #include "wire/site.h"

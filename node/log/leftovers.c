@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 #define REMOVED_DIR     "removed"          /* disk/remover.h */
-#define RECOVERY_PREFIX "before-recovery-" /* recover/install.c */
+#define RECOVERY_PREFIX "before-recovery-" /* commands/recover/install.c */
 
 struct listed_file {
     struct plog_id id;

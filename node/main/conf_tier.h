@@ -4,7 +4,7 @@
 
 #include "broker/broker.h"
 #include "main/conf.h"
-#include "tierstore/tierstore.h"
+#include "objectstore/tier/tierstore.h"
 
 struct tier_config conf_tier(const struct config *c);
 struct tierstore_config conf_tier_store(const struct config *c,

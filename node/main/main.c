@@ -1,23 +1,23 @@
 /* The one binary: the node and its own tools here, everything that speaks the admin API in the room
  * cli. */
 #include "admin/sock.h"
-#include "backup/backup.h"
 #include "base/json.h"
 #include "base/version.h"
-#include "commands/admin.h"
-#include "commands/cut.h"
-#include "commands/operation.h"
-#include "commands/plan.h"
-#include "commands/read.h"
-#include "commands/send.h"
-#include "commands/sizes.h"
+#include "commands/backup/backup.h"
+#include "commands/records/admin.h"
+#include "commands/records/cut.h"
+#include "commands/records/operation.h"
+#include "commands/records/plan.h"
+#include "commands/records/read.h"
+#include "commands/records/send.h"
+#include "commands/records/sizes.h"
+#include "commands/recover/recover.h"
 #include "main/check.h"
 #include "main/conf.h"
 #include "main/conf_variables.h"
 #include "main/init.h"
 #include "main/offline.h"
 #include "main/serve.h"
-#include "recover/recover.h"
 
 #include <stdio.h>
 #include <string.h>

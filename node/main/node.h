@@ -11,7 +11,7 @@
 #include "main/events.h"
 #include "main/status_waiting.h"
 #include "runtime/runtime.h"
-#include "tracer/tracer.h"
+#include "trace/thread/tracer.h"
 
 struct admin;
 struct oidc;

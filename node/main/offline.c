@@ -1,11 +1,11 @@
 #include "main/offline.h"
 
+#include "commands/recover/install.h"
+#include "commands/recover/rewrite.h"
+#include "commands/recover/salvage.h"
 #include "main/conf.h"
 #include "main/offline_tier.h"
 #include "main/serve.h"
-#include "recover/install.h"
-#include "recover/rewrite.h"
-#include "recover/salvage.h"
 
 #include <errno.h>
 #include <fcntl.h>

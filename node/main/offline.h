@@ -1,6 +1,6 @@
 /* writ read and writ backup on a data directory whose node is stopped, or runs without a
- * majority. A temporary node serves a copy of the directory (recover/temporary_copy.h) as the
- * leader of every replica in it, and the command talks to that node. */
+ * majority. A temporary node serves a copy of the directory (commands/recover/temporary_copy.h) as
+ * the leader of every replica in it, and the command talks to that node. */
 #ifndef MAIN_OFFLINE_H
 #define MAIN_OFFLINE_H
 

@@ -3,9 +3,9 @@
 #define MAIN_OFFLINE_TIER_H
 
 #include "cli/tool.h"
+#include "commands/recover/survivor.h"
+#include "commands/recover/tier_search.h"
 #include "main/conf.h"
-#include "recover/survivor.h"
-#include "recover/tier_search.h"
 
 struct offline_tier {
     const struct view *view;

@@ -1,7 +1,7 @@
 #include "main/status_erasure.h"
 
 #include "base/minmax.h"
-#include "catalogue/erasure_progress.h"
+#include "catalogue/erasure/erasure_progress.h"
 
 #include <inttypes.h>
 

@@ -1,6 +1,6 @@
 #include "main/status_site.h"
 
-#include "api/site_status.h"
+#include "api/standby/site_status.h"
 
 enum { SWITCH_STUCK_MS = 60000 }; /* as in alarms.yaml */
 

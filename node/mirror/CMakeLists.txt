@@ -1,2 +1,2 @@
-file(GLOB sources CONFIGURE_DEPENDS *.c)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)
 writ_room(NAME mirror PURE SOURCES ${sources} USES events catalogue wire access policy sasl base)

@@ -1,12 +1,12 @@
 #include "mirror/mirror.h"
 
 #include "base/mem.h"
-#include "catalogue/erasures.h"
+#include "catalogue/erasure/erasures.h"
 #include "events/loop/state.h"
-#include "mirror/follow_audit.h"
-#include "mirror/follow_catalogue.h"
 #include "mirror/running.h"
-#include "mirror/site_jobs.h"
+#include "mirror/standby/follow_audit.h"
+#include "mirror/standby/follow_catalogue.h"
+#include "mirror/standby/site_jobs.h"
 
 struct mirror {
     struct gateway *gateway;

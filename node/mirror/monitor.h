@@ -4,7 +4,7 @@
 #define MIRROR_MONITOR_H
 
 #include "base/json.h"
-#include "catalogue/links.h"
+#include "catalogue/links/links.h"
 #include "mirror/report.h"
 
 enum {
@@ -32,7 +32,7 @@ struct mirror_reports {
     size_t n;
 };
 
-/* The object that api/link_status.c merges with those of the other nodes. */
+/* The object that api/links/link_status.c merges with those of the other nodes. */
 void mirror_write_report(const struct mirror_report *r, struct json_writer *w);
 void mirror_metrics(const struct mirror_reports *all, struct metric_set *out);
 /* Appends texts, each with a final NUL. Call it about once a second. */

@@ -2,7 +2,7 @@
 #ifndef MIRROR_RUNNING_H
 #define MIRROR_RUNNING_H
 
-#include "mirror/copier.h"
+#include "mirror/copy/copier.h"
 #include "mirror/jobs.h"
 
 enum { MIRROR_JOBS = 5 };

@@ -11,7 +11,7 @@
 
 #include "catalogue/request.h"
 #include "events/client/client.h"
-#include "mirror/source.h"
+#include "mirror/source/source.h"
 
 #include <sys/queue.h>
 

@@ -1,5 +1,5 @@
 #include "mirror/jobs.h"
-#include "mirror/survey.h"
+#include "mirror/migrate/survey.h"
 
 static bool is_watched(const struct link_status *s)
 {

@@ -8,10 +8,10 @@
 #include "kafka/kafka.h"
 #include "log/tail.h"
 #include "net/limits.h"
+#include "objectstore/tier/tierstore.h"
 #include "runtime/limits.h"
 #include "threads/cores.h"
 #include "threads/thread.h"
-#include "tierstore/tierstore.h"
 
 #include <stdio.h>
 #include <sys/random.h>

@@ -2,10 +2,10 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "objectstore/tier/tierstore.h"
 #include "runtime/limits.h"
 #include "threads/cores.h"
 #include "threads/thread.h"
-#include "tierstore/tierstore.h"
 
 #include <unistd.h>
 

@@ -3,7 +3,7 @@
 #ifndef TIER_STALE_H
 #define TIER_STALE_H
 
-#include "catalogue/erasures.h"
+#include "catalogue/erasure/erasures.h"
 #include "tier/find.h"
 
 /* One pass over a manifest, for the steps above the row's `erased`. */

@@ -1,6 +1,6 @@
 #include "trace/batch_search.h"
 
-#include "catalogue/erasures.h"
+#include "catalogue/erasure/erasures.h"
 #include "policy/trace_id.h"
 
 void batch_search(struct batch_reader *reader, struct record_ids *ids,

@@ -4,7 +4,7 @@
 #ifndef TRACE_FINDER_H
 #define TRACE_FINDER_H
 
-#include "catalogue/record_search.h"
+#include "catalogue/erasure/record_search.h"
 #include "trace/index.h"
 #include "trace/tiered.h"
 

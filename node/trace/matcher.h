@@ -3,7 +3,7 @@
 #ifndef TRACE_MATCHER_H
 #define TRACE_MATCHER_H
 
-#include "catalogue/record_search.h"
+#include "catalogue/erasure/record_search.h"
 #include "trace/run.h"
 #include "wire/batch.h"
 

@@ -1,7 +1,7 @@
 #include "trace/record_item.h"
 
+#include "catalogue/masks/view_personal.h"
 #include "catalogue/retired_keys.h"
-#include "catalogue/view_personal.h"
 #include "events/hidden_ids.h"
 #include "events/signer.h"
 #include "events/value.h"

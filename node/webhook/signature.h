@@ -2,7 +2,7 @@
 #ifndef WEBHOOK_SIGNATURE_H
 #define WEBHOOK_SIGNATURE_H
 
-#include "catalogue/webhooks.h"
+#include "catalogue/webhooks/webhooks.h"
 #include "webhook/message.h"
 
 enum { WEBHOOK_SIGNATURE_AGE_MAX_MS = 1000 }; /* when its request starts */

@@ -10,7 +10,7 @@ enum wire_site_subject {
     WIRE_SITE_CUTS,
     WIRE_SITE_COORDINATORS, /* as WIRE_SITE_ENDS, but only for __consumer_offsets */
     WIRE_SITE_HISTORIES,
-    WIRE_SITE_ERASURES,        /* catalogue/erasure_site.h */
+    WIRE_SITE_ERASURES,        /* catalogue/erasure/erasure_site.h */
     WIRE_SITE_ERASURE_UPDATES, /* likewise */
 };
 

@@ -4,7 +4,7 @@
 #include "harness/cluster_plant.h"
 
 #include "base/check.h"
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 #include "member/internal.h"
 
 enum { BALANCE_MS = 2000 };

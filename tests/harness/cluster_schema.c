@@ -5,7 +5,7 @@
 #include "harness/cluster_impl.h"
 
 #include "base/json.h"
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 
 enum { SUBJECTS = 2, COMPARING_US = 200000, PAUSE_US = 1000000 };
 

@@ -1,6 +1,6 @@
 #include "harness/damage.h"
 
-#include "broker/partitions/repair_state.h"
+#include "broker/partitions/repair/repair_state.h"
 #include "log/repair.h"
 
 #include <stdio.h>

@@ -2,8 +2,8 @@
 #include "harness/damage.h"
 
 #include "broker/partitions/fetcher.h"
-#include "broker/partitions/repair_state.h"
-#include "broker/partitions/scrub.h"
+#include "broker/partitions/repair/repair_state.h"
+#include "broker/partitions/repair/scrub.h"
 
 static bool planted(enum damage_plant which)
 {

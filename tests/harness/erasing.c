@@ -3,7 +3,7 @@
 #include "harness/workload.h"
 
 #include "base/minmax.h"
-#include "broker/partitions/stable.h"
+#include "broker/partitions/transactions/stable.h"
 
 #include <stdio.h>
 

@@ -5,7 +5,7 @@
 
 #include "harness/table.h"
 
-#include "catalogue/erasures.h"
+#include "catalogue/erasure/erasures.h"
 
 enum { ERASING_LOG, ERASING_TABLE, ERASING_PLACES };
 enum {

@@ -4,7 +4,7 @@
 #include "harness/tiered.h"
 
 #include "base/minmax.h"
-#include "broker/partitions/stable.h"
+#include "broker/partitions/transactions/stable.h"
 #include "log/erased.h"
 #include "log/wipe.h"
 

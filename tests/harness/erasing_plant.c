@@ -3,7 +3,7 @@
 #include "harness/erasing.h"
 
 #include "broker/partitions/cleaner.h"
-#include "broker/partitions/erase_arrival.h"
+#include "broker/partitions/erasure/erase_arrival.h"
 #include "log/erase.h"
 #include "log/wipe.h"
 

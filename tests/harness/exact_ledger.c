@@ -5,7 +5,7 @@
 #include "harness/exact_txn.h"
 #include "harness/tiered.h"
 
-#include "broker/partitions/stable.h"
+#include "broker/partitions/transactions/stable.h"
 
 struct following {
     struct cluster *c;

@@ -1,9 +1,9 @@
 /* Bugs of records that are stored once; exact_plant.h lists them. */
 #include "harness/exact_plant.h"
 
-#include "broker/partitions/once.h"
-#include "broker/partitions/once_ask.h"
-#include "broker/partitions/once_memory.h"
+#include "broker/partitions/once/once.h"
+#include "broker/partitions/once/once_ask.h"
+#include "broker/partitions/once/once_memory.h"
 
 WRAPPED(int, admit_ids, const struct wire_batch *batch, const struct contract *c,
         struct admit_scratch *scratch, admit_id_seen seen, void *arg, struct err *err)

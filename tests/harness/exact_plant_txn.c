@@ -1,10 +1,10 @@
 /* Bugs of transactions; exact_plant.h lists them. */
 #include "harness/exact_plant.h"
 
-#include "broker/partitions/stable.h"
-#include "broker/partitions/txn_gate.h"
-#include "broker/partitions/txn_markers.h"
-#include "broker/partitions/txn_outcome.h"
+#include "broker/partitions/transactions/stable.h"
+#include "broker/partitions/transactions/txn_gate.h"
+#include "broker/partitions/transactions/txn_markers.h"
+#include "broker/partitions/transactions/txn_outcome.h"
 #include "txn/coordinator.h"
 #include "txn/outcomes.h"
 

@@ -1,6 +1,6 @@
 /* Readers of a topic whose mask, and whose Grant of clearance, keep changing. Invariants 124 and
  * 125. */
-#include "catalogue/view_personal.h"
+#include "catalogue/masks/view_personal.h"
 #include "events/loop/loop.h"
 #include "events/read/topic.h"
 #include "harness/cluster_plant.h"

@@ -5,7 +5,7 @@
 #include "harness/kafka_model.h"
 #include "harness/table.h"
 
-#include "catalogue/links.h"
+#include "catalogue/links/links.h"
 
 enum { MOVING_LOCAL_TAG = 100000 }; /* records from this tag on were produced here */
 

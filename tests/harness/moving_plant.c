@@ -2,10 +2,10 @@
 #include "harness/cluster.h"
 #include "harness/cluster_plant.h"
 
-#include "mirror/batches.h"
-#include "mirror/copy.h"
-#include "mirror/revert_partition.h"
-#include "mirror/survey.h"
+#include "mirror/copy/batches.h"
+#include "mirror/copy/copy.h"
+#include "mirror/migrate/revert_partition.h"
+#include "mirror/migrate/survey.h"
 
 enum moving_plant {
     PLANT_ABORTED_COPIED = 900,

@@ -1,7 +1,7 @@
 /* The shell of a simulated gateway: its life, timers, broker connections and webhook requests. */
 #include "harness/sim_gateway_impl.h"
 
-#include "catalogue/tokens.h"
+#include "catalogue/access/tokens.h"
 #include "flows/flows.h"
 #include "mirror/mirror.h"
 #include "webhook/webhooks.h"

@@ -1,6 +1,6 @@
 #include "harness/sites_catalogue.h"
 
-#include "catalogue/copied.h"
+#include "catalogue/standby/copied.h"
 
 struct row_search {
     struct catalogue *other;

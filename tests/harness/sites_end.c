@@ -2,8 +2,8 @@
 #include "harness/sites.h"
 #include "harness/sites_catalogue.h"
 
-#include "broker/partitions/stable.h"
-#include "catalogue/links.h"
+#include "broker/partitions/transactions/stable.h"
+#include "catalogue/links/links.h"
 
 #include <inttypes.h>
 

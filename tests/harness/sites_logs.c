@@ -2,7 +2,7 @@
  * the partition's histories, and every log must be a path in that tree. */
 #include "harness/sites.h"
 
-#include "catalogue/links.h"
+#include "catalogue/links/links.h"
 
 #include <inttypes.h>
 

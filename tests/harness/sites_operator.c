@@ -2,9 +2,9 @@
 #include "harness/sites.h"
 #include "harness/tagged.h"
 
-#include "catalogue/links.h"
-#include "catalogue/site_histories.h"
-#include "catalogue/tokens.h"
+#include "catalogue/access/tokens.h"
+#include "catalogue/links/links.h"
+#include "catalogue/standby/site_histories.h"
 #include "mirror/report.h"
 
 #define LINK_NAME  "site"

@@ -2,9 +2,9 @@
 #include "harness/cluster.h"
 #include "harness/cluster_plant.h"
 
-#include "broker/partitions/produce_site.h"
-#include "catalogue/site_histories.h"
-#include "mirror/site_ends.h"
+#include "broker/partitions/standby/produce_site.h"
+#include "catalogue/standby/site_histories.h"
+#include "mirror/standby/site_ends.h"
 
 struct plan;
 

@@ -3,7 +3,7 @@
  * one then leaves a transaction open. */
 #include "harness/sites.h"
 
-#include "broker/partitions/stable.h"
+#include "broker/partitions/transactions/stable.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #include "harness/sites.h"
 #include "harness/sites_catalogue.h"
 
-#include "catalogue/links.h"
+#include "catalogue/links/links.h"
 
 #include <inttypes.h>
 

@@ -2,7 +2,7 @@
 #include "harness/damage.h"
 #include "harness/table.h"
 
-#include "broker/partitions/stable.h"
+#include "broker/partitions/transactions/stable.h"
 #include "log/clean.h"
 
 enum { LOOK_US = 300000, CLOCKS_APART_MS = 200 /* node_steady_ms */ };

@@ -4,7 +4,7 @@
 #include "harness/tiered.h"
 
 #include "base/minmax.h"
-#include "broker/partitions/once_memory.h"
+#include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/tier/report.h"
 #include "tier/piece.h"
 

@@ -10,7 +10,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from walls import ROOMS
+from walls import ROOMS, module_of
 
 ROOT = Path(__file__).resolve().parents[2]
 # The modules through which the system tests of a file reach the program. Any other file tests `main`, which uses all.
@@ -63,8 +63,9 @@ def select(tests, paths):
     """tests: {name: its source directory}. paths: what differs, relative to the root."""
     modules, files = set(), set()
     for path in map(Path, paths):
-        if len(path.parts) > 2 and ROOMS.get(path.parts[1], ("",))[0] == path.parts[0]:
-            modules.add(path.parts[1])
+        module = module_of("/".join(path.parts[1:]))
+        if len(path.parts) > 2 and ROOMS.get(module, ("",))[0] == path.parts[0]:
+            modules.add(module)
         elif path.parts[:2] == ("governance", "clients"):
             files.add(ROOT / "tests/unit/clients")
         elif path.suffix == ".md":

@@ -33,13 +33,14 @@ BREACHES_SHOWN = 40
 
 
 def sources(root):
-    for room, (wing, _, _) in walls.ROOMS.items():
-        folder = os.path.join(root, wing, room)
+    for wing in sorted({wing for wing, _, _ in walls.ROOMS.values()}):
+        folder = os.path.join(root, wing)
         for here, folders, files in os.walk(folder):
             folders[:] = [f for f in folders if f != "clients"]
             for name in sorted(files):
                 if name.endswith((".c", ".h", ".cc")):
-                    yield room, os.path.join(here, name)
+                    path = os.path.join(here, name)
+                    yield walls.module_of(os.path.relpath(path, folder)), path
 
 
 def check_includes(root):
@@ -50,7 +51,7 @@ def check_includes(root):
                 m = "include" in line and re.match(r'\s*#\s*include\s+"([^"]+)"', line)
                 if not m or "/" not in m[1]:
                     continue
-                other = m[1].split("/")[0]
+                other = walls.module_of(m[1])
                 where = f"{os.path.relpath(path, root)}:{number}"
                 if other not in walls.ROOMS:
                     continue

@@ -98,8 +98,26 @@ ROOMS = {
                              "asyncapi", "events", "formation", "gateway", "tracer", "tier", "tierstore"]),
 }
 
+# The directories, within their layer, of the modules that are not in one directory of their own name.
+DIRECTORIES = {
+    "backup": ["commands/backup", "commands/restore", "commands/migrate", "objectstore/backup"],
+    "commands": ["commands/records"],
+    "kafkaclient": ["commands/client"],
+    "recover": ["commands/recover"],
+    "s3": ["objectstore/s3"],
+    "tierstore": ["objectstore/tier"],
+    "tracer": ["trace/thread"],
+}
+
+
+def module_of(path: str) -> str:
+    """The module of a file, given by its path within its layer."""
+    parts = path.split("/")
+    return next((name for name, own in DIRECTORIES.items() if "/".join(parts[:2]) in own), parts[0])
+
+
 # node and controlplane meet in these headers only (design: the view, a request, a report).
-MEETING_HEADERS = {"catalogue/view.h", "catalogue/view_groups.h", "catalogue/erasures.h", "catalogue/erasure_site.h", "catalogue/view_permits.h", "catalogue/view_mask.h", "catalogue/view_personal.h", "catalogue/view_redact.h", "catalogue/links.h", "catalogue/audit_copies.h", "catalogue/site_histories.h", "catalogue/tokens.h", "catalogue/request.h", "catalogue/report.h"}
+MEETING_HEADERS = {"catalogue/view.h", "catalogue/view_groups.h", "catalogue/erasure/erasures.h", "catalogue/erasure/erasure_site.h", "catalogue/access/view_permits.h", "catalogue/masks/view_mask.h", "catalogue/masks/view_personal.h", "catalogue/masks/view_redact.h", "catalogue/links/links.h", "catalogue/standby/audit_copies.h", "catalogue/standby/site_histories.h", "catalogue/access/tokens.h", "catalogue/request.h", "catalogue/report.h"}
 MEETING_ROOMS = {"admit", "broker", "kafka"}
 
 # The parts of node/broker, each a subdirectory with a field of its name in struct broker, and the headers of other
@@ -110,8 +128,8 @@ BROKER_PARTS = {
     # A coordinator keeps its state in a partition's log, and always runs beside that partition.
     "coordinators": ["partitions/partition.h", "partitions/coordinator_hooks.h"],
     # A queue reads the log of a partition that this node leads.
-    "queues": ["partitions/partition.h", "partitions/queue_hooks.h", "partitions/record_time.h", "partitions/repair.h",
-               "partitions/repair_peer.h", "partitions/retry_delay.h", "partitions/stable.h", "partitions/tier/read.h",
+    "queues": ["partitions/partition.h", "partitions/queue_hooks.h", "partitions/record_time.h", "partitions/repair/repair.h",
+               "partitions/repair/repair_peer.h", "partitions/retry_delay.h", "partitions/transactions/stable.h", "partitions/tier/read.h",
                "partitions/visible.h"],
 }
 

@@ -1,5 +1,5 @@
 """Readers without clearance get masked records by Kafka's protocol, HTTP, WebSocket and webhooks.
-tests/unit/broker/test_redaction.c has the limits and the races."""
+tests/unit/broker/masks/test_redaction.c has the limits and the races."""
 import asyncio
 import contextlib
 import json

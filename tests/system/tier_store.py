@@ -1,4 +1,4 @@
-"""node/tierstore by itself, against a directory and S3 servers, and the credentials that it shares with backups."""
+"""node/objectstore/tier by itself, against a directory and S3 servers, and the credentials that it shares with backups."""
 import contextlib
 import hashlib
 import os

@@ -1,12 +1,12 @@
 /* tierstore_driver LOCATION ENDPOINT REGION CREDENTIALS_FILE STALL_MS RATE_BYTES: submits the
- * operations on standard input to node/tierstore, for tier_store.py. The lines are
+ * operations on standard input to node/objectstore/tier, for tier_store.py. The lines are
  *   ID get NAME POSITION SIZE SHA256 | ID put NAME FILE | ID delete NAME | ID list PREFIX [AFTER]
  * Each result is printed when it arrives, as: ID STATUS HAS_MORE MESSAGE-OR-NAMES */
 #include "base/check.h"
 #include "base/codec.h"
+#include "objectstore/tier/tierstore.h"
 #include "os/files.h"
 #include "threads/logger.h"
-#include "tierstore/tierstore.h"
 
 #include <stdio.h>
 

@@ -2,8 +2,8 @@
  * and each gets its turn before the queue is rebuilt. */
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/rebuild.h"
-#include "broker/partitions/stable.h"
-#include "broker/partitions/standby.h"
+#include "broker/partitions/standby/standby.h"
+#include "broker/partitions/transactions/stable.h"
 
 #include "base/log.h"
 #include "log/clean.h"

@@ -1,6 +1,6 @@
 #include "broker/partitions/fetch_read.h"
 #include "broker/partitions/pool_check.h"
-#include "broker/partitions/repair.h"
+#include "broker/partitions/repair/repair.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/read.h"
 #include "broker/partitions/visible.h"

@@ -6,7 +6,7 @@
 #ifndef BROKER_PARTITIONS_FETCH_WAIT_H
 #define BROKER_PARTITIONS_FETCH_WAIT_H
 
-#include "broker/partitions/redact.h"
+#include "broker/partitions/masks/redact.h"
 #include "log/gaps.h"
 
 struct fetch_session;

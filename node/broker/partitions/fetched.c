@@ -1,12 +1,12 @@
 /* Answers of leaders. Batches go into the log exactly as they came: their bytes stay in the frame,
  * which the store refers to. Before that each is checked: structure, CRC, place, epoch. */
 #include "broker/partitions/cleaner.h"
-#include "broker/partitions/compare_ask.h"
-#include "broker/partitions/erase_arrival.h"
+#include "broker/partitions/erasure/erase_arrival.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/offsets.h"
 #include "broker/partitions/rebuild.h"
-#include "broker/partitions/standby.h"
+#include "broker/partitions/repair/compare_ask.h"
+#include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/tiering.h"
 

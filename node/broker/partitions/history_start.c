@@ -1,6 +1,6 @@
 #include "broker/partitions/history_start.h"
 #include "broker/catalogue_wait.h"
-#include "broker/partitions/standby.h"
+#include "broker/partitions/standby/standby.h"
 
 #include "base/minmax.h"
 

@@ -1,5 +1,5 @@
 #include "broker/partitions/idempotency.h"
-#include "broker/partitions/once_memory.h"
+#include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/outcomes.h"
 
 /* The last bit of a remembered checksum says that the record went to the quarantine. */

@@ -2,7 +2,7 @@
 #include "broker/partitions/lead.h"
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/sequence.h"
-#include "broker/partitions/standby.h"
+#include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
 
 #include "base/log.h"

@@ -4,7 +4,7 @@
 
 #include "broker/partitions/append.h"
 #include "broker/partitions/partition.h"
-#include "broker/partitions/txn_gate.h"
+#include "broker/partitions/transactions/txn_gate.h"
 
 /* One partition's part of an append, from arrival to result. */
 enum part_state {

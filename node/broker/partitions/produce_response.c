@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "broker/partitions/produce_flows.h"
 #include "broker/partitions/rule_counts.h"
-#include "catalogue/view_redact.h"
+#include "catalogue/masks/view_redact.h"
 
 #include <stdio.h>
 

@@ -3,9 +3,9 @@
  * few megabytes, so that only what came after the note is scanned; the note outlives the records
  * that it is about. */
 #include "broker/partitions/rebuild.h"
-#include "broker/partitions/once_memory.h"
+#include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/sequence.h"
-#include "broker/partitions/stable.h"
+#include "broker/partitions/transactions/stable.h"
 
 #include "base/codec.h"
 #include "base/log.h"

@@ -1,5 +1,5 @@
 #include "broker/partitions/record_time.h"
-#include "broker/partitions/stable.h"
+#include "broker/partitions/transactions/stable.h"
 
 struct time_search {
     struct broker *b;

@@ -4,7 +4,7 @@
  * (docs/reference/signatures.md). */
 #include "broker/partitions/replays.h"
 #include "broker/partitions/outcomes.h"
-#include "broker/partitions/txn_outcome.h"
+#include "broker/partitions/transactions/txn_outcome.h"
 #include "log/tail.h"
 
 #include <stdio.h>

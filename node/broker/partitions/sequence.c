@@ -12,7 +12,7 @@
 #include "broker/partitions/sequence.h"
 #include "broker/failover.h"
 #include "broker/lease.h"
-#include "broker/partitions/stable.h"
+#include "broker/partitions/transactions/stable.h"
 
 #include "base/log.h"
 #include "txn/last_offset.h"

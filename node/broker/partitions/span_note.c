@@ -1,7 +1,7 @@
 #include "broker/partitions/span_note.h"
 
 #include "broker/span.h"
-#include "catalogue/view_redact.h"
+#include "catalogue/masks/view_redact.h"
 #include "wire/outcome.h"
 
 _Static_assert((int)SPAN_VERDICTS_MAX <= (int)WIRE_OUTCOME_RECORDS_MAX,

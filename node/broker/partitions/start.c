@@ -8,8 +8,8 @@
 #include "broker/partitions/start.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/rebuild.h"
-#include "broker/partitions/stable.h"
 #include "broker/partitions/tier/state.h"
+#include "broker/partitions/transactions/stable.h"
 
 #include "base/log.h"
 

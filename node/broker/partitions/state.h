@@ -7,7 +7,7 @@
 #include "base/arena.h"
 #include "base/map.h"
 #include "broker/idmap.h"
-#include "broker/partitions/once_state.h"
+#include "broker/partitions/once/once_state.h"
 #include "broker/pending.h"
 #include "timer/deadline.h"
 

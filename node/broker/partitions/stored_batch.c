@@ -3,7 +3,7 @@
 #include "broker/partitions/stored_batch_wait.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/read.h"
-#include "broker/partitions/txn_outcome.h"
+#include "broker/partitions/transactions/txn_outcome.h"
 #include "log/tail.h"
 
 enum { WAIT_MOST_MS = 20000, WAITING_MAX = 256 };

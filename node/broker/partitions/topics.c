@@ -2,9 +2,9 @@
  * node holds. Switching to another view touches only what differs. */
 #include "broker/partitions/topics.h"
 #include "broker/partitions/cleaner.h"
-#include "broker/partitions/erase_state.h"
+#include "broker/partitions/erasure/erase_state.h"
 #include "broker/partitions/objects/store.h"
-#include "broker/partitions/once_memory.h"
+#include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/orphans.h"
 #include "broker/partitions/produce.h"
 #include "broker/partitions/rebuild.h"

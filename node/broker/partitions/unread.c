@@ -1,10 +1,10 @@
 #include "broker/partitions/unread.h"
-#include "broker/partitions/stable.h"
 #include "broker/partitions/tier/read.h"
+#include "broker/partitions/transactions/stable.h"
 
 #include "base/codec.h"
 #include "base/minmax.h"
-#include "catalogue/erasures.h"
+#include "catalogue/erasure/erasures.h"
 #include "log/tail.h"
 
 enum {

@@ -1,9 +1,9 @@
 #include "broker/partitions/unstored.h"
 
-#include "broker/partitions/once_memory.h"
+#include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/outcomes.h"
 #include "broker/trace_note.h"
-#include "catalogue/view_personal.h"
+#include "catalogue/masks/view_personal.h"
 
 static void tell(struct broker *b, const struct produce_part *part, struct trace_note note)
 {

@@ -1,7 +1,7 @@
 /* The only place that decides how much of a partition consumers can see. */
 #include "broker/partitions/visible.h"
 #include "broker/partitions/retry_delay.h"
-#include "broker/partitions/stable.h"
+#include "broker/partitions/transactions/stable.h"
 
 int64_t visible_offset(const struct broker *b, bool skips_delay, struct partition *p,
                        bool committed)

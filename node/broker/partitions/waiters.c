@@ -8,7 +8,7 @@
 #include "broker/partitions/fetch_wait.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/offsets.h"
-#include "broker/partitions/once_memory.h"
+#include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/produce.h"
 #include "broker/partitions/queue_hooks.h"
 

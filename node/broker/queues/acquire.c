@@ -2,7 +2,7 @@
  */
 #include "broker/lease.h"
 #include "broker/partitions/retry_delay.h"
-#include "broker/partitions/stable.h"
+#include "broker/partitions/transactions/stable.h"
 #include "broker/partitions/visible.h"
 #include "broker/queues/attempts.h"
 #include "broker/queues/led_queue.h"
@@ -10,7 +10,7 @@
 
 #include "base/codec.h"
 #include "base/minmax.h"
-#include "catalogue/erasures.h"
+#include "catalogue/erasure/erasures.h"
 
 enum {
     CUT_FROM_BYTES = 8192, /* a smaller batch is sent whole, unless it is compressed */

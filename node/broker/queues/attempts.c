@@ -2,7 +2,7 @@
 
 #include "broker/queues/led_queue.h"
 #include "broker/trace_note.h"
-#include "catalogue/erasures.h"
+#include "catalogue/erasure/erasures.h"
 #include "queue/retry.h"
 
 void queue_attempts_note(struct broker *b, const struct led_queue *q,

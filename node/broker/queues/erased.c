@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "catalogue/erasures.h"
+#include "catalogue/erasure/erasures.h"
 #include "queue/retry.h"
 
 #include <string.h>

@@ -4,7 +4,7 @@
 #include "broker/queue_calls.h"
 #include "broker/queues/attempts.h"
 #include "broker/queues/led_queue.h"
-#include "catalogue/erasures.h"
+#include "catalogue/erasure/erasures.h"
 #include "queue/retry.h"
 
 enum { LISTED_MAX = 10000 };

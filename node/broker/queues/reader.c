@@ -1,8 +1,8 @@
 /* Walks over the batches of a queue's partition. Only headers are read, unless the records are
  * needed. As for a Fetch, nothing is used that has not been verified recently. */
-#include "broker/partitions/repair.h"
-#include "broker/partitions/stable.h"
+#include "broker/partitions/repair/repair.h"
 #include "broker/partitions/tier/read.h"
+#include "broker/partitions/transactions/stable.h"
 #include "broker/queues/led_queue.h"
 
 #include "base/codec.h"

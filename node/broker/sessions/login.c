@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "broker/sessions/login_guard.h"
 #include "broker/sessions/permissions.h"
-#include "catalogue/tokens.h"
+#include "catalogue/access/tokens.h"
 
 enum {
     REMEMBERED = 1024, /* cached correct passwords, and as many wrong ones */

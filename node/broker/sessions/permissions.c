@@ -2,7 +2,7 @@
 
 #include "access/rules.h"
 #include "access/seen.h"
-#include "catalogue/tokens.h"
+#include "catalogue/access/tokens.h"
 
 enum {
     ANSWERS = 4,

@@ -2,7 +2,7 @@
 #include "base/backoff.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "catalogue/tokens.h"
+#include "catalogue/access/tokens.h"
 #include "events/client/delegate.h"
 #include "events/loop/state.h"
 #include "wire/header.h"

@@ -2,8 +2,8 @@
  * their credential or the node's lease is gone. */
 #include "base/check.h"
 #include "base/codec.h"
-#include "catalogue/links.h"
-#include "catalogue/tokens.h"
+#include "catalogue/access/tokens.h"
+#include "catalogue/links/links.h"
 #include "events/http/origins.h"
 #include "events/http/websocket.h"
 #include "events/loop/state.h"

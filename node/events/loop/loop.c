@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "catalogue/view_permits.h"
+#include "catalogue/access/view_permits.h"
 
 #include <stdatomic.h>
 

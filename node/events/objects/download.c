@@ -6,8 +6,8 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "catalogue/erasures.h"
-#include "catalogue/view_personal.h"
+#include "catalogue/erasure/erasures.h"
+#include "catalogue/masks/view_personal.h"
 #include "events/loop/limits.h"
 #include "wire/batch.h"
 

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/links.h"
+#include "catalogue/links/links.h"
 #include "wire/append.h"
 #include "wire/batch.h"
 

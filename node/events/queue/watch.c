@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 
 enum {
     PEEK_WAIT_MS = 10000,

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 #include "events/loop/shared.h"
 #include "events/read/limits.h"
 

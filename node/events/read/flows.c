@@ -1,7 +1,7 @@
 #include "events/read/flows.h"
 
 #include "base/mem.h"
-#include "catalogue/view_permits.h"
+#include "catalogue/access/view_permits.h"
 #include "events/loop/state.h"
 
 enum { REPORT_AFTER_MS = 500 };

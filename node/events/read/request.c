@@ -1,6 +1,6 @@
 #include "events/read/request.h"
 
-#include "catalogue/view_personal.h"
+#include "catalogue/masks/view_personal.h"
 #include "events/read/flows.h"
 #include "events/read/seen.h"
 

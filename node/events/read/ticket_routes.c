@@ -1,7 +1,7 @@
 /* POST /v1/topics/{topic}/tickets mints a ticket, and the routes that read records redeem it. */
 #include "base/codec.h"
+#include "catalogue/access/tokens.h"
 #include "catalogue/ticket_key.h"
-#include "catalogue/tokens.h"
 #include "events/read/subscription.h"
 
 enum { BODY_MAX_BYTES = 16 << 10 };

@@ -2,9 +2,9 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/masks/view_personal.h"
 #include "catalogue/retired_keys.h"
 #include "catalogue/skips.h"
-#include "catalogue/view_personal.h"
 #include "events/topic_schema.h"
 
 enum { SCHEMAS_MAX = 1000 }; /* values that name further ones are shown as bytes */

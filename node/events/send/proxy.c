@@ -1,7 +1,7 @@
 /* The request bodies of the produce routes of Confluent's REST Proxy, versions 2 and 3. */
 #include "events/send/parse.h"
 
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 
 #include <math.h>
 

@@ -4,7 +4,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/links.h"
+#include "catalogue/links/links.h"
 #include "events/client/client.h"
 #include "events/loop/state.h"
 #include "events/send/lanes.h"

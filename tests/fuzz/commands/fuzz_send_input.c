@@ -1,7 +1,7 @@
 /* The input of writ send. The first byte selects the options and the size of the pieces, on which
  * the values must not depend: a repeated command has to make the same requests. */
 #include "base/check.h"
-#include "commands/send_input.h"
+#include "commands/records/send_input.h"
 
 static bool divide(uint8_t options, struct slice rest, size_t size, struct bytes *out)
 {

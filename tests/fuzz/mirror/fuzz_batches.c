@@ -1,7 +1,7 @@
 /* Whatever a source sends, the local broker gets valid batches without gaps or producers. The first
  * byte is the local end. CRCs are corrected, so that the input gets past them. */
 #include "base/check.h"
-#include "mirror/batches.h"
+#include "mirror/copy/batches.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,8 +1,8 @@
 /* What a link's source sends. The first byte selects a login, none, or a list of ACLs. For a
  * handshake, frames follow, each after one byte of length. */
 #include "base/check.h"
-#include "mirror/acls.h"
-#include "mirror/source_handshake.h"
+#include "mirror/migrate/acls.h"
+#include "mirror/source/source_handshake.h"
 
 enum { NO_LOGIN = SASL_OAUTHBEARER, ACLS, MODES };
 

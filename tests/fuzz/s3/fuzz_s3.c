@@ -1,9 +1,9 @@
 /* Any bytes as a listing, an error, a response of STS and a credentials file. */
 #include "base/check.h"
-#include "s3/profile.h"
-#include "s3/web_identity.h"
-#include "tierstore/bucket_result.h"
-#include "tierstore/names.h"
+#include "objectstore/s3/profile.h"
+#include "objectstore/s3/web_identity.h"
+#include "objectstore/tier/bucket_result.h"
+#include "objectstore/tier/names.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

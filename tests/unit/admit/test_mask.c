@@ -2,7 +2,7 @@
 #include "../broker/governed.h"
 
 #include "admit/mask.h"
-#include "catalogue/subjects.h"
+#include "catalogue/schemas/subjects.h"
 #include "policy/personal.h"
 
 #define PEOPLE "shop.people"

@@ -1,8 +1,8 @@
 writ_test(NAME api SOURCES test_api.c USES api decide catalogue policy schema sign base)
 writ_test(NAME api_cluster SOURCES test_cluster.c USES api decide catalogue policy schema sign base)
-writ_test(NAME api_access SOURCES test_access.c USES api decide catalogue policy schema sign base)
-writ_test(NAME api_rights SOURCES test_rights.c USES api access decide catalogue policy schema sign base)
-writ_test(NAME api_caller SOURCES test_caller.c USES api decide catalogue policy schema sign base)
+writ_test(NAME api_access SOURCES access/test_access.c USES api decide catalogue policy schema sign base)
+writ_test(NAME api_rights SOURCES access/test_rights.c USES api access decide catalogue policy schema sign base)
+writ_test(NAME api_caller SOURCES access/test_caller.c USES api decide catalogue policy schema sign base)
 writ_test(NAME api_page_cost SOURCES test_page_cost.c USES api decide catalogue policy schema sign base
           WRAP view_topic_at view_document_at view_credential_at view_subject_at view_schema_use)
 # Prints /openapi.json, for the linter and the pages made of it.

@@ -1,24 +1,28 @@
 writ_test(NAME catalogue_sorted SOURCES test_sorted.c USES decide catalogue base)
-writ_test(NAME catalogue_sessions SOURCES test_sessions.c USES catalogue base)
+writ_test(NAME catalogue_sessions SOURCES access/test_sessions.c USES catalogue base)
 if(TARGET writ_schema)
   foreach(name config consent documents grants graves keys kafka quarantine restore schemas staged subjects
           subject_edges threads users growth once permits queues rules webhooks key_model)
-    writ_test(NAME catalogue_${name} SOURCES test_${name}.c help.c USES decide catalogue access sign base
+    file(GLOB_RECURSE source test_${name}.c)
+    writ_test(NAME catalogue_${name} SOURCES ${source} help.c USES decide catalogue access sign base
               LIBS libsodium)
   endforeach()
   foreach(name archive random)
-    writ_test(NAME catalogue_${name} SOURCES test_${name}.c history.c help.c USES decide catalogue sign base
+    file(GLOB_RECURSE source test_${name}.c)
+    writ_test(NAME catalogue_${name} SOURCES ${source} history.c help.c USES decide catalogue sign base
               LIBS libsodium)
   endforeach()
   foreach(name audit_copies nodes partitions code cluster recover partition_history yield tier tiering links)
-    writ_test(NAME catalogue_${name} SOURCES test_${name}.c cluster.c help.c USES decide catalogue sign base
+    file(GLOB_RECURSE source test_${name}.c)
+    writ_test(NAME catalogue_${name} SOURCES ${source} cluster.c help.c USES decide catalogue sign base
               LIBS libsodium)
   endforeach()
   foreach(name erasures site_copy site_roles)
-    writ_test(NAME catalogue_${name} SOURCES test_${name}.c sites.c history.c cluster.c help.c USES decide catalogue sign base
+    file(GLOB_RECURSE source test_${name}.c)
+    writ_test(NAME catalogue_${name} SOURCES ${source} sites.c history.c cluster.c help.c USES decide catalogue sign base
               LIBS libsodium)
   endforeach()
-  writ_test(NAME catalogue_parsed_schemas SOURCES test_parsed_schemas.c help.c USES decide catalogue sign base
+  writ_test(NAME catalogue_parsed_schemas SOURCES schemas/test_parsed_schemas.c help.c USES decide catalogue sign base
             LIBS libsodium WRAP schema_normal schema_custom_options schema_same_text)
   set_property(TEST catalogue_archive catalogue_staged catalogue_subject_edges APPEND PROPERTY LABELS slow)
   target_compile_definitions(unit_catalogue PRIVATE ENCODED_0_2_0="${CMAKE_CURRENT_SOURCE_DIR}/encoded_0_2_0.txt")

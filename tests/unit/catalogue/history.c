@@ -1,8 +1,8 @@
 #include "history.h"
 
-#include "catalogue/erasure_report.h"
+#include "catalogue/access/tokens.h"
+#include "catalogue/erasure/erasure_report.h"
 #include "catalogue/internal.h"
-#include "catalogue/tokens.h"
 
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 #include "sites.h"
 
-#include "catalogue/erasure_site.h"
+#include "catalogue/erasure/erasure_site.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -6,7 +6,7 @@
 #include "history.h"
 
 #include "catalogue/internal.h"
-#include "catalogue/site_page.h"
+#include "catalogue/standby/site_page.h"
 
 #define SITE_LINK(name)                                                                            \
     "{\"kind\":\"Link\",\"name\":\"" name                                                          \
@@ -23,7 +23,7 @@ struct request *sites_page(struct world *from, struct world *to, struct bytes *c
                            size_t page_bytes);
 /* A whole copy. Returns its size in bytes. */
 size_t sites_copy(struct world *from, struct world *to);
-/* What mirror/site_erasures.c does, until the sites agree. */
+/* What mirror/standby/site_erasures.c does, until the sites agree. */
 void sites_exchange_erasures(struct world *primary, struct world *other);
 void sites_put_back(struct world *w, struct slice snapshot);
 void sites_compare(struct world *primary, struct world *standby);

@@ -3,7 +3,7 @@
 #include "help.h"
 
 #include "access/rules.h"
-#include "catalogue/tokens.h"
+#include "catalogue/access/tokens.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 #include "cluster.h"
 
 #include "base/codec.h"
-#include "catalogue/tokens.h"
+#include "catalogue/access/tokens.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

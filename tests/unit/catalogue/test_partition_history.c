@@ -1,7 +1,7 @@
 /* The record of a partition's changed history: who writes it, and what it says about positions. */
 #include "cluster.h"
 
-#include "decide/recover.h"
+#include "decide/recovery/recover.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

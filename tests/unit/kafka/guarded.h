@@ -4,7 +4,7 @@
 #define TEST_GUARDED_H
 
 #include "base/mem.h"
-#include "catalogue/tokens.h"
+#include "catalogue/access/tokens.h"
 #include "harness/client.h"
 
 #include <setjmp.h>

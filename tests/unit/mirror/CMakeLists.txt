@@ -1,3 +1,5 @@
 writ_test(NAME mirror_monitor SOURCES test_monitor.c USES mirror)
-writ_test(NAME mirror_batches SOURCES test_batches.c USES mirror)
-writ_test(NAME mirror_settings SOURCES test_settings.c USES mirror)
+writ_test(NAME mirror_batches SOURCES copy/test_batches.c USES mirror)
+writ_test(NAME mirror_settings SOURCES migrate/test_settings.c USES mirror)
+writ_test(NAME mirror_source SOURCES source/test_source.c USES mirror events wire base)
+writ_test(NAME mirror_acls SOURCES migrate/test_acls.c USES mirror base)

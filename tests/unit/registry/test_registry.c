@@ -1,7 +1,7 @@
 /* The schema registry as clients see it: calls at the API over the real catalogue, without HTTP. */
 #include "api/api.h"
 #include "base/mem.h"
-#include "catalogue/subject.h"
+#include "catalogue/schemas/subject.h"
 #include "decide/decide.h"
 
 #include "../../lib/speed.h"

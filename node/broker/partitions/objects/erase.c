@@ -5,7 +5,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/minmax.h"
-#include "catalogue/view_personal.h"
+#include "catalogue/masks/view_personal.h"
 
 #include <stdlib.h>
 

@@ -4,7 +4,7 @@
 #define BROKER_PARTITIONS_OBJECTS_ERASE_H
 
 #include "broker/partitions/objects/keeper.h"
-#include "catalogue/erasures.h"
+#include "catalogue/erasure/erasures.h"
 
 /* The first erasure that is not done and waits for this object store; NULL: none. */
 const struct view_erasure *object_erase_awaited(const struct view *v,

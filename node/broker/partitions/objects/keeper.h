@@ -3,7 +3,7 @@
 #define BROKER_PARTITIONS_OBJECTS_KEEPER_H
 
 #include "broker/partitions/partition.h"
-#include "catalogue/erasures.h"
+#include "catalogue/erasure/erasures.h"
 #include "objects/sweep.h"
 
 enum {

@@ -1,7 +1,7 @@
 #include "broker/partitions/tier/build.h"
-#include "broker/partitions/erase_rule.h"
-#include "broker/partitions/repair.h"
-#include "broker/partitions/stable.h"
+#include "broker/partitions/erasure/erase_rule.h"
+#include "broker/partitions/repair/repair.h"
+#include "broker/partitions/transactions/stable.h"
 
 #include "admit/survey.h"
 #include "base/codec.h"

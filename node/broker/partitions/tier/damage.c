@@ -1,5 +1,5 @@
 #include "broker/partitions/tier/damage.h"
-#include "broker/partitions/repair_state.h"
+#include "broker/partitions/repair/repair_state.h"
 
 #include "base/log.h"
 #include "base/minmax.h"

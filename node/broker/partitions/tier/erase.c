@@ -1,5 +1,5 @@
 #include "broker/partitions/tier/erase.h"
-#include "broker/partitions/standby.h"
+#include "broker/partitions/standby/standby.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/reupload.h"
 #include "broker/partitions/tier/rewrite.h"

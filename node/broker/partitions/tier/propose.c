@@ -1,5 +1,5 @@
 #include "broker/partitions/tier/propose.h"
-#include "broker/partitions/standby.h"
+#include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/attach.h"
 #include "broker/partitions/tier/cache.h"

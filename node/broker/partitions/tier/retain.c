@@ -1,10 +1,10 @@
 #include "broker/partitions/tier/retain.h"
-#include "broker/partitions/once_memory.h"
-#include "broker/partitions/stable.h"
+#include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/damage.h"
 #include "broker/partitions/tier/reupload.h"
 #include "broker/partitions/tier/upload.h"
+#include "broker/partitions/transactions/stable.h"
 
 #include "base/minmax.h"
 

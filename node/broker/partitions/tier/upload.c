@@ -1,8 +1,8 @@
 #include "broker/partitions/tier/upload.h"
-#include "broker/partitions/stable.h"
-#include "broker/partitions/standby.h"
+#include "broker/partitions/standby/standby.h"
 #include "broker/partitions/tier/build.h"
 #include "broker/partitions/tier/call.h"
+#include "broker/partitions/transactions/stable.h"
 
 #include "base/log.h"
 #include "base/minmax.h"

@@ -2,7 +2,7 @@
  * export them. The input is the rows of several copies, separated by NEXT_COPY. */
 #include "base/check.h"
 #include "catalogue/internal.h"
-#include "catalogue/site_page.h"
+#include "catalogue/standby/site_page.h"
 #include "decide/decide.h"
 
 #define NEXT_COPY SLICE_LIT("=NEXT=")

@@ -1,0 +1,541 @@
+/* Access control endpoints: the on/off switch, an explanation of why an operation is allowed or
+ * denied, and a dry run that lists the recent operations that the rules would deny. */
+#include "access/rules.h"
+#include "api/access/sessions.h"
+#include "api/visible.h"
+#include "base/codec.h"
+#include "base/map.h"
+#include "base/mem.h"
+#include "catalogue/access/view_permits.h"
+#include "catalogue/masks/view_personal.h"
+#include "catalogue/webhooks/webhooks.h"
+
+#include <stdlib.h>
+
+/* ---- the on/off switch ---- */
+
+/* `who` is a principal as written in a Grant. */
+static bool administers(const struct view *v, const struct access_rules *rules, struct slice who)
+{
+    static const struct slice team = SLICE_LIT("team:");
+    if (!slice_starts(who, team))
+        return access_administers(rules, who);
+    const struct view_document *d =
+        view_document_by_name(v, DOCUMENT_TEAM, slice_of(who.p + team.n, who.n - team.n));
+    for (size_t i = 0; d && i < d->document->team.members.n; i++)
+        if (access_administers(rules, d->document->team.members.item[i]))
+            return true;
+    return false;
+}
+
+void api_put_administrators(struct api_ctx *x, const struct access_rules *rules,
+                            struct json_writer *w)
+{
+    struct map told;
+    map_init(&told, be64_get(x->api->config.token_sha256));
+    json_begin_array(w);
+    for (size_t i = 0; i < x->view->documents_n; i++) {
+        const struct view_document *d = view_document_at(x->view, i);
+        const struct grant *g = &d->document->grant;
+        if (d->kind != DOCUMENT_GRANT || !access_makes_administrators(g))
+            continue;
+        for (size_t k = 0; k < g->principals.n; k++)
+            if (!map_put(&told, g->principals.item[k], x) &&
+                administers(x->view, rules, g->principals.item[k]))
+                json_put_string(w, g->principals.item[k]);
+        for (size_t k = 0; k < g->issuer_groups.n; k++) {
+            struct slice group = g->issuer_groups.item[k];
+            const char *text = arena_printf(x->arena, "issuer group %.*s", SLICE_FMT(group));
+            if (!map_put(&told, slice_str(text), x) && access_group_administers(rules, group))
+                json_put_cstr(w, text);
+        }
+    }
+    json_end_array(w);
+    map_free(&told);
+}
+
+static void put_unchecked(struct api_ctx *x, struct json_writer *w)
+{
+    enum { TOLD_MAX = 1000 };
+    struct view_unchecked u;
+    struct viewer viewer = api_viewer(x);
+    bool users = viewer.all_documents ||
+                 api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_SECRET}, SLICE_NULL);
+    size_t at = 0;
+    json_begin_array(w);
+    for (size_t n = 0; n < TOLD_MAX && view_next_unchecked(x->view, &at, &u); n++) {
+        if (u.is_user ? !users : api_sees_named(&viewer, DOCUMENT_GRANT, u.name) == VISIBLE_NOT)
+            continue;
+        json_begin_object(w);
+        json_member_cstr(w, "kind", u.is_user ? "User" : "Grant");
+        json_member_text(w, "name", u.name);
+        json_member_text(w, "by", u.by);
+        json_member_time(w, "updated_at", u.updated_ms);
+        json_end_object(w);
+    }
+    json_end_array(w);
+}
+
+static void put_access(struct api_ctx *x)
+{
+    struct json_writer w;
+    struct access_rules *rules = view_access_rules(x->view);
+    size_t grants = 0;
+    for (size_t i = 0; i < x->view->documents_n; i++)
+        grants += view_document_at(x->view, i)->kind == DOCUMENT_GRANT;
+    api_json(x, 200, &w);
+    json_begin_object(&w);
+    json_member_cstr(&w, "access", x->view->access ? "on" : "off");
+    json_member_int(&w, "grants", (int64_t)grants);
+    json_member_bool(&w, "administrator", access_has_administrator(rules));
+    json_name(&w, "administrators");
+    api_put_administrators(x, rules, &w);
+    json_name(&w, "unchecked");
+    put_unchecked(x, &w);
+    json_end_object(&w);
+    access_unref(rules);
+}
+
+void api_get_access(struct api_ctx *x)
+{
+    put_access(x);
+}
+
+static void on_switched(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    (void)p;
+    if (r->code) {
+        api_problem_result(x, r);
+        return;
+    }
+    api_field(x, "Catalogue-Version", "%llu", (unsigned long long)r->version);
+    put_access(x);
+}
+
+void api_put_access(struct api_ctx *x)
+{
+    static const char *const members[] = {"access", "accept"};
+    struct json_doc doc = {0};
+    if (api_body(x, &doc) && api_known_members(x, &doc, 0, members, 2)) {
+        uint32_t value = json_get(&doc, 0, "access");
+        bool on = json_string_is(&doc, value, SLICE_LIT("on"));
+        if (!on && !json_string_is(&doc, value, SLICE_LIT("off"))) {
+            api_problem(x, 422, "value.invalid", "\"access\" must be \"on\" or \"off\"");
+        } else {
+            struct request *r = api_request_new(x, REQUEST_ACCESS);
+            r->access.enforce = on;
+            if (api_take_guards(x, &doc, json_get(&doc, 0, "accept"), r)) {
+                struct api_pending *p = api_pending_new(x);
+                p->on_result = on_switched;
+                api_ask_catalogue(x, r, p);
+            } else {
+                request_free(r);
+            }
+        }
+    }
+    json_free(&doc);
+}
+
+/* ---- explaining one decision ---- */
+
+static bool is_rule_hidden(struct viewer *s, const struct access_answer *a)
+{
+    enum document_kind kind = a->why == ACCESS_BY_GRANT ? DOCUMENT_GRANT : DOCUMENT_PRODUCER;
+    return (a->why == ACCESS_BY_GRANT || a->why == ACCESS_BY_PRODUCER) &&
+           api_sees_named(s, kind, a->rule) == VISIBLE_NOT;
+}
+
+static const char *why_text(struct api_ctx *x, struct viewer *s, const struct access_answer *a)
+{
+    if (is_rule_hidden(s, a))
+        return a->allowed ? "a document that you may not view allows it"
+                          : "a grant that you may not view denies it";
+    const char *rule = arena_printf(x->arena, "%.*s", SLICE_FMT(a->rule));
+    switch (a->why) {
+    case ACCESS_BY_GRANT:
+        return arena_printf(x->arena, "the grant %s %s it", rule, a->allowed ? "allows" : "denies");
+    case ACCESS_BY_PRODUCER:
+        return arena_printf(x->arena, "it writes for the producer %s", rule);
+    case ACCESS_BY_TEAM:
+        return arena_printf(x->arena, "it is a member of the team %s, which owns it", rule);
+    case ACCESS_BY_ROOT:
+    case ACCESS_BY_TOKEN:
+    case ACCESS_BY_NOTHING:
+        break;
+    }
+    return "no grant, producer or team allows it";
+}
+
+/* On a topic with a contract, the write permission alone may not be enough. */
+static const char *contract_text(const struct api_ctx *x, const struct access_question *q)
+{
+    const struct view_topic *t =
+        q->need.resource == ACCESS_TOPIC && q->need.operation == ACCESS_WRITE
+            ? view_topic_by_name(x->view, q->name)
+            : NULL;
+    if (!t || !t->governed)
+        return "";
+    if (t->contract->signing.required)
+        return "; its contract accepts only signed records";
+    return view_principal_may_write(x->view, q->principal, q->name)
+               ? ""
+               : "; but its contract accepts unsigned records only from the principals of a "
+                 "Producer, and no Producer lists this one";
+}
+
+/* Adds the member "cleared" to an allowed read of masked records, and returns its explanation. */
+static const char *put_clearance(struct api_ctx *x, struct json_writer *w, struct viewer *s,
+                                 struct access_question q)
+{
+    struct access_answer a;
+    bool reads = q.need.resource == ACCESS_TOPIC && q.need.operation == ACCESS_READ && q.name.p;
+    const struct view_topic *t = reads ? view_topic_by_name(x->view, q.name) : NULL;
+    if (!view_mask_origin(x->view, t))
+        return "";
+    view_decide_clearance(&q, t, &a);
+    json_member_bool(w, "cleared", a.allowed);
+    const char *grant = is_rule_hidden(s, &a)
+                            ? "a grant that you may not view"
+                            : arena_printf(x->arena, "the grant %.*s", SLICE_FMT(a.rule));
+    if (a.why != ACCESS_BY_GRANT)
+        return "; personal data is masked, because no grant with personal: true clears it";
+    return arena_printf(x->arena,
+                        a.allowed ? "; %s clears it for personal data"
+                                  : "; personal data is masked, because %s denies clearance",
+                        grant);
+}
+
+static void put_why(struct api_ctx *x, struct json_writer *w, const struct access_question *q,
+                    const struct access_answer *a)
+{
+    static const char *const kinds[] = {[ACCESS_BY_GRANT] = "Grant",
+                                        [ACCESS_BY_PRODUCER] = "Producer",
+                                        [ACCESS_BY_TEAM] = "Team",
+                                        [ACCESS_BY_NOTHING] = NULL};
+    struct viewer viewer = api_viewer(x);
+    json_member_bool(w, "allowed", a->allowed);
+    json_name(w, "rule");
+    if (a->rule.p && !is_rule_hidden(&viewer, a))
+        json_put_cstr(w, arena_printf(x->arena, "%s/%.*s", kinds[a->why], SLICE_FMT(a->rule)));
+    else
+        json_put_null(w);
+    const char *clearance = a->allowed ? put_clearance(x, w, &viewer, *q) : "";
+    json_member_cstr(w, "why",
+                     arena_printf(x->arena, "%s%s%s", why_text(x, &viewer, a),
+                                  a->allowed ? contract_text(x, q) : "", clearance));
+}
+
+struct explaining {
+    struct access_question *q;
+    struct access_answer *answer;
+};
+
+static bool explain_other(void *arg, struct access_need need, struct slice name)
+{
+    const struct explaining *e = arg;
+    struct access_question q = *e->q;
+    q.need = need;
+    q.name = name;
+    access_decide(&q, e->answer);
+    return e->answer->allowed;
+}
+
+static bool explain_deny(void *arg, struct access_need need, struct slice name)
+{
+    const struct explaining *e = arg;
+    return !explain_other(arg, need, name) && e->answer->why == ACCESS_BY_GRANT;
+}
+
+/* Returns false after responding. */
+static bool read_issuer_groups(struct api_ctx *x, struct slice principal, struct issuer_groups *out)
+{
+    struct slice list = api_query(x, "issuer_groups");
+    if (!list.n && slice_eq(principal, x->principal))
+        *out = x->caller.groups;
+    if (list.n && !api_sees(x, x->route->need, SLICE_NULL)) {
+        api_problem(x, 403, "access.denied",
+                    "asking about a group needs the permission to describe Grants");
+        return false;
+    }
+    for (size_t from = 0, to; from < list.n; from = to + 1) {
+        for (to = from; to < list.n && list.p[to] != '\n';)
+            to++;
+        if (!issuer_groups_add(out, slice_of(list.p + from, to - from))) {
+            api_problem(x, 400, "query.invalid", "issuer_groups has more than %d names",
+                        ISSUER_GROUPS_MAX);
+            return false;
+        }
+    }
+    return true;
+}
+
+void api_explain_access(struct api_ctx *x)
+{
+    struct slice operation = api_query(x, "operation"), resource = api_query(x, "resource");
+    struct access_question q = {.principal = api_query(x, "principal"),
+                                .need = {ACCESS_DESCRIBE, ACCESS_TOPIC},
+                                .name = api_query(x, "name"),
+                                .host = api_query(x, "host"),
+                                .view = x->view};
+    if (!q.principal.n)
+        q.principal = x->principal;
+    struct issuer_groups groups = {0};
+    if (!read_issuer_groups(x, q.principal, &groups))
+        return;
+    q.issuer_groups = issuer_groups_digests(&groups);
+    if (operation.n) /* already validated by api_choices_ok */
+        access_operation_parse(operation, &q.need.operation);
+    if (resource.n)
+        access_resource_parse(resource, &q.need.resource);
+    struct access_rules *rules = view_access_rules(x->view);
+    struct access_answer answer = {0};
+    struct json_writer w;
+    const struct permit_rules asked = {explain_other, explain_deny,
+                                       &(struct explaining){&q, &answer}, q.principal};
+    bool is_store =
+        view_resolve(x->view, q.name).kind == TOPIC_OBJECT_STORE; /* no client sees it */
+    q.rules = rules;
+    (void)view_permits(x->view, is_store ? PERMIT_API : PERMIT_CLIENT, &asked, q.need, q.name);
+    api_json(x, 200, &w);
+    json_begin_object(&w);
+    put_why(x, &w, &q, &answer);
+    json_member_cstr(&w, "access", x->view->access ? "on" : "off");
+    json_end_object(&w);
+    access_unref(rules);
+}
+
+/* ---- the dry run ---- */
+
+struct deed {
+    struct access_question q;
+    int64_t times;
+    struct slice last; /* RFC 3339, so it sorts bytewise */
+    struct access_answer answer;
+};
+
+static struct slice member(const struct json_doc *doc, uint32_t item, const char *name,
+                           struct arena *a)
+{
+    uint32_t i = json_get(doc, item, name);
+    return json_type(doc, i) == JSON_STRING ? json_string(doc, i, a) : SLICE_NULL;
+}
+
+static bool read_deed(struct api_ctx *x, const struct json_doc *doc, uint32_t item, struct deed *d)
+{
+    *d = (struct deed){.q = {.principal = member(doc, item, "principal", x->arena),
+                             .name = member(doc, item, "name", x->arena),
+                             .host = member(doc, item, "host", x->arena),
+                             .view = x->view},
+                       .last = member(doc, item, "last", x->arena)};
+    struct slice digests = member(doc, item, "group_digests", x->arena);
+    struct issuer_groups groups;
+    if (digests.n && issuer_groups_read(digests, &groups))
+        d->q.issuer_groups = arena_copy(x->arena, issuer_groups_digests(&groups));
+    return access_operation_parse(member(doc, item, "operation", x->arena), &d->q.need.operation) &&
+           access_resource_parse(member(doc, item, "resource", x->arena), &d->q.need.resource) &&
+           json_int64(doc, json_get(doc, item, "times"), &d->times);
+}
+
+/* Denied operations, merged across hosts and nodes: one entry per principal, operation and
+ * resource. */
+struct deeds {
+    struct deed *item;
+    size_t n, cap;
+    struct map by_key; /* key -> index in item, plus one */
+};
+
+static void add_deed(struct api_ctx *x, struct deeds *all, const struct deed *d)
+{
+    struct slice key = slice_str(arena_printf(x->arena, "%d %d %d %.*s\n%.*s", d->q.need.operation,
+                                              d->q.need.resource, d->q.name.p != NULL,
+                                              SLICE_FMT(d->q.principal), SLICE_FMT(d->q.name)));
+    uintptr_t at = (uintptr_t)map_get(&all->by_key, key);
+    if (!at) {
+        MEM_ROOM(all->item, all->n, all->cap, 64);
+        all->item[all->n++] = *d;
+        map_put(&all->by_key, key, (void *)(uintptr_t)all->n);
+        return;
+    }
+    struct deed *known = &all->item[at - 1];
+    known->times += d->times;
+    if (slice_cmp(known->last, d->last) < 0)
+        known->last = d->last;
+}
+
+static int compare_deeds(const void *a, const void *b)
+{
+    const struct deed *x = a, *y = b;
+    int cmp = slice_cmp(x->q.principal, y->q.principal);
+    return cmp ? cmp : (x->times < y->times) - (x->times > y->times);
+}
+
+static void put_deed(struct api_ctx *x, struct viewer *s, struct json_writer *w,
+                     const struct deed *d)
+{
+    json_begin_object(w);
+    json_member_text(w, "principal", d->q.principal);
+    json_member_cstr(w, "operation", access_operation_name(d->q.need.operation));
+    json_member_cstr(w, "resource", access_resource_name(d->q.need.resource));
+    json_name(w, "name");
+    if (d->q.name.p)
+        json_put_string(w, d->q.name);
+    else
+        json_put_null(w);
+    json_member_int(w, "times", d->times);
+    json_member_text(w, "last", d->last);
+    json_member_cstr(w, "why", why_text(x, s, &d->answer));
+    json_end_object(w);
+}
+
+/* Mirrors node/kafka/access.c: the create permission on the cluster allows creating any topic. */
+static void judge(struct deed *d)
+{
+    access_decide(&d->q, &d->answer);
+    if (d->answer.allowed || d->q.need.resource != ACCESS_TOPIC)
+        return;
+    struct access_answer answer = {0};
+    struct explaining other = {&d->q, &answer};
+    bool allowed = false;
+    if (d->q.need.operation == ACCESS_CREATE)
+        allowed =
+            explain_other(&other, (struct access_need){ACCESS_CREATE, ACCESS_CLUSTER}, SLICE_NULL);
+    else if (d->q.need.operation == ACCESS_WRITE && !d->q.name.p) /* a producer ID request */
+        allowed =
+            explain_other(&other, (struct access_need){ACCESS_IDEMPOTENT_WRITE, ACCESS_CLUSTER},
+                          SLICE_NULL) ||
+            view_may_hand_back(d->q.view, explain_other, &other);
+    if (allowed)
+        d->answer = answer;
+}
+
+/* Webhooks read as the gateway, so they are not among the clients' operations. */
+static void put_blocked_webhooks(struct api_ctx *x, struct viewer *s,
+                                 const struct access_rules *rules, struct json_writer *w)
+{
+    size_t from = 0, n = view_documents_of(x->view, DOCUMENT_WEBHOOK, &from), told = 0;
+    for (size_t i = from; i < from + n; i++) {
+        const struct document *d = view_document_at(x->view, i)->document;
+        const struct webhook *hook = &d->webhook;
+        const struct view_topic *t = view_topic_by_name(x->view, hook->topic);
+        if (!t || t->deleted || viewer_sees_document(s, d) == VISIBLE_NOT ||
+            view_team_would_read(x->view, rules, view_topic_team(x->view, t), hook->team,
+                                 hook->topic))
+            continue;
+        if (told++ == 0) {
+            json_name(w, "webhooks");
+            json_begin_array(w);
+        }
+        json_begin_object(w);
+        json_member_text(w, "name", hook->name);
+        json_member_text(w, "team", hook->team);
+        json_member_text(w, "topic", hook->topic);
+        json_end_object(w);
+    }
+    if (told > 0)
+        json_end_array(w);
+}
+
+static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_part *part,
+                     size_t n)
+{
+    enum { TOLD_MAX = 1000 };
+    struct access_rules *rules = view_access_rules(x->view);
+    struct viewer viewer = api_viewer(x);
+    struct deeds refused = {0};
+    struct deed d;
+    size_t seen = 0;
+    struct slice anonymous = SLICE_NULL; /* time of the last anonymous operation */
+    (void)p;
+    map_init(&refused.by_key, be64_get(x->api->config.token_sha256));
+    for (size_t i = 0; i < n; i++) {
+        struct json_doc doc = {0};
+        uint32_t list = api_part_parse(&part[i], &doc) ? json_get(&doc, 0, "items") : JSON_NONE;
+        uint32_t item = json_type(&doc, list) == JSON_ARRAY ? json_first(&doc, list) : JSON_NONE;
+        for (; item != JSON_NONE; item = json_sibling(&doc, list, item)) {
+            if (!read_deed(x, &doc, item, &d))
+                continue;
+            d.q.rules = rules;
+            judge(&d);
+            seen++;
+            if (slice_eq_str(d.q.principal, "anonymous") && slice_cmp(anonymous, d.last) < 0)
+                anonymous = d.last;
+            if (!d.answer.allowed)
+                add_deed(x, &refused, &d);
+        }
+        json_free(&doc);
+    }
+    if (refused.n)
+        qsort(refused.item, refused.n, sizeof *refused.item, compare_deeds);
+    struct json_writer w;
+    api_json(x, 200, &w);
+    json_begin_object(&w);
+    json_member_cstr(&w, "access", x->view->access ? "on" : "off");
+    json_member_int(&w, "seen", (int64_t)seen);
+    json_member_int(&w, "refused", (int64_t)refused.n);
+    json_name(&w, "anonymous_last");
+    if (anonymous.n)
+        json_put_string(&w, anonymous);
+    else
+        json_put_null(&w);
+    json_name(&w, "items");
+    json_begin_array(&w);
+    for (size_t i = 0; i < refused.n && i < TOLD_MAX; i++)
+        put_deed(x, &viewer, &w, &refused.item[i]);
+    json_end_array(&w);
+    put_blocked_webhooks(x, &viewer, rules, &w);
+    api_put_missing(&w, part, n);
+    json_end_object(&w);
+    map_free(&refused.by_key);
+    mem_free(refused.item);
+    access_unref(rules);
+}
+
+/* A caller sees its own operations. If it may describe Grants, it also sees what others did to
+ * resources that it may describe. In both cases a token is limited by its role and names. */
+static bool sees_deed(const struct api_ctx *x, const struct access_question *q, bool sees_nameless)
+{
+    if (x->caller.via != CALLER_NAMED_TOKEN && slice_eq(q->principal, x->principal))
+        return true;
+    return api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GRANT}, SLICE_NULL) &&
+           (q->name.p
+                ? api_sees(x, (struct access_need){ACCESS_DESCRIBE, q->need.resource}, q->name)
+                : sees_nameless);
+}
+
+/* Every node is queried on the caller's behalf, so all results of a dry run are filtered here. */
+static void on_own_deeds(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
+{
+    /* Only a rule for all topics matches the empty name. */
+    bool sees_nameless = api_sees_topic(x, SLICE_LIT(""));
+    struct bytes list = {0};
+    struct json_doc doc = {0};
+    struct json_writer w;
+    struct deed d;
+    (void)p;
+    bytes_add_u8(&list, '[');
+    bytes_add_slice(&list, bytes_slice(&r->body));
+    bytes_add_u8(&list, ']');
+    if (json_parse(&doc, bytes_slice(&list), NULL, NULL) == 0) {
+        api_begin_list(x, &w);
+        for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i))
+            if (read_deed(x, &doc, i, &d) && sees_deed(x, &d.q, sees_nameless))
+                json_put_raw(&w, json_raw(&doc, i));
+        api_end_list(&w);
+    } else {
+        api_problem(x, 500, "internal", "the list of client operations is too large or malformed");
+    }
+    json_free(&doc);
+    bytes_free(&list);
+}
+
+void api_preview_access(struct api_ctx *x)
+{
+    struct api_pending *p = api_pending_new(x);
+    if (api_scope_node(x)) {
+        p->on_reply = on_own_deeds;
+        api_ask(x, p);
+        return;
+    }
+    p->on_gathered = on_deeds;
+    api_gather_all(x, p, SLICE_LIT("/v1/access/preview"), SLICE_NULL);
+}

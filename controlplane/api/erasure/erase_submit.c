@@ -1,0 +1,287 @@
+/* From the result of a search to the catalogue's request and the response. */
+#include "api/actions.h"
+#include "api/erasure/erase.h"
+#include "api/erasure/erase_call.h"
+#include "api/erasure/erasures.h"
+#include "base/codec.h"
+#include "catalogue/team_names.h"
+
+#define GUARD_LOSES      "loses-records"
+#define GUARD_INCOMPLETE "incomplete"
+
+enum { SHOWN_RANGES_MAX = 100 }; /* of one partition */
+
+/* A permission on a topic extends to the copies of its records. */
+const char *erase_denial(struct api_ctx *x, const struct view_topic *t)
+{
+    const struct access_need need = {ACCESS_DELETE, ACCESS_TOPIC};
+    const struct view_topic *origin = search_origin(x->view, t);
+    struct slice name = view_topic_name(origin);
+    struct slice team = origin->contract ? origin->contract->team : SLICE_NULL;
+    if (!api_sees(x, need, name) && !api_sees(x, need, view_topic_name(t)))
+        return api_lacks(x, need, name);
+    if (!api_checks_owner(x) || view_team_has_member(x->view, team, x->principal))
+        return NULL;
+    return arena_printf(x->arena, "%.*s is not an administrator or in the team that owns %.*s",
+                        SLICE_FMT(x->principal), SLICE_FMT(name));
+}
+
+/* The requester may have lost a permission while the erasure waited for approval. */
+static bool may_still_erase(struct api_ctx *x, const struct record_search *s)
+{
+    for (size_t i = 0; i < s->places_n; i++) {
+        const struct view_topic *t = view_topic_by_id(x->view, &s->place[i].topic);
+        const char *why = t && !t->deleted ? erase_denial(x, t) : NULL;
+        if (why) {
+            api_problem(x, 403, "access.denied", "%s", why);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool has_accepted(const struct erase_call *c, const char *guard)
+{
+    for (size_t i = 0; i < c->accept.n; i++)
+        if (slice_eq_str(c->accept.item[i], guard))
+            return true;
+    return false;
+}
+
+/* The catalogue has this guard too, but could not list the gaps with their offsets. */
+static bool accepts_gaps(struct api_ctx *x, const struct erase_call *c)
+{
+    struct document_errors errors = {0};
+    if (!c->gaps.n || c->dry_run || has_accepted(c, GUARD_INCOMPLETE))
+        return true;
+    for (size_t i = 0; i < c->gaps.n; i++)
+        document_errors_add(&errors, GUARD_INCOMPLETE, "", "%s",
+                            search_gap_detail(&c->gaps.item[i], x->arena));
+    api_problem_list(x, 422, GUARD_INCOMPLETE,
+                     "nothing was erased, because the search did not cover everything; to erase "
+                     "what it found, add --accept " GUARD_INCOMPLETE,
+                     &errors);
+    document_errors_free(&errors);
+    return false;
+}
+
+/* ---- the ends of the logs: the last search takes the subject's records below them ---- */
+
+/* Adds the partitions and derived topics that have been created since the search. */
+static void add_new_places(struct api_ctx *x, struct record_search *s)
+{
+    struct map listed; /* topic ID -> the number of its partitions in the search */
+    map_init(&listed, 0);
+    for (size_t i = 0; i < s->places_n; i++) {
+        int32_t *n = arena_alloc(x->arena, sizeof *n);
+        *n = s->place[i].partition + 1;
+        map_put(&listed, slice_of(&s->place[i].topic, sizeof(struct topic_id)), n);
+    }
+    for (size_t i = 0; i < x->view->topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(x->view, i);
+        const struct view_topic *origin = search_origin(x->view, t);
+        const int32_t *n = map_get(&listed, slice_of(&t->id, sizeof t->id));
+        if (view_is_object_store(t) ||
+            (!n && !map_get(&listed, slice_of(&origin->id, sizeof origin->id))))
+            continue;
+        for (int32_t k = n ? *n : 0; k < t->partitions_n; k++)
+            (void)record_search_add_place(s, 0, &t->id, k);
+    }
+    map_free(&listed);
+}
+
+/* The same places without their ranges. */
+static struct record_search ends_search(const struct record_search *s)
+{
+    struct record_search ends = {0};
+    memcpy(ends.key, s->key, sizeof ends.key);
+    record_search_add_query(&ends, &(struct search_query){0});
+    for (const struct search_place *p = s->place; p < s->place + s->places_n; p++)
+        (void)record_search_add_place(&ends, 0, &p->topic, p->partition);
+    return ends;
+}
+
+static void on_ends(struct api_ctx *x, struct api_pending *p, const struct api_part *part, size_t n)
+{
+    struct erase_call c;
+    struct gathered g;
+    erase_call_resume(p, &c);
+    record_gather_merge(x->view, &c.search, part, n, &g);
+    bool is_known = g.state == GATHERED_FINISHED;
+    for (size_t i = 0; i < g.n; i++)
+        is_known &= g.found[i].coverage != SEARCH_UNAVAILABLE ||
+                    c.search.place[i].found.coverage != SEARCH_COVERED;
+    gathered_fold(&g, &c.search);
+    if (is_known)
+        erase_call_continue(p, &c, ERASE_SUBMIT);
+    else
+        api_problem(x, 503, "search.unavailable",
+                    "a partition of the erasure is not available: try again");
+    gathered_free(&g);
+    record_search_free(&c.search);
+}
+
+static void read_ends(struct api_ctx *x, struct erase_call *c)
+{
+    add_new_places(x, &c->search);
+    struct record_search ends = ends_search(&c->search);
+    struct api_pending *p = erase_call_keep(x, c);
+    memcpy(ends.key, x->call->random, sizeof ends.key); /* an earlier result would not do */
+    p->on_gathered = on_ends;
+    record_gather(x, p, &ends);
+    record_search_free(&ends);
+}
+
+/* ---- the response ---- */
+
+static void put_found(struct api_ctx *x, struct json_writer *w, const struct record_search *s)
+{
+    int64_t records = 0;
+    json_name(w, "partitions");
+    json_begin_array(w);
+    for (const struct search_place *p = s->place; p < s->place + s->places_n; p++) {
+        const struct view_topic *t = view_topic_by_id(x->view, &p->topic);
+        struct search_ranges shown = p->found.ranges;
+        struct bytes offsets = {0};
+        if (!t || !search_finding_records(&p->found))
+            continue;
+        records += search_finding_records(&p->found);
+        shown.n = shown.n < SHOWN_RANGES_MAX ? shown.n : SHOWN_RANGES_MAX;
+        if (s->query->has_digest && search_lacks_clearance(x, t))
+            shown.n = 0; /* offsets would tell whose masked records these are */
+        search_ranges_print(&shown, &offsets);
+        json_begin_object(w);
+        json_member_text(w, "topic", view_topic_name(t));
+        json_member_bool(w, "topic_deleted", t->kept_until_ms || t->deleted);
+        json_member_int(w, "partition", p->partition);
+        json_member_int(w, "records", search_finding_records(&p->found));
+        json_member_text(w, "offsets", bytes_slice(&offsets));
+        json_member_bool(w, "more_offsets", shown.n < p->found.ranges.n || p->found.more_records);
+        json_end_object(w);
+        bytes_free(&offsets);
+    }
+    json_end_array(w);
+    json_member_int(w, "records", records);
+}
+
+static bool impacts_need_approval(const struct json_doc *plan)
+{
+    uint32_t list = json_get(plan, 0, "impact");
+    uint32_t i = json_type(plan, list) == JSON_ARRAY ? json_first(plan, list) : JSON_NONE;
+    for (; i != JSON_NONE; i = json_sibling(plan, list, i))
+        if (json_string_is(plan, json_get(plan, i, "code"), SLICE_LIT("needs-consent")))
+            return true;
+    return false;
+}
+
+static void on_erase_decided(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    struct erase_call c;
+    struct json_doc result = {0};
+    struct json_writer w;
+    int64_t id = -1;
+    if (r->code) {
+        api_problem_result(x, r);
+        return;
+    }
+    erase_call_resume(p, &c);
+    bool is_parsed = json_parse(&result, bytes_slice(&r->body), NULL, NULL) == 0;
+    if (is_parsed && !c.dry_run)
+        (void)json_int64(&result, json_get(&result, json_get(&result, 0, "erasure"), "id"), &id);
+    api_json(x, 200, &w);
+    json_begin_object(&w);
+    json_member_cstr(&w, "state", c.dry_run ? "planned" : "begun");
+    json_member_known(&w, "id", id);
+    put_found(x, &w, &c.search);
+    search_gaps_put(&w, &c.gaps, x->arena);
+    if (c.dry_run && c.search.query->has_digest)
+        api_put_unsearchable(x, &w);
+    if (c.dry_run)
+        json_member_bool(&w, "needs_approval", is_parsed && impacts_need_approval(&result));
+    json_end_object(&w);
+    if (id > 0)
+        api_field(x, "Location", ERASURES_PATH "/%lld", (long long)id);
+    json_free(&result);
+    record_search_free(&c.search);
+}
+
+/* ---- the request ---- */
+
+static void fill_erasure(const struct erase_call *c, struct request *r)
+{
+    const struct record_search *s = &c->search;
+    struct request_erasure *e = &r->erasure;
+    const struct search_place **place =
+        (const struct search_place **)arena_zalloc(&r->arena, s->places_n + 1, sizeof(void *));
+    struct erasure_gap *gap = arena_zalloc(&r->arena, c->gaps.n + 1, sizeof *gap);
+    e->reference = arena_copy(&r->arena, c->reference);
+    e->all_topics = c->all_topics;
+    e->has_digest = s->query->has_digest;
+    memcpy(e->salt, s->query->salt, sizeof e->salt);
+    memcpy(e->digest, s->query->digest, sizeof e->digest);
+    for (size_t i = 0; i < s->places_n; i++) {
+        place[i] = &s->place[i];
+        e->more_records += s->place[i].found.more_records;
+    }
+    record_gather_topics(place, s->places_n, r);
+    for (size_t i = 0; i < c->gaps.n; i++) {
+        gap[i] = c->gaps.item[i].gap;
+        gap[i].topic = arena_copy(&r->arena, gap[i].topic);
+        gap[i].reason = arena_copy(&r->arena, gap[i].reason);
+    }
+    e->gap = gap;
+    e->gaps_n = c->gaps.n;
+}
+
+/* A client that repeats its last request must not start a second erasure. */
+static struct slice idempotency_key_of(const struct erase_call *c, struct arena *a)
+{
+    struct bytes text = {0};
+    if (c->consent.change || c->dry_run)
+        return SLICE_NULL;
+    if (c->idempotency_key.n)
+        return arena_copy(a, c->idempotency_key);
+    bytes_add_str(&text, "erase-");
+    hex_add(&text, slice_of(c->search.key, sizeof c->search.key));
+    struct slice key = arena_copy(a, bytes_slice(&text));
+    bytes_free(&text);
+    return key;
+}
+
+static void submit_erasure(struct api_ctx *x, const struct erase_call *c)
+{
+    x->consent = c->consent;
+    struct request *r = api_request_new(x, REQUEST_ERASE);
+    struct api_pending *p = erase_call_keep(x, c);
+    r->dry_run = c->dry_run;
+    r->reason = arena_copy(&r->arena, c->reason);
+    r->reason.n = r->reason.n < API_REASON_MAX ? r->reason.n : API_REASON_MAX;
+    r->idempotency_key = idempotency_key_of(c, &r->arena);
+    r->accept.item = arena_zalloc(&r->arena, c->accept.n + 2, sizeof *r->accept.item);
+    for (size_t i = 0; i < c->accept.n; i++)
+        r->accept.item[r->accept.n++] = arena_copy(&r->arena, c->accept.item[i]);
+    if (c->dry_run) {
+        r->accept.item[r->accept.n++] = SLICE_LIT(GUARD_LOSES);
+        r->accept.item[r->accept.n++] = SLICE_LIT(GUARD_INCOMPLETE);
+    }
+    fill_erasure(c, r);
+    p->on_result = on_erase_decided;
+    api_ask_catalogue(x, r, p);
+}
+
+/* An approval repeats the stored call of ERASE_SUBMIT, whose ends are outdated by then. */
+void erase_submit(struct api_ctx *x, struct erase_call *c)
+{
+    if (x->consent.change) {
+        c->consent = x->consent;
+        c->stage = ERASE_ENDS;
+    }
+    if (!may_still_erase(x, &c->search) || !accepts_gaps(x, c))
+        return;
+    if (!api_is_controller(x))
+        api_pass_on(x);
+    else if (c->stage == ERASE_ENDS && c->search.query->has_digest && !c->dry_run)
+        read_ends(x, c);
+    else
+        submit_erasure(x, c);
+}

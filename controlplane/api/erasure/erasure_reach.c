@@ -1,0 +1,206 @@
+/* The copies of an erasure's records that the cluster does not control. The list is made from the
+ * current view, so it changes when a backup has run or a node is removed. */
+#include "api/erasure/erasures.h"
+
+#include "api/visible.h"
+#include "base/codec.h"
+#include "catalogue/erasure/erasure_progress.h"
+#include "catalogue/lost_history.h"
+#include "policy/attachments.h"
+#include "policy/personal.h"
+
+enum { NAMES_MAX = 20 };
+
+/* A list of names for a sentence. */
+struct names {
+    const char *text;
+    size_t n, hidden;
+};
+
+static void add_name(struct api_ctx *x, struct names *names, struct slice name, bool is_visible)
+{
+    if (!is_visible || names->n == NAMES_MAX) {
+        names->hidden++;
+        return;
+    }
+    names->text = arena_printf(x->arena, "%s%s%.*s", names->n ? names->text : "",
+                               names->n ? ", " : "", SLICE_FMT(name));
+    names->n++;
+}
+
+static void put_item(struct json_writer *w, const char *code, const char *detail)
+{
+    json_begin_object(w);
+    json_member_cstr(w, "code", code);
+    json_member_cstr(w, "detail", detail);
+    json_end_object(w);
+}
+
+static void put_named(struct api_ctx *x, struct json_writer *w, const char *code, const char *what,
+                      const struct names *names)
+{
+    if (names->n + names->hidden == 0)
+        return;
+    const char *others = names->hidden ? arena_printf(x->arena, "%s%zu not named here",
+                                                      names->n ? ", and " : "", names->hidden)
+                                       : "";
+    put_item(w, code,
+             arena_printf(x->arena, "%s: %s%s", what, names->n ? names->text : "", others));
+}
+
+static void put_webhooks(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e)
+{
+    struct viewer viewer = api_viewer(x);
+    struct names names = {0};
+    size_t from = 0, n = view_documents_of(x->view, DOCUMENT_WEBHOOK, &from);
+    bool sees = api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_WEBHOOK}, SLICE_NULL);
+    for (size_t i = from; i < from + n; i++) {
+        const struct document *d = view_document_at(x->view, i)->document;
+        const struct view_topic *t = view_topic_by_name(x->view, d->webhook.topic);
+        if (t && erasure_topic_by_id(e, &t->id))
+            add_name(x, &names, d->name, sees && viewer_sees_document(&viewer, d) != VISIBLE_NOT);
+    }
+    put_named(x, w, "webhooks", "What the endpoints of these webhooks have received", &names);
+}
+
+static void put_topics(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e)
+{
+    struct names linked = {0}, tiered = {0}, uploading = {0};
+    for (size_t i = 0; i < e->topics_n; i++) {
+        const struct view_topic *t = view_topic_by_id(x->view, &e->topic[i].id);
+        if (t && t->link)
+            add_name(x, &linked, e->topic[i].name, true);
+        if (t && (t->tier || t->tiering.on))
+            add_name(x, &tiered, e->topic[i].name, true);
+        if (t && e->has_digest && attachments_are_stored(t->contract))
+            add_name(x, &uploading, e->topic[i].name, true);
+    }
+    put_named(x, w, "link-source", "The source cluster of these linked topics", &linked);
+    put_named(x, w, "object-versions",
+              "Earlier objects that a versioned or locked bucket keeps of these tiered topics",
+              &tiered);
+    put_named(x, w, "unused-uploads",
+              "Until attachments.unused has passed, uploads to these topics that no stored record "
+              "has named",
+              &uploading);
+}
+
+bool api_erasure_has_unread_records(const struct view_erasure *e)
+{
+    for (size_t i = 0; i < e->gaps_n; i++)
+        if (slice_eq_str(e->gap[i].reason, "skipped") ||
+            slice_eq_str(e->gap[i].reason, "damaged") ||
+            slice_eq_str(e->gap[i].reason, "tier-store") ||
+            slice_eq_str(e->gap[i].reason, "more")) /* it stands for gaps of any kind */
+            return true;
+    return false;
+}
+
+/* Only the primary searches, and a standby may have copied records before they were damaged. */
+static void put_standby(const struct view *v, struct json_writer *w, const struct view_erasure *e)
+{
+    bool is_paired = erasure_needs_standby(v) || !site_role_leads(v->site.status.role);
+    if (is_paired && api_erasure_has_unread_records(e))
+        put_item(w, "standby-copies",
+                 "The standby's copies of records that the primary has skipped or could not read, "
+                 "unless their topics were since replaced from a backup of the standby");
+}
+
+static void put_backups(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e)
+{
+    int64_t backup_ms = x->view->backup_ms;
+    const char *since =
+        backup_ms > e->updated_ms
+            ? arena_printf(x->arena, "the last complete backup finished afterwards, at %s",
+                           TIME_TEXT(backup_ms))
+            : "no complete backup has run since";
+    put_item(w, "backups",
+             arena_printf(x->arena,
+                          "Each backup location until writ backup runs there again, or with "
+                          "--erasures, and its earlier objects in a versioned or locked bucket; %s",
+                          since));
+    if (x->view->site.status.term > 0)
+        put_item(w, "resync-surplus",
+                 "Locations that writ link resync --save has written, which are backups too");
+}
+
+static void put_nodes(struct api_ctx *x, struct json_writer *w)
+{
+    const struct view *v = x->view;
+    struct names gone = {0};
+    for (size_t i = 0; i < v->nodes_n; i++)
+        if (view_node_is_gone(&v->node[i]))
+            add_name(x, &gone, slice_str(arena_printf(x->arena, "%d", v->node[i].id)), true);
+    put_named(x, w, "removed-nodes", "The disks of removed nodes", &gone);
+    struct lost_history lost = view_lost_history(v);
+    if (lost.time_ms && lost.cause != LOST_BY_REMOVAL)
+        put_item(w, "former-disks",
+                 arena_printf(x->arena, "Data directories that are no longer in use: %s",
+                              lost_history_text(lost, x->arena)));
+    put_item(w, "disk-blocks", "Freed disk blocks, and snapshots of disks");
+}
+
+static void put_unsearchable(struct api_ctx *x, struct json_writer *w)
+{
+    struct names names = {0};
+    for (size_t i = 0; i < x->view->topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(x->view, i);
+        if (!t->deleted && contract_has_personal_data(t->contract) &&
+            !t->contract->personal.subject.n)
+            add_name(x, &names, view_topic_name(t), api_sees_topic(x, view_topic_name(t)));
+    }
+    put_named(x, w, "no-subject",
+              "These topics, which have personal data but no personal.subject to search by",
+              &names);
+}
+
+/* Only a request without a list of topics can have a gap for a permission. */
+static bool was_for_all_topics(const struct view_erasure *e)
+{
+    for (size_t i = 0; i < e->gaps_n; i++)
+        if (slice_eq_str(e->gap[i].reason, "permission"))
+            return true;
+    return e->all_topics;
+}
+
+/* A topic may have got its subject after the search, as while the erasure awaited approval. */
+static void put_unsearched(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e)
+{
+    struct names names = {0};
+    for (size_t i = 0; i < x->view->topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(x->view, i);
+        if (!t->deleted && t->contract && t->contract->personal.subject.n &&
+            t->created_ms <= e->created_ms && !erasure_topic_by_id(e, &t->id))
+            add_name(x, &names, view_topic_name(t), api_sees_topic(x, view_topic_name(t)));
+    }
+    put_named(x, w, "not-searched",
+              "These topics, which have personal.subject now but were not searched", &names);
+}
+
+void api_put_unsearchable(struct api_ctx *x, struct json_writer *w)
+{
+    json_name(w, "out_of_reach");
+    json_begin_array(w);
+    put_unsearchable(x, w);
+    json_end_array(w);
+}
+
+void api_put_out_of_reach(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e)
+{
+    json_name(w, "out_of_reach");
+    json_begin_array(w);
+    put_item(w, "consumers", "What consumers have read, and what they wrote to other topics");
+    if (e->has_digest)
+        put_unsearchable(x, w);
+    if (was_for_all_topics(e))
+        put_unsearched(x, w, e);
+    put_webhooks(x, w, e);
+    put_topics(x, w, e);
+    put_standby(x->view, w, e);
+    put_backups(x, w, e);
+    put_nodes(x, w);
+    put_item(w, "names",
+             "IDs that clients put into client IDs, group names or log lines, and the 64-bit "
+             "hashes of keys in the state of ordered queues");
+    json_end_array(w);
+}

@@ -1,0 +1,133 @@
+/* All records of one person, in pages. Each page is a search that begins at the cursor. */
+#include "api/actions.h"
+#include "api/erasure/erase.h"
+#include "api/erasure/erase_call.h"
+#include "api/erasure/erasures.h"
+#include "base/codec.h"
+#include "catalogue/masks/view_personal.h"
+
+static const char *export_denial(struct api_ctx *x, const struct view_topic *t)
+{
+    const struct access_need need = {ACCESS_READ, ACCESS_TOPIC};
+    const struct view_topic *origin = search_origin(x->view, t);
+    struct access_question q = api_access_question(x, need, SLICE_NULL);
+    if (!api_sees(x, need, view_topic_name(t)))
+        return api_lacks(x, need, view_topic_name(t));
+    if (view_is_cleared_api(&q, t))
+        return NULL;
+    return arena_printf(
+        x->arena, "%.*s needs a Grant with \"personal: true\" for %.*s, and no deny for %.*s",
+        SLICE_FMT(x->principal), SLICE_FMT(view_topic_name(origin)), SLICE_FMT(view_topic_name(t)));
+}
+
+/* Places are in the order of view_topic_at, in which the names, with their marks, ascend. */
+static int compare_to_cursor(const struct view *v, const struct search_place *p, struct slice name,
+                             int64_t partition)
+{
+    int order = slice_cmp(view_topic_by_id(v, &p->topic)->name, name);
+    return order ? order : (p->partition > partition) - (p->partition < partition);
+}
+
+/* The cursor is "PARTITION.OFFSET.TOPIC". */
+static bool skip_to_cursor(struct api_ctx *x, struct slice cursor, struct record_search *s)
+{
+    int64_t partition = slice_take_int(&cursor, INT32_MAX);
+    int64_t offset = slice_take(&cursor, ".") ? slice_take_int(&cursor, API_CURSOR_MAX) : -1;
+    size_t first = 0;
+    if (partition < 0 || offset < 0 || !slice_take(&cursor, "."))
+        return api_reject_cursor(x);
+    while (first < s->places_n &&
+           compare_to_cursor(x->view, &s->place[first], cursor, partition) < 0)
+        first++;
+    s->places_n -= first;
+    memmove(s->place, s->place + first, s->places_n * sizeof *s->place);
+    if (s->places_n && compare_to_cursor(x->view, s->place, cursor, partition) == 0)
+        s->place->from = offset;
+    return true;
+}
+
+static void put_export_page(struct api_ctx *x, struct erase_call *c, struct search_stop stop)
+{
+    const struct record_search *s = &c->search;
+    const char *next = NULL;
+    struct json_writer w;
+    api_json(x, 200, &w);
+    json_begin_object(&w);
+    json_name(&w, "items");
+    json_begin_array(&w);
+    for (size_t i = 0; i < s->places_n && !next; i++) {
+        const struct search_place *p = &s->place[i];
+        const struct view_topic *t = view_topic_by_id(x->view, &p->topic);
+        int64_t below = i == stop.place ? stop.offset : INT64_MAX;
+        for (size_t k = 0; k < p->found.texts_n && p->found.text[k].offset < below; k++)
+            json_put_raw(&w, bytes_slice(&p->found.text[k].json));
+        if (t && p->found.texts_n && !t->kept_until_ms)
+            bytes_printf(&x->resp->topics_read, "%.*s\n", SLICE_FMT(t->name));
+        if (below > 0)
+            search_gaps_add_place(&c->gaps, x->arena, x->view, p);
+        if (t && i == stop.place)
+            next = arena_printf(x->arena, "%d.%lld.%.*s", p->partition, (long long)below,
+                                SLICE_FMT(t->name));
+    }
+    json_end_array(&w);
+    search_gaps_put(&w, &c->gaps, x->arena);
+    if (!next)
+        api_put_unsearchable(x, &w);
+    json_member_cstr(&w, "next", next);
+    json_member_text(&w, "search", c->token);
+    json_end_object(&w);
+}
+
+static void on_export_searched(struct api_ctx *x, struct api_pending *p,
+                               const struct api_part *part, size_t n)
+{
+    struct erase_call c;
+    struct gathered g;
+    erase_call_resume(p, &c);
+    record_gather_merge(x->view, &c.search, part, n, &g);
+    if (g.stop.place < g.n && !view_topic_by_id(x->view, &c.search.place[g.stop.place].topic))
+        g.state = GATHERED_OUTDATED;
+    if (!gathered_respond(x, &g, c.token)) {
+        gathered_fold(&g, &c.search);
+        put_export_page(x, &c, g.stop);
+    }
+    gathered_free(&g);
+    record_search_free(&c.search);
+}
+
+static bool take_export(struct api_ctx *x, struct search_request *r, struct erase_call *c,
+                        struct slice *cursor)
+{
+    static const char *const members[] = {"subject", "topics", "cursor", "search"};
+    if (!search_request_read(x, members, sizeof members / sizeof *members, r) ||
+        !search_request_text(x, r, "cursor", cursor))
+        return false;
+    if (!r->subject.n) {
+        api_problem(x, 422, "value.invalid", "subject is required");
+        return false;
+    }
+    c->token = r->token;
+    search_request_add_query(r, &c->search);
+    return search_request_conceals(x, r, "the reason", api_header(x->call, "x-writ-reason")) &&
+           search_request_add_topics(x, r, export_denial,
+                                     SEARCH_SUBJECT | SEARCH_UNREADABLE | SEARCH_TEXTS, &c->search,
+                                     &c->gaps);
+}
+
+/* No record is returned without a token, and no token without an audit record. */
+void api_export_personal(struct api_ctx *x)
+{
+    struct search_request r;
+    struct erase_call c = {0};
+    struct slice cursor;
+    bool is_valid = take_export(x, &r, &c, &cursor);
+    if (is_valid && r.is_new) {
+        search_request_audit(x, &r, &c.search, "personal.exported");
+    } else if (is_valid && (!cursor.n || skip_to_cursor(x, cursor, &c.search))) {
+        struct api_pending *p = erase_call_keep(x, &c);
+        p->on_gathered = on_export_searched;
+        record_gather(x, p, &c.search);
+    }
+    record_search_free(&c.search);
+    json_free(&r.body);
+}

@@ -1,0 +1,241 @@
+/* Compares the flows of a topic with the Producers that declare it and the Grants that allow it. */
+#include "access/rules.h"
+#include "api/flows/flows.h"
+
+#include "base/mem.h"
+#include "catalogue/retired_keys.h"
+
+#define BIT(operation) (UINT32_C(1) << ACCESS_##operation)
+
+struct comparison {
+    struct api_ctx *x;
+    const struct api_topic_flows *of;
+    struct json_writer *w;
+    struct json_writer differences;
+    bool *documented;  /* for each flow: some document lets it write */
+    bool groups_write; /* a Grant lets an issuer's group write */
+    bool groups_administer;
+    const char *caveat;
+    struct slice *webhook; /* "team:NAME" for each webhook of the topic */
+    size_t webhooks_n;
+};
+
+static bool lists(const struct name_list *principals, struct slice principal)
+{
+    for (size_t i = 0; i < principals->n; i++)
+        if (slice_eq(principals->item[i], principal) || slice_eq_str(principals->item[i], "*"))
+            return true;
+    return false;
+}
+
+static bool is_member(const struct view *v, struct slice team, struct slice principal)
+{
+    const struct view_document *d = team.n ? view_document_by_name(v, DOCUMENT_TEAM, team) : NULL;
+    return d && lists(&d->document->team.members, principal);
+}
+
+/* `entry` is one of a Grant's principals. */
+static bool covers(const struct view *v, struct slice entry, struct slice principal)
+{
+    const struct slice prefix = SLICE_LIT("team:");
+    if (slice_starts(entry, prefix) && !slice_eq(entry, principal))
+        return is_member(v, slice_of(entry.p + prefix.n, entry.n - prefix.n), principal);
+    return slice_eq(entry, principal) || slice_eq_str(entry, "*");
+}
+
+static bool is_writing(const struct flow *f)
+{
+    return f->id.kind == FLOW_PRODUCER || f->id.kind == FLOW_WRITE_PERMISSION;
+}
+
+/* Key IDs are never used again, so a retired key tells a deleted Producer from its namesake. */
+static bool writes_as(const struct view *v, const struct flow *f, const struct producer *p)
+{
+    return is_writing(f) &&
+           (f->id.name.n ? slice_eq(api_flow_signer(f), p->name) && !view_retired_key(v, f->id.name)
+                         : lists(&p->principals, f->id.principal));
+}
+
+const struct producer *api_flow_producer(const struct view *v, const struct flow *f)
+{
+    if (f->id.name.n) {
+        const struct view_document *d =
+            view_document_by_name(v, DOCUMENT_PRODUCER, api_flow_signer(f));
+        return d && !view_retired_key(v, f->id.name) ? &d->document->producer : NULL;
+    }
+    size_t from = 0, n = view_documents_of(v, DOCUMENT_PRODUCER, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct producer *p = &view_document_at(v, i)->document->producer;
+        if (writes_as(v, f, p) && view_producer_granted(p, f->id.topic))
+            return p;
+    }
+    return NULL;
+}
+
+static void add_difference(struct comparison *c, const char *kind, struct slice name,
+                           const char *operation, const char *document, const char *detail)
+{
+    struct json_writer *w = &c->differences;
+    json_begin_object(w);
+    json_member_cstr(w, "kind", kind);
+    json_member_text(w, "name", name);
+    json_member_cstr(w, "operation", operation);
+    json_member_cstr(w, "document", document);
+    json_member_cstr(w, "detail", detail);
+    json_end_object(w);
+}
+
+static const char *qualified(const struct comparison *c, const char *detail)
+{
+    return c->caveat[0] ? arena_printf(c->x->arena, "%s%s", detail, c->caveat) : detail;
+}
+
+/* A webhook depends on the permission of its team even while it is paused. */
+static void find_webhooks(struct comparison *c)
+{
+    const struct view *v = c->x->view;
+    size_t from = 0, n = view_documents_of(v, DOCUMENT_WEBHOOK, &from), cap = 0;
+    for (size_t i = from; i < from + n; i++) {
+        const struct view_document *d = view_document_at(v, i);
+        struct slice topic = d->document->webhook.topic;
+        if (!slice_eq(topic, c->of->topic->name))
+            continue;
+        MEM_ROOM(c->webhook, c->webhooks_n, cap, 4);
+        c->webhook[c->webhooks_n++] =
+            slice_str(arena_printf(c->x->arena, "team:%.*s", SLICE_FMT(d->document->webhook.team)));
+    }
+}
+
+static void put_declared(struct comparison *c, const struct producer *p)
+{
+    bool used = false;
+    for (size_t i = 0; i < c->of->n + c->of->uses_n; i++)
+        if (writes_as(c->x->view, c->of->flow[i], p))
+            used = c->documented[i] = true;
+    /* With access control, a principal needs its permission also to send what others have signed.
+     */
+    for (size_t i = 0; c->x->view->access && i < c->of->n + c->of->uses_n; i++)
+        used |= is_writing(c->of->flow[i]) && lists(&p->principals, c->of->flow[i]->id.principal);
+    json_begin_object(c->w);
+    json_member_text(c->w, "producer", p->name);
+    json_member_text(c->w, "team", p->team);
+    json_member_bool(c->w, "used", used);
+    json_end_object(c->w);
+    if (!used)
+        add_difference(c, "unused_permission", p->name, "write",
+                       arena_printf(c->x->arena, "Producer/%.*s", SLICE_FMT(p->name)),
+                       qualified(c, "declared as a producer, but has not written"));
+}
+
+static void put_allowed(struct comparison *c, const struct grant *g, struct slice entry, bool write)
+{
+    const char *operation = write ? "write" : "read";
+    bool used = false;
+    for (size_t i = 0; !write && i < c->webhooks_n; i++)
+        used |= covers(c->x->view, entry, c->webhook[i]);
+    for (size_t i = 0; i < c->of->n + c->of->uses_n; i++) {
+        const struct flow *f = c->of->flow[i];
+        if (is_writing(f) == write && covers(c->x->view, entry, f->id.principal))
+            used = c->documented[i] = true;
+    }
+    /* These roles are for managing topics, so it is normal that they do not write or read. */
+    if (g->role != ACCESS_ROLE_NONE && g->role != ACCESS_ROLE_PRODUCER &&
+        g->role != ACCESS_ROLE_CONSUMER)
+        return;
+    json_begin_object(c->w);
+    json_member_text(c->w, "principal", entry);
+    json_member_cstr(c->w, "operation", operation);
+    json_member_text(c->w, "grant", g->name);
+    json_member_bool(c->w, "used", used);
+    json_end_object(c->w);
+    if (!used)
+        add_difference(
+            c, "unused_permission", entry, operation,
+            arena_printf(c->x->arena, "Grant/%.*s", SLICE_FMT(g->name)),
+            qualified(c, write ? "may write, but has not written" : "may read, but has not read"));
+}
+
+static void compare_producers(struct comparison *c)
+{
+    size_t from = 0, n = view_documents_of(c->x->view, DOCUMENT_PRODUCER, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct producer *p = &view_document_at(c->x->view, i)->document->producer;
+        if (view_producer_granted(p, c->of->topic->name))
+            put_declared(c, p);
+    }
+}
+
+static void compare_grants(struct comparison *c)
+{
+    size_t from = 0, n = view_documents_of(c->x->view, DOCUMENT_GRANT, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct grant *g = &view_document_at(c->x->view, i)->document->grant;
+        uint32_t operations = g->deny ? 0 : access_granted(g, c->of->topic->name);
+        if (g->issuer_groups.n > 0 && operations & BIT(WRITE)) {
+            c->groups_write |= g->role != ACCESS_ROLE_ADMINISTRATOR;
+            c->groups_administer |= g->role == ACCESS_ROLE_ADMINISTRATOR;
+        }
+        for (size_t k = 0; operations && k < g->principals.n; k++) {
+            if (operations & BIT(WRITE))
+                put_allowed(c, g, g->principals.item[k], true);
+            if (operations & BIT(READ))
+                put_allowed(c, g, g->principals.item[k], false);
+        }
+    }
+}
+
+static void compare_flows(struct comparison *c)
+{
+    struct slice team = view_topic_team(c->x->view, c->of->topic), listed = SLICE_NULL;
+    bool read = c->webhooks_n > 0;
+    for (size_t i = 0; i < c->of->n; i++) {
+        const struct flow_id *id = &c->of->flow[i]->id;
+        struct slice name = id->name.n ? id->name : id->principal;
+        read |= id->kind != FLOW_PRODUCER;
+        if (id->kind != FLOW_PRODUCER || c->documented[i] || slice_eq(name, listed) ||
+            is_member(c->x->view, team, id->principal))
+            continue;
+        /* Flows do not record groups, but access control has admitted this writer. */
+        if (c->groups_write && c->x->view->access)
+            continue;
+        add_difference(c, "undeclared_writer", name, "write", NULL,
+                       c->groups_write || c->groups_administer
+                           ? "writes, but is in no Producer, Grant or Team for this topic, unless "
+                             "through an issuer's group"
+                           : "writes, but is in no Producer, Grant or Team for this topic");
+        listed = name;
+    }
+    if (!read)
+        add_difference(c, "unread_topic", SLICE_NULL, "read", NULL,
+                       qualified(c, "nobody has read this topic"));
+}
+
+void api_put_flow_differences(struct api_ctx *x, struct json_writer *w,
+                              const struct api_topic_flows *of, const char *caveat)
+{
+    struct bytes text = {0};
+    struct comparison c = {.x = x, .of = of, .w = w, .caveat = caveat};
+    /* Derived topics have no documents of their own, and are often never read. */
+    bool compared = !view_is_ladder(of->topic) && !view_is_quarantine(of->topic);
+    c.documented = arena_zalloc(x->arena, of->n + of->uses_n + 1, sizeof *c.documented);
+    json_writer_init(&c.differences, &text);
+    json_begin_array(&c.differences);
+    json_name(w, "declared");
+    json_begin_array(w);
+    if (compared)
+        compare_producers(&c);
+    json_end_array(w);
+    json_name(w, "allowed");
+    json_begin_array(w);
+    if (compared) {
+        find_webhooks(&c);
+        compare_grants(&c);
+        compare_flows(&c);
+    }
+    json_end_array(w);
+    json_end_array(&c.differences);
+    json_name(w, "differences");
+    json_put_raw(w, bytes_slice(&text));
+    bytes_free(&text);
+    mem_free(c.webhook);
+}

@@ -1,0 +1,182 @@
+/* A link's secret and commands. Its document is handled in document.c. */
+#include "api/links/link_commands.h"
+
+#include "api/masks/clearance.h"
+#include "base/codec.h"
+#include "catalogue/links/links.h"
+
+enum { DEFAULT_TIMEOUT_MS = 60000 };
+
+static bool invalid(struct api_ctx *x, const char *why)
+{
+    api_problem(x, 422, "value.invalid", "%s", why);
+    return false;
+}
+
+static bool take_secret(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+{
+    static const char *const members[] = {"secret"};
+    uint32_t secret = json_get(doc, 0, "secret");
+    if (!api_known_members(x, doc, 0, members, 1))
+        return false;
+    if (json_type(doc, secret) != JSON_STRING)
+        return invalid(x, "secret must be a string");
+    r->link.text = arena_copy(&r->arena, json_string(doc, secret, x->arena));
+    r->call = SLICE_NULL; /* it must never be stored as a pending change */
+    return true;
+}
+
+static bool take_patterns(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+{
+    uint32_t list = json_get(doc, 0, "topics");
+    struct name_list *out = &r->link.patterns;
+    if (json_type(doc, list) != JSON_ARRAY || doc->node[list].count > REQUEST_LINK_ITEMS_MAX)
+        return false;
+    out->item = arena_zalloc(&r->arena, doc->node[list].count + 1, sizeof *out->item);
+    for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
+        struct slice text =
+            json_type(doc, i) == JSON_STRING ? json_string(doc, i, x->arena) : SLICE_NULL;
+        if (text.n == 0 || slice_find(text, 0))
+            return false;
+        out->item[out->n++] = arena_copy(&r->arena, text);
+    }
+    return true;
+}
+
+static bool take_options(struct api_ctx *x, const struct json_doc *doc, struct request *r,
+                         int64_t *timeout_ms)
+{
+    uint32_t timeout = json_get(doc, 0, "timeout"), dry_run = json_get(doc, 0, "dry_run");
+    *timeout_ms = DEFAULT_TIMEOUT_MS;
+    if (timeout != JSON_NONE && (json_type(doc, timeout) != JSON_STRING ||
+                                 !duration_parse(json_string(doc, timeout, x->arena), timeout_ms)))
+        return invalid(x, "timeout must be a duration, such as \"5m\"");
+    r->dry_run = json_type(doc, dry_run) == JSON_TRUE;
+    if (dry_run != JSON_NONE && !r->dry_run && json_type(doc, dry_run) != JSON_FALSE)
+        return invalid(x, "dry_run must be true or false");
+    return api_take_guards(x, doc, json_get(doc, 0, "accept"), r);
+}
+
+static bool take_command(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+{
+    static const char *const members[] = {"topics", "timeout", "accept", "dry_run"};
+    if (!api_known_members(x, doc, 0, members, sizeof members / sizeof *members))
+        return false;
+    if (!take_patterns(x, doc, r))
+        return invalid(x, arena_printf(x->arena,
+                                       "topics must be a list of at most %d names or "
+                                       "prefixes that end in *",
+                                       REQUEST_LINK_ITEMS_MAX));
+    return take_options(x, doc, r, &r->link.timeout_ms);
+}
+
+/* A revert writes the real records to the other cluster. */
+static bool take_revert(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+{
+    const struct name_list *patterns = &r->link.patterns;
+    bool ok = take_command(x, doc, r);
+    for (size_t i = 0; ok && i < x->view->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(x->view, i);
+        bool is_linked = t->link && slice_eq(t->link->link, r->name);
+        for (size_t k = 0; ok && is_linked && k < patterns->n; k++)
+            ok = !access_pattern_fits(patterns->item[k], t->name) || api_cleared_or_403(x, t->name);
+    }
+    return ok;
+}
+
+static bool take_number(struct api_ctx *x, const struct json_doc *doc, const char *name,
+                        int64_t *out)
+{
+    uint32_t at = json_get(doc, 0, name);
+    return at == JSON_NONE || (json_int64(doc, at, out) && *out >= 0) ||
+           invalid(x, arena_printf(x->arena, "%s must be a non-negative integer", name));
+}
+
+static bool take_site_command(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+{
+    static const char *const members[] = {"timeout", "accept", "dry_run", "site_version",
+                                          "saved_ms"};
+    int64_t version = 0;
+    if (!api_known_members(x, doc, 0, members, sizeof members / sizeof *members) ||
+        !take_number(x, doc, "site_version", &version) ||
+        !take_number(x, doc, "saved_ms", &r->site.saved_ms))
+        return false;
+    r->site.version = (uint64_t)version;
+    return take_options(x, doc, r, &r->site.timeout_ms);
+}
+
+static void on_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    if (r->code == ERR_OK && p->route->status == 204)
+        x->resp->status = 204;
+    else
+        api_put_plan(x, r, p->dry_run);
+}
+
+static void submit_request(struct api_ctx *x, struct request *r,
+                           bool (*take)(struct api_ctx *x, const struct json_doc *doc,
+                                        struct request *r))
+{
+    struct json_doc doc = {0};
+    r->name = arena_copy(&r->arena, x->param[0]);
+    if (api_body(x, &doc) && take(x, &doc, r)) {
+        struct api_pending *p = api_pending_new(x);
+        p->dry_run = r->dry_run;
+        p->on_result = on_result;
+        api_ask_catalogue(x, r, p);
+    } else {
+        request_free(r);
+    }
+    json_free(&doc);
+}
+
+static void submit(struct api_ctx *x, enum link_action action)
+{
+    struct request *r = api_request_new(x, REQUEST_LINK_COMMAND);
+    r->link.action = action;
+    submit_request(x, r,
+                   action == LINK_SET_SECRET ? take_secret
+                   : action == LINK_REVERT   ? take_revert
+                                             : take_command);
+}
+
+static void submit_for_site(struct api_ctx *x, enum site_action action)
+{
+    struct request *r = api_request_new(x, REQUEST_SITE_COMMAND);
+    r->site.action = action;
+    submit_request(x, r, take_site_command);
+}
+
+void api_switch_over(struct api_ctx *x)
+{
+    submit_for_site(x, SITE_SWITCHOVER);
+}
+
+void api_fail_over(struct api_ctx *x)
+{
+    submit_for_site(x, SITE_FAILOVER);
+}
+
+void api_put_link_secret(struct api_ctx *x)
+{
+    submit(x, LINK_SET_SECRET);
+}
+
+void api_promote_link(struct api_ctx *x)
+{
+    submit(x, LINK_PROMOTE);
+}
+
+void api_revert_link(struct api_ctx *x)
+{
+    submit(x, LINK_REVERT);
+}
+
+void api_resync_link(struct api_ctx *x)
+{
+    const struct view_document *site = view_site_link(x->view);
+    if (site && slice_eq(site->name, x->param[0]))
+        submit_for_site(x, SITE_RESYNC);
+    else
+        submit(x, LINK_RESYNC);
+}

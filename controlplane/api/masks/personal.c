@@ -1,0 +1,254 @@
+/* GET /v1/personal: for each topic, where it has personal data, how long that stays, and who sees
+ * it. A derived topic is listed with its parent. */
+#include "api/masks/personal.h"
+
+#include "access/rules.h"
+#include "api/visible.h"
+#include "catalogue/masks/view_mask.h"
+#include "catalogue/masks/view_personal.h"
+
+static void put_names(struct json_writer *w, const char *member, const struct name_list *list)
+{
+    json_name(w, member);
+    json_begin_array(w);
+    for (size_t i = 0; i < list->n; i++)
+        json_put_string(w, list->item[i]);
+    json_end_array(w);
+}
+
+/* ---- where it is ---- */
+
+struct field_list {
+    struct json_writer *w;
+    bool masks;
+};
+
+static void put_field(struct json_writer *w, struct slice name, bool is_tagged,
+                      const char *replacement)
+{
+    json_begin_object(w);
+    json_member_text(w, "field", name);
+    json_member_bool(w, "tagged", is_tagged);
+    json_member_cstr(w, "replacement", replacement);
+    json_end_object(w);
+}
+
+static void put_value_field(void *arg, const struct schema_mask_field *f)
+{
+    static const char *const names[] = {
+        [MASK_ABSENT] = "absent", [MASK_NULL] = "null",   [MASK_DEFAULT] = "default",
+        [MASK_ZERO] = "zero",     [MASK_GIVEN] = "given", [MASK_IMPOSSIBLE] = "withheld"};
+    const struct field_list *list = arg;
+    put_field(list->w, personal_field_name(f->pointer), f->is_tagged,
+              list->masks ? names[f->replacement] : NULL);
+}
+
+static void put_fields(const struct view *v, struct json_writer *w, const struct view_topic *t)
+{
+    const struct personal *p = &t->contract->personal;
+    struct field_list list = {w, contract_masks(t->contract)};
+    struct view_mask *mask = view_mask_open(v, t);
+    json_name(w, "fields");
+    json_begin_array(w);
+    bool is_complete = schema_mask_fields(view_mask_schema(mask), put_value_field, &list);
+    view_mask_close(mask);
+    for (size_t i = 0; i < p->fields.n; i++) {
+        struct slice detail;
+        if (personal_item_parse(p->fields.item[i], &detail) != PERSONAL_IN_VALUE)
+            put_field(w, p->fields.item[i], false, list.masks ? "absent" : NULL);
+    }
+    json_end_array(w);
+    json_member_bool(w, "fields_complete", is_complete);
+    put_names(w, "tags", &p->tags);
+    json_member_text(w, "subject", p->subject);
+}
+
+/* ---- how long it stays ---- */
+
+static void put_retention(struct json_writer *w, const struct view_topic *t)
+{
+    bool expires = t->cleanup != CLEANUP_COMPACT;
+    json_member_known(w, "retention_ms", expires ? t->retention_ms : -1);
+    json_member_bool(w, "compacted", t->cleanup != CLEANUP_DELETE);
+    json_member_bool(w, "tiered", t->tiering.on || t->tier);
+    json_member_time_if(w, "kept_until", t->kept_until_ms > 0, t->kept_until_ms);
+}
+
+/* Names are sorted among the live topics, and again among the deleted ones, which begin with a
+ * mark. */
+static void put_derived_among(struct api_ctx *x, struct json_writer *w, const struct view_topic *t,
+                              size_t from, size_t to)
+{
+    static const char *const kinds[] = {[TOPIC_QUARANTINE] = "quarantine",
+                                        [TOPIC_RETRY] = "retry",
+                                        [TOPIC_DEAD_LETTERS] = "dead_letters",
+                                        [TOPIC_OBJECT_STORE] = "attachments"};
+    for (size_t i = from; i < to; i++) {
+        const struct view_topic *d = view_topic_at(x->view, i);
+        if (!d->kept_until_ms && !slice_starts(d->name, view_topic_name(t)))
+            break;
+        if (!view_is_derived(d) || view_contract_origin(x->view, d) != t)
+            continue;
+        json_begin_object(w);
+        json_member_text(w, "topic",
+                         api_sees_topic(x, view_topic_name(d)) ? view_topic_name(d) : SLICE_NULL);
+        json_member_cstr(w, "kind", kinds[d->kind]);
+        put_retention(w, d);
+        json_end_object(w);
+    }
+}
+
+static void put_derived(struct api_ctx *x, struct json_writer *w, const struct view_topic *t)
+{
+    const struct view *v = x->view;
+    json_name(w, "derived");
+    json_begin_array(w);
+    put_derived_among(x, w, t, view_topic_find(v, view_topic_name(t)), v->topics_n);
+    put_derived_among(x, w, t, v->topics_n, v->topics_all_n);
+    json_end_array(w);
+}
+
+/* ---- who sees it ---- */
+
+static void put_reader(struct json_writer *w, const struct document *d)
+{
+    static const struct name_list none;
+    bool is_grant = d->kind == DOCUMENT_GRANT;
+    json_begin_object(w);
+    json_member_cstr(w, "kind", document_kind_name(d->kind));
+    json_member_text(w, "name", d->name);
+    json_member_cstr(w, "effect", is_grant && d->grant.deny ? "deny" : "allow");
+    put_names(w, "principals", is_grant ? &d->grant.principals : &d->team.members);
+    put_names(w, "issuer_groups", is_grant ? &d->grant.issuer_groups : &none);
+    json_end_object(w);
+}
+
+/* Of masked data, those who are cleared; otherwise those who may read. */
+static void put_readers(struct api_ctx *x, struct json_writer *w, struct viewer *s,
+                        const struct view_topic *t)
+{
+    bool masks = contract_masks(t->contract);
+    struct slice name = view_topic_name(t);
+    const struct view_document *team =
+        view_document_by_name(x->view, DOCUMENT_TEAM, t->contract->team);
+    size_t from, n = view_documents_of(x->view, DOCUMENT_GRANT, &from), hidden = 0;
+    bool sees_grants = api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GRANT}, SLICE_NULL);
+    bool sees_teams = api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_TEAM}, SLICE_NULL);
+    json_name(w, "readers");
+    json_begin_array(w);
+    if (team && !masks && sees_teams)
+        put_reader(w, team->document);
+    hidden += team && !masks && !sees_teams;
+    for (size_t i = from; i < from + n; i++) {
+        const struct document *d = view_document_at(x->view, i)->document;
+        if (masks ? !access_grants_clearance(&d->grant, name)
+                  : !(access_granted(&d->grant, name) & 1U << ACCESS_READ))
+            continue;
+        if (sees_grants && viewer_sees_document(s, d) != VISIBLE_NOT)
+            put_reader(w, d);
+        else
+            hidden++;
+    }
+    json_end_array(w);
+    json_member_int(w, "readers_hidden", (int64_t)hidden);
+}
+
+static void put_webhooks(struct api_ctx *x, struct json_writer *w, struct viewer *s,
+                         const struct view_topic *t)
+{
+    const struct view *v = x->view;
+    size_t from, n = view_documents_of(v, DOCUMENT_WEBHOOK, &from);
+    bool sees = api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_WEBHOOK}, SLICE_NULL);
+    json_name(w, "webhooks");
+    json_begin_array(w);
+    for (size_t i = from; i < from + n; i++) {
+        const struct document *d = view_document_at(v, i)->document;
+        const struct view_topic *read = slice_starts(d->webhook.topic, t->name)
+                                            ? view_topic_by_name(v, d->webhook.topic)
+                                            : NULL;
+        if (view_contract_origin(v, read) != t)
+            continue;
+        bool is_visible = sees && viewer_sees_document(s, d) != VISIBLE_NOT;
+        json_begin_object(w);
+        json_member_text(w, "name", is_visible ? d->name : SLICE_NULL);
+        json_member_text(w, "team", is_visible ? d->webhook.team : SLICE_NULL);
+        json_member_bool(w, "masked",
+                         contract_masks(t->contract) &&
+                             !view_team_is_cleared(v, d->webhook.team, read));
+        json_end_object(w);
+    }
+    json_end_array(w);
+}
+
+/* ---- the list ---- */
+
+static const char *mode_of(const struct view_topic *t)
+{
+    const char *mode = t->contract ? personal_mode_name(t->contract->personal.mode) : NULL;
+    return mode ? mode : "unstated";
+}
+
+static void put_topic(struct api_ctx *x, struct json_writer *w, struct viewer *s,
+                      const struct view_topic *t)
+{
+    json_begin_object(w);
+    json_member_text(w, "topic", view_topic_name(t));
+    json_member_text(w, "team", t->contract ? t->contract->team : SLICE_NULL);
+    json_member_cstr(w, "mode", mode_of(t));
+    put_retention(w, t);
+    if (contract_has_personal_data(t->contract)) {
+        json_member_cstr(w, "access", x->view->access ? "on" : "off");
+        put_fields(x->view, w, t);
+        put_derived(x, w, t);
+        put_readers(x, w, s, t);
+        put_webhooks(x, w, s, t);
+    }
+    json_end_object(w);
+}
+
+struct filter {
+    struct slice pattern, team, mode;
+};
+
+static bool is_listed(struct api_ctx *x, const struct filter *f, const struct view_topic *t)
+{
+    struct slice name = view_topic_name(t);
+    bool has_mode = !f->mode.n || slice_eq_str(f->mode, mode_of(t)) ||
+                    (slice_eq_str(f->mode, "marked") && contract_has_personal_data(t->contract));
+    return has_mode && !t->internal && !(view_is_derived(t) && view_contract_origin(x->view, t)) &&
+           (!f->pattern.n || access_pattern_fits(f->pattern, name)) &&
+           (!f->team.n || (t->contract && slice_eq(f->team, t->contract->team))) &&
+           api_sees_topic(x, name);
+}
+
+static struct slice stored_name_at(const struct view *v, size_t i)
+{
+    return view_topic_at(v, i)->name;
+}
+
+void api_list_personal(struct api_ctx *x)
+{
+    const struct filter f = {api_query(x, "topic"), api_query(x, "team"), api_query(x, "mode")};
+    const struct view *v = x->view;
+    struct slice cursor, last = SLICE_NULL, next = SLICE_NULL;
+    struct json_writer w;
+    int32_t limit, taken = 0;
+    if (!api_page(x, &limit, &cursor))
+        return;
+    struct viewer viewer = api_viewer(x);
+    api_begin_list(x, &w);
+    for (size_t i = api_page_start(v, 0, v->topics_all_n, stored_name_at, cursor, SLICE_LIT(""));
+         i < v->topics_all_n && !next.p; i++) {
+        const struct view_topic *t = view_topic_at(v, i);
+        if (!is_listed(x, &f, t))
+            continue;
+        if (taken++ == limit)
+            next = last;
+        else
+            put_topic(x, &w, &viewer, t);
+        last = t->name;
+    }
+    json_end_array(&w);
+    json_member_text(&w, "next", next);
+    json_end_object(&w);
+}

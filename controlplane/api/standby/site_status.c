@@ -1,0 +1,35 @@
+#include "api/standby/site_status.h"
+#include "api/internal.h"
+
+bool site_is_reported(const struct view *v)
+{
+    return v && (v->site.status.role != SITE_PRIMARY || view_site_link(v));
+}
+
+void site_put_members(struct json_writer *w, const struct view *v)
+{
+    const struct site_status *s = &v->site.status;
+    const struct view_document *link = view_site_link(v);
+    json_member_cstr(w, "role", site_role_name(s->role));
+    json_member_int(w, "term", s->term);
+    json_member_bool(w, "accepts_writes", site_accepts_writes(&v->site));
+    json_member_bool(w, "has_yielded", s->has_yielded);
+    json_member_int(w, "version", (int64_t)v->site.version);
+    json_member_time_if(w, "since", v->site.changed_ms > 0, v->site.changed_ms);
+    json_member_text(w, "link", link ? link->name : SLICE_NULL);
+}
+
+bool site_knows_groups(struct api_ctx *x)
+{
+    if (!x->view || site_originates(&x->view->site))
+        return true;
+    enum site_role role = x->view->site.status.role;
+    if (site_role_has_other_primary(role))
+        api_problem(x, 409, "site.standby",
+                    "groups and queues are unknown here, because they are served only by the "
+                    "primary site");
+    else
+        api_problem(x, 503, "site.switching",
+                    "groups and queues are unknown while the site changes its role: try again");
+    return false;
+}

@@ -1,0 +1,17 @@
+/* What the status of a node and of a link say about a pair of sites. */
+#ifndef API_SITE_STATUS_H
+#define API_SITE_STATUS_H
+
+#include "base/json.h"
+#include "catalogue/links/links.h"
+
+/* A cluster that is not one of a pair reports nothing about sites. The view may be NULL. */
+bool site_is_reported(const struct view *v);
+/* Writes the members of the schema Site. */
+void site_put_members(struct json_writer *w, const struct view *v);
+
+struct api_ctx;
+/* Returns false after it has responded, if the site runs no coordinators. */
+bool site_knows_groups(struct api_ctx *x);
+
+#endif

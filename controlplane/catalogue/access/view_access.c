@@ -1,0 +1,142 @@
+/* Builds the access rules from the documents of a view. */
+#include "access/rules.h"
+#include "catalogue/access/view_permits.h"
+#include "catalogue/config.h"
+#include "catalogue/internal.h"
+#include "catalogue/joins.h"
+#include "catalogue/standby/copied.h"
+
+struct slice view_topic_team(const struct view *v, const struct view_topic *t)
+{
+    if (view_is_derived(t)) {
+        const struct view_topic *live = view_topic_live(v, t->parent.topic);
+        t = live ? live : view_topic_kept(v, t->parent.topic);
+    }
+    return t && t->contract ? t->contract->team : SLICE_NULL;
+}
+
+/* Also covers soft-deleted topics, so that their team is told that the topic is deleted rather
+ * than that permission is denied. */
+static struct slice team_of(const struct view *v, struct slice topic, bool of_subjects, bool *known)
+{
+    const struct view_topic *t = v ? view_topic_by_name(v, topic) : NULL;
+    *known = t && !t->deleted;
+    if (v && !*known)
+        t = view_topic_kept(v, topic);
+    if (!t || (of_subjects && config_own_number(t, CONFIG_SUBJECTS_UNOWNED)))
+        return SLICE_NULL;
+    return view_topic_team(v, t);
+}
+
+static struct slice origin_of(const struct view *v, struct slice topic, bool *hands_back)
+{
+    struct view_resolved r = view_resolve(v, topic);
+    *hands_back = r.hands_back;
+    return r.parent.topic;
+}
+
+struct access_builder *view_access_begin(void)
+{
+    struct access_builder *b = access_begin(team_of);
+    access_set_origins(b, origin_of);
+    return b;
+}
+
+struct access_rules *view_access_rules(const struct view *v)
+{
+    struct access_builder *b = view_access_begin();
+    for (size_t i = 0; i < v->documents_n; i++)
+        access_add(b, view_document_at(v, i)->document);
+    return access_end(b);
+}
+
+bool view_joins_are_reserved(const struct view *v)
+{
+    return full_of(v)->joins_reserved;
+}
+
+static bool is_unchecked(const struct view *v, struct slice by, uint64_t version)
+{
+    return by.n && version > v->access_version;
+}
+
+bool view_next_unchecked(const struct view *v, size_t *at, struct view_unchecked *out)
+{
+    size_t users = view_credentials_n(v);
+    for (size_t i; (i = (*at)++) < v->documents_n + users;) {
+        if (i < v->documents_n) {
+            const struct view_document *d = view_document_at(v, i);
+            *out = (struct view_unchecked){false, d->name, d->unchecked, d->updated_ms};
+            if (d->kind == DOCUMENT_GRANT && is_unchecked(v, d->unchecked, d->version))
+                return true;
+            continue;
+        }
+        const struct view_credential *k = view_credential_at(v, i - v->documents_n);
+        *out = (struct view_unchecked){true, k->user, k->unchecked, k->updated_ms};
+        if (is_unchecked(v, k->unchecked, k->rev))
+            return true;
+    }
+    return false;
+}
+
+static bool is_about_rights(enum document_kind kind)
+{
+    return kind == DOCUMENT_TEAM || kind == DOCUMENT_PRODUCER || kind == DOCUMENT_GRANT;
+}
+
+/* Updates full->recent for one changed document. Returns false if the base rules must be rebuilt
+ * instead. */
+static bool note_recent(struct view_full *full, const struct view *old,
+                        const struct touched_name *name)
+{
+    const struct view_document *was = view_document_by_name(old, name->kind, name->name);
+    const struct view_document *is = view_document_by_name(&full->v, name->kind, name->name);
+    size_t at = 0;
+    while (at < full->recent_n && full->recent[at] != was)
+        at++;
+    if (name->kind == DOCUMENT_TEAM || (was && at == full->recent_n) || at == VIEW_RECENT_MAX)
+        return false;
+    if (was)
+        full->recent[at] = full->recent[--full->recent_n];
+    if (is)
+        full->recent[full->recent_n++] = is;
+    return true;
+}
+
+static struct access_rules *next_rules(struct view_full *full, const struct view_full *old,
+                                       const struct touched *t)
+{
+    const struct access_rules *before = old->parts.access;
+    bool touched = false, fits = before != NULL;
+    memcpy(full->recent, old->recent, sizeof full->recent);
+    full->recent_n = old->recent_n;
+    for (size_t i = 0; fits && i < t->names_n; i++) {
+        if (!is_about_rights(t->name[i].kind))
+            continue;
+        touched = true;
+        fits = note_recent(full, &old->v, &t->name[i]);
+    }
+    if (!fits) {
+        full->recent_n = 0;
+        return view_access_rules(&full->v);
+    }
+    if (!touched)
+        return access_ref(before);
+    struct access_builder *b = view_access_begin();
+    access_set_base(b, before);
+    for (size_t i = 0; i < full->recent_n; i++)
+        access_add(b, full->recent[i]->document);
+    return access_end(b);
+}
+
+void build_access(struct catalogue *c, struct view_full *full, const struct view_full *old,
+                  const struct touched *t)
+{
+    struct row row;
+    full->v.access_version = meta_get(c, "access", &row) ? row.rev : 0;
+    if (full->v.access_version && slice_eq_str(row.cell[META_CONTENT].b, ACCESS_COPIED))
+        full->v.access_version--;
+    if (meta_number(c, "access", 0))
+        full->parts.access = next_rules(full, old, t);
+    full->v.access = full->parts.access;
+}

@@ -1,0 +1,306 @@
+/* Looking up erasures, their ranges and their progress. */
+#include "catalogue/erasure/erasure_progress.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "base/minmax.h"
+#include "catalogue/erasure/erasure_view.h"
+#include "catalogue/links/links.h"
+
+#include <stdlib.h>
+
+/* --- ranges --- */
+
+size_t erasures_find(const struct partition_erasures *e, int64_t offset)
+{
+    size_t low = 0, high = e ? e->range_n : 0;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (e->reach[middle] < offset)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+int64_t erasures_count(const struct partition_erasures *e, int64_t from, int64_t end)
+{
+    int64_t n = 0;
+    for (size_t i = erasures_find(e, from); e && i < e->range_n && e->range[i].first < end; i++) {
+        int64_t first = e->range[i].first > from ? e->range[i].first : from;
+        int64_t after = e->range[i].last < end ? e->range[i].last + 1 : end;
+        if (first < after) {
+            n += after - first;
+            from = after;
+        }
+    }
+    return n;
+}
+
+bool erasures_contain(const struct partition_erasures *e, int64_t offset, int32_t leader_epoch,
+                      int64_t timestamp)
+{
+    for (size_t i = erasures_find(e, offset); e && i < e->range_n; i++) {
+        const struct erased_range *r = &e->range[i];
+        if (r->first > offset)
+            break;
+        if (r->last >= offset &&
+            (r->leader_epoch == ERASED_EPOCH_UNKNOWN
+                 ? timestamp >= r->min_timestamp && timestamp <= r->max_timestamp
+                 : r->leader_epoch == leader_epoch))
+            return true;
+    }
+    return false;
+}
+
+bool erasures_overlap(const struct partition_erasures *e, int64_t first, int64_t last,
+                      int32_t leader_epoch)
+{
+    for (size_t i = erasures_find(e, first); e && i < e->range_n; i++) {
+        const struct erased_range *r = &e->range[i];
+        if (r->first > last)
+            break;
+        if (r->last >= first &&
+            (r->leader_epoch == ERASED_EPOCH_UNKNOWN || r->leader_epoch == leader_epoch))
+            return true;
+    }
+    return false;
+}
+
+/* --- erasures --- */
+
+static const struct part_erasures *part_of(const struct view *v)
+{
+    static const struct part_erasures none;
+    return full_of(v)->parts.erasures ? full_of(v)->parts.erasures : &none;
+}
+
+size_t view_erasures_n(const struct view *v)
+{
+    return part_of(v)->by_id.n;
+}
+
+const struct view_erasure *view_erasure_at(const struct view *v, size_t i)
+{
+    ASSERT(i < view_erasures_n(v));
+    return sorted_at(&part_of(v)->by_id, i);
+}
+
+const struct view_erasure *view_erasure_by_id(const struct view *v, int64_t id)
+{
+    size_t i = view_erasure_find(v, id);
+    return i < view_erasures_n(v) && view_erasure_at(v, i)->id == id ? view_erasure_at(v, i) : NULL;
+}
+
+const struct view_erasure *view_pending_erasure(const struct view *v, size_t i)
+{
+    return i < part_of(v)->pending.n ? sorted_at(&part_of(v)->pending, i) : NULL;
+}
+
+size_t view_pending_erasures_n(const struct view *v)
+{
+    return part_of(v)->pending.n;
+}
+
+int64_t view_erasure_sequence(const struct view *v)
+{
+    return part_of(v)->sequence;
+}
+
+bool view_erasure_salt(const struct view *v, uint8_t salt[16])
+{
+    const struct view_erasure *e = part_of(v)->salted;
+    if (e)
+        memcpy(salt, e->salt, sizeof e->salt);
+    return e != NULL;
+}
+
+static int compare_topic(const void *id, const void *topic)
+{
+    return memcmp(id, &((const struct erasure_topic *)topic)->id, sizeof(struct topic_id));
+}
+
+const struct erasure_topic *erasure_topic_by_id(const struct view_erasure *e,
+                                                const struct topic_id *id)
+{
+    return e->topics_n ? bsearch(id, e->topic, e->topics_n, sizeof *e->topic, compare_topic) : NULL;
+}
+
+static int compare_partition(const void *number, const void *partition)
+{
+    int32_t x = *(const int32_t *)number;
+    int32_t y = ((const struct erasure_partition *)partition)->partition;
+    return (x > y) - (x < y);
+}
+
+const struct erasure_partition *erasure_partition_of(const struct erasure_topic *t,
+                                                     int32_t partition)
+{
+    if (!t || t->partitions_n == 0)
+        return NULL;
+    return bsearch(&partition, t->partition, t->partitions_n, sizeof *t->partition,
+                   compare_partition);
+}
+
+/* Copies the ranges to `out` unless that is NULL. Returns their number. */
+static size_t ranges_by_name(const struct view *v, struct slice name, int32_t partition,
+                             struct erased_range *out)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < view_erasures_n(v); i++) {
+        const struct view_erasure *e = view_erasure_at(v, i);
+        for (const struct erasure_topic *t = e->topic; t < e->topic + e->topics_n; t++) {
+            const struct erasure_partition *p =
+                slice_eq(t->name, name) ? erasure_partition_of(t, partition) : NULL;
+            for (size_t k = 0; p && out && k < p->range_n; k++)
+                out[n + k] = p->range[k];
+            n += p ? p->range_n : 0;
+        }
+    }
+    return n;
+}
+
+struct partition_erasures *view_erased_by_name(const struct view *v, struct slice name,
+                                               int32_t partition)
+{
+    size_t n = ranges_by_name(v, name, partition, NULL);
+    struct partition_erasures *e = mem_alloc(sizeof *e + n * (sizeof *e->range + sizeof *e->reach));
+    struct erased_range *range = (struct erased_range *)(e + 1);
+    int64_t *reach = (int64_t *)(range + n);
+    ranges_by_name(v, name, partition, range);
+    erased_ranges_sort(range, n);
+    erased_ranges_index(range, n, reach);
+    *e = (struct partition_erasures){view_erasure_sequence(v), range, n, reach, {0}};
+    return e;
+}
+
+/* --- progress --- */
+
+int64_t view_erasure_confirmed(const struct view *v, int32_t node, enum erasure_part part)
+{
+    const struct view_node *n = view_node_by_id(v, node);
+    const struct erasure_confirmation c = view_erasure_confirmation(v, node);
+    ASSERT(part < ERASURE_PARTS);
+    return n && n->broker_epoch == c.broker_epoch ? c.sequence[part] : 0;
+}
+
+bool erasure_needs_node(const struct view_node *n)
+{
+    return !view_node_is_gone(n) && !view_node_is_awaited(n);
+}
+
+bool erasure_needs_standby(const struct view *v)
+{
+    return site_role_leads(v->site.status.role) && (view_has_standby_token(v) || view_site_link(v));
+}
+
+int64_t view_erasure_nodes_confirmed(const struct view *v)
+{
+    int64_t all = view_erasure_sequence(v);
+    for (size_t i = 0; i < v->nodes_n && all > 0; i++)
+        for (int part = 0; part < ERASURE_PARTS && erasure_needs_node(&v->node[i]); part++)
+            all = min_i64(all, view_erasure_confirmed(v, v->node[i].id, (enum erasure_part)part));
+    return all;
+}
+
+int64_t view_erasure_standby_confirmed(const struct view *v)
+{
+    return view_erasure_confirmation(v, ERASURE_STANDBY).sequence[ERASURE_LOGS];
+}
+
+enum erasure_state view_erasure_state(const struct view *v, const struct view_erasure *e)
+{
+    if (e->done_ms)
+        return ERASURE_DONE;
+    return !e->is_checked && site_accepts_writes(&v->site) &&
+                   view_erasure_nodes_confirmed(v) >= e->sequence
+               ? ERASURE_CHECKING
+               : ERASURE_REMOVING;
+}
+
+const struct view_erasure *view_finished_erasure(const struct view *v)
+{
+    const struct view_erasure *e = view_pending_erasure(v, 0);
+    if (!e || !site_accepts_writes(&v->site))
+        return NULL;
+    int64_t confirmed = view_erasure_nodes_confirmed(v);
+    if (erasure_needs_standby(v))
+        confirmed = min_i64(confirmed, view_erasure_standby_confirmed(v));
+    for (size_t i = 1; e && !(e->is_checked && e->sequence <= confirmed); i++)
+        e = view_pending_erasure(v, i);
+    return e;
+}
+
+/* No search can look into a removed topic, so any of them may have the person's records. */
+bool erasure_awaits_purge(const struct view *v, const struct view_erasure *e)
+{
+    for (size_t i = 0; i < v->tier_purges_n; i++)
+        if (erasure_topic_by_id(e, &v->tier_purge[i].topic) ||
+            (e->has_digest && v->tier_purge[i].removed_ms <= e->created_ms))
+            return true;
+    return false;
+}
+
+static void describe_node(const struct view *v, const struct view_erasure *e,
+                          const struct view_node *n, struct bytes *out)
+{
+    size_t missing = 0;
+    for (enum erasure_part part = ERASURE_LOGS; part < ERASURE_PARTS; part++) {
+        if (view_erasure_confirmed(v, n->id, part) >= e->sequence)
+            continue;
+        if (missing++ == 0)
+            bytes_printf(out, "%snode %d (", out->n ? ", " : "", n->id);
+        if (!n->fenced)
+            bytes_printf(out, "%s%s", missing > 1 ? ", " : "", erasure_part_name(part));
+        if (!n->fenced && part == ERASURE_TIER && erasure_awaits_purge(v, e))
+            bytes_add_str(out, ": a deleted topic's objects are purged after 15 minutes");
+    }
+    if (missing && n->fenced)
+        bytes_add_str(out, slice_eq_str(n->state, "joining") ? "joining" : "down");
+    bytes_add_str(out, missing ? ")" : "");
+}
+
+static const char *standby_text(const struct view *v)
+{
+    const struct view_document *link = view_site_link(v);
+    if (!link)
+        return "the standby (this site has a token for one but no Link to it: apply the Link, or "
+               "revoke the token)";
+    return view_link_of(v, link->name).cluster_id.n
+               ? "the standby"
+               : "the standby (its Link has not reached it yet)";
+}
+
+void erasure_describe_waiting(const struct view *v, const struct view_erasure *e, struct bytes *out)
+{
+    struct bytes text = {0};
+    if (e->done_ms)
+        return;
+    for (size_t i = 0; i < v->nodes_n; i++)
+        if (erasure_needs_node(&v->node[i]))
+            describe_node(v, e, &v->node[i], &text);
+    if (text.n == 0 && !site_accepts_writes(&v->site))
+        bytes_add_str(&text, "the primary");
+    else if (text.n == 0 && !e->is_checked)
+        bytes_add_str(&text, "the last search");
+    if (erasure_needs_standby(v) && view_erasure_standby_confirmed(v) < e->sequence)
+        bytes_printf(&text, "%s%s", text.n ? " and " : "", standby_text(v));
+    bytes_add_slice(out, text.n ? bytes_slice(&text) : SLICE_LIT("the controller"));
+    bytes_free(&text);
+}
+
+const char *erasure_part_name(enum erasure_part part)
+{
+    static const char *const names[ERASURE_PARTS] = {"logs", "tier", "attachments", "ledger",
+                                                     "index"};
+    ASSERT(part < ERASURE_PARTS);
+    return names[part];
+}
+
+const char *erasure_state_name(enum erasure_state state)
+{
+    static const char *const names[] = {"removing", "checking", "done"};
+    ASSERT(state <= ERASURE_DONE);
+    return names[state];
+}

@@ -1,0 +1,45 @@
+/* How the catalogue stores the state of links. That of a topic and of its partitions is in the
+ * table config, and that of a whole link in meta. Rows borrow from the arguments and the arena. */
+#ifndef CATALOGUE_LINK_ROWS_H
+#define CATALOGUE_LINK_ROWS_H
+
+#include "catalogue/internal.h"
+#include "catalogue/links/links.h"
+#include "catalogue/pack.h"
+
+#define TOPIC_LINK "~link/" /* followed by "status" or the number of a partition */
+
+/* link_code.c */
+void link_status_pack(struct bytes *out, const struct link_status *s);
+struct link_status link_status_unpack(struct unpack *u);
+void link_partition_pack(struct bytes *out, const struct partition_link *row);
+struct partition_link link_partition_unpack(struct unpack *u);
+/* The part of a request that has no field in the form of release 0.1.0. */
+void link_request_pack(struct bytes *out, const struct request_link *l);
+void link_request_unpack(struct unpack *u, struct arena *a, struct request_link *l);
+
+/* link_rows.c. The revision of a topic's row is topic_link.version. */
+struct row link_topic_row(const struct topic_id *topic, const struct topic_link *l,
+                          struct arena *a);
+struct row link_partition_row(const struct topic_id *topic, int32_t partition,
+                              const struct partition_link *state, struct arena *a);
+/* These read the value of such a row, and return false if it is malformed. */
+bool link_topic_read(struct slice text, struct arena *a, struct topic_link *out);
+bool link_partition_read(struct slice text, struct partition_link *out);
+/* These change a leaf that is not published yet. */
+void link_leaf_copy(struct leaf_topic *leaf, const struct leaf_topic *old);
+void link_leaf_set(struct leaf_topic *leaf, struct view_config row, uint64_t rev);
+
+/* link_meta.c */
+struct row link_meta_row(enum meta_key key, struct slice link, struct slice content,
+                         struct arena *a);
+enum meta_key link_pin_key(const struct view *v, struct slice link); /* of its cluster ID */
+struct row link_skip_row(struct slice link, struct slice topic, struct arena *a);
+struct slice link_meta_content(const struct view *v, enum meta_key key, struct slice name);
+bool link_has_skip_row(const struct view *v, struct slice link, struct slice topic);
+/* The topics that the link skips. The list is in the arena, and the names are the view's. */
+struct name_list link_skipped(const struct view *v, struct slice link, struct arena *a);
+struct part_links *part_links_build(struct catalogue *c, struct part_links *old, bool touched);
+void part_links_unref(struct part_links *p);
+
+#endif

@@ -1,0 +1,32 @@
+/* Keeps a topic's mask with its contract, for all threads. Internal to the module. */
+#ifndef CATALOGUE_MASK_CACHE_H
+#define CATALOGUE_MASK_CACHE_H
+
+#include "catalogue/internal.h"
+#include "catalogue/masks/view_mask.h"
+#include "catalogue/schemas/schema_history.h"
+
+struct masked_version {
+    struct frame_name name; /* both ID and GUID; zero if it has none */
+    int32_t number;         /* in the topic's subject; 0: it is not there */
+};
+
+struct view_mask {
+    _Atomic uint32_t refs;
+    int64_t revision; /* view_schemas_revision */
+    const struct contract *contract;
+    bool is_broken; /* the contract's schema does not compile here */
+    struct arena arena;
+    struct schema_mask *mask;
+    struct schema **schema; /* parallel to `version`; the mask holds the references */
+    struct masked_version *version;
+    size_t versions_n, writers_n; /* the writers' schemas come first */
+    struct schema_history history;
+};
+
+/* A reference for the caller, or NULL if the cached mask has another revision. */
+struct view_mask *mask_cache_get(struct leaf_body *b, int64_t revision);
+/* Replaces the cached mask, and takes a reference of its own. */
+void mask_cache_put(struct leaf_body *b, struct view_mask *m);
+
+#endif

@@ -1,0 +1,277 @@
+/* Writes the catalogue in the backup format (saved.h). */
+#include "catalogue/restore/saved.h"
+
+#include "base/codec.h"
+#include "catalogue/document_row.h"
+#include "catalogue/erasure/erasure_list.h"
+#include "catalogue/internal.h"
+#include "catalogue/links/link_rows.h"
+#include "catalogue/partition.h"
+#include "catalogue/restore/archive.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define BIT(table, ...)  | (1ULL << (table))
+#define BIT_ALONE(table) | (1ULL << (table))
+_Static_assert((1ULL SAVED_TABLES(BIT, BIT, BIT_ALONE, BIT)) == (1ULL << TABLE_ID_END) - 1,
+               "declare in catalogue/restore/saved.h whether a backup saves the new table");
+#undef BIT
+#undef BIT_ALONE
+
+#define NOTHING(...)
+#define UNIT(table, restore) table,
+static const enum table_id units[] = {SAVED_TABLES(UNIT, NOTHING, NOTHING, NOTHING)};
+#undef UNIT
+
+#define PART(table, owner, query) {table, owner, query},
+static const struct {
+    enum table_id table, owner;
+    const char *query;
+} parts[] = {SAVED_TABLES(NOTHING, PART, NOTHING, NOTHING)};
+#undef PART
+#undef NOTHING
+
+enum { PARTS_N = sizeof parts / sizeof parts[0] };
+
+/* --- rows as JSON --- */
+
+const struct table *saved_table_of(const struct json_doc *d, uint32_t unit)
+{
+    uint32_t name = json_type(d, unit) == JSON_OBJECT ? json_get(d, unit, "table") : JSON_NONE;
+    for (size_t i = 0; name != JSON_NONE && i < sizeof units / sizeof units[0]; i++)
+        if (json_string_is(d, name, slice_str(table_of(units[i])->name)))
+            return table_of(units[i]);
+    return NULL;
+}
+
+static bool read_cell(const struct json_doc *d, uint32_t i, char type, struct arena *a,
+                      struct cell *out)
+{
+    if (type == 'i')
+        return json_int64(d, i, &out->i);
+    if (json_type(d, i) != JSON_STRING)
+        return false;
+    out->b = json_string(d, i, a);
+    if (type == 't')
+        return true;
+    uint8_t *blob = arena_alloc(a, out->b.n + 1);
+    size_t n = 0;
+    bool good = out->b.n == 0 || base64url_get(out->b, blob, out->b.n, &n);
+    out->b = slice_of(blob, n);
+    return good;
+}
+
+bool saved_row_read(const struct json_doc *d, uint32_t cells, enum table_id id, struct arena *a,
+                    struct row *out)
+{
+    *out = row_new(id);
+    if (json_type(d, cells) != JSON_ARRAY || d->node[cells].count != out->table->cells_n)
+        return false;
+    unsigned k = 0;
+    for (uint32_t i = json_first(d, cells); i != JSON_NONE; i = json_sibling(d, cells, i), k++)
+        if (!read_cell(d, i, out->table->types[k], a, &out->cell[k]))
+            return false;
+    return true;
+}
+
+void saved_row_write(struct json_writer *w, const struct row *r)
+{
+    struct bytes text = {0};
+    json_begin_array(w);
+    for (unsigned i = 0; i < r->table->cells_n; i++) {
+        char type = r->table->types[i];
+        bytes_clear(&text);
+        if (type == 'b')
+            base64url_add(&text, r->cell[i].b);
+        if (type == 'i')
+            json_put_int(w, r->cell[i].i);
+        else
+            json_put_string(w, type == 'b' ? bytes_slice(&text) : r->cell[i].b);
+    }
+    json_end_array(w);
+    bytes_free(&text);
+}
+
+void saved_unit_begin(struct json_writer *w, const struct row *r)
+{
+    json_begin_object(w);
+    json_member_cstr(w, "table", r->table->name);
+    json_name(w, "row");
+    saved_row_write(w, r);
+}
+
+/* --- saving --- */
+
+/* A restored cluster is no site of the pair, so it must not know the way to either. */
+static bool is_of_site_link(struct catalogue *c, const struct row *r)
+{
+    const struct view_document *link = view_site_link(cat_view(c));
+    struct slice name;
+    enum document_kind kind;
+    return link && document_row_of(r, &kind, &name) && kind == DOCUMENT_LINK &&
+           slice_eq(name, link->name);
+}
+
+static bool is_unit(const struct row *r)
+{
+    switch (r->table->id) {
+    case TABLE_META:
+        return meta_treatment_of(meta_key_of(r->cell[META_NAME].b)) != META_LEFT_OUT;
+    case TABLE_KEY:
+        return r->cell[KEY_STATE].i >= 2; /* the others are parts of their producer */
+    case TABLE_TOPIC:
+        /* Group offsets are saved separately. A soft-deleted topic cannot be read, so the backup
+         * keeps what it already had of it, as for any deleted topic. */
+        return !view_name_internal(r->cell[TOPIC_NAME].b) &&
+               r->cell[TOPIC_NAME].b.p[0] != TOPIC_KEPT_MARK;
+    default:
+        return true;
+    }
+}
+
+static void put_parts(struct json_writer *w, const struct row *owner, sqlite3_stmt *const *query)
+{
+    bool of_topic = owner->table->id == TABLE_TOPIC;
+    for (size_t i = 0; i < PARTS_N; i++) {
+        if (parts[i].owner != owner->table->id)
+            continue;
+        rows_bind_slice(query[i], 1, owner->cell[of_topic ? TOPIC_ID : 0].b, !of_topic);
+        json_name(w, table_of(parts[i].table)->name);
+        json_begin_array(w);
+        while (rows_step(query[i])) {
+            struct row r;
+            rows_column_row(query[i], parts[i].table, &r);
+            saved_row_write(w, &r);
+        }
+        json_end_array(w);
+        sqlite3_reset(query[i]);
+    }
+}
+
+/* What the IDs of webhook messages and idempotency keys depend on. */
+static void put_identity(struct json_writer *w, const struct view_topic *t)
+{
+    struct bytes origin = {0};
+    if (memcmp(t->origin.bytes, t->id.bytes, sizeof t->id.bytes) != 0) {
+        hex_add(&origin, slice_of(t->origin.bytes, sizeof t->origin.bytes));
+        json_member_text(w, "origin", bytes_slice(&origin));
+        bytes_free(&origin);
+    }
+    if (!t->history)
+        return;
+    json_name(w, "reused_from");
+    json_begin_array(w);
+    for (int32_t k = 0; k < t->partitions_n; k++) {
+        int64_t from = history_reused_from(view_history(t, k));
+        json_put_int(w, from == INT64_MAX ? -1 : from);
+    }
+    json_end_array(w);
+}
+
+static void put_link(struct json_writer *w, const struct view_topic *t)
+{
+    struct arena a;
+    if (!t->link)
+        return;
+    arena_init(&a, 0);
+    json_name(w, "link");
+    json_begin_array(w);
+    json_put_string(w, link_topic_row(&t->id, t->link, &a).cell[CONFIG_VALUE].b);
+    for (int32_t k = 0; k < t->link->partitions_n; k++) {
+        struct row r = link_partition_row(&t->id, k, &t->link->partition[k], &a);
+        json_put_string(w, r.cell[CONFIG_VALUE].b);
+    }
+    json_end_array(w);
+    arena_free(&a);
+}
+
+static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const *query,
+                      struct json_writer *w)
+{
+    char sql[64];
+    (void)snprintf(sql, sizeof sql, "SELECT * FROM %s", table_of(id)->name);
+    sqlite3_stmt *st = rows_query(&c->rows, sql);
+    while (rows_step(st)) {
+        struct row r;
+        rows_column_row(st, id, &r);
+        if (!is_unit(&r) || is_of_site_link(c, &r))
+            continue;
+        saved_unit_begin(w, &r);
+        put_parts(w, &r, query);
+        if (id == TABLE_TOPIC) {
+            const struct view_topic *t = view_topic_live(cat_view(c), r.cell[TOPIC_NAME].b);
+            json_member_int(w, "partitions", t->partitions_n);
+            json_member_int(w, "replicas", partition_replicas_wanted(&t->partition[0]));
+            put_identity(w, t);
+            put_link(w, t);
+        }
+        json_end_object(w);
+    }
+    sqlite3_finalize(st);
+}
+
+/* Has an open restore yet to release the topic, or one of its partitions? */
+static bool is_being_restored(const struct view *v, const struct view_topic *t)
+{
+    bool is_held = v->restore == RESTORE_ALONE || view_topic_is_restoring(v, t);
+    for (int32_t k = 0; k < t->partitions_n && !is_held; k++)
+        is_held = view_history(t, k).refilling;
+    return is_held;
+}
+
+static void put_restoring(const struct view *v, struct bytes *out)
+{
+    struct json_writer w;
+    if (v->restore == RESTORE_NONE)
+        return;
+    bytes_add_str(out, ",\"restoring\":");
+    json_writer_init(&w, out);
+    json_begin_array(&w);
+    for (size_t i = 0; i < v->topics_n; i++)
+        if (is_being_restored(v, view_topic_at(v, i)))
+            json_put_string(&w, view_topic_at(v, i)->name);
+    json_end_array(&w);
+}
+
+static void put_erasures(const struct view *v, struct bytes *out)
+{
+    struct erasure_cursor at = {0};
+    if (view_erasures_n(v) == 0)
+        return;
+    struct erasure_list *list = erasure_list_new();
+    erasure_list_add_view(list, v);
+    bytes_add_str(out, ",\"erasures\":[");
+    while (erasure_list_write_piece(list, &at, out))
+        bytes_add_u8(out, ',');
+    out->n -= erasure_list_n(list) > 0;
+    bytes_add_u8(out, ']');
+    erasure_list_free(list);
+}
+
+int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
+{
+    sqlite3_stmt *query[PARTS_N];
+    struct json_writer w;
+    if (catalogue_is_applying(c))
+        return err_set(err, ERR_UNAVAILABLE, "a change of the catalogue is being applied");
+    int rc = catalogue_export(c, out, err);
+    if (rc != 0)
+        return rc;
+    out->n--; /* remove the closing brace */
+    put_restoring(cat_view(c), out);
+    put_erasures(cat_view(c), out);
+    bytes_add_str(out, ",\"state\":");
+    json_writer_init(&w, out);
+    json_begin_array(&w);
+    for (size_t i = 0; i < PARTS_N; i++)
+        query[i] = rows_query(&c->rows, parts[i].query);
+    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++)
+        if (rows_has_table(&c->rows, units[i]))
+            put_table(c, units[i], query, &w);
+    for (size_t i = 0; i < PARTS_N; i++)
+        sqlite3_finalize(query[i]);
+    json_end_array(&w);
+    bytes_add_u8(out, '}');
+    return 0;
+}

@@ -1,0 +1,31 @@
+/* What a decision needs to know about the Protobuf texts of a request. Parsing a large text takes
+ * longer than the control thread may pause, so an API worker does it in advance. */
+#ifndef CATALOGUE_PARSED_SCHEMAS_H
+#define CATALOGUE_PARSED_SCHEMAS_H
+
+#include "catalogue/schemas/subjects.h"
+#include "policy/contract.h"
+#include "schema/difference.h"
+
+struct parsed_schemas;
+
+struct parsed_schemas *parsed_schemas_new(uint64_t seed);
+void parsed_schemas_free(struct parsed_schemas *p); /* p may be NULL */
+/* Parses the contract's key and value schemas and the files that they embed, each text once. */
+void parsed_schemas_add(struct parsed_schemas *p, const struct view *v, const struct contract *k);
+
+/* NULL if p is NULL, or the text was not added. */
+const struct protobuf_summary *parsed_find(const struct parsed_schemas *p,
+                                           enum schema_format format, struct slice text);
+
+/* These return the same as schema_identity, schema_custom_options and schema_same_text. They parse
+ * a text that was not added, and every text if p is NULL. */
+void parsed_identity(const struct parsed_schemas *p, enum schema_format format, struct slice text,
+                     const struct view_reference *refs, size_t refs_n, struct slice metadata,
+                     struct slice rules, uint8_t out[32]);
+uint64_t parsed_options(const struct parsed_schemas *p, enum schema_format format,
+                        struct slice text);
+bool parsed_same_text(const struct parsed_schemas *p, enum schema_format format, struct slice a,
+                      struct slice b);
+
+#endif

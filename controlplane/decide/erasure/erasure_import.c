@@ -1,0 +1,213 @@
+/* Adds the erasures of other clusters: from a list, and at a standby from the primary's rows. */
+#include "base/minmax.h"
+#include "catalogue/erasure/erasure_list.h"
+#include "decide/decide_level.h"
+#include "decide/erasure/decide_erasure.h"
+
+#include <inttypes.h>
+
+struct merging {
+    struct plan *p;
+    struct erasure_list *list;
+    struct map by_origin; /* topic ID -> struct view_topic: the restored topics */
+    struct map ids;       /* those that this plan assigns */
+    int64_t next_id;
+    size_t added, extended;
+};
+
+/* --- restored topics --- */
+
+static void index_restored(struct merging *x)
+{
+    for (size_t i = 0; i < x->p->v->topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(x->p->v, i);
+        if (memcmp(&t->id, &t->origin, sizeof t->id) != 0)
+            map_put(&x->by_origin, slice_of(t->origin.bytes, sizeof t->origin.bytes), (void *)t);
+    }
+}
+
+static bool is_present(const struct view *v, const struct erasure_topic *topic)
+{
+    const struct view_topic *t = view_topic_by_id(v, &topic->id);
+    return t && !t->deleted;
+}
+
+/* The topic that has some of this one's records under another ID, or NULL. */
+static const struct view_topic *relative_of(const struct merging *x,
+                                            const struct erasure_topic *topic)
+{
+    const struct view_topic *t =
+        map_get(&x->by_origin, slice_of(topic->origin.bytes, sizeof topic->origin.bytes));
+    t = t ? t : view_topic_live(x->p->v, topic->name);
+    if (!t || is_present(x->p->v, topic))
+        return NULL;
+    const struct erasure_topic here = erasure_topic_of(x->p, t);
+    return erasure_topics_are_related(&here, topic) ? t : NULL;
+}
+
+/* Offsets from the restored end on belong to other records. */
+static struct erasure_partition bind_partition(struct plan *p, const struct view_topic *t,
+                                               const struct erasure_partition *from,
+                                               bool with_ranges)
+{
+    int64_t limit = history_reused_from(view_history(t, from->partition));
+    struct erasure_partition to = {.partition = from->partition, .end = min_i64(from->end, limit)};
+    size_t n = with_ranges ? from->range_n : 0;
+    struct erased_range *range = arena_zalloc(&p->arena, n + 1, sizeof *range);
+    for (; to.range_n < n && from->range[to.range_n].first < limit; to.range_n++) {
+        struct erased_range *r = &range[to.range_n];
+        *r = from->range[to.range_n];
+        r->last = min_i64(r->last, limit - 1);
+        r->leader_epoch = ERASED_EPOCH_UNKNOWN;
+    }
+    to.range = range;
+    return to;
+}
+
+/* The step as it applies to restored topics, leaving out those that `known` already covers. */
+static struct erasure_step bind_step(struct merging *x, const struct erasure_step *from,
+                                     const struct view_erasure *known, bool with_ranges)
+{
+    struct plan *p = x->p;
+    struct erasure_topic *topic = arena_zalloc(&p->arena, from->topics_n + 1, sizeof *topic);
+    struct erasure_step step = {.time_ms = from->time_ms, .topic = topic};
+    for (const struct erasure_topic *f = from->topic; f < from->topic + from->topics_n; f++) {
+        const struct view_topic *t = relative_of(x, f);
+        if (!t || (known && erasure_topic_by_id(known, &t->id)))
+            continue;
+        struct erasure_partition *partition =
+            arena_zalloc(&p->arena, f->partitions_n, sizeof *partition);
+        struct erasure_topic to = erasure_topic_of(x->p, t);
+        to.partition = partition;
+        for (size_t k = 0; k < f->partitions_n && f->partition[k].partition < t->partitions_n; k++)
+            partition[to.partitions_n++] = bind_partition(p, t, &f->partition[k], with_ranges);
+        topic[step.topics_n] = to;
+        step.topics_n += to.partitions_n > 0;
+    }
+    return step;
+}
+
+/* --- lists --- */
+
+/* Returns false if the step concerns no topic of this cluster. A list can name any records, so it
+ * needs the approval that a request would, except where a restore is only adding them. */
+static bool admit_step(struct plan *p, const struct view_erasure *e,
+                       const struct erasure_step *step)
+{
+    bool is_from_standby =
+        p->r->kind == REQUEST_ERASURE_IMPORT && p->r->erasure.node_id == ERASURE_STANDBY;
+    bool has_work = false;
+    for (size_t i = 0; i < step->topics_n; i++) {
+        const struct view_topic *t = view_topic_by_id(p->v, &step->topic[i].id);
+        if (!t || t->deleted)
+            continue;
+        has_work = true;
+        if (t->internal)
+            outcome_set(p->out, ERR_INVALID, "erasure.invalid",
+                        "the list names one of the cluster's own topics");
+        else if (!is_from_standby && p->v->restore != RESTORE_ALONE &&
+                 !view_topic_is_restoring(p->v, t))
+            erasure_ask_approval(p, &step->topic[i], e->reference, "an imported list's records");
+    }
+    return has_work;
+}
+
+/* An erasure keeps its ID unless another one has it. */
+static int64_t assign_id(struct merging *x, int64_t id)
+{
+    if (view_erasure_by_id(x->p->v, id) || map_get(&x->ids, slice_of(&id, sizeof id)))
+        id = x->next_id;
+    map_put(&x->ids, slice_of(&id, sizeof id), x);
+    x->next_id = max_i64(x->next_id, id + 1);
+    return id;
+}
+
+/* A restore drops the records of its lists before it appends, so it leaves a finished erasure
+ * nothing to do. At any other time, the nodes must look for them. */
+static void import_erasure(struct merging *x, size_t i)
+{
+    struct plan *p = x->p;
+    const struct view_erasure *listed = erasure_list_at(x->list, i);
+    const struct view_erasure *known = view_erasure_by_key(p->v, listed->key);
+    bool is_applied = listed->done_ms && p->v->restore != RESTORE_NONE, adds_work = false;
+    int64_t steps = 0;
+    for (size_t k = 0; k < (size_t)listed->steps; k++) {
+        const struct erasure_step *step = erasure_list_step(x->list, i, k);
+        bool is_new = erasure_put_step(p, listed->key, *step);
+        const struct erasure_step bound = bind_step(x, step, is_new ? NULL : known, !is_applied);
+        bool binds = bound.topics_n > 0 && erasure_put_step(p, listed->key, bound);
+        adds_work |= is_new && admit_step(p, listed, step);
+        adds_work |= binds && !is_applied && admit_step(p, listed, &bound);
+        steps += is_new + binds;
+    }
+    if (steps == 0)
+        return;
+    struct erasure_head head = {.e = known ? *known : *listed};
+    if (!known)
+        head.e.id = assign_id(x, listed->id);
+    if (head.e.done_ms && !adds_work)
+        head.checked_steps = head.done_steps = steps + (known ? known->steps : 0);
+    erasure_put_head(p, &head);
+    x->added += !known;
+    x->extended += known != NULL;
+}
+
+void erasure_import(struct plan *p, struct slice list)
+{
+    struct merging x = {.p = p, .list = erasure_list_new(), .next_id = erasure_next_id(p)};
+    struct err err;
+    map_init(&x.by_origin, 0);
+    map_init(&x.ids, 0);
+    if (erasure_list_read(x.list, list, &err) != 0) {
+        outcome_set(p->out, ERR_INVALID, "value.invalid", "%s", err.msg);
+    } else if (erasure_list_n(x.list) == 0 || plan_needs(p, FEATURE_PERSONAL)) {
+        index_restored(&x);
+        for (size_t i = 0; i < erasure_list_n(x.list); i++)
+            import_erasure(&x, i);
+        if (x.next_id > ERASURE_ID_MAX)
+            outcome_set(p->out, ERR_INVALID, "erasure.invalid", "an erasure's ID is too high");
+        erasure_raise_id(p, x.next_id);
+    }
+    const char *counts =
+        arena_printf(&p->arena, "\"added\":%zu,\"extended\":%zu", x.added, x.extended);
+    bytes_printf(&p->detail, ",\"erasures\":{%s}", counts);
+    if (p->r->kind == REQUEST_ERASURE_IMPORT)
+        bytes_printf(&p->body, "%s}", counts);
+    map_free(&x.by_origin);
+    map_free(&x.ids);
+    erasure_list_free(x.list);
+}
+
+void decide_erasure_import(struct plan *p)
+{
+    p->action = "erasure.imported";
+    if (p->r->owner_checked)
+        outcome_set(p->out, ERR_DENIED, "access.denied",
+                    "only an administrator may import erasures");
+    else
+        erasure_import(p, p->r->erasure.list);
+}
+
+/* --- a standby --- */
+
+/* A step that the primary lacks stays, and is marked so that the primary can fetch it. */
+static void copy_step(struct plan *p, struct row *r, bool exists)
+{
+    struct row mark = erasure_surplus_row(r, &p->c->scratch);
+    bool is_stored = rows_rev(&p->c->rows, r) != 0, is_marked = rows_rev(&p->c->rows, &mark) != 0;
+    r->cell[META_NUMBER].i = erasure_next_sequence(p);
+    if (exists && !is_stored)
+        facts_put(&p->facts, r, 0);
+    else if (exists && is_marked)
+        facts_delete_any(&p->facts, &mark);
+    else if (!exists && is_stored && !is_marked)
+        facts_put_any(&p->facts, &mark);
+}
+
+bool erasure_copy_row(struct plan *p, struct row *r, bool exists)
+{
+    enum erasure_row kind = erasure_row_kind(r, NULL);
+    if (kind == ERASURE_ROW_STEP)
+        copy_step(p, r, exists);
+    return kind == ERASURE_ROW_STEP || (kind == ERASURE_ROW_HEAD && !exists);
+}

@@ -1,0 +1,146 @@
+/* LINK_FOLLOW: a topic here is created, linked or changed to match the source's. */
+#include "base/minmax.h"
+#include "catalogue/config.h"
+#include "decide/assign.h"
+#include "decide/decide_kafka.h"
+#include "decide/links/decide_link.h"
+#include "decide/plan_objects.h"
+#include "decide/plan_quarantine.h"
+#include "decide/plan_retry.h"
+
+enum { DEFAULT_REPLICAS = 3 };
+
+static bool has_source_id(const struct topic_link *l)
+{
+    static const uint8_t none[sizeof l->source_id];
+    return l && memcmp(l->source_id, none, sizeof none) != 0;
+}
+
+static bool may_follow(struct plan *p, const struct link_document *l, const struct view_topic *t)
+{
+    const struct request_link *asked = &p->r->link;
+    struct result *out = p->out;
+    if (!link_selects_topic(l, asked->text) || view_link_skips(p->v, l->name, asked->text))
+        outcome_set(out, ERR_CONFLICT, "link.skipped",
+                    "the topic is not selected, or was deleted here");
+    else if (view_resolve(p->v, asked->text).kind != TOPIC_PLAIN)
+        outcome_set(
+            out, ERR_CONFLICT, "name.collision",
+            "the name is reserved here for a topic that belongs to another topic's contract");
+    else if (t && t->link && !link_has_topic(l->name, t))
+        outcome_set(
+            out, ERR_CONFLICT, "link.taken",
+            "the topic here was copied by another link: delete it, or leave it out of topics");
+    else if (t && t->link && !link_copies(t->link) && t->link->status.state != LINK_SEALED)
+        return false; /* a delayed request */
+    else if (t && has_source_id(t->link) &&
+             memcmp(t->link->source_id, asked->source_id, sizeof asked->source_id) != 0)
+        outcome_set(out, ERR_CONFLICT, "link.recreated", "the source's topic has another ID");
+    else if (t && t->partitions_n > asked->partitions)
+        outcome_set(out, ERR_CONFLICT, "link.partitions",
+                    "the topic has %d partitions here and %d at the source: delete it here, or add "
+                    "partitions there",
+                    t->partitions_n, asked->partitions);
+    else if (asked->partitions > CATALOGUE_TOPIC_PARTITIONS_MAX)
+        outcome_set(out, ERR_LIMIT, "partitions.invalid",
+                    "the source's topic has %d partitions; at most %d are possible",
+                    asked->partitions, CATALOGUE_TOPIC_PARTITIONS_MAX);
+    return out->code == ERR_OK;
+}
+
+/* The guard loses-records could not protect the source's records from a contract that was applied
+ * while the topic was empty. */
+static bool may_link_contract(struct plan *p, const struct view_topic *t)
+{
+    const struct request_link *asked = &p->r->link;
+    struct view_topic source = {0};
+    config_defaults(&source);
+    for (size_t i = 0; i < asked->config_n; i++)
+        if (asked->config[i].value.p)
+            config_apply(&asked->config[i], &source);
+    const char *field = topic_keeps_less(t, &source);
+    if (field)
+        outcome_set(p->out, ERR_CONFLICT, "link.retention",
+                    "the contract's %s would delete records that the source keeps: give it the "
+                    "source's retention, which you can reduce after the copy",
+                    field);
+    return field == NULL;
+}
+
+/* The contract gets a new version, so that exports and derived topics have the same count. */
+static void follow_with_contract(struct plan *p, const struct view_topic *t)
+{
+    struct document now = *view_topic_document(t, &p->arena);
+    now.topic.partitions = p->r->link.partitions;
+    plan_topic(p, -1, &(struct request_document){.document = &now});
+    plan_quarantine(p, -1, &now.topic);
+    plan_objects(p, -1, &now.topic);
+    plan_ladders(p, -1, &now.topic);
+    if (p->out->violations.n)
+        outcome_set(p->out, ERR_INVALID, "link.partitions",
+                    "the contract cannot be changed to the source's %d partitions: %s %s",
+                    now.topic.partitions, p->out->violations.item[0].pointer,
+                    p->out->violations.item[0].detail);
+}
+
+/* The topic may have fewer replicas here than at the source, and must outlast the loss of one. */
+static const struct view_config *limit_min_insync(struct plan *p, const struct request_topic *asked)
+{
+    struct view_config *config = arena_zalloc(&p->arena, asked->config_n + 1, sizeof *config);
+    for (size_t i = 0; i < asked->config_n; i++) {
+        config[i] = asked->config[i];
+        if (slice_eq_str(config[i].name, "min.insync.replicas") &&
+            slice_to_int(config[i].value, INT32_MAX) >= asked->replicas)
+            config[i].value =
+                slice_str(arena_printf(&p->arena, "%d", (int)max_i64(asked->replicas - 1, 1)));
+    }
+    return config;
+}
+
+static void follow_without_contract(struct plan *p, const struct view_topic *t)
+{
+    const struct request *r = p->r;
+    int32_t serving, nodes = assign_eligible(plan_assign(p), &serving);
+    int32_t replicas = r->link.replicas > 0 ? r->link.replicas : DEFAULT_REPLICAS;
+    struct request as_kafka = *r;
+    as_kafka.kind = t ? REQUEST_CONFIG_SET : REQUEST_TOPIC_CREATE;
+    as_kafka.name = r->link.text;
+    as_kafka.topic = (struct request_topic){.partitions = r->link.partitions,
+                                            .replicas = (int32_t)min_i64(replicas, nodes),
+                                            .config = r->link.config,
+                                            .config_n = r->link.config_n};
+    as_kafka.topic.config = limit_min_insync(p, &as_kafka.topic);
+    p->r = &as_kafka;
+    if (t)
+        topic_alter_linked(p, t);
+    else
+        topic_create_linked(p);
+    p->r = r;
+}
+
+void decide_link_follow(struct plan *p, const struct link_document *l)
+{
+    const struct request_link *asked = &p->r->link;
+    const struct view_topic *t = view_topic_live(p->v, asked->text);
+    const struct topic_link *old = t ? t->link : NULL;
+    bool grows = t && asked->partitions > t->partitions_n;
+    p->action = "link.follow";
+    if (!may_follow(p, l, t) || (t && t->contract && !old && !may_link_contract(p, t)))
+        return;
+    if (!t || !t->contract)
+        follow_without_contract(p, t);
+    else if (grows)
+        follow_with_contract(p, t);
+    struct topic_link now = old ? *old
+                                : (struct topic_link){.link = l->name,
+                                                      .changed_ms = p->r->now_ms,
+                                                      .status = link_status_of(LINK_FOLLOWING)};
+    memcpy(now.source_id, asked->source_id, sizeof now.source_id);
+    /* A promotion that is under way must not end without the new partitions. */
+    bool is_overtaken = grows && now.status.state != LINK_FOLLOWING;
+    if (!old || is_overtaken || has_source_id(old) != has_source_id(&now))
+        link_put(p, t ? &t->id : &p->topic_id, &now);
+    if (t && !old)
+        link_tell_state(p, t->name, NULL, &now.status);
+    p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(asked->text)));
+}

@@ -1,0 +1,26 @@
+#include "decide/masks/decide_personal_read.h"
+
+#include "decide/decide_level.h"
+
+enum { NAMED_TOPICS_MAX = 200 };
+
+void decide_personal_read(struct plan *p)
+{
+    const struct request_audit *topics = &p->r->audit;
+    struct json_writer w;
+    struct row now;
+    p->action =
+        slice_eq_str(p->r->name, "personal.searched") ? "personal.searched" : "personal.exported";
+    if (!plan_needs(p, FEATURE_PERSONAL))
+        return;
+    bytes_printf(&p->detail, ",\"topic_count\":%zu,\"topics\":", topics->values_n);
+    json_writer_init(&w, &p->detail);
+    json_begin_array(&w);
+    for (size_t i = 0; i < topics->values_n && i < NAMED_TOPICS_MAX; i++)
+        json_put_string(&w, topics->value[i].name);
+    json_end_array(&w);
+    /* An entry without a fact would not be audited. */
+    bool found = meta_get(p->c, meta_name(META_KEY_AUDITED), &now);
+    struct row row = meta_row(META_KEY_AUDITED, p->r->now_ms, slice_str(p->action));
+    facts_put(&p->facts, &row, found ? now.rev : 0);
+}

@@ -1,0 +1,33 @@
+/* Reads the documents in the units of a backup. */
+#include "decide/restore/restoring.h"
+
+struct document *restoring_parse(struct restoring *x, struct slice text, enum document_kind kind,
+                                 struct slice name, const char **why)
+{
+    struct document_errors errors = {0};
+    struct json_doc *json = &x->p->c->json;
+    struct document *d =
+        json_parse(json, text, NULL, NULL) == 0 ? document_parse(json, 0, &errors) : NULL;
+    *why = errors.n ? arena_printf(&x->p->arena, "its document is not valid at %s: %s",
+                                   errors.item[0].pointer, errors.item[0].detail)
+                    : "its document is damaged";
+    document_errors_free(&errors);
+    if (d && d->kind == kind && slice_eq(d->name, name))
+        return d;
+    document_free(d);
+    return NULL;
+}
+
+struct document *restoring_read_contract(struct restoring *x, struct slice name,
+                                         struct slice skeleton, struct slice schema_digest,
+                                         struct slice examples_digest, const char **why)
+{
+    static const struct slice none;
+    const struct slice *schema = schema_digest.n ? map_get(&x->texts, schema_digest) : &none;
+    const struct slice *examples = examples_digest.n ? map_get(&x->texts, examples_digest) : &none;
+    *why = "the backup lacks its schema";
+    if (!schema || !examples)
+        return NULL;
+    return restoring_parse(x, text_splice(skeleton, *schema, *examples, &x->p->arena),
+                           DOCUMENT_TOPIC, name, why);
+}

@@ -1,0 +1,81 @@
+#include "decide/standby/site_abandoned.h"
+
+#include "base/minmax.h"
+#include "catalogue/standby/abandoned.h"
+#include "catalogue/standby/copied.h"
+
+#include <inttypes.h>
+
+enum { ABANDONED_MAX_BYTES = 1024 }; /* the oldest are dropped beyond it */
+
+/* The value is empty if there is no such row. */
+static struct row stored_row(struct plan *p, const struct view_topic *t, int32_t partition)
+{
+    struct row r = row_new(TABLE_CONFIG);
+    r.cell[CONFIG_TOPIC].b = slice_of(t->id.bytes, sizeof t->id.bytes);
+    r.cell[CONFIG_NAME].b = slice_str(arena_printf(&p->arena, TOPIC_ABANDONED "%d", partition));
+    if (p->v->site.status.resynced_ms == 0 || !rows_get(&p->c->rows, &r, &p->arena))
+        r.cell[CONFIG_VALUE].b = SLICE_LIT("");
+    return r;
+}
+
+/* Changes before the first of a full list may have been merged into that. */
+static bool is_among(const struct history_change *c, const struct history_list *list)
+{
+    bool is_found = list->n == HISTORY_CHANGES_MAX && c->time_ms < list->change[0].time_ms;
+    for (int32_t i = 0; i < list->n; i++)
+        is_found |= list->change[i].leader_epoch == c->leader_epoch &&
+                    list->change[i].time_ms == c->time_ms;
+    return is_found;
+}
+
+void abandoned_note(struct plan *p, const struct row *now)
+{
+    const struct view_topic *t = copied_topic(p->v, now->cell[CONFIG_TOPIC].b);
+    struct slice name = now->cell[CONFIG_NAME].b;
+    int32_t partition =
+        slice_take(&name, TOPIC_HISTORY) ? (int32_t)slice_to_int(name, INT32_MAX) : -1;
+    if (!t || partition < 0 || p->v->site.status.resynced_ms == 0)
+        return;
+    struct partition_history own = view_history(t, partition);
+    struct history_list copied;
+    struct bytes text = {0};
+    history_read(now->cell[CONFIG_VALUE].b, &copied);
+    for (int32_t i = own.n - history_is_pending(own) - 1; i >= 0; i--)
+        if (!is_among(&own.change[i], &copied))
+            bytes_printf(&text, "%d:%d:%" PRId64 ",", own.change[i].leader_epoch,
+                         t->partition[partition].leader_epoch, own.change[i].offset);
+    if (text.n == 0)
+        return;
+    struct row r = stored_row(p, t, partition);
+    bytes_add_slice(&text, r.cell[CONFIG_VALUE].b);
+    r.cell[CONFIG_VALUE].b =
+        slice_of(text.p, (size_t)min_i64((int64_t)text.n, ABANDONED_MAX_BYTES));
+    facts_put_any(&p->facts, &r);
+    bytes_free(&text);
+}
+
+static bool take_number(struct slice *text, const char *separator, int64_t *out)
+{
+    *out = slice_take_int(text, INT64_MAX / 16);
+    return *out >= 0 && slice_take(text, separator);
+}
+
+int64_t abandoned_limit(struct plan *p, const struct view_topic *t, int32_t partition, int64_t end,
+                        int32_t last_epoch)
+{
+    struct slice text = stored_row(p, t, partition).cell[CONFIG_VALUE].b;
+    int64_t first, last, offset;
+    while (take_number(&text, ":", &first) && take_number(&text, ":", &last) &&
+           take_number(&text, ",", &offset))
+        if (last_epoch >= first && last_epoch <= last)
+            end = min_i64(end, offset);
+    return end;
+}
+
+void abandoned_delete(struct plan *p, const struct view_topic *t, int32_t partition)
+{
+    struct row r = stored_row(p, t, partition);
+    if (r.cell[CONFIG_VALUE].b.n > 0)
+        facts_delete_any(&p->facts, &r);
+}

@@ -1,0 +1,139 @@
+#include "decide/tier/decide_tier.h"
+
+#include "catalogue/tier/tier_rows.h"
+#include "decide/decide_level.h"
+
+#include <inttypes.h>
+
+static bool sender_is_current(const struct plan *p)
+{
+    const struct view_node *n = view_node_by_id(p->v, p->r->tier.sender_id);
+    return n && !n->fenced && n->broker_epoch == p->r->tier.sender_epoch;
+}
+
+static bool item_fits(const struct plan *p, const struct view_topic *t,
+                      const struct request_tier_item *item)
+{
+    if (!t || t->deleted || item->partition < 0 || item->partition >= t->partitions_n)
+        return false;
+    const struct view_partition *partition = &t->partition[item->partition];
+    const struct partition_tier *now = &item->row, old = view_tier(t, item->partition);
+    if (partition->leader != p->r->tier.sender_id ||
+        partition->leader_epoch != item->leader_epoch || now->version != old.version + 1)
+        return false;
+    if (item->removes)
+        return old.version && !t->tiering.on;
+    if (!old.version && (!t->tiering.on || item->topic_version != t->version))
+        return false;
+    /* A standby gives up tiered records that the primary has replaced. */
+    return now->start <= now->end &&
+           ((now->start >= old.start && now->end >= old.end) || site_copies(&p->v->site));
+}
+
+/* Writes the item on the condition that everything item_fits has read is unchanged. */
+static void put_item(struct plan *p, const struct view_topic *t,
+                     const struct request_tier_item *item)
+{
+    struct row partition = row_new(TABLE_PARTITION), topic = row_new(TABLE_TOPIC);
+    struct row r = tier_row(t, item->partition, item->removes ? NULL : &item->row, &p->arena);
+    uint64_t rev = rows_rev(&p->c->rows, &r);
+    partition.cell[PARTITION_TOPIC].b = r.cell[CONFIG_TOPIC].b;
+    partition.cell[PARTITION_NUMBER].i = item->partition;
+    facts_check(&p->facts, &partition, leaf_of(t)->partition_rev[item->partition]);
+    topic.cell[TOPIC_NAME].b = t->name;
+    if (item->removes || !rev)
+        facts_check(&p->facts, &topic, leaf_of(t)->rev);
+    if (item->removes)
+        facts_delete(&p->facts, &r, rev);
+    else
+        facts_put(&p->facts, &r, rev);
+}
+
+static bool is_first_mention(struct plan *p, const struct request_tier_item *item)
+{
+    uint8_t key[1 + sizeof item->topic.bytes + sizeof item->partition] = {'~'};
+    memcpy(key + 1, item->topic.bytes, sizeof item->topic.bytes);
+    memcpy(key + 1 + sizeof item->topic.bytes, &item->partition, sizeof item->partition);
+    return map_put(&p->marks, slice_of(key, sizeof key), p) == NULL;
+}
+
+/* Returns the number of items that take effect. */
+static size_t put_items(struct plan *p)
+{
+    const struct request_tier *asked = &p->r->tier;
+    size_t n = 0;
+    for (size_t i = 0; i < asked->n; i++) {
+        const struct request_tier_item *item = &asked->item[i];
+        const struct view_topic *t = view_topic_by_id(p->v, &item->topic);
+        if (!item_fits(p, t, item) || !is_first_mention(p, item))
+            continue;
+        put_item(p, t, item);
+        p->target = n++ ? SLICE_NULL
+                        : slice_str(arena_printf(&p->arena, "Topic/%.*s/%d",
+                                                 SLICE_FMT(view_topic_name(t)), item->partition));
+    }
+    struct row node = row_new(TABLE_NODE);
+    node.cell[NODE_ID].i = asked->sender_id;
+    if (n)
+        facts_check(&p->facts, &node, rows_rev(&p->c->rows, &node));
+    return n;
+}
+
+static void put_store_id(struct plan *p)
+{
+    int64_t id = (int64_t)(p->r->tier.store_id & INT64_MAX);
+    struct row r = meta_row(META_KEY_TIER_STORE, id, SLICE_LIT(""));
+    if (!id || p->v->tier_store_id || !plan_needs(p, FEATURE_TIERING))
+        return;
+    facts_put(&p->facts, &r, 0);
+    bytes_printf(&p->detail, ",\"store\":\"%016" PRIx64 "\"", (uint64_t)id);
+}
+
+static void delete_purged(struct plan *p)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < p->r->tier.purged_n; i++) {
+        struct row r = tier_purge_row(&p->r->tier.purged[i], 0, &p->arena);
+        if (!rows_rev(&p->c->rows, &r))
+            continue;
+        facts_delete_any(&p->facts, &r);
+        n++;
+    }
+    if (n)
+        bytes_printf(&p->detail, ",\"purged\":%zu", n);
+}
+
+void decide_tier(struct plan *p)
+{
+    const struct request_tier *asked = &p->r->tier;
+    p->action = "tier.commit";
+    if (asked->n > REQUEST_TIER_ITEMS_MAX || asked->purged_n > REQUEST_TIER_ITEMS_MAX) {
+        outcome_set(p->out, ERR_LIMIT, "partitions.too-many",
+                    "at most %d partitions and %d topics can be in one request",
+                    REQUEST_TIER_ITEMS_MAX, REQUEST_TIER_ITEMS_MAX);
+        return;
+    }
+    bytes_printf(&p->detail, ",\"node\":%d,\"partitions\":%zu", asked->sender_id,
+                 sender_is_current(p) ? put_items(p) : 0);
+    put_store_id(p);
+    delete_purged(p);
+}
+
+void tier_topic_removed(struct plan *p, const struct view_topic *t)
+{
+    if (!tier_was_used(t))
+        return;
+    /* Also rows that the view lacks: a leader may commit one during a large decision. */
+    for (int32_t i = 0; i < t->partitions_n; i++) {
+        struct row r = tier_row(t, i, NULL, &p->arena);
+        facts_delete_any(&p->facts, &r);
+    }
+    struct row mark = row_new(TABLE_CONFIG);
+    mark.cell[CONFIG_TOPIC].b = slice_of(t->id.bytes, sizeof t->id.bytes);
+    mark.cell[CONFIG_NAME].b = SLICE_LIT(TOPIC_WAS_TIERED);
+    facts_delete_any(&p->facts, &mark);
+    if (!p->v->tier_store_id) /* nothing was ever uploaded, and no node could purge it */
+        return;
+    struct row purge = tier_purge_row(&t->id, p->r->now_ms, &p->arena);
+    facts_put_any(&p->facts, &purge);
+}

@@ -1,0 +1,154 @@
+/* A link's copier appends within a session,
+ * which it opens to learn the end of the log. Opening one ends the previous session, so a request
+ * that is delayed cannot add records that the copier does not know of. */
+#include "broker/partitions/links/linked.h"
+#include "broker/partitions/erasure/erase_arrival.h"
+#include "broker/partitions/fetcher.h"
+#include "broker/partitions/restore/restore.h"
+#include "broker/partitions/sequence.h"
+#include "broker/partitions/start.h"
+#include "broker/partitions/tier/tiering.h"
+#include "broker/partitions/transactions/stable.h"
+
+#include "base/minmax.h"
+
+static bool is_copied(const struct broker *b, const struct produce_part *part)
+{
+    const struct view_site *site = &b->view->site;
+    if (part->append->origin == APPEND_STANDBY)
+        return site_copies(site) && part->append->link.term == site->status.term;
+    return link_copies(part->partition->topic->view->link);
+}
+
+static int16_t linked_check(const struct broker *b, const struct produce_part *part,
+                            const char **why)
+{
+    const struct partition *p = part->partition;
+    const struct append_link *link = &part->append->link;
+    bool writes = link->session != 0 || link->start_offset > 0 || part->batch.bytes.n > 0;
+    if (part->append->catalogue_version > b->view->version) {
+        *why = "the leader's catalogue is behind";
+        return WIRE_E_NOT_LEADER_OR_FOLLOWER;
+    }
+    if (writes && (!is_copied(b, part) || link->session == 0 ||
+                   (!link->opens_session && link->session != p->link_session))) {
+        *why = "the topic or its leader has changed";
+        return WIRE_E_NOT_LEADER_OR_FOLLOWER;
+    }
+    if (!replica_leader_accepts(p->lead)) {
+        *why = "fewer replicas are in sync than min.insync.replicas";
+        return WIRE_E_NOT_ENOUGH_REPLICAS;
+    }
+    if (!writes && p->outcomes && partition_stable_offset(p) < plog_end_offset(p->log)) {
+        *why = "a transaction is still open";
+        return WIRE_E_CONCURRENT_TRANSACTIONS;
+    }
+    return 0;
+}
+
+static size_t linked_room_bytes(const struct broker *b, const struct produce_part *part,
+                                const struct wire_batch *batch)
+{
+    return part->append->origin == APPEND_STANDBY
+               ? batch->bytes.n
+               : erase_imported_bytes(b, part->partition, batch->bytes);
+}
+
+static int16_t linked_check_batch(const struct broker *b, const struct produce_part *part,
+                                  struct wire_batch *batch, const char **why)
+{
+    if (wire_batch_parse(part->batch.bytes, batch, NULL)) {
+        *why = "a batch is malformed";
+        return WIRE_E_OFFSET_OUT_OF_RANGE;
+    }
+    if (linked_room_bytes(b, part, batch) > store_room_max(b->store)) {
+        *why = "a batch is too large for the journal; raise journal-file and journal-group";
+        return WIRE_E_MESSAGE_TOO_LARGE;
+    }
+    *why = "the disk is full";
+    return store_is_full(b->store) ? WIRE_E_NOT_ENOUGH_REPLICAS : 0;
+}
+
+/* The copier has checked the batches from Kafka, and filled their gaps. */
+static int append_converted(struct broker *b, struct produce_part *part,
+                            const struct wire_batch *batch, struct err *err)
+{
+    if (batch->producer_id >= 0 || batch->last_offset_delta < 0 ||
+        batch->last_offset_delta == INT32_MAX ||
+        batch->base_offset != plog_end_offset(part->partition->log))
+        return err_set(err, ERR_INVALID, "a batch does not continue the log");
+    restore_append_batch(b, part, batch);
+    return 0;
+}
+
+static int append_exact(struct broker *b, struct produce_part *part, const struct wire_batch *batch,
+                        struct err *err)
+{
+    struct partition *p = part->partition;
+    struct slice bytes = batch->bytes;
+    if (batch->partition_leader_epoch < plog_last_epoch(p->log)) /* drops this site's empty epoch */
+        (void)plog_truncate(b->store, p->log, plog_end_offset(p->log), NULL);
+    int code = fetched_append_one(b, p, part->append->buf, &bytes, err);
+    if (code)
+        return code;
+    p->topic->counters.batches_in++;
+    p->topic->counters.records_in += (uint64_t)batch->records_count;
+    p->topic->counters.bytes_in += batch->bytes.n;
+    return 0;
+}
+
+static void linked_raise_start(struct broker *b, struct partition *p, int64_t offset)
+{
+    offset = min_i64(offset, p->high_watermark);
+    if (!p->tier)
+        start_wish(b, p, offset);
+    else if (offset > partition_start(p))
+        tiering_delete_before(b, p, offset);
+}
+
+bool linked_decide(struct broker *b, struct produce_part *part)
+{
+    struct partition *p = part->partition;
+    struct wire_batch batch;
+    struct err err;
+    const char *why = NULL;
+    int16_t error = linked_check(b, part, &why);
+    if (!error && part->append->link.opens_session)
+        p->link_session = part->append->link.session;
+    if (!error) /* also on a full disk, which it can relieve */
+        linked_raise_start(b, p, part->append->link.start_offset);
+    while (!error && part->batch.bytes.n > 0) {
+        if ((error = linked_check_batch(b, part, &batch, &why)))
+            break;
+        if (store_room(b->store) < linked_room_bytes(b, part, &batch))
+            return false;
+        if (part->append->origin == APPEND_STANDBY ? append_exact(b, part, &batch, &err)
+                                                   : append_converted(b, part, &batch, &err)) {
+            error = err.code == ERR_UNAVAILABLE ? WIRE_E_NOT_ENOUGH_REPLICAS
+                                                : WIRE_E_OFFSET_OUT_OF_RANGE;
+            why = err.msg;
+        }
+        part->batch.bytes = slice_from(part->batch.bytes, batch.bytes.n);
+    }
+    if (error) {
+        produce_refuse(b, part, error, why);
+        return true;
+    }
+    part->base_offset = part->needed_offset = plog_end_offset(p->log);
+    produce_wait(b, part);
+    return true;
+}
+
+/* Other nodes may already know that a sealed topic is promoted, so its producers retry. */
+void linked_reject(struct broker *b, struct produce_part *part)
+{
+    enum link_state state = part->partition->topic->view->link->status.state;
+    if (state == LINK_SEALED) {
+        sequence_put_off(b, part->partition, &part->batch, WIRE_E_NOT_ENOUGH_REPLICAS);
+        produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS,
+                       "topic.linked: the topic is being promoted; try again");
+        return;
+    }
+    sequence_refused(part->partition, &part->batch);
+    produce_reject_batch(b, part, VERDICT_TOPIC_LINKED, WIRE_E_POLICY_VIOLATION);
+}

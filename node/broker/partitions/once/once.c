@@ -1,0 +1,274 @@
+/* Leaves repeated records out of produced batches. Kafka's response has one offset per batch,
+ * and clients count from it. A repeat among new records therefore leaves an offset without a
+ * record, as a quarantined record does: the new records get the offsets reported to the
+ * producer, and the batch uses all its sequence numbers on every replica. The exception is
+ * leading repeats that match the very end of the log. They take no offsets, so every reported
+ * offset is correct. */
+#include "broker/partitions/once/once.h"
+#include "broker/partitions/once/once_ask.h"
+#include "broker/partitions/once/once_memory.h"
+#include "broker/partitions/outcomes.h"
+#include "broker/partitions/produce_flows.h"
+#include "broker/partitions/sequence.h"
+#include "broker/partitions/transactions/txn_outcome.h"
+
+static const char no_room[] = "the memory for stored ids (once-memory) is full; try again";
+static const char loading[] = "the stored ids are being loaded; try again";
+static const char in_open[] =
+    "a record with the same id is in a transaction that has not ended; try again";
+static const char no_answer[] =
+    "not all partitions of the topic can report their ids yet; try again";
+
+/* The location of each record's first copy. */
+struct firsts {
+    int64_t *offset; /* owned; -1: this record is the first copy */
+    size_t repeats, news;
+    size_t front; /* leading records that match the log's end, in order */
+    int64_t most; /* highest offset of a first copy in this log */
+    bool full;    /* no memory for the new IDs */
+};
+
+static bool part_is_shadow(const struct produce_part *part)
+{
+    return part->partition->topic->view->contract->mode == MODE_SHADOW && !part_is_redrive(part);
+}
+
+static size_t ids_count(const struct admit_job *job)
+{
+    size_t n = 0;
+    for (size_t i = 0; job->id_of && i < job->signatures_n; i++)
+        n += job->id_of[i].present;
+    return n;
+}
+
+/* Looks for first copies in this partition and earlier in the batch. To find the latter, new IDs
+ * are added temporarily as if they were stored. */
+static enum txn_outcome firsts_find(struct broker *b, const struct produce_part *part,
+                                    struct firsts *f)
+{
+    struct partition *p = part->partition;
+    const struct admit_job *job = part->job;
+    struct txn_outcome_asker asker = txn_outcome_asker_of(&part->batch);
+    int64_t end = plog_end_offset(p->log);
+    enum txn_outcome worst = TXN_OUTCOME_COUNTS;
+    for (size_t i = 0; i < job->signatures_n && worst == TXN_OUTCOME_COUNTS; i++) {
+        const struct admit_id *id = &job->id_of[i];
+        int64_t at = id->present ? once_memory_find(b, p, id->bytes) : -1;
+        enum txn_outcome outcome =
+            at >= 0 && at < end ? txn_outcome_of(b, p, at, &asker) : TXN_OUTCOME_COUNTS;
+        f->offset[i] = at = outcome == TXN_OUTCOME_ABORTED ? -1 : at;
+        worst = outcome == TXN_OUTCOME_ABORTED ? worst : outcome;
+        f->repeats += at >= 0;
+        f->most = at < end && at > f->most ? at : f->most;
+        if (at >= 0 || !id->present)
+            continue;
+        f->news++;
+        if (txn_once_reserve(p->once->ids, 1))
+            txn_once_add(p->once->ids, id->bytes, end + (int64_t)i, b->late_ms);
+        else
+            f->full = true;
+    }
+    txn_once_truncate(p->once->ids, end);
+    int64_t front = f->offset[0] >= 0 ? end - f->offset[0] : 0;
+    while (worst == TXN_OUTCOME_COUNTS && (int64_t)f->front < front &&
+           f->front < job->signatures_n && f->offset[f->front] == f->offset[0] + (int64_t)f->front)
+        f->front++;
+    f->front = (int64_t)f->front == front ? f->front : 0;
+    return worst;
+}
+
+/* Looks for first copies in the topic's other partitions. */
+static enum once_result firsts_ask(struct broker *b, struct produce_part *part, struct firsts *f,
+                                   const char **why)
+{
+    const struct admit_job *job = part->job;
+    int64_t end = plog_end_offset(part->partition->log);
+    if (job->signatures_n > once_ask_most(b))
+        return ONCE_TOO_MANY;
+    enum once_asked asked = once_ask(b, part);
+    *why = asked == ONCE_ASKED_OPEN ? in_open : no_answer;
+    if (asked != ONCE_ASKED_ALL)
+        return asked == ONCE_ASKED_WAITS ? ONCE_WAIT : ONCE_PUT_OFF;
+    for (size_t i = 0; i < job->signatures_n; i++) {
+        bool lies_here = f->offset[i] >= 0 && f->offset[i] < end;
+        int64_t at =
+            job->id_of[i].present && !lies_here ? once_ask_found(part, job->id_of[i].bytes) : -1;
+        if (at < 0)
+            continue;
+        f->repeats += f->offset[i] < 0;
+        f->news -= f->offset[i] < 0;
+        f->offset[i] = at;
+    }
+    return ONCE_STORE;
+}
+
+/* Has the pool left out exactly these repeats? */
+static bool job_leaves_out(const struct admit_job *job, const struct firsts *f)
+{
+    for (size_t i = 0; i < job->signatures_n; i++)
+        if ((job->repeats && job->repeats[i]) != (f->offset[i] >= 0))
+            return false;
+    return true;
+}
+
+static enum once_result firsts_decide(struct produce_part *part, const struct firsts *f)
+{
+    struct admit_job *job = part->job;
+    bool all = f->repeats == job->signatures_n;
+    part->first_offset = all ? f->offset[0] : -1;
+    if (all && part->batch.producer_id < 0) { /* otherwise the log needs its sequences */
+        part->partition->topic->counters.repeats += f->repeats + (size_t)admit_place(job, 0);
+        part->base_offset = part->first_offset;
+        part->needed_offset = f->most + 1;
+        return ONCE_REPEAT;
+    }
+    if (job_leaves_out(job, f))
+        return ONCE_STORE;
+    bool front = f->front > 0 && !all && !job->place && !job->redrives && !job->away;
+    bool *named = mem_zalloc(job->signatures_n, sizeof *named);
+    for (size_t i = 0; i < job->signatures_n; i++)
+        named[i] = front ? i < f->front : f->offset[i] >= 0;
+    mem_free(job->repeats);
+    job->repeats = NULL;
+    *(front ? &job->stored : &job->repeats) = named;
+    return ONCE_JUDGE;
+}
+
+/* For a producer that removes the repeats itself. `asked`: other partitions were queried. */
+static enum once_result firsts_list(struct broker *b, struct produce_part *part,
+                                    const struct firsts *f, bool asked)
+{
+    const struct admit_job *job = part->job;
+    for (int32_t i = 0; (size_t)i < job->signatures_n; i++) {
+        const uint8_t *id = job->id_of[i].bytes;
+        if (f->offset[i] < 0)
+            continue;
+        if (asked && once_ask_found(part, id) >= 0)
+            outcomes_list_duplicate(part, i, -1, once_ask_checksum(part, id));
+        else if (once_memory_find(b, part->partition, id) == f->offset[i])
+            outcomes_list_duplicate(part, i, f->offset[i],
+                                    once_memory_checksum(b, part->partition, id));
+        else
+            outcomes_list_copy(part, i, WIRE_OUTCOME_LATER, -1);
+    }
+    return ONCE_LISTED;
+}
+
+static enum once_result once_find(struct broker *b, struct produce_part *part, struct firsts *f,
+                                  const char **why)
+{
+    const struct view_topic *t = part->partition->topic->view;
+    enum txn_outcome outcome = firsts_find(b, part, f);
+    *why = in_open;
+    if (outcome != TXN_OUTCOME_COUNTS)
+        return outcome == TXN_OUTCOME_OPEN ? ONCE_PUT_OFF : ONCE_WAIT;
+    bool asks = f->news > 0 && t->contract->once.replay == REPLAY_TOPIC && t->partitions_n > 1;
+    if (asks) {
+        enum once_result result = firsts_ask(b, part, f, why);
+        if (result != ONCE_STORE)
+            return result;
+    }
+    if (f->repeats > 0)
+        produce_flow_repeated(b, part);
+    if (f->repeats > 0 && outcomes_are_wanted(part))
+        return firsts_list(b, part, f, asks);
+    *why = no_room;
+    return f->full && f->news > 0 ? ONCE_PUT_OFF : firsts_decide(part, f);
+}
+
+/* Shadow mode stores everything and counts the repeats found in this partition. */
+static void once_shadow(struct broker *b, struct produce_part *part, struct firsts *f)
+{
+    struct partition *p = part->partition;
+    if (once_memory_knows(b, p) == ONCE_KNOWS_ALL)
+        firsts_find(b, part, f);
+    p->topic->counters.repeats += f->repeats;
+    if (!txn_once_reserve(p->once->ids, ids_count(part->job)))
+        once_memory_bypassed(p);
+}
+
+enum once_result once_check(struct broker *b, struct produce_part *part, const char **why)
+{
+    struct partition *p = part->partition;
+    struct admit_job *job = part->job;
+    part->first_offset = -1;
+    if (job && job->repeats && (!p->once || part_is_shadow(part))) { /* the contract has changed */
+        mem_free(job->repeats);
+        job->repeats = NULL;
+        return ONCE_JUDGE;
+    }
+    if (!p->once || !job || !job->id_of)
+        return ONCE_STORE;
+    struct firsts f = {.offset = mem_alloc(job->signatures_n * sizeof *f.offset), .most = -1};
+    enum once_result result = ONCE_STORE;
+    enum once_knows knows = once_memory_knows(b, p);
+    *why = knows == ONCE_KNOWS_LATER ? loading : no_room;
+    if (part_is_shadow(part))
+        once_shadow(b, part, &f);
+    else if (knows != ONCE_KNOWS_ALL)
+        result = knows == ONCE_KNOWS_SOON ? ONCE_WAIT : ONCE_PUT_OFF;
+    else
+        result = once_find(b, part, &f, why);
+    mem_free(f.offset);
+    if (result == ONCE_PUT_OFF)
+        ++*(*why == no_room ? &b->partitions.once.full : &b->partitions.once.undecided);
+    if (result == ONCE_PUT_OFF && *why == no_room)
+        once_memory_note_full(b, p->topic);
+    return result;
+}
+
+/* After a restart, the window counts from the batch header's timestamp, which retention also
+ * uses. It must therefore not be much older than the append, however old the records' timestamps
+ * are. */
+int64_t once_stamp(const struct broker *b, const struct partition *p, int64_t max_ms)
+{
+    return p->once && max_ms < b->late_ms - CONTRACT_ONCE_SLACK_MS ? b->late_ms : max_ms;
+}
+
+void once_stored(struct broker *b, struct produce_part *part)
+{
+    struct partition *p = part->partition;
+    const struct admit_job *job = part->job;
+    if (!p->once || !job || !job->id_of)
+        return;
+    bool adds = p->once->led_epoch == p->leader_epoch;
+    p->topic->counters.repeats += (size_t)admit_place(job, 0);
+    for (size_t i = 0; i < job->signatures_n; i++) {
+        if (job->repeats && job->repeats[i])
+            p->topic->counters.repeats++;
+        else if (adds && job->id_of[i].present)
+            once_memory_add(p->once, &job->id_of[i], part->base_offset + (int64_t)i, b->late_ms);
+    }
+    if (adds)
+        p->once->known_to = part->needed_offset;
+}
+
+bool once_is_stored_rest(const struct broker *b, const struct produce_part *part,
+                         struct txn_stored *stored)
+{
+    struct wire_batch rest = part->batch;
+    for (int32_t left_out = 1; part->partition->once && rest.last_offset_delta > 0; left_out++) {
+        rest.base_sequence = (int32_t)(((int64_t)rest.base_sequence + 1) & INT32_MAX);
+        rest.last_offset_delta--;
+        if (sequence_is_stored(b, part->partition, &rest, stored)) {
+            stored->base_offset -= left_out < stored->base_offset ? left_out : stored->base_offset;
+            return true;
+        }
+    }
+    return false;
+}
+
+int64_t once_offset_again(const struct broker *b, const struct produce_part *part, int64_t offset)
+{
+    const struct admit_job *job = part->job;
+    int64_t first = offset;
+    if (!part->partition->once || !job || !job->id_of || job->error || job->place)
+        return offset;
+    for (size_t i = job->signatures_n; i-- > 0;) {
+        first =
+            job->id_of[i].present ? once_memory_find(b, part->partition, job->id_of[i].bytes) : -1;
+        if (first < 0 || first >= offset)
+            return offset;
+    }
+    return first;
+}

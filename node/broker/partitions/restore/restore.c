@@ -1,0 +1,169 @@
+/* Restores a backup. While the catalogue shows a restore in progress (view.h), an append of
+ * origin APPEND_RESTORE writes batches as they were stored, with their original offsets and
+ * timestamps. They were validated when first produced and are not validated again, since their
+ * signatures would have expired. The replay memory is still filled, so that a record from the last
+ * few minutes is not accepted twice.
+ *
+ * A log has no gaps, so a batch can only go at its own offset. The first batch sets the start of
+ * an empty log, a batch that is already stored is acknowledged, and any other misplaced batch is
+ * rejected. */
+#include "broker/partitions/restore/restore.h"
+#include "broker/lease.h"
+#include "broker/partitions/erasure/erase_arrival.h"
+#include "broker/partitions/isr.h"
+#include "broker/partitions/lead.h"
+#include "broker/partitions/offsets.h"
+#include "broker/partitions/partition.h"
+#include "broker/partitions/rebuild.h"
+#include "broker/partitions/start.h"
+
+#include "base/log.h"
+#include "txn/marker.h"
+
+#include <stdio.h>
+
+/* Are these complete batches without gaps? *end is the offset after the last one. */
+static bool check_run(struct slice records, int64_t *first, int64_t *end, struct err *why)
+{
+    *first = *end = -1;
+    while (records.n > 0) {
+        struct wire_batch batch;
+        if (wire_batch_parse(records, &batch, why) || wire_batch_check(&batch, why))
+            return false;
+        if (batch.base_offset < 0 || batch.base_offset > INT64_MAX - wire_batch_offsets(&batch) ||
+            (*end >= 0 && batch.base_offset != *end)) {
+            err_set(why, ERR_INVALID, "offset %lld follows %lld", (long long)batch.base_offset,
+                    (long long)*end - 1);
+            return false;
+        }
+        struct txn_marker marker; /* a refill ends the transactions of an outdated replica */
+        if (batch.producer_id >= 0 && !txn_marker_read(&batch, &marker)) {
+            err_set(why, ERR_INVALID, "a batch has a producer id from another cluster");
+            return false;
+        }
+        *first = *first < 0 ? batch.base_offset : *first;
+        *end = batch.base_offset + wire_batch_offsets(&batch);
+        records = slice_of(records.p + batch.bytes.n, records.n - batch.bytes.n);
+    }
+    if (*first < 0)
+        err_set(why, ERR_INVALID, "no batch");
+    return *first >= 0;
+}
+
+/* Makes a log that was never written start at this offset. Followers find that they are below
+ * its start, and do the same. */
+static void begin_at(struct broker *b, struct partition *p, int64_t offset)
+{
+    log_event(LOG_INFO, "broker", "restored from an offset on", LOG_S("topic", p->topic->name),
+              LOG_I("partition", p->index), LOG_I("offset", offset));
+    lead_end(p);
+    plog_reset(b->store, p->log, offset);
+    rebuild_truncated(b, p, true);
+    p->high_watermark = plog_high_watermark(p->log) > 0 ? plog_high_watermark(p->log) : 0;
+    lead_begin(b, p); /* again, in the same epoch */
+    partition_note(b, p, CHANGED_ROLE);
+    start_moved(b, p);
+    offsets_watermark(b, p);
+    isr_look(b, p);
+}
+
+/* Returns the run without its leading batches below `next`, which are already stored. */
+static struct slice skip_stored(struct slice records, int64_t next, int64_t *first)
+{
+    struct wire_batch batch;
+    while (records.n > 0 && wire_batch_parse(records, &batch, NULL) == 0 &&
+           wire_batch_last_offset(&batch) < next) {
+        records = slice_of(records.p + batch.bytes.n, records.n - batch.bytes.n);
+        *first = wire_batch_last_offset(&batch) + 1;
+    }
+    return records;
+}
+
+void restore_append_batch(struct broker *b, const struct produce_part *part,
+                          const struct wire_batch *batch)
+{
+    struct partition *p = part->partition;
+    struct buf *own = erase_from_imported(b, p, batch);
+    struct wire_batch stored = *batch;
+    if (own)
+        (void)wire_batch_parse(buf_bytes(own), &stored, NULL);
+    struct store_batch in = {
+        .buf = own ? own : part->append->buf,
+        .bytes = stored.bytes,
+        .records_n = wire_batch_offsets(batch),
+        .max_timestamp_ms = stored.max_timestamp,
+        .producer_id = batch->producer_id,
+        .producer_epoch = batch->producer_epoch,
+        .base_sequence = -1,
+    };
+    int64_t at = store_append(b->store, p->log, &in, p->leader_epoch, b->now_ms);
+    ASSERT(at == batch->base_offset);
+    buf_unref(own);
+    rebuild_replicated(b, p, batch);
+    p->topic->counters.batches_in++;
+    p->topic->counters.records_in += (uint64_t)batch->records_count;
+    p->topic->counters.bytes_in += batch->bytes.n;
+}
+
+static void append_run(struct broker *b, struct produce_part *part)
+{
+    struct slice left = part->batch.bytes;
+    while (left.n > 0) {
+        struct wire_batch batch;
+        int code = wire_batch_parse(left, &batch, NULL);
+        ASSERT(code == 0); /* check_run has parsed it */
+        restore_append_batch(b, part, &batch);
+        left = slice_of(left.p + batch.bytes.n, left.n - batch.bytes.n);
+    }
+}
+
+static void refuse_place(struct broker *b, struct produce_part *part, int64_t first, int64_t next)
+{
+    char why[160];
+    snprintf(why, sizeof why,
+             "the backup continues at offset %lld but this partition at %lld: something else has "
+             "been written to it",
+             (long long)first, (long long)next);
+    produce_refuse(b, part, WIRE_E_OFFSET_OUT_OF_RANGE, why);
+}
+
+bool restore_decide(struct broker *b, struct produce_part *part)
+{
+    struct partition *p = part->partition;
+    struct slice records = part->batch.bytes;
+    struct err why = {0};
+    int64_t first, end, next = plog_end_offset(p->log);
+    if (part->acks != -1) {
+        produce_refuse(b, part, WIRE_E_INVALID_REQUIRED_ACKS, "a restore needs acks=all");
+        return true;
+    }
+    if (!check_run(records, &first, &end, &why)) {
+        produce_refuse(b, part, WIRE_E_INVALID_RECORD, why.msg);
+        return true;
+    }
+    if (end > next)
+        records = part->batch.bytes = skip_stored(records, next, &first);
+    size_t size_bytes = erase_imported_bytes(b, p, records);
+    if (size_bytes > store_room_max(b->store)) {
+        produce_refuse(b, part, WIRE_E_MESSAGE_TOO_LARGE, "too large for one journal write");
+    } else if (end <= next) { /* a retry after a lost response */
+        part->base_offset = first;
+        part->needed_offset = end;
+        produce_wait(b, part);
+    } else if (first != next && (next > 0 || plog_start_wanted(p->log) > 0)) {
+        refuse_place(b, part, first, next);
+    } else if (!lease_holds(b, p) || !replica_leader_accepts(p->lead) || store_is_full(b->store)) {
+        produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS,
+                       "too few replicas are in sync, or the disk is full; try again");
+    } else if (store_room(b->store) < size_bytes) {
+        return false;
+    } else {
+        if (first != next)
+            begin_at(b, p, first);
+        append_run(b, part);
+        part->base_offset = first;
+        part->needed_offset = end;
+        produce_wait(b, part);
+    }
+    return true;
+}

@@ -1,0 +1,102 @@
+#include "broker/partitions/standby/standby.h"
+
+#include "catalogue/links/links.h"
+#include "log/clean.h"
+
+/* A failover changes the history of all partitions, and later ones begin in an epoch of its term.
+ */
+bool standby_is_saved_namesake(const struct broker *b, const struct partition *p,
+                               int32_t last_epoch)
+{
+    struct partition_history first = view_history(p->topic->view, 0);
+    struct partition_history own = view_history(p->topic->view, p->index);
+    for (int32_t i = 0; i < first.n && last_epoch >= 0 && own.n < HISTORY_CHANGES_MAX; i++) {
+        const struct history_change *c = &first.change[i];
+        if (c->cause == HISTORY_BY_FAILOVER && c->time_ms <= b->view->site.status.resynced_ms &&
+            (own.n == 0 || own.change[0].time_ms > c->time_ms) &&
+            last_epoch / SITE_EPOCH_JUMP < c->leader_epoch / SITE_EPOCH_JUMP)
+            return true;
+    }
+    return false;
+}
+
+bool standby_surplus_is_saved(const struct broker *b, const struct partition *p, int64_t end,
+                              int32_t last_epoch)
+{
+    struct partition_history all = view_history(p->topic->view, p->index), saved = all;
+    int64_t replaced_from, saved_from;
+    if (standby_is_saved_namesake(b, p, last_epoch))
+        return true;
+    while (saved.n > 0 && saved.change[saved.n - 1].time_ms > b->view->site.status.resynced_ms)
+        saved.n--;
+    (void)history_locate(saved, end, last_epoch, &saved_from);
+    return history_changed_since(saved, last_epoch) &&
+           history_locate(all, end, last_epoch, &replaced_from) != HISTORY_PENDING &&
+           replaced_from >= saved_from;
+}
+
+bool standby_is_from_before_resync(const struct broker *b, const struct partition *p, int64_t end,
+                                   int32_t last_epoch)
+{
+    return b->view->site.status.resynced_ms > 0 && !p->topic->view->internal &&
+           standby_surplus_is_saved(b, p, end, last_epoch);
+}
+
+int64_t standby_replaced_from(const struct partition *p)
+{
+    int64_t offset;
+    (void)history_locate(view_history(p->topic->view, p->index), plog_end_offset(p->log),
+                         standby_last_epoch(p), &offset);
+    return offset;
+}
+
+/* In both cases the leader may be copying the log again, and so have less than any follower. */
+bool standby_accepts_loss(const struct broker *b, const struct partition *p, int64_t end,
+                          int32_t last_epoch)
+{
+    return end < plog_purged_offset(p->log) || standby_surplus_is_saved(b, p, end, last_epoch);
+}
+
+enum missed_resync standby_missed_resync(const struct broker *b, const struct partition *p,
+                                         struct follower_log log, int64_t leader_start)
+{
+    if (log.start <= leader_start || view_ids_have(p->view->isr, p->view->isr_n, log.node) ||
+        !standby_is_from_before_resync(b, p, log.end, log.last_epoch))
+        return MISSED_RESYNC_NONE;
+    return log.start > partition_tier_row(p).end ? MISSED_RESYNC_COPY_AGAIN : MISSED_RESYNC_TIERED;
+}
+
+/* A start that a leader has reported never falls within a term and a history, so the copy reaches
+ * it. Any other start may be above the primary's for ever. */
+bool standby_lacks_erasure_start(const struct broker *b, const struct partition *p,
+                                 const struct partition_erasures *e)
+{
+    const struct view_topic *t = p->topic->view;
+    return e && site_copies(&b->view->site) && !t->deleted && !t->is_retained &&
+           partition_start(p) < e->start.offset && e->start.term == b->view->site.status.term &&
+           !history_changed_since(view_history(t, p->index), e->start.leader_epoch);
+}
+
+/* A replica that was down may learn of a resync only when its site is the primary again. Records
+ * below the start matter most where a rewrite or the tier was to replace them. */
+bool standby_start_is_outdated(const struct broker *b, const struct partition *p,
+                               const struct replica_decision *d, int64_t leader_start)
+{
+    if (leader_start < 0 || plog_start_wanted(p->log) <= leader_start)
+        return false;
+    const struct view_topic *t = p->topic->view;
+    bool is_in_sync = view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id);
+    if (d->step != REPLICA_TRUNCATE && d->step != REPLICA_APPEND)
+        return false;
+    const struct follower_log own = {.node = b->config.node_id,
+                                     .start = plog_start_wanted(p->log),
+                                     .end = plog_end_offset(p->log),
+                                     .last_epoch = standby_last_epoch(p)};
+    if (site_copies(&b->view->site)
+            ? standby_is_from_before_resync(b, p, own.end, own.last_epoch)
+            : standby_missed_resync(b, p, own, leader_start) == MISSED_RESYNC_COPY_AGAIN)
+        return true;
+    if (d->step == REPLICA_TRUNCATE)
+        return d->loses_acknowledged && (standby_holds_copies(b) || b->view->site.status.term > 0);
+    return standby_holds_copies(b) && (t->internal || t->tier) && !is_in_sync;
+}

@@ -1,0 +1,143 @@
+#include "broker/partitions/standby/standby_align.h"
+#include "broker/partitions/cleaner.h"
+#include "broker/partitions/rebuild.h"
+#include "broker/partitions/role.h"
+#include "broker/partitions/standby/standby.h"
+#include "broker/partitions/tier/state.h"
+#include "broker/partitions/tier/tiering.h"
+
+#include "base/log.h"
+#include "base/minmax.h"
+#include "log/clean.h"
+
+/* The leader is to the primary what a follower is to its leader. */
+static struct replica_decision decide(const struct partition *p,
+                                      const struct wire_append_request_alignment *in)
+{
+    struct replica_answer a = {.error =
+                                   in->is_out_of_range ? REPLICA_E_OUT_OF_RANGE : REPLICA_E_NONE,
+                               .leader_start = in->log_start_offset,
+                               .diverges = in->diverging_end >= 0,
+                               .diverging_epoch = in->diverging_epoch,
+                               .diverging_end = in->diverging_end};
+    struct replica_log log = {.start = plog_start_offset(p->log),
+                              .end = plog_end_offset(p->log),
+                              .last_epoch = standby_last_epoch(p)};
+    plog_epoch_end(p->log, a.diverging_epoch, &log.own_epoch, &log.own_end);
+    return replica_follower_decide(&a, &log);
+}
+
+/* Objects list the aborted transactions, and one that spans the cut may now end differently. */
+static int64_t tiered_end_to_keep(const struct partition *p, int64_t offset, int64_t primary_start)
+{
+    struct partition_tier row = partition_tier_row(p);
+    if (row.end <= offset)
+        return offset;
+    offset = min_i64(offset, standby_replaced_from(p));
+    return p->outcomes || offset < row.start ? min_i64(offset, primary_start) : offset;
+}
+
+/* A truncation is not enough if the removed records have caused earlier ones to be deleted. */
+static struct replica_decision widen_truncation(const struct partition *p, int64_t offset,
+                                                int64_t primary_start)
+{
+    const struct view_topic *t = p->topic->view;
+    struct partition_tier row = partition_tier_row(p);
+    int64_t start = plog_start_wanted(p->log);
+    if (row.version > 0 && start > row.end)
+        return (struct replica_decision){.step = REPLICA_RESET, .offset = row.end};
+    if (row.version == 0 && (t->compaction.on || offset < plog_cleaned_offset(p->log) ||
+                             offset < start || (t->internal && start > primary_start)))
+        return (struct replica_decision){.step = REPLICA_RESET, .offset = primary_start};
+    return (struct replica_decision){.step = REPLICA_TRUNCATE, .offset = offset};
+}
+
+static bool truncate_log(struct broker *b, struct partition *p, int64_t offset)
+{
+    bool are_gone = rebuild_before_truncation(b, p, offset);
+    bool is_done = plog_truncate(b->store, p->log, offset, NULL) == 0;
+    rebuild_truncated(b, p, is_done && are_gone && plog_end_offset(p->log) >= offset);
+    b->metrics.truncations += is_done;
+    return is_done;
+}
+
+/* The leadership begins again in the same epoch, without what it knew of the followers. */
+static bool change_log(struct broker *b, struct partition *p, struct replica_decision d,
+                       const struct wire_append_request_alignment *in)
+{
+    bool is_done = true;
+    log_event(LOG_INFO, "broker",
+              d.step == REPLICA_RESET ? "the copy of the primary's log begins anew"
+                                      : "truncated to the primary's log",
+              LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+              LOG_I("from", plog_end_offset(p->log)), LOG_I("to", d.offset));
+    role_resign(b, p);
+    if (d.step == REPLICA_RESET) {
+        plog_reset(b->store, p->log, d.offset);
+        plog_set_purged_offset(b->store, p->log, in->purged_offset);
+        rebuild_reset(b, p, in->producers);
+    } else {
+        is_done = truncate_log(b, p, d.offset);
+    }
+    p->high_watermark = min_i64(p->high_watermark, plog_stable_offset(p->log));
+    p->start_held = min_i64(p->start_held, plog_start_offset(p->log));
+    p->waiting = (struct partition_waiting){0}; /* these are valid for a whole leader epoch */
+    p->gap = (struct partition_gap){0};
+    p->oldest = (struct partition_oldest){.offset = -1};
+    role_apply(b, p);
+    if (p->tier)
+        tiering_delete_before(b, p, min_i64(in->log_start_offset, plog_end_offset(p->log)));
+    return is_done;
+}
+
+static bool is_current(const struct broker *b, const struct partition *p,
+                       const struct wire_append_request *req)
+{
+    int64_t end = plog_end_offset(p->log);
+    return req->alignment.fetch_offset == end && plog_stable_offset(p->log) == end &&
+           req->alignment.log_start_offset >= 0 && req->alignment.purged_offset >= 0 &&
+           req->session == p->link_session && site_copies(&b->view->site) &&
+           b->view->site.copied_version > 0 && req->term == b->view->site.status.term &&
+           (uint64_t)req->catalogue_version <= b->view->version && replica_leader_accepts(p->lead);
+}
+
+int64_t standby_own_start(const struct broker *b, const struct partition *p)
+{
+    struct partition_tier row = partition_tier_row(p);
+    int64_t start = plog_start_wanted(p->log);
+    bool lacks_history = b->view->site.copied_version == 0;
+    if (!lacks_history &&
+        !standby_is_from_before_resync(b, p, plog_end_offset(p->log), standby_last_epoch(p)))
+        return 0;
+    if (p->tier && p->tier->is_cutting) /* the alignment has begun, and must be completed */
+        return INT64_MAX;
+    return row.version > 0 && start <= row.end ? row.start : start;
+}
+
+int16_t standby_align(struct broker *b, struct partition *p, const struct wire_append_request *req,
+                      const char **why)
+{
+    const struct wire_append_request_alignment *in = &req->alignment;
+    if (!is_current(b, p, req))
+        return 0;
+    struct replica_decision d = decide(p, in);
+    bool truncates = d.step == REPLICA_TRUNCATE;
+    if (d.step == REPLICA_APPEND && !cleaner_has_missed(b, p, in->purged_offset) &&
+        standby_own_start(b, p) <= in->log_start_offset)
+        return 0;
+    if (d.step == REPLICA_APPEND)
+        d = (struct replica_decision){.step = REPLICA_RESET, .offset = in->log_start_offset};
+    if (d.step == REPLICA_WAIT ||
+        (truncates && !standby_surplus_is_saved(b, p, in->fetch_offset, standby_last_epoch(p)))) {
+        *why = "the log has records that the primary lacks";
+        return WIRE_E_POLICY_VIOLATION;
+    }
+    if (p->tier && !tiering_cut(b, p, tiered_end_to_keep(p, d.offset, in->log_start_offset))) {
+        *why = "the records that the primary has replaced are being removed from the tier";
+        return WIRE_E_NOT_ENOUGH_REPLICAS;
+    }
+    if (change_log(b, p, truncates ? widen_truncation(p, d.offset, in->log_start_offset) : d, in))
+        return 0;
+    *why = "the log could not be truncated";
+    return WIRE_E_KAFKA_STORAGE_ERROR;
+}

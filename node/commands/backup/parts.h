@@ -1,0 +1,68 @@
+/* Declarations shared by the files of this module. */
+#ifndef BACKUP_PARTS_H
+#define BACKUP_PARTS_H
+
+#include "cli/tool.h"
+#include "commands/backup/bounds.h"
+#include "commands/backup/manifest.h"
+#include "commands/backup/offsets.h"
+#include "commands/client/records.h"
+#include "commands/restore/salvage.h"
+
+enum {
+    CHUNK_BYTES = 32 << 20,        /* of records in one file, and in memory */
+    CHUNK_SMALL_BYTES = 4 << 20,   /* the next run rewrites a smaller file, with the new records */
+    RECORDS_MAX_BYTES = 128 << 20, /* of one batch, uncompressed */
+    SAVE_EVERY_MS = 10000,         /* the most work that a kill can lose */
+};
+
+/* parts.c */
+/* Prints the error, and returns the exit code for it. */
+int parts_fail(const struct err *err);
+/* A numeric member of a response; -1 if it is missing or null. */
+int64_t parts_number(const cJSON *object, const char *name);
+/* Whether the options --topic select this topic; all are selected if there is none. */
+bool parts_selected(const struct cli *c, const char *topic);
+/* Whether the topic is named like the object store, a retry topic or a dead-letter topic of a
+ * selected topic. */
+bool parts_owner_selected(const struct cli *c, const char *topic);
+/* Whether the cluster's topic has the ID given in the manifest. */
+bool parts_has_id(const struct wire_metadata_response_topic *now, const char *id);
+/* Adds the offsets in a file of groups to *out. */
+int parts_offsets_in(struct place *p, const struct manifest_file *f, struct offsets *out,
+                     struct err *err);
+/* Adds the offsets of the manifest's groups to *out, for the first history of each partition. */
+int parts_offsets(struct place *p, const struct manifest *m, struct offsets *out, struct err *err);
+/* Appends the batches of a file as they are restored: without producer ids, and with the withheld
+ * transactions replaced by batches without records. A damaged file is ERR_CORRUPT if `salvage` is
+ * NULL; otherwise its intact batches are used. The chunk may come from kept_with_cut. */
+int parts_batches(struct place *place, const struct manifest_partition *p,
+                  const struct manifest_chunk *c, struct salvage *salvage, struct bytes *out,
+                  struct err *err);
+
+/* compare.c */
+enum likeness {
+    LIKE_UNKNOWN, /* no offset has a record in both */
+    LIKE_SAME,
+    LIKE_OTHER,
+};
+/* Compares a saved batch `a` with the cluster's `b`. Ignores the leader epoch and the producer,
+ * which are specific to a cluster. Compaction may have removed records from either batch, and `a`
+ * may lack those before `saved_start`. */
+bool records_are_same(const struct wire_batch *a, const struct wire_batch *b, int64_t saved_start);
+/* Compares the last records that the partition and the backup have at the same offsets. `now` has
+ * the start and the end of the partition. */
+int records_compare(struct kafka *k, struct place *place, const struct manifest_partition *p,
+                    const struct bound *now, enum likeness *out, struct err *err);
+/* Whether the cluster's topic demonstrably has all that the backup has, and perhaps more. */
+int records_go_on(struct kafka *k, struct place *place, const struct manifest_topic *t,
+                  const struct bound *now, size_t partitions_n, bool *yes, struct err *err);
+
+/* secrets.c: the admin token, encrypted with a passphrase from a file or the terminal. */
+int secrets_save(struct place *p, struct manifest *m, const struct cli *c);
+int secrets_restore(struct place *p, const struct manifest *m, const struct cli *c);
+
+/* verify.c: reads and validates every file. Returns an exit code. */
+int verify_run(struct place *p, const struct cli *c);
+
+#endif

@@ -1,0 +1,119 @@
+/* The changes of history that the cluster has recorded. A node of release 0.3.0 has none. */
+#include "commands/backup/save.h"
+
+#include "base/codec.h"
+#include "catalogue/partition_history.h"
+#include "cli/internal.h"
+
+enum { LINK_ASK_EVERY_MS = 2000 };
+
+/* The result belongs to *a, which the caller frees. NULL without a standby or a response. */
+static const cJSON *get_site(struct save *s, struct answer *a)
+{
+    (void)answer_any(s->c, "GET", "/v1/status?scope=node", NULL, a);
+    return output_member(a->json, "site");
+}
+
+bool save_site_is(struct save *s, const char *role)
+{
+    struct answer a = {0};
+    bool is = strcmp(answer_text(get_site(s, &a), "role"), role) == 0;
+    answer_free(&a);
+    return is;
+}
+
+static bool link_fails(struct save *s, const char *name)
+{
+    struct answer a = {0};
+    struct bytes path = {0};
+    kind_path(&path, "links", name);
+    bytes_add_str(&path, "/status");
+    (void)answer_any(s->c, "GET", bytes_cstr(&path), NULL, &a);
+    bool fails = a.status == 404 || cJSON_IsObject(output_member(a.json, "problem"));
+    bytes_free(&path);
+    answer_free(&a);
+    return fails;
+}
+
+bool save_copying_has_stopped(struct save *s)
+{
+    int64_t now_ms = clock_monotonic_ms();
+    if (now_ms - s->link_asked_ms < LINK_ASK_EVERY_MS)
+        return false;
+    s->link_asked_ms = now_ms;
+    struct answer a = {0};
+    const cJSON *site = get_site(s, &a);
+    const char *role = answer_text(site, "role");
+    bool is_deposed = strcmp(role, "deposed") == 0;
+    if (strcmp(role, "standby") != 0 || !link_fails(s, answer_text(site, "link")))
+        s->link_failing_ms = 0;
+    else if (s->link_failing_ms == 0)
+        s->link_failing_ms = now_ms;
+    answer_free(&a);
+    return is_deposed ||
+           (s->link_failing_ms != 0 && now_ms - s->link_failing_ms >= BOUNDS_FAILOVER_MS);
+}
+
+void save_read_changes(struct save *s)
+{
+    struct answer a = {0};
+    struct bytes items = {0};
+    cJSON *topic;
+    map_init(&s->changes_by_topic, 0);
+    if (answer_any(s->c, "GET", "/v1/histories?limit=1", NULL, &a) == 0 && a.status == 200 &&
+        answer_list(s->c, "/v1/histories", &items) == 0)
+        s->changes = cJSON_ParseWithLength((const char *)items.p, items.n);
+    cJSON_ArrayForEach(topic, s->changes)
+    {
+        map_put(&s->changes_by_topic, slice_str(answer_text(topic, "topic")), topic);
+    }
+    answer_free(&a);
+    bytes_free(&items);
+}
+
+static void find_changes(struct save *s, struct slice name, int32_t index, struct history_list *out)
+{
+    const cJSON *topic = map_get(&s->changes_by_topic, name), *partition, *item, *list = NULL;
+    cJSON_ArrayForEach(partition, cJSON_GetObjectItemCaseSensitive(topic, "partitions"))
+    {
+        if (parts_number(partition, "partition") == index)
+            list = cJSON_GetObjectItemCaseSensitive(partition, "history");
+    }
+    *out = (struct history_list){0};
+    cJSON_ArrayForEach(item, list)
+    {
+        struct history_change change = {.leader_epoch = (int32_t)parts_number(item, "leader_epoch"),
+                                        .offset = parts_number(item, "offset")};
+        (void)time_parse(slice_str(answer_text(item, "time")), &change.time_ms);
+        if (out->n < HISTORY_CHANGES_MAX && change.offset != HISTORY_OFFSET_PENDING)
+            out->change[out->n++] = change;
+    }
+}
+
+bool save_has_changes(struct save *s, const struct bound *b)
+{
+    struct history_list list;
+    find_changes(s, b->topic, b->partition, &list);
+    return list.n > 0;
+}
+
+bool save_change_is_recorded(struct save *s, const struct bound *b,
+                             const struct manifest_partition *p)
+{
+    struct history_list list;
+    int64_t resume;
+    find_changes(s, b->topic, b->partition, &list);
+    return p->tip.end == p->end &&
+           history_locate(history_of(&list), p->end, p->tip.epoch, &resume) == HISTORY_REWIND;
+}
+
+void save_rewind_offset(struct save *s, struct offset *o)
+{
+    struct history_list list;
+    int64_t resume;
+    find_changes(s, o->topic, o->partition, &list);
+    struct partition_history h = history_of(&list);
+    int32_t epoch = o->queue.n > 0 ? o->leader_epoch : history_epoch_at(h, o->time_ms);
+    if (o->offset > 0 && history_locate(h, o->offset, epoch, &resume) == HISTORY_REWIND)
+        o->offset = resume;
+}

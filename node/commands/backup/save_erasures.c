@@ -1,0 +1,251 @@
+/* Removes erased records from the files of a backup. A rewritten file has a new name, and the old
+ * one is deleted after the commit, like any file that the manifest no longer needs. */
+#include "commands/backup/save.h"
+
+#include "commands/backup/saved.h"
+
+#include <fnmatch.h>
+
+static const struct archive_selection everything;
+
+struct rewrite {
+    struct save *s;
+    const struct manifest_topic *t;
+    int32_t partition;
+    bool reads_all; /* also files whose records the cluster has searched */
+    struct bytes data;
+    size_t failures;
+};
+
+static void report_failure(struct rewrite *w, const struct err *why)
+{
+    w->failures++;
+    if (w->s->only_erases) {
+        (void)cli_fail(CLI_REFUSED, "%s/%d may still have erased records: %s", w->t->name,
+                       w->partition, why->msg);
+        return;
+    }
+    save_missing(w->s, "the removal of erased records from %s/%d: %s", w->t->name, w->partition,
+                 why->msg);
+    w->s->refused++;
+}
+
+static int rewrite_file(struct rewrite *w, struct manifest_chunk *c, bool was_searched,
+                        struct err *err)
+{
+    struct save *s = w->s;
+    struct erased *e = &s->erasing.erased;
+    struct manifest_chunk rewritten = *c;
+    uint64_t dropped = e->dropped;
+    bool matches_subjects = e->has_subjects && (!was_searched || e->needs_all_keys);
+    if (c->lost ||
+        (!matches_subjects && !e->needs_all_keys && !erased_overlaps(e, c->first, c->end)))
+        return 0;
+    bytes_clear(&w->data);
+    int rc = manifest_get(s->place, &c->file, &w->data, err);
+    if (rc != 0 && rc != ERR_CORRUPT)
+        return rc;
+    if (rc != 0 || erasing_filter(&s->erasing, &w->data, matches_subjects, err) != 0) {
+        report_failure(w, err);
+        return 0;
+    }
+    progress_step(&s->progress, ++s->done, 0);
+    if (e->dropped == dropped)
+        return 0;
+    rc = manifest_put_chunk(s->place, w->t, w->partition, &rewritten, bytes_slice(&w->data), err);
+    if (rc != 0)
+        return rc;
+    manifest_throw(&s->m, c->file.name);
+    *c = rewritten;
+    s->bytes += w->data.n;
+    /* Until all files of a compacted history are rewritten, the next run needs the erased record
+     * to find its key. It comes after the key's earlier records, so it is the last to go. */
+    return save_checkpoint(s, false, err);
+}
+
+static int rewrite_history(struct rewrite *w, struct manifest_partition *p, struct err *err)
+{
+    struct save *s = w->s;
+    bool erases;
+    int rc = erasing_select(&s->erasing, s->place, w->t, w->partition, p, &erases, err);
+    if (rc == ERR_CORRUPT || rc == ERR_INVALID) {
+        report_failure(w, err);
+        return 0;
+    }
+    bool is_current =
+        !w->reads_all && w->t->seen && p->next == NULL && s->erasing.erased.is_searched;
+    for (size_t i = 0; rc == 0 && erases && p->cut != NULL && i < p->cut->chunks_n; i++)
+        rc = rewrite_file(w, &p->cut->chunk[i], false, err);
+    for (size_t i = 0; rc == 0 && erases && i < p->chunks_n; i++)
+        rc = rewrite_file(w, &p->chunk[i], is_current && p->chunk[i].first >= p->start, err);
+    return rc;
+}
+
+static int rewrite_topic(struct rewrite *w, struct err *err)
+{
+    int rc = 0;
+    for (w->partition = 0; rc == 0 && (size_t)w->partition < w->t->partitions_n; w->partition++)
+        for (struct manifest_partition *p = &w->t->partition[w->partition]; rc == 0 && p != NULL;
+             p = p->next)
+            rc = rewrite_history(w, p, err);
+    return rc;
+}
+
+static void throw_listed(void *m, const char *name)
+{
+    if (fnmatch("*.batches", name, 0) == 0 || fnmatch("*.batches.part", name, 0) == 0)
+        manifest_throw(m, name);
+}
+
+/* A killed run leaves files that no manifest names. The commit spares the others. */
+static int throw_unnamed(struct save *s, struct err *err)
+{
+    int rc = s->place->list(s->place, MANIFEST_TOPICS, throw_listed, &s->m, err);
+    manifest_spare_used(&s->m);
+    if (rc != ERR_DENIED && rc != ERR_UNSUPPORTED)
+        return rc;
+    (void)fprintf(stderr,
+                  "Warning: files that a killed run has left behind may still have erased records. "
+                  "To remove them, allow s3:ListBucket and run once with --repair: %s.\n",
+                  err->msg);
+    return 0;
+}
+
+/* Applies the chosen erasures. *failures counts the files that may still have their records. */
+static int rewrite_all(struct save *s, bool reads_all, size_t *failures, struct err *err)
+{
+    struct rewrite w = {.s = s, .reads_all = reads_all};
+    struct saved saved;
+    int rc = saved_try(&saved, s->place, &s->m, &everything, GOVERNANCE_UNSET, err);
+    s->erasing.erased.view = saved.view;
+    s->done = 0;
+    progress_start(&s->progress, "removing erased records");
+    for (w.t = s->m.topic; rc == 0 && w.t < s->m.topic + s->m.topics_n; w.t++)
+        rc = rewrite_topic(&w, err);
+    progress_end(&s->progress);
+    saved_close(&saved);
+    bytes_free(&w.data);
+    *failures = w.failures;
+    if (rc == 0)
+        rc = erasing_store_list(&s->erasing, s->place, err);
+    return rc != 0 ? rc : throw_unnamed(s, err);
+}
+
+int save_read_erasures(struct save *s)
+{
+    int exit = erasing_add_cluster(&s->erasing, s->c);
+    if (exit == 0 && erasing_known(&s->erasing) > 0)
+        exit = erasing_add_location(&s->erasing, s->place);
+    (void)erasing_choose(&s->erasing, &s->m, cli_flag(s->c, "repair"));
+    return exit;
+}
+
+/* A restored topic takes over the files from which it was restored. The restore has left their
+ * erased records out, so no erasure names them under the new ID. They are removed first, as they
+ * would have been by a run while the topic was deleted. */
+int save_erase_former_topics(struct save *s, struct err *err)
+{
+    struct rewrite w = {.s = s, .reads_all = true};
+    struct saved saved = {0};
+    int rc = 0;
+    if (s->erasing.erased.erasures_n == 0 || cli_flag(s->c, "forget-deleted"))
+        return 0;
+    for (size_t i = 0; rc == 0 && i < s->topics_n; i++) {
+        const struct manifest_topic *t = manifest_topic(&s->m, s->topic[i].name);
+        if (t == NULL || t->id == NULL || strcmp(t->id, s->topic[i].id) == 0)
+            continue;
+        if (saved.view == NULL) {
+            saved_close(&saved);
+            rc = saved_try(&saved, s->place, &s->m, &everything, GOVERNANCE_UNSET, err);
+            erased_set_view(&s->erasing.erased, saved.view);
+        }
+        struct manifest_topic former = *t;
+        former.deleted = true;
+        w.t = &former;
+        w.failures = 0;
+        if (rc == 0) {
+            rc = rewrite_topic(&w, err);
+        } else if (rc != ERR_UNAVAILABLE) { /* this run replaces the damaged catalogue */
+            save_missing(s, "the removal of erased records from %s: %s", t->name, err->msg);
+            s->refused++;
+            w.failures++;
+            rc = 0;
+        }
+        if (w.failures > 0)
+            (void)fprintf(stderr,
+                          "Warning: later runs cannot remove the erased records of %s either. Back "
+                          "up to a new location, and delete this backup.\n",
+                          t->name);
+    }
+    erased_set_view(&s->erasing.erased, NULL);
+    saved_close(&saved);
+    bytes_free(&w.data);
+    return rc;
+}
+
+int save_apply_erasures(struct save *s, struct err *err)
+{
+    bool reads_all = cli_flag(s->c, "repair");
+    size_t failures;
+    if (s->erasing.erased.erasures_n == 0)
+        return 0;
+    /* A partition that was not saved may begin with records that the cluster has not searched. */
+    int rc = rewrite_all(s, reads_all || s->m.missing_n > 0, &failures, err);
+    if (rc == 0 && failures == 0)
+        erasing_note_done(&s->erasing, &s->m);
+    if (rc == 0)
+        erasing_tell(&s->erasing, "Removed from the backup");
+    return rc;
+}
+
+bool save_may_have_erased_records(struct save *s, const char *where)
+{
+    struct place *place;
+    struct manifest m;
+    struct err ignored;
+    if (erasing_known(&s->erasing) == 0)
+        return false;
+    if (place_open(where, false, &place, &ignored) != 0)
+        return true;
+    manifest_init(&m);
+    bool lacks = manifest_read(place, MANIFEST_DONE, &m, &ignored) != 0 ||
+                 !erasing_is_completed(&s->erasing, &m);
+    manifest_free(&m);
+    place->close(place);
+    return lacks;
+}
+
+int save_only_erase(struct save *s, const char *where)
+{
+    struct err err = {0};
+    size_t failures = 0;
+    int exit = erasing_add_options(&s->erasing, s->c);
+    if (exit == 0)
+        exit = erasing_add_location(&s->erasing, s->place);
+    if (exit != 0)
+        return exit;
+    int rc = save_open(s, &err);
+    if (rc == 0 && s->m.id == NULL)
+        return cli_fail(CLI_REFUSED, "%s holds no finished backup", where);
+    if (rc == 0)
+        erasing_note_saved(&s->erasing, &s->m);
+    size_t n = erasing_choose(&s->erasing, &s->m, true);
+    if (rc == 0 && n > 0)
+        rc = save_claim(s, NULL, NULL, &err);
+    if (rc == 0 && n > 0)
+        rc = rewrite_all(s, true, &failures, &err);
+    if (rc == 0 && failures == 0)
+        erasing_note_done(&s->erasing, &s->m);
+    if (rc != 0 || (n > 0 && save_commit(s, &err) != 0))
+        return parts_fail(&err);
+    erasing_tell(&s->erasing, "Removed from the backup");
+    if (s->erasing.erased.leaves_attachments)
+        (void)fprintf(stderr, "Warning: some removed records were only in this backup. Their "
+                              "attachments may remain in it until you delete it.\n");
+    if (kept_tell_successors(s->place, where) > 0)
+        (void)fprintf(stderr, "Warning: the list was not applied to the successors named above. "
+                              "Repeat the command for each of them.\n");
+    (void)printf("Applied %zu %s to %s.\n", n, n == 1 ? "erasure" : "erasures", where);
+    return failures > 0 ? cli_fail(CLI_REFUSED, "the files named above could not be rewritten")
+                        : CLI_DONE;
+}

@@ -1,0 +1,240 @@
+/* Saves and restores the cluster's admin token, so that a new cluster can use the same one. No
+ * other file of a backup contains it. It is encrypted with XSalsa20-Poly1305, under a key that
+ * Argon2id derives from a passphrase. */
+#include "commands/backup/parts.h"
+
+#include "base/codec.h"
+#include "base/json.h"
+#include "documents/text.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <termios.h>
+#include <unistd.h>
+
+enum { PASSPHRASE_BYTES = 1024, TOKEN_BYTES = 256, SECRETS_MAX_BYTES = 64 << 10 };
+
+struct sealed {
+    uint8_t salt[crypto_pwhash_SALTBYTES], nonce[crypto_secretbox_NONCEBYTES];
+    uint8_t box[TOKEN_BYTES + crypto_secretbox_MACBYTES];
+    size_t box_n;
+};
+
+/* ---- the passphrase ---- */
+
+static int ask(const char *question, char out[PASSPHRASE_BYTES])
+{
+    struct termios before, silent;
+    int fd = open("/dev/tty", O_RDWR | O_CLOEXEC);
+    if (fd < 0 || tcgetattr(fd, &before) < 0) {
+        if (fd >= 0)
+            (void)close(fd);
+        return cli_fail(CLI_USAGE,
+                        "there is no terminal to ask for the passphrase; use --passphrase-file");
+    }
+    silent = before;
+    silent.c_lflag &= ~(tcflag_t)ECHO;
+    (void)dprintf(fd, "%s", question);
+    (void)tcsetattr(fd, TCSAFLUSH, &silent);
+    ssize_t n = read(fd, out, PASSPHRASE_BYTES - 1);
+    (void)tcsetattr(fd, TCSAFLUSH, &before);
+    (void)dprintf(fd, "\n");
+    (void)close(fd);
+    out[n > 0 ? n : 0] = '\0';
+    out[strcspn(out, "\r\n")] = '\0';
+    return 0;
+}
+
+static void first_line(struct bytes *text, char out[PASSPHRASE_BYTES])
+{
+    const char *line = bytes_cstr(text);
+    (void)snprintf(out, PASSPHRASE_BYTES, "%.*s", (int)strcspn(line, "\r\n"), line);
+}
+
+static bool has_more_lines(struct bytes *text)
+{
+    const char *rest = bytes_cstr(text);
+    rest += strcspn(rest, "\r\n");
+    return rest[strspn(rest, " \t\r\n")] != '\0';
+}
+
+/* undecoded receives the file's first line as releases before 0.3.0 read it, with any byte order
+ * mark. */
+static int passphrase(const struct cli *c, bool twice, char out[PASSPHRASE_BYTES],
+                      char undecoded[PASSPHRASE_BYTES])
+{
+    const char *path = cli_value(c, "passphrase-file");
+    char again[PASSPHRASE_BYTES] = "";
+    struct bytes text = {0};
+    struct err err;
+    int rc = 0;
+    if (path != NULL) {
+        rc = file_read(path, PASSPHRASE_BYTES - 1, &text, &err);
+        if (undecoded != NULL)
+            first_line(&text, undecoded);
+        if (rc != 0 || text_decode_secret(path, &text, &err) != 0)
+            rc = cli_fail(CLI_USAGE, "%s", err.msg);
+        first_line(&text, out);
+        if (rc == 0 && has_more_lines(&text))
+            (void)fprintf(stderr, "Warning: only the first line of %s is the passphrase.\n", path);
+        if (text.p != NULL)
+            sodium_memzero(text.p, text.n);
+        bytes_free(&text);
+    } else {
+        rc = ask("Passphrase of the backup's secrets: ", out);
+        if (rc == 0 && twice)
+            rc = ask("Repeat the passphrase: ", again);
+        if (rc == 0 && twice && strcmp(out, again) != 0)
+            rc = cli_fail(CLI_USAGE, "the passphrases do not match");
+        sodium_memzero(again, sizeof again);
+    }
+    return rc == 0 && out[0] == '\0' ? cli_fail(CLI_USAGE, "the passphrase is empty") : rc;
+}
+
+static int derive(const char *text, const uint8_t *salt, uint8_t key[crypto_secretbox_KEYBYTES])
+{
+    if (crypto_pwhash(key, crypto_secretbox_KEYBYTES, text, strlen(text), salt,
+                      crypto_pwhash_OPSLIMIT_MODERATE, crypto_pwhash_MEMLIMIT_MODERATE,
+                      crypto_pwhash_ALG_ARGON2ID13) != 0)
+        return cli_fail(CLI_REFUSED, "deriving the key needs %zu MiB of memory",
+                        (size_t)crypto_pwhash_MEMLIMIT_MODERATE >> 20);
+    return 0;
+}
+
+/* ---- the file ---- */
+
+static void put_hex(struct json_writer *w, const char *name, const uint8_t *p, size_t n)
+{
+    struct bytes hex = {0};
+    hex_add(&hex, slice_of(p, n));
+    json_member_cstr(w, name, bytes_cstr(&hex));
+    bytes_free(&hex);
+}
+
+static int write_sealed(struct place *p, struct manifest *m, const struct sealed *s)
+{
+    struct manifest_file f = {0};
+    struct bytes text = {0}, hex = {0};
+    struct json_writer w;
+    struct err err;
+    json_writer_init(&w, &text);
+    json_begin_object(&w);
+    json_member_cstr(&w, "key", "argon2id13, moderate");
+    json_member_cstr(&w, "cipher", "xsalsa20-poly1305");
+    put_hex(&w, "salt", s->salt, sizeof s->salt);
+    put_hex(&w, "nonce", s->nonce, sizeof s->nonce);
+    put_hex(&w, "box", s->box, s->box_n);
+    json_end_object(&w);
+    hex_add(&hex, slice_of(s->salt, 8));
+    (void)snprintf(f.name, sizeof f.name, "secrets-%s.json", bytes_cstr(&hex));
+    int rc = manifest_put(p, &f, bytes_slice(&text), &err);
+    if (rc == 0) {
+        manifest_throw(m, m->secrets.name);
+        m->secrets = f;
+    }
+    bytes_free(&text);
+    bytes_free(&hex);
+    return rc == 0 ? 0 : parts_fail(&err);
+}
+
+int secrets_save(struct place *p, struct manifest *m, const struct cli *c)
+{
+    struct sealed s;
+    uint8_t key[crypto_secretbox_KEYBYTES];
+    char text[PASSPHRASE_BYTES];
+    const char *token = c->target->token;
+    /* Reject passwords, named tokens, JSON Web Tokens, and client certificates without a token. */
+    if (strpbrk(token, ":.") != NULL || strncmp(token, "writ_", 5) == 0 || token[0] == '\0' ||
+        strlen(token) > TOKEN_BYTES)
+        return cli_fail(CLI_USAGE, "--secrets saves the cluster's admin token, so it must run with "
+                                   "that token; use --data DIR");
+    int rc = passphrase(c, true, text, NULL);
+    randombytes_buf(s.salt, sizeof s.salt);
+    randombytes_buf(s.nonce, sizeof s.nonce);
+    s.box_n = strlen(token) + crypto_secretbox_MACBYTES;
+    if (rc == 0)
+        rc = derive(text, s.salt, key);
+    if (rc == 0) {
+        (void)crypto_secretbox_easy(s.box, (const uint8_t *)token, strlen(token), s.nonce, key);
+        rc = write_sealed(p, m, &s);
+    }
+    sodium_memzero(key, sizeof key);
+    sodium_memzero(text, sizeof text);
+    return rc;
+}
+
+static bool get_hex(const struct json_doc *doc, const char *name, uint8_t *out, size_t cap,
+                    size_t *n)
+{
+    uint32_t i = json_get(doc, 0, name);
+    return json_type(doc, i) == JSON_STRING && hex_get(json_raw(doc, i), out, cap, n);
+}
+
+static int read_sealed(struct place *p, const struct manifest *m, struct sealed *s)
+{
+    struct bytes text = {0};
+    struct json_doc doc = {0};
+    struct err err;
+    size_t salt_n = 0, nonce_n = 0;
+    int rc = manifest_get(p, &m->secrets, &text, &err);
+    if (rc == 0)
+        rc = json_parse(&doc, bytes_slice(&text), NULL, &err);
+    if (rc == 0 &&
+        (!get_hex(&doc, "salt", s->salt, sizeof s->salt, &salt_n) ||
+         !get_hex(&doc, "nonce", s->nonce, sizeof s->nonce, &nonce_n) ||
+         !get_hex(&doc, "box", s->box, sizeof s->box, &s->box_n) || salt_n != sizeof s->salt ||
+         nonce_n != sizeof s->nonce || s->box_n <= crypto_secretbox_MACBYTES))
+        rc = err_set(&err, ERR_CORRUPT, "%s is damaged", m->secrets.name);
+    json_free(&doc);
+    bytes_free(&text);
+    return rc == 0 ? 0 : parts_fail(&err);
+}
+
+static int write_token(const char *path, const char *token)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return cli_fail(CLI_REFUSED, "%s: %s", path, strerror(errno));
+    bool ok = dprintf(fd, "%s\n", token) > 0;
+    ok = close(fd) == 0 && ok;
+    if (!ok)
+        return cli_fail(CLI_REFUSED, "%s could not be written", path);
+    (void)printf("The operators' token is in %s.\n", path);
+    return 0;
+}
+
+static bool unseal(const struct sealed *s, const uint8_t *key, char *token)
+{
+    return crypto_secretbox_open_easy((uint8_t *)token, s->box, s->box_n, s->nonce, key) == 0;
+}
+
+int secrets_restore(struct place *p, const struct manifest *m, const struct cli *c)
+{
+    struct sealed s;
+    uint8_t key[crypto_secretbox_KEYBYTES];
+    char text[PASSPHRASE_BYTES], undecoded[PASSPHRASE_BYTES] = "", token[TOKEN_BYTES + 1] = "";
+    if (m->secrets.name[0] == '\0')
+        return cli_fail(CLI_REFUSED,
+                        "this backup has no secrets: they are saved only with --secrets");
+    int rc = read_sealed(p, m, &s);
+    if (rc == 0)
+        rc = passphrase(c, false, text, undecoded);
+    if (rc == 0)
+        rc = derive(text, s.salt, key);
+    bool opened = rc == 0 && unseal(&s, key, token);
+    if (rc == 0 && !opened && undecoded[0] != '\0' && strcmp(undecoded, text) != 0) {
+        rc = derive(undecoded, s.salt, key);
+        opened = rc == 0 && unseal(&s, key, token);
+    }
+    if (rc == 0 && !opened)
+        rc = cli_fail(CLI_REFUSED, "the passphrase is wrong for this backup");
+    if (rc == 0)
+        rc = write_token(cli_value(c, "token-out"), token);
+    sodium_memzero(key, sizeof key);
+    sodium_memzero(text, sizeof text);
+    sodium_memzero(undecoded, sizeof undecoded);
+    sodium_memzero(token, sizeof token);
+    return rc;
+}

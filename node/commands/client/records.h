@@ -1,0 +1,51 @@
+/* Reads and writes the record batches of one partition for the command line. Each call makes one
+ * attempt at the partition's leader. After ERR_UNAVAILABLE, kafka_again decides whether to
+ * retry. */
+#ifndef KAFKACLIENT_RECORDS_H
+#define KAFKACLIENT_RECORDS_H
+
+#include "commands/client/kafka.h"
+#include "wire/aborted.h"
+#include "wire/append.h"
+#include "wire/batch.h"
+
+enum { RECORDS_FETCH_BYTES = 8 << 20 }; /* per response, unless a single batch is larger */
+
+/* Returns whole batches, starting with the one that holds `offset`, valid until the next call.
+ * The result is empty if nothing arrived for half a second; if the leader has the offset and is
+ * still downloading or repairing it, that is ERR_UNAVAILABLE. ERR_LIMIT: the offset is not in the
+ * log. */
+int records_fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
+                  struct slice *records, struct err *err);
+
+/* Like records_fetch with isolation.level=read_committed. Also returns the aborted transactions.
+ * Here and in the next function, an empty result is never an error. */
+int records_fetch_committed(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
+                            const struct wire_fetch_response_partition **got, struct err *err);
+
+/* Like records_fetch, with at most `max_bytes` or one batch. *got is set if the node responded. */
+int records_fetch_up_to(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
+                        int32_t max_bytes, const struct wire_fetch_response_partition **got,
+                        struct err *err);
+
+/* Is an open transaction holding back the records from `offset` on? */
+bool records_are_undecided(const struct wire_fetch_response_partition *got, int64_t offset);
+
+/* Returns the first offset at or after that time, or the end offset if there is none. */
+int records_offset_at(struct kafka *k, struct slice topic, int32_t partition, int64_t time_ms,
+                      int64_t *offset, struct err *err);
+
+/* Writes one batch of a redrive, or one or more batches of a restore, which keep their offsets. On
+ * rejection, returns ERR_CONFLICT with the node's message. *response is NULL if there is none, and
+ * is valid until the next call. */
+int records_append(struct kafka *k, enum wire_append_purpose purpose, struct slice topic,
+                   int32_t partition, struct slice batches,
+                   const struct wire_append_response **response, struct err *err);
+/* Obtains a new ID for an idempotent producer. Its epoch is 0. */
+int records_producer_id(struct kafka *k, int64_t *id, struct err *err);
+
+/* Like kafka_error, for one partition of a Fetch. It names the Grant if clearance is missing. */
+int records_error(const struct wire_fetch_response_partition *got, struct slice topic,
+                  struct err *err);
+
+#endif

@@ -1,0 +1,175 @@
+/* writ link resync at a site of a pair: saves its surplus, and then lets it follow the primary. */
+#include "base/minmax.h"
+#include "cli/link.h"
+#include "commands/migrate/surplus.h"
+
+enum { SETTLE_MS = 15000, SETTLE_PAUSE_MS = 250, SURPLUS_SOURCE_SIZE = 128 };
+
+/* The time of the primary's newest change of history, at least 1; or -1 if one is pending. */
+static int64_t newest_change_ms(const cJSON *partner)
+{
+    const cJSON *topic, *text;
+    int64_t newest_ms = 1;
+    cJSON_ArrayForEach(topic, output_member(partner, "histories"))
+    {
+        cJSON_ArrayForEach(text, topic)
+        {
+            struct history_list list;
+            history_read(slice_str(cJSON_IsString(text) ? text->valuestring : ""), &list);
+            if (history_is_pending(history_of(&list)))
+                return -1;
+            for (int32_t i = 0; i < list.n; i++)
+                newest_ms = max_i64(newest_ms, list.change[i].time_ms);
+        }
+    }
+    return newest_ms;
+}
+
+static int check_partner(const cJSON *sites)
+{
+    const cJSON *partner = output_member(sites, "partner");
+    if (partner == NULL)
+        return cli_fail(
+            CLI_UNREACHABLE, "the surplus cannot be determined without the other site: %s",
+            answer_text(cJSON_GetArrayItem(output_member(sites, "findings"), 0), "detail"));
+    /* A switchover that was begun too early waits for this resync. */
+    if (strcmp(answer_text(partner, "role"), "primary") != 0 &&
+        strcmp(answer_text(partner, "role"), "preparing") != 0)
+        return cli_fail(CLI_REFUSED, "the other site is not the primary; its role is %s",
+                        answer_text(partner, "role"));
+    return 0;
+}
+
+static int read_sites(struct cli *c, struct answer *sites, int64_t *saved_ms)
+{
+    for (int64_t until_ms = clock_monotonic_ms() + SETTLE_MS; clock_monotonic_ms() < until_ms;
+         clock_pause_ms(SETTLE_PAUSE_MS)) {
+        answer_free(sites);
+        int exit = cli_link_call(c, "GET", c->argument[0], "/histories", NULL, sites);
+        if (exit != 0 || (exit = check_partner(sites->json)) != 0)
+            return exit;
+        if ((*saved_ms = newest_change_ms(output_member(sites->json, "partner"))) > 0)
+            return 0;
+    }
+    return cli_fail(CLI_UNREACHABLE, "a partition of the primary has had no leader since its "
+                                     "history changed; see writ status there");
+}
+
+/* With `local` NULL, it only asks whether a resync is possible. */
+static int request_resync(struct cli *c, const cJSON *local, int64_t saved_ms)
+{
+    cJSON *body = cli_link_new_request(true, local == NULL);
+    struct answer a = {0};
+    if (local != NULL) {
+        cJSON_AddNumberToObject(body, "saved_ms", (double)saved_ms);
+        cJSON_AddNumberToObject(body, "site_version", (double)parts_number(local, "site_version"));
+    }
+    int exit = cli_link_call(c, "POST", c->argument[0], "/resync", body, &a);
+    answer_free(&a);
+    cJSON_Delete(body);
+    return exit;
+}
+
+/* Has an earlier run saved its surplus there, and let the site follow? The manifest's source is
+ * `prefix` and the version of the site's role, which that run has changed. */
+static bool is_done(const char *where, const struct surplus *u, struct slice prefix)
+{
+    struct place *place;
+    struct manifest m;
+    struct err ignored;
+    if (u->is_deposed || place_open(where, false, &place, &ignored) != 0)
+        return false;
+    manifest_init(&m);
+    bool done = manifest_read(place, MANIFEST_DONE, &m, &ignored) == 0 &&
+                slice_starts(slice_str(m.source), prefix) && strcmp(m.source, u->source) != 0;
+    manifest_free(&m);
+    place->close(place);
+    return done;
+}
+
+static void print_surplus(const struct surplus *u, const char *where)
+{
+    static const struct column columns[] = {{"TOPIC", "topic"},
+                                            {"PARTITION", "partition"},
+                                            {"FIRST", "first_offset"},
+                                            {"LAST", "last_offset"},
+                                            {"RECORDS", "records"}};
+    if (u->records > 0)
+        output_table(u->partitions, columns, sizeof columns / sizeof *columns);
+    (void)printf("Saved to %s: the catalogue, and %lld %s that the primary does not have.\n", where,
+                 (long long)u->records, u->records == 1 ? "record" : "records");
+    if (u->uncommitted > 0)
+        (void)printf("Not counted: %lld in transactions that were never committed.\n",
+                     (long long)u->uncommitted);
+    (void)fflush(stdout);
+}
+
+/* This site has not copied the erasures that the primary has made since the failover. */
+static void warn_of_erasures(const struct cli *c, const char *where)
+{
+    struct answer a = {0};
+    if (answer_any(c, "GET", "/v1/personal?mode=marked&limit=1", NULL, &a) == 0 &&
+        cJSON_GetArraySize(output_member(a.json, "items")) > 0)
+        (void)fprintf(stderr,
+                      "warning: the surplus may have records of persons whom the primary has "
+                      "erased. Run writ erase export > LIST there, and then writ backup %s "
+                      "--erasures LIST\n",
+                      where);
+    answer_free(&a);
+}
+
+static int save_and_follow(struct cli *c, const char *where, const cJSON *sites, int64_t saved_ms,
+                           cJSON *result)
+{
+    const cJSON *local = output_member(sites, "local");
+    char source[SURPLUS_SOURCE_SIZE];
+    struct surplus u = {.sites = sites,
+                        .is_deposed = strcmp(answer_text(local, "role"), "deposed") == 0,
+                        .source = source};
+    (void)snprintf(source, sizeof source, SURPLUS_SOURCE " up to the change of %lld, version %lld",
+                   (long long)saved_ms, (long long)parts_number(local, "site_version"));
+    if (parts_number(local, "resynced_ms") >= saved_ms &&
+        is_done(where, &u, slice_of(source, strcspn(source, ",") + 1))) {
+        (void)fprintf(stderr, "An earlier run has already saved the surplus to %s.\n", where);
+        return 0;
+    }
+    u.partitions = cJSON_AddArrayToObject(result, "partitions");
+    int exit = surplus_save(c, where, &u);
+    surplus_free(&u);
+    if (exit == 0 && u.deleted_n > 0 && cli_value(c, "accept") == NULL)
+        exit = cli_fail(CLI_REFUSED, "the deleted topics named above may have records that the "
+                                     "primary lacks: give them up with --accept loses-records");
+    if (exit != 0) {
+        (void)fprintf(stderr, "The site is unchanged.\n");
+        return exit;
+    }
+    cJSON_AddNumberToObject(result, "records", (double)u.records);
+    cJSON_AddNumberToObject(result, "uncommitted_records", (double)u.uncommitted);
+    if (c->format == CLI_TABLE)
+        print_surplus(&u, where);
+    if (u.records > 0)
+        warn_of_erasures(c, where);
+    return request_resync(c, local, saved_ms);
+}
+
+int resync_site(struct cli *c, const char *where)
+{
+    struct answer sites = {0};
+    int64_t saved_ms = 0;
+    if (cli_value(c, "topic") != NULL)
+        return cli_usage(c, "--topic is only for links from Kafka; a site follows as a whole");
+    cJSON *result = cJSON_CreateObject();
+    cJSON_AddStringToObject(result, "saved_to", where);
+    int exit = request_resync(c, NULL, 0);
+    if (exit == 0)
+        exit = read_sites(c, &sites, &saved_ms);
+    if (exit == 0)
+        exit = save_and_follow(c, where, sites.json, saved_ms, result);
+    if (exit == 0 && c->format == CLI_TABLE)
+        (void)printf("This site follows the primary. writ link status shows its progress.\n");
+    else if (exit == 0)
+        exit = cli_link_output(c, result);
+    cJSON_Delete(result);
+    answer_free(&sites);
+    return exit;
+}

@@ -1,0 +1,37 @@
+/* writ send: sends records through the HTTP API, and optionally signs them. */
+#ifndef COMMANDS_SEND_H
+#define COMMANDS_SEND_H
+
+#include "cli/record.h"
+#include "commands/records/sources.h"
+#include "policy/conversion.h"
+#include "policy/verdict.h"
+
+int send_run(struct cli *c);
+
+/* Turns values into records in the envelope form (send_record.c). */
+struct send_writer {
+    const struct cli *cli;
+    struct sources sources;
+    struct values values; /* the contract's schemas */
+    struct record given;  /* the headers of the command line */
+    bool raw;
+    struct converter converter[2]; /* of the value [0] and the key [1] */
+    struct schema_problem ambiguous;
+    bool may_warn; /* about an ambiguous decimal, which is done once */
+    /* For signing: */
+    const char *kid; /* NULL: records are not signed */
+    struct key_file key;
+    struct slice covered[SIGN_SH_MAX];
+    size_t covered_n;
+};
+
+/* Returns 0, or an exit code after printing a message. Call send_writer_close in either case. */
+int send_writer_open(struct send_writer *w, const struct cli *c);
+void send_writer_close(struct send_writer *w);
+/* Appends the record for a value, which is SLICE_NULL for a tombstone. If the value cannot be sent,
+ * it appends nothing, sets *why and returns false. */
+bool send_writer_put(struct send_writer *w, struct slice value, struct bytes *out,
+                     struct verdict *why);
+
+#endif

@@ -1,0 +1,272 @@
+/* Builds the records of writ send. The node converts unsigned values. A signature covers the stored
+ * bytes, so signed values are converted here. */
+#include "commands/records/send.h"
+
+#include "base/codec.h"
+
+#include <sodium.h>
+
+static const struct json_limits limits = {.max_depth = 1000, .allow_duplicates = true};
+
+static const struct values_part *part_of(const struct send_writer *w, bool is_key)
+{
+    return is_key ? &w->values.key : &w->values.value;
+}
+
+static bool has_schema(const struct send_writer *w, bool is_key)
+{
+    const struct schema *schema = part_of(w, is_key)->schema;
+    return schema && schema_format_of(schema) != SCHEMA_BYTES && (is_key || !w->raw);
+}
+
+static bool guid_parse(struct slice text, uint8_t guid[16])
+{
+    uint8_t hex[32];
+    size_t n = 0;
+    for (size_t i = 0; i < text.n && n < sizeof hex; i++)
+        if (text.p[i] != '-')
+            hex[n++] = text.p[i];
+    return hex_get(slice_of(hex, n), guid, 16, &n) && n == 16;
+}
+
+/* Asks the registry how a version of the contract's schema (0: the latest) is identified in a
+ * record. Returns its number, or 0. */
+static int64_t ask_version(struct send_writer *w, bool is_key, int64_t version,
+                           struct frame_name *name)
+{
+    struct arena arena = {0};
+    struct json_doc doc = {0};
+    struct bytes path = {0};
+    int64_t id = 0;
+    bytes_add_str(&path, "/subjects");
+    path_add(&path, w->cli->argument[0]);
+    bytes_printf(&path, "-%s/versions/%s", is_key ? "key" : "value",
+                 version ? arena_printf(&arena, "%lld", (long long)version) : "latest");
+    bool ok = named_ask(&w->sources.named, bytes_cstr(&path), NULL, &arena, &doc) &&
+              json_int64(&doc, json_get(&doc, 0, "id"), &id) &&
+              json_int64(&doc, json_get(&doc, 0, "version"), &version) &&
+              guid_parse(json_string(&doc, json_get(&doc, 0, "guid"), &arena), name->guid);
+    name->id = (int32_t)id;
+    json_free(&doc);
+    arena_free(&arena);
+    bytes_free(&path);
+    return ok ? version : 0;
+}
+
+/* The versions since the last incompatible change. The node has the last word on each record. */
+static size_t list_older(const struct converter *c, struct converter_version *out)
+{
+    struct send_writer *w = c->arg;
+    struct frame_name name = {0};
+    int64_t version = ask_version(w, c->is_key, 0, &name);
+    bool accepted = c->accepts_older;
+    size_t n = 0;
+    for (size_t i = 0; i < CONVERTER_OLDER_MAX && --version > 0; i++) {
+        const struct schema *older = ask_version(w, c->is_key, version, &name)
+                                         ? named_find(&w->sources.named, &name).schema
+                                         : NULL;
+        if (!older || schema_format_of(older) != c->format)
+            continue;
+        accepted = accepted && schema_reads(c->current.schema, older, NULL);
+        if (accepted || schema_interchangeable(older, c->current.schema))
+            out[n++] = (struct converter_version){older, name};
+    }
+    return n;
+}
+
+static int open_converter(struct send_writer *w, bool is_key)
+{
+    struct converter *c = &w->converter[is_key];
+    if (!has_schema(w, is_key))
+        return 0;
+    const struct contract *k = &w->sources.document->topic;
+    struct slice text = is_key ? k->key.schema_text : k->value.schema_text;
+    *c = contract_converter(k, is_key);
+    c->current.schema = part_of(w, is_key)->schema;
+    c->list_older = list_older;
+    c->arg = w;
+    c->ambiguous = &w->ambiguous;
+    w->may_warn |= c->format == SCHEMA_AVRO && memmem(text.p, text.n, "decimal", strlen("decimal"));
+    if (!w->kid || c->framing == FRAMING_NONE || ask_version(w, is_key, 0, &c->current.name))
+        return 0;
+    return cli_fail(
+        CLI_REFUSED,
+        "the ID of the contract's schema cannot be read from /subjects/%s-%s/versions/latest",
+        w->cli->argument[0], is_key ? "key" : "value");
+}
+
+static int take_signer(struct send_writer *w, const char *path)
+{
+    const struct cli *c = w->cli;
+    struct err err = {0};
+    if (key_file_read(path, &w->key, &err) != 0)
+        return cli_fail(CLI_USAGE, "%s", err.msg);
+    if (!w->key.has_secret)
+        return cli_fail(CLI_USAGE, "%s contains a public key; signing requires the secret key",
+                        path);
+    w->kid = cli_value(c, "kid") ? cli_value(c, "kid") : w->key.kid;
+    if (!strchr(w->kid, '/'))
+        return cli_usage(
+            c, "specify the key with --kid PRODUCER/KEY, as named in the Producer document");
+    for (size_t i = 0; i < w->given.r.headers_n; i++) {
+        size_t k = 0;
+        while (k < w->covered_n && !slice_eq(w->covered[k], w->given.header[i].name))
+            k++;
+        if (k == SIGN_SH_MAX)
+            return cli_usage(c, "a signature covers at most %d headers", SIGN_SH_MAX);
+        w->covered[k] = w->given.header[i].name;
+        w->covered_n += k == w->covered_n;
+    }
+    return 0;
+}
+
+int send_writer_open(struct send_writer *w, const struct cli *c)
+{
+    const char *key_file = cli_value(c, "sign");
+    *w = (struct send_writer){.cli = c, .raw = cli_flag(c, "raw")};
+    int rc = record_take(c, &w->given);
+    if (rc == 0 && key_file)
+        rc = take_signer(w, key_file);
+    if (rc == 0)
+        rc = sources_open(&w->sources, &w->values, c, slice_str(c->argument[0]), false);
+    if (rc == 0)
+        rc = open_converter(w, false);
+    if (rc == 0 && cli_value(c, "key"))
+        rc = open_converter(w, true);
+    return rc;
+}
+
+void send_writer_close(struct send_writer *w)
+{
+    sodium_memzero(&w->key, sizeof w->key);
+    if (w->values.scratch)
+        sources_close(&w->sources, &w->values);
+    converter_free(&w->converter[0]);
+    converter_free(&w->converter[1]);
+}
+
+static bool reject(struct verdict *why, enum verdict_code code, const char *path,
+                   const char *detail)
+{
+    *why = (struct verdict){.code = code};
+    (void)snprintf(why->path, sizeof why->path, "%s", path);
+    (void)snprintf(why->detail, sizeof why->detail, "%.255s", detail);
+    return false;
+}
+
+static bool check_json(struct send_writer *w, struct slice text, struct verdict *why)
+{
+    struct err err = {0};
+    return json_parse(&w->values.doc, text, &limits, &err) == 0 ||
+           reject(why, VERDICT_PAYLOAD_MALFORMED, "", err.msg);
+}
+
+/* Replaces *data by the bytes that are stored. */
+static bool convert(struct send_writer *w, bool is_key, struct slice *data, struct verdict *why)
+{
+    struct converter *c = &w->converter[is_key];
+    struct schema_problem problem = {0};
+    bytes_clear(&c->header);
+    if (!data->p || !has_schema(w, is_key))
+        return true;
+    if ((is_key ? converter_text(c, *data, &problem)
+                : converter_json(c, *data, DIALECT_NATIVE, &problem)) != SCHEMA_VALID)
+        return reject(why, is_key ? VERDICT_KEY_INVALID : VERDICT_PAYLOAD_INVALID, problem.path,
+                      problem.message);
+    *data = c->data;
+    return true;
+}
+
+/* writ read -o json prints the bytes of an Avro decimal, which can look like another number. */
+static void warn_if_ambiguous(struct send_writer *w, struct slice value)
+{
+    const struct schema_problem *found = &w->ambiguous;
+    struct slice key = slice_str(cli_value(w->cli, "key"));
+    struct verdict unused;
+    if (!w->kid && convert(w, true, &key, &unused))
+        (void)convert(w, false, &value, &unused);
+    if (!found->rule[0])
+        return;
+    w->may_warn = false;
+    (void)fprintf(
+        stderr,
+        "writ: warning: %s%s%s, but it could also be the bytes of another decimal, as "
+        "writ read prints them. To copy records, send whole ones with --envelope, or take "
+        "the values from writ read --readable. Further cases are not reported.\n",
+        found->path, found->path[0] ? ": " : "", found->message);
+}
+
+static void put_base64(struct json_writer *j, const char *name, struct slice data)
+{
+    struct bytes text = {0};
+    base64_add(&text, data);
+    json_member_cstr(j, name, data.p ? bytes_cstr(&text) : NULL);
+    bytes_free(&text);
+}
+
+static void put_header(struct json_writer *j, struct slice name, struct slice value)
+{
+    json_begin_object(j);
+    json_name(j, "name");
+    json_put_string(j, name);
+    put_base64(j, "value_base64", value);
+    json_end_object(j);
+}
+
+/* Converts the key and the value of *r, and signs them. */
+static bool sign(struct send_writer *w, struct sign_record *r, struct bytes *signature,
+                 struct verdict *why)
+{
+    uint8_t jti[SIGN_JTI_BYTES];
+    struct err err = {0};
+    const char *key = cli_value(w->cli, "key");
+    r->topic = slice_str(w->cli->argument[0]);
+    r->key = slice_str(key);
+    if (!convert(w, true, &r->key, why) || !convert(w, false, &r->value, why))
+        return false;
+    randombytes_buf(jti, sizeof jti);
+    return sign_make(r, slice_str(w->kid), w->key.secret, clock_now_ms(), jti, w->covered,
+                     w->covered_n, signature, &err) == 0 ||
+           reject(why, VERDICT_SIGNATURE_MALFORMED, "", err.msg);
+}
+
+bool send_writer_put(struct send_writer *w, struct slice value, struct bytes *out,
+                     struct verdict *why)
+{
+    struct sign_record r = w->given.r;
+    struct bytes signature = {0};
+    struct json_writer j;
+    bool is_json = value.p && has_schema(w, false);
+    r.value = value;
+    if ((is_json && !check_json(w, value, why)) || (w->kid && !sign(w, &r, &signature, why))) {
+        bytes_free(&signature);
+        return false;
+    }
+    if (w->may_warn)
+        warn_if_ambiguous(w, value);
+    json_writer_init(&j, out);
+    json_begin_object(&j);
+    if (is_json && !w->kid) {
+        json_member_bool(&j, "tombstone", false);
+        json_name(&j, "value");
+        json_put_raw(&j, value);
+    } else {
+        put_base64(&j, "value_base64", r.value);
+    }
+    if (w->kid)
+        put_base64(&j, "key_base64", r.key);
+    json_name(&j, "headers");
+    json_begin_array(&j);
+    for (size_t i = 0; i < r.headers_n; i++)
+        put_header(&j, r.headers[i].name, r.headers[i].value);
+    for (int is_key = 0; is_key < 2 && w->kid; is_key++)
+        if (w->converter[is_key].header.n > 0)
+            put_header(&j, slice_str(is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER),
+                       bytes_slice(&w->converter[is_key].header));
+    if (w->kid)
+        put_header(&j, SLICE_LIT(SIGN_HEADER_NAME), bytes_slice(&signature));
+    json_end_array(&j);
+    json_end_object(&j);
+    bytes_free(&signature);
+    return true;
+}

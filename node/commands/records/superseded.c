@@ -1,0 +1,399 @@
+#include "commands/records/superseded.h"
+
+#include "base/codec.h"
+#include "base/mem.h"
+#include "commands/client/records.h"
+#include "policy/frameworks.h"
+#include "policy/quarantine.h"
+#include "policy/retry.h"
+
+#include <poll.h>
+#include <stdlib.h>
+
+enum { DELETE_RETENTION_MS = 24 * 60 * 60 * 1000 }; /* default if the contract sets none */
+enum { OPEN_PAUSE_MS = 100, OPEN_WAIT_MS = 3000 };  /* for a transaction to end */
+enum { ANY_PARTITION = -1 };
+
+struct write {
+    bool present;
+    bool stamped; /* time_ms is the broker's append time */
+    bool early;   /* written before this redrive began */
+    int32_t partition;
+    int64_t offset, time_ms;
+};
+
+/* Under ANY_PARTITION, `produced` is the write with the latest timestamp. */
+struct writes {
+    struct write produced, redriven; /* the last of each */
+    uint64_t old;                    /* quarantined records whose successors may be gone */
+};
+
+/* A record's origin, according to its quarantine headers. */
+struct origin {
+    int32_t partition;
+    int64_t offset; /* -1: not known */
+    int64_t came_ms;
+};
+
+static int64_t duration_at(const cJSON *document, const char *group, const char *name,
+                           int64_t otherwise)
+{
+    const char *text = answer_text(cJSON_GetObjectItemCaseSensitive(document, group), name);
+    int64_t ms;
+    return duration_parse(slice_str(text), &ms) && ms >= 0 ? ms : otherwise;
+}
+
+static void take_history(const cJSON *changes, struct history_list *out)
+{
+    const cJSON *change;
+    cJSON_ArrayForEach(change, changes)
+    {
+        const cJSON *epoch = cJSON_GetObjectItemCaseSensitive(change, "leader_epoch");
+        const cJSON *offset = cJSON_GetObjectItemCaseSensitive(change, "offset");
+        int64_t time_ms;
+        if (out->n < HISTORY_CHANGES_MAX && cJSON_IsNumber(epoch) && cJSON_IsNumber(offset) &&
+            time_parse(slice_str(answer_text(change, "time")), &time_ms))
+            out->change[out->n++] = (struct history_change){.leader_epoch = epoch->valueint,
+                                                            .offset = (int64_t)offset->valuedouble,
+                                                            .time_ms = time_ms};
+    }
+}
+
+/* A node of release 0.3.0 reports none. */
+static int read_histories(struct superseded *s, const struct cli *c, struct bytes *topic_path)
+{
+    struct answer a = {0};
+    const cJSON *partition;
+    bytes_add_str(topic_path, "/partitions");
+    int rc = answer_any(c, "GET", bytes_cstr(topic_path), NULL, &a);
+    const cJSON *items = cJSON_GetObjectItemCaseSensitive(a.json, "items");
+    s->history = mem_zalloc((size_t)cJSON_GetArraySize(items) + 1, sizeof *s->history);
+    cJSON_ArrayForEach(partition, items)
+    {
+        take_history(cJSON_GetObjectItemCaseSensitive(partition, "history"),
+                     &s->history[s->histories_n++]);
+    }
+    if (rc == 0 && a.status != 200)
+        rc = answer_tell(&a);
+    answer_free(&a);
+    return rc;
+}
+
+/* Release 0.3.0 adopted Debezium's topics without event: change. */
+static bool has_changes(const cJSON *document)
+{
+    char *schema = cJSON_PrintUnformatted(cJSON_GetObjectItemCaseSensitive(
+        cJSON_GetObjectItemCaseSensitive(document, "value"), "schema"));
+    bool is_debezium = schema != NULL && frameworks_is_debezium(slice_str(schema));
+    cJSON_free(schema);
+    return is_debezium || strcmp(answer_text(document, "event"), "change") == 0;
+}
+
+int superseded_init(struct superseded *s, const struct cli *c, const char *topic)
+{
+    struct bytes path = {0};
+    struct answer a = {0};
+    bytes_add_str(&path, "/v1/topics");
+    path_add(&path, topic);
+    int rc = answer_any(c, "GET", bytes_cstr(&path), NULL, &a);
+    if (rc == 0 && a.status != 200 && a.status != 404)
+        rc = answer_tell(&a);
+    const cJSON *document = cJSON_GetObjectItemCaseSensitive(a.json, "document");
+    const char *cleanup =
+        answer_text(cJSON_GetObjectItemCaseSensitive(document, "retention"), "cleanup");
+    int64_t kept_ms = strstr(cleanup, "delete")
+                          ? duration_at(document, "retention", "time", INT64_MAX)
+                          : INT64_MAX;
+    s->compacted = rc == 0 && strstr(cleanup, "compact") != NULL;
+    s->of_changes = rc == 0 && has_changes(document);
+    s->memory_ms = duration_at(document, "compaction", "delete_retention", DELETE_RETENTION_MS);
+    s->memory_ms = !s->compacted || kept_ms < s->memory_ms ? kept_ms : s->memory_ms;
+    if (superseded_applies(s))
+        rc = read_histories(s, c, &path);
+    answer_free(&a);
+    bytes_free(&path);
+    return rc;
+}
+
+static int64_t number_of(struct slice text)
+{
+    char number[24];
+    (void)snprintf(number, sizeof number, "%.*s", (int)text.n,
+                   text.n > 0 ? (const char *)text.p : "");
+    return text.n > 0 ? strtoll(number, NULL, 10) : -1;
+}
+
+static struct origin letter_origin_of(const struct wire_record *record)
+{
+    struct slice partition = SLICE_NULL, offset = SLICE_NULL;
+    (void)wire_record_header_find(record, DEAD_LETTER_PREFIX "partition", &partition);
+    (void)wire_record_header_find(record, DEAD_LETTER_OFFSET, &offset);
+    return (struct origin){.partition = (int32_t)number_of(partition), .offset = number_of(offset)};
+}
+
+static struct origin origin_of(const struct superseded *s, const struct wire_record *record)
+{
+    if (s->of_queue)
+        return letter_origin_of(record);
+    struct slice partition = SLICE_NULL, time = SLICE_NULL;
+    struct origin o = {0};
+    (void)wire_record_header_find(record, quarantine_header_name[QUARANTINE_PARTITION], &partition);
+    (void)wire_record_header_find(record, quarantine_header_name[QUARANTINE_TIME], &time);
+    (void)time_parse(time, &o.came_ms);
+    o.partition = (int32_t)number_of(partition);
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    wire_header_iter_init(&it, record);
+    while (wire_header_next(&it, &h)) /* the offset header must be last */
+        o.offset = slice_eq_str(h.key, QUARANTINE_OFFSET_HEADER) ? number_of(h.value) : -1;
+    /* After a change of history, a later write can have a lower offset. */
+    if (o.partition >= 0 && o.partition < s->histories_n)
+        o.offset = history_resume_since(history_of(&s->history[o.partition]), o.offset, o.came_ms);
+    return o;
+}
+
+static struct slice key_of(struct superseded *s, int32_t partition, struct slice key)
+{
+    bytes_clear(&s->key);
+    bytes_add_be32(&s->key, (uint32_t)partition);
+    bytes_add_slice(&s->key, key);
+    return bytes_slice(&s->key);
+}
+
+static struct writes *track_key(struct superseded *s, int32_t partition, struct slice key)
+{
+    struct writes *w = map_get(&s->keys, key_of(s, partition, key));
+    if (w == NULL) {
+        w = arena_zalloc(&s->arena, 1, sizeof *w);
+        map_put(&s->keys, bytes_slice(&s->key), w);
+    }
+    return w;
+}
+
+/* Keys move when partitions are added. Only changes are compared across partitions, because they
+ * are kept if superseded, whereas a compacted topic's records would be discarded. */
+static bool compares_partitions(const struct superseded *s)
+{
+    return s->of_changes && !s->of_queue && s->topic.partitions_n > 1;
+}
+
+static void note_write(struct superseded *s, const struct reader_record *r, bool early)
+{
+    const struct wire_batch *b = &s->topic.partition[r->partition].batch;
+    bool redriven = b->producer_id >= QUARANTINE_PRODUCER_ID;
+    struct write write = {.present = true,
+                          .stamped = (b->attributes & WIRE_BATCH_LOG_APPEND_TIME) != 0,
+                          .early = early,
+                          .partition = r->partition,
+                          .offset = r->offset,
+                          .time_ms = r->time_ms};
+    struct writes *w = map_get(&s->keys, key_of(s, r->partition, r->wire.key));
+    if (w != NULL)
+        *(redriven ? &w->redriven : &w->produced) = write;
+    /* The time of a redrive does not tell when its record was sent. */
+    if (!compares_partitions(s) || (redriven && write.stamped))
+        return;
+    w = map_get(&s->keys, key_of(s, ANY_PARTITION, r->wire.key));
+    if (w != NULL && (!w->produced.present || write.time_ms >= w->produced.time_ms))
+        w->produced = write;
+}
+
+/* Reads up to the reader's end offsets. `progress` is NULL after the first scan. */
+static int read_topic(struct superseded *s, struct progress *progress, struct err *err)
+{
+    const struct reader_record *r;
+    uint64_t seen = 0;
+    int rc;
+    while ((rc = reader_next(&s->topic, 0, &r, err)) == 1) {
+        if (r->wire.key.p != NULL)
+            note_write(s, r, progress != NULL);
+        if (progress != NULL)
+            progress_step(progress, ++seen, 0);
+    }
+    return rc;
+}
+
+/* May the topic have lost a write that followed the record? Call it before the topic is read. */
+static bool may_be_forgotten(const struct superseded *s, const struct origin *o, int64_t now_ms)
+{
+    if (s->compacted || o->offset < 0)
+        return now_ms - o->came_ms > s->memory_ms;
+    return s->topic.partition[o->partition].next > o->offset + 1;
+}
+
+/* Lowers each from[i] to the partition's first offset at or after that time. */
+static int lower_to_time(struct superseded *s, int64_t time_ms, int64_t *from, struct err *err)
+{
+    int rc = 0;
+    for (int32_t i = 0; i < s->topic.partitions_n && rc == 0; i++) {
+        int64_t offset = 0, since_ms = 0;
+        do
+            rc = records_offset_at(s->topic.k, slice_str(s->topic.topic), i, time_ms, &offset, err);
+        while (kafka_again(s->topic.k, rc, &since_ms));
+        if (rc == 0 && offset < from[i])
+            from[i] = offset;
+    }
+    return rc;
+}
+
+/* Lowers from[i] to the offset from which partition i of the topic must be read. */
+static int read_quarantine(struct superseded *s, struct slice quarantine, int64_t *from,
+                           struct err *err)
+{
+    const struct reader_record *r;
+    struct reader reader = {0};
+    int64_t now_ms = clock_now_ms(), oldest_ms = INT64_MAX;
+    int rc = reader_open(&reader, s->topic.k, quarantine, err);
+    while (rc >= 0 && (rc = reader_next(&reader, 0, &r, err)) == 1) {
+        struct origin o = origin_of(s, &r->wire);
+        if (r->wire.key.p == NULL || o.partition < 0 || o.partition >= s->topic.partitions_n)
+            continue;
+        track_key(s, o.partition, r->wire.key)->old += may_be_forgotten(s, &o, now_ms);
+        if (compares_partitions(s)) {
+            int64_t time_ms = r->time_ms < o.came_ms ? r->time_ms : o.came_ms;
+            oldest_ms = time_ms < oldest_ms ? time_ms : oldest_ms;
+            (void)track_key(s, ANY_PARTITION, r->wire.key);
+        }
+        if (s->compacted || o.offset < from[o.partition])
+            from[o.partition] = s->compacted ? 0 : o.offset;
+    }
+    reader_close(&reader);
+    return rc == 0 && oldest_ms < INT64_MAX ? lower_to_time(s, oldest_ms, from, err) : rc;
+}
+
+int superseded_scan(struct superseded *s, struct kafka *k, struct slice topic,
+                    struct slice quarantine, struct err *err)
+{
+    struct progress progress;
+    struct map_iter it = {0};
+    struct superseded fresh = {.compacted = s->compacted,
+                               .of_changes = s->of_changes,
+                               .of_queue = s->of_queue,
+                               .memory_ms = s->memory_ms,
+                               .history = s->history,
+                               .histories_n = s->histories_n};
+    s->history = NULL;
+    superseded_free(s);
+    *s = fresh;
+    int rc = reader_open(&s->topic, k, topic, err);
+    if (rc != 0)
+        return rc;
+    int64_t *from = arena_zalloc(&s->arena, (size_t)s->topic.partitions_n + 1, sizeof *from);
+    for (int32_t i = 0; i < s->topic.partitions_n; i++)
+        from[i] = s->topic.partition[i].end;
+    progress_start(&progress, "looking for newer values");
+    rc = read_quarantine(s, quarantine, from, err);
+    for (struct reader_partition *p = s->topic.partition;
+         p < s->topic.partition + s->topic.partitions_n; p++)
+        if (from[p->index] > p->next)
+            reader_seek(p, from[p->index], p->end);
+    if (rc == 0)
+        rc = read_topic(s, &progress, err);
+    progress_end(&progress);
+    while (map_next(&s->keys, &it)) {
+        const struct writes *w = it.value;
+        s->doubtful += w->produced.present || w->redriven.present ? 0 : w->old;
+    }
+    return rc;
+}
+
+int superseded_catch_up(struct superseded *s, int32_t partition, bool *undecided, struct err *err)
+{
+    int64_t start, end = 0, since_ms = 0;
+    int rc;
+    *undecided = false;
+    if (partition < 0 || partition >= s->topic.partitions_n)
+        return 0;
+    struct reader_partition *p = &s->topic.partition[partition];
+    do
+        rc = kafka_offsets(s->topic.k, slice_str(s->topic.topic), partition, &start, &end, err);
+    while (kafka_again(s->topic.k, rc, &since_ms));
+    for (int64_t until_ms = clock_monotonic_ms() + OPEN_WAIT_MS; rc == 0 && p->next < end;) {
+        p->undecided = false;
+        reader_seek(p, p->next, end);
+        rc = read_topic(s, NULL, err);
+        *undecided = p->undecided;
+        if (!p->undecided || clock_monotonic_ms() >= until_ms || poll(NULL, 0, OPEN_PAUSE_MS) != 0)
+            break;
+    }
+    return rc;
+}
+
+/* Records quarantined by release 0.2.0 have no offset, so compare times instead. In a tie, the
+ * topic's record wins. */
+static bool is_later(const struct write *w, const struct origin *o, int64_t time_ms)
+{
+    if (o->offset >= 0)
+        return w->offset >= o->offset;
+    return w->time_ms >= o->came_ms || (!w->stamped && w->time_ms >= time_ms);
+}
+
+/* A redrive preserves the quarantine's order, so a redriven record can only overtake one that a
+ * redrive rejected again. Such a record carries the offset that it would have had. */
+static bool has_overtaken(const struct write *w, const struct origin *o, int64_t time_ms)
+{
+    if (w->offset < o->offset)
+        return false;
+    return w->stamped || w->time_ms == time_ms ? w->early : w->time_ms > time_ms;
+}
+
+/* The offsets of two partitions cannot be compared. */
+static bool is_later_elsewhere(struct superseded *s, struct slice key, struct origin o,
+                               int64_t time_ms)
+{
+    const struct writes *w = map_get(&s->keys, key_of(s, ANY_PARTITION, key));
+    o.offset = -1;
+    return w != NULL && w->produced.present && w->produced.partition != o.partition &&
+           is_later(&w->produced, &o, time_ms);
+}
+
+bool superseded_has(struct superseded *s, const struct wire_batch *b,
+                    const struct wire_record *record)
+{
+    struct origin o = origin_of(s, record);
+    const struct writes *w =
+        record->key.p ? map_get(&s->keys, key_of(s, o.partition, record->key)) : NULL;
+    if (s->of_queue)
+        return w != NULL && (w->produced.offset > o.offset || w->redriven.offset > o.offset);
+    int64_t time_ms = wire_record_timestamp(b, record);
+    bool rejected_again = b->producer_id >= QUARANTINE_PRODUCER_ID;
+    return w != NULL &&
+           ((w->produced.present && is_later(&w->produced, &o, time_ms)) ||
+            (w->redriven.present && rejected_again && has_overtaken(&w->redriven, &o, time_ms)) ||
+            is_later_elsewhere(s, record->key, o, time_ms));
+}
+
+int superseded_filter(struct superseded *s, const struct wire_batch *b, bool marks,
+                      struct bytes *out, int32_t *left_out, struct err *err)
+{
+    struct bytes plain = {0};
+    struct wire_record_iter it;
+    struct wire_record record;
+    struct wire_batch_builder rest;
+    struct wire_record_header keep = {SLICE_LIT(QUARANTINE_KEEP_HEADER), SLICE_NULL};
+    *left_out = 0;
+    int rc = wire_record_iter_open(&it, b, 64 << 20, s->topic.codec, &plain, err);
+    wire_batch_builder_init(&rest, wire_batch_codec(b));
+    while (rc >= 0 && (rc = wire_record_next(&it, &record, err)) == 1) {
+        bool superseded = superseded_has(s, b, &record);
+        *left_out += superseded;
+        if (!superseded || marks)
+            wire_batch_builder_copy(&rest, b, &record, &keep, superseded ? 1 : 0);
+    }
+    if (rc == 0 && *left_out == 0)
+        bytes_add_slice(out, b->bytes);
+    else if (rc == 0 && rest.records_count > 0)
+        rc = wire_batch_builder_finish(&rest, out, err);
+    wire_batch_builder_free(&rest);
+    bytes_free(&plain);
+    return rc;
+}
+
+void superseded_free(struct superseded *s)
+{
+    reader_close(&s->topic);
+    map_free(&s->keys);
+    arena_free(&s->arena);
+    bytes_free(&s->key);
+    mem_free(s->history);
+}

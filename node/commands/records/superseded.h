@@ -1,0 +1,52 @@
+/* Finds the quarantined records of a compacted topic, or of a topic of changes, whose key has been
+ * written since. Redriving one would make an old value current, or bring back a deleted key. The
+ * same holds for the workers of a queue and its dead letters. */
+#ifndef COMMANDS_SUPERSEDED_H
+#define COMMANDS_SUPERSEDED_H
+
+#include "base/arena.h"
+#include "base/map.h"
+#include "catalogue/partition_history.h"
+#include "cli/tool.h"
+#include "commands/client/reader.h"
+
+struct superseded {
+    bool compacted;
+    bool of_changes;   /* event: change, or a schema of Debezium's */
+    bool of_queue;     /* the records are a queue's dead letters; set before the scan */
+    int64_t memory_ms; /* minimum retention of a key's last write */
+    /* The number of records whose key is not in the topic, which may have forgotten its deletion.
+     */
+    uint64_t doubtful;
+    struct history_list *history; /* owned; for each partition */
+    int32_t histories_n;
+    struct reader topic;
+    struct map keys; /* partition and key of each quarantined record -> its last writes */
+    struct arena arena;
+    struct bytes key;
+};
+
+/* If not, no record is superseded; call only superseded_free. */
+static inline bool superseded_applies(const struct superseded *s)
+{
+    return s->compacted || s->of_changes;
+}
+
+/* Reads the topic's contract and history. Returns 0, or an exit code after printing a message. Call
+ * superseded_free in either case. */
+int superseded_init(struct superseded *s, const struct cli *c, const char *topic);
+/* Reads the quarantine and the partitions of the topic that may have its records' keys. */
+int superseded_scan(struct superseded *s, struct kafka *k, struct slice topic,
+                    struct slice quarantine, struct err *err);
+/* Reads what has been written to the partition since the last read. Sets *undecided if an open
+ * transaction hides part of it. */
+int superseded_catch_up(struct superseded *s, int32_t partition, bool *undecided, struct err *err);
+bool superseded_has(struct superseded *s, const struct wire_batch *b,
+                    const struct wire_record *record);
+/* Appends the quarantine's batch without its superseded records, or nothing if none is left, and
+ * sets *left_out to their number. With `marks`, they remain and get QUARANTINE_KEEP_HEADER. */
+int superseded_filter(struct superseded *s, const struct wire_batch *b, bool marks,
+                      struct bytes *out, int32_t *left_out, struct err *err);
+void superseded_free(struct superseded *s);
+
+#endif

@@ -1,0 +1,245 @@
+#include "commands/recover/survivor.h"
+
+#include "base/mem.h"
+#include "commands/recover/salvage.h"
+#include "disk/files.h"
+#include "disk/limits.h"
+#include "log/store.h"
+#include "member/member.h"
+#include "raft/offline.h"
+#include "threads/thread.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* ---- the catalogue ---- */
+
+static int on_restore(void *arg, struct slice image, struct err *err)
+{
+    struct remains *r = arg;
+    uint64_t index;
+    struct slice state;
+    int rc = member_image_read(image, &index, &state, err);
+    if (rc || index <= catalogue_applied_index(r->catalogue))
+        return rc;
+    rc = catalogue_restore(r->catalogue, state, err);
+    if (rc) {
+        salvage_names(r, state);
+        return rc;
+    }
+    bytes_clear(&r->audit);
+    r->audit_from = catalogue_audit_head(r->catalogue).seq + 1;
+    return 0;
+}
+
+static void on_apply(void *arg, uint64_t index, uint64_t term, struct slice entry)
+{
+    struct remains *r = arg;
+    struct result result = {0};
+    size_t before = r->audit.n;
+    (void)term;
+    if (index > catalogue_applied_index(r->catalogue))
+        catalogue_apply(r->catalogue, index, entry, NULL, &result, &r->audit);
+    if (r->audit.n > before && r->audit.p[r->audit.n - 1] != '\n')
+        bytes_add_u8(&r->audit, '\n');
+    result_free(&result);
+}
+
+/* Loads the catalogue image that a non-voting node keeps, if it is newer than Raft's log. */
+static int load_image(struct remains *r, int dir_fd, struct err *err)
+{
+    struct stat st;
+    int fd = openat(dir_fd, IMAGE_FILE, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return 0;
+    size_t n = fstat(fd, &st) == 0 ? (size_t)st.st_size : 0;
+    void *p = mmap(NULL, n, PROT_READ, MAP_PRIVATE, fd, 0);
+    int rc = p == MAP_FAILED ? err_set(err, n ? ERR_IO : ERR_CORRUPT, "%s", strerror(errno))
+                             : on_restore(r, slice_of(p, n), err);
+    if (p != MAP_FAILED)
+        munmap(p, n);
+    close(fd);
+    if (rc)
+        err_wrap(err, IMAGE_FILE);
+    if (rc != ERR_CORRUPT || !r->salvages)
+        return rc;
+    salvage_note(r, err);
+    r->damage.catalogue_lost = true;
+    return 0;
+}
+
+/* A node that has run has a Raft log, even if it has never voted. */
+static int read_raft(struct remains *r, const char *raft, const struct raft_node_fsm *fsm,
+                     struct raft_offline_end *end, struct err *err)
+{
+    char path[PATH_MAX + 16];
+    (void)snprintf(path, sizeof path, "%s/topics", r->shadow.path);
+    int rc = access(raft, F_OK) < 0 && access(path, F_OK) == 0
+                 ? err_set(err, ERR_CORRUPT, "the directory raft is missing")
+                 : raft_offline_read(raft, r->bundle.raft_id, fsm, end, err);
+    return rc == ERR_CORRUPT && r->salvages ? salvage_raft(r, raft, fsm, end, err) : rc;
+}
+
+static int load_catalogue(struct remains *r, int dir_fd, struct err *err)
+{
+    const struct raft_node_fsm fsm = {.arg = r, .apply = on_apply, .restore = on_restore};
+    struct raft_offline_end end = {0};
+    char raft[PATH_MAX + 8];
+    (void)snprintf(raft, sizeof raft, "%s/raft", r->shadow.path);
+    r->audit_from = 1;
+    int rc = catalogue_open(&r->catalogue, err);
+    rc = rc ? rc : read_raft(r, raft, &fsm, &end, err);
+    rc = rc ? rc : load_image(r, dir_fd, err);
+    if (rc)
+        return rc;
+    r->view = catalogue_view(r->catalogue);
+    r->audit_own_bytes = r->audit.n;
+    r->term = end.term;
+    r->self.version = r->view->version;
+    r->self.last_term = end.last_term;
+    return 0;
+}
+
+static void list_members(struct survivor *s, const struct view *v)
+{
+    s->member = mem_zalloc(v->nodes_n + 1, sizeof *s->member);
+    for (const struct view_node *n = v->node; n < v->node + v->nodes_n; n++) {
+        if (view_node_is_gone(n))
+            continue;
+        struct survivor_member *m = &s->member[s->members_n++];
+        *m = (struct survivor_member){
+            .id = n->id, .is_voter = slice_eq_str(n->role, "voter"), .raft_id = n->raft_id};
+        (void)snprintf(m->peer_address, sizeof m->peer_address, "%.*s", SLICE_FMT(n->peer_address));
+    }
+}
+
+/* ---- the replicas ---- */
+
+static int read_store(struct survivor *s, int dir_fd, bool rejects_torn_group, struct err *err)
+{
+    struct files_root root = {.dir_fd = dir_fd, .borrowed = true};
+    struct store_config config = store_config_default();
+    struct files files;
+    struct store *store = NULL;
+    size_t cap = 0;
+    config.repairs_missing = true;
+    config.rejects_torn_group = rejects_torn_group;
+    randombytes_buf(&config.seed, sizeof config.seed);
+    files_init(&files, &root, FDCACHE_DISK_MAX);
+    int rc = store_open(&store, &files.disk, &config, thread_wall_ms(), err);
+    for (struct plog *p = rc ? NULL : store_next(store, NULL); p; p = store_next(store, p)) {
+        int64_t start = plog_start_offset(p), end = plog_end_offset(p);
+        int64_t watermark = plog_high_watermark(p);
+        MEM_ROOM(s->replica, s->replicas_n, cap, 64);
+        struct recover_replica *x = &s->replica[s->replicas_n++];
+        *x =
+            (struct recover_replica){.partition = plog_id(p)->partition,
+                                     .epoch = end > start ? plog_epoch_at(p, end - 1) : -1,
+                                     .last_epoch = plog_last_epoch(p),
+                                     .start = start,
+                                     .end = end,
+                                     .unconfirmed = watermark >= 0 ? end - watermark : end - start};
+        memcpy(x->topic.bytes, plog_id(p)->topic, sizeof x->topic.bytes);
+    }
+    if (s->replicas_n)
+        qsort(s->replica, s->replicas_n, sizeof *s->replica, recover_replica_compare);
+    if (!rc)
+        store_close(store);
+    files_free(&files);
+    return rc;
+}
+
+static int load_replicas(struct remains *r, int dir_fd, struct err *err)
+{
+    int rc = read_store(&r->self, dir_fd, r->salvages, err);
+    if (rc != ERR_CORRUPT || !r->salvages)
+        return rc;
+    salvage_note(r, err);
+    r->damage.journal = true;
+    rc = mkdirat(dir_fd, "new", 0700) < 0 ? err_set(err, ERR_IO, "%s", strerror(errno))
+                                          : salvage_journal(r, r->shadow.path, "new", err);
+    if (rc == 0 && (renameat(dir_fd, "journal", dir_fd, "new/damaged") < 0 ||
+                    renameat(dir_fd, "new/journal", dir_fd, "journal") < 0))
+        rc = err_set(err, ERR_IO, "cannot replace the copy of the journal: %s", strerror(errno));
+    return rc ? rc : read_store(&r->self, dir_fd, false, err);
+}
+
+/* ---- opening and closing ---- */
+
+static int load(struct remains *r, int dir_fd, struct err *err)
+{
+    bool found;
+    int rc = cluster_file_load(dir_fd, &r->bundle, &found, err);
+    if (!rc && !found)
+        rc = err_set(err, ERR_NOT_FOUND, "there is no " CLUSTER_FILE ": not a data directory");
+    if (rc)
+        return rc;
+    (void)snprintf(r->self.cluster_id, sizeof r->self.cluster_id, "%s",
+                   r->bundle.identity.cluster_id);
+    r->self.id = r->bundle.identity.node_id;
+    r->self.raft_id = r->bundle.raft_id;
+    r->self.broker_epoch = epoch_file_load(dir_fd);
+    rc = load_catalogue(r, dir_fd, err);
+    rc = rc ? rc : load_replicas(r, dir_fd, err);
+    rc = rc ? rc : salvage_finish(r, err);
+    if (!rc)
+        list_members(&r->self, r->view);
+    return rc;
+}
+
+int remains_open(struct remains **out, const char *data, bool salvages, struct err *err)
+{
+    struct remains *r = *out = MEM_NEW(struct remains);
+    r->salvages = salvages;
+    arena_init(&r->damage.arena, 0);
+    int rc = shadow_open(&r->shadow, data, err);
+    if (rc)
+        return rc;
+    int dir_fd = open(r->shadow.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (dir_fd < 0)
+        return err_set(err, ERR_IO, "cannot open %s: %s", r->shadow.path, strerror(errno));
+    rc = load(r, dir_fd, err);
+    close(dir_fd);
+    return rc ? err_wrap(err, "%s", data) : 0;
+}
+
+void remains_tell_damage(const struct remains *r)
+{
+    struct slice rest = bytes_slice(&r->damage.text);
+    for (const uint8_t *end; rest.n && (end = memchr(rest.p, '\n', rest.n));) {
+        (void)fprintf(stderr, "writ: %.*s\n", (int)(end - rest.p), rest.p);
+        rest = slice_of(end + 1, rest.n - (size_t)(end + 1 - rest.p));
+    }
+}
+
+void survivor_free(struct survivor *s)
+{
+    mem_free(s->replica);
+    mem_free(s->member);
+    *s = (struct survivor){0};
+}
+
+void remains_close(struct remains *r)
+{
+    if (!r)
+        return;
+    shadow_close(&r->shadow);
+    survivor_free(&r->self);
+    if (r->view)
+        view_unref(r->view);
+    if (r->catalogue)
+        catalogue_close(r->catalogue);
+    bytes_free(&r->audit);
+    bytes_free(&r->damage.text);
+    mem_free(r->damage.name);
+    mem_free(r->damage.range);
+    arena_free(&r->damage.arena);
+    sodium_memzero(&r->bundle, sizeof r->bundle);
+    mem_free(r);
+}

@@ -1,0 +1,40 @@
+/* Writes the records of a backup into a cluster, and the offsets of its groups. */
+#ifndef BACKUP_LOAD_H
+#define BACKUP_LOAD_H
+
+#include "commands/backup/erasing.h"
+#include "commands/backup/parts.h"
+
+struct load {
+    bool splits; /* the log may end within a saved batch, because it has no other records */
+    struct place *place;
+    struct kafka k;
+    struct bytes data; /* of one file */
+    size_t send_bytes; /* in one request; lowered when a node's journal is smaller. 0: default */
+    struct salvage *salvage; /* NULL: a damaged file is an error */
+    struct erasing erasing;
+    struct progress progress;
+    uint64_t done, total; /* offsets */
+    uint64_t sent;        /* records that were missing */
+};
+
+/* load.c: appends what the partition lacks, at the old offsets, and sets the start of its log. The
+ * caller has made sure that it holds no other records. `now` has its start and end. */
+int load_partition(struct load *l, const struct manifest_topic *t, const struct bound *now,
+                   struct err *err);
+/* Returns when all in-sync replicas start at the offset or later. */
+int load_delete_before(struct load *l, const struct bound *at, int64_t offset, struct err *err);
+
+/* load_offsets.c: commits the offsets for which the group has none yet. All items belong to one
+ * group and are sorted. *added is their number; with dry_run they are only counted. */
+int load_offsets(struct kafka *k, struct offset *const *item, size_t n, bool dry_run, size_t *added,
+                 struct err *err);
+/* Commits such items, none of which is a queue, whatever the group has. */
+int load_commit(struct kafka *k, struct offset *const *item, size_t n, struct err *err);
+
+/* If a log that has had records ends before the saved ones begin, appends empty batches up to there
+ * and updates the end in *now. */
+int load_gap(struct load *l, const struct manifest_partition *p, struct bound *now,
+             struct err *err);
+
+#endif

@@ -1,0 +1,139 @@
+#include "objectstore/s3/address.h"
+
+#include "base/arena.h"
+#include "base/codec.h"
+#include "base/mem.h"
+#include "httpclient/url.h"
+#include "objectstore/s3/environment.h"
+
+#include <stdio.h>
+
+enum { BUCKET_BYTES = 64 };
+
+static void add_encoded(struct bytes *out, struct slice text, bool keeps_slashes)
+{
+    for (size_t i = 0; i < text.n; i++) {
+        uint8_t c = text.p[i];
+        bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                     (c != 0 && strchr(keeps_slashes ? "-._~/" : "-._~", c) != NULL);
+        if (plain)
+            bytes_add_u8(out, c);
+        else
+            bytes_printf(out, "%%%02X", c);
+    }
+}
+
+void s3_add_encoded(struct bytes *out, struct slice value)
+{
+    add_encoded(out, value, false);
+}
+
+void s3_address_add_object(const struct s3_address *a, const char *name, struct bytes *out)
+{
+    add_encoded(out, slice_str(a->bucket_path), true);
+    bytes_add_u8(out, '/');
+    add_encoded(out, slice_str(a->prefix), true);
+    add_encoded(out, slice_str(name), true);
+}
+
+static void add_key(const struct s3_address *a, const char *parameter, const char *name,
+                    struct bytes *out)
+{
+    bytes_printf(out, "&%s=", parameter);
+    s3_add_encoded(out, slice_str(a->prefix));
+    s3_add_encoded(out, slice_str(name));
+}
+
+void s3_address_add_listing(const struct s3_address *a, const char *prefix, const char *after,
+                            struct slice continuation, unsigned max_keys, struct bytes *out)
+{
+    add_encoded(out, slice_str(*a->bucket_path != '\0' ? a->bucket_path : "/"), true);
+    bytes_add_u8(out, '?');
+    if (continuation.n > 0) {
+        bytes_add_str(out, "continuation-token=");
+        s3_add_encoded(out, continuation);
+        bytes_add_u8(out, '&');
+    }
+    bytes_printf(out, "list-type=2&max-keys=%u", max_keys);
+    add_key(a, "prefix", prefix, out);
+    if (*after != '\0' && continuation.n == 0)
+        add_key(a, "start-after", after, out);
+}
+
+const char *s3_amazon_domain(const char *region)
+{
+    return strncmp(region, "cn-", 3) == 0 ? "amazonaws.com.cn" : "amazonaws.com";
+}
+
+/* An endpoint may have a path, as a store behind a reverse proxy does. */
+static int use_endpoint(struct s3_address *a, const char *url, const char *bucket, struct err *err)
+{
+    const char *scheme_end = strstr(url, "://");
+    const char *host = scheme_end != NULL ? scheme_end + 3 : url;
+    const char *path = host + strcspn(host, "/");
+    size_t n = strlen(path);
+    struct arena arena;
+    while (n > 0 && path[n - 1] == '/')
+        n--;
+    const char *colon = memchr(host, ':', (size_t)(path - host)); /* a secret may contain a slash */
+    bool is_server =
+        colon == NULL || *host == '[' || colon + 1 + strspn(colon + 1, "0123456789") == path;
+    if (memchr(host, '@', (size_t)(path - host)) != NULL ||
+        (!is_server && strchr(path, '@') != NULL))
+        return err_set(err, ERR_INVALID, "the endpoint must not contain a user name or password");
+    if ((size_t)(path - url) >= sizeof a->server || n >= S3_NAME_BYTES - 2 || strpbrk(path, "?#"))
+        return err_set(err, ERR_INVALID,
+                       "%s is not an endpoint such as https://example.com:9000/path", url);
+    (void)snprintf(a->server, sizeof a->server, "%.*s", (int)(path - url), url);
+    arena_init(&arena, 0);
+    struct slice plain = n > 0 ? percent_decode(slice_of(path, n), false, &arena) : SLICE_LIT("");
+    (void)snprintf(a->bucket_path, sizeof a->bucket_path, "%.*s/%s", SLICE_FMT(plain), bucket);
+    arena_free(&arena);
+    return 0;
+}
+
+static void use_amazon(struct s3_address *a, const char *bucket)
+{
+    bool dots = strchr(bucket, '.') != NULL; /* no certificate is valid for such a host name */
+    (void)snprintf(a->server, sizeof a->server, "https://%.63s%ss3.%.60s.%s", dots ? "" : bucket,
+                   dots ? "" : ".", a->region, s3_amazon_domain(a->region));
+    if (dots)
+        (void)snprintf(a->bucket_path, sizeof a->bucket_path, "/%s", bucket);
+}
+
+static char *given_or(const char *given, const char *variable, const char *alternative)
+{
+    return given != NULL && *given != '\0' ? mem_strdup(given) : s3_variable(variable, alternative);
+}
+
+int s3_address_init(struct s3_address *a, const char *where, const char *endpoint,
+                    const char *region, struct err *err)
+{
+    char bucket[BUCKET_BYTES];
+    struct web_url server;
+    size_t bucket_n = strcspn(where, "/"), n = strlen(where);
+    *a = (struct s3_address){0};
+    while (n > bucket_n && where[n - 1] == '/')
+        n--;
+    if (bucket_n == 0 || bucket_n >= sizeof bucket || n >= sizeof a->name)
+        return err_set(err, ERR_INVALID, "s3://%s is not s3://BUCKET or s3://BUCKET/PREFIX", where);
+    (void)snprintf(bucket, sizeof bucket, "%.*s", (int)bucket_n, where);
+    (void)snprintf(a->name, sizeof a->name, "%.*s", (int)n, where);
+    if (n > bucket_n)
+        (void)snprintf(a->prefix, sizeof a->prefix, "%.*s/", (int)(n - bucket_n - 1),
+                       where + bucket_n + 1);
+    char *text = given_or(region, "AWS_REGION", "AWS_DEFAULT_REGION");
+    (void)snprintf(a->region, sizeof a->region, "%s", text != NULL ? text : "us-east-1");
+    mem_free(text);
+    text = given_or(endpoint, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
+    int rc = text != NULL ? use_endpoint(a, text, bucket, err) : 0;
+    if (text == NULL)
+        use_amazon(a, bucket);
+    mem_free(text);
+    if (rc == 0)
+        rc = web_url_parse(&server, a->server, err);
+    if (rc == 0 && strstr(a->server, "://") == NULL)
+        rc = err_set(err, ERR_INVALID, "%s is not an address such as https://example.com:9000",
+                     a->server);
+    return rc;
+}

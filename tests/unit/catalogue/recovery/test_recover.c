@@ -1,0 +1,202 @@
+/* The recovery from a lost majority: who leads, what is left of each partition, and how a topic
+ * gets its replicas and its min.insync.replicas back. */
+#include "../cluster.h"
+
+#include "catalogue/restore/archive.h"
+#include "catalogue/schemas/subjects.h"
+#include "decide/recovery/recover.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+static struct recover_replica replica(struct world *w, const char *topic, int32_t epoch,
+                                      int64_t end)
+{
+    return (struct recover_replica){
+        .topic = cluster_topic_id(w, topic), .epoch = epoch, .last_epoch = epoch, .end = end};
+}
+
+static struct recover_partition outcome(struct world *w, const struct recovery *r,
+                                        const char *topic)
+{
+    const struct view *v = catalogue_view(w->a);
+    struct recover_partition x = recover_partition(r, view_topic_by_name(v, slice_str(topic)), 0);
+    view_unref(v);
+    return x;
+}
+
+static int32_t min_insync(struct world *w, const char *topic)
+{
+    const struct view *v = catalogue_view(w->a);
+    int32_t n = view_topic_by_name(v, slice_str(topic))->min_insync_replicas;
+    view_unref(v);
+    return n;
+}
+
+/* Both catalogues go on from the image, as the survivors do. */
+static void recover(struct world *w, const struct recovery *r)
+{
+    struct bytes line = {0}, image = {0};
+    struct request *request = world_request(w, REQUEST_RECOVER);
+    assert_int_equal(recover_catalogue(w->a, r, request, &line, NULL), 0);
+    assert_non_null(strstr(bytes_cstr(&line), "cluster.recover"));
+    catalogue_snapshot(w->a, &image);
+    assert_int_equal(catalogue_restore(w->a, bytes_slice(&image), NULL), 0);
+    assert_int_equal(catalogue_restore(w->b, bytes_slice(&image), NULL), 0);
+    catalogue_check_invariants(w->a);
+    w->index = catalogue_applied_index(w->a);
+    w->audit = catalogue_audit_head(w->a);
+    request_free(request);
+    bytes_free(&line);
+    bytes_free(&image);
+}
+
+static int64_t next_producer_id(struct world *w)
+{
+    struct request *r = world_request(w, REQUEST_PRODUCER_IDS);
+    r->producer_ids.count = 1;
+    struct result result = world_do(w, r);
+    int64_t id = result.first_producer_id;
+    result_free(&result);
+    return id;
+}
+
+static void test_two_of_five_survive(void **state)
+{
+    (void)state;
+    static const char *const topics[] = {"both", "behind", "lost"};
+    static const char *const places[] = {"3,1,2", "3,4,2", "3,4,5"};
+    struct world w;
+    cluster_open(&w, 5);
+    for (size_t i = 0; i < 3; i++) {
+        cluster_topic(&w, topics[i], 1, 3, 2);
+        cluster_place(&w, topics[i], places[i]);
+    }
+    cluster_outcome(&w, cluster_alter(&w, "behind", "3,4"), ERR_OK, "");
+    /* Node 1 has more records, but of an earlier epoch; node 2 knows an epoch that is news. */
+    struct recover_replica one[] = {replica(&w, "both", 1, 90)};
+    struct recover_replica two[] = {replica(&w, "both", 5000, 80), replica(&w, "behind", 0, 7)};
+    qsort(two, 2, sizeof *two, recover_replica_compare);
+    const struct recover_node nodes[] = {{1, one, 1}, {2, two, 2}};
+    const struct recovery r = {.survivor = nodes, .survivors_n = 2, .first_voter = 1};
+    assert_int_equal(outcome(&w, &r, "both").state, RECOVER_IN_SYNC);
+    assert_int_equal(outcome(&w, &r, "behind").state, RECOVER_BEHIND);
+    assert_int_equal(outcome(&w, &r, "lost").state, RECOVER_LOST);
+    int64_t producer_id = next_producer_id(&w);
+
+    recover(&w, &r);
+    cluster_unfence(&w, 1);
+    cluster_unfence(&w, 2);
+    cluster_is(&w, "both", "leader 2 isr 2 replicas 1,2");
+    cluster_is(&w, "behind", "leader 2 isr 2 replicas 2");
+    cluster_is(&w, "lost", "leader 1 isr 1 replicas 1");
+    assert_true(cluster_partition(&w, "both", 0)->leader_epoch > 5000);
+    assert_true(next_producer_id(&w) > producer_id + 1000000);
+    cluster_refused(&w, cluster_register(&w, 3, true), ERR_DENIED, "node.gone");
+
+    assert_int_equal(min_insync(&w, "both"), 2);
+    assert_int_equal(min_insync(&w, "behind"), 1);
+    cluster_outcome(&w, cluster_ask(&w, REQUEST_REASSIGN, "behind", 0, "2,1"), ERR_OK, "");
+    assert_int_equal(min_insync(&w, "behind"), 1); /* writes go on while it is copied */
+    cluster_outcome(&w, cluster_alter(&w, "behind", "2,1"), ERR_OK, "");
+    assert_int_equal(min_insync(&w, "behind"), 2);
+
+    struct request *gone = world_request(&w, REQUEST_TOPIC_DELETE);
+    gone->name = request_text(gone, "lost");
+    cluster_do(&w, gone, true);
+    world_close(&w);
+}
+
+static void restore_step(struct world *w, enum restore_step step, struct slice units)
+{
+    struct request *r = world_request(w, REQUEST_RESTORE);
+    r->restore = (struct request_restore){
+        .step = step, .backup_id = SLICE_LIT("b"), .units = arena_copy(&r->arena, units)};
+    struct result out = world_do(w, r);
+    if (out.code != ERR_OK)
+        fail_msg("%s", out.message);
+    result_free(&out);
+}
+
+static void test_an_unknown_topic_is_restored_on_the_survivor(void **state)
+{
+    (void)state;
+    struct world ahead, w;
+    struct bytes text = {0}, units = {0};
+    struct archive *a = NULL;
+    cluster_open(&ahead, 3);
+    cluster_topic(&ahead, "later", 1, 2, 2);
+    assert_int_equal(catalogue_save(ahead.a, &text, NULL), 0);
+    assert_int_equal(archive_open(bytes_slice(&text), ahead.now_ms, &a, NULL), 0);
+
+    cluster_open(&w, 3);
+    const struct recover_node node = {.id = 1};
+    recover(&w, &(struct recovery){.survivor = &node, .survivors_n = 1, .first_voter = 1});
+    cluster_unfence(&w, 1);
+    catalogue_allow_level(w.a, NULL, 0);
+    catalogue_allow_level(w.b, NULL, 0);
+    const struct archive_selection everything = {0};
+    archive_select(a, &everything);
+    restore_step(&w, RESTORE_STEP_BEGIN, SLICE_NULL);
+    for (enum archive_piece kind; (kind = archive_next(a, &units)) != ARCHIVE_END;)
+        if (kind == ARCHIVE_STATE)
+            restore_step(&w, RESTORE_STEP_UNITS, bytes_slice(&units));
+    const struct view *v = catalogue_view(w.a);
+    const struct view_topic *t = view_topic_by_name(v, SLICE_LIT("later"));
+    assert_non_null(t);
+    assert_true(t->partition[0].replicas_n == 1 && t->replicas_wanted == 2);
+    assert_true(t->min_insync_replicas == 1 && t->min_insync_wanted == 2);
+    view_unref(v);
+    archive_free(a);
+    bytes_free(&text);
+    bytes_free(&units);
+    world_close(&ahead);
+    world_close(&w);
+}
+
+static int32_t register_schema(struct world *w, const char *context, const char *text)
+{
+    struct request *r = world_request(w, REQUEST_SUBJECT);
+    r->subject = arena_zalloc(&r->arena, 1, sizeof *r->subject);
+    *r->subject = (struct request_subject){.change = SUBJECT_REGISTER,
+                                           .context = slice_str(context),
+                                           .subject = slice_str(text),
+                                           .format = SCHEMA_JSON,
+                                           .text = slice_str(text)};
+    cluster_do(w, r, true);
+    const struct view *v = catalogue_view(w->a);
+    const struct view_subject *s = view_subject_by_name(v, slice_str(context), slice_str(text));
+    assert_non_null(s);
+    int32_t id = s->version[0].schema->id;
+    view_unref(v);
+    return id;
+}
+
+static void test_lost_schema_ids_are_not_assigned_again(void **state)
+{
+    (void)state;
+    struct world w;
+    cluster_open(&w, 3);
+    assert_int_equal(register_schema(&w, "staging", "true"), 1);
+    const struct recover_node node = {.id = 1};
+    recover(&w, &(struct recovery){.survivor = &node, .survivors_n = 1, .first_voter = 1});
+    cluster_unfence(&w, 1);
+    catalogue_allow_level(w.a, NULL, 0);
+    catalogue_allow_level(w.b, NULL, 0);
+    assert_int_equal(register_schema(&w, "", "false"), 10001);
+    assert_int_equal(register_schema(&w, "staging", "false"), 10002);
+    world_close(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_two_of_five_survive),
+        cmocka_unit_test(test_an_unknown_topic_is_restored_on_the_survivor),
+        cmocka_unit_test(test_lost_schema_ids_are_not_assigned_again),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

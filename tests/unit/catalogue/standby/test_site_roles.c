@@ -1,0 +1,178 @@
+/* The transitions of a site's role. SITE_TOPICS sets the size of the large takeover. */
+#include "../sites.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+static struct site_status status_of(const struct world *w)
+{
+    return cat_view(w->a)->site.status;
+}
+
+static struct partition_history changes_of(const struct world *w, int32_t partition)
+{
+    return view_history(view_topic_at(cat_view(w->a), 0), partition);
+}
+
+static void a_switchover_takes_its_steps_in_order(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    struct request *stale = sites_set(a, SITE_DRAINING, 0);
+    cluster_refused(a, sites_set(a, SITE_STANDBY, 0), ERR_CONFLICT, "site.role");
+    cluster_refused(a, sites_request(a, SITE_RESYNC), ERR_CONFLICT, "site.role");
+    cluster_refused(a, sites_request(a, SITE_FAILOVER), ERR_CONFLICT, "site.role");
+    cluster_refused(b, sites_request(b, SITE_TAKE_OVER), ERR_CONFLICT, "site.role");
+    cluster_do(b, sites_request(b, SITE_SWITCHOVER), true);
+    cluster_do(a, sites_request(a, SITE_SWITCHOVER), true);
+    cluster_do(a, sites_request(a, SITE_SWITCHOVER), false);
+    cluster_refused(a, stale, ERR_CONFLICT, "site.changed");
+    cluster_topic(a, "t", 1, 3, 0);
+    cluster_do(a, sites_set(a, SITE_DRAINING, 0), true);
+    cluster_refused(a, named(a, REQUEST_TOPIC_CREATE, "u", NULL, NULL), ERR_CONFLICT,
+                    "site.switching");
+    cluster_do(a, sites_set(a, SITE_PRIMARY, 0), true);
+    uint64_t version = cat_view(b->a)->site.version;
+    sites_yield(a, b);
+    assert_true(status_of(b).wants_to_lead && cat_view(b->a)->site.version == version);
+    cluster_refused(a, sites_set(a, SITE_PRIMARY, 0), ERR_CONFLICT, "site.role");
+    cluster_do(b, sites_request(b, SITE_TAKE_OVER), true);
+    assert_true(cluster_partition(b, "t", 0)->leader_epoch >= 65536 && changes_of(b, 0).n == 0);
+    (void)sites_copy(b, a);
+    assert_true(status_of(a).term == 1 && !status_of(a).has_yielded);
+}
+
+static void a_failover_changes_histories_and_skips_ids(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    cluster_topic(a, "t", 2, 3, 0);
+    (void)sites_copy(a, b);
+    struct request *r = sites_request(b, SITE_FAILOVER);
+    r->accept.n = 0;
+    cluster_refused(b, r, ERR_INVALID, "violations");
+    sites_fail_over(b);
+    const struct history_change *change = changes_of(b, 0).change;
+    assert_true(change->cause == HISTORY_BY_FAILOVER && change->offset == 7);
+    assert_int_equal(change->leader_epoch, cluster_partition(b, "t", 0)->leader_epoch);
+    assert_true(history_is_pending(changes_of(b, 1)));
+    assert_true(meta_number(b->a, "next_schema_id", 0) > 100000);
+    assert_true(meta_number(b->a, "next_producer_id", 0) > 1000000000);
+    sites_resync(a, b);
+    (void)sites_copy(b, a);
+    assert_true(changes_of(a, 0).n == 1 && changes_of(a, 1).n == 0);
+}
+
+static void a_failover_after_yielding_outranks_the_other_site(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    cluster_topic(a, "t", 1, 3, 0);
+    sites_yield(a, b);
+    sites_fail_over(b);
+    sites_fail_over(a);
+    assert_true(status_of(a).term > status_of(b).term);
+    assert_true(cluster_partition(a, "t", 0)->leader_epoch >
+                cluster_partition(b, "t", 0)->leader_epoch + 65536);
+    assert_true(meta_number(a->a, "next_schema_id", 0) > meta_number(b->a, "next_schema_id", 0));
+}
+
+static void failovers_without_a_copy_outrank_each_other(void **state)
+{
+    struct world *site = *state;
+    cluster_topic(site, "t", 1, 3, 0);
+    sites_switch(site, site + 1);
+    (void)sites_copy(site + 1, site);
+    sites_yield(site + 1, site);
+    sites_fail_over(site + 1);
+    cluster_do(site, sites_request(site, SITE_TAKE_OVER), true);
+    for (int i = 0; i < 4; i++) {
+        struct world *next = &site[i % 2], *last = &site[1 - i % 2];
+        sites_resync(next, last);
+        sites_fail_over(next);
+        assert_true(cluster_partition(next, "t", 0)->leader_epoch >
+                    cluster_partition(last, "t", 0)->leader_epoch + 32768);
+        assert_true(meta_number(next->a, "next_producer_id", 0) >
+                    meta_number(last->a, "next_producer_id", 0));
+    }
+}
+
+static void fail_over_at(struct world *w, int64_t offset, int32_t last_epoch)
+{
+    cluster_do(w, sites_request(w, SITE_FAILOVER), true);
+    struct request *r = sites_request(w, SITE_TAKE_OVER);
+    r->site.end =
+        &(struct request_site_end){view_topic_at(cat_view(w->a), 0)->id, 0, last_epoch, offset};
+    r->site.ends_n = 1;
+    cluster_do(w, r, true);
+}
+
+static void a_failover_knows_where_an_untruncated_log_branched(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    cluster_topic(a, "t", 1, 3, 0);
+    (void)sites_copy(a, b);
+    fail_over_at(b, 36, 0);
+    int32_t epoch = cluster_partition(b, "t", 0)->leader_epoch;
+    sites_resync(a, b);
+    fail_over_at(a, 96, 0);
+    sites_resync(b, a);
+    (void)sites_copy(a, b);
+    fail_over_at(b, 46, epoch);
+    assert_int_equal(changes_of(b, 0).n, 2);
+    assert_int_equal(changes_of(b, 0).change[1].offset, 36);
+    cluster_do(b, named(b, REQUEST_TOPIC_DELETE, "t", NULL, NULL), true);
+}
+
+static void a_standby_manages_its_own_nodes(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    cluster_topic(a, "t", 1, 3, 0);
+    (void)sites_copy(a, b);
+    struct request *r = cluster_register(b, 1, false);
+    cluster_fence(b, 1);
+    cluster_do(b, r, true);
+    cluster_unfence(b, 1);
+    r = cluster_ask(b, REQUEST_ELECT, "t", 0, NULL);
+    ((struct request_partition *)r->partitions.item)->unclean = true;
+    sites_try(b, r);
+    assert_true(cluster_partition(b, "t", 0)->leader == 1 && changes_of(b, 0).n == 0);
+    world_refused(b, "[" SITE_LINK("second") "]", "limit.links", "/documents/0/source/kind");
+}
+
+static void a_large_takeover_is_staged(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    const char *given = getenv("SITE_TOPICS");
+    unsigned long topics = given ? strtoul(given, NULL, 10) : 20;
+    a->part_bytes = b->part_bytes = given ? CATALOGUE_PART_BYTES : 1000;
+    for (unsigned long i = 0; i < topics; i++) {
+        char name[32];
+        (void)snprintf(name, sizeof name, "t%lu", i);
+        cluster_topic(a, name, 20, 3, 0);
+    }
+    (void)sites_copy(a, b);
+    sites_fail_over(b);
+    sites_resync(a, b);
+    sites_switch(b, a);
+    (void)sites_copy(a, b);
+    for (size_t i = 0; i < topics; i++) {
+        const struct view_topic *t = view_topic_at(cat_view(b->b), i);
+        assert_true(view_history(t, 0).n == 1 && t->partition[19].leader_epoch > 2 * 65536);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        PAIR(a_switchover_takes_its_steps_in_order),
+        PAIR(a_failover_changes_histories_and_skips_ids),
+        PAIR(a_failover_after_yielding_outranks_the_other_site),
+        PAIR(failovers_without_a_copy_outrank_each_other),
+        PAIR(a_failover_knows_where_an_untruncated_log_branched),
+        PAIR(a_standby_manages_its_own_nodes),
+        PAIR(a_large_takeover_is_staged),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
