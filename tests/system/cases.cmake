@@ -27,7 +27,7 @@ set(quick_cases # exceptions to the above
     "^oauth[.]clients_log_in$" "^tls[.]three_nodes$")
 set(release_cases # need the programs of earlier releases
     "^upgrade[.]" "_upgrade[.]" "^large[.].*release")
-set(previous_release_cases "0_3_0") # of those, the gate runs these, and the soak the others
+set(previous_release_cases "0_3_0" "0_4_0") # of those, the gate runs these, and the soak the others
 set(confluent_cases # need packages from PyPI
     "^webhook_libraries[.]" "^pending_offsets[.]" "^flows_services[.]" "^tier_confluent[.]"
     "^otlp(_collector)?[.]" "^events_read_clients[.]" "^flows_telemetry[.]" "^(new|share)_groups[.]" "^pages_application[.]")

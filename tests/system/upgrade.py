@@ -18,7 +18,7 @@ from webhook_receiver import Receiver
 
 import node
 
-RELEASES = {"0.1.0": "bb47573", "0.2.0": "a6785ca", "0.3.0": "64f4ee2d"}
+RELEASES = {"0.1.0": "bb47573", "0.2.0": "a6785ca", "0.3.0": "64f4ee2d", "0.4.0": "e132e98f"}
 MAIN = "main"
 AVRO = {"type": "record", "name": "Order", "fields": [{"name": "total", "type": "long"}]}
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
