@@ -11,6 +11,9 @@
 #include "schema/frame.h"
 #include "schema/schema.h"
 
+/* A document has an enum behaviour_choice for each enum behaviour (behaviour.h). */
+enum { DOCUMENT_BEHAVIOURS_MAX = 12 };
+
 enum document_kind {
     DOCUMENT_TOPIC,
     DOCUMENT_TEAM,
@@ -182,6 +185,7 @@ struct contract {
     struct name_list tag_names, tag_values; /* parallel */
     struct rule_list rules;
     struct personal personal;
+    int behaviour[DOCUMENT_BEHAVIOURS_MAX];
 };
 
 struct team {
@@ -281,6 +285,7 @@ struct webhook {
     int32_t rate;           /* requests a second; 0: no limit */
     struct name_list retry; /* replaces the delays of the contract */
     int64_t timeout_ms;
+    int behaviour[DOCUMENT_BEHAVIOURS_MAX];
 };
 
 enum link_source_kind { LINK_KIND_KAFKA, LINK_KIND_WRIT };
