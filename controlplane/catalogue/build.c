@@ -8,6 +8,7 @@
 #include "catalogue/group_settings.h"
 #include "catalogue/leaf.h"
 #include "catalogue/links/link_rows.h"
+#include "catalogue/origin.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/retired_keys.h"
 #include "catalogue/schemas/subject.h"
@@ -461,6 +462,8 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
     v->group = part_groups_list(p->groups, &v->groups_n);
     p->webhooks = t->webhooks || t->everything ? part_webhooks_make(c)
                                                : part_webhooks_ref(old->parts.webhooks);
+    p->origins =
+        t->origins || t->everything ? part_origins_make(c) : part_origins_ref(old->parts.origins);
     v->node = p->nodes->node;
     v->nodes_n = p->nodes->n;
     return full;

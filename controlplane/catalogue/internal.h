@@ -119,6 +119,7 @@ struct view_parts {
     struct part_tokens *tokens;   /* the same */
     struct part_groups *groups;   /* the same */
     struct part_webhooks *webhooks;
+    struct part_origins *origins;   /* origin.h */
     struct part_retired *retired;   /* retired_keys.c */
     struct part_purges *purges;     /* tier_rows.c */
     struct part_links *links;       /* link_meta.c */
@@ -302,7 +303,7 @@ struct touched {
     size_t tombstones_n, tombstones_cap;
     struct touched_keys users, tokens, retired;
     struct touched_keys erasures; /* whole names of rows */
-    bool nodes, meta, changes, groups, webhooks, links, tier_meta;
+    bool nodes, meta, changes, groups, webhooks, origins, links, tier_meta;
     bool everything;
     bool settled; /* touched_settle was there */
     size_t built; /* so many of the names are in the view that is being made */

@@ -32,6 +32,7 @@ enum meta_treatment {
     X(NEXT_PROPOSAL_ID, "next_proposal_id", META_COUNTER, "people refer to proposals by number")   \
     X(NEXT_CHANGE_ID, "next_change_id", META_COUNTER, "people refer to changes by number")         \
     X(LEGACY, "legacy_end_ms", META_COUNTER, "restored schemas keep their times: legacy.h")        \
+    X(EARLIER, "earlier/", META_LEFT_OUT, "saved as members of units: origin.h")                   \
     X(CLUSTER_ID, "cluster_id", META_LEFT_OUT, "a restored cluster is another cluster")            \
     X(CA_CERT, "ca_cert", META_LEFT_OUT, "the nodes' certificate authority belongs to them")       \
     X(CA_KEY, "ca_key", META_LEFT_OUT, "a secret of the nodes")                                    \

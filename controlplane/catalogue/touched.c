@@ -102,6 +102,8 @@ void touched_add(struct touched *t, const struct row *r, bool written)
         t->everything |= slice_eq_str(name, meta_name(META_KEY_REWOUND));
         t->groups |= slice_starts(name, SLICE_LIT(META_GROUP));
         t->webhooks |= slice_starts(name, SLICE_LIT(META_WEBHOOK));
+        t->origins |= slice_starts(name, slice_str(meta_name(META_KEY_EARLIER))) ||
+                      slice_eq_str(name, meta_name(META_KEY_CLUSTER_ID));
         erasures_touch(t, r);
         t->links |= slice_starts(name, SLICE_LIT("link_"));
         t->tier_meta |= slice_starts(name, slice_str(meta_name(META_KEY_TIER_PURGE)));

@@ -5,6 +5,7 @@
 #include "catalogue/group_settings.h"
 #include "catalogue/limits.h"
 #include "catalogue/links/link_rows.h"
+#include "catalogue/origin.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/schemas/subject.h"
 #include "catalogue/tier/tier_rows.h"
@@ -155,6 +156,7 @@ void view_unref(const struct view *v)
     users_unref(full->parts.users);
     part_groups_unref(full->parts.groups);
     part_webhooks_unref(full->parts.webhooks);
+    part_origins_unref(full->parts.origins);
     retired_unref(full->parts.retired);
     tier_purges_unref(full->parts.purges);
     erasures_unref(full->parts.erasures);

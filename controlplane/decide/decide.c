@@ -8,6 +8,7 @@
 #include "decide/decide_cut.h"
 #include "decide/decide_groups.h"
 #include "decide/decide_level.h"
+#include "decide/decide_origin.h"
 #include "decide/erasure/decide_erasure.h"
 #include "decide/links/decide_link.h"
 #include "decide/masks/decide_personal_read.h"
@@ -133,6 +134,7 @@ static void decide_kind(struct plan *p)
         [REQUEST_ERASURE_IMPORT] = decide_erasure_import,
         [REQUEST_ERASURE_FINISH] = decide_erasure_finish,
         [REQUEST_PERSONAL_READ] = decide_personal_read,
+        [REQUEST_GROUP_ORIGINS] = decide_group_origins,
     };
     _Static_assert(sizeof decide / sizeof *decide == REQUEST_KINDS, "a new kind needs a function");
     if (decide[p->r->kind])

@@ -30,7 +30,8 @@ void decide_bootstrap(struct plan *p)
                                                   : arena_copy(&p->arena, bytes_slice(&text));
     bytes_free(&text);
     struct row rows[] = {
-        meta_row(META_KEY_CLUSTER_ID, 0, name),
+        /* Releases before 0.5.0 stored 0 as the number, and do not read it. */
+        meta_row(META_KEY_CLUSTER_ID, VIEW_LEVEL_LAST, name),
         meta_row(META_KEY_GOVERNANCE,
                  r->bootstrap.governance_off +
                      (r->bootstrap.governance_off && r->bootstrap.governance_optional),

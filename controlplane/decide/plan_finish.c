@@ -202,6 +202,7 @@ static size_t state_limit(const struct plan *p, size_t most)
     case REQUEST_NODE_REGISTER:
     case REQUEST_PRODUCER_IDS:
     case REQUEST_LEVEL:
+    case REQUEST_GROUP_ORIGINS:
     case REQUEST_NODE_FENCE:
     case REQUEST_NODE_UNFENCE:
     case REQUEST_NODE_DEMOTE:

@@ -62,6 +62,7 @@ static bool meta_is_copied(enum meta_key key)
     case META_KEY_NEXT_ERASURE_ID:
     case META_KEY_ERASURE:
     case META_KEY_LEGACY:
+    case META_KEY_EARLIER:
     case META_KEY_WEBHOOK:
     case META_KEY_LINK_SOURCE:
     case META_KEY_LINK_SKIP:
