@@ -65,6 +65,24 @@ void plan_webhook_state(struct plan *p, const struct webhook *w, const struct vi
     facts_put_any(&p->facts, &row);
 }
 
+/* A deployment may set the same secret again and again. Removes the oldest entry whose secret the
+ * next one keeps valid, and returns whether there was one. */
+static bool drop_repeated_secret(struct view_webhook *state)
+{
+    const struct webhook_older_keys last = {state->old_keys, state->old_until_ms};
+    for (size_t i = 0; i < state->older_n; i++) {
+        struct webhook_older_keys *own = &state->older[i];
+        const struct webhook_older_keys *next = i + 1 < state->older_n ? own + 1 : &last;
+        if (next->until_ms >= own->until_ms &&
+            slice_eq(slice_of(own->keys.secret, own->keys.secret_n),
+                     slice_of(next->keys.secret, next->keys.secret_n))) {
+            memmove(own, own + 1, (--state->older_n - i) * sizeof *own);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Earlier keys sign for as long as was promised, unless the rotation keeps no keys at all. */
 static bool keep_older_keys(struct plan *p, struct view_webhook *state, bool keeps)
 {
@@ -75,7 +93,7 @@ static bool keep_older_keys(struct plan *p, struct view_webhook *state, bool kee
     state->older_n = n;
     if (!keeps || state->old_until_ms <= p->r->now_ms || !view_allows(p->v, FEATURE_WEBHOOK_STATE))
         return true;
-    if (n == WEBHOOK_OLDER_KEYS_MAX) {
+    if (n == WEBHOOK_OLDER_KEYS_MAX && !drop_repeated_secret(state)) {
         outcome_set(p->out, ERR_INVALID, "value.invalid",
                     "%zu earlier secrets still sign; wait for one to end, or end all with keep 0s",
                     n + 1);
