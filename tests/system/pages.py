@@ -56,15 +56,16 @@ def assert_in_order(sights, told):
 
 def test_readme():
     """The example is at most 15 lines, and its record is rejected for the reason that the text gives. The lines
-    for HTTP then send a record and show it."""
-    lines = code("README.md", "## Example", "sh")
+    for HTTP then send a record and show it. The node has the policies of the quickstart's cluster."""
+    _, _, lines, over_http = blocks("README.md", "sh")
     assert lines.count("\n") <= 15, lines
     assert " # " not in "".join(blocks("README.md", "sh"))  # an interactive zsh takes a comment for arguments
     with Node() as n, tempfile.TemporaryDirectory() as folder:
         server = f"export WRIT_SERVER={n.status['admin'][0]} WRIT_TOKEN={n.status['token']} BOOTSTRAP={n.kafka}"
-        over_http = code("README.md", "## Events over HTTP", "sh")
-        told = typed(f"{server} WRIT_EVENTS={n.status['events']}\n{lines}{over_http}", folder)
-        assert_in_order(("3 created", "Broker failed to validate record", "payload.invalid", "/total", "must be >= 0",
+        policies = "writ apply -f deploy/samples/contracts/policies.yaml\n"
+        told = typed(f"{server} WRIT_EVENTS={n.status['events']}\n{policies}{lines}{over_http}", folder)
+        assert_in_order(("create Policy root", "Applied", "create Topic demo.orders", "3 created",
+                         "Broker failed to validate record", "payload.invalid", "/total", "must be >= 0",
                          '{"records":[{"partition":0,"offset":0}]}', "\ndata: {", "9.8}"), told)
 
 
@@ -112,7 +113,8 @@ def test_inspect_topics():
     with Node() as n, tempfile.TemporaryDirectory() as folder:
         server = f"export WRIT_SERVER={n.status['admin'][0]} WRIT_TOKEN={n.status['token']} BOOTSTRAP={n.kafka}"
         send = """echo '{"total": 7}' | kcat -P -b $BOOTSTRAP -t shop.orders -k o-1; echo sent\n"""
-        told = typed(f"{server}\n{code('README.md', '## Example', 'sh')}{send}"
+        example = blocks("README.md", "sh")[2].replace("demo.orders", "shop.orders")
+        told = typed(f"{server}\n{example}{send}"
                      + "".join(blocks("docs/how-to/inspect-topics.md", "sh")), folder)
         assert_in_order(("sent\n", "ON_DISK", "shop.orders", "START", *["key o-1"] * 3, "\n1\n"), told)
 
