@@ -110,7 +110,7 @@ static void add_items(struct api_ctx *x, const struct selection *s, const struct
                       uint32_t list, struct items *all)
 {
     const struct listing *l = &s->listing;
-    uint32_t i = json_type(doc, list) == JSON_ARRAY ? json_first(doc, list) : JSON_NONE;
+    uint32_t i = json_first_item(doc, list);
     for (; i != JSON_NONE; i = json_sibling(doc, list, i)) {
         uint32_t name = json_type(doc, i) == JSON_OBJECT ? json_get(doc, i, "name") : JSON_NONE;
         if (json_type(doc, name) != JSON_STRING)

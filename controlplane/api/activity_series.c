@@ -3,6 +3,7 @@
 #include "api/activity.h"
 
 #include "base/codec.h"
+#include "base/compare.h"
 
 #include <stdlib.h>
 
@@ -33,11 +34,6 @@ static size_t series_n(const struct query *q)
 static int64_t first_minute(const struct query *q)
 {
     return q->now_ms / FLOW_MINUTE_MS - FLOW_MINUTES + 1;
-}
-
-static int by_name(const void *a, const void *b)
-{
-    return slice_cmp(*(const struct slice *)a, *(const struct slice *)b);
 }
 
 static void raise_to(int64_t *value, int64_t other)
@@ -88,9 +84,10 @@ static void scan_flows(const void *arg, const struct flows *table, struct bytes 
         if (!f->history ||
             (f->id.kind != FLOW_GROUP && (q->of_groups || f->id.kind != FLOW_PRODUCER)))
             continue;
-        const struct slice *name = q->names_n ? bsearch(q->of_groups ? &f->id.name : &f->id.topic,
-                                                        q->name, q->names_n, sizeof *name, by_name)
-                                              : q->name;
+        const struct slice *name = q->names_n
+                                       ? bsearch(q->of_groups ? &f->id.name : &f->id.topic, q->name,
+                                                 q->names_n, sizeof *name, compare_as_slices)
+                                       : q->name;
         if (name && is_visible(q, f, sees_all_topics))
             add_flow(q, f, &q->series[name - q->name]);
     }
@@ -180,7 +177,7 @@ static bool read_names(struct api_ctx *x, struct arena *a, struct query *q)
         q->of_groups = is_group;
         q->name[n++] = percent_decode(slice_of(pair.p + skip, pair.n - skip), true, a);
     }
-    qsort(q->name, n, sizeof *q->name, by_name);
+    qsort(q->name, n, sizeof *q->name, compare_as_slices);
     for (size_t i = 0; i < n; i++)
         if (i == 0 || !slice_eq(q->name[i], q->name[q->names_n - 1]))
             q->name[q->names_n++] = q->name[i];

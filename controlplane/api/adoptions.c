@@ -1,6 +1,7 @@
 /* /v1/adoptions: contracts for topics that have none, derived from their subjects and settings. */
 #include "api/internal.h"
 
+#include "base/compare.h"
 #include "base/mem.h"
 #include "catalogue/adoption.h"
 #include "catalogue/conditions.h"
@@ -11,11 +12,6 @@ struct names {
     struct slice *item;
     size_t n, cap;
 };
-
-static int compare_names(const void *a, const void *b)
-{
-    return slice_cmp(*(const struct slice *)a, *(const struct slice *)b);
-}
 
 static void add_name(struct names *list, struct slice name)
 {
@@ -118,7 +114,7 @@ static void collect(const struct wanted *q, struct names *out)
         k += !topic_first;
     }
     if (out->n)
-        qsort(out->item, out->n, sizeof *out->item, compare_names);
+        qsort(out->item, out->n, sizeof *out->item, compare_as_slices);
 }
 
 static void put_unenforced(struct conditions list, struct json_writer *w)

@@ -160,3 +160,23 @@ void api_problem_result(struct api_ctx *x, const struct result *r)
     }
     json_end_object(&w);
 }
+
+void api_no_content(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    (void)p;
+    if (r->code)
+        api_problem_result(x, r);
+    else
+        x->resp->status = 204;
+}
+
+void api_no_content_with_version(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    (void)p;
+    if (r->code) {
+        api_problem_result(x, r);
+        return;
+    }
+    api_field(x, "Catalogue-Version", "%llu", (unsigned long long)r->version);
+    x->resp->status = 204;
+}

@@ -123,7 +123,7 @@ void api_attempt_documents(struct slice body, struct bytes *out)
     arena_init(&a, 0);
     bool parsed = json_parse(&doc, body, NULL, NULL) == 0;
     uint32_t list = parsed ? json_get(&doc, 0, "documents") : JSON_NONE;
-    uint32_t i = json_type(&doc, list) == JSON_ARRAY ? json_first(&doc, list) : JSON_NONE;
+    uint32_t i = json_first_item(&doc, list);
     for (size_t n = 0; i != JSON_NONE && n < API_DOCUMENTS_MAX;
          i = json_sibling(&doc, list, i), n++) {
         add_text(out, text_of(&doc, i, "kind", &a), KIND_MAX_BYTES);
@@ -165,7 +165,7 @@ static size_t take_pointed(const struct json_doc *doc, struct slice documents, s
 {
     size_t n = 0;
     uint32_t list = json_get(doc, 0, "errors");
-    uint32_t i = json_type(doc, list) == JSON_ARRAY ? json_first(doc, list) : JSON_NONE;
+    uint32_t i = json_first_item(doc, list);
     for (; i != JSON_NONE && n < API_REFUSALS_MAX; i = json_sibling(doc, list, i)) {
         struct slice target =
             document_at(documents, arena_strdup(a, text_of(doc, i, "pointer", a)));
@@ -218,7 +218,7 @@ size_t api_refusals_read(const struct api_response *r, const char *target, struc
     if (json_parse(&doc, bytes_slice(&r->body), NULL, NULL) == 0) {
         n = take_pointed(&doc, documents, a, out);
         uint32_t list = json_get(&doc, 0, "errors");
-        uint32_t first = json_type(&doc, list) == JSON_ARRAY ? json_first(&doc, list) : JSON_NONE;
+        uint32_t first = json_first_item(&doc, list);
         if (first != JSON_NONE) { /* more informative than "1 violation" */
             whole.code = text_of(&doc, first, "code", a);
             whole.detail = text_of(&doc, first, "detail", a);

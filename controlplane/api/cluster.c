@@ -346,21 +346,12 @@ void api_create_join_token(struct api_ctx *x)
     ask_token(x, 0);
 }
 
-static void on_token_revoked(struct api_ctx *x, struct api_pending *p, const struct result *r)
-{
-    (void)p;
-    if (r->code)
-        api_problem_result(x, r);
-    else
-        x->resp->status = 204;
-}
-
 void api_revoke_join_token(struct api_ctx *x)
 {
     struct request *r = api_request_new(x, REQUEST_JOIN_TOKEN);
     struct api_pending *p = api_pending_new(x);
     r->join_token.revoke = arena_copy(&r->arena, x->param[0]);
-    p->on_result = on_token_revoked;
+    p->on_result = api_no_content;
     api_ask_catalogue(x, r, p);
 }
 

@@ -207,17 +207,6 @@ out:
     json_free(&body);
 }
 
-static void on_delete_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
-{
-    (void)p;
-    if (r->code) {
-        api_problem_result(x, r);
-        return;
-    }
-    api_field(x, "Catalogue-Version", "%llu", (unsigned long long)r->version);
-    x->resp->status = 204;
-}
-
 void api_take_accept(struct api_ctx *x, struct request *r)
 {
     struct slice text = api_query(x, "accept");
@@ -249,7 +238,7 @@ void api_delete_document(struct api_ctx *x, enum document_kind kind)
         return;
     }
     struct api_pending *p = api_pending_new(x);
-    p->on_result = on_delete_result;
+    p->on_result = api_no_content_with_version;
     api_ask_catalogue(x, r, p);
 }
 

@@ -131,6 +131,9 @@ void api_problem(struct api_ctx *x, int status, const char *code, const char *fm
 void api_problem_list(struct api_ctx *x, int status, const char *code, const char *detail,
                       const struct document_errors *errors);
 void api_problem_result(struct api_ctx *x, const struct result *r);
+/* Continuations that respond with 204, or with the result's problem. */
+void api_no_content(struct api_ctx *x, struct api_pending *p, const struct result *r);
+void api_no_content_with_version(struct api_ctx *x, struct api_pending *p, const struct result *r);
 int api_status_of(enum err_code code, const char *reason);
 
 /* ---- call.c ---- */

@@ -32,7 +32,7 @@ static bool has_news(const struct bytes *body)
     arena_init(&a, 0);
     if (json_parse(&doc, bytes_slice(body), NULL, NULL) == 0) {
         uint32_t list = json_get(&doc, 0, "errors");
-        uint32_t i = json_type(&doc, list) == JSON_ARRAY ? json_first(&doc, list) : JSON_NONE;
+        uint32_t i = json_first_item(&doc, list);
         for (; i != JSON_NONE && !found; i = json_sibling(&doc, list, i))
             found = json_type(&doc, i) == JSON_OBJECT && is_news(&doc, i, &a);
     }

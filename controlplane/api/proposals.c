@@ -183,8 +183,7 @@ static void add_conflicts(struct api_ctx *x, const struct view_proposal *p, stru
     registry_call(x->view, &call, x->arena, &answer);
     bool told = json_parse(&doc, bytes_slice(&answer.body), NULL, NULL) == 0;
     uint32_t list = told ? json_get(&doc, 0, "messages") : JSON_NONE;
-    for (uint32_t i = json_type(&doc, list) == JSON_ARRAY ? json_first(&doc, list) : JSON_NONE;
-         i != JSON_NONE; i = json_sibling(&doc, list, i))
+    for (uint32_t i = json_first_item(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i))
         document_errors_add(errors, "schema.incompatible",
                             p->is_key ? "/key/schema" : "/value/schema", "%s",
                             json_cstr(&doc, i, x->arena));
@@ -238,15 +237,6 @@ void api_accept_proposal(struct api_ctx *x)
     document_errors_free(&errors);
 }
 
-static void on_refused(struct api_ctx *x, struct api_pending *p, const struct result *r)
-{
-    (void)p;
-    if (r->code)
-        api_problem_result(x, r);
-    else
-        x->resp->status = 204;
-}
-
 void api_refuse_proposal(struct api_ctx *x)
 {
     const struct view_proposal *p = asked_for(x);
@@ -260,6 +250,6 @@ void api_refuse_proposal(struct api_ctx *x)
     r->subject->change = SUBJECT_REFUSE;
     r->subject->id = p->id;
     r->subject->level = -1;
-    pending->on_result = on_refused;
+    pending->on_result = api_no_content;
     api_ask_catalogue(x, r, pending);
 }

@@ -2,15 +2,6 @@
  * entry before it starts. */
 #include "api/masks/clearance.h"
 
-static void on_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
-{
-    (void)p;
-    if (r->code)
-        api_problem_result(x, r);
-    else
-        x->resp->status = 204;
-}
-
 void api_begin_redrive(struct api_ctx *x)
 {
     struct slice name = x->param[0], group = api_query(x, "group");
@@ -28,6 +19,6 @@ void api_begin_redrive(struct api_ctx *x)
     struct request *r = api_request_new(x, REQUEST_REDRIVE);
     struct api_pending *p = api_pending_new(x);
     r->name = arena_copy(&r->arena, name);
-    p->on_result = on_result;
+    p->on_result = api_no_content;
     api_ask_catalogue(x, r, p);
 }

@@ -234,15 +234,6 @@ void api_accept_change(struct api_ctx *x)
     x->again = call;
 }
 
-static void on_refused(struct api_ctx *x, struct api_pending *p, const struct result *r)
-{
-    (void)p;
-    if (r->code)
-        api_problem_result(x, r);
-    else
-        x->resp->status = 204;
-}
-
 void api_refuse_change(struct api_ctx *x)
 {
     const struct view_change *c = to_decide(x, false);
@@ -251,6 +242,6 @@ void api_refuse_change(struct api_ctx *x)
     struct request *r = api_request_new(x, REQUEST_CHANGE_REFUSE);
     struct api_pending *p = api_pending_new(x);
     r->change.id = c->id;
-    p->on_result = on_refused;
+    p->on_result = api_no_content;
     api_ask_catalogue(x, r, p);
 }

@@ -41,17 +41,11 @@ void settings_put_bool(struct settings *s, const char *path, bool v)
     put(s, slice_str(path), v ? SLICE_LIT("true") : SLICE_LIT("false"));
 }
 
-static struct slice whole(const struct json_doc *doc, uint32_t node)
-{
-    struct slice raw = json_raw(doc, node);
-    return json_type(doc, node) == JSON_STRING ? slice_of(raw.p - 1, raw.n + 2) : raw;
-}
-
 void settings_put_node(struct settings *s, const char *path, const struct json_doc *doc,
                        uint32_t node)
 {
     if (node != JSON_NONE)
-        put(s, slice_str(path), whole(doc, node));
+        put(s, slice_str(path), json_verbatim(doc, node));
 }
 
 void settings_put_amount(struct settings *s, const char *path, const struct json_doc *doc,
@@ -61,7 +55,7 @@ void settings_put_amount(struct settings *s, const char *path, const struct json
     if (node == JSON_NONE)
         return;
     if (json_type(doc, node) != JSON_NUMBER || !json_int64(doc, node, &v))
-        put(s, slice_str(path), whole(doc, node)); /* invalid; the plan reports it */
+        put(s, slice_str(path), json_verbatim(doc, node)); /* invalid; the plan reports it */
     else if (v == -1)
         settings_put_text(s, path, slice_str(without_end));
     else
@@ -75,7 +69,7 @@ void settings_put_words(struct settings *s, const char *path, const struct json_
     if (node == JSON_NONE)
         return;
     if (json_type(doc, node) != JSON_ARRAY) {
-        put(s, slice_str(path), whole(doc, node));
+        put(s, slice_str(path), json_verbatim(doc, node));
         return;
     }
     static const char *const words[] = {"compact", "delete"}; /* in the order contracts use */
@@ -100,11 +94,11 @@ void settings_put_members(struct settings *s, const struct json_doc *doc, uint32
                 struct slice second = json_string(doc, k, s->arena);
                 const char *path =
                     arena_printf(s->arena, "%.*s.%.*s", SLICE_FMT(name), SLICE_FMT(second));
-                put(s, slice_str(path), whole(doc, inner));
+                put(s, slice_str(path), json_verbatim(doc, inner));
                 k = json_sibling(doc, value, inner);
             }
         } else {
-            put(s, name, whole(doc, value));
+            put(s, name, json_verbatim(doc, value));
         }
         i = json_sibling(doc, object, value);
     }

@@ -23,18 +23,11 @@ void check_none(struct catalogue *c, const char *sql)
     sqlite3_reset(st);
 }
 
-static bool listed(const int32_t *list, int32_t n, int32_t id)
-{
-    for (int32_t i = 0; i < n; i++)
-        if (list[i] == id)
-            return true;
-    return false;
-}
-
 static void check_list(const struct view_partition *p, const int32_t *list, int32_t n)
 {
     for (int32_t i = 0; i < n; i++)
-        ASSERT(listed(p->replicas, p->replicas_n, list[i]) && !listed(list, i, list[i]));
+        ASSERT(view_ids_have(p->replicas, p->replicas_n, list[i]) &&
+               !view_ids_have(list, i, list[i]));
 }
 
 /* docs/internals/invariants.md: at most one leader, which is in the ISR and serves; who is fenced
@@ -47,16 +40,17 @@ static void check_partition(const struct view *v, const struct view_partition *p
     check_list(p, p->elr, p->elr_n);
     check_list(p, p->target, p->target_n);
     for (int32_t i = 0; i < p->elr_n; i++)
-        ASSERT(!listed(p->isr, p->isr_n, p->elr[i]));
+        ASSERT(!view_ids_have(p->isr, p->isr_n, p->elr[i]));
     ASSERT(p->adding_n >= 0 && p->adding_n < p->replicas_n && p->adding_n <= p->target_n);
     for (int32_t i = 0; i < p->replicas_n; i++) {
         const struct view_node *n = view_node_by_id(v, p->replicas[i]);
         ASSERT(n && !view_node_is_gone(n));
         if (n->fenced)
-            ASSERT(p->leader != n->id && (p->isr_n == 1 || !listed(p->isr, p->isr_n, n->id)));
+            ASSERT(p->leader != n->id &&
+                   (p->isr_n == 1 || !view_ids_have(p->isr, p->isr_n, n->id)));
     }
     if (p->leader >= 0)
-        ASSERT(listed(p->isr, p->isr_n, p->leader) && p->last_leader == p->leader);
+        ASSERT(view_ids_have(p->isr, p->isr_n, p->leader) && p->last_leader == p->leader);
     for (int32_t i = 0; p->leader < 0 && i < p->isr_n; i++)
         ASSERT(view_node_by_id(v, p->isr[i])->fenced);
     for (int32_t i = 0; p->leader < 0 && i < p->elr_n; i++)

@@ -21,11 +21,6 @@ static struct slice member_text(struct collection *c, uint32_t object, const cha
                                                  : slice_str(otherwise);
 }
 
-static uint32_t first_rule(const struct json_doc *set, uint32_t list)
-{
-    return json_type(set, list) == JSON_ARRAY ? json_first(set, list) : JSON_NONE;
-}
-
 /* The defaults are those of Confluent's registry. */
 static bool runs_on_write(struct collection *c, uint32_t rule, const char *kind)
 {
@@ -37,7 +32,8 @@ static bool runs_on_write(struct collection *c, uint32_t rule, const char *kind)
 static bool transforms(struct collection *c, const char *member)
 {
     uint32_t list = json_get(&c->set, 0, member);
-    for (uint32_t i = first_rule(&c->set, list); i != JSON_NONE; i = json_sibling(&c->set, list, i))
+    for (uint32_t i = json_first_item(&c->set, list); i != JSON_NONE;
+         i = json_sibling(&c->set, list, i))
         if (runs_on_write(c, i, "TRANSFORM"))
             return true;
     return false;
@@ -112,7 +108,8 @@ static void add_condition(struct collection *c, uint32_t rule, const char *obsta
 static void add_conditions(struct collection *c, const char *member, const char *obstacle)
 {
     uint32_t list = json_get(&c->set, 0, member);
-    for (uint32_t i = first_rule(&c->set, list); i != JSON_NONE; i = json_sibling(&c->set, list, i))
+    for (uint32_t i = json_first_item(&c->set, list); i != JSON_NONE;
+         i = json_sibling(&c->set, list, i))
         if (runs_on_write(c, i, "CONDITION"))
             add_condition(c, i, obstacle);
 }

@@ -1,3 +1,4 @@
+#include "base/compare.h"
 #include "base/mem.h"
 #include "catalogue/internal.h"
 
@@ -9,16 +10,11 @@ void touched_keys_add(struct touched_keys *k, struct slice key)
     k->key[k->n++] = key;
 }
 
-static int compare_key(const void *a, const void *b)
-{
-    return slice_cmp(*(const struct slice *)a, *(const struct slice *)b);
-}
-
 void touched_keys_settle(struct touched_keys *k)
 {
     size_t n = 0;
     if (k->n)
-        qsort(k->key, k->n, sizeof *k->key, compare_key);
+        qsort(k->key, k->n, sizeof *k->key, compare_as_slices);
     for (size_t i = 0; i < k->n; i++)
         if (n == 0 || !slice_eq(k->key[i], k->key[n - 1]))
             k->key[n++] = k->key[i];

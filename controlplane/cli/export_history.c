@@ -22,11 +22,6 @@ static uint32_t get(const struct json_doc *doc, uint32_t i, const char *pointer)
     return json_at(doc, i, slice_str(pointer));
 }
 
-static uint32_t first(const struct json_doc *doc, uint32_t list)
-{
-    return json_type(doc, list) == JSON_ARRAY ? json_first(doc, list) : JSON_NONE;
-}
-
 static struct slice text_at(struct selection *s, uint32_t of, const char *pointer)
 {
     uint32_t i = get(s->doc, of, pointer);
@@ -54,11 +49,11 @@ static void select_topics(struct selection *s)
     const struct json_doc *doc = s->doc;
     uint32_t list = get(doc, 0, "/documents");
     struct map prefixes = {0};
-    for (uint32_t i = first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i))
+    for (uint32_t i = json_first_item(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i))
         if (slice_eq_str(text_at(s, i, "/kind"), "Policy") &&
             is_transitive(text_at(s, i, "/compatibility")))
             map_put(&prefixes, text_at(s, i, "/prefix"), s);
-    for (uint32_t i = first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
+    for (uint32_t i = json_first_item(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
         struct slice name = text_at(s, i, "/name");
         bool wanted = is_transitive(text_at(s, i, "/value/compatibility"));
         for (size_t n = 0; !wanted && n <= name.n; n++)
@@ -76,9 +71,11 @@ static void select_references(struct selection *s, uint32_t subject)
 {
     const struct json_doc *doc = s->doc;
     uint32_t versions = get(doc, subject, "/versions");
-    for (uint32_t v = first(doc, versions); v != JSON_NONE; v = json_sibling(doc, versions, v)) {
+    for (uint32_t v = json_first_item(doc, versions); v != JSON_NONE;
+         v = json_sibling(doc, versions, v)) {
         uint32_t list = get(doc, v, "/references");
-        for (uint32_t i = first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i))
+        for (uint32_t i = json_first_item(doc, list); i != JSON_NONE;
+             i = json_sibling(doc, list, i))
             select_subject(s, text_at(s, i, "/subject"));
     }
 }
@@ -89,7 +86,8 @@ bool export_history_write(const struct json_doc *catalogue, struct bytes *yaml)
     uint32_t list = get(catalogue, 0, "/subjects");
     size_t documents_n = yaml->n;
     arena_init(&s.arena, 0);
-    for (uint32_t i = first(catalogue, list); i != JSON_NONE; i = json_sibling(catalogue, list, i))
+    for (uint32_t i = json_first_item(catalogue, list); i != JSON_NONE;
+         i = json_sibling(catalogue, list, i))
         if (text_at(&s, i, "/context").n == 0)
             map_put(&s.waiting, text_at(&s, i, "/subject"), &catalogue->node[i]);
     s.subject = mem_zalloc(s.waiting.n + 1, sizeof *s.subject);

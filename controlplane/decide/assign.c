@@ -79,14 +79,6 @@ void assign_forget(struct assign *a, int32_t node, bool leader)
     count(a, node, leader, true, -1);
 }
 
-static bool listed(const int32_t *list, int32_t n, int32_t id)
-{
-    for (int32_t i = 0; i < n; i++)
-        if (list[i] == id)
-            return true;
-    return false;
-}
-
 /* How many of the list are in the same rack. Nodes that name none are each in their own. */
 static int64_t rack_shared(struct assign *a, const int32_t *list, int32_t n,
                            const struct assign_node *x)
@@ -128,7 +120,7 @@ static struct assign_node *best(struct assign *a, const int32_t *list, int32_t n
     int64_t least[KEYS] = {0}, key[KEYS];
     for (size_t i = 0; i < a->n; i++) {
         struct assign_node *x = &a->node[i];
-        if (!x->eligible || (n == 0 && !x->serves) || listed(list, n, x->id))
+        if (!x->eligible || (n == 0 && !x->serves) || view_ids_have(list, n, x->id))
             continue;
         keys_of(a, list, n, x, key);
         int k = 0;

@@ -223,12 +223,6 @@ static void put_value(struct json_writer *w, struct slice json)
     bytes_free(&hex);
 }
 
-static struct slice raw_json(const struct json_doc *doc, uint32_t i)
-{
-    struct slice s = json_raw(doc, i);
-    return json_type(doc, i) == JSON_STRING ? slice_of(s.p - 1, s.n + 2) : s;
-}
-
 /* For who plans: what differs in a schema or the rules, as far as there is room. */
 static void put_difference(struct plan *p, struct json_writer *w, const struct json_doc *doc,
                            uint32_t i)
@@ -266,11 +260,11 @@ static void put_fields(struct plan *p, struct json_writer *w, struct slice list)
     for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
         json_begin_object(w);
         json_name(w, "pointer");
-        json_put_raw(w, raw_json(&doc, json_get(&doc, i, "pointer")));
+        json_put_raw(w, json_verbatim(&doc, json_get(&doc, i, "pointer")));
         json_name(w, "old");
-        put_value(w, raw_json(&doc, json_get(&doc, i, "old")));
+        put_value(w, json_verbatim(&doc, json_get(&doc, i, "old")));
         json_name(w, "new");
-        put_value(w, raw_json(&doc, json_get(&doc, i, "new")));
+        put_value(w, json_verbatim(&doc, json_get(&doc, i, "new")));
         put_difference(p, w, &doc, i);
         json_end_object(w);
     }

@@ -4,20 +4,15 @@
 
 #include "base/codec.h"
 
-static struct slice from(struct slice s, size_t at)
-{
-    return slice_of(s.p + at, s.n - at);
-}
-
 /* ":.dev:", ".dev" and "dev" are equivalent. "." and "" mean the default context. */
 static struct slice context_name(struct slice s)
 {
     if (s.n && s.p[0] == ':')
-        s = from(s, 1);
+        s = slice_from(s, 1);
     if (s.n && s.p[s.n - 1] == ':')
         s.n--;
     if (s.n && s.p[0] == '.')
-        s = from(s, 1);
+        s = slice_from(s, 1);
     return s.n ? s : SLICE_LIT("");
 }
 
@@ -26,12 +21,12 @@ struct registry_name registry_name_parse(struct slice path_context, struct slice
     struct registry_name out = {.context = context_name(path_context), .name = text};
     if (slice_starts(text, SLICE_LIT(":*:"))) {
         out.anywhere = true;
-        out.name = from(text, 3);
+        out.name = slice_from(text, 3);
     } else if (slice_starts(text, SLICE_LIT(":."))) {
         const uint8_t *end = memchr(text.p + 2, ':', text.n - 2);
         size_t n = end ? (size_t)(end - text.p) : text.n;
         out.context = context_name(slice_of(text.p, n));
-        out.name = end ? from(text, n + 1) : SLICE_LIT("");
+        out.name = end ? slice_from(text, n + 1) : SLICE_LIT("");
     }
     return out;
 }

@@ -62,8 +62,8 @@ static bool change_entities(struct tagging *t, const struct json_doc *doc, const
 {
     uint32_t list = json_get(doc, 0, member);
     bool good = json_type(doc, list) == JSON_ARRAY || json_type(doc, list) == JSON_NULL;
-    for (uint32_t i = json_type(doc, list) == JSON_ARRAY ? json_first(doc, list) : JSON_NONE;
-         good && i != JSON_NONE; i = json_sibling(doc, list, i)) {
+    for (uint32_t i = json_first_item(doc, list); good && i != JSON_NONE;
+         i = json_sibling(doc, list, i)) {
         uint32_t entity =
             json_type(doc, i) == JSON_OBJECT ? json_get(doc, i, "schemaEntity") : JSON_NONE;
         uint32_t path =

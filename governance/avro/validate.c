@@ -2,6 +2,7 @@
 #include "avro/internal.h"
 #include "avro/reader.h"
 
+#include "base/json.h"
 #include "base/mem.h"
 
 #include <stdarg.h>
@@ -42,13 +43,7 @@ static void put_path(const struct run *v, struct bytes *out)
             bytes_printf(out, "/%llu", (unsigned long long)(f->index - 1));
         } else {
             bytes_add_u8(out, '/');
-            for (size_t k = 0; k < f->key.n; k++) {
-                uint8_t c = f->key.p[k];
-                if (c == '~' || c == '/')
-                    bytes_add_str(out, c == '~' ? "~0" : "~1");
-                else
-                    bytes_add_u8(out, c);
-            }
+            json_pointer_escape(f->key, out);
         }
     }
 }

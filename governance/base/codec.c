@@ -32,6 +32,12 @@ size_t varint_put(uint8_t *p, uint64_t v)
     return n;
 }
 
+void bytes_add_varint(struct bytes *out, uint64_t v)
+{
+    uint8_t text[10];
+    bytes_add(out, text, varint_put(text, v));
+}
+
 size_t varint_size(uint64_t v)
 {
     size_t n = 1;

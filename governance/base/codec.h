@@ -39,6 +39,7 @@ static inline void be64_put(uint8_t *p, uint64_t v)
  * max_bytes (5 for 32 bits, 10 for 64) or the value does not fit. */
 size_t varint_get(const uint8_t *p, const uint8_t *end, size_t max_bytes, uint64_t *out);
 size_t varint_put(uint8_t *p, uint64_t v); /* at most 10 bytes */
+void bytes_add_varint(struct bytes *out, uint64_t v);
 size_t varint_size(uint64_t v);
 static inline int64_t zigzag_decode(uint64_t v)
 {

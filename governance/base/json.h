@@ -84,6 +84,17 @@ static inline struct slice json_raw(const struct json_doc *doc, uint32_t i)
 {
     return (struct slice){doc->text.p + doc->node[i].start, doc->node[i].length};
 }
+/* The same with a string's quotes, so that the result is JSON. */
+static inline struct slice json_verbatim(const struct json_doc *doc, uint32_t i)
+{
+    struct slice s = json_raw(doc, i);
+    return json_type(doc, i) == JSON_STRING ? slice_of(s.p - 1, s.n + 2) : s;
+}
+/* The first item, or JSON_NONE if the node is empty or not an array. */
+static inline uint32_t json_first_item(const struct json_doc *doc, uint32_t i)
+{
+    return json_type(doc, i) == JSON_ARRAY ? json_first(doc, i) : JSON_NONE;
+}
 /* The unescaped string: borrowed from the text when it has no escapes, else from the arena. */
 struct slice json_string(const struct json_doc *doc, uint32_t i, struct arena *a);
 char *json_cstr(const struct json_doc *doc, uint32_t i, struct arena *a); /* NUL-terminated copy */
@@ -97,6 +108,8 @@ bool json_equal(const struct json_doc *a, uint32_t i, const struct json_doc *b, 
 bool json_texts_equal(struct slice a, struct slice b, const struct json_limits *limits);
 /* JSON Pointer (RFC 6901) of node i, appended to out. */
 void json_pointer(const struct json_doc *doc, uint32_t i, struct bytes *out);
+/* Appends a name as one step of a JSON Pointer, without the slash before it. */
+void json_pointer_escape(struct slice token, struct bytes *out);
 /* Node at a JSON Pointer, or JSON_NONE. */
 uint32_t json_at(const struct json_doc *doc, uint32_t root, struct slice pointer);
 

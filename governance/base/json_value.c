@@ -182,9 +182,8 @@ bool json_double(const struct json_doc *doc, uint32_t i, double *out)
     return true;
 }
 
-static void add_pointer_token(struct slice token, struct bytes *out)
+void json_pointer_escape(struct slice token, struct bytes *out)
 {
-    bytes_add_u8(out, '/');
     for (size_t i = 0; i < token.n; i++) {
         if (token.p[i] == '~')
             bytes_add_str(out, "~0");
@@ -211,7 +210,8 @@ void json_pointer(const struct json_doc *doc, uint32_t i, struct bytes *out)
             index++;
         }
         if (object) {
-            add_pointer_token(json_string(doc, child, &a), out);
+            bytes_add_u8(out, '/');
+            json_pointer_escape(json_string(doc, child, &a), out);
             at = child == i ? i : child + 1;
         } else {
             bytes_printf(out, "/%u", index);

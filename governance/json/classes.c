@@ -4,6 +4,7 @@
  * program or across two. */
 #include "json/compare.h"
 
+#include "base/compare.h"
 #include "base/mem.h"
 
 #include <stdlib.h>
@@ -123,17 +124,11 @@ static uint64_t rule_class(const uint64_t *c, const struct rule *r)
     return mix(mix(mix(h, array_class(c, r->array)), object_class(c, r->object)), ops);
 }
 
-static int cmp(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
 static uint32_t count_classes(const uint64_t *classes, uint32_t n, uint64_t *sorted)
 {
     uint32_t different = 0;
     memcpy(sorted, classes, n * sizeof *sorted);
-    qsort(sorted, n, sizeof *sorted, cmp);
+    qsort(sorted, n, sizeof *sorted, compare_as_u64);
     for (uint32_t i = 0; i < n; i++)
         different += i == 0 || sorted[i] != sorted[i - 1];
     return different;

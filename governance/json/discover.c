@@ -3,6 +3,7 @@
  * unknown keyword is data. */
 #include "json/compile.h"
 
+#include "base/json.h"
 #include "base/mem.h"
 
 #include <stdio.h>
@@ -389,12 +390,7 @@ static void enter_children(struct compiler *c, uint32_t document, uint32_t node)
         bytes_add_u8(&c->text, '/');
         if (!object)
             bytes_printf(&c->text, "%u", index++);
-        for (size_t k = 0; k < name.n; k++) {
-            if (name.p[k] == '~' || name.p[k] == '/')
-                bytes_add_str(&c->text, name.p[k] == '~' ? "~0" : "~1");
-            else
-                bytes_add_u8(&c->text, name.p[k]);
-        }
+        json_pointer_escape(name, &c->text);
         map_put(&c->children, bytes_slice(&c->text), (void *)(uintptr_t)i);
     }
 }

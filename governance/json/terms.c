@@ -1,5 +1,7 @@
 #include "json/terms.h"
 
+#include "base/compare.h"
+
 #include <stdlib.h>
 
 void term_finder_init(struct term_finder *b, const struct json_program *program, bool standard)
@@ -182,17 +184,11 @@ struct terms terms_expand(struct term_finder *b, const struct terms *from, uint8
     return all;
 }
 
-static int compare_terms(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-    return (x > y) - (x < y);
-}
-
 /* Sorts the terms and removes duplicates. The key also contains the form. */
 struct slice terms_key(struct term_finder *b, struct terms *t, enum json_text_form form)
 {
     size_t n = 1;
-    qsort(t->item, t->n, sizeof *t->item, compare_terms);
+    qsort(t->item, t->n, sizeof *t->item, compare_as_u32);
     for (size_t i = 1; i < t->n; i++)
         if (t->item[i] != t->item[n - 1])
             t->item[n++] = t->item[i];

@@ -7,11 +7,6 @@
 
 enum { HEX_DIGITS = 2 * ATTACHMENT_DIGEST_BYTES };
 
-static struct slice after(struct slice s, size_t n)
-{
-    return slice_of(s.p + n, s.n - n);
-}
-
 int attachment_compare(const void *a, const void *b)
 {
     return memcmp(a, b, ATTACHMENT_DIGEST_BYTES);
@@ -20,7 +15,7 @@ int attachment_compare(const void *a, const void *b)
 bool attachment_store_name(struct slice name, struct slice *of)
 {
     size_t n = sizeof ATTACHMENT_STORE_SUFFIX - 1;
-    if (name.n <= n || !slice_eq_str(after(name, name.n - n), ATTACHMENT_STORE_SUFFIX))
+    if (name.n <= n || !slice_eq_str(slice_from(name, name.n - n), ATTACHMENT_STORE_SUFFIX))
         return false;
     *of = slice_of(name.p, name.n - n);
     return true;
@@ -32,9 +27,9 @@ struct slice attachment_next(struct slice *list)
 {
     const uint8_t *comma = slice_find(*list, ',');
     struct slice item = comma ? slice_of(list->p, (size_t)(comma - list->p)) : *list;
-    *list = comma ? after(*list, item.n + 1) : SLICE_NULL;
+    *list = comma ? slice_from(*list, item.n + 1) : SLICE_NULL;
     while (item.n > 0 && item.p[0] == ' ')
-        item = after(item, 1);
+        item = slice_from(item, 1);
     while (item.n > 0 && item.p[item.n - 1] == ' ')
         item.n--;
     return item;
@@ -48,11 +43,11 @@ bool attachment_parse(struct slice text, struct attachment *out)
         return false;
     struct slice head = slice_of(text.p, text.n - HEX_DIGITS);
     out->url = SLICE_NULL;
-    if (head.n > fragment.n && slice_eq(after(head, head.n - fragment.n), fragment))
+    if (head.n > fragment.n && slice_eq(slice_from(head, head.n - fragment.n), fragment))
         out->url = slice_of(head.p, head.n - fragment.n);
     else if (head.n > 0 && !slice_eq_str(head, "sha256:"))
         return false;
-    return hex_get(after(text, head.n), out->sha256, sizeof out->sha256, &n);
+    return hex_get(slice_from(text, head.n), out->sha256, sizeof out->sha256, &n);
 }
 
 /* ---- URLs ---- */
@@ -72,7 +67,7 @@ static bool is_unsafe_escape(struct slice s)
     if (c < 0)
         return true;
     while (c == '%') {
-        s = after(s, 2);
+        s = slice_from(s, 2);
         c = escaped_byte(s);
     }
     return (c >= 0 && c < ' ') || c == '.' || c == '/' || c == '\\' || c == 0xc0 || c == 0xc1;
@@ -92,9 +87,9 @@ static const char *url_fault(struct slice url)
         in_query |= c == '?';
         if (in_query)
             continue;
-        if (c == '%' && is_unsafe_escape(after(url, i + 1)))
+        if (c == '%' && is_unsafe_escape(slice_from(url, i + 1)))
             return "has an invalid escape, or an escaped dot, slash or control character";
-        if (slice_starts(after(url, i), SLICE_LIT("/.")) &&
+        if (slice_starts(slice_from(url, i), SLICE_LIT("/.")) &&
             (i + 2 == url.n || strchr("./?;", url.p[i + 2])))
             return "has a path segment that is \".\" or begins with \"..\"";
     }
@@ -109,9 +104,9 @@ static const char *prefix_fault(struct slice prefix)
     while (n < prefix.n && ((prefix.p[n] >= 'a' && prefix.p[n] <= 'z') ||
                             (n > 0 && prefix.p[n] && strchr("0123456789+.-", prefix.p[n]))))
         n++;
-    if (n == 0 || !slice_starts(after(prefix, n), SLICE_LIT("://")))
+    if (n == 0 || !slice_starts(slice_from(prefix, n), SLICE_LIT("://")))
         return "must be a URL with a lowercase scheme, such as https://files.example.com/shop/";
-    struct slice rest = after(prefix, n + 3);
+    struct slice rest = slice_from(prefix, n + 3);
     if (rest.n == 0 || rest.p[0] == '/')
         return "must have a host or bucket";
     if (slice_find(rest, '?') || slice_find(rest, '*'))

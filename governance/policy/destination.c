@@ -4,11 +4,6 @@ enum { HOST_NAME_MAX_BYTES = 253, LABEL_MAX_BYTES = 63, IPV4_AT = 12 };
 
 /* ---- URLs ---- */
 
-static struct slice from(struct slice s, size_t at)
-{
-    return slice_of(s.p + at, s.n - at);
-}
-
 static size_t span_until(struct slice s, const char *ends)
 {
     size_t n = 0;
@@ -52,19 +47,19 @@ const char *destination_parse(struct slice url, struct destination_url *out)
     for (size_t i = 0; i < url.n; i++)
         if (url.p[i] <= ' ' || url.p[i] >= 0x7f || url.p[i] == '\\' || url.p[i] == '#')
             return "must be ASCII without spaces, backslashes or a fragment; use percent-encoding";
-    struct slice server = from(url, tls ? 8 : 7);
+    struct slice server = slice_from(url, tls ? 8 : 7);
     server.n = span_until(server, "/?");
     if (slice_find(server, '@') != NULL)
         return "must not contain a user name or password";
     bool bracketed = slice_starts(server, SLICE_LIT("["));
     size_t end = span_until(server, bracketed ? "]" : ":");
-    *out = (struct destination_url){from(slice_of(server.p, end), bracketed), tls ? 443 : 80};
+    *out = (struct destination_url){slice_from(slice_of(server.p, end), bracketed), tls ? 443 : 80};
     if (bracketed ? end == server.n || slice_find(out->host, ':') == NULL ||
                         slice_find(out->host, '[') != NULL || !parse_address(out->host, &address)
                   : !is_name(out->host))
         return "has no valid host";
-    struct slice rest = from(server, end + bracketed);
-    return rest.n > 0 && (rest.p[0] != ':' || !parse_port(from(rest, 1), &out->port))
+    struct slice rest = slice_from(server, end + bracketed);
+    return rest.n > 0 && (rest.p[0] != ':' || !parse_port(slice_from(rest, 1), &out->port))
                ? "has no valid port"
                : NULL;
 }
@@ -75,7 +70,7 @@ bool destination_host_is_valid(struct slice entry)
 {
     struct host address;
     return slice_eq_str(entry, "*") || parse_address(entry, &address) ||
-           is_name(slice_starts(entry, SLICE_LIT("*.")) ? from(entry, 2) : entry);
+           is_name(slice_starts(entry, SLICE_LIT("*.")) ? slice_from(entry, 2) : entry);
 }
 
 static struct slice without_final_dot(struct slice name)
@@ -90,8 +85,8 @@ static bool name_matches(struct slice entry, struct slice name)
     name = without_final_dot(name);
     if (!slice_starts(entry, SLICE_LIT("*")))
         return slice_eq_nocase(entry, name);
-    struct slice suffix = from(entry, 1);
-    return name.n > suffix.n && slice_eq_nocase(from(name, name.n - suffix.n), suffix);
+    struct slice suffix = slice_from(entry, 1);
+    return name.n > suffix.n && slice_eq_nocase(slice_from(name, name.n - suffix.n), suffix);
 }
 
 static bool lists_name(const struct name_list *hosts, struct slice name)
@@ -120,7 +115,7 @@ static bool is_in_any(const char *ranges, const struct host *address)
             return true;
         if (n == rest.n)
             return false;
-        rest = from(rest, n + 1);
+        rest = slice_from(rest, n + 1);
     }
 }
 

@@ -48,15 +48,9 @@ static bool fail(struct encoder *e, uint32_t node, const char *rule, const char 
     return false;
 }
 
-static void put_varint(struct bytes *out, uint64_t v)
-{
-    uint8_t text[10];
-    bytes_add(out, text, varint_put(text, v));
-}
-
 static void put_tag(struct encoder *e, uint32_t number, enum wire_kind kind)
 {
-    put_varint(e->out, (uint64_t)number << 3 | kind);
+    bytes_add_varint(e->out, (uint64_t)number << 3 | kind);
 }
 
 static void put_unless_zero(struct encoder *e, uint32_t number, int64_t v)
@@ -64,7 +58,7 @@ static void put_unless_zero(struct encoder *e, uint32_t number, int64_t v)
     if (v == 0)
         return;
     put_tag(e, number, WIRE_VARINT);
-    put_varint(e->out, (uint64_t)v);
+    bytes_add_varint(e->out, (uint64_t)v);
 }
 
 /* Inserts a length prefix before the bytes written since `start`. */
@@ -221,7 +215,7 @@ static bool bits_of(struct encoder *e, const struct proto_field *f, uint32_t nod
 static void put_bits(struct encoder *e, const struct proto_field *f, uint64_t bits)
 {
     if (f->wire == WIRE_VARINT) {
-        put_varint(e->out, bits);
+        bytes_add_varint(e->out, bits);
         return;
     }
     for (int i = 0; i < (f->wire == WIRE_64 ? 8 : 4); i++)
@@ -251,7 +245,7 @@ static bool encode_one(struct encoder *e, const struct proto_field *f, uint32_t 
             return false;
         if (zero || text.n > 0) {
             put_tag(e, f->number, WIRE_SIZED);
-            put_varint(e->out, text.n);
+            bytes_add_varint(e->out, text.n);
             bytes_add_slice(e->out, text);
         }
         return true;
@@ -473,7 +467,7 @@ static bool encode_any(struct encoder *e, const struct proto_message *any, uint3
                     "is not a type of the schema, such as \"type.googleapis.com/%.*s\"",
                     SLICE_FMT(any->schema->root->name));
     put_tag(e, 1, WIRE_SIZED);
-    put_varint(e->out, url.n);
+    bytes_add_varint(e->out, url.n);
     bytes_add_slice(e->out, url);
     size_t before = e->out->n;
     put_tag(e, 2, WIRE_SIZED);
@@ -505,7 +499,7 @@ static bool encode_decimal(struct encoder *e, uint32_t node)
     if (scale < INT32_MIN || scale > INT32_MAX || decimal_unscaled(&d, scale, e->arena, &unscaled))
         return fail(e, node, "Decimal", "has too many digits");
     put_tag(e, 1, WIRE_SIZED);
-    put_varint(e->out, unscaled.n);
+    bytes_add_varint(e->out, unscaled.n);
     bytes_add_slice(e->out, unscaled);
     put_unless_zero(e, 2, d.n > 0 ? d.exponent + scale : 1);
     put_unless_zero(e, 3, scale);

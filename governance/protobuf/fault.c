@@ -1,5 +1,6 @@
 /* Describes the location of an error in a value, using the names in its schema. Validation keeps
  * no state for this; instead, the bytes before the error are read again. */
+#include "base/json.h"
 #include "protobuf/run.h"
 
 #include <stdarg.h>
@@ -39,13 +40,7 @@ static void put_key(struct bytes *out, const struct proto_field *f, struct slice
         if (item.number == 1)
             found = item;
     if (key->type == PROTO_STRING) {
-        for (size_t i = 0; i < found.bytes.n; i++) {
-            uint8_t c = found.bytes.p[i];
-            if (c == '~' || c == '/')
-                bytes_add_str(out, c == '~' ? "~0" : "~1");
-            else
-                bytes_add_u8(out, c);
-        }
+        json_pointer_escape(found.bytes, out);
     } else if (key->type == PROTO_SINT32 || key->type == PROTO_SINT64) {
         bytes_printf(out, "%lld", (long long)zigzag_decode(found.value));
     } else if (key->type == PROTO_INT32 || key->type == PROTO_SFIXED32) {

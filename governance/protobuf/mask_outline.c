@@ -172,12 +172,6 @@ bool proto_mask_outline(const void *root, struct outliner *o)
 
 /* ---- replacements ---- */
 
-static void add_varint(struct bytes *out, uint64_t v)
-{
-    uint8_t text[10];
-    bytes_add(out, text, varint_put(text, v));
-}
-
 static bool put_zero_field(const struct proto_field *f, struct bytes *out, int depth, int *steps);
 
 /* A message with only its required fields, except `skipped`. */
@@ -197,14 +191,14 @@ static bool put_zero_field(const struct proto_field *f, struct bytes *out, int d
     struct bytes body = {0};
     bool is_possible = depth <= MASK_ZERO_DEPTH_MAX && --*steps >= 0 &&
                        (!f->message || put_zero_message(f->message, NULL, &body, depth, steps));
-    add_varint(out, (uint64_t)f->number << 3 | f->wire);
+    bytes_add_varint(out, (uint64_t)f->number << 3 | f->wire);
     if (f->wire == WIRE_SIZED)
-        add_varint(out, body.n);
+        bytes_add_varint(out, body.n);
     bytes_add_slice(out, bytes_slice(&body));
     if (f->wire == WIRE_BEGIN)
-        add_varint(out, (uint64_t)f->number << 3 | WIRE_END);
+        bytes_add_varint(out, (uint64_t)f->number << 3 | WIRE_END);
     else if (f->symbols && !proto_symbol_at(f->symbols, 0))
-        add_varint(out, (uint64_t)(int64_t)f->symbols->symbol[0].number);
+        bytes_add_varint(out, (uint64_t)(int64_t)f->symbols->symbol[0].number);
     else if (f->wire != WIRE_SIZED)
         bytes_add(out, zeros, f->wire == WIRE_64 ? 8 : f->wire == WIRE_32 ? 4 : 1);
     bytes_free(&body);

@@ -170,8 +170,8 @@ static void walk_object(struct walk *b, struct text *t, uint32_t at, struct slic
     }
     map_put(&b->defined, full, d);
     uint32_t fields = record ? json_get(doc, at, "fields") : JSON_NONE;
-    for (uint32_t i = json_type(doc, fields) == JSON_ARRAY ? json_first(doc, fields) : JSON_NONE;
-         i != JSON_NONE; i = json_sibling(doc, fields, i))
+    for (uint32_t i = json_first_item(doc, fields); i != JSON_NONE;
+         i = json_sibling(doc, fields, i))
         if (json_type(doc, i) == JSON_OBJECT)
             walk(b, t, json_get(doc, i, "type"), space_of(full));
 }

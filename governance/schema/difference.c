@@ -64,12 +64,7 @@ static size_t push(struct difference *d, struct slice part)
 {
     size_t before = d->path.n;
     bytes_add_u8(&d->path, '/');
-    for (size_t i = 0; i < part.n; i++) {
-        if (part.p[i] == '~' || part.p[i] == '/')
-            bytes_add_str(&d->path, part.p[i] == '~' ? "~0" : "~1");
-        else
-            bytes_add_u8(&d->path, part.p[i]);
-    }
+    json_pointer_escape(part, &d->path);
     return before;
 }
 

@@ -1,5 +1,6 @@
 /* Answers questions about a mask from its plans, so that the answers are what masking does. */
 #include "base/field_path.h"
+#include "base/json.h"
 #include "base/map.h"
 #include "schema/mask_internal.h"
 
@@ -166,12 +167,7 @@ struct field_lister {
 void mask_add_step(struct bytes *pointer, struct slice name)
 {
     bytes_add_u8(pointer, '/');
-    for (size_t i = 0; i < name.n; i++) {
-        if (name.p[i] == '~' || name.p[i] == '/')
-            bytes_add_str(pointer, name.p[i] == '~' ? "~0" : "~1");
-        else
-            bytes_add_u8(pointer, name.p[i]);
-    }
+    json_pointer_escape(name, pointer);
 }
 
 bool mask_names_branches(const struct outline *t)

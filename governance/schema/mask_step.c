@@ -1,5 +1,6 @@
 /* Steps from one place of a value to a part of it, in all versions and all pointers at once, and
  * decides whether that part is hidden. In doubt, it is. */
+#include "base/compare.h"
 #include "schema/mask_internal.h"
 
 #include <stdlib.h>
@@ -96,12 +97,6 @@ static int compare_type_ids(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static int compare_cursors(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-    return (x > y) - (x < y);
-}
-
 /* Returns the new number of elements. */
 static size_t sort_unique(void *list, size_t n, size_t size,
                           int (*compare)(const void *, const void *))
@@ -129,7 +124,7 @@ static void enter_unions(struct mask_stepper *k, struct mask_state *s, size_t fi
             if (!step->is_end && mask_find_key(t, step->name) < t->links->keys_n)
                 add_cursor(k, s, s->cursor[c] + 1);
         }
-        s->cursors_n = sort_unique(s->cursor, s->cursors_n, sizeof *s->cursor, compare_cursors);
+        s->cursors_n = sort_unique(s->cursor, s->cursors_n, sizeof *s->cursor, compare_as_u32);
         for (uint32_t b = 0; b < t->n && s->own->kind != OUTLINE_UNION; b++)
             add_state_type(k, s, t->member[b].type);
     }
@@ -242,7 +237,7 @@ static struct mask_state complete_state(struct mask_stepper *k, struct mask_stat
         s.is_tagged |= s.own->item->is_tagged;
     }
     s.types_n = sort_unique(s.type, s.types_n, sizeof(struct outline *), compare_type_ids);
-    s.cursors_n = sort_unique(s.cursor, s.cursors_n, sizeof *s.cursor, compare_cursors);
+    s.cursors_n = sort_unique(s.cursor, s.cursors_n, sizeof *s.cursor, compare_as_u32);
     for (size_t c = 0; c < s.cursors_n; c++) {
         const struct mask_step *step = &k->mask->step[s.cursor[c]];
         if (!step->is_end)

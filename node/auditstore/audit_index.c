@@ -1,6 +1,7 @@
 #include "auditstore/audit_index.h"
 
 #include "auditstore/ledger.h"
+#include "base/compare.h"
 #include "base/mem.h"
 #include "policy/trace_id.h"
 
@@ -297,12 +298,6 @@ int audit_index_find_copied(struct ledger *l, int data_fd, const struct audit_co
     return rc;
 }
 
-static int compare_seqs(const void *a, const void *b)
-{
-    uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;
-    return (left > right) - (left < right);
-}
-
 /* Writes at most s->limit numbers to out, and returns their count. */
 static size_t index_look_up(struct audit_index *x, struct audit_selection *s,
                             const struct audit_lookup *lookup, uint64_t *out)
@@ -332,7 +327,7 @@ bool audit_index_select(struct ledger *l, int dir_fd, struct audit_selection *s)
         s->head = index_position(&x, s->last_seq).head;
     for (size_t i = 0; i < s->lookups_n && !x.failed; i++)
         n += index_look_up(&x, s, &s->lookup[i], seq + n);
-    qsort(seq, n, sizeof *seq, compare_seqs);
+    qsort(seq, n, sizeof *seq, compare_as_u64);
     for (size_t i = 0; i < n && !x.failed; i++)
         if (i == 0 || seq[i] != seq[i - 1])
             x.failed =

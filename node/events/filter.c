@@ -326,19 +326,13 @@ static bool selects_within(const struct selection *s, uint32_t from, uint32_t to
     return false;
 }
 
-static struct slice text_of(const struct json_doc *doc, uint32_t node)
-{
-    struct slice s = json_raw(doc, node);
-    return json_type(doc, node) == JSON_STRING ? slice_of(s.p - 1, s.n + 2) : s;
-}
-
 /* The recursion is at most FILTER_DEPTH_MAX deep. */
 static void project(const struct selection *s, uint32_t node, struct bytes *out)
 {
     const struct json_doc *doc = s->doc;
     bool is_object = json_type(doc, node) == JSON_OBJECT, any = false;
     if (selects_within(s, node, node + 1)) {
-        bytes_add_slice(out, text_of(doc, node));
+        bytes_add_slice(out, json_verbatim(doc, node));
         return;
     }
     bytes_add_u8(out, is_object ? '{' : '[');
@@ -347,7 +341,7 @@ static void project(const struct selection *s, uint32_t node, struct bytes *out)
         if (selects_within(s, value, next)) {
             bytes_add_str(out, any ? "," : "");
             if (is_object) {
-                bytes_add_slice(out, text_of(doc, at));
+                bytes_add_slice(out, json_verbatim(doc, at));
                 bytes_add_u8(out, ':');
             }
             project(s, value, out);

@@ -14,15 +14,11 @@ static bool has_text(const struct json_doc *doc, uint32_t object, const char *na
     return json_type(doc, i) == JSON_STRING && json_string_is(doc, i, slice_str(text));
 }
 
-static uint32_t first_of(const struct json_doc *doc, uint32_t list)
-{
-    return json_type(doc, list) == JSON_ARRAY ? json_first(doc, list) : JSON_NONE;
-}
-
 uint32_t admission_find_node(const struct json_doc *nodes, int32_t node)
 {
     uint32_t items = json_get(nodes, 0, "items");
-    for (uint32_t i = first_of(nodes, items); i != JSON_NONE; i = json_sibling(nodes, items, i))
+    for (uint32_t i = json_first_item(nodes, items); i != JSON_NONE;
+         i = json_sibling(nodes, items, i))
         if (number(nodes, i, "id") == node && !has_text(nodes, i, "state", "gone"))
             return i;
     return JSON_NONE;
@@ -41,7 +37,8 @@ static int check_report(const struct admission_facts *facts, uint32_t report, in
     long long at = number(doc, report, "node");
     uint32_t ranges = json_get(doc, report, "ranges");
     int64_t listed = 0;
-    for (uint32_t i = first_of(doc, ranges); i != JSON_NONE; i = json_sibling(doc, ranges, i)) {
+    for (uint32_t i = json_first_item(doc, ranges); i != JSON_NONE;
+         i = json_sibling(doc, ranges, i)) {
         uint32_t topic = json_get(doc, i, "topic");
         int64_t partition = number(doc, i, "partition");
         listed++;
@@ -65,7 +62,8 @@ static int check_missing(const struct admission_facts *facts, int32_t node, stru
 {
     const struct json_doc *doc = facts->damage;
     uint32_t missing = json_get(doc, 0, "missing");
-    for (uint32_t i = first_of(doc, missing); i != JSON_NONE; i = json_sibling(doc, missing, i)) {
+    for (uint32_t i = json_first_item(doc, missing); i != JSON_NONE;
+         i = json_sibling(doc, missing, i)) {
         int64_t id = node;
         (void)json_int64(doc, i, &id);
         uint32_t item = admission_find_node(facts->nodes, (int32_t)id);
@@ -83,7 +81,7 @@ int admission_check_damage(const struct admission_facts *facts, int32_t node, st
     const struct json_doc *doc = facts->damage;
     uint32_t reports = json_get(doc, 0, "nodes");
     int rc = check_missing(facts, node, err);
-    for (uint32_t i = first_of(doc, reports); i != JSON_NONE && rc == 0;
+    for (uint32_t i = json_first_item(doc, reports); i != JSON_NONE && rc == 0;
          i = json_sibling(doc, reports, i))
         rc = check_report(facts, i, node, err);
     if (rc == 0)

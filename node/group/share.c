@@ -3,6 +3,7 @@
  * record. Assignments are not stored, because no partition is exclusive: each coordinator computes
  * them again, in a new epoch. */
 #include "group/share.h"
+#include "base/compare.h"
 #include "group/internal.h"
 
 #include "base/codec.h"
@@ -120,11 +121,6 @@ static int16_t check_request(struct beat *b)
     return 0;
 }
 
-static int by_name(const void *a, const void *b)
-{
-    return slice_cmp(*(const struct slice *)a, *(const struct slice *)b);
-}
-
 /* The member's subscription after this request, in the shard's arena. */
 static struct slice subscription_of(const struct beat *b)
 {
@@ -137,7 +133,7 @@ static struct slice subscription_of(const struct beat *b)
         sub.topics = arena_zalloc(a, n + 1, sizeof *sub.topics);
         for (size_t i = 0; i < n; i++)
             sub.topics[i] = req->subscribed_topic_names[i];
-        qsort(sub.topics, n, sizeof *sub.topics, by_name);
+        qsort(sub.topics, n, sizeof *sub.topics, compare_as_slices);
         sub.topics_n = 0;
         for (size_t i = 0; i < n; i++)
             if (i == 0 || !slice_eq(sub.topics[i], sub.topics[sub.topics_n - 1]))

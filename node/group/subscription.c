@@ -2,6 +2,7 @@
 #include "group/modern.h"
 
 #include "base/codec.h"
+#include "base/compare.h"
 
 #include <stdlib.h>
 
@@ -186,18 +187,13 @@ static bool resolve(struct group *g, struct subscription *sub)
 
 /* ---- subscriptions ---- */
 
-static int by_name(const void *a, const void *b)
-{
-    return slice_cmp(*(const struct slice *)a, *(const struct slice *)b);
-}
-
 /* Builds the key from the pattern, the principal and the distinct names. Returns the number of
  * names, or SIZE_MAX if one is too long. */
 static size_t make_key(struct wish *wish, struct bytes *key)
 {
     size_t n = 0;
     if (wish->names_n > 1)
-        qsort(wish->name, wish->names_n, sizeof *wish->name, by_name);
+        qsort(wish->name, wish->names_n, sizeof *wish->name, compare_as_slices);
     bytes_add_be32(key, (uint32_t)wish->regex.n);
     bytes_add_slice(key, wish->regex);
     struct slice principal = wish->regex.n ? wish->principal : SLICE_LIT("");

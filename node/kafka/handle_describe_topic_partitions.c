@@ -1,4 +1,5 @@
 /* DescribeTopicPartitions (75): topics with their partitions, page by page. */
+#include "base/compare.h"
 #include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
 #include "kafka/permits.h"
@@ -67,11 +68,6 @@ static bool describe_topic(const struct broker *b, struct request_row *row,
     return false;
 }
 
-static int describe_order(const void *a, const void *b)
-{
-    return slice_cmp(*(const struct slice *)a, *(const struct slice *)b);
-}
-
 /* Where the page begins in a topic; -1: the topic lies before the cursor. */
 static int32_t describe_from(const struct wire_describe_topic_partitions_request *req,
                              struct slice name)
@@ -90,7 +86,7 @@ static void describe_named(const struct broker *b, struct request_row *row,
     struct slice *name = arena_alloc(&row->arena, n * sizeof *name);
     for (size_t i = 0; i < n; i++)
         name[i] = req->topics[i].name;
-    qsort(name, n, sizeof *name, describe_order);
+    qsort(name, n, sizeof *name, compare_as_slices);
     page->resp.topics = arena_alloc(&row->arena, n * sizeof *page->resp.topics);
     for (size_t i = 0; i < n; i++) {
         int32_t from = describe_from(req, name[i]);

@@ -3,16 +3,7 @@
 #include "log/clean_round.h"
 
 #include "base/mem.h"
-
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
-static int64_t most(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
+#include "base/minmax.h"
 
 /* ---- compaction state ---- */
 
@@ -42,7 +33,7 @@ void plog_clean_request(struct plog *p, int64_t offset)
     if (log_active(p)->base < offset && log_active(p)->size && log_segment_may_add(p)) {
         log_roll(p);
     }
-    p->clean_goal = most(p->clean_goal, offset);
+    p->clean_goal = max_i64(p->clean_goal, offset);
 }
 
 bool plog_range_is_replaced(const struct plog *p, const struct plog_range *r)
@@ -70,8 +61,8 @@ bool store_clean_prepare(struct store *s)
 /* The time between the two lags is split evenly between the open segment and the round. */
 int64_t clean_segment_ms(const struct clean_rules *rules)
 {
-    int64_t least_ms = most(rules->min_lag_ms / LOG_CLEAN_LAG_PARTS, LOG_CLEAN_SEGMENT_LEAST_MS);
-    return most((rules->max_lag_ms - rules->min_lag_ms) / 2, least_ms);
+    int64_t least_ms = max_i64(rules->min_lag_ms / LOG_CLEAN_LAG_PARTS, LOG_CLEAN_SEGMENT_LEAST_MS);
+    return max_i64((rules->max_lag_ms - rules->min_lag_ms) / 2, least_ms);
 }
 
 static bool is_young(const struct log_segment *g, const struct clean_rules *rules, int64_t time_ms)
@@ -83,7 +74,7 @@ static bool is_young(const struct log_segment *g, const struct clean_rules *rule
 int plog_clean_reach(struct plog *p, const struct clean_rules *rules, int64_t now_ms, int64_t *end)
 {
     int64_t time_ms = log_time_ms(p->store, now_ms), young = -1;
-    const struct log_segment *g = &p->segment[log_segment_at(p, most(p->cleaned, p->start))];
+    const struct log_segment *g = &p->segment[log_segment_at(p, max_i64(p->cleaned, p->start))];
     while (g <= log_active(p) && !(g->size && is_young(g, rules, time_ms))) {
         g++;
     }
@@ -93,14 +84,14 @@ int plog_clean_reach(struct plog *p, const struct clean_rules *rules, int64_t no
     int e = g->timed && !g->belied && g->max_timestamp >= 0
                 ? plog_find_batch_time(p->store, p, time_ms - rules->min_lag_ms + 1, &young, NULL)
                 : 0;
-    *end = least(*end, least(most(young, g->base), log_segment_end(p, g)));
+    *end = min_i64(*end, min_i64(max_i64(young, g->base), log_segment_end(p, g)));
     return e;
 }
 
 void plog_clean_force(struct plog *p, int64_t offset)
 {
     plog_clean_request(p, offset);
-    p->clean_forced = least(offset, p->clean_goal);
+    p->clean_forced = min_i64(offset, p->clean_goal);
 }
 
 /* True if no truncation is waiting to be journalled, which could undo earlier changes. */
@@ -112,8 +103,9 @@ static bool is_settled(const struct plog *p)
 struct clean_need plog_clean_need(const struct plog *p, const struct clean_rules *rules,
                                   int64_t now_ms)
 {
-    int64_t time_ms = log_time_ms(p->store, now_ms), below = least(rules->below, p->stable.offset);
-    int64_t from = most(p->cleaned, p->start);
+    int64_t time_ms = log_time_ms(p->store, now_ms),
+            below = min_i64(rules->below, p->stable.offset);
+    int64_t from = max_i64(p->cleaned, p->start);
     struct clean_need need = {.from = from, .end = from, .keys_end = from};
     const struct log_segment *dirty = &p->segment[log_segment_at(p, from)];
     uint64_t clean_bytes = 0;
@@ -130,7 +122,7 @@ struct clean_need plog_clean_need(const struct plog *p, const struct clean_rules
             if (p->clean_forced > need.end) {
                 need.dirty_bytes += g->size;
                 need.end = g[1].base;
-                need.keys_end = least(need.end, p->clean_forced);
+                need.keys_end = min_i64(need.end, p->clean_forced);
             }
             break;
         } else {
@@ -139,7 +131,7 @@ struct clean_need plog_clean_need(const struct plog *p, const struct clean_rules
         }
     }
     int64_t age_ms = from < p->end.offset ? time_ms - dirty->created_ms : 0;
-    need.late_ms = most(age_ms - most(rules->max_lag_ms, rules->min_lag_ms), 0);
+    need.late_ms = max_i64(age_ms - max_i64(rules->max_lag_ms, rules->min_lag_ms), 0);
     if (need.dirty_bytes) {
         bool goes_on = p->cleaned < p->clean_goal || p->cleaned > dirty->base;
         need.dirty_ratio = (double)need.dirty_bytes / (double)(need.dirty_bytes + clean_bytes);
@@ -188,15 +180,15 @@ struct clean_round *plog_clean_begin(struct plog *p, const struct clean_rules *r
     r->means = *means;
     r->time_ms = log_time_ms(s, now_ms);
     r->horizon_ms =
-        most(r->time_ms + least(rules->delete_retention_ms, LOG_CLEAN_HORIZON_MOST_MS), 1);
+        max_i64(r->time_ms + min_i64(rules->delete_retention_ms, LOG_CLEAN_HORIZON_MOST_MS), 1);
     r->start = p->start;
     r->from = need->from;
     r->keys_end = need->supersedes ? need->keys_end : need->from;
     r->young_from = need->keys_end < need->end ? need->keys_end : INT64_MAX;
     /* A tombstone's horizon may come from another replica. Purge it only after it was applied
      * here. */
-    r->purge_below = least(rules->purge_below, p->cleaned);
-    r->segment_bytes = (uint64_t)least((int64_t)log_segment_most_bytes(p), LOG_CLEAN_FILE_BYTES);
+    r->purge_below = min_i64(rules->purge_below, p->cleaned);
+    r->segment_bytes = (uint64_t)min_i64((int64_t)log_segment_most_bytes(p), LOG_CLEAN_FILE_BYTES);
     r->batch_bytes = store_room_max(s);
     r->span_ms = p->settings.retention_ms >= 0 ? log_segment_retention_ms(p) : INT64_MAX;
     r->index_interval = (uint32_t)s->config.index_interval_bytes;
@@ -223,7 +215,7 @@ static void put_in_place(struct plog *p, struct clean_round *r, struct disk_ops 
         spared |= in->spared;
     }
     struct log_swap w = {.cleaned = p->cleaned,
-                         .purged = most(p->purged, o->purged),
+                         .purged = max_i64(p->purged, o->purged),
                          .end = last->end,
                          .segment = {.base = first->base,
                                      .generation = o->generation,
@@ -236,7 +228,7 @@ static void put_in_place(struct plog *p, struct clean_round *r, struct disk_ops 
                                      .spared = spared}};
     /* Inputs are processed in order, so the progress is kept even if the round ends early. */
     if (r->keys_end > r->from) {
-        w.cleaned = most(w.cleaned, least(w.end, r->keys_end));
+        w.cleaned = max_i64(w.cleaned, min_i64(w.end, r->keys_end));
     }
     log_swap(p, &w);
     struct log_segment *g = log_segment_find(p, first->base, o->generation);

@@ -3,6 +3,7 @@
 #include "log/reconstruct_state.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -146,11 +147,6 @@ static int compare_groups(const void *a, const void *b)
 
 /* ---- using them ---- */
 
-static int64_t higher(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
 static int note_record(struct reading *r, const struct log_record *rec, const uint8_t *body)
 {
     struct journal_hints *h = r->hints;
@@ -169,9 +165,9 @@ static int note_record(struct reading *r, const struct log_record *rec, const ui
     } else if (rec->kind == LOG_BATCH || rec->kind == LOG_STORED) {
         hint->end = rec->base_offset + rec->records_n;
     } else if (rec->kind == LOG_START) {
-        hint->start = higher(hint->start, rec->value);
+        hint->start = max_i64(hint->start, rec->value);
     } else if (rec->kind == LOG_WATERMARK) {
-        hint->watermark = higher(hint->watermark, rec->value);
+        hint->watermark = max_i64(hint->watermark, rec->value);
     } else if (rec->kind == LOG_TRUNCATE && rec->segment != -1) {
         hint->end = hint->generation_base = rec->base_offset;
         hint->generation = rec->next_generation;

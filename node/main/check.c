@@ -243,8 +243,7 @@ static size_t count_unchecked(struct slice plan)
     bool ok = json_parse(&doc, plan, &limits, NULL) == 0 && json_type(&doc, 0) == JSON_OBJECT;
     uint32_t list = ok ? json_get(&doc, 0, "impact") : JSON_NONE;
     size_t n = 0;
-    for (uint32_t i = json_type(&doc, list) == JSON_ARRAY ? json_first(&doc, list) : JSON_NONE;
-         i != JSON_NONE; i = json_sibling(&doc, list, i))
+    for (uint32_t i = json_first_item(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i))
         n += json_string_is(&doc, json_get(&doc, i, "code"), SLICE_LIT("schema.unchecked"));
     json_free(&doc);
     return n;

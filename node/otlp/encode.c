@@ -5,21 +5,15 @@
 
 enum { VARINT = 0, FIXED64 = 1, DELIMITED = 2 };
 
-static void add_varint(struct bytes *out, uint64_t v)
-{
-    uint8_t text[10];
-    bytes_add(out, text, varint_put(text, v));
-}
-
 void encode_varint(struct bytes *out, unsigned field, uint64_t v)
 {
-    add_varint(out, field << 3 | VARINT);
-    add_varint(out, v);
+    bytes_add_varint(out, field << 3 | VARINT);
+    bytes_add_varint(out, v);
 }
 
 void encode_fixed64(struct bytes *out, unsigned field, uint64_t v)
 {
-    add_varint(out, field << 3 | FIXED64);
+    bytes_add_varint(out, field << 3 | FIXED64);
     for (unsigned shift = 0; shift < 64; shift += 8)
         bytes_add_u8(out, (uint8_t)(v >> shift));
 }
@@ -38,7 +32,7 @@ void encode_time(struct bytes *out, unsigned field, int64_t ms)
 
 size_t encode_begin(struct bytes *out, unsigned field)
 {
-    add_varint(out, field << 3 | DELIMITED);
+    bytes_add_varint(out, field << 3 | DELIMITED);
     return out->n;
 }
 
@@ -52,8 +46,8 @@ void encode_end(struct bytes *out, size_t begun)
 
 void encode_bytes(struct bytes *out, unsigned field, struct slice v)
 {
-    add_varint(out, field << 3 | DELIMITED);
-    add_varint(out, v.n);
+    bytes_add_varint(out, field << 3 | DELIMITED);
+    bytes_add_varint(out, v.n);
     bytes_add_slice(out, v);
 }
 

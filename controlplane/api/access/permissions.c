@@ -450,7 +450,7 @@ static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_
     for (size_t i = 0; i < n; i++) {
         struct json_doc doc = {0};
         uint32_t list = api_part_parse(&part[i], &doc) ? json_get(&doc, 0, "items") : JSON_NONE;
-        uint32_t item = json_type(&doc, list) == JSON_ARRAY ? json_first(&doc, list) : JSON_NONE;
+        uint32_t item = json_first_item(&doc, list);
         for (; item != JSON_NONE; item = json_sibling(&doc, list, item)) {
             if (!read_deed(x, &doc, item, &d))
                 continue;

@@ -199,17 +199,6 @@ void api_export_tokens(const struct api_ctx *x, struct json_writer *w)
     json_end_array(w);
 }
 
-static void on_done(struct api_ctx *x, struct api_pending *p, const struct result *r)
-{
-    (void)p;
-    if (r->code) {
-        api_problem_result(x, r);
-        return;
-    }
-    api_field(x, "Catalogue-Version", "%llu", (unsigned long long)r->version);
-    x->resp->status = 204;
-}
-
 static bool take_kept(struct api_ctx *x, const struct json_doc *doc, struct request *r)
 {
     uint8_t digest[SHA256_DIGEST_LENGTH];
@@ -241,7 +230,7 @@ void api_restore_token(struct api_ctx *x)
         struct request *r = api_request_new(x, REQUEST_TOKEN_ADD);
         if (take_token(x, &doc, r) && take_kept(x, &doc, r)) {
             struct api_pending *p = api_pending_new(x);
-            p->on_result = on_done;
+            p->on_result = api_no_content_with_version;
             api_ask_catalogue(x, r, p);
         } else {
             request_free(r);
@@ -257,6 +246,6 @@ void api_revoke_token(struct api_ctx *x)
     struct request *r = api_request_new(x, REQUEST_TOKEN_REVOKE);
     struct api_pending *p = api_pending_new(x);
     r->name = arena_copy(&r->arena, x->param[0]);
-    p->on_result = on_done;
+    p->on_result = api_no_content_with_version;
     api_ask_catalogue(x, r, p);
 }

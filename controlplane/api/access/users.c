@@ -128,17 +128,6 @@ static void on_set(struct api_ctx *x, struct api_pending *p, const struct result
     answer_user(x, p->name, 200);
 }
 
-static void on_removed(struct api_ctx *x, struct api_pending *p, const struct result *r)
-{
-    (void)p;
-    if (r->code) {
-        api_problem_result(x, r);
-        return;
-    }
-    api_field(x, "Catalogue-Version", "%llu", (unsigned long long)r->version);
-    x->resp->status = 204;
-}
-
 static void ask(struct api_ctx *x, struct request *r, api_result_fn on_result)
 {
     struct api_pending *p = api_pending_new(x);
@@ -241,7 +230,7 @@ void api_delete_user(struct api_ctx *x)
     r->credentials.item = k;
     r->credentials.n = 1;
     api_take_accept(x, r);
-    ask(x, r, on_removed);
+    ask(x, r, api_no_content_with_version);
 }
 
 /* ---- backups: password and token hashes, only for writ backup and writ restore ---- */
@@ -315,15 +304,6 @@ static bool take_credential(struct api_ctx *x, const struct json_doc *doc, uint3
     return true;
 }
 
-static void on_restored(struct api_ctx *x, struct api_pending *p, const struct result *r)
-{
-    (void)p;
-    if (r->code)
-        api_problem_result(x, r);
-    else
-        x->resp->status = 204;
-}
-
 /* Existing users keep their current password. */
 void api_restore_users(struct api_ctx *x)
 {
@@ -359,6 +339,6 @@ void api_restore_users(struct api_ctx *x)
         return;
     }
     struct api_pending *p = api_pending_new(x);
-    p->on_result = on_restored;
+    p->on_result = api_no_content;
     api_ask_catalogue(x, r, p);
 }

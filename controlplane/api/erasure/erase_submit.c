@@ -167,7 +167,7 @@ static void put_found(struct api_ctx *x, struct json_writer *w, const struct rec
 static bool impacts_need_approval(const struct json_doc *plan)
 {
     uint32_t list = json_get(plan, 0, "impact");
-    uint32_t i = json_type(plan, list) == JSON_ARRAY ? json_first(plan, list) : JSON_NONE;
+    uint32_t i = json_first_item(plan, list);
     for (; i != JSON_NONE; i = json_sibling(plan, list, i))
         if (json_string_is(plan, json_get(plan, i, "code"), SLICE_LIT("needs-consent")))
             return true;

@@ -265,7 +265,7 @@ static bool select_all_named(struct api_ctx *x, const struct json_doc *body, sea
     uint32_t list = json_get(body, 0, "topics");
     if (json_type(body, list) == JSON_NULL)
         return true;
-    uint32_t i = json_type(body, list) == JSON_ARRAY ? json_first(body, list) : JSON_NONE;
+    uint32_t i = json_first_item(body, list);
     for (; json_type(body, i) == JSON_STRING; i = json_sibling(body, list, i))
         if (!select_named(x, json_string(body, i, x->arena), denial, named))
             return false;

@@ -188,8 +188,7 @@ void trace_merge_groups(struct api_ctx *x, const struct json_doc *page, const st
     for (enum trace_list list = 0; list < TRACE_LISTS; list++)
         for (size_t i = 0; i < n; i++) {
             uint32_t places = doc[i].n ? json_get(&doc[i], 0, trace_list_name(list)) : JSON_NONE;
-            place[list * n + i] =
-                json_type(&doc[i], places) == JSON_ARRAY ? json_first(&doc[i], places) : JSON_NONE;
+            place[list * n + i] = json_first_item(&doc[i], places);
         }
     /* The page is copied, with insertions before the closing brace or bracket of these values. */
     TRACE_EACH(i, page, items)

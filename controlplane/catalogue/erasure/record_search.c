@@ -1,6 +1,7 @@
 #include "catalogue/erasure/record_search.h"
 
 #include "base/check.h"
+#include "base/compare.h"
 #include "base/mem.h"
 #include "base/minmax.h"
 
@@ -104,16 +105,10 @@ void search_finding_add_content(struct search_finding *f, uint64_t content)
     f->content[f->contents_n++] = content;
 }
 
-static int by_content(const void *left, const void *right)
-{
-    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-    return (a > b) - (a < b);
-}
-
 bool search_finding_has_content(const struct search_finding *f, uint64_t content)
 {
     return f->contents_n &&
-           bsearch(&content, f->content, f->contents_n, sizeof content, by_content);
+           bsearch(&content, f->content, f->contents_n, sizeof content, compare_as_u64);
 }
 
 static int by_text_offset(const void *a, const void *b)
@@ -128,7 +123,7 @@ void search_finding_sort(struct search_finding *f)
     search_ranges_sort(&f->ranges);
     search_ranges_sort(&f->unreadable);
     if (f->contents_n)
-        qsort(f->content, f->contents_n, sizeof *f->content, by_content);
+        qsort(f->content, f->contents_n, sizeof *f->content, compare_as_u64);
     for (size_t i = 0; i < f->contents_n; i++)
         if (!kept || f->content[i] != f->content[kept - 1])
             f->content[kept++] = f->content[i];

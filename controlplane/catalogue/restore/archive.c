@@ -44,11 +44,6 @@ static uint32_t member(const struct json_doc *d, uint32_t object, const char *na
     return json_type(d, object) == JSON_OBJECT ? json_get(d, object, name) : JSON_NONE;
 }
 
-static uint32_t first_of(const struct json_doc *d, uint32_t list)
-{
-    return json_type(d, list) == JSON_ARRAY ? json_first(d, list) : JSON_NONE;
-}
-
 static struct slice text_at(struct making *m, uint32_t object, const char *name)
 {
     uint32_t i = member(m->d, object, name);
@@ -250,7 +245,7 @@ static void convert_token(struct making *m, uint32_t node)
     struct row r = row_new(TABLE_ACCESS_TOKEN);
     struct bytes topics = {0};
     uint32_t list = member(m->d, node, "topics");
-    for (uint32_t i = first_of(m->d, list); i != JSON_NONE; i = json_sibling(m->d, list, i))
+    for (uint32_t i = json_first_item(m->d, list); i != JSON_NONE; i = json_sibling(m->d, list, i))
         if (json_type(m->d, i) == JSON_STRING)
             bytes_printf(&topics, "%s%s", topics.n ? "\n" : "", json_cstr(m->d, i, &m->a->arena));
     r.cell[ACCESS_TOKEN_NAME].b = text_at(m, node, "name");
@@ -271,7 +266,7 @@ static void convert_plain_topics(struct archive *a)
 {
     struct making m = {.a = a, .d = a->doc[0]};
     uint32_t list = member(m.d, 0, "ungoverned_topics");
-    for (uint32_t i = first_of(m.d, list); i != JSON_NONE; i = json_sibling(m.d, list, i)) {
+    for (uint32_t i = json_first_item(m.d, list); i != JSON_NONE; i = json_sibling(m.d, list, i)) {
         struct archive_topic t = {.name = text_at(&m, i, "name"),
                                   .partitions = (int32_t)number_at(&m, i, "partitions", 1)};
         uint32_t *node = arena_alloc(&a->arena, sizeof *node);
@@ -298,11 +293,12 @@ static int convert(struct archive *a, struct err *err)
     bool good = json_type(d, documents) == JSON_ARRAY;
     a->converted = true;
     making_begin(&m, a);
-    for (uint32_t i = first_of(d, documents); i != JSON_NONE; i = json_sibling(d, documents, i))
+    for (uint32_t i = json_first_item(d, documents); i != JSON_NONE;
+         i = json_sibling(d, documents, i))
         good = convert_document(&m, i) && good;
-    for (uint32_t i = first_of(d, users); i != JSON_NONE; i = json_sibling(d, users, i))
+    for (uint32_t i = json_first_item(d, users); i != JSON_NONE; i = json_sibling(d, users, i))
         convert_user(&m, i);
-    for (uint32_t i = first_of(d, tokens); i != JSON_NONE; i = json_sibling(d, tokens, i))
+    for (uint32_t i = json_first_item(d, tokens); i != JSON_NONE; i = json_sibling(d, tokens, i))
         convert_token(&m, i);
     if (slice_eq_str(text_at(&m, member(d, 0, "rights"), "access"), "on"))
         put_row(&m, &access);

@@ -75,7 +75,7 @@ static uint32_t first_in(const struct json_doc *d, uint32_t object, const char *
                          uint32_t *list)
 {
     *list = json_type(d, object) == JSON_OBJECT ? json_get(d, object, name) : JSON_NONE;
-    return json_type(d, *list) == JSON_ARRAY ? json_first(d, *list) : JSON_NONE;
+    return json_first_item(d, *list);
 }
 
 static struct slice text_in(struct archive *a, uint32_t object, const char *name)

@@ -12,7 +12,7 @@ static bool is_named(enum table_id id)
 
 static uint32_t cell_at(const struct json_doc *d, uint32_t cells, unsigned at)
 {
-    uint32_t i = json_type(d, cells) == JSON_ARRAY ? json_first(d, cells) : JSON_NONE;
+    uint32_t i = json_first_item(d, cells);
     for (; at > 0 && i != JSON_NONE; at--)
         i = json_sibling(d, cells, i);
     return i;
@@ -85,8 +85,8 @@ int archive_add_units(struct archive *a, struct slice text, struct slice replaci
         return err_set(err, ERR_CORRUPT, "the saved catalogue is not a JSON object");
     uint32_t list = json_get(d, 0, "state");
     int rc = 0;
-    for (uint32_t i = json_type(d, list) == JSON_ARRAY ? json_first(d, list) : JSON_NONE;
-         i != JSON_NONE && rc == 0; i = json_sibling(d, list, i))
+    for (uint32_t i = json_first_item(d, list); i != JSON_NONE && rc == 0;
+         i = json_sibling(d, list, i))
         rc = add_unit(a, d, i, replacing, err);
     return rc;
 }

@@ -35,8 +35,8 @@ bool restore_link(struct restoring *x, const struct view_topic *t, const char **
 {
     const struct json_doc *d = x->doc;
     uint32_t list = json_get(d, x->unit, "link"), ends = json_get(d, x->unit, "ends");
-    uint32_t i = json_type(d, list) == JSON_ARRAY ? json_first(d, list) : JSON_NONE;
-    uint32_t end_at = json_type(d, ends) == JSON_ARRAY ? json_first(d, ends) : JSON_NONE;
+    uint32_t i = json_first_item(d, list);
+    uint32_t end_at = json_first_item(d, ends);
     struct topic_link l = {0};
     if (i == JSON_NONE || !link_topic_read(json_raw(d, i), &x->p->arena, &l))
         return list == JSON_NONE;

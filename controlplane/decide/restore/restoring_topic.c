@@ -137,7 +137,7 @@ static void put_schema_starts(struct returning *t)
 {
     const struct json_doc *d = t->x->doc;
     uint32_t list = json_get(d, t->x->unit, table_of(TABLE_CONFIG)->name);
-    uint32_t i = json_type(d, list) == JSON_ARRAY ? json_first(d, list) : JSON_NONE;
+    uint32_t i = json_first_item(d, list);
     for (struct row r; i != JSON_NONE; i = json_sibling(d, list, i)) {
         if (!saved_row_read(d, i, TABLE_CONFIG, &t->x->p->arena, &r) ||
             !slice_eq_str(r.cell[CONFIG_NAME].b, TOPIC_SCHEMA_STARTS) ||
@@ -384,8 +384,8 @@ static void put_identity(struct returning *t, struct slice saved_id)
         restoring_put_origin(t->x->p, id, &origin);
     uint32_t ends = json_get(d, t->x->unit, "ends"),
              reused = json_get(d, t->x->unit, "reused_from");
-    uint32_t end_at = json_type(d, ends) == JSON_ARRAY ? json_first(d, ends) : JSON_NONE;
-    uint32_t reused_at = json_type(d, reused) == JSON_ARRAY ? json_first(d, reused) : JSON_NONE;
+    uint32_t end_at = json_first_item(d, ends);
+    uint32_t reused_at = json_first_item(d, reused);
     for (int32_t k = 0; k < t->partitions; k++) {
         int64_t end = restoring_take_offset(d, ends, &end_at);
         history_restored(t->x->p, id, k, restoring_take_offset(d, reused, &reused_at),

@@ -21,7 +21,7 @@ void save_note_cut(struct save *s, const struct json_doc *d, uint32_t entry)
         strncmp(name, kind, strlen(kind)) == 0 ? manifest_topic(&s->m, name + strlen(kind)) : NULL;
     uint32_t detail = json_get(d, entry, "detail");
     uint32_t list = json_type(d, detail) == JSON_OBJECT ? json_get(d, detail, "before") : JSON_NONE;
-    uint32_t i = json_type(d, list) == JSON_ARRAY ? json_first(d, list) : JSON_NONE;
+    uint32_t i = json_first_item(d, list);
     for (size_t k = 0; t != NULL && k < t->partitions_n; k++) {
         struct manifest_partition *p = kept_latest(&t->partition[k]);
         int64_t before = 0;

@@ -67,8 +67,8 @@ static bool take_references(struct texts *t, const struct json_doc *doc, unsigne
 {
     uint32_t list = json_get(doc, 0, "references");
     bool ok = depth > 0;
-    for (uint32_t i = json_type(doc, list) == JSON_ARRAY ? json_first(doc, list) : JSON_NONE;
-         i != JSON_NONE && ok; i = json_sibling(doc, list, i)) {
+    for (uint32_t i = json_first_item(doc, list); i != JSON_NONE && ok;
+         i = json_sibling(doc, list, i)) {
         int64_t version;
         ok = json_int64(doc, json_get(doc, i, "version"), &version) &&
              take_reference(t, json_string(doc, json_get(doc, i, "name"), &t->arena),

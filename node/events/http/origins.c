@@ -6,16 +6,11 @@ struct origin {
     struct slice scheme, host, port;
 };
 
-static struct slice after(struct slice s, size_t n)
-{
-    return slice_of(s.p + n, s.n - n);
-}
-
 static struct slice take_entry(struct slice *list)
 {
     const uint8_t *comma = slice_find(*list, ',');
     struct slice entry = slice_of(list->p, comma ? (size_t)(comma - list->p) : list->n);
-    *list = after(*list, entry.n + (comma != NULL));
+    *list = slice_from(*list, entry.n + (comma != NULL));
     return entry;
 }
 
@@ -39,13 +34,13 @@ static bool is_number(struct slice s)
 static bool parse(struct slice text, bool is_pattern, struct origin *out)
 {
     out->scheme = slice_of(text.p, span(text, "+-."));
-    if (!out->scheme.n || !slice_starts(after(text, out->scheme.n), SLICE_LIT("://")))
+    if (!out->scheme.n || !slice_starts(slice_from(text, out->scheme.n), SLICE_LIT("://")))
         return false;
-    text = after(text, out->scheme.n + 3);
+    text = slice_from(text, out->scheme.n + 3);
     size_t skip = is_pattern && slice_starts(text, SLICE_LIT("*.")) ? 2 : 0;
-    size_t n = skip + span(after(text, skip), "-._");
+    size_t n = skip + span(slice_from(text, skip), "-._");
     if (slice_starts(text, SLICE_LIT("["))) {
-        n = 1 + span(after(text, 1), ":.");
+        n = 1 + span(slice_from(text, 1), ":.");
         if (n == text.n || text.p[n++] != ']')
             return false;
     }
@@ -57,7 +52,7 @@ static bool parse(struct slice text, bool is_pattern, struct origin *out)
             slice_eq_nocase(out->scheme, SLICE_LIT("https")) ? SLICE_LIT("443") : SLICE_LIT("80");
         return true;
     }
-    out->port = after(text, n + 1);
+    out->port = slice_from(text, n + 1);
     return text.p[n] == ':' &&
            (is_number(out->port) || (is_pattern && slice_eq_str(out->port, "*")));
 }
@@ -80,8 +75,8 @@ static bool fits(const struct origin *pattern, const struct origin *o)
 {
     struct slice wanted = pattern->host, host = o->host;
     if (wanted.p[0] == '*' && host.n >= wanted.n) {
-        wanted = after(wanted, 1);
-        host = after(host, host.n - wanted.n);
+        wanted = slice_from(wanted, 1);
+        host = slice_from(host, host.n - wanted.n);
     }
     return slice_eq_nocase(pattern->scheme, o->scheme) && slice_eq_nocase(wanted, host) &&
            (slice_eq_str(pattern->port, "*") || slice_eq(pattern->port, o->port));
@@ -92,7 +87,7 @@ enum origin_trust origins_match(struct slice list, struct slice origin, struct s
     struct origin o, pattern;
     bool valid = parse(origin, false, &o), is_null = slice_eq_str(origin, "null");
     enum origin_trust trust = ORIGIN_DENIED;
-    if (valid && slice_eq_nocase(after(origin, o.scheme.n + 3), host))
+    if (valid && slice_eq_nocase(slice_from(origin, o.scheme.n + 3), host))
         return ORIGIN_TRUSTED;
     while (list.n) {
         struct slice entry = take_entry(&list);

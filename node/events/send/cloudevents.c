@@ -151,7 +151,7 @@ static void take_data(struct send_parser *p, struct send_record *r, uint32_t obj
     if (type.p && !send_is_json_type(type) && json_type(doc, data) == JSON_STRING)
         r->value.bytes = json_string(doc, data, p->arena);
     else
-        r->value = (struct send_data){.bytes = send_json_text(doc, data), .form = FORM_JSON};
+        r->value = (struct send_data){.bytes = json_verbatim(doc, data), .form = FORM_JSON};
     if (!type.p)
         add_attribute(p, r, SLICE_LIT("datacontenttype"), SLICE_LIT("application/json"));
 }

@@ -100,7 +100,7 @@ static bool take_data(struct send_parser *p, struct send_record *r, uint32_t obj
     if (uses_base64(&p->doc, node, json_get(&p->doc, object, encoded)))
         *data = (struct send_data){.bytes = send_member_base64(p, r, object, encoded)};
     else if (json_type(&p->doc, node) != JSON_NULL)
-        *data = (struct send_data){.bytes = send_json_text(&p->doc, node), .form = form};
+        *data = (struct send_data){.bytes = json_verbatim(&p->doc, node), .form = form};
     else if (node != JSON_NONE || json_get(&p->doc, object, encoded) != JSON_NONE)
         *data = (struct send_data){0};
     else

@@ -57,8 +57,6 @@ const char *send_parse_json(struct send_parser *p, struct slice text);
  */
 const char *send_parse_records(struct send_parser *p, struct slice text);
 bool send_parse_body(struct send_parser *p); /* the same for the whole body */
-/* The text of a node as it was sent, including the quotes of a string. */
-struct slice send_json_text(const struct json_doc *doc, uint32_t node);
 /* Returns SLICE_NULL if the text is not base64. The result is in the arena. */
 struct slice send_base64(struct send_parser *p, struct slice text);
 /* Reads the member `name` of an object as base64. Null or missing gives SLICE_NULL. */

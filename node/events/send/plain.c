@@ -30,7 +30,7 @@ bool send_parse_value(struct send_parser *p, struct slice json)
         return r != NULL;
     }
     for (uint32_t i = json_first(&p->doc, 0); i != JSON_NONE; i = json_sibling(&p->doc, 0, i))
-        if (!send_add_value(p, broken_text_restore(&p->broken, send_json_text(&p->doc, i)),
+        if (!send_add_value(p, broken_text_restore(&p->broken, json_verbatim(&p->doc, i)),
                             FORM_JSON))
             return false;
     return true;

@@ -179,7 +179,7 @@ static bool take_key(struct send_parser *p)
 /* The same key must have the same bytes, however its value is indented. */
 static struct send_data key_of_field(struct send_parser *p, uint32_t node)
 {
-    struct send_data key = {.bytes = send_json_text(&p->doc, node), .form = FORM_MEMBER};
+    struct send_data key = {.bytes = json_verbatim(&p->doc, node), .form = FORM_MEMBER};
     struct bytes text = {0};
     if (json_type(&p->doc, node) == JSON_STRING)
         return key;

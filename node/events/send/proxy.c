@@ -58,7 +58,7 @@ static struct send_data data_of(struct send_parser *p, struct send_record *r, ui
     } else if (type == PROXY_STRING) {
         send_fail_member(p, r, member, "a string if the type is STRING");
     } else {
-        data.bytes = send_json_text(doc, node);
+        data.bytes = json_verbatim(doc, node);
         data.form = type == PROXY_JSON ? FORM_JSON : FORM_SCHEMA;
         if (json_int64(doc, id_node, &id) && id > 0 && id <= INT32_MAX)
             data.schema_id = (int32_t)id;

@@ -220,12 +220,6 @@ bool send_parse_body(struct send_parser *p)
                        p->doc.error, p->doc.error_offset);
 }
 
-struct slice send_json_text(const struct json_doc *doc, uint32_t node)
-{
-    struct slice raw = json_raw(doc, node);
-    return json_type(doc, node) == JSON_STRING ? slice_of(raw.p - 1, raw.n + 2) : raw;
-}
-
 struct slice send_base64(struct send_parser *p, struct slice text)
 {
     struct bytes decoded = {0};
@@ -283,7 +277,7 @@ static bool has_repeated_name(const struct json_doc *doc, uint32_t object, bool 
         for (uint32_t k = object + 1; k < i; k = doc->node[k + 1].next)
             if (doc->node[i].count == doc->node[k].count &&
                 slice_eq(json_raw(doc, i), json_raw(doc, k)) &&
-                !(allows_equal && slice_eq(send_json_text(doc, i + 1), send_json_text(doc, k + 1))))
+                !(allows_equal && slice_eq(json_verbatim(doc, i + 1), json_verbatim(doc, k + 1))))
                 return true;
     return false;
 }

@@ -2,6 +2,7 @@
  * the first missing offset, so each may provide a different part. A batch is accepted if its CRC
  * is valid and it has the offset and leader epoch that this log's metadata expects: two replicas
  * with the same epoch at an offset hold the same batch. */
+#include "base/minmax.h"
 #include "broker/partitions/repair/repair_state.h"
 #include "broker/partitions/transactions/stable.h"
 
@@ -9,22 +10,12 @@
 #include "log/limits.h"
 #include "txn/marker.h"
 
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
-static int64_t most(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
 /* The log may no longer know the epochs below its start. */
 static int32_t epoch_at(const struct partition *p, int64_t offset, int64_t *end)
 {
     int32_t epoch = plog_epoch_at(p->log, offset), found;
     plog_epoch_end(p->log, epoch, &found, end);
-    return epoch >= 0 ? epoch : (int32_t)most(plog_epoch_at(p->log, *end), 0);
+    return epoch >= 0 ? epoch : (int32_t)max_i64(plog_epoch_at(p->log, *end), 0);
 }
 
 static void offset_begin(struct repair_job *job, int64_t offset)
@@ -43,7 +34,7 @@ static void add_empty(struct repair_job *job, const struct partition *p, int64_t
     while (from < to) {
         int64_t end;
         int32_t epoch = epoch_at(p, from, &end);
-        end = end > from ? least(end, to) : to;
+        end = end > from ? min_i64(end, to) : to;
         wire_batch_put_empty(empty, from, end - 1, epoch);
         repair_add(job->repair, slice_of(empty, sizeof empty));
         from = end;
@@ -99,7 +90,7 @@ static void add_skipped(struct broker *b, struct repair_job *job, const struct p
         if (a.offset == to)
             break;
         int16_t epoch = txn_outcomes_writer(p->outcomes, a.producer_id).last.epoch;
-        add_marker(job, p, a.offset, a.producer_id, (int16_t)most(epoch, 0), false);
+        add_marker(job, p, a.offset, a.producer_id, (int16_t)max_i64(epoch, 0), false);
     }
     mem_free(commits.item);
 }
@@ -113,18 +104,19 @@ static bool compaction_allows(struct repair_job *job, struct partition *p,
                               const struct copy_response *r, int64_t to)
 {
     struct partition_repair *state = &p->repair;
-    int64_t theirs = most(r->cleaned, r->purged), ours = most(job->plan.cleaned, job->plan.purged);
+    int64_t theirs = max_i64(r->cleaned, r->purged),
+            ours = max_i64(job->plan.cleaned, job->plan.purged);
     if (job->at < job->plan.purged && theirs < job->plan.purged)
         return false; /* our request makes that replica compact further */
     if (job->adopts && theirs < state->adopt_cleaned)
         return false;
     if (job->adopts)
-        ours = most(ours, state->adopt_cleaned);
-    if (r->purged <= job->at || ours >= least(r->purged, to))
+        ours = max_i64(ours, state->adopt_cleaned);
+    if (r->purged <= job->at || ours >= min_i64(r->purged, to))
         return true;
     state->adopt_until = job->adopts ? state->adopt_until : job->until;
     state->adopt_at = 0;
-    state->adopt_cleaned = least(theirs, state->adopt_until);
+    state->adopt_cleaned = min_i64(theirs, state->adopt_until);
     if (job->adopts)
         job->until = job->at; /* the next attempt starts over */
     return false;
@@ -134,9 +126,9 @@ static void compaction_note(struct repair_job *job, const struct copy_response *
 {
     struct repair_plan *plan = &job->plan;
     if (r->purged > from)
-        plan->purged = most(plan->purged, least(r->purged, job->at));
+        plan->purged = max_i64(plan->purged, min_i64(r->purged, job->at));
     if (from < plan->cleaned)
-        plan->cleaned = least(plan->cleaned, most(r->cleaned, from));
+        plan->cleaned = min_i64(plan->cleaned, max_i64(r->cleaned, from));
     plan->may_overwrite &= r->cleaned == 0 && r->purged == 0;
 }
 
@@ -148,12 +140,12 @@ static bool take_batch(struct repair_job *job, const struct partition *p,
                        const struct wire_batch *batch)
 {
     uint8_t empty[WIRE_BATCH_HEADER_BYTES];
-    int64_t wanted = most(job->at, plog_start_offset(p->log)), end;
+    int64_t wanted = max_i64(job->at, plog_start_offset(p->log)), end;
     int64_t next = wire_batch_last_offset(batch) + 1;
     if (batch->base_offset > wanted || next <= wanted ||
         batch->partition_leader_epoch != epoch_at(p, wanted, &end))
         return false;
-    end = least(least(end, job->until), next);
+    end = min_i64(min_i64(end, job->until), next);
     if (batch->base_offset < job->at) {
         if (!wire_batch_rest(batch, job->at, LOG_DECOMPRESS_MAX_BYTES, empty))
             return false;
@@ -193,7 +185,7 @@ static enum copy_outcome take_batches(struct repair_job *job, struct partition *
     for (struct slice rest = r->batches; next_batch(&rest, &batch);) {
         if (!wire_batch_crc_ok(&batch))
             return COPY_LATER; /* corrupted in transit */
-        to = least(wire_batch_last_offset(&batch) + 1, job->until);
+        to = min_i64(wire_batch_last_offset(&batch) + 1, job->until);
     }
     if (to <= from)
         return COPY_LATER;
@@ -237,7 +229,7 @@ void gather_take(struct broker *b, struct repair_job *job, struct partition *p,
     job->turn++;
     job->tried++;
     if (outcome == COPY_DAMAGED && r->next > job->at)
-        job->gap_next = least(job->gap_next, r->next);
+        job->gap_next = min_i64(job->gap_next, r->next);
     else if (outcome == COPY_ABSENT)
         job->lacking = may_lead ? node : job->lacking;
     else
@@ -256,7 +248,7 @@ void gather_take(struct broker *b, struct repair_job *job, struct partition *p,
 static int validate_offered(const struct partition *p, const struct wire_batch *batch,
                             struct err *err)
 {
-    int64_t first = most(batch->base_offset, plog_start_offset(p->log)), epoch_end;
+    int64_t first = max_i64(batch->base_offset, plog_start_offset(p->log)), epoch_end;
     int64_t last = wire_batch_last_offset(batch);
     const struct plog_damage *d = plog_damage_from(p->log, first);
     int32_t epoch = epoch_at(p, first, &epoch_end);
@@ -306,7 +298,7 @@ int gather_offer(struct broker *b, const struct partition *p, struct slice batch
         bytes_add_slice(&r->offer.batches, batch.bytes);
         wire_batch_set_leader_epoch(
             r->offer.batches.p + r->offer.batches.n - batch.bytes.n,
-            epoch_at(p, most(batch.base_offset, plog_start_offset(p->log)), &epoch_end));
+            epoch_at(p, max_i64(batch.base_offset, plog_start_offset(p->log)), &epoch_end));
     }
     return 0;
 }
@@ -317,7 +309,7 @@ static bool take_offered(const struct broker *b, struct repair_job *job, struct 
     const struct repairs *r = b->partitions.repairs;
     struct slice rest = bytes_slice(&r->offer.batches);
     struct wire_batch batch;
-    int64_t wanted = most(job->at, plog_start_offset(p->log));
+    int64_t wanted = max_i64(job->at, plog_start_offset(p->log));
     if (job->adopts || r->offer.index != job->index ||
         memcmp(&r->offer.topic, &job->topic, sizeof job->topic) != 0)
         return false;
@@ -325,7 +317,7 @@ static bool take_offered(const struct broker *b, struct repair_job *job, struct 
         if (wire_batch_last_offset(&batch) < wanted)
             continue;
         if (batch.base_offset > wanted) {
-            job->gap_next = least(job->gap_next, batch.base_offset);
+            job->gap_next = min_i64(job->gap_next, batch.base_offset);
             return false;
         }
         if (take_batches(job, p, &(struct copy_response){.batches = from}) != COPY_BATCHES)
@@ -349,7 +341,7 @@ static void leave_gap(struct broker *b, struct repair_job *job, struct partition
         p->repair.why = "another replica is not ready to provide them; stop its node to skip them";
     if (forced || (job->skip && state == DAMAGE_LOST)) {
         add_skipped(b, job, p, job->at, job->gap_next);
-        offset_list_add(&job->skipped, most(job->at, plog_start_offset(p->log)), job->gap_next);
+        offset_list_add(&job->skipped, max_i64(job->at, plog_start_offset(p->log)), job->gap_next);
     } else if (last && last->next == job->at && last->state == state) {
         last->next = job->gap_next;
     } else {
@@ -367,7 +359,7 @@ static bool range_begin(struct repair_job *job, const struct partition *p)
         return false;
     job->until = d->next;
     job->skip = d->marks.skip;
-    offset_begin(job, most(job->at, d->first));
+    offset_begin(job, max_i64(job->at, d->first));
     return true;
 }
 
@@ -389,7 +381,7 @@ static void ask_next(struct broker *b, struct repair_job *job, struct partition 
     }
     struct copy_request q = {.topic = job->topic,
                              .partition = job->index,
-                             .offset = most(job->at, plog_start_offset(p->log)),
+                             .offset = max_i64(job->at, plog_start_offset(p->log)),
                              .until = job->until,
                              .cleaned = plog_cleaned_offset(p->log),
                              .purged = job->plan.purged};
