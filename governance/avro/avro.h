@@ -31,8 +31,6 @@ void avro_free(struct avro_schema *s);
 
 /* The schema in Parsing Canonical Form; two schemas with equal forms read and write the same. */
 void avro_canonical(const struct avro_schema *s, struct bytes *out);
-/* The specification's 64-bit fingerprint (CRC-64-AVRO) of such a form. */
-uint64_t avro_fingerprint(struct slice canonical);
 
 /* Appends the schema with its references inlined. False: it nests too deeply. */
 bool avro_inline(const struct avro_schema *s, struct bytes *out);

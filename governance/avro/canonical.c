@@ -69,17 +69,3 @@ void avro_canonical(const struct avro_schema *s, struct bytes *out)
     write_type(&c, s->root);
     map_free(&c.seen);
 }
-
-uint64_t avro_fingerprint(struct slice canonical)
-{
-    const uint64_t empty = UINT64_C(0xc15d213aa4d7a795);
-    uint64_t table[256], v = empty;
-    for (uint64_t i = 0; i < 256; i++) {
-        table[i] = i;
-        for (int k = 0; k < 8; k++)
-            table[i] = table[i] >> 1 ^ (empty & (0 - (table[i] & 1)));
-    }
-    for (size_t i = 0; i < canonical.n; i++)
-        v = v >> 8 ^ table[(v ^ canonical.p[i]) & 0xff];
-    return v;
-}

@@ -152,8 +152,4 @@ struct rule {
     const struct rule_object *object;
 };
 
-/* Returns the array of rules. *root is the index of the root value's rule. */
-const struct rule *json_program_rules(const struct json_program *program, uint32_t *n,
-                                      uint32_t *root);
-
 #endif

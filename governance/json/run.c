@@ -174,14 +174,6 @@ static void let_go(struct json_scratch_run *s)
     s->table_cap = 0;
 }
 
-const struct rule *json_program_rules(const struct json_program *program, uint32_t *n,
-                                      uint32_t *root)
-{
-    *n = program->rules_n;
-    *root = program->root;
-    return program->rules;
-}
-
 enum schema_verdict json_program_run_tape(const struct json_program *program,
                                           struct json_scratch_run *s,
                                           struct schema_problem *problems, size_t max,

@@ -81,11 +81,6 @@ const struct cel_type *schema_types_root(const struct schema_types *t)
     return t->root;
 }
 
-const struct proto_types *schema_types_protobuf(const struct schema_types *t)
-{
-    return t->protobuf;
-}
-
 static bool same_type(const struct cel_type *was, const struct cel_type *now)
 {
     for (; was->kind == now->kind && was->element; was = was->element)

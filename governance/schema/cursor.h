@@ -20,8 +20,6 @@ struct schema_types *schema_types_of_version(const struct schema_types *current,
                                              struct schema *version, bool standard);
 void schema_types_free(struct schema_types *t); /* NULL is allowed */
 const struct cel_type *schema_types_root(const struct schema_types *t);
-/* For protobuf/cursor.h. NULL: the schema has another format. */
-const struct proto_types *schema_types_protobuf(const struct schema_types *t);
 
 /* Whether an expression sees the same in a later version of the schema. New symbols of an enum do
  * not count. Neither do the fields of a message, which the caller compares as far as it reads them.

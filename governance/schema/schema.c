@@ -395,12 +395,6 @@ bool schema_print_indexed(const struct schema *s, struct slice *index, struct sl
            print_framed(s, s->room->print, compiled, *payload, scratch, out);
 }
 
-void schema_put_index(const struct schema *s, struct bytes *out)
-{
-    if (s->room && s->room->put_index)
-        s->room->put_index(s->compiled, out);
-}
-
 bool schema_skip_index(const struct schema *s, struct slice *index)
 {
     return indexed(s, index, NULL) == s->compiled;

@@ -107,9 +107,7 @@ bool schema_print_indexed(const struct schema *s, struct slice *index, struct sl
 /* Like these, with decimals, dates, times and UUIDs as people write them. index may be NULL. */
 bool schema_print_readable(const struct schema *s, struct slice *index, struct slice *payload,
                            struct schema_scratch *scratch, struct bytes *out);
-/* What such a serializer writes there, for the message that values are judged by. */
-void schema_put_index(const struct schema *s, struct bytes *out);
-/* Takes it off the front of *index; false: it names another message. */
+/* Takes such a serializer's index off the front of *index; false: it names another message. */
 bool schema_skip_index(const struct schema *s, struct slice *index);
 enum schema_verdict schema_encode(const struct schema *s, struct slice json, struct bytes *out,
                                   struct schema_problem *problem);

@@ -160,16 +160,3 @@ int records_append(struct kafka *k, enum wire_append_purpose purpose, struct sli
                               SLICE_FMT(r->error_message))
                     : err_set(err, rc, "%.*s", SLICE_FMT(r->error_message));
 }
-
-int records_producer_id(struct kafka *k, int64_t *id, struct err *err)
-{
-    struct wire_init_producer_id_request req = wire_init_producer_id_request_default;
-    void *response;
-    req.transactional_id = SLICE_NULL;
-    int rc = kafka_call_any(k, WIRE_INIT_PRODUCER_ID, PRODUCER_VERSION, &req, &response, err);
-    if (rc != 0)
-        return rc;
-    const struct wire_init_producer_id_response *r = response;
-    *id = r->producer_id;
-    return kafka_error(r->error_code, "producer", SLICE_LIT("id"), -1, err);
-}

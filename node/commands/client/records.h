@@ -41,8 +41,6 @@ int records_offset_at(struct kafka *k, struct slice topic, int32_t partition, in
 int records_append(struct kafka *k, enum wire_append_purpose purpose, struct slice topic,
                    int32_t partition, struct slice batches,
                    const struct wire_append_response **response, struct err *err);
-/* Obtains a new ID for an idempotent producer. Its epoch is 0. */
-int records_producer_id(struct kafka *k, int64_t *id, struct err *err);
 
 /* Like kafka_error, for one partition of a Fetch. It names the Grant if clearance is missing. */
 int records_error(const struct wire_fetch_response_partition *got, struct slice topic,

@@ -126,15 +126,6 @@ static void names_and_spaces(void **state)
     }
 }
 
-/* From the specification's own test data. */
-static void fingerprints(void **state)
-{
-    (void)state;
-    assert_int_equal(avro_fingerprint(SLICE_LIT("\"null\"")), UINT64_C(7195948357588979594));
-    assert_int_equal(avro_fingerprint(SLICE_LIT("\"boolean\"")), -INT64_C(6970731678124411036));
-    assert_int_equal(avro_fingerprint(SLICE_LIT("\"string\"")), -INT64_C(8142146995180207161));
-}
-
 static void references(void **state)
 {
     static const struct schema_reference refs[] = {
@@ -414,12 +405,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(refused_schemas),  cmocka_unit_test(accepted_schemas),
-        cmocka_unit_test(names_and_spaces), cmocka_unit_test(fingerprints),
-        cmocka_unit_test(references),       cmocka_unit_test(warnings),
-        cmocka_unit_test(default_bomb),     cmocka_unit_test(endless_default),
-        cmocka_unit_test(name_bomb),        cmocka_unit_test(union_mesh),
-        cmocka_unit_test(renamed_field),    cmocka_unit_test(every_reason),
-        cmocka_unit_test(resolution),       cmocka_unit_test(as_they_stand),
+        cmocka_unit_test(names_and_spaces), cmocka_unit_test(references),
+        cmocka_unit_test(warnings),         cmocka_unit_test(default_bomb),
+        cmocka_unit_test(endless_default),  cmocka_unit_test(name_bomb),
+        cmocka_unit_test(union_mesh),       cmocka_unit_test(renamed_field),
+        cmocka_unit_test(every_reason),     cmocka_unit_test(resolution),
+        cmocka_unit_test(as_they_stand),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
