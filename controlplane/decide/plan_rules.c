@@ -47,15 +47,11 @@ static void rules_tell_warnings(struct plan *p, struct slice topic, struct docum
     document_errors_free(found);
 }
 
-/* Does the set demand the same, at least as strictly? */
 static bool rules_cover(const struct rule_set *s, const struct rule_entry *e)
 {
     const struct rule_entry *had;
-    for (size_t i = rule_set_entries(s, &had); i-- > 0;)
-        if (slice_eq(had[i].rule->expression, e->rule->expression) &&
-            had[i].rule->dialect == e->rule->dialect && had[i].rule->mode >= e->rule->mode)
-            return true;
-    return false;
+    size_t n = rule_set_entries(s, &had);
+    return rule_is_covered(e->rule, had, n);
 }
 
 static void rules_tell(struct plan *p, const struct contract *k, const char *id,

@@ -4,6 +4,7 @@
 #include "avro/internal.h"
 #include "avro/reader.h"
 #include "base/map.h"
+#include "base/neutral.h"
 
 /* ---- the outline ---- */
 
@@ -68,8 +69,8 @@ static void outline_fields(struct type_walk *w, struct outline *type, const stru
                 name[n++] = json_string(d, k, w->o->arena);
         bool is_tagged = outline_has_tag(w->o, d, node) ||
                          has_tagged_reference(w->o, d, json_get(d, node, "type"));
-        type->member[i] =
-            (struct outline_member){name, n, outline_of_type(w, t->part[i]), is_tagged, true};
+        type->member[i] = (struct outline_member){name, n, outline_of_type(w, t->part[i]),
+                                                  is_tagged, .is_required = true};
     }
 }
 
@@ -170,54 +171,60 @@ static struct slice first_allowed_symbol(const struct json_doc *d, uint32_t type
 }
 
 struct named_zero {
-    const char *attribute, *name, *zero;
+    const char *attribute, *name;
+    const char *zero, *format; /* one of them; a format is as in JSON Schema */
 };
 
-/* Returns NULL if the type has none of the names. */
-static const char *find_zero(const struct json_doc *d, uint32_t type, const struct named_zero *row,
-                             size_t n)
+static struct slice zero_of_format(const char *format)
+{
+    struct slice json = neutral_json(slice_str(format));
+    return slice_of(json.p + 1, json.n - 2);
+}
+
+/* Returns SLICE_NULL if the type has none of the names. */
+static struct slice find_zero(const struct json_doc *d, uint32_t type, const struct named_zero *row,
+                              size_t n)
 {
     for (size_t i = 0; i < n; i++)
         if (json_string_is(d, json_get(d, type, row[i].attribute), slice_str(row[i].name)))
-            return row[i].zero;
-    return NULL;
+            return row[i].zero ? slice_str(row[i].zero) : zero_of_format(row[i].format);
+    return SLICE_NULL;
 }
 
 static struct slice zero_string(const struct json_doc *d, const struct avro_type *t)
 {
-    static const char nil_uuid[] = "00000000-0000-0000-0000-000000000000";
     static const struct named_zero uuids[] = {
-        {"connect.name", "io.debezium.data.Uuid", nil_uuid},
-        {"pydantic-class", "UUID1", "00000000-0000-1000-8000-000000000000"},
-        {"pydantic-class", "UUID3", "00000000-0000-3000-8000-000000000000"},
-        {"pydantic-class", "UUID4", "00000000-0000-4000-8000-000000000000"},
-        {"pydantic-class", "UUID5", "00000000-0000-5000-8000-000000000000"},
+        {"connect.name", "io.debezium.data.Uuid", .format = "uuid"},
+        {"pydantic-class", "UUID1", .format = "uuid1"},
+        {"pydantic-class", "UUID3", .format = "uuid3"},
+        {"pydantic-class", "UUID4", .format = "uuid4"},
+        {"pydantic-class", "UUID5", .format = "uuid5"},
     };
     static const struct named_zero others[] = {
-        {"connect.name", "io.debezium.data.Json", "null"},
-        {"connect.name", "io.debezium.time.Interval", "P0Y0M0DT0H0M0S"},
-        {"connect.name", "io.debezium.time.IsoDate", "1970-01-01Z"},
-        {"connect.name", "io.debezium.time.IsoTime", "00:00:00Z"},
-        {"connect.name", "io.debezium.time.IsoTimestamp", "1970-01-01T00:00:00Z"},
-        {"connect.name", "io.debezium.time.ZonedTime", "00:00:00Z"},
-        {"connect.name", "io.debezium.time.ZonedTimestamp", "1970-01-01T00:00:00Z"},
-        {"java-class", "java.math.BigDecimal", "0"},
-        {"java-class", "java.math.BigInteger", "0"},
-        {"java-class", "java.net.URL", "https://example.invalid/"},
-        {"pydantic-class", "EmailStr", "masked@example.com"},
-        {"pydantic-class", "NameEmail", "masked@example.com"},
-        {"pydantic-class", "AnyUrl", "https://example.invalid/"},
-        {"pydantic-class", "AnyHttpUrl", "https://example.invalid/"},
-        {"pydantic-class", "HttpUrl", "https://example.invalid/"},
-        {"pydantic-class", "IPvAnyAddress", "0.0.0.0"},
+        {"connect.name", "io.debezium.data.Json", .zero = "null"},
+        {"connect.name", "io.debezium.time.Interval", .zero = "P0Y0M0DT0H0M0S"},
+        {"connect.name", "io.debezium.time.IsoDate", .zero = "1970-01-01Z"},
+        {"connect.name", "io.debezium.time.IsoTime", .format = "time"},
+        {"connect.name", "io.debezium.time.IsoTimestamp", .format = "date-time"},
+        {"connect.name", "io.debezium.time.ZonedTime", .format = "time"},
+        {"connect.name", "io.debezium.time.ZonedTimestamp", .format = "date-time"},
+        {"java-class", "java.math.BigDecimal", .format = "decimal"},
+        {"java-class", "java.math.BigInteger", .format = "decimal"},
+        {"java-class", "java.net.URL", .format = "uri"},
+        {"pydantic-class", "EmailStr", .format = "email"},
+        {"pydantic-class", "NameEmail", .format = "email"},
+        {"pydantic-class", "AnyUrl", .format = "uri"},
+        {"pydantic-class", "AnyHttpUrl", .format = "uri"},
+        {"pydantic-class", "HttpUrl", .format = "uri"},
+        {"pydantic-class", "IPvAnyAddress", .format = "ipv4"},
     };
-    const char *zero = find_zero(d, t->node, uuids, sizeof uuids / sizeof *uuids);
-    if (!zero && !t->meaning)
+    struct slice zero = find_zero(d, t->node, uuids, sizeof uuids / sizeof *uuids);
+    if (!zero.p && !t->meaning)
         zero = find_zero(d, t->node, others, sizeof others / sizeof *others);
-    if (zero)
-        return slice_str(zero);
+    if (zero.p)
+        return zero;
     if (t->logical == LOGICAL_UUID)
-        return slice_str(nil_uuid);
+        return zero_of_format("uuid");
     return json_string_is(d, json_get(d, t->node, "connect.name"),
                           SLICE_LIT("io.debezium.data.Enum"))
                ? first_allowed_symbol(d, t->node)

@@ -45,6 +45,7 @@ struct mask_place {
     uint64_t initials; /* mask_initial_bit of their names, which spares most members the search */
     struct mask_edge other, item;
     struct mask_edge variant; /* is always hidden */
+    bool hides_alternative;
 };
 
 /* The first byte that all variants of a name share, or 0. */

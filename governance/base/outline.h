@@ -21,6 +21,7 @@ struct outline_member {
     uint32_t names_n;
     struct outline *type;
     bool is_tagged, is_required;
+    bool is_alternative; /* a member of a Protobuf oneof */
 };
 
 /* One type. Types may refer to each other cyclically. */

@@ -111,3 +111,12 @@ struct rule_programs *rule_set_programs(struct rule_set *s, struct schema *value
     rule_programs_free(made); /* another thread was faster */
     return kept;
 }
+
+bool rule_is_covered(const struct contract_rule *rule, const struct rule_entry *by, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (slice_eq(by[i].rule->expression, rule->expression) &&
+            by[i].rule->dialect == rule->dialect && by[i].rule->mode >= rule->mode)
+            return true;
+    return false;
+}

@@ -22,6 +22,9 @@ struct rule_entry {
 /* "rules#NAME" or "policy.POLICY#NAME"; returns out. */
 const char *rule_entry_id(const struct rule_entry *e, char out[RULE_ID_SIZE]);
 
+/* Does one of the entries demand the same, at least as strictly? */
+bool rule_is_covered(const struct contract_rule *rule, const struct rule_entry *by, size_t n);
+
 /* The rules that a topic gets from Policies, by the length of the prefix and then the Policy's
  * name. Returns their number, or POLICY_INHERITED_RULES_MAX + 1 if they do not fit. */
 size_t rules_inherited(const struct policy *const *policies, size_t n, struct slice topic,

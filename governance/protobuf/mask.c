@@ -82,7 +82,7 @@ static uint64_t find_hidden_oneofs(struct open_message in, struct wire w)
 {
     struct wire_item item;
     uint64_t hidden = 0;
-    if (!in.place || in.type->oneofs_n == 0)
+    if (!in.place || in.type->oneofs_n == 0 || !in.place->hides_alternative)
         return 0;
     while (wire_next(&w, &item) && item.kind != WIRE_END) {
         const struct proto_field *f = proto_field_at(in.type, item.number);

@@ -126,8 +126,12 @@ static void outline_message(struct message_walk *w, struct outline *t)
         name[0] = f->name;
         name[1] = f->json;
         name[2] = slice_str(arena_printf(w->o->arena, "\xff%u", f->number));
-        t->member[i] = (struct outline_member){name, NAMES, outline_of_field(w, f),
-                                               field_has_tag(w->o, m, f), f->required};
+        t->member[i] = (struct outline_member){name,
+                                               NAMES,
+                                               outline_of_field(w, f),
+                                               field_has_tag(w->o, m, f),
+                                               f->required,
+                                               .is_alternative = f->oneof > 0};
     }
 }
 

@@ -223,6 +223,8 @@ static void finish_place(struct planner *p, struct mask_place *place)
     for (uint32_t i = 0; i < place->n; i++) {
         sorted[i] = &place->member[i];
         prune_edge(sorted[i]);
+        place->hides_alternative |=
+            sorted[i]->is_hidden && i < place->type->n && place->type->member[i].is_alternative;
     }
     qsort(sorted, place->n, sizeof(struct mask_edge *), compare_edges);
     if (place->type->other && !place->other.is_hidden)

@@ -229,21 +229,21 @@ static void add_rejections(struct ask *a, struct ledger *l, struct timeline *t)
     masked_search_init(&masked, a->question->view, a->question->caller, from.topics);
     if (masked.hides_some)
         from.topics = bytes_slice(&masked.by_any_id);
-    from.keeps = masked.has_changed_topics ? ENTRIES_CURRENT : ENTRIES_ALL;
+    from.keeps = masked.changed.n > 0 ? ENTRIES_CURRENT : ENTRIES_ALL;
     from.kind = TIMELINE_REJECTION;
     add_entries(a, l, t, from);
     from.kind = TIMELINE_UNSTORED;
     add_entries(a, l, t, from);
-    if (masked.has_header_topics)
+    if (masked.by_header.n > 0)
         add_entries(a, l, t,
                     (struct entry_source){.kind = TIMELINE_REJECTION,
                                           .topics = bytes_slice(&masked.by_header)});
-    if (masked.has_changed_topics)
+    if (masked.changed.n > 0)
         add_entries(a, l, t,
                     (struct entry_source){.kind = TIMELINE_REJECTION,
                                           .topics = bytes_slice(&masked.changed),
                                           .keeps = ENTRIES_OUTDATED});
-    if (masked.hides_some || masked.has_changed_topics || masked.hides_a_quarantine)
+    if (masked.hides_some || masked.changed.n > 0 || masked.hides_a_quarantine)
         timeline_add_gap(t, "clearance", SLICE_NULL, -1);
     masked_search_free(&masked);
 }

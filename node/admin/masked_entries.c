@@ -106,6 +106,11 @@ bool masked_entries_redact(const struct view *v, struct bytes *entries)
 
 /* ---- searches ---- */
 
+static void list_topic(struct bytes *list, struct slice name)
+{
+    bytes_printf(list, "%s%.*s\n", list->n ? "" : "\n", SLICE_FMT(name));
+}
+
 static void sort_topic(struct masked_search *s, const struct view *v, const struct caller *c,
                        struct slice name)
 {
@@ -113,15 +118,12 @@ static void sort_topic(struct masked_search *s, const struct view *v, const stru
     bool is_hidden = origin && !view_is_cleared(v, c, t);
     unsigned kinds = is_hidden ? hidden_ids_kinds(v, origin) : 0;
     s->hides_a_quarantine |= is_hidden && view_resolve(v, name).kind == TOPIC_QUARANTINE;
-    if (is_hidden && !kinds && origin->version > 1) {
-        s->has_changed_topics = true;
-        bytes_printf(&s->changed, "%.*s\n", SLICE_FMT(name));
-    }
+    if (is_hidden && !kinds && origin->version > 1)
+        list_topic(&s->changed, name);
     s->hides_some |= kinds != 0;
     s->hides_headers |= (kinds & HIDDEN_IDS_IN_HEADERS) != 0;
-    s->has_header_topics |= kinds == HIDDEN_IDS_IN_CONTENT;
     if (!(kinds & HIDDEN_IDS_IN_HEADERS))
-        bytes_printf(kinds ? &s->by_header : &s->by_any_id, "%.*s\n", SLICE_FMT(name));
+        list_topic(kinds ? &s->by_header : &s->by_any_id, name);
 }
 
 void masked_search_init(struct masked_search *s, const struct view *v, const struct caller *c,
@@ -131,8 +133,6 @@ void masked_search_init(struct masked_search *s, const struct view *v, const str
     if (!v->access || caller_is_root(c))
         return;
     bytes_add_u8(&s->by_any_id, '\n');
-    bytes_add_u8(&s->by_header, '\n');
-    bytes_add_u8(&s->changed, '\n');
     for (size_t i = 0; !topics.p && i < v->topics_all_n; i++)
         sort_topic(s, v, c, view_topic_name(view_topic_at(v, i)));
     for (const uint8_t *end; topics.n && (end = slice_find(topics, '\n'));) {

@@ -11,13 +11,11 @@
  * commas. Returns false, and leaves none, if they cannot be parsed. */
 bool masked_entries_redact(const struct view *v, struct bytes *entries);
 
-/* Lists of topics, as in ledger_query.topics. */
+/* Lists of topics, as in ledger_query.topics. The last two have no bytes if they have no topic. */
 struct masked_search {
     struct bytes by_any_id;
     struct bytes by_header;  /* only by the IDs in well-known headers */
     struct bytes changed;    /* those of by_any_id that may have outdated entries */
-    bool has_header_topics;  /* by_header is not empty */
-    bool has_changed_topics; /* `changed` is not empty */
     bool hides_some;         /* IDs are hidden from the caller; otherwise ignore the lists */
     bool hides_headers;      /* some topic is in neither list */
     bool hides_a_quarantine; /* the caller lacks clearance for one */

@@ -8,12 +8,12 @@
 void admit_record_objects(const struct wire_record *record, admit_object_seen seen, void *arg)
 {
     struct wire_header_iter it;
-    struct wire_record_header h;
+    struct slice list;
     struct attachment a;
     wire_header_iter_init(&it, record);
-    while (wire_header_next(&it, &h)) {
-        while (h.value.p && slice_eq_nocase(h.key, SLICE_LIT(ATTACHMENT_HEADER)))
-            if (attachment_parse(attachment_next(&h.value), &a) && !a.url.p)
+    while (wire_header_next_named(&it, ATTACHMENT_HEADER, &list)) {
+        while (list.p)
+            if (attachment_parse(attachment_next(&list), &a) && !a.url.p)
                 seen(arg, record->offset_delta, a.sha256);
     }
 }

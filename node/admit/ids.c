@@ -81,13 +81,13 @@ void admit_id_of(const struct contract *c, const struct wire_record *record, str
 static void add_attachments(const struct wire_record *record, struct admit_id *id)
 {
     struct wire_header_iter it;
-    struct wire_record_header h;
+    struct slice list;
     struct attachment a;
     uint8_t *checksum = id->bytes + WIRE_IDEMPOTENCY_ID_BYTES;
     wire_header_iter_init(&it, record);
-    while (wire_header_next(&it, &h))
-        while (h.value.p && slice_eq_nocase(h.key, SLICE_LIT(ATTACHMENT_HEADER)))
-            if (attachment_parse(attachment_next(&h.value), &a)) /* the last bit is the broker's */
+    while (wire_header_next_named(&it, ATTACHMENT_HEADER, &list))
+        while (list.p)
+            if (attachment_parse(attachment_next(&list), &a)) /* the last bit is the broker's */
                 be32_put(checksum, be32_get(checksum) + (be32_get(a.sha256) & ~1U));
 }
 

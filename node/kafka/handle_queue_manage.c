@@ -51,8 +51,9 @@ static void manage_begin(struct broker *b, struct request_row *row)
         return;
     }
     m->topic = t->id;
-    m->hides_reasons = clearance_is_lacking(b, row, t->view) ||
-                       (!lease_lets_read(b, row->conn) && view_has_masks(b->view));
+    m->hides_reasons =
+        clearance_is_lacking(b, row, t->view) ||
+        (!lease_lets_read(b, row->conn) && view_quoting_needs_lease(b->view, &row->conn->caller));
     m->principal = arena_copy(&row->arena, conn_principal(row->conn));
     queue_manage(b, m);
 }

@@ -201,6 +201,8 @@ struct wire_header_iter {
 
 void wire_header_iter_init(struct wire_header_iter *it, const struct wire_record *r);
 bool wire_header_next(struct wire_header_iter *it, struct wire_record_header *out);
+/* Advances to the next header that has this name, in any case, and a value. */
+bool wire_header_next_named(struct wire_header_iter *it, const char *name, struct slice *value);
 /* The last header of that name, as Kafka's clients look it up. */
 bool wire_record_header_find(const struct wire_record *r, const char *name, struct slice *value);
 

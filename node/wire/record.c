@@ -159,6 +159,16 @@ bool wire_header_next(struct wire_header_iter *it, struct wire_record_header *ou
     return true;
 }
 
+bool wire_header_next_named(struct wire_header_iter *it, const char *name, struct slice *value)
+{
+    for (struct wire_record_header h; wire_header_next(it, &h);) {
+        *value = h.value;
+        if (h.value.p && slice_eq_nocase(h.key, slice_str(name)))
+            return true;
+    }
+    return false;
+}
+
 bool wire_record_header_find(const struct wire_record *r, const char *name, struct slice *value)
 {
     struct wire_header_iter it;

@@ -34,8 +34,7 @@ bool api_cleared_or_403(struct api_ctx *x, struct slice topic)
 
 bool api_may_quote_records_or_503(struct api_ctx *x)
 {
-    if (!x->call->lacks_lease || !x->view->access || caller_is_root(&x->caller) ||
-        !view_has_masks(x->view))
+    if (!x->call->lacks_lease || !view_quoting_needs_lease(x->view, &x->caller))
         return true;
     api_problem(x, 503, "unavailable",
                 "this node has lost contact with the controller and cannot confirm permissions");

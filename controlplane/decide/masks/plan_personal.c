@@ -232,7 +232,7 @@ void personal_check_contract(struct plan *p, int index, const struct contract *k
     struct schema *shared = (struct schema *)(uintptr_t)schema; /* only its references change */
     struct view_mask *mask = NULL;
     /* writ check has no cluster, and cannot know. */
-    if (contract_masks(k) && !masked && !p->v->access && !p->c->without_history)
+    if (view_would_not_mask(p->v, k) && !masked && !p->c->without_history)
         plan_violation(p, index, "personal.needs-access", "/personal/mode",
                        "masks need access control, which is off: run writ access on first, or use "
                        "mode: label");

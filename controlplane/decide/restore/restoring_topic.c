@@ -2,6 +2,7 @@
  * this cluster. It keeps its creation time, by which a later request recognizes it. */
 #include "base/codec.h"
 #include "catalogue/config.h"
+#include "catalogue/masks/view_personal.h"
 #include "catalogue/restore/archive.h"
 #include "catalogue/schemas/schema_history.h"
 #include "decide/assign.h"
@@ -465,7 +466,7 @@ bool restore_topic(struct restoring *x, struct row *r)
     const char *misfit = !why && t.document ? plan_rules_returning(x->p, t.document) : NULL;
     if (misfit)
         t.note = t.note ? arena_printf(&x->p->arena, "%s; %s", t.note, misfit) : misfit;
-    if (!why && t.document && contract_masks(&t.document->topic) && !x->fresh && !x->p->v->access)
+    if (!why && t.document && !x->fresh && view_would_not_mask(x->p->v, &t.document->topic))
         t.note = arena_printf(&x->p->arena, "%s%sit is not masked until access control is on",
                               t.note ? t.note : "", t.note ? "; " : "");
     if (t.replicas_wanted)

@@ -31,13 +31,14 @@ bool led_queue_has_new_erasures(const struct led_queue *q)
 
 /* A restore leaves erased records out, but the restored queues still list them, and only the former
  * topic has their ranges. These apply below *end, and may include those of an unrelated topic with
- * the same name. The result may be NULL, and is freed with mem_free. */
-static struct partition_erasures *erased_before_restore(const struct broker *b,
-                                                        const struct led_queue *q, int64_t *end)
+ * the same name. Collecting them reads all erasures, so the result is NULL if none can apply at
+ * `from` or later. It is freed with mem_free. */
+static struct partition_erasures *
+erased_before_restore(const struct broker *b, const struct led_queue *q, int64_t from, int64_t *end)
 {
     const struct view_topic *t = q->partition->topic->view;
     *end = history_reused_from(view_history(t, q->partition->index));
-    if (!erasures_of(q) || memcmp(&t->id, &t->origin, sizeof t->id) == 0)
+    if (from >= *end || !erasures_of(q) || memcmp(&t->id, &t->origin, sizeof t->id) == 0)
         return NULL;
     return view_erased_by_name(b->view, view_topic_name(t), q->partition->index);
 }
@@ -46,8 +47,8 @@ int64_t led_queue_count_erased(const struct broker *b, const struct led_queue *q
                                int64_t last)
 {
     int64_t end;
-    struct partition_erasures *former = erased_before_restore(b, q, &end);
-    int64_t count = first < end ? erasures_count(former, first, min_i64(last + 1, end)) : 0;
+    struct partition_erasures *former = erased_before_restore(b, q, first, &end);
+    int64_t count = erasures_count(former, first, min_i64(last + 1, end));
     mem_free(former);
     return max_i64(count, erasures_count(erasures_of(q), first, last + 1));
 }
@@ -55,7 +56,8 @@ int64_t led_queue_count_erased(const struct broker *b, const struct led_queue *q
 static void end_restored_delays(const struct broker *b, struct led_queue *q)
 {
     int64_t end;
-    struct partition_erasures *former = erased_before_restore(b, q, &end);
+    struct partition_erasures *former =
+        erased_before_restore(b, q, queue_stats(q->core).start, &end);
     for (size_t i = erasures_find(former, queue_stats(q->core).start);
          former && i < former->range_n && former->range[i].first < end; i++)
         (void)queue_retry_now(q->core, former->range[i].first,

@@ -255,12 +255,10 @@ static bool is_uncounted(int64_t offset, int64_t *counted_end)
 static bool has_attachments(const struct erased *e, const struct wire_record *r)
 {
     struct wire_header_iter it;
-    struct wire_record_header h;
+    struct slice list;
     wire_header_iter_init(&it, r);
-    while (wire_header_next(&it, &h))
-        if (h.value.p != NULL && slice_eq_nocase(h.key, SLICE_LIT(ATTACHMENT_HEADER)))
-            return view_attachments_of(e->view, e->source.topic) != NULL;
-    return false;
+    return wire_header_next_named(&it, ATTACHMENT_HEADER, &list) &&
+           view_attachments_of(e->view, e->source.topic) != NULL;
 }
 
 static int decide(void *ctx, const struct wire_batch *b, const struct wire_record *r,

@@ -70,15 +70,6 @@ const struct policy *policy_list_find(const struct policy_list *list, struct sli
     return NULL;
 }
 
-static bool is_covered(const struct contract_rule *rule, const struct rule_entry *by, size_t n)
-{
-    for (size_t i = 0; i < n; i++)
-        if (slice_eq(by[i].rule->expression, rule->expression) &&
-            by[i].rule->dialect == rule->dialect && by[i].rule->mode >= rule->mode)
-            return true;
-    return false;
-}
-
 bool policy_list_adds_rules(const struct policy_list *before, const struct policy_list *after,
                             struct slice topic)
 {
@@ -88,7 +79,7 @@ bool policy_list_adds_rules(const struct policy_list *before, const struct polic
     if (old_n > POLICY_INHERITED_RULES_MAX || now_n > POLICY_INHERITED_RULES_MAX)
         return false; /* the plan has a violation */
     for (size_t i = 0; i < now_n; i++)
-        if (!is_covered(now[i].rule, old, old_n))
+        if (!rule_is_covered(now[i].rule, old, old_n))
             return true;
     return false;
 }

@@ -2,6 +2,7 @@
 #include "commands/restore/restore.h"
 
 #include "base/codec.h"
+#include "catalogue/masks/view_personal.h"
 #include "policy/personal.h"
 
 enum { UNAVAILABLE_MAX_MS = 120000, UNAVAILABLE_PAUSE_MS = 200 };
@@ -74,7 +75,7 @@ static void note_masks(const struct restore *r, struct report_lists *lists,
         return;
     if (v->access && saved->deleted)
         list_add(&lists->outdated, "", saved->name);
-    if (!v->access && contract_masks(t->contract))
+    if (view_would_not_mask(v, t->contract))
         list_add(&lists->unmasked, "", saved->name);
 }
 

@@ -293,7 +293,7 @@ static struct slice code_in_message(struct slice message, const char *otherwise)
 {
     for (int code = 1; code < VERDICT_CODE_COUNT; code++) {
         struct slice name = slice_str(verdict_code_name((enum verdict_code)code));
-        if (message.n > name.n && slice_starts(message, name) && message.p[name.n] == ':')
+        if (send_detail_has_code(message, name))
             return name;
     }
     return slice_str(otherwise);

@@ -46,6 +46,12 @@ struct send_problem {
     struct slice path, rule; /* the location in the record and in the contract; may be empty */
 };
 
+/* The broker's message for a whole batch begins with its code. */
+static inline bool send_detail_has_code(struct slice detail, struct slice code)
+{
+    return detail.n > code.n && slice_starts(detail, code) && detail.p[code.n] == ':';
+}
+
 /* How a key or value was given. */
 enum send_form {
     FORM_BYTES,

@@ -160,17 +160,11 @@ static void respond_native(const struct send_request *q, struct json_writer *w,
 static void put_message(struct json_writer *w, const char *name, const struct send_problem *problem)
 {
     struct bytes text = {0};
-    bytes_add_slice(&text, problem ? problem->code : SLICE_LIT("quarantined"));
     if (problem && problem->path.n > 0)
-        bytes_printf(&text, " at %.*s", SLICE_FMT(problem->path));
-    if (problem) {
-        /* The message for a whole batch already begins with the code. */
-        struct slice detail = problem->detail;
-        bytes_add_slice(&text, SLICE_LIT(": "));
-        if (slice_starts(detail, bytes_slice(&text)))
-            detail = slice_from(detail, text.n);
-        bytes_add_slice(&text, detail);
-    }
+        bytes_printf(&text, "%.*s at %.*s: ", SLICE_FMT(problem->code), SLICE_FMT(problem->path));
+    else if (problem && !send_detail_has_code(problem->detail, problem->code))
+        bytes_printf(&text, "%.*s: ", SLICE_FMT(problem->code));
+    bytes_add_slice(&text, problem ? problem->detail : SLICE_LIT("quarantined"));
     put_text(w, name, bytes_slice(&text));
     bytes_free(&text);
 }
