@@ -5,6 +5,7 @@ import re
 import subprocess
 import sys
 import tempfile
+import textwrap
 
 from node import BINARY, ROOT, Node, main, port_stem
 
@@ -117,6 +118,24 @@ def test_inspect_topics():
         told = typed(f"{server}\n{example}{send}"
                      + "".join(blocks("docs/how-to/inspect-topics.md", "sh")), folder)
         assert_in_order(("sent\n", "ON_DISK", "shop.orders", "START", *["key o-1"] * 3, "\n1\n"), told)
+
+
+def test_personal_data():
+    """The guide's contract masks its record as its table shows, and its commands export and erase that record."""
+    page = "docs/how-to/personal-data.md"
+    real, masked = re.findall(r"clearance \| `(.*)` \|", text_of(page))
+    documents = "\n---\n".join([
+        *map(textwrap.dedent, blocks(page, "yaml")), "{kind: Team, name: shop}", "{kind: Team, name: support}",
+        "{kind: Producer, name: web, team: shop, topics: [shop.*], principals: [anonymous]}",
+        "{kind: Grant, name: readers, principals: [anonymous], operations: [read], topics: [shop.*]}"])
+    preview, erase, *_, export = blocks(page, "sh")
+    with Node() as n, tempfile.TemporaryDirectory() as folder:
+        kcat = f"kcat -q -b {n.kafka} -t shop.customers"
+        told = typed(f"cd /tmp/; export WRIT_SERVER={n.status['admin'][0]} WRIT_TOKEN={n.status['token']}\n"
+                     f"writ access on --accept no-administrator\nwrit apply -f - <<'END'\n{documents}\nEND\n"
+                     f"echo '{real}' | {kcat} -P\n{kcat} -C -e\n{export}cat c-42.jsonl\n"
+                     f"{preview}{erase}echo left: $({kcat} -C -e | wc -l)\n", folder)
+        assert_in_order((masked, real, "DSR-17", "left: 0"), told)
 
 
 def listed_pages():
