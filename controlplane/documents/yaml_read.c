@@ -376,29 +376,34 @@ static int read_all(struct reader *r, struct slice text, yaml_document each, voi
 }
 
 /* YAML reads `expression: ! x` as x with the tag "!", which would invert a rule. libyaml drops that
- * tag from its nodes, so only its events show it. Syntax errors are left to read_all. */
+ * tag from its nodes, so only its events show it. A file that has rules is checked throughout,
+ * because they can use aliases. Syntax errors are left to read_all. */
 static int check_negations(const char *name, struct slice text, struct err *err)
 {
     yaml_parser_t parser;
     yaml_event_t e;
-    int rc = 0;
     if (memchr(text.p, '!', text.n) == NULL)
         return 0;
     if (!yaml_parser_initialize(&parser))
         return err_set(err, ERR_LIMIT, "%s: out of memory", name);
     yaml_parser_set_input_string(&parser, text.p, text.n);
-    for (bool more = true, expression = false; more && rc == 0 && yaml_parser_parse(&parser, &e);) {
+    bool has_rules = false;
+    size_t line = 0;
+    for (bool more = true, expression = false; more && yaml_parser_parse(&parser, &e);) {
         bool scalar = e.type == YAML_SCALAR_EVENT;
-        if (scalar && expression && e.data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
+        if (line == 0 && scalar && expression && e.data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
             e.data.scalar.tag != NULL && strcmp((const char *)e.data.scalar.tag, "!") == 0)
-            rc = err_set(err, ERR_INVALID, "%s:%zu: an expression that begins with ! needs quotes",
-                         name, e.start_mark.line + 1);
+            line = e.start_mark.line + 1;
+        has_rules |= scalar && strcmp((const char *)e.data.scalar.value, "rules") == 0;
         expression = scalar && strcmp((const char *)e.data.scalar.value, "expression") == 0;
         more = e.type != YAML_STREAM_END_EVENT;
         yaml_event_delete(&e);
     }
     yaml_parser_delete(&parser);
-    return rc;
+    if (line == 0 || !has_rules)
+        return 0;
+    return err_set(err, ERR_INVALID, "%s:%zu: an expression that begins with ! needs quotes", name,
+                   line);
 }
 
 static int read_stream(struct reader r, struct slice text, yaml_document each, void *arg)

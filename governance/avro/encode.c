@@ -373,8 +373,10 @@ static bool encode_union(struct encoder *e, const struct avro_type *t, uint32_t 
                 return encode_branch(e, t, i, node);
             continue;
         }
-        if (json_string_is(e->doc, name, avro_branch_name(t->part[i])))
-            return encode_branch(e, t, i, json_sibling(e->doc, node, name));
+        if (json_string_is(e->doc, name, avro_branch_name(t->part[i]))) {
+            e->named_node = json_sibling(e->doc, node, name);
+            return encode_branch(e, t, i, e->named_node);
+        }
         others++;
         other = i;
     }
@@ -435,11 +437,23 @@ bool encode_value(struct encoder *e, const struct avro_type *t, uint32_t node)
     return ok;
 }
 
+/* A printable string for a decimal can be text or bytes. The lenient reading of it stands only if
+ * the dialect or another string confirms the sender's notation, and no string contradicts it. */
+static bool has_clear_notation(const struct encoder *e)
+{
+    bool is_native = e->dialect == DIALECT_NATIVE;
+    if (e->decimal_strings.text)
+        return (!is_native || e->decimal_strings.bytes) && !e->decimal_strings.number &&
+               e->ambiguous == JSON_NONE;
+    return is_native || e->ambiguous == JSON_NONE ||
+           (e->decimal_strings.number && !e->decimal_strings.bytes);
+}
+
 /* A record is printed either wholly in Avro's own JSON or wholly in the readable form. */
 static bool encode_root(struct encoder *e)
 {
     size_t before = e->out->n;
-    if (!e->converts || e->dialect != DIALECT_NATIVE) {
+    if (!e->converts || (e->dialect != DIALECT_NATIVE && !e->lenient)) {
         e->steps = AVRO_ENCODE_STEPS;
         bool ok = encode_value(e, e->schema->root, 0);
         if (ok || !e->converts)
@@ -450,6 +464,8 @@ static bool encode_root(struct encoder *e)
     e->steps = AVRO_STEPS_BASE + AVRO_READABLE_STEPS_PER_BYTE * (int64_t)e->doc->text.n;
     if (!encode_value(e, e->schema->root, 0))
         return false;
+    if (e->lenient)
+        return has_clear_notation(e);
     /* It may be Avro's own JSON after all, from before a field became a union. */
     return !e->lacked_branch || e->ambiguous == JSON_NONE ||
            fail(e, e->ambiguous, "logicalType", "could be a number or the bytes of another one");
@@ -466,6 +482,7 @@ static enum schema_verdict encode_whole(const struct avro_schema *s, const struc
                         .arena = &arena,
                         .out = c->out,
                         .converts = converts,
+                        .lenient = c->lenient,
                         .dialect = c->dialect,
                         .ambiguous = JSON_NONE,
                         .problem = c->problem};

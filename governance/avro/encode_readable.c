@@ -216,13 +216,48 @@ static bool is_compact_time(struct slice digits)
            time_parse(slice_str(text), &ms);
 }
 
-/* Digits for a date, such as "20260131" or "2026", are a date in some notation. So are those for a
- * timestamp if they spell a date, unless they count a time from 1971 to about 2286. */
-static bool is_count(const struct avro_clock *c, struct slice text)
+/* Each letter of a layout stands for one digit of a part of a date. */
+static bool fits_date_layout(struct slice digits, const char *layout)
+{
+    static const char letters[] = "Yymdj";
+    static const struct {
+        int least, most;
+    } part[] = {{1900, 2099}, {0, 199}, {1, 12}, {1, 31}, {1, 366}};
+    bool fits = digits.n == strlen(layout);
+    while (fits && *layout) {
+        size_t n = strspn(layout, (char[]){*layout, '\0'}),
+               i = strcspn(letters, (char[]){*layout, '\0'});
+        int64_t v = slice_take_digits(&digits, n);
+        fits = v >= part[i].least && v <= part[i].most;
+        layout += n;
+    }
+    return fits;
+}
+
+/* Is the number a day of the years 1 to 9999 that spells no date, as "2026" and "260131" do? */
+static bool is_day_count(struct slice text)
+{
+    enum { DAYS_BEFORE_1970 = 719162, DAYS_FROM_1970 = 2932896 };
+    static const char layouts[][8] = {"YYYY",   "YYYYmm",  "mmYYYY",  "yymmdd",  "ddmmyy",
+                                      "mmddyy", "YYYYjjj", "yyymmdd", "dmmYYYY", "mddYYYY"};
+    if (slice_take(&text, "-"))
+        return slice_take_int(&text, DAYS_BEFORE_1970) >= 0;
+    struct slice digits = slice_of(text.p, skip_digits(text, 0));
+    for (size_t i = 0; i < sizeof layouts / sizeof *layouts; i++)
+        if (fits_date_layout(digits, layouts[i]))
+            return false;
+    return slice_to_int(digits, DAYS_FROM_1970) >= 0;
+}
+
+/* Digits for a timestamp are not a count if they spell a date, unless they count a time from 1971
+ * to about 2286. */
+static bool is_count(const struct encoder *e, const struct avro_clock *c, struct slice text)
 {
     enum { YEAR_S = 365 * 24 * 60 * 60, SECONDS_MAX_DIGITS = 10 };
-    if (c->shape == CLOCK_DATE || !is_plain_number(text))
+    if (!is_plain_number(text))
         return false;
+    if (c->shape == CLOCK_DATE)
+        return e->lenient && is_day_count(text);
     struct slice digits = slice_of(text.p, skip_digits(text, 0));
     if (c->shape == CLOCK_TIME || !is_compact_time(digits))
         return true;
@@ -245,7 +280,7 @@ static bool take_whole(struct encoder *e, const struct avro_type *t, uint32_t no
     const struct avro_clock *clock =
         json_type(e->doc, node) == JSON_STRING ? readable_clock(e->schema, t) : NULL;
     struct decimal d;
-    if (clock && (e->in_union || !is_count(clock, text)))
+    if (clock && (e->in_union || !is_count(e, clock, text)))
         *why = put_clock(e, t, clock, text);
     else if (!e->in_union && decimal_parse(text, &d))
         *why = put_whole(e, t, &d);
@@ -260,14 +295,42 @@ static bool are_valid_bytes(const struct avro_type *t, struct slice s)
            logical_check(t, 0, s) == NULL;
 }
 
+bool readable_is_only_number(const struct avro_type *t, struct slice text)
+{
+    return t->logical == LOGICAL_DECIMAL && is_plain_number(text) && !are_valid_bytes(t, text);
+}
+
+static bool is_bytes_by_dialect(const struct encoder *e, const struct avro_type *t,
+                                struct slice text)
+{
+    bool is_text = is_printable(text) || (e->dialect == DIALECT_NATIVE && is_untidy_number(text));
+    return !is_text || (e->dialect == DIALECT_CONFLUENT && t->kind != AVRO_RECORD);
+}
+
+/* Also notes the string in e->decimal_strings. Only `decimal` has bytes that can be printable. */
+static bool is_bytes_by_content(struct encoder *e, const struct avro_type *t, uint32_t node,
+                                struct slice text)
+{
+    struct decimal d;
+    bool is_text = is_printable(text);
+    if (text.n == 0 || decimal_parse(text, &d) || is_untidy_number(text) ||
+        (is_text && t->logical != LOGICAL_DECIMAL)) {
+        e->decimal_strings.number |= readable_is_only_number(t, text);
+        return false;
+    }
+    e->decimal_strings.text |= is_text;
+    e->decimal_strings.bytes |= !is_text || (node > 0 && node == e->named_node);
+    return true;
+}
+
 static bool take_decimal(struct encoder *e, const struct avro_type *t, uint32_t node,
                          const char **why)
 {
     struct slice text = text_of(e, node);
     bool is_string = json_type(e->doc, node) == JSON_STRING;
     struct decimal d;
-    bool is_text = is_printable(text) || (e->dialect == DIALECT_NATIVE && is_untidy_number(text));
-    if (is_string && (!is_text || (e->dialect == DIALECT_CONFLUENT && t->kind != AVRO_RECORD)))
+    if (is_string &&
+        (e->lenient ? is_bytes_by_content(e, t, node, text) : is_bytes_by_dialect(e, t, text)))
         return false;
     if (!decimal_parse(text, &d)) {
         *why = slice_find(text, ',') ? "must be a number such as 1234.50; a comma is ambiguous"

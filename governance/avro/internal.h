@@ -137,6 +137,13 @@ struct encoder {
     bool readable;      /* also accept the human-readable form */
     bool in_union;      /* the value is being tried as a branch that it does not name */
     bool lacked_branch; /* Avro's own JSON was rejected for a missing branch name */
+    bool lenient;       /* see struct conversion */
+    struct {
+        bool number;     /* one is a number, and not valid as bytes */
+        bool bytes;      /* one is not text, or names its branch as Avro's own JSON does */
+        bool text;       /* one is other text, and was read as bytes */
+    } decimal_strings;   /* what the strings for decimals show about their sender's notation */
+    uint32_t named_node; /* the last value that has named its branch; 0: none */
     enum dialect dialect;
     uint32_t ambiguous; /* the node for conversion.ambiguous, or JSON_NONE */
     uint32_t depth;
@@ -150,5 +157,7 @@ void encode_sized(struct bytes *out, struct slice s);
 /* encode_readable.c: returns false if the node is not in the type's human-readable form. Otherwise
  * the value is appended, or *why is set. */
 bool readable_encode(struct encoder *e, const struct avro_type *t, uint32_t node, const char **why);
+/* Whether the text spells a number, and its bytes are not a value of this decimal type. */
+bool readable_is_only_number(const struct avro_type *t, struct slice text);
 
 #endif

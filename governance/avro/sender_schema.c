@@ -39,6 +39,13 @@ static bool bytes_differ(const struct avro_type *stored, const struct avro_type 
            (is_decimal(sent) && stored->kind == AVRO_STRING);
 }
 
+static bool is_number_to_both(const struct avro_type *stored, const struct avro_type *sent,
+                              struct slice text)
+{
+    return readable_is_only_number(stored, text) &&
+           (sent->kind == AVRO_STRING || readable_is_only_number(sent, text));
+}
+
 static void describe(const struct avro_schema *s, const struct avro_type *t,
                      char out[MEANING_MAX_BYTES])
 {
@@ -66,9 +73,11 @@ static bool scalar_agrees(struct sender_walk *w, const struct avro_type *stored,
 {
     char ours[MEANING_MAX_BYTES], theirs[MEANING_MAX_BYTES];
     struct slice text = json_raw(&w->doc, node);
-    bool is_string = json_type(&w->doc, node) == JSON_STRING;
+    bool is_bytes =
+        json_type(&w->doc, node) == JSON_STRING && !is_number_to_both(stored, sent, text);
     bool is_count = !slice_find(text, ':') && !slice_find(slice_from(text, text.n > 0), '-');
-    if (!(is_string && bytes_differ(stored, sent)) && !(is_count && counts_differ(w, stored, sent)))
+    is_count = is_count && !slice_eq_str(text, "0"); /* zero is the same in every unit */
+    if (!(is_bytes && bytes_differ(stored, sent)) && !(is_count && counts_differ(w, stored, sent)))
         return true;
     describe(w->stored, stored, ours);
     describe(w->sent, sent, theirs);

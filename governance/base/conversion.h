@@ -20,6 +20,9 @@ struct conversion {
     /* If its rule is empty, it receives the location of the first string that was read as a number
      * although its bytes are a valid value too. May be NULL. */
     struct schema_problem *ambiguous;
+    /* The dialect's own reading has failed, so accept another one if it is the only possible one.
+     */
+    bool lenient;
 };
 
 /* What a new schema does to JSON that was written for an old one, in rising order of harm. */

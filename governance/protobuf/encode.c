@@ -303,8 +303,8 @@ static int by_bits(const void *a, const void *b)
     return (x->node > y->node) - (x->node < y->node);
 }
 
-/* "1" and "01" are the same integer, and readers would keep only the last of their entries. */
-static bool has_distinct_keys(struct encoder *e, const struct proto_field *key, uint32_t map)
+/* "1" and "01" are the same integer, and readers would keep only the last of their values. */
+static bool has_one_value_per_key(struct encoder *e, const struct proto_field *key, uint32_t map)
 {
     if (!e->converts || key->type == PROTO_STRING || key->type == PROTO_BOOL)
         return true;
@@ -317,7 +317,8 @@ static bool has_distinct_keys(struct encoder *e, const struct proto_field *key, 
     }
     qsort(keys, n, sizeof *keys, by_bits);
     for (size_t i = 1; i < n; i++)
-        if (keys[i].bits == keys[i - 1].bits)
+        if (keys[i].bits == keys[i - 1].bits &&
+            !json_equal(e->doc, keys[i].node, e->doc, keys[i - 1].node))
             return fail(e, keys[i].node, "map", "has the same key as an earlier entry");
     return true;
 }
@@ -340,7 +341,7 @@ static bool encode_map(struct encoder *e, const struct proto_field *f, uint32_t 
             return false;
         put_length(e->out, start);
     }
-    return has_distinct_keys(e, key, node);
+    return has_one_value_per_key(e, key, node);
 }
 
 static bool encode_field(struct encoder *e, const struct proto_field *f, uint32_t node)
@@ -452,6 +453,21 @@ static bool encode_value(struct encoder *e, const struct proto_message *m, uint3
     return f && encode_one(e, f, node, true);
 }
 
+/* Could another member of the Any be a part of its well-known message? A Struct takes any name. */
+static bool has_data_beside_value(struct encoder *e, const struct proto_message *m, uint32_t any)
+{
+    for (uint32_t i = any + 1; i < e->doc->node[any].next; i = e->doc->node[i + 1].next) {
+        struct slice name = json_string(e->doc, i, e->arena);
+        bool is_part = m->known == KNOWN_STRUCT || m->known == KNOWN_VALUE;
+        for (uint32_t k = 0; k < m->n; k++)
+            is_part |= slice_eq(m->field[k].name, name);
+        if (is_part && json_type(e->doc, i + 1) != JSON_NULL && !slice_eq_str(name, "@type") &&
+            !slice_eq_str(name, "value"))
+            return true;
+    }
+    return false;
+}
+
 static bool encode_any(struct encoder *e, const struct proto_message *any, uint32_t node)
 {
     uint32_t type = json_get(e->doc, node, "@type");
@@ -475,7 +491,7 @@ static bool encode_any(struct encoder *e, const struct proto_message *any, uint3
     uint32_t value = json_get(e->doc, node, "value");
     if (m->known && value == JSON_NONE)
         return fail(e, node, "Any", "needs \"value\"");
-    if (m->known && e->converts && e->doc->node[node].count > 2)
+    if (m->known && e->converts && has_data_beside_value(e, m, node))
         return fail(e, node, "Any", "may have only \"@type\" and \"value\"");
     if (!(m->known ? encode_message(e, m, value) : encode_fields(e, m, node, true)))
         return false;

@@ -102,6 +102,16 @@ static bool convert_by_older(struct converter *c, struct conversion job)
     return false;
 }
 
+/* This comes last, so that it never changes the branch of a union or the version that a value gets.
+ * Only Avro has more than one reading. */
+static bool convert_leniently(struct converter *c, struct conversion job)
+{
+    job.problem = NULL;
+    job.lenient = true;
+    return c->current.schema && schema_format_of(c->current.schema) == SCHEMA_AVRO &&
+           convert_by(c, &c->current, &job) == SCHEMA_VALID;
+}
+
 /* With a JSON Schema any JSON converts, so only validation tells which ID the frame needs. */
 static bool needs_other_id(struct converter *c)
 {
@@ -130,11 +140,11 @@ enum schema_verdict converter_json(struct converter *c, struct slice json, enum 
 {
     if (c->canonical && c->format <= SCHEMA_JSON && !respell(c, &json, problem))
         return SCHEMA_MALFORMED;
-    const struct conversion job = {json, dialect, &c->out, problem, c->ambiguous};
+    const struct conversion job = {json, dialect, &c->out, problem, c->ambiguous, false};
     enum schema_verdict verdict = convert_by(c, &c->current, &job);
     if (verdict == SCHEMA_MALFORMED || (verdict == SCHEMA_VALID && !needs_other_id(c)))
         return verdict;
-    if (convert_by_older(c, job))
+    if (convert_by_older(c, job) || convert_leniently(c, job))
         return SCHEMA_VALID;
     return verdict == SCHEMA_VALID ? convert_by(c, &c->current, &job) : verdict;
 }

@@ -12,6 +12,6 @@ writ_room(NAME events PURE
     read/request.c read/scan.c read/seen.c read/sse.c read/start.c read/subscription.c read/ticket.c
     read/ticket_routes.c read/topic.c
     send/batcher.c send/broken_text.c send/cloudevents.c send/convert.c send/envelope.c send/headers.c send/lanes.c
-    send/prepare.c send/plain.c send/proxy.c send/record.c send/response.c send/send.c send/send_routes.c
+    send/members.c send/prepare.c send/plain.c send/proxy.c send/record.c send/response.c send/send.c send/send_routes.c
   USES routes catalogue access flows objects quota queue wire timer policy sign schema base
   LIBS libcrypto libsodium)

@@ -139,7 +139,7 @@ def test_a_body_far_too_large(n):
 
 def test_input_that_is_not_sent(n):
     n.make_topic("shop.unsent")
-    assert command(n, "send", "shop.unsent", "-f", "/dev/null", "-f", "-", stdin=b"1")[0] == 2
+    assert command(n, "send", "shop.unsent", "-f", __file__, "-f", "-", stdin=b"1")[0] == 2
     assert "line 2 of standard input" in command(n, "send", "shop.unsent", stdin=b"1\n" + b"2" * (9 << 20))[2]
     assert "only the last --key" in command(n, "read", "shop.unsent", "-k", "a", "-k", "b")[2]
 

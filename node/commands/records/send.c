@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <sodium.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum {
@@ -426,12 +427,33 @@ static int add_all(struct sending *s)
     return rc;
 }
 
+static bool stat_input(const char *path, struct stat *out)
+{
+    return (strcmp(path, "-") == 0 ? fstat(STDIN_FILENO, out) : stat(path, out)) == 0;
+}
+
+/* Only the last --file is read. Does an earlier one name other input? */
+static bool omits_a_file(const struct cli *c)
+{
+    struct stat last, other;
+    for (size_t i = 0; cli_value_at(c, "file", i + 1); i++) {
+        const char *path = cli_value_at(c, "file", i);
+        if (!stat_input(path, &other) || !stat_input(cli_value(c, "file"), &last))
+            return true;
+        bool is_empty =
+            S_ISREG(other.st_mode) ? other.st_size == 0 : strcmp(path, "/dev/null") == 0;
+        if (!is_empty && (other.st_dev != last.st_dev || other.st_ino != last.st_ino))
+            return true;
+    }
+    return false;
+}
+
 static int check_options(const struct cli *c)
 {
     const char *partition = cli_value(c, "partition");
     if ((c->arguments_n > 1) + (cli_value(c, "file") != NULL) + cli_flag(c, "tombstone") > 1)
         return cli_usage(c, "give only one of VALUE, --file and --tombstone");
-    if (cli_value_at(c, "file", 1))
+    if (omits_a_file(c))
         return cli_usage(c, "give only one --file; to send several files, pipe them in with cat");
     if (cli_flag(c, "envelope") && (cli_value(c, "sign") || cli_value(c, "header") ||
                                     cli_flag(c, "raw") || cli_flag(c, "tombstone")))

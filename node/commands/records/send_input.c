@@ -4,6 +4,8 @@
 
 #define UTF8_MARK SLICE_LIT("\xef\xbb\xbf")
 
+enum { UNDECIDED_MAX_BYTES = 8 << 20 };
+
 static struct slice text_from(struct slice text, size_t at)
 {
     return at < text.n ? slice_of(text.p + at, text.n - at) : SLICE_LIT("");
@@ -17,23 +19,6 @@ static void drop_front(struct bytes *b, size_t n)
 }
 
 /* ---- Encodings ---- */
-
-static void detect_encoding(struct value_input *in)
-{
-    struct slice start = bytes_slice(&in->undecoded);
-    in->encoding = INPUT_UNCHANGED;
-    if (in->raw || (in->whole && !in->is_json))
-        return;
-    if (slice_starts(start, UTF8_MARK)) {
-        drop_front(&in->undecoded, UTF8_MARK.n);
-    } else if (slice_starts(start, SLICE_LIT("\xff\xfe")) ||
-               slice_starts(start, SLICE_LIT("\xfe\xff"))) {
-        in->encoding = start.p[0] == 0xff ? INPUT_UTF16_LE : INPUT_UTF16_BE;
-        drop_front(&in->undecoded, 2);
-    } else if (!in->ended && start.n < UTF8_MARK.n && !slice_find(start, '\n')) {
-        in->encoding = INPUT_UNDECIDED;
-    }
-}
 
 static uint32_t code_unit(const struct value_input *in, size_t at)
 {
@@ -63,6 +48,39 @@ static bool decode_utf16(struct value_input *in)
     }
     drop_front(&in->undecoded, at);
     return !in->ended || in->undecoded.n == 0;
+}
+
+/* Where values need not be text, binary data can begin like UTF-16. It is that encoding if it has a
+ * line end in it, or else is valid to its end. */
+static void begin_utf16(struct value_input *in)
+{
+    struct slice all = bytes_slice(&in->undecoded);
+    enum input_encoding encoding = all.p[0] == 0xff ? INPUT_UTF16_LE : INPUT_UTF16_BE;
+    bool is_text = in->is_json || all.n > UNDECIDED_MAX_BYTES ||
+                   memmem(all.p, all.n, encoding == INPUT_UTF16_LE ? "\n\0" : "\0\n", 2);
+    if (!is_text && in->ended) {
+        struct value_input trial = {.encoding = encoding, .ended = true};
+        bytes_add_slice(&trial.undecoded, all);
+        is_text = decode_utf16(&trial);
+        value_input_free(&trial);
+    }
+    in->encoding = is_text ? encoding : in->ended ? INPUT_UNCHANGED : INPUT_UNDECIDED;
+    drop_front(&in->undecoded, is_text ? 2 : 0);
+}
+
+static void detect_encoding(struct value_input *in)
+{
+    struct slice start = bytes_slice(&in->undecoded);
+    in->encoding = INPUT_UNCHANGED;
+    if (in->raw || (in->whole && !in->is_json))
+        return;
+    if (slice_starts(start, UTF8_MARK))
+        drop_front(&in->undecoded, UTF8_MARK.n);
+    else if (slice_starts(start, SLICE_LIT("\xff\xfe")) ||
+             slice_starts(start, SLICE_LIT("\xfe\xff")))
+        begin_utf16(in);
+    else if (!in->ended && start.n < UTF8_MARK.n && !slice_find(start, '\n'))
+        in->encoding = INPUT_UNDECIDED;
 }
 
 bool value_input_add(struct value_input *in, struct slice piece)

@@ -23,8 +23,8 @@ struct value_input {
     struct json_doc doc;
 };
 
-/* An empty piece ends the input. Returns false if the input begins with the byte order mark of
- * UTF-16 and is not such text. */
+/* An empty piece ends the input. Returns false if the input is meant as UTF-16, but is not valid.
+ */
 bool value_input_add(struct value_input *in, struct slice piece);
 /* Returns the next value, which is valid until value_input_add, or SLICE_NULL. An indented value
  * includes the blank lines after it; if `is_idle`, they are not awaited. */

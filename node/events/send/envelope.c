@@ -1,6 +1,6 @@
 /* The envelope form, which gives the key, headers, partition and time of each record. It accepts
  * records as the read route returns them. */
-#include "events/send/parse.h"
+#include "events/send/members.h"
 
 static const char *const members[] = {
     "key", "key_base64", "value", "value_base64", "tombstone", "headers", "partition", "time",
@@ -64,7 +64,7 @@ static void take_header_object(struct send_parser *p, struct send_record *r, uin
         send_add_header(p, r, text, send_member_base64(p, r, object, "value_base64"));
     else
         take_header_text(p, r, text, json_get(doc, object, "value"));
-    send_fail_if_ambiguous(p, r, object);
+    send_fail_if_ambiguous(p, r, object, known);
     if (json_get(doc, object, "value_base64") == JSON_NONE)
         send_fail_if_misplaced(p, r, object, known);
 }
@@ -140,22 +140,6 @@ void send_envelope_record(struct send_parser *p, struct send_record *r, uint32_t
         send_member_time(p, r, object, "time");
 }
 
-/* Returns a member beside the list whose data would be lost, or NULL. Others are allowed, as a
- * page has them. */
-static const char *member_beside_list(const struct json_doc *doc, uint32_t list)
-{
-    static const char *const with_data[] = {"records", "items",        "key",     "key_base64",
-                                            "value",   "value_base64", "headers", "partition"};
-    for (uint32_t name = 1; name < doc->node[0].next; name = doc->node[name + 1].next) {
-        if (name + 1 == list || json_type(doc, name + 1) == JSON_NULL)
-            continue;
-        for (size_t i = 0; i < sizeof with_data / sizeof *with_data; i++)
-            if (json_string_is(doc, name, slice_str(with_data[i])))
-                return with_data[i];
-    }
-    return NULL;
-}
-
 bool send_parse_envelope(struct send_parser *p)
 {
     if (!send_parse_body(p))
@@ -165,7 +149,7 @@ bool send_parse_envelope(struct send_parser *p)
     uint32_t list = json_get(&p->doc, 0, "records");
     if (list == JSON_NONE)
         list = json_get(&p->doc, 0, "items");
-    const char *beside = list == JSON_NONE ? NULL : member_beside_list(&p->doc, list);
+    const char *beside = list == JSON_NONE ? NULL : send_member_beside_list(p, list);
     if (beside)
         return send_reject(p->request, 422, "body.invalid",
                            "the body has \"%s\" beside its array of records; give one array, and "

@@ -35,15 +35,6 @@ void send_fail(struct send_parser *p, struct send_record *r, const char *code, s
 /* The same for a member of the record's object that is not `what` it must be. */
 void send_fail_member(struct send_parser *p, struct send_record *r, const char *member,
                       const char *what);
-/* Missing data is null, and a null value deletes its key. Beside an unknown member, the data is
- * more likely misplaced. Returns a message that says so, or NULL. `known` ends with NULL, and its
- * first member holds the data. */
-const char *send_misplaced_data(struct send_parser *p, uint32_t object, const char *const *known);
-void send_fail_if_misplaced(struct send_parser *p, struct send_record *r, uint32_t object,
-                            const char *const *known);
-/* Whether the node is an object that gives one member two different values. */
-bool send_is_ambiguous(const struct json_doc *doc, uint32_t object);
-void send_fail_if_ambiguous(struct send_parser *p, struct send_record *r, uint32_t object);
 /* For a body that is read as JSON. Windows programs begin a file with one, and RFC 8259 allows a
  * parser to ignore it. */
 void send_skip_byte_order_mark(struct send_parser *p);

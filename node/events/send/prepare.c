@@ -93,11 +93,18 @@ static void assign_partitions(struct send_parser *p)
 
 /* ---- The request ---- */
 
-/* Returns nothing for "identity", and a name that is not supported if the fields disagree. */
+static bool is_gzip(struct slice coding)
+{
+    return slice_eq_nocase(coding, SLICE_LIT("gzip")) ||
+           slice_eq_nocase(coding, SLICE_LIT("x-gzip"));
+}
+
+/* Returns nothing for "identity", and a name that is not supported if the fields disagree. Fields
+ * after gzip do not count: if their codings had been applied, the body would not decompress. */
 static struct slice content_coding(const struct send_input *in)
 {
     struct slice coding = SLICE_NULL;
-    for (size_t i = 0; i < in->fields_n; i++) {
+    for (size_t i = 0; i < in->fields_n && !is_gzip(coding); i++) {
         struct slice value = in->field[i].value;
         if (!slice_eq_str(in->field[i].key, "content-encoding") || value.n == 0 ||
             slice_eq_nocase(value, SLICE_LIT("identity")))
@@ -117,8 +124,7 @@ static bool take_body(struct send_parser *p)
     if (coding.n == 0)
         return true;
     bool deflated = slice_eq_nocase(coding, SLICE_LIT("deflate"));
-    if (!deflated && !slice_eq_nocase(coding, SLICE_LIT("gzip")) &&
-        !slice_eq_nocase(coding, SLICE_LIT("x-gzip")))
+    if (!deflated && !is_gzip(coding))
         return send_reject(p->request, 415, "encoding.unsupported",
                            "Content-Encoding must be gzip or deflate");
     int code = deflated ? wire_inflate(p->body, SEND_BODY_MAX_BYTES, &p->request->inflated, &err)

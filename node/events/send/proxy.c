@@ -1,5 +1,5 @@
 /* The request bodies of the produce routes of Confluent's REST Proxy, versions 2 and 3. */
-#include "events/send/parse.h"
+#include "events/send/members.h"
 
 #include "catalogue/schemas/subjects.h"
 
@@ -35,6 +35,8 @@ static bool is_schema_id(const struct json_doc *doc, uint32_t node)
 }
 
 /* The members of each kind of object. The first one holds the data. */
+static const char *const v2_body_members[] = {"records",      "key_schema",      "key_schema_id",
+                                              "value_schema", "value_schema_id", NULL};
 static const char *const v2_members[] = {"value", "key", "partition", "headers", NULL};
 static const char *const v3_members[] = {"value",   "key",       "partition_id",
                                          "headers", "timestamp", NULL};
@@ -70,6 +72,7 @@ static void take_headers(struct send_parser *p, struct send_record *r, uint32_t 
                          const char *name_member)
 {
     static const char what[] = "an array of objects with a name and a value";
+    const char *const known[] = {"value", name_member, NULL};
     const struct json_doc *doc = &p->doc;
     uint32_t list = json_get(doc, record, "headers");
     if (json_type(doc, list) != JSON_ARRAY) {
@@ -80,8 +83,8 @@ static void take_headers(struct send_parser *p, struct send_record *r, uint32_t 
     for (uint32_t i = json_first(doc, list); i != JSON_NONE && r->state == SEND_WAITING;
          i = json_sibling(doc, list, i)) {
         uint32_t name = json_get(doc, i, name_member);
-        send_fail_if_ambiguous(p, r, i);
-        send_fail_if_misplaced(p, r, i, (const char *const[]){"value", name_member, NULL});
+        send_fail_if_ambiguous(p, r, i, known);
+        send_fail_if_misplaced(p, r, i, known);
         if (json_type(doc, name) == JSON_STRING)
             send_add_header(p, r, json_string(doc, name, p->arena),
                             send_member_base64(p, r, i, "value"));
@@ -138,7 +141,7 @@ bool send_parse_proxy_v2(struct send_parser *p)
     if (json_type(&p->doc, 0) != JSON_OBJECT || p->doc.node[0].count > BODY_MEMBERS_MAX)
         return send_reject(p->request, 422, "body.invalid",
                            "the body must be an object with \"records\"");
-    if (send_is_ambiguous(&p->doc, 0))
+    if (send_is_ambiguous(&p->doc, 0, v2_body_members))
         return send_reject(p->request, 422, "body.invalid", "the body has the same member twice");
     if (!is_schema_id(&p->doc, json_get(&p->doc, 0, "key_schema_id")) ||
         !is_schema_id(&p->doc, json_get(&p->doc, 0, "value_schema_id")))
@@ -166,7 +169,7 @@ static struct send_data v3_data(struct send_parser *p, struct send_record *r, ui
             send_fail_member(p, r, member, "an object with type and data");
         return (struct send_data){0};
     }
-    send_fail_if_ambiguous(p, r, object);
+    send_fail_if_ambiguous(p, r, object, v3_data_members);
     send_fail_if_misplaced(p, r, object, v3_data_members);
     uint32_t name = json_get(doc, object, "type"), id = json_get(doc, object, "schema_id");
     if (!is_schema_id(doc, id)) {

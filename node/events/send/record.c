@@ -68,34 +68,6 @@ void send_fail_member(struct send_parser *p, struct send_record *r, const char *
     send_fail(p, r, "record.invalid", SLICE_NULL, "\"%s\" must be %s", member, what);
 }
 
-const char *send_misplaced_data(struct send_parser *p, uint32_t object, const char *const *known)
-{
-    enum { NAME_SHOWN_BYTES = 64 };
-    const struct json_doc *doc = &p->doc;
-    if (json_type(doc, object) != JSON_OBJECT || json_get(doc, object, known[0]) != JSON_NONE)
-        return NULL;
-    for (uint32_t name = json_first(doc, object); name != JSON_NONE;
-         name = json_sibling(doc, object, name + 1)) {
-        struct slice text = json_raw(doc, name);
-        size_t i = 0;
-        while (known[i] && !json_string_is(doc, name, slice_str(known[i])))
-            i++;
-        text.n = text.n < NAME_SHOWN_BYTES ? text.n : NAME_SHOWN_BYTES;
-        if (!known[i])
-            return arena_printf(p->arena, "Unrecognized field: %.*s, in an object without \"%s\"",
-                                SLICE_FMT(text), known[0]);
-    }
-    return NULL;
-}
-
-void send_fail_if_misplaced(struct send_parser *p, struct send_record *r, uint32_t object,
-                            const char *const *known)
-{
-    const char *why = send_misplaced_data(p, object, known);
-    if (why)
-        send_fail(p, r, "record.invalid", SLICE_NULL, "%s", why);
-}
-
 static struct slice pair_find(const struct wire_record_header *pair, size_t n, const char *name)
 {
     struct slice wanted = slice_str(name);
@@ -269,29 +241,16 @@ void send_member_time(struct send_parser *p, struct send_record *r, uint32_t obj
 }
 
 /* Only one of two members with the same name would count. Large objects are not examined. */
-static bool has_repeated_name(const struct json_doc *doc, uint32_t object, bool allows_equal)
+static bool has_repeated_name(const struct json_doc *doc, uint32_t object)
 {
     enum { MEMBERS_MAX = 32 };
     uint32_t end = doc->node[object].count <= MEMBERS_MAX ? doc->node[object].next : 0;
     for (uint32_t i = object + 1; i < end; i = doc->node[i + 1].next)
         for (uint32_t k = object + 1; k < i; k = doc->node[k + 1].next)
             if (doc->node[i].count == doc->node[k].count &&
-                slice_eq(json_raw(doc, i), json_raw(doc, k)) &&
-                !(allows_equal && slice_eq(json_verbatim(doc, i + 1), json_verbatim(doc, k + 1))))
+                slice_eq(json_raw(doc, i), json_raw(doc, k)))
                 return true;
     return false;
-}
-
-bool send_is_ambiguous(const struct json_doc *doc, uint32_t object)
-{
-    return json_type(doc, object) == JSON_OBJECT && has_repeated_name(doc, object, true);
-}
-
-void send_fail_if_ambiguous(struct send_parser *p, struct send_record *r, uint32_t object)
-{
-    if (send_is_ambiguous(&p->doc, object))
-        send_fail(p, r, "record.invalid", SLICE_NULL,
-                  "an object in the record has the same member twice");
 }
 
 /* Gives a key or value in JSON its broken strings back, and returns the number of such bytes. */
@@ -319,7 +278,7 @@ bool send_read_record(struct send_parser *p, uint32_t node, send_record_reader *
         return false;
     if (json_type(&p->doc, node) != JSON_OBJECT)
         send_fail(p, r, "record.invalid", SLICE_NULL, "a record must be a JSON object");
-    else if (has_repeated_name(&p->doc, node, false))
+    else if (has_repeated_name(&p->doc, node))
         send_fail(p, r, "record.invalid", SLICE_NULL, "the record has the same member twice");
     else
         read(p, r, node);

@@ -176,7 +176,8 @@ static void test_bounds(void **state)
     refused("x:\n  <<: {a: 1}\n", "merge");
     refused("a: !ruby/object x\n", "tags");
     refused("rules:\n- expression: ! has(value.a)\n", "t:2: an expression that begins with !");
-    refused("a: '!'\n---\n{expression: ! (a)}\n", "t:3: an expression that begins with !");
+    refused("a: '!'\n---\n{a: &r {expression: ! (a)}, rules: [*r]}\n",
+            "t:3: an expression that begins with !");
     refused("expression: !has(a) || b\n", "begins with !, | or > needs quotes");
     refused("expression: !has(a) && b\n", "begins with *, & or ! needs quotes");
     refused("kind: Team\nkind: Topic\n", "t:2: kind appears twice; separate documents with");

@@ -61,7 +61,15 @@ static void each_dialect_has_one_reading(void **state)
     } rows[] = {
         {CENTS, "'2'", {"0400c8", "0232", "0232"}},
         {CENTS, "'A'", {"!", "0241", "0241"}},
-        {CENTS, "'12.50'", {"0404e2", "0404e2", "!"}},
+        {CENTS, "'12.50'", {"0404e2", "0404e2", "0404e2"}},
+        {"['null'," CENTS "]", "{'bytes':'A'}", {"020241", "020241", "020241"}},
+        {DAY, "'2'", {"04", "04", "04"}},
+        {DAY, "'2026'", {"!", "!", "!"}},
+        /* A day count in a string does not take the value from a branch that holds it as it is. */
+        {"[{'type':'record','name':'R','fields':[{'name':'d','type':" DAY "}]},"
+         "{'type':'map','values':'string'}]",
+         "{'d':'2'}",
+         {"02020264023200"}},
         {"{'type':'array','items':" CENTS "}",
          "[0,'2']",
          {"0402000400c800", "0402000400c800", "040200023200"}},

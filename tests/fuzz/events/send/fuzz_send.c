@@ -106,10 +106,12 @@ static void run_avro(struct slice json)
     struct bytes value = {0};
     ASSERT(avro_compile(slice_str(text), NULL, 0, &s, NULL, NULL) == 0);
     for (enum dialect d = DIALECT_NATIVE; d <= DIALECT_CONFLUENT; d++) {
-        bytes_clear(&value);
-        if (avro_from_json(s, &(struct conversion){json, d, &value, &problem, NULL}) ==
-            SCHEMA_VALID)
-            ASSERT(avro_judge(s, bytes_slice(&value), scratch, NULL) == SCHEMA_VALID);
+        for (int lenient = 0; lenient < 2; lenient++) {
+            bytes_clear(&value);
+            if (avro_from_json(s, &(struct conversion){json, d, &value, &problem, NULL, lenient}) ==
+                SCHEMA_VALID)
+                ASSERT(avro_judge(s, bytes_slice(&value), scratch, NULL) == SCHEMA_VALID);
+        }
     }
     bytes_free(&value);
     avro_scratch_free(scratch);

@@ -39,8 +39,10 @@ static void marks_select_the_encoding(void **state)
     EXPECT(.whole = true, MARK "1\n2", "1<" MARK "1\n2>");
     EXPECT(0, "\xff\xfex\0\n\0\x3d\xd8\0\xde", "1<x>2<\xf0\x9f\x98\x80>");
     EXPECT(0, "\xfe\xff\0x", "1<x>");
-    EXPECT(0, "\xfe\xff\xd8\x3d", "rejected");
-    EXPECT(0, "\xff\xfe\0\0x\0\0\0", "rejected");
+    EXPECT(0, "\xfe\xff\xd8\x3d", "1<\xfe\xff\xd8\x3d>");
+    EXPECT(.is_json = true, "\xfe\xff\xd8\x3d", "rejected");
+    EXPECT(0, "\xfe\xff\0\n\xd8\x3d", "rejected");
+    EXPECT(0, "\xff\xfe\0\0x\0\0\0\n\0\0\0", "rejected");
 }
 
 static void values_are_found_as_jq_prints_them(void **state)
