@@ -66,8 +66,8 @@ def read_structs() -> dict[str, list[Field]]:
     return structs
 
 
-def read_apis() -> dict[str, Api]:
-    rows = re.findall(r'^API\((\d+),\s*\w+,\s*(\w+),\s*"(\w+)",' + r"\s*(\d+)," * 6, (WIRE / "api.def").read_text(), re.MULTILINE)
+def read_apis(wire: pathlib.Path = WIRE) -> dict[str, Api]:
+    rows = re.findall(r'^API\((\d+),\s*\w+,\s*(\w+),\s*"(\w+)",' + r"\s*(\d+)," * 6, (wire / "api.def").read_text(), re.MULTILINE)
     return {name: Api(int(key), name, prefix, range(int(served), int(last) + 1), int(flexible))
             for key, prefix, name, _, last, served, _, _, flexible in rows}
 
@@ -153,8 +153,8 @@ def take_varint(r: Reader) -> int:
 class Connection:
     """To the listener for clients or, with a token, through the admin listener. `received` has the last response's bytes."""
 
-    def __init__(self, n: node.Node, token: str | None = None, query: str = "") -> None:
-        host, port = (n.me["admin"].removeprefix("http://") if token else n.kafka).split(":")
+    def __init__(self, n: node.Node, token: str | None = None, query: str = "", address: str = "") -> None:
+        host, port = (n.me["admin"].removeprefix("http://") if token else address or n.kafka).split(":")
         self.socket = socket.create_connection((host, int(port)), 120)
         self.responses = self.socket.makefile("rb")
         self.received = b""

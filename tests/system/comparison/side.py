@@ -1,0 +1,202 @@
+"""One side of the comparison: the nodes of one release, the command of one release, and the steps that use them."""
+import contextlib
+import json
+import os
+import pathlib
+import pty
+import shlex
+import subprocess
+import tempfile
+import traceback
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from events_node import EventsNode, Reply, bearer
+from kafka_messages import Connection, Message
+from webhook_receiver import Receiver
+
+import node
+from comparison import wire
+from comparison.lockstep import Diverged, Lockstep
+from comparison.results import parse_output, shown
+from comparison.varying import Normaliser
+
+SETTINGS = ("group-initial-rebalance-delay=0ms", "groups-partitions=1", "cores=1", "memory=1GiB", "scrub-rate=0", "free-space-min=1MiB",
+            "group-lag-interval=1s", "rebalance-after=0s", "catalogue-lease=10s", "liveness-timeout=15s")  # a busy machine must not fence a node
+Result = dict[str, Any]
+Until = Callable[[Any], Any] | None
+
+
+def content(result: Result) -> Any:
+    return next((result[name] for name in ("json", "json_lines", "text") if name in result), result)
+
+
+class Side(contextlib.ExitStack):
+    """Steps go to the cluster `n`. They must succeed, unless they have fails=True, and return the real output or body."""
+    n: EventsNode
+
+    def __init__(self, label: str, program: str, server: tuple[str, str], lockstep: Lockstep, start_s: float) -> None:
+        super().__init__()
+        self.label, self.program, self.server, self.lockstep = label, program, server, lockstep
+        self.report, self.part = lockstep.report, ""
+        self.normaliser = Normaliser(start_s)
+        self.alias = self.normaliser.alias
+        self.record_time_ms = int(start_s - 7200) * 1000 + 123  # equal on all sides, and compared exactly
+        self.directory = pathlib.Path(self.alias(self.enter_context(tempfile.TemporaryDirectory(prefix="writ-compare-")), "directory"))
+        self.receiver = self.enter_context(Receiver())
+        self.callback(self.receiver.shutdown)
+        self.alias(f"127.0.0.1:{self.receiver.server_port}", "receiver")
+        for path in program, server[0]:
+            self.normaliser.add_version(subprocess.run([path, "version"], capture_output=True, text=True, check=True).stdout)
+
+    def play(self, parts: Sequence[Callable[["Side"], None]]) -> None:
+        with self:
+            for part in parts:
+                self.part = part.__name__
+                try:
+                    part(self)
+                except Diverged:
+                    continue
+                except Exception as error:  # noqa: BLE001 - the other sides wait for this one
+                    line = traceback.extract_tb(error.__traceback__)[1]
+                    self.report.fail(f"[{self.label}] {self.part}, line {line.lineno}: {error!r}")
+                with contextlib.suppress(Diverged):
+                    self.note("the end", None)
+
+    def start(self, name: str, *flags: str) -> EventsNode:
+        cluster = EventsNode(*(word for setting in SETTINGS for word in ("--set", setting)), *flags, env={"WRIT_BINARY": self.server[0]})
+        cluster.tool = self.server[1]
+        self.n = self.enter_context(cluster)
+        self.normaliser.add_cluster(name, cluster.status)
+        return cluster
+
+    def write(self, name: str, value: Any) -> None:
+        (self.directory / name).write_text(value if isinstance(value, str) else json.dumps(value))
+
+    def step(self, request: str, perform: Callable[[], tuple[Result, Any]], *, is_query: bool = False, fails: bool = False,
+             until: Until = None, new: str = "", label: str = "", shape: Callable[[Any], Any] | None = None) -> Any:
+        """perform() returns the result, and an error if it is a failure. `until` waits for a certain content. `new` names
+        the random value that the content is or has as a member. `shape` converts the content for the comparison. `label`
+        names the step if the request differs between the sides."""
+        name = f"{self.part}: {self.normaliser.text(label or request)}"
+        result: Result = {}
+        error = None
+
+        def attempt() -> Any:
+            nonlocal result, error
+            result, error = perform()
+            return not until or (bool(error) == fails and until(content(result)))
+
+        def observe() -> Any:
+            if not until:
+                attempt()
+            else:
+                node.wait(attempt, 15 + 3 * self.report.patience_s, lambda: (error, result))
+            value = content(result)
+            if new and bool(error) == fails:
+                self.alias(value.strip() if isinstance(value, str) else value[new], new)
+            shaped = {key: shape(item) if shape and not error and item is value else item for key, item in result.items()}
+            return self.normaliser.result(name, shaped)
+
+        self.lockstep.step(self.label, name, observe, is_query)
+        if bool(error) != fails:
+            self.report.fail(f"[{self.label}] {name} must {'fail' if fails else 'succeed'}: {shown(error or content(result))}")
+        (self.report.rejected if error else self.report.succeeded).add(request)
+        return content(result)
+
+    def note(self, name: str, value: Any) -> None:
+        """Compares something that the scenario has observed itself."""
+        self.step(name, lambda: ({"json": value}, None))
+
+    # ---- commands ----
+
+    def execute(self, line: str, stdin: str = "", token: str = "", stdout: int = subprocess.PIPE) -> subprocess.CompletedProcess[bytes]:
+        """Runs a command without comparing it."""
+        env = {name: value for name, value in os.environ.items() if name == "PATH" or name.endswith("SAN_OPTIONS")}
+        env |= {"HOME": str(self.directory), "TZ": "UTC", "COLUMNS": "200", "WRIT_SERVER": self.n.me["admin"],
+                "WRIT_TOKEN": token or self.n.status["token"]}
+        return subprocess.run([self.program, *shlex.split(line)], input=stdin.encode(), env=env, cwd=self.directory, stdout=stdout,
+                              stderr=subprocess.PIPE, timeout=200, check=False)
+
+    def run(self, line: str, stdin: str = "", token: str = "", **options: Any) -> Any:
+        def perform() -> tuple[Result, Any]:
+            done = self.execute(line, stdin, token)
+            return {"exit": done.returncode, **parse_output(done.stdout)}, done.returncode and f"{done.returncode}: {done.stderr!r}"
+        return self.step(f"writ {line}", perform, **options)
+
+    def query(self, *lines: str, **options: Any) -> Any:
+        """Commands that change nothing."""
+        return [self.run(line, is_query=True, **options) for line in lines][-1]
+
+    def show(self, *lines: str, **options: Any) -> Any:
+        """Commands that change nothing, as a table and as JSON."""
+        return self.query(*(line + form for line in lines for form in ("", " -o json")), **options)
+
+    def on_terminal(self, line: str) -> None:
+        """A command that changes nothing, and whose output fits the buffer of a terminal."""
+        def perform() -> tuple[Result, Any]:
+            screen, device = pty.openpty()
+            with open(screen, "rb", buffering=0) as reader:
+                with open(device, "wb"):
+                    code, output = self.execute(line, stdout=device).returncode, b""
+                with contextlib.suppress(OSError):  # a closed terminal reports EIO
+                    while data := reader.read(4096):
+                        output += data
+            return {"exit": code, "text": output.decode().replace("\r\n", "\n")}, code
+        self.step(f"writ {line} (terminal)", perform, is_query=True)
+
+    def apply(self, *documents: dict[str, Any], flags: str = "", **options: Any) -> None:
+        """Plans and applies the documents, and waits for the leaders of their topics."""
+        file = f"{documents[-1]['name']}.json"
+        self.write(file, documents)
+        self.show(f"plan -f {file} {flags}".strip(), **options)
+        self.run(f"apply -f {file} {flags}".strip(), **options)
+        self.await_leaders()
+
+    def await_leaders(self) -> None:
+        """Also learns the IDs of the topics."""
+        def are_served() -> bool:
+            topics = wire.served_topics(self.n)
+            self.topic_ids = topics or {}
+            return topics is not None
+        node.wait(are_served)
+        for name, topic_id in self.topic_ids.items():
+            self.normaliser.add_topic(name, topic_id)
+
+    # ---- HTTP ----
+
+    def http(self, request: str, body: Any = None, headers: dict[str, str] | None = None, *, token: str | None = None,
+             events: bool = False, **options: Any) -> Any:
+        """By default with the admin token, or anonymously on the events listener. `reply` keeps the whole response."""
+        method, path = request.split(" ")
+        token = self.n.status["token"] if token is None and not events else token
+
+        def perform() -> tuple[Result, Any]:
+            self.reply: Reply = self.n.events(method, path, body, (bearer(token) if token else {}) | (headers or {}), admin=not events)
+            status, fields = self.reply.status, {name.lower(): value for name, value in self.reply.headers.items()}
+            return {"status": status, "headers": fields, **parse_output(self.reply.body)}, status >= 400 and repr(self.reply)
+        return self.step(request + " (events)" * events, perform, **options)
+
+    def get(self, *paths: str, **options: Any) -> Any:
+        return [self.http(f"GET {path}", is_query=True, **options) for path in paths][-1]
+
+    # ---- Kafka ----
+
+    def connect(self, as_admin: bool = False) -> None:
+        """Opens the connection for the following Kafka requests."""
+        self.connection = self.enter_context(Connection(self.n, self.n.status["token"] if as_admin else None))
+        if as_admin:
+            self.report.succeeded.add("POST /v1/kafka")
+
+    def kafka(self, name: str, request: Message, version: int = 32767, **options: Any) -> Any:
+        """In the version that is nearest to the given one."""
+        version = min(max(version, wire.versions(name)[0]), wire.versions(name)[-1])
+
+        def perform() -> tuple[Result, Any]:
+            response = wire.call(self.connection, name, request, version)
+            return {"json": response}, wire.has_error(response) and response
+        return self.step(f"Kafka {name} v{version}", perform, **options)
+
+    def kafka_query(self, name: str, request: Message, **options: Any) -> Any:
+        """A request that can be repeated, in every version."""
+        return [self.kafka(name, request, version, is_query=True, **options) for version in wire.versions(name)][-1]
