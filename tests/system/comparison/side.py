@@ -21,7 +21,7 @@ from comparison.lockstep import Diverged, Lockstep
 from comparison.results import parse_output, shown
 from comparison.varying import Normaliser
 
-SETTINGS = ("group-initial-rebalance-delay=0ms", "groups-partitions=1", "cores=1", "memory=1GiB", "scrub-rate=0", "free-space-min=1MiB",
+SETTINGS = ("group-initial-rebalance-delay=0ms", "groups-partitions=1", "memory=1GiB", "scrub-rate=0", "free-space-min=1MiB",
             "group-lag-interval=1s", "rebalance-after=0s", "catalogue-lease=10s", "liveness-timeout=15s")  # a busy machine must not fence a node
 Result = dict[str, Any]
 Until = Callable[[Any], Any] | None
@@ -50,18 +50,28 @@ class Side(contextlib.ExitStack):
             self.normaliser.add_version(subprocess.run([path, "version"], capture_output=True, text=True, check=True).stdout)
 
     def play(self, parts: Sequence[Callable[["Side"], None]]) -> None:
+        """The first part prepares what the others need."""
         with self:
-            for part in parts:
-                self.part = part.__name__
-                try:
-                    part(self)
-                except Diverged:
-                    continue
-                except Exception as error:  # noqa: BLE001 - the other sides wait for this one
-                    line = traceback.extract_tb(error.__traceback__)[1]
-                    self.report.fail(f"[{self.label}] {self.part}, line {line.lineno}: {error!r}")
-                with contextlib.suppress(Diverged):
-                    self.note("the end", None)
+            if self.play_part(parts[0]):
+                for part in parts[1:]:
+                    self.play_part(part)
+
+    def play_part(self, part: Callable[["Side"], None]) -> bool:
+        """Returns whether all sides have reached its end."""
+        self.part, is_complete = part.__name__, False
+        try:
+            part(self)
+            is_complete = True
+        except Diverged:
+            return False
+        except Exception as error:  # noqa: BLE001 - the other sides wait for this one
+            line = traceback.extract_tb(error.__traceback__)[1].lineno
+            log = self.n.log().splitlines()[-1:] if hasattr(self, "n") else []
+            self.report.fail(f"[{self.label}] {self.part}, line {line}: {error!r}; the node's log ends with {log}")
+        with contextlib.suppress(Diverged):
+            self.note("the end" if is_complete else "an exception", None)
+            return is_complete
+        return False
 
     def start(self, name: str, *flags: str) -> EventsNode:
         cluster = EventsNode(*(word for setting in SETTINGS for word in ("--set", setting)), *flags, env={"WRIT_BINARY": self.server[0]})

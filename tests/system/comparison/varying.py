@@ -41,6 +41,7 @@ MEASURED = [
     ("", "^/headers/(content-length|catalogue-version)|/(catalogue|applied|enforced)_version|_per_second|/lag_seconds"),
     (CATALOGUE_VERSION, "^/json(/items|(/status)?/topics)?/version|^/headers/etag"),
     (AUDIT, "/(seq|head_seq|records)"),
+    ("Kafka Site", "/level"),
     ("DescribeQuorum", "/(high_watermark|log_end_offset)"),
     (f"{STATUS}|{NODES}", "/(raft_id|raft_behind|heard_ago_ms|lease_left_ms|broker_epoch)"),
     (STATUS, "/(pid|uptime_s|free_bytes|contact_age_ms)|/(commit|applied|last|match)_index|/link/(sent|received|dropped)"),
