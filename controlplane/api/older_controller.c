@@ -3,6 +3,8 @@
  * than that the feature does not exist. */
 #include "api/internal.h"
 
+#include "policy/plan_code.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -21,7 +23,7 @@ static bool is_news(const struct json_doc *doc, uint32_t error, struct arena *a)
         return document_field_is_later(pointer);
     if (json_string_is(doc, code, SLICE_LIT("value.invalid"))) /* governance: optional */
         return slice_eq_str(detail, "must be on or off");
-    return json_string_is(doc, code, SLICE_LIT("not-built"));
+    return json_string_is(doc, code, plan_code_slice(VIOLATION_NOT_BUILT));
 }
 
 static bool has_news(const struct bytes *body)

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "policy/plan_code.h"
 
 #include <stdio.h>
 
@@ -122,7 +123,7 @@ static void on_plan_result(struct api_ctx *x, struct api_pending *p, const struc
 static bool judge_without_examples(struct request *r, const struct document_errors *errors)
 {
     for (size_t i = 0; i < errors->n; i++)
-        if (strcmp(errors->item[i].code, "example.invalid") != 0)
+        if (!plan_code_is(errors->item[i].code, VIOLATION_EXAMPLE_INVALID))
             return false;
     for (size_t i = 0; i < r->apply.documents_n; i++) {
         struct request_document *d = &r->apply.documents[i];
@@ -160,11 +161,11 @@ static void on_wrong_examples(struct api_ctx *x, struct api_pending *p, const st
         const char *text[3];
         for (int k = 0; k < 3; k++)
             text[k] = json_cstr(&doc, json_get(&doc, i, member[k]), x->arena);
-        document_errors_add(&all, text[0], text[1], "%s", text[2]);
+        document_errors_copy(&all, text[0], text[1], text[2]);
     }
     for (size_t i = 0; i < r->violations.n; i++)
-        document_errors_add(&all, r->violations.item[i].code, r->violations.item[i].pointer, "%s",
-                            r->violations.item[i].detail);
+        document_errors_copy(&all, r->violations.item[i].code, r->violations.item[i].pointer,
+                             r->violations.item[i].detail);
     api_problem_list(x, 422, "document.refused", refused, &all);
     document_errors_free(&all);
     json_free(&doc);

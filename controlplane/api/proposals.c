@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "catalogue/schemas/subjects.h"
+#include "policy/plan_code.h"
 #include "registry/registry.h"
 
 static const struct view_proposal *asked_for(struct api_ctx *x)
@@ -184,7 +185,7 @@ static void add_conflicts(struct api_ctx *x, const struct view_proposal *p, stru
     bool told = json_parse(&doc, bytes_slice(&answer.body), NULL, NULL) == 0;
     uint32_t list = told ? json_get(&doc, 0, "messages") : JSON_NONE;
     for (uint32_t i = json_first_item(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i))
-        document_errors_add(errors, "schema.incompatible",
+        document_errors_add(errors, VIOLATION_SCHEMA_INCOMPATIBLE,
                             p->is_key ? "/key/schema" : "/value/schema", "%s",
                             json_cstr(&doc, i, x->arena));
     json_free(&doc);

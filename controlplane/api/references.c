@@ -3,12 +3,13 @@
  * up. */
 #include "api/internal.h"
 #include "catalogue/schemas/subjects.h"
+#include "policy/plan_code.h"
 #include "schema/bundle.h"
 
 static void refuse(struct document_errors *errors, struct slice name, const char *what,
                    struct slice subject)
 {
-    document_errors_add(errors, "reference.unknown", "/value/references", "%.*s: %s %.*s",
+    document_errors_add(errors, VIOLATION_REFERENCE_UNKNOWN, "/value/references", "%.*s: %s %.*s",
                         (int)(name.n < 80 ? name.n : 80), (const char *)name.p, what,
                         (int)(subject.n < 80 ? subject.n : 80), (const char *)subject.p);
 }
@@ -55,10 +56,10 @@ bool api_put_references(struct api_ctx *x, struct document *d, struct document_e
         avro_bundle_references(c->value.schema_text, texts, n, &out, &drops_tags);
     else if (errors->n == before &&
              !schema_bundle(c->value.format, c->value.schema_text, texts, n, &out))
-        document_errors_add(errors, "reference.invalid", "/value/references",
+        document_errors_add(errors, VIOLATION_REFERENCE_INVALID, "/value/references",
                             "the schema and those that it refers to must be JSON objects");
     if (drops_tags && c->personal.tags.n > 0)
-        document_errors_add(errors, "reference.invalid", "/value/references",
+        document_errors_add(errors, VIOLATION_REFERENCE_INVALID, "/value/references",
                             AVRO_DROPS_TAGS_MESSAGE);
     if (errors->n == before) {
         c->value.schema_text = arena_copy(&d->arena, bytes_slice(&out));

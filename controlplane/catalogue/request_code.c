@@ -412,7 +412,7 @@ static void get_violations(struct unpack *u, struct result *r)
         unpack_text(u, pointer, sizeof pointer);
         unpack_text(u, detail, sizeof detail);
         if (!u->failed)
-            document_errors_add(&r->violations, code, pointer, "%s", detail);
+            document_errors_copy(&r->violations, code, pointer, detail);
     }
 }
 

@@ -3,6 +3,7 @@
 #include "audit/lines.h"
 #include "base/codec.h"
 #include "cli/internal.h"
+#include "policy/plan_code.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -177,7 +178,7 @@ static bool moves_keys(const cJSON *detail)
     const cJSON *impact;
     cJSON_ArrayForEach(impact, cJSON_GetObjectItemCaseSensitive(detail, "impact"))
     {
-        if (strcmp(answer_text(impact, "code"), "key.moves") == 0)
+        if (plan_code_is(answer_text(impact, "code"), IMPACT_KEY_MOVES))
             return true;
     }
     return false;

@@ -6,25 +6,12 @@
 #include "cli/terminal.h"
 #include "cli/tool.h"
 #include "cli/webhook.h"
+#include "policy/plan_code.h"
 
 #include <stdlib.h>
 #include <unistd.h>
 
 enum { ERRORS_TOLD = 100 }; /* by the node, at most */
-
-bool cli_is_warning(struct slice code)
-{
-    static const char *const codes[] = {
-        "host.unmatched",    "index.unmatched",   "rule.costly",      "rule.field",
-        "rule.optional",     "rule.symbol",       "schema.warning",   "signing.trace-header",
-        "personal.filter",   "personal.untagged", "personal.visible", "personal.withholds",
-        "webhook.unmatched", "rule.type",         "rule.options",     "personal.open",
-        "personal.union"};
-    for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
-        if (slice_eq_str(code, codes[i]))
-            return true;
-    return false;
-}
 
 static void tell_errors(const struct documents *d, const cJSON *errors)
 {
@@ -90,7 +77,7 @@ static void print_changes(const cJSON *plan)
     }
     cJSON_ArrayForEach(change, cJSON_GetObjectItemCaseSensitive(plan, "impact"))
     {
-        bool warning = cli_is_warning(slice_str(answer_text(change, "code")));
+        bool warning = plan_code_is_warning(slice_str(answer_text(change, "code")));
         const char *severity = answer_text(change, "severity"); /* link_check.c */
         if (severity[0] == '\0')
             severity = warning ? "warning" : "impact";

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "base/map.h"
 #include "policy/access.h"
+#include "policy/plan_code.h"
 #include "policy/webhook_group.h"
 
 enum {
@@ -150,7 +151,8 @@ static void select_topics(struct move *m, const cJSON *changes, const cJSON *bef
 
 static void warn_of_topics(const struct move *m, const cJSON *plan)
 {
-    const char *code = m->is_revert ? "link.not-reverted" : "link.skipped";
+    const char *code =
+        plan_code_name(m->is_revert ? IMPACT_LINK_NOT_REVERTED : IMPACT_LINK_SKIPPED);
     const cJSON *impact;
     cJSON_ArrayForEach(impact, output_member(plan, "impact"))
     {

@@ -13,7 +13,4 @@ int cli_load(const struct cli *c, struct documents *d, const char *path);
  * or the exit code after a message. */
 int diff_lacking(const struct cli *c, const struct documents *d, struct bytes *out);
 
-/* change.c: whether an impact with this code is a warning about a document. */
-bool cli_is_warning(struct slice code);
-
 #endif

@@ -42,8 +42,8 @@ static void prepare(struct plan *p, struct slice text, struct request_document *
     schema_unref(key);
     plan_rules_check(p, d, out->schema, errors, NULL);
     if (!plan_has(p, DOCUMENT_TEAM, d->topic.team))
-        document_errors_add(errors, "reference.team-unknown", "/team", "there is no team %.*s",
-                            SLICE_FMT(d->topic.team));
+        document_errors_add(errors, VIOLATION_REFERENCE_TEAM_UNKNOWN, "/team",
+                            "there is no team %.*s", SLICE_FMT(d->topic.team));
     struct policy rules = policy_resolve(p->policy, p->policies_n, d->name);
     document_write(d, &whole);
     rc = json_parse(&doc, bytes_slice(&whole), NULL, NULL);
@@ -92,7 +92,8 @@ static void rehearse(const struct plan *p, const struct request_document *d,
 /* Is this a violation that cannot be checked until a schema is registered? */
 static bool needs_schema(const struct document_error *e)
 {
-    return strcmp(e->code, "policy.format") == 0 || strcmp(e->code, "policy.required") == 0;
+    return plan_code_is(e->code, VIOLATION_POLICY_FORMAT) ||
+           plan_code_is(e->code, VIOLATION_POLICY_REQUIRED);
 }
 
 /* Applies the contract if it has a value schema, and otherwise only checks it. Returns true if
@@ -221,16 +222,16 @@ void adoption_check_policy(struct plan *p, int index, const struct policy *polic
     if (!plan_needs(p, FEATURE_ADOPTION))
         return;
     if (!plan_has(p, DOCUMENT_TEAM, policy->adopt.team))
-        plan_violation(p, index, "reference.team-unknown", "/adopt/team",
+        plan_violation(p, index, VIOLATION_REFERENCE_TEAM_UNKNOWN, "/adopt/team",
                        "there is no team %.*s, neither in the catalogue nor in this set",
                        SLICE_FMT(policy->adopt.team));
     if (policy_governance(p->policy, p->policies_n, policy->prefix, p->v->governance) ==
         GOVERNANCE_OFF)
-        plan_impact(p, "contract.idle", DOCUMENT_POLICY, policy->name, -1,
+        plan_impact(p, IMPACT_CONTRACT_IDLE, DOCUMENT_POLICY, policy->name, -1,
                     "governance is off for this prefix, so no topic is adopted; set governance to "
                     "on or optional");
     if (policy_resolve(p->policy, p->policies_n, policy->prefix).personal_modes.n > 0)
-        plan_impact(p, "contract.idle", DOCUMENT_POLICY, policy->name, -1,
+        plan_impact(p, IMPACT_CONTRACT_IDLE, DOCUMENT_POLICY, policy->name, -1,
                     "personal.modes demands an answer that only a person can give, so no topic "
                     "with this prefix is adopted automatically; use writ adopt");
     struct contract any = {

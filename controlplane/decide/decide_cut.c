@@ -85,7 +85,7 @@ void decide_cut(struct plan *p)
     struct slice team = view_topic_team(p->v, t);
     if (team.n)
         plan_owner(p, -1, team);
-    plan_guard(p, -1, "loses-records", "", "the cut deletes up to %lld records of %.*s",
+    plan_guard(p, -1, GUARD_LOSES_RECORDS, "", "the cut deletes up to %lld records of %.*s",
                (long long)lost, SLICE_FMT(t->name));
     consent_ask_second(p, t, "delete the oldest records of");
     p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(t->name)));

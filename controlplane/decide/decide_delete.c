@@ -18,12 +18,12 @@ static void guard_records(struct plan *p, int index, const struct view_topic *t)
 {
     struct record_facts f = plan_records(p, t);
     if (!f.known) {
-        plan_guard(p, index, "loses-records", "",
+        plan_guard(p, index, GUARD_LOSES_RECORDS, "",
                    "the number of records in %.*s has not been reported yet", SLICE_FMT(t->name));
     } else if (f.records > 0) {
-        plan_impact(p, "records-lost", DOCUMENT_TOPIC, t->name, f.records,
+        plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_TOPIC, t->name, f.records,
                     "its records are deleted with it");
-        plan_guard(p, index, "loses-records", "",
+        plan_guard(p, index, GUARD_LOSES_RECORDS, "",
                    "%.*s holds %s%" PRId64 " records (as reported %" PRId64 " ms ago)",
                    SLICE_FMT(t->name), t->cleanup == CLEANUP_DELETE ? "" : "up to ", f.records,
                    plan_report_age_ms(p));
@@ -72,9 +72,9 @@ static void check_team_free(struct plan *p, int index, struct slice team)
         if (!plan_shows_topic(p, view_topic_name(t)))
             hidden = true;
         else
-            plan_violation(p, index, "team.in-use", "", "the %stopic %.*s belongs to the team %.*s",
-                           t->kept_until_ms ? "deleted " : "", SLICE_FMT(view_topic_name(t)),
-                           SLICE_FMT(team));
+            plan_violation(
+                p, index, VIOLATION_TEAM_IN_USE, "", "the %stopic %.*s belongs to the team %.*s",
+                t->kept_until_ms ? "deleted " : "", SLICE_FMT(view_topic_name(t)), SLICE_FMT(team));
     }
     for (size_t i = 0; i < p->v->documents_n; i++) {
         const struct view_document *d = view_document_at(p->v, i);
@@ -87,17 +87,18 @@ static void check_team_free(struct plan *p, int index, struct slice team)
         if (viewer_sees_document(plan_viewer(p), d->document) == VISIBLE_NOT)
             hidden = true;
         else
-            plan_violation(p, index, "team.in-use", "", "the %s %.*s belongs to the team %.*s",
+            plan_violation(p, index, VIOLATION_TEAM_IN_USE, "",
+                           "the %s %.*s belongs to the team %.*s",
                            d->kind == DOCUMENT_PRODUCER ? "producer" : "webhook",
                            SLICE_FMT(d->name), SLICE_FMT(team));
     }
     for (size_t i = 0; i < p->policies_n; i++)
         if (slice_eq(p->policy[i]->adopt.team, team))
-            plan_violation(p, index, "team.in-use", "",
+            plan_violation(p, index, VIOLATION_TEAM_IN_USE, "",
                            "the policy %.*s adopts topics for the team %.*s",
                            SLICE_FMT(p->policy[i]->name), SLICE_FMT(team));
     if (hidden)
-        plan_violation(p, index, "team.in-use", "",
+        plan_violation(p, index, VIOLATION_TEAM_IN_USE, "",
                        "the team %.*s owns topics or producers that %.*s may not view",
                        SLICE_FMT(team), SLICE_FMT(p->r->principal));
 }

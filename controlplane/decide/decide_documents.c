@@ -16,7 +16,7 @@ static void index_documents(struct plan *p)
     for (size_t i = 0; i < p->apply->documents_n; i++) {
         const struct document *d = p->apply->documents[i].document;
         if (plan_document(p, d->kind, d->name)) {
-            plan_violation(p, (int)i, "document.duplicate", "/name",
+            plan_violation(p, (int)i, VIOLATION_DOCUMENT_DUPLICATE, "/name",
                            "%s %.*s appears twice in the set", document_kind_name(d->kind),
                            SLICE_FMT(d->name));
             continue;
@@ -168,7 +168,7 @@ static bool next_document(struct plan *p)
     plan_one(p, i);
     const char *denied = p->apply->documents[i].denied;
     if (denied && p->created + p->updated > changes && p->out->violations.n == wrong)
-        plan_violation(p, (int)i, "access.denied", "", "%s", denied);
+        plan_violation(p, (int)i, VIOLATION_ACCESS_DENIED, "", "%s", denied);
     return true;
 }
 

@@ -66,7 +66,7 @@ void inherit_rule_set(struct plan *p, const struct view_subject *s, struct slice
     struct slice key = heir_key(p, from, of->format, of->text, &options);
     const struct row *given = map_get(&p->schemas, key);
     if (!given || given->cell[SCHEMA_ID_ID].i != of->id) {
-        plan_impact(p, "schema.rule-set", DOCUMENT_TOPIC, topic, -1,
+        plan_impact(p, IMPACT_SCHEMA_RULE_SET, DOCUMENT_TOPIC, topic, -1,
                     "the new version of %.*s has no ruleSet, so serializers that use it no longer "
                     "mask, encrypt or check fields",
                     SLICE_FMT(s->name));
@@ -76,7 +76,7 @@ void inherit_rule_set(struct plan *p, const struct view_subject *s, struct slice
     of->rules = from->rules;
     memcpy(of->identity, key.p, DIGEST_BYTES);
     plan_impact(
-        p, "schema.rule-set", DOCUMENT_TOPIC, topic, -1,
+        p, IMPACT_SCHEMA_RULE_SET, DOCUMENT_TOPIC, topic, -1,
         "the new version of %.*s inherits the ruleSet that serializers execute; if its rules "
         "do not fit the new schema, accept \"" DROPS_RULE_SET "\"",
         SLICE_FMT(s->name));

@@ -48,7 +48,7 @@ void decide_key_add(struct plan *p)
     }
     char why[128];
     if (!plan_name_ok(key.id, why) || key.id.n > 32) {
-        plan_violation(p, -1, "name.invalid", "/id",
+        plan_violation(p, -1, VIOLATION_NAME_INVALID, "/id",
                        "a key id has 1 to 32 of the characters A-Z a-z 0-9 . _ -");
         return;
     }
@@ -62,7 +62,7 @@ void decide_key_revoke(struct plan *p)
 {
     p->action = "key.revoke";
     if (p->r->key.reason.n > CATALOGUE_REASON_MAX_BYTES) {
-        plan_violation(p, -1, "value.invalid", "/reason", "longer than %d bytes",
+        plan_violation(p, -1, VIOLATION_VALUE_INVALID, "/reason", "longer than %d bytes",
                        CATALOGUE_REASON_MAX_BYTES);
         return;
     }

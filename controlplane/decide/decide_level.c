@@ -21,7 +21,7 @@ static bool none_older(struct plan *p, const struct older_nodes *older, const ch
     for (size_t i = 0; i < older->n; i++)
         which = arena_printf(&p->arena, "%s%s%d", which,
                              i ? ", " : " this is not confirmed for node ", older->id[i]);
-    outcome_set(p->out, ERR_CONFLICT, "nodes.older",
+    outcome_set(p->out, ERR_CONFLICT, plan_code_name(VIOLATION_NODES_OLDER),
                 "%s needs every node at this release or a later one;%s: upgrade, start or remove "
                 "it (writ node remove)",
                 what, which);

@@ -8,7 +8,7 @@ static void tell_asked(struct plan *p, const struct contract *k)
     char window[TIME_TEXT_SIZE];
     bool header = k->once.id == ONCE_HEADER, wide = k->once.replay == REPLAY_TOPIC;
     duration_text(k->once.window_ms, window);
-    plan_impact(p, "once.asked", DOCUMENT_TOPIC, k->name, -1,
+    plan_impact(p, IMPACT_ONCE_ASKED, DOCUMENT_TOPIC, k->name, -1,
                 "a record whose %s%.*s the %s has stored within %s is acknowledged and not stored; "
                 "%s%s",
                 header                          ? "header "
@@ -30,7 +30,7 @@ static void tell_partitions(struct plan *p, const struct contract *k, const stru
         return;
     duration_text(k->once.window_ms, window);
     plan_impact(
-        p, "once.partitions", DOCUMENT_TOPIC, k->name, -1,
+        p, IMPACT_ONCE_PARTITIONS, DOCUMENT_TOPIC, k->name, -1,
         "with %d partitions instead of %d, keys move to other partitions, and once compares "
         "IDs within a partition: for %s, a repeat of a record from before the change can be "
         "stored again; once.replay: topic prevents this",
@@ -58,7 +58,7 @@ static void tell_max_lag(struct plan *p, const struct contract *k, const struct 
     duration_text(kept_ms, kept);
     duration_text(k->compaction.max_lag_ms, limit);
     plan_impact(
-        p, by_signing ? "signing.max-lag" : "once.max-lag", DOCUMENT_TOPIC, k->name, -1,
+        p, by_signing ? IMPACT_SIGNING_MAX_LAG : IMPACT_ONCE_MAX_LAG, DOCUMENT_TOPIC, k->name, -1,
         "%s overrides compaction.max_lag: replaced and deleted values are kept for at least "
         "%s, not at most %s",
         by_signing ? "signing.window" : "once.window", kept, limit);
@@ -72,7 +72,7 @@ void plan_once(struct plan *p, const struct contract *k, const struct view_topic
     tell_max_lag(p, k, old ? old->contract : NULL);
     if (k->once.id == ONCE_NONE) {
         if (was)
-            plan_impact(p, "once.ended", DOCUMENT_TOPIC, k->name, -1,
+            plan_impact(p, IMPACT_ONCE_ENDED, DOCUMENT_TOPIC, k->name, -1,
                         "a record that is sent again is stored again");
         return;
     }

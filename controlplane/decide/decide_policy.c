@@ -60,7 +60,8 @@ void plan_team(struct plan *p, int index, const struct document *d)
     p->grants_moved = true; /* the team's grants now apply to other members */
     plan_owner(p, index, exists ? d->name : SLICE_NULL);
     if (!exists && plan_count(p, DOCUMENT_TEAM) > CATALOGUE_TEAMS_MAX)
-        plan_violation(p, index, "limit.teams", "", "more than %d teams", CATALOGUE_TEAMS_MAX);
+        plan_violation(p, index, VIOLATION_LIMIT_TEAMS, "", "more than %d teams",
+                       CATALOGUE_TEAMS_MAX);
 }
 
 /* Reports the impact of the new policies on an existing topic. A contract or topic that they
@@ -73,16 +74,16 @@ void plan_policy_topic(struct plan *p, const struct policy *policy, const struct
     enum governance now = policy_governance(p->policy, p->policies_n, t->name, p->v->governance);
     if (!t->contract) {
         if (now == GOVERNANCE_ON && t->kind == TOPIC_PLAIN)
-            plan_impact(p, "topic.ungoverned", DOCUMENT_TOPIC, t->name, -1,
+            plan_impact(p, IMPACT_TOPIC_UNGOVERNED, DOCUMENT_TOPIC, t->name, -1,
                         "has no contract: writes to it are rejected until it has one (writ adopt "
                         "prints one)");
         return;
     }
     if (t->governed && now == GOVERNANCE_OFF)
-        plan_impact(p, "topic.unchecked", DOCUMENT_TOPIC, t->name, -1,
+        plan_impact(p, IMPACT_TOPIC_UNCHECKED, DOCUMENT_TOPIC, t->name, -1,
                     "its contract is no longer enforced");
     if (!t->governed && t->contract->mode != MODE_OFF && now != GOVERNANCE_OFF) {
-        plan_impact(p, "topic.checked", DOCUMENT_TOPIC, t->name, -1,
+        plan_impact(p, IMPACT_TOPIC_CHECKED, DOCUMENT_TOPIC, t->name, -1,
                     "its contract was not enforced, and is enforced from now on");
         topic_tell_nobody(p, t->contract);
     }
@@ -98,7 +99,7 @@ void plan_policy_topic(struct plan *p, const struct policy *policy, const struct
     ASSERT(rc == 0);
     policy_check(&resolved, t->contract, &json, &errors);
     for (size_t k = 0; k < errors.n; k++)
-        plan_impact(p, "policy.existing", DOCUMENT_TOPIC, t->name, -1,
+        plan_impact(p, IMPACT_POLICY_EXISTING, DOCUMENT_TOPIC, t->name, -1,
                     "would not be accepted now: %s %s (%s)", errors.item[k].pointer,
                     errors.item[k].detail, errors.item[k].code);
     document_errors_free(&errors);
@@ -123,7 +124,7 @@ static void tell_derived_prefix(struct plan *p, const struct policy *policy)
              slice_starts(rest, SLICE_LIT(LADDER_DEAD_MARK)) ||
              slice_eq_str(rest, QUARANTINE_SUFFIX)) &&
             plan_shows_topic(p, topic) && plan_has(p, DOCUMENT_TOPIC, topic))
-            plan_impact(p, "contract.idle", DOCUMENT_POLICY, policy->name, -1,
+            plan_impact(p, IMPACT_CONTRACT_IDLE, DOCUMENT_POLICY, policy->name, -1,
                         "its rules do not apply to the retry topics, dead letters or quarantine of "
                         "%.*s; retry topics have the rules of that topic",
                         SLICE_FMT(topic));
@@ -135,7 +136,7 @@ void plan_policy(struct plan *p, int index, const struct document *d)
     for (size_t i = 0; i < p->policies_n; i++)
         if (slice_eq(p->policy[i]->prefix, d->policy.prefix) &&
             !slice_eq(p->policy[i]->name, d->policy.name)) {
-            plan_violation(p, index, "policy.prefix-taken", "/prefix",
+            plan_violation(p, index, VIOLATION_POLICY_PREFIX_TAKEN, "/prefix",
                            "the policy %.*s already has this prefix",
                            SLICE_FMT(p->policy[i]->name));
             break;
@@ -153,7 +154,7 @@ void plan_policy(struct plan *p, int index, const struct document *d)
     if (d->policy.adopt.team.n)
         adoption_check_policy(p, index, &d->policy);
     if (plan_count(p, DOCUMENT_POLICY) > CATALOGUE_POLICIES_MAX)
-        plan_violation(p, index, "limit.policies", "", "more than %d policies",
+        plan_violation(p, index, VIOLATION_LIMIT_POLICIES, "", "more than %d policies",
                        CATALOGUE_POLICIES_MAX);
     note_moved(p, &d->policy);
 }
@@ -166,7 +167,7 @@ static void tell_unknown_teams(struct plan *p, const struct grant *g)
         struct slice team =
             slice_starts(who, prefix) ? slice_of(who.p + prefix.n, who.n - prefix.n) : SLICE_NULL;
         if (team.n && !plan_has(p, DOCUMENT_TEAM, team))
-            plan_impact(p, "grant.nobody", DOCUMENT_GRANT, g->name, -1,
+            plan_impact(p, IMPACT_GRANT_NOBODY, DOCUMENT_GRANT, g->name, -1,
                         "there is no team %.*s: it grants no permissions to anyone",
                         SLICE_FMT(team));
     }
@@ -181,10 +182,10 @@ static void tell_unmatched_host(struct plan *p, const struct document *d, struct
     if (is_range && d->kind == DOCUMENT_QUOTA)
         why = "a quota applies to one address, or to each address with \"*\"";
     if (why)
-        plan_impact(p, "host.unmatched", d->kind, d->name, -1,
+        plan_impact(p, WARNING_HOST_UNMATCHED, d->kind, d->name, -1,
                     "the host %.*s can match no client: %s", SLICE_FMT(host), why);
     else if (is_range && !view_allows(p->v, FEATURE_HOST_RANGES))
-        plan_impact(p, "host.unmatched", d->kind, d->name, -1,
+        plan_impact(p, WARNING_HOST_UNMATCHED, d->kind, d->name, -1,
                     "the range %.*s matches no client on nodes that run a release before 0.3.0",
                     SLICE_FMT(host));
 }
@@ -215,6 +216,6 @@ void plan_grant(struct plan *p, int index, const struct document *d)
     if (d->kind == DOCUMENT_QUOTA && d->quota.address.n)
         tell_unmatched_host(p, d, d->quota.address);
     if (plan_count(p, d->kind) > CATALOGUE_GRANTS_MAX)
-        plan_violation(p, index, "limit.grants", "", "more than %d %ss", CATALOGUE_GRANTS_MAX,
-                       document_kind_name(d->kind));
+        plan_violation(p, index, VIOLATION_LIMIT_GRANTS, "", "more than %d %ss",
+                       CATALOGUE_GRANTS_MAX, document_kind_name(d->kind));
 }

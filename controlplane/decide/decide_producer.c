@@ -35,7 +35,7 @@ static void check_public(struct plan *p, int index, const char *pointer, struct 
     struct slice public = slice_of(k->public_key, sizeof k->public_key);
     const char *other = map_get(&p->publics, public);
     if (other && !slice_eq_str(kid, other)) {
-        plan_violation(p, index, "key.public-key-used", pointer,
+        plan_violation(p, index, VIOLATION_KEY_PUBLIC_KEY_USED, pointer,
                        "this public key also belongs to %s", other);
         return;
     }
@@ -48,7 +48,7 @@ static void check_public(struct plan *p, int index, const char *pointer, struct 
         if (slice_eq(r.cell[KEY_KID].b, kid))
             continue;
         bool revoked = r.cell[KEY_STATE].i & KEY_ROW_REVOKED;
-        plan_violation(p, index, "key.public-key-used", pointer,
+        plan_violation(p, index, VIOLATION_KEY_PUBLIC_KEY_USED, pointer,
                        revoked ? "this public key was revoked as %.*s: create a new key"
                                : "this public key already belongs to %.*s",
                        SLICE_FMT(r.cell[KEY_KID].b));
@@ -66,12 +66,12 @@ static void check_new_key(struct plan *p, int index, size_t i, struct slice kid,
     struct row r = row_new(TABLE_KEY);
     r.cell[KEY_KID].b = kid;
     if (rows_rev(&p->c->rows, &r))
-        plan_violation(p, index, "key.id-used", pointer,
+        plan_violation(p, index, VIOLATION_KEY_ID_USED, pointer,
                        "the key id %.*s was used before; ids cannot be reused: choose another",
                        SLICE_FMT(kid));
     key_pointer(i, "/public_key", pointer);
     if (!sign_public_key_ok(k->public_key))
-        plan_violation(p, index, "key.weak", pointer,
+        plan_violation(p, index, VIOLATION_KEY_WEAK, pointer,
                        "not a usable Ed25519 public key (of small order, or not canonical)");
     check_public(p, index, pointer, kid, k);
     map_put(&p->publics, slice_of(k->public_key, sizeof k->public_key),
@@ -86,13 +86,13 @@ static struct producer_key merge_key(struct plan *p, int index, size_t i, struct
     char pointer[64];
     if (memcmp(old->public_key, now->public_key, sizeof old->public_key) != 0) {
         key_pointer(i, "/public_key", pointer);
-        plan_violation(p, index, "key.changed", pointer,
+        plan_violation(p, index, VIOLATION_KEY_CHANGED, pointer,
                        "the key id %.*s has a different public key; add the new one under a new id",
                        SLICE_FMT(old->id));
     }
     if (old->state == KEY_REVOKED) {
         if (now->state == KEY_ACTIVE)
-            plan_impact(p, "key.stays-revoked", DOCUMENT_PRODUCER, name, -1,
+            plan_impact(p, IMPACT_KEY_STAYS_REVOKED, DOCUMENT_PRODUCER, name, -1,
                         "the key %.*s was revoked, and revocation is permanent",
                         SLICE_FMT(old->id));
         k.state = KEY_REVOKED;
@@ -131,7 +131,7 @@ static struct document merge(struct plan *p, int index, const struct document *d
             added->revoked_at_ms = p->r->now_ms;
     }
     if (to->keys_n > CATALOGUE_KEYS_PER_PRODUCER_MAX)
-        plan_violation(p, index, "limit.keys", "/keys",
+        plan_violation(p, index, VIOLATION_LIMIT_KEYS, "/keys",
                        "%zu keys, more than %d (revoked ones count: create a new producer)",
                        to->keys_n, CATALOGUE_KEYS_PER_PRODUCER_MAX);
     return merged;
@@ -177,10 +177,10 @@ static void put_keys(struct plan *p, const struct producer *now, const struct pr
             retirement_revoke_same(p, now->team, &now->key[i], now->key[i].reason);
         /* The list of all keys may be too long to stand in the plan. */
         if (!was)
-            plan_impact(p, "key.added", DOCUMENT_PRODUCER, now->name, -1, "the key %.*s/%.*s",
+            plan_impact(p, IMPACT_KEY_ADDED, DOCUMENT_PRODUCER, now->name, -1, "the key %.*s/%.*s",
                         SLICE_FMT(now->name), SLICE_FMT(now->key[i].id));
         if (was && was->state == KEY_ACTIVE && now->key[i].state == KEY_REVOKED)
-            plan_impact(p, "key.revoked", DOCUMENT_PRODUCER, now->name, -1,
+            plan_impact(p, IMPACT_KEY_REVOKED, DOCUMENT_PRODUCER, now->name, -1,
                         "signatures by %.*s/%.*s are rejected from now on", SLICE_FMT(now->name),
                         SLICE_FMT(now->key[i].id));
     }
@@ -219,7 +219,7 @@ static void lost_grants(struct plan *p, const struct producer *old, const struct
         struct slice topic = view_topic_at(p->v, i)->name;
         if (view_producer_granted(old, topic) && !(now && view_producer_granted(now, topic)) &&
             plan_shows_topic(p, topic))
-            plan_impact(p, "grant-lost", DOCUMENT_PRODUCER, old->name, -1,
+            plan_impact(p, IMPACT_GRANT_LOST, DOCUMENT_PRODUCER, old->name, -1,
                         "may no longer write %.*s", SLICE_FMT(topic));
     }
 }
@@ -228,7 +228,7 @@ void plan_check_team(struct plan *p, int index, struct slice team)
 {
     if (!plan_has(p, DOCUMENT_TEAM, team)) {
         plan_violation(
-            p, index, "reference.team-unknown", "/team",
+            p, index, VIOLATION_REFERENCE_TEAM_UNKNOWN, "/team",
             "there is no team %.*s, neither in the catalogue nor in this set; if that is its "
             "name, add a document with kind: Team and name: %.*s",
             SLICE_FMT(team), SLICE_FMT(team));
@@ -270,7 +270,7 @@ void plan_producer(struct plan *p, int index, const struct document *d)
     if (was)
         lost_grants(p, was, &now.producer);
     if (!old && plan_count(p, DOCUMENT_PRODUCER) > CATALOGUE_PRODUCERS_MAX)
-        plan_violation(p, index, "limit.producers", "", "more than %d producers",
+        plan_violation(p, index, VIOLATION_LIMIT_PRODUCERS, "", "more than %d producers",
                        CATALOGUE_PRODUCERS_MAX);
 }
 
@@ -292,7 +292,7 @@ void plan_producer_delete(struct plan *p, const struct view_document *d)
     lost_grants(p, was, NULL);
     if (was->keys_n > 0)
         plan_impact(
-            p, "key.retired", DOCUMENT_PRODUCER, was->name, -1,
+            p, IMPACT_KEY_RETIRED, DOCUMENT_PRODUCER, was->name, -1,
             "its keys verify only signatures dated until now, and their IDs cannot be used again; "
             "only a revocation stops a stolen key");
 }

@@ -30,8 +30,6 @@ struct change {
     const struct view_subject *subject; /* may be NULL */
 };
 
-static const char guard[] = "breaks-schema";
-
 static const char *pointer_of(const struct change *of)
 {
     return of->is_key ? "/key/schema" : "/value/schema";
@@ -62,7 +60,7 @@ static bool tell_conflicts(const struct change *of, enum schema_level level, con
     struct plan *p = of->p;
     int index = of->index;
     if (found->unknown || found->n == 0)
-        return plan_guard(p, index, guard, pointer,
+        return plan_guard(p, index, GUARD_BREAKS_SCHEMA, pointer,
                           "%s: comparing it with %s exceeds the work limit", name, b->name);
     for (size_t i = 0; i < found->n && i < found->cap; i++) {
         const struct schema_conflict *c = &found->item[i];
@@ -76,15 +74,16 @@ static bool tell_conflicts(const struct change *of, enum schema_level level, con
         bytes_printf(&text, "; %s", c->remedy);
         bool accepted = false;
         if (i == 0)
-            accepted = plan_guard(p, index, guard, pointer, "%s", bytes_cstr(&text));
+            accepted = plan_guard(p, index, GUARD_BREAKS_SCHEMA, pointer, "%s", bytes_cstr(&text));
         else
-            plan_violation(p, index, guard, pointer, "%s", bytes_cstr(&text));
+            plan_violation(p, index, GUARD_BREAKS_SCHEMA, pointer, "%s", bytes_cstr(&text));
         bytes_free(&text);
         if (accepted)
             return true;
     }
     if (found->n > found->cap)
-        plan_violation(p, index, guard, pointer, "and %zu more", found->n - found->cap);
+        plan_violation(p, index, GUARD_BREAKS_SCHEMA, pointer, "and %zu more",
+                       found->n - found->cap);
     return false;
 }
 
@@ -127,7 +126,7 @@ static void check_level(const struct change *of, enum schema_level level)
     if (!is_kept(of, level, &of->was) || !schema_level_is_transitive(level))
         return;
     if (!s)
-        plan_impact(of->p, "schema.unchecked", DOCUMENT_TOPIC, of->k->name, -1,
+        plan_impact(of->p, IMPACT_SCHEMA_UNCHECKED, DOCUMENT_TOPIC, of->k->name, -1,
                     "%s is checked only against the previous %sschema, because the older versions "
                     "are not known here and may still reject the change; writ check --against "
                     "finds them in the output of writ export",
@@ -218,17 +217,17 @@ static void tell_senders(const struct change *of)
     if (is_still_accepted(of, of->was.schema))
         return;
     if (of->k->value.accept == ACCEPT_LATEST)
-        plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+        plan_impact(of->p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, of->k->name, -1,
                     "producers that still send %s will be rejected; value.accept: compatible "
                     "accepts them as long as the new schema can read it",
                     old_name(of));
     else if (breaks(schema_reads, of->now, of->was.schema, &c, more))
-        plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+        plan_impact(of->p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, of->k->name, -1,
                     "producers that still send %s will be rejected, because the new schema cannot "
                     "read it: at %s: %s%s",
                     old_name(of), place_of(&c), c.message, more);
     else if (!schema_reads(of->now, of->was.schema, NULL))
-        plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+        plan_impact(of->p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, of->k->name, -1,
                     "producers that still send %s will be rejected, because comparing it exceeds "
                     "the work limit",
                     old_name(of));
@@ -247,7 +246,7 @@ static void tell_retired(const struct change *of, int32_t oldest, const struct v
     else if (older && breaks(schema_reads, of->now, older, &c, more))
         why = arena_printf(a, "because the new schema cannot read version %d: at %s: %s%s",
                            v->version, place_of(&c), c.message, more);
-    plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+    plan_impact(of->p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, of->k->name, -1,
                 "producers that still send %s of the subject %.*s will be rejected, %s",
                 oldest < v->version ? arena_printf(a, "versions %d to %d", oldest, v->version)
                                     : arena_printf(a, "version %d", v->version),
@@ -296,7 +295,7 @@ static void tell_writers(const struct change *of, const struct view_topic *old)
         const struct schema *writer = v->deleted ? NULL : version_compiled(of->p, v, of->k);
         bytes += ((const struct leaf_schema *)v->schema)->text.n;
         if (writer && schema_resolves(of->was.schema, writer) && !schema_resolves(of->now, writer))
-            plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+            plan_impact(of->p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, of->k->name, -1,
                         "producers that send the schema %d (version %d of the subject %.*s) will "
                         "be rejected, because it does not resolve to the new schema without loss",
                         v->schema->id, v->version, SLICE_FMT(s->name));
@@ -306,7 +305,7 @@ static void tell_writers(const struct change *of, const struct view_topic *old)
 /* Partitioning and compaction use the bytes of a key, including a schema id in front. */
 static void tell_keys_move(const struct change *of, const char *why)
 {
-    plan_impact(of->p, "key.moves", DOCUMENT_TOPIC, of->k->name, -1,
+    plan_impact(of->p, IMPACT_KEY_MOVES, DOCUMENT_TOPIC, of->k->name, -1,
                 "%s, so the same key is written as other bytes: its new records may go to another "
                 "partition, lose their order relative to the old ones, and do not replace them in "
                 "compaction",
@@ -332,7 +331,7 @@ static void tell_json_senders(const struct change *of)
     bool misread = d.change == CONVERSION_MISREAD;
     if (accepted ? !misread : framing_of(of) != FRAMING_NONE) /* see tell_senders */
         return;
-    plan_impact(of->p, "schema.senders", DOCUMENT_TOPIC, of->k->name, -1,
+    plan_impact(of->p, IMPACT_SCHEMA_SENDERS, DOCUMENT_TOPIC, of->k->name, -1,
                 "JSON that is sent over HTTP for %s may be rejected%s: %.*s %s; %s", old_name(of),
                 misread ? " or misread" : "", SLICE_FMT(d.name), d.why,
                 readable && !misread ? "value.accept: compatible converts it by the older version"
@@ -354,22 +353,22 @@ static void tell_users(const struct change *of)
     if (!producers && !kept)
         tell_json_senders(of);
     if (producers)
-        plan_impact(p, "schema.producers", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, k->name, -1,
                     "%s written with %s will be rejected or misread: at %s: %s%s; change the "
                     "producers at the same time, or create a new topic",
                     of->is_key ? "keys" : "values", old_name(of), place_of(&c), c.message, more);
     /* For JSON, both comparisons are the same check. */
     if (breaks(schema_reads, now, known, &other, more) &&
         !(producers && strcmp(c.message, other.message) == 0))
-        plan_impact(p, "schema.backward", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, IMPACT_SCHEMA_BACKWARD, DOCUMENT_TOPIC, k->name, -1,
                     "the new %sschema cannot read the existing records: at %s: %s%s",
                     of->is_key ? "key " : "", place_of(&other), other.message, more);
     if (breaks(schema_reads, known, now, &c, more))
-        plan_impact(p, "schema.forward", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, IMPACT_SCHEMA_FORWARD, DOCUMENT_TOPIC, k->name, -1,
                     "consumers that use %s cannot read new records: at %s: %s%s", old_name(of),
                     place_of(&c), c.message, more);
     if (breaks(schema_keeps_numbers, now, known, &c, more))
-        plan_impact(p, "schema.numbers", DOCUMENT_TOPIC, k->name, -1, "at %s: %s%s; %s",
+        plan_impact(p, IMPACT_SCHEMA_NUMBERS, DOCUMENT_TOPIC, k->name, -1, "at %s: %s%s; %s",
                     place_of(&c), c.message, more, c.remedy);
 }
 
@@ -377,10 +376,10 @@ static void tell_other_format(const struct change *of, enum schema_level level)
 {
     const char *was = schema_format_name(schema_format_of(of->was.schema));
     if (level != LEVEL_NONE)
-        plan_guard(of->p, of->index, guard, pointer_of(of),
+        plan_guard(of->p, of->index, GUARD_BREAKS_SCHEMA, pointer_of(of),
                    "%s: %s is %s, which this format does not read", schema_level_name(level),
                    old_name(of), was);
-    plan_impact(of->p, "schema.producers", DOCUMENT_TOPIC, of->k->name, -1,
+    plan_impact(of->p, IMPACT_SCHEMA_PRODUCERS, DOCUMENT_TOPIC, of->k->name, -1,
                 "producers that still send %s will be rejected: it is %s", old_name(of), was);
 }
 

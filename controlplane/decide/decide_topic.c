@@ -26,7 +26,7 @@ static void check_references(struct plan *p, int index, const struct contract *k
 {
     if (!plan_has(p, DOCUMENT_TEAM, k->team)) {
         plan_violation(
-            p, index, "reference.team-unknown", "/team",
+            p, index, VIOLATION_REFERENCE_TEAM_UNKNOWN, "/team",
             "there is no team %.*s, neither in the catalogue nor in this set; if that is its "
             "name, add a document with kind: Team and name: %.*s",
             SLICE_FMT(k->team), SLICE_FMT(k->team));
@@ -41,15 +41,15 @@ static void check_name(struct plan *p, int index, struct slice name)
 {
     char why[128];
     if (!plan_name_ok(name, why)) {
-        plan_violation(p, index, "name.invalid", "/name", "%s", why);
+        plan_violation(p, index, VIOLATION_NAME_INVALID, "/name", "%s", why);
         return;
     }
     struct slice other = topic_collision(p, name);
     const char *kept = soft_delete_says(p, other);
     if (kept)
-        plan_violation(p, index, "topic.kept", "/name", "%s", kept);
+        plan_violation(p, index, VIOLATION_TOPIC_KEPT, "/name", "%s", kept);
     else if (other.p)
-        plan_violation(p, index, "name.collision", "/name",
+        plan_violation(p, index, VIOLATION_NAME_COLLISION, "/name",
                        "%.*s differs from the topic %.*s only in '.' and '_'", SLICE_FMT(name),
                        SLICE_FMT(other));
 }
@@ -62,20 +62,20 @@ static void check_placement(struct plan *p, int index, const struct contract *k,
                 (k->replicas > partition_replicas_wanted(&old->partition[0]) &&
                  k->replicas > old->replicas_wanted);
     if (more && !topic_replicas_ok(p, k->replicas, why))
-        plan_violation(p, index, "replicas.too-many", "/replicas", "%s", why);
+        plan_violation(p, index, VIOLATION_REPLICAS_TOO_MANY, "/replicas", "%s", why);
     if (k->partitions > CATALOGUE_TOPIC_PARTITIONS_MAX)
-        plan_violation(p, index, "limit.partitions", "/partitions", "more than %d",
+        plan_violation(p, index, VIOLATION_LIMIT_PARTITIONS, "/partitions", "more than %d",
                        CATALOGUE_TOPIC_PARTITIONS_MAX);
     if (!old)
         return;
     if (k->partitions < old->partitions_n)
         plan_violation(
-            p, index, "partitions.shrink", "/partitions",
+            p, index, VIOLATION_PARTITIONS_SHRINK, "/partitions",
             "the topic has %d partitions; the number cannot be decreased%s", old->partitions_n,
             old->link ? " (a link adds those of its source): put this number into the contract"
                       : "");
     if (old->contract && k->value.format != old->contract->value.format)
-        plan_violation(p, index, "value.format-changed", "/value/format",
+        plan_violation(p, index, VIOLATION_VALUE_FORMAT_CHANGED, "/value/format",
                        "a topic's format cannot change (it is %s); create a new topic",
                        schema_format_name(old->contract->value.format));
 }
@@ -146,7 +146,7 @@ static void check_retention(struct plan *p, int index, const struct contract *k,
     if (f.known && f.records == 0)
         return;
     if (!f.known) {
-        plan_guard(p, index, "loses-records", pointer,
+        plan_guard(p, index, GUARD_LOSES_RECORDS, pointer,
                    "a shorter retention may delete records, and the topic's record count has not "
                    "been reported");
         consent_ask_second(p, old, "shorten the retention of");
@@ -156,9 +156,9 @@ static void check_retention(struct plan *p, int index, const struct contract *k,
     bool fits = !time && f.bytes <= k->retention.size_bytes;
     if (fits)
         return;
-    plan_impact(p, "records-lost", DOCUMENT_TOPIC, old->name, f.records,
+    plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_TOPIC, old->name, f.records,
                 "a shorter retention may delete up to %" PRId64 " records", f.records);
-    plan_guard(p, index, "loses-records", pointer,
+    plan_guard(p, index, GUARD_LOSES_RECORDS, pointer,
                "a shorter retention may delete up to %" PRId64 " records (%" PRId64
                " bytes, as reported %" PRId64 " ms ago)",
                f.records, f.bytes, plan_report_age_ms(p));
@@ -274,7 +274,8 @@ static void tell_times(struct plan *p, const struct contract *k, bool is_new)
     if (!p->r->dry_run || p->times_told || k->retention.time_ms < 0 || !((none && is_new) || wide))
         return;
     p->times_told = true;
-    plan_impact(p, wide ? "timestamp.past" : "timestamp.unset", DOCUMENT_TOPIC, k->name, -1,
+    plan_impact(p, wide ? IMPACT_TIMESTAMP_PAST : IMPACT_TIMESTAMP_UNSET, DOCUMENT_TOPIC, k->name,
+                -1,
                 "records with a timestamp older than retention.time are accepted and deleted "
                 "minutes later; %s, or timestamp.source: append gives them the cluster's time",
                 wide ? "a shorter timestamp.past rejects them" : "timestamp.past rejects them");
@@ -283,7 +284,7 @@ static void tell_times(struct plan *p, const struct contract *k, bool is_new)
 static void adopted(struct plan *p, const struct view_topic *old)
 {
     struct record_facts f = plan_records(p, old);
-    plan_impact(p, "topic.adopted", DOCUMENT_TOPIC, old->name, f.known ? f.records : -1,
+    plan_impact(p, IMPACT_TOPIC_ADOPTED, DOCUMENT_TOPIC, old->name, f.known ? f.records : -1,
                 "the topic gets a contract; its existing records were never validated");
 }
 
@@ -292,7 +293,7 @@ static void tell_idle(struct plan *p, const struct contract *k)
 {
     if (k->mode != MODE_OFF &&
         policy_governance(p->policy, p->policies_n, k->name, p->v->governance) == GOVERNANCE_OFF)
-        plan_impact(p, "contract.idle", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, IMPACT_CONTRACT_IDLE, DOCUMENT_TOPIC, k->name, -1,
                     "governance is off for this name: the contract is stored but not enforced; a "
                     "Policy with governance: optional enforces it");
 }
@@ -304,7 +305,7 @@ static void tell_unenforced(struct plan *p, const struct request_document *rd)
         return;
     struct conditions list = conditions_missing(p->v, k, rd->schema, &p->arena);
     for (size_t i = 0; i < list.n; i++)
-        plan_impact(p, "rule.unenforced", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, IMPACT_RULE_UNENFORCED, DOCUMENT_TOPIC, k->name, -1,
                     "the broker does not enforce the condition %.*s of the schema's ruleSet: %s",
                     SLICE_FMT(list.item[i].rule.name),
                     list.item[i].obstacle ? list.item[i].obstacle
@@ -354,7 +355,7 @@ void topic_tell_nobody(struct plan *p, const struct contract *k)
 {
     if (p->impacts < CATALOGUE_IMPACTS_MAX && plan_is_judged(p, k) && !is_granted(p, k->name))
         plan_impact(
-            p, "grant.none", DOCUMENT_TOPIC, k->name, -1,
+            p, IMPACT_GRANT_NONE, DOCUMENT_TOPIC, k->name, -1,
             "no Producer is granted this topic, so every record %s; for clients that do not sign, "
             "grant it to one with principals: [anonymous]",
             k->mode == MODE_SHADOW       ? "will count as a contract violation"
@@ -368,7 +369,7 @@ static void tell_replicas(struct plan *p, const struct contract *k, const struct
     int32_t serving, nodes = assign_eligible(plan_assign(p), &serving);
     if (k->replicas == 1 && nodes > 1 &&
         (!old || partition_replicas_wanted(&old->partition[0]) > 1))
-        plan_impact(p, "replicas.one", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, IMPACT_REPLICAS_ONE, DOCUMENT_TOPIC, k->name, -1,
                     "has one replica in a cluster of %d nodes: it cannot be read or written while "
                     "its node is down, and there is no second copy",
                     nodes);
@@ -416,14 +417,15 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
         (void)plan_takes_protobuf(p, d->topic.key.schema_text);
     tell_times(p, &d->topic, !old || !old->contract);
     if (plan_count(p, DOCUMENT_TOPIC) > CATALOGUE_TOPICS_MAX)
-        plan_violation(p, index, "limit.topics", "", "more than %d topics", CATALOGUE_TOPICS_MAX);
+        plan_violation(p, index, VIOLATION_LIMIT_TOPICS, "", "more than %d topics",
+                       CATALOGUE_TOPICS_MAX);
 }
 
 void plan_topic(struct plan *p, int index, const struct request_document *rd)
 {
     const struct view_topic *old = view_topic_live(p->v, rd->document->name);
     if (old && old->internal) { /* as a new one it has no possible name */
-        plan_violation(p, index, "name.invalid", "/name",
+        plan_violation(p, index, VIOLATION_NAME_INVALID, "/name",
                        "%.*s is an internal topic and cannot have a contract",
                        SLICE_FMT(rd->document->name));
         return;

@@ -38,7 +38,7 @@ void retirement_revoke_same(struct plan *p, struct slice team, const struct prod
         r.cell[KEY_REASON].b = reason.p ? reason : SLICE_LIT("");
         key_row_end(&r, p->r->now_ms);
         facts_put(&p->facts, &r, r.rev);
-        plan_impact(p, "key.revoked", DOCUMENT_PRODUCER, r.cell[KEY_PRODUCER].b, -1,
+        plan_impact(p, IMPACT_KEY_REVOKED, DOCUMENT_PRODUCER, r.cell[KEY_PRODUCER].b, -1,
                     "the retired key %.*s is revoked: %.*s", SLICE_FMT(r.cell[KEY_KID].b),
                     SLICE_FMT(r.cell[KEY_REASON].b));
     }

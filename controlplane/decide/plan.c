@@ -106,17 +106,15 @@ size_t plan_count(struct plan *p, enum document_kind kind)
 static void add_violation(struct plan *p, int index, const char *code, const char *pointer,
                           const char *detail)
 {
-    if (p->out->violations.n >= CATALOGUE_VIOLATIONS_MAX)
-        return;
     char full[160];
     if (index >= 0)
         snprintf(full, sizeof full, "/documents/%d%.120s", index, pointer);
     else
         snprintf(full, sizeof full, "%.150s", pointer);
-    document_errors_add(&p->out->violations, code, full, "%s", detail);
+    document_errors_copy(&p->out->violations, code, full, detail);
 }
 
-void plan_violation(struct plan *p, int index, const char *code, const char *pointer,
+void plan_violation(struct plan *p, int index, enum plan_code code, const char *pointer,
                     const char *fmt, ...)
 {
     char detail[DETAIL_SIZE];
@@ -124,7 +122,7 @@ void plan_violation(struct plan *p, int index, const char *code, const char *poi
     va_start(ap, fmt);
     vsnprintf(detail, sizeof detail, fmt, ap);
     va_end(ap);
-    add_violation(p, index, code, pointer, detail);
+    add_violation(p, index, plan_code_name(code), pointer, detail);
 }
 
 void plan_violations(struct plan *p, int index, struct document_errors *errors)
@@ -135,15 +133,15 @@ void plan_violations(struct plan *p, int index, struct document_errors *errors)
     document_errors_free(errors);
 }
 
-void plan_note_accepted(struct plan *p, const char *guard)
+void plan_note_accepted(struct plan *p, enum plan_code guard)
 {
-    const char *quoted = arena_printf(&p->arena, "\"%s\"", guard);
+    const char *quoted = arena_printf(&p->arena, "\"%s\"", plan_code_name(guard));
     if (!strstr(bytes_cstr(&p->accepted), quoted))
         bytes_printf(&p->accepted, "%s%s", p->accepted.n ? "," : "", quoted);
 }
 
-bool plan_guard(struct plan *p, int index, const char *guard, const char *pointer, const char *fmt,
-                ...)
+bool plan_guard(struct plan *p, int index, enum plan_code guard, const char *pointer,
+                const char *fmt, ...)
 {
     char detail[DETAIL_SIZE], facts[DETAIL_SIZE - 80];
     va_list ap;
@@ -151,12 +149,13 @@ bool plan_guard(struct plan *p, int index, const char *guard, const char *pointe
     vsnprintf(facts, sizeof facts, fmt, ap);
     va_end(ap);
     for (size_t i = 0; i < p->r->accept.n; i++)
-        if (slice_eq_str(p->r->accept.item[i], guard)) {
+        if (slice_eq_str(p->r->accept.item[i], plan_code_name(guard))) {
             plan_note_accepted(p, guard);
             return true;
         }
-    snprintf(detail, sizeof detail, "%s; if this is intended, accept \"%s\"", facts, guard);
-    add_violation(p, index, guard, pointer, detail);
+    snprintf(detail, sizeof detail, "%s; if this is intended, accept \"%s\"", facts,
+             plan_code_name(guard));
+    add_violation(p, index, plan_code_name(guard), pointer, detail);
     return false;
 }
 
@@ -173,11 +172,11 @@ bool plan_owner(struct plan *p, int index, struct slice team)
     if (plan_is_member(p, team, p->r->principal))
         return true;
     if (team.n)
-        plan_violation(p, index, "owner.required", "",
+        plan_violation(p, index, VIOLATION_OWNER_REQUIRED, "",
                        "%.*s is not a member of the team %.*s, which owns %s",
                        SLICE_FMT(p->r->principal), SLICE_FMT(team), p->about ? p->about : "this");
     else
-        plan_violation(p, index, "owner.required", "", "only an administrator may %s%s",
+        plan_violation(p, index, VIOLATION_OWNER_REQUIRED, "", "only an administrator may %s%s",
                        p->about ? "delete " : "do this", p->about ? p->about : "");
     return false;
 }
@@ -325,12 +324,12 @@ static void tell_warnings(struct plan *p, struct slice topic)
     const struct request_document *d = plan_document(p, DOCUMENT_TOPIC, topic);
     struct slice path, message;
     for (size_t i = 0; d && d->schema && schema_warning(d->schema, i, &path, &message); i++)
-        plan_impact(p, "schema.warning", DOCUMENT_TOPIC, topic, -1, "schema at %.*s: %.*s",
+        plan_impact(p, WARNING_SCHEMA_WARNING, DOCUMENT_TOPIC, topic, -1, "schema at %.*s: %.*s",
                     SLICE_FMT(path), SLICE_FMT(message));
     unsigned unmatched = d ? index_items_unmatched(d->document, d->schema) : 0;
     for (size_t i = 0; unmatched >> i; i++)
         if (unmatched >> i & 1)
-            plan_impact(p, "index.unmatched", DOCUMENT_TOPIC, topic, -1,
+            plan_impact(p, WARNING_INDEX_UNMATCHED, DOCUMENT_TOPIC, topic, -1,
                         "index %.*s can match nothing: the schema allows no string or number there",
                         SLICE_FMT(d->document->topic.index.item[i]));
 }
@@ -355,7 +354,7 @@ void plan_change(struct plan *p, const char *action, enum document_kind kind, st
         tell_warnings(p, name);
 }
 
-void plan_impact(struct plan *p, const char *code, enum document_kind kind, struct slice name,
+void plan_impact(struct plan *p, enum plan_code code, enum document_kind kind, struct slice name,
                  int64_t records, const char *fmt, ...)
 {
     char detail[DETAIL_SIZE];
@@ -369,7 +368,7 @@ void plan_impact(struct plan *p, const char *code, enum document_kind kind, stru
     struct json_writer w;
     begin_item(&p->impact, &w);
     json_name(&w, "code");
-    json_put_cstr(&w, code);
+    json_put_cstr(&w, plan_code_name(code));
     json_name(&w, "kind");
     json_put_cstr(&w, document_kind_name(kind));
     json_name(&w, "name");

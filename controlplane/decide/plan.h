@@ -5,6 +5,7 @@
 #include "base/map.h"
 #include "catalogue/internal.h"
 #include "catalogue/outcome.h"
+#include "policy/plan_code.h"
 
 struct viewer;
 
@@ -106,16 +107,16 @@ void plan_mark_gone(struct plan *p, enum document_kind kind, struct slice name);
 struct request_document *plan_document(struct plan *p, enum document_kind kind, struct slice name);
 
 /* index: of the document in the request, or -1. */
-void plan_violation(struct plan *p, int index, const char *code, const char *pointer,
+void plan_violation(struct plan *p, int index, enum plan_code code, const char *pointer,
                     const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 /* Takes errors over, pointers prefixed, and frees them. */
 void plan_violations(struct plan *p, int index, struct document_errors *errors);
 /* A guard: true when it was overridden by name, which the audit record then says; else a violation
  * of that code. */
-bool plan_guard(struct plan *p, int index, const char *guard, const char *pointer, const char *fmt,
-                ...) __attribute__((format(printf, 5, 6)));
+bool plan_guard(struct plan *p, int index, enum plan_code guard, const char *pointer,
+                const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 /* Names the guard in the audit record, once. */
-void plan_note_accepted(struct plan *p, const char *guard);
+void plan_note_accepted(struct plan *p, enum plan_code guard);
 /* How many of this kind there will be, deletions not counted. */
 size_t plan_count(struct plan *p, enum document_kind kind);
 /* The resource's team lets the principal change it (request.owner_checked)? Else a violation. */
@@ -141,7 +142,7 @@ void plan_change(struct plan *p, const char *action, enum document_kind kind, st
 /* A change with given fields: JSON objects {"pointer","old","new"}, comma-separated. */
 void plan_change_fields(struct plan *p, const char *action, enum document_kind kind,
                         struct slice name, struct slice fields);
-void plan_impact(struct plan *p, const char *code, enum document_kind kind, struct slice name,
+void plan_impact(struct plan *p, enum plan_code code, enum document_kind kind, struct slice name,
                  int64_t records, const char *fmt, ...) __attribute__((format(printf, 6, 7)));
 
 /* Judges, answers, and encodes the entry if one is needed. */

@@ -87,8 +87,9 @@ void compaction_check_contract(struct plan *p, int index, const struct contract 
                            ? "compaction deletes records that have a newer record with the same key"
                        : sooner ? "compaction deletes younger records than before"
                                 : "retention deletes records, including the newest of each key";
-    plan_impact(p, "records-lost", DOCUMENT_TOPIC, old->name, f.known ? f.records : -1, "%s", what);
-    plan_guard(p, index, "loses-records", sooner ? "/compaction/min_lag" : "/retention/cleanup",
+    plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_TOPIC, old->name, f.known ? f.records : -1, "%s",
+                what);
+    plan_guard(p, index, GUARD_LOSES_RECORDS, sooner ? "/compaction/min_lag" : "/retention/cleanup",
                "from now on %s", what);
     consent_ask_second(p, old, sooner ? "shorten the compaction lag of" : "change the cleanup of");
 }

@@ -27,7 +27,7 @@ bool consent_for_loss(struct plan *p, struct slice topic)
 
 static void ask_second(struct plan *p, const struct need *n)
 {
-    plan_impact(p, "needs-consent", n->kind, n->name, -1,
+    plan_impact(p, IMPACT_NEEDS_CONSENT, n->kind, n->name, -1,
                 "a policy requires a second person: this change waits for approval");
     waiting_need(p, n);
 }
@@ -100,7 +100,8 @@ struct opening {
     enum document_kind kind;
     struct slice name, team; /* of the document */
     const struct name_list *was;
-    const char *verb; /* "opens", or "closes" for a deny; also the impact code */
+    const char *verb; /* "opens", or "closes" for a deny */
+    bool denies;
 };
 
 static bool covered(const struct name_list *patterns, struct slice topic)
@@ -189,13 +190,15 @@ static void opens(const struct opening *o, struct slice pattern, const struct vi
     if (hidden)
         hidden = arena_printf(&p->arena, "%s of the team %.*s", hidden, SLICE_FMT(team));
     if (!hidden)
-        plan_impact(p, o->verb, o->kind, o->name, -1, "%s %.*s, a topic of the team %.*s", o->verb,
-                    SLICE_FMT(t->name), SLICE_FMT(team));
+        plan_impact(p, o->denies ? IMPACT_CLOSES : IMPACT_OPENS, o->kind, o->name, -1,
+                    "%s %.*s, a topic of the team %.*s", o->verb, SLICE_FMT(t->name),
+                    SLICE_FMT(team));
     else if (!map_put(&p->marks,
                       slice_str(arena_printf(&p->arena, "i%d %.*s %s", o->kind, SLICE_FMT(o->name),
                                              hidden)),
                       p))
-        plan_impact(p, o->verb, o->kind, o->name, -1, "%s %s", o->verb, hidden);
+        plan_impact(p, o->denies ? IMPACT_CLOSES : IMPACT_OPENS, o->kind, o->name, -1, "%s %s",
+                    o->verb, hidden);
     if (p->r->owner_checked && !plan_is_member(p, team, p->r->principal))
         wait_for(
             o, team, t,
@@ -224,7 +227,7 @@ static void opens_later(const struct opening *o, struct slice pattern, bool own)
     if (covered(o->was, pattern) ||
         ((own || brings_own(o, pattern)) && !reaches_other_team(o, begin)))
         return;
-    plan_impact(p, arena_printf(&p->arena, "%s-later", o->verb), o->kind, o->name, -1,
+    plan_impact(p, o->denies ? IMPACT_CLOSES_LATER : IMPACT_OPENS_LATER, o->kind, o->name, -1,
                 "%s every future topic%s", o->verb,
                 begin.n
                     ? arena_printf(&p->arena, " whose name begins with \"%.*s\"", SLICE_FMT(begin))
@@ -263,7 +266,7 @@ void consent_ask_owners(struct plan *p, enum document_kind kind, struct slice na
                         struct slice team, const struct name_list *topics,
                         const struct name_list *was)
 {
-    ask_owners(&(struct opening){p, kind, name, team, was, "opens"}, topics);
+    ask_owners(&(struct opening){p, kind, name, team, was, "opens", false}, topics);
 }
 
 /* Iterates over the teams that own what a pattern of groups or transactional IDs matches. Index
@@ -306,7 +309,8 @@ static void ask_name_owners(const struct opening *o, const char *noun,
                 continue;
             const char *rest = arena_printf(&p->arena, "%s of the team %.*s, named %.*s", noun,
                                             SLICE_FMT(t->name), SLICE_FMT(pattern));
-            plan_impact(p, o->verb, o->kind, o->name, -1, "%s %s", o->verb, rest);
+            plan_impact(p, o->denies ? IMPACT_CLOSES : IMPACT_OPENS, o->kind, o->name, -1, "%s %s",
+                        o->verb, rest);
             wait_for(o, t->name, NULL, rest, NULL);
         }
     }
@@ -353,12 +357,12 @@ void consent_refuse_grant(struct plan *p, int index, const struct grant *g)
     if (!p->r->owner_checked)
         return;
     if (is_narrow(g))
-        plan_violation(p, index, "owner.required", "",
+        plan_violation(p, index, VIOLATION_OWNER_REQUIRED, "",
                        "the Grant %.*s covers resources that belong to no team of %.*s: only their "
                        "owners or an administrator may delete it",
                        SLICE_FMT(g->name), SLICE_FMT(p->r->principal));
     else
-        plan_violation(p, index, "owner.required", "",
+        plan_violation(p, index, VIOLATION_OWNER_REQUIRED, "",
                        "the Grant %.*s covers more than topics, groups and transactional ids: only "
                        "an administrator may create, change or delete it",
                        SLICE_FMT(g->name));
@@ -419,8 +423,11 @@ void consent_ask_grant(struct plan *p, int index, const struct grant *now, const
     }
     if (checked && was && !consent_owns_grant(p, was))
         ask_former_owners(p, now, was);
-    const struct opening o = {
-        .p = p, .kind = DOCUMENT_GRANT, .name = now->name, .verb = now->deny ? "closes" : "opens"};
+    const struct opening o = {.p = p,
+                              .kind = DOCUMENT_GRANT,
+                              .name = now->name,
+                              .verb = now->deny ? "closes" : "opens",
+                              .denies = now->deny};
     ask_owners(&o, &now->topics);
     if (!checked)
         return;
@@ -444,7 +451,7 @@ void consent_tell_new_team(struct plan *p, struct slice team)
                            (slice_starts(pattern, team) || policy_grant_covers(pattern, team));
             }
         if (reaches)
-            plan_impact(p, "team.covered", DOCUMENT_TEAM, team, -1,
+            plan_impact(p, IMPACT_TEAM_COVERED, DOCUMENT_TEAM, team, -1,
                         "the Grant %.*s covers groups or transactional ids that pass from the team "
                         "%.*s to this team",
                         SLICE_FMT(g->name), SLICE_FMT(former->name));

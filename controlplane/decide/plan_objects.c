@@ -131,22 +131,22 @@ static void report_impacts(struct plan *p, const struct contract *was, const str
 {
     char text[TIME_TEXT_SIZE];
     if (attachments_are_stored(was) && !attachments_are_stored(now))
-        plan_impact(p, "attachments.off", DOCUMENT_TOPIC, now->name, -1,
+        plan_impact(p, IMPACT_ATTACHMENTS_OFF, DOCUMENT_TOPIC, now->name, -1,
                     "uploads will be rejected; stored objects stay readable until their records "
                     "are gone");
     if (attachments_are_allowed(was) && !attachments_are_allowed(now))
-        plan_impact(p, "attachments.unchecked", DOCUMENT_TOPIC, now->name, -1,
+        plan_impact(p, IMPACT_ATTACHMENTS_UNCHECKED, DOCUMENT_TOPIC, now->name, -1,
                     "the header " ATTACHMENT_HEADER " will no longer be validated, so consumers "
                     "may receive references to missing objects or to any URL");
     if (!attachments_are_stored(was) || !attachments_are_stored(now))
         return;
     size_text(now->attachments.max_bytes, text);
     if (now->attachments.max_bytes < was->attachments.max_bytes)
-        plan_impact(p, "attachments.smaller", DOCUMENT_TOPIC, now->name, -1,
+        plan_impact(p, IMPACT_ATTACHMENTS_SMALLER, DOCUMENT_TOPIC, now->name, -1,
                     "attachments.max_size: uploads larger than %s will be rejected", text);
     duration_text(attachments_unused_ms(now), text);
     if (attachments_unused_ms(now) < attachments_unused_ms(was))
-        plan_impact(p, "attachments.shorter", DOCUMENT_TOPIC, now->name, -1,
+        plan_impact(p, IMPACT_ATTACHMENTS_SHORTER, DOCUMENT_TOPIC, now->name, -1,
                     "attachments.unused: objects that no record names will be removed %s after "
                     "their upload",
                     text);
@@ -164,7 +164,7 @@ void plan_objects(struct plan *p, int index, const struct contract *k)
         return;
     const char *obstacle = object_store_obstacle(p, k->name);
     if (obstacle)
-        plan_violation(p, index, "attachments.name", "/attachments", "%s", obstacle);
+        plan_violation(p, index, VIOLATION_ATTACHMENTS_NAME, "/attachments", "%s", obstacle);
     else
         create_store(p, k);
 }
@@ -174,7 +174,7 @@ bool object_store_is_named(struct plan *p, int index, struct slice name)
     const struct view_topic *t = view_topic_live(p->v, name);
     if (!t || !view_is_object_store(t))
         return false;
-    plan_violation(p, index, "attachments.name", "/name",
+    plan_violation(p, index, VIOLATION_ATTACHMENTS_NAME, "/name",
                    "%.*s holds the objects of another topic and cannot have a contract",
                    SLICE_FMT(name));
     return true;

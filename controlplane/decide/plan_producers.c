@@ -11,7 +11,8 @@ struct tightening {
 void plan_tell_rejected(struct plan *p, struct slice topic, enum contract_mode mode,
                         const char *field, const char *which)
 {
-    plan_impact(p, "producers.rejected", DOCUMENT_TOPIC, topic, -1, "%s: %s will %s", field, which,
+    plan_impact(p, IMPACT_PRODUCERS_REJECTED, DOCUMENT_TOPIC, topic, -1, "%s: %s will %s", field,
+                which,
                 mode == MODE_SHADOW       ? "count as contract violations"
                 : mode == MODE_QUARANTINE ? "go to the quarantine"
                                           : "be rejected");
@@ -100,7 +101,7 @@ static void check_headers(const struct tightening *t)
     if (was->signing.groups == GROUPS_ALLOW && now->signing.groups != GROUPS_ALLOW)
         tell(t, "signing.groups", "records with a group signature");
     if (was->signing.groups != GROUPS_ALLOW && now->signing.groups == GROUPS_ALLOW)
-        plan_impact(t->p, "signing.groups", DOCUMENT_TOPIC, now->name, -1,
+        plan_impact(t->p, IMPACT_SIGNING_GROUPS, DOCUMENT_TOPIC, now->name, -1,
                     "consumers that verify signatures need a helper of release 0.3.0 or later "
                     "before a producer sends group signatures");
     check_names(t, "signing.headers", "records whose signature does not cover the header",
@@ -170,7 +171,7 @@ void plan_producers(struct plan *p, const struct contract *was, const struct con
 {
     const struct tightening t = {p, was, now};
     if (was->key.canonical != now->key.canonical && contract_key_schema(now) <= SCHEMA_JSON)
-        plan_impact(p, "key.moves", DOCUMENT_TOPIC, now->name, -1,
+        plan_impact(p, IMPACT_KEY_MOVES, DOCUMENT_TOPIC, now->name, -1,
                     "key.canonical changes, so a JSON key that is sent over HTTP may be written as "
                     "other bytes: its new records may go to another partition, and do not replace "
                     "the old ones in compaction");
@@ -207,7 +208,7 @@ void plan_signed_headers(struct plan *p, const struct contract *now)
     for (size_t i = 0; i < now->signing.headers.n; i++)
         if (is_set_by_tracing(now->signing.headers.item[i]))
             plan_impact(
-                p, "signing.trace-header", DOCUMENT_TOPIC, now->name, -1,
+                p, WARNING_SIGNING_TRACE_HEADER, DOCUMENT_TOPIC, now->name, -1,
                 "signing.headers has %.*s, which OpenTelemetry and other tracing libraries set "
                 "after a record is signed; such records are rejected as signature.context",
                 SLICE_FMT(now->signing.headers.item[i]));

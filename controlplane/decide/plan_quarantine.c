@@ -20,15 +20,15 @@ static bool name_is_free(struct plan *p, int index, const struct contract *k, st
 {
     struct slice other = q ? SLICE_NULL : topic_collision(p, name);
     if (name.n > NAME_MAX_BYTES)
-        plan_violation(p, index, "quarantine.name", "/mode",
+        plan_violation(p, index, VIOLATION_QUARANTINE_NAME, "/mode",
                        "quarantine needs a topic %.*s, but names are limited to %d bytes, which "
                        "leaves %zu for this topic's name",
                        SLICE_FMT(name), NAME_MAX_BYTES,
                        NAME_MAX_BYTES - (sizeof QUARANTINE_SUFFIX - 1));
     else if (soft_delete_says(p, other))
-        plan_violation(p, index, "topic.kept", "/mode", "%s", soft_delete_says(p, other));
+        plan_violation(p, index, VIOLATION_TOPIC_KEPT, "/mode", "%s", soft_delete_says(p, other));
     else if ((q && !view_is_quarantine(q)) || plan_document(p, DOCUMENT_TOPIC, name) || other.p)
-        plan_violation(p, index, "quarantine.taken", "/mode",
+        plan_violation(p, index, VIOLATION_QUARANTINE_TAKEN, "/mode",
                        "quarantine needs the name %.*s, but the topic %.*s uses it: delete that "
                        "one, or choose another mode for %.*s",
                        SLICE_FMT(name), SLICE_FMT(other.p ? other : name), SLICE_FMT(k->name));
@@ -123,7 +123,7 @@ static void check_hindered(struct plan *p, int index, struct slice name)
     const struct view_topic *of = p->r->owner_checked ? hindered_by(p, name) : NULL;
     if (of && of->contract && !plan_is_member(p, of->contract->team, p->r->principal))
         plan_violation(
-            p, index, "owner.required", "/name",
+            p, index, VIOLATION_OWNER_REQUIRED, "/name",
             "the name %.*s is reserved for the quarantine of %.*s, a topic of the team %.*s",
             SLICE_FMT(name), SLICE_FMT(of->name), SLICE_FMT(of->contract->team));
 }
@@ -135,7 +135,7 @@ bool quarantine_is_named(struct plan *p, int index, struct slice name)
         check_hindered(p, index, name);
     if (!t || !view_is_quarantine(t))
         return false;
-    plan_violation(p, index, "quarantine.taken", "/name",
+    plan_violation(p, index, VIOLATION_QUARANTINE_TAKEN, "/name",
                    "%.*s is the quarantine of another topic and cannot have a contract",
                    SLICE_FMT(name));
     return true;

@@ -48,7 +48,7 @@ static void tell_retention(struct plan *p, const struct contract *k, const struc
         return;
     duration_text(total_delay_ms(k), delays);
     duration_text(k->retention.time_ms, retention);
-    plan_impact(p, "queue.retention", DOCUMENT_TOPIC, k->name, -1,
+    plan_impact(p, IMPACT_QUEUE_RETENTION, DOCUMENT_TOPIC, k->name, -1,
                 "the retry delays add up to %s and the retention is %s, so %s can lose a record "
                 "that waits for a retry",
                 delays, retention,
@@ -79,7 +79,7 @@ static void tell_unmatched(struct plan *p, const struct webhook *w, const struct
         if (webhook_condition_split(w->filter.values.item[i], &c) && !may_be_other_type(c.text) &&
             !schema_path_may_match(schema, topic->topic.value.schema_text, c.pointer))
             plan_impact(
-                p, "webhook.unmatched", DOCUMENT_WEBHOOK, w->name, -1,
+                p, WARNING_WEBHOOK_UNMATCHED, DOCUMENT_WEBHOOK, w->name, -1,
                 "its filter skips every valid record: the schema of %.*s allows no string or "
                 "number at %.*s",
                 SLICE_FMT(w->topic), SLICE_FMT(c.pointer));
@@ -148,16 +148,16 @@ void plan_tell_queues(struct plan *p, const struct contract *k, const struct vie
     if (old && k->partitions > old->partitions_n &&
         (is_ordered(k) || has_ordered_webhook(p, k->name)))
         plan_impact(
-            p, "queue.partitions", DOCUMENT_TOPIC, k->name, -1,
+            p, IMPACT_QUEUE_PARTITIONS, DOCUMENT_TOPIC, k->name, -1,
             "with %d partitions instead of %d, keys move to other partitions, so queues can "
             "deliver a new record before an unfinished one with its key; to keep the order, "
             "let the groups finish their records first",
             k->partitions, old->partitions_n);
     if (before && is_ordered(before) && !is_ordered(k))
-        plan_impact(p, "queue.unordered", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, IMPACT_QUEUE_UNORDERED, DOCUMENT_TOPIC, k->name, -1,
                     "the contract no longer makes queues deliver the records of a key in order");
     if (before && contract_has_dead_letters(before) && !contract_has_dead_letters(k))
-        plan_impact(p, "queue.drops", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, IMPACT_QUEUE_DROPS, DOCUMENT_TOPIC, k->name, -1,
                     "share groups and HTTP queues will drop the records that they give up; "
                     "queue.dead_letters: keep preserves them as dead letters");
 }

@@ -118,7 +118,7 @@ static void guard_retention(struct plan *p, int index, const struct view_topic *
     struct record_facts f = plan_records(p, t);
     if (f.known && f.records == 0)
         return;
-    plan_guard(p, index, "loses-records", "/retention/time",
+    plan_guard(p, index, GUARD_LOSES_RECORDS, "/retention/time",
                "a shorter retention may delete retry records of %.*s", SLICE_FMT(t->name));
     consent_ask_second(p, t, "shorten the retention of the topic");
 }
@@ -162,7 +162,7 @@ static void tell_rungs(struct plan *p, const struct contract *k, size_t before,
 {
     char room[LADDER_NAME_SIZE];
     if ((size_t)l->rung > k->retry.n && (size_t)l->rung <= before)
-        plan_impact(p, "retry.rung-left", DOCUMENT_TOPIC, t->name, -1,
+        plan_impact(p, IMPACT_RETRY_RUNG_LEFT, DOCUMENT_TOPIC, t->name, -1,
                     "the contract no longer has this delay, but this topic keeps it and still "
                     "accepts records; delete it once the records that now wait in it or in earlier "
                     "retry topics have been read");
@@ -170,7 +170,7 @@ static void tell_rungs(struct plan *p, const struct contract *k, size_t before,
     if (l->rung == LADDER_DEAD && k->retry.n > before && ladder_name_parse(t->name, &usual) &&
         !view_ladder_topic(p->v, l, (int)before + 1))
         plan_impact(
-            p, "retry.rung-new", DOCUMENT_TOPIC, k->name, -1,
+            p, IMPACT_RETRY_RUNG_NEW, DOCUMENT_TOPIC, k->name, -1,
             "a group gets the new delays when it subscribes to their topics, starting with %.*s",
             SLICE_FMT(ladder_name_of(l, (int)before + 1, room)));
 }
@@ -186,7 +186,7 @@ void plan_ladders(struct plan *p, int index, const struct contract *k)
             fit(p, index, k, t, t->parent.rung);
             tell_rungs(p, k, before, t, &t->parent);
         } else if (k->retry.n > 0 && !plan_goes(p, DOCUMENT_TOPIC, t->name)) {
-            plan_violation(p, index, "retry.taken", "/retry",
+            plan_violation(p, index, VIOLATION_RETRY_TAKEN, "/retry",
                            "retry needs topic names such as %.*s, which is already in use: delete "
                            "that topic first",
                            SLICE_FMT(t->name));
@@ -202,7 +202,7 @@ bool ladder_is_named(struct plan *p, int index, struct slice name)
     const struct request_document *d = plan_document(p, DOCUMENT_TOPIC, l.topic);
     if (!view_resolve(p->v, name).hands_back && !(d && d->document->topic.retry.n > 0))
         return false;
-    plan_violation(p, index, "retry.taken", "/name",
+    plan_violation(p, index, VIOLATION_RETRY_TAKEN, "/name",
                    "%.*s is a retry or dead-letter topic of %.*s and cannot have a contract",
                    SLICE_FMT(name), SLICE_FMT(l.topic));
     return true;

@@ -43,7 +43,8 @@ void plan_rules_check(struct plan *p, const struct document *d, struct schema *s
 static void rules_tell_warnings(struct plan *p, struct slice topic, struct document_errors *found)
 {
     for (size_t i = 0; i < found->n; i++)
-        plan_impact(p, found->item[i].code, DOCUMENT_TOPIC, topic, -1, "%s", found->item[i].detail);
+        plan_impact(p, plan_code_find(slice_str(found->item[i].code)), DOCUMENT_TOPIC, topic, -1,
+                    "%s", found->item[i].detail);
     document_errors_free(found);
 }
 
@@ -73,9 +74,9 @@ static void rules_tell_change(struct plan *p, const struct contract *k, const ch
             ? "adds, so records that are valid today may violate it"
             : "declares differently, so records may get other verdicts");
     if (p->apply->keeps_versions)
-        plan_violation(p, -1, "rule.affected", "", "%s", text);
+        plan_violation(p, -1, VIOLATION_RULE_AFFECTED, "", "%s", text);
     else
-        plan_impact(p, "rule.affected", DOCUMENT_TOPIC, k->name, -1, "%s", text);
+        plan_impact(p, IMPACT_RULE_AFFECTED, DOCUMENT_TOPIC, k->name, -1, "%s", text);
 }
 
 /* `now` and `was` have the schemas of the value and the key. */
@@ -131,7 +132,7 @@ static void rules_tell_options(struct plan *p, const struct contract *k, const s
     struct schema *was = NULL;
     if (protovalidate_compare(now, NULL, SLICE_NULL) == 0) {
         plan_impact(
-            p, "rule.options", DOCUMENT_TOPIC, k->name, -1,
+            p, WARNING_RULE_OPTIONS, DOCUMENT_TOPIC, k->name, -1,
             "value.protovalidate has no effect, because the schema has no buf.validate options");
         return;
     }
@@ -141,7 +142,7 @@ static void rules_tell_options(struct plan *p, const struct contract *k, const s
     if (changes & PROTOVALIDATE_ADDED && before >= k->value.protovalidate)
         rules_tell(p, k, "a new or changed buf.validate option", k->value.protovalidate);
     if (changes & PROTOVALIDATE_REMOVED)
-        plan_impact(p, "rule.options", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, WARNING_RULE_OPTIONS, DOCUMENT_TOPIC, k->name, -1,
                     "a buf.validate option is removed or changed, so records that violate it today "
                     "may become valid");
 }
@@ -182,13 +183,14 @@ static void rules_check_stored(struct plan *p, const struct view_topic *t,
     plan_rules_check(p, &d, schema, &errors, &warnings);
     for (size_t i = 0; i < errors.n; i++) {
         const struct document_error *e = &errors.item[i];
-        if (strcmp(e->code, "example.invalid") == 0)
-            plan_impact(p, "policy.existing", DOCUMENT_TOPIC, t->name, -1,
+        enum plan_code code = plan_code_find(slice_str(e->code));
+        if (code == VIOLATION_EXAMPLE_INVALID)
+            plan_impact(p, IMPACT_POLICY_EXISTING, DOCUMENT_TOPIC, t->name, -1,
                         "would not be accepted now: %s %s (%s)", e->pointer, e->detail, e->code);
         else if (plan_shows_topic(p, t->name))
-            plan_violation(p, -1, e->code, "", "Topic %.*s: %s", SLICE_FMT(t->name), e->detail);
+            plan_violation(p, -1, code, "", "Topic %.*s: %s", SLICE_FMT(t->name), e->detail);
         else if (rules_mark(p, SLICE_LIT("/hidden")))
-            plan_violation(p, -1, e->code, "", "a rule does not fit a topic that you may not see");
+            plan_violation(p, -1, code, "", "a rule does not fit a topic that you may not see");
     }
     rules_tell_warnings(p, t->name, &warnings);
     rules_tell_new(p, t, &d, schema, NULL, set);
@@ -289,7 +291,7 @@ static void rules_tell_replaced(struct plan *p, struct rule_entry a, struct rule
         &p->arena, "%s replaces %s, which is not enforced under the prefix \"%.*s\"",
         rule_entry_id(by, by_id), rule_entry_id(replaced, id), SLICE_FMT(by->policy->prefix));
     if (rules_mark(p, slice_str(text)))
-        plan_impact(p, "rule.replaced", DOCUMENT_POLICY, by->policy->name, -1, "%s", text);
+        plan_impact(p, IMPACT_RULE_REPLACED, DOCUMENT_POLICY, by->policy->name, -1, "%s", text);
 }
 
 void plan_rules_policy(struct plan *p, const struct policy *policy, const struct view_document *old)

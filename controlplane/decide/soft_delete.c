@@ -161,7 +161,7 @@ bool soft_delete_keeps(struct plan *p, const struct view_topic *t)
     by.cell[CONFIG_VALUE].b = p->r->principal;
     facts_put_any(&p->facts, &by);
     put_tombstone(p, t, r.cell[CONFIG_TOPIC].b);
-    plan_impact(p, "topic.kept", DOCUMENT_TOPIC, t->name, -1,
+    plan_impact(p, IMPACT_TOPIC_KEPT, DOCUMENT_TOPIC, t->name, -1,
                 "it is kept until %s and can be restored with: writ topic undelete %.*s%s",
                 TIME_TEXT(p->r->now_ms + keep_ms), SLICE_FMT(t->name),
                 t->kind == TOPIC_DEAD_LETTERS ? " (a queue's next dead letter restores it too)"
@@ -287,7 +287,7 @@ void decide_undelete(struct plan *p)
     const char *misfit =
         t->contract ? plan_rules_returning(p, view_topic_document(t, &p->arena)) : NULL;
     if (misfit)
-        plan_impact(p, "producers.rejected", DOCUMENT_TOPIC, p->r->name, -1, "%s", misfit);
+        plan_impact(p, IMPACT_PRODUCERS_REJECTED, DOCUMENT_TOPIC, p->r->name, -1, "%s", misfit);
     soft_delete_undo(p, t);
     q = view_object_store(p->v, t);
     if (q)

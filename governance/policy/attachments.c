@@ -1,6 +1,7 @@
 #include "policy/attachments.h"
 
 #include "base/codec.h"
+#include "policy/plan_code.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -125,10 +126,10 @@ void attachments_check(struct document_errors *errors, const struct contract *c)
         char pointer[48];
         (void)snprintf(pointer, sizeof pointer, "/attachments/prefixes/%zu", i);
         if (fault)
-            document_errors_add(errors, "value.invalid", pointer, "%s", fault);
+            document_errors_add(errors, VIOLATION_VALUE_INVALID, pointer, "%s", fault);
     }
     if (c->attachments.unused_ms >= 0 && !attachments_are_stored(c))
-        document_errors_add(errors, "value.invalid", "/attachments/unused",
+        document_errors_add(errors, VIOLATION_VALUE_INVALID, "/attachments/unused",
                             "has no meaning without attachments.max_size");
 }
 

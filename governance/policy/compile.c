@@ -1,5 +1,6 @@
 /* A contract's schemas compiled, and its examples judged by them. */
 #include "policy/contract.h"
+#include "policy/plan_code.h"
 #include "policy/rule_set.h"
 
 #include <stdio.h>
@@ -24,10 +25,10 @@ static bool judge_examples(const struct schema_part *part, const struct schema *
         char pointer[64];
         (void)snprintf(pointer, sizeof pointer, "%s/examples/%zu", part->pointer, i);
         if (v == SCHEMA_MALFORMED)
-            document_errors_add(errors, "example.invalid", pointer, "the example is not JSON: %s",
-                                problem.message);
+            document_errors_add(errors, VIOLATION_EXAMPLE_INVALID, pointer,
+                                "the example is not JSON: %s", problem.message);
         else if (v != SCHEMA_VALID)
-            document_errors_add(errors, "example.invalid", pointer,
+            document_errors_add(errors, VIOLATION_EXAMPLE_INVALID, pointer,
                                 "the example is not valid under the schema: %s%s%s", problem.path,
                                 problem.path[0] ? " " : "", problem.message);
     }
@@ -50,7 +51,7 @@ static int compile_part(const struct schema_part *part, const struct contract *c
     if (schema_compile(part->format, part->text, NULL, 0, &options, &schema, &problem, &err) != 0) {
         char pointer[64];
         (void)snprintf(pointer, sizeof pointer, "%s/schema", part->pointer);
-        document_errors_add(errors, "schema.refused", pointer, "%s", err.msg);
+        document_errors_add(errors, VIOLATION_SCHEMA_REFUSED, pointer, "%s", err.msg);
         return ERR_INVALID;
     }
     if (!judge_examples(part, schema, errors)) {

@@ -332,7 +332,7 @@ struct document {
 
 /* One reason why a document is refused. pointer is a JSON Pointer into the document. */
 struct document_error {
-    char code[48]; /* "field.unknown", "value.invalid", "not-built", "policy.naming", ... */
+    char code[48]; /* of plan_codes.def, possibly that of a newer node */
     char pointer[160];
     char detail[320];
 };
@@ -340,9 +340,11 @@ struct document_error {
 struct document_errors {
     struct document_error *item; /* owned */
     size_t n, cap;
+    size_t omitted; /* further errors, for which there was no room */
 };
-void document_errors_add(struct document_errors *es, const char *code, const char *pointer,
-                         const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+/* Adds an error that was found elsewhere. plan_code.h has the function that reports a new one. */
+void document_errors_copy(struct document_errors *es, const char *code, const char *pointer,
+                          const char *detail);
 /* As a JSON array, whole: each with code, pointer and detail. */
 void document_errors_write(const struct document_errors *es, struct json_writer *w);
 void document_errors_free(struct document_errors *es);

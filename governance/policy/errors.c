@@ -5,19 +5,29 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-void document_errors_add(struct document_errors *es, const char *code, const char *pointer,
-                         const char *fmt, ...)
+void document_errors_copy(struct document_errors *es, const char *code, const char *pointer,
+                          const char *detail)
 {
-    if (es->n == DOCUMENT_ERRORS_MAX)
-        return; /* a hundred reasons are enough to refuse */
+    if (es->n == DOCUMENT_ERRORS_MAX) {
+        es->omitted++;
+        return;
+    }
     MEM_ROOM(es->item, es->n, es->cap, 8);
     struct document_error *e = &es->item[es->n++];
     (void)snprintf(e->code, sizeof e->code, "%s", code);
     (void)snprintf(e->pointer, sizeof e->pointer, "%s", pointer);
+    (void)snprintf(e->detail, sizeof e->detail, "%s", detail);
+}
+
+void document_errors_add(struct document_errors *es, enum plan_code code, const char *pointer,
+                         const char *fmt, ...)
+{
+    char detail[sizeof es->item->detail];
     va_list ap;
     va_start(ap, fmt);
-    (void)vsnprintf(e->detail, sizeof e->detail, fmt, ap);
+    (void)vsnprintf(detail, sizeof detail, fmt, ap);
     va_end(ap);
+    document_errors_copy(es, plan_code_name(code), pointer, detail);
 }
 
 void document_errors_write(const struct document_errors *es, struct json_writer *w)

@@ -5,6 +5,7 @@
 #define POLICY_FIELDS_H
 
 #include "policy/contract.h"
+#include "policy/plan_code.h"
 
 enum field_type {
     FIELD_NAME,        /* struct slice: [A-Za-z0-9._-], not "." or ".." */

@@ -64,7 +64,7 @@ void later_read(struct parse *p, struct contract *c)
         break;
     }
     if (is_set(c) && c->tag_names.n == POLICY_TAGS_MAX)
-        document_errors_add(p->errors, "limit", "/tags",
+        document_errors_add(p->errors, VIOLATION_LIMIT, "/tags",
                             "has %d entries; at most %d with timestamp", POLICY_TAGS_MAX,
                             POLICY_TAGS_MAX - 1);
 }

@@ -21,7 +21,7 @@ static void read_short_form(struct document_errors *errors, struct contract *c)
         return;
     if ((c->once.id != ONCE_NONE && c->once.id != ONCE_SIGNATURE) || c->once.header.n > 0 ||
         (c->once.replay != REPLAY_UNSET && c->once.replay != replay)) {
-        document_errors_add(errors, "value.invalid", "/signing/replay",
+        document_errors_add(errors, VIOLATION_VALUE_INVALID, "/signing/replay",
                             "is shorthand for once and conflicts with it; use once.replay");
         return;
     }
@@ -38,11 +38,11 @@ static void check_retention(struct document_errors *errors, const struct contrac
         c->retention.cleanup != CLEANUP_COMPACT) {
         duration_text(c->retention.time_ms, time);
         document_errors_add(
-            errors, "value.invalid", "/once/window",
+            errors, VIOLATION_VALUE_INVALID, "/once/window",
             "is longer than retention.time, %s: ids are kept only as long as their records", time);
     }
     if (c->retention.size_bytes >= 0)
-        document_errors_add(errors, "value.invalid", "/retention/bytes",
+        document_errors_add(errors, VIOLATION_VALUE_INVALID, "/retention/bytes",
                             "may delete records within once.window, and their ids with them; limit "
                             "the topic with retention.time instead");
 }
@@ -55,18 +55,19 @@ void once_read(struct document_errors *errors, struct contract *c)
     if (c->once.id == ONCE_NONE) {
         if (c->once.window_ms >= 0 || c->once.replay != REPLAY_UNSET)
             document_errors_add(
-                errors, "field.missing", "/once/id",
+                errors, VIOLATION_FIELD_MISSING, "/once/id",
                 "specify what identifies a record: id: signature, id: cloudevent, or header: NAME");
         return;
     }
     if (c->once.id == ONCE_HEADER && c->once.header.n == 0)
-        document_errors_add(errors, "field.missing", "/once/header",
+        document_errors_add(errors, VIOLATION_FIELD_MISSING, "/once/header",
                             "id: header requires a header name");
     if (c->once.id != ONCE_HEADER && c->once.header.n > 0)
-        document_errors_add(errors, "value.invalid", "/once/header", "has no meaning with id: %s",
+        document_errors_add(errors, VIOLATION_VALUE_INVALID, "/once/header",
+                            "has no meaning with id: %s",
                             c->once.id == ONCE_SIGNATURE ? "signature" : "cloudevent");
     if (slice_eq_str(c->once.header, SIGN_HEADER_NAME))
-        document_errors_add(errors, "value.invalid", "/once/header",
+        document_errors_add(errors, VIOLATION_VALUE_INVALID, "/once/header",
                             "changes with every signing; use id: signature");
     if (c->once.window_ms < 0) {
         bool shorter = c->retention.time_ms >= 0 && c->retention.time_ms < ONCE_WINDOW_DEFAULT_MS;

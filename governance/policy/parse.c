@@ -68,20 +68,20 @@ static void unknown_field(struct parse *p, const struct field_table *t, const ch
     bool is_at_top = group[0] != '\0' && slice_eq(name, slice_of(best, best_n));
     int shown = (int)(name.n < 60 ? name.n : 60);
     if (group[0] == '\0' && slice_eq_str(name, "document"))
-        document_errors_add(p->errors, "field.unknown", pointer,
+        document_errors_add(p->errors, VIOLATION_FIELD_UNKNOWN, pointer,
                             "%s has no field \"document\"; of the output of writ get, apply only "
                             "that part, or use writ export",
                             t->title);
     else if (is_at_top)
-        document_errors_add(p->errors, "field.unknown", pointer,
+        document_errors_add(p->errors, VIOLATION_FIELD_UNKNOWN, pointer,
                             "%s has no field \"%.*s\" here; it belongs at the top level", t->title,
                             shown, (const char *)name.p);
     else if (are_alike(name, slice_of(best, best_n), least))
-        document_errors_add(p->errors, "field.unknown", pointer,
+        document_errors_add(p->errors, VIOLATION_FIELD_UNKNOWN, pointer,
                             "%s has no field \"%.*s\"; did you mean \"%.*s\"?", t->title, shown,
                             (const char *)name.p, (int)best_n, best);
     else
-        document_errors_add(p->errors, "field.unknown", pointer, "%s has no field \"%.*s\"",
+        document_errors_add(p->errors, VIOLATION_FIELD_UNKNOWN, pointer, "%s has no field \"%.*s\"",
                             t->title, shown, (const char *)name.p);
 }
 
@@ -168,7 +168,7 @@ void parse_fields(struct parse *p, const struct field_table *t, void *base, uint
         }
         char at[POINTER_MAX];
         pointer_of_path(at, pointer, f->path);
-        document_errors_add(p->errors, "field.missing", at, "\"%s\" is required", f->path);
+        document_errors_add(p->errors, VIOLATION_FIELD_MISSING, at, "\"%s\" is required", f->path);
     }
 }
 
@@ -176,8 +176,8 @@ static void check_key(struct parse *p, const struct contract *c)
 {
     enum schema_format format = contract_key_schema(c);
     if (format != SCHEMA_BYTES && c->key.schema_text.n == 0)
-        document_errors_add(p->errors, "field.missing", "/key/schema", "format %s needs a schema",
-                            schema_format_name(format));
+        document_errors_add(p->errors, VIOLATION_FIELD_MISSING, "/key/schema",
+                            "format %s needs a schema", schema_format_name(format));
     if (format == SCHEMA_BYTES && c->key.schema_text.n > 0)
         parse_invalid(p, "/key/schema",
                       "needs a key.format that has schemas, such as json or avro");
@@ -226,8 +226,8 @@ static void check_topic(struct parse *p, struct contract *c)
     check_compaction(p, c);
     bool has_schema = c->value.schema_text.n > 0;
     if (c->value.format != SCHEMA_BYTES && !has_schema && !p->cut)
-        document_errors_add(p->errors, "field.missing", "/value/schema", "format %s needs a schema",
-                            schema_format_name(c->value.format));
+        document_errors_add(p->errors, VIOLATION_FIELD_MISSING, "/value/schema",
+                            "format %s needs a schema", schema_format_name(c->value.format));
     if (c->value.format == SCHEMA_BYTES && has_schema)
         parse_invalid(p, "/value/schema",
                       "format bytes has no schema; leave it out or use format json");
@@ -237,7 +237,7 @@ static void check_topic(struct parse *p, struct contract *c)
     if (c->value.format != SCHEMA_PROTOBUF && c->value.protovalidate != RULE_IGNORE)
         parse_invalid(p, "/value/protovalidate", "has no meaning unless the format is protobuf");
     if (c->min_insync_replicas > c->replicas)
-        document_errors_add(p->errors, "value.invalid", "/min_insync_replicas",
+        document_errors_add(p->errors, VIOLATION_VALUE_INVALID, "/min_insync_replicas",
                             "is %d, more than the %d replicas", c->min_insync_replicas,
                             c->replicas);
 }
@@ -279,7 +279,7 @@ static void check_policy(struct parse *p, const struct policy *policy)
     if (!policy->adopt.team.n &&
         (policy->adopt.compatibility.n || policy->adopt.mode.n || policy->adopt.accept.n ||
          policy->adopt.event.n || policy->adopt.rules.n))
-        document_errors_add(p->errors, "field.missing", "/adopt/team",
+        document_errors_add(p->errors, VIOLATION_FIELD_MISSING, "/adopt/team",
                             "adopt needs the team that owns the contracts");
 }
 
@@ -304,7 +304,8 @@ static bool parse_kind(struct parse *p, uint32_t node, enum document_kind *kind)
     }
     uint32_t member = json_get(p->doc, node, "kind");
     if (member == JSON_NONE) {
-        document_errors_add(p->errors, "field.missing", "/kind", "\"kind\" is required: " KINDS);
+        document_errors_add(p->errors, VIOLATION_FIELD_MISSING, "/kind",
+                            "\"kind\" is required: " KINDS);
         return false;
     }
     if (json_type(p->doc, member) != JSON_STRING) {
@@ -324,7 +325,7 @@ static bool parse_kind(struct parse *p, uint32_t node, enum document_kind *kind)
             nearest = known;
         }
     }
-    document_errors_add(p->errors, "kind.unknown", "/kind",
+    document_errors_add(p->errors, VIOLATION_KIND_UNKNOWN, "/kind",
                         "no kind \"%.*s\"; did you mean \"%s\"? (" KINDS ")",
                         (int)(name.n < 60 ? name.n : 60), (const char *)name.p, nearest);
     return false;
@@ -385,8 +386,7 @@ static struct document *parse_document(const struct json_doc *doc, uint32_t node
     }
     if (own.n > 0) {
         for (size_t i = 0; i < own.n; i++)
-            document_errors_add(errors, own.item[i].code, own.item[i].pointer, "%s",
-                                own.item[i].detail);
+            document_errors_copy(errors, own.item[i].code, own.item[i].pointer, own.item[i].detail);
         document_free(d);
         d = NULL;
     }

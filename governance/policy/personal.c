@@ -106,18 +106,18 @@ static void check_fields(struct document_errors *errors, const struct contract *
         enum personal_place place = personal_item_parse(c->personal.fields.item[i], &detail);
         pointer_item(at, "/personal/fields", (uint32_t)i);
         if (place == PERSONAL_INVALID)
-            document_errors_add(errors, "value.invalid", at,
+            document_errors_add(errors, VIOLATION_VALUE_INVALID, at,
                                 "must be a JSON Pointer into the value, such as /email or "
                                 "/contacts/*/phone, or value, header:NAME, key or attachments");
         else if (place == PERSONAL_IN_HEADER && is_structural_header(detail))
-            document_errors_add(errors, "value.invalid", at,
+            document_errors_add(errors, VIOLATION_VALUE_INVALID, at,
                                 "consumers need this header, and it has no personal data");
         else if (place == PERSONAL_IN_HEADER && contract_masks(c) && is_once_header(c, detail))
-            document_errors_add(errors, "personal.key", at,
+            document_errors_add(errors, VIOLATION_PERSONAL_KEY, at,
                                 "the ID of once cannot be masked, because a writer could test a "
                                 "guess by sending it: use an ID that is not personal data");
         else if (place == PERSONAL_IN_KEY && contract_masks(c))
-            document_errors_add(errors, "personal.key", at,
+            document_errors_add(errors, VIOLATION_PERSONAL_KEY, at,
                                 "keys cannot be masked, because partitioning and compaction depend "
                                 "on them: use a key that is not personal data, or mode: label");
     }
@@ -126,14 +126,14 @@ static void check_fields(struct document_errors *errors, const struct contract *
 static void check_replacements(struct document_errors *errors, const struct personal *p)
 {
     if (p->replace_pointers.n > 0 && p->mode != PERSONAL_MASK)
-        document_errors_add(errors, "value.invalid", "/personal/replace",
+        document_errors_add(errors, VIOLATION_VALUE_INVALID, "/personal/replace",
                             "has no meaning unless personal.mode is mask");
     for (size_t i = 0; i < p->replace_pointers.n; i++) {
         char at[POINTER_MAX];
         struct slice pointer;
         pointer_child(at, "/personal/replace", p->replace_pointers.item[i]);
         if (personal_item_parse(p->replace_pointers.item[i], &pointer) != PERSONAL_IN_VALUE)
-            document_errors_add(errors, "value.invalid", at,
+            document_errors_add(errors, VIOLATION_VALUE_INVALID, at,
                                 "must be the JSON Pointer of a marked field, such as /email");
     }
 }
@@ -142,7 +142,7 @@ static void check_subjects(struct document_errors *errors, const struct contract
 {
     struct subject_items subjects = personal_subjects(&c->personal);
     if (subjects.n > 0 && c->personal.subject.n == 0) {
-        document_errors_add(errors, "field.missing", "/personal/subject",
+        document_errors_add(errors, VIOLATION_FIELD_MISSING, "/personal/subject",
                             "personal.former_subjects needs personal.subject");
         return;
     }
@@ -154,7 +154,7 @@ static void check_subjects(struct document_errors *errors, const struct contract
         if (i > 0)
             pointer_item(at, "/personal/former_subjects", (uint32_t)i - 1);
         if (!is_indexed)
-            document_errors_add(errors, "personal.subject", at,
+            document_errors_add(errors, VIOLATION_PERSONAL_SUBJECT, at,
                                 "must be an item of index, by which a person's records are found: "
                                 "add %.*s to index",
                                 SLICE_FMT(subjects.item[i]));
@@ -167,14 +167,14 @@ void personal_check(struct document_errors *errors, const struct contract *c)
     size_t marked = p->fields.n + p->tags.n;
     bool has_details = marked + personal_subjects(p).n + p->replace_pointers.n > 0;
     if (p->mode == PERSONAL_UNSTATED && has_details) {
-        document_errors_add(errors, "field.missing", "/personal/mode",
+        document_errors_add(errors, VIOLATION_FIELD_MISSING, "/personal/mode",
                             "\"personal.mode\" is required: label or mask");
     } else if (p->mode == PERSONAL_NONE && has_details) {
-        document_errors_add(errors, "value.invalid", "/personal/mode",
+        document_errors_add(errors, VIOLATION_VALUE_INVALID, "/personal/mode",
                             "none says that the topic has no personal data: use label or mask, or "
                             "leave out the other fields of personal");
     } else if (p->mode == PERSONAL_MASK && marked == 0) {
-        document_errors_add(errors, "field.missing", "/personal/fields",
+        document_errors_add(errors, VIOLATION_FIELD_MISSING, "/personal/fields",
                             "mode mask needs personal.fields or personal.tags");
     } else {
         check_fields(errors, c);

@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "policy/pattern.h"
 #include "policy/personal.h"
+#include "policy/plan_code.h"
 
 #include <stdio.h>
 
@@ -130,7 +131,7 @@ static void check_names(const struct policy *r, const struct contract *c,
     if (r->naming_pattern.n > 0) {
         enum pattern_result m = pattern_match(r->naming_pattern, c->name);
         if (m != PATTERN_MATCHES)
-            document_errors_add(out, "policy.naming", "/name", "does not match %.*s%s",
+            document_errors_add(out, VIOLATION_POLICY_NAMING, "/name", "does not match %.*s%s",
                                 (int)(r->naming_pattern.n < 200 ? r->naming_pattern.n : 200),
                                 (const char *)r->naming_pattern.p,
                                 m == PATTERN_LIMIT ? " within the step limit" : "");
@@ -142,7 +143,7 @@ static void check_names(const struct policy *r, const struct contract *c,
             continue;
         char where[sizeof out->item->pointer];
         (void)snprintf(where, sizeof where, "%.*s", SLICE_FMT(pointer));
-        document_errors_add(out, "policy.required", where,
+        document_errors_add(out, VIOLATION_POLICY_REQUIRED, where,
                             "must not be empty: a policy requires it");
     }
 }
@@ -158,29 +159,29 @@ static void check_values(const struct policy *r, const struct contract *c,
     const char *format = schema_format_name(c->value.format);
     if (r->allowed_formats.n > 0 && !list_has(r->allowed_formats, format)) {
         list_text(r->allowed_formats, allowed, sizeof allowed);
-        document_errors_add(out, "policy.format", "/value/format", "is %s; allowed: %s", format,
-                            allowed);
+        document_errors_add(out, VIOLATION_POLICY_FORMAT, "/value/format", "is %s; allowed: %s",
+                            format, allowed);
     }
     if (r->modes_allowed.n > 0 && !list_has(r->modes_allowed, mode_names[c->mode])) {
         list_text(r->modes_allowed, allowed, sizeof allowed);
-        document_errors_add(out, "policy.mode", "/mode", "is %s; allowed: %s", mode_names[c->mode],
-                            allowed);
+        document_errors_add(out, VIOLATION_POLICY_MODE, "/mode", "is %s; allowed: %s",
+                            mode_names[c->mode], allowed);
     }
     const char *personal = personal_mode_name(c->personal.mode);
     if (r->personal_modes.n > 0 && !(personal && list_has(r->personal_modes, personal))) {
         list_text(r->personal_modes, allowed, sizeof allowed);
-        document_errors_add(out, "policy.personal", "/personal/mode", "is %s; allowed: %s",
+        document_errors_add(out, VIOLATION_POLICY_PERSONAL, "/personal/mode", "is %s; allowed: %s",
                             personal ? personal : "not stated", allowed);
     }
     if (r->signing_required == 1 && !c->signing.required)
-        document_errors_add(out, "policy.signing", "/signing/required",
+        document_errors_add(out, VIOLATION_POLICY_SIGNING, "/signing/required",
                             "must be true: a policy requires signatures");
     if (r->replicas_min >= 0 && c->replicas < r->replicas_min)
-        document_errors_add(out, "policy.replicas", "/replicas", "is %d; at least %d", c->replicas,
-                            r->replicas_min);
+        document_errors_add(out, VIOLATION_POLICY_REPLICAS, "/replicas", "is %d; at least %d",
+                            c->replicas, r->replicas_min);
     if (r->min_insync_min >= 0 && c->min_insync_replicas < r->min_insync_min)
-        document_errors_add(out, "policy.min-insync", "/min_insync_replicas", "is %d; at least %d",
-                            c->min_insync_replicas, r->min_insync_min);
+        document_errors_add(out, VIOLATION_POLICY_MIN_INSYNC, "/min_insync_replicas",
+                            "is %d; at least %d", c->min_insync_replicas, r->min_insync_min);
 }
 
 static void check_amounts(const struct policy *r, const struct contract *c,
@@ -191,27 +192,27 @@ static void check_amounts(const struct policy *r, const struct contract *c,
     duration_text(time, have);
     if (r->retention_min_ms >= 0 && time >= 0 && time < r->retention_min_ms) {
         duration_text(r->retention_min_ms, limit);
-        document_errors_add(out, "policy.retention-min", "/retention/time", "is %s; at least %s",
-                            have, limit);
+        document_errors_add(out, VIOLATION_POLICY_RETENTION_MIN, "/retention/time",
+                            "is %s; at least %s", have, limit);
     }
     int64_t lag = c->compaction.min_lag_ms > 0 ? c->compaction.min_lag_ms : 0;
     if (c->retention.cleanup != CLEANUP_DELETE && lag < r->retention_min_ms) {
         duration_text(r->retention_min_ms, limit);
-        document_errors_add(out, "policy.retention-min", "/compaction/min_lag",
+        document_errors_add(out, VIOLATION_POLICY_RETENTION_MIN, "/compaction/min_lag",
                             "must be at least %s: compaction deletes records older than that",
                             limit);
     }
     if (r->retention_max_ms >= 0 && (time < 0 || time > r->retention_max_ms)) {
         duration_text(r->retention_max_ms, limit);
-        document_errors_add(out, "policy.retention-max", "/retention/time", "is %s%s; at most %s",
-                            have, time == c->retention.time_ms ? "" : " with cleanup compact",
-                            limit);
+        document_errors_add(out, VIOLATION_POLICY_RETENTION_MAX, "/retention/time",
+                            "is %s%s; at most %s", have,
+                            time == c->retention.time_ms ? "" : " with cleanup compact", limit);
     }
     if (r->record_limit_max_bytes >= 0 && c->record_limit_bytes > r->record_limit_max_bytes) {
         size_text(c->record_limit_bytes, have);
         size_text(r->record_limit_max_bytes, limit);
-        document_errors_add(out, "policy.record-limit", "/limits/record", "is %s; at most %s", have,
-                            limit);
+        document_errors_add(out, VIOLATION_POLICY_RECORD_LIMIT, "/limits/record",
+                            "is %s; at most %s", have, limit);
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "policy/plan_code.h"
 
 #include <stdio.h>
 
@@ -152,17 +153,17 @@ void ladder_check(struct document_errors *errors, const struct contract *c)
         struct slice text = c->retry.item[i];
         if (!duration_parse(text, &ms) || text.p[text.n - 1] == 'y' || ms < LADDER_DELAY_MIN_MS ||
             ms > LADDER_DELAY_MAX_MS)
-            document_errors_add(errors, "value.invalid", at,
+            document_errors_add(errors, VIOLATION_VALUE_INVALID, at,
                                 "must be a duration from 100ms to 30d, such as 10s or 5m");
     }
     if (c->name.n == 0 || ladder_topic_ok(c->name))
         return;
     if (c->retry.n == 0 && contract_has_dead_letters(c))
-        document_errors_add(errors, "value.invalid", "/queue/dead_letters",
+        document_errors_add(errors, VIOLATION_VALUE_INVALID, "/queue/dead_letters",
                             "needs topics named <name>.dead.<group>, so the name must have at "
                             "most 239 bytes and no part \"dead\" or \"retry-1\" after a dot");
     if (c->retry.n > 0)
-        document_errors_add(errors, "value.invalid", "/retry",
+        document_errors_add(errors, VIOLATION_VALUE_INVALID, "/retry",
                             "needs topics named <name>.retry-1.<group>, so the name must have at "
                             "most 239 bytes and no part \"dead\" or \"retry-1\" after a dot");
 }

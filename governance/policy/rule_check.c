@@ -1,10 +1,12 @@
 /* Finds the mistakes in rules before they are stored. */
 #include "policy/rule_run.h"
 
+#include "policy/plan_code.h"
+
 #include <stdio.h>
 
 /* `own` is the list of the document that is being checked. */
-static void report_rule(struct document_errors *to, const char *code,
+static void report_rule(struct document_errors *to, enum plan_code code,
                         const struct rule_program *rule, const struct rule_list *own,
                         const char *text)
 {
@@ -32,11 +34,11 @@ static bool warning_applies(const struct contract *c, const struct rule_program 
 static void report_warnings(struct rule_programs *p, const struct rule_program *rule,
                             struct document_errors *warnings)
 {
-    static const char *const codes[] = {[CEL_WARNING_OPTIONAL] = "rule.optional",
-                                        [CEL_WARNING_COSTLY] = "rule.costly",
-                                        [CEL_WARNING_SYMBOL] = "rule.symbol",
-                                        [CEL_WARNING_FIELD] = "rule.field",
-                                        [CEL_WARNING_DOUBLE] = "rule.type"};
+    static const enum plan_code codes[] = {[CEL_WARNING_OPTIONAL] = WARNING_RULE_OPTIONAL,
+                                           [CEL_WARNING_COSTLY] = WARNING_RULE_COSTLY,
+                                           [CEL_WARNING_SYMBOL] = WARNING_RULE_SYMBOL,
+                                           [CEL_WARNING_FIELD] = WARNING_RULE_FIELD,
+                                           [CEL_WARNING_DOUBLE] = WARNING_RULE_TYPE};
     const struct cel_info *info = cel_program_info(rule->body);
     for (size_t i = 0; i < info->n_warnings; i++) {
         enum cel_problem_kind kind = info->warnings[i].kind;
@@ -92,7 +94,7 @@ static bool examples_meet_rules(struct rule_programs *p, struct document_errors 
             !example_meets_rules(p, bytes_slice(&value), &v)) {
             char pointer[64];
             (void)snprintf(pointer, sizeof pointer, "/value/examples/%zu", i);
-            document_errors_add(errors, "example.invalid", pointer,
+            document_errors_add(errors, VIOLATION_EXAMPLE_INVALID, pointer,
                                 "the example violates %s%s%s: %s", v.rule, v.path[0] ? " at " : "",
                                 v.path, v.detail);
             all = false;
@@ -112,7 +114,7 @@ bool rule_set_check(struct rule_set *s, struct schema *value, struct schema *key
     for (const struct rule_program *rule = p->item; rule < p->item + p->n; rule++) {
         ok &= !rule->problem;
         if (rule->entry && rule->problem)
-            report_rule(errors, "rule.invalid", rule, &s->contract->rules, rule->problem);
+            report_rule(errors, VIOLATION_RULE_INVALID, rule, &s->contract->rules, rule->problem);
         else if (rule->entry && warnings)
             report_warnings(p, rule, warnings);
     }
@@ -133,7 +135,7 @@ bool rules_check_policy(const struct policy *policy, struct document_errors *err
         rule_program_init(&rule, &e, CEL_T(DYN), CEL_T(DYN), &effort, false, &a);
         ok &= !rule.problem;
         if (rule.problem)
-            report_rule(errors, "rule.invalid", &rule, &policy->rules, rule.problem);
+            report_rule(errors, VIOLATION_RULE_INVALID, &rule, &policy->rules, rule.problem);
         rule_program_free(&rule);
     }
     arena_free(&a);

@@ -140,7 +140,7 @@ static const struct cel_type *part_type(struct rule_programs *p, enum rule_diale
 
 static void report_option(void *errors, bool unsupported, const char *place, const char *message)
 {
-    document_errors_add(errors, unsupported ? "rule.unsupported" : "rule.invalid",
+    document_errors_add(errors, unsupported ? VIOLATION_RULE_UNSUPPORTED : VIOLATION_RULE_INVALID,
                         "/value/protovalidate", "%s: %s", place, message);
 }
 

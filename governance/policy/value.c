@@ -11,8 +11,8 @@
 static bool length_ok(struct parse *p, const char *pointer, size_t n, int64_t least, int64_t most)
 {
     if ((int64_t)n > most) {
-        document_errors_add(p->errors, "limit", pointer, "is %zu bytes long; at most %lld", n,
-                            (long long)most);
+        document_errors_add(p->errors, VIOLATION_LIMIT, pointer, "is %zu bytes long; at most %lld",
+                            n, (long long)most);
         return false;
     }
     if ((int64_t)n < least) {
@@ -32,7 +32,7 @@ static const struct field_choice *choice_find(struct parse *p, const struct fiel
             continue;
         if (c->built)
             return c;
-        document_errors_add(p->errors, "not-built", pointer,
+        document_errors_add(p->errors, VIOLATION_NOT_BUILT, pointer,
                             "\"%s\" is not implemented in this version", c->name);
         return NULL;
     }
@@ -52,7 +52,7 @@ static const struct field_choice *choice_find(struct parse *p, const struct fiel
             n += (size_t)snprintf(known + n, sizeof known - n, "%s%s", n > 0 ? ", " : "", c->name);
     }
     ASSERT(nearest != NULL);
-    document_errors_add(p->errors, "value.invalid", pointer,
+    document_errors_add(p->errors, VIOLATION_VALUE_INVALID, pointer,
                         "\"%.*s\" is not known; did you mean \"%s\"? (known: %s)",
                         (int)(name.n < 60 ? name.n : 60), (const char *)name.p, nearest->name,
                         known);
@@ -84,7 +84,7 @@ static void set_number(struct parse *p, const struct field *f, void *base, const
         if (!below && f->most == INT64_MAX)
             parse_invalid(p, pointer, "has no unlimited value; leave it out");
         else
-            document_errors_add(p->errors, "value.invalid", pointer, "must be at %s %s",
+            document_errors_add(p->errors, VIOLATION_VALUE_INVALID, pointer, "must be at %s %s",
                                 below ? "least" : "most", limit);
         return;
     }
@@ -253,8 +253,8 @@ static void set_list(struct parse *p, const struct field *f, void *base, const c
     }
     uint32_t count = p->doc->node[node].count;
     if (count > f->most) {
-        document_errors_add(p->errors, "limit", pointer, "has %u entries; at most %lld", count,
-                            (long long)f->most);
+        document_errors_add(p->errors, VIOLATION_LIMIT, pointer, "has %u entries; at most %lld",
+                            count, (long long)f->most);
         return;
     }
     struct name_list list = {arena_zalloc(p->arena, count + 1, sizeof *list.item), 0};
@@ -306,8 +306,8 @@ static void set_tags(struct parse *p, const struct field *f, void *base, const c
     }
     uint32_t count = p->doc->node[node].count;
     if (count > f->most) {
-        document_errors_add(p->errors, "limit", pointer, "has %u entries; at most %lld", count,
-                            (long long)f->most);
+        document_errors_add(p->errors, VIOLATION_LIMIT, pointer, "has %u entries; at most %lld",
+                            count, (long long)f->most);
         return;
     }
     struct name_list names = {arena_zalloc(p->arena, count + 1, sizeof *names.item), 0};
@@ -348,8 +348,8 @@ static void set_keys(struct parse *p, const struct field *f, void *base, const c
     }
     uint32_t count = p->doc->node[node].count;
     if (count > f->most) {
-        document_errors_add(p->errors, "limit", pointer, "has %u entries; at most %lld", count,
-                            (long long)f->most);
+        document_errors_add(p->errors, VIOLATION_LIMIT, pointer, "has %u entries; at most %lld",
+                            count, (long long)f->most);
         return;
     }
     struct producer_key *keys = arena_zalloc(p->arena, count + 1, sizeof *keys);
@@ -383,8 +383,8 @@ static void set_rules(struct parse *p, const struct field *f, void *base, const 
     }
     uint32_t count = p->doc->node[node].count;
     if (count > f->most) {
-        document_errors_add(p->errors, "limit", pointer, "has %u entries; at most %lld", count,
-                            (long long)f->most);
+        document_errors_add(p->errors, VIOLATION_LIMIT, pointer, "has %u entries; at most %lld",
+                            count, (long long)f->most);
         return;
     }
     struct rule_list list = {arena_zalloc(p->arena, count + 1, sizeof *list.item), 0};
@@ -431,8 +431,8 @@ static void set_scalar(struct parse *p, const struct field *f, void *base, const
     } else if (f->third != NULL && json_string_is(p->doc, node, slice_str(f->third))) {
         PUT(int32_t, base, f->offset) = 2;
     } else if (f->third != NULL) {
-        document_errors_add(p->errors, "value.invalid", pointer, "must be true, false or %s",
-                            f->third);
+        document_errors_add(p->errors, VIOLATION_VALUE_INVALID, pointer,
+                            "must be true, false or %s", f->third);
     } else if (f->type == FIELD_INT && json_int64(p->doc, node, &v)) {
         set_number(p, f, base, pointer, v);
     } else if (f->type == FIELD_SIZE && json_int64(p->doc, node, &v)) {
@@ -457,13 +457,14 @@ void parse_set_field(struct parse *p, const struct field *f, void *base, const c
                      uint32_t node)
 {
     if (f->type == FIELD_NOT_BUILT) {
-        document_errors_add(p->errors, "not-built", pointer,
+        document_errors_add(p->errors, VIOLATION_NOT_BUILT, pointer,
                             "\"%s\" is not implemented in this version; leave it out", f->path);
         return;
     }
     if (json_type(p->doc, node) == JSON_NULL) {
         if (f->standard == NULL)
-            document_errors_add(p->errors, "field.missing", pointer, "\"%s\" is required", f->path);
+            document_errors_add(p->errors, VIOLATION_FIELD_MISSING, pointer, "\"%s\" is required",
+                                f->path);
         else
             parse_set_default(p, f, base);
         return;

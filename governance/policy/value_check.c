@@ -5,7 +5,7 @@
 
 void parse_invalid(struct parse *p, const char *pointer, const char *what)
 {
-    document_errors_add(p->errors, "value.invalid", pointer, "%s", what);
+    document_errors_add(p->errors, VIOLATION_VALUE_INVALID, pointer, "%s", what);
 }
 
 void check_each(struct parse *p, const char *pointer, const struct name_list *list,
@@ -15,7 +15,7 @@ void check_each(struct parse *p, const char *pointer, const struct name_list *li
         char at[POINTER_MAX];
         (void)snprintf(at, sizeof at, "%s/%zu", pointer, i);
         if (!is_valid(list->item[i]))
-            document_errors_add(p->errors, "value.invalid", at, "%s", why);
+            document_errors_add(p->errors, VIOLATION_VALUE_INVALID, at, "%s", why);
     }
 }
 

@@ -31,7 +31,7 @@ void check_webhook(struct parse *p, const struct webhook *w)
     struct destination_url url;
     const char *why = destination_parse(w->url, &url);
     if (why != NULL)
-        document_errors_add(p->errors, "value.invalid", "/url", "%s", why);
+        document_errors_add(p->errors, VIOLATION_VALUE_INVALID, "/url", "%s", why);
     ladder_check(p->errors, &(struct contract){.retry = w->retry});
     check_each(p, "/filter/header", &w->filter.headers, is_header_condition,
                "must be NAME or NAME=TEXT");

@@ -8,6 +8,7 @@
 #include "cli/load.h"
 #include "main/check_history.h"
 #include "main/check_references.h"
+#include "policy/plan_code.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -165,9 +166,9 @@ static void put_warnings(struct json_writer *w, const struct json_doc *doc, uint
 {
     json_begin_array(w);
     for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i))
-        if (cli_is_warning(json_raw(doc, json_get(doc, i, "code"))) &&
+        if (plan_code_is_warning(json_raw(doc, json_get(doc, i, "code"))) &&
             /* Release 0.3.0 leaves it out, and scripts may rely on that. */
-            !json_string_is(doc, json_get(doc, i, "code"), SLICE_LIT("host.unmatched")))
+            !json_string_is(doc, json_get(doc, i, "code"), plan_code_slice(WARNING_HOST_UNMATCHED)))
             json_put_raw(w, json_raw(doc, i));
     json_end_array(w);
 }
@@ -244,7 +245,8 @@ static size_t count_unchecked(struct slice plan)
     uint32_t list = ok ? json_get(&doc, 0, "impact") : JSON_NONE;
     size_t n = 0;
     for (uint32_t i = json_first_item(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i))
-        n += json_string_is(&doc, json_get(&doc, i, "code"), SLICE_LIT("schema.unchecked"));
+        n += json_string_is(&doc, json_get(&doc, i, "code"),
+                            plan_code_slice(IMPACT_SCHEMA_UNCHECKED));
     json_free(&doc);
     return n;
 }

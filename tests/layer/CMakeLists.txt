@@ -13,3 +13,4 @@ add_test(NAME layer_runners COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOU
          $<TARGET_FILE:cluster_sim>)
 set_tests_properties(layer_reach layer_runners PROPERTIES LABELS "layer" TIMEOUT 300)
 writ_document(docs/reference/metrics.md ${CMAKE_CURRENT_SOURCE_DIR}/metrics_page.py)
+writ_document(docs/reference/plan-codes.md ${CMAKE_CURRENT_SOURCE_DIR}/plan_codes_page.py)

@@ -2,6 +2,7 @@
  * (policy/access.h). */
 #include "access/rules.h"
 #include "api/actions.h"
+#include "policy/plan_code.h"
 
 #include <stdio.h>
 
@@ -204,7 +205,7 @@ bool api_may_write_all(struct api_ctx *x, struct request *r)
         snprintf(pointer, sizeof pointer, "/documents/%zu", i);
         d->denied = arena_printf(&r->arena, "%s", why);
         if (!r->dry_run && !is_as_it_was(x, d->document))
-            document_errors_add(&errors, "access.denied", pointer, "%s", why);
+            document_errors_add(&errors, VIOLATION_ACCESS_DENIED, pointer, "%s", why);
     }
     bool may_all = errors.n == 0;
     if (!may_all)

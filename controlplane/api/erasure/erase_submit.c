@@ -5,9 +5,7 @@
 #include "api/erasure/erasures.h"
 #include "base/codec.h"
 #include "catalogue/team_names.h"
-
-#define GUARD_LOSES      "loses-records"
-#define GUARD_INCOMPLETE "incomplete"
+#include "policy/plan_code.h"
 
 enum { SHOWN_RANGES_MAX = 100 }; /* of one partition */
 
@@ -52,14 +50,14 @@ static bool has_accepted(const struct erase_call *c, const char *guard)
 static bool accepts_gaps(struct api_ctx *x, const struct erase_call *c)
 {
     struct document_errors errors = {0};
-    if (!c->gaps.n || c->dry_run || has_accepted(c, GUARD_INCOMPLETE))
+    if (!c->gaps.n || c->dry_run || has_accepted(c, plan_code_name(GUARD_INCOMPLETE)))
         return true;
     for (size_t i = 0; i < c->gaps.n; i++)
         document_errors_add(&errors, GUARD_INCOMPLETE, "", "%s",
                             search_gap_detail(&c->gaps.item[i], x->arena));
-    api_problem_list(x, 422, GUARD_INCOMPLETE,
+    api_problem_list(x, 422, plan_code_name(GUARD_INCOMPLETE),
                      "nothing was erased, because the search did not cover everything; to erase "
-                     "what it found, add --accept " GUARD_INCOMPLETE,
+                     "what it found, add --accept incomplete",
                      &errors);
     document_errors_free(&errors);
     return false;
@@ -169,7 +167,7 @@ static bool impacts_need_approval(const struct json_doc *plan)
     uint32_t list = json_get(plan, 0, "impact");
     uint32_t i = json_first_item(plan, list);
     for (; i != JSON_NONE; i = json_sibling(plan, list, i))
-        if (json_string_is(plan, json_get(plan, i, "code"), SLICE_LIT("needs-consent")))
+        if (json_string_is(plan, json_get(plan, i, "code"), plan_code_slice(IMPACT_NEEDS_CONSENT)))
             return true;
     return false;
 }
@@ -261,8 +259,8 @@ static void submit_erasure(struct api_ctx *x, const struct erase_call *c)
     for (size_t i = 0; i < c->accept.n; i++)
         r->accept.item[r->accept.n++] = arena_copy(&r->arena, c->accept.item[i]);
     if (c->dry_run) {
-        r->accept.item[r->accept.n++] = SLICE_LIT(GUARD_LOSES);
-        r->accept.item[r->accept.n++] = SLICE_LIT(GUARD_INCOMPLETE);
+        r->accept.item[r->accept.n++] = plan_code_slice(GUARD_LOSES_RECORDS);
+        r->accept.item[r->accept.n++] = plan_code_slice(GUARD_INCOMPLETE);
     }
     fill_erasure(c, r);
     p->on_result = on_erase_decided;

@@ -124,15 +124,15 @@ static void guard(struct plan *p)
         return;
     if (!has_administrator(p, 0))
         plan_guard(
-            p, -1, "no-administrator", "",
+            p, -1, GUARD_NO_ADMINISTRATOR, "",
             "no Grant makes anyone an administrator, or another Grant denies it: permissions could "
             "be changed only with the admin token or with access to a node's data directory");
     else if (!has_administrator(p, ASSUME_EVERYBODY_DENIED))
-        plan_guard(p, -1, "no-administrator", "",
+        plan_guard(p, -1, GUARD_NO_ADMINISTRATOR, "",
                    "a Grant denies administration to an issuer's group: check that some "
                    "administrator is not in that group");
     else if (had_named_administrator(p))
-        plan_guard(p, -1, "no-administrator", "",
+        plan_guard(p, -1, GUARD_NO_ADMINISTRATOR, "",
                    "only an issuer's groups would be administrators: check that one of their "
                    "members can sign in and administer");
 }
@@ -169,7 +169,7 @@ bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
     if (hidden && !slice_eq(name, p->apply->prune_scope)) {
         if (!map_put(&p->marks, SLICE_LIT("p"), p))
             plan_violation(
-                p, -1, "access.denied", "",
+                p, -1, VIOLATION_ACCESS_DENIED, "",
                 "the scope %.*s includes Producers that %.*s may not view or delete: use "
                 "a longer prefix",
                 SLICE_FMT(p->apply->prune_scope), SLICE_FMT(p->r->principal));
@@ -186,7 +186,7 @@ bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
     if (!hidden && ((p->r->dry_run && t && view_token_only_looks(t)) ||
                     (held && viewer_may(plan_viewer(p), need, name))))
         return true;
-    plan_violation(p, -1, "access.denied", "",
+    plan_violation(p, -1, VIOLATION_ACCESS_DENIED, "",
                    "%.*s lacks the permission to delete %s, which is not in the documents",
                    SLICE_FMT(p->r->principal), p->about);
     return false;
@@ -294,7 +294,7 @@ void plan_tell_opened(struct plan *p, const struct contract *k)
         const char *who = d->kind == DOCUMENT_GRANT  ? grantees_of(&p->arena, g)
                           : d->producer.principals.n ? some_of(&p->arena, &d->producer.principals)
                                                      : "the holders of its keys";
-        plan_impact(p, "opened-by", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, IMPACT_OPENED_BY, DOCUMENT_TOPIC, k->name, -1,
                     "the %s %.*s lets %s %s it from the start", document_kind_name(d->kind),
                     SLICE_FMT(d->name), who,
                     !(may & READ)    ? write
@@ -322,7 +322,7 @@ static void guard_unchecked(struct plan *p)
             named = arena_printf(&p->arena, "%s%s%s/%.*s by %.*s", named, n ? ", " : "",
                                  u.is_user ? "User" : "Grant", SLICE_FMT(u.name), SLICE_FMT(u.by));
     if (n)
-        plan_guard(p, -1, "unchecked-changes", "",
+        plan_guard(p, -1, GUARD_UNCHECKED_CHANGES, "",
                    "%zu grant%s or password%s changed while access was off (writ access status "
                    "lists them): %s%s",
                    n, n == 1 ? "" : "s", n == 1 ? " was" : "s were", named,

@@ -139,7 +139,7 @@ static void guard_last_administrator(struct plan *p)
         last = k->user;
     }
     if (last.p)
-        plan_guard(p, -1, "no-administrator", "",
+        plan_guard(p, -1, GUARD_NO_ADMINISTRATOR, "",
                    "%.*s is the last administrator with a password: unless an administrator logs "
                    "in another way, only the admin token could change permissions",
                    SLICE_FMT(last));

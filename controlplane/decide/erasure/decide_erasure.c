@@ -180,7 +180,7 @@ void erasure_ask_approval(struct plan *p, const struct erasure_topic *topic, str
     p->policies_checked = true;
     if (policy.deletion_approval < APPROVAL_SECOND && !overrides)
         return;
-    plan_impact(p, "needs-consent", DOCUMENT_TOPIC, name, -1,
+    plan_impact(p, IMPACT_NEEDS_CONSENT, DOCUMENT_TOPIC, name, -1,
                 "%s: this erasure waits for a second person",
                 overrides ? "it overrides a policy's retention.min" : "a policy requires approval");
     /* An approval compares this text, so it does not depend on the time. */
@@ -206,7 +206,7 @@ static void check_topic(struct plan *p, const struct erasure_topic *topic)
     if (!plan_owner(p, -1, team) || t->deleted)
         return;
     if (records)
-        plan_impact(p, "records-lost", DOCUMENT_TOPIC, topic->name, records,
+        plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_TOPIC, topic->name, records,
                     "%" PRId64 " record%s will be erased", records, records == 1 ? "" : "s");
     if (records || !view_is_derived(t))
         erasure_ask_approval(p, topic, p->r->erasure.reference,
@@ -219,11 +219,11 @@ static void check_guards(struct plan *p, const struct view_erasure *e)
 {
     int64_t records = e->records + p->r->erasure.more_records;
     if (e->gaps_n)
-        plan_guard(p, -1, "incomplete", "",
+        plan_guard(p, -1, GUARD_INCOMPLETE, "",
                    "the search did not cover everything: %.*s (%.*s)%s; records may remain there",
                    SLICE_FMT(e->gap->topic), SLICE_FMT(e->gap->reason),
                    e->gaps_n > 1 ? arena_printf(&p->arena, " and %zu more", e->gaps_n - 1) : "");
-    (void)plan_guard(p, -1, "loses-records", "",
+    (void)plan_guard(p, -1, GUARD_LOSES_RECORDS, "",
                      "the erasure removes %" PRId64 " record%s for good", records,
                      records == 1 ? "" : "s");
 }

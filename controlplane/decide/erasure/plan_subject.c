@@ -8,8 +8,6 @@
 
 #define SUBJECT_POINTER "/personal/subject"
 
-static const char subject_guard[] = "loses-subject";
-
 struct slice personal_pointer_with_step(struct arena *a, struct slice pointer, const char *from,
                                         const char *to)
 {
@@ -67,18 +65,18 @@ static bool check_subject_field(struct plan *p, int index, const struct contract
     bool is_unmatched = index_items_unmatched(&only, schema) != 0;
     struct slice json_name = is_unmatched ? missed_json_name(schema, subject) : SLICE_NULL;
     if (json_name.p)
-        plan_violation(p, index, "personal.subject", SUBJECT_POINTER,
+        plan_violation(p, index, VIOLATION_PERSONAL_SUBJECT, SUBJECT_POINTER,
                        "%.*s finds no records: name the field by its json_name, %.*s",
                        SLICE_FMT(subject), SLICE_FMT(json_name));
     /* A frame may select another Protobuf message than the first, which alone is examined here. */
     else if (is_unmatched &&
              !(k->value.format == SCHEMA_PROTOBUF && declares_field(p, k, schema, subject)))
-        plan_violation(p, index, "personal.subject", SUBJECT_POINTER,
+        plan_violation(p, index, VIOLATION_PERSONAL_SUBJECT, SUBJECT_POINTER,
                        "the schema allows no string or number at %.*s: if the field was renamed, "
                        "name the new one, and list this one in personal.former_subjects",
                        SLICE_FMT(subject));
     else if (!subject_items_have(&subjects, other) && declares_field(p, k, schema, other))
-        plan_violation(p, index, "personal.subject", SUBJECT_POINTER,
+        plan_violation(p, index, VIOLATION_PERSONAL_SUBJECT, SUBJECT_POINTER,
                        "some change events name the person only in %.*s: add it to index and to "
                        "personal.former_subjects",
                        SLICE_FMT(other));
@@ -96,7 +94,7 @@ static void guard_dropped_field(struct plan *p, int index, const struct contract
     if (view_topic_schema(old, &before) && declares_field(p, old->contract, before, subject) &&
         !declares_field(p, k, schema, subject))
         plan_guard(
-            p, index, subject_guard, SUBJECT_POINTER,
+            p, index, GUARD_LOSES_SUBJECT, SUBJECT_POINTER,
             "the new schema lacks %.*s, by which writ erase finds a person: if the field was "
             "renamed, name the new one, and list this one in personal.former_subjects",
             SLICE_FMT(subject));
@@ -111,7 +109,7 @@ static void guard_subjects(struct plan *p, int index, const struct contract *was
     for (size_t i = 0; i < before.n; i++)
         if (!subject_items_have(&after, before.item[i])) {
             plan_guard(
-                p, index, subject_guard, SUBJECT_POINTER,
+                p, index, GUARD_LOSES_SUBJECT, SUBJECT_POINTER,
                 "writ erase would no longer find the records that name a person only in "
                 "%.*s: keep it in index, and in personal.subject or personal.former_subjects",
                 SLICE_FMT(before.item[i]));

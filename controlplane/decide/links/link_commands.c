@@ -17,7 +17,7 @@ static void leave(struct plan *p, const struct view_topic *t)
 
 static void reject(struct plan *p, const struct view_topic *t, const char *why)
 {
-    plan_violation(p, -1, "link.state", "", "%.*s is %s: %s", SLICE_FMT(t->name),
+    plan_violation(p, -1, VIOLATION_LINK_STATE, "", "%.*s is %s: %s", SLICE_FMT(t->name),
                    link_state_name(t->link->status.state), why);
 }
 
@@ -45,7 +45,7 @@ static void visit_webhooks(struct plan *p, const struct view_topic *t,
 static bool accepts_loss(const struct request *r)
 {
     for (size_t i = 0; i < r->accept.n; i++)
-        if (slice_eq_str(r->accept.item[i], "loses-records"))
+        if (slice_eq_str(r->accept.item[i], plan_code_name(GUARD_LOSES_RECORDS)))
             return true;
     return false;
 }
@@ -56,9 +56,9 @@ static void promote_by_force(struct plan *p, const struct view_topic *t)
     struct link_status now = link_status_of(was_promoted ? LINK_PROMOTED : LINK_SEALED);
     now.is_forced = true;
     now.until_ms = p->r->now_ms + p->r->link.timeout_ms;
-    plan_note_accepted(p, "loses-records");
+    plan_note_accepted(p, GUARD_LOSES_RECORDS);
     plan_impact(
-        p, "records-lost", DOCUMENT_TOPIC, t->name, -1,
+        p, IMPACT_RECORDS_LOST, DOCUMENT_TOPIC, t->name, -1,
         "records that only the source has are never copied, and the topic cannot be reverted");
     consent_ask_second(p, t, "force the promotion of");
     link_put_status(p, t, now);
@@ -71,7 +71,7 @@ static void promote(struct plan *p, const struct view_topic *t)
     if (s->state == LINK_PROMOTED || (s->state == LINK_SEALED && (s->is_forced || !forces)))
         leave(p, t);
     else if (!t->contract && !view_name_ungoverned(p->v, t->name))
-        plan_violation(p, -1, "link.no-contract", "",
+        plan_violation(p, -1, VIOLATION_LINK_NO_CONTRACT, "",
                        "%.*s needs a contract before clients can write to it: create one with writ "
                        "adopt, or apply a Policy with governance: optional",
                        SLICE_FMT(t->name));
@@ -89,13 +89,13 @@ static void promote(struct plan *p, const struct view_topic *t)
 
 static void tell_not_reverted(struct plan *p, const struct view_topic *t)
 {
-    plan_impact(p, "link.not-reverted", DOCUMENT_TOPIC, t->name, -1,
+    plan_impact(p, IMPACT_LINK_NOT_REVERTED, DOCUMENT_TOPIC, t->name, -1,
                 "it was not copied from the source, so its records stay here");
 }
 
 static void tell_idle_webhook(struct plan *p, const struct webhook *w)
 {
-    plan_impact(p, "link.not-reverted", DOCUMENT_WEBHOOK, w->name, -1,
+    plan_impact(p, IMPACT_LINK_NOT_REVERTED, DOCUMENT_WEBHOOK, w->name, -1,
                 "this webhook gets none of the records that are written to %.*s at the source",
                 SLICE_FMT(w->topic));
 }
@@ -193,7 +193,7 @@ static void require_paused(struct plan *p, const struct webhook *w)
 {
     const struct view_webhook *state = view_webhook_by_name(p->v, w->name);
     if (!state || !state->is_paused)
-        plan_violation(p, -1, "link.state", "",
+        plan_violation(p, -1, VIOLATION_LINK_STATE, "",
                        "the webhook %.*s would deliver the records of %.*s again: run writ webhook "
                        "pause %.*s, and resume it after the resync",
                        SLICE_FMT(w->name), SLICE_FMT(w->topic), SLICE_FMT(w->name));
@@ -208,7 +208,7 @@ static void tell_erased_offsets(struct plan *p, const struct view_topic *t)
         int64_t end = link_partition(t->link, i).end_offset;
         if (!e || erasures_find(e, end) == e->range_n)
             continue;
-        plan_impact(p, "link.erased", DOCUMENT_TOPIC, t->name, -1,
+        plan_impact(p, IMPACT_LINK_ERASED, DOCUMENT_TOPIC, t->name, -1,
                     "records that were written after the promotion have been erased, so the new "
                     "copy may lack others with the same offsets and timestamps: compare partition "
                     "%d with the source from offset %lld on",
@@ -227,14 +227,14 @@ static void resync(struct plan *p, const struct view_topic *t, bool is_named)
     } else if (!has_ended && state != LINK_FOLLOWING) {
         reject(p, t, "only a stopped, reverted or following topic can be copied again");
     } else if (!topic_replicas_ok(p, replicas, why)) {
-        plan_violation(p, -1, "replicas.too-many", "", "%.*s: %s", SLICE_FMT(t->name), why);
+        plan_violation(p, -1, VIOLATION_REPLICAS_TOO_MANY, "", "%.*s: %s", SLICE_FMT(t->name), why);
     } else {
         visit_webhooks(p, t, require_paused);
         if (state == LINK_REVERTED)
             tell_erased_offsets(p, t);
-        plan_impact(p, "records-lost", DOCUMENT_TOPIC, t->name, -1,
+        plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_TOPIC, t->name, -1,
                     "its records here are deleted, and those that the source has are copied again");
-        plan_guard(p, -1, "loses-records", "", "%.*s may have records that the source lacks",
+        plan_guard(p, -1, GUARD_LOSES_RECORDS, "", "%.*s may have records that the source lacks",
                    SLICE_FMT(t->name));
         consent_ask_second(p, t, "delete and copy again the records of");
         replace_topic(p, t, replicas);
@@ -247,7 +247,7 @@ static void resync_deleted(struct plan *p, struct slice name)
     struct row r = link_skip_row(p->r->name, name, &p->arena);
     struct link_status following = link_status_of(LINK_FOLLOWING);
     if (kept)
-        plan_violation(p, -1, "topic.kept", "", "%s", soft_delete_says(p, kept->name));
+        plan_violation(p, -1, VIOLATION_TOPIC_KEPT, "", "%s", soft_delete_says(p, kept->name));
     facts_delete_any(&p->facts, &r);
     link_tell_state(p, name, NULL, &following);
 }
@@ -289,7 +289,7 @@ static void tell_unlinked(struct plan *p, const struct view_topic *t)
         tell_not_reverted(p, t);
     else if (t->link && t->link->link.n == 0 && !link_forbids_writes(t->link) &&
              is_first_match(p, t))
-        plan_impact(p, "link.not-reverted", DOCUMENT_TOPIC, t->name, -1,
+        plan_impact(p, IMPACT_LINK_NOT_REVERTED, DOCUMENT_TOPIC, t->name, -1,
                     "it has left its Link since the promotion, so its new records stay here");
 }
 
@@ -300,7 +300,7 @@ static void tell_skipped(struct plan *p, struct slice pattern)
     for (size_t i = 0; i < skipped.n; i++)
         if (access_pattern_fits(pattern, skipped.item[i]) &&
             view_link_skips(p->v, p->r->name, skipped.item[i]))
-            plan_impact(p, "link.skipped", DOCUMENT_TOPIC, skipped.item[i], -1,
+            plan_impact(p, IMPACT_LINK_SKIPPED, DOCUMENT_TOPIC, skipped.item[i], -1,
                         "it was deleted here, and is copied again only after writ link resync");
 }
 

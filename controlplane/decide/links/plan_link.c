@@ -54,14 +54,14 @@ static void release_topic(struct plan *p, int index, const struct view_topic *t,
     struct topic_link now = *t->link;
     struct slice name = view_topic_name(t);
     if (now.status.state != LINK_PROMOTED && now.status.state != LINK_REVERTED) {
-        plan_violation(p, index, "link.in-use", pointer,
+        plan_violation(p, index, VIOLATION_LINK_IN_USE, pointer,
                        "the topic %.*s is %s and needs the link: %s", SLICE_FMT(name),
                        link_state_name(now.status.state),
                        t->kept_until_ms ? "it can still be undeleted, so delete it with --now first"
                                         : "promote it (writ link promote) or delete it first");
         return;
     }
-    plan_impact(p, "link.released", DOCUMENT_TOPIC, name, -1, "%s",
+    plan_impact(p, IMPACT_LINK_RELEASED, DOCUMENT_TOPIC, name, -1, "%s",
                 now.status.state == LINK_PROMOTED
                     ? "it can no longer be reverted, and writes at the source are not reported"
                     : "it was reverted, and stays closed to writers until it is deleted");
@@ -103,15 +103,15 @@ static void check_site_link(struct plan *p, int index, const struct document *d,
 {
     const struct view_document *other = view_site_link(p->v);
     if (old && is_site_link(old->document) != is_site_link(d))
-        plan_violation(p, index, "link.kind", "/source/kind",
+        plan_violation(p, index, VIOLATION_LINK_KIND, "/source/kind",
                        "the kind of a source cannot change; delete the Link first");
     else if (is_site_link(d) &&
              (map_put(&p->marks, SLICE_LIT("~site"), p) ||
               (other && other != old && !plan_goes(p, DOCUMENT_LINK, other->name))))
-        plan_violation(p, index, "limit.links", "/source/kind",
+        plan_violation(p, index, VIOLATION_LIMIT_LINKS, "/source/kind",
                        "a cluster can have only one Link of the kind writ");
     else if (is_site_link(d) && !old && p->v->site.status.role == SITE_PRIMARY)
-        plan_impact(p, "link.idle", DOCUMENT_LINK, d->name, -1,
+        plan_impact(p, IMPACT_LINK_IDLE, DOCUMENT_LINK, d->name, -1,
                     "this cluster is a primary, so it copies nothing before a switchover; only a "
                     "new cluster can start as a standby (writ init --standby)");
 }
@@ -123,11 +123,11 @@ void plan_link(struct plan *p, int index, const struct document *d)
     if (!plan_owner(p, index, SLICE_NULL))
         return;
     if (viewer_sees_document(plan_viewer(p), d) == VISIBLE_NOT) {
-        plan_violation(p, index, "access.denied", "", "only an administrator may do this");
+        plan_violation(p, index, VIOLATION_ACCESS_DENIED, "", "only an administrator may do this");
         return;
     }
     if (!old && plan_count(p, DOCUMENT_LINK) > LINKS_MAX)
-        plan_violation(p, index, "limit.links", "", "more than %d links", LINKS_MAX);
+        plan_violation(p, index, VIOLATION_LIMIT_LINKS, "", "more than %d links", LINKS_MAX);
     check_site_link(p, index, d, old);
     /* A new Link adopts the topics and the cluster ID that a standby has copied under its name. */
     bool has_topics = is_site_link(d)
@@ -140,11 +140,11 @@ void plan_link(struct plan *p, int index, const struct document *d)
     if (!has_topics)
         forget(p, is_site_link(d) ? META_KEY_LINK_PARTNER : META_KEY_LINK_SOURCE, d->name);
     if (link_needs_secret(source))
-        plan_impact(p, "link.no-secret", DOCUMENT_LINK, d->name, -1,
+        plan_impact(p, IMPACT_LINK_NO_SECRET, DOCUMENT_LINK, d->name, -1,
                     "%sit copies nothing until its secret is set: writ link secret %.*s",
                     old ? "the source changes, so " : "", SLICE_FMT(d->name));
     if (source->tls.is_off && source->login.mechanism == LINK_LOGIN_PLAIN)
-        plan_impact(p, "link.plain-password", DOCUMENT_LINK, d->name, -1,
+        plan_impact(p, IMPACT_LINK_PLAIN_PASSWORD, DOCUMENT_LINK, d->name, -1,
                     "the password is sent unencrypted; use TLS or SCRAM");
 }
 
@@ -161,10 +161,11 @@ void plan_link_delete(struct plan *p, int index, struct slice name)
     if (is_from_kafka)
         (void)release_topics(p, index, name, NULL);
     else if (role == SITE_STANDBY)
-        plan_impact(p, "link.released", DOCUMENT_LINK, name, -1,
+        plan_impact(p, IMPACT_LINK_RELEASED, DOCUMENT_LINK, name, -1,
                     "this site stays a standby, and copies nothing until it has a Link again");
     else if (role != SITE_PRIMARY && role != SITE_DEPOSED)
-        plan_violation(p, index, "link.in-use", "", "a switchover or a failover is in progress");
+        plan_violation(p, index, VIOLATION_LINK_IN_USE, "",
+                       "a switchover or a failover is in progress");
     forget(p, link_pin_key(p->v, name), name);
 }
 
@@ -190,7 +191,7 @@ void link_topic_deleted(struct plan *p, const struct view_topic *t)
         return;
     struct row r = link_skip_row(t->link->link, t->name, &p->arena);
     facts_put_any(&p->facts, &r);
-    plan_impact(p, "link.skipped", DOCUMENT_TOPIC, t->name, -1,
+    plan_impact(p, IMPACT_LINK_SKIPPED, DOCUMENT_TOPIC, t->name, -1,
                 "it is not deleted at the source, and is copied again only after: writ link resync "
                 "%.*s --topic %.*s",
                 SLICE_FMT(t->link->link), SLICE_FMT(t->name));
@@ -235,16 +236,16 @@ void link_check_contract(struct plan *p, int index, const struct contract *k,
     if (!old || !old->link || p->r->kind == REQUEST_LINK)
         return;
     if (k->partitions > old->partitions_n && link_forbids_writes(old->link))
-        plan_violation(p, index, "topic.linked", "/partitions", FOLLOWS_SOURCE,
+        plan_violation(p, index, VIOLATION_TOPIC_LINKED, "/partitions", FOLLOWS_SOURCE,
                        SLICE_FMT(old->name), "partition count");
     else if (k->partitions > old->partitions_n && old->link->link.n)
-        plan_impact(p, "link.partitions", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, IMPACT_LINK_PARTITIONS, DOCUMENT_TOPIC, k->name, -1,
                     "a revert needs the same number of partitions at the source");
     if (!link_suspends_retention(old->link))
         return;
     if (k->retention.time_ms != old->retention_ms ||
         k->retention.size_bytes != old->retention_bytes || k->retention.cleanup != old->cleanup)
-        plan_impact(p, "link.retention", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, IMPACT_LINK_RETENTION, DOCUMENT_TOPIC, k->name, -1,
                     "until the promotion, records expire when they do at the source, and this "
                     "retention applies afterwards; a change of compaction applies at once");
 }
@@ -252,7 +253,7 @@ void link_check_contract(struct plan *p, int index, const struct contract *k,
 void link_tell_unvalidated(struct plan *p, const struct view_topic *t)
 {
     if (t && t->link && t->link->status.state < LINK_PROMOTED)
-        plan_impact(p, "link.contract", DOCUMENT_TOPIC, t->name, -1,
+        plan_impact(p, IMPACT_LINK_CONTRACT, DOCUMENT_TOPIC, t->name, -1,
                     "copied records are not validated: the contract applies to those written after "
                     "the promotion%s",
                     t->contract ? "" : "; the topic's settings no longer follow the source");

@@ -14,7 +14,7 @@ void clearance_ask(struct plan *p, enum document_kind kind, struct slice name, c
 {
     if (!p->r->owner_checked)
         return;
-    plan_impact(p, "needs-consent", kind, name, -1,
+    plan_impact(p, IMPACT_NEEDS_CONSENT, kind, name, -1,
                 "it affects who sees personal data: this change waits for an administrator");
     waiting_need(p, &(struct need){.kind = kind, .name = name, .what = what});
 }
@@ -41,7 +41,7 @@ static void tell_cleared_webhooks(struct plan *p, const struct grant *g)
         if (origin && access_grants_clearance(g, view_topic_name(origin)) &&
             grant_names_team(p, g, w->team) && !view_team_is_cleared(p->v, w->team, t) &&
             viewer_sees_document(plan_viewer(p), d) != VISIBLE_NOT)
-            plan_impact(p, "personal.clears", DOCUMENT_GRANT, g->name, -1,
+            plan_impact(p, IMPACT_PERSONAL_CLEARS, DOCUMENT_GRANT, g->name, -1,
                         "the webhook %.*s begins to deliver the personal data of %.*s unmasked, "
                         "unless another Grant denies that",
                         SLICE_FMT(w->name), SLICE_FMT(w->topic));
@@ -54,10 +54,10 @@ void clearance_check_grant(struct plan *p, const struct grant *was, const struct
     bool denied = was && was->personal && was->deny, denies = now && now->personal && now->deny;
     struct slice name = now ? now->name : was->name;
     if (clears)
-        plan_impact(p, "personal.clears", DOCUMENT_GRANT, name, -1,
+        plan_impact(p, IMPACT_PERSONAL_CLEARS, DOCUMENT_GRANT, name, -1,
                     "its principals see the personal data of its topics unmasked");
     else if (cleared || denies)
-        plan_impact(p, "personal.masks", DOCUMENT_GRANT, name, -1,
+        plan_impact(p, IMPACT_PERSONAL_MASKS, DOCUMENT_GRANT, name, -1,
                     "its principals get masked records%s",
                     denies ? "" : ", unless another Grant clears them");
     if (clears)
@@ -91,8 +91,8 @@ void clearance_check_team(struct plan *p, const struct team *was, const struct t
                 continue;
             const char *what = g->deny ? "members leave a team that is denied clearance"
                                        : "new members get the team's clearance";
-            plan_impact(p, "personal.clears", DOCUMENT_TEAM, was->name, -1, "%s for personal data",
-                        what);
+            plan_impact(p, IMPACT_PERSONAL_CLEARS, DOCUMENT_TEAM, was->name, -1,
+                        "%s for personal data", what);
             clearance_ask(p, DOCUMENT_TEAM, was->name,
                           arena_printf(&p->arena, "Team %.*s: %s for personal data",
                                        SLICE_FMT(was->name), what));
@@ -105,7 +105,7 @@ void clearance_tell_filter(struct plan *p, const struct webhook *w, const struct
                            const struct view_mask *mask)
 {
     if (webhook_filter_is_masked(w, k, mask))
-        plan_impact(p, "personal.filter", DOCUMENT_WEBHOOK, w->name, -1,
+        plan_impact(p, WARNING_PERSONAL_FILTER, DOCUMENT_WEBHOOK, w->name, -1,
                     "its filter tests masked data, so it delivers nothing until a Grant with "
                     "personal: true names team:%.*s, or the filter changes",
                     SLICE_FMT(w->team));
@@ -137,7 +137,7 @@ void clearance_check_webhook(struct plan *p, const struct webhook *w)
         return;
     if (!view_team_is_cleared(p->v, w->team, t)) {
         struct view_mask *mask = view_mask_open(p->v, origin);
-        plan_impact(p, "personal.masks", DOCUMENT_WEBHOOK, w->name, -1,
+        plan_impact(p, IMPACT_PERSONAL_MASKS, DOCUMENT_WEBHOOK, w->name, -1,
                     "it delivers masked records, unless a Grant with personal: true names "
                     "team:%.*s",
                     SLICE_FMT(w->team));

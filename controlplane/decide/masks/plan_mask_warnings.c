@@ -34,7 +34,7 @@ static void warn_of_copy(struct field_warnings *w, struct slice pointer, struct 
     const struct schema_mask *mask = view_mask_schema(w->mask);
     if (copy.p && schema_mask_matches(mask, copy) && !schema_mask_hides(mask, copy) &&
         w->visible_n++ < WARNINGS_MAX)
-        plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
+        plan_impact(w->p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, w->topic, -1,
                     "%.*s is masked, but %.*s is not: add it to personal.fields",
                     SLICE_FMT(pointer), SLICE_FMT(copy));
 }
@@ -80,7 +80,7 @@ static void warn_of_update(struct field_warnings *w, struct slice pointer)
         if (!schema_mask_matches(mask, copy) || schema_mask_covers(mask, copy))
             continue;
         w->has_visible_update = true;
-        plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
+        plan_impact(w->p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, w->topic, -1,
                     "%.*s is masked, but an update repeats it in %.*s: add that to personal.fields",
                     SLICE_FMT(pointer), SLICE_FMT(copy));
     }
@@ -91,7 +91,7 @@ static void warn_of_open_object(struct field_warnings *w, const struct schema_ma
     if (w->has_open_object || !f->has_open_ancestor || f->version != view_mask_newest(w->mask))
         return;
     w->has_open_object = true;
-    plan_impact(w->p, "personal.open", DOCUMENT_TOPIC, w->topic, -1,
+    plan_impact(w->p, WARNING_PERSONAL_OPEN, DOCUMENT_TOPIC, w->topic, -1,
                 "an object around %.*s accepts members that the schema does not declare, and they "
                 "are not masked: set additionalProperties to false",
                 SLICE_FMT(f->pointer));
@@ -116,7 +116,7 @@ static void warn_of_tagged_branch(struct field_warnings *w, const struct schema_
     }
     w->has_tagged_branch = tagged && untagged;
     if (tagged && untagged)
-        plan_impact(w->p, "personal.union", DOCUMENT_TOPIC, w->topic, -1,
+        plan_impact(w->p, WARNING_PERSONAL_UNION, DOCUMENT_TOPIC, w->topic, -1,
                     "the tag on the record %.*s hides the whole union at %.*s, so %.*s is replaced "
                     "too: tag the record's fields instead",
                     SLICE_FMT(tagged->name), SLICE_FMT(personal_field_name(f->pointer)),
@@ -130,7 +130,7 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
     struct slice other = personal_pointer_in_other_row(&w->p->arena, f->pointer);
     if (f->is_compared && w->withholding_n++ < WARNINGS_MAX)
         plan_impact(
-            w->p, "personal.withholds", DOCUMENT_TOPIC, w->topic, -1,
+            w->p, WARNING_PERSONAL_WITHHOLDS, DOCUMENT_TOPIC, w->topic, -1,
             "valid records are withheld if hiding %.*s violates uniqueItems, contains, anyOf, "
             "oneOf, not, if, enum, const or a tuple's types around it: mark what has that "
             "keyword, or remove the keyword",
@@ -142,12 +142,12 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
     warn_of_tagged_branch(w, f);
     struct slice link = w->visible_n < WARNINGS_MAX ? schema_mask_recursion(f) : SLICE_NULL;
     if (link.p && w->visible_n++ < WARNINGS_MAX)
-        plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
+        plan_impact(w->p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, w->topic, -1,
                     "%.*s is masked, but its type appears again in \"%.*s\", where it is not: tag "
                     "the field, or mark that member",
                     SLICE_FMT(name), SLICE_FMT(link));
     if (is_also_in_key(w, f->pointer, other.p != NULL) && w->visible_n++ < WARNINGS_MAX)
-        plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
+        plan_impact(w->p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, w->topic, -1,
                     "%.*s is masked, but the key has a field of that name, and keys cannot be "
                     "masked: use a key that is not personal data",
                     SLICE_FMT(name));
@@ -174,7 +174,7 @@ static void warn_of_map_keys(struct field_warnings *w, struct slice pointer, boo
             is_protobuf && slice_eq_str(step, "/value") ? slice_from(rest, step.n) : rest;
         if (!slice_eq_str(step, "/*") && is_visible_in_map(w, map, inside) &&
             w->visible_n++ < WARNINGS_MAX)
-            plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
+            plan_impact(w->p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, w->topic, -1,
                         "%.*s hides only one entry of a map: for all entries, mark %.*s/*%.*s",
                         SLICE_FMT(pointer), SLICE_FMT(map), SLICE_FMT(inside));
     }
@@ -201,7 +201,7 @@ static void warn_of_patterns(struct field_warnings *w, struct slice pointer)
         const char *any = arena_printf(&w->p->arena, "%.*s" MASK_ANY_KEY, SLICE_FMT(parent));
         if (schema_mask_matches(view_mask_schema(w->mask), slice_str(any)) &&
             w->visible_n++ < WARNINGS_MAX)
-            plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
+            plan_impact(w->p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, w->topic, -1,
                         "%.*s applies only to a member whose name is exactly \"%.*s\": for all "
                         "members, the step is a single *",
                         SLICE_FMT(pointer), SLICE_FMT(name));
@@ -218,7 +218,7 @@ static void warn_of_item(struct field_warnings *w, struct slice item, bool is_pr
     } else if (place == PERSONAL_IN_HEADER &&
                (resembles_pattern(detail) || slice_find(detail, '*') || slice_find(detail, ' ')) &&
                w->visible_n++ < WARNINGS_MAX) {
-        plan_impact(w->p, "personal.visible", DOCUMENT_TOPIC, w->topic, -1,
+        plan_impact(w->p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, w->topic, -1,
                     "%.*s hides only a header named \"%.*s\": list each name, without *, quotes, "
                     "commas or spaces",
                     SLICE_FMT(item), SLICE_FMT(detail));
@@ -231,7 +231,7 @@ static void warn_of_older_version(void *arg, const struct schema_mask_field *f)
     struct field_warnings *w = arg;
     struct slice name = personal_field_name(f->pointer);
     if (f->version != view_mask_newest(w->mask) && w->withholding_n++ < WARNINGS_MAX)
-        plan_impact(w->p, "personal.withholds", DOCUMENT_TOPIC, w->topic, -1,
+        plan_impact(w->p, WARNING_PERSONAL_WITHHOLDS, DOCUMENT_TOPIC, w->topic, -1,
                     "records that only an older version accepts are withheld, because it allows no "
                     "neutral value for %.*s: give one in personal.replace",
                     SLICE_FMT(name));
@@ -273,7 +273,7 @@ static void warn_of_marks(struct plan *p, const struct contract *k, struct schem
     const struct name_list *tags = &k->personal.tags;
     for (size_t i = 0; i < tags->n; i++)
         if (!tags_select_field(p, k, (struct name_list){&tags->item[i], 1}, schema))
-            plan_impact(p, "personal.untagged", DOCUMENT_TOPIC, k->name, -1,
+            plan_impact(p, WARNING_PERSONAL_UNTAGGED, DOCUMENT_TOPIC, k->name, -1,
                         "the tag %.*s selects no field of the schema yet: check its spelling",
                         SLICE_FMT(tags->item[i]));
     if (!contract_masks(k))
@@ -289,15 +289,15 @@ static void warn_of_marks(struct plan *p, const struct contract *k, struct schem
     (void)schema_mask_fields(view_mask_schema(mask), warn_of_field, &w);
     if (schema_mask_ignores_root_tag(view_mask_schema(mask)) &&
         !schema_mask_covers(view_mask_schema(mask), SLICE_LIT("")))
-        plan_impact(p, "personal.visible", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, k->name, -1,
                     "the tag on the whole value hides nothing: tag its fields, or add \"value\" to "
                     "personal.fields");
     if (key && tags->n > 0 && tags_select_field(p, &of_key, *tags, key))
-        plan_impact(p, "personal.visible", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, k->name, -1,
                     "the key's schema has a tagged field, but keys cannot be masked: use a key "
                     "that is not personal data");
     if (personal_marks_header(&k->personal, SLICE_LIT("ce_partitionkey")))
-        plan_impact(p, "personal.visible", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, k->name, -1,
                     "a CloudEvent's partitionkey is also its key, and keys cannot be masked: use a "
                     "key that is not personal data");
     view_mask_close(key_mask);
@@ -332,7 +332,7 @@ static void warn_of_metadata_tags(struct plan *p, const struct contract *k)
         path = path_in_subject_metadata(p, k, view_topic_writers(p->v, &named, false));
     if (path.p)
         plan_impact(
-            p, "personal.visible", DOCUMENT_TOPIC, k->name, -1,
+            p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, k->name, -1,
             "tags in the registry's metadata, such as that of %.*s, hide nothing: make sure that "
             "those fields are tagged in the schema's text or listed in personal.fields",
             SLICE_FMT(path));
@@ -350,7 +350,7 @@ static void warn_of_invalid_records(struct plan *p, const struct contract *k,
     if (contract_masks(k) && k->value.format != SCHEMA_BYTES &&
         schema_mask_has_marks(view_mask_schema(mask)) &&
         (stores_invalid_records(k) || (old && !masked && stores_invalid_records(old->contract))))
-        plan_impact(p, "personal.withholds", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, WARNING_PERSONAL_WITHHOLDS, DOCUMENT_TOPIC, k->name, -1,
                     "records that are stored without enforcement and violate the schema are "
                     "withheld from readers without clearance: find them with writ plan --sample");
 }

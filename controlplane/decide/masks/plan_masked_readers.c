@@ -110,7 +110,7 @@ static void tell_readers_of(struct plan *p, const struct access_rules *rules,
         add_document(&r, p->apply->documents[i].document);
     if (r.n > NAMED_MAX)
         r.names = arena_printf(&p->arena, "%s and %zu more", r.names, r.n - NAMED_MAX);
-    plan_impact(p, "personal.masks", DOCUMENT_TOPIC, k->name, -1,
+    plan_impact(p, IMPACT_PERSONAL_MASKS, DOCUMENT_TOPIC, k->name, -1,
                 "readers without clearance get masked records without signatures, and their "
                 "backups and links fail%s%s",
                 r.n ? ": " : "", r.names);
@@ -153,7 +153,7 @@ void clearance_tell_readers(struct plan *p)
         if (examined++ < TOPICS_EXAMINED_MAX)
             tell_readers_of(p, rules, &p->apply->documents[i]);
         else
-            plan_impact(p, "personal.masks", DOCUMENT_TOPIC, d->name, -1,
+            plan_impact(p, IMPACT_PERSONAL_MASKS, DOCUMENT_TOPIC, d->name, -1,
                         "readers without clearance get masked records");
     }
     access_unref(rules);

@@ -8,8 +8,6 @@
 #include "decide/soft_delete.h"
 #include "policy/parse.h"
 
-static const char guard[] = "reveals-data";
-
 /* ---- the marks of one contract ---- */
 
 struct marks_check {
@@ -33,7 +31,7 @@ static void check_inner_replacements(struct marks_check *c, const struct schema_
             !schema_mask_covers(c->mask, f->pointer))
             continue;
         pointer_child(at, "/personal/replace", inner);
-        plan_violation(c->p, c->index, "personal.unknown", at,
+        plan_violation(c->p, c->index, VIOLATION_PERSONAL_UNKNOWN, at,
                        "%.*s is replaced whole, so give a value for it, not for %.*s",
                        SLICE_FMT(personal_field_name(f->pointer)), SLICE_FMT(inner));
     }
@@ -49,7 +47,7 @@ static void check_replacement(void *arg, const struct schema_mask_field *f)
         (f->replacement != MASK_IMPOSSIBLE && !f->rejects_given) ||
         c->impossible_n++ >= REPORTED_MAX)
         return;
-    plan_violation(c->p, c->index, "personal.no-mask", "/personal/replace",
+    plan_violation(c->p, c->index, VIOLATION_PERSONAL_NO_MASK, "/personal/replace",
                    f->rejects_given
                        ? "the replacement for %.*s is not valid under the schema"
                        : "the schema allows neither absence, null, a default nor zero for %.*s: "
@@ -68,7 +66,7 @@ static void check_pointers(struct plan *p, int index, const struct contract *k,
             pointer.n == 0 || schema_mask_matches(mask, pointer))
             continue;
         pointer_item(at, "/personal/fields", (uint32_t)i);
-        plan_violation(p, index, "personal.unknown", at,
+        plan_violation(p, index, VIOLATION_PERSONAL_UNKNOWN, at,
                        k->value.format == SCHEMA_BYTES
                            ? "format bytes has no field %.*s: mark the whole value with \"value\""
                            : "no version of the schema has the field %.*s",
@@ -78,7 +76,7 @@ static void check_pointers(struct plan *p, int index, const struct contract *k,
         (void)personal_item_parse(marks->replace_pointers.item[i], &pointer);
         pointer_child(at, "/personal/replace", marks->replace_pointers.item[i]);
         if (!schema_mask_hides(mask, pointer))
-            plan_violation(p, index, "personal.unknown", at, "%.*s is not a marked field",
+            plan_violation(p, index, VIOLATION_PERSONAL_UNKNOWN, at, "%.*s is not a marked field",
                            SLICE_FMT(marks->replace_pointers.item[i]));
     }
 }
@@ -91,7 +89,7 @@ static void check_marks(struct plan *p, int index, const struct contract *k,
     check_pointers(p, index, k, view_mask_schema(mask));
     bool is_listed = schema_mask_fields(view_mask_schema(mask), check_replacement, &c);
     if (!is_listed && contract_masks(k))
-        plan_violation(p, index, "personal.no-mask", "/value/schema",
+        plan_violation(p, index, VIOLATION_PERSONAL_NO_MASK, "/value/schema",
                        "a version of the schema is too complex to be masked");
 }
 
@@ -217,9 +215,9 @@ static const char *revealed_by(struct plan *p, const struct view_topic *old,
 static void guard_topic(struct plan *p, int index, struct slice topic, const char *pointer,
                         const char *what)
 {
-    if (!plan_guard(p, index, guard, pointer, "%s", what))
+    if (!plan_guard(p, index, GUARD_REVEALS_DATA, pointer, "%s", what))
         return;
-    plan_impact(p, "personal.reveals", DOCUMENT_TOPIC, topic, -1, "%s", what);
+    plan_impact(p, IMPACT_PERSONAL_REVEALS, DOCUMENT_TOPIC, topic, -1, "%s", what);
     clearance_ask(
         p, DOCUMENT_TOPIC, topic,
         arena_printf(&p->arena, "reveal personal data of %.*s: %s", SLICE_FMT(topic), what));
@@ -233,7 +231,7 @@ void personal_check_contract(struct plan *p, int index, const struct contract *k
     struct view_mask *mask = NULL;
     /* writ check has no cluster, and cannot know. */
     if (view_would_not_mask(p->v, k) && !masked && !p->c->without_history)
-        plan_violation(p, index, "personal.needs-access", "/personal/mode",
+        plan_violation(p, index, VIOLATION_PERSONAL_NEEDS_ACCESS, "/personal/mode",
                        "masks need access control, which is off: run writ access on first, or use "
                        "mode: label");
     /* A missing schema or a changed format is a violation already. */
@@ -293,7 +291,7 @@ void personal_check_access_off(struct plan *p)
     for (size_t i = 0; i < p->v->topics_all_n; i++)
         n += contract_masks(view_topic_at(p->v, i)->contract);
     if (n > 0)
-        plan_guard(p, -1, guard, "",
+        plan_guard(p, -1, GUARD_REVEALS_DATA, "",
                    "without access control, every reader would see the personal data that %zu "
                    "topic%s (writ personal list)",
                    n, n == 1 ? " masks" : "s mask");

@@ -267,7 +267,7 @@ void decide_recover(struct plan *p)
     }
     p->action = "cluster.recover";
     p->target = slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id)));
-    plan_note_accepted(p, "loses-records");
+    plan_note_accepted(p, GUARD_LOSES_RECORDS);
     put_nodes(p);
     for (size_t i = 0; i < p->v->topics_all_n; i++)
         put_topic(p, view_topic_at(p->v, i), &y);

@@ -44,7 +44,7 @@ static void ask(struct plan *p, struct slice topic, const struct view_subject *s
     (void)arg;
     if (!is_in_use(s, view_topic_by_name(p->v, topic) != NULL) || may_delete(p, name))
         return;
-    plan_impact(p, "needs-consent", DOCUMENT_TOPIC, topic, -1,
+    plan_impact(p, IMPACT_NEEDS_CONSENT, DOCUMENT_TOPIC, topic, -1,
                 "takes over the subject %s, which no team owns: this change waits for an "
                 "administrator",
                 name);

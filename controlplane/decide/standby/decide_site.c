@@ -87,8 +87,8 @@ static void fail_over(struct plan *p)
         return;
     const char *loss = "records and changes that have not been copied from the other site are "
                        "missing afterwards, and their offsets are used again";
-    plan_impact(p, "records-lost", DOCUMENT_LINK, p->r->name, -1, "%s", loss);
-    (void)plan_guard(p, -1, "loses-records", "", "%s", loss);
+    plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_LINK, p->r->name, -1, "%s", loss);
+    (void)plan_guard(p, -1, GUARD_LOSES_RECORDS, "", "%s", loss);
     /* The other site may already have taken the term that this one has offered. */
     put_status(p, status_in(p, SITE_TAKING_OVER, s->has_yielded ? 2 : 1), true);
 }
@@ -106,10 +106,10 @@ static void resync(struct plan *p)
     s.has_yielded = old->has_yielded;
     s.resynced_ms =
         max_i64(s.resynced_ms, p->r->site.saved_ms ? p->r->site.saved_ms : p->r->now_ms);
-    plan_impact(p, "records-lost", DOCUMENT_LINK, p->r->name, -1,
+    plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_LINK, p->r->name, -1,
                 "records and changes that the primary does not have are removed from this site");
     if (p->r->site.saved_ms == 0)
-        (void)plan_guard(p, -1, "loses-records", "", "%s",
+        (void)plan_guard(p, -1, GUARD_LOSES_RECORDS, "", "%s",
                          "the surplus is discarded; writ link resync --save keeps it");
     put_status(p, s, false);
 }

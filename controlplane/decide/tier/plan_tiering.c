@@ -45,12 +45,12 @@ static void check_limits(struct plan *p, int index, const struct contract *k)
     char total[TIME_TEXT_SIZE];
     duration_text(k->retention.time_ms, total);
     if (exceeds(k->retention.local_ms, k->retention.time_ms))
-        plan_violation(p, index, "tiering.local-exceeds-total", "/retention/local",
+        plan_violation(p, index, VIOLATION_TIERING_LOCAL_EXCEEDS_TOTAL, "/retention/local",
                        "must be at most retention.time (%s), which includes the object store",
                        total);
     size_text(k->retention.size_bytes, total);
     if (exceeds(k->retention.local_bytes, k->retention.size_bytes))
-        plan_violation(p, index, "tiering.local-exceeds-total", "/retention/local_bytes",
+        plan_violation(p, index, VIOLATION_TIERING_LOCAL_EXCEEDS_TOTAL, "/retention/local_bytes",
                        "must be at most retention.bytes (%s), which includes the object store",
                        total);
 }
@@ -61,7 +61,7 @@ static void tell_on(struct plan *p, const struct contract *k)
     bool by_time = k->retention.local_ms > 0, by_size = k->retention.local_bytes > 0;
     duration_text(k->retention.local_ms, time);
     size_text(k->retention.local_bytes, size);
-    plan_impact(p, "tiering.on", DOCUMENT_TOPIC, k->name, -1,
+    plan_impact(p, IMPACT_TIERING_ON, DOCUMENT_TOPIC, k->name, -1,
                 "records are uploaded to the object store; those beyond the latest %s%s%s%s leave "
                 "the nodes' disks and can be read only while the store is available",
                 by_time ? time : "", by_time && by_size ? " or " : "", by_size ? size : "",
@@ -70,7 +70,7 @@ static void tell_on(struct plan *p, const struct contract *k)
 
 static void tell_off(struct plan *p, const struct contract *k)
 {
-    plan_impact(p, "tiering.off", DOCUMENT_TOPIC, k->name, -1,
+    plan_impact(p, IMPACT_TIERING_OFF, DOCUMENT_TOPIC, k->name, -1,
                 "uploads stop, so disk usage grows until the nodes hold the whole retention; "
                 "uploaded records stay readable until they expire");
 }
@@ -97,7 +97,7 @@ static void tell_local(struct plan *p, const struct contract *k, const struct vi
         if (kinds >> i & 1)
             list = arena_printf(&p->arena, "%s%s%s", list, *list ? ", " : "", names[i]);
     if (kinds)
-        plan_impact(p, "tiering.stays-local", DOCUMENT_TOPIC, k->name, -1,
+        plan_impact(p, IMPACT_TIERING_STAYS_LOCAL, DOCUMENT_TOPIC, k->name, -1,
                     "only the topic itself is tiered; these stay on the nodes' disks for their "
                     "whole retention: %s",
                     list);
@@ -115,7 +115,7 @@ static void tell_once(struct plan *p, const struct contract *k, const struct vie
         once_window_ms(k) <= once_window_ms(old->contract))
         return;
     duration_text(k->once.window_ms, window);
-    plan_impact(p, "tiering.once-window", DOCUMENT_TOPIC, k->name, -1,
+    plan_impact(p, IMPACT_TIERING_ONCE_WINDOW, DOCUMENT_TOPIC, k->name, -1,
                 "once does not remember records that have already left the nodes' disks: for up "
                 "to %s, a repeat of such a record can be stored again",
                 window);
@@ -127,11 +127,11 @@ void tiering_check_contract(struct plan *p, int index, const struct contract *k,
     bool on = contract_is_tiered(k), compacts = k->retention.cleanup != CLEANUP_DELETE;
     const char *field = k->retention.local_ms > 0 ? "/retention/local" : "/retention/local_bytes";
     if (on && compacts)
-        plan_violation(p, index, "tiering.compacted", field, NOT_COMPACTED);
+        plan_violation(p, index, VIOLATION_TIERING_COMPACTED, field, NOT_COMPACTED);
     else if (compacts && old && old->tier)
-        plan_violation(p, index, "tiering.compacted", "/retention/cleanup", STILL_TIERED);
+        plan_violation(p, index, VIOLATION_TIERING_COMPACTED, "/retention/cleanup", STILL_TIERED);
     else if (on && lacks_store(p, old))
-        plan_violation(p, index, "tiering.no-store", field, NO_STORE);
+        plan_violation(p, index, VIOLATION_TIERING_NO_STORE, field, NO_STORE);
     check_limits(p, index, k);
     put_change(p, old, on, compacts);
     if (on != (old && old->tiering.on))

@@ -215,7 +215,7 @@ void plan_tell_blocked_webhooks(struct plan *p)
             !plan_goes(p, DOCUMENT_WEBHOOK, w->name) &&
             plan_webhook_verdict(p->policy, p->policies_n, w) != DESTINATION_ALLOWED &&
             plan_webhook_verdict(p->v->policy, p->v->policies_n, w) == DESTINATION_ALLOWED)
-            plan_impact(p, "webhook.blocked", DOCUMENT_WEBHOOK, w->name, -1,
+            plan_impact(p, IMPACT_WEBHOOK_BLOCKED, DOCUMENT_WEBHOOK, w->name, -1,
                         "stops delivering, because its destination is no longer allowed");
     }
 }
@@ -226,7 +226,7 @@ void plan_tell_webhooks_of(struct plan *p, struct slice topic)
     for (size_t i = from; i < from + n; i++) {
         const struct webhook *w = &view_document_at(p->v, i)->document->webhook;
         if (slice_eq(w->topic, topic) && !plan_goes(p, DOCUMENT_WEBHOOK, w->name))
-            plan_impact(p, "webhook.blocked", DOCUMENT_WEBHOOK, w->name, -1,
+            plan_impact(p, IMPACT_WEBHOOK_BLOCKED, DOCUMENT_WEBHOOK, w->name, -1,
                         "stops delivering, because its topic is deleted");
     }
 }

@@ -23,38 +23,38 @@ static void check_topic(struct plan *p, int index, const struct webhook *w)
     const struct view_topic *t = view_topic_live(p->v, w->topic);
     const struct request_document *new = plan_document(p, DOCUMENT_TOPIC, w->topic);
     if (!new && (!plan_has(p, DOCUMENT_TOPIC, w->topic) || !plan_shows_topic(p, w->topic))) {
-        plan_violation(p, index, "reference.topic-unknown", "/topic",
+        plan_violation(p, index, VIOLATION_REFERENCE_TOPIC_UNKNOWN, "/topic",
                        "there is no topic %.*s, or you may not view it", SLICE_FMT(w->topic));
         return;
     }
     if (t && (t->internal || view_is_object_store(t))) {
-        plan_violation(p, index, "value.invalid", "/topic", "%.*s is an internal topic",
+        plan_violation(p, index, VIOLATION_VALUE_INVALID, "/topic", "%.*s is an internal topic",
                        SLICE_FMT(w->topic));
         return;
     }
     if (is_denied_to_caller(p, w->topic)) {
-        plan_violation(p, index, "access.denied", "/topic",
+        plan_violation(p, index, VIOLATION_ACCESS_DENIED, "/topic",
                        "you are denied the permission to read %.*s", SLICE_FMT(w->topic));
         return;
     }
     const struct contract *k = new ? &new->document->topic : t ? t->contract : NULL;
     /* A Grant may be part of the same change, so this is not a violation. */
     if (!(new &&slice_eq(k->team, w->team)) && !view_team_may_read(p->v, w->team, w->topic))
-        plan_impact(p, "webhook.blocked", DOCUMENT_WEBHOOK, w->name, -1,
+        plan_impact(p, IMPACT_WEBHOOK_BLOCKED, DOCUMENT_WEBHOOK, w->name, -1,
                     "delivers nothing until a Grant lets team:%.*s read %.*s", SLICE_FMT(w->team),
                     SLICE_FMT(w->topic));
     if (w->retry.n > 0 && !webhook_has_retry(w, k) && (k || (t && view_is_derived(t))))
-        plan_violation(p, index, "value.invalid", "/retry",
+        plan_violation(p, index, VIOLATION_VALUE_INVALID, "/retry",
                        "%.*s cannot have dead letters of its own: remove retry",
                        SLICE_FMT(w->topic));
     else if (w->retry.n > 0 && !webhook_has_retry(w, k))
-        plan_violation(p, index, "value.invalid", "/retry",
+        plan_violation(p, index, VIOLATION_VALUE_INVALID, "/retry",
                        "retry needs a topic that can have dead letters: give %.*s a contract",
                        SLICE_FMT(w->topic));
     if (webhook_has_retry(w, k))
         plan_tell_webhook_retention(p, w, k);
     if (!webhook_attempts_are_limited(w, k))
-        plan_impact(p, "webhook.no-dead-letters", DOCUMENT_WEBHOOK, w->name, -1,
+        plan_impact(p, IMPACT_WEBHOOK_NO_DEAD_LETTERS, DOCUMENT_WEBHOOK, w->name, -1,
                     "%.*s has no contract with retry, so a record that fails is retried "
                     "indefinitely",
                     SLICE_FMT(w->topic));
@@ -64,7 +64,7 @@ static void tell_former_topic(struct plan *p, const struct webhook *old, const s
 {
     if (!slice_eq(old->topic, w->topic) && plan_has(p, DOCUMENT_TOPIC, old->topic))
         plan_impact(
-            p, "webhook.topic", DOCUMENT_WEBHOOK, w->name, -1,
+            p, IMPACT_WEBHOOK_TOPIC, DOCUMENT_WEBHOOK, w->name, -1,
             "it no longer delivers the records of %.*s that are unread, wait for a retry or "
             "are dead letters, and no alarm reports their loss; to deliver them, let it "
             "finish first",
@@ -75,7 +75,7 @@ static void tell_former_topic(struct plan *p, const struct webhook *old, const s
 static void tell_start(struct plan *p, const struct webhook *w)
 {
     if (!w->from_earliest && link_will_copy(p->v, w->topic))
-        plan_impact(p, "link.webhook", DOCUMENT_WEBHOOK, w->name, -1,
+        plan_impact(p, IMPACT_LINK_WEBHOOK, DOCUMENT_WEBHOOK, w->name, -1,
                     "it also delivers old records of %.*s that the link has not copied yet; to "
                     "skip them, create it when writ link status shows no lag",
                     SLICE_FMT(w->topic));
@@ -101,7 +101,7 @@ void plan_webhook(struct plan *p, int index, const struct document *d)
         tell_former_topic(p, &old->document->webhook, w);
     if (old && old->document->webhook.ordered && !w->ordered &&
         slice_eq(old->document->webhook.topic, w->topic))
-        plan_impact(p, "webhook.ordering", DOCUMENT_WEBHOOK, w->name, -1,
+        plan_impact(p, IMPACT_WEBHOOK_ORDERING, DOCUMENT_WEBHOOK, w->name, -1,
                     "if its group began with ordering: key, records still wait for their key; to "
                     "end that, delete the webhook and the group " WEBHOOK_GROUP_PREFIX
                     "%.*s, and create the webhook again",
@@ -109,11 +109,12 @@ void plan_webhook(struct plan *p, int index, const struct document *d)
     p->policies_checked = true;
     enum destination_verdict verdict = plan_webhook_verdict(p->policy, p->policies_n, w);
     if (verdict != DESTINATION_ALLOWED)
-        plan_violation(p, index, "policy.webhooks", "/url", "the destination %s",
+        plan_violation(p, index, VIOLATION_POLICY_WEBHOOKS, "/url", "the destination %s",
                        destination_explain(verdict));
     plan_webhook_state(p, w, old);
     if (!old && plan_count(p, DOCUMENT_WEBHOOK) > WEBHOOKS_MAX)
-        plan_violation(p, index, "limit.webhooks", "", "more than %d webhooks", WEBHOOKS_MAX);
+        plan_violation(p, index, VIOLATION_LIMIT_WEBHOOKS, "", "more than %d webhooks",
+                       WEBHOOKS_MAX);
 }
 
 /* A Grant may change, or the topic may go to another team. */
@@ -141,7 +142,7 @@ void plan_tell_denied_webhooks(struct plan *p)
         clearance_tell_lost(p, rules, w);
         if (!view_team_would_read(p->v, rules, owner, w->team, w->topic) &&
             view_team_may_read(p->v, w->team, w->topic))
-            plan_impact(p, "webhook.blocked", DOCUMENT_WEBHOOK, w->name, -1,
+            plan_impact(p, IMPACT_WEBHOOK_BLOCKED, DOCUMENT_WEBHOOK, w->name, -1,
                         "stops delivering, because team:%.*s may no longer read %.*s",
                         SLICE_FMT(w->team), SLICE_FMT(w->topic));
     }

@@ -5,13 +5,14 @@
 #include "commands/backup/backup.h"
 #include "commands/migrate/surplus.h"
 #include "policy/access.h"
+#include "policy/plan_code.h"
 
 static void warn_of_erased_offsets(const cJSON *impacts)
 {
     const cJSON *impact;
     cJSON_ArrayForEach(impact, impacts)
     {
-        if (strcmp(answer_text(impact, "code"), "link.erased") == 0)
+        if (plan_code_is(answer_text(impact, "code"), IMPACT_LINK_ERASED))
             (void)fprintf(stderr, "writ: warning: %s: %s\n", answer_text(impact, "name"),
                           answer_text(impact, "detail"));
     }

@@ -3,6 +3,7 @@
 #include "base/map.h"
 #include "cli/link_check.h"
 #include "commands/records/sample.h"
+#include "policy/plan_code.h"
 
 #include <stdlib.h>
 
@@ -21,15 +22,15 @@ struct planning {
     int missed; /* exit code of a failed lookup, already reported */
 };
 
-static void add_impact(struct planning *p, const char *code, const char *topic, const char *detail,
-                       int64_t records)
+static void add_impact(struct planning *p, enum plan_code code, const char *topic,
+                       const char *detail, int64_t records)
 {
     struct json_writer w;
     if (p->impact.n > 0)
         bytes_add_u8(&p->impact, ',');
     json_writer_init(&w, &p->impact);
     json_begin_object(&w);
-    json_member_cstr(&w, "code", code);
+    json_member_cstr(&w, "code", plan_code_name(code));
     json_member_cstr(&w, "kind", "Topic");
     json_member_cstr(&w, "name", topic);
     json_member_cstr(&w, "detail", detail);
@@ -105,7 +106,7 @@ static int tell_readers(struct planning *p, const char *topic)
     struct bytes text = {0};
     int rc = put_readers(p, topic, &text);
     if (rc == 0 && text.n > 0)
-        add_impact(p, "readers", topic, bytes_cstr(&text), -1);
+        add_impact(p, IMPACT_READERS, topic, bytes_cstr(&text), -1);
     bytes_free(&text);
     return rc;
 }
@@ -143,10 +144,10 @@ static int tell_sample(struct planning *p, struct document *now)
     const char *topic = arena_printf(&p->names, "%.*s", SLICE_FMT(now->name));
     int rc = sample_topic(p->c, now, &p->after, p->sample, &report);
     if (rc == 0)
-        add_impact(p, "sample", topic, bytes_cstr(&report.summary), report.refused);
+        add_impact(p, IMPACT_SAMPLE, topic, bytes_cstr(&report.summary), report.refused);
     for (size_t i = 0; rc == 0 && i < report.rules_n; i++) {
         struct sample_rule *rule = &report.rule[i];
-        add_impact(p, "sample.rule", topic, bytes_cstr(&rule->summary),
+        add_impact(p, IMPACT_SAMPLE_RULE, topic, bytes_cstr(&rule->summary),
                    rule->tried ? rule->failed : -1);
     }
     sample_report_free(&report);
@@ -269,7 +270,7 @@ static void sample_linked(struct planning *p, const cJSON *impacts, const struct
     cJSON_ArrayForEach(impact, impacts)
     {
         struct slice name = slice_str(answer_text(impact, "name"));
-        if (!p->sample || strcmp(answer_text(impact, "code"), "link.contract") != 0 ||
+        if (!p->sample || !plan_code_is(answer_text(impact, "code"), IMPACT_LINK_CONTRACT) ||
             !settle(p, name))
             continue;
         int rc = tell_sample(p, document_named(request, "Topic", name));

@@ -1,5 +1,6 @@
 /* Documents: every field, every kind of refusal, and that what is written reads back the same. */
 #include "base/mem.h"
+#include "policy/plan_code.h"
 #include "policy_help.h"
 
 #include <setjmp.h>
@@ -372,7 +373,7 @@ static void test_many_errors(void **state)
     assert_null(help_parse(TOPIC(",\"mode\":\"x\",\"flush\":\"y\",\"zzz\":1"), &errors));
     assert_int_equal(errors.n, 3);
     for (int i = 0; i < 200; i++)
-        document_errors_add(&errors, "x", "", "%d", i);
+        document_errors_add(&errors, VIOLATION_LIMIT, "", "%d", i);
     assert_null(help_parse(TOPIC(",\"mode\":\"x\""), &errors));
     document_errors_free(&errors);
 }

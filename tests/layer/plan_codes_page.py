@@ -1,0 +1,25 @@
+#!/usr/bin/env -S python3 -B
+"""Prints the tables of docs/reference/plan-codes.md from policy/plan_codes.def."""
+import tables
+
+KINDS = {
+    "VIOLATION": "A violation blocks the whole change.",
+    "GUARD": "A guard is a violation that you can [override](../how-to/change-a-contract.md#override-a-guard). "
+             "If the change is intended, pass its code to `--accept`.",
+    "IMPACT": "An impact describes how a change affects others. It does not block the change.",
+    "WARNING": "A warning points out a probable mistake in a document. It does not block the change, "
+               "and JSON output lists it among the impacts.",
+}
+
+
+def main():
+    rows = [row[1:] for row in tables.rows("governance/policy/plan_codes.def")]
+    tables.require_used(f"{kind}_{name}" for kind, name, *_ in rows)
+    for kind, introduction in KINDS.items():
+        print(f"\n## {kind.title()}s\n{introduction}\n")
+        tables.print_table(["Code", "Cause", "Fix"] if kind == "VIOLATION" else ["Code", "Meaning"],
+                           [[f"`{code}`", *texts] for of, _, code, *texts in rows if of == kind])
+
+
+if __name__ == "__main__":
+    main()
