@@ -1,6 +1,7 @@
 #include "api/internal.h"
 
 #include "base/check.h"
+#include "base/omissions.h"
 
 #include <stdio.h>
 
@@ -111,13 +112,22 @@ void api_problem(struct api_ctx *x, int status, const char *code, const char *fm
     json_end_object(&w);
 }
 
+static void put_errors(struct json_writer *w, const struct document_errors *errors)
+{
+    struct omissions omitted = {0};
+    json_name(w, "errors");
+    document_errors_write(errors, w);
+    omissions_add(&omitted, OMITTED_EXACTLY, "violations", SLICE_NULL, errors->omitted);
+    omissions_write(&omitted, w);
+    omissions_free(&omitted);
+}
+
 void api_problem_list(struct api_ctx *x, int status, const char *code, const char *detail,
                       const struct document_errors *errors)
 {
     struct json_writer w;
     begin_problem(x, status, code, slice_str(detail), &w);
-    json_name(&w, "errors");
-    document_errors_write(errors, &w);
+    put_errors(&w, errors);
     json_end_object(&w);
 }
 
@@ -154,10 +164,8 @@ void api_problem_result(struct api_ctx *x, const struct result *r)
     begin_problem(x, api_status_of(r->code, r->reason), code, slice_str(r->message), &w);
     json_name(&w, "catalogue_version");
     json_put_int(&w, (int64_t)r->version);
-    if (r->violations.n) {
-        json_name(&w, "errors");
-        document_errors_write(&r->violations, &w);
-    }
+    if (r->violations.n)
+        put_errors(&w, &r->violations);
     json_end_object(&w);
 }
 

@@ -142,33 +142,19 @@ static bool judge_without_examples(struct request *r, const struct document_erro
 
 static void keep_errors(struct api_pending *p, const struct document_errors *errors)
 {
-    struct bytes text = {0};
-    struct json_writer w;
-    json_writer_init(&w, &text);
-    document_errors_write(errors, &w);
-    p->item = arena_copy(&p->arena, bytes_slice(&text));
-    bytes_free(&text);
+    struct document_errors *kept = p->state = arena_alloc(&p->arena, sizeof *kept);
+    size_t size = errors->n * sizeof *errors->item;
+    *kept = *errors;
+    kept->item = memcpy(arena_alloc(&p->arena, size), errors->item, size);
 }
 
 static void on_wrong_examples(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
-    static const char *const member[] = {"code", "pointer", "detail"};
     struct document_errors all = {0};
-    struct json_doc doc = {0};
-    int rc = json_parse(&doc, p->item, NULL, NULL);
-    ASSERT(rc == 0);
-    for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
-        const char *text[3];
-        for (int k = 0; k < 3; k++)
-            text[k] = json_cstr(&doc, json_get(&doc, i, member[k]), x->arena);
-        document_errors_copy(&all, text[0], text[1], text[2]);
-    }
-    for (size_t i = 0; i < r->violations.n; i++)
-        document_errors_copy(&all, r->violations.item[i].code, r->violations.item[i].pointer,
-                             r->violations.item[i].detail);
+    document_errors_append(&all, p->state);
+    document_errors_append(&all, &r->violations);
     api_problem_list(x, 422, "document.refused", refused, &all);
     document_errors_free(&all);
-    json_free(&doc);
 }
 
 static bool only_looks(const struct api_ctx *x)

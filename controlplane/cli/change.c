@@ -3,6 +3,7 @@
 #include "cli/internal.h"
 #include "cli/legacy_import.h"
 #include "cli/load.h"
+#include "cli/omitted.h"
 #include "cli/terminal.h"
 #include "cli/tool.h"
 #include "cli/webhook.h"
@@ -178,6 +179,7 @@ static int tell_problem(const struct documents *d, const struct answer *a)
         return answer_tell(a);
     (void)fprintf(stderr, "writ: %s (%s)\n", detail, answer_text(a->json, "code"));
     tell_errors(d, errors);
+    omitted_print_of_plan(bytes_slice(&a->body));
     return CLI_REFUSED;
 }
 
@@ -219,11 +221,12 @@ static int tell_plan(struct cli *c, const struct documents *d, struct answer *a,
         print_summary(c, a->json, applied);
         if (applied)
             cli_tell_pruned_webhooks(output_member(a->json, "changes"));
-        return rc;
+    } else {
+        (void)fflush(stdout);
+        (void)fprintf(stderr, "writ: this would be refused:\n");
+        tell_errors(d, violations);
     }
-    (void)fflush(stdout);
-    (void)fprintf(stderr, "writ: this would be refused:\n");
-    tell_errors(d, violations);
+    omitted_print_of_plan(bytes_slice(&a->body));
     return rc;
 }
 

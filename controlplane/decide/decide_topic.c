@@ -271,11 +271,11 @@ static void tell_times(struct plan *p, const struct contract *k, bool is_new)
 {
     bool none = k->timestamp.source == TIMESTAMP_UNSET && k->timestamp.past_ms < 0;
     bool wide = k->timestamp.past_ms > k->retention.time_ms;
-    if (!p->r->dry_run || p->times_told || k->retention.time_ms < 0 || !((none && is_new) || wide))
+    enum plan_code code = wide ? IMPACT_TIMESTAMP_PAST : IMPACT_TIMESTAMP_UNSET;
+    if (!p->r->dry_run || k->retention.time_ms < 0 || !((none && is_new) || wide) ||
+        !plan_lists(p, code, SLICE_NULL, &p->times_told, 1))
         return;
-    p->times_told = true;
-    plan_impact(p, wide ? IMPACT_TIMESTAMP_PAST : IMPACT_TIMESTAMP_UNSET, DOCUMENT_TOPIC, k->name,
-                -1,
+    plan_impact(p, code, DOCUMENT_TOPIC, k->name, -1,
                 "records with a timestamp older than retention.time are accepted and deleted "
                 "minutes later; %s, or timestamp.source: append gives them the cluster's time",
                 wide ? "a shorter timestamp.past rejects them" : "timestamp.past rejects them");
@@ -301,7 +301,7 @@ static void tell_idle(struct plan *p, const struct contract *k)
 static void tell_unenforced(struct plan *p, const struct request_document *rd)
 {
     const struct contract *k = &rd->document->topic;
-    if (p->impacts >= CATALOGUE_IMPACTS_MAX)
+    if (!plan_examines(p, IMPACT_RULE_UNENFORCED, p->impacts < CATALOGUE_IMPACTS_MAX))
         return;
     struct conditions list = conditions_missing(p->v, k, rd->schema, &p->arena);
     for (size_t i = 0; i < list.n; i++)
@@ -353,7 +353,9 @@ static bool is_granted(struct plan *p, struct slice topic)
 /* Who gives a topic in use its first contract mostly forgets those who write to it. */
 void topic_tell_nobody(struct plan *p, const struct contract *k)
 {
-    if (p->impacts < CATALOGUE_IMPACTS_MAX && plan_is_judged(p, k) && !is_granted(p, k->name))
+    if (plan_is_judged(p, k) &&
+        plan_examines(p, IMPACT_GRANT_NONE, p->impacts < CATALOGUE_IMPACTS_MAX) &&
+        !is_granted(p, k->name))
         plan_impact(
             p, IMPACT_GRANT_NONE, DOCUMENT_TOPIC, k->name, -1,
             "no Producer is granted this topic, so every record %s; for clients that do not sign, "

@@ -52,6 +52,7 @@ void plan_close(struct plan *p)
     bytes_free(&p->changes);
     bytes_free(&p->same);
     bytes_free(&p->impact);
+    omissions_free(&p->omitted);
     bytes_free(&p->accepted);
     bytes_free(&p->digests);
     bytes_free(&p->detail);
@@ -130,6 +131,7 @@ void plan_violations(struct plan *p, int index, struct document_errors *errors)
     for (size_t i = 0; i < errors->n; i++)
         add_violation(p, index, errors->item[i].code, errors->item[i].pointer,
                       errors->item[i].detail);
+    p->out->violations.omitted += errors->omitted;
     document_errors_free(errors);
 }
 
@@ -203,6 +205,25 @@ bool plan_condition(struct plan *p, uint64_t version)
 /* --- what is told --------------------------------------------------------------------------------
  */
 
+void plan_omit(struct plan *p, enum omission_kind kind, const char *code, struct slice topic,
+               size_t count)
+{
+    if (count > 0 && (topic.n == 0 || plan_shows_topic(p, topic)))
+        omissions_add(&p->omitted, kind, code, topic, count);
+}
+
+bool plan_lists(struct plan *p, enum plan_code code, struct slice topic, size_t *n, size_t most)
+{
+    plan_omit(p, OMITTED_EXACTLY, plan_code_name(code), topic, *n >= most);
+    return (*n)++ < most;
+}
+
+bool plan_examines(struct plan *p, enum plan_code code, bool is_affordable)
+{
+    plan_omit(p, OMITTED_UNEXAMINED, plan_code_name(code), SLICE_NULL, !is_affordable);
+    return is_affordable;
+}
+
 static void put_value(struct json_writer *w, struct slice json)
 {
     if (json.n <= CATALOGUE_DIFF_VALUE_MAX_BYTES) {
@@ -224,18 +245,21 @@ static void put_value(struct json_writer *w, struct slice json)
 
 /* For who plans: what differs in a schema or the rules, as far as there is room. */
 static void put_difference(struct plan *p, struct json_writer *w, const struct json_doc *doc,
-                           uint32_t i)
+                           uint32_t i, struct slice name)
 {
-    enum { LINES_MAX = 40 };
+    enum { LINES_MAX = 40, LINES_COUNTED_MAX = 1000 };
     uint32_t pointer = json_get(doc, i, "pointer");
     uint32_t old = json_get(doc, i, "old"), now = json_get(doc, i, "new");
     bool is_schema = json_string_is(doc, pointer, SLICE_LIT("/value/schema")) ||
                      json_string_is(doc, pointer, SLICE_LIT("/key/schema"));
     bool is_rules = json_string_is(doc, pointer, SLICE_LIT("/rules"));
     bool are_texts = json_type(doc, old) == JSON_STRING && json_type(doc, now) == JSON_STRING;
-    if (!p->r->dry_run || p->difference_lines > CATALOGUE_DIFFERENCE_LINES_MAX ||
-        !(is_rules || (is_schema && are_texts)))
+    if (!p->r->dry_run || !(is_rules || (is_schema && are_texts)))
         return;
+    if (p->difference_lines > CATALOGUE_DIFFERENCE_LINES_MAX) {
+        plan_omit(p, OMITTED_UNEXAMINED, "differences", SLICE_NULL, 1);
+        return;
+    }
     struct arena a;
     arena_init(&a, 0);
     json_name(w, "difference");
@@ -245,13 +269,19 @@ static void put_difference(struct plan *p, struct json_writer *w, const struct j
     const struct protobuf_summary *parsed[] = {
         parsed_find(p->apply->parsed, SCHEMA_PROTOBUF, before),
         parsed_find(p->apply->parsed, SCHEMA_PROTOBUF, after)};
-    p->difference_lines += schema_difference(before, after, parsed, LINES_MAX, w);
+    size_t lines = schema_difference(before, after, parsed, LINES_MAX, w);
     json_end_array(w);
+    p->difference_lines += lines;
+    if (lines >= LINES_MAX) {
+        lines = schema_difference(before, after, parsed, LINES_COUNTED_MAX, NULL);
+        omissions_add(&p->omitted, lines < LINES_COUNTED_MAX ? OMITTED_EXACTLY : OMITTED_AT_LEAST,
+                      "differences", name, lines - LINES_MAX);
+    }
     arena_free(&a);
 }
 
 /* The differences, large values as digest and size. */
-static void put_fields(struct plan *p, struct json_writer *w, struct slice list)
+static void put_fields(struct plan *p, struct json_writer *w, struct slice name, struct slice list)
 {
     struct json_doc doc = {0};
     int rc = json_parse(&doc, list, NULL, NULL);
@@ -264,7 +294,7 @@ static void put_fields(struct plan *p, struct json_writer *w, struct slice list)
         put_value(w, json_verbatim(&doc, json_get(&doc, i, "old")));
         json_name(w, "new");
         put_value(w, json_verbatim(&doc, json_get(&doc, i, "new")));
-        put_difference(p, w, &doc, i);
+        put_difference(p, w, &doc, i, name);
         json_end_object(w);
     }
     json_free(&doc);
@@ -312,7 +342,7 @@ void plan_change_fields(struct plan *p, const char *action, enum document_kind k
     json_begin_array(&w);
     struct bytes list = {0};
     bytes_printf(&list, "[%.*s]", SLICE_FMT(fields));
-    put_fields(p, &w, bytes_slice(&list));
+    put_fields(p, &w, name, bytes_slice(&list));
     bytes_free(&list);
     json_end_array(&w);
     json_end_object(&w);
@@ -326,6 +356,10 @@ static void tell_warnings(struct plan *p, struct slice topic)
     for (size_t i = 0; d && d->schema && schema_warning(d->schema, i, &path, &message); i++)
         plan_impact(p, WARNING_SCHEMA_WARNING, DOCUMENT_TOPIC, topic, -1, "schema at %.*s: %.*s",
                     SLICE_FMT(path), SLICE_FMT(message));
+    bool is_exact = true;
+    size_t more = d && d->schema ? schema_warnings_omitted(d->schema, &is_exact) : 0;
+    plan_omit(p, is_exact ? OMITTED_EXACTLY : OMITTED_AT_LEAST,
+              plan_code_name(WARNING_SCHEMA_WARNING), topic, more);
     unsigned unmatched = d ? index_items_unmatched(d->document, d->schema) : 0;
     for (size_t i = 0; unmatched >> i; i++)
         if (unmatched >> i & 1)
@@ -359,12 +393,15 @@ void plan_impact(struct plan *p, enum plan_code code, enum document_kind kind, s
 {
     char detail[DETAIL_SIZE];
     if ((kind == DOCUMENT_TOPIC && !plan_shows_topic(p, name)) ||
-        p->impacts++ >= CATALOGUE_IMPACTS_MAX)
+        !plan_lists(p, code, SLICE_NULL, &p->impacts, CATALOGUE_IMPACTS_MAX))
         return;
     va_list ap;
     va_start(ap, fmt);
-    vsnprintf(detail, sizeof detail, fmt, ap);
+    int length = vsnprintf(detail, sizeof detail, fmt, ap);
     va_end(ap);
+    if (length >= DETAIL_SIZE)
+        omissions_add(&p->omitted, OMITTED_EXACTLY, "detail-bytes", name,
+                      (size_t)length + 1 - DETAIL_SIZE);
     struct json_writer w;
     begin_item(&p->impact, &w);
     json_name(&w, "code");

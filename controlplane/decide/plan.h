@@ -3,6 +3,7 @@
 #define DECIDE_PLAN_H
 
 #include "base/map.h"
+#include "base/omissions.h"
 #include "catalogue/internal.h"
 #include "catalogue/outcome.h"
 #include "policy/plan_code.h"
@@ -19,6 +20,7 @@ struct plan {
     struct facts facts;
     struct bytes changes, same, impact; /* JSON objects, separated by commas; same: unchanged */
     size_t impacts;                     /* also those that are not told one by one */
+    struct omissions omitted;
     size_t created, updated, deleted, unchanged;
     size_t created_of[DOCUMENT_KINDS];
     const char *action;    /* for the audit record */
@@ -61,7 +63,7 @@ struct plan {
     bool grants_narrowed;      /* somebody may lose a permission */
     enum view_level raised_to; /* decide_level.c */
     size_t difference_lines;   /* of schemas, told so far */
-    bool times_told;           /* one word on old times is enough for a folder */
+    size_t times_told;         /* one word on old times is enough for a folder */
     int64_t next_schema_id;    /* 0: not asked for yet; of schema_context */
     uint64_t schema_ids_rev;
     struct slice schema_context;
@@ -144,6 +146,14 @@ void plan_change_fields(struct plan *p, const char *action, enum document_kind k
                         struct slice name, struct slice fields);
 void plan_impact(struct plan *p, enum plan_code code, enum document_kind kind, struct slice name,
                  int64_t records, const char *fmt, ...) __attribute__((format(printf, 6, 7)));
+/* Every limit on a list of a plan reports what it leaves out by one of these three. `topic` may be
+ * empty. Nothing is reported about a topic that the caller may not see. */
+void plan_omit(struct plan *p, enum omission_kind kind, const char *code, struct slice topic,
+               size_t count);
+/* Counts an item in *n, and returns whether it is among the first `most`. */
+bool plan_lists(struct plan *p, enum plan_code code, struct slice topic, size_t *n, size_t most);
+/* Returns `is_affordable`. If that is false, counts a topic that is not examined for the code. */
+bool plan_examines(struct plan *p, enum plan_code code, bool is_affordable);
 
 /* Judges, answers, and encodes the entry if one is needed. */
 void plan_finish(struct plan *p, struct bytes *entry);

@@ -25,6 +25,11 @@ static void write_body(struct plan *p, bool changed, struct bytes *out)
     bytes_printf(out, ",\"impact\":[%.*s]", SLICE_FMT(bytes_slice(&p->impact)));
     if (p->impacts > CATALOGUE_IMPACTS_MAX)
         bytes_printf(out, ",\"impact_omitted\":%zu", p->impacts - CATALOGUE_IMPACTS_MAX);
+    w.depth = 1; /* the object is already open */
+    w.need_comma = true;
+    /* The response to a change is stored with it. */
+    if (p->r->dry_run || !changed || view_allows(p->v, FEATURE_OMISSIONS))
+        omissions_write(&p->omitted, &w);
     bytes_add_str(out, "}");
 }
 
@@ -294,6 +299,7 @@ void plan_finish(struct plan *p, struct bytes *entry)
         return;
     bool changed = p->facts.ops_n > 0;
     if (out->violations.n) {
+        plan_omit(p, OMITTED_EXACTLY, "violations", SLICE_NULL, out->violations.omitted);
         outcome_set(out, ERR_INVALID, "violations", "%zu violation%s: nothing was changed",
                     out->violations.n, out->violations.n == 1 ? "" : "s");
         final_body(p, false);

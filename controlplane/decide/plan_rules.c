@@ -45,6 +45,7 @@ static void rules_tell_warnings(struct plan *p, struct slice topic, struct docum
     for (size_t i = 0; i < found->n; i++)
         plan_impact(p, plan_code_find(slice_str(found->item[i].code)), DOCUMENT_TOPIC, topic, -1,
                     "%s", found->item[i].detail);
+    plan_omit(p, OMITTED_EXACTLY, "rule-warnings", topic, found->omitted);
     document_errors_free(found);
 }
 

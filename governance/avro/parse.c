@@ -63,11 +63,11 @@ static struct avro_type *new_type(struct parser *p, enum avro_kind kind, uint32_
 static void warn(struct parser *p, uint32_t node, const char *message)
 {
     struct avro_schema *s = p->schema;
-    if (s->warnings_n == AVRO_WARNINGS_MAX)
+    if (s->warnings_n++ >= AVRO_WARNINGS_MAX)
         return;
     struct bytes path = {0};
     json_pointer(p->doc, node, &path);
-    s->warnings[s->warnings_n++] = (struct avro_warning){
+    s->warnings[s->warnings_n - 1] = (struct avro_warning){
         .path = arena_copy(p->arena, bytes_slice(&path)), .message = slice_str(message)};
     bytes_free(&path);
 }

@@ -30,11 +30,18 @@ static size_t size_bytes(const void *compiled)
 static bool warning(const void *compiled, size_t i, struct slice *path, struct slice *message)
 {
     const struct avro_schema *s = compiled;
-    if (i >= s->warnings_n)
+    if (i >= s->warnings_n || i >= AVRO_WARNINGS_MAX)
         return false;
     *path = s->warnings[i].path;
     *message = s->warnings[i].message;
     return true;
+}
+
+static size_t warnings_omitted(const void *compiled, bool *is_exact)
+{
+    const struct avro_schema *s = compiled;
+    *is_exact = true;
+    return s->warnings_n > AVRO_WARNINGS_MAX ? s->warnings_n - AVRO_WARNINGS_MAX : 0;
 }
 
 static const char *needs(const void *compiled)
@@ -192,6 +199,7 @@ const struct record_format avro_record_format = {
     .free = release,
     .size_bytes = size_bytes,
     .warning = warning,
+    .warnings_omitted = warnings_omitted,
     .needs = needs,
     .same_text = same_text,
     .normal = normal,

@@ -100,6 +100,8 @@ struct record_format {
     /* Returns the i-th of a few warnings about parts of the schema that have no effect.
      * Optional. */
     bool (*warning)(const void *compiled, size_t i, struct slice *path, struct slice *message);
+    /* How many further warnings there are. *is_exact is cleared if counting stopped. Optional. */
+    size_t (*warnings_omitted)(const void *compiled, bool *is_exact);
     /* The name of the feature that a node must support to compile the schema, as nodes announce
      * it to each other; NULL if every release can compile it. Optional. */
     const char *(*needs)(const void *compiled);

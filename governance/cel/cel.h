@@ -61,6 +61,7 @@ enum cel_problem_kind {
     CEL_WARNING_FIELD,    /* a Policy tests a field that the type lacks, and it has a similar one */
     CEL_WARNING_DOUBLE,   /* a decimal or a dyn is tested for the type double */
 };
+enum { CEL_PROBLEM_KINDS = CEL_WARNING_DOUBLE + 1 };
 
 struct cel_problem {
     enum cel_problem_kind kind;
@@ -95,7 +96,8 @@ struct cel_info {
     bool lacks_field; /* with `policy`: it tests a field that the type lacks */
     const struct cel_problem *warnings;
     size_t n_warnings;
-    size_t prepared_weight; /* of its patterns; see cel_preparer */
+    uint32_t n_omitted[CEL_PROBLEM_KINDS]; /* warnings beyond CEL_WARNINGS_MAX */
+    size_t prepared_weight;                /* of its patterns; see cel_preparer */
 };
 
 struct cel_program;

@@ -19,8 +19,10 @@ struct inspection {
 static void add_warning(struct inspection *in, enum cel_problem_kind kind, const struct cel_node *n,
                         const char *message)
 {
-    if (in->n_warnings == CEL_WARNINGS_MAX)
+    if (in->n_warnings == CEL_WARNINGS_MAX) {
+        in->compiler->program->info.n_omitted[kind]++;
         return;
+    }
     struct cel_source source = in->compiler->source;
     source.problem = &in->warnings[in->n_warnings++];
     cel_report(&source, kind, n->offset, "%s", message);
@@ -42,14 +44,13 @@ static void check_symbol(struct inspection *in, const struct cel_type *t, const 
                          const struct cel_value *v)
 {
     in->n_comparisons += t->n_symbols;
-    if (v->kind != CEL_STRING || in->n_warnings == CEL_WARNINGS_MAX ||
-        in->n_comparisons > SYMBOL_COMPARISONS_MAX)
+    if (v->kind != CEL_STRING || in->n_comparisons > SYMBOL_COMPARISONS_MAX)
         return;
     for (uint32_t i = 0; i < t->n_symbols; i++)
         if (slice_eq(t->symbol(t->host, i), v->s))
             return;
     struct cel_suggestion s = {.written = v->s};
-    for (uint32_t i = 0; i < t->n_symbols; i++)
+    for (uint32_t i = 0; i < t->n_symbols && in->n_warnings < CEL_WARNINGS_MAX; i++)
         cel_suggest(&s, t->symbol(t->host, i));
     add_warning(in, CEL_WARNING_SYMBOL, n,
                 arena_printf(in->compiler->source.temporary, "the enum has no symbol \"%.*s\"%s",
@@ -204,7 +205,7 @@ void cel_inspect(struct cel_compiler *c, const struct cel_node *root)
             at++;
         if (at == info->n_reads)
             reads[info->n_reads++] = read;
-        if (read.field->optional && in.n_warnings < CEL_WARNINGS_MAX)
+        if (read.field->optional)
             warn_if_unguarded(&in, i);
     }
     info->reads = reads;

@@ -379,6 +379,12 @@ size_t json_program_warnings(const struct json_program *p, const struct json_war
     return p->warnings_n;
 }
 
+size_t json_program_warnings_omitted(const struct json_program *p, bool *is_exact)
+{
+    *is_exact = p->warnings_omitted < JSON_WARNINGS_COUNTED_MAX;
+    return p->warnings_omitted;
+}
+
 bool json_program_has_metaschema(const struct json_program *p)
 {
     return p->metaschemas;

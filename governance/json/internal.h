@@ -82,7 +82,7 @@ struct json_program {
     struct json_doc constants; /* an array of all enum and const values; its text is in the arena */
     uint64_t *constant_hashes; /* of constants.node */
     struct json_warning *warnings;
-    uint32_t warnings_n;
+    uint32_t warnings_n, warnings_omitted;
     bool plain;       /* plain.h */
     bool metaschemas; /* some of the drafts' own are part of it */
     struct json_compile_options options;

@@ -9,6 +9,7 @@ enum {
     JSON_REFERENCES_MAX = 256,              /* registered references given to one compilation */
     JSON_COMPILE_STEPS = 64 * 1000 * 1000,  /* of a new schema, beyond what is linear in its text */
     JSON_WARNINGS_MAX = 20,                 /* that one program keeps */
+    JSON_WARNINGS_COUNTED_MAX = 1000,       /* further ones that it counts */
     JSON_PATTERN_SIZE_MAX = 4096,           /* bytes of one regular expression */
     JSON_PATTERNS_MAX = 4096,               /* regular expressions of one program */
     JSON_PATTERNS_BRIEF_BYTES = 4 * 1024 * 1024, /* compiled, where a schema must not take long */

@@ -11,8 +11,12 @@ static void warn(struct compiler *c, const struct place *at, uint32_t node, cons
 {
     struct json_program *p = c->program;
     char message[200];
-    if (at->document != 0 || p->warnings_n == JSON_WARNINGS_MAX)
+    if (at->document != 0)
         return; /* references are checked when they are registered */
+    if (p->warnings_n == JSON_WARNINGS_MAX) {
+        p->warnings_omitted++;
+        return;
+    }
     if (p->warnings == NULL)
         p->warnings = arena_zalloc(&p->arena, JSON_WARNINGS_MAX, sizeof *p->warnings);
     va_list ap;
@@ -120,7 +124,7 @@ static void lint_value(struct compiler *c, const struct place *at, uint8_t types
 void lint_schema(struct compiler *c, const struct place *at, const struct rule *r)
 {
     const struct json_doc *doc = at->doc;
-    if (at->document != 0 || c->program->warnings_n == JSON_WARNINGS_MAX)
+    if (at->document != 0 || c->program->warnings_omitted >= JSON_WARNINGS_COUNTED_MAX)
         return;
     for (uint32_t i = json_first(doc, at->node); i != JSON_NONE;
          i = json_sibling(doc, at->node, i + 1)) {

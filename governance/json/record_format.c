@@ -36,6 +36,11 @@ static bool warning(const void *compiled, size_t i, struct slice *path, struct s
     return true;
 }
 
+static size_t warnings_omitted(const void *compiled, bool *is_exact)
+{
+    return json_program_warnings_omitted(compiled, is_exact);
+}
+
 static const char *needs(const void *compiled)
 {
     return json_program_has_metaschema(compiled) ? "schema.metaschema" : NULL;
@@ -88,6 +93,7 @@ const struct record_format json_record_format = {
     .free = release,
     .size_bytes = size_bytes,
     .warning = warning,
+    .warnings_omitted = warnings_omitted,
     .needs = needs,
     .same_text = same_text,
     .normal = normal,

@@ -33,6 +33,11 @@ static bool warning(const void *compiled, size_t i, struct slice *path, struct s
     return json_record_format.warning(compiled, i, path, message);
 }
 
+static size_t warnings_omitted(const void *compiled, bool *is_exact)
+{
+    return json_record_format.warnings_omitted(compiled, is_exact);
+}
+
 static const char *needs(const void *compiled)
 {
     (void)compiled;
@@ -170,6 +175,7 @@ const struct record_format msgpack_record_format = {
     .free = release,
     .size_bytes = size_bytes,
     .warning = warning,
+    .warnings_omitted = warnings_omitted,
     .needs = needs,
     .same_text = same_text,
     .normal = normal,

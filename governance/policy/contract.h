@@ -345,6 +345,7 @@ struct document_errors {
 /* Adds an error that was found elsewhere. plan_code.h has the function that reports a new one. */
 void document_errors_copy(struct document_errors *es, const char *code, const char *pointer,
                           const char *detail);
+void document_errors_append(struct document_errors *es, const struct document_errors *more);
 /* As a JSON array, whole: each with code, pointer and detail. */
 void document_errors_write(const struct document_errors *es, struct json_writer *w);
 void document_errors_free(struct document_errors *es);

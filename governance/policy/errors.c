@@ -30,6 +30,13 @@ void document_errors_add(struct document_errors *es, enum plan_code code, const 
     document_errors_copy(es, plan_code_name(code), pointer, detail);
 }
 
+void document_errors_append(struct document_errors *es, const struct document_errors *more)
+{
+    for (size_t i = 0; i < more->n; i++)
+        document_errors_copy(es, more->item[i].code, more->item[i].pointer, more->item[i].detail);
+    es->omitted += more->omitted;
+}
+
 void document_errors_write(const struct document_errors *es, struct json_writer *w)
 {
     json_begin_array(w);
@@ -41,6 +48,8 @@ void document_errors_write(const struct document_errors *es, struct json_writer 
         json_put_cstr(w, es->item[i].pointer);
         json_name(w, "detail");
         json_put_cstr(w, es->item[i].detail);
+        if (plan_code_is_guard(slice_str(es->item[i].code)))
+            json_member_bool(w, "guard", true);
         json_end_object(w);
     }
     json_end_array(w);

@@ -34,8 +34,10 @@ static bool are_alike(struct slice given, struct slice known, unsigned distance)
 static void unknown_field(struct parse *p, const struct field_table *t, const char *group,
                           const char *pointer, struct slice name)
 {
-    if (p->errors->n == DOCUMENT_ERRORS_MAX)
+    if (p->errors->n == DOCUMENT_ERRORS_MAX) {
+        p->errors->omitted++;
         return; /* no name is looked for that nobody would read */
+    }
     const char *best = "kind";
     size_t best_n = 4;
     unsigned least = group[0] == '\0' && field_table_has_kind(t)
@@ -385,8 +387,7 @@ static struct document *parse_document(const struct json_doc *doc, uint32_t node
             check_document(&p, d);
     }
     if (own.n > 0) {
-        for (size_t i = 0; i < own.n; i++)
-            document_errors_copy(errors, own.item[i].code, own.item[i].pointer, own.item[i].detail);
+        document_errors_append(errors, &own);
         document_free(d);
         d = NULL;
     }

@@ -35,6 +35,12 @@ bool plan_code_is(const char *name, enum plan_code code)
     return strcmp(name, plan_code_name(code)) == 0;
 }
 
+bool plan_code_is_guard(struct slice name)
+{
+    enum plan_code code = plan_code_find(name);
+    return code < PLAN_CODES && plan_codes[code].kind == PLAN_GUARD;
+}
+
 bool plan_code_is_warning(struct slice name)
 {
     enum plan_code code = plan_code_find(name);

@@ -17,6 +17,7 @@ struct slice plan_code_slice(enum plan_code code);
 /* Returns the first row with this name, or PLAN_CODES if this release has none. */
 enum plan_code plan_code_find(struct slice name);
 bool plan_code_is(const char *name, enum plan_code code);
+bool plan_code_is_guard(struct slice name);
 bool plan_code_is_warning(struct slice name);
 
 void document_errors_add(struct document_errors *es, enum plan_code code, const char *pointer,

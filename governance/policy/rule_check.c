@@ -46,6 +46,9 @@ static void report_warnings(struct rule_programs *p, const struct rule_program *
             report_rule(warnings, codes[kind], rule, &p->contract->rules,
                         rule_problem_text(&info->warnings[i], &p->arena));
     }
+    for (unsigned kind = 0; kind < CEL_PROBLEM_KINDS; kind++)
+        if (warning_applies(p->contract, rule, kind))
+            warnings->omitted += info->n_omitted[kind];
 }
 
 /* Applies the enforced rules that read only the value. */

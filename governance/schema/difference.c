@@ -20,7 +20,7 @@ struct difference {
 
 static void put_line(struct difference *d)
 {
-    if (d->n++ < d->most)
+    if (d->n++ < d->most && d->w)
         json_put_string(d->w, bytes_slice(&d->line));
     bytes_clear(&d->line);
 }
@@ -232,15 +232,10 @@ static void put_lines(struct difference *d, char sign, struct slice a, struct sl
 
 static size_t lines_apart(struct slice old, struct slice now)
 {
-    struct bytes unread = {0};
-    struct json_writer w;
-    struct difference d = {.w = &w, .most = SIZE_MAX};
-    json_writer_init(&w, &unread);
-    json_begin_array(&w);
+    struct difference d = {.most = SIZE_MAX};
     put_lines(&d, '-', old, now);
     put_lines(&d, '+', now, old);
     bytes_free(&d.line);
-    bytes_free(&unread);
     return d.n;
 }
 

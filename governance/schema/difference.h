@@ -14,7 +14,7 @@ struct protobuf_summary *schema_summarize_protobuf(struct slice text, struct are
 
 /* Writes at most `most` lines as strings into the open JSON array. Returns the number of
  * differences; a result of `most` or more is only a lower bound. `parsed` has what is already
- * known about old and now; it, and each of its items, may be NULL. */
+ * known about old and now; it, and each of its items, may be NULL. Without `w`, it only counts. */
 size_t schema_difference(struct slice old, struct slice now,
                          const struct protobuf_summary *const *parsed, size_t most,
                          struct json_writer *w);

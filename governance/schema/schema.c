@@ -152,6 +152,12 @@ bool schema_warning(const struct schema *s, size_t i, struct slice *path, struct
     return s->room && s->room->warning && s->room->warning(s->compiled, i, path, message);
 }
 
+size_t schema_warnings_omitted(const struct schema *s, bool *is_exact)
+{
+    return s->room && s->room->warnings_omitted ? s->room->warnings_omitted(s->compiled, is_exact)
+                                                : 0;
+}
+
 const char *schema_needs(const struct schema *s)
 {
     return s->room && s->room->needs ? s->room->needs(s->compiled) : NULL;

@@ -32,6 +32,8 @@ enum schema_format schema_format_of(const struct schema *s);
 /* What the schema says without effect, such as a misspelt keyword: the i-th of a few. path is a
  * JSON Pointer into its text; both are the schema's own. */
 bool schema_warning(const struct schema *s, size_t i, struct slice *path, struct slice *message);
+/* How many further warnings there are. *is_exact is cleared if counting stopped at a limit. */
+size_t schema_warnings_omitted(const struct schema *s, bool *is_exact);
 /* What a node must know to compile it, as a word that nodes tell each other; NULL: every release
  * can. */
 const char *schema_needs(const struct schema *s);

@@ -162,14 +162,17 @@ static void put_teams(struct judge *j, struct slice request)
     json_free(&doc);
 }
 
+/* An entry of "omitted" may name a whole list instead of a code. */
 static void put_warnings(struct json_writer *w, const struct json_doc *doc, uint32_t list)
 {
     json_begin_array(w);
-    for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i))
-        if (plan_code_is_warning(json_raw(doc, json_get(doc, i, "code"))) &&
-            /* Release 0.3.0 leaves it out, and scripts may rely on that. */
-            !json_string_is(doc, json_get(doc, i, "code"), plan_code_slice(WARNING_HOST_UNMATCHED)))
+    for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
+        struct slice name = json_raw(doc, json_get(doc, i, "code"));
+        enum plan_code code = plan_code_find(name);
+        /* Release 0.3.0 leaves host.unmatched out, and scripts may rely on that. */
+        if (code == PLAN_CODES || (plan_code_is_warning(name) && code != WARNING_HOST_UNMATCHED))
             json_put_raw(w, json_raw(doc, i));
+    }
     json_end_array(w);
 }
 
@@ -186,7 +189,8 @@ static void leave_news_out(struct bytes *body)
         json_begin_object(&w);
         for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i + 1)) {
             json_name_slice(&w, json_raw(&doc, i));
-            if (json_string_is(&doc, i, SLICE_LIT("impact")))
+            if (json_string_is(&doc, i, SLICE_LIT("impact")) ||
+                json_string_is(&doc, i, SLICE_LIT("omitted")))
                 put_warnings(&w, &doc, i + 1);
             else if (json_string_is(&doc, i, SLICE_LIT("changes")))
                 json_put_raw(&w, SLICE_LIT("[]"));

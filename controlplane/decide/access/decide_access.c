@@ -270,10 +270,12 @@ static size_t *openers_of(struct plan *p, struct slice topic, size_t *n)
 void plan_tell_opened(struct plan *p, const struct contract *k)
 {
     enum { TOPICS_MAX = 500, WRITE = 1 << ACCESS_WRITE, READ = 1 << ACCESS_READ };
-    if (p->created > TOPICS_MAX) /* every document might match every topic */
+    /* every document might match every topic */
+    if (!plan_examines(p, IMPACT_OPENED_BY, p->created <= TOPICS_MAX))
         return;
     size_t n, *at = openers_of(p, k->name, &n);
-    for (size_t i = 0; i < n && p->impacts < CATALOGUE_IMPACTS_MAX; i++) {
+    for (size_t i = 0;
+         i < n && plan_examines(p, IMPACT_OPENED_BY, p->impacts < CATALOGUE_IMPACTS_MAX); i++) {
         if (i && at[i] == at[i - 1])
             continue;
         const struct document *d = view_document_at(p->v, at[i])->document;

@@ -14,10 +14,14 @@ struct field_warnings {
     struct slice topic;
     const struct view_mask *mask;
     const struct schema_mask *key; /* of the key's schema, without marks; NULL: it has none */
-    size_t withholding_n, visible_n;
-    bool has_visible_update, has_open_object;
-    bool has_tagged_branch;
+    size_t withholding_n, visible_n, open_n, unions_n;
+    bool has_visible_update;
 };
+
+static bool lists_visible(struct field_warnings *w)
+{
+    return plan_lists(w->p, WARNING_PERSONAL_VISIBLE, w->topic, &w->visible_n, WARNINGS_MAX);
+}
 
 /* The key of a change event has the columns of a row, without `before` or `after`. */
 static bool is_also_in_key(const struct field_warnings *w, struct slice pointer, bool is_in_row)
@@ -33,7 +37,7 @@ static void warn_of_copy(struct field_warnings *w, struct slice pointer, struct 
 {
     const struct schema_mask *mask = view_mask_schema(w->mask);
     if (copy.p && schema_mask_matches(mask, copy) && !schema_mask_hides(mask, copy) &&
-        w->visible_n++ < WARNINGS_MAX)
+        lists_visible(w))
         plan_impact(w->p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, w->topic, -1,
                     "%.*s is masked, but %.*s is not: add it to personal.fields",
                     SLICE_FMT(pointer), SLICE_FMT(copy));
@@ -88,9 +92,9 @@ static void warn_of_update(struct field_warnings *w, struct slice pointer)
 
 static void warn_of_open_object(struct field_warnings *w, const struct schema_mask_field *f)
 {
-    if (w->has_open_object || !f->has_open_ancestor || f->version != view_mask_newest(w->mask))
+    if (!f->has_open_ancestor || f->version != view_mask_newest(w->mask) ||
+        !plan_lists(w->p, WARNING_PERSONAL_OPEN, w->topic, &w->open_n, 1))
         return;
-    w->has_open_object = true;
     plan_impact(w->p, WARNING_PERSONAL_OPEN, DOCUMENT_TOPIC, w->topic, -1,
                 "an object around %.*s accepts members that the schema does not declare, and they "
                 "are not masked: set additionalProperties to false",
@@ -102,8 +106,7 @@ static void warn_of_tagged_branch(struct field_warnings *w, const struct schema_
 {
     const struct outline *t = f->edge->type;
     const struct outline *tagged = NULL, *untagged = NULL;
-    if (!t || t->kind != OUTLINE_UNION || w->has_tagged_branch ||
-        f->version != view_mask_newest(w->mask))
+    if (!t || t->kind != OUTLINE_UNION || f->version != view_mask_newest(w->mask))
         return;
     for (uint32_t i = 0; i < t->n; i++) {
         const struct outline *branch = t->member[i].type;
@@ -114,8 +117,7 @@ static void warn_of_tagged_branch(struct field_warnings *w, const struct schema_
         else
             untagged = branch;
     }
-    w->has_tagged_branch = tagged && untagged;
-    if (tagged && untagged)
+    if (tagged && untagged && plan_lists(w->p, WARNING_PERSONAL_UNION, w->topic, &w->unions_n, 1))
         plan_impact(w->p, WARNING_PERSONAL_UNION, DOCUMENT_TOPIC, w->topic, -1,
                     "the tag on the record %.*s hides the whole union at %.*s, so %.*s is replaced "
                     "too: tag the record's fields instead",
@@ -128,7 +130,8 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
     struct field_warnings *w = arg;
     struct slice name = personal_field_name(f->pointer);
     struct slice other = personal_pointer_in_other_row(&w->p->arena, f->pointer);
-    if (f->is_compared && w->withholding_n++ < WARNINGS_MAX)
+    if (f->is_compared &&
+        plan_lists(w->p, WARNING_PERSONAL_WITHHOLDS, w->topic, &w->withholding_n, WARNINGS_MAX))
         plan_impact(
             w->p, WARNING_PERSONAL_WITHHOLDS, DOCUMENT_TOPIC, w->topic, -1,
             "valid records are withheld if hiding %.*s violates uniqueItems, contains, anyOf, "
@@ -140,13 +143,13 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
     warn_of_update(w, f->pointer);
     warn_of_open_object(w, f);
     warn_of_tagged_branch(w, f);
-    struct slice link = w->visible_n < WARNINGS_MAX ? schema_mask_recursion(f) : SLICE_NULL;
-    if (link.p && w->visible_n++ < WARNINGS_MAX)
+    struct slice link = schema_mask_recursion(f);
+    if (link.p && lists_visible(w))
         plan_impact(w->p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, w->topic, -1,
                     "%.*s is masked, but its type appears again in \"%.*s\", where it is not: tag "
                     "the field, or mark that member",
                     SLICE_FMT(name), SLICE_FMT(link));
-    if (is_also_in_key(w, f->pointer, other.p != NULL) && w->visible_n++ < WARNINGS_MAX)
+    if (is_also_in_key(w, f->pointer, other.p != NULL) && lists_visible(w))
         plan_impact(w->p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, w->topic, -1,
                     "%.*s is masked, but the key has a field of that name, and keys cannot be "
                     "masked: use a key that is not personal data",
@@ -172,8 +175,7 @@ static void warn_of_map_keys(struct field_warnings *w, struct slice pointer, boo
         struct slice map = slice_of(pointer.p, pointer.n - rest.n), step = field_path_step(rest);
         struct slice inside =
             is_protobuf && slice_eq_str(step, "/value") ? slice_from(rest, step.n) : rest;
-        if (!slice_eq_str(step, "/*") && is_visible_in_map(w, map, inside) &&
-            w->visible_n++ < WARNINGS_MAX)
+        if (!slice_eq_str(step, "/*") && is_visible_in_map(w, map, inside) && lists_visible(w))
             plan_impact(w->p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, w->topic, -1,
                         "%.*s hides only one entry of a map: for all entries, mark %.*s/*%.*s",
                         SLICE_FMT(pointer), SLICE_FMT(map), SLICE_FMT(inside));
@@ -199,8 +201,7 @@ static void warn_of_patterns(struct field_warnings *w, struct slice pointer)
         if (!resembles_pattern(name))
             continue;
         const char *any = arena_printf(&w->p->arena, "%.*s" MASK_ANY_KEY, SLICE_FMT(parent));
-        if (schema_mask_matches(view_mask_schema(w->mask), slice_str(any)) &&
-            w->visible_n++ < WARNINGS_MAX)
+        if (schema_mask_matches(view_mask_schema(w->mask), slice_str(any)) && lists_visible(w))
             plan_impact(w->p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, w->topic, -1,
                         "%.*s applies only to a member whose name is exactly \"%.*s\": for all "
                         "members, the step is a single *",
@@ -217,7 +218,7 @@ static void warn_of_item(struct field_warnings *w, struct slice item, bool is_pr
         warn_of_patterns(w, detail);
     } else if (place == PERSONAL_IN_HEADER &&
                (resembles_pattern(detail) || slice_find(detail, '*') || slice_find(detail, ' ')) &&
-               w->visible_n++ < WARNINGS_MAX) {
+               lists_visible(w)) {
         plan_impact(w->p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, w->topic, -1,
                     "%.*s hides only a header named \"%.*s\": list each name, without *, quotes, "
                     "commas or spaces",
@@ -230,7 +231,8 @@ static void warn_of_older_version(void *arg, const struct schema_mask_field *f)
 {
     struct field_warnings *w = arg;
     struct slice name = personal_field_name(f->pointer);
-    if (f->version != view_mask_newest(w->mask) && w->withholding_n++ < WARNINGS_MAX)
+    if (f->version != view_mask_newest(w->mask) &&
+        plan_lists(w->p, WARNING_PERSONAL_WITHHOLDS, w->topic, &w->withholding_n, WARNINGS_MAX))
         plan_impact(w->p, WARNING_PERSONAL_WITHHOLDS, DOCUMENT_TOPIC, w->topic, -1,
                     "records that only an older version accepts are withheld, because it allows no "
                     "neutral value for %.*s: give one in personal.replace",

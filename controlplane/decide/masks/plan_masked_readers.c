@@ -150,7 +150,7 @@ void clearance_tell_readers(struct plan *p)
         if (d->kind != DOCUMENT_TOPIC || !contract_masks(&d->topic) || !masks_more(p, &d->topic))
             continue;
         rules = rules ? rules : plan_access_rules(p);
-        if (examined++ < TOPICS_EXAMINED_MAX)
+        if (plan_examines(p, IMPACT_PERSONAL_MASKS, examined++ < TOPICS_EXAMINED_MAX))
             tell_readers_of(p, rules, &p->apply->documents[i]);
         else
             plan_impact(p, IMPACT_PERSONAL_MASKS, DOCUMENT_TOPIC, d->name, -1,

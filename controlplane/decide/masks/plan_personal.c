@@ -44,9 +44,12 @@ static void check_replacement(void *arg, const struct schema_mask_field *f)
     struct slice name = personal_field_name(f->pointer);
     check_inner_replacements(c, f);
     if (c->personal->mode != PERSONAL_MASK || f->version != c->newest ||
-        (f->replacement != MASK_IMPOSSIBLE && !f->rejects_given) ||
-        c->impossible_n++ >= REPORTED_MAX)
+        (f->replacement != MASK_IMPOSSIBLE && !f->rejects_given))
         return;
+    if (c->impossible_n++ >= REPORTED_MAX) {
+        c->p->out->violations.omitted++;
+        return;
+    }
     plan_violation(c->p, c->index, VIOLATION_PERSONAL_NO_MASK, "/personal/replace",
                    f->rejects_given
                        ? "the replacement for %.*s is not valid under the schema"

@@ -2,6 +2,7 @@
 
 #include "base/map.h"
 #include "cli/link_check.h"
+#include "cli/omitted.h"
 #include "commands/records/sample.h"
 #include "policy/plan_code.h"
 
@@ -64,6 +65,10 @@ static int load_groups(struct planning *p)
         answer_free(&a);
         bytes_free(&path);
     }
+    struct omissions omitted = {0};
+    if (n > GROUPS_MAX)
+        omissions_add(&omitted, OMITTED_UNEXAMINED, "groups", SLICE_NULL, (size_t)n - GROUPS_MAX);
+    omitted_print(&omitted);
     cJSON_Delete(names);
     bytes_free(&list);
     return rc;
