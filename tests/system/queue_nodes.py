@@ -59,29 +59,23 @@ def test_a_former_leader_forwards_acknowledgements() -> None:
             assert worker.process({2: ACCEPT}) == {2: 1}
 
 
-def last_attempt_is_alone(c: EventsCluster, turn: int) -> bool:
-    topics = f"shop.bad-{turn}", f"shop.good-{turn}"
-    for leader, topic in enumerate(topics, 1):
-        c.make_topic(topic, retry=["1s"])
-        lead(c, topic, leader)
-        with Worker(c, topic, "g") as worker:
-            send(c, [0], topic=topic)
-            assert first(worker.take) == {0: 1}
-    bad, good = (member(c, topic, f"second-{turn}") for topic in topics)
-    assert first(bad.take) == {0: 2}
-    is_alone = good.take() == {}
-    bad.__exit__()
-    good.__exit__()
-    if is_alone:
-        assert member(c, topics[1], "third").process({0: ACCEPT}) == {0: 2}
-        wait(lambda: c.kcat("-C", "-t", f"{topics[0]}.dead.g", "-e", "-q", check=False).stdout)
-    return is_alone
-
-
 def test_a_last_attempt_of_a_member_is_alone_on_all_nodes() -> None:
-    """A claim passes over a node that stalls for a second, so a turn may fail on a busy machine."""
+    topics = "shop.bad", "shop.good"
     with EventsCluster(*FLAGS) as c:
-        assert any(last_attempt_is_alone(c, turn) for turn in range(3))
+        for leader, topic in enumerate(topics, 1):
+            c.make_topic(topic, retry=["1s"])
+            lead(c, topic, leader)
+            with Worker(c, topic, "g") as worker:
+                send(c, [0], topic=topic)
+                assert first(worker.take) == {0: 1}
+        bad, good = (member(c, topic, "second") for topic in topics)
+        assert first(bad.take) == {0: 2}
+        taken = good.take()
+        assert taken == {}, taken
+        bad.__exit__()
+        good.__exit__()
+        assert member(c, "shop.good", "third").process({0: ACCEPT}) == {0: 2}
+        wait(lambda: c.kcat("-C", "-t", "shop.bad.dead.g", "-e", "-q", check=False).stdout)
 
 
 def test_a_last_attempt_over_http_is_alone_on_all_nodes() -> None:

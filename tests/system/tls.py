@@ -95,13 +95,10 @@ def test_what_each_side_says() -> None:
                  ({}, "certificate required", "peer did not return a certificate"),
                  ({"name": "alice", "ca": "stranger-ca"}, "certificate verify failed", "unknown ca")]
         for how, client, server in cases:
-            for _ in range(5):  # the log has one line a second, which may be of somebody else
-                time.sleep(1.1)
-                code, said = kcat(at, "-L", **how)
-                assert code != 0 and client in said, (how, said)
-                if server in n.log():
-                    break
-            assert server in n.log(), server
+            time.sleep(1.1)  # the log has at most one such line a second
+            code, said = kcat(at, "-L", **how)
+            assert code != 0 and client in said, (how, said)
+            wait(lambda server=server: server in n.log())
 
 
 def test_plain_and_tls_mixed_up() -> None:

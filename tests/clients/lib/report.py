@@ -136,10 +136,15 @@ def failures(clients, columns):
         print("\nThese tests fail:\n\n| Client | Test | Cause |\n|---|---|---|\n" + "\n".join(rows))
 
 
+def reasons(client):
+    """{step: why it fails, always or sometimes}"""
+    return {**{step: entry["reason"] for step, entry in client.get("unsteady", {}).items()}, **client.get("known", {})}
+
+
 def explanation(result, step):
     with open(os.path.join(os.path.dirname(HERE), result["name"], "client.json"), encoding="utf-8") as f:
         client = json.load(f)
-    return {**client.get("unsteady", {}), **client.get("known", {})}.get(step, "The cause is not known.")
+    return reasons(client).get(step, "The cause is not known.")
 
 
 if __name__ == "__main__":
