@@ -23,11 +23,10 @@ x-node: &node
   stop_grace_period: 30s
   tmpfs: [/tmp]
   healthcheck:
+    # One shell command, because Podman 4 splits the arguments of the form CMD at their spaces.
     test:
-      - CMD
-      - bash
-      - -c
-      - exec 3<>/dev/tcp/127.0.0.1/9192 && printf 'GET /syncz HTTP/1.1\r\nHost:writ\r\n\r\n' >&3 && head -n 1 <&3 | grep -q ' 200 '
+      - CMD-SHELL
+      - bash -c "exec 3<>/dev/tcp/127.0.0.1/9192 && printf 'GET /syncz HTTP/1.1\r\nHost:writ\r\n\r\n' >&3 && head -n 1 <&3 | grep -q ' 200 '"
     interval: 2s
     timeout: 5s
     start_period: 5m

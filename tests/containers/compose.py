@@ -1,117 +1,194 @@
-"""deploy/compose.yaml, as docker-compose resolves it, with network partitions during the first start."""
+"""The image and deploy/compose.yaml on Podman, with clients on the published ports."""
 import json
 import os
-import signal
+import pathlib
+import subprocess
 
-from runtime import Container, Network, run, wait
+import engine
+from engine import inspect
+from runtime import run, wait
 
-
-class Project:
-    def __init__(self, host, path):
-        text = run("docker-compose", "-f", path, "--profile", "cluster", "config", "--format", "json").stdout
-        self.host, self.services = host, json.loads(text)["services"]
-        self.network = {name: Network() for name in self.services}
-        self.container = {}
-        host.publish({name: [network.ip] for name, network in self.network.items()})
-
-    def volume(self, name):
-        """Like a new volume, it has the owner and mode of the image's directory."""
-        directory = self.host.state / f"volume-{name}"
-        if not directory.exists():
-            run("cp", "-a", self.host.image / "var/lib/writ", directory)
-        return directory
-
-    def up(self, *names):
-        for name in names:
-            service = self.services[name]
-            assert service["read_only"] and os.path.exists(f"{service['build']['context']}/{service['build']['dockerfile']}")
-            mounts = [(self.volume(v["source"]), v["target"], v.get("read_only", False)) for v in service["volumes"]]
-            self.container[name] = Container(self.host, name, self.network[name], service.get("hostname", name),
-                                             service["entrypoint"] or self.host.config["entrypoint"],
-                                             service.get("environment", {}), mounts, self.host.config["user"])
-
-    def is_healthy(self, name):
-        checks = self.services[name]["healthcheck"]["test"][1:], self.host.config["healthcheck"]
-        return all(self.container[name].execute(*check, check=False).returncode == 0 for check in checks)
-
-    def healthy(self, *names):
-        for name in names:
-            wait(f"{name} to be healthy", lambda name=name: self.is_healthy(name))
-            service = self.services[name]
-            kafka, admin = service["ports"]
-            brokers = run("kcat", "-L", "-b", f"{name}:{kafka['target']}").stdout
-            assert f"at {kafka['host_ip']}:{kafka['published']}" in brokers, brokers
-            run("curl", "-fs", f"http://{name}:{admin['target']}/healthz")
-
-    def says(self, name, text):
-        wait(f"{name} to log '{text}'", lambda: text in self.container[name].output())
-
-    def cluster_id(self, name):
-        return json.loads((self.volume(self.services[name]["volumes"][0]["source"]) / "node.json").read_text())["cluster_id"]
+NODES = "writ-1", "writ-2", "writ-3"
+SINGLE, CLUSTER = "127.0.0.1:9092", "127.0.0.1:19092,127.0.0.1:29092,127.0.0.1:39092"
 
 
-def one_node(p):
-    p.up("writ")
-    p.healthy("writ")
-    assert "at writ:9092" in run("kcat", "-L", "-b", "writ:9092").stdout
-    p.container["writ"].execute("writ", "status", "--data", "/var/lib/writ")
-    assert p.container["writ"].stop() == 0
+def compose(*words):
+    return run("docker-compose", *words).stdout
 
 
-def any_user(p):
-    """The image without Compose: a user that it does not know, and an admin listener on another port."""
-    config, volume = p.host.config, p.volume("any-user")
-    assert config["user"] == [100, 101]  # the owner of volumes that release 0.3.0 has written
-
-    def start(command):
-        return Container(p.host, "any-user", p.network["writ"], "writ", command, {"WRIT_ADMIN_LISTEN": "127.0.0.1:8000"},
-                         [(volume, "/var/lib/writ", False)], [4711, 4712])
-    idle = start(["sleep", "600"])
-    assert idle.execute(*config["healthcheck"], check=False).returncode == 1
-    idle.stop(signal.SIGKILL)
-    node = start(config["entrypoint"])
-    wait("the health check", lambda: node.execute(*config["healthcheck"], check=False).returncode == 0)
-    assert not [path.name for path in volume.iterdir() if path.stat().st_mode & 0o007]
-    assert node.stop() == 0
+def container(service):
+    return f"writ-{service}-1"
 
 
-def three_nodes(p):
-    nodes = one, two, three = "writ-1", "writ-2", "writ-3"
-    p.up("secret")
-    assert p.container["secret"].process.wait(60) == 0, p.container["secret"].output()
-    p.network[one].cut(p.network[three])
-    p.network[two].cut(p.network[three])
-    p.up(*nodes)
-    p.says(one, "node 3 does not: cannot reach")
-    p.says(three, "node 1 does not: cannot reach")
-    assert not any(p.is_healthy(name) or p.cluster_id(name) for name in nodes)
+def is_healthy(name):
+    """Runs the container's health check, which Podman would otherwise leave to a timer of systemd."""
+    return run("podman", "healthcheck", "run", name, check=False).returncode == 0
+
+
+def await_health(*names):
+    wait(f"{names} to be healthy", lambda: all(map(is_healthy, names)))
+
+
+def log(name):
+    done = run("podman", "logs", name, check=False)
+    return done.stdout + done.stderr
+
+
+def await_log(name, text):
+    wait(f"{name} to log '{text}'", lambda: text in log(name))
+
+
+def volume(name):
+    return pathlib.Path(inspect("volume", name)["Mountpoint"])
+
+
+def assert_private(directory, owner):
+    assert (directory / "token").stat().st_uid == owner
+    assert not [path.name for path in directory.iterdir() if path.stat().st_mode & 0o007]
+
+
+def stop(*names):
+    for name in names:
+        run("podman", "stop", "-t", 120, name)
+        assert inspect("container", name)["State"]["ExitCode"] == 0, name
+
+
+def up(*services):
+    process = subprocess.Popen(["docker-compose", "--progress", "quiet", "up", "-d", "--wait", "--no-build", *services])
+    names = [container(service) for service in services or ["writ"]]
+    wait(f"{names} to be healthy", lambda: process.poll() or all(map(is_healthy, names)))
+    assert process.wait(300) == 0
+
+
+def produce(servers, numbers):
+    run("kcat", "-P", "-E", "-b", servers, "-t", "t", "-X", "enable.idempotence=true", input="".join(f"{n}\n" for n in numbers))
+
+
+def assert_records(servers, count):
+    found = run("kcat", "-C", "-b", servers, "-t", "t", "-e", "-q").stdout.split()
+    assert sorted(map(int, found)) == list(range(count)), found
+
+
+def image_alone():
+    *command, image = engine.documented(pathlib.Path(), "run")
+    for count in 10, 20:
+        run(*command, "-d", "--replace", "--name", "alone", "-e", "WRIT_GOVERNANCE", image)
+        await_health("alone")
+        run("curl", "-fs", "http://127.0.0.1:9192/readyz")
+        produce(SINGLE, range(count - 10, count))
+        assert_records(SINGLE, count)
+        assert_private(volume("writ"), 100)
+        stop("alone")
+
+
+def any_user():
+    """A user that the image does not know, and an admin listener on another port."""
+    command = ("podman", "run", "-d", "--user", "4711:4712", "--passwd=false", "--read-only", "--cap-drop", "all",
+               "-e", "WRIT_ADMIN_LISTEN=127.0.0.1:8000")
+    run(*command, "--name", "idle", "--entrypoint", "sleep", "writ", 600)
+    assert run("podman", "healthcheck", "run", "idle", check=False).returncode == 1
+    run(*command, "--name", "any", "-v", "any:/var/lib/writ", "writ")
+    await_health("any")
+    assert_private(volume("any"), 4711)
+    stop("any")
+
+
+def one_node():
+    up()
+    produce(SINGLE, range(10))
+    assert_records(SINGLE, 10)
+    run("curl", "-fs", "http://127.0.0.1:9192/healthz")
+    assert "at writ:9092" in run("kcat", "-L", "-b", f"{address(container('writ'))}:9092").stdout
+    compose("exec", "-T", "writ", "writ", "status", "--data", "/var/lib/writ")
+    stop(container("writ"))
+
+
+def lose_volume(number):
+    run("podman", "rm", "-f", "-t", 0, container(f"writ-{number}"))
+    run("podman", "volume", "rm", f"writ_data-{number}")
+
+
+def three_nodes():
+    up(*NODES)
+    for number in 1, 2, 3:
+        run("curl", "-fs", f"http://127.0.0.1:{number}9192/healthz")
+        assert f"broker {number} at 127.0.0.1:{number}9092" in run("kcat", "-L", "-b", f"127.0.0.1:{number}9092").stdout
+    produce(CLUSTER, range(100))
+    lose_volume(2)
+    produce(CLUSTER, range(100, 200))
+    up(*NODES)
+    compose("--profile", "cluster", "down")
+    up(*NODES)
+    assert_records(CLUSTER, 200)
+
+
+def address(name):
+    return inspect("container", name)["NetworkSettings"]["Networks"]["writ_default"]["IPAddress"]
+
+
+def cut(a, b, action="add"):
+    """Both containers must have their network, which `podman init` creates before their programs start."""
+    for here, there in (a, b), (b, a):
+        run("nsenter", "-n", "-t", inspect("container", here)["State"]["Pid"], "ip", "route", action, "blackhole", address(there))
+
+
+def cluster_ids():
+    return {json.loads((volume(f"writ_data-{number}") / "node.json").read_text())["cluster_id"] for number in (1, 2, 3)}
+
+
+def partitions_during_the_first_start():
+    nodes = one, two, three = [container(service) for service in NODES]
+    compose("create", "--no-build", *NODES)
+    run("podman", "start", "--attach", container("secret"))
+    run("podman", "init", *nodes)
+    cut(one, three)
+    cut(two, three)
+    run("podman", "start", *nodes)
+    await_log(one, "node 3 does not: cannot reach")
+    await_log(three, "node 1 does not: cannot reach")
+    assert not any(map(is_healthy, nodes)) and not any(cluster_ids())
 
     # The founder reaches both, but they do not reach each other.
-    p.network[one].cut(p.network[three], "delete")
-    p.says(one, "waiting for node 3 to form the cluster")
-    p.container[one].stop(signal.SIGKILL)
-    p.up(one)
-    assert not any(p.cluster_id(name) for name in nodes)
-    p.network[two].cut(p.network[three], "delete")
-    p.healthy(*nodes)
-    (first,) = {p.cluster_id(name) for name in nodes}
+    cut(one, three, "delete")
+    await_log(one, "waiting for node 3 to form the cluster")
+    run("podman", "restart", "-t", 0, one)
+    assert not any(cluster_ids())
+    cut(two, three, "delete")
+    await_health(*nodes)
+    (first,) = cluster_ids()
 
     # The founder has lost its volume and is cut off from the others.
-    p.container[one].stop(signal.SIGKILL)
-    run("rm", "-r", p.volume("data-1"), p.container[one].log)
-    for other in (two, three):
-        p.network[one].cut(p.network[other])
-    p.up(one)
-    p.says(one, "node 2 does not: cannot reach")
-    for other in (two, three):
-        p.network[one].cut(p.network[other], "delete")
-    p.healthy(one)
-    assert p.cluster_id(one) == first
-    assert [p.container[name].stop() for name in nodes] == [0, 0, 0]
+    lose_volume(1)
+    compose("create", "--no-build", "writ-1")
+    run("podman", "init", one)
+    for other in two, three:
+        cut(one, other)
+    run("podman", "start", one)
+    await_log(one, "node 2 does not: cannot reach")
+    for other in two, three:
+        cut(one, other, "delete")
+    await_health(one)
+    assert cluster_ids() == {first}
+    stop(*nodes)
 
 
-def check(host, packages):
-    project = Project(host, packages / "compose.yaml")
-    for case in (one_node, any_user, three_nodes):
-        case(project)
+def check(packages, work):
+    engine.configure(work)
+    os.chdir(packages)
+    os.environ["WRIT_GOVERNANCE"] = "off"
+    run("ip", "link", "set", "lo", "up")
+    for name, service in json.loads(compose("--profile", "cluster", "config", "--format", "json"))["services"].items():
+        assert service["read_only"] and os.path.samefile("{context}/{dockerfile}".format(**service["build"]), "Containerfile")
+        run("podman", "tag", "writ", f"writ-{name}")
+    subprocess.Popen(["podman", "--log-level=fatal", "system", "service", "-t", "0", os.environ["DOCKER_HOST"]])  # ends with the namespace
+    wait("Podman's socket", lambda: os.path.exists(engine.SOCKET))
+    for case in image_alone, any_user, one_node, three_nodes, partitions_during_the_first_start:
+        run("podman", "rm", "--all", "-f", "-t", 0)
+        run("podman", "volume", "rm", "--all")
+        try:
+            case()
+        except Exception:
+            for name in run("podman", "ps", "--all", "--format", "{{.Names}}").stdout.split():
+                print(f"== {name}\n{log(name)[-3000:]}")
+            raise
         print(f"ok   compose: {case.__name__}", flush=True)

@@ -4,11 +4,16 @@ import sys
 
 import chart
 import compose
+import engine
 import runtime
 
 if __name__ == "__main__":
     packages, work, part = pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2]), sys.argv[3]
     if part == "image":
-        runtime.build_image(sys.argv[4], packages, work)
+        engine.build_image(sys.argv[4], packages, work)
+    elif part == "compose":
+        compose.check(packages, work)
+    elif part == "chart":
+        chart.check(runtime.Host(work), packages)
     else:
-        {"compose": compose, "chart": chart}[part].check(runtime.Host(work), packages)
+        sys.exit(__doc__)

@@ -1,5 +1,4 @@
-"""A small container runtime for tests: an image built from the Containerfile, and processes in namespaces."""
-import glob
+"""Runs the pods of the chart's test in place of a kubelet: processes in namespaces, on the files of the image."""
 import itertools
 import json
 import os
@@ -12,7 +11,6 @@ import threading
 import time
 
 GATEWAY = "10.77.0.1"
-PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 NUMBERS = itertools.count(2)
 
 
@@ -30,36 +28,6 @@ def wait(what, condition, seconds=300):
         assert time.monotonic() < end, f"waited {seconds} s for {what}"
         time.sleep(0.5)
     return result
-
-
-def build_image(base, packages, work):
-    """Carries out the Containerfile on a copy of a minimal Debian. RUN needs the machine's network."""
-    root, config = work / "image", {"env": {"PATH": PATH}}
-    shutil.rmtree(root, ignore_errors=True)
-    run("cp", "-a", base, root)
-    run("cp", "-L", "/etc/resolv.conf", "/etc/hosts", root / "etc")
-    (root / "etc/apt/apt.conf.d/99host").write_text("".join(
-        line for line in run("apt-config", "dump").stdout.splitlines(True)
-        if line.startswith(("Acquire::http::Proxy", "Acquire::https::Proxy", "Acquire::Check-"))))
-    for line in (packages / "Containerfile").read_text().splitlines():
-        word, _, rest = line.partition(" ")
-        if word == "COPY":
-            *patterns, to = rest.split()
-            run("cp", *(path for pattern in patterns for path in glob.glob(f"{packages}/{pattern}")), f"{root}{to}")
-        elif word == "RUN":
-            run("chroot", root, "sh", "-ec", rest, env={**config["env"], "DEBIAN_FRONTEND": "noninteractive"})
-        elif word == "ENV":
-            config["env"].update([rest.split("=", 1)])
-        elif word == "USER":
-            config["user"] = [int(number) for number in rest.split(":")]  # runAsNonRoot accepts only numbers
-            assert config["user"] == [int(run("chroot", root, "id", flag, "writ").stdout) for flag in ("-u", "-g")]
-        elif word == "HEALTHCHECK":
-            config["healthcheck"] = json.loads(rest.partition(" CMD ")[2])
-        elif word == "ENTRYPOINT":
-            config["entrypoint"] = json.loads(rest)
-        else:
-            assert word in ("#", "FROM", "VOLUME", "EXPOSE", "STOPSIGNAL"), line
-    (work / "image.json").write_text(json.dumps(config))
 
 
 class Host:
@@ -96,10 +64,6 @@ class Network:
         run("sh", "-ec", f"ip netns add {self.name}; ip link add {self.name} type veth peer name eth0 netns {self.name}\n"
                          f"ip link set {self.name} master br0 up; ip -n {self.name} address add {self.ip}/24 dev eth0\n"
                          f"ip -n {self.name} link set eth0 up; ip -n {self.name} link set lo up")
-
-    def cut(self, other, action="add"):
-        for a, b in ((self, other), (other, self)):
-            run("ip", "-n", a.name, "route", action, "blackhole", b.ip)
 
     def remove(self):
         run("sh", "-ec", f"ip link delete {self.name}; ip netns delete {self.name}")
