@@ -180,7 +180,8 @@ def check(packages, work):
     for name, service in json.loads(compose("--profile", "cluster", "config", "--format", "json"))["services"].items():
         assert service["read_only"] and os.path.samefile("{context}/{dockerfile}".format(**service["build"]), "Containerfile")
         run("podman", "tag", "writ", f"writ-{name}")
-    subprocess.Popen(["podman", "--log-level=fatal", "system", "service", "-t", "0", os.environ["DOCKER_HOST"]])  # ends with the namespace
+    with open(work / "engine/service.log", "w", encoding="utf-8") as output:  # the service ends with the namespace
+        subprocess.Popen(["podman", "system", "service", "-t", "0", os.environ["DOCKER_HOST"]], stderr=output)
     wait("Podman's socket", lambda: os.path.exists(engine.SOCKET))
     for case in image_alone, any_user, one_node, three_nodes, partitions_during_the_first_start:
         run("podman", "rm", "--all", "-f", "-t", 0)

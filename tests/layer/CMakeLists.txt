@@ -7,6 +7,8 @@ set_tests_properties(layer layer_self_test PROPERTIES LABELS "layer" TIMEOUT 300
 add_test(NAME layer_service_calls COMMAND ${CMAKE_SOURCE_DIR}/tests/packages/calls $<TARGET_FILE:writ>
          ${CMAKE_SOURCE_DIR}/deploy/writ.service)
 set_tests_properties(layer_service_calls PROPERTIES LABELS "layer" TIMEOUT 300 SKIP_RETURN_CODE 77)
+add_test(NAME layer_release COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/test_release.py)
+set_tests_properties(layer_release PROPERTIES LABELS "layer" TIMEOUT 300)
 add_test(NAME layer_reach COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/reach.py
          ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 add_test(NAME layer_runners COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/test_runners.py

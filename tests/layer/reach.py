@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""reach.py SOURCE BUILD: proves that every test runs in .ci/run or in .ci/soak.
+"""reach.py SOURCE BUILD: proves that every test runs in .ci/run, .ci/release or .ci/soak.
 
   suites     every test of ctest is in exactly one suite of tests/suite, and a CI script runs that suite
   cases      every test_* function of a system test is run by a test of ctest
@@ -19,7 +19,7 @@ import sys
 from pathlib import Path
 
 RUNS_SUITE = {"quick": "tests/run", "gate": ".ci/run", "soak": ".ci/soak"}
-ENTRY_POINTS = (".ci/run", ".ci/soak")
+ENTRY_POINTS = (".ci/run", ".ci/release-steps", ".ci/soak")
 FOUND_IN_PATH = ("tests/clients/suites/sarama/docker",)  # a client's own tests run it by its name
 NOT_TESTS = {"bench", "corpus", "node_modules", "target", "__pycache__"}
 

@@ -9,8 +9,8 @@ import sys
 from pathlib import Path
 from xml.etree import ElementTree
 
-# How cmocka and Python's unittest report a skipped case of a test that passes.
-SKIPPED_CASE = re.compile(r"^\[  SKIPPED \] (\w+)$|^OK \((skipped)=\d+\)$", re.MULTILINE)
+# How cmocka, Python's unittest and tests/clients/run report a skipped case of a test that passes.
+SKIPPED_CASE = re.compile(r"^\[  SKIPPED \] (\w+)$|^OK \((skipped)=\d+\)$|^\d+ (clients) as expected, \d+ not, [1-9]", re.MULTILINE)
 
 
 def skipped(report):
@@ -21,8 +21,9 @@ def skipped(report):
     for test in ElementTree.parse(report).iter("testcase"):
         if test.get("status") in ("notrun", "disabled"):
             yield test.get("name")
+            continue
         for found in SKIPPED_CASE.finditer(test.findtext("system-out", "")):
-            yield f"{test.get('name')}:{found[1] or found[2]}"
+            yield f"{test.get('name')}:{found[found.lastindex]}"
 
 
 def main(listed, *reports):

@@ -94,6 +94,11 @@ class Runners(unittest.TestCase):
                for missing in (*reasons, None)]
         self.assertEqual(got, [1, 1, 1, 0])
 
+    def test_a_skipped_client_is_a_skip(self):
+        for count in 0, 1:
+            report = self.write("soak.xml", f'<testcase name="clients"><system-out>9 clients as expected, 0 not, {count} skipped</system-out></testcase>')
+            self.assertEqual(status(ROOT / "tests/layer/skips.py", "/dev/null", report), count)
+
     def test_changes_select_modules_and_their_users(self):
         tests = {name: ROOT / "tests" / directory for name, directory in (
             ("layer", "layer"), ("wire", "unit/wire"), ("queue", "unit/queue"), ("broker", "unit/broker"), ("sim", "harness"),

@@ -1,5 +1,5 @@
 /* Checks of speed. Their result depends on the machine and its load, so they count only when
- * WRIT_CHECK_SPEED is set: .ci/soak sets it and runs these tests one at a time. */
+ * WRIT_CHECK_SPEED is set: tests/bench/run_speed sets it and runs these tests one at a time. */
 #ifndef TESTS_SPEED_H
 #define TESTS_SPEED_H
 

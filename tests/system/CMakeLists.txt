@@ -20,13 +20,14 @@ writ_link(hostile USES testlib wire base)
 writ_system_test(NAME hostile
                  COMMAND sh -c "$<TARGET_FILE:hostile> $WRIT_KAFKA")
 # Bad and heavy clients: honest ones are served beside them, and the node keeps its memory. How fast is
-# not judged here, where tests run side by side, but by tests/system/crowd.sh.
+# not judged here, where tests run side by side, but by tests/bench/run_speed.
 add_executable(crowd crowd.c crowd_net.c crowd_requests.c)
 writ_link(crowd USES testlib wire base)
 writ_system_test(NAME crowd LABELS soak SET group-initial-rebalance-delay 0ms
                  COMMAND sh -c "$<TARGET_FILE:crowd> $WRIT_KAFKA --quick --secs 1 --least 0 --most 0")
-add_test(NAME crowd_timed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/crowd.sh $<TARGET_FILE:writ> $<TARGET_FILE:crowd>)
-set_tests_properties(crowd_timed PROPERTIES LABELS soak TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77)
+add_test(NAME crowd_all COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/crowd.sh $<TARGET_FILE:writ> $<TARGET_FILE:crowd>
+         --least 0 --most 0)
+set_tests_properties(crowd_all PROPERTIES LABELS soak TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77)
 
 # Clients that nobody here wrote, with governance off.
 set(compat ${CMAKE_SOURCE_DIR}/tests/compat)

@@ -59,8 +59,8 @@ set(soak_cases
     "^tls[.]what_each_side" "^tracing_failures[.]gaps_expire"
     "^upgrading[.]upgrade_goes" "^versions[.]upgrade_replaces" "^webhooks[.]records_behind"
     # They install further programs.
-    "^(application_logs|graphql_example|otlp_collector)[.]" "^tier_store[.]operations_with" "^webhook_libraries[.]javascript"
-    # They need a quiet machine.
+    "^(application_logs|graphql_example|otlp_collector)[.]" "^tier_store[.]operations_with" "^webhook_libraries[.]javascript")
+set(quiet_cases # also in the suite soak; no other test runs beside them
     "^events_queue[.]the_first" "^queue_nodes[.]" # no leader may change meanwhile
     "^standby_roles[.](clusters|a_frozen)" # the second must act within a second
     "^logs[.]fatal") # a dying node waits only briefly for its peer
@@ -80,7 +80,7 @@ function(matches_any result text)
 endfunction()
 
 function(add_case file case selector)
-  foreach(kind slow quick release previous_release confluent tool soak store)
+  foreach(kind slow quick release previous_release confluent tool soak quiet store)
     matches_any(${kind} ${file}.${case} ${${kind}_cases})
   endforeach()
   set(name system_${file}.${case})
@@ -94,7 +94,7 @@ function(add_case file case selector)
   endif()
   add_test(NAME ${name} COMMAND ${command} ${CMAKE_CURRENT_SOURCE_DIR}/${file}.py =${selector})
   set(labels system)
-  if(soak OR (release AND NOT previous_release))
+  if(soak OR quiet OR (release AND NOT previous_release))
     list(APPEND labels soak)
   elseif(release OR confluent OR tool)
     list(APPEND labels ci)
@@ -102,7 +102,7 @@ function(add_case file case selector)
     list(APPEND labels slow)
   endif()
   set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT 900 ENVIRONMENT "${environment}" COST 20
-                       SKIP_RETURN_CODE 77)
+                       SKIP_RETURN_CODE 77 RUN_SERIAL ${quiet})
   if(release AND previous_release)
     set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED previous_release)
   elseif(release)
