@@ -120,6 +120,7 @@ struct api_question {
     union {
         struct slice name;              /* of the topic, group or webhook, if that is all */
         struct slice join;              /* joinCluster: the request's body */
+        bool pins_behaviour;            /* getCatalogue */
         struct api_entries entries;     /* listRejections, listAudit, listRefusals */
         struct api_logs logs;           /* listLogs */
         struct slice search;            /* searchRecords: an encoded record_search */

@@ -181,8 +181,11 @@ void api_ask_node(struct api_ctx *x)
 
 void api_get_catalogue(struct api_ctx *x)
 {
-    if (api_may_see_all(x) && api_may_see_documents(x))
-        api_ask_node(x);
+    if (!api_may_see_all(x) || !api_may_see_documents(x))
+        return;
+    struct api_pending *p = api_pending_new(x);
+    p->question.pins_behaviour = slice_eq_str(api_query(x, "behaviour"), "true");
+    api_ask(x, p);
 }
 
 static void on_status_reply(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)

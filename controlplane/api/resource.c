@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "catalogue/links/links.h"
+#include "catalogue/origin_json.h"
 #include "catalogue/schemas/schema_history.h"
 #include "policy/dead_letters.h"
 
@@ -117,6 +118,8 @@ void api_write_visible(struct json_writer *w, struct viewer *s, const struct vie
     put_head(w, document_kind_name(d->kind), d->name, d->version, d->updated_ms);
     if (partial)
         json_member_bool(w, "partial", true);
+    if (d->kind == DOCUMENT_WEBHOOK)
+        origin_put_webhook(w, s->caller.view, &d->document->webhook);
     json_name(w, "document");
     json_put_raw(w, bytes_slice(&text));
     json_end_object(w);
@@ -133,6 +136,7 @@ void api_answer_resource(struct api_ctx *x, enum document_kind kind, struct slic
             json_begin_object(&w);
             put_topic_members(&w, t);
             schema_history_write(&w, x->view, t);
+            origin_put_topic(&w, x->view, t);
             json_end_object(&w);
             api_field(x, "ETag", "\"%llu\"", (unsigned long long)t->version);
             return;
@@ -140,7 +144,9 @@ void api_answer_resource(struct api_ctx *x, enum document_kind kind, struct slic
     } else {
         const struct view_document *d = view_document_by_name(x->view, kind, name);
         /* The caller of a change has just written the document. */
-        struct viewer viewer = x->call ? api_viewer(x) : (struct viewer){.all_documents = true};
+        struct viewer viewer = x->call
+                                   ? api_viewer(x)
+                                   : (struct viewer){.caller.view = x->view, .all_documents = true};
         if (d && viewer_sees_document(&viewer, d->document) != VISIBLE_NOT) {
             api_json(x, status, &w);
             api_write_visible(&w, &viewer, d);

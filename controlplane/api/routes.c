@@ -591,7 +591,7 @@ static const struct api_route routes[] = {
           .operation = "verifyAudit", .tag = "audit", .status = 200,
           .response = "AuditVerification", .summary = "Check the hash chain of the audit log"),
     ROUTE("GET", "/v1/catalogue", api_get_catalogue, DESCRIBE, CLUSTER,
-          .operation = "getCatalogue", .tag = "changes", .status = 200, .response = "Catalogue",
+          .operation = "getCatalogue", .tag = "changes", .status = 200, .query = PARAMS(PARAM_BEHAVIOUR), .response = "Catalogue",
           .summary = "Export the catalogue as documents that can be applied"),
     ROUTE("GET", "/v1/asyncapi.json", api_get_asyncapi_json, DESCRIBE, CLUSTER,
           .operation = "getAsyncApi", .tag = "changes", .status = 200,

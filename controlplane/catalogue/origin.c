@@ -1,9 +1,7 @@
 #include "catalogue/origin.h"
 
-#include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/group_settings.h"
 #include "catalogue/internal.h"
 #include "catalogue/meta.h"
 
@@ -23,11 +21,10 @@ const char *origin_mark_name(enum origin_kind kind, struct slice key, struct are
     return copy;
 }
 
-const char *origin_shard_name(int32_t shard, struct arena *a)
+struct slice origin_shard_key(int32_t shard, uint8_t key[ORIGIN_SHARD_KEY_BYTES])
 {
-    uint8_t key[sizeof shard];
     be32_put(key, (uint32_t)shard);
-    return origin_mark_name(ORIGIN_SHARD, slice_of(key, sizeof key), a);
+    return slice_of(key, ORIGIN_SHARD_KEY_BYTES);
 }
 
 enum origin_kind origin_mark_parse(struct slice name, uint8_t key[ORIGIN_KEY_MAX_BYTES], size_t *n)
@@ -114,37 +111,6 @@ bool view_topic_comes_from_earlier(const struct view *v, const struct view_topic
 
 bool view_shard_comes_from_earlier(const struct view *v, int32_t shard)
 {
-    uint8_t key[sizeof shard];
-    be32_put(key, (uint32_t)shard);
-    return view_comes_from_earlier(v, ORIGIN_SHARD, slice_of(key, sizeof key));
-}
-
-/* --- options --- */
-
-enum behaviour_choice view_topic_behaviour(const struct view *v, const struct view_topic *t,
-                                           enum behaviour b)
-{
-    ASSERT(behaviour_owner(b) == BEHAVIOUR_OF_TOPIC);
-    const struct view_topic *parent = view_parent(v, t), *owner = parent ? parent : t;
-    int set = owner->contract ? owner->contract->behaviour[b] : BEHAVIOUR_UNSET;
-    return behaviour_resolve((enum behaviour_choice)set, view_topic_comes_from_earlier(v, owner));
-}
-
-enum behaviour_choice view_webhook_behaviour(const struct view *v, const struct webhook *w,
-                                             enum behaviour b)
-{
-    ASSERT(behaviour_owner(b) == BEHAVIOUR_OF_WEBHOOK);
-    return behaviour_resolve((enum behaviour_choice)w->behaviour[b],
-                             view_comes_from_earlier(v, ORIGIN_WEBHOOK, w->name));
-}
-
-enum behaviour_choice view_group_behaviour(const struct view *v, struct slice group, int32_t shard,
-                                           enum behaviour b)
-{
-    enum view_share_setting setting = share_setting_named(slice_str(behaviour_name(b)));
-    ASSERT(setting < SHARE_SETTINGS);
-    struct view_group settings = view_group_of(v, group);
-    return behaviour_resolve(behaviour_parse(b, settings.share.text[setting]),
-                             view_comes_from_earlier(v, ORIGIN_GROUP, group) ||
-                                 view_shard_comes_from_earlier(v, shard));
+    uint8_t key[ORIGIN_SHARD_KEY_BYTES];
+    return view_comes_from_earlier(v, ORIGIN_SHARD, origin_shard_key(shard, key));
 }

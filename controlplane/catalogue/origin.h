@@ -17,12 +17,14 @@ enum origin_kind {
     ORIGIN_KINDS,
 };
 
-enum { ORIGIN_KEY_MAX_BYTES = 1024, ORIGIN_REQUEST_MARKS_MAX = 200 };
+enum { ORIGIN_KEY_MAX_BYTES = 1024, ORIGIN_SHARD_KEY_BYTES = 4, ORIGIN_REQUEST_MARKS_MAX = 200 };
 
 /* Members of a saved catalogue. The first is a Boolean in the unit of a topic or webhook. The
  * second is an array of names in hexadecimal, or true for all groups. */
 #define ORIGIN_SAVED        "earlier"
 #define ORIGIN_SAVED_GROUPS "earlier_groups"
+/* The only member of a unit that restores the mark of a group: its name in hexadecimal. */
+#define ORIGIN_GROUP_UNIT "earlier_group"
 
 /* Was the cluster created by release 0.3.0 or earlier, and is it still at the level of one? */
 bool view_is_earlier(const struct view *v);
@@ -37,15 +39,14 @@ enum behaviour_choice view_topic_behaviour(const struct view *v, const struct vi
                                            enum behaviour b);
 enum behaviour_choice view_webhook_behaviour(const struct view *v, const struct webhook *w,
                                              enum behaviour b);
-/* `shard` is that of the group, or -1 if there is no VIEW_GROUPS_TOPIC. */
-enum behaviour_choice view_group_behaviour(const struct view *v, struct slice group, int32_t shard,
-                                           enum behaviour b);
+/* What the settings of a group say. Its origin also depends on its shard. */
+enum behaviour_choice view_group_choice(const struct view *v, struct slice group, enum behaviour b);
 
 /* ---- For the catalogue and its decisions ---- */
 
 /* The name of a mark's row. */
 const char *origin_mark_name(enum origin_kind kind, struct slice key, struct arena *a);
-const char *origin_shard_name(int32_t shard, struct arena *a);
+struct slice origin_shard_key(int32_t shard, uint8_t key[ORIGIN_SHARD_KEY_BYTES]);
 /* Returns ORIGIN_KINDS if this is not the name of a mark. */
 enum origin_kind origin_mark_parse(struct slice name, uint8_t key[ORIGIN_KEY_MAX_BYTES], size_t *n);
 

@@ -1,6 +1,7 @@
 /* What the view does not answer: the export and the history. */
 #include "base/check.h"
 #include "base/codec.h"
+#include "catalogue/origin_json.h"
 #include "catalogue/schemas/subject.h"
 
 #include <stdio.h>
@@ -13,11 +14,25 @@ static void put_document(struct json_writer *w, const struct document *d)
     bytes_free(&text);
 }
 
-static void put_kind(struct json_writer *w, const struct view *v, enum document_kind kind)
+struct exporting {
+    const struct view *view;
+    bool pins;
+    int64_t unpinned; /* documents that would give other results in another cluster */
+};
+
+static void put_exported(struct json_writer *w, struct exporting *x, const struct document *d)
 {
+    struct document pinned = *d;
+    x->unpinned += origin_pin(x->view, &pinned) && !x->pins;
+    put_document(w, x->pins ? &pinned : d);
+}
+
+static void put_kind(struct json_writer *w, struct exporting *x, enum document_kind kind)
+{
+    const struct view *v = x->view;
     for (size_t i = 0; i < v->documents_n; i++)
         if (view_document_at(v, i)->kind == kind)
-            put_document(w, view_document_at(v, i)->document);
+            put_exported(w, x, view_document_at(v, i)->document);
 }
 
 /* Topics without contract are no documents; they are listed so that the export leaves nothing out.
@@ -42,7 +57,14 @@ static void put_ungoverned(struct json_writer *w, const struct view_topic *t)
 int catalogue_export(struct catalogue *c, struct bytes *out, struct err *err)
 {
     (void)err;
+    catalogue_export_as(c, false, out);
+    return 0;
+}
+
+void catalogue_export_as(struct catalogue *c, bool pins, struct bytes *out)
+{
     const struct view *v = cat_view(c);
+    struct exporting x = {.view = v, .pins = pins};
     struct json_writer w;
     struct arena whole;
     uint8_t digest[32];
@@ -59,21 +81,23 @@ int catalogue_export(struct catalogue *c, struct bytes *out, struct err *err)
     json_put_string(&w, v->cluster_id);
     json_name(&w, "documents");
     json_begin_array(&w);
-    put_kind(&w, v, DOCUMENT_TEAM);
-    put_kind(&w, v, DOCUMENT_POLICY);
-    put_kind(&w, v, DOCUMENT_PRODUCER);
-    put_kind(&w, v, DOCUMENT_GRANT);
-    put_kind(&w, v, DOCUMENT_QUOTA);
+    put_kind(&w, &x, DOCUMENT_TEAM);
+    put_kind(&w, &x, DOCUMENT_POLICY);
+    put_kind(&w, &x, DOCUMENT_PRODUCER);
+    put_kind(&w, &x, DOCUMENT_GRANT);
+    put_kind(&w, &x, DOCUMENT_QUOTA);
     arena_init(&whole, 0);
     for (size_t i = 0; i < v->topics_n; i++) {
         if (view_topic_at(v, i)->contract)
-            put_document(&w, view_topic_document(view_topic_at(v, i), &whole));
+            put_exported(&w, &x, view_topic_document(view_topic_at(v, i), &whole));
         arena_reset(&whole);
     }
     arena_free(&whole);
-    put_kind(&w, v, DOCUMENT_WEBHOOK);
-    put_kind(&w, v, DOCUMENT_LINK);
+    put_kind(&w, &x, DOCUMENT_WEBHOOK);
+    put_kind(&w, &x, DOCUMENT_LINK);
     json_end_array(&w);
+    if (x.unpinned > 0)
+        json_member_int(&w, "behaviour_omitted", x.unpinned);
     json_name(&w, "ungoverned_topics");
     json_begin_array(&w);
     for (size_t i = 0; i < v->topics_n; i++)
@@ -83,7 +107,6 @@ int catalogue_export(struct catalogue *c, struct bytes *out, struct err *err)
     subjects_export(v, &w);
     json_end_object(&w);
     bytes_free(&hex);
-    return 0;
 }
 
 static void put_contract(struct json_writer *w, struct slice skeleton, struct slice text)

@@ -360,6 +360,9 @@ static int print_documents(struct slice json)
             "writ: warning: the older versions of schemas are left out, because the file would be "
             "too large for writ apply; "
             "writ check cannot validate transitive compatibility levels against this export\n");
+    if (ok && json_get(&doc, 0, "behaviour_omitted") != JSON_NONE)
+        (void)fprintf(stderr, "Note: some objects keep the results of release 0.3.0. To get these "
+                              "results in another cluster, export with --behaviour.\n");
     (void)fwrite(out.p, 1, out.n, stdout);
     bytes_free(&out);
     json_free(&doc);
@@ -371,6 +374,8 @@ static int print_documents(struct slice json)
 int cli_export(struct cli *c)
 {
     struct answer a;
+    if (cli_flag(c, "asyncapi") && cli_flag(c, "behaviour"))
+        return cli_usage(c, "--behaviour cannot be combined with --asyncapi");
     if (cli_flag(c, "asyncapi"))
         return cli_export_asyncapi(c);
     if (cli_flag(c, "no-observed"))
@@ -380,7 +385,8 @@ int cli_export(struct cli *c)
     if (cli_value(c, "team") || cli_value(c, "topic"))
         return cli_usage(c, "--team and --topic require --asyncapi; to print part of the "
                             "catalogue, use writ get topics --team TEAM -o yaml");
-    int rc = answer_get(c, "GET", "/v1/catalogue", NULL, &a);
+    const char *path = cli_flag(c, "behaviour") ? "/v1/catalogue?behaviour=true" : "/v1/catalogue";
+    int rc = answer_get(c, "GET", path, NULL, &a);
     if (rc == 0)
         rc = c->format == CLI_JSON ? output_value(c, bytes_slice(&a.body))
                                    : print_documents(bytes_slice(&a.body));

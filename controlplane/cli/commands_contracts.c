@@ -47,6 +47,8 @@ static const struct cli_option export_options[] = {
     {"no-observed", 0, NULL,
      "with --asyncapi: leave out the writers and readers that the nodes have seen"},
     {"services", 0, NULL, "with --asyncapi: name the services of those writers and readers"},
+    {"behaviour", 0, NULL,
+     "include the options that objects have because they come from release 0.3.0 or earlier"},
     END_OF_OPTIONS,
 };
 static const struct cli_option generate_options[] = {

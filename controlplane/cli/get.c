@@ -2,6 +2,7 @@
 #include "cli/kinds.h"
 
 #include "base/codec.h"
+#include "cli/behaviour.h"
 #include "cli/display.h"
 #include "cli/link.h"
 #include "cli/table.h"
@@ -205,6 +206,8 @@ static int get_one(struct cli *c, const struct kind *k, const char *name)
             cli_tell_webhook_states(c, list);
         cJSON_Delete(list);
     }
+    if (rc == 0 && c->format == CLI_TABLE)
+        cli_tell_behaviour(bytes_slice(&a.body));
     answer_free(&a);
     bytes_free(&path);
     return rc;
@@ -402,6 +405,8 @@ static int describe_object(struct cli *c, const struct kind *k, const char *name
         summary_topic(a.json, mode_note(a.json));
     else if (rc == 0)
         summary_node(a.json);
+    if (rc == 0)
+        cli_tell_behaviour(bytes_slice(&a.body));
     answer_free(&a);
     bytes_free(&path);
     return rc;

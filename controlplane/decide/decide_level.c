@@ -3,6 +3,7 @@
 #include "decide/decide_level.h"
 
 #include "catalogue/retired_keys.h"
+#include "decide/decide_origin.h"
 #include "schema/files.h"
 
 static enum view_level highest_common_level(const struct catalogue *c)
@@ -67,6 +68,7 @@ bool plan_needs_level(struct plan *p, enum view_level level, const char *what)
     if (p->raised_to >= feature_row(FEATURE_LEGACY_END)->level &&
         !view_allows(p->v, FEATURE_LEGACY_END))
         record_legacy_end(p);
+    origin_mark_all(p);
     return true;
 }
 

@@ -1,14 +1,16 @@
 #include "decide/decide_origin.h"
 
+#include "base/codec.h"
+
 static bool stores_marks(const struct plan *p)
 {
     return view_allows(p->v, FEATURE_BEHAVIOUR) ||
            p->raised_to >= feature_row(FEATURE_BEHAVIOUR)->level;
 }
 
-static void set_mark(struct plan *p, const char *name, bool is_wanted)
+static void set_mark(struct plan *p, enum origin_kind kind, struct slice key, bool is_wanted)
 {
-    struct row row = meta_row_named(name, 0, SLICE_LIT(""));
+    struct row row = meta_row_named(origin_mark_name(kind, key, &p->arena), 0, SLICE_LIT(""));
     if (!stores_marks(p) || (rows_rev(&p->c->rows, &row) != 0) == is_wanted)
         return;
     if (is_wanted)
@@ -17,14 +19,14 @@ static void set_mark(struct plan *p, const char *name, bool is_wanted)
         facts_delete_any(&p->facts, &row);
 }
 
-void origin_mark(struct plan *p, enum origin_kind kind, struct slice key)
+static void origin_mark(struct plan *p, enum origin_kind kind, struct slice key)
 {
-    set_mark(p, origin_mark_name(kind, key, &p->arena), true);
+    set_mark(p, kind, key, true);
 }
 
 void origin_unmark(struct plan *p, enum origin_kind kind, struct slice key)
 {
-    set_mark(p, origin_mark_name(kind, key, &p->arena), false);
+    set_mark(p, kind, key, false);
 }
 
 void origin_mark_all(struct plan *p)
@@ -41,8 +43,26 @@ void origin_mark_all(struct plan *p)
     for (size_t i = from; i < from + n; i++)
         origin_mark(p, ORIGIN_WEBHOOK, view_document_at(v, i)->name);
     const struct view_topic *groups = view_topic_live(v, SLICE_LIT(VIEW_GROUPS_TOPIC));
+    uint8_t key[ORIGIN_SHARD_KEY_BYTES];
     for (int32_t i = 0; groups && view_allows(v, FEATURE_QUEUES) && i < groups->partitions_n; i++)
-        set_mark(p, origin_shard_name(i, &p->arena), true);
+        origin_mark(p, ORIGIN_SHARD, origin_shard_key(i, key));
+}
+
+void origin_restore(struct plan *p, const struct json_doc *doc, uint32_t unit,
+                    enum origin_kind kind, struct slice key)
+{
+    set_mark(p, kind, key, json_type(doc, json_get(doc, unit, ORIGIN_SAVED)) == JSON_TRUE);
+}
+
+bool origin_restore_group(struct plan *p, const struct json_doc *doc, uint32_t unit)
+{
+    uint32_t name = json_get(doc, unit, ORIGIN_GROUP_UNIT);
+    uint8_t key[ORIGIN_KEY_MAX_BYTES];
+    size_t n = 0;
+    if (json_type(doc, name) != JSON_STRING || !hex_get(json_raw(doc, name), key, sizeof key, &n))
+        return false;
+    set_mark(p, ORIGIN_GROUP, slice_of(key, n), true);
+    return true;
 }
 
 void decide_group_origins(struct plan *p)
@@ -55,6 +75,6 @@ void decide_group_origins(struct plan *p)
         enum origin_kind kind = origin_mark_parse(marks->value[i].name, key, &n);
         bool is_wanted = marks->value[i].value.n > 0;
         if (kind == ORIGIN_GROUP || (kind == ORIGIN_SHARD && !is_wanted))
-            set_mark(p, origin_mark_name(kind, slice_of(key, n), &p->arena), is_wanted);
+            set_mark(p, kind, slice_of(key, n), is_wanted);
     }
 }

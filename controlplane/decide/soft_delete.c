@@ -13,6 +13,7 @@
 #include "catalogue/skips.h"
 #include "decide/decide_conflict.h"
 #include "decide/decide_history.h"
+#include "decide/decide_origin.h"
 #include "decide/links/plan_link.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_objects.h"
@@ -118,6 +119,7 @@ void soft_delete_end(struct plan *p, const struct view_topic *t)
     for (int32_t i = 0; t->conflict && i < t->partitions_n; i++)
         conflict_end(p, t, i, 0);
     delete_versions(p, id);
+    origin_unmark(p, ORIGIN_TOPIC, id);
     if (!t->is_retained)
         put_tombstone(p, t, id);
 }

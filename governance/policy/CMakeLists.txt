@@ -9,3 +9,4 @@ add_executable(policy_docs policy_docs.c access.c behaviour.c fields.c grant.c l
 target_link_libraries(policy_docs PRIVATE writ_base)
 writ_document(docs/reference/contracts.md policy_docs contracts)
 writ_document(docs/reference/verdicts.md policy_docs verdicts)
+writ_document(docs/reference/behaviour.md policy_docs behaviour)

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "policy/attachments.h"
+#include "policy/behaviour_fields.h"
 #include "policy/index.h"
 #include "policy/limits.h"
 #include "policy/personal.h"
@@ -418,6 +419,10 @@ static const struct field topic_fields[] = {
      .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true,
      .about = "The value that stands for a masked field, by the field's pointer. It is needed "
               "where the schema allows neither absence, null, a default nor the type's zero."},
+#define BEHAVIOUR                  BEHAVIOUR_FIELD
+#define BEHAVIOUR_FIELD_TOPIC(...) BEHAVIOUR_FIELD_ROW(contract, __VA_ARGS__)
+#define BEHAVIOUR_FIELD_WEBHOOK(...)
+#include "policy/behaviour.def"
     {"stale", FIELD_NOT_BUILT,
      .about = "What a node does when its copy of the catalogue is stale."},
     {"tags", FIELD_TAGS, AT(contract, tag_names), AT2(contract, tag_values),

@@ -1,9 +1,11 @@
 /* Prints the generated parts of the documentation, so that they follow from the tables:
  *   policy_docs contracts    the reference section of docs/reference/contracts.md
+ *   policy_docs behaviour    the options in docs/reference/behaviour.md
  *   policy_docs verdicts     docs/reference/verdicts.md */
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/codec.h"
+#include "policy/behaviour.h"
 #include "policy/fields.h"
 #include "policy/verdict.h"
 
@@ -207,6 +209,25 @@ static void put_verdicts(struct bytes *out)
                      verdict_cause((enum verdict_code)c), verdict_remedy((enum verdict_code)c));
 }
 
+static void put_behaviours(struct bytes *out)
+{
+    static const char *const owners[] = {
+        [BEHAVIOUR_OF_TOPIC] = "Topic | `behaviour.",
+        [BEHAVIOUR_OF_WEBHOOK] = "Webhook | `behaviour.",
+        [BEHAVIOUR_OF_GROUP] = "Share group | `",
+        [BEHAVIOUR_OF_LOCATION] = "Backup location | `",
+    };
+    bytes_add_str(out, "| Object | Option | Meaning | Default for the earlier origin | Default "
+                       "otherwise |\n|---|---|---|---|---|\n");
+    for (enum behaviour b = 0; b < BEHAVIOURS; b++) {
+        bytes_printf(out, "| %s%s` | %s |", owners[behaviour_owner(b)], behaviour_name(b),
+                     behaviour_question(b));
+        for (enum behaviour_choice c = BEHAVIOUR_EARLIER; c <= BEHAVIOUR_CURRENT; c++)
+            bytes_printf(out, " `%s`: %s |", behaviour_word(b, c), behaviour_meaning(b, c));
+        bytes_add_str(out, "\n");
+    }
+}
+
 int main(int argc, char **argv)
 {
     struct bytes out = {0};
@@ -214,8 +235,10 @@ int main(int argc, char **argv)
         put_contracts(&out);
     } else if (argc == 2 && strcmp(argv[1], "verdicts") == 0) {
         put_verdicts(&out);
+    } else if (argc == 2 && strcmp(argv[1], "behaviour") == 0) {
+        put_behaviours(&out);
     } else {
-        (void)fprintf(stderr, "usage: policy_docs contracts|verdicts\n");
+        (void)fprintf(stderr, "usage: policy_docs contracts|behaviour|verdicts\n");
         return 2;
     }
     size_t written = fwrite(out.p, 1, out.n, stdout);

@@ -1,4 +1,5 @@
 /* The field table of Webhook. */
+#include "policy/behaviour_fields.h"
 #include "policy/fields.h"
 #include "policy/limits.h"
 #include "policy/retry.h"
@@ -60,6 +61,10 @@ static const struct field fields[] = {
     {"retry", FIELD_LIST, AT(retry), .most = LADDER_RUNGS_MAX, .item_most = 32, .repeats = true,
      .standard = "", .later = true, .feature = "WEBHOOK_OPTIONS", .form = "^[0-9]+(ms|s|m|h|d)",
      .about = "Delays between attempts, instead of those of the topic's contract."},
+#define BEHAVIOUR                    BEHAVIOUR_FIELD
+#define BEHAVIOUR_FIELD_WEBHOOK(...) BEHAVIOUR_FIELD_ROW(webhook, __VA_ARGS__)
+#define BEHAVIOUR_FIELD_TOPIC(...)
+#include "policy/behaviour.def"
 };
 
 const struct field_table webhook_table = {

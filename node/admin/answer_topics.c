@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "broker/broker.h"
+#include "catalogue/origin_json.h"
 #include "threads/thread.h"
 
 static void put_followers(struct json_writer *w, const struct report_partition *p)
@@ -90,5 +91,7 @@ int answer_saved_catalogue(struct ask *a, struct catalogue *c, struct err *err)
 
 int answer_catalogue(struct ask *a, struct catalogue *c, struct err *err)
 {
-    return catalogue_export(c, &a->reply->body, err);
+    (void)err;
+    catalogue_export_as(c, a->question->pins_behaviour, &a->reply->body);
+    return 0;
 }

@@ -5,6 +5,8 @@
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "broker/coordinators/group_origins.h"
+#include "catalogue/origin_json.h"
 #include "group/share.h"
 #include "wire/error.h"
 
@@ -27,6 +29,8 @@ void group_tell_free(struct group_tell *t)
         return;
     arena_free(&t->arena);
     mem_free(t->reader);
+    if (t->view)
+        view_unref(t->view);
     mem_free(t);
 }
 
@@ -72,6 +76,8 @@ const struct group_shard *group_tell_begin(struct group_tell *t, struct broker *
         return NULL;
     }
     t->error = CONTROL_GROUP_FOUND;
+    if (!t->view)
+        t->view = view_ref(broker_view(b));
     group_describe(shard, t->id, &t->arena, &t->group);
     copy_members(t);
     t->fact = *fact;
@@ -260,8 +266,10 @@ void group_tell_end(const struct group_tell *t, const struct lag *l, int64_t now
     json_member_known(&w, "generation", t->fact.generation);
     json_member_known(&w, "coordinator", t->node);
     put_sums(&w, t, l, now_ms);
-    if (group_fact_is_share(&t->fact))
+    if (group_fact_is_share(&t->fact)) {
         put_queue_sums(&w, t);
+        origin_put_group(&w, t->view, t->id, group_comes_from_earlier(t->view, t->id));
+    }
     put_members(&w, t);
     put_offsets(&w, t, l, now_ms);
     json_end_object(&w);

@@ -22,6 +22,7 @@ struct group_tell {
     int32_t node;
     enum control_group_error error;
     struct group_fact fact;
+    const struct view *view; /* a reference, if the group was found */
     struct wire_describe_groups_response_group group;
     struct group_reader *reader; /* owned; of the lag's rows, in their order */
     size_t readers_n, readers_cap;

@@ -1,6 +1,7 @@
 #include "webhook/message.h"
 
 #include "base/codec.h"
+#include "policy/behaviour.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -174,14 +175,15 @@ static bool is_structured_event(struct item_ref r, struct slice json)
 }
 
 /* Returns the content type. If an event in binary mode declares one, that decides the form of its
- * data, whatever the bytes look like. */
-static struct slice choose_data(const struct wire_record *r, enum shown *kind, struct slice *data)
+ * data, whatever the bytes look like, provided that `keeps_event` is true. */
+static struct slice choose_data(const struct wire_record *r, bool keeps_event, enum shown *kind,
+                                struct slice *data)
 {
     struct slice type = last_header(r, "content-type");
     bool is_event = last_header(r, "ce_specversion").n > 0 || last_header(r, "ce_id").n > 0;
-    if (type.n == 0)
+    if (keeps_event && type.n == 0)
         type = last_header(r, "ce_datacontenttype");
-    if (!is_event || type.n == 0)
+    if (!keeps_event || !is_event || type.n == 0)
         return *kind == SHOWN_JSON   ? SLICE_LIT("application/json")
                : *kind == SHOWN_TEXT ? SLICE_LIT("text/plain")
                                      : type;
@@ -205,12 +207,15 @@ static void write_event(const struct webhook *w, const struct view_topic *t, str
     struct attributes a = {0};
     struct slice value, key;
     enum shown kind = item_value_text(r, &value), key_kind = item_key(r, &key);
-    if ((kind == SHOWN_JSON || kind == SHOWN_TEXT) && is_structured_event(r, value)) {
+    bool keeps_event = w->behaviour[BEHAVIOUR_CLOUDEVENT_DATA] != BEHAVIOUR_EARLIER;
+    if (keeps_event && (kind == SHOWN_JSON || kind == SHOWN_TEXT) &&
+        is_structured_event(r, value)) {
         bytes_add_slice(&m->body, value);
         return;
     }
     begin_event(&a, m);
-    put_attribute(&a, SLICE_LIT("datacontenttype"), choose_data(&r.record->wire, &kind, &value));
+    put_attribute(&a, SLICE_LIT("datacontenttype"),
+                  choose_data(&r.record->wire, keeps_event, &kind, &value));
     put_own_attributes(&a, &r.record->wire);
     put_defaults(&a, w, m->id, t->contract && t->contract->type.n ? t->contract->type : t->name,
                  r.record->time_ms);

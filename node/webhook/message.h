@@ -13,7 +13,7 @@ struct webhook_message {
     struct bytes fields; /* header lines, which are sent only if batch_size is 1 */
 };
 
-/* These take a zeroed message. */
+/* These take a zeroed message. An option that `w` does not set has its current value. */
 void webhook_message_of(const struct webhook *w, const struct view_topic *t, struct item_ref r,
                         struct webhook_message *out);
 void webhook_test_message(const struct webhook *w, struct slice random, int64_t time_ms,

@@ -298,6 +298,8 @@ static struct endpoint_decision note_response(struct outbox *o, const struct out
                                               struct endpoint_response response, int64_t now_ms)
 {
     uint64_t key = key_of(TAILQ_FIRST(&r->records));
+    if (o->keeps_pace)
+        return endpoint_note(&o->endpoint, r->epoch, key, response, now_ms);
     bool is_active = o->endpoint.state == ENDPOINT_ACTIVE;
     bool slows = response.status == 429 || (response.status == 503 && response.retry_after_ms > 0);
     struct endpoint_decision d = {.outcome = ATTEMPT_POSTPONED, .delay_ms = ENDPOINT_PROBE_MIN_MS};

@@ -53,6 +53,7 @@ struct outbox {
     int32_t concurrency, batch_size;
     int32_t requests_max;             /* the concurrency, or less while the node is busy */
     bool has_delays, limits_attempts; /* of the contract; the caller keeps them current */
+    bool keeps_pace; /* it does not adapt to a rate limit; the caller keeps it current */
     bool suspended;
     struct outbox_records waiting;
     LIST_HEAD(, outbox_request) requests;

@@ -7,6 +7,7 @@
 #include "base/minmax.h"
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/masks/view_personal.h"
+#include "catalogue/origin.h"
 #include "catalogue/request.h"
 #include "events/loop/state.h"
 #include "events/queue/client.h"
@@ -308,7 +309,10 @@ static void add_record(struct webhook_runner *r, const struct holder *holder, st
         outbox_skip(&r->outbox, record.receipt);
         return;
     }
-    webhook_message_of(&r->document->document->webhook, t, item, &record.message);
+    struct webhook resolved = r->document->document->webhook;
+    resolved.behaviour[BEHAVIOUR_CLOUDEVENT_DATA] =
+        (int)view_webhook_behaviour(gateway_view(r->gateway), &resolved, BEHAVIOUR_CLOUDEVENT_DATA);
+    webhook_message_of(&resolved, t, item, &record.message);
     outbox_add(&r->outbox, record, gateway_now_ms(r->gateway));
 }
 
@@ -508,6 +512,8 @@ static void adopt(struct webhook_runner *r, const struct view *v, const struct v
     r->is_paused = keys != NULL && keys->is_paused;
     r->outbox.has_delays =
         (k != NULL && k->retry.n > 0) || webhook_has_retry(&d->document->webhook, k);
+    r->outbox.keeps_pace =
+        view_webhook_behaviour(v, &d->document->webhook, BEHAVIOUR_OVERLOAD) == BEHAVIOUR_EARLIER;
     r->outbox.limits_attempts = webhook_attempts_are_limited(&d->document->webhook, k);
     if (keys != NULL && keys->rev != r->signer.rev) { /* also after writ webhook resume */
         webhook_signer_init(&r->signer, keys);

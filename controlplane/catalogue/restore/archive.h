@@ -62,6 +62,10 @@ void archive_set_ends(struct archive *a, struct slice topic, const int64_t *end,
 /* Sends with each topic what its mask hides in `saved`, the result of a trial of this archive. */
 void archive_set_masks(struct archive *a, const struct view *saved);
 void archive_set_governance(struct archive *a, enum governance governance);
+/* Catalogues and definitions that were saved before release 0.5.0 do not state the origin of their
+ * objects (origin.h). This makes them come from release 0.3.0 or earlier. */
+void archive_assume_earlier(struct archive *a);
+bool archive_group_is_earlier(const struct archive *a, struct slice group);
 
 struct archive_selection {
     /* NULL: everything. Otherwise only the topics that it selects, with their quarantine and retry

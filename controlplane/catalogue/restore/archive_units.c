@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "catalogue/masks/mask_summary.h"
 #include "catalogue/masks/view_personal.h"
+#include "catalogue/origin.h"
 
 static bool is_named(enum table_id id)
 {
@@ -125,6 +126,9 @@ void archive_put_unit(struct archive *a, const struct unit *u, struct bytes *lis
     bytes_add_str(list, list->n > 1 ? ",{" : "{");
     if (u->from_definition && u->table == TABLE_TOPIC)
         bytes_add_str(list, "\"deleted\":true,");
+    if (a->assumes_earlier && (u->table == TABLE_TOPIC || u->table == TABLE_DOCUMENT) &&
+        json_get(u->doc, u->node, ORIGIN_SAVED) == JSON_NONE)
+        bytes_add_str(list, "\"" ORIGIN_SAVED "\":true,");
     if (u->hold)
         bytes_add_str(list, "\"hold\":true,");
     if (u->mask.n > 0) {
@@ -182,4 +186,24 @@ void archive_set_ends(struct archive *a, struct slice topic, const int64_t *end,
     bytes_add_u8(&text, ']');
     u->ends = arena_copy(&a->arena, bytes_slice(&text));
     bytes_free(&text);
+}
+
+void archive_assume_earlier(struct archive *a)
+{
+    a->assumes_earlier = true;
+}
+
+bool archive_group_is_earlier(const struct archive *a, struct slice group)
+{
+    const struct json_doc *d = a->doc[0];
+    uint32_t list = json_get(d, 0, ORIGIN_SAVED_GROUPS);
+    if (json_type(d, list) != JSON_ARRAY)
+        return list == JSON_NONE ? a->assumes_earlier : json_type(d, list) == JSON_TRUE;
+    struct bytes name = {0};
+    hex_add(&name, group);
+    uint32_t i = json_first(d, list);
+    while (i != JSON_NONE && !json_string_is(d, i, bytes_slice(&name)))
+        i = json_sibling(d, list, i);
+    bytes_free(&name);
+    return i != JSON_NONE;
 }

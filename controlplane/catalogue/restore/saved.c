@@ -6,6 +6,7 @@
 #include "catalogue/erasure/erasure_list.h"
 #include "catalogue/internal.h"
 #include "catalogue/links/link_rows.h"
+#include "catalogue/origin_json.h"
 #include "catalogue/partition.h"
 #include "catalogue/restore/archive.h"
 
@@ -186,6 +187,14 @@ static void put_link(struct json_writer *w, const struct view_topic *t)
     arena_free(&a);
 }
 
+static void put_webhook_origin(struct json_writer *w, const struct view *v, const struct row *r)
+{
+    struct slice name;
+    enum document_kind kind;
+    if (document_row_of(r, &kind, &name) && kind == DOCUMENT_WEBHOOK)
+        json_member_bool(w, ORIGIN_SAVED, view_comes_from_earlier(v, ORIGIN_WEBHOOK, name));
+}
+
 static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const *query,
                       struct json_writer *w)
 {
@@ -205,7 +214,9 @@ static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const
             json_member_int(w, "replicas", partition_replicas_wanted(&t->partition[0]));
             put_identity(w, t);
             put_link(w, t);
+            json_member_bool(w, ORIGIN_SAVED, view_topic_comes_from_earlier(cat_view(c), t));
         }
+        put_webhook_origin(w, cat_view(c), &r);
         json_end_object(w);
     }
     sqlite3_finalize(st);
@@ -261,6 +272,7 @@ int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
     out->n--; /* remove the closing brace */
     put_restoring(cat_view(c), out);
     put_erasures(cat_view(c), out);
+    origin_save_groups(cat_view(c), out);
     bytes_add_str(out, ",\"state\":");
     json_writer_init(&w, out);
     json_begin_array(&w);

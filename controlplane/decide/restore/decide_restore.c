@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "decide/decide_history.h"
 #include "decide/decide_level.h"
+#include "decide/decide_origin.h"
 #include "decide/erasure/decide_erasure.h"
 #include "decide/restore/restoring.h"
 
@@ -108,6 +109,8 @@ static bool restore_unit(struct restoring *x)
 #undef NOTHING
     if (json_get(x->doc, x->unit, "refill") != JSON_NONE)
         return restore_refill_step(x);
+    if (origin_restore_group(x->p, x->doc, x->unit))
+        return true;
     uint32_t erasures = json_get(x->doc, x->unit, "erasures");
     if (erasures != JSON_NONE && x->doc->node[0].count == 1) {
         erasure_import(x->p, json_raw(x->doc, erasures));

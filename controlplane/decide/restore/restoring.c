@@ -11,6 +11,7 @@
 #include "catalogue/restore/archive.h"
 #include "catalogue/retired_keys.h"
 #include "catalogue/webhooks/webhooks.h"
+#include "decide/decide_origin.h"
 #include "decide/plan_rules.h"
 #include "policy/caller.h"
 
@@ -267,6 +268,8 @@ static void put_document(struct restoring *x, struct row *r, struct document *d)
     bytes_free(&text);
     x->p->policies_moved |= d->kind == DOCUMENT_POLICY;
     x->p->created_of[d->kind]++;
+    if (d->kind == DOCUMENT_WEBHOOK)
+        origin_restore(x->p, x->doc, x->unit, ORIGIN_WEBHOOK, d->name);
 }
 
 /* Grants outlive the teams that they name. Returns NULL unless the team revives one. */

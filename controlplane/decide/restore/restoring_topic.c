@@ -7,6 +7,7 @@
 #include "catalogue/schemas/schema_history.h"
 #include "decide/assign.h"
 #include "decide/decide_history.h"
+#include "decide/decide_origin.h"
 #include "decide/placing.h"
 #include "decide/plan_objects.h"
 #include "decide/plan_rules.h"
@@ -403,6 +404,7 @@ static bool put_topic(struct returning *t)
     view_mark_restoring(p->v, id);
     t->row->cell[TOPIC_ID].b = slice_of(id->bytes, sizeof id->bytes);
     put_identity(t, saved_id);
+    origin_restore(p, t->x->doc, t->x->unit, ORIGIN_TOPIC, t->row->cell[TOPIC_ID].b);
     topic_put_claim(p, t->name);
     p->first_epoch = history_unused_epoch(p);
     topic_put_partitions(p, t->row->cell[TOPIC_ID].b, NULL, (int32_t)t->partitions,

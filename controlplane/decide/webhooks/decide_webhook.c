@@ -5,6 +5,7 @@
 #include "catalogue/document_row.h"
 #include "catalogue/webhooks/webhooks.h"
 #include "decide/decide_level.h"
+#include "decide/decide_origin.h"
 
 #include <sodium.h>
 
@@ -55,6 +56,8 @@ void plan_webhook_state(struct plan *p, const struct webhook *w, const struct vi
                               p->raised_to >= feature_row(FEATURE_WEBHOOK_STATE)->level);
     bool begins = !old || old->document->webhook.from_earliest ||
                   !slice_eq(old->document->webhook.topic, w->topic);
+    if (!old) /* the entry that raised the level may have deleted a webhook of this name */
+        origin_unmark(p, ORIGIN_WEBHOOK, w->name);
     if (old && (!stored || !fixes_start || (!begins && stored->start.time_ms)))
         return;
     struct view_webhook state = old ? *stored : (struct view_webhook){.keys = new_keys(p, w->name)};
@@ -204,6 +207,7 @@ void plan_webhook_delete(struct plan *p, int index, const struct webhook *w)
     struct row row = state_row(p, w->name, SLICE_NULL);
     plan_owner(p, index, w->team);
     facts_delete_any(&p->facts, &row);
+    origin_unmark(p, ORIGIN_WEBHOOK, w->name);
 }
 
 void plan_tell_blocked_webhooks(struct plan *p)

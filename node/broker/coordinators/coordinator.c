@@ -6,6 +6,7 @@
 #include "broker/failover.h"
 
 #include "base/log.h"
+#include "broker/coordinators/group_origins.h"
 #include "log/repair.h"
 
 void groups_done(struct broker *b, uint64_t id, int16_t error)
@@ -251,6 +252,7 @@ static void coordinator_loaded(struct broker *b, struct coordinator *c)
     c->state = COORDINATOR_SERVES;
     txn_shard_loaded(b, c);
     queue_shard_loaded(b, c);
+    group_origins_loaded(b);
     coordinator_forget_gone(b, c);
     group_shard_stats(c->shard, &stats);
     metric_observe(&b->metrics.group_load, b->now_ms - c->began_ms);

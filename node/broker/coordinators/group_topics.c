@@ -1,4 +1,5 @@
 /* Gives group coordinators access to the view's topics and group settings. */
+#include "broker/coordinators/group_origins.h"
 #include "broker/coordinators/groups.h"
 
 static const struct view *view_of(const void *arg)
@@ -52,7 +53,7 @@ static void set_timing(const void *arg, struct slice group_id, struct group_timi
 static bool share_divides(const void *arg, struct slice group_id)
 {
     return view_allows(view_of(arg), FEATURE_SHARE_ASSIGNMENT) &&
-           !view_group_of(view_of(arg), group_id).share.value[SHARE_ASSIGN_ALL];
+           group_behaviour(view_of(arg), group_id, BEHAVIOUR_SHARE_ASSIGNMENT) == BEHAVIOUR_CURRENT;
 }
 
 static int32_t topics_leader(const void *arg, struct slice topic, int32_t partition)

@@ -93,6 +93,9 @@ bool restore_imports_last(const struct restore *r);
 /* Makes all of them known to the cluster. */
 int restore_import_erasures(struct restore *r);
 
+/* restore_origins.c: after restore_catalogue, and before any of these sorted offsets is loaded. */
+void restore_group_origins(struct restore *r, const struct offsets *saved);
+
 /* restore_failure.c */
 /* Reports something that could not be restored. The run continues, and ends with an error. */
 void restore_failed(struct restore *r, const char *kind, struct slice name, const struct err *why);

@@ -407,6 +407,8 @@ int restore_records(struct restore *r, struct err *err)
         }
     progress_start(&r->l.progress, "restoring records");
     int rc = find_targets(r, target, &bounds, err);
+    if (rc == 0)
+        restore_group_origins(r, &groups.all);
     for (size_t i = 0; i < r->m.topics_n && rc == 0; i++) {
         struct err why;
         if (!is_wanted(r, i) || restore_topic(r, i, &target[i], &groups, &why) == 0)

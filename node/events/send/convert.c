@@ -1,6 +1,7 @@
 /* Converts keys and values that were sent as JSON to the format and framing of the contract. */
 #include "events/send/parse.h"
 
+#include "catalogue/origin.h"
 #include "catalogue/view_converter.h"
 #include "events/topic_schema.h"
 #include "schema/from_json.h"
@@ -137,14 +138,24 @@ static void set_schema_header(struct converting *c, struct send_record *r, bool 
         send_add_header(c->p, r, name, value);
 }
 
+static enum dialect dialect_of_data(const struct send_input *in, const struct send_data *d,
+                                    enum schema_format format)
+{
+    if (d->form != FORM_SCHEMA)
+        return d->form == FORM_READ ? DIALECT_PRINTED : DIALECT_NATIVE;
+    if (format != SCHEMA_AVRO)
+        return DIALECT_CONFLUENT;
+    return view_topic_behaviour(in->view, in->topic, BEHAVIOUR_PROXY_DECIMALS) == BEHAVIOUR_EARLIER
+               ? DIALECT_DETECTED
+               : DIALECT_CONFLUENT;
+}
+
 static void convert_to(struct converting *c, struct send_record *r, bool is_key,
                        struct converter *t)
 {
     struct send_data *d = is_key ? &r->key : &r->value;
     struct schema_problem problem;
-    enum dialect dialect = d->form == FORM_READ     ? DIALECT_PRINTED
-                           : d->form == FORM_SCHEMA ? DIALECT_CONFLUENT
-                                                    : DIALECT_NATIVE;
+    enum dialect dialect = dialect_of_data(c->p->in, d, t->format);
     bool broker_validates = c->p->in->topic->governed && t == &c->contract[is_key].converter;
     if (t->format == SCHEMA_JSON && d->form != FORM_TEXT && !broker_validates &&
         !check_json(c, r, is_key, d->bytes))

@@ -3,6 +3,7 @@
 #include "events/send/parse.h"
 
 #include "base/codec.h"
+#include "catalogue/origin.h"
 #include "policy/correlation.h"
 #include "policy/once_headers.h"
 #include "sign/sign.h"
@@ -188,18 +189,18 @@ static void add_shared(struct send_parser *p, size_t index, const struct send_re
 {
     struct send_record *r = &p->request->record[index];
     size_t own_n = r->headers_n;
-    bool numbered = false;
     for (size_t i = 0; i < shared->headers_n; i++) {
         struct wire_record_header h = shared->header[i];
         if (has_name_in_any_case(r, own_n, h.key))
             continue;
         if (once.p && p->request->records_n > 1 && h.value.n > 0 && slice_eq(h.key, once)) {
-            numbered = true;
+            r->is_numbered = true;
             h.value = slice_str(arena_printf(p->arena, "%.*s/%zu", SLICE_FMT(h.value), index));
         }
         send_add_header(p, r, h.key, h.value);
     }
-    if (numbered)
+    if (r->is_numbered && view_topic_behaviour(p->in->view, p->in->topic, BEHAVIOUR_ONCE_COMPARE) ==
+                              BEHAVIOUR_CURRENT)
         add_once_checksum(p, r);
 }
 

@@ -48,7 +48,7 @@ static struct slice keyless_once_id(const struct send_parser *p)
         const struct wire_record_header *h = send_find_header(r, c->once.header);
         if (r->key.bytes.p || !h || h->value.n == 0)
             continue;
-        const uint8_t *end = r->once_checksum ? memrchr(h->value.p, '/', h->value.n) : NULL;
+        const uint8_t *end = r->is_numbered ? memrchr(h->value.p, '/', h->value.n) : NULL;
         return end ? slice_of(h->value.p, (size_t)(end - h->value.p)) : h->value;
     }
     return SLICE_NULL;

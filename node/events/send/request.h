@@ -88,7 +88,8 @@ struct send_record {
     size_t headers_n;
     int64_t time_ms;
     int32_t partition;      /* -1: not chosen, or not known */
-    uint32_t once_checksum; /* if its `once` ID was made from its position; otherwise 0 */
+    bool is_numbered;       /* its `once` ID was made from its position */
+    uint32_t once_checksum; /* if a repeat of such a record is compared; otherwise 0 */
     size_t size_bytes; /* an upper bound of its size in a batch; 0: it failed, and is incomplete */
 
     enum send_state state;

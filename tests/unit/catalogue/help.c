@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/facts.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -254,6 +255,24 @@ void world_open(struct world *w)
     assert_int_equal(out.code, ERR_OK);
     result_free(&out);
     world_node(w, 1);
+}
+
+void world_commit(struct world *w, const struct facts *facts)
+{
+    struct facts_head head = {.kind = REQUEST_BOOTSTRAP,
+                              .base_version = catalogue_version(w->a),
+                              .time_ms = w->now_ms,
+                              .principal = SLICE_LIT("test"),
+                              .action = SLICE_LIT("bootstrap"),
+                              .detail = SLICE_LIT("{}")};
+    struct bytes entry = {0};
+    struct result out;
+    assert_int_equal(facts_encode(&head, facts, &entry, NULL), 0);
+    keep(w, bytes_slice(&entry));
+    apply_both(w, bytes_slice(&entry), NULL, &out);
+    assert_true(out.changed);
+    result_free(&out);
+    bytes_free(&entry);
 }
 
 void world_close(struct world *w)

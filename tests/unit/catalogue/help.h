@@ -26,6 +26,8 @@ uint64_t world_random(struct world *w);
 
 /* Takes the request. The result is for the caller to free. */
 struct result world_do(struct world *w, struct request *r);
+struct facts;
+void world_commit(struct world *w, const struct facts *facts); /* without a decision */
 struct request *world_request(struct world *w, enum request_kind kind);
 /* documents: a JSON array. */
 struct request *world_documents(struct world *w, const char *documents);
