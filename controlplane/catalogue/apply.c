@@ -111,7 +111,7 @@ static int check_some(struct catalogue *c, struct applying *a, size_t work)
 static void keep_row(struct applying *a, struct row *r)
 {
     for (unsigned i = 0; a->head.staged && i < r->table->cells_n; i++)
-        if (r->table->types[i] != 'i')
+        if (r->table->column[i].type != 'i')
             r->cell[i].b = arena_copy(&a->touched.arena, r->cell[i].b);
 }
 

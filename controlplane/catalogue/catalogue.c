@@ -4,7 +4,6 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "catalogue/internal.h"
-#include "catalogue/schema.sql.h"
 #include "catalogue/schemas/schema_history.h"
 #include "catalogue/standby/site_copy.h"
 #include "catalogue/standby/site_journal.h"

@@ -5,7 +5,7 @@
  *
  * This module applies; controlplane/decide decides. Facts are rows with the version each expects; a
  * fact that does not fit makes the whole entry a no-op with its result (docs/decisions/0004). Pure:
- * no file, no clock, no randomness of its own. The relational schema, catalogue/schema.sql.h, is
+ * no file, no clock, no randomness of its own. The relational schema, catalogue/state.def, is
  * the documentation of the model. One owner thread; the views that it publishes may be used by any.
  */
 #ifndef CATALOGUE_CATALOGUE_H

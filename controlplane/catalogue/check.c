@@ -145,6 +145,19 @@ static void check_view(struct catalogue *c)
         ASSERT(view_document_at(v, i - 1)->kind <= view_document_at(v, i)->kind);
 }
 
+/* Up to 0.4.0, some kinds were written below their level, because older nodes ignore them. */
+static void check_declared(struct catalogue *c, enum table_id id, const char *sql)
+{
+    sqlite3_stmt *st = rows_query_kept(&c->rows, sql);
+    for (struct row r; rows_step(st);) {
+        rows_column_row(st, id, &r);
+        const struct state_kind *kind = state_of_row(&r);
+        ASSERT(kind->name && kind != state_of_table(id));
+        ASSERT(kind->level <= VIEW_LEVEL_FOURTH || kind->level <= cat_view(c)->level);
+    }
+    sqlite3_reset(st);
+}
+
 void catalogue_check_invariants(struct catalogue *c)
 {
     uint64_t sum[4];
@@ -191,6 +204,8 @@ void catalogue_check_invariants(struct catalogue *c)
     check_none(c, "SELECT 1 FROM node WHERE raft_id<>0 GROUP BY raft_id HAVING count(*)>1");
     check_none(c, "SELECT 1 FROM join_token GROUP BY node HAVING count(*)>1");
     check_none(c, "SELECT 1 FROM schema_id GROUP BY id HAVING count(*)>1");
+    check_declared(c, TABLE_META, "SELECT * FROM meta");
+    check_declared(c, TABLE_CONFIG, "SELECT * FROM config WHERE name GLOB '~*'");
     check_view(c);
     check_subjects(c);
 }

@@ -4,10 +4,10 @@
 
 #include "catalogue/catalogue.h"
 #include "catalogue/facts.h"
+#include "catalogue/kinds.h"
 #include "catalogue/legacy.h"
 #include "catalogue/limits.h"
 #include "catalogue/lost_history.h"
-#include "catalogue/meta.h"
 #include "catalogue/rows.h"
 #include "catalogue/sorted.h"
 
@@ -180,15 +180,11 @@ static inline const struct view_full *full_of(const struct view *v)
 /* A deleted topic that is kept stands under a mark and its name, and so behind all others: no name
  * of a topic may have that byte. Until when, and who deleted it, are settings of it. */
 enum { TOPIC_KEPT_MARK = '~', TOPIC_NAME_MAX_BYTES = 249 };
-/* Rows of config that are no settings, and stand in view_topic.replicas_wanted and .cut instead of
- * .config. The latter is "offset:epoch," for each partition. */
-#define TOPIC_REPLICAS_WANTED "~replicas"
-#define TOPIC_CUT             "~cut"
-#define TOPIC_KEPT_UNTIL      "~until"
-#define TOPIC_KEPT_BY         "~by"
-#define TOPIC_RETAINED        "~site/retained"
-/* Followed by the number of a partition: its row for view_topic.history. */
-#define TOPIC_HISTORY "~history/"
+
+static inline struct slice topic_id_slice(const struct topic_id *id)
+{
+    return slice_of(id->bytes, sizeof id->bytes);
+}
 
 /* The topic of this name, deleted ones left out. */
 const struct view_topic *view_topic_live(const struct view *v, struct slice name);

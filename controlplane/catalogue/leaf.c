@@ -10,7 +10,6 @@
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/retired_keys.h"
 #include "catalogue/schemas/schema_history.h"
-#include "catalogue/standby/abandoned.h"
 #include "catalogue/tier/tier_rows.h"
 #include "policy/rule_set.h"
 #include "schema/cursor.h"
@@ -221,13 +220,14 @@ static int64_t take_number(struct slice *text)
     return v < 0 ? 0 : v;
 }
 
-static void take_history(struct slice number, struct slice text, struct leaf_topic *leaf)
+static void take_history(struct leaf_topic *leaf, const struct row *r)
 {
     struct leaf_body *b = leaf->body;
     struct history_list list;
-    int64_t partition = take_number(&number);
-    history_read(text, &list);
-    if (partition >= leaf->v.partitions_n || (b->history && b->history[partition].change))
+    int64_t partition = topic_state_partition(TOPIC_STATE_HISTORY, r->cell[CONFIG_NAME].b);
+    history_read(r->cell[CONFIG_VALUE].b, &list);
+    if (partition < 0 || partition >= leaf->v.partitions_n ||
+        (b->history && b->history[partition].change))
         return;
     if (!b->history) {
         b->history_n = leaf->v.partitions_n;
@@ -237,10 +237,11 @@ static void take_history(struct slice number, struct slice text, struct leaf_top
     b->history[partition] = (struct partition_history){changes, list.n, list.refilling};
 }
 
-static void take_conflict(struct slice number, struct slice text, struct leaf_topic *leaf)
+static void take_conflict(struct leaf_topic *leaf, const struct row *r)
 {
-    int64_t partition = take_number(&number);
-    if (partition >= leaf->v.partitions_n)
+    struct slice text = r->cell[CONFIG_VALUE].b;
+    int64_t partition = topic_state_partition(TOPIC_STATE_CONFLICT, r->cell[CONFIG_NAME].b);
+    if (partition < 0 || partition >= leaf->v.partitions_n)
         return;
     if (!leaf->v.conflict)
         leaf->v.conflict = mem_zalloc((size_t)leaf->v.partitions_n, sizeof *leaf->v.conflict);
@@ -251,66 +252,31 @@ static void take_conflict(struct slice number, struct slice text, struct leaf_to
     c->offset = take_number(&text);
 }
 
-/* False: the row is a setting. */
-static bool take_state(const struct row *r, struct leaf_topic *leaf)
+static void take_cut(struct leaf_topic *leaf, struct slice text)
 {
-    struct slice text = r->cell[CONFIG_VALUE].b;
-    struct slice name = r->cell[CONFIG_NAME].b, history = SLICE_LIT(TOPIC_HISTORY);
-    struct slice conflict = SLICE_LIT(TOPIC_CONFLICT);
     struct view_topic *t = &leaf->v;
-    int32_t tiered = tier_row_partition(r);
-    if (tiered >= 0) {
-        tier_set(leaf, tiered, text);
-        return true;
-    }
-    if (slice_starts(name, SLICE_LIT(TOPIC_LINK))) {
-        link_leaf_set(leaf, (struct view_config){name, text}, r->rev);
-        return true;
-    }
-    if (slice_starts(name, SLICE_LIT(TOPIC_ABANDONED)))
-        return true;
-    if (slice_eq_str(name, TOPIC_WAS_TIERED)) {
-        leaf->body->was_tiered = true;
-        return true;
-    }
-    if (slice_eq_str(name, TOPIC_RETAINED)) {
-        t->is_retained = true;
-        return true;
-    }
-    if (slice_starts(name, conflict)) {
-        take_conflict(slice_of(name.p + conflict.n, name.n - conflict.n), text, leaf);
-        return true;
-    }
-    if (slice_starts(name, history)) {
-        take_history(slice_of(name.p + history.n, name.n - history.n), text, leaf);
-        return true;
-    }
-    if (slice_eq_str(name, TOPIC_SCHEMA_STARTS)) {
-        leaf->body->schema_starts = copy(text);
-        return true;
-    }
-    if (slice_eq_str(name, TOPIC_SKIPS)) {
-        leaf->body->skips = copy(text);
-        return true;
-    }
-    if (slice_eq_str(name, TOPIC_ORIGIN)) {
-        size_t n;
-        (void)hex_get(text, t->origin.bytes, sizeof t->origin.bytes, &n);
-        return true;
-    }
-    if (slice_eq_str(r->cell[CONFIG_NAME].b, TOPIC_REPLICAS_WANTED)) {
-        t->replicas_wanted = (int32_t)take_number(&text);
-        return true;
-    }
-    if (!slice_eq_str(r->cell[CONFIG_NAME].b, TOPIC_CUT))
-        return false;
     struct view_cut *cut = mem_zalloc((size_t)t->partitions_n + 1, sizeof *cut);
     t->cut = leaf->body->cut = cut;
     for (; text.n && t->cuts_n < t->partitions_n; t->cuts_n++) {
         cut[t->cuts_n].offset = take_number(&text);
         cut[t->cuts_n].leader_epoch = (int32_t)take_number(&text);
     }
-    return true;
+}
+
+/* False: the row is a setting. */
+static bool take_state(const struct row *r, struct leaf_topic *leaf)
+{
+    struct slice name = r->cell[CONFIG_NAME].b, text = r->cell[CONFIG_VALUE].b;
+    switch (topic_state_of(name)) {
+#define TOPIC(key, name, level, backup, standby, recovery, deletion, per, limit, request, view)    \
+    case TOPIC_STATE_##key:                                                                        \
+        view;                                                                                      \
+        return true;
+#define AS_SETTING return false
+#include "catalogue/state.def"
+    default:
+        return false;
+    }
 }
 
 /* The same of its settings. */
@@ -552,7 +518,7 @@ static void settle_kept(struct view_topic *t)
 {
     if (t->name.p[0] != TOPIC_KEPT_MARK)
         return;
-    t->kept_until_ms = config_own_number(t, TOPIC_KEPT_UNTIL);
+    t->kept_until_ms = config_own_number(t, topic_state_name(TOPIC_STATE_KEPT_UNTIL));
     ASSERT(t->kept_until_ms > 0);
     t->retention_ms = t->retention_bytes = -1;
 }

@@ -1,7 +1,7 @@
 #include "catalogue/legacy.h"
 
 #include "base/mem.h"
-#include "catalogue/meta.h"
+#include "catalogue/kinds.h"
 #include "catalogue/schemas/subject.h"
 
 enum { CONFLICTS_MAX = 256 };

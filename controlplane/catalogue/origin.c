@@ -3,7 +3,6 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "catalogue/internal.h"
-#include "catalogue/meta.h"
 
 #include <stdatomic.h>
 

@@ -4,37 +4,62 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "catalogue/schema.sql.h"
 
 #include <sodium.h>
 #include <stdio.h>
 
+#define COLUMN(type, cell, name)                                                                   \
+    {                                                                                              \
+        name, type                                                                                 \
+    }
+#define COLUMNS(key, number, keys, ...) static const struct column columns_##key[] = {__VA_ARGS__};
+#include "catalogue/state.def"
+
 static const struct table tables[TABLE_ID_END] = {
-    [TABLE_META] = {TABLE_META, "meta", {"name", NULL}, 1, "tit", 3},
-    [TABLE_TEAM] = {TABLE_TEAM, "team", {"name", NULL}, 1, "tit", 3},
-    [TABLE_POLICY] = {TABLE_POLICY, "policy", {"name", NULL}, 1, "tit", 3},
-    [TABLE_PRODUCER] = {TABLE_PRODUCER, "producer", {"name", NULL}, 1, "titt", 4},
-    [TABLE_KEY] = {TABLE_KEY, "producer_key", {"kid", NULL}, 1, "tttibiiiit", 10},
-    [TABLE_TOPIC] = {TABLE_TOPIC, "topic", {"name", NULL}, 1, "tbittbbbiii", 11},
-    [TABLE_HISTORY] = {TABLE_HISTORY, "topic_history", {"topic", "version"}, 2, "bitbbiti", 8},
-    [TABLE_DELETED] = {TABLE_DELETED, "topic_deleted", {"id", NULL}, 1, "btiti", 5},
-    [TABLE_CLAIM] = {TABLE_CLAIM, "topic_claim", {"claim", NULL}, 1, "tt", 2},
-    [TABLE_PARTITION] = {TABLE_PARTITION, "partition", {"topic", "number"}, 2, "biiiiiibbbb", 11},
-    [TABLE_CONFIG] = {TABLE_CONFIG, "config", {"topic", "name"}, 2, "btt", 3},
-    [TABLE_TEXT] = {TABLE_TEXT, "text", {"digest", NULL}, 1, "biib", 4},
-    [TABLE_SCHEMA_ID] = {TABLE_SCHEMA_ID, "schema_id", {"key", NULL}, 1, "bi", 2},
-    [TABLE_NODE] = {TABLE_NODE, "node", {"id", NULL}, 1, "itittttiiiiiittib", 17},
-    [TABLE_IDEMPOTENCY] = {TABLE_IDEMPOTENCY, "idempotency", {"principal", "key"}, 2, "ttbb", 4},
-    [TABLE_TOKEN] = {TABLE_TOKEN, "join_token", {"id", NULL}, 1, "tbii", 4},
-    [TABLE_SUBJECT] = {TABLE_SUBJECT, "subject", {"subject", NULL}, 1, "tiiit", 5},
-    [TABLE_VERSION] = {TABLE_VERSION, "subject_version", {"subject", "version"}, 2, "tiiiii", 6},
-    [TABLE_SCHEMA] = {TABLE_SCHEMA, "schema", {"context", "id"}, 2, "tibbibibtt", 10},
-    [TABLE_PROPOSAL] = {TABLE_PROPOSAL, "proposal", {"id", NULL}, 1, "itibibbttttiii", 14},
-    [TABLE_DOCUMENT] = {TABLE_DOCUMENT, "document", {"kind", "name"}, 2, "ttitt", 5},
-    [TABLE_CREDENTIAL] = {TABLE_CREDENTIAL, "credential", {"user", "mechanism"}, 2, "tiibbbit", 8},
-    [TABLE_ACCESS_TOKEN] = {TABLE_ACCESS_TOKEN, "access_token", {"name", NULL}, 1, "tbtttiit", 8},
-    [TABLE_CHANGE] = {TABLE_CHANGE, "change", {"id", NULL}, 1, "itttiibt", 8},
+#define TABLE(key, sql_name, ...) [TABLE_##key].id = TABLE_##key, [TABLE_##key].name = (sql_name),
+#define COLUMNS(key, number, keys, ...)                                                            \
+    [number].column = columns_##key, [number].keys_n = (keys),                                     \
+    [number].cells_n = sizeof columns_##key / sizeof(struct column),
+#include "catalogue/state.def"
 };
+
+/* The position in Raft's log and the head of the audit chain. Its one row is outside the digest,
+ * which it stores when a snapshot is taken. */
+static const char head_sql[] =
+    "CREATE TABLE head(one INTEGER PRIMARY KEY CHECK(one=1), schema INTEGER NOT NULL,"
+    " version INTEGER NOT NULL, applied INTEGER NOT NULL, audit_seq INTEGER NOT NULL,"
+    " audit_hash BLOB NOT NULL, digest BLOB NOT NULL) STRICT;";
+
+/* The indexes that are created after each table. */
+static const char *const index_sql[TABLE_ID_END] = {
+    [TABLE_KEY] = "CREATE INDEX producer_key_producer ON producer_key(producer, position);"
+                  "CREATE INDEX producer_key_public ON producer_key(public_key);",
+    [TABLE_HISTORY] =
+        "CREATE INDEX topic_history_schema ON topic_history(schema) WHERE length(schema)>0;"
+        "CREATE INDEX topic_history_examples ON topic_history(examples) WHERE length(examples)>0;",
+    [TABLE_IDEMPOTENCY] = "CREATE INDEX idempotency_rev ON idempotency(rev);",
+    [TABLE_DELETED] = "CREATE INDEX topic_deleted_rev ON topic_deleted(rev);",
+    [TABLE_SCHEMA] = "CREATE INDEX schema_text ON schema(text) WHERE length(text)>0;",
+};
+
+static void create_tables(struct rows *s, enum table_id from, enum table_id end)
+{
+    struct bytes sql = {0};
+    for (const struct table *t = tables + from; t < tables + end; t++) {
+        const struct column *c = t->column;
+        bytes_printf(&sql, "CREATE TABLE %s(", t->name);
+        for (unsigned i = 0; i < t->cells_n; i++)
+            bytes_printf(&sql, "%s%s %s NOT NULL, ", i == t->keys_n ? "rev INTEGER NOT NULL, " : "",
+                         c[i].name,
+                         c[i].type == 'i' ? "INTEGER" : (c[i].type == 't' ? "TEXT" : "BLOB"));
+        for (unsigned i = 0; i < t->keys_n; i++)
+            bytes_printf(&sql, "%s%s", i ? ", " : "PRIMARY KEY(", c[i].name);
+        bytes_printf(&sql, ")) STRICT%s;%s", c[0].type == 'i' ? "" : ", WITHOUT ROWID",
+                     index_sql[t->id] ? index_sql[t->id] : "");
+    }
+    rows_exec(s, bytes_cstr(&sql));
+    bytes_free(&sql);
+}
 
 const struct table *table_of(unsigned id)
 {
@@ -49,7 +74,7 @@ struct row row_new(enum table_id id)
 void row_write_cells(const struct row *r, unsigned from, unsigned to, struct bytes *out)
 {
     for (unsigned i = from; i < to; i++) {
-        bool integer = r->table->types[i] == 'i';
+        bool integer = r->table->column[i].type == 'i';
         bytes_reserve(out, 10);
         out->n +=
             varint_put(out->p + out->n, integer ? zigzag_encode(r->cell[i].i) : r->cell[i].b.n);
@@ -67,7 +92,7 @@ bool row_read_cells(struct row *r, unsigned from, unsigned to, const uint8_t **p
         if (n == 0)
             return false;
         *p += n;
-        if (r->table->types[i] == 'i') {
+        if (r->table->column[i].type == 'i') {
             r->cell[i].i = zigzag_decode(v);
             continue;
         }
@@ -94,13 +119,13 @@ bool rows_has_table(const struct rows *s, enum table_id id)
 
 void rows_make_later(struct rows *s)
 {
-    rows_exec(s, CATALOGUE_LATER_SQL);
+    create_tables(s, TABLE_LATER, TABLE_NEWER);
     s->later = true;
 }
 
 void rows_make_newer(struct rows *s)
 {
-    rows_exec(s, CATALOGUE_NEWER_SQL);
+    create_tables(s, TABLE_NEWER, TABLE_ID_END);
     s->newer = true;
 }
 
@@ -236,7 +261,8 @@ void rows_open(struct rows *s)
     sqlite3_db_config(s->db, SQLITE_DBCONFIG_LOOKASIDE, NULL, 0, 0);
     /* Nothing is ever rolled back: what fails ends the process. */
     rows_exec(s, "PRAGMA temp_store=MEMORY; PRAGMA journal_mode=OFF;");
-    rows_exec(s, CATALOGUE_SCHEMA_SQL);
+    rows_exec(s, head_sql);
+    create_tables(s, TABLE_META, TABLE_LATER);
 }
 
 void rows_close(struct rows *s)
@@ -274,17 +300,17 @@ static sqlite3_stmt *keyed(struct rows *s, sqlite3_stmt **slot, const char *verb
     if (!*slot) {
         char sql[160];
         if (t->keys_n == 1)
-            snprintf(sql, sizeof sql, "%s FROM %s WHERE %s=?1", verb, t->name, t->keys[0]);
+            snprintf(sql, sizeof sql, "%s FROM %s WHERE %s=?1", verb, t->name, t->column[0].name);
         else
-            snprintf(sql, sizeof sql, "%s FROM %s WHERE %s=?1 AND %s=?2", verb, t->name, t->keys[0],
-                     t->keys[1]);
+            snprintf(sql, sizeof sql, "%s FROM %s WHERE %s=?1 AND %s=?2", verb, t->name,
+                     t->column[0].name, t->column[1].name);
         prepare(s, slot, sql);
     }
     for (unsigned i = 0; i < t->keys_n; i++) {
-        if (t->types[i] == 'i')
+        if (t->column[i].type == 'i')
             sqlite3_bind_int64(*slot, (int)i + 1, r->cell[i].i);
         else
-            rows_bind_slice(*slot, (int)i + 1, r->cell[i].b, t->types[i] == 't');
+            rows_bind_slice(*slot, (int)i + 1, r->cell[i].b, t->column[i].type == 't');
     }
     return *slot;
 }
@@ -296,7 +322,7 @@ void rows_column_row(sqlite3_stmt *st, enum table_id id, struct row *out)
     out->rev = (uint64_t)sqlite3_column_int64(st, (int)t->keys_n);
     for (unsigned i = 0; i < t->cells_n; i++) {
         int column = (int)(i < t->keys_n ? i : i + 1);
-        if (t->types[i] == 'i')
+        if (t->column[i].type == 'i')
             out->cell[i].i = sqlite3_column_int64(st, column);
         else
             out->cell[i].b = rows_column_slice(st, column);
@@ -312,7 +338,7 @@ bool rows_get(struct rows *s, struct row *r, struct arena *a)
     if (found) {
         rows_column_row(st, r->table->id, r);
         for (unsigned i = 0; i < r->table->cells_n; i++)
-            if (r->table->types[i] != 'i')
+            if (r->table->column[i].type != 'i')
                 r->cell[i].b = arena_copy(a, r->cell[i].b);
     }
     sqlite3_reset(st);
@@ -370,10 +396,10 @@ static bool insert(struct rows *s, sqlite3_stmt **slot, const char *verb, const 
     sqlite3_bind_int64(st, (int)t->keys_n + 1, (sqlite3_int64)r->rev);
     for (unsigned i = 0; i < t->cells_n; i++) {
         int index = (int)(i < t->keys_n ? i + 1 : i + 2);
-        if (t->types[i] == 'i')
+        if (t->column[i].type == 'i')
             sqlite3_bind_int64(st, index, r->cell[i].i);
         else
-            rows_bind_slice(st, index, r->cell[i].b, t->types[i] == 't');
+            rows_bind_slice(st, index, r->cell[i].b, t->column[i].type == 't');
     }
     rows_step(st);
     sqlite3_reset(st);

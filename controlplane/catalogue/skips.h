@@ -5,8 +5,7 @@
 
 #include "catalogue/view.h"
 
-/* A row of the topic's state with lines "partition:time:offsets". Backups leave it out. */
-#define TOPIC_SKIPS "~damage/skipped"
+/* The row TOPIC_STATE_SKIPS has lines "partition:time:offsets". */
 enum { SKIPS_MAX_BYTES = 64 << 10 }; /* beyond it the oldest lines are dropped */
 
 struct topic_skip {

@@ -1,7 +1,6 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/internal.h"
-#include "catalogue/schema.sql.h"
 
 bool meta_get(struct catalogue *c, const char *name, struct row *out)
 {

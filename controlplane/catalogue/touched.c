@@ -31,7 +31,7 @@ static void touched_partition(struct touched *t, const struct row *r)
 /* Unlike other rows of config, these change without the topic's row, which counts as a document. */
 static void touched_tier(struct touched *t, const struct row *r, bool written)
 {
-    int32_t number = tier_row_partition(r);
+    int32_t number = topic_state_partition(TOPIC_STATE_TIER, r->cell[CONFIG_NAME].b);
     if (number < 0 || r->cell[CONFIG_TOPIC].b.n != sizeof(struct topic_id))
         return;
     MEM_ROOM(t->partition, t->partitions_n, t->partitions_cap, 16);
@@ -46,7 +46,8 @@ static void touched_tier(struct touched *t, const struct row *r, bool written)
 /* The same holds for these, but they are deleted only with their topic. */
 static void touched_link(struct touched *t, const struct row *r, bool written)
 {
-    if (!written || !slice_starts(r->cell[CONFIG_NAME].b, SLICE_LIT(TOPIC_LINK)) ||
+    if (!written ||
+        !slice_starts(r->cell[CONFIG_NAME].b, slice_str(topic_state_name(TOPIC_STATE_LINK))) ||
         r->cell[CONFIG_TOPIC].b.n != sizeof(struct topic_id))
         return;
     MEM_ROOM(t->partition, t->partitions_n, t->partitions_cap, 16);

@@ -240,7 +240,7 @@ struct slice view_topic_name(const struct view_topic *t)
 struct slice view_topic_kept_by(const struct view_topic *t)
 {
     for (size_t i = 0; i < t->config_n; i++)
-        if (slice_eq_str(t->config[i].name, TOPIC_KEPT_BY))
+        if (topic_state_of(t->config[i].name) == TOPIC_STATE_KEPT_BY)
             return t->config[i].value;
     return SLICE_NULL;
 }

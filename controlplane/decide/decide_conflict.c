@@ -3,17 +3,21 @@
 #include "base/minmax.h"
 #include "decide/placing.h"
 
-static const char *name_of(struct plan *p, int32_t partition)
+static struct row row_of(struct plan *p, const struct view_topic *t, int32_t partition,
+                         const char *value)
 {
-    return arena_printf(&p->arena, TOPIC_CONFLICT "%d", partition);
+    return partition_state_row(topic_id_slice(&t->id), TOPIC_STATE_CONFLICT, partition,
+                               slice_str(value), &p->arena);
 }
 
 void conflict_begin(struct plan *p, const struct view_topic *t, int32_t partition,
                     const struct view_conflict *conflict)
 {
-    placing_state(p, t, name_of(p, partition),
-                  arena_printf(&p->arena, "%d:%d:%d:%lld,", conflict->leader_epoch,
-                               conflict->node[0], conflict->node[1], (long long)conflict->offset));
+    struct row r =
+        row_of(p, t, partition,
+               arena_printf(&p->arena, "%d:%d:%d:%lld,", conflict->leader_epoch, conflict->node[0],
+                            conflict->node[1], (long long)conflict->offset));
+    facts_put_any(&p->facts, &r);
     if (p->history_topic != t)
         placing_touch(p, t);
     p->history_topic = t;
@@ -23,9 +27,7 @@ int64_t conflict_end(struct plan *p, const struct view_topic *t, int32_t partiti
 {
     if (!t->conflict || !t->conflict[partition].leader_epoch)
         return end;
-    struct row r = row_new(TABLE_CONFIG);
-    r.cell[CONFIG_TOPIC].b = slice_of(t->id.bytes, sizeof t->id.bytes);
-    r.cell[CONFIG_NAME].b = slice_str(name_of(p, partition));
+    struct row r = row_of(p, t, partition, "");
     facts_delete_any(&p->facts, &r);
     return min_i64(end, t->conflict[partition].offset);
 }

@@ -58,7 +58,7 @@ static void put_cut(struct plan *p, const struct view_topic *t)
         bytes_printf(&p->detail, "%s%lld", k ? "," : "", (long long)offset);
     }
     bytes_add_str(&p->detail, "]");
-    placing_state(p, t, TOPIC_CUT, arena_strdup(&p->arena, bytes_slice(&text)));
+    placing_state(p, t, TOPIC_STATE_CUT, arena_strdup(&p->arena, bytes_slice(&text)));
     placing_touch(p, t);
     bytes_free(&text);
 }

@@ -4,28 +4,15 @@
 #include "decide/placing.h"
 #include "decide/standby/site_abandoned.h"
 
-static struct row row_of(struct plan *p, struct slice topic_id, int32_t partition)
-{
-    struct row r = row_new(TABLE_CONFIG);
-    r.cell[CONFIG_TOPIC].b = topic_id;
-    r.cell[CONFIG_NAME].b = slice_str(arena_printf(&p->arena, TOPIC_HISTORY "%d", partition));
-    return r;
-}
-
-static struct slice id_of(const struct view_topic *t)
-{
-    return slice_of(t->id.bytes, sizeof t->id.bytes);
-}
-
 static void put(struct plan *p, struct slice topic_id, int32_t partition,
                 const struct history_list *list)
 {
     struct bytes text = {0};
     if (!view_allows(p->v, FEATURE_HISTORY))
         return;
-    struct row r = row_of(p, topic_id, partition);
     history_write(history_of(list), &text);
-    r.cell[CONFIG_VALUE].b = bytes_slice(&text);
+    struct row r = partition_state_row(topic_id, TOPIC_STATE_HISTORY, partition, bytes_slice(&text),
+                                       &p->arena);
     if (text.n > 0)
         facts_put_any(&p->facts, &r);
     else
@@ -54,7 +41,7 @@ static void put_for_view(struct plan *p, const struct view_topic *t, int32_t par
     if (t->is_retained || role == SITE_STANDBY ||
         (role == SITE_TAKING_OVER && p->r->kind != REQUEST_SITE))
         return;
-    put(p, id_of(t), partition, list);
+    put(p, topic_id_slice(&t->id), partition, list);
     update_link(p, t, partition, history_of(list));
     if (view_allows(p->v, FEATURE_HISTORY) && p->history_topic != t)
         placing_touch(p, t);
@@ -139,18 +126,6 @@ void history_restored(struct plan *p, struct slice topic_id, int32_t partition, 
     history_append(&list, 0, HISTORY_BY_RESTORE, p->r->now_ms);
     history_settle(&list, reused_from < saved_end ? reused_from : saved_end, 0);
     put(p, topic_id, partition, &list);
-}
-
-void history_delete(struct plan *p, const struct view_topic *t)
-{
-    for (int32_t i = 0; p->v->site.status.resynced_ms && i < t->partitions_n; i++)
-        abandoned_delete(p, t, i);
-    for (int32_t i = 0; t->history && i < t->partitions_n; i++) {
-        if (t->history[i].n == 0 && !t->history[i].refilling)
-            continue;
-        struct row r = row_of(p, id_of(t), i);
-        facts_delete_any(&p->facts, &r);
-    }
 }
 
 int32_t history_unused_epoch(struct plan *p)

@@ -31,8 +31,6 @@ void history_failed_over(struct plan *p, const struct view_topic *t, int32_t par
  * partition. The change has epoch 0, so it moves no restored position. */
 void history_restored(struct plan *p, struct slice topic_id, int32_t partition, int64_t reused_from,
                       int64_t saved_end);
-/* Deletes the rows of a topic that is being deleted. */
-void history_delete(struct plan *p, const struct view_topic *t);
 /* librdkafka ignores a leader whose epoch is below one that it has seen under the topic's name. A
  * deletion therefore stores an epoch that no partition has had, for restored topics to begin with.
  */

@@ -102,10 +102,7 @@ static bool check_min_insync(struct plan *p, const struct view_config *config, i
 
 static void put_config(struct plan *p, struct slice id, const struct view_config *config)
 {
-    struct row r = row_new(TABLE_CONFIG);
-    r.cell[CONFIG_TOPIC].b = id;
-    r.cell[CONFIG_NAME].b = config->name;
-    r.cell[CONFIG_VALUE].b = config->value;
+    struct row r = config_row(id, config->name, config->value);
     if (config->value.p)
         facts_put_any(&p->facts, &r);
     else

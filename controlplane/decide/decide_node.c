@@ -172,7 +172,7 @@ void decide_node_register(struct plan *p)
     /* One more with each start: what an earlier life of the node still has under way is told apart
      * (KIP-903). */
     r.cell[NODE_BROKER_EPOCH].i++;
-    /* Counted on, so that it is known when the node last served (schema.sql.h). */
+    /* Counted on, so that it is known when the node last served (state.def). */
     int64_t fenced = r.cell[NODE_FENCED].i ? r.cell[NODE_FENCED].i : 1;
     r.cell[NODE_FENCED].i = is_sole(p) ? 0 : fenced + 1;
     facts_put(&p->facts, &r, found ? rev : 0);

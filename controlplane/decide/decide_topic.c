@@ -200,9 +200,7 @@ static void put_history(struct plan *p, const struct row *topic, bool has_more)
 static void drop_configs(struct plan *p, const struct view_topic *old)
 {
     for (size_t i = 0; i < old->config_n; i++) {
-        struct row r = row_new(TABLE_CONFIG);
-        r.cell[CONFIG_TOPIC].b = slice_of(old->id.bytes, sizeof old->id.bytes);
-        r.cell[CONFIG_NAME].b = old->config[i].name;
+        struct row r = config_row(topic_id_slice(&old->id), old->config[i].name, SLICE_NULL);
         facts_delete_any(&p->facts, &r);
     }
 }

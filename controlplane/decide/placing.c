@@ -202,12 +202,10 @@ void placing_node(struct placing *g, enum placing_event event, int32_t node)
     }
 }
 
-void placing_state(struct plan *p, const struct view_topic *t, const char *name, const char *value)
+void placing_state(struct plan *p, const struct view_topic *t, enum topic_state key,
+                   const char *value)
 {
-    struct row r = row_new(TABLE_CONFIG);
-    r.cell[CONFIG_TOPIC].b = slice_of(t->id.bytes, sizeof t->id.bytes);
-    r.cell[CONFIG_NAME].b = slice_str(name);
-    r.cell[CONFIG_VALUE].b = slice_str(value);
+    struct row r = topic_state_row(topic_id_slice(&t->id), key, slice_str(value));
     facts_put_any(&p->facts, &r);
 }
 
@@ -230,7 +228,7 @@ int32_t placing_replicas_of(const struct plan *p, const struct view_topic *t)
 
 void placing_want(struct plan *p, const struct view_topic *t, int32_t replicas)
 {
-    placing_state(p, t, TOPIC_REPLICAS_WANTED, arena_printf(&p->arena, "%d", replicas));
+    placing_state(p, t, TOPIC_STATE_REPLICAS_WANTED, arena_printf(&p->arena, "%d", replicas));
 }
 
 void placing_touch(struct plan *p, const struct view_topic *t)

@@ -47,7 +47,8 @@ int32_t placing_replicas_of(const struct plan *p, const struct view_topic *t);
 /* Sets view_topic.replicas_wanted. The view has it only if the topic's row is written too. */
 void placing_want(struct plan *p, const struct view_topic *t, int32_t replicas);
 /* Writes a row of config that is state, not a setting. */
-void placing_state(struct plan *p, const struct view_topic *t, const char *name, const char *value);
+void placing_state(struct plan *p, const struct view_topic *t, enum topic_state key,
+                   const char *value);
 /* Writes the topic's row unchanged, so that the view takes up such a row. */
 void placing_touch(struct plan *p, const struct view_topic *t);
 

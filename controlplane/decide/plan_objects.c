@@ -59,10 +59,8 @@ static int64_t lag_for(const struct contract *k)
 
 static void put_setting(struct plan *p, struct slice id, const char *name, int64_t value)
 {
-    struct row r = row_new(TABLE_CONFIG);
-    r.cell[CONFIG_TOPIC].b = id;
-    r.cell[CONFIG_NAME].b = slice_str(name);
-    r.cell[CONFIG_VALUE].b = slice_str(arena_printf(&p->arena, "%" PRId64, value));
+    struct row r =
+        config_row(id, slice_str(name), slice_str(arena_printf(&p->arena, "%" PRId64, value)));
     facts_put_any(&p->facts, &r);
 }
 

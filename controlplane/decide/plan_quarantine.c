@@ -39,10 +39,8 @@ static bool name_is_free(struct plan *p, int index, const struct contract *k, st
 
 static void put_min_insync(struct plan *p, struct slice id, int32_t min_insync)
 {
-    struct row r = row_new(TABLE_CONFIG);
-    r.cell[CONFIG_TOPIC].b = id;
-    r.cell[CONFIG_NAME].b = SLICE_LIT("min.insync.replicas");
-    r.cell[CONFIG_VALUE].b = slice_str(arena_printf(&p->arena, "%d", min_insync));
+    struct row r = config_row(id, SLICE_LIT("min.insync.replicas"),
+                              slice_str(arena_printf(&p->arena, "%d", min_insync)));
     facts_put_any(&p->facts, &r);
 }
 

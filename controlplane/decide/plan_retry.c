@@ -97,10 +97,7 @@ static void put_settings(struct plan *p, const struct contract *k, int64_t delay
     for (size_t i = 0; i < SETTINGS_N; i++) {
         if (old && has_setting(old->config, old->config_n, &setting[i]))
             continue;
-        struct row r = row_new(TABLE_CONFIG);
-        r.cell[CONFIG_TOPIC].b = id;
-        r.cell[CONFIG_NAME].b = setting[i].name;
-        r.cell[CONFIG_VALUE].b = setting[i].value;
+        struct row r = config_row(id, setting[i].name, setting[i].value);
         facts_put_any(&p->facts, &r);
         if (!old)
             continue;

@@ -9,12 +9,10 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/masks/view_personal.h"
-#include "catalogue/schemas/schema_history.h"
-#include "catalogue/skips.h"
-#include "decide/decide_conflict.h"
 #include "decide/decide_history.h"
 #include "decide/decide_origin.h"
 #include "decide/links/plan_link.h"
+#include "decide/placing.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_objects.h"
 #include "decide/plan_retry.h"
@@ -24,19 +22,23 @@
 #include "decide/tier/decide_tier.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 enum { EXPIRED_MAX = 200 /* per entry */ };
 
 /* --- permanent deletion --- */
 
-static void delete_versions(struct plan *p, struct slice id)
+static void delete_rows_of_topic(struct plan *p, enum table_id table, struct slice id)
 {
-    sqlite3_stmt *st = rows_query(&p->c->rows, "SELECT * FROM topic_history WHERE topic=?");
+    char sql[64];
+    (void)snprintf(sql, sizeof sql, "SELECT * FROM %s WHERE topic=?", table_of(table)->name);
+    sqlite3_stmt *st = rows_query(&p->c->rows, sql);
     rows_bind_slice(st, 1, id, false);
     while (rows_step(st)) {
         struct row r;
-        rows_column_row(st, TABLE_HISTORY, &r);
-        facts_delete_any(&p->facts, &r);
+        rows_column_row(st, table, &r);
+        if (state_of_row(&r)->deletion == STATE_WITH_TOPIC)
+            facts_delete_any(&p->facts, &r);
     }
     sqlite3_finalize(st);
 }
@@ -88,37 +90,11 @@ void soft_delete_end(struct plan *p, const struct view_topic *t)
     facts_delete(&p->facts, &r, leaf_of(t)->rev);
     if (!map_get(&p->claims, claim.cell[CLAIM_CLAIM].b)) /* unless a new topic took the claim */
         facts_delete_any(&p->facts, &claim);
-    for (int32_t n = 0; n < t->partitions_n; n++) {
-        struct row part = row_new(TABLE_PARTITION);
-        part.cell[PARTITION_TOPIC].b = id;
-        part.cell[PARTITION_NUMBER].i = n;
-        facts_delete_any(&p->facts, &part);
-    }
-    for (size_t i = 0; i < t->config_n; i++) {
-        struct row config = row_new(TABLE_CONFIG);
-        config.cell[CONFIG_TOPIC].b = id;
-        config.cell[CONFIG_NAME].b = t->config[i].name;
-        facts_delete_any(&p->facts, &config);
-    }
-    const char *state[] = {t->replicas_wanted ? TOPIC_REPLICAS_WANTED : NULL,
-                           t->cut ? TOPIC_CUT : NULL,
-                           t->is_retained ? TOPIC_RETAINED : NULL,
-                           view_schema_starts(t).n ? TOPIC_SCHEMA_STARTS : NULL,
-                           view_skips(t).n ? TOPIC_SKIPS : NULL,
-                           memcmp(&t->origin, &t->id, sizeof t->id) ? TOPIC_ORIGIN : NULL};
-    for (size_t i = 0; i < sizeof state / sizeof *state; i++) {
-        struct row config = row_new(TABLE_CONFIG);
-        config.cell[CONFIG_TOPIC].b = id;
-        config.cell[CONFIG_NAME].b = slice_str(state[i] ? state[i] : "");
-        if (state[i])
-            facts_delete_any(&p->facts, &config);
-    }
-    history_delete(p, t);
+    for (const enum table_id *table = state_tables; *table; table++)
+        if (state_of_table(*table)->deletion == STATE_WITH_TOPIC)
+            delete_rows_of_topic(p, *table, id);
     tier_topic_removed(p, t);
     link_topic_removed(p, t);
-    for (int32_t i = 0; t->conflict && i < t->partitions_n; i++)
-        conflict_end(p, t, i, 0);
-    delete_versions(p, id);
     origin_unmark(p, ORIGIN_TOPIC, id);
     if (!t->is_retained)
         put_tombstone(p, t, id);
@@ -142,14 +118,6 @@ static void rename_topic(struct plan *p, const struct view_topic *t, struct slic
     facts_put(&p->facts, &claim, rev);
 }
 
-static struct row setting(const struct view_topic *t, const char *name)
-{
-    struct row r = row_new(TABLE_CONFIG);
-    r.cell[CONFIG_TOPIC].b = slice_of(t->id.bytes, sizeof t->id.bytes);
-    r.cell[CONFIG_NAME].b = slice_str(name);
-    return r;
-}
-
 bool soft_delete_keeps(struct plan *p, const struct view_topic *t)
 {
     int64_t keep_ms = t->internal ? 0 : soft_delete_time(p, t->name);
@@ -157,12 +125,11 @@ bool soft_delete_keeps(struct plan *p, const struct view_topic *t)
         return false;
     rename_topic(p, t,
                  slice_str(arena_printf(&p->arena, "%c%.*s", TOPIC_KEPT_MARK, SLICE_FMT(t->name))));
-    struct row r = setting(t, TOPIC_KEPT_UNTIL), by = setting(t, TOPIC_KEPT_BY);
-    r.cell[CONFIG_VALUE].b = slice_str(arena_printf(&p->arena, "%" PRId64, p->r->now_ms + keep_ms));
-    facts_put_any(&p->facts, &r);
-    by.cell[CONFIG_VALUE].b = p->r->principal;
+    placing_state(p, t, TOPIC_STATE_KEPT_UNTIL,
+                  arena_printf(&p->arena, "%" PRId64, p->r->now_ms + keep_ms));
+    struct row by = topic_state_row(topic_id_slice(&t->id), TOPIC_STATE_KEPT_BY, p->r->principal);
     facts_put_any(&p->facts, &by);
-    put_tombstone(p, t, r.cell[CONFIG_TOPIC].b);
+    put_tombstone(p, t, topic_id_slice(&t->id));
     plan_impact(p, IMPACT_TOPIC_KEPT, DOCUMENT_TOPIC, t->name, -1,
                 "it is kept until %s and can be restored with: writ topic undelete %.*s%s",
                 TIME_TEXT(p->r->now_ms + keep_ms), SLICE_FMT(t->name),
@@ -210,19 +177,20 @@ bool soft_delete_emptied(struct plan *p)
 
 void soft_delete_undo(struct plan *p, const struct view_topic *t)
 {
-    struct slice name = view_topic_name(t);
-    struct row until = setting(t, TOPIC_KEPT_UNTIL), by = setting(t, TOPIC_KEPT_BY);
+    struct slice name = view_topic_name(t), id = topic_id_slice(&t->id);
+    struct row until = topic_state_row(id, TOPIC_STATE_KEPT_UNTIL, SLICE_NULL);
+    struct row by = topic_state_row(id, TOPIC_STATE_KEPT_BY, SLICE_NULL);
     struct row tombstone = row_new(TABLE_DELETED);
     rename_topic(p, t, name);
     facts_delete_any(&p->facts, &until);
     facts_delete_any(&p->facts, &by);
-    tombstone.cell[DELETED_ID].b = until.cell[CONFIG_TOPIC].b;
+    tombstone.cell[DELETED_ID].b = id;
     facts_delete_any(&p->facts, &tombstone);
     deleted_mask_forget(p, tombstone.cell[DELETED_ID].b);
     contract_versions_return(p, t);
     if (t->is_retained) { /* it has lost its settings */
-        struct row mark = setting(t, TOPIC_RETAINED), retention = setting(t, "retention.ms");
-        retention.cell[CONFIG_VALUE].b = SLICE_LIT("-1");
+        struct row mark = topic_state_row(id, TOPIC_STATE_RETAINED, SLICE_NULL);
+        struct row retention = config_row(id, SLICE_LIT("retention.ms"), SLICE_LIT("-1"));
         facts_delete_any(&p->facts, &mark);
         facts_put_any(&p->facts, &retention);
     }

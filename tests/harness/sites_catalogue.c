@@ -14,8 +14,10 @@ static bool find_row(void *arg, struct row *r)
     struct row found = *r;
     if (rows_get(&s->other->rows, &found, s->arena) && rows_are_equal(r, &found))
         return true;
-    const char *text = strchr(r->table->types, 't');
-    struct slice name = text ? r->cell[text - r->table->types].b : SLICE_LIT("");
+    struct slice name = SLICE_LIT(""); /* the first text */
+    for (unsigned i = r->table->cells_n; i-- > 0;)
+        if (r->table->column[i].type == 't')
+            name = r->cell[i].b;
     s->missing = arena_printf(s->arena, "the catalogues differ in the row %.*s of %s",
                               SLICE_FMT(name), r->table->name);
     return false;

@@ -1,7 +1,7 @@
 #include "catalogue/erasure/erasure_rows.h"
 
 #include "base/codec.h"
-#include "catalogue/meta.h"
+#include "catalogue/kinds.h"
 
 enum { KEY_CHARS = 2 * ERASURE_KEY_BYTES, HASH_CHARS = 2 * ERASURE_HASH_BYTES };
 

@@ -4,8 +4,6 @@
 #include "base/mem.h"
 #include "policy/limits.h"
 
-#define STATUS_ROW TOPIC_LINK "status"
-
 enum { PACKED_MAX_BYTES = 256 };
 
 struct leaf_link {
@@ -15,18 +13,14 @@ struct leaf_link {
 };
 
 /* Frees `packed`. */
-static struct row config_row(const struct topic_id *topic, const char *name, struct bytes *packed,
-                             struct arena *a)
+static struct slice text_of(struct bytes *packed, struct arena *a)
 {
-    struct row r = row_new(TABLE_CONFIG);
     struct bytes text = {0};
     base64url_add(&text, bytes_slice(packed));
-    r.cell[CONFIG_TOPIC].b = slice_of(topic->bytes, sizeof topic->bytes);
-    r.cell[CONFIG_NAME].b = slice_str(name);
-    r.cell[CONFIG_VALUE].b = arena_copy(a, bytes_slice(&text));
+    struct slice value = arena_copy(a, bytes_slice(&text));
     bytes_free(packed);
     bytes_free(&text);
-    return r;
+    return value;
 }
 
 struct row link_topic_row(const struct topic_id *topic, const struct topic_link *l, struct arena *a)
@@ -36,7 +30,7 @@ struct row link_topic_row(const struct topic_id *topic, const struct topic_link 
     pack_i64(&packed, l->changed_ms);
     pack_slice(&packed, slice_of(l->source_id, sizeof l->source_id));
     link_status_pack(&packed, &l->status);
-    return config_row(topic, STATUS_ROW, &packed, a);
+    return topic_state_row(topic_id_slice(topic), TOPIC_STATE_LINK_STATUS, text_of(&packed, a));
 }
 
 struct row link_partition_row(const struct topic_id *topic, int32_t partition,
@@ -44,7 +38,8 @@ struct row link_partition_row(const struct topic_id *topic, int32_t partition,
 {
     struct bytes packed = {0};
     link_partition_pack(&packed, state);
-    return config_row(topic, arena_printf(a, TOPIC_LINK "%d", partition), &packed, a);
+    return partition_state_row(topic_id_slice(topic), TOPIC_STATE_LINK, partition,
+                               text_of(&packed, a), a);
 }
 
 static struct unpack open_text(struct slice text, uint8_t packed[PACKED_MAX_BYTES])
@@ -100,10 +95,10 @@ void link_leaf_copy(struct leaf_topic *leaf, const struct leaf_topic *old)
 
 void link_leaf_set(struct leaf_topic *leaf, struct view_config row, uint64_t rev)
 {
-    int64_t partition = slice_to_int(slice_from(row.name, sizeof TOPIC_LINK - 1), INT32_MAX);
+    int64_t partition = topic_state_partition(TOPIC_STATE_LINK, row.name);
     if (!leaf->link)
         attach(leaf, NULL);
-    if (slice_eq_str(row.name, STATUS_ROW)) {
+    if (topic_state_of(row.name) == TOPIC_STATE_LINK_STATUS) {
         (void)read_topic(row.value, leaf->link->name, &leaf->link->v);
         leaf->link->v.version = rev;
     } else if (partition >= 0 && partition < leaf->v.partitions_n) {

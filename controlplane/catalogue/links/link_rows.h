@@ -7,8 +7,6 @@
 #include "catalogue/links/links.h"
 #include "catalogue/pack.h"
 
-#define TOPIC_LINK "~link/" /* followed by "status" or the number of a partition */
-
 /* link_code.c */
 void link_status_pack(struct bytes *out, const struct link_status *s);
 struct link_status link_status_unpack(struct unpack *u);

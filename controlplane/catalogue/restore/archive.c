@@ -6,7 +6,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "catalogue/document_row.h"
-#include "catalogue/meta.h"
+#include "catalogue/kinds.h"
 #include "policy/quarantine.h"
 
 struct making {
@@ -79,9 +79,7 @@ static struct row topic_row(const struct making *m, struct slice name)
 
 static void put_setting(struct making *m, struct slice name, struct slice value)
 {
-    struct row r = row_new(TABLE_CONFIG);
-    r.cell[CONFIG_NAME].b = name;
-    r.cell[CONFIG_VALUE].b = value;
+    struct row r = config_row(SLICE_NULL, name, value);
     saved_row_write(&m->w, &r);
 }
 

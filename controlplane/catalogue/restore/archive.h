@@ -1,5 +1,5 @@
 /* The catalogue in a backup: writing it, and turning it into the requests that restore it. What is
- * saved is declared in saved.h and meta.h. Pure, so that the same requests can be tried on a
+ * saved is declared in state.def. Pure, so that the same requests can be tried on a
  * catalogue in memory, without a node. */
 #ifndef CATALOGUE_ARCHIVE_H
 #define CATALOGUE_ARCHIVE_H

@@ -4,7 +4,7 @@
 #include "catalogue/restore/archive_units.h"
 
 #include "base/codec.h"
-#include "catalogue/meta.h"
+#include "catalogue/kinds.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -21,21 +21,15 @@ enum { MEMBER_NUMBERS, MEMBER_SUBJECTS, MEMBER_PROPOSALS, MEMBERS_N };
 
 /* --- order --- */
 
-#define NOTHING(...)
-#define UNIT(table, restore) table,
-static const enum table_id order[] = {SAVED_TABLES(UNIT, NOTHING, NOTHING, NOTHING)};
-#undef UNIT
-#undef NOTHING
-
 /* A topic that existed at backup time claims its name before a deleted one. A quarantine or
  * retry topic follows the topic that it belongs to. */
 static size_t rank_of(const struct unit *u)
 {
-    size_t at = 0, n = sizeof order / sizeof order[0];
-    while (order[at] != u->table)
+    size_t at = 0;
+    while (state_tables[at] != u->table)
         at++;
     if (u->table == TABLE_META && meta_key_of(u->name) == META_KEY_ACCESS)
-        at = n;
+        at = TABLE_ID_END;
     return 4 * at + (u->parent.n ? 2 : 0) + u->from_definition;
 }
 
@@ -65,7 +59,7 @@ static bool is_selected(struct archive *a, const struct unit *u, const struct ar
     if (!s->topic)
         return !s->no_permissions || !is_permission(u);
     if (u->table == TABLE_META)
-        return meta_treatment_of(meta_key_of(u->name)) != META_ADDED;
+        return state_of_meta(meta_key_of(u->name))->backup != STATE_SAVED;
     return u->table == TABLE_TOPIC &&
            (s->topic(s->arg, (const char *)u->name.p) ||
             (u->parent.n && s->topic(s->arg, arena_strdup(&a->arena, u->parent))));

@@ -13,36 +13,32 @@
 #include <stdio.h>
 #include <string.h>
 
-#define BIT(table, ...)  | (1ULL << (table))
-#define BIT_ALONE(table) | (1ULL << (table))
-_Static_assert((1ULL SAVED_TABLES(BIT, BIT, BIT_ALONE, BIT)) == (1ULL << TABLE_ID_END) - 1,
-               "declare in catalogue/restore/saved.h whether a backup saves the new table");
-#undef BIT
-#undef BIT_ALONE
+static bool has_units(enum table_id id)
+{
+    const struct state_kind *kind = state_of_table(id);
+    return kind->backup == STATE_SAVED && kind->deletion != STATE_WITH_TOPIC;
+}
 
-#define NOTHING(...)
-#define UNIT(table, restore) table,
-static const enum table_id units[] = {SAVED_TABLES(UNIT, NOTHING, NOTHING, NOTHING)};
-#undef UNIT
-
-#define PART(table, owner, query) {table, owner, query},
-static const struct {
-    enum table_id table, owner;
-    const char *query;
-} parts[] = {SAVED_TABLES(NOTHING, PART, NOTHING, NOTHING)};
-#undef PART
-#undef NOTHING
-
-enum { PARTS_N = sizeof parts / sizeof parts[0] };
+/* Selects the rows that are saved within another unit, whose key is ?1. NULL: there are none. */
+static sqlite3_stmt *query_parts(struct catalogue *c, enum table_id id)
+{
+    char sql[64];
+    if (id == TABLE_KEY)
+        return rows_query(&c->rows, "SELECT * FROM producer_key WHERE producer=?1 AND state<2");
+    if (state_of_table(id)->backup != STATE_SAVED || has_units(id))
+        return NULL;
+    (void)snprintf(sql, sizeof sql, "SELECT * FROM %s WHERE topic=?1", table_of(id)->name);
+    return rows_query(&c->rows, sql);
+}
 
 /* --- rows as JSON --- */
 
 const struct table *saved_table_of(const struct json_doc *d, uint32_t unit)
 {
     uint32_t name = json_type(d, unit) == JSON_OBJECT ? json_get(d, unit, "table") : JSON_NONE;
-    for (size_t i = 0; name != JSON_NONE && i < sizeof units / sizeof units[0]; i++)
-        if (json_string_is(d, name, slice_str(table_of(units[i])->name)))
-            return table_of(units[i]);
+    for (const enum table_id *id = state_tables; name != JSON_NONE && *id; id++)
+        if (has_units(*id) && json_string_is(d, name, slice_str(table_of(*id)->name)))
+            return table_of(*id);
     return NULL;
 }
 
@@ -71,7 +67,7 @@ bool saved_row_read(const struct json_doc *d, uint32_t cells, enum table_id id, 
         return false;
     unsigned k = 0;
     for (uint32_t i = json_first(d, cells); i != JSON_NONE; i = json_sibling(d, cells, i), k++)
-        if (!read_cell(d, i, out->table->types[k], a, &out->cell[k]))
+        if (!read_cell(d, i, out->table->column[k].type, a, &out->cell[k]))
             return false;
     return true;
 }
@@ -81,7 +77,7 @@ void saved_row_write(struct json_writer *w, const struct row *r)
     struct bytes text = {0};
     json_begin_array(w);
     for (unsigned i = 0; i < r->table->cells_n; i++) {
-        char type = r->table->types[i];
+        char type = r->table->column[i].type;
         bytes_clear(&text);
         if (type == 'b')
             base64url_add(&text, r->cell[i].b);
@@ -118,7 +114,7 @@ static bool is_unit(const struct row *r)
 {
     switch (r->table->id) {
     case TABLE_META:
-        return meta_treatment_of(meta_key_of(r->cell[META_NAME].b)) != META_LEFT_OUT;
+        return state_of_row(r)->backup >= STATE_SAVED;
     case TABLE_KEY:
         return r->cell[KEY_STATE].i >= 2; /* the others are parts of their producer */
     case TABLE_TOPIC:
@@ -134,19 +130,20 @@ static bool is_unit(const struct row *r)
 static void put_parts(struct json_writer *w, const struct row *owner, sqlite3_stmt *const *query)
 {
     bool of_topic = owner->table->id == TABLE_TOPIC;
-    for (size_t i = 0; i < PARTS_N; i++) {
-        if (parts[i].owner != owner->table->id)
+    for (const enum table_id *id = state_tables; *id; id++) {
+        if (!query[*id] || owner->table->id != (*id == TABLE_KEY ? TABLE_PRODUCER : TABLE_TOPIC))
             continue;
-        rows_bind_slice(query[i], 1, owner->cell[of_topic ? TOPIC_ID : 0].b, !of_topic);
-        json_name(w, table_of(parts[i].table)->name);
+        rows_bind_slice(query[*id], 1, owner->cell[of_topic ? TOPIC_ID : 0].b, !of_topic);
+        json_name(w, table_of(*id)->name);
         json_begin_array(w);
-        while (rows_step(query[i])) {
+        while (rows_step(query[*id])) {
             struct row r;
-            rows_column_row(query[i], parts[i].table, &r);
-            saved_row_write(w, &r);
+            rows_column_row(query[*id], *id, &r);
+            if (state_of_row(&r)->backup == STATE_SAVED)
+                saved_row_write(w, &r);
         }
         json_end_array(w);
-        sqlite3_reset(query[i]);
+        sqlite3_reset(query[*id]);
     }
 }
 
@@ -262,7 +259,7 @@ static void put_erasures(const struct view *v, struct bytes *out)
 
 int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
 {
-    sqlite3_stmt *query[PARTS_N];
+    sqlite3_stmt *query[TABLE_ID_END] = {0};
     struct json_writer w;
     if (catalogue_is_applying(c))
         return err_set(err, ERR_UNAVAILABLE, "a change of the catalogue is being applied");
@@ -276,13 +273,13 @@ int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
     bytes_add_str(out, ",\"state\":");
     json_writer_init(&w, out);
     json_begin_array(&w);
-    for (size_t i = 0; i < PARTS_N; i++)
-        query[i] = rows_query(&c->rows, parts[i].query);
-    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++)
-        if (rows_has_table(&c->rows, units[i]))
-            put_table(c, units[i], query, &w);
-    for (size_t i = 0; i < PARTS_N; i++)
-        sqlite3_finalize(query[i]);
+    for (const enum table_id *id = state_tables; *id; id++)
+        query[*id] = query_parts(c, *id);
+    for (const enum table_id *id = state_tables; *id; id++)
+        if (has_units(*id) && rows_has_table(&c->rows, *id))
+            put_table(c, *id, query, &w);
+    for (const enum table_id *id = state_tables; *id; id++)
+        sqlite3_finalize(query[*id]);
     json_end_array(&w);
     bytes_add_u8(out, '}');
     return 0;

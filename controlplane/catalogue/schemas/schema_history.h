@@ -5,10 +5,9 @@
 
 #include "catalogue/view.h"
 
-/* The topic's row in the table config. It has a line for each change, oldest first:
+/* The row TOPIC_STATE_SCHEMA_STARTS has a line for each change, oldest first:
  * "is_key:previous version:time:", and then "offset," for each partition, or "," if unknown.
  * SCHEMA_STARTS_LATEST is added to is_key if the change set value.accept to latest. */
-#define TOPIC_SCHEMA_STARTS "~schemas"
 enum { SCHEMA_STARTS_LATEST = 2 };
 enum { SCHEMA_STARTS_MAX_BYTES = 64 << 10 }; /* beyond it the oldest lines are dropped */
 

@@ -2,131 +2,12 @@
 
 #include "base/minmax.h"
 #include "catalogue/partition.h"
-#include "catalogue/standby/abandoned.h"
-#include "catalogue/tier/tier_rows.h"
-
-/* --- what is copied. The switches have no default, so that they must be complete. --- */
-
-#pragma GCC diagnostic error "-Wswitch"
-
-static bool table_is_copied(enum table_id id)
-{
-    switch (id) {
-    case TABLE_META:
-    case TABLE_TEAM:
-    case TABLE_POLICY:
-    case TABLE_PRODUCER:
-    case TABLE_KEY:
-    case TABLE_TOPIC:
-    case TABLE_HISTORY:
-    case TABLE_DELETED:
-    case TABLE_CONFIG:
-    case TABLE_TEXT:
-    case TABLE_SCHEMA_ID:
-    case TABLE_SUBJECT:
-    case TABLE_VERSION:
-    case TABLE_SCHEMA:
-    case TABLE_PROPOSAL:
-    case TABLE_DOCUMENT:
-    case TABLE_CREDENTIAL:
-    case TABLE_ACCESS_TOKEN:
-    case TABLE_CHANGE:
-        return true;
-    case TABLE_CLAIM:     /* follows from the names of the topics */
-    case TABLE_PARTITION: /* follows from their shapes */
-    case TABLE_NODE:
-    case TABLE_IDEMPOTENCY:
-    case TABLE_TOKEN:
-    case TABLE_ID_END:
-        break;
-    }
-    return false;
-}
-
-static bool meta_is_copied(enum meta_key key)
-{
-    switch (key) {
-    case META_KEY_GOVERNANCE:
-    case META_KEY_ACCESS:
-    case META_KEY_GROUP:
-    case META_KEY_SPONSORS:
-    case META_KEY_RESTORED_KEY:
-    case META_KEY_DELETED_PRODUCER:
-    case META_KEY_DELETED_MASK:
-    case META_KEY_POLICY_RULES:
-    case META_KEY_NEXT_PRODUCER_ID:
-    case META_KEY_NEXT_SCHEMA_ID:
-    case META_KEY_NEXT_SCHEMA_ID_IN:
-    case META_KEY_NEXT_PROPOSAL_ID:
-    case META_KEY_NEXT_CHANGE_ID:
-    case META_KEY_NEXT_ERASURE_ID:
-    case META_KEY_ERASURE:
-    case META_KEY_LEGACY:
-    case META_KEY_EARLIER:
-    case META_KEY_WEBHOOK:
-    case META_KEY_LINK_SOURCE:
-    case META_KEY_LINK_SKIP:
-    case META_KEY_REGISTRY:
-    case META_KEY_PRODUCER_IDS_FROM:
-        return true;
-    case META_KEY_JOINS_RESERVED:
-    case META_KEY_CLUSTER_ID:
-    case META_KEY_CA_CERT:
-    case META_KEY_CA_KEY:
-    case META_KEY_AUTHORITY_NEXT:
-    case META_KEY_AUTHORITY_NEXT_KEY:
-    case META_KEY_AUTHORITY_NEXT_ID:
-    case META_KEY_ADMIN_TOKEN:
-    case META_KEY_SESSIONS_ENDED:
-    case META_KEY_LINK_SECRET:
-    case META_KEY_LINK_PARTNER:
-    case META_KEY_LINK_AUDIT:
-    case META_KEY_AUDIT_PAGE:
-    case META_KEY_ERASURE_NODE:
-    case META_KEY_ERASURE_SURPLUS:
-    case META_KEY_LISTENERS:
-    case META_KEY_RESTART_TURN:
-    case META_KEY_LEVEL:
-    case META_KEY_PARTS:
-    case META_KEY_DOCUMENTS:
-    case META_KEY_POLICIES:
-    case META_KEY_REDRIVEN:
-    case META_KEY_AUDITED:
-    case META_KEY_GROUPS_DELETED:
-    case META_KEY_UNUSED_EPOCH:
-    case META_KEY_LOST_HISTORY:
-    case META_KEY_RESTORING:
-    case META_KEY_TIER_STORE:
-    case META_KEY_TIER_PURGE:
-    case META_KEY_SITE:
-    case META_KEY_LINEAGE:
-    case META_KEY_REWOUND:
-    case META_KEY_BACKUP_COMPLETED:
-    case META_KEY_END:
-        break;
-    }
-    return false;
-}
-
-static bool config_is_copied(struct slice name)
-{
-    static const char *const local[] = {TOPIC_REPLICAS_WANTED, TOPIC_CONFLICT, TOPIC_TIER,
-                                        TOPIC_WAS_TIERED,      TOPIC_RETAINED, TOPIC_ABANDONED};
-    for (size_t i = 0; i < sizeof local / sizeof *local; i++)
-        if (slice_starts(name, slice_str(local[i])))
-            return false;
-    return true;
-}
 
 bool row_is_copied(const struct row *r)
 {
-    if (r->table->id == TABLE_META)
-        return meta_is_copied(meta_key_of(r->cell[META_NAME].b));
-    if (r->table->id == TABLE_CONFIG)
-        return config_is_copied(r->cell[CONFIG_NAME].b);
     if (r->table->id == TABLE_DOCUMENT)
         return !slice_eq_str(r->cell[DOCUMENT_ROW_KIND].b, document_kind_name(DOCUMENT_LINK));
-    return table_is_copied(r->table->id);
+    return state_of_row(r)->standby == STATE_COPIED;
 }
 
 const struct view_topic *copied_topic(const struct view *v, struct slice id)
@@ -153,7 +34,9 @@ bool row_is_retained(const struct view *v, const struct row *r)
 
 struct row shape_key(struct slice topic_id)
 {
-    static const struct table shape = {TABLE_PARTITION, "partition", {"topic", NULL}, 1, "biii", 4};
+    static const struct column columns[] = {
+        {"topic", 'b'}, {"partitions", 'i'}, {"replicas", 'i'}, {"epoch", 'i'}};
+    static const struct table shape = {TABLE_PARTITION, "partition", columns, 1, 4};
     struct row r = {.table = &shape};
     r.cell[SHAPE_TOPIC].b = topic_id;
     return r;
@@ -171,9 +54,7 @@ struct row shape_of(const struct view_topic *t)
 
 uint64_t kept_revision(struct catalogue *c, const struct view_topic *kept)
 {
-    struct row r = row_new(TABLE_CONFIG);
-    r.cell[CONFIG_TOPIC].b = slice_of(kept->id.bytes, sizeof kept->id.bytes);
-    r.cell[CONFIG_NAME].b = SLICE_LIT(TOPIC_KEPT_UNTIL);
+    struct row r = topic_state_row(topic_id_slice(&kept->id), TOPIC_STATE_KEPT_UNTIL, SLICE_NULL);
     return rows_rev(&c->rows, &r);
 }
 
@@ -209,17 +90,18 @@ static sqlite3_stmt *query_after(struct catalogue *c, const struct table *t,
 {
     bool has_two = t->keys_n == 2;
     const char *keys =
-        has_two ? arena_printf(&c->scratch, "%s,%s", t->keys[0], t->keys[1]) : t->keys[0];
+        has_two ? arena_printf(&c->scratch, "%s,%s", t->column[0].name, t->column[1].name)
+                : t->column[0].name;
     const char *where =
         after ? arena_printf(&c->scratch, "WHERE (%s)>(%s)", keys, has_two ? "?,?" : "?") : "";
     sqlite3_stmt *st =
         rows_query(&c->rows, arena_printf(&c->scratch, "SELECT * FROM %s %s ORDER BY %s", t->name,
                                           where, keys));
     for (int i = 0; after && i < (int)t->keys_n; i++) {
-        if (t->types[i] == 'i')
+        if (t->column[i].type == 'i')
             (void)sqlite3_bind_int64(st, i + 1, after->cell[i].i);
         else
-            rows_bind_slice(st, i + 1, after->cell[i].b, t->types[i] == 't');
+            rows_bind_slice(st, i + 1, after->cell[i].b, t->column[i].type == 't');
     }
     return st;
 }
@@ -231,7 +113,7 @@ bool copied_scan(struct catalogue *c, struct bytes *position, copied_visit *visi
     bytes_clear(position);
     for (enum table_id id = u.failed ? TABLE_META : after.table->id;
          id < TABLE_ID_END && position->n == 0; id++) {
-        if (!table_is_copied(id) || !rows_has_table(&c->rows, id))
+        if (state_of_table(id)->standby != STATE_COPIED || !rows_has_table(&c->rows, id))
             continue;
         bool continues = !u.failed && id == after.table->id;
         sqlite3_stmt *st = query_after(c, table_of(id), continues ? &after : NULL);

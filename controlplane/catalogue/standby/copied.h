@@ -1,5 +1,4 @@
-/* The rows that a standby copies, and the form in which they travel. copied.c declares every table
- * and every key of meta as copied or local; the build fails if one is missing. */
+/* The rows that a standby copies, and the form in which they travel. */
 #ifndef CATALOGUE_COPIED_H
 #define CATALOGUE_COPIED_H
 

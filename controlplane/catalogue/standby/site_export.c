@@ -61,7 +61,7 @@ static bool translate(struct exporting *x, struct row *r)
         r->cell[META_CONTENT].b = SLICE_LIT(ACCESS_COPIED);
     else if (id == TABLE_VERSION && r->cell[VERSION_DELETED].i == 1)
         r->cell[VERSION_DELETED].i = deletion_of(x, r->rev);
-    else if (id == TABLE_CONFIG && slice_starts(r->cell[CONFIG_NAME].b, SLICE_LIT(TOPIC_HISTORY)))
+    else if (id == TABLE_CONFIG && topic_state_of(r->cell[CONFIG_NAME].b) == TOPIC_STATE_HISTORY)
         return settle_history(x, &r->cell[CONFIG_VALUE].b);
     return true;
 }

@@ -66,10 +66,9 @@ struct partition_tier tier_unpack(struct unpack *u)
 struct row tier_row(const struct view_topic *t, int32_t partition,
                     const struct partition_tier *state, struct arena *a)
 {
-    struct row r = row_new(TABLE_CONFIG);
+    struct row r =
+        partition_state_row(topic_id_slice(&t->id), TOPIC_STATE_TIER, partition, SLICE_NULL, a);
     struct bytes packed = {0}, text = {0};
-    r.cell[CONFIG_TOPIC].b = slice_of(t->id.bytes, sizeof t->id.bytes);
-    r.cell[CONFIG_NAME].b = slice_str(arena_printf(a, TOPIC_TIER "%d", partition));
     if (!state)
         return r;
     tier_pack(&packed, state);
@@ -78,12 +77,6 @@ struct row tier_row(const struct view_topic *t, int32_t partition,
     bytes_free(&packed);
     bytes_free(&text);
     return r;
-}
-
-int32_t tier_row_partition(const struct row *r)
-{
-    struct slice name = r->cell[CONFIG_NAME].b;
-    return slice_take(&name, TOPIC_TIER) ? (int32_t)slice_to_int(name, INT32_MAX) : -1;
 }
 
 static struct partition_tier row_of_text(struct slice text)
@@ -99,7 +92,7 @@ static struct partition_tier row_of_text(struct slice text)
 
 void tier_set(struct leaf_topic *leaf, int32_t partition, struct slice text)
 {
-    if (partition >= leaf->v.partitions_n)
+    if (partition < 0 || partition >= leaf->v.partitions_n)
         return;
     if (!leaf->tier)
         leaf->v.tier = leaf->tier = mem_zalloc((size_t)leaf->v.partitions_n, sizeof *leaf->tier);

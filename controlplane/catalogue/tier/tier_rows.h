@@ -6,10 +6,6 @@
 #include "catalogue/internal.h"
 #include "catalogue/pack.h"
 
-#define TOPIC_TIER "~tier/" /* followed by the number of a partition */
-/* Written when tiering is turned off, because objects may exist that no row refers to. */
-#define TOPIC_WAS_TIERED "~tiered/before"
-
 enum { TIER_ROW_MAX_BYTES = 384 }; /* in the database, with its key and its page's free space */
 
 void tier_pack(struct bytes *out, const struct partition_tier *row);
@@ -18,8 +14,6 @@ struct partition_tier tier_unpack(struct unpack *u);
 /* The row borrows from the topic and the arena. With `state` NULL, it has only its key. */
 struct row tier_row(const struct view_topic *t, int32_t partition,
                     const struct partition_tier *state, struct arena *a);
-/* The partition that a row of config describes; -1: it is another kind of row. */
-int32_t tier_row_partition(const struct row *r);
 /* Sets a partition's row in a leaf that is not published yet. An empty text removes it. */
 void tier_set(struct leaf_topic *leaf, int32_t partition, struct slice text);
 /* Frees the leaf's array if no row is left. */

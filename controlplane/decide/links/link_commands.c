@@ -154,10 +154,7 @@ static void copy_definition(struct plan *p, const struct view_topic *t, struct s
     }
     (void)sqlite3_finalize(st);
     for (size_t i = 0; i < t->config_n; i++) {
-        struct row r = row_new(TABLE_CONFIG);
-        r.cell[CONFIG_TOPIC].b = id;
-        r.cell[CONFIG_NAME].b = t->config[i].name;
-        r.cell[CONFIG_VALUE].b = t->config[i].value;
+        struct row r = config_row(id, t->config[i].name, t->config[i].value);
         facts_put_any(&p->facts, &r);
     }
 }

@@ -54,7 +54,7 @@ void damage_note_skip(struct plan *p, const struct view_topic *t, int32_t partit
     const char *text = skips_with(view_skips(t), skip, &p->arena);
     if (!text)
         return;
-    placing_state(p, t, TOPIC_SKIPS, text);
+    placing_state(p, t, TOPIC_STATE_SKIPS, text);
     placing_touch(p, t);
 }
 

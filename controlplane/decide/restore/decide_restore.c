@@ -101,12 +101,11 @@ static void begin_or_end(struct plan *p)
 
 static bool restore_unit(struct restoring *x)
 {
-#define UNIT(table, restore) [table] = (restore),
-#define NOTHING(...)
-    static bool (*const restore[TABLE_ID_END])(struct restoring * x, struct row * r) = {
-        SAVED_TABLES(UNIT, NOTHING, NOTHING, NOTHING)};
-#undef UNIT
-#undef NOTHING
+    static restorer *const restore[TABLE_ID_END] = {
+#define TABLE(key, name, level, backup, standby, recovery, deletion, per, limit, request, add)     \
+    [TABLE_##key] = (add),
+#include "catalogue/state.def"
+    };
     if (json_get(x->doc, x->unit, "refill") != JSON_NONE)
         return restore_refill_step(x);
     if (origin_restore_group(x->p, x->doc, x->unit))

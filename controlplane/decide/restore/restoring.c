@@ -137,12 +137,13 @@ bool restore_meta(struct restoring *x, struct row *r)
     if (slice_find(name, '\0') || map_get(&x->written, key_of(x, r)) || x->added[TABLE_TOPIC])
         return false;
     bool found = rows_get(&x->p->c->rows, &now, &x->p->arena);
-    switch (meta_treatment_of(key)) {
-    case META_LEFT_OUT:
+    switch (state_of_meta(key)->backup) {
+    case STATE_OMITTED:
+    case STATE_CONVERTED:
         return false;
-    case META_COUNTER:
+    case STATE_COUNTER:
         return restore_counter(x, key, r);
-    case META_ADDED:
+    case STATE_SAVED:
         if (found || (key == META_KEY_POLICY_RULES && !x->fresh)) /* it has its own history */
             return true;
         if (key == META_KEY_LINK_SOURCE && !x->fresh &&
@@ -160,7 +161,7 @@ bool restore_meta(struct restoring *x, struct row *r)
         restoring_tell(x, key == META_KEY_GROUP ? ARCHIVE_GROUP : ARCHIVE_SETTING,
                        slice_of(name.p + skip, name.n - skip), ARCHIVE_ADDED, NULL);
         return true;
-    case META_FRESH:
+    case STATE_FRESH:
         break;
     }
     /* A backup never turns off access control in a cluster that already enforces it. */

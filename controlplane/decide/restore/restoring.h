@@ -39,13 +39,10 @@ struct document *restoring_read_contract(struct restoring *x, struct slice name,
                                          struct slice skeleton, struct slice schema_digest,
                                          struct slice examples_digest, const char **why);
 
-/* The functions that saved.h names. False: the unit is malformed, and the request is rejected. */
-#define RESTORING_DECLARE(table, restore) bool restore(struct restoring *x, struct row *r);
-#define RESTORING_NOTHING(...)
-// NOLINTNEXTLINE(readability-redundant-declaration): one function serves several tables
-SAVED_TABLES(RESTORING_DECLARE, RESTORING_NOTHING, RESTORING_NOTHING, RESTORING_NOTHING)
-#undef RESTORING_DECLARE
-#undef RESTORING_NOTHING
+/* The functions that state.def names. False: the unit is malformed, and the request is rejected. */
+typedef bool restorer(struct restoring *x, struct row *r);
+restorer restore_meta, restore_document, restore_retired_key, restore_credential, restore_token,
+    restore_change, restore_tombstone, restore_text, restore_topic;
 
 /* restoring_topic.c: makes the topic with this ID the successor of `origin` (view_topic.origin). */
 void restoring_put_origin(struct plan *p, struct slice id, const struct topic_id *origin);

@@ -142,7 +142,7 @@ static void put_schema_starts(struct returning *t)
     uint32_t i = json_first_item(d, list);
     for (struct row r; i != JSON_NONE; i = json_sibling(d, list, i)) {
         if (!saved_row_read(d, i, TABLE_CONFIG, &t->x->p->arena, &r) ||
-            !slice_eq_str(r.cell[CONFIG_NAME].b, TOPIC_SCHEMA_STARTS) ||
+            topic_state_of(r.cell[CONFIG_NAME].b) != TOPIC_STATE_SCHEMA_STARTS ||
             !r.cell[CONFIG_VALUE].b.n || r.cell[CONFIG_VALUE].b.n > SCHEMA_STARTS_MAX_BYTES)
             continue;
         r.cell[CONFIG_TOPIC].b = t->row->cell[TOPIC_ID].b;
@@ -211,7 +211,7 @@ static bool put_settings(struct returning *t)
     for (uint32_t i = json_first(d, list); i != JSON_NONE; i = json_sibling(d, list, i)) {
         if (!saved_row_read(d, i, TABLE_CONFIG, &t->x->p->arena, &r))
             return false;
-        if (slice_eq_str(r.cell[CONFIG_NAME].b, TOPIC_CUT))
+        if (topic_state_of(r.cell[CONFIG_NAME].b) == TOPIC_STATE_CUT)
             continue; /* release 0.2.0 exports it as a setting */
         if (r.cell[CONFIG_NAME].b.n > SETTING_MAX_BYTES ||
             r.cell[CONFIG_VALUE].b.n > SETTING_MAX_BYTES)
@@ -219,9 +219,7 @@ static bool put_settings(struct returning *t)
         if (!t->hold || !slice_eq_str(r.cell[CONFIG_NAME].b, "retention.ms"))
             put_setting(t, &r);
     }
-    r = row_new(TABLE_CONFIG);
-    r.cell[CONFIG_NAME].b = SLICE_LIT("retention.ms");
-    r.cell[CONFIG_VALUE].b = SLICE_LIT("-1");
+    r = config_row(SLICE_NULL, SLICE_LIT("retention.ms"), SLICE_LIT("-1"));
     if (t->hold)
         put_setting(t, &r);
     return true;
@@ -346,12 +344,9 @@ static const char *replicas_note(const struct returning *t)
 
 void restoring_put_origin(struct plan *p, struct slice id, const struct topic_id *origin)
 {
-    struct row r = row_new(TABLE_CONFIG);
     struct bytes text = {0};
     hex_add(&text, slice_of(origin->bytes, sizeof origin->bytes));
-    r.cell[CONFIG_TOPIC].b = id;
-    r.cell[CONFIG_NAME].b = SLICE_LIT(TOPIC_ORIGIN);
-    r.cell[CONFIG_VALUE].b = bytes_slice(&text);
+    struct row r = topic_state_row(id, TOPIC_STATE_ORIGIN, bytes_slice(&text));
     facts_put_any(&p->facts, &r);
     bytes_free(&text);
 }

@@ -120,9 +120,6 @@ void consent_leave_subjects(struct plan *p, struct slice topic, struct slice id)
     each_subject(p, topic, note_versions, &found);
     if (!found)
         return;
-    struct row r = row_new(TABLE_CONFIG);
-    r.cell[CONFIG_TOPIC].b = id;
-    r.cell[CONFIG_NAME].b = SLICE_LIT(CONFIG_SUBJECTS_UNOWNED);
-    r.cell[CONFIG_VALUE].b = SLICE_LIT("1");
+    struct row r = config_row(id, SLICE_LIT(CONFIG_SUBJECTS_UNOWNED), SLICE_LIT("1"));
     facts_put_any(&p->facts, &r);
 }

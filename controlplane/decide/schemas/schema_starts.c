@@ -49,6 +49,6 @@ void schema_starts_put(struct plan *p, const struct view_topic *t, const struct 
     for (const uint8_t *end; kept.n > SCHEMA_STARTS_MAX_BYTES && (end = slice_find(kept, '\n'));)
         kept = slice_from(kept, (size_t)(end - kept.p) + 1);
     if (kept.n && text.n > view_schema_starts(t).n)
-        placing_state(p, t, TOPIC_SCHEMA_STARTS, arena_strdup(&p->arena, kept));
+        placing_state(p, t, TOPIC_STATE_SCHEMA_STARTS, arena_strdup(&p->arena, kept));
     bytes_free(&text);
 }

@@ -1,7 +1,6 @@
 #include "decide/standby/site_abandoned.h"
 
 #include "base/minmax.h"
-#include "catalogue/standby/abandoned.h"
 #include "catalogue/standby/copied.h"
 
 #include <inttypes.h>
@@ -11,9 +10,8 @@ enum { ABANDONED_MAX_BYTES = 1024 }; /* the oldest are dropped beyond it */
 /* The value is empty if there is no such row. */
 static struct row stored_row(struct plan *p, const struct view_topic *t, int32_t partition)
 {
-    struct row r = row_new(TABLE_CONFIG);
-    r.cell[CONFIG_TOPIC].b = slice_of(t->id.bytes, sizeof t->id.bytes);
-    r.cell[CONFIG_NAME].b = slice_str(arena_printf(&p->arena, TOPIC_ABANDONED "%d", partition));
+    struct row r = partition_state_row(topic_id_slice(&t->id), TOPIC_STATE_ABANDONED, partition,
+                                       SLICE_NULL, &p->arena);
     if (p->v->site.status.resynced_ms == 0 || !rows_get(&p->c->rows, &r, &p->arena))
         r.cell[CONFIG_VALUE].b = SLICE_LIT("");
     return r;
@@ -32,9 +30,7 @@ static bool is_among(const struct history_change *c, const struct history_list *
 void abandoned_note(struct plan *p, const struct row *now)
 {
     const struct view_topic *t = copied_topic(p->v, now->cell[CONFIG_TOPIC].b);
-    struct slice name = now->cell[CONFIG_NAME].b;
-    int32_t partition =
-        slice_take(&name, TOPIC_HISTORY) ? (int32_t)slice_to_int(name, INT32_MAX) : -1;
+    int32_t partition = topic_state_partition(TOPIC_STATE_HISTORY, now->cell[CONFIG_NAME].b);
     if (!t || partition < 0 || p->v->site.status.resynced_ms == 0)
         return;
     struct partition_history own = view_history(t, partition);

@@ -1,4 +1,6 @@
-/* Writes and reads the rows of catalogue/standby/abandoned.h. */
+/* A resync replaces a site's changes of history before its logs are truncated. A local row keeps
+ * the replaced changes, because a failover in between must know where such a log branched off.
+ * It has "first epoch:last epoch:offset," for each, the newest first. */
 #ifndef DECIDE_SITE_ABANDONED_H
 #define DECIDE_SITE_ABANDONED_H
 

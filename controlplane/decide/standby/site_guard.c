@@ -13,9 +13,11 @@ static bool changes_copied_row(struct plan *p, const struct fact *f)
     if (f->op == FACT_CHECK || f->op == FACT_EXISTS || !row_is_copied(&old) ||
         row_is_retained(p->v, &old))
         return false;
-    if (old.table->id == TABLE_CONFIG)
-        return !slice_starts(old.cell[CONFIG_NAME].b, SLICE_LIT(TOPIC_HISTORY)) &&
-               !(p->history_topic && slice_starts(old.cell[CONFIG_NAME].b, SLICE_LIT(TOPIC_LINK)));
+    if (old.table->id == TABLE_CONFIG) {
+        enum topic_state key = topic_state_of(old.cell[CONFIG_NAME].b);
+        return key != TOPIC_STATE_HISTORY &&
+               !(p->history_topic && (key == TOPIC_STATE_LINK || key == TOPIC_STATE_LINK_STATUS));
+    }
     bool exists = rows_get(&p->c->rows, &old, &p->c->scratch);
     if (f->op == FACT_DELETE || f->op == FACT_DELETE_ANY)
         return exists;

@@ -17,17 +17,10 @@ enum {
     EPOCH_SLACK = 2048, /* elections at the primary rarely change an epoch here */
 };
 
-static struct row config_key(const struct imported_topic *t, const char *name)
+static void delete_state(struct importing *x, const struct imported_topic *t, enum topic_state key,
+                         int32_t partition)
 {
-    struct row r = row_new(TABLE_CONFIG);
-    r.cell[CONFIG_TOPIC].b = t->id;
-    r.cell[CONFIG_NAME].b = slice_str(name);
-    return r;
-}
-
-static void delete_config(struct importing *x, const struct imported_topic *t, const char *name)
-{
-    struct row r = config_key(t, name);
+    struct row r = partition_state_row(t->id, key, partition, SLICE_NULL, &x->p->c->scratch);
     facts_delete_any(&x->p->facts, &r);
 }
 
@@ -73,8 +66,8 @@ static void delete_partitions(struct importing *x, const struct imported_topic *
         r.cell[PARTITION_TOPIC].b = t->id;
         r.cell[PARTITION_NUMBER].i = i;
         facts_delete_any(&x->p->facts, &r);
-        delete_config(x, t, arena_printf(&x->p->c->scratch, TOPIC_TIER "%d", i));
-        delete_config(x, t, arena_printf(&x->p->c->scratch, TOPIC_CONFLICT "%d", i));
+        delete_state(x, t, TOPIC_STATE_TIER, i);
+        delete_state(x, t, TOPIC_STATE_CONFLICT, i);
         abandoned_delete(x->p, t->old, i);
     }
 }
@@ -128,7 +121,7 @@ static int32_t next_min_insync(struct importing *x, const struct imported_topic 
                                const struct row *topic)
 {
     struct view_topic next = {0};
-    struct row r = config_key(t, "min.insync.replicas");
+    struct row r = config_row(t->id, SLICE_LIT("min.insync.replicas"), SLICE_NULL);
     config_defaults(&next);
     if (topic->cell[TOPIC_DOCUMENT].b.n > 0) {
         struct document *d = document_of_cut(&x->p->c->json, topic->cell[TOPIC_DOCUMENT].b);
@@ -164,7 +157,7 @@ static bool follow_shape(struct importing *x, const struct imported_topic *t,
         records_wanted |= assign_eligible(plan_assign(x->p), &serving) < replicas;
     }
     if (records_wanted) {
-        struct row r = config_key(t, TOPIC_REPLICAS_WANTED);
+        struct row r = topic_state_row(t->id, TOPIC_STATE_REPLICAS_WANTED, SLICE_NULL);
         r.cell[CONFIG_VALUE].b = slice_str(arena_printf(&x->p->c->scratch, "%d", replicas));
         facts_put_any(&x->p->facts, &r);
     }
@@ -210,9 +203,9 @@ static void retain(struct importing *x, const struct imported_topic *t)
     r.cell[TOPIC_CREATED].i = old->created_ms;
     r.cell[TOPIC_UPDATED].i = deleted_ms;
     put_named(x, &r);
-    placing_state(p, old, TOPIC_RETAINED, "");
-    placing_state(p, old, TOPIC_KEPT_BY, arena_strdup(&p->arena, p->r->principal));
-    placing_state(p, old, TOPIC_KEPT_UNTIL,
+    placing_state(p, old, TOPIC_STATE_RETAINED, "");
+    placing_state(p, old, TOPIC_STATE_KEPT_BY, arena_strdup(&p->arena, p->r->principal));
+    placing_state(p, old, TOPIC_STATE_KEPT_UNTIL,
                   arena_printf(&p->arena, "%" PRId64, deleted_ms + RETAINED_MS));
     x->retained++;
 }
@@ -239,9 +232,10 @@ static void remove_topic(struct importing *x, const struct imported_topic *t)
 
 static void end_retention(struct importing *x, const struct imported_topic *t)
 {
-    static const char *const names[] = {TOPIC_RETAINED, TOPIC_KEPT_BY, TOPIC_KEPT_UNTIL};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        struct row r = config_key(t, names[i]);
+    static const enum topic_state keys[] = {TOPIC_STATE_RETAINED, TOPIC_STATE_KEPT_BY,
+                                            TOPIC_STATE_KEPT_UNTIL};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        struct row r = topic_state_row(t->id, keys[i], SLICE_NULL);
         if (!import_get(x, &r))
             facts_delete_any(&x->p->facts, &r);
     }
@@ -253,7 +247,8 @@ static bool is_complete(struct importing *x, const struct imported_topic *t,
                         const struct row *topic)
 {
     const struct cell *c = topic->cell;
-    struct row until = config_key(t, TOPIC_KEPT_UNTIL), version = row_new(TABLE_HISTORY);
+    struct row until = topic_state_row(t->id, TOPIC_STATE_KEPT_UNTIL, SLICE_NULL),
+               version = row_new(TABLE_HISTORY);
     version.cell[HISTORY_TOPIC].b = t->id;
     version.cell[HISTORY_VERSION] = c[TOPIC_VERSION];
     if (t->old && !t->old->is_retained && !t->lost_name && !slice_eq(t->old->name, c[TOPIC_NAME].b))
@@ -275,7 +270,7 @@ void import_topic(struct importing *x, const struct imported_topic *t)
         t->row ? site_copy_read(t->row, &topic) : old && !t->lost_name && import_get(x, &topic);
     bool is_changed = t->row || t->lost_name || t->gains_parts || t->loses_parts;
     if (old && is_changed && old->tiering.on) /* the change may turn tiering off */
-        placing_state(x->p, old, TOPIC_WAS_TIERED, "1");
+        placing_state(x->p, old, TOPIC_STATE_WAS_TIERED, "1");
     if (!exists) {
         if (import_require(x, !t->gains_parts, "a row belongs to no topic") && old && t->lost_name)
             remove_topic(x, t);

@@ -128,9 +128,7 @@ void tier_topic_removed(struct plan *p, const struct view_topic *t)
         struct row r = tier_row(t, i, NULL, &p->arena);
         facts_delete_any(&p->facts, &r);
     }
-    struct row mark = row_new(TABLE_CONFIG);
-    mark.cell[CONFIG_TOPIC].b = slice_of(t->id.bytes, sizeof t->id.bytes);
-    mark.cell[CONFIG_NAME].b = SLICE_LIT(TOPIC_WAS_TIERED);
+    struct row mark = topic_state_row(topic_id_slice(&t->id), TOPIC_STATE_WAS_TIERED, SLICE_NULL);
     facts_delete_any(&p->facts, &mark);
     if (!p->v->tier_store_id) /* nothing was ever uploaded, and no node could purge it */
         return;

@@ -112,7 +112,7 @@ void sites_put_back(struct world *w, struct slice snapshot)
     w->audit = catalogue_audit_head(w->a);
 }
 
-/* ---- comparing, independently of copied.c ---- */
+/* ---- comparing, independently of state.def ---- */
 
 #define NOT_RETAINED "NOT IN (SELECT topic FROM config WHERE name='~site/retained')"
 
@@ -142,7 +142,7 @@ static void dump_table(struct catalogue *c, enum table_id id, struct bytes *out)
         if (id == TABLE_META && slice_eq_str(r.cell[META_NAME].b, "access"))
             r.cell[META_CONTENT].b.n = 0;
         bytes_printf(out, "\n%s %.*s", r.table->name,
-                     r.table->types[0] == 't' ? (int)r.cell[0].b.n : 0,
+                     r.table->column[0].type == 't' ? (int)r.cell[0].b.n : 0,
                      r.cell[0].b.n ? (const char *)r.cell[0].b.p : "");
         for (unsigned i = 0; i < r.table->cells_n; i++)
             bytes_printf(out, " %lld",

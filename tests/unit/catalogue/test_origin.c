@@ -2,7 +2,7 @@
 #include "history.h"
 
 #include "catalogue/facts.h"
-#include "catalogue/meta.h"
+#include "catalogue/kinds.h"
 #include "catalogue/origin.h"
 
 #include <setjmp.h>

@@ -434,41 +434,28 @@ static void test_descriptors(void **state)
 {
     (void)state;
     struct rows rows;
+    char line[1024];
+    int statements = 0;
     rows_open(&rows);
     rows_make_later(&rows);
     rows_make_newer(&rows);
-    unsigned seen = 0;
-    for (unsigned id = 1; id < TABLE_ID_END; id++) {
-        const struct table *t = table_of(id);
-        char sql[80];
-        snprintf(sql, sizeof sql, "PRAGMA table_info(%s)", t->name);
-        sqlite3_stmt *st = rows_query(&rows, sql);
-        unsigned column = 0;
-        while (rows_step(st)) {
-            struct slice name = rows_column_slice(st, 1), type = rows_column_slice(st, 2);
-            bool key = sqlite3_column_int(st, 5) > 0;
-            assert_int_equal(key, column < t->keys_n);
-            if (column == t->keys_n) {
-                assert_true(slice_eq_str(name, "rev"));
-            } else {
-                unsigned cell = column < t->keys_n ? column : column - 1;
-                assert_true(slice_eq_str(type, t->types[cell] == 'i'   ? "INTEGER"
-                                               : t->types[cell] == 't' ? "TEXT"
-                                                                       : "BLOB"));
-                if (key)
-                    assert_true(slice_eq_str(name, t->keys[column]));
-            }
-            column++;
-        }
-        sqlite3_finalize(st);
-        assert_int_equal(column, t->cells_n + 1);
-        assert_int_equal(strlen(t->types), t->cells_n);
-        assert_true(t->cells_n <= CATALOGUE_ROW_CELLS_MAX);
-        seen++;
+    for (unsigned id = 1; id < TABLE_ID_END; id++)
+        assert_true(table_of(id)->cells_n <= CATALOGUE_ROW_CELLS_MAX);
+    /* Nodes compare this text when they receive an image. */
+    FILE *f = fopen("schema_0_4_0.sql", "r");
+    assert_non_null(f);
+    sqlite3_stmt *st = rows_query(&rows, "SELECT 1 FROM sqlite_schema WHERE sql=?");
+    for (; fgets(line, sizeof line, f); statements++) {
+        rows_bind_slice(st, 1, slice_of(line, strcspn(line, ";")), true);
+        if (!rows_step(st))
+            fail_msg("state.def does not generate %s", line);
+        sqlite3_reset(st);
     }
-    sqlite3_stmt *st = rows_query(&rows, "SELECT count(*) FROM sqlite_schema WHERE type='table'");
+    sqlite3_finalize(st);
+    fclose(f);
+    st = rows_query(&rows, "SELECT count(*) FROM sqlite_schema");
     assert_true(rows_step(st));
-    assert_int_equal(sqlite3_column_int(st, 0), seen + 1); /* and head */
+    assert_int_equal(sqlite3_column_int(st, 0), statements);
     sqlite3_finalize(st);
     rows_close(&rows);
 }

@@ -2,6 +2,7 @@
  * gets its replicas and its min.insync.replicas back. */
 #include "../cluster.h"
 
+#include "catalogue/internal.h"
 #include "catalogue/restore/archive.h"
 #include "catalogue/schemas/subjects.h"
 #include "decide/recovery/recover.h"
@@ -36,6 +37,22 @@ static int32_t min_insync(struct world *w, const char *topic)
     return n;
 }
 
+static void expect_declared_writes(struct catalogue *c)
+{
+    for (const enum table_id *id = state_tables; *id; id++) {
+        if (!rows_has_table(&c->rows, *id))
+            continue;
+        sqlite3_stmt *st = rows_query(
+            &c->rows, arena_printf(&c->scratch, "SELECT * FROM %s", table_of(*id)->name));
+        for (struct row r; rows_step(st);) {
+            rows_column_row(st, *id, &r);
+            if (r.rev == c->version && state_of_row(&r)->recovery != STATE_CHANGED)
+                fail_msg("state.def says that a recovery keeps %s", state_of_row(&r)->name);
+        }
+        sqlite3_finalize(st);
+    }
+}
+
 /* Both catalogues go on from the image, as the survivors do. */
 static void recover(struct world *w, const struct recovery *r)
 {
@@ -43,6 +60,7 @@ static void recover(struct world *w, const struct recovery *r)
     struct request *request = world_request(w, REQUEST_RECOVER);
     assert_int_equal(recover_catalogue(w->a, r, request, &line, NULL), 0);
     assert_non_null(strstr(bytes_cstr(&line), "cluster.recover"));
+    expect_declared_writes(w->a);
     catalogue_snapshot(w->a, &image);
     assert_int_equal(catalogue_restore(w->a, bytes_slice(&image), NULL), 0);
     assert_int_equal(catalogue_restore(w->b, bytes_slice(&image), NULL), 0);

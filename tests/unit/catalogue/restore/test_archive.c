@@ -3,7 +3,7 @@
 #include "decide/decide.h"
 
 #include "catalogue/access/tokens.h"
-#include "catalogue/meta.h"
+#include "catalogue/kinds.h"
 #include "catalogue/restore/archive.h"
 #include "catalogue/restore/saved.h"
 #include "decide/restore/decide_restore.h"
