@@ -1,9 +1,7 @@
 #include "catalogue/lost_history.h"
 
-#include "base/codec.h"
 #include "catalogue/internal.h"
-
-enum { CONTENT_BYTES = 5 }; /* the cause and the node */
+#include "catalogue/values.h"
 
 struct lost_history view_lost_history(const struct view *v)
 {
@@ -26,22 +24,21 @@ const char *lost_history_text(struct lost_history lost, struct arena *a)
     return lost.cause == LOST_BY_RECOVERY ? "the cluster was recovered" : "a backup was restored";
 }
 
-struct row lost_history_row(struct lost_history lost, struct arena *a)
+struct row lost_history_row(struct lost_history lost, enum view_level level, struct arena *a)
 {
-    uint8_t *content = arena_alloc(a, CONTENT_BYTES);
-    content[0] = (uint8_t)lost.cause;
-    be32_put(content + 1, (uint32_t)lost.node);
-    return meta_row(META_KEY_LOST_HISTORY, lost.time_ms, slice_of(content, CONTENT_BYTES));
+    struct bytes packed = {0};
+    pack_lost_history(&packed, &lost, level);
+    struct slice content = arena_copy(a, bytes_slice(&packed));
+    bytes_free(&packed);
+    return meta_row(META_KEY_LOST_HISTORY, lost.time_ms, content);
 }
 
 struct lost_history lost_history_read(struct catalogue *c)
 {
     struct row r;
-    if (!meta_get(c, meta_name(META_KEY_LOST_HISTORY), &r) ||
-        r.cell[META_CONTENT].b.n < CONTENT_BYTES)
+    if (!meta_get(c, meta_name(META_KEY_LOST_HISTORY), &r))
         return (struct lost_history){0};
-    const uint8_t *content = r.cell[META_CONTENT].b.p;
-    return (struct lost_history){.time_ms = r.cell[META_NUMBER].i,
-                                 .node = (int32_t)be32_get(content + 1),
-                                 .cause = (enum lost_cause)content[0]};
+    struct lost_history lost = {.time_ms = r.cell[META_NUMBER].i};
+    struct unpack u = unpack_of(r.cell[META_CONTENT].b);
+    return unpack_lost_history(&u, NULL, &lost) ? lost : (struct lost_history){0};
 }

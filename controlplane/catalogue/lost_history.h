@@ -4,6 +4,7 @@
 #define CATALOGUE_LOST_HISTORY_H
 
 #include "base/arena.h"
+#include "catalogue/features.h"
 
 struct catalogue;
 struct row;
@@ -25,7 +26,7 @@ int64_t view_other_site_until_ms(const struct view *v, int64_t now_ms);
 const char *lost_history_text(struct lost_history lost, struct arena *a);
 
 /* The stored form. */
-struct row lost_history_row(struct lost_history lost, struct arena *a);
+struct row lost_history_row(struct lost_history lost, enum view_level level, struct arena *a);
 struct lost_history lost_history_read(struct catalogue *c);
 
 #endif

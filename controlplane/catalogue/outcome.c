@@ -2,10 +2,8 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/links/link_rows.h"
-#include "catalogue/pack.h"
 #include "catalogue/schemas/subject.h"
-#include "catalogue/standby/site_rows.h"
+#include "catalogue/values.h"
 
 #include <stdio.h>
 
@@ -66,21 +64,10 @@ static void read_recorded(enum request_kind kind, struct slice s, struct result 
 /* --- outcomes of partitions ----------------------------------------------------------------------
  */
 
-/* varint number, then for each: zigzag code, length-prefixed reason, zigzag leader, leader epoch,
- * partition epoch */
 void outcome_pack_partitions(const struct result *r, struct bytes *out)
 {
-    if (r->type != RESULT_PARTITIONS || r->partitions.n == 0)
-        return;
-    pack_u64(out, r->partitions.n);
-    for (size_t i = 0; i < r->partitions.n; i++) {
-        const struct result_partition *p = &r->partitions.item[i];
-        pack_i64(out, p->code);
-        pack_slice(out, slice_str(p->reason));
-        pack_i64(out, p->leader);
-        pack_i64(out, p->leader_epoch);
-        pack_i64(out, p->partition_epoch);
-    }
+    if (r->type == RESULT_PARTITIONS && r->partitions.n > 0)
+        pack_outcomes(out, r, VIEW_LEVEL_FOURTH);
 }
 
 void result_partitions_new(struct result *r, size_t n)
@@ -95,19 +82,7 @@ bool outcome_unpack_partitions(struct slice in, struct result *r)
     if (in.n == 0 || r->type != RESULT_PARTITIONS)
         return in.n == 0;
     struct unpack u = unpack_of(in);
-    uint64_t n = unpack_u64(&u);
-    if (u.failed || n > CATALOGUE_REQUEST_PARTITIONS_MAX)
-        return false;
-    result_partitions_new(r, (size_t)n);
-    for (size_t i = 0; i < n; i++) {
-        struct result_partition *p = &r->partitions.item[i];
-        p->code = (enum err_code)unpack_i32(&u);
-        unpack_text(&u, p->reason, sizeof p->reason);
-        p->leader = unpack_i32(&u);
-        p->leader_epoch = unpack_i32(&u);
-        p->partition_epoch = unpack_i32(&u);
-    }
-    return !u.failed && u.p == u.end;
+    return unpack_outcomes(&u, NULL, r) && unpack_is_done(&u);
 }
 
 bool outcome_recorded(struct catalogue *c, enum request_kind kind, struct slice principal,
@@ -194,11 +169,11 @@ void outcome_request_digest(const struct request *r, uint8_t out[DIGEST_BYTES])
     if (r->kind == REQUEST_SUBJECT)
         add_subject(&b, r->subject);
     if (r->kind == REQUEST_LINK_COMMAND) /* without the secret */
-        link_request_pack(&b, &r->link);
+        pack_request_link(&b, &r->link, VIEW_LEVEL_LAST);
     if (request_is_about_erasure(r))
         add_erasure(&b, &r->erasure);
     if (r->kind == REQUEST_SITE_COMMAND)
-        site_request_pack(&b, &r->site);
+        pack_request_site(&b, &r->site, VIEW_LEVEL_LAST);
     for (size_t i = 0; i < w.credentials_n; i++) { /* a salt differs each time */
         add(&b, w.credential[i].user);
         bytes_add_u8(&b, (uint8_t)(w.credential[i].keys.hash << 1 | w.credential[i].remove));

@@ -13,11 +13,6 @@ void pack_i64(struct bytes *out, int64_t v)
     pack_u64(out, zigzag_encode(v));
 }
 
-void pack_difference(struct bytes *out, int64_t value, int64_t base)
-{
-    pack_i64(out, (int64_t)((uint64_t)value - (uint64_t)base));
-}
-
 void pack_slice(struct bytes *out, struct slice s)
 {
     pack_u64(out, s.p ? s.n + 1 : 0);
@@ -44,18 +39,6 @@ uint64_t unpack_u64(struct unpack *u)
 int64_t unpack_i64(struct unpack *u)
 {
     return zigzag_decode(unpack_u64(u));
-}
-
-int64_t unpack_difference(struct unpack *u, int64_t base)
-{
-    return (int64_t)((uint64_t)base + (uint64_t)unpack_i64(u));
-}
-
-int32_t unpack_i32(struct unpack *u)
-{
-    int64_t v = unpack_i64(u);
-    u->failed |= v < INT32_MIN || v > INT32_MAX;
-    return u->failed ? 0 : (int32_t)v;
 }
 
 bool unpack_bool(struct unpack *u)
@@ -110,11 +93,18 @@ void unpack_text(struct unpack *u, char *to, size_t cap)
     to[s.n] = 0;
 }
 
-void unpack_exactly(struct unpack *u, void *to, size_t n)
+struct slice pack_to_text(struct bytes *packed, struct arena *a)
 {
-    struct slice s = unpack_slice(u);
-    if (s.n != n)
-        u->failed = true;
-    else
-        memcpy(to, s.p, n);
+    struct bytes text = {0};
+    base64url_add(&text, bytes_slice(packed));
+    struct slice copy = arena_copy(a, bytes_slice(&text));
+    bytes_free(&text);
+    bytes_free(packed);
+    return copy;
+}
+
+struct unpack unpack_of_text(struct slice text, uint8_t *room, size_t room_bytes)
+{
+    size_t n = 0;
+    return unpack_of(slice_of(room, base64url_get(text, room, room_bytes, &n) ? n : 0));
 }

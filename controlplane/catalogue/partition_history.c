@@ -1,6 +1,7 @@
 #include "catalogue/partition_history.h"
 
 #include "base/check.h"
+#include "catalogue/values.h"
 #include "catalogue/view.h"
 
 #include <string.h>
@@ -102,44 +103,22 @@ void history_settle(struct history_list *list, int64_t end, int32_t last_epoch)
 
 /* ---- the stored form ---- */
 
-void history_write(struct partition_history h, struct bytes *out)
+void history_write(struct partition_history h, enum view_level level, struct bytes *out)
 {
     bytes_add_str(out, h.refilling ? "R" : "");
-    for (int32_t i = 0; i < h.n; i++) {
-        const struct history_change *c = &h.change[i];
-        bytes_printf(out, "%d:%d:%llu:%lld,", c->leader_epoch, (int)c->cause,
-                     (unsigned long long)c->offset + 1, (long long)c->time_ms);
-    }
-}
-
-/* Takes a decimal number up to `most`, and the separator that follows it. */
-static bool take_field(struct slice *text, uint8_t separator, uint64_t most, uint64_t *out)
-{
-    size_t n = 0;
-    for (*out = 0; n < text->n && text->p[n] >= '0' && text->p[n] <= '9'; n++) {
-        if (*out > most / 10)
-            return false;
-        *out = *out * 10 + (uint64_t)(text->p[n] - '0');
-    }
-    if (n == 0 || n == text->n || text->p[n] != separator || *out > most)
-        return false;
-    *text = slice_of(text->p + n + 1, text->n - n - 1);
-    return true;
+    for (int32_t i = 0; i < h.n; i++)
+        pack_history_change(out, &h.change[i], level);
 }
 
 void history_read(struct slice text, struct history_list *out)
 {
-    uint64_t epoch, cause, offset, time_ms;
-    out->n = 0;
-    out->refilling = text.n > 0 && text.p[0] == 'R';
-    text = out->refilling ? slice_of(text.p + 1, text.n - 1) : text;
-    while (out->n < HISTORY_CHANGES_MAX && !history_is_pending(history_of(out)) &&
-           take_field(&text, ':', INT32_MAX, &epoch) &&
-           take_field(&text, ':', HISTORY_CAUSES - 1, &cause) &&
-           take_field(&text, ':', (uint64_t)INT64_MAX + 1, &offset) &&
-           take_field(&text, ',', INT64_MAX, &time_ms) &&
-           !history_changed_since(history_of(out), (int32_t)epoch))
-        out->change[out->n++] = (struct history_change){
-            (int32_t)epoch, (enum history_cause)cause,
-            offset ? (int64_t)(offset - 1) : HISTORY_OFFSET_PENDING, (int64_t)time_ms};
+    out->refilling = slice_take(&text, "R");
+    struct unpack u = unpack_of(text);
+    for (out->n = 0; out->n < HISTORY_CHANGES_MAX && !history_is_pending(history_of(out));) {
+        struct history_change next = {0};
+        if (!unpack_history_change(&u, NULL, &next) ||
+            history_changed_since(history_of(out), next.leader_epoch))
+            break;
+        out->change[out->n++] = next;
+    }
 }

@@ -5,6 +5,7 @@
 #define CATALOGUE_PARTITION_HISTORY_H
 
 #include "base/bytes.h"
+#include "catalogue/features.h"
 
 enum {
     HISTORY_CHANGES_MAX = 16,    /* for each partition; beyond it the two oldest are merged */
@@ -87,7 +88,7 @@ void history_settle(struct history_list *list, int64_t end, int32_t last_epoch);
 
 /* The stored form is "epoch:cause:offset+1:time," for each change, after an "R" during a refill.
  * Reading accepts any text, and stops at the first change that is malformed or out of order. */
-void history_write(struct partition_history h, struct bytes *out);
+void history_write(struct partition_history h, enum view_level level, struct bytes *out);
 void history_read(struct slice text, struct history_list *out);
 
 #endif

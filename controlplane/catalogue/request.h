@@ -151,7 +151,8 @@ void result_free(struct result *r);
  * request to the controller as the HTTP call that caused it. */
 bool request_can_be_forwarded(const struct request *r);
 /* Decoding checks every length and fails with ERR_INVALID. */
-void request_encode(const struct request *r, struct bytes *out);
+void request_encode(const struct request *r, struct bytes *out); /* for this release */
+void request_encode_at(const struct request *r, enum view_level level, struct bytes *out);
 int request_decode(struct slice in, struct request **out, struct err *err);
 void result_encode(const struct result *r, struct bytes *out);
 int result_decode(enum request_kind kind, struct slice in, struct result **out, struct err *err);

@@ -44,4 +44,16 @@ struct result_wire result_to_wire(const struct result *r);
 /* Sets the type and the typed fields of r. The outcomes of partitions are packed separately. */
 void result_from_wire(struct result *r, enum request_kind kind, const struct result_wire *w);
 
+/* What messages.def encodes. */
+struct request_message {
+    struct request *r;
+    struct request_wire w;
+    struct slice caller;
+};
+struct result_message {
+    struct result *r;
+    struct result_wire w;
+    struct slice partitions;
+};
+
 #endif

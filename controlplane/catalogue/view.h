@@ -60,7 +60,6 @@ struct view_cut {
 
 /* Two replicas each have acknowledged records that the other lacks. The partition has no leader
  * until an operator elects one. */
-#define TOPIC_CONFLICT "~conflict/" /* and the partition: its row, "epoch:node:node:offset," */
 struct view_conflict {
     int32_t leader_epoch; /* in which the partition waits; 0: no conflict */
     int32_t node[2];      /* the last leader, and the replica that disagreed with it */
@@ -84,7 +83,6 @@ struct view_topic {
     struct ladder_name parent;
     struct topic_id id;
     /* The ID before the topic was first restored; otherwise `id`. Its row has it in hexadecimal. */
-#define TOPIC_ORIGIN "~origin"
     struct topic_id origin;
     uint64_t version; /* of this contract or topic: 1, 2, ...; goes on over re-creation */
     bool governed;    /* a contract that is enforced: mode is not off, nor is governance here */

@@ -47,8 +47,9 @@ void decide_bootstrap(struct plan *p)
     for (size_t i = 0; i < n; i++)
         facts_put(&p->facts, &rows[i], 0);
     if (r->bootstrap.is_standby) {
-        struct row site = site_row(
-            &(struct view_site){.status.role = SITE_STANDBY, .changed_ms = r->now_ms}, &p->arena);
+        struct row site =
+            site_row(&(struct view_site){.status.role = SITE_STANDBY, .changed_ms = r->now_ms},
+                     plan_level(p), &p->arena);
         facts_put(&p->facts, &site, 0);
     }
     if (r->bootstrap.await_restore) { /* whichever backup comes first */

@@ -10,7 +10,7 @@ static void put(struct plan *p, struct slice topic_id, int32_t partition,
     struct bytes text = {0};
     if (!view_allows(p->v, FEATURE_HISTORY))
         return;
-    history_write(history_of(list), &text);
+    history_write(history_of(list), plan_level(p), &text);
     struct row r = partition_state_row(topic_id, TOPIC_STATE_HISTORY, partition, bytes_slice(&text),
                                        &p->arena);
     if (text.n > 0)
@@ -153,7 +153,8 @@ void history_retire_epochs(struct plan *p)
 
 void history_note_lost(struct plan *p, enum lost_cause cause, int32_t node)
 {
-    struct row r = lost_history_row((struct lost_history){p->r->now_ms, node, cause}, &p->arena);
+    struct row r = lost_history_row((struct lost_history){p->r->now_ms, node, cause}, plan_level(p),
+                                    &p->arena);
     if (view_allows(p->v, FEATURE_LOST_HISTORY) && p->r->now_ms >= view_lost_history(p->v).time_ms)
         facts_put_any(&p->facts, &r);
 }

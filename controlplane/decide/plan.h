@@ -99,6 +99,12 @@ struct plan {
     const char *about;     /* "the Topic a.b", which a prune deletes; NULL: none */
 };
 
+/* The cluster level after the plan's entry. */
+static inline enum view_level plan_level(const struct plan *p)
+{
+    return p->raised_to > p->v->level ? p->raised_to : p->v->level;
+}
+
 void plan_open(struct plan *p, struct catalogue *c, const struct request *r, struct result *out);
 void plan_close(struct plan *p);
 

@@ -29,7 +29,7 @@ static void send_one(struct member *m, struct ask *a, int32_t controller)
     e->node = controller;
     e->call = MEMBER_REQUEST;
     e->within_ms = left_ms < CALL_MS ? left_ms : CALL_MS;
-    request_encode(a->request, &e->body);
+    request_encode_at(a->request, m->view->level, &e->body);
     m->forwarded++;
 }
 

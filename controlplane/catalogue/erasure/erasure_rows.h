@@ -35,18 +35,17 @@ bool erasure_row_is_valid(const struct row *r);
 
 /* The cells of a row are in the arena. Reading fails if the row is malformed. */
 struct erasure_head erasure_head_of(const struct view_erasure *e);
-struct row erasure_head_row(const struct erasure_head *h, struct arena *a);
+struct row erasure_head_row(const struct erasure_head *h, enum view_level level, struct arena *a);
 bool erasure_head_read(const struct row *r, struct arena *a, struct erasure_head *out);
 /* The step must be the result of erasure_steps_merge. */
 struct row erasure_step_row(const uint8_t key[ERASURE_KEY_BYTES], const struct erasure_step *s,
-                            struct arena *a);
+                            enum view_level level, struct arena *a);
 bool erasure_step_read(const struct row *r, struct arena *a, struct erasure_step *out);
-struct row erasure_confirmation_row(const struct erasure_confirmation *c, struct arena *a);
+struct row erasure_confirmation_row(const struct erasure_confirmation *c, enum view_level level,
+                                    struct arena *a);
 bool erasure_confirmation_read(const struct row *r, struct erasure_confirmation *out);
 struct row erasure_surplus_row(const struct row *step, struct arena *a);
 
-void erasure_request_pack(struct bytes *out, const struct request_erasure *r);
-void erasure_request_unpack(struct unpack *u, struct arena *a, struct request_erasure *r);
 struct erasure_step erasure_request_step(const struct request_erasure *r);
 
 #endif

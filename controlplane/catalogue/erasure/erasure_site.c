@@ -5,6 +5,7 @@
 #include "catalogue/erasure/erasure_list.h"
 #include "catalogue/erasure/erasure_progress.h"
 #include "catalogue/erasure/erasure_view.h"
+#include "catalogue/values.h"
 
 /* The rest follows when the primary has taken these. */
 enum { OFFERED_STEPS_MAX = 200, OFFERED_BYTES_MAX = 1 << 20 };
@@ -101,14 +102,6 @@ struct erasure_site erasure_site_read(const struct view *v, struct slice page)
 /* Small, because the list is made on the data thread, and is much larger than the stored steps. */
 enum { UPDATE_STEPS_MAX = 50, UPDATE_BYTES_MAX = 16 << 10 };
 
-/* A pass sends the erasures that have a step after a sequence. One that gains a step meanwhile is
- * sent again by the next pass. */
-struct update_cursor {
-    int64_t after_sequence, next_sequence; /* of this pass and of the next */
-    int64_t id;                            /* the next erasure; 0: the pass has not begun */
-    uint64_t step;
-};
-
 /* Returns true if the pass is complete. */
 static bool offer_updates(const struct view *v, struct update_cursor *at, struct offer *o)
 {
@@ -128,12 +121,8 @@ static bool offer_updates(const struct view *v, struct update_cursor *at, struct
 void erasure_site_write_updates(const struct view *v, struct slice cursor, struct bytes *out)
 {
     struct unpack u = unpack_of(cursor.n > 0 ? cursor : SLICE_LIT(""));
-    struct update_cursor at;
-    at.after_sequence = unpack_i64(&u);
-    at.next_sequence = unpack_i64(&u);
-    at.id = unpack_i64(&u);
-    at.step = unpack_u64(&u);
-    if (u.failed)
+    struct update_cursor at = {0};
+    if (!unpack_update_cursor(&u, NULL, &at))
         at = (struct update_cursor){0};
     /* A later page may come from a node with an older view. */
     at.next_sequence = min_i64(at.id == 0 ? INT64_MAX : at.next_sequence, view_erasure_sequence(v));
@@ -141,10 +130,7 @@ void erasure_site_write_updates(const struct view *v, struct slice cursor, struc
     if (offer_updates(v, &at, &o))
         at = (struct update_cursor){.after_sequence = at.next_sequence};
     struct bytes next = {0};
-    pack_i64(&next, at.after_sequence);
-    pack_i64(&next, at.next_sequence);
-    pack_i64(&next, at.id);
-    pack_u64(&next, at.step);
+    pack_update_cursor(&next, &at, VIEW_LEVEL_FOURTH);
     pack_slice(out, bytes_slice(&next));
     pack_u64(out, at.after_sequence >= view_erasure_sequence(v));
     if (o.steps > 0)

@@ -15,6 +15,14 @@ struct erasure_site {
 /* At the primary. A malformed page says nothing. */
 struct erasure_site erasure_site_read(const struct view *v, struct slice page);
 
+/* A pass sends the erasures that have a step after a sequence. One that gains a step meanwhile is
+ * sent again by the next pass. */
+struct update_cursor {
+    int64_t after_sequence, next_sequence; /* of this pass and of the next */
+    int64_t id;                            /* the next erasure; 0: the pass has not begun */
+    uint64_t step;
+};
+
 /* At the primary: the erasures that follow the cursor, which is empty at first. */
 void erasure_site_write_updates(const struct view *v, struct slice cursor, struct bytes *out);
 

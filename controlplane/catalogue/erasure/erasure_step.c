@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "catalogue/internal.h"
+#include "catalogue/values.h"
 
 #include <stdlib.h>
 
@@ -83,128 +84,11 @@ const char *erasure_step_problem(const struct erasure_step *s)
     return NULL;
 }
 
-/* --- encoding. Each number of a range is stored as a difference. --- */
-
-void erasure_start_pack(struct bytes *out, struct erasure_start start)
-{
-    pack_i64(out, start.term);
-    pack_i64(out, start.leader_epoch);
-    pack_i64(out, start.offset);
-}
-
-struct erasure_start erasure_start_unpack(struct unpack *u)
-{
-    struct erasure_start start = {.term = unpack_i64(u)};
-    start.leader_epoch = unpack_i32(u);
-    start.offset = unpack_i64(u);
-    return start;
-}
-
-static void pack_partition(struct bytes *out, const struct erasure_partition *p)
-{
-    struct erased_range before = {0};
-    pack_i64(out, p->partition);
-    erasure_start_pack(out, p->start);
-    pack_i64(out, p->end);
-    pack_i64(out, p->records);
-    pack_u64(out, p->range_n);
-    for (size_t i = 0; i < p->range_n; i++) {
-        const struct erased_range *r = &p->range[i];
-        pack_difference(out, r->first, before.last);
-        pack_difference(out, r->last, r->first);
-        pack_difference(out, r->leader_epoch, before.leader_epoch);
-        pack_difference(out, r->min_timestamp, before.max_timestamp);
-        pack_difference(out, r->max_timestamp, r->min_timestamp);
-        before = *r;
-    }
-}
-
-static void unpack_partition(struct unpack *u, struct arena *a, struct erasure_partition *p)
-{
-    struct erased_range before = {0};
-    p->partition = unpack_i32(u);
-    p->start = erasure_start_unpack(u);
-    p->end = unpack_i64(u);
-    p->records = unpack_i64(u);
-    p->range_n = unpack_count(u, SIZE_MAX);
-    struct erased_range *r = p->range_n ? arena_zalloc(a, p->range_n, sizeof *r) : NULL;
-    p->range = r;
-    for (size_t i = 0; i < p->range_n; i++) {
-        r[i].first = unpack_difference(u, before.last);
-        r[i].last = unpack_difference(u, r[i].first);
-        int64_t epoch = unpack_difference(u, before.leader_epoch);
-        u->failed |= epoch < INT32_MIN || epoch > INT32_MAX;
-        r[i].leader_epoch = (int32_t)epoch;
-        r[i].min_timestamp = unpack_difference(u, before.max_timestamp);
-        r[i].max_timestamp = unpack_difference(u, r[i].min_timestamp);
-        before = r[i];
-    }
-}
-
-void erasure_step_pack(struct bytes *out, const struct erasure_step *s)
-{
-    pack_u64(out, s->topics_n);
-    for (size_t i = 0; i < s->topics_n; i++) {
-        const struct erasure_topic *t = &s->topic[i];
-        bool has_origin = memcmp(&t->id, &t->origin, sizeof t->id) != 0;
-        pack_slice(out, slice_of(t->id.bytes, sizeof t->id.bytes));
-        pack_u64(out, has_origin);
-        if (has_origin)
-            pack_slice(out, slice_of(t->origin.bytes, sizeof t->origin.bytes));
-        pack_i64(out, t->created_ms);
-        pack_slice(out, t->name.n ? t->name : SLICE_LIT(""));
-        pack_slice(out, t->subject.n ? t->subject : SLICE_LIT(""));
-        pack_u64(out, t->partitions_n);
-        for (size_t k = 0; k < t->partitions_n; k++)
-            pack_partition(out, &t->partition[k]);
-    }
-    pack_u64(out, s->gaps_n);
-    for (size_t i = 0; i < s->gaps_n; i++) {
-        const struct erasure_gap *g = &s->gap[i];
-        pack_slice(out, g->topic.n ? g->topic : SLICE_LIT(""));
-        pack_i64(out, g->partition);
-        pack_slice(out, g->reason.n ? g->reason : SLICE_LIT(""));
-        pack_i64(out, g->records);
-    }
-}
-
-struct erasure_step erasure_step_unpack(struct unpack *u, struct arena *a)
-{
-    struct erasure_step s = {.topics_n = unpack_count(u, CATALOGUE_TOPICS_MAX)};
-    struct erasure_topic *t = arena_zalloc(a, s.topics_n + 1, sizeof *t);
-    s.topic = t;
-    for (size_t i = 0; i < s.topics_n; i++, t++) {
-        unpack_exactly(u, t->id.bytes, sizeof t->id.bytes);
-        t->origin = t->id;
-        if (unpack_bool(u))
-            unpack_exactly(u, t->origin.bytes, sizeof t->origin.bytes);
-        t->created_ms = unpack_i64(u);
-        t->name = unpack_copy(u, a);
-        t->subject = unpack_copy(u, a);
-        t->partitions_n = unpack_count(u, CATALOGUE_TOPIC_PARTITIONS_MAX);
-        struct erasure_partition *p = arena_zalloc(a, t->partitions_n + 1, sizeof *p);
-        t->partition = p;
-        for (size_t k = 0; k < t->partitions_n; k++)
-            unpack_partition(u, a, &p[k]);
-    }
-    s.gaps_n = unpack_count(u, SIZE_MAX);
-    struct erasure_gap *g = arena_zalloc(a, s.gaps_n + 1, sizeof *g);
-    s.gap = g;
-    for (size_t i = 0; i < s.gaps_n; i++, g++) {
-        g->topic = unpack_copy(u, a);
-        g->partition = unpack_i32(u);
-        g->reason = unpack_copy(u, a);
-        g->records = unpack_i64(u);
-    }
-    return s;
-}
-
 void erasure_step_hash(const struct erasure_step *s, uint8_t out[ERASURE_HASH_BYTES])
 {
     uint8_t digest[DIGEST_BYTES];
     struct bytes packed = {0};
-    pack_i64(&packed, s->time_ms);
-    erasure_step_pack(&packed, s);
+    pack_erasure_step(&packed, s, VIEW_LEVEL_FOURTH);
     digest_of(bytes_slice(&packed), digest);
     memcpy(out, digest, ERASURE_HASH_BYTES);
     bytes_free(&packed);

@@ -1,4 +1,4 @@
-/* One step of an erasure: its validation, its encoding, and the merging of several. */
+/* One step of an erasure: its validation, its hash, and the merging of several. */
 #ifndef CATALOGUE_ERASURE_STEP_H
 #define CATALOGUE_ERASURE_STEP_H
 
@@ -9,7 +9,7 @@ enum { ERASURE_HASH_BYTES = 12 };
 
 /* Borrows its arrays. */
 struct erasure_step {
-    int64_t time_ms, sequence; /* neither is packed */
+    int64_t time_ms, sequence; /* the sequence is not packed */
     const struct erasure_topic *topic;
     size_t topics_n;
     const struct erasure_gap *gap;
@@ -22,9 +22,7 @@ int64_t erasure_topic_records(const struct erasure_topic *t);
 const char *erasure_step_problem(const struct erasure_step *s);
 bool erasure_reference_is_valid(struct slice reference);
 
-void erasure_step_pack(struct bytes *out, const struct erasure_step *s);
-struct erasure_step erasure_step_unpack(struct unpack *u, struct arena *a);
-/* Identifies a merged step within its erasure, in every cluster. */
+/* Identifies a merged step within its erasure, in every cluster and at every level. */
 void erasure_step_hash(const struct erasure_step *s, uint8_t out[ERASURE_HASH_BYTES]);
 
 /* Returns the union of valid steps, sorted and copied into the arena, with their highest time and
@@ -33,9 +31,6 @@ void erasure_step_hash(const struct erasure_step *s, uint8_t out[ERASURE_HASH_BY
 struct erasure_step erasure_steps_merge(const struct erasure_step *step, size_t n, struct arena *a);
 /* Sets the members of an erasure that follow from its merged steps, which it then borrows. */
 void erasure_take_steps(struct view_erasure *e, const struct erasure_step *merged, size_t steps);
-
-void erasure_start_pack(struct bytes *out, struct erasure_start start);
-struct erasure_start erasure_start_unpack(struct unpack *u);
 
 /* Is each range of `some` also one of `all`? Both are merged. */
 bool erased_ranges_include(const struct erasure_partition *all,

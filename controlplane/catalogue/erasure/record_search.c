@@ -4,6 +4,7 @@
 #include "base/compare.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "catalogue/values.h"
 
 #include <stdlib.h>
 
@@ -197,4 +198,28 @@ void search_report_free(struct search_report *r)
         search_finding_free(&r->item[i].found);
     mem_free(r->item);
     *r = (struct search_report){0};
+}
+
+void record_search_encode(const struct record_search *s, struct bytes *out)
+{
+    pack_record_search(out, s, VIEW_LEVEL_FOURTH);
+}
+
+void record_search_decode(struct unpack *u, struct record_search *out)
+{
+    *out = (struct record_search){0};
+    (void)unpack_record_search(u, NULL, out);
+}
+
+void search_report_encode(const struct search_report *r, struct bytes *out)
+{
+    pack_search_report(out, r, VIEW_LEVEL_FOURTH);
+}
+
+void search_report_decode(struct unpack *u, size_t places_n, struct search_report *out)
+{
+    *out = (struct search_report){0};
+    if (unpack_search_report(u, NULL, out))
+        u->failed = out->stop.place + 1 > places_n ||
+                    (out->n > 0 && out->item[out->n - 1].place >= places_n);
 }

@@ -130,8 +130,7 @@ struct search_report {
 };
 void search_report_free(struct search_report *r);
 
-/* record_search_code.c. Decoding is safe on any bytes, and sets u->failed; free the result anyway.
- */
+/* Decoding is safe on any bytes, and sets u->failed; free the result anyway. */
 void record_search_encode(const struct record_search *s, struct bytes *out);
 void record_search_decode(struct unpack *u, struct record_search *out);
 void search_report_encode(const struct search_report *r, struct bytes *out);

@@ -1,7 +1,8 @@
 #include "catalogue/links/link_rows.h"
 
-#include "base/codec.h"
+#include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/values.h"
 #include "policy/limits.h"
 
 enum { PACKED_MAX_BYTES = 256 };
@@ -12,54 +13,37 @@ struct leaf_link {
     struct partition_link partition[];
 };
 
-/* Frees `packed`. */
-static struct slice text_of(struct bytes *packed, struct arena *a)
-{
-    struct bytes text = {0};
-    base64url_add(&text, bytes_slice(packed));
-    struct slice value = arena_copy(a, bytes_slice(&text));
-    bytes_free(packed);
-    bytes_free(&text);
-    return value;
-}
-
-struct row link_topic_row(const struct topic_id *topic, const struct topic_link *l, struct arena *a)
+struct row link_topic_row(const struct topic_id *topic, const struct topic_link *l,
+                          enum view_level level, struct arena *a)
 {
     struct bytes packed = {0};
-    pack_slice(&packed, l->link);
-    pack_i64(&packed, l->changed_ms);
-    pack_slice(&packed, slice_of(l->source_id, sizeof l->source_id));
-    link_status_pack(&packed, &l->status);
-    return topic_state_row(topic_id_slice(topic), TOPIC_STATE_LINK_STATUS, text_of(&packed, a));
+    pack_topic_link(&packed, l, level);
+    ASSERT(packed.n <= PACKED_MAX_BYTES);
+    return topic_state_row(topic_id_slice(topic), TOPIC_STATE_LINK_STATUS,
+                           pack_to_text(&packed, a));
 }
 
 struct row link_partition_row(const struct topic_id *topic, int32_t partition,
-                              const struct partition_link *state, struct arena *a)
+                              const struct partition_link *state, enum view_level level,
+                              struct arena *a)
 {
     struct bytes packed = {0};
-    link_partition_pack(&packed, state);
+    pack_partition_link(&packed, state, level);
+    ASSERT(packed.n <= PACKED_MAX_BYTES);
     return partition_state_row(topic_id_slice(topic), TOPIC_STATE_LINK, partition,
-                               text_of(&packed, a), a);
-}
-
-static struct unpack open_text(struct slice text, uint8_t packed[PACKED_MAX_BYTES])
-{
-    size_t n = 0;
-    bool is_valid = base64url_get(text, packed, PACKED_MAX_BYTES, &n);
-    return unpack_of(slice_of(packed, is_valid ? n : 0));
+                               pack_to_text(&packed, a), a);
 }
 
 static bool read_topic(struct slice text, uint8_t room[POLICY_NAME_MAX], struct topic_link *out)
 {
     uint8_t packed[PACKED_MAX_BYTES];
-    struct unpack u = open_text(text, packed);
-    struct slice name = unpack_slice(&u);
-    if (name.n > POLICY_NAME_MAX)
+    struct unpack u = unpack_of_text(text, packed, sizeof packed);
+    struct topic_link l = {.partition = out->partition, .partitions_n = out->partitions_n};
+    (void)unpack_topic_link(&u, NULL, &l);
+    if (l.link.n > POLICY_NAME_MAX)
         return false;
-    out->link = slice_of(name.n ? memcpy(room, name.p, name.n) : room, name.n);
-    out->changed_ms = unpack_i64(&u);
-    unpack_exactly(&u, out->source_id, sizeof out->source_id);
-    out->status = link_status_unpack(&u);
+    l.link.p = l.link.n ? memcpy(room, l.link.p, l.link.n) : room;
+    *out = l;
     return !u.failed;
 }
 
@@ -71,9 +55,9 @@ bool link_topic_read(struct slice text, struct arena *a, struct topic_link *out)
 bool link_partition_read(struct slice text, struct partition_link *out)
 {
     uint8_t packed[PACKED_MAX_BYTES];
-    struct unpack u = open_text(text, packed);
-    *out = link_partition_unpack(&u);
-    return !u.failed;
+    struct unpack u = unpack_of_text(text, packed, sizeof packed);
+    *out = (struct partition_link){0};
+    return unpack_partition_link(&u, NULL, out);
 }
 
 static void attach(struct leaf_topic *leaf, const struct leaf_link *from)

@@ -7,20 +7,12 @@
 #include "catalogue/links/links.h"
 #include "catalogue/pack.h"
 
-/* link_code.c */
-void link_status_pack(struct bytes *out, const struct link_status *s);
-struct link_status link_status_unpack(struct unpack *u);
-void link_partition_pack(struct bytes *out, const struct partition_link *row);
-struct partition_link link_partition_unpack(struct unpack *u);
-/* The part of a request that has no field in the form of release 0.1.0. */
-void link_request_pack(struct bytes *out, const struct request_link *l);
-void link_request_unpack(struct unpack *u, struct arena *a, struct request_link *l);
-
 /* link_rows.c. The revision of a topic's row is topic_link.version. */
 struct row link_topic_row(const struct topic_id *topic, const struct topic_link *l,
-                          struct arena *a);
+                          enum view_level level, struct arena *a);
 struct row link_partition_row(const struct topic_id *topic, int32_t partition,
-                              const struct partition_link *state, struct arena *a);
+                              const struct partition_link *state, enum view_level level,
+                              struct arena *a);
 /* These read the value of such a row, and return false if it is malformed. */
 bool link_topic_read(struct slice text, struct arena *a, struct topic_link *out);
 bool link_partition_read(struct slice text, struct partition_link *out);

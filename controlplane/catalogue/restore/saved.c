@@ -167,7 +167,7 @@ static void put_identity(struct json_writer *w, const struct view_topic *t)
     json_end_array(w);
 }
 
-static void put_link(struct json_writer *w, const struct view_topic *t)
+static void put_link(struct json_writer *w, enum view_level level, const struct view_topic *t)
 {
     struct arena a;
     if (!t->link)
@@ -175,9 +175,9 @@ static void put_link(struct json_writer *w, const struct view_topic *t)
     arena_init(&a, 0);
     json_name(w, "link");
     json_begin_array(w);
-    json_put_string(w, link_topic_row(&t->id, t->link, &a).cell[CONFIG_VALUE].b);
+    json_put_string(w, link_topic_row(&t->id, t->link, level, &a).cell[CONFIG_VALUE].b);
     for (int32_t k = 0; k < t->link->partitions_n; k++) {
-        struct row r = link_partition_row(&t->id, k, &t->link->partition[k], &a);
+        struct row r = link_partition_row(&t->id, k, &t->link->partition[k], level, &a);
         json_put_string(w, r.cell[CONFIG_VALUE].b);
     }
     json_end_array(w);
@@ -210,7 +210,7 @@ static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const
             json_member_int(w, "partitions", t->partitions_n);
             json_member_int(w, "replicas", partition_replicas_wanted(&t->partition[0]));
             put_identity(w, t);
-            put_link(w, t);
+            put_link(w, cat_view(c)->level, t);
             json_member_bool(w, ORIGIN_SAVED, view_topic_comes_from_earlier(cat_view(c), t));
         }
         put_webhook_origin(w, cat_view(c), &r);

@@ -99,6 +99,10 @@ void leaf_proposal_unref(const void *proposal);
 /* ":context:name", as stored in rows. */
 struct slice subject_key(struct slice context, struct slice name, struct arena *a);
 void subject_split(struct slice key, struct slice *context, struct slice *name);
+struct reference_list {
+    const struct view_reference *item;
+    size_t n;
+};
 /* Convert references to and from their form in rows. Unpacking returns false if they are
  * malformed. */
 void references_pack(const struct view_reference *refs, size_t n, struct bytes *out);

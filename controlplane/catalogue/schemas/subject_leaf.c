@@ -2,8 +2,8 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/pack.h"
 #include "catalogue/schemas/subject.h"
+#include "catalogue/values.h"
 
 #include <stdatomic.h>
 
@@ -46,14 +46,8 @@ struct slice subject_touched(const struct row *r, enum registry_kind *kind,
 
 void references_pack(const struct view_reference *refs, size_t n, struct bytes *out)
 {
-    if (n == 0)
-        return;
-    pack_u64(out, n);
-    for (size_t i = 0; i < n; i++) {
-        pack_slice(out, refs[i].name);
-        pack_slice(out, refs[i].subject);
-        pack_i64(out, refs[i].version);
-    }
+    if (n > 0)
+        pack_references(out, &(struct reference_list){refs, n}, VIEW_LEVEL_FOURTH);
 }
 
 size_t references_count(struct slice packed)
@@ -67,13 +61,9 @@ bool references_unpack(struct slice packed, struct view_reference *out, size_t n
     struct unpack u = unpack_of(packed);
     if (packed.n == 0)
         return n == 0;
-    unpack_count(&u, CATALOGUE_REFERENCES_MAX);
-    for (size_t i = 0; i < n; i++) {
-        out[i].name = unpack_slice(&u);
-        out[i].subject = unpack_slice(&u);
-        out[i].version = unpack_i32(&u);
-    }
-    return !u.failed && u.p == u.end;
+    for (size_t i = 0; i < n; i++)
+        out[i] = (struct view_reference){0};
+    return unpack_references(&u, NULL, &(struct reference_list){out, n}) && unpack_is_done(&u);
 }
 
 /* --- schemas -------------------------------------------------------------------------------------

@@ -1,7 +1,7 @@
 #include "catalogue/standby/audit_copies.h"
 
 #include "catalogue/links/link_rows.h"
-#include "catalogue/pack.h"
+#include "catalogue/values.h"
 
 #include <stdio.h>
 
@@ -39,28 +39,23 @@ const struct audit_copy *audit_copies_find(const struct audit_copies *all, struc
     return NULL;
 }
 
-void audit_copies_pack(const struct audit_copies *all, struct bytes *out)
+void audit_copies_pack(const struct audit_copies *all, enum view_level level, struct bytes *out)
 {
-    for (const struct audit_copy *copy = all->copy; copy < all->copy + all->n; copy++) {
-        pack_slice(out, slice_str(copy->cluster_id));
-        pack_u64(out, copy->head.seq);
-        pack_slice(out, slice_of(copy->head.hash, sizeof copy->head.hash));
-        pack_i64(out, copy->time_ms);
-        pack_u64(out, copy->version);
-    }
+    for (size_t i = 0; i < all->n; i++)
+        pack_audit_copy(out, &all->copy[i], level);
 }
 
 static bool unpack_copies(struct unpack u, struct audit_copies *out)
 {
     out->n = 0;
     while (!u.failed && u.p != u.end) {
-        struct audit_copy *copy = audit_copies_add(out, unpack_slice(&u));
+        struct audit_copy stored = {0};
+        (void)unpack_audit_copy(&u, NULL, &stored);
+        struct audit_copy *copy = audit_copies_add(out, slice_str(stored.cluster_id));
         if (!copy)
             return false;
-        copy->head.seq = unpack_u64(&u);
-        unpack_exactly(&u, copy->head.hash, sizeof copy->head.hash);
-        copy->time_ms = unpack_i64(&u);
-        copy->version = unpack_u64(&u);
+        memcpy(stored.name, copy->name, sizeof stored.name);
+        *copy = stored;
     }
     return !u.failed;
 }
@@ -107,20 +102,14 @@ bool audit_cursor_unpack(struct slice in, struct slice *cluster_id, struct audit
 
 void audit_page_pack(const struct audit_page *page, struct bytes *out)
 {
-    pack_u64(out, page->copy);
-    pack_slice(out, page->cluster_id);
-    pack_u64(out, page->first_seq);
-    pack_slice(out, page->lines);
+    pack_audit_page(out, page, VIEW_LEVEL_FOURTH);
 }
 
 bool audit_page_unpack(struct slice in, struct audit_page *out)
 {
     struct unpack u = unpack_of(in);
-    out->copy = (size_t)unpack_u64(&u);
-    out->cluster_id = unpack_slice(&u);
-    out->first_seq = unpack_u64(&u);
-    out->lines = unpack_slice(&u);
-    return !u.failed && out->lines.n > 0 && out->lines.p[out->lines.n - 1] == '\n';
+    *out = (struct audit_page){0};
+    return unpack_audit_page(&u, NULL, out);
 }
 
 void catalogue_audit_page(struct catalogue *c, struct bytes *out)

@@ -4,6 +4,7 @@
 #define CATALOGUE_AUDIT_COPIES_H
 
 #include "audit/lines.h"
+#include "catalogue/features.h"
 
 struct catalogue;
 struct view;
@@ -31,7 +32,7 @@ struct audit_copies {
 
 void view_audit_copies(const struct view *v, struct audit_copies *out);
 void catalogue_audit_copies(struct catalogue *c, struct audit_copies *out);
-void audit_copies_pack(const struct audit_copies *all, struct bytes *out);
+void audit_copies_pack(const struct audit_copies *all, enum view_level level, struct bytes *out);
 /* Returns NULL if the list is full, or if the ID cannot be the name of a directory. */
 struct audit_copy *audit_copies_add(struct audit_copies *all, struct slice cluster_id);
 const struct audit_copy *audit_copies_find(const struct audit_copies *all, struct slice name);

@@ -43,7 +43,7 @@ static bool settle_history(struct exporting *x, struct slice *text)
     history_read(*text, &list);
     list.n -= history_is_pending(history_of(&list));
     list.refilling = false;
-    history_write(history_of(&list), &settled);
+    history_write(history_of(&list), x->v->level, &settled);
     *text = arena_copy(&x->c->scratch, bytes_slice(&settled));
     bytes_free(&settled);
     return list.n > 0;

@@ -30,7 +30,7 @@ void view_put_site_histories(const struct view *v, struct json_writer *w)
         json_begin_array(w);
         for (int32_t k = 0; k < t->partitions_n; k++) {
             bytes_clear(&text);
-            history_write(view_history(t, k), &text);
+            history_write(view_history(t, k), VIEW_LEVEL_FOURTH, &text);
             json_put_cstr(w, bytes_cstr(&text));
         }
         json_end_array(w);

@@ -3,7 +3,7 @@
 #include "catalogue/standby/site_page.h"
 
 #include "catalogue/internal.h"
-#include "catalogue/pack.h"
+#include "catalogue/values.h"
 
 #include <inttypes.h>
 
@@ -18,31 +18,14 @@ struct site_cursor site_cursor_first(const struct view *standby)
 
 void site_cursor_write(const struct site_cursor *c, struct bytes *out)
 {
-    pack_u64(out, c->base_version);
-    pack_u64(out, c->pages);
-    pack_u64(out, c->version);
-    pack_u64(out, c->lineage);
-    pack_slice(out, c->scanned.n ? c->scanned : SLICE_NULL);
-    pack_u64(out, c->after_version);
-    pack_u64(out, c->notes);
-}
-
-static void unpack_cursor(struct unpack *u, struct site_cursor *c)
-{
-    c->base_version = unpack_u64(u);
-    c->pages = unpack_u64(u);
-    c->version = unpack_u64(u);
-    c->lineage = unpack_u64(u);
-    c->scanned = unpack_slice(u);
-    c->after_version = unpack_u64(u);
-    c->notes = unpack_u64(u);
+    pack_site_cursor(out, c, VIEW_LEVEL_FOURTH);
 }
 
 bool site_cursor_read(struct slice in, struct site_cursor *out)
 {
     struct unpack u = unpack_of(in);
-    unpack_cursor(&u, out);
-    return !u.failed && u.p == u.end;
+    *out = (struct site_cursor){0};
+    return unpack_site_cursor(&u, NULL, out) && unpack_is_done(&u);
 }
 
 uint64_t site_cursor_hash(const struct site_cursor *c)
@@ -59,16 +42,7 @@ void site_page_write(const struct site_page *page, struct bytes *out)
     static const uint8_t no_digest[DIGEST_BYTES];
     size_t at = out->n;
     bytes_add(out, no_digest, sizeof no_digest);
-    pack_u64(out, page->level);
-    pack_slice(out, page->cluster_id);
-    pack_i64(out, page->term);
-    pack_u64(out, page->is_from_primary);
-    pack_u64(out, page->went_back);
-    pack_u64(out, page->is_full);
-    pack_u64(out, page->is_last);
-    pack_u64(out, page->follows);
-    site_cursor_write(&page->next, out);
-    pack_slice(out, page->rows);
+    pack_site_page(out, page, (enum view_level)page->level);
     digest_of(slice_from(bytes_slice(out), at + DIGEST_BYTES), out->p + at);
 }
 
@@ -83,17 +57,7 @@ static bool unpack_page(struct slice in, struct site_page *page)
     if (memcmp(digest, in.p, sizeof digest) != 0)
         return false;
     struct unpack u = unpack_of(slice_from(in, DIGEST_BYTES));
-    page->level = unpack_u64(&u);
-    page->cluster_id = unpack_slice(&u);
-    page->term = unpack_i64(&u);
-    page->is_from_primary = unpack_bool(&u);
-    page->went_back = unpack_bool(&u);
-    page->is_full = unpack_bool(&u);
-    page->is_last = unpack_bool(&u);
-    page->follows = unpack_u64(&u);
-    unpack_cursor(&u, &page->next);
-    page->rows = unpack_slice(&u);
-    return !u.failed && u.p == u.end && page->term <= INT32_MAX;
+    return unpack_site_page(&u, NULL, page) && unpack_is_done(&u);
 }
 
 const char *site_page_read(const struct view *standby, struct slice in, struct site_page *out,

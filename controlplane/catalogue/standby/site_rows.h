@@ -6,11 +6,8 @@
 #include "catalogue/pack.h"
 
 /* With s->version 0, the status counts as changed by the entry that writes the row. */
-struct row site_row(const struct view_site *s, struct arena *a);
+struct row site_row(const struct view_site *s, enum view_level level, struct arena *a);
 struct view_site site_read(struct catalogue *c);
-
-void site_request_pack(struct bytes *out, const struct request_site *s);
-void site_request_unpack(struct unpack *u, struct arena *a, struct request_site *s);
 
 /* Might another site copy this catalogue? */
 bool view_has_partner(const struct view *v);

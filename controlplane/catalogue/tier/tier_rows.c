@@ -2,8 +2,9 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/values.h"
 
-enum { PACKED_MAX_BYTES = 192 }; /* 15 varints and a digest */
+enum { PACKED_MAX_BYTES = sizeof(struct partition_tier) * 4 / 3 }; /* varints add a quarter */
 
 struct part_purges {
     _Atomic uint32_t refs;
@@ -19,75 +20,14 @@ struct partition_tier view_tier(const struct view_topic *t, int32_t partition)
     return has ? t->tier[partition] : (struct partition_tier){0};
 }
 
-void tier_pack(struct bytes *out, const struct partition_tier *row)
-{
-    pack_u64(out, row->version);
-    pack_i64(out, row->start);
-    pack_i64(out, row->end);
-    pack_i64(out, row->last_epoch);
-    pack_i64(out, row->size_bytes);
-    pack_i64(out, row->objects);
-    pack_i64(out, row->newest_ms);
-    pack_i64(out, row->oldest_end);
-    pack_i64(out, row->oldest_bytes);
-    pack_i64(out, row->oldest_ms);
-    pack_u64(out, row->root.size_bytes);
-    pack_i64(out, row->root.leader_epoch);
-    pack_u64(out, row->root.version);
-    pack_slice(out, slice_of(row->root.digest, sizeof row->root.digest));
-    pack_i64(out, row->erased);
-    pack_i64(out, row->swept);
-}
-
-struct partition_tier tier_unpack(struct unpack *u)
-{
-    struct partition_tier row = {0};
-    row.version = unpack_u64(u);
-    row.start = unpack_i64(u);
-    row.end = unpack_i64(u);
-    row.last_epoch = unpack_i32(u);
-    row.size_bytes = unpack_i64(u);
-    row.objects = unpack_i64(u);
-    row.newest_ms = unpack_i64(u);
-    row.oldest_end = unpack_i64(u);
-    row.oldest_bytes = unpack_i64(u);
-    row.oldest_ms = unpack_i64(u);
-    uint64_t root_bytes = unpack_u64(u);
-    u->failed |= root_bytes > UINT32_MAX;
-    row.root.size_bytes = (uint32_t)root_bytes;
-    row.root.leader_epoch = unpack_i32(u);
-    row.root.version = unpack_u64(u);
-    unpack_exactly(u, row.root.digest, sizeof row.root.digest);
-    row.erased = unpack_i64(u);
-    row.swept = unpack_i64(u);
-    return row;
-}
-
 struct row tier_row(const struct view_topic *t, int32_t partition,
-                    const struct partition_tier *state, struct arena *a)
+                    const struct partition_tier *state, enum view_level level, struct arena *a)
 {
-    struct row r =
-        partition_state_row(topic_id_slice(&t->id), TOPIC_STATE_TIER, partition, SLICE_NULL, a);
-    struct bytes packed = {0}, text = {0};
-    if (!state)
-        return r;
-    tier_pack(&packed, state);
-    base64url_add(&text, bytes_slice(&packed));
-    r.cell[CONFIG_VALUE].b = arena_copy(a, bytes_slice(&text));
-    bytes_free(&packed);
-    bytes_free(&text);
-    return r;
-}
-
-static struct partition_tier row_of_text(struct slice text)
-{
-    uint8_t packed[PACKED_MAX_BYTES];
-    size_t n = 0;
-    if (text.n == 0 || !base64url_get(text, packed, sizeof packed, &n))
-        return (struct partition_tier){0};
-    struct unpack u = unpack_of(slice_of(packed, n));
-    struct partition_tier row = tier_unpack(&u);
-    return u.failed ? (struct partition_tier){0} : row;
+    struct bytes packed = {0};
+    if (state)
+        pack_partition_tier(&packed, state, level);
+    return partition_state_row(topic_id_slice(&t->id), TOPIC_STATE_TIER, partition,
+                               pack_to_text(&packed, a), a);
 }
 
 void tier_set(struct leaf_topic *leaf, int32_t partition, struct slice text)
@@ -96,7 +36,11 @@ void tier_set(struct leaf_topic *leaf, int32_t partition, struct slice text)
         return;
     if (!leaf->tier)
         leaf->v.tier = leaf->tier = mem_zalloc((size_t)leaf->v.partitions_n, sizeof *leaf->tier);
-    leaf->tier[partition] = row_of_text(text);
+    uint8_t packed[PACKED_MAX_BYTES];
+    struct unpack u = unpack_of_text(text, packed, sizeof packed);
+    struct partition_tier row = {0};
+    leaf->tier[partition] =
+        unpack_partition_tier(&u, NULL, &row) ? row : (struct partition_tier){0};
 }
 
 void tier_settle(struct leaf_topic *leaf)

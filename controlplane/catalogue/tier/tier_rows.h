@@ -8,12 +8,9 @@
 
 enum { TIER_ROW_MAX_BYTES = 384 }; /* in the database, with its key and its page's free space */
 
-void tier_pack(struct bytes *out, const struct partition_tier *row);
-struct partition_tier tier_unpack(struct unpack *u);
-
 /* The row borrows from the topic and the arena. With `state` NULL, it has only its key. */
 struct row tier_row(const struct view_topic *t, int32_t partition,
-                    const struct partition_tier *state, struct arena *a);
+                    const struct partition_tier *state, enum view_level level, struct arena *a);
 /* Sets a partition's row in a leaf that is not published yet. An empty text removes it. */
 void tier_set(struct leaf_topic *leaf, int32_t partition, struct slice text);
 /* Frees the leaf's array if no row is left. */

@@ -105,7 +105,8 @@ struct catalogue;
 struct part_webhooks;
 
 /* The content of the webhook's row. */
-struct slice webhook_state_encode(const struct view_webhook *w, struct arena *a);
+struct slice webhook_state_encode(const struct view_webhook *w, enum view_level level,
+                                  struct arena *a);
 struct part_webhooks *part_webhooks_make(struct catalogue *c);
 struct part_webhooks *part_webhooks_ref(struct part_webhooks *p); /* NULL is allowed */
 void part_webhooks_unref(struct part_webhooks *p);                /* likewise */

@@ -46,7 +46,7 @@ void erasure_raise_id(struct plan *p, int64_t next)
 
 void erasure_put_head(struct plan *p, const struct erasure_head *head)
 {
-    put_if_unchanged(p, erasure_head_row(head, &p->arena));
+    put_if_unchanged(p, erasure_head_row(head, plan_level(p), &p->arena));
 }
 
 bool erasure_put_step(struct plan *p, const uint8_t key[ERASURE_KEY_BYTES],
@@ -54,7 +54,7 @@ bool erasure_put_step(struct plan *p, const uint8_t key[ERASURE_KEY_BYTES],
 {
     step.sequence = erasure_next_sequence(p);
     step = erasure_steps_merge(&step, 1, &p->arena);
-    struct row r = erasure_step_row(key, &step, &p->arena);
+    struct row r = erasure_step_row(key, &step, plan_level(p), &p->arena);
     if (rows_rev(&p->c->rows, &r) || map_put(&p->marks, r.cell[META_NAME].b, p))
         return false;
     facts_put(&p->facts, &r, 0);
@@ -397,7 +397,7 @@ void decide_erasure_confirm(struct plan *p)
     if (view_erasures_n(p->v) == 0 || asked->sequence == c.sequence[part])
         return;
     c.sequence[part] = asked->sequence;
-    put_if_unchanged(p, erasure_confirmation_row(&c, &p->arena));
+    put_if_unchanged(p, erasure_confirmation_row(&c, plan_level(p), &p->arena));
     if (n)
         p->target = slice_str(arena_printf(&p->arena, "Node/%d", n->id));
     bytes_printf(&p->detail, ",\"part\":\"%s\"", is_standby ? "standby" : erasure_part_name(part));

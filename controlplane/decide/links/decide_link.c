@@ -52,7 +52,8 @@ static void put_item(struct plan *p, const struct view_topic *t,
 {
     for (size_t i = 0; i < item->rows_n; i++) {
         int32_t number = item->row[i].partition;
-        struct row r = link_partition_row(&t->id, number, &item->row[i].row, &p->arena);
+        struct row r =
+            link_partition_row(&t->id, number, &item->row[i].row, plan_level(p), &p->arena);
         struct row partition = row_new(TABLE_PARTITION);
         partition.cell[PARTITION_TOPIC].b = r.cell[CONFIG_TOPIC].b;
         partition.cell[PARTITION_NUMBER].i = number;
@@ -64,7 +65,7 @@ static void put_item(struct plan *p, const struct view_topic *t,
         status.is_forced = t->link->status.is_forced && status.state != LINK_STOPPED;
         link_put_status(p, t, status);
     } else if (item->rows_n) {
-        struct row status = link_topic_row(&t->id, t->link, &p->arena);
+        struct row status = link_topic_row(&t->id, t->link, plan_level(p), &p->arena);
         facts_check(&p->facts, &status, t->link->version);
     }
 }

@@ -10,7 +10,7 @@
 
 void link_put(struct plan *p, const struct topic_id *topic, const struct topic_link *l)
 {
-    struct row r = link_topic_row(topic, l, &p->arena);
+    struct row r = link_topic_row(topic, l, plan_level(p), &p->arena);
     facts_put(&p->facts, &r, l->version);
 }
 
@@ -201,10 +201,10 @@ void link_topic_removed(struct plan *p, const struct view_topic *t)
 {
     if (!t->link)
         return;
-    struct row r = link_topic_row(&t->id, t->link, &p->arena);
+    struct row r = link_topic_row(&t->id, t->link, plan_level(p), &p->arena);
     facts_delete(&p->facts, &r, t->link->version);
     for (int32_t i = 0; i < t->link->partitions_n; i++) {
-        r = link_partition_row(&t->id, i, &t->link->partition[i], &p->arena);
+        r = link_partition_row(&t->id, i, &t->link->partition[i], plan_level(p), &p->arena);
         facts_delete_any(&p->facts, &r);
     }
 }
@@ -219,7 +219,7 @@ void link_history_changed(struct plan *p, const struct view_topic *t, int32_t pa
         return;
     row.version++; /* a promotion that has read the previous end must read it again */
     row.end_offset = loses_copies ? offset : row.end_offset;
-    struct row r = link_partition_row(&t->id, partition, &row, &p->arena);
+    struct row r = link_partition_row(&t->id, partition, &row, plan_level(p), &p->arena);
     facts_put_any(&p->facts, &r);
     const char *mark = arena_printf(&p->arena, "~forced/%.*s", SLICE_FMT(t->name));
     if (!loses_copies || map_put(&p->marks, slice_str(mark), p))

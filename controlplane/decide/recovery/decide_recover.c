@@ -216,7 +216,7 @@ static void put_topic(struct plan *p, const struct view_topic *t, struct tally *
         int32_t had = partition_replicas_wanted(&t->partition[k]);
         facts_put_any(&p->facts, &row);
         if (x.tier.version != view_tier(t, k).version) {
-            row = tier_row(t, k, &x.tier, &p->arena);
+            row = tier_row(t, k, &x.tier, plan_level(p), &p->arena);
             facts_put_any(&p->facts, &row);
         }
         /* Also where a survivor was in sync: its catalogue may be older than the failure. */

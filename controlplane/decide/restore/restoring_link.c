@@ -57,7 +57,7 @@ bool restore_link(struct restoring *x, const struct view_topic *t, const char **
         } else if (end == 0 && l.status.state < LINK_PROMOTED) {
             continue; /* the copy begins again */
         }
-        struct row r = link_partition_row(&t->id, k, &row, &x->p->arena);
+        struct row r = link_partition_row(&t->id, k, &row, plan_level(x->p), &x->p->arena);
         if (row.version)
             facts_put_any(&x->p->facts, &r);
     }

@@ -50,7 +50,7 @@ static bool extend_copy(struct plan *p, struct audit_copy *copy, struct slice li
 static void put_copies(struct plan *p, const struct audit_copies *all)
 {
     struct bytes packed = {0};
-    audit_copies_pack(all, &packed);
+    audit_copies_pack(all, plan_level(p), &packed);
     struct row heads = link_meta_row(META_KEY_LINK_AUDIT, SLICE_LIT(AUDIT_COPIES_ROW),
                                      bytes_slice(&packed), &p->arena);
     struct row page = meta_row(META_KEY_AUDIT_PAGE, 0, p->r->name);

@@ -33,7 +33,7 @@ static void put_status(struct plan *p, struct site_status status, bool keeps_cop
     site.status = status;
     site.version = 0;
     site.changed_ms = p->r->now_ms;
-    struct row r = site_row(&site, &p->arena);
+    struct row r = site_row(&site, plan_level(p), &p->arena);
     facts_put(&p->facts, &r, rows_rev(&p->c->rows, &r));
     const char *fields = arena_printf(
         &p->arena,

@@ -61,7 +61,7 @@ static void forget_copy(struct plan *p)
 {
     struct view_site site = p->v->site;
     site.copied_version = site.copied_lineage = 0;
-    struct row row = site_row(&site, &p->arena);
+    struct row row = site_row(&site, plan_level(p), &p->arena);
     facts_put_any(&p->facts, &row);
 }
 

@@ -231,7 +231,7 @@ static bool finish(struct importing *x)
     site.copied_version = page->next.version;
     site.copied_lineage = page->next.lineage;
     site.copied_from = hash_bytes(page->cluster_id, 0);
-    struct row r = site_row(&site, &p->arena);
+    struct row r = site_row(&site, plan_level(p), &p->arena);
     facts_put_any(&p->facts, &r);
     r = meta_row(META_KEY_REWOUND, 0, SLICE_LIT(""));
     if (x->rewinds || (x->renames && p->facts.ops_n > RENAMING_WRITES_MAX))

@@ -35,7 +35,8 @@ static void put_item(struct plan *p, const struct view_topic *t,
                      const struct request_tier_item *item)
 {
     struct row partition = row_new(TABLE_PARTITION), topic = row_new(TABLE_TOPIC);
-    struct row r = tier_row(t, item->partition, item->removes ? NULL : &item->row, &p->arena);
+    struct row r =
+        tier_row(t, item->partition, item->removes ? NULL : &item->row, plan_level(p), &p->arena);
     uint64_t rev = rows_rev(&p->c->rows, &r);
     partition.cell[PARTITION_TOPIC].b = r.cell[CONFIG_TOPIC].b;
     partition.cell[PARTITION_NUMBER].i = item->partition;
@@ -125,7 +126,7 @@ void tier_topic_removed(struct plan *p, const struct view_topic *t)
         return;
     /* Also rows that the view lacks: a leader may commit one during a large decision. */
     for (int32_t i = 0; i < t->partitions_n; i++) {
-        struct row r = tier_row(t, i, NULL, &p->arena);
+        struct row r = tier_row(t, i, NULL, plan_level(p), &p->arena);
         facts_delete_any(&p->facts, &r);
     }
     struct row mark = topic_state_row(topic_id_slice(&t->id), TOPIC_STATE_WAS_TIERED, SLICE_NULL);

@@ -33,7 +33,7 @@ static void put_change(struct plan *p, const struct view_topic *old, bool on, bo
     placing_state(p, old, TOPIC_STATE_WAS_TIERED, "");
     /* A leader may commit a first row between a large decision and its entry. */
     for (int32_t i = 0; compacts && i < old->partitions_n; i++) {
-        struct row r = tier_row(old, i, NULL, &p->arena);
+        struct row r = tier_row(old, i, NULL, plan_level(p), &p->arena);
         facts_check(&p->facts, &r, 0);
     }
 }

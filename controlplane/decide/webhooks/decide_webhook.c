@@ -64,7 +64,7 @@ void plan_webhook_state(struct plan *p, const struct webhook *w, const struct vi
     if (fixes_start)
         state.start =
             begins ? start_at_end(p, w->topic) : (struct webhook_start){.time_ms = old->updated_ms};
-    struct row row = state_row(p, w->name, webhook_state_encode(&state, &p->arena));
+    struct row row = state_row(p, w->name, webhook_state_encode(&state, plan_level(p), &p->arena));
     facts_put_any(&p->facts, &row);
 }
 
@@ -189,7 +189,7 @@ void decide_webhook(struct plan *p)
     } else if (r->webhook.action != WEBHOOK_ROTATE || !rotate(p, &state)) {
         return;
     }
-    struct row row = state_row(p, r->name, webhook_state_encode(&state, &p->arena));
+    struct row row = state_row(p, r->name, webhook_state_encode(&state, plan_level(p), &p->arena));
     facts_put(&p->facts, &row, rows_rev(&p->c->rows, &row));
 }
 

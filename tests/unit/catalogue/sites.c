@@ -159,7 +159,7 @@ static void dump_topic(const struct view_topic *t, struct bytes *out)
     for (int32_t i = 0; i < t->partitions_n; i++) {
         struct partition_history h = view_history(t, i);
         h.n -= history_is_pending(h);
-        history_write(h, out);
+        history_write(h, VIEW_LEVEL_LAST, out);
         const struct partition_erasures *e = view_erased(t, i);
         for (int64_t offset = 0; e && offset < 60; offset++)
             bytes_add_u8(out, erasures_contain(e, offset, 0, 0) ? 'x' : '.');

@@ -109,7 +109,7 @@ static void test_stored_form(void **state)
         memcpy(text, whole, sizeof whole);
         text[i / 256] = (char)i;
         history_read(slice_of(text, sizeof whole - 1), &list);
-        history_write(history_of(&list), &out);
+        history_write(history_of(&list), VIEW_LEVEL_LAST, &out);
         history_read(bytes_slice(&out), &again);
         assert_int_equal(list.n, again.n);
         assert_memory_equal(list.change, again.change, (size_t)list.n * sizeof *list.change);
