@@ -89,7 +89,7 @@ uint64_t code_decimal(struct coder *c, uint64_t value, uint64_t most, char separ
         return value;
     for (value = 0; u->p != u->end && *u->p >= '0' && *u->p <= '9' && value <= most / 10; u->p++)
         value = value * 10 + (uint64_t)(*u->p - '0');
-    u->failed = u->p == first || u->p == u->end || *u->p++ != separator || value > most;
+    u->failed = u->p == first || u->p == u->end || *u->p++ != (uint8_t)separator || value > most;
     return value;
 }
 

@@ -4,7 +4,7 @@ writ_test(NAME catalogue_coder SOURCES test_coder.c USES catalogue base)
 writ_test(NAME catalogue_values SOURCES test_values.c codecs.c USES api catalogue base ALONE)
 if(TARGET writ_schema)
   foreach(name config consent documents grants graves keys kafka quarantine restore schemas staged subjects
-          subject_edges threads users growth once permits queues rules webhooks key_model)
+          subject_edges threads users growth once permits queues rules webhooks key_model kinds)
     file(GLOB_RECURSE source test_${name}.c)
     writ_test(NAME catalogue_${name} SOURCES ${source} help.c USES decide catalogue access sign base
               LIBS libsodium)
@@ -31,3 +31,5 @@ if(TARGET writ_schema)
   writ_test(NAME catalogue_limits SOURCES test_limits.c help.c USES decide catalogue sign base
             LIBS libsodium LABELS slow)
 endif()
+add_test(NAME catalogue_state_def COMMAND ${CMAKE_SOURCE_DIR}/tests/layer/state.py)
+set_tests_properties(catalogue_state_def PROPERTIES LABELS layer TIMEOUT 300)

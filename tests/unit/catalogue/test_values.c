@@ -1,5 +1,6 @@
 /* encoded_0_4_0.txt has a line "NAME BYTES DIGEST" for each codec, as the hand-written codecs of
- * release 0.4.0 gave it: its example, and a digest of its results for damaged copies of that. */
+ * release 0.4.0 gave it: its example, and a digest of its results for damaged copies of that.
+ * If a decoder is meant to accept more, such as a new enumerator, update only its digest. */
 #include "codecs.h"
 
 #include "base/codec.h"
