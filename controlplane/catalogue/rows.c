@@ -30,15 +30,15 @@ static const char head_sql[] =
     " version INTEGER NOT NULL, applied INTEGER NOT NULL, audit_seq INTEGER NOT NULL,"
     " audit_hash BLOB NOT NULL, digest BLOB NOT NULL) STRICT;";
 
-/* The indexes that are created after each table. */
+/* The indexes that are created after each table. The order determines the pages of an image. */
 static const char *const index_sql[TABLE_ID_END] = {
     [TABLE_KEY] = "CREATE INDEX producer_key_producer ON producer_key(producer, position);"
                   "CREATE INDEX producer_key_public ON producer_key(public_key);",
-    [TABLE_HISTORY] =
+    [TABLE_LATER - 1] =
         "CREATE INDEX topic_history_schema ON topic_history(schema) WHERE length(schema)>0;"
-        "CREATE INDEX topic_history_examples ON topic_history(examples) WHERE length(examples)>0;",
-    [TABLE_IDEMPOTENCY] = "CREATE INDEX idempotency_rev ON idempotency(rev);",
-    [TABLE_DELETED] = "CREATE INDEX topic_deleted_rev ON topic_deleted(rev);",
+        "CREATE INDEX topic_history_examples ON topic_history(examples) WHERE length(examples)>0;"
+        "CREATE INDEX idempotency_rev ON idempotency(rev);"
+        "CREATE INDEX topic_deleted_rev ON topic_deleted(rev);",
     [TABLE_SCHEMA] = "CREATE INDEX schema_text ON schema(text) WHERE length(text)>0;",
 };
 
