@@ -33,7 +33,8 @@ void request_encode_at(const struct request *r, enum view_level level, struct by
     struct bytes caller = {0};
     ASSERT(request_can_be_forwarded(r));
     put_caller(r, &caller);
-    struct request_message m = {(struct request *)r, request_to_wire(r), bytes_slice(&caller)};
+    struct request_message m = {(struct request *)r, request_to_wire(r), bytes_slice(&caller),
+                                request_is_about_site(r), request_is_about_erasure(r)};
     bytes_add_u8(out, REQUEST_FORMAT);
     pack_u64(out, r->kind);
     pack_request(out, &m, level);
@@ -56,7 +57,8 @@ int request_decode(struct slice in, struct request **out, struct err *err)
     if (u.failed || kind >= REQUEST_KINDS)
         return err_set(err, ERR_INVALID, "a forwarded request of an unknown kind");
     struct request *r = request_new((enum request_kind)kind);
-    struct request_message m = {.r = r};
+    struct request_message m = {
+        .r = r, .has_site = request_is_about_site(r), .has_erasure = request_is_about_erasure(r)};
     (void)unpack_request(&u, &r->arena, &m);
     get_caller(m.caller, r);
     request_from_wire(r, m.w);

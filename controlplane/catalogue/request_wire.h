@@ -49,6 +49,7 @@ struct request_message {
     struct request *r;
     struct request_wire w;
     struct slice caller;
+    bool has_site, has_erasure; /* as the kind says; not encoded */
 };
 struct result_message {
     struct result *r;
